@@ -32,7 +32,7 @@ import { receive } from './receiving.ts';
 import { becomeFollower } from './roles.ts';
 import { addRead } from './rounds.ts';
 import { flush, isInContact } from './sending.ts';
-import { armElection, hardStateOf, type Leadership, type State } from './state.ts';
+import { armElection, type Leadership, type State } from './state.ts';
 import { beginTransfer, endOverdueTransfer } from './transfer.ts';
 import type {
   Configuration,
@@ -108,8 +108,7 @@ export class RaftCore {
 
   /** Takes one event. `now` never goes back. What it answers is performed before the next step. */
   step(event: RaftEvent, now: Millis, random: Random): Ready {
-    this.begin(now, random);
-    return this.end(take(this.state, event));
+    return this.takeAll([event], now, random);
   }
 
   /**
@@ -117,24 +116,18 @@ export class RaftCore {
    * earlier events wait for that write, as if the network had delayed them.
    */
   stepAll(events: readonly GatheredEvent[], now: Millis, random: Random): Ready {
-    this.begin(now, random);
-    let installed: Snapshot | null = null;
-    for (const event of events) installed = take(this.state, event) ?? installed;
-    return this.end(installed);
+    return this.takeAll(events, now, random);
   }
 
-  private begin(now: Millis, random: Random): void {
+  private takeAll(events: readonly RaftEvent[], now: Millis, random: Random): Ready {
     const state = this.state;
     state.now = Math.max(state.now, now);
     state.random = random;
     if (state.role.kind === 'leader') endOverdueTransfer(state, state.role);
-  }
-
-  private end(installed: Snapshot | null): Ready {
-    const state = this.state;
+    for (const event of events) take(state, event);
     if (state.role.kind === 'leader') lead(state, state.role);
     stepDownWhenRemoved(state);
-    return ready(state, installed);
+    return ready(state);
   }
 
   status(): RaftStatus {
@@ -196,56 +189,57 @@ function lead(state: State, role: Leadership): void {
 }
 
 /** Answers a snapshot of the leader's that has to be written. */
-function take(state: State, event: RaftEvent): Snapshot | null {
+function take(state: State, event: RaftEvent): void {
   switch (event.kind) {
     case 'message':
-      return receive(state, event.message);
+      receive(state, event.message);
+      break;
     case 'deadline':
       onDeadline(state);
-      return null;
+      break;
     case 'beat':
       if (state.role.kind === 'leader') onLeaderBeat(state, state.role);
-      return null;
+      break;
     case 'propose':
       stepDownWithoutQuorum(state);
       propose(state, event.proposalId, event.data);
-      return null;
+      break;
     case 'change':
       stepDownWithoutQuorum(state);
       proposeChange(state, event.proposalId, event.target);
-      return null;
+      break;
     case 'durable':
       onDurable(state, event.mark);
-      return null;
+      break;
     case 'disk-stalled':
       onDiskStalled(state);
-      return null;
+      break;
     case 'applied':
       state.appliedIndex = Math.max(
         state.appliedIndex,
         Math.min(event.index, state.deliveredIndex),
       );
-      return null;
+      break;
     case 'compacted':
       onCompacted(state, { meta: event.meta, state: event.state });
-      return null;
+      break;
     case 'read':
       onRead(state, event.readId);
-      return null;
+      break;
     case 'transfer':
       stepDownWithoutQuorum(state);
       beginTransfer(state, event.to, event.timeoutMs);
-      return null;
+      break;
     case 'hurry':
       if (state.role.kind === 'leader') state.role.heartbeatDeadlineMs = state.now;
       else if (state.leader === null) state.electionDeadlineMs = state.now;
       onDeadline(state);
-      return null;
+      break;
     case 'forget-leader':
       onForgetLeader(state, event.isLast);
-      return null;
+      break;
     default:
-      return unreachable(event);
+      unreachable(event);
   }
 }
 
@@ -300,10 +294,10 @@ function onRead(state: State, readId: number): void {
   else state.outbox.readsRejected.push({ readId, leader: state.leader });
 }
 
-function ready(state: State, installed: Snapshot | null): Ready {
+function ready(state: State): Ready {
   const collected = state.outbox;
   state.outbox = new Outbox();
-  const persist = nextPersist(state, installed);
+  const persist = nextPersist(state, collected.restore);
   const committed = state.log.slice(state.deliveredIndex + 1, state.commitIndex);
   state.deliveredIndex = state.commitIndex;
   return {
@@ -331,7 +325,7 @@ function nextPersist(state: State, snapshot: Snapshot | null): Persist | null {
   const { issued } = writes;
   const voted = issued.term !== state.term || issued.votedFor !== state.votedFor;
   if (!voted && entries.length === 0 && snapshot === null) return null;
-  const hardState = hardStateOf(state);
+  const hardState = { term: state.term, votedFor: state.votedFor, commitIndex: state.commitIndex };
   const moved = voted || issued.commitIndex !== hardState.commitIndex;
   const mark = writes.issue(hardState, log.lastIndex);
   return { mark, hardState: moved ? hardState : null, entries, snapshot };

@@ -48,9 +48,7 @@ export function onElectionDeadline(state: State): void {
   const own: Vote = { granted: true, horizonMs: state.acknowledgedMs };
   const votes = new Map([[state.options.id, own]]);
   state.role = { kind: 'pre-candidate', votes, own, proposals: [] };
-  askVoters(state, (voter, body) =>
-    sendNow(state, voter, { kind: 'pre-vote', ...body, transfer: false }, state.term + 1),
-  );
+  askVoters(state, 'pre-vote', false);
   decide(state);
 }
 
@@ -61,9 +59,7 @@ export function campaign(state: State, transfer: boolean): void {
   state.votedFor = state.options.id;
   const own: Vote = { granted: true, horizonMs: state.acknowledgedMs };
   state.role = { kind: 'candidate', votes: new Map(), own, proposals: [] };
-  askVoters(state, (voter, body) =>
-    sendAfterPersist(state, voter, { kind: 'vote', ...body, transfer }),
-  );
+  askVoters(state, 'vote', transfer);
 }
 
 /** The disk has answered: if that made a candidate's own vote durable, it counts now. */
@@ -154,13 +150,12 @@ export function mayCampaign(state: State): boolean {
   return index > commitIndex && isVoter(configurations.at(index - 1), options.id);
 }
 
-function askVoters(
-  state: State,
-  send: (voter: NodeId, body: { lastIndex: number; lastTerm: number }) => void,
-): void {
-  const { lastIndex, lastTerm } = state.log;
+function askVoters(state: State, kind: VoteRequest['kind'], transfer: boolean): void {
+  const body = { kind, lastIndex: state.log.lastIndex, lastTerm: state.log.lastTerm, transfer };
   for (const voter of votersOf(state.configurations.inForce)) {
-    if (voter !== state.options.id) send(voter, { lastIndex, lastTerm });
+    if (voter === state.options.id) continue;
+    if (kind === 'vote') sendAfterPersist(state, voter, body);
+    else sendNow(state, voter, body, state.term + 1);
   }
 }
 

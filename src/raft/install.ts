@@ -24,26 +24,26 @@ export type SnapshotMessage = Extract<RaftMessage, { kind: 'snapshot' }>;
 /** A state machine of a cluster is small; a sender that goes past this is not sound. */
 const MAX_SNAPSHOT_BYTES = 1 << 30;
 
-/** Answers the snapshot when its last chunk has come: it then has to be written and restored. */
-export function onSnapshot(state: State, message: SnapshotMessage): Snapshot | null {
-  if (!follow(state, message.from)) return null;
+/** After the last chunk, the outbox has the snapshot to write and to restore. */
+export function onSnapshot(state: State, message: SnapshotMessage): void {
+  if (!follow(state, message.from)) return;
   const { meta } = message;
   if (meta.index <= state.commitIndex || state.log.termAt(meta.index) === meta.term) {
     // Figure 13, step 6: what it covers is here already, and it vouches that this is committed.
     commitUpTo(state, Math.max(state.commitIndex, meta.index));
     state.incoming = null;
     reply(state, message, { offset: message.offset, done: true });
-    return null;
+    return;
   }
   const incoming = incomingFor(state, message);
   if (message.offset === incoming.bytes) take(incoming, message.chunk);
   const complete = message.last && incoming.bytes === message.offset + message.chunk.byteLength;
   if (!complete) {
     reply(state, message, { offset: incoming.bytes, done: false });
-    return null;
+    return;
   }
   state.incoming = null;
-  return install(state, message, { meta, state: join(incoming) });
+  install(state, message, { meta, state: join(incoming) });
 }
 
 /** The whole snapshot that this last chunk would complete, or null. Changes nothing. */
@@ -84,7 +84,7 @@ function join(incoming: Incoming): Uint8Array {
   return state;
 }
 
-function install(state: State, message: SnapshotMessage, snapshot: Snapshot): Snapshot {
+function install(state: State, message: SnapshotMessage, snapshot: Snapshot): void {
   const { index, configuration } = snapshot.meta;
   // Everything uncommitted here may differ from what the snapshot covers.
   state.writes.truncated(state.commitIndex + 1);
@@ -94,7 +94,6 @@ function install(state: State, message: SnapshotMessage, snapshot: Snapshot): Sn
   state.deliveredIndex = index;
   state.outbox.restore = snapshot;
   reply(state, message, { offset: message.offset + message.chunk.byteLength, done: true });
-  return snapshot;
 }
 
 function reply(

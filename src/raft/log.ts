@@ -27,26 +27,20 @@ export function entryBytes(entry: Entry): number {
 }
 
 export class RaftLog {
-  private currentSnapshot: Snapshot | null;
+  snapshot: Snapshot | null;
   /** The place just before the first held entry, whose term is still known. */
   private base: { readonly index: number; readonly term: number };
   /** Contiguous, from base.index + 1. */
-  private entries: Entry[];
+  private entries: Entry[] = [];
   /** The first entry that no persist has carried yet. */
   private unwritten: number;
 
   constructor(restored: Pick<Restored, 'snapshot' | 'entries'>) {
-    this.currentSnapshot = restored.snapshot;
+    this.snapshot = restored.snapshot;
     const meta = restored.snapshot?.meta;
     this.base = { index: meta?.index ?? 0, term: meta?.term ?? 0 };
-    this.entries = [];
-    this.unwritten = this.base.index + 1;
     for (const entry of restored.entries) this.append(entry);
     this.unwritten = this.lastIndex + 1;
-  }
-
-  get snapshot(): Snapshot | null {
-    return this.currentSnapshot;
   }
 
   get firstIndex(): number {
@@ -142,7 +136,7 @@ export class RaftLog {
   compact(snapshot: Snapshot, neededFrom: number, maxBytes: number): void {
     const { index, term } = snapshot.meta;
     assert(this.termAt(index) === term, `the snapshot at ${index} is of another log`);
-    this.currentSnapshot = snapshot;
+    this.snapshot = snapshot;
     const lowest = Math.max(this.base.index, Math.min(index - RETAINED_ENTRIES, neededFrom - 1));
     let base = index;
     for (let bytes = 0; base > lowest; base -= 1) {
@@ -156,7 +150,7 @@ export class RaftLog {
 
   /** A leader's snapshot takes the place of everything. */
   replace(snapshot: Snapshot): void {
-    this.currentSnapshot = snapshot;
+    this.snapshot = snapshot;
     this.base = { index: snapshot.meta.index, term: snapshot.meta.term };
     this.entries = [];
     this.unwritten = snapshot.meta.index + 1;

@@ -31,15 +31,15 @@ export type Transmission = {
 };
 
 export class Progress {
-  private currentState: ProgressState = 'replicate';
+  state: ProgressState = 'replicate';
   /** The follower's log is durable and equals ours up to here; never goes back. */
-  private matchIndex = 0;
+  match = 0;
   /** The next entry to send; above `match`. */
-  private nextIndex: number;
+  next: number;
   /** Last index of each append that has entries and was not answered, ascending. */
   private inflight: number[] = [];
   private probing = false;
-  private currentTransmission: Transmission | null = null;
+  transmission: Transmission | null = null;
   /** The newest of our rounds that the follower answered, and when that round began. */
   echoedRound = 0;
   contactMs: Millis;
@@ -47,57 +47,41 @@ export class Progress {
   toldCommit = 0;
 
   constructor(next: number, now: Millis) {
-    this.nextIndex = next;
+    this.next = next;
     this.contactMs = now;
-  }
-
-  get state(): ProgressState {
-    return this.currentState;
-  }
-
-  get match(): number {
-    return this.matchIndex;
-  }
-
-  get next(): number {
-    return this.nextIndex;
-  }
-
-  get transmission(): Transmission | null {
-    return this.currentTransmission;
   }
 
   /** May an append with entries leave now? */
   canSend(maxInflight: number): boolean {
-    if (this.currentState === 'probe') return !this.probing;
-    return this.currentState === 'replicate' && this.inflight.length < maxInflight;
+    if (this.state === 'probe') return !this.probing;
+    return this.state === 'replicate' && this.inflight.length < maxInflight;
   }
 
   sent(lastIndex: number): void {
-    if (this.currentState === 'probe') {
+    if (this.state === 'probe') {
       this.probing = true;
       return;
     }
     this.inflight.push(lastIndex);
-    this.nextIndex = lastIndex + 1;
+    this.next = lastIndex + 1;
   }
 
   /** Answers whether `match` grew. */
   matched(index: number): boolean {
-    if (index <= this.matchIndex) return false;
-    this.matchIndex = index;
-    this.nextIndex = Math.max(this.nextIndex, index + 1);
+    if (index <= this.match) return false;
+    this.match = index;
+    this.next = Math.max(this.next, index + 1);
     while ((this.inflight[0] ?? Number.POSITIVE_INFINITY) <= index) this.inflight.shift();
     return true;
   }
 
   /** snapshot | probe -> replicate: the logs agree just before `next`. */
   agreed(): void {
-    if (this.currentState === 'replicate') return;
-    this.currentState = 'replicate';
-    this.currentTransmission = null;
+    if (this.state === 'replicate') return;
+    this.state = 'replicate';
+    this.transmission = null;
     this.probing = false;
-    this.nextIndex = Math.max(this.nextIndex, this.matchIndex + 1);
+    this.next = Math.max(this.next, this.match + 1);
     this.inflight = [];
   }
 
@@ -107,19 +91,19 @@ export class Progress {
    * append, or appends and refusals would multiply. (A lost probe is made up for by a heartbeat.)
    */
   disagreed(place: number): void {
-    const next = Math.max(this.matchIndex + 1, Math.min(this.nextIndex, place + 1));
-    if (this.currentState === 'probe' && next === this.nextIndex) return;
-    this.currentState = 'probe';
+    const next = Math.max(this.match + 1, Math.min(this.next, place + 1));
+    if (this.state === 'probe' && next === this.next) return;
+    this.state = 'probe';
     this.probing = false;
     this.inflight = [];
-    this.nextIndex = next;
+    this.next = next;
   }
 
   /** probe | replicate | snapshot -> snapshot, the newest there is. */
   lacks(snapshot: Snapshot): void {
-    this.currentState = 'snapshot';
+    this.state = 'snapshot';
     this.inflight = [];
-    this.nextIndex = snapshot.meta.index + 1;
-    this.currentTransmission = { snapshot, offset: 0, resumeAt: 0, awaiting: false, sentMs: 0 };
+    this.next = snapshot.meta.index + 1;
+    this.transmission = { snapshot, offset: 0, resumeAt: 0, awaiting: false, sentMs: 0 };
   }
 }

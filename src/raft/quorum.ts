@@ -20,10 +20,10 @@ export function tally(
   configuration: Configuration,
   voteOf: (voter: NodeId) => boolean | undefined,
 ): VoteResult {
-  const incoming = majorityVote(configuration.voters, voteOf);
-  const outgoing = majorityVote(configuration.outgoing, voteOf);
-  if (incoming === 'lost' || outgoing === 'lost') return 'lost';
-  return incoming === 'won' && outgoing === 'won' ? 'won' : 'pending';
+  const isWon = (ifOpen: boolean) =>
+    quorumValue(configuration, (voter) => Number(voteOf(voter) ?? ifOpen)) > 0;
+  if (isWon(false)) return 'won';
+  return isWon(true) ? 'pending' : 'lost';
 }
 
 /**
@@ -37,24 +37,6 @@ export function quorumValue(
   const incoming = majorityValue(configuration.voters, reachedBy);
   if (configuration.outgoing.length === 0) return incoming;
   return Math.min(incoming, majorityValue(configuration.outgoing, reachedBy));
-}
-
-/** An empty set has nothing against it: it lets a simple configuration be half of a joint one. */
-function majorityVote(
-  voters: readonly NodeId[],
-  voteOf: (voter: NodeId) => boolean | undefined,
-): VoteResult {
-  if (voters.length === 0) return 'won';
-  const needed = Math.floor(voters.length / 2) + 1;
-  let granted = 0;
-  let open = 0;
-  for (const voter of voters) {
-    const vote = voteOf(voter);
-    if (vote === true) granted += 1;
-    else if (vote === undefined) open += 1;
-  }
-  if (granted >= needed) return 'won';
-  return granted + open >= needed ? 'pending' : 'lost';
 }
 
 /** Asked several times in each step of a leader, hence sorted by hand: a handful of numbers. */

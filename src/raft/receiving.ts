@@ -11,7 +11,6 @@ import { isMember } from './configuration.ts';
 import { hearsLeaderOtherThan, onPreVote, onVote, onVoteReply, quietMs } from './election.ts';
 import { onAppend } from './following.ts';
 import { onSnapshot } from './install.ts';
-import type { Snapshot } from './log.ts';
 import { isPlausible } from './plausible.ts';
 import { onAppendReply, onSnapshotReply } from './replication.ts';
 import { becomeFollower } from './roles.ts';
@@ -22,21 +21,17 @@ import type { RaftMessage } from './types.ts';
 /** A node that hears a leader accepts a term so far ahead. Each millisecond without one allows more. */
 const TERMS_AHEAD = { atOnce: 65_536, perQuietMs: 1_000 };
 
-/** Answers the snapshot that the message completed, if it did. */
-export function receive(state: State, message: RaftMessage): Snapshot | null {
+export function receive(state: State, message: RaftMessage): void {
   const { id } = state.options;
-  if (message.to !== id || message.from === id || !isPlausible(message)) return null;
-  if (!isWithinReach(state, message.term)) return null;
+  if (message.to !== id || message.from === id || !isPlausible(message)) return;
+  if (!isWithinReach(state, message.term)) return;
   if (message.kind === 'pre-vote') {
     onPreVote(state, message);
-    return null;
+    return;
   }
-  if (message.term > state.term && !acceptTerm(state, message)) return null;
-  if (message.term < state.term) {
-    answerOldTerm(state, message);
-    return null;
-  }
-  return dispatch(state, message);
+  if (message.term > state.term && !acceptTerm(state, message)) return;
+  if (message.term < state.term) answerOldTerm(state, message);
+  else dispatch(state, message);
 }
 
 /**
@@ -67,8 +62,6 @@ function acceptTerm(state: State, message: RaftMessage): boolean {
       break;
     case 'timeout-now':
       return false;
-    default:
-      break;
   }
   // A reply. Unknown peers are not asked, so they have nothing to tell.
   if (isMember(state.configurations.inForce, message.from)) {
@@ -97,39 +90,36 @@ function answerOldTerm(state: State, message: RaftMessage): void {
       return;
     case 'timeout-now':
       refuse(state, message.from);
-      return;
-    default:
   }
 }
 
-function dispatch(state: State, message: RaftMessage): Snapshot | null {
+function dispatch(state: State, message: RaftMessage): void {
   const { role } = state;
   switch (message.kind) {
     case 'append':
       onAppend(state, message);
-      return null;
+      return;
     case 'snapshot':
-      return onSnapshot(state, message);
+      onSnapshot(state, message);
+      return;
     case 'vote':
       onVote(state, message);
-      return null;
+      return;
     case 'vote-reply':
     case 'pre-vote-reply':
       onVoteReply(state, message);
-      return null;
+      return;
     case 'append-reply':
       if (role.kind === 'leader') onAppendReply(state, role, message);
-      return null;
+      return;
     case 'snapshot-reply':
       if (role.kind === 'leader') onSnapshotReply(state, role, message);
-      return null;
+      return;
     case 'timeout-now':
       onTimeoutNow(state, message.from);
-      return null;
+      return;
     case 'transfer-refused':
-      if (role.kind === 'leader') onTransferRefused(state, role, message.from);
-      return null;
-    default:
-      return null;
+      if (role.kind === 'leader') onTransferRefused(role, message.from);
+      return;
   }
 }

@@ -13,7 +13,7 @@ import type { ConfigurationHistory } from './configuration.ts';
 import type { RaftLog } from './log.ts';
 import type { Body, Outbox } from './outbox.ts';
 import type { Progress } from './progress.ts';
-import type { HardState, RaftMessage, RaftOptions, SnapshotMeta } from './types.ts';
+import type { RaftOptions, SnapshotMeta } from './types.ts';
 import type { WriteQueue } from './write-queue.ts';
 
 export type Vote = {
@@ -108,35 +108,24 @@ export type State = {
   incoming: Incoming | null;
 };
 
-export function hardStateOf(state: State): HardState {
-  return { term: state.term, votedFor: state.votedFor, commitIndex: state.commitIndex };
-}
-
 /** Term and vote are on the disk: what depends on them may leave at once. */
 export function identityIsDurable(state: State): boolean {
-  return state.writes.durableTerm === state.term && state.writes.durableVote === state.votedFor;
-}
-
-export function electionTimeout(state: State): Millis {
-  const { electionTimeoutMs, electionGapMs, rank } = state.options;
-  return electionTimeoutMs + rank * electionGapMs + state.random.below(Math.ceil(electionGapMs));
+  const { term, votedFor } = state.writes.durable;
+  return term === state.term && votedFor === state.votedFor;
 }
 
 export function armElection(state: State): void {
-  state.electionDeadlineMs = state.now + electionTimeout(state);
-}
-
-/** An envelope in our name, in the present term unless the rule at hand names another one. */
-export function envelope(state: State, to: NodeId, body: Body, term = state.term): RaftMessage {
-  return { from: state.options.id, to, term, ...body };
+  const { electionTimeoutMs, electionGapMs, rank } = state.options;
+  const spreadMs = state.random.below(Math.ceil(electionGapMs));
+  state.electionDeadlineMs = state.now + (electionTimeoutMs + rank * electionGapMs + spreadMs);
 }
 
 export function sendNow(state: State, to: NodeId, body: Body, term = state.term): void {
-  state.outbox.sendNow.push(envelope(state, to, body, term));
+  state.outbox.sendNow.push({ from: state.options.id, to, term, ...body });
 }
 
 export function sendAfterPersist(state: State, to: NodeId, body: Body): void {
-  state.outbox.sendAfterPersist.push(envelope(state, to, body));
+  state.outbox.sendAfterPersist.push({ from: state.options.id, to, term: state.term, ...body });
 }
 
 /** The commit index never goes back and never passes the log. */

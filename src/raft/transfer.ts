@@ -24,19 +24,14 @@ import {
   sendAfterPersist,
   sendNow,
 } from './state.ts';
-import type { TransferEnded } from './types.ts';
 import { isWitness } from './witness/voter.ts';
 
 export function beginTransfer(state: State, to: NodeId, timeoutMs: Millis): void {
-  const { configurations, now, options, outbox, role } = state;
+  const { configurations, now, options, role } = state;
   const able = to !== options.id && isVoter(configurations.inForce, to);
-  if (role.kind !== 'leader' || !able || isWitness(to)) {
-    outbox.transferEnded = { to, outcome: 'refused' };
-    return;
-  }
+  if (role.kind !== 'leader' || !able || isWitness(to)) return;
   // A repeated request must not push the bound out for ever.
   if (role.transfer?.to === to) return;
-  end(state, role, 'replaced');
   role.transfer = { to, deadlineMs: now + timeoutMs };
   askSuccessor(state, role);
 }
@@ -51,12 +46,11 @@ export function askSuccessor(state: State, lead: Leadership): void {
 
 /** Before everything else of a step, so that nothing is asked, or refused, past the bound. */
 export function endOverdueTransfer(state: State, lead: Leadership): void {
-  if (lead.transfer !== null && state.now >= lead.transfer.deadlineMs)
-    end(state, lead, 'timed-out');
+  if (lead.transfer !== null && state.now >= lead.transfer.deadlineMs) lead.transfer = null;
 }
 
-export function onTransferRefused(state: State, lead: Leadership, from: NodeId): void {
-  if (lead.transfer?.to === from) end(state, lead, 'refused');
+export function onTransferRefused(lead: Leadership, from: NodeId): void {
+  if (lead.transfer?.to === from) lead.transfer = null;
 }
 
 /** follower -> candidate, when the leader that it follows asks; otherwise the leader is told. */
@@ -72,10 +66,4 @@ export function refuse(state: State, to: NodeId): void {
   // A disk that is stalled must not keep the answer back: the target's term is durable then.
   if (identityIsDurable(state)) sendNow(state, to, body);
   else sendAfterPersist(state, to, body);
-}
-
-function end(state: State, lead: Leadership, outcome: TransferEnded['outcome']): void {
-  if (lead.transfer === null) return;
-  state.outbox.transferEnded = { to: lead.transfer.to, outcome };
-  lead.transfer = null;
 }

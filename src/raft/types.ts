@@ -113,7 +113,7 @@ export type RaftEvent =
   | { readonly kind: 'compacted'; readonly meta: SnapshotMeta; readonly state: Uint8Array }
   /** Asks for a ReadIndex (§6.4 of the thesis); `readId` is the caller's, fresh for each attempt. */
   | { readonly kind: 'read'; readonly readId: number }
-  /** Hand over to `to` within `timeoutMs`. What it came to: `transferEnded`, or another leader. */
+  /** Hand over to `to` within `timeoutMs`. Meanwhile the status has `transferringTo`. */
   | { readonly kind: 'transfer'; readonly to: NodeId; readonly timeoutMs: Millis }
   /** A leader begins a round now. A node that knows no leader asks for pre-votes now. */
   | { readonly kind: 'hurry' }
@@ -122,16 +122,6 @@ export type RaftEvent =
 
 /** What may be handed in together with others of its kind, when all of it has arrived. */
 export type GatheredEvent = Extract<RaftEvent, { kind: 'message' | 'propose' | 'durable' }>;
-
-/**
- * How a transfer ended without a new leader: no node was asked, or the target said no (`refused`); the bound passed
- * (`timed-out`); a transfer to another node took its place (`replaced`). In all of them but the last, proposals are
- * taken again. Success, and every other end of a leadership, shows in `role` and `leader`.
- */
-export type TransferEnded = {
-  readonly to: NodeId;
-  readonly outcome: 'refused' | 'timed-out' | 'replaced';
-};
 
 export type Role = 'follower' | 'pre-candidate' | 'candidate' | 'leader';
 
@@ -180,7 +170,6 @@ export type Ready = {
     readonly index: number;
     readonly term: number;
   }[];
-  readonly transferEnded: TransferEnded | null;
   readonly role: Role;
   readonly leader: NodeId | null;
   readonly term: number;

@@ -12,7 +12,6 @@
  * `testdata/async_storage_writes_append_aba_race.txt`.
  */
 import { assert } from '../lib/assert.ts';
-import type { NodeId } from '../lib/ids.ts';
 import type { HardState } from './types.ts';
 
 type Written = {
@@ -26,32 +25,16 @@ export class WriteQueue {
   private readonly outstanding: Written[] = [];
   private nextMark = 1;
   /** What the newest write carries, durable or not. */
-  private lastIssued: HardState;
-  private durable: HardState;
-  private currentDurableIndex: number;
+  issued: HardState;
+  /** The term and the vote that this node finds after any crash. */
+  durable: HardState;
+  /** Everything up to here is on the disk and is what the log in memory holds. */
+  durableIndex: number;
 
   constructor(hardState: HardState, lastIndex: number) {
-    this.lastIssued = hardState;
+    this.issued = hardState;
     this.durable = hardState;
-    this.currentDurableIndex = lastIndex;
-  }
-
-  /** Everything up to here is on the disk and is what the log in memory holds. */
-  get durableIndex(): number {
-    return this.currentDurableIndex;
-  }
-
-  get durableTerm(): number {
-    return this.durable.term;
-  }
-
-  /** Whom this node is known, after any crash, to have voted for in the durable term. */
-  get durableVote(): NodeId | null {
-    return this.durable.votedFor;
-  }
-
-  get issued(): HardState {
-    return this.lastIssued;
+    this.durableIndex = lastIndex;
   }
 
   get isIdle(): boolean {
@@ -61,25 +44,24 @@ export class WriteQueue {
   issue(hardState: HardState, lastIndex: number): number {
     const mark = this.nextMark;
     this.nextMark += 1;
-    this.lastIssued = hardState;
+    this.issued = hardState;
     this.outstanding.push({ mark, hardState, lastIndex });
     return mark;
   }
 
   /** The log in memory lost everything from `index` on; what was written of it vouches for nothing. */
   truncated(index: number): void {
-    this.currentDurableIndex = Math.min(this.currentDurableIndex, index - 1);
+    this.durableIndex = Math.min(this.durableIndex, index - 1);
     for (const write of this.outstanding) write.lastIndex = Math.min(write.lastIndex, index - 1);
   }
 
   /** Writes end in order, so `mark` stands for all before it too. A repeated answer changes nothing. */
   completed(mark: number): void {
     assert(mark < this.nextMark, `durable mark ${mark} was never issued`);
-    while ((this.outstanding[0]?.mark ?? Number.POSITIVE_INFINITY) <= mark) {
-      const write = this.outstanding.shift();
-      if (write === undefined) return;
+    const count = this.outstanding.findLastIndex((write) => write.mark <= mark) + 1;
+    for (const write of this.outstanding.splice(0, count)) {
       this.durable = write.hardState;
-      this.currentDurableIndex = Math.max(this.currentDurableIndex, write.lastIndex);
+      this.durableIndex = Math.max(this.durableIndex, write.lastIndex);
     }
   }
 }

@@ -72,7 +72,6 @@ const ready = (parts: Partial<Ready>): Ready => ({
   readsRejected: [],
   rejected: [],
   accepted: [],
-  transferEnded: null,
   role: 'follower',
   leader: null,
   term: 2,

@@ -32,9 +32,9 @@ describe('a leader that hands over', () => {
     bench.elapse(60);
     transfer(bench, 'b');
     bench.elapse(40);
-    const { transferEnded } = bench.step({ kind: 'deadline' });
-    expect(transferEnded).toEqual({ to: 'b', outcome: 'timed-out' });
-    expect(bench.propose()).toMatchObject({ accepted: [{ index: 2 }], transferEnded: null });
+    bench.step({ kind: 'deadline' });
+    expect(bench.status.transferringTo).toBeNull();
+    expect(bench.propose()).toMatchObject({ accepted: [{ index: 2 }] });
   });
 
   test('§3.10 wants to be called at the bound', () => {
@@ -49,7 +49,8 @@ describe('a leader that hands over', () => {
     transfer(bench, 'b');
     bench.takeSent();
     bench.elapse(100);
-    expect(bench.ack('b', 2).transferEnded?.outcome).toBe('timed-out');
+    bench.ack('b', 2);
+    expect(bench.status.transferringTo).toBeNull();
     expect(bench.takeOf('timeout-now')).toEqual([]);
   });
 
@@ -64,7 +65,7 @@ describe('a leader that hands over', () => {
   test('goes on at once when the target refuses', () => {
     const bench = leadingBench();
     transfer(bench, 'b', 1000);
-    expect(refusedBy(bench, 'b').transferEnded).toEqual({ to: 'b', outcome: 'refused' });
+    refusedBy(bench, 'b');
     expect(bench.status.transferringTo).toBeNull();
     expect(bench.propose().accepted).toHaveLength(1);
   });
@@ -73,17 +74,18 @@ describe('a leader that hands over', () => {
     const bench = new Bench({ term: 3 });
     bench.lead();
     transfer(bench, 'b', 1000);
-    expect(refusedBy(bench, 'c').transferEnded).toBeNull();
-    expect(refusedBy(bench, 'b', 3).transferEnded).toBeNull();
+    refusedBy(bench, 'c');
+    refusedBy(bench, 'b', 3);
     expect(bench.status.transferringTo).toBe('b');
   });
 
   test('follows the newest word: another target takes the place of the first', () => {
     const bench = leadingBench();
     transfer(bench, 'b');
-    expect(transfer(bench, 'c').transferEnded).toEqual({ to: 'b', outcome: 'replaced' });
+    transfer(bench, 'c');
     expect(bench.status.transferringTo).toBe('c');
-    expect(refusedBy(bench, 'b').transferEnded).toBeNull();
+    refusedBy(bench, 'b');
+    expect(bench.status.transferringTo).toBe('c');
   });
 
   test('refuses at once what is not another voter, and keeps what it was doing', () => {
@@ -92,7 +94,7 @@ describe('a leader that hands over', () => {
     transfer(bench, 'b', 1000);
     bench.takeSent();
     for (const to of ['a', 'd', 'x']) {
-      expect(transfer(bench, to).transferEnded).toEqual({ to, outcome: 'refused' });
+      transfer(bench, to);
     }
     expect(bench.takeSent()).toEqual([]);
     expect(bench.status.transferringTo).toBe('b');
@@ -101,7 +103,7 @@ describe('a leader that hands over', () => {
   test('a term that passes forgets the transfer', () => {
     const bench = leadingBench();
     transfer(bench, 'b', 10_000);
-    expect(bench.appendFrom('b', 2).transferEnded).toBeNull();
+    bench.appendFrom('b', 2);
     bench.becomeLeader();
     expect(bench.status.transferringTo).toBeNull();
     expect(bench.propose().accepted).toHaveLength(1);
@@ -121,7 +123,9 @@ describe('a leader that hands over', () => {
 
   test('is refused by a node that does not lead', () => {
     const bench = new Bench();
-    expect(transfer(bench, 'b').transferEnded).toEqual({ to: 'b', outcome: 'refused' });
+    transfer(bench, 'b');
+    expect(bench.takeSent()).toEqual([]);
+    expect(bench.status.transferringTo).toBeNull();
   });
 });
 

@@ -74,7 +74,7 @@ class Model {
 
   check(): void {
     expect(this.queue.durableIndex).toBe(this.#common);
-    expect([this.queue.durableTerm, this.queue.durableVote]).toEqual([
+    expect([this.queue.durable.term, this.queue.durable.votedFor]).toEqual([
       this.hardState.term,
       this.hardState.votedFor,
     ]);

@@ -234,9 +234,7 @@ export class Catalogue {
     const { writes } = imageOf(node.core) as { readonly writes: WritesImage };
     const { term, votedFor } = writes.durable;
     const { hardState } = node.disk;
-    const log =
-      chains.upTo(memory, writes.currentDurableIndex) ===
-      chains.upTo(disk, writes.currentDurableIndex);
+    const log = chains.upTo(memory, writes.durableIndex) === chains.upTo(disk, writes.durableIndex);
     const identity = term === hardState.term && votedFor === hardState.votedFor;
     if (log && identity) return [];
     const what = log ? 'vote or term' : 'entries';
@@ -269,7 +267,7 @@ export class Catalogue {
 
 type WritesImage = {
   readonly durable: { readonly term: number; readonly votedFor: NodeId | null };
-  readonly currentDurableIndex: number;
+  readonly durableIndex: number;
 };
 
 export function actionNumber(kind: number, which = 0): number {

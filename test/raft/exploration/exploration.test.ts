@@ -26,7 +26,7 @@ test.each([
   ['when the leader was heard', /leaderContactMs:\S+/, 'succession'],
   ['whom it follows', /\bleader:\S+/, 'two-elections'],
   ['which round is open', /\bround:\S+/, 'reads'],
-  ['how far the followers are', /\b(?:nextIndex|inflight|matchIndex):\S+/g, 'succession'],
+  ['how far the followers are', /\b(?:next|inflight|match):\S+/g, 'succession'],
   ['that the disk hangs', /diskStalled:\S+/g, 'false-news'],
 ])('control: a fingerprint that forgets %s is noticed', (_, part, scope) => {
   expect(walk(scope, (node) => keyOf(node).replace(part, ''))).toContain('differs');

@@ -3,7 +3,7 @@ import type { RaftCore } from '../../../src/raft/core.ts';
 import type { State } from '../../../src/raft/state.ts';
 
 /** The core never changes the values of these fields, so twins share them. */
-const SHARED = new Set(['options', 'random', 'configuration', 'snapshot', 'currentSnapshot']);
+const SHARED = new Set(['options', 'random', 'configuration', 'snapshot']);
 
 const stateOf = (core: RaftCore): State => (core as unknown as { state: State }).state;
 

@@ -121,11 +121,11 @@ export function diskChain(chains: Chains, { snapshot, entries }: Restored): numb
   return chain;
 }
 
-type LogImage = { readonly currentSnapshot: { readonly state: Uint8Array } | null };
+type LogImage = { readonly snapshot: { readonly state: Uint8Array } | null };
 
 function snapshotOf(core: RaftCore, disk: Restored): Uint8Array {
   const { log } = imageOf(core) as { readonly log: LogImage };
-  const snapshot = log.currentSnapshot ?? disk.snapshot;
+  const snapshot = log.snapshot ?? disk.snapshot;
   if (snapshot === null) throw new Error('a log that begins late without a snapshot');
   return snapshot.state;
 }

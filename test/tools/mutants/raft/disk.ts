@@ -70,7 +70,7 @@ export const DISK: readonly Mutant[] = [
   {
     name: 'truncated-entries-stay-durable',
     file: writeQueue,
-    find: '    this.currentDurableIndex = Math.min(this.currentDurableIndex, index - 1);\n',
+    find: '    this.durableIndex = Math.min(this.durableIndex, index - 1);\n',
     replace: '',
     breaks: 'Raft figure 2: what replaces durable entries is not durable yet',
     caughtBy: { file: tests, test: 'entries that replace durable ones are not durable yet' },
@@ -87,8 +87,8 @@ export const DISK: readonly Mutant[] = [
   {
     name: 'one-answer-for-all-writes',
     file: writeQueue,
-    find: 'while ((this.outstanding[0]?.mark ?? Number.POSITIVE_INFINITY) <= mark) {',
-    replace: 'while (this.outstanding.length > 0) {',
+    find: 'this.outstanding.findLastIndex((write) => write.mark <= mark) + 1;',
+    replace: 'this.outstanding.length;',
     breaks: 'src/raft/README.md: a mark stands for the writes up to it',
     caughtBy: { file: tests, test: ABA },
   },

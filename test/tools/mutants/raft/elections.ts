@@ -58,8 +58,8 @@ export const ELECTIONS: readonly Mutant[] = [
   {
     name: 'vote-request-before-fsync',
     file,
-    find: "sendAfterPersist(state, voter, { kind: 'vote'",
-    replace: "sendNow(state, voter, { kind: 'vote'",
+    find: 'sendAfterPersist(state, voter, body)',
+    replace: 'sendNow(state, voter, body)',
     breaks: 'Raft figure 2: the own vote is on stable storage before anyone hears of it',
     caughtBy: { file: tests, test: 'whose request waits for its own vote on disk' },
   },
@@ -94,10 +94,9 @@ export const ELECTIONS: readonly Mutant[] = [
   {
     name: 'pre-vote-raises-term-of-voter',
     file: 'src/raft/receiving.ts',
-    find: '    onPreVote(state, message);\n    return null;',
-    replace: `    if (message.term > state.term) becomeFollower(state, message.term, null);
-    onPreVote(state, message);
-    return null;`,
+    find: '    onPreVote(state, message);',
+    replace:
+      '    if (message.term > state.term) becomeFollower(state, message.term, null);\n    onPreVote(state, message);',
     breaks: 'thesis §9.6: a pre-vote changes nothing at the voter',
     caughtBy: { file: tests, test: 'a pre-vote changes nothing at the voter' },
   },

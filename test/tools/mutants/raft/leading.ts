@@ -49,15 +49,15 @@ export const LEADING: readonly Mutant[] = [
   {
     name: 'window-ignored',
     file: progress,
-    find: "return this.currentState === 'replicate' && this.inflight.length < maxInflight;",
-    replace: "return this.currentState === 'replicate' && maxInflight > 0;",
+    find: 'this.inflight.length < maxInflight;',
+    replace: 'maxInflight > 0;',
     breaks: 'thesis §10.2.2, Consensus: appends under way are bounded',
     caughtBy: { file: replication, test: 'sends no more than the window' },
   },
   {
     name: 'match-goes-back',
     file: progress,
-    find: '    if (index <= this.matchIndex) return false;\n',
+    find: '    if (index <= this.match) return false;\n',
     replace: '',
     breaks: 'Raft figure 2: matchIndex increases monotonically',
     caughtBy: { file: replication, test: 'a late acknowledgement takes nothing back' },
@@ -65,7 +65,7 @@ export const LEADING: readonly Mutant[] = [
   {
     name: 'refusals-multiply',
     file: progress,
-    find: "    if (this.currentState === 'probe' && next === this.nextIndex) return;\n",
+    find: "    if (this.state === 'probe' && next === this.next) return;\n",
     replace: '',
     breaks: 'Consensus: one answer brings at most one append',
     caughtBy: { file: replication, test: 'repeated refusals do not multiply appends' },

@@ -19,8 +19,8 @@ export const QUORUMS: readonly Mutant[] = [
   {
     name: 'joint-election-by-the-incoming-half',
     file,
-    find: "  return incoming === 'won' && outgoing === 'won' ? 'won' : 'pending';",
-    replace: '  return incoming;',
+    find: 'quorumValue(configuration, (voter) => Number(',
+    replace: 'majorityValue(configuration.voters, (voter) => Number(',
     breaks: 'Raft §6: an election needs majorities of both halves',
     caughtBy: { file: 'test/raft/election.test.ts', test: '§6 joint: both halves must grant' },
   },
@@ -38,8 +38,9 @@ export const QUORUMS: readonly Mutant[] = [
   {
     name: 'half-of-the-votes-is-a-majority',
     file,
-    find: 'const needed = Math.floor(voters.length / 2) + 1;',
-    replace: 'const needed = Math.ceil(voters.length / 2);',
+    find: "if (isWon(false)) return 'won';",
+    replace:
+      "if (2 * configuration.voters.filter(voteOf).length >= configuration.voters.length) return 'won';",
     breaks: 'Raft §5.2: a majority is more than half',
     caughtBy: { file: tests, test: 'half of the voters is no majority' },
   },

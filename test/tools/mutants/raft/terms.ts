@@ -45,8 +45,8 @@ export const TERMS: readonly Mutant[] = [
   {
     name: 'acknowledgement-of-an-earlier-term-counts',
     file: receiving,
-    find: '  if (message.term < state.term) {',
-    replace: "  if (message.term < state.term && message.kind !== 'append-reply') {",
+    find: 'if (message.term < state.term)',
+    replace: "if (message.term < state.term && message.kind !== 'append-reply')",
     breaks: 'Raft §5.1: a message of an earlier term is not acted upon',
     caughtBy: { file: replication, test: 'acknowledgements of other terms' },
   },
