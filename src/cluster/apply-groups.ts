@@ -5,7 +5,7 @@
 
 import { accept, acceptGroup, type GroupRule, type Rule, refuse, without } from './apply-result.ts';
 import type { GroupDefinition } from './definition.ts';
-import { type DependencyProblem, dependencyOrder } from './dependency-order.ts';
+import { faultOfLeaders, faultOfNeeds } from './dependencies.ts';
 import { differenceOf, interrupts } from './difference.ts';
 import { writersFor } from './disk-past.ts';
 import { excessOfGroups } from './group-limit.ts';
@@ -134,15 +134,7 @@ function faultBetweenGroups(state: ClusterState, definition: GroupDefinition): s
   const others = Object.values(state.groups)
     .map((one) => one.definition)
     .filter((one) => one.group !== name);
-  const all = [...others, definition];
-  const known = new Set(all.map(({ group }) => group));
-  const order = dependencyOrder(
-    all.map((one) => {
-      return { name: one.group, needs: leadersOf(one).filter((leader) => known.has(leader)) };
-    }),
-  );
-  if (order.ok || order.error.code !== 'CYCLIC_DEPENDENCY') return null;
-  return `groups wait for each other: ${order.error.cycle.join(' → ')}`;
+  return faultOfLeaders([...others, definition]);
 }
 
 function faultOf(definition: GroupDefinition): string | null {
@@ -151,17 +143,5 @@ function faultOf(definition: GroupDefinition): string | null {
   if (badName !== undefined) return `resource ${badName.name}: ${NAME_RULE}`;
   if (definition.resources.filter(isPowerFence).length > 1)
     return 'one power-fence must list all devices';
-  const order = dependencyOrder(definition.resources);
-  return order.ok ? null : inWords(order.error);
-}
-
-function inWords(problem: DependencyProblem): string {
-  switch (problem.code) {
-    case 'CYCLIC_DEPENDENCY':
-      return `resources need each other: ${problem.cycle.join(' → ')}`;
-    case 'UNKNOWN_DEPENDENCY':
-      return `resource ${problem.resource} needs ${problem.needs}, which is not defined`;
-    case 'DUPLICATE_NAME':
-      return `two resources are called ${problem.resource}`;
-  }
+  return faultOfNeeds(definition.resources);
 }

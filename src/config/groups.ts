@@ -1,8 +1,8 @@
 /** Reads `groups:`, and checks that no two groups use the same disk, address or mount point. */
 import type { GroupDefinition, Member, Parameter } from '../cluster/definition.ts';
-import { dependencyOrder } from '../cluster/dependency-order.ts';
+import { faultOfLeaders } from '../cluster/dependencies.ts';
 import { excessOfGroups } from '../cluster/group-limit.ts';
-import { allowsNode, DEFAULT_POLICY, leadersOf, policyOf } from '../cluster/policy.ts';
+import { allowsNode, DEFAULT_POLICY, policyOf } from '../cluster/policy.ts';
 import { isPowerFence } from '../cluster/power-duty.ts';
 import { PROBLEMS } from '../lib/problems.ts';
 import { classOf } from '../resources/manifests.ts';
@@ -105,18 +105,8 @@ function checkNeighbours(
   groups: readonly GroupDefinition[],
 ): void {
   const names = new Set(raw.flatMap((each) => glance(each).name ?? []));
-  const order = dependencyOrder(
-    groups.map((one) => ({
-      name: one.group,
-      needs: leadersOf(one).filter(
-        (leader) => leader !== one.group && groups.some(({ group }) => group === leader),
-      ),
-    })),
-  );
-  if (!order.ok && order.error.code === 'CYCLIC_DEPENDENCY') {
-    const detail = `groups wait for each other: ${order.error.cycle.join(' → ')}`;
-    source.error('CYCLIC_DEPENDENCY', ['groups'], detail, 'remove one `with` or `after`');
-  }
+  const cycle = faultOfLeaders(groups);
+  if (cycle) source.error('CYCLIC_DEPENDENCY', ['groups'], cycle, 'remove one `with` or `after`');
   groups.forEach(({ group, policy }) => {
     if (policy === undefined) return;
     const index = raw.findIndex((each) => glance(each).name === group);

@@ -70,21 +70,17 @@ export function candidatesFor(
 export function ranking(question: PlacementQuestion): readonly Candidate[] {
   const { state, group } = question;
   if (inMaintenance(state, group) && homeOf(state, group) === null) return [];
-  return placementOrder(state, group)
-    .map((member) => judge(question, member))
-    .map((candidate, place) => ({ candidate, rank: rankOf(question, candidate, place) }))
-    .sort((a, b) => compare(a.rank, b.rank))
-    .map(({ candidate }) => candidate);
+  const candidates = placementOrder(state, group).map((member) => judge(question, member));
+  return sortedBy(candidates, (candidate, place) => rankOf(question, candidate, place));
 }
 
 /** Orders the members by the `preferred` list, then by fewest groups, then by number. */
 export function placementOrder(state: ClusterState, group: GroupState): readonly MemberState[] {
   const { group: name } = group.definition;
-  const rank = ({ member: { node } }: MemberState): readonly number[] => [
+  return sortedBy(membersInOrder(state), ({ member: { node } }) => [
     preference(group, node),
     loadOf(state, node, name),
-  ];
-  return membersInOrder(state).toSorted((a, b) => compare(rank(a), rank(b)));
+  ]);
 }
 
 /** 0 is best. Nodes that are not listed are equal. */
@@ -216,4 +212,10 @@ function followersLeftBehind({ state, view, group }: PlacementQuestion, node: No
 function compare(a: readonly number[], b: readonly number[]): number {
   const at = a.findIndex((value, i) => value !== b[i]);
   return at < 0 ? 0 : (a[at] ?? 0) - (b[at] ?? 0);
+}
+
+/** Computes each rank once, because `status` and the planner sort the members for every group. */
+function sortedBy<T>(all: readonly T[], rank: (one: T, place: number) => readonly number[]): T[] {
+  const ranked = all.map((one, place) => ({ one, rank: rank(one, place) }));
+  return ranked.sort((a, b) => compare(a.rank, b.rank)).map(({ one }) => one);
 }

@@ -1,5 +1,6 @@
 /** A node that is given a hundred groups gets them in batches, and all of them in the end. */
 import { expect, it } from 'vitest';
+import { DEFAULT_POLICY } from '../../src/cluster/policy.ts';
 import { whatIf } from '../../src/operator/what-if/what-if.ts';
 import { BATCH, SMALL_BATCH, WINDOW_MS } from '../../src/planner/pace.ts';
 import { applyAll, assign, definition, founded } from '../cluster/a-cluster.ts';
@@ -28,19 +29,7 @@ function aLoss(): Leader {
   return new Leader(state, { n1: alive({ eligible: NAMES }), n2: alive(), n3: dead(2_000) });
 }
 
-const POLICY = {
-  restarts: { count: 2, windowMs: 60_000 },
-  failovers: { count: null, windowMs: 600_000 },
-  failback: 'never',
-  with: [],
-  only: [],
-  never: [],
-  apart: [],
-  after: [],
-  uses: {},
-  priority: 5,
-  budgetsMs: {},
-} as const;
+const POLICY = { ...DEFAULT_POLICY, priority: 5 };
 
 const assigned = (leader: Leader): readonly string[] => {
   leader.plan();

@@ -3,8 +3,6 @@
  * open each new layer, which also proves that the definition works. The caller reserves the disks.
  */
 import type { ResourceDefinition } from '../../cluster/definition.ts';
-import { dependencyOrder } from '../../cluster/dependency-order.ts';
-import { assert } from '../../lib/assert.ts';
 import { HoldfastError, isProblemCode } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { format, sizeOf } from '../../linux/disk/format.ts';
@@ -37,10 +35,8 @@ const KEY_DERIVATION = ['--iter-time', '100', '--pbkdf-memory', '32768'];
 
 /** The steps from the bottom up. A disk that carries nothing gets none. @throws HoldfastError RESOURCE_MISCONFIGURED */
 export function planStack(resources: readonly ResourceDefinition[]): readonly Step[] {
-  const order = dependencyOrder(resources);
-  assert(order.ok, 'the definition was checked');
-  const ordered = order.value.flat().flatMap((name) => resources.filter((r) => r.name === name));
-  return ordered.flatMap((resource) => {
+  // A checked file lists each resource after those that it needs.
+  return resources.flatMap((resource) => {
     const above = resources.filter((one) => namesBelow(one).includes(resource.name));
     if (namesBelow(resource).length === 0 && above.length === 0) return [];
     const parts = partsOf(resource, above);

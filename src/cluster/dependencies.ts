@@ -1,0 +1,47 @@
+/** Checks that the resources of a group, and the groups of a cluster, can start one after another. */
+import type { GroupDefinition, ResourceDefinition } from './definition.ts';
+import { leadersOf } from './policy.ts';
+
+type Dependent = Pick<ResourceDefinition, 'name' | 'needs'>;
+
+/** Says why the resources have no start order. Null if they have one. */
+export function faultOfNeeds(resources: readonly Dependent[]): string | null {
+  const names = new Set<string>();
+  for (const { name } of resources) {
+    if (names.has(name)) return `two resources are called ${name}`;
+    names.add(name);
+  }
+  for (const { name, needs } of resources) {
+    const missing = needs.find((needed) => !names.has(needed));
+    if (missing !== undefined) return `resource ${name} needs ${missing}, which is not defined`;
+  }
+  const cycle = cycleAmong(resources);
+  return cycle && `resources need each other: ${cycle.join(' → ')}`;
+}
+
+/** The same for `with` and `after`. It ignores unknown groups, and a group that names itself. */
+export function faultOfLeaders(groups: readonly GroupDefinition[]): string | null {
+  const others = (one: GroupDefinition) => leadersOf(one).filter((name) => name !== one.group);
+  const cycle = cycleAmong(groups.map((one) => ({ name: one.group, needs: others(one) })));
+  return cycle && `groups wait for each other: ${cycle.join(' → ')}`;
+}
+
+/** A depth-first search. The cycle begins and ends with the same name, and each name needs the next. */
+function cycleAmong(all: readonly Dependent[]): readonly string[] | null {
+  // An iterator keeps its place, so the search follows each need only once.
+  const open = new Map(all.map(({ name, needs }) => [name, needs.values()]));
+  for (const { name } of all) {
+    const path = [name];
+    const onPath = new Set(path);
+    while (path.length > 0) {
+      const next = open.get(path.at(-1) ?? '')?.next().value;
+      if (next === undefined) onPath.delete(path.pop() ?? '');
+      else if (onPath.has(next)) return [...path.slice(path.indexOf(next)), next];
+      else {
+        path.push(next);
+        onPath.add(next);
+      }
+    }
+  }
+  return null;
+}
