@@ -5,7 +5,7 @@
  * An error of the configuration is reported before anything runs.
  */
 import { flushCompileCache } from 'node:module';
-import { loadConfig } from './config/load.ts';
+import { type ConfigOverrides, loadConfig } from './config/load.ts';
 import type { NodeConfig } from './config/types.ts';
 import { HoldfastError } from './lib/error.ts';
 import { monotonicClock } from './linux/clock.ts';
@@ -20,7 +20,7 @@ import { Supervisor } from './linux/host/sd-notify.ts';
 import { onLogRotation } from './linux/host/signals.ts';
 import { createLogger, type Logger } from './linux/logger/logger.ts';
 import { shareNameLookups } from './linux/network/name-lookup.ts';
-import type { MainOptions } from './operator/cli/local.ts';
+import type { RunOptions } from './operator/cli/local.ts';
 import { Notifier } from './operator/notify/notifier.ts';
 import type { Receiver } from './operator/notify/outbox.ts';
 import { receiverOf } from './operator/notify/receivers.ts';
@@ -41,14 +41,14 @@ const EXIT_RESTART = 75;
  * Resolves when the daemon runs. It checks the configuration before it loads the rest of the program.
  * @throws HoldfastError for everything an operator can mend.
  */
-export async function main(options: MainOptions): Promise<void> {
+export async function main(options: RunOptions, overrides: ConfigOverrides): Promise<void> {
   shareMallocArenas();
   shareNameLookups(monotonicClock);
   // One small buffer keeps its whole slab alive. With Node's slabs of 64 KB, heartbeats hold several MB.
   Buffer.poolSize = 8_192;
   const supervisor = Supervisor.of(process.env, process.pid);
   const warnings: string[] = [];
-  const config = await loadConfig(options.configPath, options.overrides, (fault) =>
+  const config = await loadConfig(options.config, overrides, (fault) =>
     warnings.push(`${fault.code}: ${fault.detail}; ${fault.remedy}`),
   );
   const { log } = config;
@@ -104,7 +104,7 @@ export async function main(options: MainOptions): Promise<void> {
     config,
     logger,
     version,
-    tracePath: options.tracePath ?? log?.trace ?? null,
+    tracePath: options.trace ?? log?.trace ?? null,
     serve: (view) => {
       const server = createOperatorServer({
         daemon: view,

@@ -12,13 +12,13 @@ import type { Member } from './cluster/definition.ts';
 import { soonMs } from './cluster/timing.ts';
 import { volumeOf } from './cluster/volume-queries.ts';
 import type { NodeConfig } from './config/types.ts';
-import { UdpEvidenceListener } from './daemon/adapters/evidence-listener.ts';
+import { listenForEvidence } from './daemon/adapters/evidence-listener.ts';
 import { GuardianClient } from './daemon/adapters/guardian-client.ts';
 import { IcmpPings } from './daemon/adapters/icmp-pings.ts';
 import { inspect } from './daemon/adapters/inspect.ts';
 import { productionAgents } from './daemon/adapters/production-agents.ts';
 import { selfFence } from './daemon/adapters/self-fence.ts';
-import { checkFormats, commandsIn } from './daemon/consensus/replica.ts';
+import { commandsIn } from './daemon/consensus/replica.ts';
 import { Driver } from './daemon/driver.ts';
 import { handLeadershipOver, leave } from './daemon/leave.ts';
 import { Lifecycle } from './daemon/lifecycle.ts';
@@ -36,7 +36,7 @@ import { HoldfastError } from './lib/error.ts';
 import type { Millis } from './lib/ids.ts';
 import { monotonicClock as clock, wallMs } from './linux/clock.ts';
 import { withDeadline } from './linux/deadline.ts';
-import { type Machine, thisMachine } from './linux/host/machine.ts';
+import { thisMachine } from './linux/host/machine.ts';
 import type { Supervisor } from './linux/host/sd-notify.ts';
 import type { Logger } from './linux/logger/logger.ts';
 import { refuseLoopbackNames } from './linux/network/own-name.ts';
@@ -107,7 +107,7 @@ export async function startDaemon(options: DaemonOptions): Promise<RunningDaemon
   await lifecycle.start([{ name: 'log', stop: () => watermarks.flush().then(() => log.close()) }]);
   await noteFirstStart(config.dataDirectory);
   const restored = await log.load();
-  checkFormats(restored);
+  const machine = thisMachine({ isService: options.supervisor !== null });
   const driver = new Driver(
     {
       config,
@@ -116,7 +116,7 @@ export async function startDaemon(options: DaemonOptions): Promise<RunningDaemon
       watermarks: { peerId: identity.peerId, found: watermarks.found },
       seed: randomInt(2 ** 31),
       comebackMs: comebackMs(options),
-      bootId: machineOf(options).bootId,
+      bootId: machine.bootId,
     },
     clock.now(),
   );
@@ -145,7 +145,11 @@ export async function startDaemon(options: DaemonOptions): Promise<RunningDaemon
       return hasNewAddresses(driver, self);
     },
     checkAddress: (over, address) => refuseLoopbackNames({ [over]: address }, peers),
-    alsoListen: (address) => listenForEvidence(runtime, address),
+    alsoListen: (address) =>
+      listenForEvidence(address, (evidence) => {
+        // An unknown peer's datagrams must not reach the trace.
+        if (provenOwner(driver, evidence) !== null) runtime.post({ kind: 'evidence', evidence });
+      }),
     onJoin: (request) => new AdmissionServer(runtime, config).answer(request),
   });
   const guardian = new GuardianClient({
@@ -192,7 +196,7 @@ export async function startDaemon(options: DaemonOptions): Promise<RunningDaemon
   const issueToken = (token: JoinToken) => encodeToken(token, identity);
   const view = new OperatorView(runtime, { metrics, version, issueToken });
   const operator = options.serve(view);
-  const reboot = new OwnReboot(runtime, machineOf(options));
+  const reboot = new OwnReboot(runtime, machine);
   const summary = () => serviceSummary(driver);
   const systemd = new SystemdWatchdog({ supervisor: options.supervisor, clock, runtime, summary });
   // A replica without a majority may lack a group, so only a committed deletion counts.
@@ -288,16 +292,6 @@ function hasNewAddresses({ members, raft, replica }: Driver, inFile: Member): bo
   );
 }
 
-async function listenForEvidence(runtime: Runtime, address: string): Promise<UdpEvidenceListener> {
-  const listener = new UdpEvidenceListener([address]);
-  await listener.start((evidence) => {
-    // An unknown peer's datagrams must not reach the trace.
-    if (provenOwner(runtime.driver, evidence) !== null)
-      runtime.post({ kind: 'evidence', evidence });
-  });
-  return listener;
-}
-
 /** The trace leaves the last free space to Raft's log, and a fault in the trace never ends the daemon. */
 function recording(driver: Driver, trace: TraceRing, version: string): World['record'] {
   const recorder = new Recorder(driver, trace, version);
@@ -315,8 +309,4 @@ function recording(driver: Driver, trace: TraceRing, version: string): World['re
 function endTrace(trace: TraceRing | null): Promise<void> {
   const work = async () => await trace?.stop();
   return withDeadline({ clock, timeoutMs: TRACE_END_LIMIT_MS, work, late: () => undefined });
-}
-
-function machineOf({ supervisor }: DaemonOptions): Machine {
-  return thisMachine({ isService: supervisor !== null });
 }

@@ -5,6 +5,7 @@
  */
 
 import { MAX_EPOCH, type NodeId } from '../lib/ids.ts';
+import { mapValues } from '../lib/map.ts';
 import { withExtension } from './apply-extension.ts';
 import { withoutMemberships } from './apply-generation.ts';
 import { disowned } from './apply-ownership.ts';
@@ -247,8 +248,4 @@ export const recover: Rule<'recover'> = (state, command) => {
 function withTombstone(state: ClusterState, one: MemberState): ClusterState {
   const removed = [...state.removed, tombstoneOf(one)].slice(-TOMBSTONE_LIMIT);
   return { ...state, members: without(state.members, one.member.node), removed };
-}
-
-function mapValues<T>(table: Readonly<Record<string, T>>, map: (value: T) => T): Record<string, T> {
-  return Object.fromEntries(Object.entries(table).map(([name, value]) => [name, map(value)]));
 }

@@ -51,12 +51,6 @@ export function decodeEnvelope(bytes: Uint8Array): Result<CommandEnvelope, Corru
   return read;
 }
 
-/** Whether only a newer release can read this entry. */
-export function isNewerEntry(bytes: Uint8Array): boolean {
-  const read = decodeEnvelope(bytes);
-  return !read.ok && read.error.code === 'DATA_FORMAT_UNKNOWN';
-}
-
 export function encodeState(state: ClusterState): Uint8Array {
   assertReadable(conform(stateSchema, state, 'state'));
   return encode([state.level, state]);

@@ -8,13 +8,14 @@ import { LOG_LEVELS } from './types.ts';
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-/** @throws {HoldfastError} CONFIG_INVALID with the variable's name */
-export function overridesOf(env: Environment): ConfigOverrides {
+/** `flags` win where they have a value. @throws {HoldfastError} CONFIG_INVALID with the variable's name */
+export function overridesOf(env: Environment, flags: ConfigOverrides = {}): ConfigOverrides {
   return {
     node: read(env, 'HOLDFAST_NODE', name),
     dataDirectory: read(env, 'HOLDFAST_DATA_DIRECTORY', absolutePath),
     socketPath: read(env, 'HOLDFAST_SOCKET', absolutePath),
     logLevel: read(env, 'HOLDFAST_LOG_LEVEL', z.enum(LOG_LEVELS)),
+    ...defined(flags),
   };
 }
 
@@ -25,9 +26,4 @@ function read<T>(env: Environment, variable: string, schema: z.ZodType<T>): T | 
   if (result.success) return result.data;
   const detail = result.error.issues.map(({ message }) => message).join('; ');
   throw new HoldfastError('CONFIG_INVALID', { place: 'the environment', variable, detail });
-}
-
-/** Merges two sets of overrides. `first` wins where it has a value. */
-export function over(first: ConfigOverrides, second: ConfigOverrides): ConfigOverrides {
-  return { ...second, ...defined(first) };
 }

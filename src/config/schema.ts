@@ -1,6 +1,7 @@
 /** The keys of a configuration file. Unknown keys are refused. `types/index.ts` has the parameters of resources. */
 
 import { z } from 'zod';
+import { memberNumberSchema } from '../cluster/definition.ts';
 import { isWitnessAddress, WITNESS_RULE } from '../cluster/witness-address.ts';
 import { volumeOptions } from '../resources/stack/mount-options.ts';
 import { mountPoint } from '../resources/stack/values.ts';
@@ -93,12 +94,9 @@ export const notificationSchema = z
     return { least, target: { kind: 'command', argv: command } } as const;
   });
 
-/** The node part of a reservation key has 16 bits, and 0 means no node. */
-const MAX_NUMBER = 65_535;
-
 export const memberSchema = z.strictObject({
   name,
-  number: z.int().min(1).max(MAX_NUMBER),
+  number: memberNumberSchema,
   'peer-id': peerId,
   addresses: z.record(z.string(), endpoint),
 });

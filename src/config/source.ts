@@ -20,23 +20,23 @@ const MAX_KEY_COMPARISONS = 5_000_000;
 
 /** Reads the text of the file. @throws {HoldfastError} CONFIG_NOT_FOUND, CONFIG_SYNTAX */
 export async function readConfigText(file: string): Promise<string> {
-  const text = await readRegularFile(file);
-  if (text.includes('\u0000')) {
-    throw new HoldfastError('CONFIG_SYNTAX', { place: file, detail: 'it is not a text file' });
-  }
-  return text;
-}
-
-async function readRegularFile(file: string): Promise<string> {
+  let text: string;
   try {
     const found = await stat(file);
     if (!found.isFile()) throw new Error('it is not a regular file');
     if (found.size > MAX_FILE_BYTES) throw new Error(`it is larger than ${MAX_FILE_BYTES} bytes`);
-    return await readFile(file, 'utf8');
-  } catch (error) {
-    const detail = messageOf(error);
-    throw new HoldfastError('CONFIG_NOT_FOUND', { place: file, detail }, { cause: error });
+    text = await readFile(file, 'utf8');
+  } catch (cause) {
+    throw new HoldfastError(
+      'CONFIG_NOT_FOUND',
+      { place: file, detail: messageOf(cause) },
+      { cause },
+    );
   }
+  if (text.includes('\u0000')) {
+    throw new HoldfastError('CONFIG_SYNTAX', { place: file, detail: 'it is not a text file' });
+  }
+  return text;
 }
 
 /**
@@ -57,7 +57,8 @@ export class Source {
   readonly value: unknown;
   readonly #document: Document;
   readonly #lines = new LineCounter();
-  readonly #faults: Fault[] = [];
+  /** What was found so far, in the order in which it was found. */
+  readonly faults: Fault[] = [];
 
   constructor(file: string, text: string) {
     this.file = file;
@@ -83,12 +84,7 @@ export class Source {
     } else if (first !== undefined) {
       this.#report('CONFIG_SYNTAX', [], first.pos[0], syntaxFault(text, first));
     }
-    this.value = this.#faults.length === 0 ? this.#plain() : undefined;
-  }
-
-  /** What was found so far, in the order in which it was found. */
-  get faults(): readonly Fault[] {
-    return this.#faults;
+    this.value = this.faults.length === 0 ? this.#plain() : undefined;
   }
 
   /** Without `remedy`, the fault has the remedy of its code. */
@@ -117,8 +113,8 @@ export class Source {
 
   /** Appends a remark to every fault found since there were `since` of them. */
   note(since: number, remark: string): void {
-    for (const fault of this.#faults.splice(since)) {
-      this.#faults.push({ ...fault, detail: `${fault.detail} (${remark})` });
+    for (const fault of this.faults.splice(since)) {
+      this.faults.push({ ...fault, detail: `${fault.detail} (${remark})` });
     }
   }
 
@@ -153,7 +149,7 @@ export class Source {
     const severity = code === 'CONFIG_UNWISE' ? 'warning' : 'error';
     const at = offset === null ? { line: 0, col: 0 } : this.#lines.linePos(offset);
     const place = { file: this.file, line: at.line, column: at.col };
-    this.#faults.push({ code, severity, ...place, path: pathText(path), subject, detail, remedy });
+    this.faults.push({ code, severity, ...place, path: pathText(path), subject, detail, remedy });
   }
 
   /** The offset of the value. For a missing value, the offset of its nearest parent. */

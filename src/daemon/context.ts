@@ -47,7 +47,7 @@ export type Verdict = Check & {
 
 export type Context<Name extends keyof NodeContext> = Pick<NodeContext, Name>;
 
-/** A part that needs only its share of the context to be built. */
+/** A part with its share of the context. */
 export abstract class Part<Name extends keyof NodeContext> {
   protected readonly node: Context<Name>;
 

@@ -7,10 +7,9 @@
  *
  * It does not prove that the node is idle (`idle-proof.ts`). Reference: src/README.md, "Fencing".
  */
-import type { DiskPast } from '../cluster/disk-past.ts';
 import type { Clock } from '../lib/clock.ts';
 import { HoldfastError } from '../lib/error.ts';
-import type { Epoch, Millis } from '../lib/ids.ts';
+import type { Millis } from '../lib/ids.ts';
 import type { ProblemCode } from '../lib/problems.ts';
 import { failure, type Result, success } from '../lib/result.ts';
 import { KeyedMutex } from '../linux/keyed-mutex.ts';
@@ -23,7 +22,6 @@ import {
   type PrCommand,
   type PrReply,
   type ReservationKey,
-  type ReservationType,
 } from './fence-device.ts';
 import { admit, beginAdmission } from './protocol/admission.ts';
 import { beginDefence, type DefenceVerdict, defend } from './protocol/defence.ts';
@@ -32,9 +30,10 @@ import type { ProtocolStep } from './protocol/protocol-step.ts';
 import type { Registrants } from './protocol/registrants.ts';
 import { beginSharing, type SharingGoal, share } from './protocol/sharing.ts';
 import { begin, step } from './protocol/takeover.ts';
-import type { TakeoverState } from './protocol/takeover-state.ts';
+import type { TakeoverGoal, TakeoverHeld } from './protocol/takeover-state.ts';
 
-export type TakeOver = {
+/** The fence reads the rest of the goal from the device. */
+export type TakeOver = Omit<TakeoverGoal, 'paths' | 'abort' | 'reset' | 'aptpl'> & {
   readonly device: FenceDevice;
   /** Recently read capabilities. Without them, the takeover asks the target first. */
   readonly capabilities?: FenceCapabilities | undefined;
@@ -42,35 +41,18 @@ export type TakeOver = {
   readonly isIdle?: () => Promise<boolean>;
   /** VPD page 83h that the disk must have; null only where the operator named none. */
   readonly identity: string | null;
-  readonly key: ReservationKey;
-  readonly type: ReservationType;
-  /** Every earlier epoch's takeover of this disk was verified and committed. */
-  readonly predecessorFenced: boolean;
-  /** Its epoch, where it is known: see `TakeoverGoal`. */
-  readonly predecessor?: Epoch | undefined;
-  readonly past?: DiskPast | undefined;
-  /** Highest epoch that the cluster is known to have committed. */
-  readonly lastEpoch: Epoch;
   /** Accept a target that forgets reservations at a power loss. */
   readonly volatileReservations: boolean;
-  /** Accept a target that can neither abort nor reset; then `guaranteed` is false. */
-  readonly acceptLateWrites: boolean;
   /** The deadline. */
   readonly signal: AbortSignal;
 };
 
-export type Held = {
-  readonly key: ReservationKey;
-  readonly type: ReservationType;
-  /** Verified: only these paths may carry IO. */
-  readonly paths: readonly string[];
+/** Only the verified `paths` may carry IO. */
+export type Held = Omit<TakeoverHeld, 'kind'> & {
   /** As the disk gave it, on every path. */
   readonly identity: string;
   /** PTPL_A was read back after the registration. */
   readonly durable: boolean;
-  readonly guaranteed: boolean;
-  readonly wasReset: boolean;
-  readonly rounds: number;
   /** Commands that were sent, for the log and for benchmarks. */
   readonly commands: number;
 };
@@ -146,19 +128,9 @@ export class Fence {
     const paths = await device.paths();
     // An earlier attempt may have removed a key without a confirmed abort, or seen the disk without a reservation.
     const isFirst = this.#attempted.get(identity) !== options.key;
-    const first = begin({
-      key: options.key,
-      type: options.type,
-      paths,
-      abort: capabilities.abort,
-      reset: capabilities.reset,
-      predecessorFenced: options.predecessorFenced && isFirst,
-      predecessor: options.predecessor,
-      past: options.past,
-      lastEpoch: options.lastEpoch,
-      aptpl: capabilities.aptpl,
-      acceptLateWrites: options.acceptLateWrites,
-    });
+    const predecessorFenced = options.predecessorFenced && isFirst;
+    const { abort, reset, aptpl } = capabilities;
+    const first = begin({ ...options, paths, abort, reset, aptpl, predecessorFenced });
     let commands = 0;
     const talk = new Conversation({ clock: this.#clock, device, paths, signal });
     const state = await runProtocol(
@@ -178,14 +150,23 @@ export class Fence {
         return reply;
       },
     );
-    if (state.kind === 'failed' && state.by === null) {
-      return failed(talk.explain(state.code), talk.silences);
+    if (state.kind === 'failed') {
+      if (state.by === null) return failed(talk.explain(state.code), talk.silences);
+      const by = formatKey(state.by);
+      return failure({ code: state.code, by, detail: `key ${by}` });
     }
-    if (state.kind === 'held' && device.gate !== undefined) {
+    if (state.kind !== 'held') return TIMED_OUT;
+    if (device.gate !== undefined) {
       const unverified = (await device.paths()).filter((path) => !state.paths.includes(path));
       await device.gate.close(unverified).catch(ignoreOperatingError);
     }
-    return await this.#conclude(state, options, { identity, commands }, capabilities.aptpl);
+    // Reads PTPL_A back, since a successful REGISTER with APTPL does not prove that the target set it.
+    const durable = aptpl && (await device.capabilities(signal)).aptplActive;
+    if (!durable && !options.volatileReservations) {
+      return failed('VOLATILE_RESERVATIONS', 'PTPL_A stays 0 after a REGISTER with APTPL');
+    }
+    const { kind: _, ...held } = state;
+    return success({ ...held, identity, commands, durable });
   }
 
   /** Checks key and reservation on every path, and preempts older keys. Gives `slow` at the deadline. */
@@ -249,36 +230,6 @@ export class Fence {
     if (state.kind !== 'failed') throw new HoldfastError('DISK_SLOW', { identity });
     const context = state.by ? { key: formatKey(state.by) } : { identity };
     throw new HoldfastError(talk.explain(state.code), context);
-  }
-
-  /** Reads PTPL_A back, since a successful REGISTER with APTPL does not prove that the target set it. */
-  async #conclude(
-    state: TakeoverState,
-    options: TakeOver,
-    facts: { readonly identity: string; readonly commands: number },
-    canOutlive: boolean,
-  ): Promise<Result<Held, TakeoverError>> {
-    if (state.kind !== 'held') {
-      if (state.kind !== 'failed') return failed('TAKEOVER_TIMED_OUT');
-      const by = state.by === null ? null : formatKey(state.by);
-      return failure({ code: state.code, by, detail: by === null ? '' : `key ${by}` });
-    }
-    const aptplActive =
-      canOutlive && (await options.device.capabilities(options.signal)).aptplActive;
-    if (!aptplActive && !options.volatileReservations) {
-      return failed('VOLATILE_RESERVATIONS', 'PTPL_A stays 0 after a REGISTER with APTPL');
-    }
-    const { key, type, paths, guaranteed, wasReset, rounds } = state;
-    return success({
-      ...facts,
-      key,
-      type,
-      paths,
-      guaranteed,
-      wasReset,
-      rounds,
-      durable: aptplActive,
-    });
   }
 }
 

@@ -17,10 +17,9 @@ import {
   type ExclusiveClaim,
   findBlockDevice,
   holdersOf,
-  mountsEverywhere,
   multipathMembers,
 } from '../linux/disk/block-device.ts';
-import { describeHolders } from '../linux/disk/device-users.ts';
+import { describeHolders, mountsEverywhere } from '../linux/disk/device-users.ts';
 import { rawWriters } from '../linux/disk/raw-writers.ts';
 
 export type NotIdle = {
@@ -107,24 +106,16 @@ async function whoClaimed(disk: BlockDevice): Promise<NotIdle> {
   return { code: 'DISK_IN_USE', device, users: await rawWriters(disk) };
 }
 
-/** Finds the users that an exclusive claim does not keep out. */
-async function whoUses(disk: BlockDevice): Promise<NotIdle | null> {
+/** Finds the users that an exclusive claim does not keep out. Only the `map` may use its paths. */
+async function whoUses(disk: BlockDevice, map?: BlockDevice): Promise<NotIdle | null> {
   const device = disk.path;
-  const holders = await holdersOf(disk);
+  const holders = (await holdersOf(disk)).filter((holder) => holder !== map?.name);
   if (holders.length > 0) return { code: 'DISK_HAS_HOLDERS', device, users: holders };
   const writers = await rawWriters(disk);
   if (writers.length > 0) return { code: 'DISK_IN_USE', device, users: writers };
-  return await whoUsesAPath(disk);
-}
-
-/** Only the map may use the paths of a multipath map. */
-async function whoUsesAPath(map: BlockDevice): Promise<NotIdle | null> {
-  for (const path of (await multipathMembers(map)) ?? []) {
-    const member = await findBlockDevice(path);
-    const others = (await holdersOf(member)).filter((holder) => holder !== map.name);
-    if (others.length > 0) return { code: 'DISK_HAS_HOLDERS', device: path, users: others };
-    const writers = await rawWriters(member);
-    if (writers.length > 0) return { code: 'DISK_IN_USE', device: path, users: writers };
+  for (const path of (await multipathMembers(disk)) ?? []) {
+    const problem = await whoUses(await findBlockDevice(path), disk);
+    if (problem !== null) return problem;
   }
   return null;
 }

@@ -508,14 +508,6 @@ export const PROBLEMS = {
     cause: 'the storage forgets reservations at a power loss, so a fenced node could write again',
     remedy: 'enable APTPL on the storage, or accept the risk with `volatile-reservations: true`',
   },
-  RESERVATION_CONFLICT: {
-    cause: 'the disk refused the command because another node holds the reservation',
-    remedy: 'nothing to do; this node was fenced, and the new owner serves the group',
-  },
-  DISK_WRITE_ABORTED: {
-    cause: 'the disk aborted a write because another node took the reservation',
-    remedy: 'nothing to do on this node: it was fenced; the write did not happen',
-  },
   DISK_FENCED: {
     cause: 'another node took this disk, so this node may no longer use it',
     remedy: 'nothing to do; the new owner serves the group',
@@ -607,10 +599,6 @@ export const PROBLEMS = {
     cause: 'the command for the second initiator did not start or did not answer',
     remedy:
       'try it by hand: it must print one line of JSON and wait (default: `ssh NODE holdfast disk attend`)',
-  },
-  DISK_IMAGE_CORRUPT: {
-    cause: 'the file of an emulated disk cannot be read',
-    remedy: 'remove the file: the emulated disk starts blank',
   },
   DISK_FRAME_GARBLED: {
     cause: 'this version cannot read a message to or from an emulated disk',

@@ -5,26 +5,16 @@
 import { isIP } from 'node:net';
 import { type Multiaddr, multiaddr } from '@multiformats/multiaddr';
 import { HoldfastError } from '../lib/error.ts';
+import { type Endpoint, splitEndpoint } from '../linux/network/endpoint.ts';
 
-export type Address = {
-  /** IPv4, IPv6 (without brackets) or a name. */
-  readonly host: string;
-  /** 1 … 65535: peers dial it, so it cannot be "any free one". */
-  readonly port: number;
-};
-
-const FORM = /^(?:\[(?<six>[0-9a-fA-F:.]+)\]|(?<host>[^:[\]/\s]+)):(?<port>[0-9]{1,5})$/;
+/** In the mesh, an `Endpoint` is a libp2p node. */
+export type Address = Endpoint;
 
 /** @throws {HoldfastError} ADDRESS_INVALID */
 export function parseAddress(text: string): Address {
-  const groups = FORM.exec(text)?.groups;
-  const host = groups?.['six'] ?? groups?.['host'] ?? '';
-  const port = Number(groups?.['port'] ?? 0);
-  const sixIsSix = groups?.['six'] === undefined || isIP(host) === 6;
-  if (host === '' || port < 1 || port > 65535 || !sixIsSix) {
-    throw new HoldfastError('ADDRESS_INVALID', { address: text });
-  }
-  return { host, port };
+  const address = splitEndpoint(text);
+  if (address === null) throw new HoldfastError('ADDRESS_INVALID', { address: text });
+  return address;
 }
 
 export function toMultiaddr(address: Address): Multiaddr {

@@ -10,8 +10,8 @@ import { link, mkdir, open, readFile, rm, stat, writeFile } from 'node:fs/promis
 import { join } from 'node:path';
 import { generateKeyPair, privateKeyFromProtobuf, privateKeyToProtobuf } from '@libp2p/crypto/keys';
 import type { Ed25519PrivateKey } from '@libp2p/interface';
-import { peerIdFromPrivateKey, peerIdFromString } from '@libp2p/peer-id';
-import { HoldfastError } from '../lib/error.ts';
+import { peerIdFromPrivateKey } from '@libp2p/peer-id';
+import { HoldfastError, messageOf } from '../lib/error.ts';
 
 export const IDENTITY_FILE = 'identity.key';
 
@@ -42,14 +42,14 @@ async function explained<T>(path: string, work: () => Promise<T>): Promise<T> {
     return await work();
   } catch (error) {
     if (error instanceof HoldfastError) throw error;
-    const context = { path, reason: error instanceof Error ? error.message : String(error) };
+    const context = { path, reason: messageOf(error) };
     throw new HoldfastError('IDENTITY_UNREADABLE', context, { cause: error });
   }
 }
 
 async function load(path: string): Promise<Identity | null> {
-  const found = await stat(path).catch((error: unknown) => {
-    if (errno(error) === 'ENOENT') return null;
+  const found = await stat(path).catch((error: NodeJS.ErrnoException) => {
+    if (error.code === 'ENOENT') return null;
     throw error;
   });
   if (found === null) return null;
@@ -76,7 +76,7 @@ async function create(dataDirectory: string, path: string): Promise<Identity> {
     await link(draft, path);
   } catch (error) {
     // Another start was faster: its key counts.
-    const winner = errno(error) === 'EEXIST' ? await load(path) : null;
+    const winner = Object(error).code === 'EEXIST' ? await load(path) : null;
     if (winner === null) throw error;
     return winner;
   } finally {
@@ -89,22 +89,4 @@ async function create(dataDirectory: string, path: string): Promise<Identity> {
 
 export function identityOf(privateKey: Ed25519PrivateKey): Identity {
   return { peerId: peerIdFromPrivateKey(privateKey).toString(), privateKey };
-}
-
-/** False also for a malformed peer id or signature. */
-export async function isSignedBy(
-  peerId: string,
-  signed: { readonly bytes: Uint8Array; readonly signature: Uint8Array },
-): Promise<boolean> {
-  try {
-    const { publicKey } = peerIdFromString(peerId);
-    if (publicKey?.type !== 'Ed25519') return false;
-    return await publicKey.verify(signed.bytes, signed.signature);
-  } catch {
-    return false;
-  }
-}
-
-function errno(error: unknown): string | null {
-  return error instanceof Error && 'code' in error ? String(error.code) : null;
 }

@@ -3,6 +3,7 @@
  * subject is logged at once, and then at most once in an interval, with the number of suppressed repeats.
  */
 import type { Millis } from '../lib/ids.ts';
+import { keepNewest } from '../lib/map.ts';
 
 const INTERVAL_MS: Millis = 10_000;
 /** Subjects remembered; beyond it the oldest is forgotten, and told again if it comes back. */
@@ -22,15 +23,8 @@ export class RefusalLog {
       return null;
     }
     this.#entries.delete(key);
-    this.#entries.set(key, { toldMs: now, kept: 0 });
-    this.#forgetOldest();
+    keepNewest(this.#entries.set(key, { toldMs: now, kept: 0 }), SUBJECTS);
     const kept = entry === undefined || entry.kept === 0 ? '' : ` (${entry.kept} more like this)`;
     return `${subject}: ${detail}${kept}`;
-  }
-
-  #forgetOldest(): void {
-    if (this.#entries.size <= SUBJECTS) return;
-    const oldest = this.#entries.keys().next();
-    if (!oldest.done) this.#entries.delete(oldest.value);
   }
 }

@@ -6,14 +6,13 @@ import { createPrivateKey, createPublicKey, type KeyObject, sign, verify } from 
 import { peerIdFromString } from '@libp2p/peer-id';
 import { getOrInsert } from '../lib/map.ts';
 import type { Identity } from './identity.ts';
-import type { Signer } from './mesh.ts';
+import type { Signed, Signer } from './mesh.ts';
 
 const SEED_BYTES = 32;
 
 /** A signature for one `purpose` is worthless for any other. */
-export function signerOf({ privateKey }: Identity, purpose: string): Signer {
-  const d = base64(privateKey.raw.subarray(0, SEED_BYTES));
-  const own = createPrivateKey({ format: 'jwk', key: { ...jwk(privateKey.publicKey.raw), d } });
+export function signerOf(identity: Identity, purpose: string): Signer {
+  const own = privateKeyOf(identity);
   const keys = new Map<string, KeyObject | null>();
   const prefix = Buffer.from(`holdfast ${purpose}\0`);
   return {
@@ -23,6 +22,17 @@ export function signerOf({ privateKey }: Identity, purpose: string): Signer {
       return key !== null && verify(null, Buffer.concat([prefix, bytes]), key, signature);
     },
   };
+}
+
+/** Checks a signature that the key has made itself, without a purpose. False also for an invalid peer id. */
+export function isSignedBy(peerId: string, { bytes, signature }: Signed): boolean {
+  const key = publicKeyOf(peerId);
+  return key !== null && verify(null, bytes, key, signature);
+}
+
+export function privateKeyOf({ privateKey }: Identity): KeyObject {
+  const d = base64(privateKey.raw.subarray(0, SEED_BYTES));
+  return createPrivateKey({ format: 'jwk', key: { ...jwk(privateKey.publicKey.raw), d } });
 }
 
 /** Null: the text names no Ed25519 key. */

@@ -6,6 +6,7 @@ import { isName } from '../cluster/name.ts';
 import { LONGEST_TIMER_MS } from '../lib/clock.ts';
 import { readDuration } from '../lib/duration.ts';
 import type { Millis } from '../lib/ids.ts';
+import { type Endpoint, splitEndpoint } from '../linux/network/endpoint.ts';
 
 /** `200ms`, `2s`, `1.5s`, `2min`, `1h`, or a number of milliseconds; null when it is none of them. */
 export function parseDuration(value: unknown): Millis | null {
@@ -58,19 +59,12 @@ export const words = z
   .min(1)
   .refine(([first]) => first !== '', 'expected a first word that is not empty');
 
-export type Endpoint = { readonly host: string; readonly port: number };
-
-const ENDPOINT = /^(?:\[(?<six>[0-9a-fA-F:.]+)\]|(?<host>[^:[\]/\s]+)):(?<port>\d{1,5})$/;
-
 /** `host:port`, with an IPv6 literal in brackets. */
 export function parseEndpoint(value: unknown): Endpoint | null {
-  const groups = typeof value === 'string' ? ENDPOINT.exec(value)?.groups : undefined;
-  if (groups === undefined) return null;
-  const port = Number(groups['port']);
-  if (port < 1 || port > 65_535) return null;
-  const six = groups['six'];
-  if (six !== undefined) return isIPv6(six) ? { host: canonicalAddress(six), port } : null;
-  const host = groups['host'] ?? '';
+  const found = typeof value === 'string' ? splitEndpoint(value) : null;
+  if (found === null) return null;
+  const { host, port } = found;
+  if (isIPv6(host)) return { host: canonicalAddress(host), port };
   // Digits and dots that form no IPv4 address are a typo, not a host name.
   if (/^[\d.]+$/.test(host) && !isIPv4(host)) return null;
   return { host: host.toLowerCase(), port };

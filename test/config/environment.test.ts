@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { over, overridesOf } from '../../src/config/environment.ts';
+import { overridesOf } from '../../src/config/environment.ts';
 import { checkConfig } from '../../src/config/load.ts';
 import { VALID } from './fixture.ts';
 
@@ -11,7 +11,7 @@ describe('the environment', () => {
       HOLDFAST_SOCKET: '/run/h.sock',
       HOLDFAST_LOG_LEVEL: 'debug',
     };
-    const { config } = checkConfig('f.yaml', VALID, over({ node: 'node3' }, overridesOf(env)));
+    const { config } = checkConfig('f.yaml', VALID, overridesOf(env, { node: 'node3' }));
     expect(config).toMatchObject({
       node: 'node3',
       dataDirectory: '/srv/holdfast',

@@ -29,7 +29,7 @@ async function servedByAnother(than: string, limitMs = 20_000): Promise<string> 
   return cluster.serving() ?? '';
 }
 
-const nobodyServes = (limitMs = 20_000) => until(() => cluster.showing().length === 0, limitMs);
+const noNodeServes = (limitMs = 20_000) => until(() => cluster.showing().length === 0, limitMs);
 const answering = () => cluster.answering('g').map(({ name }) => name);
 const holds = (node: string) => cluster.machine(node).kernel?.holds('g') === true;
 
@@ -151,9 +151,9 @@ describe('a cluster of three', () => {
     await boot();
     cluster.machine('node2').powerOff();
     cluster.machine('node3').powerOff();
-    await nobodyServes();
+    await noNodeServes();
     await cluster.clock.advance(5_000);
-    await nobodyServes(1);
+    await noNodeServes(1);
     cluster.machine('node3').powerOn();
     await served();
   });
@@ -298,7 +298,7 @@ describe('things that happen at a bad moment', () => {
     await boot();
     const subject = { kind: 'group', group: 'g' } as const;
     submit({ kind: 'set-mode', subject, mode: 'standby', by: 't' });
-    await nobodyServes();
+    await noNodeServes();
     await cluster.clock.advance(500);
     submit({ kind: 'delete-group', group: 'g', by: 't' });
     await cluster.clock.advance(500);

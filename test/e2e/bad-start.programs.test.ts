@@ -166,7 +166,7 @@ describe('data of a newer release', () => {
     await refusedAs('DATA_FORMAT_UNKNOWN', `entry ${entry + 1}`, { data: 'same bytes' });
   });
 
-  test('of an older one are read by this one', async () => {
+  test('control: a directory that has only lost its note is read', async () => {
     await writeSoundLog(place);
     rmSync(join(logOf(place), 'FORMAT'));
     expect(await rememberedBy(place)).toEqual(SOUND);

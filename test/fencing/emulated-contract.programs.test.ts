@@ -5,7 +5,6 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, it } from 'vitest';
 import { toSocket } from '../../src/fencing/devices/emulated/address.ts';
 import { EmulatedDevice } from '../../src/fencing/devices/emulated/client.ts';
-import { HoldfastError } from '../../src/lib/error.ts';
 import { monotonicClock } from '../../src/linux/clock.ts';
 import { blank, FENCE_DEVICE_CONTRACT, type FenceLab } from '../tools/contract/fence-device.ts';
 import { suiteScratch } from '../tools/scratch.ts';
@@ -75,7 +74,7 @@ describe.each(['a Unix socket', 'loopback TCP'])('an emulated disk on %s', (wher
         await disks[who].writeBlock(1, Buffer.from(who), AbortSignal.timeout(10_000));
         return 'good';
       } catch (error) {
-        if (error instanceof HoldfastError && error.code === 'RESERVATION_CONFLICT') {
+        if (Object(error).code === 'RESERVATION_CONFLICT') {
           return 'reservation-conflict';
         }
         throw error;

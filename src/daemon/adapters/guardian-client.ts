@@ -14,6 +14,7 @@ import type {
 import type { AlarmClock } from '../../lib/clock.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
+import { parseJson } from '../../lib/json.ts';
 import { withDeadline } from '../../linux/deadline.ts';
 import { Gfs2 } from '../../linux/disk/gfs2.ts';
 import { suspendMount } from '../../linux/disk/gfs2-suspend.ts';
@@ -159,10 +160,6 @@ export class GuardianClient implements Guardian {
 }
 
 function parse(line: string): Answer | null {
-  try {
-    const value = JSON.parse(line);
-    return WORDS.includes(value?.kind) ? value : null;
-  } catch {
-    return null; // not JSON: told by the caller
-  }
+  const value = Object(parseJson(line));
+  return WORDS.includes(value.kind) ? value : null;
 }

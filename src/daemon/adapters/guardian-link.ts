@@ -13,6 +13,7 @@ import { needsFencedStorage } from '../../cluster/up-to.ts';
 import type { FromGuardian, RegisteredGroup } from '../../lease/guardian/messages.ts';
 import type { LeaseEnd } from '../../lease/node-lease.ts';
 import type { GroupId, NodeId } from '../../lib/ids.ts';
+import { parseJson } from '../../lib/json.ts';
 import { valuesAt } from '../../lib/map.ts';
 import type { Teardown } from '../../linux/teardown.ts';
 import { classOf } from '../../resources/manifests.ts';
@@ -68,8 +69,11 @@ export class GuardianLink {
     const { post } = this.#ports;
     switch (message.kind) {
       case 'ready':
-        for (const registered of message.inherited ?? [])
-          this.#inherited.set(registered.group, { ...registered, written: read(registered) });
+        for (const registered of message.inherited ?? []) {
+          // Another release may have written a format that this one cannot read.
+          const written = writtenSchema.safeParse(parseJson(registered.handover ?? '')).data;
+          this.#inherited.set(registered.group, { ...registered, written });
+        }
         break;
       case 'torn-down':
         post({ kind: 'torn-down', group: message.group, epoch: message.epoch });
@@ -213,14 +217,5 @@ export class GuardianLink {
   #find({ group, epoch }: Ownership): Guarded | undefined {
     const guarded = this.#guarded.get(group);
     return guarded?.context.epoch === epoch ? guarded : undefined;
-  }
-}
-
-/** Undefined: another release has written a format that this one cannot read. */
-function read({ handover = '' }: RegisteredGroup): Inherited['written'] {
-  try {
-    return writtenSchema.parse(JSON.parse(handover));
-  } catch {
-    return undefined;
   }
 }

@@ -6,20 +6,14 @@
  */
 
 import { applyEntry } from '../../cluster/apply.ts';
-import {
-  type Corrupt,
-  decodeEnvelope,
-  decodeState,
-  encodeState,
-  isNewerEntry,
-} from '../../cluster/codec.ts';
+import { type Corrupt, decodeEnvelope, decodeState, encodeState } from '../../cluster/codec.ts';
 import type { Command } from '../../cluster/command.ts';
 import { linesOf } from '../../cluster/history.ts';
 import { type ClusterState, emptyState, HISTORY_LIMIT } from '../../cluster/state.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Result } from '../../lib/result.ts';
-import type { Entry, Restored } from '../../raft/types.ts';
-import type { Context } from '../context.ts';
+import type { Entry } from '../../raft/types.ts';
+import { type Context, Part } from '../context.ts';
 import type { Effect } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
 
@@ -30,17 +24,16 @@ type ReplicaEvent = OfKind<Effect, 'committed' | 'restore'> | OfKind<NodeEvent, 
 /** Entries between two snapshots. */
 const COMPACT_EVERY = 2_000;
 
-export class Replica {
+export class Replica extends Part<keyof Node> {
   state: ClusterState = emptyState;
   appliedIndex = 0;
   appliedTerm = 0;
-  private readonly node: Node;
   private readonly compactEvery: number;
   private readonly historyLimit: number;
   private snapshotIndex = 0;
 
   constructor(node: Node, compactEvery = COMPACT_EVERY, historyLimit = HISTORY_LIMIT) {
-    this.node = node;
+    super(node);
     this.compactEvery = compactEvery;
     this.historyLimit = historyLimit;
   }
@@ -76,16 +69,6 @@ export class Replica {
     const history = linesOf(after, index);
     return [{ kind: 'applied', index, envelope, outcome, history, before, after }];
   }
-}
-
-/**
- * Refuses a log with entries of a newer release. They would stop the daemon later, while it serves.
- * @throws HoldfastError DATA_FORMAT_UNKNOWN
- */
-export function checkFormats({ entries }: Restored): void {
-  const newer = entries.find((entry) => entry.kind === 'command' && isNewerEntry(entry.data));
-  if (newer === undefined) return;
-  throw new HoldfastError('DATA_FORMAT_UNKNOWN', { index: newer.index, detail: 'a log entry' });
 }
 
 /** Leaves out an unreadable entry. That stops the daemon later, when the replica applies it. */

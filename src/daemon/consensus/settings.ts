@@ -9,7 +9,7 @@ import { groupCount } from '../../cluster/queries.ts';
 import { deriveTimeouts } from '../../cluster/timing.ts';
 import { piecesFor } from '../../detector/group-status.ts';
 import type { Millis } from '../../lib/ids.ts';
-import type { Context, DriverConfig } from '../context.ts';
+import { type Context, type DriverConfig, Part } from '../context.ts';
 import type { Effect } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
 
@@ -25,9 +25,8 @@ const LEADERLESS_MS = 5_000;
 /** Long enough for an operator to commit a longer lease. */
 const FALLBACK_MS = 60_000;
 
-export class Settings {
+export class Settings extends Part<keyof Node> {
   config: DriverConfig;
-  private readonly node: Node;
   private led = { term: 0, sinceMs: 0 };
   private leaderKnownMs: Millis;
   private fallbackUntilMs: Millis = -Infinity;
@@ -35,7 +34,7 @@ export class Settings {
   private inputs = '';
 
   constructor(node: Node, file: Omit<DriverConfig, 'timeouts'>, now: Millis) {
-    this.node = node;
+    super(node);
     this.config = { ...file, timeouts: deriveTimeouts(file.fileTimeouts) };
     this.leaderKnownMs = now;
   }

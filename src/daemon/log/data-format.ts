@@ -5,13 +5,14 @@
  * store compares the formats before it opens the database. A newer release reads older data. It notes its
  * own formats before it writes, and after that the older release refuses the directory.
  *
- * Entries and snapshots have their formats from `cluster/codec.ts`. A missing file means format 1.
+ * Entries and snapshots have their formats from `cluster/codec.ts`.
  */
 import { readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { z } from 'zod';
 import { FORMATS } from '../../cluster/codec.ts';
 import { HoldfastError } from '../../lib/error.ts';
+import { parseJson } from '../../lib/json.ts';
 import { fields } from '../../lib/schema.ts';
 import { syncPath, unusable } from './open-database.ts';
 
@@ -23,19 +24,19 @@ export type DataFormats = z.infer<typeof formatsSchema>;
 /** What this release writes, and the newest that it reads. */
 export const DATA_FORMATS: DataFormats = { store: 1, ...FORMATS };
 
-const FIRST: DataFormats = { store: 1, entry: 1, state: 1 };
 const NAME = 'FORMAT';
 const KINDS = ['store', 'entry', 'state'] as const;
 
 /**
- * The formats of what lies in `directory`. Reads one file, changes nothing.
+ * The formats of what lies in `directory`; null without the file. Reads one file, changes nothing.
  * @throws HoldfastError DATA_FORMAT_UNKNOWN where one is newer than in `reads`; DATABASE_CORRUPT
  */
 export async function checkDataFormats(
   directory: string,
   reads: DataFormats,
-): Promise<DataFormats> {
+): Promise<DataFormats | null> {
   const found = await readFormats(directory);
+  if (found === null) return null;
   const newer = KINDS.filter((kind) => found[kind] > reads[kind]);
   if (newer.length === 0) return found;
   const detail = newer.map((kind) => `${kind} ${found[kind]}, this release reads ${reads[kind]}`);
@@ -62,18 +63,12 @@ export async function raiseDataFormats(
   }
 }
 
-async function readFormats(directory: string): Promise<DataFormats> {
-  const path = join(directory, NAME);
-  let text: string;
-  try {
-    text = await readFile(path, 'utf8');
-  } catch (cause) {
-    if (cause instanceof Error && 'code' in cause && cause.code === 'ENOENT') return FIRST;
+async function readFormats(directory: string): Promise<DataFormats | null> {
+  const text = await readFile(join(directory, NAME), 'utf8').catch((cause) => {
+    if (cause.code === 'ENOENT') return null;
     throw unusable(directory, cause);
-  }
-  try {
-    return formatsSchema.parse(JSON.parse(text));
-  } catch {
-    throw new HoldfastError('DATABASE_CORRUPT', { directory, file: NAME, detail: 'no formats' });
-  }
+  });
+  const formats = text === null ? null : formatsSchema.safeParse(parseJson(text)).data;
+  if (formats !== undefined) return formats;
+  throw new HoldfastError('DATABASE_CORRUPT', { directory, file: NAME, detail: 'no formats' });
 }

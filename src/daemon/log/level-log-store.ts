@@ -120,11 +120,8 @@ export class LevelLogStore implements LogStore {
   }
 
   async load(): Promise<Restored> {
-    const stored = await this.#read(HARD_STATE);
-    const hardState =
-      stored === null
-        ? { term: 0, votedFor: null, commitIndex: 0 }
-        : unseal(HARD_STATE, stored, hardStateSchema);
+    const stored = await this.#readValue(HARD_STATE, hardStateSchema);
+    const hardState = stored ?? { term: 0, votedFor: null, commitIndex: 0 };
     const snapshot = await this.#readSnapshot();
     const entries = await this.#readEntries();
     const before = snapshot?.meta.index ?? 0;
@@ -235,8 +232,7 @@ export class LevelLogStore implements LogStore {
   async #openAnew(bounds: Bounds): Promise<void> {
     await this.#database.close();
     this.#database = await openDatabase(this.#directory);
-    const stored = await this.#read(BOUNDS);
-    const found = stored === null ? null : unseal(BOUNDS, stored, boundsSchema);
+    const found = await this.#readValue(BOUNDS, boundsSchema);
     const isKnown = [this.#durableBounds, bounds].some(
       ({ first, last }) => first === found?.first && last === found.last,
     );
@@ -246,11 +242,11 @@ export class LevelLogStore implements LogStore {
   /** Claims a new database for this node, or checks the owner of an old one. */
   async #identify(
     { clusterId, node, formats }: Required<LevelLogStoreOptions>,
-    found: DataFormats,
+    found: DataFormats | null,
   ): Promise<void> {
-    const stored = await this.#read(OWNER);
+    const owner = await this.#readValue(OWNER, ownerSchema);
     const bounds = await this.#read(BOUNDS);
-    if (stored === null) {
+    if (owner === null) {
       // A crash may have come between the creation of the database and its first batch.
       if (bounds !== null) throw this.#corrupt('the record of the owner is missing');
       // This also syncs the new directory and its parent.
@@ -258,7 +254,6 @@ export class LevelLogStore implements LogStore {
       await this.#own({ format: formats.store, clusterId, node });
       return;
     }
-    const owner = unseal(OWNER, stored, ownerSchema);
     const context = { directory: this.#directory, ...owner };
     if (owner.format > formats.store) throw new HoldfastError('DATA_FORMAT_UNKNOWN', context);
     if (owner.clusterId !== clusterId) throw new HoldfastError('DATA_OF_ANOTHER_CLUSTER', context);
@@ -275,14 +270,11 @@ export class LevelLogStore implements LogStore {
   }
 
   async #readSnapshot(): Promise<Restored['snapshot']> {
-    const meta = await this.#read(SNAPSHOT_META);
+    const meta = await this.#readValue(SNAPSHOT_META, snapshotMetaSchema);
     const state = await this.#read(SNAPSHOT_STATE);
     if (meta === null && state === null) return null;
     if (meta === null || state === null) throw this.#corrupt('half of the snapshot is missing');
-    return {
-      meta: unseal(SNAPSHOT_META, meta, snapshotMetaSchema),
-      state: unsealBytes(SNAPSHOT_STATE, state),
-    };
+    return { meta, state: unsealBytes(SNAPSHOT_STATE, state) };
   }
 
   async #readEntries(): Promise<readonly Entry[]> {
@@ -302,6 +294,11 @@ export class LevelLogStore implements LogStore {
       throw this.#corrupt(`${entries.length} entries instead of ${first} to ${last}`);
     }
     return entries;
+  }
+
+  async #readValue<T>(key: string, schema: z.ZodType<T>): Promise<T | null> {
+    const record = await this.#read(key);
+    return record && unseal(key, record, schema);
   }
 
   /** The bytes under `key`, or null. A read that fails is damage: the file is ours and is open. */

@@ -127,14 +127,10 @@ export class LogReserve {
     if (this.#isLaid || monotonicClock.now() < this.#restsUntilMs) return;
     if ((await this.#space()).freeBytes < 2 * this.#bytes) return;
     try {
-      const file = await open(this.#path, 'w', 0o600);
-      try {
-        for (let at = 0; at < this.#bytes; at += PIECE_BYTES) {
-          await file.writeFile(randomBytes(Math.min(PIECE_BYTES, this.#bytes - at)));
-          await file.datasync();
-        }
-      } finally {
-        await file.close();
+      await using file = await open(this.#path, 'w', 0o600);
+      for (let at = 0; at < this.#bytes; at += PIECE_BYTES) {
+        await file.writeFile(randomBytes(Math.min(PIECE_BYTES, this.#bytes - at)));
+        await file.datasync();
       }
       this.#isLaid = true;
     } catch {

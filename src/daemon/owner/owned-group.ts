@@ -30,7 +30,7 @@ import { classOf } from '../../resources/manifests.ts';
 import { GroupRun } from '../../resources/run/group-run.ts';
 import type { ActionEnd, RunEffect, RunEvent } from '../../resources/run/run-types.ts';
 import { timeThatSuffices, withTimeToStart } from '../../resources/run/start-time.ts';
-import type { Context } from '../context.ts';
+import { type Context, Part } from '../context.ts';
 import { type Effect, type GroupContext, log, report } from '../effects.ts';
 import type { NodeEvent, OfKind, Ownership, OwnershipEvent } from '../events.ts';
 import { judgeAdoption } from './adoption.ts';
@@ -57,7 +57,7 @@ const QUICK_RESTART_MS: Millis = 200;
 /** One lost frame must not end the wait for an owner that has just answered. */
 const PROBES_AFTER_AN_ANSWER = 3;
 
-export class OwnedGroup {
+export class OwnedGroup extends Part<keyof Node> {
   readonly run: GroupRun;
   /** What heartbeats say about the resources. */
   resourceReport: ResourceReport = {};
@@ -67,7 +67,6 @@ export class OwnedGroup {
   private readonly raised = new Map<string, Millis>();
   /** How long a start needed that would have failed with its configured timeout. */
   private readonly neededMs = new Map<string, Millis>();
-  private readonly node: Node;
   private readonly ownership: Ownership;
   private readonly context: GroupContext;
   private readonly effects: Effect[] = [];
@@ -88,8 +87,8 @@ export class OwnedGroup {
 
   /** `inherited` says what the replica of a new daemon does not know yet. */
   constructor(node: Node, group: GroupState, now: Millis, inherited?: Handover) {
+    super(node);
     const { config, incarnation, bootId } = node;
-    this.node = node;
     this.ownership = { group: group.definition.group, epoch: group.epoch };
     const configured = contextOf(node, group);
     const resources = withTimeToStart(configured.resources, group);

@@ -8,7 +8,7 @@ import type { GroupStatus, GroupStatusSource } from '../../detector/group-status
 import type { Heartbeat, LocalGroup } from '../../detector/heartbeat.ts';
 import { isHeardBy, type View, withSelf } from '../../detector/view.ts';
 import type { GroupId, Millis, NodeId } from '../../lib/ids.ts';
-import type { Context } from '../context.ts';
+import { type Context, Part } from '../context.ts';
 import { type Effect, log } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
 
@@ -21,9 +21,8 @@ const NEW_FOR_MS: Millis = 5_000;
 /** So many fit into a frame that a third node relays. */
 const MOST_STALLED = 8;
 
-export class Detection {
+export class Detection extends Part<keyof Node> {
   nextDeadlineMs: Millis = 0;
-  private readonly node: Node;
   private readonly detector: FailureDetector;
   private readonly startedMs: Millis;
   /** The last delay of the event loop. Heartbeats report it for two intervals. */
@@ -32,8 +31,8 @@ export class Detection {
   private readonly stalled = new Map<NodeId, { groups: readonly LocalGroup[]; untilMs: Millis }>();
 
   constructor(node: Node, now: Millis) {
+    super(node);
     const { node: self, interconnects, timeouts } = node.config;
-    this.node = node;
     this.startedMs = now;
     this.detector = new FailureDetector({ ...timeouts, self, interconnects }, now);
   }

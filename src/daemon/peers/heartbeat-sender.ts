@@ -9,7 +9,7 @@ import { soonMs } from '../../cluster/timing.ts';
 import { GroupStatusSender } from '../../detector/group-status.ts';
 import type { Millis } from '../../lib/ids.ts';
 import type { Random } from '../../lib/random.ts';
-import type { Context } from '../context.ts';
+import { type Context, Part } from '../context.ts';
 import type { Effect } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
 
@@ -25,15 +25,14 @@ type SenderEvent =
 /** Jitter shortens the interval by up to an eighth. BFD allows a quarter (RFC 5880 §6.8.7). */
 const JITTER_DIVISOR = 8;
 
-export class HeartbeatSender {
+export class HeartbeatSender extends Part<keyof Node> {
   nextDeadlineMs: Millis = 0;
-  private readonly node: Node;
   private readonly random: Random;
   private readonly groupStatus = new GroupStatusSender();
   private sequence = 0;
 
   constructor(node: Node, random: Random) {
-    this.node = node;
+    super(node);
     this.random = random;
   }
 

@@ -10,7 +10,7 @@ import type { NodeId } from '../../lib/ids.ts';
 import type { Guests } from '../../mesh/mesh.ts';
 import { isMember, membersOf, votersOf } from '../../raft/configuration.ts';
 import type { Configuration } from '../../raft/types.ts';
-import type { Context } from '../context.ts';
+import { type Context, Part } from '../context.ts';
 import { type Effect, log } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
 import { admitted, isNewcomer } from './admission.ts';
@@ -19,12 +19,11 @@ type Node = Context<'config' | 'replica' | 'raft'>;
 
 const OWN_FAULTS = ['PORT_IN_USE', 'ADDRESS_NOT_LOCAL', 'LISTEN_FAILED'];
 
-export class Members {
+export class Members extends Part<keyof Node> {
   all: readonly Member[] = [];
   peers: readonly NodeId[] = [];
   /** What the replica says about this node's name is about an earlier machine, if about any. */
   isNewcomer = false;
-  private readonly node: Node;
   /** The members that the log on the disk admits, committed or not. */
   private readonly logged: readonly Member[];
   /** The inputs from which `all` was computed. */
@@ -34,7 +33,7 @@ export class Members {
   private isRefused = false;
 
   constructor(node: Node, logged: readonly Member[]) {
-    this.node = node;
+    super(node);
     this.logged = logged;
   }
 

@@ -15,7 +15,7 @@ import type { LogWatermark } from '../../detector/heartbeat.ts';
 import { problem } from '../../lib/error.ts';
 import type { Millis, NodeId } from '../../lib/ids.ts';
 import type { Persist, RaftMessage } from '../../raft/types.ts';
-import type { Context } from '../context.ts';
+import { type Context, Part } from '../context.ts';
 import type { Output } from '../effects.ts';
 import { type Effect, log } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
@@ -54,8 +54,7 @@ const ELECTING: readonly RaftMessage['kind'][] = [
   'timeout-now',
 ];
 
-export class RollbackGuard {
-  private readonly node: Node;
+export class RollbackGuard extends Part<keyof Node> {
   private readonly peerId: string;
   /** Of the peers, by peer id. A replaced member has a new key, and so begins without a watermark. */
   private readonly watermarks: Map<string, LogWatermark>;
@@ -74,7 +73,7 @@ export class RollbackGuard {
   private readonly outdated = new Map<NodeId, number>();
 
   constructor(node: Node, { peerId, found }: StoredWatermarks, began: Place) {
-    this.node = node;
+    super(node);
     this.peerId = peerId;
     this.watermarks = new Map(found.map((watermark) => [watermark.peerId, watermark]));
     this.began = began;

@@ -14,7 +14,7 @@ import type { Millis } from '../../lib/ids.ts';
 import { missingRoute } from '../../volume/lock-routes.ts';
 import { type MemberEffect, type MemberEvent, MemberRun } from '../../volume/member-run.ts';
 import type { Mount, Warning } from '../../volume/port.ts';
-import type { Context } from '../context.ts';
+import { type Context, Part } from '../context.ts';
 import { type Effect, log, report, type VolumeCall } from '../effects.ts';
 import type { DeadlineSource, NodeEvent, OfKind } from '../events.ts';
 
@@ -34,11 +34,10 @@ const ROUTE_LIMIT_MS: Millis = 10_000;
 /** A path that flaps must not fill the history. */
 const WARNING_EVERY_MS: Millis = 30_000;
 
-export class Membership {
+export class Membership extends Part<keyof Node> {
   readonly run: MemberRun;
   /** The last defence got no answer in time. */
   isSlow = false;
-  private readonly node: Node;
   private readonly mount: Mount;
   private mustLeave = false;
   /** The requests for the node's lease name this epoch. */
@@ -60,7 +59,7 @@ export class Membership {
   private readonly effects: Effect[] = [];
 
   constructor(node: Node, mount: Mount, phase: 'joining' | 'adopting' | 'expelled') {
-    this.node = node;
+    super(node);
     this.mount = mount;
     this.run = new MemberRun(mount.epoch, phase);
   }

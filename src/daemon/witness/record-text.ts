@@ -1,5 +1,6 @@
 /** A witness's record as text. Equal records give equal texts, because a store compares the texts. */
 import { HoldfastError } from '../../lib/error.ts';
+import { parseJson } from '../../lib/json.ts';
 import { conform } from '../../lib/schema.ts';
 import { recordSchema, type WitnessRecord } from '../../raft/witness/record.ts';
 
@@ -22,11 +23,7 @@ export function recordText(record: WitnessRecord | null): string {
 /** @throws HoldfastError WITNESS_FOREIGN */
 export function parseRecord(text: string): WitnessRecord | null {
   if (text === '') return null;
-  try {
-    const read = conform(recordSchema, JSON.parse(text), 'record');
-    if (read.ok && recordText(read.value) === text) return read.value;
-  } catch {
-    // A text that is no JSON is no record either.
-  }
+  const read = conform(recordSchema, parseJson(text), 'record');
+  if (read.ok && recordText(read.value) === text) return read.value;
   throw new HoldfastError('WITNESS_FOREIGN', { detail: 'it holds a text that is no record' });
 }

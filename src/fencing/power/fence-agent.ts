@@ -3,12 +3,10 @@
  * appears in the process list. Reference: FenceAgentAPI.md of ClusterLabs/fence-agents.
  */
 
-import { join } from 'node:path';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { hideValues } from '../../lib/secrets.ts';
-import { access, constants } from '../../linux/files.ts';
-import { commandEnvironment, run } from '../../linux/process/run.ts';
+import { run } from '../../linux/process/run.ts';
 
 export type PowerDevice = {
   /** `fence_ipmilan`, or an absolute path. */
@@ -54,18 +52,6 @@ export async function askAgent(
     }
     return { status: null, said: error.code };
   }
-}
-
-/** Is there such a program on this node? It is not started: a preflight check asks every second. */
-export async function isInstalled(program: string): Promise<boolean> {
-  const places = program.includes('/')
-    ? [program]
-    : (commandEnvironment()['PATH'] ?? '').split(':').map((place) => join(place, program));
-  const found = places.map(async (place) => {
-    await access(place, constants.X_OK);
-    return true;
-  });
-  return await Promise.any(found).catch(() => false); // none of the places has it
 }
 
 function lastLine(text: string): string {

@@ -6,16 +6,12 @@
  * Reference: SPC-4 §5.13.11.2.
  */
 import { HoldfastError } from '../../lib/error.ts';
-import type { ReservationKey, ReservationType } from '../fence-device.ts';
+import type { ReservationKey } from '../fence-device.ts';
 import { SHARED_TYPE } from '../protocol/registrants.ts';
-import { holdingOn, keysOn, preempt, register, runTalk, take } from './talk.ts';
+import { type Holding, holdingOn, keysOn, preempt, register, runTalk, take } from './talk.ts';
 import type { Initiator, Talk } from './words.ts';
 
-export type OnDisk = {
-  readonly keys: readonly ReservationKey[];
-  readonly holder: ReservationKey | null;
-  readonly type: ReservationType | null;
-};
+export type OnDisk = Holding & { readonly keys: readonly ReservationKey[] };
 
 /** A node may register while the keys are being removed. */
 const MAX_ROUNDS = 5;

@@ -8,7 +8,7 @@ const MAX_WRITES = 20_000;
 
 export class WriteStream {
   readonly #writers: readonly Promise<Answer>[];
-  readonly #first: Promise<Answer>;
+  readonly #first = Promise.withResolvers<Answer>();
   readonly #close: () => Promise<unknown>;
   #good = 0;
   #ending = false;
@@ -16,16 +16,12 @@ export class WriteStream {
   /** Calls each of `writes` in a loop. `close` frees their devices. */
   constructor(writes: readonly (() => Promise<Answer>)[], close: () => Promise<unknown>) {
     this.#close = close;
-    let begun: (answer: Answer) => void = () => {};
-    this.#first = new Promise((resolve) => {
-      begun = resolve;
-    });
-    this.#writers = writes.map((write) => this.#repeat(write, begun));
+    this.#writers = writes.map((write) => this.#repeat(write));
   }
 
   /** `good` when the first write is done; else what it was answered. */
   begun(): Promise<Answer> {
-    return this.#first;
+    return this.#first.promise;
   }
 
   /** Stops each writer after its current write. */
@@ -37,16 +33,16 @@ export class WriteStream {
     return { kind: 'writes', good: this.#good, last: refused?.kind ?? 'good' };
   }
 
-  async #repeat(write: () => Promise<Answer>, begun: (answer: Answer) => void): Promise<Answer> {
+  async #repeat(write: () => Promise<Answer>): Promise<Answer> {
     for (let count = 0; count < MAX_WRITES; count += 1) {
       const answer = await write();
       if (answer.kind === 'unit-attention' || answer.kind === 'busy') continue;
-      begun(answer);
+      this.#first.resolve(answer);
       if (answer.kind !== 'good') return answer;
       this.#good += 1;
       if (this.#ending) break;
     }
-    begun({ kind: 'busy' });
+    this.#first.resolve({ kind: 'busy' });
     return { kind: 'good' };
   }
 }

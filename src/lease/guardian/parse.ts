@@ -2,6 +2,7 @@
  * Checks the lines that the daemon sends. Both processes are of one version, so a line that does not fit means a broken
  * daemon. The checks use no schema library: the guardian has to stay small.
  */
+import { parseJson } from '../../lib/json.ts';
 import type { Teardown } from '../../linux/teardown.ts';
 import type { RegisteredVolume, ToGuardian } from './messages.ts';
 
@@ -82,10 +83,6 @@ const isMessage = oneOf<ToGuardian | RegisteredVolume>({
 
 /** Returns null if the line is not a message. */
 export function parseMessage(line: string): ToGuardian | RegisteredVolume | null {
-  try {
-    const value: unknown = JSON.parse(line);
-    return isMessage(value) ? (value as ToGuardian | RegisteredVolume) : null;
-  } catch {
-    return null;
-  }
+  const value = parseJson(line);
+  return isMessage(value) ? (value as ToGuardian | RegisteredVolume) : null;
 }

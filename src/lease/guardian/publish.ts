@@ -6,6 +6,7 @@ import { createSocket } from 'node:dgram';
 import { isIPv6 } from 'node:net';
 import type { Clock } from '../../lib/clock.ts';
 import type { Millis } from '../../lib/ids.ts';
+import { splitEndpoint } from '../../linux/network/endpoint.ts';
 import type { GuardianEvidence } from './messages.ts';
 
 /** Pauses before each sending. */
@@ -18,7 +19,7 @@ export async function publish(
   { clock, log }: { readonly clock: Clock; readonly log: (line: string) => void },
 ): Promise<void> {
   const datagram = Buffer.from(JSON.stringify(evidence));
-  const targets = to.flatMap((target) => parseTarget(target) ?? []);
+  const targets = to.flatMap((target) => splitEndpoint(target) ?? []);
   if (targets.length < to.length) log(`unreadable targets among ${to.join(' ')}`);
   const sockets = { 4: createSocket('udp4'), 6: createSocket('udp6') };
   for (const socket of Object.values(sockets)) {
@@ -38,11 +39,4 @@ export async function publish(
   } finally {
     for (const socket of Object.values(sockets)) socket.close();
   }
-}
-
-/** `192.0.2.1:7400`, `[2001:db8::1]:7400` or `name:7400`. */
-function parseTarget(target: string): { readonly host: string; readonly port: number } | null {
-  const found = /^(?:\[([^\]]+)\]|([^:]+)):(\d{1,5})$/.exec(target);
-  const host = found?.[1] ?? found?.[2];
-  return host === undefined ? null : { host, port: Number(found?.[3]) };
 }

@@ -1,6 +1,7 @@
 /** Runs the steps of a teardown: first those that the proof waits for, and then the rest. */
-import { type Clock, WITHDRAWN } from '../../lib/clock.ts';
+import type { Clock } from '../../lib/clock.ts';
 import type { Millis } from '../../lib/ids.ts';
+import { withDeadline } from '../../linux/deadline.ts';
 import type { Teardown } from '../../linux/teardown.ts';
 
 type UndoFailure = { readonly item: Teardown; readonly reason: string };
@@ -78,13 +79,8 @@ async function undoInOrder(
     const first = undo(item);
     ends.push(repeat(item, first));
     const tried = first.catch(() => {}); // `repeat` sees the failure.
-    await (timeOf(item) > NEXT_STEP_AFTER_MS ? briefly(tried, clock) : tried);
+    const briefly = { clock, timeoutMs: NEXT_STEP_AFTER_MS, work: () => tried, late: () => {} };
+    await (timeOf(item) > NEXT_STEP_AFTER_MS ? withDeadline(briefly) : tried);
   }
   return (await Promise.all(ends)).flat();
-}
-
-async function briefly(step: Promise<void>, clock: Clock): Promise<void> {
-  const wait = new AbortController();
-  void step.then(() => wait.abort(WITHDRAWN));
-  await clock.after(NEXT_STEP_AFTER_MS, wait.signal).catch(() => {}); // The step has ended.
 }

@@ -12,8 +12,7 @@ import { basename } from 'node:path';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { abortable } from '../deadline.ts';
-import { type FileHandle, open, readdir, readFile, readlink } from '../files.ts';
-import { parseMountInfo } from '../mounts.ts';
+import { type FileHandle, open, readdir, readFile } from '../files.ts';
 import { retryAfterForks } from '../process/pending-forks.ts';
 import { SingleFlight } from '../single-flight.ts';
 import { namesIn, textOf } from './kernel-files.ts';
@@ -213,26 +212,6 @@ async function openAlone(path: string): Promise<FileHandle | null> {
     if (cause.code === 'EBUSY') return null;
     throw new HoldfastError('DISK_PATHS_LOST', { device: path }, { cause });
   });
-}
-
-/** Where the disk or a partition is mounted, in any mount namespace that a process lives in. */
-export async function mountsEverywhere(device: BlockDevice): Promise<readonly string[]> {
-  const names = [device.name, ...partitions(device.name)];
-  const numbers = new Set(names.map(numberOf));
-  const sources = new Set(names.map((name) => `/dev/${name}`));
-  const seen = new Set<string>();
-  const found = new Set<string>();
-  for (const pid of processes()) {
-    const namespace = await readlink(`/proc/${pid}/ns/mnt`).catch(() => null);
-    if (namespace === null || seen.has(namespace)) continue;
-    seen.add(namespace);
-    const table = await readFile(`/proc/${pid}/mountinfo`, 'utf8').catch(() => '');
-    for (const mount of parseMountInfo(table)) {
-      // Btrfs shows an anonymous device number and names the disk only as its source.
-      if (numbers.has(mount.device) || sources.has(mount.source)) found.add(mount.directory);
-    }
-  }
-  return [...found];
 }
 
 /** Device mapper, RAID and loop devices that lie on the disk or a partition of it. */

@@ -1,5 +1,13 @@
 /** Tells an operator what keeps a stack of devices in use. */
-import { findBlockDevice, holdersOf, mountsEverywhere } from './block-device.ts';
+import { Slices } from '../process/slices.ts';
+import {
+  type BlockDevice,
+  findBlockDevice,
+  holdersOf,
+  numberOf,
+  partitions,
+} from './block-device.ts';
+import { livingNamespaces } from './filesystem-holders.ts';
 import { textOf } from './kernel-files.ts';
 import { rawWriters } from './raw-writers.ts';
 
@@ -20,4 +28,15 @@ export function describeHolders(names: readonly string[]): Promise<readonly stri
       return users.length === 0 ? known : `${known} (used by ${users.join(', ')})`;
     }),
   );
+}
+
+/** Where the disk or a partition is mounted, in any mount namespace that a process lives in. */
+export async function mountsEverywhere({ name }: BlockDevice): Promise<readonly string[]> {
+  // Btrfs shows an anonymous device number and names the disk only as its source.
+  const marks = [name, ...partitions(name)].flatMap((one) => [numberOf(one), `/dev/${one}`]);
+  const all = [...(await livingNamespaces(new Slices())).values()].flatMap(({ mounts }) => mounts);
+  const found = all.filter(
+    ({ device, source }) => marks.includes(device) || marks.includes(source),
+  );
+  return [...new Set(found.map(({ directory }) => directory))];
 }

@@ -212,7 +212,7 @@ export class FilesystemHolders {
 const OWN = linkOf('/proc/self/ns/mnt');
 
 /** By the kernel's name. Threads count, too: each may have a namespace of its own. */
-async function livingNamespaces(slices: Slices): Promise<ReadonlyMap<string, Namespace>> {
+export async function livingNamespaces(slices: Slices): Promise<ReadonlyMap<string, Namespace>> {
   const found = new Map<string, Namespace>([[OWN, { file: null, mounts: mounts() }]]);
   const partly = new Set<string>();
   for (const pid of processes()) {

@@ -90,10 +90,7 @@ export class SgDevice {
     const result = await this.#queue.run({ signal, isRead: command.inLength > 0 }, async () => {
       await this.#fd;
       if (this.#closed || signal.aborted) return this.#closed ? REFUSED : NOT_SENT;
-      const data = Buffer.alloc(Math.max(1, command.inLength));
-      if (command.out !== null)
-        return await this.#submit(command, Buffer.from(command.out), 'out', signal);
-      return await this.#submit(command, data, command.inLength > 0 ? 'in' : 'none', signal);
+      return await this.#submit(command, signal);
     });
     return result ?? NOT_SENT;
   }
@@ -128,22 +125,18 @@ export class SgDevice {
     await closeInThreadPool(await this.#fd);
   }
 
-  async #submit(
-    command: ScsiCommand,
-    data: Buffer,
-    direction: keyof typeof DIRECTION,
-    signal: AbortSignal,
-  ): Promise<ScsiResult> {
+  async #submit(command: ScsiCommand, signal: AbortSignal): Promise<ScsiResult> {
+    const direction = command.out !== null ? 'out' : command.inLength > 0 ? 'in' : 'none';
+    const data = command.out === null ? Buffer.alloc(command.inLength) : Buffer.from(command.out);
     const cdb = Buffer.from(command.cdb);
     const sense = Buffer.alloc(SENSE_BYTES);
-    const length = direction === 'none' ? 0 : data.length;
     const header = Buffer.alloc(HEADER_BYTES);
     header.writeInt32LE('S'.charCodeAt(0), 0);
     header.writeInt32LE(DIRECTION[direction], 4);
     header.writeUInt8(cdb.length, 8);
     header.writeUInt8(SENSE_BYTES, 9);
-    header.writeUInt32LE(length, 12);
-    header.writeBigUInt64LE(length === 0 ? 0n : addressOf(data), 16);
+    header.writeUInt32LE(data.length, 12);
+    header.writeBigUInt64LE(data.length === 0 ? 0n : addressOf(data), 16);
     header.writeBigUInt64LE(addressOf(cdb), 24);
     header.writeBigUInt64LE(addressOf(sense), 32);
     header.writeUInt32LE(command.timeoutMs ?? KERNEL_TIMEOUT_MS, 40);

@@ -51,16 +51,12 @@ export async function checkSecretFile(path: string): Promise<void> {
 }
 
 async function textIn(path: string): Promise<string> {
-  const file = await open(path, FLAGS);
-  try {
-    const facts = await file.stat();
-    refuseExposed(path, facts);
-    if (facts.isFile() && facts.size <= MAX_TEXT_BYTES) return await file.readFile('utf8');
-    const detail = `expected a file of at most ${MAX_TEXT_BYTES} bytes`;
-    throw new HoldfastError('SECRET_FILE_UNREADABLE', { path, detail });
-  } finally {
-    await file.close();
-  }
+  await using file = await open(path, FLAGS);
+  const facts = await file.stat();
+  refuseExposed(path, facts);
+  if (facts.isFile() && facts.size <= MAX_TEXT_BYTES) return await file.readFile('utf8');
+  const detail = `expected a file of at most ${MAX_TEXT_BYTES} bytes`;
+  throw new HoldfastError('SECRET_FILE_UNREADABLE', { path, detail });
 }
 
 function refuse(path: string, cause: unknown): never {

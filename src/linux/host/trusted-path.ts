@@ -54,16 +54,12 @@ export async function withPinned<T>(
   directory: string,
   work: (path: string) => Promise<T>,
 ): Promise<T> {
-  const held = await open(directory, constants.O_DIRECTORY);
-  try {
-    const link = `/proc/${process.pid}/fd/${held.fd}`;
-    const found = await readlink(link);
-    if (found !== directory) throw new HoldfastError('PATH_NOT_TRUSTED', { directory, found });
-    // As a part of a path the link is followed in any case.
-    return await work(`${link}/.`);
-  } finally {
-    await held.close();
-  }
+  await using held = await open(directory, constants.O_DIRECTORY);
+  const link = `/proc/${process.pid}/fd/${held.fd}`;
+  const found = await readlink(link);
+  if (found !== directory) throw new HoldfastError('PATH_NOT_TRUSTED', { directory, found });
+  // As a part of a path the link is followed in any case.
+  return await work(`${link}/.`);
 }
 
 function partsOf(path: string): string[] {

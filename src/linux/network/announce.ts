@@ -15,7 +15,6 @@ import { type Address, parseAddress } from './address.ts';
 import {
   announcements,
   claimant,
-  duplicateProbe,
   ETHERTYPE_ARP,
   ETHERTYPE_IPV6,
   neighbourQuestion,
@@ -66,10 +65,7 @@ export async function probeDuplicate(
   address: string,
   options: Bound,
 ): Promise<string | null> {
-  const parsed = parseAddress(address);
-  const through = await link(device);
-  const question = duplicateProbe(macBytes(through.mac), parsed);
-  return await askWire(through, question, parsed, options);
+  return await askWire(device, options, parseAddress(address));
 }
 
 /**
@@ -82,23 +78,21 @@ export async function probeNeighbour(
   { own, neighbour }: { readonly own: string; readonly neighbour: string },
   options: Listening,
 ): Promise<string | null> {
-  const [from, to] = [parseAddress(own), parseAddress(neighbour)];
-  const through = await link(device);
-  const question = neighbourQuestion(macBytes(through.mac), from, to);
-  return await askWire(through, question, to, options);
+  return await askWire(device, options, parseAddress(neighbour), parseAddress(own));
 }
 
 /** Sends the question, and reads frames until another host claims the address. */
 async function askWire(
-  through: Link,
-  question: Buffer,
-  wanted: Address,
+  device: string,
   options: Listening,
+  wanted: Address,
+  own?: Address,
 ): Promise<string | null> {
+  const through = await link(device);
   const mac = macBytes(through.mac);
   const fd = open(through, wanted.family === 4 ? ETHERTYPE_ARP : ETHERTYPE_IPV6);
   try {
-    transmit(fd, question, through);
+    transmit(fd, neighbourQuestion(mac, wanted, own), through);
     const untilMs = options.clock.now() + options.timeoutMs;
     while (options.clock.now() < untilMs) {
       await options.clock.after(LOOK_EVERY_MS, options.signal);

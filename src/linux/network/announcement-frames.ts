@@ -41,16 +41,11 @@ export function presence(mac: Uint8Array): Buffer {
   return arp(fields, ETHERTYPE_RARP);
 }
 
-/** Only a holder of the address answers this probe. It changes no neighbour table. */
-export function duplicateProbe(mac: Uint8Array, address: Address): Buffer {
-  if (address.family === 6) return neighbourSolicitation(mac, address);
-  return arp({ operation: ARP_REQUEST, mac, sender: new Uint8Array(4), target: address.bytes });
-}
-
-/** "Who has `target`? Tell me": the everyday question of a neighbour, in the name of `own`. */
-export function neighbourQuestion(mac: Uint8Array, own: Address, target: Address): Buffer {
-  if (own.family === 6) return neighbourSolicitation(mac, target, own);
-  return arp({ operation: ARP_REQUEST, mac, sender: own.bytes, target: target.bytes });
+/** "Who has `target`? Tell me", in the name of `own`. Without `own` it is a probe, which changes no neighbour table. */
+export function neighbourQuestion(mac: Uint8Array, target: Address, own?: Address): Buffer {
+  if ((own ?? target).family === 6) return neighbourSolicitation(mac, target, own);
+  const sender = own?.bytes ?? new Uint8Array(4);
+  return arp({ operation: ARP_REQUEST, mac, sender, target: target.bytes });
 }
 
 /** The MAC address that speaks for `address` in this frame, or null when the frame is about others. */

@@ -405,7 +405,10 @@ function decodeLink(message: Buffer): Link {
   };
 }
 
-function accept(answer: NetlinkAnswer, context: Readonly<Record<string, unknown>>): NetlinkAnswer {
+export function accept(
+  answer: NetlinkAnswer,
+  context: Readonly<Record<string, unknown>>,
+): NetlinkAnswer {
   if (answer.refusal === null) return answer;
   if (answer.refusal === 'ENODEV') throw new HoldfastError('DEVICE_NOT_FOUND', context);
   throw new HoldfastError('NETWORK_CHANGE_REFUSED', { ...context, reason: answer.refusal });

@@ -90,11 +90,19 @@ export class PacketFilter {
    */
   async open(addresses: readonly string[], untilMs: Millis): Promise<boolean> {
     if (addresses.length === 0) return false;
-    const isOpen = await this.#openUntil(untilMs, addresses.length, (ms) =>
-      this.#write(addresses, ms),
-    );
-    if (!isOpen) await this.block(addresses);
-    return isOpen;
+    const expectedMs = Math.floor(addresses.length * MARGIN_PER_ADDRESS_MS);
+    let marginMs = expectedMs;
+    for (let attempt = 0; attempt < OPEN_ATTEMPTS; attempt += 1) {
+      const beganMs = this.#clock.now();
+      const timeoutMs = Math.floor(untilMs - beganMs - marginMs);
+      if (timeoutMs < 1) break;
+      await this.#write(addresses, timeoutMs);
+      const tookMs = this.#clock.now() - beganMs;
+      if (tookMs <= marginMs + OVERSHOOT_MS) return true;
+      marginMs = tookMs + expectedMs;
+    }
+    await this.block(addresses);
+    return false;
   }
 
   /** Renews only the gate if the kernel still has this list. */
@@ -105,26 +113,6 @@ export class PacketFilter {
     if (list === this.#listed && (await this.#nftables().apply(renewal.join('\n'))).ok) return;
     await this.#tend(addresses, (_, all) => [...listing(place, all), ...renewal]);
     this.#listed = list;
-  }
-
-  /** Repeats `write` until its timeout ends in time. `changed`: how many addresses it may write. */
-  async #openUntil(
-    untilMs: Millis,
-    changed: number,
-    write: (timeoutMs: Millis) => Promise<void>,
-  ): Promise<boolean> {
-    const expectedMs = Math.floor(changed * MARGIN_PER_ADDRESS_MS);
-    let marginMs = expectedMs;
-    for (let attempt = 0; attempt < OPEN_ATTEMPTS; attempt += 1) {
-      const beganMs = this.#clock.now();
-      const timeoutMs = Math.floor(untilMs - beganMs - marginMs);
-      if (timeoutMs < 1) break;
-      await write(timeoutMs);
-      const tookMs = this.#clock.now() - beganMs;
-      if (tookMs <= marginMs + OVERSHOOT_MS) return true;
-      marginMs = tookMs + expectedMs;
-    }
-    return false;
   }
 
   /**

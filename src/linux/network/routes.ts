@@ -4,10 +4,9 @@
  *
  * Reference: rtnetlink(7), ip-route(8) "prepend".
  */
-import { HoldfastError } from '../../lib/error.ts';
 import { familyNumber, parseAddress } from './address.ts';
 import { ask, attribute, attributes, NLM_F_CREATE, NLM_F_DUMP, uint32 } from './netlink.ts';
-import { findLink, link } from './network.ts';
+import { accept, findLink, link } from './network.ts';
 import {
   encodeRoute,
   MAIN_TABLE,
@@ -48,8 +47,7 @@ export async function addRoute(route: Route): Promise<void> {
   };
   const scope = route.gateway === null ? 'link' : 'universe';
   const body = encodeRoute(complete, { index, scope, protocol: 'resource' });
-  const { refusal } = await ask({ type: RTM_NEWROUTE, flags: NLM_F_CREATE, body });
-  if (refusal !== null) refuse(route, refusal);
+  accept(await ask({ type: RTM_NEWROUTE, flags: NLM_F_CREATE, body }), route);
 }
 
 /**
@@ -79,8 +77,8 @@ export async function deleteRoute(route: Route): Promise<void> {
   if (found === null) return;
   const { index } = found;
   const body = encodeRoute(route, { index, scope: 'nowhere', protocol: 'resource' });
-  const { refusal } = await ask({ type: RTM_DELROUTE, flags: 0, body });
-  if (refusal !== null && refusal !== 'ESRCH' && refusal !== 'ENODEV') refuse(route, refusal);
+  const answer = await ask({ type: RTM_DELROUTE, flags: 0, body });
+  if (answer.refusal !== 'ESRCH' && answer.refusal !== 'ENODEV') accept(answer, route);
 }
 
 export async function hasRoute(route: Route): Promise<boolean> {
@@ -89,8 +87,7 @@ export async function hasRoute(route: Route): Promise<boolean> {
   const destination = parseNetwork(route.destination);
   const body = Buffer.alloc(12);
   body.writeUInt8(familyNumber(destination), 0);
-  const { messages, refusal } = await ask({ type: RTM_GETROUTE, flags: NLM_F_DUMP, body });
-  if (refusal !== null) refuse(route, refusal);
+  const { messages } = accept(await ask({ type: RTM_GETROUTE, flags: NLM_F_DUMP, body }), route);
   const { source } = route;
   return messages.some((message) => {
     const values = attributes(message, 12);
@@ -108,8 +105,4 @@ export async function hasRoute(route: Route): Promise<boolean> {
       (source === null || values.get(RTA_PREFSRC)?.equals(parseAddress(source).bytes) === true)
     );
   });
-}
-
-function refuse(route: Route, reason: string): never {
-  throw new HoldfastError('NETWORK_CHANGE_REFUSED', { route: route.destination, reason });
 }

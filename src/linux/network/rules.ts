@@ -4,9 +4,9 @@
  *
  * Reference: ip-rule(8), linux/fib_rules.h.
  */
-import { HoldfastError } from '../../lib/error.ts';
 import { familyNumber } from './address.ts';
 import { ask, attribute, attributes, NLM_F_CREATE, NLM_F_DUMP, uint32 } from './netlink.ts';
+import { accept } from './network.ts';
 import { PROTOCOLS, parseNetwork } from './route-message.ts';
 
 const RTM_NEWRULE = 32;
@@ -31,24 +31,22 @@ export type Rule = {
 /** @throws HoldfastError NETWORK_CHANGE_REFUSED, as do the other functions */
 export async function addRule(rule: Rule): Promise<void> {
   if (await hasRule(rule)) return;
-  const { refusal } = await ask({ type: RTM_NEWRULE, flags: NLM_F_CREATE, body: encode(rule) });
-  if (refusal !== null) refuse(rule, refusal);
+  accept(await ask({ type: RTM_NEWRULE, flags: NLM_F_CREATE, body: encode(rule) }), rule);
 }
 
 export async function deleteRule(rule: Rule): Promise<void> {
   // The kernel takes a missing selector for a wildcard, so it may remove a narrower rule first. A repair restores that.
   while (await hasRule(rule)) {
-    const { refusal } = await ask({ type: RTM_DELRULE, flags: 0, body: encode(rule) });
-    if (refusal === 'ENOENT') return;
-    if (refusal !== null) refuse(rule, refusal);
+    const answer = await ask({ type: RTM_DELRULE, flags: 0, body: encode(rule) });
+    if (answer.refusal === 'ENOENT') return;
+    accept(answer, rule);
   }
 }
 
 export async function hasRule(rule: Rule): Promise<boolean> {
   const body = Buffer.alloc(HEADER_BYTES);
   body.writeUInt8(familyNumber(parseNetwork(rule.from)), 0);
-  const { messages, refusal } = await ask({ type: RTM_GETRULE, flags: NLM_F_DUMP, body });
-  if (refusal !== null) refuse(rule, refusal);
+  const { messages } = accept(await ask({ type: RTM_GETRULE, flags: NLM_F_DUMP, body }), rule);
   return messages.map(identityOf).includes(identityOf(encode(rule)));
 }
 
@@ -73,8 +71,4 @@ function encode({ from, to, mark, table, priority }: Rule): Buffer {
     attribute(FRA.priority, uint32(priority)),
     attribute(FRA.protocol, Buffer.of(PROTOCOLS.resource)),
   ]);
-}
-
-function refuse({ from, to }: Rule, reason: string): never {
-  throw new HoldfastError('NETWORK_CHANGE_REFUSED', { rule: `from ${from} to ${to}`, reason });
 }

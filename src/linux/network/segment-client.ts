@@ -1,9 +1,10 @@
 /** The client of the demo's emulated network segment: one line of JSON in each direction. */
-import { createConnection, type Socket } from 'node:net';
+import { createConnection } from 'node:net';
 import { addAbortSignal } from 'node:stream';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Bound } from '../deadline.ts';
 import { lines } from '../lines.ts';
+import { splitEndpoint } from './endpoint.ts';
 
 export type SegmentRequest =
   /** Like a gratuitous ARP: from now on the address's traffic goes to `target` (`host:port`). */
@@ -34,7 +35,7 @@ export async function askSegment(
   { timeoutMs, signal }: Omit<Bound, 'clock'>,
 ): Promise<SegmentReply> {
   signal?.throwIfAborted();
-  const connection = connect(segment);
+  const connection = createConnection(splitEndpoint(segment) ?? { path: segment });
   if (signal !== undefined) addAbortSignal(signal, connection);
   connection.setTimeout(timeoutMs, () =>
     connection.destroy(new HoldfastError('ACTION_TIMED_OUT', { timeoutMs })),
@@ -53,11 +54,4 @@ export async function askSegment(
     throw new HoldfastError('SEGMENT_UNREACHABLE', { segment, reason, errno });
   }
   throw new HoldfastError('SEGMENT_UNREACHABLE', { segment, reason: 'it sent no valid answer' });
-}
-
-function connect(segment: string): Socket {
-  const endpoint = /^(?:\[([^\]]+)\]|([^:/]+)):(\d{1,5})$/.exec(segment);
-  if (endpoint === null) return createConnection(segment);
-  const host = endpoint[1] ?? endpoint[2] ?? '';
-  return createConnection({ host, port: Number(endpoint[3]) });
 }

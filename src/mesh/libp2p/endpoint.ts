@@ -42,7 +42,7 @@ export type EndpointOptions = {
   /** For the peer's kernel to accept a connection. */
   readonly connectTimeoutMs: Millis;
   /** For the peer's daemon to finish a handshake. Default: `connectTimeoutMs`. */
-  readonly handshakeTimeoutMs?: Millis;
+  readonly handshakeTimeoutMs?: Millis | undefined;
   /** Asked as soon as Noise has proven who the peer is, and before it can open a stream. */
   readonly admits: (peerId: string, direction: Direction) => boolean;
   /** Whether a member has this IP address. Missing: no member has. */
@@ -56,11 +56,13 @@ export type EndpointOptions = {
 };
 
 export class Endpoint {
+  readonly handshakeTimeoutMs: Millis;
   readonly #options: EndpointOptions;
   #node: Libp2p | null = null;
 
   constructor(options: EndpointOptions) {
     this.#options = options;
+    this.handshakeTimeoutMs = options.handshakeTimeoutMs ?? options.connectTimeoutMs;
   }
 
   /** @throws {HoldfastError} PORT_IN_USE, ADDRESS_NOT_LOCAL, LISTEN_FAILED */
@@ -122,8 +124,8 @@ export class Endpoint {
   }
 
   #configuration() {
-    const { identity, address, connectTimeoutMs, listens = true } = this.#options;
-    const { handshakeTimeoutMs = connectTimeoutMs } = this.#options;
+    const { identity, address, listens = true } = this.#options;
+    const { handshakeTimeoutMs } = this;
     // Spread into net.connect by the transport, whose type names only some of its options.
     const dialOpts = { noDelay: true, ...sourceAddress(address) };
     return {

@@ -73,10 +73,8 @@ export class GuestConnections {
   /** False: not a guest's connection. */
   receive(connection: Connection): boolean {
     if (!this.isGuest(connection.remotePeer.toString())) return false;
-    const oldest = this.#connections.keys().next();
-    if (this.#connections.size >= MAX_GUESTS && !oldest.done) {
-      abortConnection(oldest.value, 'replaced');
-    }
+    const [oldest] = this.#connections.keys();
+    if (oldest && this.#connections.size >= MAX_GUESTS) abortConnection(oldest, 'replaced');
     this.#endWithin(connection, this.#options.limitMs);
     connection.addEventListener('close', () => this.#left(connection), { once: true });
     return true;
@@ -141,7 +139,7 @@ export class GuestConnections {
     if (!read.ok) return read;
     const request = read.value;
     if (request.clusterId !== clusterId) return refusal('WRONG_CLUSTER', `this is ${clusterId}`);
-    if (!(await isProven(request, from.invitation))) {
+    if (!isProven(request, from.invitation)) {
       return refusal('JOIN_PROOF_WRONG', `${request.node} as ${request.peerId}`);
     }
     return await answer({ ...from, request });

@@ -3,10 +3,10 @@
  * key, until one gives a final answer. Asking again after a lost answer is safe.
  */
 import type { Connection, Stream } from '@libp2p/interface';
-import { HoldfastError } from '../../lib/error.ts';
 import type { Interconnect, Millis, NodeId } from '../../lib/ids.ts';
 import type { ProblemCode } from '../../lib/problems.ts';
 import { failure } from '../../lib/result.ts';
+import { abortable } from '../../linux/deadline.ts';
 import { type Address, parseAddress } from '../address.ts';
 import type { Identity } from '../identity.ts';
 import { PROTOCOL_VERSIONS, type VersionRange } from '../wire/hello.ts';
@@ -120,7 +120,7 @@ async function ask(
   try {
     connection = await endpoint.dial(peer.peerId, address, signal);
     const stream = await endpoint.openStream(connection, 'join', signal);
-    const reply = await exchange(stream, encodeRequest(request, versions), signal);
+    const reply = await abortable(exchange(stream, encodeRequest(request, versions)), signal);
     if (reply === null) return { kind: 'hung-up', why: 'it hung up without an answer' };
     return { kind: 'answered', reply: readReply(reply) };
   } catch (error) {
@@ -134,16 +134,10 @@ async function ask(
 }
 
 /** Sends one frame and waits for one; null when the other side hung up first. */
-async function exchange(
-  stream: Stream,
-  frame: Uint8Array,
-  signal: AbortSignal,
-): Promise<Uint8Array | null> {
-  const { promise, resolve, reject } = Promise.withResolvers<Uint8Array | null>();
-  const late = (): void => reject(new HoldfastError('REQUEST_TIMED_OUT'));
-  signal.addEventListener('abort', late, { once: true });
-  const framed = new FramedStream(stream);
-  void framed.read(MAX_REPLY_BYTES, resolve).then(() => resolve(null));
-  framed.send(frame);
-  return await promise;
+function exchange(stream: Stream, frame: Uint8Array): Promise<Uint8Array | null> {
+  return new Promise((resolve) => {
+    const framed = new FramedStream(stream);
+    void framed.read(MAX_REPLY_BYTES, resolve).then(() => resolve(null));
+    framed.send(frame);
+  });
 }

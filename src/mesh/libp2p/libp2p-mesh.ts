@@ -11,8 +11,9 @@ import type { Clock } from '../../lib/clock.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Interconnect, Millis, NodeId } from '../../lib/ids.ts';
 import { failure } from '../../lib/result.ts';
+import { splitEndpoint } from '../../linux/network/endpoint.ts';
 import type { RaftMessage } from '../../raft/types.ts';
-import { type Address, parseAddress, sourceAddress } from '../address.ts';
+import { type Address, parseAddress } from '../address.ts';
 import type { ControlMessage } from '../control.ts';
 import type { Identity } from '../identity.ts';
 import type {
@@ -26,7 +27,7 @@ import type {
 } from '../mesh.ts';
 import { RELINK_MS } from '../mesh.ts';
 import { RefusalLog } from '../refusal-log.ts';
-import { Router, type Traffic, type Transmission } from '../routing/router.ts';
+import { Router, type Transmission } from '../routing/router.ts';
 import { signerOf } from '../signer.ts';
 import {
   type Carried,
@@ -216,11 +217,6 @@ export class Libp2pMesh implements Mesh {
     this.#handlers.push(handler);
   }
 
-  /** Counters since the start of the mesh. */
-  traffic(): Traffic {
-    return this.#router.traffic();
-  }
-
   async #listen(over: Interconnect, address: string): Promise<Own> {
     await this.#options.checkAddress?.(over, address);
     const endpoint = this.#endpoint(over, parseAddress(address));
@@ -236,7 +232,7 @@ export class Libp2pMesh implements Mesh {
   }
 
   #endpoint(over: Interconnect, address: Address): Endpoint {
-    const { identity, connectTimeoutMs, handshakeTimeoutMs = connectTimeoutMs } = this.#options;
+    const { identity, connectTimeoutMs, handshakeTimeoutMs } = this.#options;
     return new Endpoint({
       identity,
       over,
@@ -307,10 +303,10 @@ export class Libp2pMesh implements Mesh {
   #addLinks(member: Member): void {
     const links = this.#peers.get(member.node)?.links ?? new Map<Interconnect, PeerLink>();
     this.#peers.set(member.node, { member, links });
-    for (const over of this.#linkedFrom.keys()) {
+    for (const [over, own] of this.#linkedFrom) {
       const address = links.has(over) ? null : this.#addressOf(member, over);
       if (address === null) continue;
-      const link = this.#peerLink(member, over, address);
+      const link = this.#peerLink(member, over, address, own);
       links.set(over, link);
       const isReached = [...links.values()].some(({ state }) => state === 'open');
       link.start(isReached ? this.#turnMs(member) : 0);
@@ -327,13 +323,10 @@ export class Libp2pMesh implements Mesh {
   #addressOf(member: Member, over: Interconnect): Address | null {
     const text = member.addresses[over];
     if (text === undefined) return null;
-    try {
-      return parseAddress(text);
-    } catch (error) {
-      if (!(error instanceof HoldfastError)) throw error;
-      this.#refuse(member.node, { code: error.code, detail: `${over}: ${text}` });
-      return null;
-    }
+    const address = splitEndpoint(text);
+    if (address === null)
+      this.#refuse(member.node, { code: 'ADDRESS_INVALID', detail: `${over}: ${text}` });
+    return address;
   }
 
   #removeLink({ member: { node }, links }: Peer, over: Interconnect): void {
@@ -345,14 +338,10 @@ export class Libp2pMesh implements Mesh {
     if (wasOpen) this.#onState(node, over, 'closed');
   }
 
-  #peerLink(member: Member, over: Interconnect, address: Address): PeerLink {
+  #peerLink(member: Member, over: Interconnect, address: Address, own: Own): PeerLink {
     const options = this.#options;
-    const { clusterId, self, incarnation, clock } = options;
-    const { versions = PROTOCOL_VERSIONS, release } = this.#options;
-    const { endpoint, address: own } = assertDefined(
-      this.#linkedFrom.get(over),
-      `endpoint ${over}`,
-    );
+    const { clusterId, self, incarnation, clock, versions, release } = options;
+    const { endpoint } = own;
     const node = member.node;
     const here = { clusterId, interconnect: over };
     const refuse = (refusal: MeshRefusal): void => {
@@ -367,7 +356,7 @@ export class Libp2pMesh implements Mesh {
       get connectTimeoutMs() {
         return options.connectTimeoutMs;
       },
-      handshakeTimeoutMs: options.handshakeTimeoutMs ?? options.connectTimeoutMs,
+      handshakeTimeoutMs: endpoint.handshakeTimeoutMs,
       dials: this.#dials(member.peerId),
       dial: (signal) =>
         endpoint.dial(member.peerId, address, signal).catch((error: unknown) => {
@@ -376,7 +365,12 @@ export class Libp2pMesh implements Mesh {
           throw error;
         }),
       openStream: (connection, kind, signal) => endpoint.openStream(connection, kind, signal),
-      probe: (signal) => this.#probe(address, own, signal),
+      probe: (signal) =>
+        probeTcp(address, {
+          from: own.address,
+          timeoutMs: options.connectTimeoutMs,
+          signal: AbortSignal.any([signal, this.#stopping.signal]),
+        }),
       onState: (state) => this.#onState(node, over, state),
       link: {
         greeting: () =>
@@ -397,15 +391,6 @@ export class Libp2pMesh implements Mesh {
       },
     });
     return link;
-  }
-
-  #probe(address: Address, own: string, signal: AbortSignal): Promise<ProbeResult> {
-    return probeTcp({
-      address,
-      source: sourceAddress(parseAddress(own)),
-      timeoutMs: this.#options.connectTimeoutMs,
-      signal: AbortSignal.any([signal, this.#stopping.signal]),
-    });
   }
 
   #onState(node: NodeId, over: Interconnect, state: ConnectionState): void {

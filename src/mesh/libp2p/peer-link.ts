@@ -121,7 +121,8 @@ export class PeerLink {
       abortConnection(connection, 'not expected');
       return;
     }
-    this.#dropOldestCandidate();
+    const [oldest] = this.#candidates.values();
+    if (this.#candidates.size >= MAX_CANDIDATES) oldest?.abort('replaced');
     const link = this.#prepare(connection);
     this.#openWithin(link, AbortSignal.timeout(this.#options.handshakeTimeoutMs));
   }
@@ -140,9 +141,9 @@ export class PeerLink {
     return link;
   }
 
-  #dropOldestCandidate(): void {
-    const oldest = this.#candidates.values().next();
-    if (this.#candidates.size >= MAX_CANDIDATES && !oldest.done) oldest.value.abort('replaced');
+  #handshakeSignal(): AbortSignal {
+    const late = AbortSignal.timeout(this.#options.handshakeTimeoutMs);
+    return AbortSignal.any([this.#stopping.signal, late]);
   }
 
   #openWithin(link: Link, deadline: AbortSignal): void {
@@ -195,14 +196,10 @@ export class PeerLink {
 
   /** One dial, and the whole life of the link that came of it. Never rejects. */
   async #dial(): Promise<void> {
-    const { handshakeTimeoutMs, dial } = this.#options;
-    const signal = AbortSignal.any([
-      this.#stopping.signal,
-      AbortSignal.timeout(handshakeTimeoutMs),
-    ]);
+    const signal = this.#handshakeSignal();
     let connection: Connection;
     try {
-      connection = await dial(signal);
+      connection = await this.#options.dial(signal);
     } catch (error) {
       this.#become(isRefusal(error) ? 'refused' : 'closed');
       return;
@@ -252,11 +249,8 @@ export class PeerLink {
   async #ask(): Promise<void> {
     if (this.#asking) return;
     this.#asking = true;
-    const { handshakeTimeoutMs, dial, openStream } = this.#options;
-    const signal = AbortSignal.any([
-      this.#stopping.signal,
-      AbortSignal.timeout(handshakeTimeoutMs),
-    ]);
+    const { dial, openStream } = this.#options;
+    const signal = this.#handshakeSignal();
     try {
       const connection = await dial(signal);
       const link = new Link(connection, this.#options.link);

@@ -49,15 +49,6 @@ export type Routed =
   | { readonly kind: 'ignored'; readonly code: ProblemCode; readonly detail: string }
   | { readonly kind: 'refused'; readonly code: ProblemCode; readonly detail: string };
 
-export type Traffic = {
-  readonly copiesSent: number;
-  readonly delivered: number;
-  readonly duplicates: number;
-  readonly forwarded: number;
-  /** No live link and no relay. */
-  readonly undeliverable: number;
-};
-
 export class Router {
   /** In the order of preference. */
   interconnects: readonly Interconnect[];
@@ -69,7 +60,6 @@ export class Router {
   readonly #live = new Map<NodeId, Set<Interconnect>>();
   readonly #sequences = new Map<NodeId, number>();
   readonly #seen = new SeenFrames();
-  #traffic = { copiesSent: 0, delivered: 0, duplicates: 0, forwarded: 0, undeliverable: 0 };
 
   constructor(options: {
     readonly self: NodeId;
@@ -98,14 +88,10 @@ export class Router {
     else links.delete(over);
   }
 
-  traffic(): Traffic {
-    return { ...this.#traffic };
-  }
-
   /** The copies of a message of this node. Empty if no link leads to the receiver or to a relay. */
   send(carried: Carried): Outgoing {
     const to = carried.message.to;
-    if (!this.#members.has(to) || to === this.#self) return this.#undeliverable();
+    if (!this.#members.has(to) || to === this.#self) return { tooLarge: null, copies: [] };
     const sequence = this.#sequences.get(to) ?? 0;
     this.#sequences.set(to, sequence + 1);
     const stamp = { incarnation: this.#incarnation, sequence };
@@ -115,8 +101,6 @@ export class Router {
     }
     const copies =
       carried.message.kind === 'snapshot' ? this.#oneCopy(to, frame) : this.#allCopies(to, frame);
-    if (copies.length === 0) return this.#undeliverable();
-    this.#traffic.copiesSent += copies.length;
     return { tooLarge: null, copies };
   }
 
@@ -133,10 +117,7 @@ export class Router {
       const detail = `relayed from or to ${unknownPeer.slice(0, MAX_QUOTED)}`;
       return { kind: 'ignored', code: 'NOT_A_MEMBER', detail };
     }
-    if (this.#seen.has(envelope)) {
-      this.#traffic.duplicates += 1;
-      return { kind: 'dropped', why: 'duplicate' };
-    }
+    if (this.#seen.has(envelope)) return { kind: 'dropped', why: 'duplicate' };
     // The sender or the relay is at fault. An honest relay must keep its link.
     if (envelope.relayed && this.#signer?.verify(from, signedPart(frame)) === false) {
       return {
@@ -148,10 +129,7 @@ export class Router {
     const carried = this.#codec.readCarried(envelope);
     if (!carried.ok) return { kind: 'refused', ...carried.error };
     this.#seen.add(envelope);
-    if (envelope.to === this.#self) {
-      this.#traffic.delivered += 1;
-      return { kind: 'deliver', carried: carried.value };
-    }
+    if (envelope.to === this.#self) return { kind: 'deliver', carried: carried.value };
     return this.#forward(envelope.to, frame);
   }
 
@@ -166,17 +144,8 @@ export class Router {
   #forward(to: NodeId, frame: Uint8Array): Routed {
     const small = frame.byteLength <= MAX_RELAYED_BYTES;
     const transmissions = small ? this.#direct(to, this.#codec.markRelayed(frame)) : [];
-    if (transmissions.length === 0) {
-      this.#traffic.undeliverable += 1;
-      return { kind: 'dropped', why: 'no-way' };
-    }
-    this.#traffic.forwarded += 1;
+    if (transmissions.length === 0) return { kind: 'dropped', why: 'no-way' };
     return { kind: 'forward', transmissions };
-  }
-
-  #undeliverable(): Outgoing {
-    this.#traffic.undeliverable += 1;
-    return { tooLarge: null, copies: [] };
   }
 
   #direct(to: NodeId, frame: Uint8Array): readonly Transmission[] {

@@ -3,15 +3,11 @@
  * for each receiver, so a relay recognises copies in the same way as the receiver.
  */
 import type { NodeId } from '../../lib/ids.ts';
-import { getOrInsert } from '../../lib/map.ts';
+import { getOrInsert, keepNewest } from '../../lib/map.ts';
+import type { Envelope } from '../wire/codec.ts';
 import { SlidingWindow } from './sliding-window.ts';
 
-export type FrameId = {
-  readonly from: NodeId;
-  readonly to: NodeId;
-  readonly incarnation: number;
-  readonly sequence: number;
-};
+export type FrameId = Pick<Envelope, 'from' | 'to' | 'incarnation' | 'sequence'>;
 
 /** Kept for each sender: a late copy from an earlier incarnation must not look new. */
 const INCARNATIONS = 4;
@@ -31,8 +27,7 @@ export class SeenFrames {
     const destinations = getOrInsert(this.#windows, frame.from, () => new Map<NodeId, Lives>());
     const lives = getOrInsert(destinations, frame.to, () => new Map<number, SlidingWindow>());
     getOrInsert(lives, frame.incarnation, () => new SlidingWindow()).add(frame.sequence);
-    const oldest = lives.keys().next();
-    if (lives.size > INCARNATIONS && !oldest.done) lives.delete(oldest.value);
+    keepNewest(lives, INCARNATIONS);
   }
 
   /** Forgets every origin and destination that is not among `nodes`. */

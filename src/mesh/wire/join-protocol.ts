@@ -12,7 +12,8 @@ import { encode } from '../../lib/codec.ts';
 import { isProblemCode } from '../../lib/error.ts';
 import type { Result } from '../../lib/result.ts';
 import { bytes, counter, id, list } from '../../lib/schema.ts';
-import { type Identity, isSignedBy } from '../identity.ts';
+import type { Identity } from '../identity.ts';
+import { isSignedBy } from '../signer.ts';
 import { type MeshRefusal, read, refusal } from './codec.ts';
 import { commonVersion, PROTOCOL_VERSIONS, preamble } from './hello.ts';
 
@@ -85,9 +86,9 @@ export async function proofOf(claim: Claim, identity: Identity): Promise<Uint8Ar
   return await identity.privateKey.sign(claimed(claim));
 }
 
-export async function isProven(request: JoinRequest, invitation: string): Promise<boolean> {
+export function isProven(request: JoinRequest, invitation: string): boolean {
   const signed = { bytes: claimed({ ...request, invitation }), signature: request.proof };
-  return await isSignedBy(request.peerId, signed);
+  return isSignedBy(request.peerId, signed);
 }
 
 function claimed({ clusterId, invitation, node, peerId, addresses: at }: Claim): Uint8Array {

@@ -13,7 +13,8 @@ import { encode } from '../../lib/codec.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { type Result, success } from '../../lib/result.ts';
 import { bytes, counter, fields, id, list } from '../../lib/schema.ts';
-import { type Identity, identityOf, isSignedBy } from '../identity.ts';
+import { type Identity, identityOf } from '../identity.ts';
+import { isSignedBy } from '../signer.ts';
 import { type MeshRefusal, read, refusal } from './codec.ts';
 
 const PREFIX = 'hf';
@@ -80,7 +81,7 @@ export async function readToken(
   if (!token.peers.some(({ peerId }) => peerId === signer)) {
     return refusal('TOKEN_NOT_SIGNED', `${signer} is not among the members in the token`);
   }
-  if (!(await isSignedBy(signer, { bytes: signed(payload), signature }))) {
+  if (!isSignedBy(signer, { bytes: signed(payload), signature })) {
     return refusal('TOKEN_NOT_SIGNED', `the signature is not that of ${signer}`);
   }
   if (token.expiresAtMs <= wallMs) {

@@ -21,7 +21,7 @@ import { HoldfastError } from '../../lib/error.ts';
 import { monotonicClock } from '../../linux/clock.ts';
 import { initiatorNames } from '../../linux/disk/initiator-names.ts';
 import { lines } from '../../linux/lines.ts';
-import { type CommandContext, problemOf } from './command.ts';
+import { type CommandContext, problemOf, usage } from './command.ts';
 import { withDisk } from './disk-upkeep.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
 import { renderTable } from './table.ts';
@@ -127,13 +127,11 @@ async function openSecond(options: VerifyOptions, first: Initiator, signal: Abor
     (way) => way !== undefined,
   );
   if (ways.length > 1) {
-    const detail = 'give one of --with, --with-command and --second';
-    throw new HoldfastError('USAGE', { detail });
+    throw usage('give one of --with, --with-command and --second');
   }
   const { second: device } = options;
   if (device !== undefined && first.isNvme) {
-    const detail = 'NVMe takes all paths of a machine for one host: use --with NODE';
-    throw new HoldfastError('USAGE', { detail });
+    throw usage('NVMe takes all paths of a machine for one host: use --with NODE');
   }
   if (device !== undefined) return await openSubject({ device, initiator: 'verify-second' });
   if (ways.length === 0) return null;
@@ -150,11 +148,10 @@ function farCommand(options: VerifyOptions, identity: string): readonly string[]
   if (options.withCommand !== undefined) return ['sh', '-c', options.withCommand];
   const node = options.with ?? '';
   if (node === '' || node.startsWith('-')) {
-    throw new HoldfastError('USAGE', { detail: `--with wants the name of a node, not ${node}` });
+    throw usage(`--with wants the name of a node, not ${node}`);
   }
   if (!PLAIN_IDENTITY.test(identity)) {
-    const detail = `the identity ${JSON.stringify(identity)} needs --with-command and a path`;
-    throw new HoldfastError('USAGE', { detail });
+    throw usage(`the identity ${JSON.stringify(identity)} needs --with-command and a path`);
   }
   return ['ssh', '-o', 'BatchMode=yes', node, 'holdfast', 'disk', 'attend', `'${identity}'`];
 }

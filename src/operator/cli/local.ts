@@ -14,8 +14,8 @@ export async function checkFile(
   const { checkGroupsFile } = await import('../../config/groups-file.ts');
   const { readConfigText, Source } = await import('../../config/source.ts');
   const text = await readConfigText(file);
-  const { over, overridesOf } = await import('../../config/environment.ts');
-  const said = over({ node, anyNode: true }, overridesOf(process.env));
+  const { overridesOf } = await import('../../config/environment.ts');
+  const said = overridesOf(process.env, { node, anyNode: true });
   const { config, wanted, faults } = hasGroupsOnly(new Source(file, text).value)
     ? { config: null, ...checkGroupsFile(file, text, null) }
     : { wanted: null, ...checkConfig(file, text, said) };
@@ -58,17 +58,10 @@ export type RunOptions = {
   readonly trace?: string | undefined;
 };
 
-export type MainOptions = {
-  readonly configPath: string;
-  /** Options of the command line that override the file, such as the name of this node. */
-  readonly overrides: ConfigOverrides;
-  readonly logFile?: string | undefined;
-  readonly logFormat?: 'text' | 'json' | undefined;
-  readonly tracePath?: string | undefined;
-};
-
 /** The interface of `src/main.ts`. That file is in a higher layer, so the launcher passes it in. */
-export type LoadDaemon = () => Promise<{ main(options: MainOptions): Promise<void> }>;
+export type LoadDaemon = () => Promise<{
+  main(options: RunOptions, overrides: ConfigOverrides): Promise<void>;
+}>;
 
 /** Returns when the daemon runs. If the start fails, it prints the error and ends the process. */
 export async function run(
@@ -77,12 +70,11 @@ export async function run(
   daemon: LoadDaemon,
 ): Promise<void> {
   try {
-    const { over, overridesOf } = await import('../../config/environment.ts');
+    const { overridesOf } = await import('../../config/environment.ts');
     const { socket: socketPath } = context;
     const entry = await daemon();
-    const { config: configPath, node, dataDirectory, trace: tracePath, ...log } = options;
-    const overrides = over({ node, dataDirectory, socketPath }, overridesOf(process.env));
-    await entry.main({ configPath, tracePath, overrides, ...log });
+    const { node, dataDirectory } = options;
+    await entry.main(options, overridesOf(process.env, { node, dataDirectory, socketPath }));
   } catch (error) {
     if (context.json) context.printJson(problemOf(error));
     else process.stderr.write(`${renderError(context.terminal, error).join('\n')}\n`);

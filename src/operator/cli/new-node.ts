@@ -32,7 +32,6 @@ export type Place = {
 const DIRECTORY_MODE = 0o755;
 /** More than the configuration of a node in a cluster of a thousand. */
 const TRIAL_BYTES = 262_144;
-const UNUSED_LIMIT_MS = 1_000;
 
 /**
  * Where the new node will have its files. Changes nothing.
@@ -67,7 +66,10 @@ export async function prepare(
   await tryWriting(dataDirectory, 'DATA_DIRECTORY_UNUSABLE');
   await tryWriting(dirname(path), 'CONFIG_UNWRITABLE');
   if (socketPath !== null) await trySocket(socketPath);
-  await tryAddresses(identity, addresses);
+  // `addressesOf` has tried TCP. The guardians use UDP.
+  const { listenForEvidence } = await import('../../daemon/adapters/evidence-listener.ts');
+  for (const address of Object.values(addresses))
+    await (await listenForEvidence(address, () => undefined)).stop();
   return identity;
 }
 
@@ -89,30 +91,4 @@ async function trySocket(path: string): Promise<void> {
   const server = createServer();
   await listenOn(server, path, { group: null, mode: 0o600 });
   await new Promise((closed) => server.close(closed));
-}
-
-/** TCP for the members, UDP for their guardians. */
-async function tryAddresses(
-  identity: Identity,
-  addresses: Readonly<Record<string, string>>,
-): Promise<void> {
-  const { Endpoint } = await import('../../mesh/libp2p/endpoint.ts');
-  const { parseAddress } = await import('../../mesh/address.ts');
-  const { UdpEvidenceListener } = await import('../../daemon/adapters/evidence-listener.ts');
-  const guardians = new UdpEvidenceListener(Object.values(addresses));
-  await guardians.start(() => undefined);
-  await guardians.stop();
-  for (const [over, text] of Object.entries(addresses)) {
-    const endpoint = new Endpoint({
-      identity,
-      over,
-      address: parseAddress(text),
-      connectTimeoutMs: UNUSED_LIMIT_MS,
-      admits: () => false,
-      onInbound: () => undefined,
-      onStream: () => undefined,
-    });
-    await endpoint.start();
-    await endpoint.stop();
-  }
 }

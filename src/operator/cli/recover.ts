@@ -6,10 +6,11 @@
 import { join } from 'node:path';
 import { hasPowerFence } from '../../cluster/power-duty.ts';
 import { membersInOrder } from '../../cluster/queries.ts';
-import { over, overridesOf } from '../../config/environment.ts';
+import { overridesOf } from '../../config/environment.ts';
 import { loadConfig } from '../../config/load.ts';
 import { recover as recoverStore, type Survey, survey } from '../../daemon/log/recovery.ts';
 import { HoldfastError } from '../../lib/error.ts';
+import { votersOf } from '../../raft/configuration.ts';
 import { votersText } from '../../raft/witness/voter.ts';
 import { operatorName } from './client.ts';
 import { type CommandContext, printResult } from './command.ts';
@@ -31,7 +32,7 @@ export async function recover(context: CommandContext, options: RecoverOptions):
   const { node: wanted, dataDirectory } = options;
   const config = await loadConfig(
     options.config,
-    over({ node: wanted, dataDirectory }, overridesOf(process.env)),
+    overridesOf(process.env, { node: wanted, dataDirectory }),
   );
   const { clusterId, node } = config;
   const store = { directory: join(config.dataDirectory, 'log'), clusterId, node };
@@ -78,7 +79,7 @@ function facts(found: Survey) {
 function renderSurvey(terminal: Terminal, found: Survey): Lines {
   const { configuration, state } = found;
   const { node, clusterId, term, lastTerm, lastIndex, commitIndex } = found;
-  const voters = [...new Set([...configuration.voters, ...configuration.outgoing])];
+  const voters = votersOf(configuration);
   const groups = Object.values(state.groups).map(({ definition, phase, owner, epoch }) => [
     `  ${definition.group}`,
     phase,

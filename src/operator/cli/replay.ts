@@ -25,7 +25,7 @@ type Fields = Readonly<Record<string, unknown>>;
 
 /** The events, effects and messages that a healthy cluster has many times a second. */
 const ROUTINE =
-  /^(deadline|turn-ended|wake-at|(send-)?heartbeat|(append|lease-round|measure)(-reply)?|arm(ed)?|.*preflight.*)$/;
+  /^(deadline|turn-ended|wake-at|(send-)?heartbeat|(append|lease-round)(-reply)?|renew(ed)?|.*preflight.*)$/;
 
 /**
  * Exits with 1 at a difference. A damaged file does not stop the replay of the files after it.

@@ -143,14 +143,10 @@ async function outputOf(argv: readonly string[]): Promise<string> {
 
 /** Whole lines only. Half of a secret would not be recognised. */
 async function endOf(path: string): Promise<string> {
-  const file = await open(path);
-  try {
-    const position = Math.max(0, (await file.stat()).size - LOG_BYTES);
-    const { buffer, bytesRead } = await file.read({ buffer: Buffer.alloc(LOG_BYTES), position });
-    return buffer.toString('utf8', position === 0 ? 0 : buffer.indexOf('\n') + 1, bytesRead);
-  } finally {
-    await file.close();
-  }
+  await using file = await open(path);
+  const position = Math.max(0, (await file.stat()).size - LOG_BYTES);
+  const { buffer, bytesRead } = await file.read({ buffer: Buffer.alloc(LOG_BYTES), position });
+  return buffer.toString('utf8', position === 0 ? 0 : buffer.indexOf('\n') + 1, bytesRead);
 }
 
 async function copyTrace(from: string, to: string): Promise<void> {

@@ -84,11 +84,7 @@ export async function restore(context: CommandContext, file: string, options: Re
 async function refuseRunning({ state }: Backup): Promise<void> {
   const probes = membersInOrder(state).flatMap(({ member: { node, addresses } }) =>
     Object.values(addresses).map(async (address) => {
-      const found = await probeTcp({
-        address: parseAddress(address),
-        source: {},
-        timeoutMs: 2_000,
-      });
+      const found = await probeTcp(parseAddress(address), { timeoutMs: 2_000 });
       if (found === 'connected') throw new HoldfastError('RESTORE_NODE_RUNS', { node, address });
     }),
   );

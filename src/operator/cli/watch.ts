@@ -2,6 +2,7 @@
  * `holdfast watch` prints one line for each event. With `--status` it redraws the status after each event and once
  * a second. It does that on a terminal's alternate screen; into a pipe it prints one status after the other.
  */
+import { SingleFlight } from '../../linux/single-flight.ts';
 import type { WatchedEvent } from '../api/operator.ts';
 import { localTime } from '../explain/entry.ts';
 import { type CommandContext, interruptible, printResult, statusOf } from './command.ts';
@@ -42,13 +43,8 @@ const CLEAR_REST = '\u001b[J';
 
 async function watchStatus(context: CommandContext, signal: AbortSignal): Promise<void> {
   const screen = context.terminal.wraps && !context.json;
-  let drawing: Promise<void> | null = null;
-  const draw = (): Promise<void> => {
-    drawing ??= drawOnce(context, screen).finally(() => {
-      drawing = null;
-    });
-    return drawing;
-  };
+  const drawing = new SingleFlight<void>();
+  const draw = () => drawing.ask('status', () => drawOnce(context, screen));
   if (screen) process.stdout.write(ENTER);
   // A single request may fail. The stream of events reports a daemon that is gone.
   const redraw = (): void => void draw().catch(() => undefined);

@@ -50,7 +50,8 @@ export class Outbox {
   /** Never waits and never throws. */
   put(notification: Notification): void {
     const { receiver, clock, failed } = this.#options;
-    if (!isAtLeast(notification, receiver.least) || this.#isKnown(notification)) return;
+    if (!isAtLeast(notification, receiver.least) || this.#seen.has(notification.id)) return;
+    keepNewest(this.#seen.add(notification.id), MOST_REMEMBERED);
     const counted = notification.dangers ? notification : this.#counted(notification, clock.now());
     if (counted === null) return;
     this.#waiting.push({ notification: counted, sinceMs: clock.now() });
@@ -65,13 +66,6 @@ export class Outbox {
   /** Drops the waiting notifications. */
   stop(): void {
     this.#ended.abort();
-  }
-
-  #isKnown({ id }: Notification): boolean {
-    if (this.#seen.has(id)) return true;
-    this.#seen.add(id);
-    keepNewest(this.#seen, MOST_REMEMBERED);
-    return false;
   }
 
   /** Returns null for a repeat, which is only counted. */

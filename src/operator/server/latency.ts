@@ -3,7 +3,7 @@
  * kernel answers it, so the result says nothing about the daemon there.
  */
 
-import { parseAddress, sourceAddress } from '../../mesh/address.ts';
+import { parseAddress } from '../../mesh/address.ts';
 import { probeTcp } from '../../mesh/libp2p/tcp-probe.ts';
 import type { Answer, Daemon, LatencyStatus, MemberStatus } from '../api/operator.ts';
 
@@ -38,10 +38,6 @@ function measure(members: readonly MemberStatus[]): Promise<LatencyStatus[]> {
 /** null: nothing answered within a second. A refusal is an answer too. */
 async function connectMs(address: string, here: string | null): Promise<number | null> {
   const startedMs = performance.now();
-  const result = await probeTcp({
-    address: parseAddress(address),
-    source: here === null ? {} : sourceAddress(parseAddress(here)),
-    timeoutMs: LIMIT_MS,
-  });
+  const result = await probeTcp(parseAddress(address), { from: here, timeoutMs: LIMIT_MS });
   return result === 'silent' ? null : performance.now() - startedMs;
 }

@@ -4,9 +4,10 @@
  */
 import { once } from 'node:events';
 import { chmod, chown, lstat, mkdir, unlink } from 'node:fs/promises';
-import { connect, type Server } from 'node:net';
+import type { Server } from 'node:net';
 import { dirname } from 'node:path';
 import { HoldfastError, messageOf } from '../../lib/error.ts';
+import { connectError } from '../../linux/network/endpoint.ts';
 
 const DIRECTORY_MODE = 0o755;
 /** Limits the socket to its owner and group between `bind` and `chmod`. */
@@ -63,18 +64,10 @@ async function removeDeadSocket(path: string): Promise<void> {
 
 /** Anything but a refusal means that a process still holds the socket. */
 async function isAnswered(path: string): Promise<boolean> {
-  const probe = connect(path);
-  try {
-    await once(probe, 'connect', { signal: AbortSignal.timeout(PROBE_LIMIT_MS) });
-    return true;
-  } catch (error) {
-    const code = codeOf(error);
-    if (code === 'ECONNREFUSED' || code === 'ENOENT') return false;
-    if (code === 'EAGAIN' || code === 'ABORT_ERR') return true;
-    throw error;
-  } finally {
-    probe.destroy();
-  }
+  const error = await connectError({ path }, { timeoutMs: PROBE_LIMIT_MS });
+  if (error === null || error.code === 'EAGAIN' || error.code === 'ACTION_TIMED_OUT') return true;
+  if (error.code === 'ECONNREFUSED' || error.code === 'ENOENT') return false;
+  throw error;
 }
 
 async function bind(server: Server, path: string): Promise<void> {

@@ -20,11 +20,11 @@ import type { NodeConfig } from '../../config/types.ts';
 import { aliveIn } from '../../daemon/leader/membership-reconciler.ts';
 import type { Runtime } from '../../daemon/runtime.ts';
 import { isEqual } from '../../lib/equal.ts';
-import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
-import { failure, success } from '../../lib/result.ts';
-import { parseAddress } from '../../mesh/address.ts';
+import { success } from '../../lib/result.ts';
+import { splitEndpoint } from '../../linux/network/endpoint.ts';
 import type { JoinAttempt } from '../../mesh/libp2p/guest-connections.ts';
+import { refusal } from '../../mesh/wire/codec.ts';
 import type { JoinReply, JoinRequest } from '../../mesh/wire/join-protocol.ts';
 import { canSetRole } from '../../planner/voters/change-role.ts';
 import { isVoter } from '../../raft/configuration.ts';
@@ -135,12 +135,7 @@ export class AdmissionServer {
       return refusal('ADDRESS_INVALID', `${wanted}; given: ${named.join(', ') || 'none'}`);
     }
     for (const [over, text] of Object.entries(addresses)) {
-      try {
-        parseAddress(text);
-      } catch (error) {
-        if (!(error instanceof HoldfastError)) throw error;
-        return refusal(error.code, `${over}: ${text}`);
-      }
+      if (splitEndpoint(text) === null) return refusal('ADDRESS_INVALID', `${over}: ${text}`);
     }
     return null;
   }
@@ -174,11 +169,4 @@ function nextNumber({ usedNumbers, removed }: ClusterState, node: string): numbe
   const used = new Set(usedNumbers);
   for (let number = 1; number < LAST_NUMBER; number += 1) if (!used.has(number)) return number;
   return LAST_NUMBER;
-}
-
-function refusal(
-  code: Extract<JoinReply, { ok: false }>['error']['code'],
-  detail: string,
-): JoinReply {
-  return failure({ code, detail });
 }

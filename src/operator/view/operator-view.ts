@@ -428,7 +428,7 @@ function batchesOf(changes: readonly Change[]): readonly (readonly Change[])[] {
   const batches: Change[][] = [];
   for (const change of changes) {
     const last = batches.at(-1);
-    if (last && last.length < COMMITTED_AT_ONCE && [...last, change].every(isNewGroup))
+    if (last?.[0] && last.length < COMMITTED_AT_ONCE && isNewGroup(last[0]) && isNewGroup(change))
       last.push(change);
     else batches.push([change]);
   }

@@ -59,6 +59,7 @@ export class ApplicationRun {
   readonly surroundings: Surroundings;
   /** A stop or kill has begun, so an exit is no failure. */
   stopping = false;
+  isBackground = false;
   suspended = false;
   /** A program that ends with status 0 before this time, and leaves processes, has gone into the background. */
   forksUntilMs: Millis = -Infinity;
@@ -69,7 +70,6 @@ export class ApplicationRun {
   #logOffset = 0;
   #main: LongLived | null = null;
   #ending: Ending | null = null;
-  #background = false;
   #waits = false;
   /** The start, stop or recover command that runs now. */
   #command: LongLived | null = null;
@@ -92,10 +92,6 @@ export class ApplicationRun {
     return this.#main?.ended ?? Promise.resolve(null);
   }
 
-  get isBackground(): boolean {
-    return this.#background;
-  }
-
   /** The program was prestarted and waits for `begin`. */
   get waits(): boolean {
     return this.#waits && this.isAlive();
@@ -103,7 +99,7 @@ export class ApplicationRun {
 
   /** The application has run, and runs no more. Some of its children may. */
   get hasEnded(): boolean {
-    return (this.#main !== null || this.#background) && !this.isAlive();
+    return (this.#main !== null || this.isBackground) && !this.isAlive();
   }
 
   /** A process may be left, also after the end of the main one. */
@@ -114,7 +110,7 @@ export class ApplicationRun {
 
   isAlive(): boolean {
     const { cgroup } = this.surroundings;
-    if (this.#background) return cgroup !== null && isPopulated(cgroup) === true;
+    if (this.isBackground) return cgroup !== null && isPopulated(cgroup) === true;
     return this.#main !== null && this.#ending === null && isRunning(this.#main.mark);
   }
 
@@ -132,7 +128,7 @@ export class ApplicationRun {
 
   /** Follows a main process that is no child of this daemon. Null: follows the whole control group. */
   adopt(mark: ProcessMark | null): void {
-    this.#background = mark === null;
+    this.isBackground = mark === null;
     this.#main = mark === null ? null : adoptLongLived(mark);
   }
 
@@ -170,7 +166,7 @@ export class ApplicationRun {
     signal: AbortSignal,
   ): Promise<string | null> {
     const refusal = await this.command(argv, timeoutMs, { signal });
-    this.#background = refusal === null;
+    this.isBackground = refusal === null;
     this.spawnedMs = this.surroundings.clock.now();
     return refusal;
   }

@@ -8,13 +8,13 @@
  *
  * No answer of a probe is proof, so none has status 7. A failure carries the probe's last words.
  */
-import { createConnection } from 'node:net';
 import { assertDefined } from '../../lib/assert.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { PROBLEMS } from '../../lib/problems.ts';
 import { hideValues } from '../../lib/secrets.ts';
+import { connectError } from '../../linux/network/endpoint.ts';
 import { type Completion, run } from '../../linux/process/run.ts';
 import { withoutRights } from '../../linux/process/user.ts';
 import type { Variables } from '../../linux/process/variables.ts';
@@ -110,18 +110,11 @@ export function pauseBeforeAskingMs(leastMs: Millis, startingForMs: Millis): Mil
   return Math.max(leastMs, startingForMs * SHARE_OF_PAUSE);
 }
 
-function askTcp(target: string, { timeoutMs, signal }: ProbeOptions): Promise<Outcome> {
-  const { host, port } = assertDefined(parseEndpoint(target), 'a checked endpoint');
-  return new Promise((resolve) => {
-    const socket = createConnection({ host, port, signal });
-    const conclude = (answer: Outcome) => {
-      socket.destroy();
-      resolve(answer);
-    };
-    socket.setTimeout(timeoutMs, () => conclude(silent(`${target} is silent`)));
-    socket.once('connect', () => conclude(OK));
-    socket.once('error', ({ message }) => conclude(refuses(message)));
-  });
+async function askTcp(target: string, options: ProbeOptions): Promise<Outcome> {
+  const endpoint = assertDefined(parseEndpoint(target), 'a checked endpoint');
+  const error = await connectError(endpoint, options);
+  if (error === null) return OK;
+  return error.code === 'ACTION_TIMED_OUT' ? silent(`${target} is silent`) : refuses(error.message);
 }
 
 async function askHttp(url: string, { timeoutMs, signal }: ProbeOptions): Promise<Outcome> {

@@ -53,9 +53,9 @@ export class GroupRun {
   private readonly slots: Slots;
   private readonly kills: Kills;
   private readonly budget: RepairBudget;
-  private currentPhase: RunPhase = 'starting';
+  phase: RunPhase = 'starting';
   private leaseValid = false;
-  private isSuspended = false;
+  suspended = false;
   private visibleFromMs: Millis;
   /** The rest of the predecessor's lease is over, or what it allowed is known to be down. */
   mayBeSeen = false;
@@ -82,14 +82,6 @@ export class GroupRun {
     this.visibleFromMs = options.visibleFromMs;
   }
 
-  get phase(): RunPhase {
-    return this.currentPhase;
-  }
-
-  get suspended(): boolean {
-    return this.isSuspended;
-  }
-
   /** No resource that clients can see is up. */
   get silent(): boolean {
     return this.slots.silent;
@@ -108,8 +100,8 @@ export class GroupRun {
 
   /** When `step({kind: 'deadline'})` is wanted; Infinity when only events can change anything. */
   get nextDeadlineMs(): Millis {
-    if (this.currentPhase === 'down') return Infinity;
-    const waits = this.currentPhase === 'starting' && !this.mayBeSeen;
+    if (this.phase === 'down') return Infinity;
+    const waits = this.phase === 'starting' && !this.mayBeSeen;
     return waits ? this.visibleFromMs : this.kills.nextDeadlineMs;
   }
 
@@ -157,12 +149,12 @@ export class GroupRun {
   }
 
   get runs(): boolean {
-    return this.currentPhase === 'starting' || this.currentPhase === 'serving';
+    return this.phase === 'starting' || this.phase === 'serving';
   }
 
   /** An orderly stop may take minutes, and may use the addresses. So it follows the lease too. */
   private get followsLease(): boolean {
-    return this.runs || this.currentPhase === 'stopping';
+    return this.runs || this.phase === 'stopping';
   }
 
   private actionDone(slot: Slot, verb: ActionVerb, end: ActionEnd): void {
@@ -218,7 +210,7 @@ export class GroupRun {
       this.report({ kind: 'power-fenced', bootId: this.options.bootId });
     }
     // The lease went while the start was under way: what became visible goes silent at once.
-    if (this.isSuspended && this.followsLease && isVisible(slot)) this.act(slot, 'suspend');
+    if (this.suspended && this.followsLease && isVisible(slot)) this.act(slot, 'suspend');
   }
 
   private broken(
@@ -277,7 +269,7 @@ export class GroupRun {
     const what = `${slot.definition.name}: ${detail}`;
     const isStorage = !isVisible(slot);
     // A mount that is read-only or hangs has a sick disk or path, so another node does better.
-    const mayHelp = !isStorage || (code === 'NOT_RUNNING' && this.currentPhase === 'serving');
+    const mayHelp = !isStorage || (code === 'NOT_RUNNING' && this.phase === 'serving');
     const isPossible = mayHelp && this.leaseValid && this.slots.mayRestart(slot);
     const isFull = lacksRoom(slot, code);
     if (!isPossible || (!isFull && !this.budget.takeRestart())) {
@@ -305,8 +297,8 @@ export class GroupRun {
       return;
     }
     this.leaseValid = state !== 'suspend';
-    this.isSuspended = state === 'suspend';
-    if (!this.followsLease || !this.isSuspended) return;
+    this.suspended = state === 'suspend';
+    if (!this.followsLease || !this.suspended) return;
     for (const slot of this.slots.lossOrder().filter(isVisible)) {
       if (['started', 'resuming', 'repairing'].includes(slot.state)) this.act(slot, 'suspend');
     }
@@ -321,12 +313,12 @@ export class GroupRun {
 
   /** Starts or stops everything that the graph allows now. */
   private advance(): void {
-    if (!this.isSuspended && this.followsLease) this.resumeWhatMay();
+    if (!this.suspended && this.followsLease) this.resumeWhatMay();
     if (this.isRepairing && this.runs) this.repairWhatMay();
-    if (this.currentPhase === 'starting') this.startWhatMay();
-    if (this.currentPhase === 'stopping') this.stopWhatMay(this.slots.all);
-    if (this.currentPhase === 'killing') this.killWhatMay();
-    if (this.runs || this.currentPhase === 'down') return;
+    if (this.phase === 'starting') this.startWhatMay();
+    if (this.phase === 'stopping') this.stopWhatMay(this.slots.all);
+    if (this.phase === 'killing') this.killWhatMay();
+    if (this.runs || this.phase === 'down') return;
     for (const slot of this.kills.retries(this.now)) this.act(slot, 'kill');
     if (this.slots.all.every(isOver) && this.blockedBy === undefined) this.down();
   }
@@ -376,7 +368,7 @@ export class GroupRun {
   }
 
   private mayShow(): boolean {
-    return this.leaseValid && !this.isSuspended && this.mayBeSeen;
+    return this.leaseValid && !this.suspended && this.mayBeSeen;
   }
 
   private stopWhatMay(slots: readonly Slot[]): void {
@@ -405,7 +397,7 @@ export class GroupRun {
   }
 
   private kill(code: string, detail: string): void {
-    if (this.currentPhase === 'killing' || this.currentPhase === 'down') return;
+    if (this.phase === 'killing' || this.phase === 'down') return;
     this.ending ??= { code, detail };
     this.kills.hurry(this.now);
     this.slots.doubtStops();
@@ -476,12 +468,12 @@ export class GroupRun {
   }
 
   private enter(phase: RunPhase, detail: string): void {
-    this.currentPhase = phase;
+    this.phase = phase;
     this.effects.push({ kind: 'state', phase, detail });
   }
 
   private say(detail: string): void {
-    this.enter(this.currentPhase, detail);
+    this.enter(this.phase, detail);
   }
 
   private report(report: Report): void {

@@ -6,9 +6,10 @@
  *
  * Reference: ip-rule(8); RFC 1122 §3.3.4.2 (a host accepts each of its addresses on each interface).
  */
-import { connect, isIP } from 'node:net';
+import { isIP } from 'node:net';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis, NodeId } from '../../lib/ids.ts';
+import { connectError } from '../../linux/network/endpoint.ts';
 import { run } from '../../linux/process/run.ts';
 import { parseEndpoint } from '../../resources/values.ts';
 import type { Peer } from '../port.ts';
@@ -82,18 +83,11 @@ export function stalledIn(sockets: string): readonly string[] {
  * Whether packets reach the lock manager's port on a peer. A refusal proves that, unless a firewall imitates it.
  * The peer must have no volume mounted: its lock manager could take this connection for that of a member.
  */
-export function canCarryLocks(hosts: {
+export async function canCarryLocks(hosts: {
   readonly from: string;
   readonly to: string;
 }): Promise<boolean> {
-  const socket = connect({
-    localAddress: hosts.from,
-    host: hosts.to,
-    port: DLM_PORT,
-    timeout: PROBE_LIMIT_MS,
-  });
-  return new Promise<boolean>((resolve) => {
-    socket.on('connect', () => resolve(true)).on('timeout', () => resolve(false));
-    socket.on('error', ({ code }: NodeJS.ErrnoException) => resolve(code === 'ECONNREFUSED'));
-  }).finally(() => socket.destroy());
+  const target = { localAddress: hosts.from, host: hosts.to, port: DLM_PORT };
+  const error = await connectError(target, { timeoutMs: PROBE_LIMIT_MS });
+  return error === null || error.code === 'ECONNREFUSED';
 }

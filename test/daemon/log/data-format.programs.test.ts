@@ -7,7 +7,6 @@ import { join } from 'node:path';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { decodeEnvelope, encodeState } from '../../../src/cluster/codec.ts';
 import { emptyState } from '../../../src/cluster/state.ts';
-import { checkFormats } from '../../../src/daemon/consensus/replica.ts';
 import { DATA_FORMATS, type DataFormats } from '../../../src/daemon/log/data-format.ts';
 import { LevelLogStore } from '../../../src/daemon/log/level-log-store.ts';
 import { encode } from '../../../src/lib/codec.ts';
@@ -75,7 +74,7 @@ describe('a directory', () => {
     await store.close();
   });
 
-  test('without a note is of the first formats', async () => {
+  test('without a note gets one', async () => {
     await live(1, { store: 1, entry: 1, state: 1 });
     rmSync(join(directory, 'FORMAT'));
     await live(2, { store: 1, entry: 1, state: 1 });
@@ -101,14 +100,6 @@ describe('a directory', () => {
 
 describe('what a newer leader has sent', () => {
   const newer = encode([DATA_FORMATS.entry + 1, { said: 'in words that came later' }]);
-
-  test('an entry stops an older daemon before it starts', () => {
-    const entries = [{ kind: 'command', index: 7, term: 1, data: newer }] as const;
-    const hardState = { term: 1, votedFor: null, commitIndex: 0 };
-    expect(() => checkFormats({ hardState, snapshot: null, entries })).toThrow(
-      /DATA_FORMAT_UNKNOWN.*index=7/,
-    );
-  });
 
   test('is no damage when it is applied, and says so', async () => {
     const replica = new AReplica();

@@ -9,7 +9,6 @@ import {
   type Operation,
 } from '../../../src/fencing/devices/emulated/wire.ts';
 import type { NoAnswer } from '../../../src/fencing/json-lines.ts';
-import { HoldfastError } from '../../../src/lib/error.ts';
 
 const MAX_ATTENTIONS = 8;
 
@@ -32,7 +31,7 @@ export class EmulatedDisk {
   /**
    * Accepted and carried out, but durable only after `flush`. Shorter data is padded with zeros.
    *
-   * @throws HoldfastError RESERVATION_CONFLICT (nothing was written), DISK_WRITE_ABORTED (nothing was
+   * @throws the codes RESERVATION_CONFLICT (nothing was written), DISK_WRITE_ABORTED (nothing was
    *   written), DISK_PATHS_LOST (unknown whether it was)
    * @throws RangeError behind the end of the disk
    */
@@ -71,11 +70,13 @@ export class EmulatedDisk {
   #refused(answer: DiskAnswer | NoAnswer, block: number | null): Error {
     if (answer.kind !== 'failed') return this.#device.errorOf(answer);
     const { address, lun } = this.#options;
+    const coded = (code: string) =>
+      Object.assign(new Error(`${code}: block ${block} of ${address}#${lun}`), { code });
     switch (answer.reason) {
       case 'reservation-conflict':
-        return new HoldfastError('RESERVATION_CONFLICT', { address, lun, block });
+        return coded('RESERVATION_CONFLICT');
       case 'aborted':
-        return new HoldfastError('DISK_WRITE_ABORTED', { address, lun, block });
+        return coded('DISK_WRITE_ABORTED');
       case 'out-of-range':
         return new RangeError(`the disk ${address}#${lun} has no block ${block}`);
       default:

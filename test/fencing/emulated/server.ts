@@ -12,7 +12,6 @@ import { toSocket } from '../../../src/fencing/devices/emulated/address.ts';
 import { type DiskAnswer, MAX_LINE_BYTES } from '../../../src/fencing/devices/emulated/wire.ts';
 import { decodeLine, encodeLine } from '../../../src/fencing/json-lines.ts';
 import type { Clock } from '../../../src/lib/clock.ts';
-import { HoldfastError } from '../../../src/lib/error.ts';
 import type { Millis } from '../../../src/lib/ids.ts';
 import { lines } from '../../../src/linux/lines.ts';
 import type { Status, TargetImage, TargetOptions } from './commands.ts';
@@ -163,7 +162,7 @@ export class DiskServer {
     try {
       return JSON.parse(text) as Record<string, TargetImage>;
     } catch (cause) {
-      throw new HoldfastError('DISK_IMAGE_CORRUPT', { file }, { cause });
+      throw new Error(`cannot read the emulated disk ${file}; remove it`, { cause });
     }
   }
 

@@ -1,9 +1,9 @@
 /** A machine whose power is cut through an agent that is a real program, also one that lies. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { PowerDevice } from '../../../src/fencing/power/fence-agent.ts';
-import { isInstalled } from '../../../src/fencing/power/fence-agent.ts';
 import { powerFence } from '../../../src/fencing/power/power-fence.ts';
 import type { Clock } from '../../../src/lib/clock.ts';
+import { isInstalled } from '../../../src/linux/process/run.ts';
 import { FakeAgent } from './fake-agent.ts';
 
 let agent: FakeAgent;

@@ -4,7 +4,7 @@ import { parseAddress } from '../../../src/linux/network/address.ts';
 import {
   announcements,
   claimant,
-  duplicateProbe,
+  neighbourQuestion,
 } from '../../../src/linux/network/announcement-frames.ts';
 
 const hex = (bytes: Uint8Array) => Buffer.from(bytes).toString('hex');
@@ -77,6 +77,6 @@ describe('the frames of an announcement', () => {
       expect(claimant(frame, other)).toBeNull();
       expect(claimant(frame.subarray(0, 30), address)).toBeNull();
     }
-    expect(claimant(duplicateProbe(MAC, address), address)).toBeNull();
+    expect(claimant(neighbourQuestion(MAC, address), address)).toBeNull();
   });
 });

@@ -9,7 +9,7 @@ import type { Interconnect, Millis, NodeId } from '../../../src/lib/ids.ts';
 import type { ControlMessage } from '../../../src/mesh/control.ts';
 import type { Mesh, MeshEvent } from '../../../src/mesh/mesh.ts';
 import { RefusalLog } from '../../../src/mesh/refusal-log.ts';
-import { Router, type Traffic, type Transmission } from '../../../src/mesh/routing/router.ts';
+import { Router, type Transmission } from '../../../src/mesh/routing/router.ts';
 import {
   type Carried,
   encodeHeartbeat,
@@ -158,10 +158,6 @@ export class MemoryMesh implements Mesh, Station {
 
   events(handler: (event: MeshEvent) => void): void {
     this.#handlers.push(handler);
-  }
-
-  traffic(): Traffic {
-    return this.#router.traffic();
   }
 
   accept(wire: Wire, greeting: Uint8Array, peerId: string): boolean {

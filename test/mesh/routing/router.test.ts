@@ -7,6 +7,7 @@ import { MAX_RELAYED_BYTES, Router } from '../../../src/mesh/routing/router.ts';
 import { signerOf } from '../../../src/mesh/signer.ts';
 import { encodeFrame, markRelayed, signFrame } from '../../../src/mesh/wire/codec.ts';
 import { append, snapshot, vote } from '../support/messages.ts';
+import { countTraffic } from '../support/traffic.ts';
 
 const INTERCONNECTS = ['red', 'blue'];
 const AB = { from: 'a', to: 'b' };
@@ -50,10 +51,11 @@ describe('router', () => {
   });
 
   test('a large frame is not relayed', () => {
+    const traffic = countTraffic();
     const from = router('a', [['c', 'red']]);
     const message = append(AB, new Uint8Array(MAX_RELAYED_BYTES));
     expect(ways(from.send({ kind: 'raft', message }))).toEqual([]);
-    expect(from.traffic().undeliverable).toBe(1);
+    expect(traffic().undeliverable).toBe(1);
   });
 
   test('a snapshot takes the last live interconnect only, in its own stream', () => {
@@ -69,6 +71,7 @@ describe('router', () => {
   });
 
   test('of several copies the first is delivered, whichever way they came', () => {
+    const traffic = countTraffic();
     const to = router('b');
     expect(to.receive('a', frame(0)).kind).toBe('deliver');
     expect(to.receive('a', frame(0))).toEqual({ kind: 'dropped', why: 'duplicate' });
@@ -76,7 +79,7 @@ describe('router', () => {
       kind: 'dropped',
       why: 'duplicate',
     });
-    expect(to.traffic()).toMatchObject({ delivered: 1, duplicates: 2 });
+    expect(traffic()).toMatchObject({ delivered: 1, duplicates: 2 });
   });
 
   test('a relay hands a frame on once, over every live interconnect', () => {
@@ -160,10 +163,11 @@ describe('router', () => {
   });
 
   test('a late copy is known by its number', () => {
+    const traffic = countTraffic();
     const at = router('b');
     for (let sequence = 0; sequence <= 100; sequence += 1) at.receive('a', frame(sequence));
     expect(at.receive('a', frame(0))).toEqual({ kind: 'dropped', why: 'duplicate' });
-    expect(at.traffic()).toMatchObject({ delivered: 101, duplicates: 1 });
+    expect(traffic()).toMatchObject({ delivered: 101, duplicates: 1 });
   });
 });
 

@@ -4,7 +4,6 @@
 import type { Member } from '../../../src/cluster/definition.ts';
 import type { Interconnect } from '../../../src/lib/ids.ts';
 import type { Mesh, MeshEvent } from '../../../src/mesh/mesh.ts';
-import type { Traffic } from '../../../src/mesh/routing/router.ts';
 
 export const INTERCONNECTS = ['red', 'blue'] as const;
 export const NAMES = ['a', 'b', 'c'] as const;
@@ -12,7 +11,7 @@ export type Name = (typeof NAMES)[number];
 
 export type TestNode = {
   readonly member: Member;
-  readonly mesh: Mesh & { traffic(): Traffic };
+  readonly mesh: Mesh;
   /** Everything that was told, oldest first. */
   readonly events: MeshEvent[];
 };

@@ -11,7 +11,7 @@ import { connect, Socket } from 'node:net';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { UdpEvidenceListener } from '../../../src/daemon/adapters/evidence-listener.ts';
+import { listenForEvidence } from '../../../src/daemon/adapters/evidence-listener.ts';
 import { parseAddress } from '../../../src/mesh/address.ts';
 import { MetricsServer } from '../../../src/operator/metrics/metrics-server.ts';
 import { createOperatorServer, MAX_CONNECTIONS } from '../../../src/operator/server/server.ts';
@@ -230,8 +230,7 @@ describe('a port that strangers reach', { timeout: LIMIT_MS }, () => {
   it('of the evidence reads 32 datagrams in each turn', async () => {
     const [port = 0] = await freePorts(HOST, 1);
     const { counted, count } = aCounter();
-    const listener = new UdpEvidenceListener([`${HOST}:${port}`]);
-    await listener.start(count);
+    const listener = await listenForEvidence(`${HOST}:${port}`, count);
     onTestFinished(() => listener.stop());
     const sender = createSocket('udp4');
     onTestFinished(() => void sender.close());

@@ -24,6 +24,7 @@ import {
   snapshot,
   vote,
 } from '../../mesh/support/messages.ts';
+import { countTraffic } from '../../mesh/support/traffic.ts';
 
 const AB = { from: 'a', to: 'b' };
 const BA = { from: 'b', to: 'a' };
@@ -72,11 +73,12 @@ describe.each([memoryAdapter, libp2pAdapter])('mesh over $name', (adapter) => {
   });
 
   test('a frame that travels on two interconnects arrives once', async () => {
+    const traffic = countTraffic();
     const { a, b } = await startAll('a', 'b');
     for (const term of range(1, 20)) a.mesh.sendRaft(vote(AB, term));
-    await cluster.until(() => b.mesh.traffic().duplicates === 20, 'the second copies came');
+    await cluster.until(() => traffic().duplicates === 20, 'the second copies came');
     expect(terms(b)).toEqual(range(1, 20));
-    expect(a.mesh.traffic().copiesSent).toBe(40);
+    expect(traffic().copiesSent).toBe(40);
   });
 
   test('every raft message arrives as it was sent', async () => {
@@ -109,12 +111,13 @@ describe.each([memoryAdapter, libp2pAdapter])('mesh over $name', (adapter) => {
   });
 
   test('a chunk of a snapshot travels on one interconnect', async () => {
+    const traffic = countTraffic();
     const { a, b } = await startAll('a', 'b');
     const chunk = new Uint8Array(64 * 1024).fill(7);
     a.mesh.sendRaft(snapshot(AB, chunk));
     await cluster.until(() => received(b, 'raft').length === 1, 'the chunk arrived');
     expect(received(b, 'raft')[0]?.message).toEqual(snapshot(AB, chunk));
-    expect(a.mesh.traffic().copiesSent).toBe(1);
+    expect(traffic().copiesSent).toBe(1);
   });
 
   test('an append of a megabyte arrives whole', async () => {
@@ -262,6 +265,7 @@ describe.each([memoryAdapter, libp2pAdapter])('mesh over $name', (adapter) => {
   });
 
   test('sending to nobody, to oneself and to a stopped mesh is no error', async () => {
+    const traffic = countTraffic();
     const { a, b } = await startAll('a', 'b');
     a.mesh.sendRaft(vote({ from: 'a', to: 'nobody' }, 1));
     a.mesh.sendRaft(vote({ from: 'a', to: 'a' }, 1));
@@ -273,7 +277,7 @@ describe.each([memoryAdapter, libp2pAdapter])('mesh over $name', (adapter) => {
     const told = b.events.length;
     await cluster.settle();
     expect(b.events.length).toBe(told);
-    expect(a.mesh.traffic().undeliverable).toBe(2);
+    expect(traffic().undeliverable).toBe(2);
   });
 });
 
@@ -319,17 +323,19 @@ describe.each([memoryAdapter, gatedAdapter])('cut wires, mesh over $name', (adap
   });
 
   test('frames that a healed wire delivers late are not delivered twice', async () => {
+    const traffic = countTraffic();
     const { a, b } = await startAll('a', 'b');
     cluster.cut('a', 'b', 'red');
     for (const term of range(1, 10)) a.mesh.sendRaft(vote(AB, term));
     await cluster.until(() => terms(b).length === 10, 'they came over blue');
-    expect(b.mesh.traffic().duplicates).toBe(0);
+    expect(traffic().duplicates).toBe(0);
     cluster.heal('a', 'b', 'red');
-    await cluster.until(() => b.mesh.traffic().duplicates === 10, 'they came over red');
+    await cluster.until(() => traffic().duplicates === 10, 'they came over red');
     expect(terms(b)).toEqual(range(1, 10));
   });
 
   test('two members that do not hear each other reach one another over a third', async () => {
+    const traffic = countTraffic();
     const { a, b, c } = await startAll('a', 'b', 'c');
     for (const over of INTERCONNECTS) {
       cluster.cut('a', 'c', over);
@@ -348,18 +354,19 @@ describe.each([memoryAdapter, gatedAdapter])('cut wires, mesh over $name', (adap
     await cluster.settle();
     expect(received(c, 'raft').map(({ message }) => message)).toEqual([vote(AC, 5)]);
     expect(terms(b)).toEqual([]);
-    expect(b.mesh.traffic().forwarded).toBe(2);
+    expect(traffic().forwarded).toBe(2);
     expect(refusals(c)).toEqual([]);
   });
 
   test('nothing is relayed between members that hear each other', async () => {
-    const { a, b, c } = await startAll('a', 'b', 'c');
+    const traffic = countTraffic();
+    const { a, c } = await startAll('a', 'b', 'c');
     cluster.cut('a', 'c', 'red');
     a.mesh.reset('c', 'red');
     a.mesh.sendRaft(vote(AC, 5));
     await cluster.until(() => terms(c).length === 1, 'it arrived');
     await cluster.settle();
-    expect(b.mesh.traffic().forwarded).toBe(0);
+    expect(traffic().forwarded).toBe(0);
   });
 
   test('a wire that heals after the connection was given up opens again', async () => {

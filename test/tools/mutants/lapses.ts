@@ -24,7 +24,7 @@ export const LAPSES: readonly Mutant[] = [
   {
     name: 'stop-ignores-the-lease',
     file: 'src/resources/run/group-run.ts',
-    find: "return this.runs || this.currentPhase === 'stopping';",
+    find: "return this.runs || this.phase === 'stopping';",
     replace: 'return this.runs;',
     breaks: 'P4: the soft expiry removes the addresses of a group that is stopping.',
     caughtBy: { file: run, test: 'takes the addresses away during a slow stop' },

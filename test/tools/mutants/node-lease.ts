@@ -77,7 +77,7 @@ export const NODE_LEASE: readonly Mutant[] = [
     file: 'src/detector/detector.ts',
     find: "this.effects.push({ kind: 'alone' });",
     replace: '',
-    breaks: 'With the last connection the lease goes, whatever the clock says.',
+    breaks: 'A node voids its lease with its last connection, even before the deadline.',
     caughtBy: {
       file: 'test/detector/detector.test.ts',
       test: 'with the last connection the leases go',

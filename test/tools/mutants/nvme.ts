@@ -7,8 +7,8 @@ export const NVME: readonly Mutant[] = [
   {
     name: 'crashed-owner-replaces-its-key',
     file: 'src/fencing/fence.ts',
-    find: 'reset: capabilities.reset,',
-    replace: 'reset: true,',
+    find: 'const { abort, reset, aptpl } = capabilities;',
+    replace: 'const { abort, reset, aptpl } = { ...capabilities, reset: true };',
     breaks: 'A crashed owner leaves its key for another node to abort.',
     caughtBy: { file, test: 'another node gets the disk' },
   },

@@ -4,6 +4,7 @@ import { connect, type Socket } from 'node:net';
 import { HoldfastError, messageOf } from '../../../lib/error.ts';
 import { abortable } from '../../../linux/deadline.ts';
 import { lines } from '../../../linux/lines.ts';
+import type { Endpoint } from '../../../linux/network/endpoint.ts';
 import type { Swap, WitnessStore } from '../store.ts';
 import {
   isKey,
@@ -17,8 +18,6 @@ import {
   type Reply,
   signedLine,
 } from './wire.ts';
-
-type Endpoint = { readonly host: string; readonly port: number };
 
 type NetworkWitnessOptions = Endpoint & {
   /** The public key of the witness. */

@@ -4,6 +4,7 @@
  * Members do not wait behind them.
  */
 import type { Socket } from 'node:net';
+import { Turns } from '../../../linux/turns.ts';
 
 const MAX_UNKNOWN_PEERS = 256;
 /** A connection ends after this time, unless a request has succeeded. */
@@ -12,8 +13,7 @@ const TRIAL_MS = 10_000;
 export class UnknownPeers {
   /** Oldest first. */
   readonly #trials = new Map<Socket, NodeJS.Timeout>();
-  readonly #waiting = new Map<Socket, () => void>();
-  #isScheduled = false;
+  readonly #turns = new Turns();
 
   /** A full list drops its oldest connection, so silent connections keep no server out. */
   add(socket: Socket): void {
@@ -30,28 +30,11 @@ export class UnknownPeers {
   remove(socket: Socket): void {
     clearTimeout(this.#trials.get(socket));
     this.#trials.delete(socket);
-    this.#waiting.delete(socket);
   }
 
   /** Runs a member's work at once, and an unknown peer's work in its turn. */
   run(socket: Socket, work: () => void): void {
-    if (!this.#trials.has(socket)) {
-      work();
-      return;
-    }
-    this.#waiting.set(socket, work);
-    this.#schedule();
-  }
-
-  #schedule(): void {
-    if (this.#isScheduled || this.#waiting.size === 0) return;
-    this.#isScheduled = true;
-    setImmediate(() => {
-      const [[socket, work] = []] = this.#waiting;
-      this.#isScheduled = false;
-      if (socket !== undefined) this.#waiting.delete(socket);
-      this.#schedule();
-      work?.();
-    });
+    if (this.#trials.has(socket)) void this.#turns.take(socket).then(work);
+    else work();
   }
 }

@@ -26,26 +26,16 @@ export async function returnedPathsOf(
   if (await isManaged()) return await waitingAt(new MultipathdGate(identity));
   const members = (await multipathMembers(map)) ?? [];
   const outside = (await findByIdentity(identity)).filter((path) => !members.includes(path));
-  const returned: ReturnedPath[] = [];
-  for (const path of outside) {
-    const proof = await idle(path);
-    const add = (signal: AbortSignal) =>
-      addToMap(map.name, deviceNumber(path), { timeoutMs: DMSETUP_TIMEOUT_MS, signal });
-    if (proof !== null) returned.push(returnedPath(path, proof, add));
-  }
-  return returned;
+  return await claimed(outside, (path, signal) =>
+    addToMap(map.name, deviceNumber(path), { timeoutMs: DMSETUP_TIMEOUT_MS, signal }),
+  );
 }
 
 async function waitingAt(gate: MultipathdGate): Promise<readonly ReturnedPath[]> {
   const isUp = (path: string) => textOf(`/sys/block/${basename(path)}/device/state`) === 'running';
   const paths = gate.waiting().filter(isUp);
   for (const path of paths) gate.note(path, 'tried');
-  const returned: ReturnedPath[] = [];
-  for (const path of paths) {
-    const proof = await idle(path);
-    if (proof !== null) returned.push(returnedPath(path, proof, () => gate.pass(path)));
-  }
-  return returned;
+  return await claimed(paths, (path) => gate.pass(path));
 }
 
 /** Null if the path is in use or does not answer. */
@@ -59,16 +49,17 @@ async function idle(path: string): Promise<IdleProof | null> {
   }
 }
 
-function returnedPath(path: string, proof: IdleProof, add: ReturnedPath['join']): ReturnedPath {
-  let claimed = true;
-  const letGo = async () => {
-    if (claimed) await proof.release();
-    claimed = false;
-  };
-  const join = async (signal: AbortSignal) => {
-    // The map claims its paths itself.
-    await letGo();
-    await add(signal);
-  };
-  return { path, join, letGo };
+async function claimed(
+  paths: readonly string[],
+  add: (path: string, signal: AbortSignal) => Promise<void>,
+): Promise<readonly ReturnedPath[]> {
+  const returned: ReturnedPath[] = [];
+  for (const path of paths) {
+    const proof = await idle(path);
+    if (proof === null) continue;
+    // The map claims its paths itself. A second release does nothing.
+    const join = (signal: AbortSignal) => proof.release().then(() => add(path, signal));
+    returned.push({ path, join, letGo: () => proof.release() });
+  }
+  return returned;
 }

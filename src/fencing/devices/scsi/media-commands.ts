@@ -65,41 +65,25 @@ export function readBytes({ block, blocks, blockBytes }: Region): ScsiRequest {
 export function writeBytes(opcode: WriteOpcode, region: Region, data: Buffer): ScsiRequest {
   const { block, blocks, blockBytes } = region;
   const one = data.subarray(0, blockBytes);
-  switch (opcode) {
-    case 'WRITE (6)':
-      return { cdb: cdb6(0x0a, block, 1), out: one, inLength: 0 };
-    case 'WRITE (10)':
-      return { cdb: cdb10(0x2a, block, blocks), out: data, inLength: 0 };
-    case 'WRITE (12)':
-      return { cdb: cdb12(0xaa, block, blocks), out: data, inLength: 0 };
-    case 'WRITE (16)':
-      return { cdb: cdb16(0x8a, block, blocks), out: data, inLength: 0 };
-    case 'WRITE AND VERIFY (10)':
-      return { cdb: cdb10(0x2e, block, blocks), out: data, inLength: 0 };
-    case 'WRITE AND VERIFY (16)':
-      return { cdb: cdb16(0x8e, block, blocks), out: data, inLength: 0 };
-    case 'WRITE ATOMIC (16)':
-      // Its length stands in bytes 12 and 13, and no atomic boundary is asked for.
-      return { cdb: cdb16(0x9c, block, 1), out: one, inLength: 0 };
-    case 'WRITE SAME (10)':
-      return { cdb: cdb10(0x41, block, 1), out: one, inLength: 0 };
-    case 'WRITE SAME (16)':
-      return { cdb: cdb16(0x93, block, 1), out: one, inLength: 0 };
-    case 'ORWRITE (16)':
-      return { cdb: cdb16(0x8b, block, blocks), out: data, inLength: 0 };
-    case 'COMPARE AND WRITE':
-      return { cdb: cdb16(0x89, block, 1), out: Buffer.concat([one, one]), inLength: 0 };
-    case 'UNMAP':
-      return {
-        cdb: [0x42, 0, 0, 0, 0, 0, 0, 0, 8, 0],
-        out: Buffer.from([0, 6, 0, 0, 0, 0, 0, 0]),
-        inLength: 0,
-      };
-    case 'SYNCHRONIZE CACHE (10)':
-      return { cdb: cdb10(0x35, block, blocks), out: null, inLength: 0 };
-    default:
-      return { cdb: cdb16(0x91, block, blocks), out: null, inLength: 0 };
-  }
+  const commands: Record<WriteOpcode, readonly [number[], Buffer | null]> = {
+    'WRITE (6)': [cdb6(0x0a, block, 1), one],
+    'WRITE (10)': [cdb10(0x2a, block, blocks), data],
+    'WRITE (12)': [cdb12(0xaa, block, blocks), data],
+    'WRITE (16)': [cdb16(0x8a, block, blocks), data],
+    'WRITE AND VERIFY (10)': [cdb10(0x2e, block, blocks), data],
+    'WRITE AND VERIFY (16)': [cdb16(0x8e, block, blocks), data],
+    // Its length stands in bytes 12 and 13, and no atomic boundary is asked for.
+    'WRITE ATOMIC (16)': [cdb16(0x9c, block, 1), one],
+    'WRITE SAME (10)': [cdb10(0x41, block, 1), one],
+    'WRITE SAME (16)': [cdb16(0x93, block, 1), one],
+    'ORWRITE (16)': [cdb16(0x8b, block, blocks), data],
+    'COMPARE AND WRITE': [cdb16(0x89, block, 1), Buffer.concat([one, one])],
+    UNMAP: [[0x42, 0, 0, 0, 0, 0, 0, 0, 8, 0], Buffer.from([0, 6, 0, 0, 0, 0, 0, 0])],
+    'SYNCHRONIZE CACHE (10)': [cdb10(0x35, block, blocks), null],
+    'SYNCHRONIZE CACHE (16)': [cdb16(0x91, block, blocks), null],
+  };
+  const [cdb, out] = commands[opcode];
+  return { cdb, out, inLength: 0 };
 }
 
 function cdb6(opcode: number, block: number, blocks: number): number[] {

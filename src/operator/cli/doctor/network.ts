@@ -1,15 +1,15 @@
 /** Checks the interconnects of this node, the ports of all members, the metrics port and the ARP settings. */
 
 import { readdir, realpath } from 'node:fs/promises';
-import { connect } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { basename } from 'node:path';
 import { HoldfastError } from '../../../lib/error.ts';
 import { PROBLEMS } from '../../../lib/problems.ts';
+import { connectError, type Endpoint } from '../../../linux/network/endpoint.ts';
 import { resolveHost } from '../../../linux/network/name-lookup.ts';
 import { refuseLoopbackNames } from '../../../linux/network/own-name.ts';
 import { run } from '../../../linux/process/run.ts';
-import { type Endpoint, parseEndpoint } from '../../../resources/values.ts';
+import { parseEndpoint } from '../../../resources/values.ts';
 import { type Finding, type Findings, findingsOf } from './finding.ts';
 import { kernelText } from './machine.ts';
 
@@ -159,21 +159,13 @@ export async function metricsFacts({ host, port }: Endpoint, node: string): Prom
 }
 
 /** Connects and closes at once. A daemon ignores such a connection. */
-function knock(address: string): Promise<PortOutcome> {
+async function knock(address: string): Promise<PortOutcome> {
   const endpoint = parseEndpoint(address);
-  if (endpoint === null) return Promise.resolve('unreachable');
-  return new Promise((resolve) => {
-    const socket = connect(endpoint);
-    const ended = (outcome: PortOutcome): void => {
-      socket.destroy();
-      resolve(outcome);
-    };
-    socket.setTimeout(CONNECT_LIMIT_MS, () => ended('silent'));
-    socket.once('connect', () => ended('accepted'));
-    socket.once('error', (error: NodeJS.ErrnoException) =>
-      ended(error.code === 'ECONNREFUSED' ? 'refused' : 'unreachable'),
-    );
-  });
+  if (endpoint === null) return 'unreachable';
+  const error = await connectError(endpoint, { timeoutMs: CONNECT_LIMIT_MS });
+  if (error === null) return 'accepted';
+  if (error.code === 'ACTION_TIMED_OUT') return 'silent';
+  return error.code === 'ECONNREFUSED' ? 'refused' : 'unreachable';
 }
 
 const { good, unknown, warning, failure } = findingsOf('interconnects');

@@ -338,13 +338,9 @@ async function mount(wanted: MountCall, limit: Limit): Promise<string | null> {
 
 /** Writes and syncs a file, as an application would. */
 async function writeProbe(directory: string): Promise<void> {
-  const file = await openNameless(directory);
-  try {
-    await file.write(Buffer.alloc(PROBE_BYTES, 'holdfast'));
-    await file.sync();
-  } finally {
-    await file.close();
-  }
+  await using file = await openNameless(directory);
+  await file.write(Buffer.alloc(PROBE_BYTES, 'holdfast'));
+  await file.sync();
 }
 
 /** Fails or hangs if the kernel has shut the file system down. */

@@ -7,6 +7,7 @@
 import { XMLParser } from 'fast-xml-parser';
 import { z } from 'zod';
 import { HoldfastError } from '../../../lib/error.ts';
+import { quietly } from '../../../linux/disk/kernel-files.ts';
 
 export type OcfMetaData = ReturnType<typeof parseMetaData>;
 
@@ -44,7 +45,8 @@ const document = z.object({
 
 /** @throws HoldfastError OCF_META_DATA_GARBLED */
 export function parseMetaData(xml: string) {
-  const found = document.safeParse(quietly(xml));
+  // Text that is not XML fails the check of the shape.
+  const found = document.safeParse(quietly(() => parser.parse(xml), null));
   if (!found.success) {
     const context = { detail: z.prettifyError(found.error), begins: xml.slice(0, 100) };
     throw new HoldfastError('OCF_META_DATA_GARBLED', context);
@@ -59,15 +61,6 @@ export function parseMetaData(xml: string) {
     })),
     actions: agent.actions.map(({ name }) => name),
   };
-}
-
-function quietly(xml: string): unknown {
-  try {
-    return parser.parse(xml);
-  } catch {
-    // Not XML: the shape below says so.
-    return null;
-  }
 }
 
 /** Lists the faults of the given parameters. It never repeats a value. */

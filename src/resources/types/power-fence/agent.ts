@@ -3,10 +3,12 @@
  * With `policy: best-effort`, the group also starts if every device fails. See `fencing/power/README.md`.
  */
 import { z } from 'zod';
-import { askAgent, isInstalled } from '../../../fencing/power/fence-agent.ts';
+import { askAgent } from '../../../fencing/power/fence-agent.ts';
 import { type PowerOutcome, powerFence } from '../../../fencing/power/power-fence.ts';
 import type { Clock } from '../../../lib/clock.ts';
 import type { Epoch, Millis, NodeId } from '../../../lib/ids.ts';
+import { parseJson } from '../../../lib/json.ts';
+import { isInstalled } from '../../../linux/process/run.ts';
 import { NOT_RUNNING, OK, type Outcome } from '../../agent.ts';
 import { type Action, BaseAgent, keyOf } from '../../base-agent.ts';
 import type { AgentTools } from '../../manifest.ts';
@@ -145,13 +147,5 @@ export class PowerFenceAgent extends BaseAgent<typeof committedPowerSchema> {
     this.#log(detail);
     if (isSpared || outcome.down || parameters.policy === 'best-effort') return { ...OK, detail };
     return failed('POWER_FENCE_FAILED', detail);
-  }
-}
-
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return null; // The schema refuses it.
   }
 }

@@ -202,14 +202,11 @@ export class Narrator {
     happenings.tellNewest(id, 'hear', text, after.commitIndex);
   }
 
-  #tellFollowers({ id, before, ready, after }: Step): void {
+  #tellFollowers({ id, before, after }: Step): void {
     const { happenings, snapshotChunkBytes } = this.#options;
-    if (ready.transferEnded !== null) {
-      const { outcome, to } = ready.transferEnded;
-      const why = { refused: 'refused', 'timed-out': 'out of time', replaced: 'asked for another' };
-      happenings.tell(id, 'give up', `handing over to ${to}: ${why[outcome]}`);
-    }
     if (before.role !== 'leader' || after.role !== 'leader') return;
+    if (before.transferringTo !== null && before.transferringTo !== after.transferringTo)
+      happenings.tell(id, 'give up', `handing over to ${before.transferringTo}`);
     for (const { matchIndex, node, state } of after.followers) {
       const earlier = before.followers.find((one) => one.node === node)?.state;
       if (earlier === state) continue;

@@ -25,8 +25,8 @@ export const GROUPS: readonly SystemMutant[] = [
   {
     name: 'visible-without-a-lease',
     file: run,
-    find: 'return this.leaseValid && !this.isSuspended && this.mayBeSeen;',
-    replace: 'return !this.isSuspended && this.mayBeSeen;',
+    find: 'return this.leaseValid && !this.suspended && this.mayBeSeen;',
+    replace: 'return !this.suspended && this.mayBeSeen;',
     breaks: 'Ownership and lease: nothing is visible without a lease',
     scenario: 'unheard owners',
     within: 6,

@@ -30,7 +30,7 @@ export const MEMBERS: readonly SystemMutant[] = [
   {
     name: 'any-term-is-believed',
     file: 'src/raft/receiving.ts',
-    find: 'if (!isWithinReach(state, message.term)) return null;',
+    find: 'if (!isWithinReach(state, message.term)) return;',
     replace: 'isWithinReach(state, message.term);',
     breaks: 'Faulty members: one message cannot use up all terms',
     scenario: 'faulty members',
