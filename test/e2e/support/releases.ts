@@ -11,7 +11,7 @@ import { FEATURE_LEVEL } from '../../../src/cluster/level.ts';
 const root = fileURLToPath(new URL('../../..', import.meta.url));
 
 /** The upgrade tests begin with this commit. `../README.md` says when to move it. */
-export const PREVIOUS_COMMIT = '28ba48cfc006d14185c07cb1ed6aebbfa96b229e';
+export const PREVIOUS_COMMIT = 'a9e39f5e0197fb04873d11beec526b32660ec6b3';
 
 /** Lays the pinned commit out there; answers its program. @throws if the clone lacks the commit. */
 export function layPrevious(directory: string): string {
