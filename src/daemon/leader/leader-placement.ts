@@ -17,7 +17,7 @@ import type { Millis, NodeId } from '../../lib/ids.ts';
 import { sharedPlace } from '../../raft/witness/engagement.ts';
 import { serversAmong } from '../../raft/witness/voter.ts';
 import { Part } from '../context.ts';
-import { type Effect, log } from '../effects.ts';
+import { type Effect, log, report } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
 
 /** In one term. Commands wait during each attempt. */
@@ -25,52 +25,57 @@ const MAX_ATTEMPTS = 3;
 /** A member must be missing at two looks in a row, because it may only just be connecting. */
 const LOOK_EVERY_MS: Millis = 15_000;
 
-export class LeaderPlacement extends Part<'config' | 'replica' | 'raft' | 'witness' | 'detection'> {
-  /** The end of the log. `sinceMs` is null once both servers have it. */
+export class LeaderPlacement extends Part<
+  'config' | 'bootId' | 'replica' | 'raft' | 'witness' | 'detection'
+> {
+  /** The end of the log. `sinceMs` is null once a quorum of servers and `wanted` have it. */
   private newest: { readonly index: number; sinceMs: Millis | null } | null = null;
   private attempts = 0;
-  private look: { readonly atMs: Millis; readonly to?: NodeId | undefined } | null = null;
+  /** `to` hears more members. It is `wanted` from its second look until its next write. */
+  private look: { atMs: Millis; to?: NodeId | undefined; wanted?: NodeId } | null = null;
 
   step(_: OfKind<NodeEvent, 'turn-ended'>, now: Millis): readonly Effect[] {
+    if (this.node.raft.role === 'leader')
+      return this.attempts < MAX_ATTEMPTS ? [...this.handOver(now), ...this.reachAll(now)] : [];
+    this.newest = this.look = null;
+    this.attempts = 0;
+    return [];
+  }
+
+  private handOver(now: Millis): readonly Effect[] {
     const { config, raft, replica, witness } = this.node;
-    if (raft.role !== 'leader') this.look = null;
-    if (raft.role !== 'leader' || !witness.isVoter) {
-      this.newest = null;
-      this.attempts = 0;
-      return raft.role === 'leader' ? this.reachAll(now) : [];
-    }
+    const { node: leader, timeouts } = config;
     const status = raft.status();
-    if (this.newest?.index !== status.lastIndex)
-      this.newest = { index: status.lastIndex, sinceMs: now };
+    const { lastIndex: index, followers } = status;
+    const wanted = this.look?.wanted;
+    if (this.newest?.index !== index) this.newest = { index, sinceMs: now };
     if (this.newest.sinceMs === null || sharedPlace(status) === null) return [];
-    const wasQuick = now - this.newest.sinceMs <= soonMs(config.timeouts);
+    if (followers.some(({ node, matchIndex }) => node === wanted && matchIndex < index)) return [];
+    const wasQuick = now - this.newest.sinceMs <= soonMs(timeouts);
     this.newest.sinceMs = null;
-    if (!wasQuick || status.transferringTo !== null || this.attempts >= MAX_ATTEMPTS) return [];
-    const to = serversAmong(status.configuration.voters).find((server) =>
-      leadsBetter(replica.state, { server, leader: config.node }),
-    );
+    delete this.look?.wanted;
+    if (!wasQuick || status.transferringTo !== null) return [];
+    const ownsMore = (server: NodeId) => leadsBetter(replica.state, { server, leader });
+    const to = witness.isVoter ? serversAmong(status.configuration.voters).find(ownsMore) : wanted;
     if (to === undefined) return [];
     this.attempts += 1;
-    return this.handOver(to, 'the owner of most groups');
-  }
-
-  private reachAll(now: Millis): readonly Effect[] {
-    this.look ??= { atMs: now };
-    if (now < this.look.atMs + LOOK_EVERY_MS) return [];
-    const view = this.node.detection.view(now, []);
-    const { voters } = this.node.raft.membership().configuration;
-    const to = voters.find((voter) => hearsMore(view, voter));
-    const isConfirmed = to !== undefined && to === this.look.to;
-    this.look = { atMs: now, to };
-    return isConfirmed ? this.handOver(to, 'a voter that reaches more members') : [];
-  }
-
-  private handOver(to: NodeId, who: string): readonly Effect[] {
-    const timeoutMs = this.node.config.timeouts.electionTimeoutMs;
+    const who = witness.isVoter ? 'the owner of most groups' : 'a voter that reaches more members';
     return [
       log('info', `this node hands over the leadership to ${who}`, { to }),
-      { kind: 'raft', event: { kind: 'transfer', to, timeoutMs } },
+      { kind: 'raft', event: { kind: 'transfer', to, timeoutMs: timeouts.electionTimeoutMs } },
     ];
+  }
+
+  /** An idle cluster has no write to measure. So the leader repeats the report of its boot, which changes nothing. */
+  private reachAll(now: Millis): readonly Effect[] {
+    const { config, bootId, raft, witness, detection } = this.node;
+    this.look ??= { atMs: now };
+    if (witness.isVoter || now < this.look.atMs + LOOK_EVERY_MS) return [];
+    const view = detection.view(now, []);
+    const to = raft.membership().configuration.voters.find((voter) => hearsMore(view, voter));
+    const isConfirmed = to !== undefined && to === this.look.to;
+    this.look = { atMs: now, to, ...(isConfirmed && { wanted: to }) };
+    return isConfirmed ? [report({ kind: 'booted', node: config.node, bootId })] : [];
   }
 }
 
