@@ -37,9 +37,9 @@ export class Deference extends Part<
   /** Null while this node and another server hear each other. */
   private separation: Separation | null = null;
 
-  /** Call this in each turn. */
-  observe(status: RaftStatus, now: Millis): void {
-    if (this.hearsOtherServer(status, now)) {
+  /** Call this in each turn. `isSilent`: a leader's `Engagement` can miss the other server before the heartbeats do. */
+  observe(status: RaftStatus, isSilent: boolean, now: Millis): void {
+    if (!isSilent && this.hearsOtherServer(status, now)) {
       this.separation = null;
       return;
     }
@@ -66,7 +66,7 @@ export class Deference extends Part<
   /** Call this only when Raft needs the witness. */
   stance(status: RaftStatus, now: Millis): Stance {
     const { separation } = this;
-    if (separation === null) return this.mayBeCutOff(status) ? 'keep-leases' : 'ask';
+    if (separation === null) return 'ask';
     const goesOn = this.hasBarredOthers(status) || this.mayGoOn(separation);
     if (goesOn || (status.role === 'leader' && !this.node.groups.idle)) {
       separation.defersSinceMs = null;
@@ -79,13 +79,6 @@ export class Deference extends Part<
   defers(now: Millis): boolean {
     const timeoutMs = DEFERRED_ELECTION_TIMEOUTS * this.node.config.timeouts.electionTimeoutMs;
     return now < (this.separation?.defersSinceMs ?? -Infinity) + timeoutMs;
-  }
-
-  /** Raft can miss the other server before the heartbeats do. A leader without its link expects that. */
-  private mayBeCutOff(status: RaftStatus): boolean {
-    const { groups } = this.node;
-    if (status.role !== 'leader' || !groups.runsAny) return false;
-    return !groups.hasAny('starting', 'serving') && !this.hasBarredOthers(status);
   }
 
   private otherServers({ configuration }: RaftStatus, view: View): readonly NodeView[] {

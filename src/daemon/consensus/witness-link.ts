@@ -179,7 +179,7 @@ export class WitnessLink extends Part<
     const status = this.node.raft.status();
     const isNeeded = engagement?.observe(status, this.node.config.timeouts, now) ?? true;
     const hasMessage = message !== null && message.to === this.voter?.name;
-    this.deference.observe(status, now);
+    this.deference.observe(status, engagement?.isSilent === true, now);
     const stance = hasMessage && isNeeded ? this.deference.stance(status, now) : 'defer';
     if (message !== null && stance !== 'defer') {
       this.message = null;

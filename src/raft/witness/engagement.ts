@@ -13,6 +13,8 @@ import type { Place } from './record.ts';
 import { isWitness, serversAmong } from './voter.ts';
 
 export class Engagement {
+  /** At the last `observe`, the other server had answered no recent round. */
+  isSilent = false;
   /** The witness has answered no round after this moment, also none of an earlier leader. */
   private countedMs: Millis;
   /** When this node lost its last connection. Earlier signs of life say nothing. */
@@ -45,10 +47,10 @@ export class Engagement {
     }
     // The leader must be seen at the witness before the other server's election timeout ends.
     const lateMs = now - timeouts.electionTimeoutMs / 2;
-    const isSilent = ofServers(status, 'contactMs') <= Math.max(lateMs, this.aloneMs);
+    this.isSilent = ofServers(status, 'contactMs') <= Math.max(lateMs, this.aloneMs);
     const lags = this.awaited !== null && this.awaited.sinceMs <= lateMs;
     // A new leader does not wait for a server that has not acknowledged anything yet.
-    return matchIndex <= 0 || isSilent || lags;
+    return matchIndex <= 0 || this.isSilent || lags;
   }
 
   /**

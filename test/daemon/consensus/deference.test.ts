@@ -165,3 +165,13 @@ describe('a leader that is cut off', () => {
     expect(asks(server)).toBe(goesOn);
   });
 });
+
+it.each<[string, Server['running'], boolean]>([
+  ['owns nothing', null, false],
+  ['stops its group', 'stopping', false],
+  ['serves', 'serving', true],
+])('a leader that %s is cut off as soon as Raft misses the other server', (_, running, signs) => {
+  const server = Object.assign(aServer('leader'), { running });
+  expect(asks(server, SILENT_MS)).toBe(running !== null);
+  expect(server.record?.signed).toEqual(signs ? LAST : RECORD.signed);
+});

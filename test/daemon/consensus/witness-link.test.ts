@@ -9,9 +9,10 @@ import { ADDRESS, aServer, LAST, RECORD, Server, TERM, votersOf, WITNESS } from 
 const LOOK_MS = TIMEOUTS.preflightIntervalMs;
 const SILENT_MS = TIMEOUTS.electionTimeoutMs / 2;
 
-/** n2 has not answered for half an election timeout. */
+/** It serves a group. n2 has not answered for half an election timeout. */
 function aLoneLeader(): Server {
   const server = aServer('leader');
+  server.running = 'serving';
   server.now += SILENT_MS;
   return server;
 }
@@ -38,6 +39,7 @@ describe('a leader whose other server answers', () => {
 
   it('asks the witness at once when its last connection is lost', () => {
     const server = aServer('leader');
+    server.running = 'serving';
     server.step({ kind: 'alone' });
     server.round();
     expect(server.settle()).toEqual(['swap']);

@@ -32,8 +32,8 @@ export const WITNESS: readonly SystemMutant[] = [
   {
     name: 'a-deaf-owner-waits-for-the-heartbeats',
     file: deference,
-    find: "this.mayBeCutOff(status) ? 'keep-leases' : 'ask'",
-    replace: "this.mayBeCutOff(status) ? 'ask' : 'ask'",
+    find: '!isSilent && ',
+    replace: '(!isSilent || now > 0) && ',
     breaks: 'P6: an owner without its link has nothing signed, also before it misses a heartbeat',
     ...hunted,
   },
