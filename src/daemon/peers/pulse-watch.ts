@@ -50,6 +50,7 @@ type Peer = {
   wasReported: boolean;
 };
 
+const ALONE: readonly Effect[] = [{ kind: 'alone' }];
 const NEW = { wasReported: false, steadyMs: 0, endedMs: Infinity };
 
 export class PulseWatch extends Part<
@@ -158,10 +159,9 @@ export class PulseWatch extends Part<
     if (event.kind === 'pulse')
       return event.incarnation === peer.incarnation ? this.changeLevel(peer, event, now) : [];
     if (event.kind === 'marked') {
-      const { lostUntilMs } = peer;
-      const effects = this.servers.includes(event.node) ? this.lose(peer) : [];
-      peer.lostUntilMs = Math.max(lostUntilMs, now);
-      return effects;
+      // One mark suffices, because the daemons of the other voters may no longer run.
+      peer.lostUntilMs = Math.max(peer.lostUntilMs, now);
+      return this.servers.includes(event.node) && !this.isExempt ? ALONE : [];
     }
     if (event.kind === 'dark-poll') peer.poll = event;
     else if (event.state !== 'alive' && !event.isDark) {
@@ -206,10 +206,10 @@ export class PulseWatch extends Part<
   }
 
   /** The voters find this node dark at different moments. So each loss since the request of the lease counts. */
-  private lose(peer: Peer): Effect[] {
+  private lose(peer: Peer): readonly Effect[] {
     if (peer.lostUntilMs === Infinity) return [];
     peer.lostUntilMs = Infinity;
-    return this.hasLostMajority(this.node.lease.askedMs) ? [{ kind: 'alone' }] : [];
+    return this.hasLostMajority(this.node.lease.askedMs) ? ALONE : [];
   }
 
   /** One server and the witness are a majority, but a third node cannot ask the witness. */

@@ -155,10 +155,16 @@ describe('an owner', () => {
     expect([...one.finds(2, 'dark'), ...one.finds(3, 'answers')]).toEqual([]);
   });
 
-  it('counts a mark as a loss that is over', () => {
+  it('is alone at the first mark of a server, and may ask for a new lease', () => {
     const one = new Watcher();
-    const told = ['node6', 'node2', 'node3'].map((node) => one.step({ kind: 'marked', node }));
-    expect([told, one.watch.isCutOff]).toEqual([[[], [], ['alone']], false]);
+    const told = ['node6', 'node2'].map((node) => one.step({ kind: 'marked', node }));
+    expect([told, one.watch.isCutOff]).toEqual([[[], ['alone']], false]);
+  });
+
+  it('counts a mark as a loss', () => {
+    const one = new Watcher();
+    one.step({ kind: 'marked', node: 'node2' });
+    expect(one.finds(3, 'lost')).toContain('alone');
   });
 
   it('trusts a pulse that has failed only after it has answered for a heartbeat', () => {
@@ -177,6 +183,7 @@ describe('an owner', () => {
     const one = new Watcher(['node2', 'node3', 'witness:1:a']);
     expect(one.watch.promise).toEqual({});
     expect(one.finds(2, 'lost')).not.toContain('alone');
+    expect(one.step({ kind: 'marked', node: 'node3' })).toEqual([]);
   });
 
   it('promises nothing under an extension, or before it has caught up', () => {

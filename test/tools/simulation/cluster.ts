@@ -299,6 +299,7 @@ export class Cluster {
     if (event.kind === 'lease-round' && event.from === name) {
       this.checkers.lease.asked(name, event, machine.hostNow);
     }
+    if (event.kind === 'marked') machine.darkExcuse.markedBy(event.node);
     if (event.kind === 'dark-poll-reply' && event.from === name)
       this.machine(event.node).darkExcuse.reportedBy(machine);
   }

@@ -1,21 +1,31 @@
 /**
- * The exceptions of P4 for an owner that voters have reported dark (docs/limits.md).
+ * What P4 and P5 excuse on an owner that voters have reported dark (docs/limits.md).
  *
  * - A machine that was frozen, or whose daemon stood still, is excused until it has run for 1.5 detection times.
- *   So long, the voters' daemons must run too, because their marks tell it. Its lease ends the excuse in any case.
+ *   If a reporter's daemon does not run, that time counts from any reporter's mark.
+ *   Its lease ends the excuse in any case.
  * - A new daemon knows nothing of the promise. It may serve for the rest of the lease that it has inherited.
  * - Its groups are excused only after a new owner has asked for their address in vain.
- * - An application that starts or stops cannot be frozen. It is excused until the hard expiry.
+ * - P5: the applications of a group that starts or stops are excused until the hard expiry. Its addresses are not.
  */
 import type { Millis } from '../../../src/lib/ids.ts';
 import type { Daemon, Machine } from './machine.ts';
 
 const LEARNS_WITHIN_DETECTIONS = 1.5;
 
+/** `hostMs` is on the owner's clock, which may stand still. `toldMs`: when the owner read its first mark since. */
+type Report = {
+  atMs: Millis;
+  hostMs: Millis;
+  toldMs: Millis;
+  voter: Machine;
+  daemon: Daemon | null;
+};
+
 export class DarkExcuse {
   readonly #machine: Machine;
-  /** The reports whose lease may still run. `hostMs` is on this machine's clock, which may stand still. */
-  #reports: { atMs: Millis; hostMs: Millis; voter: Machine; daemon: Daemon | null }[] = [];
+  /** The reports whose lease may still run. */
+  #reports: Report[] = [];
   readonly #unanswered = new Set<string>();
   #ranAgainMs: Millis = -Infinity;
   #startedMs: Millis = -Infinity;
@@ -27,7 +37,14 @@ export class DarkExcuse {
   reportedBy(voter: Machine): void {
     if (this.#current().length === 0) this.#unanswered.clear();
     const { cluster, hostNow: hostMs } = this.#machine;
-    this.#reports.push({ atMs: cluster.clock.now(), hostMs, voter, daemon: voter.daemon });
+    const atMs = cluster.clock.now();
+    this.#reports.push({ atMs, hostMs, toldMs: Infinity, voter, daemon: voter.daemon });
+  }
+
+  markedBy(node: string): void {
+    if (!this.#current().some(({ voter }) => voter.name === node)) return;
+    const now = this.#machine.cluster.clock.now();
+    for (const report of this.#reports) report.toldMs = Math.min(report.toldMs, now);
   }
 
   unanswered(group: string): void {
@@ -50,7 +67,7 @@ export class DarkExcuse {
 
   /** It may not know yet that it was given up. */
   get holds(): boolean {
-    return this.#current().some(({ atMs }) => this.#isUnaware(atMs, 0));
+    return this.#current().some((report) => this.#isUnaware(report, 0));
   }
 
   coversAddress(group: string): boolean {
@@ -65,12 +82,12 @@ export class DarkExcuse {
     const endsWithinMs =
       cluster.checkers.lease.termsOf(name).teardownMs + cluster.timeouts.shortWaitMs;
     return this.#reports.some(
-      ({ atMs }) =>
-        cluster.clock.now() <= atMs + endsWithinMs || this.#isUnaware(atMs, endsWithinMs),
+      (report) =>
+        cluster.clock.now() <= report.atMs + endsWithinMs || this.#isUnaware(report, endsWithinMs),
     );
   }
 
-  #isUnaware(reportedMs: Millis, slackMs: Millis): boolean {
+  #isUnaware({ atMs: reportedMs, toldMs }: Report, slackMs: Millis): boolean {
     const { cluster } = this.#machine;
     const learnsMs = LEARNS_WITHIN_DETECTIONS * cluster.longestDetectionMs;
     if (this.#startedMs >= reportedMs - learnsMs) return true;
@@ -79,7 +96,7 @@ export class DarkExcuse {
     const cannotMark = this.#reports.some(
       ({ voter, daemon }) => voter.daemon !== daemon || voter.darkExcuse.#hinderedMs >= sinceMs,
     );
-    return this.#hinderedMs >= sinceMs || cannotMark;
+    return this.#hinderedMs >= sinceMs || (cannotMark && toldMs >= sinceMs);
   }
 
   /** The last moment at which its daemon did not run in time. */

@@ -356,6 +356,12 @@ export const shortFreeze = (seed: number): readonly Strike[] => [
   strike(1_002, 'streams-stalled', 900, {}),
 ];
 
+/** The same, and the daemon of one voter stands still from just before the thaw. */
+export const oneMark = (seed: number): readonly Strike[] => [
+  ...shortFreeze(10 + (seed % 10)),
+  strike(1_340, 'daemon-stopped', 1_000, { host: 1 + (seed % 2) }),
+];
+
 /** Looks deceive: a node in standby passes its preflight check, and a slow restart keeps the phase `serving`. */
 export function temptingAnswers(): readonly Strike[] {
   return [

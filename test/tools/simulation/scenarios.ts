@@ -16,6 +16,7 @@ import {
   interruptedFences,
   lateLinks,
   lonePauses,
+  oneMark,
   ownerMeets,
   pausedExtensions,
   pausedMinority,
@@ -84,6 +85,7 @@ const SCENARIOS = {
   'slow is not dark': { ...pulsed, unnoticed: true, safetyMs: 20_000, strikes: slowButAlive },
   'cut from the leader': { ...pulsed, safetyMs: 4_000, strikes: cutFromLeader },
   'short freezes': { ...pulsed, safetyMs: 4_000, strikes: shortFreeze },
+  'one mark': { ...pulsed, safetyMs: 4_000, strikes: oneMark },
   'flapping cuts': {
     ...pulsed,
     nodes: 5,

@@ -181,9 +181,9 @@ export const PROMISES: readonly Mutant[] = [
     },
     {
       name: 'mark-is-forgotten',
-      find: 'Math.max(lostUntilMs, now)',
-      replace: 'lostUntilMs',
-      breaks: 'P4: the marks of several servers add up.',
+      find: 'Math.max(peer.lostUntilMs, now)',
+      replace: 'peer.lostUntilMs',
+      breaks: 'P4: a mark and a later loss add up.',
       test: 'counts a mark',
     },
     {

@@ -33,6 +33,15 @@ export const PULSE: readonly SystemMutant[] = [
     within: 4,
   },
   {
+    name: 'thawed-owner-waits-for-more-marks',
+    file: watch,
+    find: 'this.servers.includes(event.node) && !this.isExempt ?',
+    replace: 'this.hasLostMajority(this.node.lease.askedMs) ?',
+    breaks: 'The short wait: the mark of one voter voids the lease',
+    scenario: 'one mark',
+    within: 4,
+  },
+  {
     name: 'answer-for-the-address-ignored',
     file: 'src/daemon/owner/owned-group.ts',
     find: 'if (event.isAnswered)',
