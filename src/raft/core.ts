@@ -188,7 +188,6 @@ function lead(state: State, role: Leadership): void {
   dropRemovedPeers(state, role);
 }
 
-/** Answers a snapshot of the leader's that has to be written. */
 function take(state: State, event: RaftEvent): void {
   switch (event.kind) {
     case 'message':
