@@ -127,7 +127,10 @@ test('a rollback finds the last revisions of a group, and the definition of a de
 });
 
 test('a member says how its last reboot ended', () => {
-  const step = (step: 'queued' | 'draining' | 'done' | 'failed', bootId = 'a'): Command => {
+  const step = (
+    step: 'queued' | 'draining' | 'done' | 'failed' | 'cancelled',
+    bootId = 'a',
+  ): Command => {
     return { kind: 'reboot', node: 'n1', step, bootId, detail: 'words' };
   };
   const draining = forgetting(founded, step('queued'), step('draining'));
@@ -135,11 +138,5 @@ test('a member says how its last reboot ended', () => {
     forgetting(draining, command).members['n1']?.lastReboot?.end;
   expect(endAfter(step('done', 'b'))).toBe('done');
   expect(endAfter(step('failed'))).toBe('failed');
-  const online = {
-    kind: 'set-mode',
-    subject: { kind: 'node', node: 'n1' },
-    mode: 'online',
-    by,
-  } as const;
-  expect(endAfter(online)).toBe('cancelled');
+  expect(endAfter(step('cancelled'))).toBe('cancelled');
 });
