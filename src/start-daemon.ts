@@ -16,6 +16,8 @@ import { listenForEvidence } from './daemon/adapters/evidence-listener.ts';
 import { GuardianClient } from './daemon/adapters/guardian-client.ts';
 import { IcmpPings } from './daemon/adapters/icmp-pings.ts';
 import { inspect } from './daemon/adapters/inspect.ts';
+import { lostLargePings } from './daemon/adapters/large-pings.ts';
+import { MtuWatch } from './daemon/adapters/mtu-watch.ts';
 import { productionAgents } from './daemon/adapters/production-agents.ts';
 import { selfFence } from './daemon/adapters/self-fence.ts';
 import { commandsIn } from './daemon/consensus/replica.ts';
@@ -159,6 +161,12 @@ export async function startDaemon(options: DaemonOptions): Promise<RunningDaemon
     watchdog: config.watchdog,
     socketPath: `${config.socketPath}.next`,
   });
+  const mtu = new MtuWatch({
+    clock,
+    probe: lostLargePings,
+    addresses: () =>
+      driver.members.all.flatMap((one) => (one.node === node ? [] : Object.values(one.addresses))),
+  });
   const metrics = createMetrics({ build: { version, node, cluster: clusterId } });
   const output = join(config.dataDirectory, 'output');
   const runtime: Runtime = new Runtime(driver, {
@@ -167,6 +175,7 @@ export async function startDaemon(options: DaemonOptions): Promise<RunningDaemon
     log,
     mesh,
     pings: new IcmpPings(),
+    mtu,
     rollback: {
       peerId: identity.peerId,
       signer: signerOf(identity, `mark of ${clusterId}`),
@@ -230,6 +239,7 @@ export async function startDaemon(options: DaemonOptions): Promise<RunningDaemon
           makeRoom: (freeBytes) => cutLogs(output, freeBytes),
         }),
     },
+    { name: 'large pings', start: () => mtu.start(), stop: () => mtu.stop() },
     { name: 'logs of deleted groups', stop: stopSweeping },
     { name: 'signs of life', start: () => systemd.start(), stop: () => systemd.stop() },
     { name: 'mesh', start: () => mesh.start(), stop: () => mesh.stop() },

@@ -70,6 +70,8 @@ export type World = {
   readonly mesh: Mesh;
   /** Missing: this world has no pulse. */
   readonly pings?: PingSocket;
+  /** Only for `status`: the size of the packets that get lost on the way to a peer's address, while small ones pass. */
+  readonly mtu?: { lostBytes(address: string): number | undefined };
   /** The store connects when it is first asked, and again after each failure. */
   readonly openWitness?: (address: string, roster: () => Roster) => Promise<WitnessStore>;
   /** Called when the first volume needs the port. Missing: this world has no volumes. */

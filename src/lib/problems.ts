@@ -961,6 +961,10 @@ export const PROBLEMS = {
     cause: 'a cluster cannot run with these timeouts',
     remedy: 'change that value; `lease` must be at least three times `detection`',
   },
+  MTU_MISMATCH: {
+    cause: 'a device on the way has a smaller MTU than this node, and drops large packets silently',
+    remedy: 'set one MTU on all cards and switch ports of that network; `ip link` shows it',
+  },
   NO_PULSE: {
     cause: 'pings between the nodes get no answer, so a failover takes a whole lease',
     remedy: 'allow ICMP echo on the interconnects, and give each daemon CAP_NET_RAW',
@@ -1194,6 +1198,12 @@ export const PROBLEMS = {
     cause: "the node's firewall admits clients on the parent device, but not on the virtual MAC",
     remedy:
       'repeat the parent rule with `iifname "hf*"` (nftables), or for the interface `hf+` (iptables, ufw, firewalld)',
+  },
+  FIREWALL_REVERSE_PATH: {
+    cause:
+      "the node's firewall drops a virtual MAC's packets, because the answers leave by its parent",
+    remedy:
+      'set `IPv6_rpfilter=no` in /etc/firewalld/firewalld.conf and reload, or exempt `hf*` from your `fib` rule',
   },
   IPV6_DISABLED: {
     cause: 'IPv6 is switched off on the device of a floating IPv6 address',

@@ -100,6 +100,7 @@ function bind() {
   return {
     socket: call('int socket(int domain, int type, int protocol)'),
     bind: call('int bind(int fd, const void *address, uint length)'),
+    connect: call('int connect(int fd, const void *address, uint length)'),
     send: call('long send(int fd, const void *data, size_t length, int flags)'),
     sendto: call(
       'long sendto(int fd, const void *data, size_t n, int flags, const void *to, uint m)',

@@ -90,7 +90,7 @@ const SYNCHRONOUS = new RegExp(
 /** C functions that wait for no disk. */
 const QUICK = new Set(
   `socket bind send sendto recv setsockopt getsockopt close fcntl pipe2 waitpid adjtimex _exit mmap mlock2 madvise
-  mallopt malloc_trim sigfillset pthread_sigmask sched_setscheduler sched_getscheduler`.split(
+  connect mallopt malloc_trim sigfillset pthread_sigmask sched_setscheduler sched_getscheduler`.split(
     /\s+/,
   ),
 );

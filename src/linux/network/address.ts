@@ -58,3 +58,11 @@ function bytesOf6(host: string): Uint8Array {
   const digits = [...front, ...zeros, ...back].map((group) => group.padStart(4, '0'));
   return Uint8Array.from(Buffer.from(digits.join(''), 'hex'));
 }
+
+/** struct sockaddr_in or sockaddr_in6, without a port. */
+export function socketAddress(address: Address): Buffer {
+  const bytes = Buffer.alloc(28);
+  bytes.writeUInt16LE(familyNumber(address));
+  bytes.set(address.bytes, address.family === 4 ? 4 : 8);
+  return bytes;
+}

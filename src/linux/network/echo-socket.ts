@@ -4,7 +4,7 @@
  * Reference: raw(7), socket(7); RFC 792; RFC 4443 §4.
  */
 import { cLibrary, nativeModule } from '../native.ts';
-import { type Address, familyNumber } from './address.ts';
+import { type Address, familyNumber, socketAddress } from './address.ts';
 import { checksum } from './announcement-frames.ts';
 
 const RAW_NONBLOCK_CLOEXEC = 3 | 0o4000 | 0o2000000;
@@ -18,22 +18,20 @@ const IDENTIFIER = 0x4846;
 const HEADER_BYTES = 8;
 /** More than the receive buffer holds. A flood cannot hold the event loop. */
 const MOST_READS = 8_192;
-/** `skip`: the IP header, which only an IPv4 socket shows. `addressAt`: in `struct sockaddr`. */
+/** `skip`: the IP header, which only an IPv4 socket shows. */
 const ICMP = {
-  4: { protocol: 1, request: 8, reply: 0, skip: 20, addressAt: 4 },
-  6: { protocol: 58, request: 128, reply: 129, skip: 0, addressAt: 8 },
+  4: { protocol: 1, request: 8, reply: 0, skip: 20 },
+  6: { protocol: 58, request: 128, reply: 129, skip: 0 },
 } as const;
 
 export class EchoSocket {
   readonly #fd: number;
   readonly #icmp: (typeof ICMP)[Address['family']];
   readonly #packet = Buffer.alloc(128);
-  readonly #to = Buffer.alloc(28);
 
   private constructor(fd: number, family: Address['family']) {
     this.#fd = fd;
     this.#icmp = ICMP[family];
-    this.#to.writeUInt16LE(familyNumber({ family }));
   }
 
   /** Null: this process lacks CAP_NET_RAW, or the kernel lacks the family. The options only help under load. */
@@ -53,19 +51,19 @@ export class EchoSocket {
     return new EchoSocket(fd, family);
   }
 
-  /** `data`: an even number of bytes, at most 100. A request that cannot leave is lost. */
-  send({ bytes }: Address, data: Uint8Array): void {
-    const packet = this.#packet.subarray(0, HEADER_BYTES + data.length).fill(0);
+  /** `data`: an even number of bytes. A request that cannot leave is lost. */
+  send(address: Address, data: Uint8Array): void {
+    const packet = Buffer.alloc(HEADER_BYTES + data.length);
     packet.writeUInt8(this.#icmp.request);
     packet.writeUInt16BE(IDENTIFIER, 4);
     packet.set(data, HEADER_BYTES);
     // For IPv6, the kernel replaces it.
     packet.writeUInt16BE(checksum(packet), 2);
-    this.#to.set(bytes, this.#icmp.addressAt);
-    cLibrary().sendto(this.#fd, packet, packet.length, 0, this.#to, this.#to.length);
+    const to = socketAddress(address);
+    cLibrary().sendto(this.#fd, packet, packet.length, 0, to, to.length);
   }
 
-  /** Passes on each packet that has arrived. `data` is valid only during the call. */
+  /** Passes on each packet that has arrived. `data` is valid only during the call, and may end after 100 bytes. */
   receive(take: (data: Buffer, isReply: boolean) => void): void {
     const { request, reply, skip } = this.#icmp;
     for (let reads = 0; reads < MOST_READS; reads += 1) {

@@ -10,7 +10,6 @@
 import { noise } from '@chainsafe/libp2p-noise';
 import { yamux } from '@chainsafe/libp2p-yamux';
 import type { Connection, MultiaddrConnection, PeerId, Stream } from '@libp2p/interface';
-import { tcp } from '@libp2p/tcp';
 import { createLibp2p, type Libp2p } from 'libp2p';
 import { assertDefined } from '../../lib/assert.ts';
 import { HoldfastError } from '../../lib/error.ts';
@@ -23,6 +22,7 @@ import { abortConnection } from './end-connection.ts';
 import { HandshakeLimit } from './handshake-limit.ts';
 import { STREAM_KINDS, type StreamKind } from './link.ts';
 import { silentLogger } from './silent-logger.ts';
+import { tcpWithSmallPackets } from './small-packets.ts';
 import { tune, WINDOW_BYTES } from './tune.ts';
 
 /** Several nodes may share one source address (NAT, tests), and all redial at once after a cut. */
@@ -132,7 +132,7 @@ export class Endpoint {
       privateKey: identity.privateKey,
       logger: silentLogger,
       addresses: { listen: listens ? [toMultiaddr(address).toString()] : [] },
-      transports: [tcp({ dialOpts })],
+      transports: [tcpWithSmallPackets({ dialOpts })],
       connectionEncrypters: [noise()],
       streamMuxers: [
         yamux({

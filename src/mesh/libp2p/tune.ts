@@ -1,5 +1,5 @@
 /**
- * Makes small frames cheaper. Only this file and `handshake-limit.ts` touch the insides of libp2p.
+ * Makes small frames cheaper. Only this file, `handshake-limit.ts` and `small-packets.ts` touch the insides of libp2p.
  * `HOLDFAST_TUNE=off` in the environment switches it off. Tuned and untuned nodes understand each other.
  *
  * It saves processor time and packets, but does not shorten a takeover. `benchmarks/mesh.ts` measures both ways.

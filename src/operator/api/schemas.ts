@@ -42,6 +42,7 @@ const linkStatus = fields({
   state: linkState,
   silentMs: millis.nullable().describe('since the last heartbeat; null: never heard'),
   refused,
+  lostBytes: counter.optional().describe('packets of this size get lost, and small ones pass'),
   unheard: list(name).optional().describe('other living peers that the member does not hear here'),
 });
 export type LinkStatus = z.infer<typeof linkStatus>;

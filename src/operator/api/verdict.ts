@@ -122,9 +122,24 @@ function linkDangers({ node: self, members, listenProblems = [] }: Facts): Dange
     const cut = links.filter(({ state }) => state === 'dead').map(({ node }) => node);
     if (cut[0] !== undefined) return lost(`reach ${cut.join(', ')}`, cut[0]);
     const far = links.find(({ unheard }) => unheard !== undefined);
-    return far ? lost(`connect ${far.node} and ${far.unheard?.join(', ')}`, far.node) : [];
+    if (far) return lost(`connect ${far.node} and ${far.unheard?.join(', ')}`, far.node);
+    const text = mtuMismatches(members).get(name);
+    return text === undefined ? [] : about('link', name)(text, 'problems MTU_MISMATCH');
   });
   return [...own, ...others];
+}
+
+/** A sentence for each interconnect that loses large packets. */
+export function mtuMismatches(members: Facts['members']): ReadonlyMap<string, string> {
+  const narrow = members.flatMap(({ node, links }) =>
+    links.flatMap((link) => (link.lostBytes === undefined ? [] : { ...link, node })),
+  );
+  return new Map(
+    [...Map.groupBy(narrow, (link) => link.interconnect)].map(([name, links]) => {
+      const [bytes, nodes] = [links[0]?.lostBytes, links.map(({ node }) => node).join(', ')];
+      return [name, `${name} loses packets of ${bytes} bytes to ${nodes}: MTU_MISMATCH`];
+    }),
+  );
 }
 
 function witnessDangers({ witness, quorate }: Facts): Danger[] {

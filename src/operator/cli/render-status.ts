@@ -12,7 +12,7 @@ import type {
   MemberStatus,
   VolumeStatus,
 } from '../api/operator.ts';
-import { conditionText } from '../api/verdict.ts';
+import { conditionText, mtuMismatches } from '../api/verdict.ts';
 import {
   failureText,
   inParentheses,
@@ -45,6 +45,9 @@ export function renderStatus(terminal: Terminal, answer: Answer<ClusterStatus>):
         : [danger, `    ${next}`].flatMap((one) => prose(terminal, one));
     }),
     ...(logProblem ? prose(terminal, `  to do: ${PROBLEMS[logProblem].remedy}`) : []),
+    ...(mtuMismatches(members).size > 0
+      ? prose(terminal, `  to do: ${PROBLEMS.MTU_MISMATCH.remedy}`)
+      : []),
     '',
     ...renderCluster(terminal, answer),
     '',

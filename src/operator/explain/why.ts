@@ -248,7 +248,7 @@ export function whyNode(status: ClusterStatus, history: History, name: string): 
     ...remediesIn([
       state === 'dead' && refused === null && reboot !== 'rebooting' ? 'NODE_DEAD' : '',
       waits,
-      ...links.map((link) => link.refused ?? ''),
+      ...links.map((link) => link.refused ?? (link.lostBytes ? 'MTU_MISMATCH' : '')),
       self ? quorumTrouble(status) : '',
       ...[...bars, ...failed.flatMap(({ failures }) => failures)].map(({ code }) => code),
       ...mounts.flatMap(mountTroubles),

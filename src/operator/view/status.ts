@@ -151,6 +151,7 @@ function memberStatus(
     refused: driver.rollbackGuard?.isOutdated(node)
       ? 'DATA_OUTDATED'
       : (world.mesh.greeting?.(node, interconnect)?.refused ?? null),
+    lostBytes: world.mtu?.lostBytes(member.addresses[interconnect] ?? ''),
     ...unheardBy(view, node, interconnect),
   }));
   // A link that was cut before an upgrade still knows the old version.

@@ -12,6 +12,7 @@ import { Libp2pMesh, type Libp2pMeshOptions } from '../../../src/mesh/libp2p/lib
 import type { StreamKind } from '../../../src/mesh/libp2p/link.ts';
 import { encodeFrame } from '../../../src/mesh/wire/codec.ts';
 import { encodeHello } from '../../../src/mesh/wire/hello.ts';
+import { must } from '../../resources/support/shell.ts';
 import {
   INTERCONNECTS,
   linkState,
@@ -348,6 +349,16 @@ describe('starting', () => {
       code: 'IDENTITY_MISMATCH',
     });
   });
+});
+
+test('both ends of a connection send only small packets', async () => {
+  const [one, two] = inOrder();
+  await cluster.start(name(two));
+  await dial(await rogue(one), two);
+  for (const end of ['src', 'dst']) {
+    const sockets = must('ss', '-tni', 'state', 'established', end, two.addresses['red'] ?? '');
+    expect(Number(/ mss:(\d+)/.exec(sockets)?.[1])).toBeLessThanOrEqual(1200);
+  }
 });
 
 test('both sides know why they refuse each other, and learn the version once they agree', async () => {

@@ -3,6 +3,7 @@ import { durationText } from '../../../src/lib/duration.ts';
 import type { Answer, ClusterStatus } from '../../../src/operator/api/operator.ts';
 import { renderChart, renderTimeline } from '../../../src/operator/cli/chart.ts';
 import { checkPulse } from '../../../src/operator/cli/doctor/doctor.ts';
+import { checkMtu } from '../../../src/operator/cli/doctor/network.ts';
 import { eventText, renderHistory } from '../../../src/operator/cli/render-history.ts';
 import { renderMembers, renderStatus } from '../../../src/operator/cli/render-status.ts';
 import { type Terminal, terminalOf } from '../../../src/operator/cli/terminal.ts';
@@ -28,6 +29,17 @@ describe('status', () => {
     expect(slow.data.verdict).toEqual(QUORATE.verdict);
     expect(checkPulse(slow.data, [])).toMatchObject([{ level: 'warning' }]);
     expect(checkPulse(QUORATE, [])).toEqual([]);
+  });
+
+  it('names an interconnect that loses large packets, as the doctor does', () => {
+    const members = QUORATE.members.map((member) => ({
+      ...member,
+      links: member.links.slice(0, 1).map((link) => ({ ...link, lostBytes: 9000 })),
+    }));
+    const words = /loses packets of 9000 bytes to .*MTU_MISMATCH.*set one MTU/;
+    expect(renderStatus(plain, answer({ ...QUORATE, members })).join(' ')).toMatch(words);
+    expect(JSON.stringify(checkMtu(members))).toMatch(words);
+    expect(checkMtu(QUORATE.members)).toEqual([]);
   });
 
   it('of three nodes, one of them dead', () => {

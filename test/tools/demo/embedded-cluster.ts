@@ -44,6 +44,8 @@ export class EmbeddedCluster {
   readonly config: EmbeddedConfig;
   /** These nodes run with the founders' file. Every other node has the file that `join` or `init` wrote. */
   readonly sharingFile = new Set<string>(NODES);
+  /** Words before the command of a node's daemon, such as `nsenter`. */
+  readonly prefixes = new Map<string, readonly string[]>();
   readonly #daemons = new Map<string, ChildProcess>();
   readonly #silent = new Set<string>();
   readonly #clients: ChildProcess[] = [];
@@ -127,9 +129,10 @@ export class EmbeddedCluster {
   /** `program` is another release of it, or the bundled one. */
   startDaemon(node: string, program = HOLDFAST, more: readonly string[] = []): ChildProcess {
     const log = this.#openLog(node);
-    const argv = [program, ...this.runArguments(node), ...more];
+    const [file = '', ...words] = [...(this.prefixes.get(node) ?? []), process.execPath];
+    const argv = [...words, program, ...this.runArguments(node), ...more];
     const stdio = ['ignore', log, log] as const;
-    const child = spawn(process.execPath, argv, { stdio: [...stdio], env: this.environment });
+    const child = spawn(file, argv, { stdio: [...stdio], env: this.environment });
     closeSync(log);
     this.#daemons.set(node, child);
     return child;

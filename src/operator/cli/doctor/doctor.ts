@@ -41,7 +41,7 @@ import {
   versionFacts,
   watchdogFacts,
 } from './machine.ts';
-import { checkAddresses, checkMetrics, examineNetwork, metricsFacts } from './network.ts';
+import { checkAddresses, checkMetrics, checkMtu, examineNetwork, metricsFacts } from './network.ts';
 import { examinePrerequisites } from './prerequisites.ts';
 import { examineVirtualMacs } from './virtual-mac.ts';
 import { examineVolumes } from './volumes.ts';
@@ -122,6 +122,7 @@ async function examine(
     ...checkScheduling(await schedulingFacts(pid, hasVolume)),
     ...checkWatchdog(await watchdogFacts(pid, unguarded)),
     ...(await examineNetwork(members, self)),
+    ...checkMtu(status?.members ?? []),
     ...checkAddresses({ floating, arpIgnore: arpIgnore === null ? null : Number(arpIgnore) }),
     ...(await examinePrerequisites(defined, status)),
     ...(await examineDisks(defined, status)),

@@ -10,6 +10,8 @@ import { resolveHost } from '../../../linux/network/name-lookup.ts';
 import { refuseLoopbackNames } from '../../../linux/network/own-name.ts';
 import { run } from '../../../linux/process/run.ts';
 import { parseEndpoint } from '../../../resources/values.ts';
+import type { ClusterStatus } from '../../api/operator.ts';
+import { mtuMismatches } from '../../api/verdict.ts';
 import { type Finding, type Findings, findingsOf } from './finding.ts';
 import { kernelText } from './machine.ts';
 
@@ -229,6 +231,12 @@ const TWO_SWITCHES = 'connect them to two switches with separate power';
 
 function shared(a: readonly string[], b: readonly string[]): string | undefined {
   return a.find((each) => b.includes(each));
+}
+
+/** The daemon has made the trial. */
+export function checkMtu(members: ClusterStatus['members']): Findings {
+  const { cause, remedy } = PROBLEMS.MTU_MISMATCH;
+  return [...mtuMismatches(members).values()].map((text) => warning(`${text}: ${cause}`, remedy));
 }
 
 const PORT_FAILURES = {
