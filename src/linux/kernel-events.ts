@@ -33,12 +33,17 @@ export class KernelEvents {
     throw new HoldfastError(code, { detail });
   }
 
+  /** Takes all waiting events. Each is valid until the next one is taken. */
+  *waiting(): Generator<Buffer> {
+    const next = () => cLibrary().recv(this.#fd, this.#buffer, this.#buffer.length, 0);
+    for (let length = next(); length > 0; length = next()) yield this.#buffer.subarray(0, length);
+  }
+
   /** Takes all waiting events. Had one of them all these lines, such as `offline@/kernel/dlm/data`? */
   take(...lines: readonly string[]): boolean {
-    const next = () => cLibrary().recv(this.#fd, this.#buffer, this.#buffer.length, 0);
     let isFound = false;
-    for (let length = next(); length > 0; length = next()) {
-      const said = this.#buffer.toString('latin1', 0, length).split('\0');
+    for (const event of this.waiting()) {
+      const said = event.toString('latin1').split('\0');
       isFound ||= lines.every((line) => said.includes(line));
     }
     return isFound;

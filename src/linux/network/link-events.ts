@@ -6,12 +6,19 @@ import { WITHDRAWN } from '../../lib/clock.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { monotonicClock } from '../clock.ts';
 import { KernelEvents } from '../kernel-events.ts';
+import { attributes } from './netlink.ts';
 
 const REST_MS: Millis = 10;
 const AGAIN_MS: Millis = 2_000;
 /** A look costs work for each listener. So many listeners look less often. */
 const REST_PER_LISTENER_MS: Millis = 0.5;
+const [RTM_NEWLINK, IFLA_EVENT] = [16, 44];
+/** IFLA_EVENT_BONDING_FAILOVER and IFLA_EVENT_NOTIFY_PEERS, of linux/if_link.h. */
+const PORT_EVENTS: readonly unknown[] = [3, 4];
+/** struct nlmsghdr and struct ifinfomsg */
+const HEADER_BYTES = 32;
 
+let portChanges = 0;
 const listeners = new Set<() => Promise<void>>();
 let events: KernelEvents | undefined;
 /** Aborts when a listener comes. Null: no loop runs. */
@@ -25,6 +32,9 @@ export function watchLinks(signal: AbortSignal, look: () => Promise<void>): void
   if (news === null) void lookAgainAndAgain();
   else news.abort(WITHDRAWN);
 }
+
+/** Grows when any device of this machine has moved to another port of a switch, as a bond does. Needs a listener. */
+export const countPortChanges = (): number => portChanges;
 
 async function lookAgainAndAgain(): Promise<void> {
   const clock = monotonicClock;
@@ -44,9 +54,14 @@ async function lookAgainAndAgain(): Promise<void> {
 function emptiedSocket(): KernelEvents | undefined {
   try {
     events ??= new KernelEvents('links');
-    events.take();
+    for (const event of events.waiting()) if (isPortChange(event)) portChanges += 1;
   } catch {
     // The process has no descriptor left. The monitors report that, and the next round tries again.
   }
   return events;
+}
+
+function isPortChange(event: Buffer): boolean {
+  if (event.readUInt16LE(4) !== RTM_NEWLINK) return false;
+  return PORT_EVENTS.includes(attributes(event, HEADER_BYTES).get(IFLA_EVENT)?.readUInt32LE());
 }

@@ -1,6 +1,6 @@
 /**
  * Repeats the announcement of an address, because frames get lost and some ARP caches keep a wrong entry for hours. It
- * sends a burst at the start and when the link returns, and then one announcement a minute.
+ * sends a burst at the start and when the way to the device changes, and then one announcement a minute.
  *
  * It also renews the address, which the kernel drops after a minute. So an address does not outlive both daemon and
  * guardian for long.
@@ -11,7 +11,7 @@
 import { type Clock, nextMoment, WITHDRAWN } from '../../../lib/clock.ts';
 import type { Millis } from '../../../lib/ids.ts';
 import { announce } from '../../../linux/network/announce.ts';
-import { watchLinks } from '../../../linux/network/link-events.ts';
+import { countPortChanges, watchLinks } from '../../../linux/network/link-events.ts';
 import { addAddress, addressState, findLink, type Link } from '../../../linux/network/network.ts';
 import type { PacketFilter } from '../../../linux/network/packet-filter.ts';
 
@@ -37,8 +37,8 @@ export class Announcer {
   readonly #stopped = new AbortController();
   #burst = 0;
   #nextMs: Millis = Infinity;
-  /** The kernel's counter. It also shows a loss of carrier between two polls. */
-  #carrierChanges: number | undefined;
+  /** The last answer of `wayTo`. */
+  #way = '';
   #renewedMs: Millis;
   #waiting = new AbortController();
   #renewing: Promise<void> = Promise.resolve();
@@ -51,7 +51,7 @@ export class Announcer {
   start(): void {
     watchLinks(this.#stopped.signal, async () => {
       const found = await findLink(this.#options.device);
-      if (found?.carrierChanges !== this.#carrierChanges) this.#waiting.abort(WITHDRAWN);
+      if (wayTo(found) !== this.#way) this.#waiting.abort(WITHDRAWN);
     });
     this.#repeat().catch((error: unknown) => {
       if (!this.#stopped.signal.aborted) this.#options.log(`announcer: ${String(error)}`);
@@ -68,7 +68,7 @@ export class Announcer {
   /** Once now, and a burst in the background. `liveUntilMs` is the filter's latest answer. */
   announce(through: Link, liveUntilMs: Millis): void {
     this.#burst = 0;
-    this.#carrierChanges = through.carrierChanges;
+    this.#way = wayTo(through);
     this.#send(through, liveUntilMs);
     this.#waiting.abort(WITHDRAWN);
   }
@@ -82,9 +82,9 @@ export class Announcer {
       await clock.after(Math.max(0, dueMs - clock.now()), this.#waiting.signal).catch(() => {});
       if (this.#stopped.signal.aborted) return;
       const through = await findLink(device);
-      const changed = through?.carrierChanges !== this.#carrierChanges;
+      const changed = wayTo(through) !== this.#way;
       const back = changed && through?.carrier === true;
-      this.#carrierChanges = through?.carrierChanges;
+      this.#way = wayTo(through);
       // The kernel takes its routes from a device that goes down.
       if (back) this.#renewedMs = -Infinity;
       this.#renewing = this.#renew().catch((error: unknown) =>
@@ -127,4 +127,14 @@ export class Announcer {
       pauseMs === undefined ? nextMoment(now + REFRESH_MS, TOGETHER_MS) : now + pauseMs;
     this.#burst += 1;
   }
+}
+
+/**
+ * Changes when switches or neighbours must learn the address again:
+ * - The carrier was lost, also between two looks.
+ * - The device has another MAC address. A bridge takes the lowest one of its ports.
+ * - A bond has changed its port. The kernel then announces nothing for a bridge on that bond.
+ */
+function wayTo(device: Link | null): string {
+  return `${device?.carrierChanges} ${device?.mac} ${countPortChanges()}`;
 }

@@ -16,6 +16,7 @@ import { mail } from './mail.ts';
 import { majorityLoss } from './majority-loss.ts';
 import { movedWhileFrozen } from './moved-while-frozen.ts';
 import { multipathd } from './multipathd.ts';
+import { networkDevices } from './network-devices.ts';
 import { nfsLocks } from './nfs-locks.ts';
 import { onePath } from './one-path.ts';
 import { ordinaryKernel } from './ordinary-kernel.ts';
@@ -73,6 +74,7 @@ export const scenarios: readonly Scenario[] = [
   ineligibleNodes,
   firstHour,
   ordinaryKernel,
+  networkDevices,
   secondDay,
   slowReboot,
   volume,
