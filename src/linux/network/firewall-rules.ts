@@ -17,6 +17,8 @@ export type Arrival = {
   readonly address: string;
   readonly port: number | null;
   readonly device: string;
+  /** The route back to the client leads through another device. Missing: not known. */
+  readonly isAsymmetric?: true;
 };
 
 /**
@@ -36,6 +38,8 @@ const NEXT = only('next');
 /** No rule names this device. */
 const ANY_CLIENT = '\0';
 const TRANSLATIONS = /^(dnat|redirect|tproxy)$/i;
+/** `fib saddr . iif oif` is "missing", or 0, if the route back leads through another device. */
+const STRICT_REVERSE_PATH = /^{"fib":{"result":"(oif|check)","flags":\["saddr",.*"iif"/;
 
 export class FirewallRules {
   /** The chains that the kernel calls for an arriving packet. */
@@ -187,6 +191,8 @@ class Walk {
 
   /** Null: unknown. */
   #equals(left: unknown, right: unknown): boolean | null {
+    if (this.#arrival.isAsymmetric && STRICT_REVERSE_PATH.test(JSON.stringify(left)))
+      return right === false || `${right}` === '0';
     const fact = this.#fact(left);
     if (fact === null) return null;
     const found = this.#elements(right)?.map((element) => contains(element, fact)) ?? [null];

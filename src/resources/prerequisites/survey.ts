@@ -88,7 +88,12 @@ const firewall: Check = async (resource, needs, host) => {
         : (['FIREWALL_OMITS_MAC', `admits ${what} on ${parent}, but not on ${device}`] as const);
     return likely(resource, code, `the chain ${obstacle.chain} ${words}`);
   }
-  return null;
+  // The answers of a virtual MAC leave by its parent, unless the group has its own routes.
+  if (device === parent || needs.resources.some(({ type }) => type === 'route')) return null;
+  const strict = rules.obstacle({ address, port: ports[0] ?? null, device, isAsymmetric: true });
+  if (strict === null) return null;
+  const detail = `the chain ${strict.chain} drops packets for ${address} on ${device}`;
+  return likely(resource, 'FIREWALL_REVERSE_PATH', detail);
 };
 
 /** The other program may let go in time, or be the one that the group takes over. */

@@ -2,6 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import type { ResourceDefinition } from '../../../src/cluster/definition.ts';
 import { DEFAULT_POLICY } from '../../../src/cluster/policy.ts';
+import { FirewallRules } from '../../../src/linux/network/firewall-rules.ts';
 import { examinePrerequisites } from '../../../src/operator/cli/doctor/prerequisites.ts';
 import type { HostFacts } from '../../../src/resources/prerequisites/host-facts.ts';
 import { resourcesBeside, survey } from '../../../src/resources/prerequisites/survey.ts';
@@ -126,4 +127,31 @@ it('doctor misses no program on the volume of a group that this one runs `with`'
   };
   expect(await warningsOf('/srv/shared/web')).toEqual([]);
   expect(await warningsOf('/opt/web')).toHaveLength(1);
+});
+
+describe('a check of the reverse path', () => {
+  const lacksWith = (...flags: string[]) => {
+    const place = { family: 'inet', table: 'site' };
+    const match = { op: '==', left: { fib: { result: 'oif', flags } }, right: false };
+    const rules = new FirewallRules([
+      { chain: { ...place, name: 'early', hook: 'prerouting' } },
+      { rule: { ...place, chain: 'early', expr: [{ match }, { drop: null }] } },
+    ]);
+    return lacksOn({ firewall: async () => rules });
+  };
+  const onMac = [
+    resource('virtual-mac', { parent: 'eth0' }, { name: 'mac' }),
+    resource('floating-ip', { address: '2001:db8::10/64', on: 'mac' }),
+  ];
+
+  it('is named only for a virtual MAC without routes of its own', async () => {
+    const lacks = lacksWith('saddr', 'mark', 'iif');
+    expect(`${await lacks(...onMac)}`).toMatch(/^likely: the chain inet site early drops/);
+    expect(await lacks(address())).toEqual([]);
+    expect(await lacks(...onMac, resource('route', { on: 'mac' }))).toEqual([]);
+  });
+
+  it('is not named if it is loose', async () => {
+    expect(await lacksWith('saddr', 'mark')(...onMac)).toEqual([]);
+  });
 });

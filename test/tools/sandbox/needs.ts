@@ -30,6 +30,12 @@ export const BASICS: Needs = {
 };
 
 export const BROWSER: Needs = { '/usr/bin/chromium': 'chromium' };
+export const FIREWALLS: Needs = {
+  firewalld: 'firewalld',
+  'dbus-daemon': 'dbus-daemon',
+  ufw: 'ufw',
+  ping: 'iputils-ping',
+};
 export const GFS2: Needs = { 'mkfs.gfs2': 'gfs2-utils' };
 export const IPTABLES: Needs = { iptables: 'iptables' };
 export const MAIL_SERVER: Needs = { '/usr/sbin/smtpd': 'opensmtpd' };
