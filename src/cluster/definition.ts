@@ -49,7 +49,7 @@ export const volumeDefinitionSchema = fields({
   nodes: list(name),
   /** Carries the locks. */
   interconnect: name,
-  /** An expelled member needs ten minutes to unmount. It waits for that, or resets its machine. */
+  /** An expelled member waits until its kernel lets go of the mount, or resets its machine. */
   onExpulsion: z.enum(['wait', 'reset']),
 });
 export type VolumeDefinition = z.infer<typeof volumeDefinitionSchema>;

@@ -24,7 +24,7 @@ export const DESCRIPTIONS: Readonly<Record<string, string>> = {
   interconnect: 'Carries the locks, without encryption. All volumes must use the same one.',
   'volumes.nodes': 'The nodes that mount the volume. Default: all.',
   'on-expulsion':
-    'An expelled node waits up to ten minutes for its unmount, or resets its machine.',
+    'An expelled node waits for its unmount, or resets its machine. On Linux 6.11 to 6.17, only a reset ends the wait.',
   invited: 'Written by `holdfast join`: the members in this file only say where to connect.',
   delete: 'For `holdfast apply`: the groups and volumes to delete.',
   '.addresses': 'For `holdfast apply`: new addresses of members, by node and interconnect.',

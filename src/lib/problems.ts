@@ -1509,19 +1509,18 @@ export const PROBLEMS = {
     remedy: 'wait for a member to fence it; if the volume has no member left, reboot one node',
   },
   VOLUME_EXPELLED: {
-    cause:
-      'the other members went on without this node, and its kernel needs up to ten minutes to unmount',
+    cause: 'the other members went on without this node, and its kernel still holds the old mount',
     remedy: 'wait or reboot the node; with `on-expulsion: reset` it resets itself',
   },
   VOLUME_LEFT_OVER: {
     cause: 'the node still holds a mount from a membership that has ended',
-    remedy: 'wait up to ten minutes for the unmount, or reboot the node',
-  },
-  VOLUME_KERNEL_UNSAFE: {
-    cause:
-      'Linux 6.11 to 6.17 can crash when a node is expelled from a volume, so this node mounts none',
     remedy:
-      'boot Linux 6.18 or newer (Debian 13: from backports), or leave this node out of the `nodes` of the volume',
+      'wait for the unmount, or reboot the node; `holdfast doctor` there says what its kernel needs',
+  },
+  VOLUME_NEEDS_RESET: {
+    cause: 'Linux 6.11 to 6.17 cannot unmount a volume after an expulsion',
+    remedy:
+      'put the node in standby, run `systemctl reboot -ff` there, and put it online; with `on-expulsion: reset` it resets itself',
   },
   VOLUME_MODULES_MISSING: {
     cause: 'a volume needs the kernel modules gfs2, dlm and configfs',

@@ -6,7 +6,7 @@
  * 3. Begin a recovery again that does not end.
  * 4. While no volume is changing, let one node leave or join.
  *
- * An expulsion costs the node its mount for ten minutes. So the leader has a longer timeout than with a group's owner.
+ * An expulsion costs the node its mount for minutes, or a reset. So the leader waits longer than for a group's owner.
  */
 
 import { apply } from '../cluster/apply.ts';

@@ -109,12 +109,13 @@ export type VolumePort = {
    */
   unmount(mount: Mount, signal: AbortSignal): Promise<void>;
   /**
-   * Ends each membership: removes all that is left of it, if anything, and disarms the guardian. It may take ten
+   * Ends each membership: removes all that is left of it, if anything, and disarms the guardian. It may take
    * minutes, and is repeated after a failure. No process may use the mount again, and **no write may reach the disk**.
    * `isFenced`: the log says that the disk refuses each mount of this node that was started. Without it, the port must
    * prove that itself or cut the mount from the disk, or reject with VOLUME_NOT_FENCED.
    * If all members were expelled, no fence comes.
    * A mount that never got a `start` must be aborted in any case, because its key may have come after the fence.
+   * Rejects with VOLUME_NEEDS_RESET if the kernel can never let go of the mount.
    */
   clear(mount: Mount, known: { readonly isFenced: boolean }, signal: AbortSignal): Promise<void>;
   /** The daemon ends. Mounts and deadlines stay. */

@@ -22,7 +22,7 @@ type Answer = {
   readonly warning?: Warning;
 };
 
-/** The kernel gives up after ten minutes. */
+/** Linux 6.1 gives up after ten minutes. */
 const CLEAR_LIMIT_MS: Millis = 15 * 60_000;
 
 export class VolumeCaller {

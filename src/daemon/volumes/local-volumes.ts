@@ -5,7 +5,6 @@
  * A new daemon touches no mount before its replica is current. Until then, the guardian keeps the old deadlines.
  */
 
-import type { Command } from '../../cluster/command.ts';
 import { resolveParameters } from '../../cluster/parameters.ts';
 import { allowsNode, policyOf } from '../../cluster/policy.ts';
 import { lookup, memberOf } from '../../cluster/queries.ts';
@@ -74,7 +73,11 @@ export class LocalVolumes extends Part<
       case 'volume-registered':
       case 'volume-notice': {
         const name = event.volume;
-        return this.membership(name)?.run.epoch === event.epoch ? this.tell(name, event, now) : [];
+        if (this.membership(name)?.run.epoch !== event.epoch) return [];
+        const effects = this.tell(name, event, now);
+        return 'failure' in event && event.failure?.code === 'VOLUME_NEEDS_RESET'
+          ? [...effects, ...this.offer(name, event.failure, now)]
+          : effects;
       }
       default:
         if (event.kind === 'caught-up') this.lastEpochAtStart = this.node.replica.state.lastEpoch;
@@ -184,7 +187,7 @@ export class LocalVolumes extends Part<
     { volume: name, failure, initiators = [] }: OfKind<VolumeEvent, 'volume-checked'>,
     now: Millis,
   ): readonly Effect[] {
-    const { config, replica, incarnation } = this.node;
+    const { config, replica } = this.node;
     const { node } = config;
     const volume = volumeOf(replica.state, name);
     const candidacy = this.candidacy(name);
@@ -193,7 +196,6 @@ export class LocalVolumes extends Part<
     candidacy.checking = null;
     candidacy.nextCheckMs = Math.max(candidacy.nextCheckMs, deadlineMs);
     if (volume?.revision !== revision || !this.isOutside(volume)) return [];
-    const submit = (command: Command) => [report(command, deadlineMs)];
     if (failure?.code === 'VOLUME_LEFT_OVER')
       this.memberships.set(name, new Membership(this.node, this.mountOf(volume, 0), 'expelled'));
     // The leader compares the committed names before it lets a node join.
@@ -201,13 +203,25 @@ export class LocalVolumes extends Part<
       initiators.length > 0 &&
       initiators.join() !== memberOf(replica.state, node)?.initiators?.join()
     )
-      return submit({ kind: 'set-initiators', node, initiators });
-    const { code, detail } = failure ??
+      return [report({ kind: 'set-initiators', node, initiators }, deadlineMs)];
+    const obstacle =
+      failure ??
       this.hindrance(name) ??
-      missingRoute(this.node.detection.view(now, []), volume.members) ?? { code: null, detail: '' };
+      missingRoute(this.node.detection.view(now, []), volume.members);
+    return this.offer(name, obstacle, now);
+  }
+
+  /** Commits what keeps this node from joining, unless the log has that already. */
+  private offer(name: string, obstacle: Failure | null, now: Millis): readonly Effect[] {
+    const { config, replica, incarnation } = this.node;
+    const { node } = config;
+    const { code, detail } = obstacle ?? { code: null, detail: '' };
+    const volume = volumeOf(replica.state, name);
+    if (volume === null) return [];
     const known = lookup(volume.offers, node);
     if (known?.code === code && known.incarnation === incarnation) return [];
-    return submit({ kind: 'offer-mount', volume: name, revision, node, incarnation, code, detail });
+    const offer = { volume: name, revision: volume.revision, node, incarnation, code, detail };
+    return [report({ kind: 'offer-mount', ...offer }, now + config.timeouts.preflightIntervalMs)];
   }
 
   /** What keeps this node from joining, apart from its kernel and the disk. */

@@ -45,6 +45,11 @@ export class Gfs2 {
     return textOf(this.pathOf('withdraw')) === '1';
   }
 
+  /** A thread carries the withdrawal out, or waits for `acceptWithdrawal`. */
+  get isWithdrawalUnderWay(): boolean {
+    return /^Withdraw In Prog: +1/m.test(textOf(this.pathOf('status')));
+  }
+
   /** GFS2 holds newly granted locks back. It does so by itself until the journals of the dead are replayed. */
   get isBlocked(): boolean {
     return textOf(this.pathOf('lock_module/block')) !== '0';

@@ -170,15 +170,17 @@ function volumeDangers(
     return danger(`volume ${volume} is in standby`, `online --volume ${volume}`);
   if (cluster.mode === 'standby') return [];
   const again = retries === 0 ? '' : `: its recovery did not end, and is in attempt ${retries + 1}`;
-  const fate =
-    onExpulsion === 'reset'
-      ? 'resets its machine'
-      : 'needs up to ten minutes or a reboot to come back';
+  const fate = (code: string | null) => {
+    if (onExpulsion === 'reset') return 'resets its machine';
+    return code === 'VOLUME_NEEDS_RESET'
+      ? 'needs a reset to come back'
+      : 'waits for its kernel to unmount';
+  };
   return [
     ...(served ? [] : danger(`volume ${volume} is not served${again}`, why, 'critical')),
     ...nodes.flatMap(({ node, state, wanted, code }) => {
       if (state === 'expelled')
-        return danger(`${node} was expelled from ${volume}, and ${fate}`, why);
+        return danger(`${node} was expelled from ${volume}, and ${fate(code)}`, why);
       if (!wanted || code === null || NO_DANGER.includes(code)) return [];
       if (code === 'FENCED_NODE_CAN_WRITE')
         return danger(

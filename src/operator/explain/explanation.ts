@@ -48,7 +48,8 @@ export const quoted = (entry: HistoryEntry): Sentence => proven(entry, `${entryT
 
 /** A mount that an operator does not want is no trouble. */
 export function mountTroubles({ state, wanted, code }: MountStatus): readonly string[] {
-  return wanted ? [code ?? '', state === 'expelled' ? 'VOLUME_EXPELLED' : ''] : [];
+  const mayWait = state === 'expelled' && code !== 'VOLUME_NEEDS_RESET';
+  return wanted ? [code ?? '', mayWait ? 'VOLUME_EXPELLED' : ''] : [];
 }
 
 /** A text with the problem code of a missing quorum. Empty: this node is quorate. */

@@ -31,7 +31,7 @@ export function whyVolume(
       proven(entry, `${entryText(entry).replace(/^(generation|mounted on) /, capitalised)}.`),
     ),
     ...absent.map((one) =>
-      now(`${mountText(name, one)}.${one.state === 'expelled' ? fate(volume) : ''}`),
+      now(`${mountText(name, one)}.${one.state === 'expelled' ? fate(volume, one.code) : ''}`),
     ),
     ...(users.length > 0 ? [now(`Groups on it: ${users.join(', ')}.`)] : []),
   ];
@@ -69,7 +69,8 @@ function notable({ generation, mode }: VolumeStatus, own: History): History {
     .slice(-MOST_ENTRIES);
 }
 
-function fate({ onExpulsion }: VolumeStatus): string {
+function fate({ onExpulsion }: VolumeStatus, code: string | null): string {
   if (onExpulsion === 'reset') return ' It resets its machine, and joins again after the boot.';
-  return ' Its kernel needs up to ten minutes to unmount. Then it joins again by itself.';
+  if (code === 'VOLUME_NEEDS_RESET') return ' It joins again only after a reset of its machine.';
+  return ' It joins again when its kernel has unmounted. Linux 6.1 needs ten minutes for that.';
 }

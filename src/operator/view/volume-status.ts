@@ -85,6 +85,7 @@ function mountStatus({ state, view }: Facts, volume: VolumeState, node: NodeId):
   // An expulsion writes an offer with incarnation 0. The node replaces it when its old mount is gone.
   const isExpelled =
     code === 'VOLUME_LEFT_OVER' ||
+    code === 'VOLUME_NEEDS_RESET' ||
     (offer?.incarnation === 0 && code === offer.code && hadMounted(state, volume, node));
   return { node, state: isExpelled ? 'expelled' : 'unmounted', epoch: null, wanted, code, why };
 }

@@ -6,7 +6,11 @@
  * still write pages under locks that it holds. That is safe, because no peer gets these locks before the fence.
  *
  * A mount or unmount that is under way cannot be withdrawn. It is left alone only when the disk refuses this node.
+ *
+ * Some kernels crash after the last step of a withdrawal, which frees the lockspace. That step waits for an answer, so
+ * they get none. They also keep the dead mount: its unmount would never end, and would block each `sync` of the machine.
  */
+import { release } from 'node:os';
 import type { Clock } from '../../lib/clock.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
@@ -16,6 +20,7 @@ import { isRunning, sendSignal } from '../../linux/process/process.ts';
 import { run } from '../../linux/process/run.ts';
 import type { Mount } from '../port.ts';
 import type { Dlm } from './dlm.ts';
+import { crashesAtWithdrawal } from './preflight.ts';
 
 export type Abandoned = {
   readonly mount: Mount;
@@ -29,8 +34,15 @@ const AGAIN_MS: Millis = 100;
 const UNFENCED_LIMIT_MS: Millis = 5_000;
 const COMMAND_LIMIT_MS: Millis = 5_000;
 
-/** Resolves when the kernel has left the lockspace. @throws HoldfastError VOLUME_NOT_FENCED */
-export async function leaveByForce(abandoned: Abandoned, isFenced: boolean): Promise<void> {
+/**
+ * `left`: the kernel has left the lockspace. `kept`: the mount refuses each new access, and stays until a reset.
+ *
+ * @throws HoldfastError VOLUME_NOT_FENCED
+ */
+export async function leaveByForce(
+  abandoned: Abandoned,
+  isFenced: boolean,
+): Promise<'left' | 'kept'> {
   const { mount, gfs2, locks, clock, signal } = abandoned;
   const { volume } = mount.definition;
   const peers = locks.membersOf(volume).filter((number) => number !== mount.nodeNumber);
@@ -39,10 +51,12 @@ export async function leaveByForce(abandoned: Abandoned, isFenced: boolean): Pro
   const untilMs = clock.now() + UNFENCED_LIMIT_MS;
   let isAlone = locks.membersOf(volume).length === 0;
   let isAsked = false;
+  const mustKeep = crashesAtWithdrawal(release());
   while (locks.lockspaces.includes(volume)) {
     const isInService = gfs2.isInService;
+    const isKept = mustKeep && gfs2.isWithdrawalUnderWay;
     // After a failed write, GFS2 may only have noted that it must withdraw.
-    if (isInService && !isAsked) {
+    if (isInService && !isAsked && !isKept) {
       isAsked = true;
       void attempt('sh', '-c', 'echo 1 > "$0"', gfs2.pathOf('withdraw'));
     }
@@ -53,11 +67,13 @@ export async function leaveByForce(abandoned: Abandoned, isFenced: boolean): Pro
     if (!isAlone && clock.now() > untilMs) throw new HoldfastError('VOLUME_NOT_FENCED', { volume });
     // Programs that wait for a lock get their error now.
     if (gfs2.isWithdrawn) gfs2.setBlocked(false);
-    gfs2.acceptWithdrawal();
+    if (!mustKeep) gfs2.acceptWithdrawal();
     await locks.answer(volume, false);
     await locks.disconnectUnused();
+    if (isKept) return 'kept';
     await clock.after(AGAIN_MS, signal);
   }
+  return 'left';
 }
 
 export async function killUsers(abandoned: Abandoned) {
@@ -69,7 +85,7 @@ export async function killUsers(abandoned: Abandoned) {
   return holders;
 }
 
-/** Takes the mount out of every namespace. The last `umount` may stay in the kernel for ten minutes. */
+/** Takes the mount out of every namespace. On Linux 6.1, the last `umount` may take ten minutes. */
 export async function detach(abandoned: Abandoned): Promise<void> {
   const { copies = [], loops = [] } = (await killUsers(abandoned)) ?? {};
   for (const loop of loops) await attempt('losetup', '--detach', loop);

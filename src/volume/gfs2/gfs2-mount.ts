@@ -76,6 +76,8 @@ export class Gfs2Mount {
   /** When the next update of the statistics is due. */
   #statisticsMs: Millis = 0;
   #commitMs: Millis = 0;
+  /** The kernel keeps the withdrawn mount until a reset. */
+  #isKept = false;
   readonly #mountAbort = new AbortController();
 
   constructor(options: Gfs2MountOptions) {
@@ -223,6 +225,7 @@ export class Gfs2Mount {
 
   /** any state -> ended. Afterwards no process can use the mount. */
   async end(isFenced: boolean, signal: AbortSignal): Promise<void> {
+    if (this.#isKept) return;
     const { locks, clock } = this.#options;
     const abandoned = { ...this.#options, gfs2: this.gfs2, signal };
     const hasLeft = this.#state === 'left';
@@ -235,14 +238,19 @@ export class Gfs2Mount {
     await this.#mounting;
     await suspendMount(this.gfs2);
     await killUsers(abandoned);
-    await leaveByForce(abandoned, isFenced);
+    if ((await leaveByForce(abandoned, isFenced)) === 'kept') {
+      await killUsers(abandoned);
+      this.#isKept = true;
+      return;
+    }
     await locks.forget(this.#name);
     await detach(abandoned);
   }
 
-  /** After `end`: resolves when the kernel has let go of the disk. */
+  /** After `end`: resolves when the kernel has let go of the disk. @throws HoldfastError VOLUME_NEEDS_RESET */
   async vanish(signal: AbortSignal): Promise<void> {
     while (this.isThere) {
+      if (this.#isKept) throw new HoldfastError('VOLUME_NEEDS_RESET');
       await this.#options.clock.after(DETACH_EVERY_MS, signal);
       // A mount may have waited for that of another volume, and only now asks to join.
       await this.end(false, signal);

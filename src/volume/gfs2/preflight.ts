@@ -1,7 +1,8 @@
 /** What a node needs before its first mount. The daemon and `holdfast doctor` ask the same questions. */
 import { createHash } from 'node:crypto';
-import { existsSync } from 'node:fs';
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { release } from 'node:os';
+import { dirname } from 'node:path';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { DLM_MONITOR } from '../../linux/disk/gfs2.ts';
@@ -17,6 +18,8 @@ const PREPARATIONS = [
   [MODULES.gfs2, 'systemctl start modprobe@gfs2.service'],
   [DLM_CONFIG, 'mount -t configfs none /sys/kernel/config'],
 ] as const;
+/** Hides the rule of gfs2-utils that has this name, and accepts each withdrawal. A purge knows the file by its text. */
+const UDEV_MASK = '/run/udev/rules.d/82-gfs2-withdraw.rules';
 
 /** The cluster's name for the kernel. A name that `mkfs.gfs2` would refuse is replaced by its hash. */
 export function lockCluster(clusterId: string): string {
@@ -37,23 +40,23 @@ export async function missingModules(): Promise<readonly string[]> {
 }
 
 /**
- * Whether this release of Linux, as `uname -r` prints it, may crash when GFS2 withdraws. GFS2 then calls the lock
+ * Whether this release of Linux, as `uname -r` prints it, may crash when a withdrawal ends. GFS2 then calls the lock
  * manager without a lockspace. The lock manager checked that until 6.10 (commit 4db41bf4f04f), and GFS2 checks it since
  * 6.18 (commit 6ab26555c9ff). The number does not show a backport of the fix, so all releases between count.
- *
- * Leaving out the withdrawal would not help: GFS2 withdraws by itself when the disk refuses a write.
  */
 export function crashesAtWithdrawal(kernel: string): boolean {
   return /^6\.1[1-7](?!\d)/.test(kernel);
 }
 
-/** Loads the modules and mounts their controls. @throws HoldfastError VOLUME_KERNEL_UNSAFE, VOLUME_MODULES_MISSING */
+/** Loads the modules and mounts their controls. @throws HoldfastError VOLUME_MODULES_MISSING */
 export async function prepareKernel(): Promise<void> {
-  const kernel = release();
-  if (crashesAtWithdrawal(kernel)) throw new HoldfastError('VOLUME_KERNEL_UNSAFE', { kernel });
   for (const [path, command] of PREPARATIONS) if (!existsSync(path)) await succeeds(command);
   const missing = [MODULES.gfs2, DLM_CONFIG, DLM_MONITOR].find((path) => !existsSync(path));
   if (missing !== undefined) throw new HoldfastError('VOLUME_MODULES_MISSING', { missing });
+  if (!crashesAtWithdrawal(release()) || existsSync(UDEV_MASK)) return;
+  mkdirSync(dirname(UDEV_MASK), { recursive: true });
+  writeFileSync(UDEV_MASK, '# Holdfast: this kernel crashes if udev accepts a withdrawal.\n');
+  await succeeds('udevadm control --reload');
 }
 
 /** @throws HoldfastError VOLUME_NOT_FORMATTED, VOLUME_LOCK_TABLE_WRONG, VOLUME_JOURNALS_MISSING, DEVICE_UNREADABLE */

@@ -3,6 +3,7 @@
  * the checkers would miss a start that comes too early, so this class looks at the dead members at each start.
  */
 import { unpackKey } from '../../../src/fencing/protocol/key.ts';
+import { HoldfastError } from '../../../src/lib/error.ts';
 import type { Generation, Mount, Notify, VolumePort, Warning } from '../../../src/volume/port.ts';
 import { StoryCluster } from '../../tools/simulation/story-cluster.ts';
 import type { SharedMount } from '../../tools/simulation/volume/shared-mount.ts';
@@ -11,6 +12,8 @@ import type { Parts } from '../../tools/simulation/world.ts';
 export class VolumeCluster extends StoryCluster {
   /** Entries such as `node2 defend`: that call never ends. */
   readonly hanging = new Set<string>();
+  /** The nodes whose kernels keep an expelled mount. */
+  readonly keeping = new Set<string>();
   /** What the defence finds, by node. */
   readonly warnings = new Map<string, Warning>();
 
@@ -40,6 +43,7 @@ export class VolumeCluster extends StoryCluster {
     const { check, join, defend, start, clear } = port;
     const enter = async (verb: string, { node }: Mount, signal: AbortSignal): Promise<void> => {
       if (this.hanging.has(`${node} ${verb}`)) await parts.clock.after(1e9, signal);
+      if (verb === 'clear' && this.keeping.has(node)) throw new HoldfastError('VOLUME_NEEDS_RESET');
     };
     return Object.assign(port, {
       check: (mount, signal) =>

@@ -137,6 +137,14 @@ describe('a member of a volume', () => {
     await runsOn(WITHOUT_3);
   });
 
+  it('whose kernel keeps the mount resets its machine if that is configured', async () => {
+    await boot({ volumes: [{ ...SHARED, onExpulsion: 'reset' }] });
+    cluster.keeping.add('node3');
+    cluster.removeKey('shared', 'node3');
+    await until(() => volume()?.offers['node3']?.code === 'VOLUME_NEEDS_RESET');
+    await until(() => node3().kernel === null);
+  });
+
   it('suspends without a majority, and keeps its mount even if it returns last', async () => {
     await boot();
     cut(ALL);

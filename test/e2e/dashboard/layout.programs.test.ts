@@ -131,7 +131,7 @@ describe('the dashboard on a bad day', () => {
     ]);
     expect(await misfitsOf(page, WIDTHS.phone)).toEqual([]);
     await page.locator('#volumes').getByRole('button', { name: 'Why shared' }).click();
-    await page.getByText('Its kernel needs up to ten minutes to unmount. Then').waitFor();
+    await page.getByText('It joins again when its kernel has unmounted.').waitFor();
     await page.keyboard.press('Escape');
     the.grant({ look: ['ledger'] });
     await page.locator('[data-line=shared]').waitFor({ state: 'detached' });

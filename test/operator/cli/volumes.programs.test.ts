@@ -165,10 +165,10 @@ it('an expulsion and a restarted recovery are told everywhere', async () => {
   for (const over of INTERCONNECTS) cluster.cut('node3', over, false);
   await cluster.clock.until(() => false, 3_000);
   expect(await ask('status')).toMatch(
-    /^served; node3 was expelled from shared, and needs up to ten minutes/,
+    /^served; node3 was expelled from shared, and waits for its kernel to unmount/,
   );
   expect(await ask('why', 'shared')).toMatch(
-    /reboot.*node3 was expelled; silence.*up to ten minutes to unmount/,
+    /reboot.*node3 was expelled; silence.*Linux 6.1 needs ten minutes/,
   );
   expect(await ask('why', 'web')).toContain('locked node3 out of the disk of volume shared');
   expect(await ask('why', 'node3')).toContain('node3 was expelled from shared');
@@ -188,6 +188,17 @@ it('an expulsion and a restarted recovery are told everywhere', async () => {
       .map(({ severity }) => severity),
   ).toEqual(['warning', 'critical', 'critical']);
   SCHEMAS.ClusterStatus.parse((await daemon.status({ current: false })).data);
+});
+
+it('a node whose kernel keeps the mount asks for a reset, and promises no unmount', async () => {
+  cluster.keeping.add('node3');
+  cluster.removeKey('shared', 'node3');
+  await settled(2, 'node2');
+  await until(() => shared()?.offers['node3']?.code === 'VOLUME_NEEDS_RESET');
+  expect(await ask('status')).toContain('node3 was expelled from shared, and needs a reset');
+  const why = await ask('why', 'shared');
+  expect(why).toMatch(/systemctl reboot -ff.*only after a reset/);
+  expect(why).not.toMatch(/ten minutes|wait or reboot/);
 });
 
 it('standby returns when the volume is unmounted, and a failed join is no expulsion', async () => {

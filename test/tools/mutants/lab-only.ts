@@ -20,6 +20,22 @@ export const LAB_ONLY: readonly Mutant[] = [
     breaks: 'a member without a lease reads nothing',
     caughtBy: { file, test: 'without the suspension, an isolated member reads stale data' },
   },
+  {
+    name: 'no-volume-keep',
+    file: 'src/volume/gfs2/abandon.ts',
+    find: 'const mustKeep = crashesAtWithdrawal(release());',
+    replace: 'const mustKeep = false;',
+    breaks: 'the daemon lets no withdrawal end on Linux 6.12',
+    caughtBy: { file, test: 'Linux 6.12 crashes with the sabotage keep' },
+  },
+  {
+    name: 'no-volume-udev-mask',
+    file: 'src/volume/gfs2/preflight.ts',
+    find: 'existsSync(UDEV_MASK)',
+    replace: 'true',
+    breaks: 'udev lets no withdrawal end on Linux 6.12',
+    caughtBy: { file, test: 'Linux 6.12 crashes with the sabotage udev-mask' },
+  },
   ...[
     { file: 'src/daemon/peers/pulse-watch.ts', find: "[{ kind: 'alone' }]", replace: '[]' },
     // These two defences would hide the harm: the next owner hears the old one, and the old one meets the fence.

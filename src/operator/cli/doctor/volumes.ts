@@ -49,8 +49,8 @@ export async function examineVolumes(
     (peer) => peer !== self && volumes.some((one) => allows(one, peer.node)),
   );
   const found = [
-    ...checkKernel(release()),
     checkModules(await missingModules()),
+    checkKernel(release(), volumes),
     ...(await Promise.all(
       peers.map((peer) => examineLockPort({ self, peer, interconnect }, status)),
     )),
@@ -62,17 +62,24 @@ export async function examineVolumes(
   return found;
 }
 
-export function checkKernel(kernel: string): Findings {
-  const { cause, remedy } = PROBLEMS.VOLUME_KERNEL_UNSAFE;
-  if (crashesAtWithdrawal(kernel)) return [failure(`this is Linux ${kernel}: ${cause}`, remedy)];
+/** What an expulsion costs on this kernel. */
+export function checkKernel(kernel: string, volumes: readonly VolumeDefinition[]): Finding {
   // Red Hat and SUSE put much newer code below these two numbers.
-  if (!/^(5\.14|6\.4)\./.test(kernel)) return [];
-  return [
-    unknown(
+  if (/^(5\.14|6\.4)\./.test(kernel))
+    return unknown(
       `Linux ${kernel} may have a backport of the fault that crashes an expelled node`,
-      'cut a member off before you rely on volumes; see `holdfast problems VOLUME_KERNEL_UNSAFE`',
-    ),
-  ];
+      'cut a member off before you rely on volumes; see "Volumes" in docs/limits.md',
+    );
+  if (volumes.some(({ onExpulsion }) => onExpulsion === 'reset'))
+    return good('after an expulsion, this node resets itself');
+  const needs = `after an expulsion, Linux ${kernel} needs`;
+  if (crashesAtWithdrawal(kernel))
+    return warning(
+      `${needs} a reset by hand`,
+      'set `on-expulsion: reset`, or boot Linux 6.18 or newer',
+    );
+  const isQuick = kernel.localeCompare('7.2', 'en', { numeric: true }) >= 0;
+  return good(`${needs} ${isQuick ? 'seconds' : 'up to ten minutes'} to unmount`);
 }
 
 export function checkModules(missing: readonly string[]): Finding {

@@ -1,6 +1,8 @@
 /** Two volumes under writers: the troubles that must cost no mount, and the two ways back after an expulsion. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { crashesAtWithdrawal } from '../../../../src/volume/gfs2/preflight.ts';
+import { LabError } from '../kernel/index.ts';
 import type { Machine } from '../lab.ts';
 import { VOLUME } from '../lab-config.ts';
 import type { Scenario } from '../scenario.ts';
@@ -144,6 +146,8 @@ async function storageLoss(room: VolumeLab): Promise<void> {
 
 async function wait(room: VolumeLab): Promise<void> {
   const { lab, report } = room;
+  if (crashesAtWithdrawal(room.kernel))
+    throw new LabError('USAGE', 'this kernel never unmounts: use --system debian-12');
   const writers = await room.startWriters();
   await lab.cut(...isolation(3));
   await killAll(writers.filter(({ guest }) => guest.id !== 3));

@@ -10,6 +10,7 @@ import { LogTail } from '../campaign/log-tail.ts';
 import type { Lab, Machine } from '../lab.ts';
 import { VOLUME } from '../lab-config.ts';
 import { powerCycled } from '../scenarios/story.ts';
+import { awaitEndOfMount, startUdev } from './expelled.ts';
 import { longestStillMs, staleReads } from './judges.ts';
 import { User, type Way } from './user.ts';
 import { holdfast, isolation, LIMIT_MS, type VolumeLab } from './volume-lab.ts';
@@ -109,6 +110,7 @@ async function strike(room: VolumeLab, fault: Fault, { victim, heir }: Cast): Pr
 }
 
 async function startProbes(room: VolumeLab, victim: Machine): Promise<readonly User[]> {
+  await startUdev(room, victim);
   await setDigit(victim, 1);
   const readers = READERS.map((way) => new User(victim, way, DIGIT));
   const draft = new User(victim, 'draft', `/srv/${VOLUME}/draft-${room.writers.length}.lines`);
@@ -156,7 +158,7 @@ async function letVictimReturn(
   if (fault === 'freeze') victim.thaw();
   else await room.lab.restoreAll();
   await room.goOn(stampers);
-  await room.detached(victim);
+  await awaitEndOfMount(room, victim);
   const reads = probes.flatMap(({ way, notes }) => (READERS.includes(way) ? notes : []));
   const staleSince = (sinceAt: number) => staleReads(reads, { value: 2, sinceAt });
   return {

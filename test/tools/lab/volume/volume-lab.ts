@@ -31,11 +31,14 @@ export class VolumeLab {
   readonly all: FailoverLab;
   readonly lab: Lab;
   readonly report: Report;
+  /** The guests' release of Linux. */
+  readonly kernel: string;
   readonly #names: readonly string[];
   /** Every writer so far. */
   readonly writers: User[] = [];
 
-  private constructor(all: FailoverLab, report: Report, names: readonly string[]) {
+  private constructor(all: FailoverLab, report: Report, names: readonly string[], kernel: string) {
+    this.kernel = kernel;
     this.all = all;
     this.lab = all.lab;
     this.report = report;
@@ -71,7 +74,7 @@ export class VolumeLab {
       ...usual,
       ...rest,
     });
-    const room = new VolumeLab(all, report, names);
+    const room = new VolumeLab(all, report, names, (await lab.guest(1).ok('uname -r')).trim());
     await room.mountedOn(lab.nodes);
     await all.cluster.settled();
     const policies = await Promise.all(lab.nodes.map((guest) => guest.ok(DAEMON_POLICY)));

@@ -15,7 +15,7 @@ import { SharedMount } from './shared-mount.ts';
 /** A write to sysfs or configfs. */
 const CALL_MS: Millis = 1;
 const POLL_MS: Millis = 5;
-/** A real kernel needs ten minutes to let go of an abandoned mount. */
+/** Linux 6.1 needs ten minutes to let go of an abandoned mount. */
 const ABANDON_MS: Millis = 200;
 
 export class SimulatedVolumes implements VolumePort {
