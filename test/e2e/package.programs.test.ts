@@ -248,8 +248,11 @@ describe('the service, as its package comes and goes', () => {
     // As a daemon leaves them that was started by hand, and killed.
     machine.run('nft -f -', 'add table inet holdfast_0123abcd\nadd table arp holdfast_0123abcd\n');
     machine.run(`${AFTER_VOLUME} && mkdir -p holdfast.db/postgresql holdfast-paths/disk`);
+    const mask = '/run/udev/rules.d/82-gfs2-withdraw.rules';
+    machine.run(`mkdir -p /run/udev/rules.d && echo '# Holdfast' > ${mask}`);
     machine.run('ln -s gone /run/holdfast-nfs-server && dpkg --purge holdfast');
     expect(machine.run(`ls ${DLM}`)).toBe('');
+    expect(machine.run(`test -e ${mask} || echo gone`)).toBe('gone');
     expect(machine.run('nft list ruleset')).toBe('');
     const search =
       'find /etc /lib/systemd /run /usr/bin /usr/lib /usr/share /var/cache /var/lib /var/log';

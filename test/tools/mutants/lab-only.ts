@@ -2,6 +2,7 @@
 import type { Mutant } from './mutant.ts';
 
 const file = 'test/tools/lab/volume.long.test.ts';
+const onDebian13 = 'test/tools/lab/volume-debian-13.long.test.ts';
 
 export const LAB_ONLY: readonly Mutant[] = [
   ...['fence', 'defend'].map((call) => ({
@@ -26,7 +27,7 @@ export const LAB_ONLY: readonly Mutant[] = [
     find: 'const mustKeep = crashesAtWithdrawal(release());',
     replace: 'const mustKeep = false;',
     breaks: 'the daemon lets no withdrawal end on Linux 6.12',
-    caughtBy: { file, test: 'Linux 6.12 crashes with the sabotage keep' },
+    caughtBy: { file: onDebian13, test: 'Linux 6.12 crashes with the sabotage keep' },
   },
   {
     name: 'no-volume-udev-mask',
@@ -34,7 +35,7 @@ export const LAB_ONLY: readonly Mutant[] = [
     find: 'existsSync(UDEV_MASK)',
     replace: 'true',
     breaks: 'udev lets no withdrawal end on Linux 6.12',
-    caughtBy: { file, test: 'Linux 6.12 crashes with the sabotage udev-mask' },
+    caughtBy: { file: onDebian13, test: 'Linux 6.12 crashes with the sabotage udev-mask' },
   },
   ...[
     { file: 'src/daemon/peers/pulse-watch.ts', find: "[{ kind: 'alone' }]", replace: '[]' },

@@ -2,14 +2,14 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { crashesAtWithdrawal } from '../../../../src/volume/gfs2/preflight.ts';
-import { LabError } from '../kernel/index.ts';
 import type { Machine } from '../lab.ts';
 import { VOLUME } from '../lab-config.ts';
 import type { Scenario } from '../scenario.ts';
+import { awaitEndOfMount } from '../volume/expelled.ts';
 import { longestStillMs } from '../volume/judges.ts';
 import { killAll } from '../volume/round.ts';
 import { User } from '../volume/user.ts';
-import { isolation, LIMIT_MS, VolumeLab } from '../volume/volume-lab.ts';
+import { holdfast, isolation, LIMIT_MS, VolumeLab } from '../volume/volume-lab.ts';
 import { powerCycled } from './story.ts';
 
 type Trouble = (room: VolumeLab, writers: readonly User[]) => Promise<unknown>;
@@ -146,14 +146,13 @@ async function storageLoss(room: VolumeLab): Promise<void> {
 
 async function wait(room: VolumeLab): Promise<void> {
   const { lab, report } = room;
-  if (crashesAtWithdrawal(room.kernel))
-    throw new LabError('USAGE', 'this kernel never unmounts: use --system debian-12');
   const writers = await room.startWriters();
   await lab.cut(...isolation(3));
   await killAll(writers.filter(({ guest }) => guest.id !== 3));
   await standStill(room, writers, LONG_ISOLATION_MS);
   await lab.restoreAll();
-  await room.detached(lab.guest(3));
+  await awaitEndOfMount(room, lab.guest(3));
+  if (crashesAtWithdrawal(room.kernel)) return await resetByHand(room);
   const hasMounted = async () =>
     (await lab.guest(3).exec('grep -q " gfs2 " /proc/mounts')).status === 0;
   await report.time('return', () =>
@@ -164,11 +163,28 @@ async function wait(room: VolumeLab): Promise<void> {
   report.check('wait: the expelled node joins again without a reboot', true);
 }
 
+/** The steps of `docs/volumes.md`. Before them, a new daemon finds the dead mounts. */
+async function resetByHand(room: VolumeLab): Promise<void> {
+  const node = room.all.cluster.node(3);
+  const { guest } = node;
+  await node.daemon.stop(LIMIT_MS);
+  await node.start();
+  await room.all.whole();
+  await awaitEndOfMount(room, guest);
+  await holdfast(guest, `standby ${guest.name}`);
+  await powerCycled(room.all, guest.id);
+  await holdfast(room.lab.guest(1), `online --no-wait ${guest.name}`);
+  await room.mountedOn(room.lab.nodes);
+  await killAll(await room.startWriters());
+  room.report.check('wait: the expelled node joins again after a reset by hand', true);
+}
+
 const USUAL = [...Object.keys(HARMLESS), 'stop', 'reset', 'storage-loss'];
 
 export const volumeUpkeep: Scenario = {
   name: 'volume-upkeep',
-  about: 'two volumes: lost daemons, networks and disks; `--only wait` takes twelve minutes',
+  about:
+    'two volumes: lost daemons, networks and disks; `--only wait` takes twelve minutes on Linux 6.1',
   lab: { luns: 2 },
   parts: [...USUAL, 'wait'],
   async run(context) {

@@ -3,7 +3,6 @@ import { spread } from '../../../../benchmarks/quantile.ts';
 import { assertDefined } from '../../../../src/lib/assert.ts';
 import { VOLUME } from '../lab-config.ts';
 import type { Scenario } from '../scenario.ts';
-import { crashesOf } from '../volume/expelled.ts';
 import { FAULTS, mend, playRound, type RoundResult } from '../volume/round.ts';
 import { VolumeLab } from '../volume/volume-lab.ts';
 
@@ -34,14 +33,9 @@ export const volume: Scenario = {
     const [staleReads, lateWrites] = [sum('staleReads'), sum('lateWrites')];
     report.check('no former member read stale data', staleReads === 0, `${staleReads}`);
     report.check('no former member wrote after the next start', lateWrites === 0, `${lateWrites}`);
-    const verdict = await room.verdict();
-    const crashes = lab.nodes.flatMap((guest) => crashesOf(lab, guest));
-    report.check('no kernel has crashed', crashes.length === 0, crashes.join('; ') || undefined);
     const summary = {
-      kernel: room.kernel,
-      kernelCrashes: crashes.length,
       rounds: rounds.length,
-      ...verdict,
+      ...(await room.verdict()),
       staleReads,
       lateWrites,
       stillMs: spread(rounds.map((one) => one.stillMs)),

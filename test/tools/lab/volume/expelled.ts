@@ -1,24 +1,13 @@
 /** Watches the kernel of an expelled member. A power cycle right after the expulsion would hide a crash. */
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { crashesAtWithdrawal } from '../../../../src/volume/gfs2/preflight.ts';
-import type { Lab, Machine } from '../lab.ts';
+import type { Machine } from '../lab.ts';
 import { VOLUME } from '../lab-config.ts';
-import { LIMIT_MS, type VolumeLab } from './volume-lab.ts';
+import { crashesOf, LIMIT_MS, type VolumeLab } from './volume-lab.ts';
 
 /** GFS2's last words before it waits for the answer to its withdrawal. */
 const AWAITS_ANSWER = 'dmesg | grep -q "Glock dequeues delayed"';
 /** GFS2 releases locks when its caches shrink. The pauses give udev and the kernel's workers their time. */
 const PROVOKE = 'for i in 1 2 3; do echo 3 >/proc/sys/vm/drop_caches; sleep 1; done; sync';
-
-/** From all boots of this guest. */
-export function crashesOf({ directory }: Lab, { name }: Machine): readonly string[] {
-  const text = readFileSync(join(directory, `${name}.console`), 'utf8');
-  const crashes = text.matchAll(
-    /(?:RIP: (\S+).*\s+RSP: (?:.*\s+){1,8}?)?((?:Kernel panic|BUG:|Oops).*)/g,
-  );
-  return [...crashes].map(([, place = '', words]) => `${name}: ${words} ${place}`.trim());
-}
 
 /** A server runs udev, whose rule from gfs2-utils can cause the crash too. */
 export async function startUdev(room: VolumeLab, guest: Machine): Promise<void> {
@@ -44,7 +33,7 @@ export async function awaitEndOfMount(room: VolumeLab, guest: Machine): Promise<
   );
   report.check(
     `the dead mount of ${guest.name} fails a read`,
-    await succeeds(`! cat /srv/${VOLUME}/digit`),
+    await succeeds(`cat /srv/${VOLUME}/digit 2>&1 | grep 'Input/output error'`),
   );
   report.check(`${guest.name} can still drop its caches and sync`, await succeeds(PROVOKE, 30_000));
 }

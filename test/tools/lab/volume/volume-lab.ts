@@ -1,5 +1,7 @@
 /** A cluster with volumes in the kernel laboratory, and the writers on them. Volume n lies on LUN n. */
 
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { VIRTUAL_MACHINE_TIMEOUTS } from '../../../../src/cluster/timing.ts';
 import type { VolumeStatus } from '../../../../src/operator/api/operator.ts';
 import { DAEMON_PATTERN, daemonFiles } from '../daemon-command.ts';
@@ -197,8 +199,16 @@ export class VolumeLab {
       acknowledged > 0 && lost.length === 0,
       [`${lost.length} lost`, ...lost.slice(0, 3)].join(', '),
     );
-    return { acknowledged, lost: lost.length };
+    const crashes = lab.nodes.flatMap((one) => crashesOf(lab, one));
+    report.check('no kernel has crashed', crashes.length === 0, crashes.join('; ') || undefined);
+    return { acknowledged, lost: lost.length, kernel: this.kernel, kernelCrashes: crashes.length };
   }
+}
+
+/** From all boots of this guest. */
+export function crashesOf({ directory }: Lab, { name }: Machine): readonly string[] {
+  const text = readFileSync(join(directory, `${name}.console`), 'utf8');
+  return (text.match(/(Kernel panic|BUG:|Oops).*/g) ?? []).map((line) => `${name}: ${line}`);
 }
 
 async function hasMount(guest: Machine): Promise<boolean> {
