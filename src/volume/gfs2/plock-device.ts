@@ -61,7 +61,7 @@ export class PlockDevice implements LockPort {
   }
 
   answer(answer: KernelAnswer): void {
-    writeSync(this.#fd, encodeAnswer(answer));
+    for (const record of encodeAnswer(answer)) writeSync(this.#fd, record);
   }
 
   close(): void {

@@ -11,6 +11,8 @@ const AT = {
 };
 const OPERATION = { try: 1, wait: 1, unlock: 2, close: 2, test: 3, cancel: 4 };
 const FLAG_CLOSE = 1;
+/** linux/errno.h: the kernel repeats the call, unless a signal handler asks for EINTR. */
+const ERESTARTSYS = 512;
 
 /** Null for an operation that only a later kernel knows. */
 export function decodeRequest(
@@ -36,7 +38,21 @@ export function decodeRequest(
   return { lockspaceId: record.readUInt32LE(AT.lockspace), request };
 }
 
-export function encodeAnswer({ lockspaceId, request, result, conflict }: KernelAnswer): Buffer {
+/**
+ * The records to write, in their order.
+ *
+ * After a successful `cancel`, the kernel fails the wait with EINTR, even for the SIGSTOP of a suspension. So the wait
+ * gets an answer of its own, and the `cancel` fails. ENOENT would make the NFS server unlock the range.
+ */
+export function encodeAnswer(answer: KernelAnswer): readonly Buffer[] {
+  const { request, result } = answer;
+  if (request.verb !== 'cancel' || result !== 'ok') return [recordOf(answer)];
+  const wait = recordOf({ ...answer, request: { ...request, verb: 'wait' } });
+  wait.writeInt32LE(-ERESTARTSYS, AT.result);
+  return [wait, recordOf({ ...answer, result: 'EINTR' })];
+}
+
+function recordOf({ lockspaceId, request, result, conflict }: KernelAnswer): Buffer {
   const record = Buffer.alloc(RECORD_BYTES);
   const { pid, start, end, isExclusive } = conflict ?? request;
   record[AT.major] = 1;

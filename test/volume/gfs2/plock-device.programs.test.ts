@@ -58,6 +58,12 @@ it.each([
   expect(answered()).toEqual(record(kind, -11));
 });
 
+it('the kernel restarts a cancelled wait, so a suspension causes no EINTR', () => {
+  const { port, answered } = aDaemon();
+  port.answer({ lockspaceId: 7, request: aRequest({ verb: 'cancel' }, 1), result: 'ok' });
+  expect([answered(), answered()]).toEqual([record(0x10101, -512), record(0x104, -4)]);
+});
+
 it('F_GETLK gets the process, node and range of the other lock, but keeps its own owner', () => {
   const { port, answered } = aDaemon();
   const request = aRequest({ verb: 'try', owner: 9, start: 4, end: 6, isExclusive: false }, 1);
