@@ -37,7 +37,7 @@ export class Gfs2 {
 
   /** Whether programs may have access, perhaps only in another mount namespace. */
   get isInService(): boolean {
-    return /^Journal Live: +1/m.test(textOf(this.pathOf('status'))) || this.isMounted;
+    return /^Journal Live: +1/m.test(this.#status) || this.isMounted;
   }
 
   /** GFS2 has given up after an error. It takes no lock and replays no journal any more. */
@@ -47,7 +47,7 @@ export class Gfs2 {
 
   /** A thread carries the withdrawal out, or waits for `acceptWithdrawal`. */
   get isWithdrawalUnderWay(): boolean {
-    return /^Withdraw In Prog: +1/m.test(textOf(this.pathOf('status')));
+    return /^Withdraw In Prog: +1/m.test(this.#status);
   }
 
   /** GFS2 holds newly granted locks back. It does so by itself until the journals of the dead are replayed. */
@@ -71,6 +71,10 @@ export class Gfs2 {
 
   pathOf(attribute: string): string {
     return `/sys/fs/gfs2/${this.table}/${attribute}`;
+  }
+
+  get #status(): string {
+    return textOf(this.pathOf('status'));
   }
 
   /** A file system that is gone needs no order. @throws HoldfastError LOCK_MANAGER_REFUSED */

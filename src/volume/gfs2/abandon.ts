@@ -8,7 +8,7 @@
  * A mount or unmount that is under way cannot be withdrawn. It is left alone only when the disk refuses this node.
  *
  * Some kernels crash after the last step of a withdrawal, which frees the lockspace. That step waits for an answer, so
- * they get none. They also keep the dead mount: its unmount would never end, and would block each `sync` of the machine.
+ * they get none. They also keep the dead mount: its unmount would never end, and would block each `sync`.
  */
 import { release } from 'node:os';
 import type { Clock } from '../../lib/clock.ts';

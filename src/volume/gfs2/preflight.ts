@@ -1,11 +1,12 @@
 /** What a node needs before its first mount. The daemon and `holdfast doctor` ask the same questions. */
 import { createHash } from 'node:crypto';
-import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { release } from 'node:os';
 import { dirname } from 'node:path';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { DLM_MONITOR } from '../../linux/disk/gfs2.ts';
+import { mkdir, writeFile } from '../../linux/files.ts';
 import { run } from '../../linux/process/run.ts';
 import { DLM_CONFIG } from './dlm.ts';
 import { readGfs2Superblock } from './gfs2-superblock.ts';
@@ -54,8 +55,8 @@ export async function prepareKernel(): Promise<void> {
   const missing = [MODULES.gfs2, DLM_CONFIG, DLM_MONITOR].find((path) => !existsSync(path));
   if (missing !== undefined) throw new HoldfastError('VOLUME_MODULES_MISSING', { missing });
   if (!crashesAtWithdrawal(release()) || existsSync(UDEV_MASK)) return;
-  mkdirSync(dirname(UDEV_MASK), { recursive: true });
-  writeFileSync(UDEV_MASK, '# Holdfast: this kernel crashes if udev accepts a withdrawal.\n');
+  await mkdir(dirname(UDEV_MASK), { recursive: true });
+  await writeFile(UDEV_MASK, '# Holdfast: this kernel crashes if udev accepts a withdrawal.\n');
   await succeeds('udevadm control --reload');
 }
 

@@ -1,7 +1,8 @@
 /** A withdrawal must never end on a kernel that would crash then. The laboratory `volume` shows the crash. */
-import { existsSync, writeFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { release } from 'node:os';
 import { beforeEach, expect, it, vi } from 'vitest';
+import { writeFile } from '../../../src/linux/files.ts';
 import { run } from '../../../src/linux/process/run.ts';
 import { checkKernel } from '../../../src/operator/cli/doctor/volumes.ts';
 import { type Abandoned, leaveByForce } from '../../../src/volume/gfs2/abandon.ts';
@@ -11,8 +12,9 @@ import { aVolume } from '../a-volume.ts';
 vi.mock('node:os', async (original) => ({ ...(await original<object>()), release: vi.fn() }));
 vi.mock('node:fs', async (original) => ({
   ...(await original<object>()),
-  ...{ existsSync: vi.fn(), mkdirSync: vi.fn(), writeFileSync: vi.fn() },
+  existsSync: vi.fn(),
 }));
+vi.mock('../../../src/linux/files.ts');
 vi.mock('../../../src/linux/process/run.ts', () => ({ run: vi.fn(async () => ({ status: 0 })) }));
 beforeEach(() => void vi.clearAllMocks());
 
@@ -55,7 +57,7 @@ it.each([
   vi.mocked(release).mockReturnValue(kernel);
   vi.mocked(existsSync).mockImplementation((path) => !String(path).startsWith('/run'));
   await prepareKernel();
-  expect(vi.mocked(writeFileSync).mock.calls).toEqual(writes);
+  expect(vi.mocked(writeFile).mock.calls).toEqual(writes);
 });
 
 it.each([
