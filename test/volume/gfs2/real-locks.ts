@@ -55,6 +55,9 @@ export async function checkRealLocks(
   void killed.call(SETLKW, WRITE, 0, 5);
   const granted = waiter.call(SETLKW, WRITE, 0, 5);
   await until(() => locks.files[0]?.waiting.length === 2);
+  // A suspension must not end a wait.
+  waiter.child.kill('SIGSTOP');
+  waiter.child.kill('SIGCONT');
   killed.child.kill('SIGKILL');
   await until(() => locks.files[0]?.waiting.length === 1);
   holder.child.kill('SIGKILL');
