@@ -37,12 +37,17 @@ export class Gfs2 {
 
   /** Whether programs may have access, perhaps only in another mount namespace. */
   get isInService(): boolean {
-    return /^Journal Live: +1/m.test(textOf(this.pathOf('status'))) || this.isMounted;
+    return /^Journal Live: +1/m.test(this.#status) || this.isMounted;
   }
 
   /** GFS2 has given up after an error. It takes no lock and replays no journal any more. */
   get isWithdrawn(): boolean {
     return textOf(this.pathOf('withdraw')) === '1';
+  }
+
+  /** A thread carries the withdrawal out, or waits for `acceptWithdrawal`. */
+  get isWithdrawalUnderWay(): boolean {
+    return /^Withdraw In Prog: +1/m.test(this.#status);
   }
 
   /** GFS2 holds newly granted locks back. It does so by itself until the journals of the dead are replayed. */
@@ -66,6 +71,10 @@ export class Gfs2 {
 
   pathOf(attribute: string): string {
     return `/sys/fs/gfs2/${this.table}/${attribute}`;
+  }
+
+  get #status(): string {
+    return textOf(this.pathOf('status'));
   }
 
   /** A file system that is gone needs no order. @throws HoldfastError LOCK_MANAGER_REFUSED */

@@ -9,7 +9,7 @@ import { VolumeLab } from '../volume/volume-lab.ts';
 export const volume: Scenario = {
   name: 'volume',
   about: 'all nodes write one GFS2 through faults; --rounds N',
-  sabotages: ['fence', 'suspend'],
+  sabotages: ['fence', 'suspend', 'keep', 'udev-mask'],
   faults: FAULTS,
   repeatsItself: true,
   usualRuns: FAULTS.length,

@@ -1,5 +1,7 @@
 /** A cluster with volumes in the kernel laboratory, and the writers on them. Volume n lies on LUN n. */
 
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { VIRTUAL_MACHINE_TIMEOUTS } from '../../../../src/cluster/timing.ts';
 import type { VolumeStatus } from '../../../../src/operator/api/operator.ts';
 import { DAEMON_PATTERN, daemonFiles } from '../daemon-command.ts';
@@ -31,11 +33,14 @@ export class VolumeLab {
   readonly all: FailoverLab;
   readonly lab: Lab;
   readonly report: Report;
+  /** The guests' release of Linux. */
+  readonly kernel: string;
   readonly #names: readonly string[];
   /** Every writer so far. */
   readonly writers: User[] = [];
 
-  private constructor(all: FailoverLab, report: Report, names: readonly string[]) {
+  private constructor(all: FailoverLab, report: Report, names: readonly string[], kernel: string) {
+    this.kernel = kernel;
     this.all = all;
     this.lab = all.lab;
     this.report = report;
@@ -71,7 +76,7 @@ export class VolumeLab {
       ...usual,
       ...rest,
     });
-    const room = new VolumeLab(all, report, names);
+    const room = new VolumeLab(all, report, names, (await lab.guest(1).ok('uname -r')).trim());
     await room.mountedOn(lab.nodes);
     await all.cluster.settled();
     const policies = await Promise.all(lab.nodes.map((guest) => guest.ok(DAEMON_POLICY)));
@@ -194,8 +199,16 @@ export class VolumeLab {
       acknowledged > 0 && lost.length === 0,
       [`${lost.length} lost`, ...lost.slice(0, 3)].join(', '),
     );
-    return { acknowledged, lost: lost.length };
+    const crashes = lab.nodes.flatMap((one) => crashesOf(lab, one));
+    report.check('no kernel has crashed', crashes.length === 0, crashes.join('; ') || undefined);
+    return { acknowledged, lost: lost.length, kernel: this.kernel, kernelCrashes: crashes.length };
   }
+}
+
+/** From all boots of this guest. */
+export function crashesOf({ directory }: Lab, { name }: Machine): readonly string[] {
+  const text = readFileSync(join(directory, `${name}.console`), 'utf8');
+  return (text.match(/(Kernel panic|BUG:|Oops).*/g) ?? []).map((line) => `${name}: ${line}`);
 }
 
 async function hasMount(guest: Machine): Promise<boolean> {
