@@ -33,8 +33,8 @@ const HOLDFAST = {
   scripts: ['debian/preinst', 'debian/postinst', 'debian/prerm', 'debian/postrm'],
   fields: [
     'Depends: libc6 (>= 2.28), libstdc++6, libnftables1, mount',
-    'Recommends: iproute2, nftables, openssl',
-    'Suggests: e2fsprogs, xfsprogs, gfs2-utils, lvm2, cryptsetup-bin, multipath-tools, open-iscsi',
+    'Recommends: e2fsprogs, iproute2, nftables, openssl',
+    'Suggests: xfsprogs, gfs2-utils, lvm2, cryptsetup-bin, multipath-tools, open-iscsi',
     'Description: high-availability failover cluster',
     ' Keeps disks, addresses and applications running on one of several nodes. Disks',
     ' are owned by SCSI-3 persistent reservations, so a node that is frozen or cut',

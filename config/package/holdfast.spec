@@ -8,8 +8,8 @@ License: Apache-2.0
 AutoReqProv: no
 Requires: libc.so.6(GLIBC_2.28)(64bit), libstdc++.so.6()(64bit), libnftables.so.1()(64bit)
 Requires: coreutils, util-linux
-Recommends: nftables, openssl, (iproute or iproute2)
-Suggests: e2fsprogs, xfsprogs, gfs2-utils, lvm2, cryptsetup
+Recommends: e2fsprogs, nftables, openssl, (iproute or iproute2)
+Suggests: xfsprogs, gfs2-utils, lvm2, cryptsetup
 
 %description
 Keeps disks, addresses and applications running on one of several nodes. Disks
