@@ -157,6 +157,8 @@ export type FenceDevice = {
   returnedPaths?(signal: AbortSignal): Promise<readonly ReturnedPath[]>;
   /** Multipath only: writes wait, and do not fail, while the map has no path. It may throw a HoldfastError. */
   queuesWrites?(): Promise<boolean>;
+  /** NVMe only: the kernel hides all paths behind one device. These are down. */
+  lostPaths?(): readonly string[];
   execute(command: PrCommand, signal: AbortSignal): Promise<PrReply>;
   capabilities(signal: AbortSignal): Promise<FenceCapabilities>;
   /** One O_DIRECT (or emulated) read: does the path work, and how long did it take. */

@@ -219,6 +219,7 @@ export class Fence {
       const silent = [
         ...withoutReplaced(verdict.silent, held.paths, live),
         ...(device.gate?.waiting() ?? []),
+        ...(device.lostPaths?.() ?? []),
       ];
       return { ...verdict, silent: [...new Set(silent)] };
     });

@@ -530,7 +530,7 @@ export const PROBLEMS = {
   },
   DISK_PATH_LOST: {
     cause: 'one of several paths to the disk does not answer, or cannot be put back into its map',
-    remedy: 'check the storage network; `dmsetup status` and the kernel log name the path',
+    remedy: 'check the storage network; `dmsetup status` or `nvme list-subsys` shows the path',
   },
   DISK_SLOW: {
     cause: 'the disk does not answer in time, and no path has failed for certain',

@@ -10,11 +10,12 @@ import {
   type BlockDevice,
   findBlockDevice,
   multipathMembers,
+  readDirect,
   scsiGeneric,
 } from '../../linux/disk/block-device.ts';
 import { DMSETUP_TIMEOUT_MS, isQueueing } from '../../linux/disk/device-mapper.ts';
 import { commandsUnderWay } from '../../linux/disk/left-commands.ts';
-import { NvmeDevice } from '../../linux/disk/nvme.ts';
+import { lostControllers, NvmeDevice } from '../../linux/disk/nvme.ts';
 import type { FenceDevice } from '../fence-device.ts';
 import { isEmulated, parseEmulated } from './emulated/address.ts';
 import { MultipathDisk } from './multipath/multipath-disk.ts';
@@ -67,7 +68,12 @@ export async function openFenceDevice(choice: DeviceChoice): Promise<OpenDevice>
   const device = new RealDisk(options, (path) =>
     assertDefined(opened.get(path), 'a path that was opened'),
   );
-  return Object.assign(device, { blockDevices: disks, adapter });
+  const lostPaths = () => disks.flatMap(({ name }) => lostControllers(name));
+  return Object.assign(
+    device,
+    { blockDevices: disks, adapter },
+    adapter === 'nvme' ? { lostPaths } : {},
+  );
 }
 
 async function adapterFor(disks: readonly BlockDevice[]): Promise<Adapter> {
@@ -80,7 +86,7 @@ async function adapterFor(disks: readonly BlockDevice[]): Promise<Adapter> {
 async function openPath(disk: BlockDevice, adapter: Adapter): Promise<PathCommands> {
   const { path } = disk;
   if (adapter !== 'nvme') return await scsiPath(disk);
-  return new NvmePath({ path, port: new NvmeDevice(path) });
+  return new NvmePath({ path, port: new NvmeDevice(path), read: readDirect });
 }
 
 /** Prefers the sg node. Only there can a command outlive its process, so only there must a path wait for one. */

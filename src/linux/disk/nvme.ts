@@ -8,6 +8,7 @@ import type { Millis } from '../../lib/ids.ts';
 import { closeInThreadPool, NO_DESCRIPTOR, openInThreadPool } from '../descriptors.ts';
 import { addressOf, NOT_CALLED } from '../native.ts';
 import { CommandQueue, KERNEL_TIMEOUT_MS } from './command-queue.ts';
+import { namesIn, textOf } from './kernel-files.ts';
 import { ioctl } from './sg-io.ts';
 
 export type NvmeCommand = {
@@ -88,6 +89,16 @@ export class NvmeDevice implements NvmePort {
     if (answer < 0) return { kind: 'transport', timedOut: RECOVERING.has(answer) };
     return { kind: 'completed', status: answer & STATUS_MASK, data };
   }
+}
+
+/** The controllers of a disk that are not live, with their addresses. nvme0c1n2 is the path to nvme0n2 through nvme1. */
+export function lostControllers(disk: string, root = '/sys/block'): readonly string[] {
+  return namesIn(root).flatMap((name) => {
+    const [, subsystem, controller, namespace] = /^(nvme\d+)c(\d+)(n\d+)$/.exec(name) ?? [];
+    const fact = (file: string) => textOf(`${root}/${name}/device/${file}`);
+    if (`${subsystem}${namespace}` !== disk || fact('state') === 'live') return [];
+    return `nvme${controller} (${fact('address')})`;
+  });
 }
 
 /** struct nvme_passthru_cmd of a command. */

@@ -4,6 +4,7 @@ import { dirname, join } from 'node:path';
 import { expect, it } from 'vitest';
 import { knownDisks, listDisks } from '../../../src/linux/disk/block-device.ts';
 import { initiatorNames } from '../../../src/linux/disk/initiator-names.ts';
+import { lostControllers } from '../../../src/linux/disk/nvme.ts';
 import { scratch } from '../../tools/scratch.ts';
 
 function sysfs(files: Readonly<Record<string, string>>): string {
@@ -37,4 +38,15 @@ it('a hidden path of a namespace is no disk', async () => {
   });
   expect([...(await knownDisks(root))]).toEqual([['eui.1', ['nvme1n1']]]);
   expect(await listDisks(root)).toMatchObject([{ bytes: 8_192, devices: ['nvme1n1'], paths: 2 }]);
+});
+
+it('a controller that reconnects is a lost path of its own disks only', () => {
+  const root = sysfs({
+    'nvme1n1/size': '16',
+    'nvme1c1n1/device/state': 'live',
+    'nvme1c2n1/device/state': 'connecting',
+    'nvme1c2n1/device/address': 'traddr=10.0.0.2',
+    'nvme3c3n1/device/state': 'connecting',
+  });
+  expect(lostControllers('nvme1n1', root)).toEqual(['nvme2 (traddr=10.0.0.2)']);
 });

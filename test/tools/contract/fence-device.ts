@@ -25,9 +25,12 @@ export type FenceLab = {
   strike(fault: 'pause' | 'loss'): Promise<() => Promise<void>>;
   /** How long a caller waits during a pause. Default: 1 ms. */
   readonly patienceMs?: number;
-  /** What this kind of disk does not have by its standard: then it must say so. */
-  readonly lacks?: readonly ('reset' | 'attentions')[];
+  /** What this kind of disk does not have. The clauses then expect exactly that lack. */
+  readonly lacks?: readonly ('reset' | 'attentions' | 'aptpl' | 'holders-preempt')[];
 };
+
+/** Linux' own NVMe target. Its emulation must lack the same. */
+export const NVMET_LACKS = ['reset', 'attentions', 'aptpl', 'holders-preempt'] as const;
 
 export type Clause = { readonly name: string; readonly run: (lab: FenceLab) => Promise<void> };
 
@@ -130,7 +133,13 @@ export const FENCE_DEVICE_CONTRACT: readonly Clause[] = [
       equal(await verbs(a).register(0n, A), 'good');
       const found = await a.capabilities(AbortSignal.timeout(TIMEOUT_MS));
       const { abort, reset, aptpl, aptplActive } = found;
-      const all = { ...ALL_CAPABILITIES, reset: lacks?.includes('reset') !== true };
+      const keeps = !lacks?.includes('aptpl');
+      const all = {
+        abort: true,
+        reset: !lacks?.includes('reset'),
+        aptpl: keeps,
+        aptplActive: keeps,
+      };
       deepEqual({ abort, reset, aptpl, aptplActive }, all);
       ok(found.types.includes(1) && found.types.includes(5));
     },
@@ -213,12 +222,12 @@ export const FENCE_DEVICE_CONTRACT: readonly Clause[] = [
   },
   {
     name: 'PREEMPT of a registrant that does not hold removes its key and nothing else',
-    run: async ({ a, b }) => {
+    run: async ({ a, b, lacks }) => {
       equal(await verbs(a).register(0n, A), 'good');
       equal(await verbs(a).reserve(A, 5), 'good');
       equal(await verbs(b).register(0n, B), 'good');
       equal(await verbs(a).preempt(A, B, 5), 'good');
-      deepEqual((await verbs(a).keys()).keys, [A]);
+      deepEqual((await verbs(a).keys()).keys, lacks?.includes('holders-preempt') ? [A, B] : [A]);
       equal((await verbs(a).reservation()).holder, A);
     },
   },
@@ -379,5 +388,3 @@ export const FENCE_DEVICE_CONTRACT: readonly Clause[] = [
     },
   },
 ];
-
-const ALL_CAPABILITIES = { abort: true, reset: true, aptpl: true, aptplActive: true };

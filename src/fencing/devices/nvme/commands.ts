@@ -169,6 +169,10 @@ export function outcomeOf(result: NvmeResult): PrStatus {
     case 0x303: // Asymmetric Access Transition
       return 'busy';
     case 0x007: // Command Abort Requested
+    case 0x300: // Internal Path Error: as with the next three, another path may work
+    case 0x301: // Asymmetric Access Persistent Loss
+    case 0x302: // Asymmetric Access Inaccessible
+    case 0x360: // Controller Pathing Error
     case 0x370: // Host Pathing Error: the controller reconnects
     case 0x371: // Command Aborted By Host: the kernel's timeout
       return 'timeout';

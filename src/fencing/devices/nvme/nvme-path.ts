@@ -4,6 +4,7 @@
  * NVMe has no LOGICAL UNIT RESET. A takeover that needs one ends with LATE_WRITES_POSSIBLE, unless the state
  * rules late writes out (`pastRulesOut`) or the operator accepts them.
  */
+import { hasCode } from '../../../lib/error.ts';
 import type { Millis } from '../../../lib/ids.ts';
 import type { NvmePort, NvmeResult } from '../../../linux/disk/nvme.ts';
 import {
@@ -33,6 +34,8 @@ export type NvmePathOptions = {
   readonly port: NvmePort;
   /** See `NvmeCommand`. */
   readonly timeoutMs?: Millis;
+  /** An ordinary read of the block device. It throws DISK_SLOW or DISK_PATHS_LOST. */
+  readonly read?: (path: PathId, signal: AbortSignal) => Promise<unknown>;
 };
 
 export class NvmePath implements PathCommands {
@@ -101,9 +104,20 @@ export class NvmePath implements PathCommands {
     return outcome === 'good' ? parseReport(dataOf(result), this.#extended) : outcome;
   }
 
-  #send(bytes: NvmeRequest, signal: AbortSignal): Promise<NvmeResult> {
-    const { port, timeoutMs } = this.#options;
-    return port.submit({ ...bytes, timeoutMs }, signal);
+  /**
+   * The kernel tries a command on at most one path, so its failure says nothing about the disk. A read tries all paths,
+   * and waits as long as the application's writes do. So the read tells a slow disk from a lost one.
+   */
+  async #send(bytes: NvmeRequest, signal: AbortSignal): Promise<NvmeResult> {
+    const { path, port, timeoutMs, read } = this.#options;
+    const result = await port.submit({ ...bytes, timeoutMs }, signal);
+    try {
+      if (outcomeOf(result) === 'timeout') await read?.(path, signal);
+      return result;
+    } catch (error) {
+      if (!hasCode(error, 'DISK_SLOW', 'DISK_PATHS_LOST')) throw error;
+      return { kind: 'transport', timedOut: hasCode(error, 'DISK_SLOW') };
+    }
   }
 }
 

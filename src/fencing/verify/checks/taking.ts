@@ -113,8 +113,8 @@ export const PREEMPT_AND_ABORT: Check = {
 
 export const SELF_PREEMPT: Check = {
   name: 'change of type',
-  *talk({ keys: { first } }) {
-    yield* hold(first, 5);
+  *talk({ keys: { first }, isNvme }) {
+    yield* hold(first, isNvme ? 3 : 5);
     const own = yield* take('first', first, first, 1);
     const found = yield* holdingOn('first');
     const there = yield* hasKeys('first', first);

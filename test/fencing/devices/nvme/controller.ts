@@ -24,16 +24,24 @@ export type NamespaceOptions = {
   readonly ignoresHoldersPreempt?: boolean;
   /** Preempt and Abort aborts nothing. It answers when the victim's writes have landed. */
   readonly drains?: boolean;
-  /** A fault: a preempt takes the reservation, whichever key it names. */
+  /** A fault: a preempt takes the reservation even if it names an unregistered key. */
   readonly preemptsBlindly?: boolean;
 };
 
-/** Linux' own target, as read in its drivers/nvme/target/pr.c. It keeps nothing through a power loss. */
+/** Linux' own target, which keeps nothing through a power loss. `npm run lab -- nvme` tests the real one. */
 export const LINUX: NamespaceOptions = {
   capabilities: 0xfe,
   ignoresHoldersPreempt: true,
   drains: true,
 };
+
+/** What `disk verify` finds there, apart from the checks that work. */
+export const NVMET_LIMITS = [
+  'power loss (PTPL): limited',
+  'namespace reset: limited',
+  'path loss: unproven',
+  'Preempt: limited',
+];
 
 const GOOD = 0;
 const INVALID_OPCODE = 0x001;
@@ -155,7 +163,8 @@ export class EmulatedNamespace {
   #acquire(host: string, cdw10: number, data: Buffer): number {
     const [current, victim] = [data.readBigUInt64LE(0), data.readBigUInt64LE(8)];
     const type = (cdw10 >> 8) & 0xff;
-    if (type < 1 || type > 6) return INVALID_FIELD;
+    const isKnown = ((this.#options.capabilities ?? ALL_CAPABILITIES) & (1 << type)) !== 0;
+    if (type < 1 || type > 6 || !isKnown) return INVALID_FIELD;
     if (this.#hosts.get(host)?.key !== current) return CONFLICT;
     if ((cdw10 & 7) === 0) {
       if (this.#held === null) this.#take(host, type);

@@ -5,20 +5,23 @@ import {
   parseReport,
   toNvme,
 } from '../../../../src/fencing/devices/nvme/commands.ts';
+import { NvmePath } from '../../../../src/fencing/devices/nvme/nvme-path.ts';
 import { Fence } from '../../../../src/fencing/fence.ts';
 import type { FenceDevice } from '../../../../src/fencing/fence-device.ts';
 import { packKey } from '../../../../src/fencing/protocol/key.ts';
 import { NvmeInitiator } from '../../../../src/fencing/verify/initiators/nvme.ts';
 import { verify } from '../../../../src/fencing/verify/verification.ts';
+import { HoldfastError } from '../../../../src/lib/error.ts';
 import { monotonicClock } from '../../../../src/linux/clock.ts';
-import { layOut } from '../../../../src/linux/disk/nvme.ts';
+import { layOut, type NvmeResult } from '../../../../src/linux/disk/nvme.ts';
 import {
   blank,
   FENCE_DEVICE_CONTRACT,
   type FenceLab,
+  NVMET_LACKS,
 } from '../../../tools/contract/fence-device.ts';
 import { Pausable } from '../../pausable.ts';
-import { EmulatedNamespace, LINUX, type NamespaceOptions } from './controller.ts';
+import { EmulatedNamespace, LINUX, type NamespaceOptions, NVMET_LIMITS } from './controller.ts';
 import { deviceOn, IDENTITY, PATH } from './device.ts';
 
 const calm = new AbortController().signal;
@@ -27,6 +30,7 @@ const VARIANTS: readonly (readonly [string, NamespaceOptions])[] = [
   ['a host with one controller', {}],
   ['hosts with several controllers', { controllersOfHost: 3 }],
   ['identifiers of 64 bits', { shortHosts: true }],
+  ['Linux’ own target', LINUX],
 ];
 
 describe.each(VARIANTS)('a namespace: %s', (_, options) => {
@@ -44,7 +48,7 @@ describe.each(VARIANTS)('a namespace: %s', (_, options) => {
         land();
         return status === 0 ? 'good' : 'reservation-conflict';
       },
-      lacks: ['reset', 'attentions'],
+      lacks: options === LINUX ? NVMET_LACKS : ['reset', 'attentions'],
     };
   });
   afterEach(async () => {
@@ -194,11 +198,36 @@ describe('a takeover of a namespace', () => {
     });
   });
 
+  it('holds while one path is lost, and the defence names that path', async () => {
+    const device = { ...deviceOn(new EmulatedNamespace(), 'a'), lostPaths: () => ['nvme1'] };
+    const taken = await take(device, 1, { acceptLateWrites: true });
+    const fence = new Fence({ clock: monotonicClock });
+    const verdict = taken.ok && (await fence.defend({ device, held: taken.value, signal: calm }));
+    expect(verdict).toMatchObject({ kind: 'mine', silent: ['nvme1'] });
+  });
+
   it('is there after a power loss', async () => {
     const namespace = new EmulatedNamespace();
     await take(deviceOn(namespace, 'a'), 1, { acceptLateWrites: true });
     namespace.powerLoss();
     expect(namespace.write('b', 'x').status).not.toBe(0);
+  });
+});
+
+describe.each<[string, NvmeResult]>([
+  ['finds no live path', { kind: 'transport', timedOut: true }],
+  ['meets an inaccessible controller', { kind: 'completed', status: 0x302, data: Buffer.alloc(0) }],
+  ['loses its connection', { kind: 'completed', status: 0x370, data: Buffer.alloc(0) }],
+])('a command that %s', (_, result) => {
+  it.each([
+    ['timeout', null],
+    ['timeout', 'DISK_SLOW'],
+    ['path-lost', 'DISK_PATHS_LOST'],
+  ] as const)('gives %s if the error of a read is %s', async (kind, code) => {
+    const port = { submit: async () => result, close: async () => {} };
+    const read = async () => code && Promise.reject(new HoldfastError(code));
+    const path = new NvmePath({ path: PATH, port, read });
+    expect(await path.execute({ kind: 'read-keys', path: PATH }, calm)).toMatchObject({ kind });
   });
 });
 
@@ -229,12 +258,11 @@ describe('the verification of a namespace', () => {
   });
 
   it('names the limits of Linux’ target', async () => {
-    expect(await flaws(LINUX, true)).toEqual([
-      'power loss (PTPL): limited',
-      'namespace reset: limited',
-      'path loss: unproven',
-      'Preempt: limited',
-    ]);
+    expect(await flaws(LINUX, true)).toEqual(NVMET_LIMITS);
+  });
+
+  it('needs only the types 1 and 3', async () => {
+    expect(await flaws({ capabilities: 0x07 }, true)).toEqual(await flaws({}, true));
   });
 
   it('refuses a controller that lets a surviving key write, or take the disk', async () => {
