@@ -13,6 +13,7 @@ import { monotonicClock } from '../../../src/linux/clock.ts';
 import { run } from '../../../src/linux/process/run.ts';
 import { blank, type Clause, FENCE_DEVICE_CONTRACT, type FenceLab } from './fence-device.ts';
 import type { ClauseReport } from './report-line.ts';
+import { writeBlock } from './write-block.ts';
 
 const [name, first = '', second = ''] = process.argv.slice(2);
 const adapter = ADAPTERS.find((candidate) => candidate === name);
@@ -21,16 +22,7 @@ if (adapter === undefined) throw new Error(`adapter ${name} is not one of ${ADAP
 const a = await openFenceDevice({ device: first, adapter, initiator: 'a' });
 const b = await openFenceDevice({ device: second, adapter, initiator: 'b' });
 
-async function write(who: 'a' | 'b'): Promise<'good' | 'reservation-conflict'> {
-  const of = `of=${who === 'a' ? first : second}`;
-  const argv = ['dd', 'if=/dev/zero', of, 'bs=4096', 'count=1', 'seek=256', 'oflag=direct'];
-  const signal = AbortSignal.timeout(30_000);
-  const { status, stderr } = await run([...argv, 'conv=notrunc'], { signal, timeoutMs: 30_000 });
-  if (status === 0) return 'good';
-  // EBADE, as the block layer names a reservation conflict.
-  if (stderr.includes('Invalid exchange')) return 'reservation-conflict';
-  throw new Error(stderr);
-}
+const write: FenceLab['write'] = (who) => writeBlock(who === 'a' ? first : second);
 
 /** The laboratory's initiator bears five seconds of silence on `eth0`, its storage network. */
 const strike: FenceLab['strike'] = async (fault) => {

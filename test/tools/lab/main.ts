@@ -29,7 +29,7 @@ type Run = ScenarioReport & {
 
 const SYNOPSIS =
   'usage: npm run lab -- SCENARIO [--lab kernel|native] [--json] [--runs N] [--minutes N] [--fault WHICH] ' +
-  `[--system ${Object.keys(SYSTEMS).join('|')}] ` +
+  `[--system ${Object.keys(SYSTEMS).join('|')}] [--transport iscsi|nvme] ` +
   '[--only PART,…] [--sabotage WHAT] [--keep] [--out FILE]\n       npm run lab -- --sum FILE';
 
 function usage(): string {
@@ -46,7 +46,7 @@ async function runOnce(scenario: Scenario, run: number, options: Options): Promi
   const say = (line: string): void =>
     void (options.json ? process.stderr : process.stdout).write(`${line}\n`);
   const report = new Report(say);
-  const wanted = { nodes: 3, luns: 1, ...scenario.lab };
+  const wanted = { nodes: 3, luns: 1, ...scenario.lab, transport: options.transport };
   let lab: Lab | undefined;
   const keepTrace = (): string | null => {
     if (lab === undefined) return null;
@@ -91,6 +91,7 @@ type Options = {
   readonly json: boolean;
   readonly keep: boolean;
   readonly lab: LabKind;
+  readonly transport: 'iscsi' | 'nvme';
   readonly sabotage: string | undefined;
   readonly fault: string | undefined;
   readonly only: readonly string[] | undefined;
@@ -106,6 +107,7 @@ async function main(): Promise<number> {
       keep: { type: 'boolean', default: false },
       lab: { type: 'string', default: 'kernel' },
       system: { type: 'string' },
+      transport: { type: 'string' },
       runs: { type: 'string' },
       rounds: { type: 'string' },
       minutes: { type: 'string', default: 'Infinity' },
@@ -143,6 +145,14 @@ async function main(): Promise<number> {
   if (unknown !== undefined) {
     throw new LabError('USAGE', `${scenario.name} has no part ${unknown}\n${usage()}`);
   }
+  const transport = scenario.lab?.transport ?? values.transport ?? 'iscsi';
+  if (transport !== 'iscsi' && transport !== 'nvme')
+    throw new LabError('USAGE', `there is no transport ${transport}\n${usage()}`);
+  if (transport === 'nvme') {
+    values.system ??= 'debian-testing';
+    if (lab !== 'kernel' || values.system !== 'debian-testing')
+      throw new LabError('USAGE', 'NVMe needs the kernel laboratory and debian-testing');
+  }
   // The native laboratory has this machine's kernel, and so by default its programs too.
   const system = values.system ?? (lab === 'kernel' ? 'debian-13' : undefined);
   if (system !== undefined && !isSystem(system))
@@ -150,7 +160,7 @@ async function main(): Promise<number> {
   enterSandbox(values.out === undefined ? [] : [dirname(values.out)], system);
   if (system !== undefined && !runsOn(system))
     throw new LabError('USAGE', `${system} needs the sandbox, but ${whyNoSandbox()}`);
-  const options = { json, keep, lab, sabotage, fault, only, runs, endAfterMs };
+  const options: Options = { json, keep, lab, transport, sabotage, fault, only, runs, endAfterMs };
   const all: Run[] = [];
   const labs = scenario.repeatsItself === true ? 1 : runs;
   for (let run = 1; run <= labs; run += 1) all.push(await runOnce(scenario, run, options));
@@ -162,6 +172,7 @@ async function main(): Promise<number> {
       ok,
       scenario: scenario.name,
       system: system ?? null,
+      transport,
       sabotage: sabotage ?? null,
       trace: all.at(-1)?.trace,
     };

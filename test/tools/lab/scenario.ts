@@ -20,7 +20,7 @@ export type ScenarioReport = {
 };
 export type ScenarioContext = {
   readonly lab: Lab;
-  readonly options: Required<Pick<LabOptions, 'nodes' | 'luns'>>;
+  readonly options: Required<Pick<LabOptions, 'nodes' | 'luns'>> & Pick<LabOptions, 'transport'>;
   readonly report: Report;
   /** What is to be broken on purpose; the scenario must then fail. */
   readonly sabotage: string | undefined;

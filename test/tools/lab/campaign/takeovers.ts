@@ -22,6 +22,8 @@ export type Tally = {
   splitOwnership: number;
   /** Epochs that nobody asked for: a machine that was starved for longer than the detection time. */
   unasked: number;
+  /** NVMe only: starts that needed the operator after an interrupted takeover. */
+  allowedStarts: number;
   /** From the fault until the next owner serves, as an operator sees it. */
   readonly servedMs: number[];
   readonly roundMs: number[];
@@ -35,6 +37,7 @@ export class Takeovers {
     doubleMounts: 0,
     splitOwnership: 0,
     unasked: 0,
+    allowedStarts: 0,
     servedMs: [],
     roundMs: [],
   };

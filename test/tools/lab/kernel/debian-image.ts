@@ -49,7 +49,7 @@ export async function debianRepository(wanted: readonly string[], say: Say): Pro
 }
 
 /** A folder gets its name only when it is complete. */
-async function cached(
+export async function cached(
   recipe: readonly string[],
   build: (into: string) => Promise<void>,
 ): Promise<string> {

@@ -21,6 +21,7 @@ import { Guest } from './guest.ts';
 import { run } from './host.ts';
 import { LabError } from './lab-error.ts';
 import { Network } from './network.ts';
+import { nvmeModules, nvmeParameters, nvmeReservations, startNvme } from './nvme.ts';
 import { ensurePackages } from './packages.ts';
 import { RunDirectory } from './run-directory.ts';
 import { buildPreload, buildWideRegisters } from './wide-registers.ts';
@@ -29,6 +30,8 @@ export type LabOptions = {
   readonly nodes?: number;
   readonly luns?: number;
   readonly lunSizeMb?: number;
+  /** `nvme` needs the system debian-testing: see `nvme.ts`. */
+  readonly transport?: 'iscsi' | 'nvme';
   readonly memoryMb?: number;
   /** More programs for the guests. A guest may not see a package that is installed after its boot. */
   readonly needs?: Needs;
@@ -51,6 +54,8 @@ const storageMemoryMb = 256;
 export class KernelLab extends BaseLab<Guest> implements Lab {
   readonly kind = 'kernel';
   #options: Required<LabOptions> | undefined;
+  /** Null with iSCSI. */
+  #nvmeModules: string | null = null;
 
   /** nothing → up. When it fails, nothing is left behind. */
   async up(options: LabOptions = {}): Promise<void> {
@@ -66,6 +71,7 @@ export class KernelLab extends BaseLab<Guest> implements Lab {
       nodes: 3,
       luns: 1,
       lunSizeMb: 512,
+      transport: 'iscsi' as const,
       memoryMb: 512,
       needs: {},
       clocks: false,
@@ -78,6 +84,7 @@ export class KernelLab extends BaseLab<Guest> implements Lab {
     ensurePackages(all.say);
     provide(all.needs, all.say);
     const system = all.systemd ? await debianImage(all.say) : null;
+    this.#nvmeModules = all.transport === 'nvme' ? await nvmeModules(all.say) : null;
     await goFirst();
     const directory = new RunDirectory();
     await directory.open(all.keep);
@@ -110,7 +117,8 @@ export class KernelLab extends BaseLab<Guest> implements Lab {
     await this.#join(this.guest(id), Promise.resolve());
   }
 
-  async diskParameters(lun: number): Promise<Readonly<Record<string, string>>> {
+  async diskParameters(lun: number): Promise<Readonly<Record<string, string | boolean>>> {
+    if (this.#nvmeModules !== null) return nvmeParameters(lun);
     const page = await this.guest(1).ok(
       `base64 -w0 /sys/block/$(basename $(readlink /dev/lab/lun${lun}))/device/vpd_pg83`,
     );
@@ -122,6 +130,7 @@ export class KernelLab extends BaseLab<Guest> implements Lab {
   /** LIO's own words, out of the target's configfs. */
   async reservations(luns: number, timeoutMs: number): Promise<readonly Reservation[]> {
     if (!this.storage.isOn) return [];
+    if (this.#nvmeModules !== null) return await nvmeReservations(this.storage, luns);
     const { output } = await this.storage.exec(
       `cd /sys/kernel/config/target/core
        for l in $(seq 0 ${luns - 1}); do
@@ -136,7 +145,8 @@ export class KernelLab extends BaseLab<Guest> implements Lab {
     const { nodes, luns, systemd } = this.whileUp(this.#options);
     await guest.boot();
     await targetReady;
-    if (guest.id === 0) await guest.ok(`sh ${scripts}/storage.sh ${nodes} ${luns}`);
+    if (this.#nvmeModules !== null) await startNvme(guest, this.#nvmeModules, luns);
+    else if (guest.id === 0) await guest.ok(`sh ${scripts}/storage.sh ${nodes} ${luns}`);
     else if (!systemd) await guest.ok(`sh ${scripts}/login.sh ${luns}`);
   }
 

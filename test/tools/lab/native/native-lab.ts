@@ -20,7 +20,7 @@ import { FUSE_CONTROL, NativeHost } from './host.ts';
 import { readReservation } from './reservations.ts';
 import { buildTools, ensureNativePackages } from './tools.ts';
 
-export type NativeLabOptions = Omit<LabOptions, 'memoryMb' | 'clocks' | 'systemd'>;
+export type NativeLabOptions = Omit<LabOptions, 'transport' | 'memoryMb' | 'clocks' | 'systemd'>;
 
 const scripts = join(repositoryRoot, 'test/tools/lab/native');
 

@@ -17,6 +17,7 @@ import { majorityLoss } from './majority-loss.ts';
 import { movedWhileFrozen } from './moved-while-frozen.ts';
 import { multipathd } from './multipathd.ts';
 import { nfsLocks } from './nfs-locks.ts';
+import { nvme } from './nvme.ts';
 import { onePath } from './one-path.ts';
 import { pathsLost } from './paths-lost.ts';
 import { postgresql } from './postgresql.ts';
@@ -61,6 +62,7 @@ export const scenarios: readonly Scenario[] = [
   pathsLost,
   onePath,
   multipathd,
+  nvme,
   watchdog,
   stopHangs,
   postgresql,

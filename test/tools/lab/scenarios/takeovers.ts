@@ -3,6 +3,7 @@
  * the newer owner's takeover returned, no acknowledged record is lost, no disk has two writers, and
  * two disks of one group have one owner.
  */
+import { withOperator } from '../campaign/allow-start.ts';
 import { FAULTS } from '../campaign/faults.ts';
 import { Landings } from '../campaign/landings.ts';
 import { LUNS, Takeovers, type Tally } from '../campaign/takeovers.ts';
@@ -14,17 +15,23 @@ type CampaignOptions = {
   readonly runs: number;
   readonly faults: readonly string[];
   readonly endAfterMs?: number;
+  readonly isNvme?: boolean;
 };
 
 /** As many rounds as asked for or as there is time for, of these faults in turn, each as often. */
 export async function campaign(
   all: FailoverLab,
   report: Report,
-  { runs, faults, endAfterMs = Infinity }: CampaignOptions,
+  { runs, faults, endAfterMs = Infinity, isNvme }: CampaignOptions,
 ): Promise<Tally> {
   const landings = new Landings(all.lab, LUNS);
   landings.start();
   const takeovers = new Takeovers(all, landings, report);
+  const { tally } = takeovers;
+  const allowed = () => {
+    tally.allowedStarts += 1;
+    report.say('   no node can rule out a late write, so the operator allows one start');
+  };
   let begun = 0;
   /** Of one sequence of all faults: none is begun that would not end in time. */
   let longestMs = 0;
@@ -41,16 +48,16 @@ export async function campaign(
       const name = faults[run % faults.length] ?? '';
       const inflict = FAULTS.get(name);
       if (inflict === undefined) throw new RangeError(`there is no fault ${name}`);
-      await takeovers.round(name, inflict);
-      // What it left behind is looked at, not buried under further rounds.
-      if (takeovers.hasBlamed) break;
+      const mayNeedOperator = isNvme && name === 'two-attackers';
+      await takeovers.round(name, mayNeedOperator ? withOperator(inflict, allowed) : inflict);
+      // Further rounds would bury the damage. A wrong holder alone has done none yet.
+      if (tally.lateWrites + tally.doubleMounts > 0) break;
     }
   } catch (error) {
     report.check('every round came to its end', false, String(error).slice(0, 6000));
   } finally {
     await landings.stop();
   }
-  const { tally } = takeovers;
   report.check('every fault was answered by a takeover', tally.runs === begun, `${tally.runs}`);
   for (const counter of ['lateWrites', 'doubleMounts', 'splitOwnership'] as const) {
     report.check(`${counter}: 0`, tally[counter] === 0, `${tally[counter]}`);
@@ -81,13 +88,14 @@ export const takeovers: Scenario = {
       runs: context.runs,
       faults: chosen,
       endAfterMs: context.endAfterMs ?? Infinity,
+      isNvme: context.options.transport === 'nvme',
     });
     const done = await verdict(all, report);
-    const { runs, faults, lateWrites, doubleMounts, splitOwnership, unasked } = tally;
+    const { servedMs: _, roundMs: __, ...counts } = tally;
     const lost = report.measures['lost'] ?? Number.NaN;
     return {
       ...done,
-      summary: { runs, faults, lateWrites, lost, doubleMounts, splitOwnership, unasked },
+      summary: { ...counts, lost },
     };
   },
 };
