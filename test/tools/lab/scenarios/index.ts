@@ -19,6 +19,7 @@ import { multipathd } from './multipathd.ts';
 import { nfsLocks } from './nfs-locks.ts';
 import { nvme } from './nvme.ts';
 import { onePath } from './one-path.ts';
+import { ordinaryKernel } from './ordinary-kernel.ts';
 import { pathsLost } from './paths-lost.ts';
 import { postgresql } from './postgresql.ts';
 import { powerLoss } from './power-loss.ts';
@@ -73,6 +74,7 @@ export const scenarios: readonly Scenario[] = [
   recipes,
   ineligibleNodes,
   firstHour,
+  ordinaryKernel,
   secondDay,
   slowReboot,
   volume,
