@@ -26,11 +26,17 @@ export type FenceLab = {
   /** How long a caller waits during a pause. Default: 1 ms. */
   readonly patienceMs?: number;
   /** What this kind of disk does not have. The clauses then expect exactly that lack. */
-  readonly lacks?: readonly ('reset' | 'attentions' | 'aptpl' | 'holders-preempt')[];
+  readonly lacks?: readonly (typeof NVMET_LACKS)[number][];
 };
 
 /** Linux' own NVMe target. Its emulation must lack the same. */
-export const NVMET_LACKS = ['reset', 'attentions', 'aptpl', 'holders-preempt'] as const;
+export const NVMET_LACKS = [
+  'reset',
+  'attentions',
+  'aptpl',
+  'holders-preempt',
+  'second-reserve',
+] as const;
 
 export type Clause = { readonly name: string; readonly run: (lab: FenceLab) => Promise<void> };
 
@@ -327,7 +333,8 @@ export const FENCE_DEVICE_CONTRACT: readonly Clause[] = [
       equal(await a.reserve(A, 7), 'good');
       equal(await lab.write('b'), 'reservation-conflict');
       equal(await b.register(0n, B), 'good');
-      equal(await b.reserve(B, 7), 'good');
+      const second = lab.lacks?.includes('second-reserve') ? 'reservation-conflict' : 'good';
+      equal(await b.reserve(B, 7), second);
       deepEqual([await lab.write('a'), await lab.write('b')], ['good', 'good']);
       equal(await b.preempt(B, A, 7), 'good');
       equal((await b.reservation()).type, 7);

@@ -9,7 +9,7 @@ import type { NvmeCommand, NvmePort, NvmeResult } from '../../../../src/linux/di
 
 type Host = { key: bigint };
 /** NVMe's numbers: 1 WE, 2 EA, 3 WE-RO, 4 EA-RO, 5 WE-AR, 6 EA-AR. */
-type Held = { readonly type: number; readonly holder: string | null };
+type Held = { readonly type: number; readonly holder: string | null; readonly by: string };
 type Write = { readonly host: string; readonly data: string };
 
 export type NamespaceOptions = {
@@ -22,6 +22,8 @@ export type NamespaceOptions = {
   readonly unguarded?: number;
   /** As Linux' own target: a preempt that the holder sends changes only the type, and is answered "good". */
   readonly ignoresHoldersPreempt?: boolean;
+  /** Under a reservation of all registrants, only the host that made it may repeat the Acquire. */
+  readonly refusesSecondAcquire?: boolean;
   /** Preempt and Abort aborts nothing. It answers when the victim's writes have landed. */
   readonly drains?: boolean;
   /** A fault: a preempt takes the reservation even if it names an unregistered key. */
@@ -32,6 +34,7 @@ export type NamespaceOptions = {
 export const LINUX: NamespaceOptions = {
   capabilities: 0xfe,
   ignoresHoldersPreempt: true,
+  refusesSecondAcquire: true,
   drains: true,
 };
 
@@ -169,6 +172,7 @@ export class EmulatedNamespace {
     if ((cdw10 & 7) === 0) {
       if (this.#held === null) this.#take(host, type);
       else if (!this.#holds(host) || this.#held.type !== type) return CONFLICT;
+      else if (this.#options.refusesSecondAcquire && this.#held.by !== host) return CONFLICT;
       return GOOD;
     }
     if (this.#options.ignoresHoldersPreempt && this.#held?.holder === host) {
@@ -230,7 +234,7 @@ export class EmulatedNamespace {
   }
 
   #take(host: string, type: number): void {
-    this.#held = { type, holder: ALL_HOLD.includes(type) ? null : host };
+    this.#held = { type, holder: ALL_HOLD.includes(type) ? null : host, by: host };
   }
 
   #remove(host: string): void {
