@@ -20,6 +20,8 @@ export function userModeLinux(hardware: Hardware, words: readonly string[]): str
     ...['con=null', 'con0=null,fd:1', 'ssl=null', 'ssl0=fd:0,fd:3', 'panic=1'],
     // Since Linux 6.16, this is much faster than ptrace. Older kernels ignore it.
     'seccomp=auto',
+    // User-mode Linux 7.2 corrupts its memory when a process with an io_uring forks, as Node does.
+    'sysctl.kernel.io_uring_disabled=2',
     ...disks.map((image, i) => `ubd${i}=${image}`),
     // gro=1 is required: without it iSCSI stalls.
     ...networks.map(
