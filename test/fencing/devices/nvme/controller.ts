@@ -9,7 +9,7 @@ import type { NvmeCommand, NvmePort, NvmeResult } from '../../../../src/linux/di
 
 type Host = { key: bigint };
 /** NVMe's numbers: 1 WE, 2 EA, 3 WE-RO, 4 EA-RO, 5 WE-AR, 6 EA-AR. */
-type Held = { readonly type: number; readonly holder: string | null };
+type Held = { readonly type: number; readonly holder: string | null; readonly by: string };
 type Write = { readonly host: string; readonly data: string };
 
 export type NamespaceOptions = {
@@ -22,18 +22,29 @@ export type NamespaceOptions = {
   readonly unguarded?: number;
   /** As Linux' own target: a preempt that the holder sends changes only the type, and is answered "good". */
   readonly ignoresHoldersPreempt?: boolean;
+  /** Under a reservation of all registrants, only the host that made it may repeat the Acquire. */
+  readonly refusesSecondAcquire?: boolean;
   /** Preempt and Abort aborts nothing. It answers when the victim's writes have landed. */
   readonly drains?: boolean;
-  /** A fault: a preempt takes the reservation, whichever key it names. */
+  /** A fault: a preempt takes the reservation even if it names an unregistered key. */
   readonly preemptsBlindly?: boolean;
 };
 
-/** Linux' own target, as read in its drivers/nvme/target/pr.c. It keeps nothing through a power loss. */
+/** Linux' own target, which keeps nothing through a power loss. `npm run lab -- nvme` tests the real one. */
 export const LINUX: NamespaceOptions = {
   capabilities: 0xfe,
   ignoresHoldersPreempt: true,
+  refusesSecondAcquire: true,
   drains: true,
 };
+
+/** What `disk verify` finds there, apart from the checks that work. */
+export const NVMET_LIMITS = [
+  'power loss (PTPL): limited',
+  'namespace reset: limited',
+  'path loss: unproven',
+  'Preempt: limited',
+];
 
 const GOOD = 0;
 const INVALID_OPCODE = 0x001;
@@ -155,11 +166,13 @@ export class EmulatedNamespace {
   #acquire(host: string, cdw10: number, data: Buffer): number {
     const [current, victim] = [data.readBigUInt64LE(0), data.readBigUInt64LE(8)];
     const type = (cdw10 >> 8) & 0xff;
-    if (type < 1 || type > 6) return INVALID_FIELD;
+    const isKnown = ((this.#options.capabilities ?? ALL_CAPABILITIES) & (1 << type)) !== 0;
+    if (type < 1 || type > 6 || !isKnown) return INVALID_FIELD;
     if (this.#hosts.get(host)?.key !== current) return CONFLICT;
     if ((cdw10 & 7) === 0) {
       if (this.#held === null) this.#take(host, type);
       else if (!this.#holds(host) || this.#held.type !== type) return CONFLICT;
+      else if (this.#options.refusesSecondAcquire && this.#held.by !== host) return CONFLICT;
       return GOOD;
     }
     if (this.#options.ignoresHoldersPreempt && this.#held?.holder === host) {
@@ -221,7 +234,7 @@ export class EmulatedNamespace {
   }
 
   #take(host: string, type: number): void {
-    this.#held = { type, holder: ALL_HOLD.includes(type) ? null : host };
+    this.#held = { type, holder: ALL_HOLD.includes(type) ? null : host, by: host };
   }
 
   #remove(host: string): void {

@@ -18,6 +18,7 @@ import { movedWhileFrozen } from './moved-while-frozen.ts';
 import { multipathd } from './multipathd.ts';
 import { networkDevices } from './network-devices.ts';
 import { nfsLocks } from './nfs-locks.ts';
+import { nvme } from './nvme.ts';
 import { onePath } from './one-path.ts';
 import { ordinaryKernel } from './ordinary-kernel.ts';
 import { pathsLost } from './paths-lost.ts';
@@ -63,6 +64,7 @@ export const scenarios: readonly Scenario[] = [
   pathsLost,
   onePath,
   multipathd,
+  nvme,
   watchdog,
   stopHangs,
   postgresql,
