@@ -58,7 +58,7 @@ export function planReleasing(input: PlannerInput, group: GroupState, owner: Nod
   if (verdict.kind === 'wait') return waiting('OWNER_STOPPING', why, verdict.untilMs);
   const { now, self: observer, leaderSinceMs, timeouts } = input;
   const askedMs = Math.max(ageOf(input, group.definition.group).changedMs, leaderSinceMs);
-  const dueMs = askedMs + stopBudgetMs(group.definition, timeouts.teardownMs ?? 0);
+  const dueMs = askedMs + stopBudgetMs(group.definition, timeouts.leaseMs ?? 0);
   if (now < dueMs)
     return endStalledStop(input, group, owner) ?? waiting('OWNER_STOPPING', why, dueMs);
   const late = `${owner} should have stopped the group ${Math.round(now - dueMs)} ms ago, by force`;

@@ -22,8 +22,8 @@ export type PlannerTimeouts = Pick<
   DerivedTimeouts,
   'heartbeatMs' | 'silenceMs' | 'preflightIntervalMs'
 > & {
-  /** Budget for bringing what is visible down; missing: as short as can be. */
-  readonly teardownMs?: Millis;
+  /** A long lease gives kills more time. Missing: a short one. */
+  readonly leaseMs?: Millis;
 };
 
 export type PlannerInput = {

@@ -11,12 +11,13 @@ export const MAX_KILLS = 3;
 
 const SHORTEST_KILL_MS = 2_000;
 
-export function killTimeoutMs(teardownMs: Millis): Millis {
-  return Math.max(teardownMs, SHORTEST_KILL_MS);
+/** A long lease says that the machines are slow. A kill that is only slow must not reset one. */
+export function killTimeoutMs(leaseMs: Millis): Millis {
+  return Math.max(Math.ceil(leaseMs / MAX_KILLS), SHORTEST_KILL_MS);
 }
 
-export function stopBudgetMs({ resources }: GroupDefinition, teardownMs: Millis): Millis {
-  const killsMs = MAX_KILLS * killTimeoutMs(teardownMs);
+export function stopBudgetMs({ resources }: GroupDefinition, leaseMs: Millis): Millis {
+  const killsMs = MAX_KILLS * killTimeoutMs(leaseMs);
   // The time of one more round of kills covers the wind-up of a stop, and the way of the report.
   return resources.reduce((sum, { stopTimeoutMs }) => sum + 2 * stopTimeoutMs + killsMs, killsMs);
 }

@@ -117,7 +117,7 @@ export class OwnedGroup extends Part<keyof Node> {
       classOf,
       visibleFromMs: now + group.leaseRemainderMs,
       restarts: policyOf(group.definition).restarts,
-      killTimeoutMs: killTimeoutMs(config.timeouts.teardownMs),
+      killTimeoutMs: killTimeoutMs(config.timeouts.leaseMs),
     });
   }
 

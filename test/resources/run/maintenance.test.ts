@@ -199,4 +199,8 @@ describe('a stop that hangs (pain 11: a stop that times out powers the node off)
     expect(bench.now - began).toBeLessThanOrEqual(stopBudgetMs(definition('web'), 50));
     expect(stopBudgetMs(definition('web'), 50)).toBe(4 * 2 * 5_000 + 5 * 3 * 2_000);
   });
+
+  test('a slow machine with a long lease has that lease for its three kills', () => {
+    expect([6_000, 30_000].map(killTimeoutMs)).toEqual([2_000, 10_000]);
+  });
 });
