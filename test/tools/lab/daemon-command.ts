@@ -30,3 +30,17 @@ export const statusCommand = `node $HOLDFAST_ROOT/src/holdfast.js status --json 
 export const emptyDaemonCommand = `node -e '
 const say = () => console.log("empty daemon", process.version);
 require("node:net").createServer((s) => s.end(process.version)).listen(7999, "0.0.0.0", say);'`;
+
+/**
+ * A shell command that prints the daemon's answer to a GET. It is cheap enough to repeat: in a busy guest, `curl` needs
+ * a second to start, and `holdfast` under QEMU needs a minute.
+ */
+export function askSocket(path: string, limitS = 5): string {
+  const script = [
+    `alarm ${limitS}`,
+    'socket(S, 1, 1, 0) && connect(S, pack("Sa108", 1, $ARGV[0])) or exit 7',
+    'syswrite S, "GET $ARGV[1] HTTP/1.0\\r\\nHost: localhost\\r\\n\\r\\n"',
+    'local $/; $_ = <S>; s/^.*?\\r\\n\\r\\n//s; print',
+  ];
+  return `perl -e '${script.join('; ')}' ${daemonFiles.socket} '${path}'`;
+}

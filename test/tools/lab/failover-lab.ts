@@ -9,7 +9,7 @@ import { Background } from './background.ts';
 import { AREA_MB } from './campaign/stamp.ts';
 import { Load, Watch } from './clients.ts';
 import { LabCluster } from './cluster.ts';
-import { bundledCommand, daemonCommand, daemonFiles } from './daemon-command.ts';
+import { askSocket, bundledCommand, daemonCommand, daemonFiles } from './daemon-command.ts';
 import { guestAddress, until } from './kernel/index.ts';
 import type { Lab } from './lab.ts';
 import {
@@ -70,17 +70,6 @@ const NOT_OF_THE_DAEMON = ['fsync', 'watchdog'];
 const WITNESS_DIRECTORY = '/run/witness';
 const FORM_LIMIT_MS = 240_000;
 export const FAILOVER_LIMIT_MS = 120_000;
-
-/**
- * Whoever asks a guest all the time takes the time of the guests away: `curl` loads thirty libraries, which
- * takes a guest 0.3 s and a busy one more than a second. Arguments: the socket, the path.
- */
-const ASK = [
-  'alarm 5',
-  'socket(S, 1, 1, 0) && connect(S, pack("Sa108", 1, $ARGV[0])) or exit 7',
-  'syswrite S, "GET $ARGV[1] HTTP/1.0\\r\\nHost: localhost\\r\\n\\r\\n"',
-  'local $/; $_ = <S>; s/^.*?\\r\\n\\r\\n//s; print',
-].join('; ');
 
 /**
  * The address of a witness on this LUN. The native laboratory's target has no COMPARE AND WRITE. There, the storage
@@ -222,9 +211,7 @@ export class FailoverLab {
   async ask<T>(id: number, path: string): Promise<T | undefined> {
     const guest = this.lab.guest(id);
     if (!guest.isOn || this.cluster.node(id).isStarting) return undefined;
-    const { socket } = daemonFiles;
-    const command = `perl -e '${ASK}' ${socket} ${path}`;
-    const { status, output } = await guest.exec(command, 8_000);
+    const { status, output } = await guest.exec(askSocket(path), 8_000);
     if (status !== 0) return undefined;
     try {
       return (JSON.parse(output) as { readonly data: T }).data;

@@ -2,6 +2,7 @@
  * Plays a person who installs Holdfast: logs in by ssh, types on a terminal, and pastes a token or a password when a
  * program asks. It types each command once. A command that fails ends the story.
  */
+
 import { once } from 'node:events';
 import { appendFileSync, copyFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
@@ -10,6 +11,7 @@ import { packageVersion } from '../../../../config/package/bundle.ts';
 import { buildDeb } from '../../../../config/package/deb.ts';
 import type { ClusterStatus } from '../../../../src/operator/api/operator.ts';
 import { provide } from '../../sandbox/packages.ts';
+import { askSocket } from '../daemon-command.ts';
 import { debianRepository } from '../kernel/debian-image.ts';
 import { goBack, goFirst } from '../kernel/go-first.ts';
 import { run } from '../kernel/host.ts';
@@ -131,9 +133,12 @@ export class Installer {
   until<T>(what: string, find: (status: ClusterStatus) => T | false | undefined): Promise<T> {
     let last = '';
     const look = async () => {
-      const { status, output } = await this.#anyNode().exec('holdfast status --current --json');
+      const { status, output } = await this.#anyNode().exec(
+        askSocket('/v1/status?current=true', 30),
+      );
       last = output;
-      return status === 0 && find(JSON.parse(output).data);
+      const answer = status === 0 && output !== '' ? JSON.parse(output) : null;
+      return answer?.stale === false && find(answer.data);
     };
     return until(look, { what, ...WAIT }, () => last);
   }

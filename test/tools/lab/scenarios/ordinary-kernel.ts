@@ -11,7 +11,7 @@ import { FLOATING_IP } from '../lab-config.ts';
 import type { Scenario, ScenarioContext } from '../scenario.ts';
 import { turnsOf } from '../watch/double-answers.ts';
 
-/** The only words that the manual lacks. An emulated processor is about twenty times slower. */
+/** An emulated processor is about thirty times slower. */
 const TIMEOUTS = '--detection 3s --lease 30s';
 const VLAN_ADDRESS = '10.99.7.100';
 const BOOT_ID = 'cat /proc/sys/kernel/random/boot_id';
@@ -60,7 +60,8 @@ export const ordinaryKernel: Scenario = {
   },
 };
 
-async function deploy({ lab, installer }: Story): Promise<void> {
+async function deploy(story: Story): Promise<void> {
+  const { installer } = story;
   await installer.prepare();
   await installer.follow('Attach an iSCSI disk', TWO_NODES);
   const commands = commandsUnder('Deploy it', TWO_NODES);
@@ -68,26 +69,23 @@ async function deploy({ lab, installer }: Story): Promise<void> {
   const installs = commands.filter(({ text }) => text.startsWith('apt '));
   await Promise.all(installs.map((command) => installer.type(command)));
   for (const command of commands.filter((one) => !installs.includes(one))) {
+    if (command.text.startsWith('holdfast apply')) await addToManual(story);
     const text = command.text.replace(/^holdfast init/, `$& ${TIMEOUTS}`);
     await installer.type({ ...command, text });
   }
   await installer.follow('Use it, and break it', TWO_NODES);
+}
+
+/** A second address, more time for both addresses, and the watchdog. */
+async function addToManual({ lab, installer }: Story): Promise<void> {
   await lab.guest(1).ok(
     `cd; echo '      - { name: tagged, type: floating-ip, address: ${VLAN_ADDRESS}/24 }' >> db.yaml
-     holdfast apply -f db.yaml --yes`,
-    LIMIT_MS,
+     sed -i 's/type: floating-ip/&, start-timeout: 30s, stop-timeout: 30s, monitor-timeout: 30s/' db.yaml`,
   );
-  for (const node of lab.nodes) {
-    await node.ok(
-      `echo 'watchdog: { device: /dev/watchdog, timeout: 30s }' >> /etc/holdfast/holdfast.yaml
-       sync; systemctl restart holdfast`,
-      LIMIT_MS,
-    );
-    await installer.voting(TWO_NODES);
-  }
-  await installer.until('each lease is an ordinary one', ({ groups }) =>
-    groups.every(({ extension }) => !extension),
-  );
+  const guard = `echo 'watchdog: { device: /dev/watchdog, timeout: 30s }' >> /etc/holdfast/holdfast.yaml
+    sync; systemctl restart holdfast`;
+  await Promise.all(lab.nodes.map((node) => node.ok(guard, LIMIT_MS)));
+  await installer.voting(TWO_NODES);
 }
 
 async function checkMachine({ report, installer }: Story): Promise<void> {
