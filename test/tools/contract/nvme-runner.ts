@@ -27,13 +27,14 @@ const CALLS = {
 };
 type Call = keyof typeof CALLS;
 
-/** The begin and the end of each fault. The reset spares the wait for the keep-alive timeout. */
+const CUT = 'tc qdisc add dev eth0 root netem loss 100%';
+const MEND = 'tc qdisc del dev eth0 root';
+const reach = (state: string) =>
+  `until grep -q ${state} /sys/class/nvme/*/state; do sleep 0.2; done`;
+/** The begin and the end of each fault. A loss outlasts the keep-alive timeout. */
 const FAULTS = {
-  pause: ['tc qdisc add dev eth0 root netem loss 100%', 'tc qdisc del dev eth0 root'],
-  loss: [
-    'ip route add prohibit 10.99.0.10 && { echo 1 | tee /sys/class/nvme/*/reset_controller; true; }',
-    'ip route del 10.99.0.10; until grep -q live /sys/class/nvme/*/state; do sleep 0.1; done',
-  ],
+  pause: [CUT, MEND],
+  loss: [`${CUT}; ${reach('connecting')}`, `${MEND}; ${reach('live')}`],
 } as const;
 
 function lend(): void {
@@ -47,7 +48,7 @@ function lend(): void {
 async function check(host: string): Promise<void> {
   const far = async (call: Call, command?: PrCommand) =>
     deserialize(await buffer(connect(PORT, host).end(serialize([call, command]))));
-  const shell = async (line: string) => void execSync(line, { stdio: 'pipe', timeout: 30_000 });
+  const shell = async (line: string) => void execSync(line, { stdio: 'pipe', timeout: 60_000 });
   const lab: FenceLab = {
     a: disk,
     b: {

@@ -42,7 +42,7 @@ async function onTwoNodes(lab: Lab, { near, far }: { near: string; far: string }
 
 async function contract(lab: Lab, report: Report): Promise<void> {
   // The connection must outlast the contract's pause.
-  await reconnect(lab.guest(1), { keepAliveSeconds: 60 });
+  await reconnect(lab.guest(1), { keepAliveSeconds: 12 });
   const far = `${runnerCommand('nvme-runner')} ${DISK}`;
   const { status, output } = await onTwoNodes(lab, { far, near: `${far} ${guestAddress(2, 2)}` });
   const lines = output.match(/^\{.*/gm) ?? [];
