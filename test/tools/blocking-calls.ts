@@ -39,7 +39,7 @@ export const EXCEPTIONS: Readonly<Record<string, Readonly<Record<string, number>
     'linux/disk/gfs2-suspend.ts': 6,
     'linux/disk/initiator-names.ts': 2,
     'linux/disk/kernel-files.ts': 3,
-    'linux/disk/nvme.ts': 1,
+    'linux/disk/nvme.ts': 3,
     'linux/disk/superblock.ts': 1,
     'linux/disk/write-cache.ts': 4,
     'linux/mapped-file.ts': 4,

@@ -91,7 +91,7 @@ export class NvmeDevice implements NvmePort {
   }
 }
 
-/** The controllers of a disk that are not live, with their addresses. nvme0c1n2 is the path to nvme0n2 through nvme1. */
+/** The controllers of a disk that are not live, with their addresses. nvme0c1n2 leads to nvme0n2 through nvme1. */
 export function lostControllers(disk: string, root = '/sys/block'): readonly string[] {
   return namesIn(root).flatMap((name) => {
     const [, subsystem, controller, namespace] = /^(nvme\d+)c(\d+)(n\d+)$/.exec(name) ?? [];

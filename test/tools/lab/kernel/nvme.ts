@@ -52,7 +52,7 @@ type Path = {
   readonly keepAliveSeconds?: number;
 };
 
-/** Adds a path, and links /dev/lab/lunN. As with `login.sh`, writes fail about ten seconds after the last path's cut. */
+/** Adds a path, and links /dev/lab/lunN. Writes fail about ten seconds after the last path's cut. */
 export async function connect(guest: Machine, luns: number, path: Path = {}): Promise<void> {
   const { network = 0, host = guest.id, keepAliveSeconds = 5 } = path;
   const options = [
@@ -69,7 +69,9 @@ export async function connect(guest: Machine, luns: number, path: Path = {}): Pr
 
 /** Removes all paths, and with them the block devices. */
 export async function disconnect(guest: Machine): Promise<void> {
-  await guest.ok('for file in /sys/class/nvme/*/delete_controller; do echo 1 > $file; done');
+  await guest.ok(
+    'for file in /sys/class/nvme/*/delete_controller; do [ ! -e $file ] || echo 1 > $file; done',
+  );
 }
 
 /** Prints an extended Reservation Report for each LUN, in hexadecimal. See linux/nvme_ioctl.h. */

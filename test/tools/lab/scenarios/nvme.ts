@@ -56,9 +56,10 @@ async function contract(lab: Lab, report: Report): Promise<void> {
 async function verify(lab: Lab, report: Report): Promise<void> {
   const holdfast = `node ${await bundledProgram()}`;
   const wire = `node ${repositoryRoot}/test/fencing/wire.ts`;
+  const toNode2 = `${wire} connect ${guestAddress(2, 2)} 7799`;
   const commands = {
     far: `${wire} listen 7799 ${holdfast} disk attend ${nvmeParameters(0).identity}`,
-    near: `${holdfast} --json disk verify ${DISK} --scratch --with-command '${wire} connect ${guestAddress(2, 2)} 7799'`,
+    near: `${holdfast} --json disk verify ${DISK} --scratch --with-command '${toNode2}'`,
   };
   const { output } = await onTwoNodes(lab, commands);
   const { findings = [] }: { findings?: Finding[] } = JSON.parse(
