@@ -9,6 +9,7 @@
  * An epoch that has served for a minute was no failed try, and the count begins anew after it.
  */
 import { OWNER_RESTARTED } from '../cluster/apply-ownership.ts';
+import { diskPasts } from '../cluster/disk-past.ts';
 import { lookup } from '../cluster/queries.ts';
 import type { GroupState } from '../cluster/state.ts';
 import type { Millis } from '../lib/ids.ts';
@@ -48,8 +49,11 @@ export function nextTry(
   if (rest === null) return best;
   const { failuresSinceMs, wellEpoch, awayIn } = ageOf(input, group.definition.group);
   const eligible = candidates.filter((one) => one.eligible);
+  // On NVMe, a crashed owner must leave the disk to another node. That node's takeover ends the cause.
+  const fenced = Math.min(...Object.values(diskPasts(group)).map((past) => past.fenced));
   const recent = group.failures
     .map((failure, at) => ({ ...failure, sinceMs: failuresSinceMs[at] ?? input.now }))
+    .filter(({ epoch, code }) => code !== 'LATE_WRITES_POSSIBLE' || epoch >= fenced)
     .filter(({ epoch, code }) => epoch > wellEpoch && code !== OWNER_RESTARTED);
   const untried = eligible.find(({ node }) => {
     const own = recent.filter(

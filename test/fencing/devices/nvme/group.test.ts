@@ -6,6 +6,7 @@ import { WRITER_LIMIT } from '../../../../src/cluster/state.ts';
 import { clusterTag, packKey } from '../../../../src/fencing/protocol/key.ts';
 import { createDiskAgent } from '../../../../src/resources/types/disk/agent.ts';
 import { applyAll, assign, founded, group, refusal } from '../../../cluster/a-cluster.ts';
+import { alive, Leader } from '../../../planner/a-plan.ts';
 import { contextOf, resource } from '../../../resources/support/definitions.ts';
 import { EmulatedNamespace, LINUX, type NamespaceOptions } from './controller.ts';
 import { deviceOn, PATH } from './device.ts';
@@ -92,6 +93,29 @@ describe.each([
   it('`accept-late-writes` in the definition lets it start each time', async () => {
     const site = new Site(options, { 'accept-late-writes': true });
     expect(await site.starts(1, 1, 1)).toEqual(['held', 'held', 'held']);
+  });
+});
+
+describe('the refusal of a crashed owner', () => {
+  function planWithOnlyN1({ state }: Site): string {
+    const without = alive({ ineligible: { web: 'DISK_PATHS_LOST' } });
+    const leader = new Leader(state, {
+      n1: alive({ eligible: ['web'] }),
+      n2: without,
+      n3: without,
+    });
+    leader.now = leader.leaderSinceMs + 20_000;
+    return leader.plan().join();
+  }
+
+  it('counts as its try only until another node has taken the disk', async () => {
+    const site = new Site(LINUX);
+    await site.starts(1, 1);
+    expect(planWithOnlyN1(site)).toContain('GROUP_RESTS');
+    await site.start(2);
+    const report = { group: 'web', expectedEpoch: 3, node: 'n2', detail: '' };
+    site.commit({ kind: 'takeover-failed', ...report, code: 'DISK_PATHS_LOST' });
+    expect(planWithOnlyN1(site)).toContain('assign web@3 to n1');
   });
 });
 

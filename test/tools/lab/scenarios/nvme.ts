@@ -164,7 +164,7 @@ async function powerCut({ lab, cluster }: FailoverLab, guests: readonly Machine[
   await cluster.settled();
 }
 
-/** Twice, so that the preferred node is the old owner once. */
+/** Twice, because the leader does not always try the old owner first. */
 const powerLoss: Act = async (all, report) => {
   for (const _ of [1, 2]) {
     const owner = await all.served();
