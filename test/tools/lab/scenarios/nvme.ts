@@ -42,7 +42,7 @@ async function onTwoNodes(lab: Lab, { near, far }: { near: string; far: string }
 
 async function contract(lab: Lab, report: Report): Promise<void> {
   // The connection must outlast the contract's pause.
-  await reconnect(lab.guest(1), { keepAliveSeconds: 60 });
+  await reconnect(lab.guest(1), { keepAliveSeconds: 12 });
   const far = `${runnerCommand('nvme-runner')} ${DISK}`;
   const { status, output } = await onTwoNodes(lab, { far, near: `${far} ${guestAddress(2, 2)}` });
   const lines = output.match(/^\{.*/gm) ?? [];
@@ -56,9 +56,10 @@ async function contract(lab: Lab, report: Report): Promise<void> {
 async function verify(lab: Lab, report: Report): Promise<void> {
   const holdfast = `node ${await bundledProgram()}`;
   const wire = `node ${repositoryRoot}/test/fencing/wire.ts`;
+  const toNode2 = `${wire} connect ${guestAddress(2, 2)} 7799`;
   const commands = {
     far: `${wire} listen 7799 ${holdfast} disk attend ${nvmeParameters(0).identity}`,
-    near: `${holdfast} --json disk verify ${DISK} --scratch --with-command '${wire} connect ${guestAddress(2, 2)} 7799'`,
+    near: `${holdfast} --json disk verify ${DISK} --scratch --with-command '${toNode2}'`,
   };
   const { output } = await onTwoNodes(lab, commands);
   const { findings = [] }: { findings?: Finding[] } = JSON.parse(
@@ -163,7 +164,7 @@ async function powerCut({ lab, cluster }: FailoverLab, guests: readonly Machine[
   await cluster.settled();
 }
 
-/** Twice, so that the preferred node is the old owner once. */
+/** Twice, because the leader does not always try the old owner first. */
 const powerLoss: Act = async (all, report) => {
   for (const _ of [1, 2]) {
     const owner = await all.served();
