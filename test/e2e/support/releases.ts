@@ -11,7 +11,7 @@ import { FEATURE_LEVEL } from '../../../src/cluster/level.ts';
 const root = fileURLToPath(new URL('../../..', import.meta.url));
 
 /** The upgrade tests begin with this commit. `../README.md` says when to move it. */
-export const PREVIOUS_COMMIT = 'a9e39f5e0197fb04873d11beec526b32660ec6b3';
+export const PREVIOUS_COMMIT = '2246cc62c5fe97111e67fab4d71b63740a4ec4fb';
 
 /** Lays the pinned commit out there; answers its program. @throws if the clone lacks the commit. */
 export function layPrevious(directory: string): string {
