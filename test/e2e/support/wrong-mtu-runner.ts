@@ -29,7 +29,7 @@ for (const [at, node] of NODES.entries()) {
   const [a, b] = [`2001:db8::${at + 1}`, `192.0.2.${at + 1}`];
   file.members[at].addresses = { 'lan-a': `[${a}]:7400`, 'lan-b': `${b}:7400` };
   cluster.prefixes.set(node, inside(node));
-  // A veth would pass a packet of several segments, whatever its MTU.
+  // A veth would pass a packet of several segments, even above its MTU.
   sh(`for lan in lan-a lan-b; do
       ip link add $lan-${node} up master $lan type veth peer name $lan gso_max_segs 1 netns ${node}
       ip -n ${node} link set $lan up
