@@ -70,7 +70,7 @@ export async function leaveByForce(
     if (!mustKeep) gfs2.acceptWithdrawal();
     await locks.answer(volume, false);
     await locks.disconnectUnused();
-    if (isKept) return 'kept';
+    if (isKept && isAlone) return 'kept';
     await clock.after(AGAIN_MS, signal);
   }
   return 'left';

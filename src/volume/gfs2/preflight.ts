@@ -57,6 +57,7 @@ export async function prepareKernel(): Promise<void> {
   if (!crashesAtWithdrawal(release()) || existsSync(UDEV_MASK)) return;
   await mkdir(dirname(UDEV_MASK), { recursive: true });
   await writeFile(UDEV_MASK, '# Holdfast: this kernel crashes if udev accepts a withdrawal.\n');
+  // This fails where no udev runs. A busy one notices changed rules by itself, within three seconds.
   await succeeds('udevadm control --reload');
 }
 

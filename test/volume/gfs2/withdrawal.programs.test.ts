@@ -22,6 +22,7 @@ it.each([
   { kernel: '6.1.0', byItself: false, end: 'left', requests: 1 },
   { kernel: '6.12.57', byItself: false, end: 'kept', requests: 1 },
   { kernel: '6.12.57', byItself: true, end: 'kept', requests: 0 },
+  { kernel: '6.12.57', byItself: true, isLate: true, end: 'kept', requests: 0 },
   { kernel: '6.18.0', byItself: true, end: 'left', requests: 1 },
 ])('on Linux $kernel, the lockspace is $end after $requests requests', async (one) => {
   vi.mocked(release).mockReturnValue(one.kernel);
@@ -32,7 +33,8 @@ it.each([
     membersOf: () => [1, 2],
   };
   const gfs2 = {
-    ...{ isInService: true, isWithdrawn: one.byItself, isWithdrawalUnderWay: one.byItself },
+    ...{ isInService: true, isWithdrawalUnderWay: one.byItself },
+    isWithdrawn: one.byItself && !one.isLate,
     ...{ pathOf: vi.fn(), setBlocked: vi.fn() },
     acceptWithdrawal: vi.fn((): unknown => gfs2.isWithdrawn && locks.lockspaces.pop()),
   };
