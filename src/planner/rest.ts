@@ -80,9 +80,16 @@ export function restOf(group: GroupState, candidates: readonly Candidate[]): Wai
   if (releaseReason === 'move' || releaseReason === 'restart') return null;
   if (candidates.some((one) => one.eligible && one.failures === 0)) return null;
   const detail = last.detail === '' ? '' : ` (${last.detail.slice(0, LONGEST_DETAIL)})`;
+  const cause = `it has failed on every eligible node, last on ${last.node} with ${last.code}${detail}`;
+  // Neither a repair nor another try gets the disk then.
+  if (last.code === 'LATE_WRITES_POSSIBLE')
+    return waiting(
+      'GROUP_RESTS',
+      `${cause}; how to allow one start: \`holdfast problems ${last.code}\``,
+    );
   const mount = definition.resources.findLast(({ type }) => type === 'filesystem');
   const parts = [
-    `it has failed on every eligible node, last on ${last.node} with ${last.code}${detail}`,
+    cause,
     `to repair it: \`holdfast maintenance --group ${definition.group} --up-to ${mount?.name ?? 'RESOURCE'}\``,
     `to try again: \`holdfast cleanup ${definition.group}\``,
   ];
