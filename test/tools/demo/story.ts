@@ -49,7 +49,7 @@ export async function play(stage: Stage, teller: Teller): Promise<DemoReport> {
   say('');
   say(`1. The power of ${first.node} is cut.`);
   const loss = await failOver(stage, teller, 'power-loss', first, () => stage.powerOff(first.node));
-  say(`   The gap in the chart is the wait for the end of the old owner's lease.`);
+  say('   A new owner serves only when the old one must have fallen silent.');
   say(`   ${stage.aboutTimes}`);
   judge(await stage.oneOwner());
   say(`   ${first.node} gets its power back.`);
