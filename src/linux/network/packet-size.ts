@@ -20,7 +20,10 @@ export function pathMtu(address: Address): number | null {
   return isKnown ? mtu.readInt32LE() : null;
 }
 
-/** Limits the TCP segments of each later connection to this listening server, in both directions. */
+/**
+ * Limits the TCP segments of each later connection to this listening server, in both directions.
+ * Linux accepts 88 to 32,767 `bytes`. A system that refuses the option keeps its own size, which a sound network bears.
+ */
 export function limitSegments(server: Server, bytes: number): void {
   const value = int(bytes);
   const { fd } = Reflect.get(server, '_handle');
