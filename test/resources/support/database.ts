@@ -2,12 +2,12 @@
 import { chmodSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
+import { POSTGRESQL_BIN } from '../../tools/sandbox/needs.ts';
 import { must } from './shell.ts';
 
-const BINARIES = '/usr/lib/postgresql/15/bin';
 export const AS_POSTGRES = ['setpriv', '--reuid=postgres', '--regid=postgres', '--init-groups'];
 
-export const POSTGRES = `${BINARIES}/postgres`;
+export const POSTGRES = `${POSTGRESQL_BIN}/postgres`;
 
 /** Small, and durable as it is delivered: fsync, full_page_writes and synchronous_commit stay on. */
 const SETTINGS = (address: string, more: string) => `
@@ -54,13 +54,13 @@ export function makeDatabase(directory: string, address: string, more = ''): str
   }
   chmodSync(directory, 0o755);
   const postgres = (...argv: readonly string[]) => must(...AS_POSTGRES, ...argv);
-  postgres(`${BINARIES}/initdb`, '--no-sync', '--auth=trust', data);
+  postgres(`${POSTGRESQL_BIN}/initdb`, '--no-sync', '--auth=trust', data);
   const log = join(data, 'first.log');
   const local = `-c listen_addresses='' -k ${socket} -c fsync=off`;
-  postgres(`${BINARIES}/pg_ctl`, '-w', '-D', data, '-l', log, '-o', local, 'start');
-  postgres(`${BINARIES}/pgbench`, '-i', '-q', '-s', '1', '-h', socket, 'postgres');
-  postgres(`${BINARIES}/psql`, '-q', '-h', socket, '-c', SCHEMA, 'postgres');
-  postgres(`${BINARIES}/pg_ctl`, '-w', '-D', data, '-m', 'fast', 'stop');
+  postgres(`${POSTGRESQL_BIN}/pg_ctl`, '-w', '-D', data, '-l', log, '-o', local, 'start');
+  postgres(`${POSTGRESQL_BIN}/pgbench`, '-i', '-q', '-s', '1', '-h', socket, 'postgres');
+  postgres(`${POSTGRESQL_BIN}/psql`, '-q', '-h', socket, '-c', SCHEMA, 'postgres');
+  postgres(`${POSTGRESQL_BIN}/pg_ctl`, '-w', '-D', data, '-m', 'fast', 'stop');
   writeFileSync(join(data, 'postgresql.auto.conf'), SETTINGS(address, more));
   writeFileSync(
     join(data, 'pg_hba.conf'),
@@ -107,7 +107,7 @@ export class Database {
 
   /** Rows of the answer; rejects when there is none. */
   async ask(query: string): Promise<readonly string[]> {
-    const argv = [`${BINARIES}/psql`, '-X', '-A', '-t', '-c', query, this.#target];
+    const argv = [`${POSTGRESQL_BIN}/psql`, '-X', '-A', '-t', '-c', query, this.#target];
     return (await this.#client.run(argv, 20_000)).split('\n').filter((line) => line !== '');
   }
 
@@ -119,7 +119,7 @@ export class Database {
     const options = ['-n', '-f', script, '-c', '4', '-T', '600', '-l', `--log-prefix=${prefix}`];
     const variables = ['-D', 'n=0', '-D', 'scale=1', '-D', `base=${base}`];
     const bench = this.#client.spawn([
-      `${BINARIES}/pgbench`,
+      `${POSTGRESQL_BIN}/pgbench`,
       ...options,
       ...variables,
       this.#target,

@@ -17,6 +17,7 @@ import {
   receiptsIn,
 } from '../../resources/support/database.ts';
 import { must } from '../../resources/support/shell.ts';
+import { POSTGRESQL_BIN } from '../sandbox/needs.ts';
 import { until } from '../until.ts';
 import { reporting } from './report-line.ts';
 
@@ -37,7 +38,7 @@ function postgres(stage: CrashStage, name: string, settings: string): () => Prom
       command: [POSTGRES, '-D', data],
       'stop-signal': 'SIGINT',
       recover: ['sh', '-c', `[ "$HOLDFAST_CLEAN" = yes ] || rm -f ${data}/postmaster.pid`],
-      readiness: ['command', '/usr/lib/postgresql/15/bin/pg_isready', '-q', '-h', HERE],
+      readiness: ['command', `${POSTGRESQL_BIN}/pg_isready`, '-q', '-h', HERE],
     };
     const first = await stage.serve({ device, mountPoint, application, epoch: 1 });
     const database = new Database(here, HERE);

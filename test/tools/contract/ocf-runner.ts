@@ -12,13 +12,13 @@ import { OcfAgent } from '../../../src/resources/types/ocf/agent.ts';
 import { contextOf, resource } from '../../resources/support/definitions.ts';
 import { DiskStage } from '../../resources/support/disk-stage.ts';
 import { must } from '../../resources/support/shell.ts';
+import { POSTGRESQL_BIN } from '../sandbox/needs.ts';
 import { reporting } from './report-line.ts';
 import { type AgentLab, RESOURCE_AGENT_CONTRACT, reset } from './resource-agent.ts';
 
 const [directory, form] = process.argv.slice(2);
 if (directory === undefined) throw new Error('usage: ocf-runner.ts DIRECTORY short|rest');
 
-const POSTGRESQL = '/usr/lib/postgresql/15/bin';
 const PORT = 54_321;
 const disks = new DiskStage(directory);
 const newAgent = () => new OcfAgent({ clock, logDirectory: join(directory, 'output') });
@@ -43,11 +43,11 @@ function postgresql(at: string): readonly string[] {
     '--reuid=postgres',
     '--regid=postgres',
     '--init-groups',
-    `${POSTGRESQL}/initdb`,
+    `${POSTGRESQL_BIN}/initdb`,
     data,
   );
   return [
-    `pgctl=${POSTGRESQL}/pg_ctl`,
+    `pgctl=${POSTGRESQL_BIN}/pg_ctl`,
     'psql=/usr/bin/psql',
     `pgdata=${data}`,
     'pgdba=postgres',

@@ -1,12 +1,9 @@
 /** The programs that tests start, beyond Debian's essential packages. */
 import type { Needs } from './packages.ts';
-import { runsOn } from './systems.ts';
+import { isSystem, runsOn, SYSTEMS } from './systems.ts';
 
-const POSTGRESQL_OF = [
-  ['debian-13', 17],
-  ['debian-testing', 18],
-] as const;
-const POSTGRESQL_VERSION = POSTGRESQL_OF.find(([system]) => runsOn(system))?.[1] ?? 15;
+const SYSTEM = Object.keys(SYSTEMS).filter(isSystem).find(runsOn) ?? 'debian-12';
+const POSTGRESQL_VERSION = SYSTEMS[SYSTEM].postgresql;
 export const POSTGRESQL_BIN = `/usr/lib/postgresql/${POSTGRESQL_VERSION}/bin`;
 
 export const COMPILER: Needs = { gcc: 'gcc', '/usr/include/stdio.h': 'libc6-dev' };

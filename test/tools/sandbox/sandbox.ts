@@ -45,13 +45,13 @@ const isOther = (system: System | undefined): system is System =>
   system !== undefined && !runsOn(system);
 
 function treeOf(system: System): string {
-  const tree = join(IMAGES, system, SYSTEMS[system]);
+  const tree = join(IMAGES, system, SYSTEMS[system].codeName);
   if (existsSync(tree)) return tree;
   // Other users must not reach its set-user-ID programs, which get no updates.
   mkdirSync(IMAGES, { recursive: true });
   mkdirSync(join(IMAGES, system), { recursive: true, mode: 0o700 });
   const script = join(import.meta.dirname, 'build-system.ts');
-  const build = [process.execPath, script, SYSTEMS[system], tree];
+  const build = [process.execPath, script, SYSTEMS[system].codeName, tree];
   const [file = '', ...words] = isInSandbox() ? build : inSandbox(build);
   if (spawnSync(file, words, { stdio: 'inherit' }).status === 0) return tree;
   throw new Error(

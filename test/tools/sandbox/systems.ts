@@ -2,11 +2,11 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { parseEnv } from 'node:util';
 
-/** Each system's code name in Debian's archive. Testing has the newest user-mode kernel. */
+/** Each system's code name in Debian's archive, and its PostgreSQL. Testing has the newest user-mode kernel. */
 export const SYSTEMS = {
-  'debian-12': 'bookworm',
-  'debian-13': 'trixie',
-  'debian-testing': 'forky',
+  'debian-12': { codeName: 'bookworm', postgresql: 15 },
+  'debian-13': { codeName: 'trixie', postgresql: 17 },
+  'debian-testing': { codeName: 'forky', postgresql: 18 },
 } as const;
 
 export type System = keyof typeof SYSTEMS;
@@ -16,5 +16,5 @@ export const isSystem = (name: string): name is System => Object.hasOwn(SYSTEMS,
 /** Whether this process sees that system as its root. */
 export function runsOn(system: System): boolean {
   const release = existsSync('/etc/os-release') ? readFileSync('/etc/os-release', 'utf8') : '';
-  return parseEnv(release)['VERSION_CODENAME'] === SYSTEMS[system];
+  return parseEnv(release)['VERSION_CODENAME'] === SYSTEMS[system].codeName;
 }
