@@ -20,4 +20,6 @@ for d in dev/shm run var/tmp tmp; do $b mount -t tmpfs tmpfs $root/$d; done
 $b mkdir -p $root/run/lock; $b ln -s $modules $root/lib/modules/
 # The one writable way out: commands, their outputs and the daemon's log. Written through, so it survives power loss.
 $b mount -t hostfs none $root/lab -o $lab_share
-exec $b chroot $root /bin/sh $HOLDFAST_ROOT/test/tools/lab/kernel/guest/start.sh
+# A chroot alone would not do: a program that enters a mount namespace starts at that namespace's real root.
+cd $root; $b mount --move . /
+exec $b chroot . /bin/sh $HOLDFAST_ROOT/test/tools/lab/kernel/guest/start.sh
