@@ -82,6 +82,8 @@ const restart: Act = async (all, report) => {
   const before = await all.load.status();
   report.say(`the target of ${owner.node}, epoch ${owner.epoch}, is restarted and has forgotten`);
   const words = new Words(lab.guest(owner.id), report);
+  // The restart and the new login may take longer than the 5 s after which the laboratory's paths count as lost.
+  await lab.guest(owner.id).ok('echo 120 | tee /sys/class/iscsi_session/*/recovery_tmo');
   await report.time('targetRestart', () => lab.storage.ok(`${RESTART} ${lab.nodes.length} 1`));
   const told = await words.letsGo();
   report.check(
