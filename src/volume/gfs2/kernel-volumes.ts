@@ -96,10 +96,9 @@ export class KernelVolumes implements VolumePort {
     this.#stalled = [];
     demand(await disk.join(viewOf(mount, generation), signal));
     // Again, because a GFS2 that was changed to `lock_nolock` would mount at once.
-    await abortable(
-      checkFormat(disk.device, { table: filesystem.gfs2.table, journals: 1 }),
-      signal,
-    );
+    // Another node may also have taken the last journal since the check.
+    const wanted = { table: filesystem.gfs2.table, journals: generation.members.length };
+    await abortable(checkFormat(disk.device, wanted), signal);
     await filesystem.begin(disk.device, generation, signal);
   }
 
