@@ -20,6 +20,7 @@ export const restart = failoverScenario(
   {
     name: 'restart',
     about: 'every daemon restarts, and the group runs on; the adopted group then stops in order',
+    lab: { luns: 2 },
     act: async (all, report) => {
       const owner = await all.served();
       await unnoticed(all, report, async () => {
@@ -51,6 +52,7 @@ export const disarm = failoverScenario(
   {
     name: 'disarm',
     about: 'all interconnects are cut for five minutes under a disarm, and no answer is missing',
+    lab: { luns: 2 },
     act: async (all, report) => {
       const { lab } = all;
       const owner = await all.served();
@@ -122,13 +124,15 @@ async function unnoticed(
 }
 
 /**
- * A guest can stall for most of a second, for example while Node loads a program. A second ledger on the owner shows
- * that. It uses the guest's own address and disk, and Holdfast does not know it.
+ * A node or the storage can stall for most of a second, for example while Node loads a program. A second ledger on the
+ * owner shows that. It uses the guest's own address and another LUN, and Holdfast knows neither.
  */
 async function startBystander({ lab }: FailoverLab, id: number): Promise<Load> {
   const endpoint = `${guestAddress(id, 3)}:${LEDGER_PORT + 1}`;
-  const directory = `${daemonFiles.state}/bystander`;
-  await lab.guest(id).ok(`mkdir -p ${directory}`);
+  const directory = '/run/bystander';
+  const disk = '/dev/lab/lun1';
+  const format = `mkfs.ext4 -q -F -J size=4 -E lazy_itable_init=0 ${disk} 64M`;
+  await lab.guest(id).ok(`${format} && mount --mkdir ${disk} ${directory}`);
   const env = { HOLDFAST_NODE: 'bystander', HOLDFAST_EPOCH: '1' };
   await new Background(lab.guest(id), 'bystander').start(
     `${LEDGER_PROGRAM} ${endpoint} ${directory}`,
