@@ -1,26 +1,21 @@
 /** The two uses of a long lease: every daemon restarts, and all interconnects are cut under a disarm. */
 
-import { Background } from '../background.ts';
-import { Load, type LoadStatus } from '../clients.ts';
 import { daemonFiles } from '../daemon-command.ts';
 import type { FailoverLab } from '../failover-lab.ts';
-import { guestAddress, until } from '../kernel/index.ts';
-import { LEDGER_PORT, LEDGER_PROGRAM } from '../lab-config.ts';
+import { until } from '../kernel/index.ts';
 import type { Report } from '../scenario.ts';
+import { type Interruptions, watchInterruptions } from '../watch/interruptions.ts';
 import { failoverScenario, holdsNothing } from './story.ts';
 
 const CUT_MS = 300_000;
 const COMMAND_LIMIT_MS = 120_000;
-/** An answer is missing after so long. That is less than a daemon needs to start. */
-const ANSWER_MS = 300;
-const THINK_MS = 100;
-const CLIENTS = { load: ['--answer-timeout-ms', `${ANSWER_MS}`, '--think-ms', `${THINK_MS}`] };
+/** The clients outwait the stalls of a guest. `watchInterruptions` sees what is shorter. */
+const CLIENTS = { load: ['--answer-timeout-ms', '10000', '--think-ms', '100'] };
 
 export const restart = failoverScenario(
   {
     name: 'restart',
     about: 'every daemon restarts, and the group runs on; the adopted group then stops in order',
-    lab: { luns: 2 },
     act: async (all, report) => {
       const owner = await all.served();
       await unnoticed(all, report, async () => {
@@ -52,7 +47,6 @@ export const disarm = failoverScenario(
   {
     name: 'disarm',
     about: 'all interconnects are cut for five minutes under a disarm, and no answer is missing',
-    lab: { luns: 2 },
     act: async (all, report) => {
       const { lab } = all;
       const owner = await all.served();
@@ -67,7 +61,7 @@ export const disarm = failoverScenario(
         ([1, 2] as const).map((network) => ({ guest, network })),
       );
       await holdfast('disarm --for 12h');
-      await unnoticed(all, report, async () => {
+      const interruptions = await unnoticed(all, report, async () => {
         await lab.cut(...cuts);
         const endMs = performance.now() + CUT_MS;
         const { verdict } = await all.waitForStatus(
@@ -84,72 +78,31 @@ export const disarm = failoverScenario(
         await all.whole();
       });
       await holdfast('arm');
-      await lab.guest(owner.id).powerOff();
+      await lab.cut(...cuts.filter(({ guest }) => guest === owner.id));
       const next = await all.served({ not: owner.id, after: owner.epoch });
       report.check('armed again, the group fails over', next.id !== owner.id, next.node);
-      await all.answered();
+      const seen = await interruptions();
+      const isSeen = Object.values(seen).every((count) => count > 0);
+      report.check('each count shows that (negative control)', isSeen, JSON.stringify(seen));
     },
   },
   CLIENTS,
 );
 
+/** Checks that `work` does not interrupt the group. The result goes on counting. */
 async function unnoticed(
   all: FailoverLab,
   report: Report,
   work: () => Promise<void>,
-): Promise<void> {
+): Promise<() => Promise<Interruptions>> {
   const { id, epoch } = await all.served();
   await all.whole();
-  await all.answered();
-  const bystander = await startBystander(all, id);
-  const before = await all.load.status();
-  const beganMs = Date.now();
+  const interruptions = await watchInterruptions(all, id);
   await work();
-  await all.answered();
-  await bystander.waitForAcknowledged(1, COMMAND_LIMIT_MS);
-  const { outages: stalls } = await bystander.stop();
-  const { acknowledged, outages, longestGapMs } = await all.load.status();
-  const missed = outages.filter(({ at, durationMs }) => {
-    if (at + durationMs < beganMs) return false;
-    const stalledMs = overlapMs(stalls, at, at + durationMs);
-    report.say(
-      `a gap of ${durationMs.toFixed(0)} ms; the bystander shared ${stalledMs.toFixed(0)}`,
-    );
-    return stalledMs === 0 || durationMs - stalledMs > THINK_MS + ANSWER_MS;
-  });
-  report.measure('answers', acknowledged - before.acknowledged);
-  report.measure('longestGapMs', longestGapMs);
-  report.check('no answer is missing', missed.length === 0, JSON.stringify(missed.slice(0, 5)));
+  const seen = await interruptions();
+  report.measure('longestGapMs', (await all.load.status()).longestGapMs);
+  const isUnnoticed = Object.values(seen).every((count) => count === 0);
+  report.check('no answer is missing', isUnnoticed, JSON.stringify(seen));
   report.check('the group stays, in its epoch', (await all.served()).epoch === epoch);
-}
-
-/**
- * A node or the storage can stall for most of a second, for example while Node loads a program. A second ledger on the
- * owner shows that. It uses the guest's own address and another LUN, and Holdfast knows neither.
- */
-async function startBystander({ lab }: FailoverLab, id: number): Promise<Load> {
-  const endpoint = `${guestAddress(id, 3)}:${LEDGER_PORT + 1}`;
-  const directory = '/run/bystander';
-  const disk = '/dev/lab/lun1';
-  const format = `mkfs.ext4 -q -F -J size=4 -E lazy_itable_init=0 ${disk} 64M`;
-  await lab.guest(id).ok(`${format} && mount --mkdir ${disk} ${directory}`);
-  const env = { HOLDFAST_NODE: 'bystander', HOLDFAST_EPOCH: '1' };
-  await new Background(lab.guest(id), 'bystander').start(
-    `${LEDGER_PROGRAM} ${endpoint} ${directory}`,
-    env,
-  );
-  const words = ['--clients', '1', '--answer-timeout-ms', '100', '--think-ms', '50'];
-  const load = new Load((argv) => lab.client.spawn(argv), endpoint, words);
-  await load.waitForAcknowledged(1, COMMAND_LIMIT_MS);
-  // Neither ledger waits for the guest's one processor if the kernel can help it.
-  await lab
-    .guest(id)
-    .ok('for pid in $(pgrep -x server); do chrt --all-tasks --rr --pid 1 $pid; done');
-  return load;
-}
-
-function overlapMs(stalls: LoadStatus['outages'], fromMs: number, untilMs: number): number {
-  return stalls
-    .map(({ at, durationMs }) => Math.min(at + durationMs, untilMs) - Math.max(at, fromMs))
-    .reduce((sum, ms) => sum + Math.max(0, ms), 0);
+  return interruptions;
 }
