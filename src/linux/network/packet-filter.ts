@@ -45,7 +45,6 @@ type Change = {
 
 /** An element may outlive the asked moment by this much; a machine that stood still is caught by it. */
 const OVERSHOOT_MS: Millis = 5;
-const OPEN_ATTEMPTS = 3;
 /** A large transaction takes longer than the overshoot. Its elements end earlier, so that one attempt suffices. */
 const MARGIN_PER_ADDRESS_MS: Millis = 0.1;
 /** The gate holds the protocols that may pass. This reserved one only marks that `open` has its whole list. */
@@ -84,22 +83,22 @@ export class PacketFilter {
    * Guards the addresses and opens them until `untilMs` (monotonic). The same transaction closes all others. An empty
    * list changes nothing. Returns whether they are open.
    *
-   * A stall during the call would lengthen the timeout, so the call measures itself and corrects.
+   * A stall during the call would lengthen the timeout, so the call measures itself and corrects. A slow
+   * machine is no reason to block: it tries with a wider margin for as long as the lease lasts.
    *
    * @throws HoldfastError PACKET_FILTER_FAILED
    */
   async open(addresses: readonly string[], untilMs: Millis): Promise<boolean> {
     if (addresses.length === 0) return false;
-    const expectedMs = Math.floor(addresses.length * MARGIN_PER_ADDRESS_MS);
-    let marginMs = expectedMs;
-    for (let attempt = 0; attempt < OPEN_ATTEMPTS; attempt += 1) {
+    let marginMs = Math.floor(addresses.length * MARGIN_PER_ADDRESS_MS);
+    for (;;) {
       const beganMs = this.#clock.now();
       const timeoutMs = Math.floor(untilMs - beganMs - marginMs);
       if (timeoutMs < 1) break;
       await this.#write(addresses, timeoutMs);
       const tookMs = this.#clock.now() - beganMs;
       if (tookMs <= marginMs + OVERSHOOT_MS) return true;
-      marginMs = tookMs + expectedMs;
+      marginMs = Math.min(2 * tookMs, (untilMs - this.#clock.now()) / 2);
     }
     await this.block(addresses);
     return false;
