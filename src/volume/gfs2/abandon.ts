@@ -55,22 +55,23 @@ export async function leaveByForce(
   while (locks.lockspaces.includes(volume)) {
     const isInService = gfs2.isInService;
     const isKept = mustKeep && gfs2.isWithdrawalUnderWay;
+    const { isWithdrawn } = gfs2;
     // After a failed write, GFS2 may only have noted that it must withdraw.
     if (isInService && !isAsked && !isKept) {
       isAsked = true;
       void attempt('sh', '-c', 'echo 1 > "$0"', gfs2.pathOf('withdraw'));
     }
-    if (!isAlone && (gfs2.isWithdrawn || (isFenced && !isInService))) {
+    if (!isAlone && (isWithdrawn || (isFenced && !isInService))) {
       await locks.start(volume, [mount.nodeNumber]);
       isAlone = true;
     }
     if (!isAlone && clock.now() > untilMs) throw new HoldfastError('VOLUME_NOT_FENCED', { volume });
     // Programs that wait for a lock get their error now.
-    if (gfs2.isWithdrawn) gfs2.setBlocked(false);
+    if (isWithdrawn) gfs2.setBlocked(false);
     if (!mustKeep) gfs2.acceptWithdrawal();
     await locks.answer(volume, false);
     await locks.disconnectUnused();
-    if (isKept && isAlone) return 'kept';
+    if (isKept && isWithdrawn) return 'kept';
     await clock.after(AGAIN_MS, signal);
   }
   return 'left';
