@@ -16,6 +16,8 @@ const NEEDS = {
   'pkg-config': 'pkg-config',
   nft: 'nftables',
   ip: 'iproute2',
+  busybox: 'busybox-static',
+  pgrep: 'procps',
   'mkfs.xfs': 'xfsprogs',
 };
 

@@ -9,8 +9,8 @@ import { failoverScenario, holdsNothing } from './story.ts';
 
 const CUT_MS = 300_000;
 const COMMAND_LIMIT_MS = 120_000;
-/** The clients outwait the stalls of a guest. `watchInterruptions` sees what is shorter. */
-const CLIENTS = { load: ['--answer-timeout-ms', '10000', '--think-ms', '100'] };
+/** The clients outwait the stalls of a guest. `watchInterruptions` still sees a shorter block or freeze. */
+const CLIENTS = { load: ['--answer-timeout-ms', '3000', '--think-ms', '100'] };
 
 export const restart = failoverScenario(
   {

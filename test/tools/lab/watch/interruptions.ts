@@ -2,6 +2,7 @@
  * Counts the interruptions of the ledger without a clock. A busy host delays an answer, but loses none.
  * A blocked address drops packets, and the kernel announces each freeze of the application.
  */
+import { ok } from 'node:assert/strict';
 import { createInterface } from 'node:readline';
 import { Background } from '../background.ts';
 import type { FailoverLab } from '../failover-lab.ts';
@@ -51,6 +52,7 @@ export async function watchInterruptions(
   const outages = async () => (await load.waitForAcknowledged(20, WAIT.limitMs)).outages.length;
   const earlier = await outages();
   return async () => {
+    ok(await events.isRunning(), `the watch of ${file} has ended: ${events.log}`);
     await nextEcho();
     return {
       outages: (await outages()) - earlier,

@@ -21,5 +21,5 @@ $b mkdir -p $root/run/lock; $b ln -s $modules $root/lib/modules/
 # The one writable way out: commands, their outputs and the daemon's log. Written through, so it survives power loss.
 $b mount -t hostfs none $root/lab -o $lab_share
 # A chroot alone would not do: a program that enters a mount namespace starts at that namespace's real root.
-cd $root; $b mount --move . /
+cd $root; $b mount --move . / || exit
 exec $b chroot . /bin/sh $HOLDFAST_ROOT/test/tools/lab/kernel/guest/start.sh
