@@ -347,7 +347,7 @@ function filterStories(stage: NetworkStage): readonly Story[] {
           clock,
           nftables: { name: 'library', apply },
         });
-        await until(() => own.open(['192.0.2.52'], clock.now() + 60_000), { what: 'one is open' });
+        equal(await own.open(['192.0.2.52'], clock.now() + 60_000), true);
         deepEqual([await own.isLive('192.0.2.52'), await own.isLive('192.0.2.53')], [true, false]);
         equal(failures, 0);
         await own.remove();
@@ -388,8 +388,7 @@ function filterStories(stage: NetworkStage): readonly Story[] {
         const own = new PacketFilter({ clusterId: way, clock, nftables: engine() });
         const addresses = ['192.0.2.50', '2001:db8::50/64'];
         await own.guard(addresses);
-        // A command that takes longer than the one before it is taken back: asked again, it opens.
-        await until(() => own.open(addresses, clock.now() + 60_000), { what: 'they are open' });
+        equal(await own.open(addresses, clock.now() + 60_000), true);
         for (const address of addresses) equal(await own.isLive(address), true);
         await own.block(['192.0.2.50']);
         equal(await own.isLive('192.0.2.50'), false);
@@ -408,7 +407,7 @@ function filterStories(stage: NetworkStage): readonly Story[] {
         let jumps = 1;
         const through = nftablesLibrary();
         const apply = async (script: string) => {
-          if (jumps > 0 && script.includes('ms }')) {
+          if (jumps > 0 && /timeout \d+ms/.test(script)) {
             jumps -= 1;
             await clock.after(400, calm);
           }
@@ -419,10 +418,10 @@ function filterStories(stage: NetworkStage): readonly Story[] {
           clock,
           nftables: { name: 'library', apply },
         });
-        const untilMs = clock.now() + 900;
-        await own.open(['192.0.2.51'], untilMs);
-        await until(async () => !(await own.isLive('192.0.2.51')), { what: 'silence' });
-        ok(clock.now() < untilMs + 300, 'it lived for the time that was lost');
+        const untilMs = clock.now() + 60_000;
+        equal(await own.open(['192.0.2.51'], untilMs), true);
+        equal(jumps, 0);
+        ok((await own.liveUntilMs('192.0.2.51')) <= untilMs, 'it lives for the time that was lost');
         await own.remove();
       },
     },

@@ -10,7 +10,6 @@ import {
 } from '../../../src/linux/network/network.ts';
 import { nftablesLibrary } from '../../../src/linux/network/nftables.ts';
 import { PacketFilter } from '../../../src/linux/network/packet-filter.ts';
-import { until } from '../../tools/until.ts';
 import { must } from '../support/shell.ts';
 import type { Story } from './addresses.ts';
 
@@ -30,7 +29,7 @@ export const manyAddressStories: readonly Story[] = [
         nftables: { name: 'library', apply },
       });
       const addresses = Array.from({ length: 100 }, (_, i) => `198.51.100.${100 + i}`);
-      await until(() => own.open(addresses, clock.now() + 60_000), { what: 'they are open' });
+      equal(await own.open(addresses, clock.now() + 60_000), true);
       transactions = 0;
       await Promise.all(addresses.map((address) => own.block([address])));
       equal(transactions, 1);
