@@ -4,6 +4,7 @@
  * answers again is used again) is done here when it is told.
  */
 import { extraSession } from './extra-session.ts';
+import { setReplacementTimeout } from './initiator.ts';
 import { until } from './kernel/index.ts';
 import type { Lab, Machine } from './lab.ts';
 
@@ -84,9 +85,7 @@ export class TwoPaths {
 
   /** With several paths one does not wait long for a single one: as multipath.conf(5) advises. */
   async #hurry(): Promise<void> {
-    await this.guest.ok(
-      'for s in /sys/class/iscsi_session/session*/recovery_tmo; do echo 1 > $s; done',
-    );
+    await this.guest.ok(setReplacementTimeout(1));
   }
 }
 

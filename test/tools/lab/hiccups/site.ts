@@ -6,6 +6,7 @@
  */
 import type { GroupStatus } from '../../../../src/operator/api/operator.ts';
 import { FailoverLab } from '../failover-lab.ts';
+import { USUAL_INITIATOR } from '../initiator.ts';
 import { until } from '../kernel/index.ts';
 import type { Lab, Machine } from '../lab.ts';
 import { FLOATING_IP, GROUP } from '../lab-config.ts';
@@ -38,8 +39,6 @@ case $1 in
 esac`;
 const POOL = { name: 'pool', type: 'ocf', 'stop-timeout': '90s', agent: 'pool' };
 
-/** The laboratory's initiators give up a silent target after 5 s. open-iscsi's own default is 120 s. */
-const USUAL_INITIATOR = 'echo 120 > $(echo /sys/class/iscsi_session/*/recovery_tmo)';
 const ON_EACH_NODE = `set -e; ${USUAL_INITIATOR}
 echo 3 > /proc/sys/vm/drop_caches; echo 'hosts: files' > /etc/nsswitch.conf
 mkdir -p /etc/holdfast/agents; cat > /etc/holdfast/agents/pool <<'END'

@@ -6,6 +6,7 @@
  */
 import { splitOwnership } from '../campaign/split-ownership.ts';
 import type { Owner } from '../failover-lab.ts';
+import { USUAL_INITIATOR } from '../initiator.ts';
 import { repositoryRoot, until } from '../kernel/index.ts';
 import type { Reservation } from '../lab.ts';
 import { observe } from '../observer.ts';
@@ -83,7 +84,7 @@ const restart: Act = async (all, report) => {
   report.say(`the target of ${owner.node}, epoch ${owner.epoch}, is restarted and has forgotten`);
   const words = new Words(lab.guest(owner.id), report);
   // The restart and the new login may take longer than the 5 s after which the laboratory's paths count as lost.
-  await lab.guest(owner.id).ok('echo 120 | tee /sys/class/iscsi_session/*/recovery_tmo');
+  await lab.guest(owner.id).ok(USUAL_INITIATOR);
   await report.time('targetRestart', () => lab.storage.ok(`${RESTART} ${lab.nodes.length} 1`));
   const told = await words.letsGo();
   report.check(
