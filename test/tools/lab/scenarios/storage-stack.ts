@@ -32,6 +32,7 @@ import type { Lab } from '../lab.ts';
 import { FLOATING_IP, FLOATING_MAC, GROUP, stamper } from '../lab-config.ts';
 import { bundledProgram } from '../program.ts';
 import type { Report, Scenario, ScenarioReport } from '../scenario.ts';
+import { targetState } from '../target-state.ts';
 
 const KEY = `${daemonFiles.state}/log.key`;
 const DATA = '/srv/data/pg';
@@ -167,10 +168,7 @@ async function rounds(
       if (takeovers.hasBlamed) break;
     }
   } catch (error) {
-    const { output } = await all.lab.storage.exec(
-      'dmesg | tail -30; ps -eo stat,wchan:30,comm | grep ^D',
-    );
-    report.say(`the storage says: ${output}`);
+    report.say(await targetState(all.lab));
     throw error;
   } finally {
     await landings.stop();

@@ -10,6 +10,7 @@ import { LabError, until } from '../kernel/index.ts';
 import type { Lab, Machine } from '../lab.ts';
 import { bundledProgram } from '../program.ts';
 import type { Report, ScenarioContext } from '../scenario.ts';
+import { targetState } from '../target-state.ts';
 import { lostLines } from './judges.ts';
 import { installUser, shareClock, User } from './user.ts';
 
@@ -81,7 +82,11 @@ export class VolumeLab {
     await all.cluster.settled();
     const policies = await Promise.all(lab.nodes.map((guest) => guest.ok(DAEMON_POLICY)));
     const areRealTime = policies.every((policy) => policy.includes('SCHED_RR'));
-    report.check('a daemon with a volume is real-time', areRealTime, policies.join(', '));
+    report.check(
+      'a daemon with a volume is real-time',
+      areRealTime,
+      policies.map((policy) => policy.trim()).join(', '),
+    );
     return room;
   }
 
@@ -162,6 +167,7 @@ export class VolumeLab {
         const lines = this.all.cluster.node(guest.id).daemon.log.split('\n').slice(-12);
         this.report.say(`--- ${guest.name}\n${lines.join('\n')}\n${output}`);
       }
+      this.report.say(await targetState(this.lab));
       throw error;
     }
   }

@@ -1,0 +1,13 @@
+import type { Lab } from './lab.ts';
+
+const LIMIT_MS = 5_000;
+
+/** What the target's machine waits for, for the report of a failure. `inflight` counts the requests of its own disks. */
+export async function targetState({ storage }: Lab): Promise<string> {
+  if (!storage.isOn) return '--- the target is off';
+  const { output } = await storage.exec(
+    'dmesg | tail -n 30; ps -eo stat,wchan:30,comm | grep ^D; grep . /sys/block/*/inflight',
+    LIMIT_MS,
+  );
+  return `--- the target\n${output}`;
+}
