@@ -2,7 +2,7 @@ import type { Lab } from './lab.ts';
 
 const LIMIT_MS = 5_000;
 
-/** What the target's machine waits for, for the report of a failure. `inflight` counts the requests of its own disks. */
+/** What the target's machine waits for. `inflight` counts the open requests of its own disks. */
 export async function targetState({ storage }: Lab): Promise<string> {
   if (!storage.isOn) return '--- the target is off';
   const { output } = await storage.exec(
