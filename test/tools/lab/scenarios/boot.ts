@@ -6,7 +6,7 @@
  */
 
 import { LabCluster } from '../cluster.ts';
-import { guestAddress, until } from '../kernel/index.ts';
+import { guestAddress, networks, until } from '../kernel/index.ts';
 import type { Lab, Machine } from '../lab.ts';
 import type { Report, Scenario, ScenarioContext, ScenarioReport } from '../scenario.ts';
 import { pathGivenUp, sgPersist } from '../sg-persist.ts';
@@ -26,6 +26,7 @@ async function run({ lab, options, report }: ScenarioContext): Promise<ScenarioR
   await identities(lab, options.luns, report);
   await emptyDaemons(lab, report);
   await cables(lab, report);
+  await interrupts(lab, report);
   await durability(lab, report);
   await frozen(lab, report);
   await aptpl(lab, report);
@@ -115,6 +116,20 @@ async function cables(lab: Lab, report: Report): Promise<void> {
 
 const received = async (guest: Machine): Promise<number> =>
   Number(await guest.ok('cat /sys/class/net/eth1/statistics/rx_packets'));
+
+/** Without `kernel/one-interrupt.c`, one of the first few thousand reads waits for ever. */
+async function interrupts(lab: Lab, report: Report): Promise<void> {
+  const pings = networks.map((network) =>
+    lab.client.spawn(['busybox', 'ping', '-q', '-i', '0.001', guestAddress(3, network)]),
+  );
+  try {
+    const reads = 'dd if=/dev/ubda of=/dev/null count=20000 iflag=direct';
+    const { status } = await lab.guest(3).exec(reads, 90_000);
+    report.check('a disk answers each read while all networks are busy', status === 0);
+  } finally {
+    for (const ping of pings) ping.kill();
+  }
+}
 
 async function durability(lab: Lab, report: Report): Promise<void> {
   const guest = lab.guest(1);
