@@ -8,7 +8,7 @@ import { openLab } from './open-lab.ts';
 import { bundledProgram } from './program.ts';
 
 const DIRECTORY = '/srv/postgresql';
-const PSQL = `cd /; setpriv --reuid=postgres psql -XAt -U postgres -h /run/holdfast.postgresql/postgresql`;
+const PSQL = `cd /; setpriv --reuid=postgres psql -XAt -U postgres -h /run/holdfast.${GROUP}/postgresql`;
 const LIMIT_MS = 120_000;
 
 async function database(lab: Lab): Promise<object> {
