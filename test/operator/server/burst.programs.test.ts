@@ -202,30 +202,41 @@ describe('a port that strangers reach', { timeout: LIMIT_MS }, () => {
     expect(parsed).toEqual({ all: CONNECTIONS * REQUESTS, mostInTurn: 1 });
   });
 
-  // multistream-select and Noise put a length before each message.
-  const OFFERS = '\x02x\n'.repeat(10 * REQUESTS);
-  const KEYS = `\x07/noise\n${`\x00\x20${'k'.repeat(32)}`.repeat(REQUESTS)}`;
+  async function writesOfMesh(greeting: string, bytes: string) {
+    const cluster = await Libp2pCluster.create(false);
+    onTestFinished(() => cluster.end());
+    await cluster.start(NAMES[0], { connectTimeoutMs: LIMIT_MS });
+    const { host, port } = parseAddress(cluster.members[0]?.addresses['red'] ?? '');
+    const written = writesAt(port);
+    await burst({ host, port, greeting }, bytes);
+    return written;
+  }
+
+  // multistream-select and Noise put a length before each message. The answer to each of these two takes two writes.
+  const [GREETING, NOISE] = ['\x13/multistream/1.0.0\n', '\x07/noise\n'];
+  const KEYS = `\x00\x20${'k'.repeat(32)}`.repeat(REQUESTS);
   it.each([
     ['HTTP', pipelined('GET /v1/status'), 0],
-    ['offers of protocols', OFFERS, 14],
-    ['keys', KEYS, 6],
-    ['more than a handshake needs', OFFERS.repeat(10), 0],
+    ['offers of protocols', '\x02x\n'.repeat(10 * REQUESTS), 14],
+    ['keys', NOISE + KEYS, 6],
   ])(
     'of the mesh answers one connection in each turn that sends %s',
     async (_what, bytes, writesEach) => {
-      const cluster = await Libp2pCluster.create(false);
-      onTestFinished(() => cluster.end());
-      await cluster.start(NAMES[0], { connectTimeoutMs: LIMIT_MS });
-      const { host, port } = parseAddress(cluster.members[0]?.addresses['red'] ?? '');
-      const written = writesAt(port);
-      await burst({ host, port, greeting: '\x13/multistream/1.0.0\n' }, bytes);
-      // The answer to the greeting takes two writes.
-      expect(written).toEqual({
+      expect(await writesOfMesh(GREETING, bytes)).toEqual({
         all: CONNECTIONS * (2 + writesEach),
         mostInTurn: Math.max(2, writesEach),
       });
     },
   );
+
+  it('of the mesh does not answer more bytes than a handshake needs', async () => {
+    // One long message, because TCP may deliver a first part alone. Whole messages in that part would get answers.
+    const longKey = `\x70\x00${'k'.repeat(0x7000)}`;
+    expect(await writesOfMesh(GREETING + NOISE, longKey + KEYS)).toEqual({
+      all: CONNECTIONS * 4,
+      mostInTurn: 4,
+    });
+  });
 
   it('of the evidence reads 32 datagrams in each turn', async () => {
     const [port = 0] = await freePorts(HOST, 1);
