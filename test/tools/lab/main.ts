@@ -18,6 +18,7 @@ import { keepTraces } from './keep-traces.ts';
 import { LabError } from './kernel/index.ts';
 import type { Lab } from './lab.ts';
 import { isLabKind, type LabKind, openLab } from './open-lab.ts';
+import { runScenario } from './run-scenario.ts';
 import { Report, type Scenario, type ScenarioReport } from './scenario.ts';
 import { scenarios } from './scenarios/index.ts';
 
@@ -61,7 +62,7 @@ async function runOnce(scenario: Scenario, run: number, options: Options): Promi
     report.say(`${wanted.nodes} nodes and a target are up in ${lab.directory}`);
     const { sabotage, fault, endAfterMs } = options;
     const runs = scenario.repeatsItself === true ? options.runs : 1;
-    const done = await scenario.run({
+    const done = await runScenario(scenario, {
       lab,
       options: wanted,
       report,

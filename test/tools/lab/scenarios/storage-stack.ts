@@ -32,7 +32,6 @@ import type { Lab } from '../lab.ts';
 import { FLOATING_IP, FLOATING_MAC, GROUP, stamper } from '../lab-config.ts';
 import { bundledProgram } from '../program.ts';
 import type { Report, Scenario, ScenarioReport } from '../scenario.ts';
-import { targetState } from '../target-state.ts';
 
 const KEY = `${daemonFiles.state}/log.key`;
 const DATA = '/srv/data/pg';
@@ -167,9 +166,6 @@ async function rounds(
       receipts.push(...receiptsIn(directory, base));
       if (takeovers.hasBlamed) break;
     }
-  } catch (error) {
-    report.say(await targetState(all.lab));
-    throw error;
   } finally {
     await landings.stop();
   }

@@ -10,7 +10,6 @@ import { LabError, until } from '../kernel/index.ts';
 import type { Lab, Machine } from '../lab.ts';
 import { bundledProgram } from '../program.ts';
 import type { Report, ScenarioContext } from '../scenario.ts';
-import { targetState } from '../target-state.ts';
 import { lostLines } from './judges.ts';
 import { installUser, shareClock, User } from './user.ts';
 
@@ -167,7 +166,6 @@ export class VolumeLab {
         const lines = this.all.cluster.node(guest.id).daemon.log.split('\n').slice(-12);
         this.report.say(`--- ${guest.name}\n${lines.join('\n')}\n${output}`);
       }
-      this.report.say(await targetState(this.lab));
       throw error;
     }
   }
