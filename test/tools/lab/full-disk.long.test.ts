@@ -6,9 +6,10 @@ import type { Lab } from './lab.ts';
 import { FLOATING_IP, GROUP } from './lab-config.ts';
 import { openLab } from './open-lab.ts';
 import { bundledProgram } from './program.ts';
+import { localPsql } from './psql.ts';
 
 const DIRECTORY = '/srv/postgresql';
-const PSQL = `cd /; setpriv --reuid=postgres psql -XAt -U postgres -h /run/holdfast.${GROUP}/postgresql`;
+const PSQL = `cd /; ${localPsql(GROUP)}`;
 const LIMIT_MS = 120_000;
 
 async function database(lab: Lab): Promise<object> {

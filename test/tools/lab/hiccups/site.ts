@@ -11,12 +11,13 @@ import { until } from '../kernel/index.ts';
 import type { Lab, Machine } from '../lab.ts';
 import { FLOATING_IP, GROUP } from '../lab-config.ts';
 import { bundledProgram } from '../program.ts';
+import { localPsql, PSQL } from '../psql.ts';
 import type { Report } from '../scenario.ts';
-import { PSQL, SCHEMA, Writers } from './writers.ts';
+import { SCHEMA, Writers } from './writers.ts';
 
 export const DATABASE = 'postgresql';
 export const DIRECTORY = `/srv/${DATABASE}`;
-export const LOCAL_PSQL = `setpriv --reuid=postgres ${PSQL} -XAt -U postgres -h /run/holdfast.${DATABASE}/${DATABASE}`;
+export const LOCAL_PSQL = localPsql(DATABASE);
 /** The keepalives end a connection to a former owner. The kernel of a waiting server answers them. */
 const KEEPALIVES = 'keepalives_idle=10 keepalives_interval=5';
 export const TARGET = `host=${FLOATING_IP} user=postgres password=lab connect_timeout=20 ${KEEPALIVES}`;

@@ -2,6 +2,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { guestAddress, until } from '../kernel/index.ts';
 import { GROUP } from '../lab-config.ts';
+import { PSQL } from '../psql.ts';
 import {
   DIRECTORY,
   holdfast,
@@ -12,7 +13,6 @@ import {
   type Site,
   TARGET,
 } from './site.ts';
-import { PSQL } from './writers.ts';
 
 export type Hiccup = {
   readonly name: string;

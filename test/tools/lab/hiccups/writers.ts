@@ -3,10 +3,9 @@
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { setTimeout as pause } from 'node:timers/promises';
-import { POSTGRESQL_BIN } from '../../sandbox/needs.ts';
 import type { Client, ClientProcess } from '../kernel/client.ts';
+import { PSQL } from '../psql.ts';
 
-export const PSQL = `${POSTGRESQL_BIN}/psql`;
 export const SCHEMA = 'create table receipts (word uuid, padding text)';
 
 const WRITERS = 2;

@@ -2,8 +2,9 @@
 
 import { IMAGE } from '../../../resources/support/busybox-image.ts';
 import { MAILBOX } from '../../../resources/support/mail-server.ts';
-import { ENGINES, MAIL_SERVER, NGINX, POSTGRESQL, POSTGRESQL_BIN } from '../../sandbox/needs.ts';
+import { ENGINES, MAIL_SERVER, NGINX, POSTGRESQL } from '../../sandbox/needs.ts';
 import type { Needs } from '../../sandbox/packages.ts';
+import { localPsql, PSQL } from '../psql.ts';
 
 export type Service = {
   readonly name: string;
@@ -30,8 +31,7 @@ nc -ll -p 8080 -e sh -c 'read line && echo $line >> /data/receipts && echo store
 
 const files = (directory: string) => `find ${directory} -type f -exec cat {} +`;
 
-const PSQL = `${POSTGRESQL_BIN}/psql -XAt -U postgres`;
-const LOCAL_PSQL = `setpriv --reuid=postgres ${PSQL} -h /run/holdfast.postgresql/postgresql`;
+const LOCAL_PSQL = localPsql('postgresql');
 const LOCAL_MARIADB = 'mariadb -S /run/holdfast.mariadb/mariadb/socket';
 const REDIS_PASSWORD = "cut -d ' ' -f 2 /srv/redis/data/redis.conf";
 const CURL = "curl -sSf --noproxy '*'";
@@ -41,7 +41,7 @@ export const SERVICES: readonly Service[] = [
     name: 'postgresql',
     needs: POSTGRESQL,
     admit: `${LOCAL_PSQL} -c "alter user postgres password 'lab'; create table receipts (word text)"`,
-    write: `PGPASSWORD=lab ${PSQL} -h $ip -c "insert into receipts values ('$receipt')"`,
+    write: `PGPASSWORD=lab ${PSQL} -XAt -U postgres -h $ip -c "insert into receipts values ('$receipt')"`,
     read: `${LOCAL_PSQL} -c 'select word from receipts'`,
   },
   {
