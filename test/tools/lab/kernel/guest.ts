@@ -32,7 +32,7 @@ export type GuestOptions = Omit<Hardware, 'name'> & {
   readonly ordinaryKernel: string | null;
   /** The guest stays on one processor of the host. */
   readonly isPinned: boolean;
-  /** Libraries to load into the guest's kernel process. */
+  /** Libraries to load into a user-mode kernel. */
   readonly preload: readonly string[];
 };
 
@@ -139,29 +139,31 @@ export class Guest implements Machine {
   }
 
   #argv(): string[] {
-    const { id, namespace, preload } = this.#options;
+    const { id, namespace } = this.#options;
     return [
       ...['netns', 'exec', namespace, 'setpriv', '--pdeathsig', 'KILL', ...AS_A_GUEST],
       ...(this.#options.isPinned ? onOneProcessor(id) : []),
       ...['unshare', '--pid', '--fork', '--kill-child'],
       // The guest's memory is a file in the first of these directories, or else in /dev/shm. A disk would stall it.
       ...['env', '-u', 'TMPDIR', '-u', 'TMP', '-u', 'TEMP'],
-      ...(preload.length === 0
-        ? []
-        : [`LD_PRELOAD=${preload.join(':')}`, `LAB_CLOCK_SHIFT=${this.#clockShift}`]),
       ...this.#hypervisor(),
     ];
   }
 
   #hypervisor(): string[] {
-    const { id, root, bootsFromDisk, ordinaryKernel } = this.#options;
+    const { id, root, bootsFromDisk, ordinaryKernel, preload } = this.#options;
     const hardware = { ...this.#options, name: this.name };
     const words = [`lab_share=${this.share}`, `lab_id=${id}`, `HOLDFAST_ROOT=${root}`, 'quiet'];
     if (ordinaryKernel !== null)
       return qemu(hardware, ordinaryKernel, ['root=/dev/vda', 'rw', ...words]);
-    if (bootsFromDisk) return userModeLinux(hardware, ['root=/dev/ubda', 'rw', ...words]);
     const init = `init=${root}/test/tools/lab/kernel/guest/init.sh`;
-    return userModeLinux(hardware, ['rootfstype=hostfs', 'rootflags=/', 'ro', init, ...words]);
+    const system = bootsFromDisk
+      ? ['root=/dev/ubda', 'rw']
+      : ['rootfstype=hostfs', 'rootflags=/', 'ro', init];
+    return [
+      ...['env', `LD_PRELOAD=${preload.join(':')}`, `LAB_CLOCK_SHIFT=${this.#clockShift}`],
+      ...userModeLinux(hardware, [...system, ...words]),
+    ];
   }
 }
 

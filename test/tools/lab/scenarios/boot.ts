@@ -114,8 +114,8 @@ async function cables(lab: Lab, report: Report): Promise<void> {
   await lab.restoreAll();
 }
 
-const received = async (guest: Machine): Promise<number> =>
-  Number(await guest.ok('cat /sys/class/net/eth1/statistics/rx_packets'));
+const received = async (guest: Machine, network = 1): Promise<number> =>
+  Number(await guest.ok(`cat /sys/class/net/eth${network}/statistics/rx_packets`));
 
 /** Without `kernel/one-interrupt.c`, one of the first few thousand reads waits for ever. */
 async function interrupts(lab: Lab, report: Report): Promise<void> {
@@ -123,6 +123,13 @@ async function interrupts(lab: Lab, report: Report): Promise<void> {
     lab.client.spawn(['busybox', 'ping', '-q', '-i', '0.001', guestAddress(3, network)]),
   );
   try {
+    for (const network of networks) {
+      const busy = (await received(lab.guest(3), network)) + 100;
+      await until(async () => (await received(lab.guest(3), network)) > busy, {
+        what: `the pings arrive on network ${network}`,
+        limitMs: 20_000,
+      });
+    }
     const reads = 'dd if=/dev/ubda of=/dev/null count=20000 iflag=direct';
     const { status } = await lab.guest(3).exec(reads, 90_000);
     report.check('a disk answers each read while all networks are busy', status === 0);
