@@ -2,6 +2,7 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { readFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import type { Command } from 'commander';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { PROBLEMS } from '../../../src/lib/problems.ts';
 import { completionScript } from '../../../src/operator/cli/completion.ts';
@@ -18,11 +19,13 @@ import { holdfast } from './holdfast.ts';
 
 provide(SHELLS);
 
-const program = createProgram(
-  '0',
-  () => undefined,
-  () => Promise.reject(new Error('no daemon is started here')),
-);
+const newProgram = (): Command =>
+  createProgram(
+    '0',
+    () => undefined,
+    () => Promise.reject(new Error('no daemon is started here')),
+  );
+const program = newProgram();
 let directory = '';
 
 beforeEach(() => {
@@ -54,11 +57,9 @@ describe('the table of codes', () => {
 });
 
 describe('exit statuses', () => {
-  it('stand in the page of the folder and in the help, each of them', async () => {
-    const page = source('operator/cli/README.md');
+  it('stand in the help, each of them', async () => {
     const { stdout } = await holdfast(['--help']);
     for (const status of Object.values(EXIT)) {
-      expect(page).toMatch(new RegExp(`^\\| ${status} +\\|`, 'm'));
       expect(stdout).toContain(`  ${String(status).padEnd(4)}${EXIT_WORDS[status]}`);
     }
   });
@@ -79,6 +80,24 @@ describe('the help', () => {
   it('of a command has an example', async () => {
     expect((await holdfast(['move', '--help'])).stdout).toContain('holdfast move ledger node2');
   });
+});
+
+it("the README's commands are accepted as they are written", () => {
+  const page = source('../README.md').replaceAll('\\\n', '');
+  const lines = page.match(/(?<=^\w+# holdfast ).*/gm) ?? [];
+  const accepted = lines.filter((line) => {
+    let isAccepted = false;
+    const onlyParsing = (command: Command): Command => {
+      command.commands.forEach(onlyParsing);
+      return command.action(() => {
+        isAccepted = command.commands.length === 0;
+      });
+    };
+    onlyParsing(newProgram()).parse(line.split(/ +/), { from: 'user' });
+    return isAccepted;
+  });
+  expect(lines.length).toBeGreaterThan(0);
+  expect(accepted).toEqual(lines);
 });
 
 describe('completion', () => {

@@ -5,7 +5,7 @@ import { LIMIT, resultOf } from '../result-of.ts';
 it('the manual leads to a database, and a purge leaves nothing', LIMIT, async ({ signal }) => {
   expect(await resultOf('first-hour', signal)).toMatchObject({
     ok: true,
-    typedFromReadme: true,
+    typedFromManual: true,
     leftBehind: [],
   });
 });

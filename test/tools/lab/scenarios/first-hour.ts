@@ -98,7 +98,7 @@ async function deploy({ lab, report }: ScenarioContext, installer: Installer) {
     before,
     commands: typed.length,
     seconds,
-    typedFromReadme: isDeepStrictEqual(typed, wanted),
+    typedFromManual: isDeepStrictEqual(typed, wanted),
   };
 }
 
