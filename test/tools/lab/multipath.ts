@@ -5,11 +5,10 @@
  */
 import { extraSession } from './extra-session.ts';
 import { setReplacementTimeout } from './initiator.ts';
-import { until } from './kernel/index.ts';
+import { PORTAL_GROUP, until } from './kernel/index.ts';
 import type { Lab, Machine } from './lab.ts';
 
 export const SECOND_PORTAL = '10.99.1.10:3260';
-const TARGET = '/sys/kernel/config/target/iscsi/iqn.2026-01.lab:san/tpgt_1';
 const MAP = 'shared';
 const LINK = '/dev/lab/lun0';
 const LIMIT_MS = 60_000;
@@ -90,7 +89,7 @@ export class TwoPaths {
 }
 
 export async function secondPortal(lab: Lab): Promise<void> {
-  await lab.storage.ok(`mkdir -p ${TARGET}/np/${SECOND_PORTAL}`);
+  await lab.storage.ok(`mkdir -p ${PORTAL_GROUP}/np/${SECOND_PORTAL}`);
 }
 
 function secondLogin(guest: Machine): Promise<string> {

@@ -47,6 +47,8 @@ export type LabOptions = {
 };
 
 export const repositoryRoot: string = resolve(import.meta.dirname, '../../../..');
+/** The iSCSI target's folder in the storage guest. `guest/storage.sh` makes it. */
+export const PORTAL_GROUP = '/sys/kernel/config/target/iscsi/iqn.2026-01.lab:san/tpgt_1';
 /** Node's compile cache for the guests, the one thing that stays: it belongs to the installed modules. */
 const compileCache = `${repositoryRoot}/node_modules/.cache/holdfast-lab`;
 const scripts = `${repositoryRoot}/test/tools/lab/kernel/guest`;

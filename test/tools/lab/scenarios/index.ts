@@ -6,6 +6,7 @@ import { daemonKill } from './daemon-kill.ts';
 import { disarm, restart } from './extensions.ts';
 import { firstHour } from './first-hour.ts';
 import { freeze, freezeForAnHour } from './freeze.ts';
+import { halfSentWrite } from './half-sent-write.ts';
 import { hiccups } from './hiccups.ts';
 import { ineligibleNodes } from './ineligible-nodes.ts';
 import { interconnectCut } from './interconnect-cut.ts';
@@ -42,6 +43,7 @@ import { stopHangs, watchdog } from './watchdog.ts';
 export const scenarios: readonly Scenario[] = [
   boot,
   takeoverByHand,
+  halfSentWrite,
   leftovers,
   powerLoss,
   freeze,

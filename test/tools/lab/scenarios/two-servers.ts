@@ -1,7 +1,7 @@
 /** Two servers and a disk witness on a real target, through one fault after the other while clients write. */
 import { daemonFiles } from '../daemon-command.ts';
 import { FailoverLab, type Owner, witnessOn } from '../failover-lab.ts';
-import { LabError } from '../kernel/index.ts';
+import { LabError, PORTAL_GROUP } from '../kernel/index.ts';
 import type { Lab } from '../lab.ts';
 import { FLOATING_IP, GROUP } from '../lab-config.ts';
 import { observe, violations } from '../observer.ts';
@@ -18,7 +18,6 @@ const ROUNDS = 30;
 const WITNESS_LUN = 1;
 const LIMIT_MS = 180_000;
 const SWAPS = 1_000;
-const TARGET = '/sys/kernel/config/target/iscsi/iqn.2026-01.lab:san/tpgt_1';
 
 const other = (id: number): number => 3 - id;
 
@@ -54,7 +53,9 @@ const interconnectsCut: Fault = async ({ all, report }) => {
 
 const witnessGone: Fault = async ({ all, report, owner }) => {
   const each = (command: string) =>
-    all.lab.storage.ok(`set -e; for l in ${TARGET}/acls/*/lun_${WITNESS_LUN}; do ${command}; done`);
+    all.lab.storage.ok(
+      `set -e; for l in ${PORTAL_GROUP}/acls/*/lun_${WITNESS_LUN}; do ${command}; done`,
+    );
   await each('rm $l/lun');
   for (const id of [1, 2]) {
     const { verdict: told, witness } = await all.waitForStatus(
@@ -70,7 +71,7 @@ const witnessGone: Fault = async ({ all, report, owner }) => {
   }
   await all.answered();
   report.check('nothing else happens', (await all.served()).epoch === owner.epoch);
-  return () => each(`ln -s ${TARGET}/lun/lun_${WITNESS_LUN} $l/lun`);
+  return () => each(`ln -s ${PORTAL_GROUP}/lun/lun_${WITNESS_LUN} $l/lun`);
 };
 
 const freeze: Fault = async ({ all, report, owner }) => {
