@@ -72,5 +72,5 @@ function notable({ generation, mode }: VolumeStatus, own: History): History {
 function fate({ onExpulsion }: VolumeStatus, code: string | null): string {
   if (onExpulsion === 'reset') return ' It resets its machine, and joins again after the boot.';
   if (code === 'VOLUME_NEEDS_RESET') return ' It joins again only after a reset of its machine.';
-  return ' It joins again when its kernel has unmounted. Linux 6.1 needs ten minutes for that.';
+  return ' It joins again when its kernel has unmounted. `holdfast doctor` on that node says how long that takes.';
 }

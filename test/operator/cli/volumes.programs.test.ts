@@ -168,7 +168,7 @@ it('an expulsion and a restarted recovery are told everywhere', async () => {
     /^served; node3 was expelled from shared, and waits for its kernel to unmount/,
   );
   expect(await ask('why', 'shared')).toMatch(
-    /reboot.*node3 was expelled; silence.*Linux 6.1 needs ten minutes/,
+    /reboot.*node3 was expelled; silence.*`holdfast doctor` on that node says how long/,
   );
   expect(await ask('why', 'web')).toContain('locked node3 out of the disk of volume shared');
   expect(await ask('why', 'node3')).toContain('node3 was expelled from shared');
@@ -198,7 +198,7 @@ it('a node whose kernel keeps the mount asks for a reset, and promises no unmoun
   expect(await ask('status')).toContain('node3 was expelled from shared, and needs a reset');
   const why = await ask('why', 'shared');
   expect(why).toMatch(/systemctl reboot -ff.*only after a reset/);
-  expect(why).not.toMatch(/ten minutes|wait or reboot/);
+  expect(why).not.toMatch(/has unmounted|wait or reboot/);
 });
 
 it('standby returns when the volume is unmounted, and a failed join is no expulsion', async () => {
