@@ -17,6 +17,8 @@ export type Stall = {
 export type GroupAge = {
   /** When the group's committed state was first seen as it is now, on this node's clock. */
   readonly changedMs: Millis;
+  /** Since when no standby keeps the group down; null: one does. It may be that of the cluster or of a volume. */
+  readonly wantedSinceMs: Millis | null;
   /** Since when the living owner does not report the current epoch; null: it does, or is silent. */
   readonly idleSinceMs: Millis | null;
   /** Since when the owner has been known to be gone; null: it is not. */
@@ -56,10 +58,17 @@ export class GroupAges {
       const before = this.known.get(name);
       const idleSinceMs = runsSomewhere(group, view) ? null : (before?.idleSinceMs ?? now);
       const stall = stallAfter(before, group, view, now);
+      const isWanted = modeOf(state, group) !== 'standby';
+      const wantedSinceMs = isWanted ? (before?.wantedSinceMs ?? now) : null;
       // `apply` makes a new group state exactly when something changed.
       const isSame =
-        before?.state === group && before.idleSinceMs === idleSinceMs && before.stall === stall;
-      const age = isSame ? before : { ...ageAfter(before, group, now), idleSinceMs, stall };
+        before?.state === group &&
+        before.idleSinceMs === idleSinceMs &&
+        before.wantedSinceMs === wantedSinceMs &&
+        before.stall === stall;
+      const age = isSame
+        ? before
+        : { ...ageAfter(before, group, now), idleSinceMs, wantedSinceMs, stall };
       this.known.set(name, withAbsences(age, state, view, now));
     }
     return this.known;

@@ -87,6 +87,7 @@ export function toAppearMs({ timeouts, state }: PlannerInput): Millis {
 const UNOBSERVED = {
   idleSinceMs: null,
   lostSinceMs: null,
+  wantedSinceMs: null,
   failuresSinceMs: [],
   wellEpoch: 0,
   awayIn: {},

@@ -26,7 +26,10 @@ export function waitForFence(state: ClusterState, group: GroupState): Wait | nul
   );
 }
 
-/** A first start waits for the best node to mount. Otherwise the first member would get every group. */
+/**
+ * A first start waits for the best node to mount, and so does a start after a standby. Otherwise the first member would
+ * get every group.
+ */
 export function waitForMount(
   input: PlannerInput,
   group: GroupState,
@@ -48,8 +51,8 @@ export function waitForMount(
       volume === null || !(unwantedOn(state, volume, best) ?? lookup(volume.offers, best))?.code
     );
   });
-  const untilMs =
-    Math.max(leaderSinceMs, ageOf(input, group.definition.group).changedMs) + JOIN_GRACE_MS;
+  const { changedMs, wantedSinceMs } = ageOf(input, group.definition.group);
+  const untilMs = Math.max(leaderSinceMs, changedMs, wantedSinceMs ?? changedMs) + JOIN_GRACE_MS;
   if (!canMount || now >= untilMs || !unmounted.some(({ node }) => node === best)) return null;
   return waiting('VOLUME_NOT_MOUNTED', `waiting for ${best} to mount the group's volume`, untilMs);
 }

@@ -33,6 +33,16 @@ describe('a first start', () => {
     expect(leader.command()).toMatchObject({ kind: 'assign', node: 'n1' });
   });
 
+  it('waits as long after a standby of the volume, however long that was', () => {
+    const leader = booting({ mode: 'standby' });
+    leader.now += 3_600_000;
+    leader.plan();
+    leader.state = booting().state;
+    expect(leader.plan()).toEqual(['web waits: VOLUME_NOT_MOUNTED for 20000']);
+    leader.now += 20_000;
+    expect(leader.command()).toMatchObject({ kind: 'assign', node: 'n1' });
+  });
+
   it.each<[string, Partial<VolumeState>]>([
     ['cannot mount', { offers: { n2: { incarnation: 1, code: 'DISK_NOT_FOUND', detail: '' } } }],
     ['may not mount', { definition: aVolume({ nodes: ['n1'] }) }],

@@ -212,6 +212,7 @@ it('standby returns when the volume is unmounted, and a failed join is no expuls
     'directory: /srv/shared → /srv/new',
   );
   expect(await ask('why', 'web')).toContain('online --volume');
+  await cluster.clock.until(() => false, 30_000); // Longer than a group waits for its preferred node.
   expect(await order('online', '--volume', 'shared')).toContain(
     'mounted on node1, node2 web is served on node2',
   );

@@ -80,6 +80,14 @@ export const VOLUME_PLAN: readonly Mutant[] = [
     caughtBy: { file: planner, test: 'has joined again' },
   },
   {
+    name: 'standby-uses-up-the-wait-for-a-mount',
+    file: 'src/planner/volumes.ts',
+    find: ', wantedSinceMs ?? changedMs)',
+    replace: ')',
+    breaks: 'Volumes: after a standby, a group waits for its preferred node to mount.',
+    caughtBy: { file: planner, test: 'after a standby' },
+  },
+  {
     name: 'prune-without-a-list-of-volumes',
     file: 'src/cluster/wanted-volumes.ts',
     find: '!(prune && volumes !== undefined)',
