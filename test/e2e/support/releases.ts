@@ -11,7 +11,7 @@ import { FEATURE_LEVEL } from '../../../src/cluster/level.ts';
 const root = fileURLToPath(new URL('../../..', import.meta.url));
 
 /** The upgrade tests begin with this commit. `../README.md` says when to move it. */
-export const PREVIOUS_COMMIT = '2246cc62c5fe97111e67fab4d71b63740a4ec4fb';
+export const PREVIOUS_COMMIT = 'd3ff31205c6f16bc64df43afb384a66fd89a74f4';
 
 /** Lays the pinned commit out there; answers its program. @throws if the clone lacks the commit. */
 export function layPrevious(directory: string): string {
