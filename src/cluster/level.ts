@@ -11,7 +11,7 @@ import type { Command } from './command.ts';
 export const FIRST_LEVEL = 1;
 
 /** The highest level that this release knows. */
-export const FEATURE_LEVEL = 1;
+export const FEATURE_LEVEL = 2;
 
 const SINCE_LEVEL: Partial<Record<Command['kind'], number>> = {};
 

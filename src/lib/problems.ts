@@ -1341,6 +1341,39 @@ export const PROBLEMS = {
     cause: 'this node does not have the image of a container yet',
     remedy: "wait for the pull, or load the image by hand; the node's log says why a pull failed",
   },
+  SERVICE_DATA_MISSING: {
+    cause: 'the data of the service are missing, and Holdfast creates data only once',
+    remedy:
+      'bring the data back and run `holdfast cleanup GROUP`; to start with empty data, run `holdfast data accept GROUP --empty`',
+    lasts: true,
+  },
+  SERVICE_DATA_DIFFERENT: {
+    cause: 'the directory holds other data than the service has served',
+    remedy:
+      'check the disk and `directory`; after a restore or an upgrade, run `holdfast data accept GROUP`',
+    lasts: true,
+  },
+  SERVICE_DATA_UNSUITABLE: {
+    cause: 'the service cannot safely use the data in its directory',
+    remedy: 'convert them as the message and docs/migrate.md say, and run `holdfast cleanup GROUP`',
+    lasts: true,
+  },
+  SERVICE_DATA_LOCAL: {
+    cause: 'data of the service would not move with the group',
+    remedy:
+      'move them to a file system of the group, correct the setting or link, and run `holdfast cleanup GROUP`',
+    lasts: true,
+  },
+  SERVICE_VERSION_UNFIT: {
+    cause: 'this node lacks the major version that the data of the service need',
+    remedy:
+      'install that version; to upgrade the data, stop the service and run `holdfast data accept GROUP`',
+  },
+  SERVICE_ACCOUNT_UNFIT: {
+    cause: 'the user of the service has another uid or gid on this node than its files have',
+    remedy:
+      'align the numbers with `usermod -u` and `groupmod -g`; to change the files instead, stop the service and run `holdfast data accept GROUP`',
+  },
   RECOVERY_FAILED: {
     cause: 'the recovery command of an application failed, so the application does not start',
     remedy: 'read its output in the log file of the application',

@@ -5,6 +5,7 @@
 import type { Reason } from '../cluster/command.ts';
 import type { ResourceDefinition } from '../cluster/definition.ts';
 import type { DiskPast } from '../cluster/disk-past.ts';
+import type { DataRecord, ExpectedData } from '../cluster/service-data.ts';
 import type { Clock } from '../lib/clock.ts';
 import type { Epoch, GroupId, Millis, NodeId } from '../lib/ids.ts';
 import type { Teardown } from '../linux/teardown.ts';
@@ -40,6 +41,8 @@ export type ActionContext = {
   readonly isMember?: (node: NodeId) => boolean;
   /** Whether this node has lost contact with all other nodes, which may still run. The executor gives it too. */
   readonly isCutOff?: () => boolean;
+  /** For services. The daemon gives it to `preflight`, `start`, `adopt` and `monitor`. */
+  readonly dataRecords?: DataRecords;
   readonly signal: AbortSignal;
   /** Moves the deadline of a start or a stop. It has no effect in `kill` and `suspend`. */
   readonly progress?: (progress: Progress) => void;
@@ -48,6 +51,19 @@ export type ActionContext = {
    * mean nothing on another clock. Missing: the action gets no such time.
    */
   readonly storageClock?: Clock | undefined;
+};
+
+/** Port: the committed records of the data of this group's services, by the name of the resource. */
+export type DataRecords = {
+  /** As this node has applied the log now. */
+  expected(resource: string): ExpectedData;
+  /**
+   * Resolves when the record is committed and applied here. It replaces a record only if the identity is the same.
+   * While a member still runs release 0.1.0, it resolves at once and records nothing.
+   *
+   * @throws HoldfastError if the cluster refuses the record; the signal's reason if it aborts
+   */
+  commit(resource: string, record: DataRecord, signal: AbortSignal): Promise<void>;
 };
 
 export type Progress = {

@@ -36,11 +36,14 @@ export const FIREWALLS: Needs = {
 export const GFS2: Needs = { 'mkfs.gfs2': 'gfs2-utils' };
 export const IPTABLES: Needs = { iptables: 'iptables' };
 export const MAIL_SERVER: Needs = { '/usr/sbin/smtpd': 'opensmtpd' };
+export const MARIADB: Needs = { 'mariadbd-safe': 'mariadb-server' };
 export const NGINX: Needs = { nginx: 'nginx' };
 export const OCF_AGENTS: Needs = { '/usr/lib/ocf/resource.d/heartbeat/Dummy': 'resource-agents' };
 export const POSTGRESQL: Needs = {
   [`${POSTGRESQL_BIN}/postgres`]: `postgresql-${POSTGRESQL_VERSION}`,
 };
+export const REDIS: Needs = { 'redis-server': 'redis-server' };
+export const SAMBA: Needs = { smbd: 'samba', smbclient: 'smbclient' };
 export const SHELLS: Needs = { zsh: 'zsh', fish: 'fish' };
 export const STRACE: Needs = { strace: 'strace' };
 export const SYSTEMD: Needs = { 'systemd-analyze': 'systemd', 'dbus-daemon': 'dbus-daemon' };
@@ -58,6 +61,19 @@ export const ENGINES = {
  * Otherwise a file could start a program that is only half installed.
  */
 export const PROGRAMS_TIER: Needs = {
-  ...{ ...BASICS, ...BROWSER, ...ENGINES.docker, ...GFS2, ...IPTABLES, ...MAIL_SERVER, ...NGINX },
-  ...{ ...OCF_AGENTS, ...POSTGRESQL, ...SHELLS, ...STRACE, ...SYSTEMD },
+  ...BASICS,
+  ...BROWSER,
+  ...ENGINES.docker,
+  ...GFS2,
+  ...IPTABLES,
+  ...MAIL_SERVER,
+  ...MARIADB,
+  ...NGINX,
+  ...OCF_AGENTS,
+  ...POSTGRESQL,
+  ...REDIS,
+  ...SAMBA,
+  ...SHELLS,
+  ...STRACE,
+  ...SYSTEMD,
 };
