@@ -2,6 +2,7 @@
 import { tmpdir } from 'node:os';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { monotonicClock as clock } from '../../src/linux/clock.ts';
+import { OK } from '../../src/resources/agent.ts';
 import { ProcessHomes } from '../../src/resources/programs/process-home.ts';
 import type { Service } from '../../src/resources/service/port.ts';
 import { ServiceAgent } from '../../src/resources/service/service-agent.ts';
@@ -16,6 +17,7 @@ const service: Service = {
   programs: async () => ['no-such-server'],
   application: ({ ips }) => ({ command: ['server', ...ips] }),
   setUp: async () => {},
+  probe: async () => OK,
 };
 const definition = resource('any', { directory: '/srv/data', port: 1 }, { needs: ['address'] });
 const on = (address: string) =>

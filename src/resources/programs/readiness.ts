@@ -25,9 +25,12 @@ import { DEGRADED } from '../verdict.ts';
 
 /** Runs a program. Its outputs are trimmed, and lack the values of the application's environment. */
 export type Call = (argv: readonly string[], more?: Variables) => Promise<Completion>;
-export type Probe = readonly string[] | ((call: Call) => Promise<Outcome>) | undefined;
+export type Probe =
+  | readonly string[]
+  | ((call: Call, bound: ProbeOptions) => Promise<Outcome>)
+  | undefined;
 
-type ProbeOptions = {
+export type ProbeOptions = {
   readonly timeoutMs: Millis;
   readonly signal: AbortSignal;
   /** These three apply to a command. Without them it runs as the daemon's user, without its capabilities. */
@@ -143,7 +146,10 @@ function judgeExit({ status, stdout, stderr }: Completion): Outcome {
   return DEGRADED.has(status) ? degraded(detail) : refuses(detail);
 }
 
-async function askPrograms(judge: (call: Call) => Promise<Outcome>, bound: ProbeOptions) {
+async function askPrograms(
+  judge: (call: Call, bound: ProbeOptions) => Promise<Outcome>,
+  bound: ProbeOptions,
+) {
   const { prefix = withoutRights(), environment: own = {} } = bound;
   const clean = (text: string) => hideValues(text, own).trim();
   let program: string | undefined;
@@ -158,7 +164,7 @@ async function askPrograms(judge: (call: Call) => Promise<Outcome>, bound: Probe
       } as const;
       const { status, stdout, stderr } = await run([...prefix, ...argv], asked);
       return { status, stdout: clean(stdout), stderr: clean(stderr) };
-    });
+    }, bound);
   } catch (error) {
     bound.signal.throwIfAborted();
     if (!(error instanceof HoldfastError)) return refuses(String(error));

@@ -4,7 +4,7 @@
  */
 import type { Parameter } from '../../cluster/definition.ts';
 import type { Outcome } from '../agent.ts';
-import type { Call } from '../programs/readiness.ts';
+import type { Call, ProbeOptions } from '../programs/readiness.ts';
 import type { Setup } from './setup.ts';
 
 /** Where a service runs. No value needs quotes in a file of settings. */
@@ -29,7 +29,7 @@ export type Service = {
   /** Runs before each start. @throws HoldfastError */
   setUp(site: Site, setup: Setup): Promise<void>;
   /** Replaces the parameter `readiness`. */
-  probe?(site: Site, call: Call): Promise<Outcome>;
+  probe(site: Site, call: Call, bound: ProbeOptions): Promise<Outcome>;
 };
 
 /** A command that runs as `user`. */

@@ -82,7 +82,7 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
         await abortable(trustedPath(site.directory), signal);
         await setUp(site, new Setup(command, signal));
       },
-      probe: probe && ((call) => probe(site, call)),
+      probe: (call, bound) => probe(site, call, bound),
     };
     const parameters = reused(action.parameters, { directory: '/', ...application(site) });
     return [

@@ -1,7 +1,6 @@
 /** MariaDB. It reads no settings from /etc, so they cannot differ between the nodes. */
-import { OK } from '../../agent.ts';
-import { degraded, refuses, starting } from '../../programs/readiness.ts';
 import { as, type Service } from '../../service/port.ts';
+import { probe } from './probe.ts';
 
 const SETTINGS = `[mariadbd]
 character-set-server=utf8mb4
@@ -10,7 +9,6 @@ skip-name-resolve
 loose-innodb-buffer-pool-size-max=64G
 `;
 const DURABLE = ['--innodb-flush-log-at-trx-commit=1', '--sync-binlog=1'];
-const QUERY = 'select count(*) from mysql.innodb_table_stats';
 
 export const service: Service = {
   programs: async () => ['mariadbd', 'mariadb'],
@@ -46,24 +44,7 @@ export const service: Service = {
     await setup.giveTo('mysql:mysql', directory);
   },
 
-  async probe({ directory, run }, call) {
-    const { status, stderr } = await call([
-      'mariadb',
-      '--no-defaults',
-      '-uroot',
-      `-S${run}/socket`,
-      '-e',
-      QUERY,
-    ]);
-    if (status === 0) return OK;
-    if (stderr.includes('Too many connections')) {
-      // A hung server also runs out of connections, so only a write counts as progress.
-      const { stdout } = await call(['stat', '-c%y', `${directory}/ib_logfile0`]);
-      return starting(`too many connections, last write at ${stdout}`);
-    }
-    // A restart frees no space.
-    return stderr.includes('No space left') ? degraded(stderr) : refuses(stderr);
-  },
+  probe,
 };
 
 /** The user mysql can change the settings, so root must not obey them. */

@@ -1,16 +1,15 @@
 /** nginx. Each start writes the main configuration, which includes the operator's own. */
 import type { Service, Site } from '../../service/port.ts';
+import { probe } from './probe.ts';
 
 export const service: Service = {
   programs: async () => ['nginx'],
 
-  application: ({ run, endpoints }) => ({
+  application: ({ run }) => ({
     command: ['nginx', '-c', `${run}/nginx.conf`],
     'pid-file': `${run}/pid`,
     // It finishes the running requests.
     'stop-signal': 'SIGQUIT',
-    // This file lies on the shared disk.
-    readiness: ['http', `http://${endpoints[0]}/.alive`],
   }),
 
   async setUp(site, setup) {
@@ -26,6 +25,8 @@ export const service: Service = {
     await setup.giveTo(`${user}:${user}`, `${directory}/www/uploads`);
     await setup.write(`${run}/nginx.conf`, configuration(site, user), '-D');
   },
+
+  probe,
 };
 
 const configuration = ({ directory, run, endpoints }: Site, user: string) => `user ${user};

@@ -1,5 +1,6 @@
 /** OpenSMTPD. The path of its queue is compiled in, so the disk is mounted there. */
 import type { Service } from '../../service/port.ts';
+import { probe } from './probe.ts';
 
 const SPOOL = '/var/spool/smtpd';
 const RULES = `table domains { localhost }
@@ -10,9 +11,8 @@ match from any for domain <domains> action "keep"
 export const service: Service = {
   programs: async () => ['smtpd', 'curl'],
 
-  application: ({ run, endpoints }) => ({
+  application: ({ run }) => ({
     command: ['smtpd', '-d', '-f', `${run}/smtpd.conf`],
-    readiness: ['command', 'curl', '-sS', '--noproxy', '*', '-X', 'NOOP', `smtp://${endpoints[0]}`],
   }),
 
   async setUp({ directory, run, ips, port }, setup) {
@@ -26,4 +26,6 @@ export const service: Service = {
     const listen = ips.map((ip) => `listen on ${ip} port ${port}\n`).join('');
     await setup.write(`${run}/smtpd.conf`, `${listen}include "${directory}/rules.conf"\n`, '-D');
   },
+
+  probe,
 };

@@ -2,15 +2,13 @@
 import { HoldfastError } from '../../../lib/error.ts';
 import { readdir } from '../../../linux/files.ts';
 import { isInstalled } from '../../../linux/process/run.ts';
-import { OK } from '../../agent.ts';
-import { degraded, refuses, starting } from '../../programs/readiness.ts';
 import { as, type Service, type Site } from '../../service/port.ts';
 import type { Setup } from '../../service/setup.ts';
+import { probe } from './probe.ts';
 
 const DURABLE = ['--fsync=on', '--full-page-writes=on', '--synchronous-commit=on'];
 const NEW_DATABASE = ['--no-sync', '--locale=C.UTF-8', '--data-checksums'];
 const LOGINS = ['--auth-local=peer', '--auth-host=scram-sha-256'];
-const QUERY = 'select count(*) from pg_database';
 
 export const service: Service = {
   programs: async () => ((await programsOf('')) === null ? ['postgres'] : []),
@@ -53,20 +51,7 @@ export const service: Service = {
     await removeStaleLocks(site, setup);
   },
 
-  async probe(site, call) {
-    const psql = [...program(site, 'psql'), '-Xw', '-h', site.run, `-p${site.port}`, '-c', QUERY];
-    const { status, stderr } = await call(psql);
-    if (status === 0) return OK;
-    const said = stderr.replace(/^.*FATAL: +/s, '').trim();
-    if (said.includes('too many clients')) {
-      // Clients cannot take the slots of replication. A query there proves that the server works.
-      const works = (await call([...psql, 'replication=database'])).status === 0;
-      return works ? degraded(said) : starting(said);
-    }
-    if (said.includes('the database system is')) return starting(said);
-    // A restart frees no space.
-    return /No space left|could not write init file/.test(said) ? degraded(said) : refuses(said);
-  },
+  probe,
 };
 
 /** The link outlives a restart of the daemon. No name of a resource has a plus. */

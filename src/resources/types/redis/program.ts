@@ -1,11 +1,9 @@
 /** Redis. Its probe reports the loading of the data as progress. */
-import { OK } from '../../agent.ts';
-import { degraded, refuses, starting } from '../../programs/readiness.ts';
 import { as, type Service } from '../../service/port.ts';
 import { randomPassword } from '../../service/setup.ts';
+import { probe } from './probe.ts';
 
 const DURABLE = ['--appendonly', 'yes', '--appendfsync', 'always'];
-const FULL = 'max number of clients';
 
 export const service: Service = {
   programs: async () => ['redis-server', 'redis-cli'],
@@ -26,24 +24,5 @@ export const service: Service = {
     await setup.giveTo('redis:redis', directory);
   },
 
-  async probe({ directory, run, ips: [ip = ''], port }, call) {
-    const lines = await call(as('redis', 'grep', '^requirepass ', `${directory}/redis.conf`));
-    const password = /requirepass +(["']?)(.*)\1$/.exec(lines.stdout)?.[2];
-    const ask = async (...words: string[]) => {
-      const { stdout, stderr } = await call(
-        ['redis-cli', ...words],
-        password ? { REDISCLI_AUTH: password } : {},
-      );
-      return stdout + stderr;
-    };
-    const state = await ask('-s', `${run}/socket`, 'info', 'persistence');
-    const [loaded] = /loading_loaded_perc:\S+/.exec(state) ?? [];
-    if (loaded !== undefined) return starting(loaded);
-    if (state.includes('aof_last_write_status:err')) return degraded('Redis cannot write its log');
-    if (state.includes('BUSY')) return starting('a script blocks Redis');
-    if (state.includes('loading:0')) return OK;
-    // Only a client on TCP can read this refusal. It shows that the one loop of Redis runs.
-    const isFull = (await ask('-h', ip, '-p', `${port}`, 'ping')).includes(FULL);
-    return isFull ? degraded(FULL) : refuses(state);
-  },
+  probe,
 };

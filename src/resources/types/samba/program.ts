@@ -1,6 +1,7 @@
 /** A standalone Samba. Accounts move with the group. Locks and open files do not. */
 import type { Service, Site } from '../../service/port.ts';
 import { randomPassword, type Setup } from '../../service/setup.ts';
+import { probe } from './probe.ts';
 
 const SERVER = ['smbd', '--foreground', '--no-process-group', '--debug-stdout'];
 const DURABLE = ['--option=strict sync=yes', '--option=sync always=yes'];
@@ -8,12 +9,8 @@ const DURABLE = ['--option=strict sync=yes', '--option=sync always=yes'];
 export const service: Service = {
   programs: async () => ['smbd', 'smbclient', 'smbpasswd'],
 
-  application: ({ directory, run, ips, port }) => ({
+  application: ({ run }) => ({
     command: [...SERVER, ...DURABLE, '-s', `${run}/smb.conf`],
-    readiness: [
-      ...['command', 'smbclient', `//${ips[0]}/probe`, '-p', `${port}`, '-s', `${run}/smb.conf`],
-      ...['-A', `${directory}/private/monitor`, '-c', 'ls'],
-    ],
   }),
 
   async setUp(site, setup) {
@@ -28,6 +25,8 @@ export const service: Service = {
     await setup.write(`${run}/smb.conf`, configuration(site), '-D');
     await admitMonitor(site, setup);
   },
+
+  probe,
 };
 
 /** The monitor logs in as the system user daemon. */
