@@ -52,6 +52,8 @@ export type FailoverLabOptions = {
   readonly prepare?: () => Promise<void>;
   /** Runs the bundle, as users do, and not the sources. The kernel laboratory always does. */
   readonly bundled?: boolean;
+  /** Runs this `holdfast.js` instead. It is a path in the guests. */
+  readonly program?: string;
   /** Shell words before the command of each daemon, such as `env NAME=value`. */
   readonly before?: string;
   /** False: whoever asks brings clients of their own. */
@@ -170,7 +172,8 @@ export class FailoverLab {
     const ofDaemon = sabotage !== undefined && !NOT_OF_THE_DAEMON.includes(sabotage);
     const mutant = ofDaemon ? `no-${sabotage}` : undefined;
     const isBundled = lab.kind === 'kernel' || ofDaemon || options.bundled === true;
-    const run = isBundled ? bundledCommand(await bundledProgram(mutant)) : daemonCommand;
+    const program = options.program ?? (isBundled ? await bundledProgram(mutant) : undefined);
+    const run = program === undefined ? daemonCommand : bundledCommand(program);
     // The nodes of the native laboratory share this machine's kernel, and must never reset it.
     const environment = `HOLDFAST_SELF_FENCE=${lab.kind === 'kernel' ? 'reset' : 'exit'}`;
     const command = `${options.before ?? ''} env ${environment} ${run}`.trimStart();
@@ -186,6 +189,7 @@ export class FailoverLab {
       say('waiting until the daemons have formed a cluster');
       if (options.clients !== false) await Promise.all([all.load.status(), all.watch.ready]);
       if (groups?.length !== 0) await all.served({ limitMs: options.formLimitMs ?? FORM_LIMIT_MS });
+      else if (options.witness !== undefined) await cluster.settled();
       if (options.witness?.startsWith('disk:') === false) await admitAt(lab, options.witness);
       return all;
     } catch (error) {
