@@ -1,48 +1,104 @@
-/** A service under its real agent. A small tmpfs stands for the shared disk. */
-import { spawn } from 'node:child_process';
-import { chmodSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+/** A service under its real agent. A loop device stands for the shared disk. */
+import { execFile, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { chmodSync, closeSync, mkdirSync, openSync, rmSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import { promisify } from 'node:util';
 import { expect, onTestFinished } from 'vitest';
 import type { ResourceDefinition } from '../../../src/cluster/definition.ts';
 import { assertDefined } from '../../../src/lib/assert.ts';
 import { monotonicClock as clock } from '../../../src/linux/clock.ts';
 import type { Outcome } from '../../../src/resources/agent.ts';
 import { MANIFESTS } from '../../../src/resources/manifests.ts';
-import { serviceSchema } from '../../../src/resources/service/manifest.ts';
 import type { Service } from '../../../src/resources/service/port.ts';
 import { ServiceAgent } from '../../../src/resources/service/service-agent.ts';
+import { SERVICE_FIXTURES } from '../../tools/contract/services/index.ts';
+import { provide } from '../../tools/sandbox/packages.ts';
+import { scratch } from '../../tools/scratch.ts';
 import { until } from '../../tools/until.ts';
 import { contextOf, resource } from './definitions.ts';
-import { must } from './shell.ts';
+import { type FilesystemType, LoopDisk } from './loop-disk.ts';
+import { MemoryDataRecords } from './memory-data-records.ts';
 
-export async function runService(type: string, service: Service) {
-  const home = mkdtempSync(join(tmpdir(), 'holdfast-busy-'));
+type Verb = 'preflight' | 'start' | 'monitor' | 'stop' | 'kill';
+
+type Options = {
+  /** Default: the type's own. */
+  readonly service?: Service | undefined;
+  readonly fstype?: FilesystemType;
+  /** More parameters of the resource. */
+  readonly parameters?: ResourceDefinition['parameters'];
+};
+
+export type ServiceRun = Awaited<ReturnType<typeof prepareService>>;
+
+/** Prepares a service, and starts it for the first time. */
+export async function runService(type: string, service?: Service): Promise<ServiceRun> {
+  const prepared = await prepareService(type, { service });
+  expect(await prepared.act('start')).toMatchObject({ status: 0, detail: '' });
+  return prepared;
+}
+
+/**
+ * Mounts an empty disk for a service, and starts nothing. The end of the test removes everything. The resource has the
+ * name of its type. `directory` is the mount point, `data` the service's directory, and `home` lies on the local disk.
+ */
+export async function prepareService(type: string, options: Options = {}) {
+  const fixture = assertDefined(SERVICE_FIXTURES[type], `a fixture for ${type}`);
+  const manifest = assertDefined(MANIFESTS.get(type), type);
+  provide(fixture.needs);
+  if (fixture.fixedDirectory !== undefined) await lockForThisTest(type);
+  const home = scratch('holdfast-service-');
   const group = basename(home);
-  const [directory, run] = [join(home, 'disk'), `/run/holdfast.${group}/${type}`];
+  const run = `/run/holdfast.${group}/${type}`;
+  const data = fixture.fixedDirectory ?? join(home, 'disk/data');
+  const directory = dirname(data);
   chmodSync(home, 0o755);
-  mkdirSync(directory);
-  must('mount', '-t', 'tmpfs', '-o', 'size=200m,mode=755', 'none', directory);
+  mkdirSync(directory, { recursive: true });
+  const disk = new LoopDisk({
+    image: join(home, 'disk.img'),
+    mountPoint: directory,
+    fstype: options.fstype ?? 'ext4',
+    mountOption: manifest.service?.mountOption,
+  });
+  onTestFinished(() => disk.remove());
+  disk.format();
+
   // The services listen on their usual ports, so each process of the tests has its own address.
   const ip = `127.77.${(process.pid >> 7) % 256}.${(process.pid % 128) + 1}`;
-  const { schema, timeouts } = assertDefined(MANIFESTS.get(type), type);
-  const parameters = serviceSchema.parse(schema.parse({ directory: `${directory}/data` }));
+  const parameters = { directory: data, ...options.parameters };
   const address = resource('floating-ip', { address: `${ip}/8` }, { name: 'address' });
-  const definition = resource(type, parameters, { ...timeouts, name: type, needs: ['address'] });
-  const agent = new ServiceAgent({ clock, logDirectory: home }, service);
+  const definition = resource(
+    type,
+    manifest.schema.parse(parameters) as ResourceDefinition['parameters'],
+    { ...manifest.timeouts, name: type, needs: ['address'] },
+  );
+  const agent = new ServiceAgent({ clock, logDirectory: home }, options.service ?? fixture.service);
+  const records = new MemoryDataRecords();
   const context = contextOf({
     group,
     resources: [resource('filesystem', { directory }), address, definition],
+    dataRecords: records,
   });
-  const act = (verb: 'start' | 'monitor' | 'stop' | 'kill', times?: Partial<ResourceDefinition>) =>
-    agent[verb]({ ...definition, ...times }, context);
+  const act = (verb: Verb, changes?: Partial<ResourceDefinition>) =>
+    agent[verb]({ ...definition, ...changes }, context);
   onTestFinished(async () => {
     await act('kill');
-    must('umount', '--lazy', directory);
-    for (const one of [home, dirname(run)]) rmSync(one, { recursive: true, force: true });
+    rmSync(dirname(run), { recursive: true, force: true });
   });
-  expect(await act('start')).toMatchObject({ status: 0, detail: '' });
 
+  /** Runs shell text with the variables of a fixture, and returns its output. @throws if a command fails */
+  const shell = async (script: string, variables: Record<string, string> = {}): Promise<string> => {
+    const env = { ...process.env, ip, data, run, home, disk: directory, ...variables };
+    const limits = { cwd: '/', env, timeout: 120_000 };
+    return (await promisify(execFile)('sh', ['-ec', script], limits)).stdout;
+  };
+  /** Lets the client of `write` and `read` in. Call it once for new data, while the service runs. */
+  const admit = () => shell(fixture.admit);
+  /** Resolves when the service has acknowledged the word. */
+  const write = (word: string) => shell(fixture.write, { word });
+  /** All stored words, sorted. */
+  const read = async () => ((await shell(fixture.read)).match(/\S+/g) ?? []).toSorted();
   /** Runs a client until the test ends. It comes back if it was refused, because the probe had its place. */
   const client = (script: string): void => {
     const { pid } = spawn('sh', ['-c', `while :; do ${script}; done`], {
@@ -62,5 +118,33 @@ export async function runService(type: string, service: Service) {
     await until(complains, { what: 'the monitor complains' });
     return answer;
   };
-  return { directory, run, act, client, complaint };
+  return {
+    type,
+    home,
+    directory,
+    data,
+    run,
+    ip,
+    disk,
+    records,
+    agent,
+    definition,
+    context,
+    act,
+    shell,
+    admit,
+    write,
+    read,
+    client,
+    complaint,
+  };
+}
+
+/** Test files run side by side, but a program with a fixed directory can run only once. */
+async function lockForThisTest(name: string): Promise<void> {
+  const descriptor = openSync(`/run/lock/holdfast-test-${name}`, 'w');
+  onTestFinished(() => closeSync(descriptor));
+  // The lock belongs to the open file, so it outlives the command.
+  const [status] = await once(spawn('flock', ['0'], { stdio: [descriptor] }), 'exit');
+  expect(status).toBe(0);
 }

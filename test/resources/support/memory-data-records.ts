@@ -1,0 +1,26 @@
+/** The records of services' data, as the cluster would keep them. */
+import type { DataRecord, ExpectedData } from '../../../src/cluster/service-data.ts';
+import { HoldfastError } from '../../../src/lib/error.ts';
+import type { DataRecords } from '../../../src/resources/agent.ts';
+
+export class MemoryDataRecords implements DataRecords {
+  readonly #expected = new Map<string, ExpectedData>();
+
+  expected(resource: string): ExpectedData {
+    return this.#expected.get(resource) ?? { kind: 'any-or-none' };
+  }
+
+  async commit(resource: string, record: DataRecord, signal: AbortSignal): Promise<void> {
+    signal.throwIfAborted();
+    const before = this.expected(resource);
+    if (before.kind === 'recorded' && before.record.identity !== record.identity) {
+      throw new HoldfastError('SERVICE_DATA_DIFFERENT', { resource });
+    }
+    this.#expected.set(resource, { kind: 'recorded', record });
+  }
+
+  /** Does what `holdfast data accept [--empty]` does. */
+  accept(resource: string, { empty = false }: { readonly empty?: boolean } = {}): void {
+    this.#expected.set(resource, { kind: empty ? 'any-or-none' : 'any' });
+  }
+}

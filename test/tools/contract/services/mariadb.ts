@@ -1,0 +1,17 @@
+import { service } from '../../../../src/resources/types/mariadb/program.ts';
+import { MARIADB } from '../../sandbox/needs.ts';
+import type { ServiceFixture } from './fixture.ts';
+
+const ROOT = 'mariadb --no-defaults -S $run/socket';
+const CLIENT = 'mariadb --no-defaults -N -h $ip -u client -psecret';
+const ADMIT = `create database shop; create table shop.words (word text);
+  grant all on shop.* to client@'127.%' identified by 'secret'`;
+
+export const mariadb: ServiceFixture = {
+  service,
+  needs: MARIADB,
+  admit: `${ROOT} -e "${ADMIT}"`,
+  write: `${CLIENT} -e "insert into shop.words values ('$word')"`,
+  read: `${CLIENT} -e 'select word from shop.words'`,
+  harden: `${ROOT} -e "drop user mysql@localhost; alter user root@localhost identified by 'other'"`,
+};

@@ -1,0 +1,20 @@
+import { service } from '../../../../src/resources/types/samba/program.ts';
+import { SAMBA } from '../../sandbox/needs.ts';
+import type { ServiceFixture } from './fixture.ts';
+
+/** The client is root, because a test must add no account to the machine. */
+const CLIENT = 'smbclient //$ip/files -s /dev/null -U root%secret';
+
+export const samba: ServiceFixture = {
+  service,
+  needs: SAMBA,
+  admit: `sed -i 's/@users/root/' $data/shares.conf
+    printf 'secret\\nsecret\\n' | smbpasswd -c $run/smb.conf -s -a root
+    sync -f $data`,
+  write: `echo $word | ${CLIENT} -c "put - $word"`,
+  read: `cd $(mktemp -dp $home)
+    ${CLIENT} -c 'prompt; mget *' >&2
+    find . -type f -exec cat {} +`,
+  harden: `printf '[global]\\nserver smb encrypt = required\\n' >> $data/shares.conf
+    smbpasswd -c $run/smb.conf -d daemon`,
+};
