@@ -4,11 +4,13 @@
  */
 
 import { accept, acceptGroup, type GroupRule, type Rule, refuse, without } from './apply-result.ts';
+import { withDataOfDefinition } from './data-past.ts';
 import type { GroupDefinition } from './definition.ts';
 import { faultOfLeaders, faultOfNeeds } from './dependencies.ts';
 import { differenceOf, interrupts } from './difference.ts';
 import { writersFor } from './disk-past.ts';
 import { excessOfGroups } from './group-limit.ts';
+import { DATA_LEVEL } from './level.ts';
 import { isName, NAME_RULE } from './name.ts';
 import { leadersOf } from './policy.ts';
 import { hasPowerFence, isPowerFence } from './power-duty.ts';
@@ -56,7 +58,7 @@ export const defineGroup: Rule<'define-group'> = (state, command) => {
   const detail = [`revision ${group.revision}, by ${by}`, ...differences].join('; ');
   const deleted = state.deleted.filter((one) => one !== name);
   const restorable = state.restorable.filter((one) => one.definition.group !== name);
-  return acceptGroup({ ...state, deleted, restorable }, group, {
+  return acceptGroup({ ...state, deleted, restorable }, withDataOfDefinition(state, group), {
     event: 'defined',
     detail,
     defined,
@@ -71,7 +73,8 @@ export const deleteGroup: GroupRule<'delete-group'> = (state, group, { group: na
   if (open !== undefined) return refuse('EPOCH_UNFINISHED', `epoch ${open.epoch} on ${open.node}`);
   const deleted = [...state.deleted, name].slice(-DELETED_LIMIT);
   const defined = { revision, definition };
-  const past = { leftClean, fencedEpoch, diskWriters };
+  const records = state.level >= DATA_LEVEL && { serviceData: group.serviceData ?? [] };
+  const past = { leftClean, fencedEpoch, diskWriters, ...records };
   const restorable = [...state.restorable, { ...defined, past }].slice(-RESTORABLE_LIMIT);
   const after = { ...state, groups: without(state.groups, name), deleted, restorable };
   return accept(after, { event: 'deleted', group: name, epoch, detail: `by ${by}`, defined });

@@ -18,6 +18,7 @@ import {
   withMember,
   without,
 } from './apply-result.ts';
+import { withUnknownData } from './data-past.ts';
 import { MAX_MEMBER_NUMBER, type Member, memberNumberSchema } from './definition.ts';
 import { isName, NAME_RULE } from './name.ts';
 import { withLostMembers } from './power-duty.ts';
@@ -231,7 +232,8 @@ export const recover: Rule<'recover'> = (state, command) => {
   const recovered: ClusterState = {
     ...reduced,
     members: mapValues(reduced.members, (one) => ({ ...one, role: 'voter' as const })),
-    groups: mapValues(state.groups, (known) => {
+    groups: mapValues(state.groups, (before) => {
+      const known = withUnknownData(state, before);
       const group = withLostMembers(afterUnknownEpochs(known), names, lastEpoch);
       const left = isLost(group.owner) ? disowned(group) : group;
       return isLost(left.releaseTo) ? { ...left, releaseTo: null } : left;

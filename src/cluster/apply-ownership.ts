@@ -15,6 +15,7 @@ import {
   withMember,
 } from './apply-result.ts';
 import type { Mode } from './command.ts';
+import { withServedData } from './data-past.ts';
 import { clashFor } from './initiators.ts';
 import { hasPowerFence, powerDutyOf, powerTargets } from './power-duty.ts';
 import { afterCleanStop, inNextEpoch } from './predecessor.ts';
@@ -146,7 +147,7 @@ export const serving: GroupRule<'serving'> = (state, group, command) => {
   if (phase === 'serving') return acceptGroup(state, group);
   if (phase !== 'taking-over') return refuse('WRONG_PHASE', `group ${command.group} is ${phase}`);
   const served: GroupState = {
-    ...group,
+    ...(upTo === undefined ? withServedData(group) : group),
     phase: 'serving',
     // Failures stay, or an application that dies soon after each start would alternate between two nodes.
     failures: group.failures.filter(({ code }) => code !== OWNER_RESTARTED),

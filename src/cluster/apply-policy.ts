@@ -1,5 +1,6 @@
 /** Commands that only note something for the planner: modes, capacities, forgotten failures, the feature level. */
 
+import { mapValues } from '../lib/map.ts';
 import {
   accept,
   acceptGroup,
@@ -9,8 +10,9 @@ import {
   refuse,
   withMember,
 } from './apply-result.ts';
+import { withFirstDataEntries } from './data-past.ts';
 import { acceptLateWrites } from './disk-past.ts';
-import { FEATURE_LEVEL } from './level.ts';
+import { DATA_LEVEL, FEATURE_LEVEL } from './level.ts';
 import { groupOf, inMaintenance, memberOf, modeOf } from './queries.ts';
 import type { GroupState } from './state.ts';
 
@@ -78,7 +80,9 @@ export const setLevel: Rule<'set-level'> = (state, { level }) => {
     return refuse('FEATURE_LEVEL_LOW', `level ${level}; this release knows ${FEATURE_LEVEL}`);
   }
   if (level <= state.level) return accept(state);
-  return accept({ ...state, level }, { event: 'level', detail: `${level}` });
+  const beginsRecords = state.level < DATA_LEVEL && level >= DATA_LEVEL;
+  const groups = beginsRecords ? mapValues(state.groups, withFirstDataEntries) : state.groups;
+  return accept({ ...state, level, groups }, { event: 'level', detail: `${level}` });
 };
 
 export const forgetFailures: Rule<'forget-failures'> = (state, command) => {

@@ -13,6 +13,7 @@ import {
   volumeDefinitionSchema,
 } from './definition.ts';
 import { lockRequestSchema } from './file-locks/schema.ts';
+import { dataRecordSchema } from './service-data.ts';
 import { timeoutsSchema } from './timing.ts';
 
 /** In `standby` the subject runs nothing. In `maintenance` the cluster leaves the subject alone. */
@@ -214,6 +215,10 @@ export const commandSchema = z.discriminatedUnion('kind', [
   kind('fenced', { ...guard, node: name, disk: name }),
   // The owner's power fence has succeeded. It starts what needs the fence only after this entry (`power-duty.ts`).
   kind('power-fenced', { ...guard, node: name, bootId: text }),
+  // The owner has created or adopted the data of a service. It launches the server only after this entry.
+  kind('record-data', { ...guard, node: name, resource: name, record: dataRecordSchema }),
+  // An operator lets the next start of a service adopt other data, or create them if `mayBeEmpty`.
+  kind('accept-data', { group: name, resource: name, mayBeEmpty: z.boolean(), by }),
   // The owner answers clients.
   kind('serving', { ...guard, node: name, timings }),
   // Adds phases that were measured after the `assign`, such as the leader's `decide`.

@@ -13,7 +13,13 @@ export const FIRST_LEVEL = 1;
 /** The highest level that this release knows. */
 export const FEATURE_LEVEL = 2;
 
-const SINCE_LEVEL: Partial<Record<Command['kind'], number>> = {};
+/** From this level on, the state has records of the services' data (`data-past.ts`). */
+export const DATA_LEVEL = 2;
+
+const SINCE_LEVEL: Partial<Record<Command['kind'], number>> = {
+  'record-data': DATA_LEVEL,
+  'accept-data': DATA_LEVEL,
+};
 
 /** The level that a release must know to apply the command. */
 export function levelNeeded(command: Command): number {

@@ -50,5 +50,6 @@ function unowned(group: GroupState, founder: string): GroupState {
   const { definition, pending, revision, revisions, mode, upTo, owner, previousOwner } = group;
   const first = firstState(pending?.definition ?? definition);
   const kept = { revision, revisions, mode, ...(upTo !== undefined && { upTo }) };
-  return { ...first, ...kept, previousOwner: owner ?? previousOwner ?? founder };
+  const records = group.serviceData && { serviceData: group.serviceData };
+  return { ...first, ...kept, ...records, previousOwner: owner ?? previousOwner ?? founder };
 }

@@ -31,6 +31,7 @@ import {
 } from './definition.ts';
 import { fileLocksSchema } from './file-locks/schema.ts';
 import { FIRST_LEVEL } from './level.ts';
+import { serviceDataSchema } from './service-data.ts';
 import { timingSchema } from './timing.ts';
 
 export const HISTORY_LIMIT = 512;
@@ -145,6 +146,8 @@ const dataPastFields = {
   fencedEpoch: table(epoch),
   /** For the disks of the present and the earlier definitions. A disk that is missing has had no epoch. */
   diskWriters: list(diskWritersSchema),
+  /** For the present and the removed services (`data-past.ts`). Missing: there are none, or the level is too low. */
+  serviceData: list(serviceDataSchema).optional(),
 };
 
 /**
@@ -284,6 +287,8 @@ export const historyEntrySchema = fields({
     'stopped',
     'fenced',
     'power-fenced',
+    'data-recorded',
+    'data-accepted',
     'serving',
     'repair',
     'takeover-failed',

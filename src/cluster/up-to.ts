@@ -16,9 +16,15 @@ export function runsUpTo({ owner, epochUpTo }: GroupState): string | undefined {
 
 /** The definition with only the resources that the owner runs, in their order. */
 export function runDefinition(group: GroupState): GroupDefinition {
-  const { definition } = group;
+  return definitionUpTo(group.definition, runsUpTo(group));
+}
+
+/** The part of the definition that runs in a maintenance up to `last`. Without `last`, it is all of it. */
+export function definitionUpTo(
+  definition: GroupDefinition,
+  last: string | undefined,
+): GroupDefinition {
   const { resources } = definition;
-  const last = runsUpTo(group);
   if (last === undefined) return definition;
   // A disk may lie beyond the resource, as an image on its mount does.
   const fences = resources

@@ -13,6 +13,7 @@ import { withDeadline } from '../linux/deadline.ts';
 import type { MeshEvent } from '../mesh/mesh.ts';
 import { volumeAgent } from '../resources/types/volume/agent.ts';
 import { probeAddresses } from './adapters/address-probe.ts';
+import { dataRecordsOf } from './adapters/data-records.ts';
 import { Executor } from './adapters/executor.ts';
 import { GuardianLink } from './adapters/guardian-link.ts';
 import { LockCaller } from './adapters/lock-caller.ts';
@@ -27,7 +28,7 @@ import type { Driver } from './driver.ts';
 import type { Output } from './effects.ts';
 import type { NodeEvent, OfKind } from './events.ts';
 import { Reactor } from './reactor.ts';
-import type { World } from './world.ts';
+import type { Ports, World } from './world.ts';
 
 const POLL_MS: Millis = 20;
 
@@ -56,7 +57,14 @@ export class Runtime {
     this.world = world;
     const volume = volumeAgent(driver.volumes);
     const agents = new Map([['volume', volume], ...world.agents]);
-    const ports = { ...world, agents, node: driver, post: (event: NodeEvent) => this.post(event) };
+    const log = { state: () => driver.replica.state, submit: this.submit.bind(this) };
+    const ports: Ports = {
+      ...world,
+      agents,
+      node: driver,
+      post: (event) => this.post(event),
+      dataRecords: (context) => dataRecordsOf(log, context),
+    };
     this.guardian = new GuardianLink(ports);
     this.watcher = new Watcher(ports);
     const crash = (error: unknown) => this.#reactor.fail(error);

@@ -12,12 +12,12 @@ import type { Logger } from '../linux/logger/logger.ts';
 import type { Mesh, Signer } from '../mesh/mesh.ts';
 import type { Question, Reply } from '../mesh/question.ts';
 import type { LogStore } from '../raft/log-store.ts';
-import type { ResourceAgent } from '../resources/agent.ts';
+import type { DataRecords, ResourceAgent } from '../resources/agent.ts';
 import type { Prerequisites } from '../resources/prerequisites/prerequisites.ts';
 import type { LockPort } from '../volume/lock-port.ts';
 import type { Notify, VolumePort } from '../volume/port.ts';
 import type { NodeContext } from './context.ts';
-import type { News, Output } from './effects.ts';
+import type { GroupContext, News, Output } from './effects.ts';
 import type { NodeEvent } from './events.ts';
 import type { Roster, WitnessStore } from './witness/store.ts';
 
@@ -102,4 +102,5 @@ export type World = {
 export type Ports = World & {
   readonly node: NodeContext;
   readonly post: (event: NodeEvent) => void;
+  readonly dataRecords: (context: GroupContext) => DataRecords;
 };

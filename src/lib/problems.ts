@@ -1364,6 +1364,11 @@ export const PROBLEMS = {
       'move them to a file system of the group, correct the setting or link, and run `holdfast cleanup GROUP`',
     lasts: true,
   },
+  SERVICE_RUNNING: {
+    cause: 'the service is running, and only a stopped service can get other data',
+    remedy:
+      'stop it with `holdfast maintenance --group GROUP --up-to FILESYSTEM`, change the data, and try again',
+  },
   SERVICE_VERSION_UNFIT: {
     cause: 'this node lacks the major version that the data of the service need',
     remedy:

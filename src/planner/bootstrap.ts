@@ -64,7 +64,9 @@ function admitMembers({ state, bootstrapMembers }: PlannerInput): readonly Propo
 function foundLevel({ state, view, bootstrapMembers }: PlannerInput): readonly Proposal[] {
   const isFounded = state.clusterId !== null && state.level >= FEATURE_LEVEL;
   if (isFounded || state.lastEpoch >= state.firstEpoch) return [];
-  const known = bootstrapMembers.map(({ node }) => nodeView(view, node));
+  // A member that has joined is not in the file.
+  const nodes = [...bootstrapMembers.map(({ node }) => node), ...Object.keys(state.members)];
+  const known = nodes.map((node) => nodeView(view, node));
   const heard = known.filter((seen) => seen?.state === 'alive');
   const ready = heard.length > 0 && heard.every((seen) => (seen?.level ?? 0) >= FEATURE_LEVEL);
   return ready ? [{ key: 'set-level', command: { kind: 'set-level', level: FEATURE_LEVEL } }] : [];

@@ -42,7 +42,7 @@ export type ActionContext = {
   /** Whether this node has lost contact with all other nodes, which may still run. The executor gives it too. */
   readonly isCutOff?: () => boolean;
   /** For services. The daemon gives it to `preflight`, `start`, `adopt` and `monitor`. */
-  readonly dataRecords?: DataRecords;
+  readonly dataRecords?: DataRecords | undefined;
   readonly signal: AbortSignal;
   /** Moves the deadline of a start or a stop. It has no effect in `kill` and `suspend`. */
   readonly progress?: (progress: Progress) => void;

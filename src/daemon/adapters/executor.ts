@@ -28,7 +28,8 @@ import type { Watcher } from './watcher.ts';
 /** With `inherited`, a `start` adopts the resource. */
 export type Action = OfKind<Output, 'act'> & { readonly inherited?: { readonly note: unknown } };
 
-type ExecutorPorts = Pick<Ports, 'clock' | 'agents' | 'node' | 'post'>;
+type ExecutorPorts = Pick<Ports, 'clock' | 'agents' | 'node' | 'post'> &
+  Partial<Pick<Ports, 'dataRecords'>>;
 
 type Attempt = Action & {
   /** `group/resource` */
@@ -175,6 +176,7 @@ export class Executor {
           storageClock,
           progress: this.#progress(attempt, renew),
           powerTargets: () => this.#powerTargets(attempt.context),
+          dataRecords: this.#ports.dataRecords?.(attempt.context),
           isCutOff: () => this.#isCutOff(),
           isMember: (node) => memberOf(this.#ports.node.replica.state, node) !== null,
         }),

@@ -4,10 +4,11 @@
  */
 import type { ResourceDefinition } from '../../cluster/definition.ts';
 import { groupOf, inMaintenance, memberOf, modeOf } from '../../cluster/queries.ts';
+import { definitionUpTo } from '../../cluster/up-to.ts';
 import { volumeDirectoriesOf } from '../../cluster/volume-queries.ts';
 import { WITHDRAWN } from '../../lib/clock.ts';
 import type { GroupId } from '../../lib/ids.ts';
-import { OK, type Outcome, type Progress } from '../../resources/agent.ts';
+import { type DataRecords, OK, type Outcome, type Progress } from '../../resources/agent.ts';
 import { classOf } from '../../resources/manifests.ts';
 import { resourcesBeside, type Survey } from '../../resources/prerequisites/survey.ts';
 import type { GroupContext } from '../effects.ts';
@@ -70,12 +71,13 @@ export class PreflightProbe {
   async #hindrance(group: GroupId): Promise<Outcome | undefined> {
     const context = this.#context(group);
     if (context === null) return failed('UNKNOWN_GROUP', group);
+    const dataRecords = this.#dataRecords(context);
     const calls = context.resources.map((resource) =>
       callAgent(this.#ports, {
         type: resource.type,
         timeoutMs: this.#ports.node.config.timeouts.preflightIntervalMs * TIMEOUT,
         outer: this.#stop.signal,
-        work: (agent, signal) => agent.preflight(resource, { ...context, signal }),
+        work: (agent, signal) => agent.preflight(resource, { ...context, dataRecords, signal }),
         ...(classOf(resource) === 'disk' && { late: SLOW_DISK }),
       }),
     );
@@ -87,6 +89,18 @@ export class PreflightProbe {
     const bad = outcomes.find(({ status }) => status !== 0);
     if (bad !== undefined) this.#killLeftovers(group);
     return bad;
+  }
+
+  /** A service that `maintenance --up-to` leaves out need not fit its data, or no node might be left for the repair. */
+  #dataRecords(context: GroupContext): DataRecords {
+    const records = this.#ports.dataRecords(context);
+    const group = groupOf(this.#ports.node.replica.state, context.group);
+    if (group?.upTo === undefined) return records;
+    const wanted = definitionUpTo(group.definition, group.upTo).resources.map(({ name }) => name);
+    return {
+      ...records,
+      expected: (name) => (wanted.includes(name) ? records.expected(name) : { kind: 'any' }),
+    };
   }
 
   #survey(context: GroupContext): Promise<Survey> | undefined {

@@ -29,7 +29,8 @@ import { callAgent } from './call-agent.ts';
 import { blamedOn, filesystemsBelow, whatIsFull } from './room.ts';
 import { StorageClock } from './storage-clock.ts';
 
-type WatcherPorts = Pick<Ports, 'clock' | 'agents' | 'post'> & Partial<Pick<Ports, 'node'>>;
+type WatcherPorts = Pick<Ports, 'clock' | 'agents' | 'post'> &
+  Partial<Pick<Ports, 'node' | 'dataRecords'>>;
 
 type Watch = OfKind<Output, 'watch'> & {
   readonly stop: AbortController;
@@ -117,6 +118,7 @@ export class Watcher {
   async #poll(watch: Watch): Promise<void> {
     const { clock } = this.#ports;
     const { definition, context, stop, waiting } = watch;
+    const dataRecords = this.#ports.dataRecords?.(context);
     let askedMs = clock.now();
     while (!stop.signal.aborted) {
       if (watch.pause.signal.aborted) watch.pause = new AbortController();
@@ -129,7 +131,7 @@ export class Watcher {
         type: definition.type,
         timeoutMs: definition.monitorTimeoutMs,
         outer: stop.signal,
-        work: (agent, signal) => agent.monitor(definition, { ...context, signal }),
+        work: (agent, signal) => agent.monitor(definition, { ...context, dataRecords, signal }),
       });
       await this.#judge(watch, outcome, askedMs);
       for (const tell of waiting.splice(0, askers)) tell();

@@ -9,6 +9,8 @@
 import { groupNamedBy } from '../../cluster/command.ts';
 import { allowsNode, policyOf } from '../../cluster/policy.ts';
 import { groupOf, memberOf } from '../../cluster/queries.ts';
+import type { GroupState } from '../../cluster/state.ts';
+import { isEqual } from '../../lib/equal.ts';
 import type { GroupId, Millis } from '../../lib/ids.ts';
 import { valuesAt } from '../../lib/map.ts';
 import { type Check, Part, type Verdict } from '../context.ts';
@@ -120,10 +122,11 @@ export class Preflight extends Part<'config' | 'replica' | 'raft' | 'witness' | 
     return names.flatMap((name) => {
       const group = groupOf(after, name);
       const isRedefined = group?.revision !== groupOf(before, name)?.revision;
+      const expectsOtherData = !isEqual(dataToFit(group), dataToFit(groupOf(before, name)));
       const mayComeHere =
         group?.phase === 'releasing' && [null, this.node.config.node].includes(group.releaseTo);
       return [
-        ...(isRedefined || isReported ? this.check(name, now) : []),
+        ...(isRedefined || isReported || expectsOtherData ? this.check(name, now) : []),
         ...(mayComeHere ? this.expectStart(name) : []),
       ];
     });
@@ -190,4 +193,9 @@ export class Preflight extends Part<'config' | 'replica' | 'raft' | 'witness' | 
   private expectStart(group: GroupId): Effect[] {
     return this.revisionToCheck(group) === null ? [] : [{ kind: 'expect-start', group }];
   }
+}
+
+/** What decides whether a node fits the data of the group's services. */
+function dataToFit(group: GroupState | null) {
+  return group?.serviceData && { serviceData: group.serviceData, upTo: group.upTo };
 }

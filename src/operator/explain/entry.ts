@@ -58,6 +58,10 @@ export function entryText(entry: HistoryEntry): string {
       return detail === ''
         ? `${who} had no machine to switch off`
         : `${who} ran the power fence against ${detail}`;
+    case 'data-recorded':
+      return `${who} recorded the data of ${detail}`;
+    case 'data-accepted':
+      return `other data were accepted for ${detail}`;
     case 'serving':
       if (entry.upTo !== undefined) return `${who} brought it up to ${entry.upTo}, for maintenance`;
       return `served by ${who}${entry.timings.length === 0 ? '' : ', '}${phasesText(entry.timings)}${more}`;

@@ -2,6 +2,7 @@
 import type { Command, CommandOf } from '../../../src/cluster/command.ts';
 import type { FileLocks } from '../../../src/cluster/file-locks/schema.ts';
 import { MOST_GROUPS } from '../../../src/cluster/group-limit.ts';
+import { FEATURE_LEVEL } from '../../../src/cluster/level.ts';
 import { DEFAULT_POLICY } from '../../../src/cluster/policy.ts';
 import {
   type ClusterState,
@@ -13,6 +14,7 @@ import {
   type VolumeState,
 } from '../../../src/cluster/state.ts';
 import { firstTiming } from '../../../src/cluster/timing.ts';
+import { mapValues } from '../../../src/lib/map.ts';
 import { aVolume } from '../../volume/a-volume.ts';
 import { aRequest } from '../../volume/lock-kernel.ts';
 import {
@@ -92,6 +94,16 @@ const powered = {
   ...busy,
   groups: { ...busy.groups, g1: { ...group(busy, 'g1'), definition: power } },
 };
+const unrecorded = {
+  ...takingOver,
+  groups: mapValues(takingOver.groups, (known) => ({
+    ...known,
+    definition: { ...known.definition, resources: [resource('db', 'redis')] },
+  })),
+};
+const recording = applyAll(unrecorded, { kind: 'set-level', level: FEATURE_LEVEL });
+const service = { group: 'g1', resource: 'db' };
+const record = { identity: '7', version: '', accounts: [] };
 const invitation = { peerId: 'key', node: null, role: 'voter', expiresAtMs: 1, by } as const;
 const invited = applyAll(busy, { kind: 'invite', ...invitation });
 const leaving = applyAll(idle, { kind: 'set-role', node: 'n2', role: 'leaving', by });
@@ -157,7 +169,9 @@ export const WORST_CASES: Cases = {
   expired: [[busy, { ...guard, detail: '' }]],
   'set-mode': [[busy, { subject: { kind: 'node', node: 'n1' }, mode: 'online', by }]],
   'set-up-to': [[busy, { group: 'g1', resource: 'data', by }]],
-  'set-level': [[busy, { level: 1 }]],
+  'set-level': [[unrecorded, { level: FEATURE_LEVEL }]],
+  'record-data': [[recording, { ...service, expectedEpoch: 2, node: 'n2', record }]],
+  'accept-data': [[recording, { ...service, mayBeEmpty: true, by }]],
   'forget-failures': [[busy, { subject: { kind: 'node', node: 'n1' }, throughEpoch: 1, by }]],
   'clear-location-preference': [[busy, { group: 'g1', by }]],
   booted: [[busy, { node: 'n1', bootId: 'a' }]],

@@ -25,7 +25,8 @@ it.each([
   const node = aNode({ replica: { state: founded }, groups: { owned: () => undefined } });
   const post = (event: NodeEvent) => events.push(event);
   const executor = { busy: () => false, killLeftovers: () => {} } as unknown as Executor;
-  const probe = new PreflightProbe({ clock, node, agents, post } as unknown as Ports, executor);
+  const ports = { clock, node, agents, post, dataRecords: () => undefined };
+  const probe = new PreflightProbe(ports as unknown as Ports, executor);
   const checking = probe.check('web');
   await clock.advance(5 * TIMEOUTS.preflightIntervalMs);
   await checking;

@@ -144,6 +144,14 @@ export function everyCommand(): readonly Command[] {
       by: 'operator',
     },
     { kind: 'set-level', level: 3 },
+    {
+      ...guard,
+      kind: 'record-data',
+      node: 'b',
+      resource: 'db',
+      record: { identity: '7', version: '15', accounts: ['postgres=104:110'] },
+    },
+    { kind: 'accept-data', group: 'ledger', resource: 'db', mayBeEmpty: false, by: 'root' },
     { kind: 'set-up-to', group: 'ledger', resource: 'data', by: 'root' },
     {
       kind: 'forget-failures',

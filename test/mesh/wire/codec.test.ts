@@ -72,6 +72,8 @@ const COMMAND_KINDS: Readonly<Record<Command['kind'], true>> = {
   stopped: true,
   fenced: true,
   'power-fenced': true,
+  'record-data': true,
+  'accept-data': true,
   serving: true,
   report: true,
   repair: true,

@@ -72,6 +72,7 @@ function whyButton({ kind, name, command }: Danger): Child {
 const MINOR: readonly HistoryEntry['event'][] = [
   'fenced',
   'power-fenced',
+  'data-recorded',
   'stopped',
   'expired',
   'level',

@@ -1,0 +1,44 @@
+/** Gives an agent the port `DataRecords`. It reads this node's replica, and proposes records in the action's epoch. */
+import type { Applied } from '../../cluster/apply.ts';
+import type { Command } from '../../cluster/command.ts';
+import { expectedData } from '../../cluster/data-past.ts';
+import { isTooNew } from '../../cluster/level.ts';
+import { groupOf } from '../../cluster/queries.ts';
+import type { ClusterState } from '../../cluster/state.ts';
+import { HoldfastError } from '../../lib/error.ts';
+import type { Millis } from '../../lib/ids.ts';
+import { abortable } from '../../linux/deadline.ts';
+import type { DataRecords } from '../../resources/agent.ts';
+import type { GroupContext } from '../effects.ts';
+
+type Log = {
+  readonly state: () => ClusterState;
+  /** Null: no majority has answered in time. */
+  readonly submit: (command: Command, timeoutMs: Millis) => Promise<Applied | null>;
+};
+
+/** After its action has ended, a proposal is repeated for at most this long. */
+const PROPOSAL_TIMEOUT_MS: Millis = 5_000;
+
+export function dataRecordsOf(
+  log: Log,
+  { group, node, epoch }: Pick<GroupContext, 'group' | 'node' | 'epoch'>,
+): DataRecords {
+  return {
+    expected(resource) {
+      const known = groupOf(log.state(), group);
+      return known === null ? { kind: 'any' } : expectedData(log.state(), known, resource);
+    },
+    async commit(resource, record, signal) {
+      const guard = { group, expectedEpoch: epoch, node };
+      const command = { kind: 'record-data', ...guard, resource, record } as const;
+      if (isTooNew(log.state(), command)) return;
+      let outcome: Applied | null = null;
+      while (outcome === null) {
+        signal.throwIfAborted();
+        outcome = await abortable(log.submit(command, PROPOSAL_TIMEOUT_MS), signal);
+      }
+      if (!outcome.ok) throw new HoldfastError(outcome.code, { detail: outcome.detail });
+    },
+  };
+}
