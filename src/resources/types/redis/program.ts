@@ -1,9 +1,20 @@
 /** Redis. Its probe reports the loading of the data as progress. */
 import { as, type Service } from '../../service/port.ts';
 import { randomPassword } from '../../service/setup.ts';
+import { repairLog } from './log-repair.ts';
 import { probe } from './probe.ts';
 
-const DURABLE = ['--appendonly', 'yes', '--appendfsync', 'always'];
+/** Redis syncs each write before it answers, so an unfinished command at the end of its log was not acknowledged. */
+const DURABLE = [
+  '--appendonly',
+  'yes',
+  '--appendfsync',
+  'always',
+  '--no-appendfsync-on-rewrite',
+  'no',
+  '--aof-load-truncated',
+  'yes',
+];
 
 export const service: Service = {
   programs: async () => ['redis-server', 'redis-cli'],
@@ -22,6 +33,7 @@ export const service: Service = {
       await setup.write(`${draft}/redis.conf`, `requirepass ${randomPassword()}\n`);
     });
     await setup.giveTo('redis:redis', directory);
+    await repairLog(directory, setup);
   },
 
   probe,

@@ -1,0 +1,95 @@
+/**
+ * Removes a failed write from the end of Redis's append-only file.
+ *
+ * After an I/O error or a power loss, the file may have its new length without its new contents. The gap reads as
+ * zeros, and Redis refuses to start. Redis acknowledges a write only after its sync, and exits if the sync fails. So
+ * nothing behind such a gap was acknowledged. Only two findings justify a cut:
+ *
+ * - The file ends in zeros. Every command ends with a newline, so no whole command lies behind the last newline.
+ * - The file is unreadable at blocks that the file system has marked as never written. No sync of them has succeeded.
+ *
+ * Other damage may lie before acknowledged writes, so it stays, and Redis refuses it. `redis-check-aof --fix` would
+ * drop those writes. The mount option `data_err=abort` is no substitute, because a power loss reports no error.
+ *
+ * Redis itself drops the unfinished command or transaction that a cut leaves (`aof-load-truncated`).
+ *
+ * Reference: filefrag(8); FIEMAP_EXTENT_UNWRITTEN in Linux Documentation/filesystems/fiemap.rst.
+ */
+import { dirname } from 'node:path';
+import { HoldfastError } from '../../../lib/error.ts';
+import { as } from '../../service/port.ts';
+import type { Setup } from '../../service/setup.ts';
+
+/** Shell text that runs as the user redis, who controls the directory. Its arguments begin at `$1`. */
+const script = (text: string, ...argv: readonly (string | number)[]) =>
+  as('redis', 'bash', '--norc', '-eo', 'pipefail', '-c', text, 'bash', ...argv.map(String));
+
+/**
+ * Reads only the last byte and the block map of a healthy log. What it cuts stays beside the log, in `NAME.cut-*`.
+ *
+ * @throws HoldfastError SERVICE_DATA_UNSUITABLE if a gap lies inside a value; RECOVERY_FAILED if a command fails
+ */
+export async function repairLog(directory: string, setup: Setup): Promise<void> {
+  const log = await currentLog(directory, setup);
+  const size = Number(await setup.read(...as('redis', 'stat', '-Lc%s', log)));
+  if (size === 0) return;
+  const gap = await firstUnwrittenByte(log, size, setup);
+  const lastByte = await setup.read(...script('tail -c1 "$1" | od -An -tx1', log));
+  if (gap === null && lastByte !== '00') return;
+
+  const readable = await readableBytes(log, setup);
+  if (gap !== null && gap < readable) {
+    // Redis would serve zeros in a value. But it may have done so before, and acknowledged more writes since.
+    throw new HoldfastError('SERVICE_DATA_UNSUITABLE', {
+      detail: `${log} has unwritten blocks inside a value, at byte ${gap}; see "I/O errors" in docs/recipes.md`,
+    });
+  }
+  const length = await startOfLine(log, gap ?? size, setup);
+  const keep =
+    'dd if="$1" of="$(mktemp "$1.cut-$2-XXXX")" skip="$2" iflag=skip_bytes bs=4K conv=sparse,fsync';
+  await setup.run(...script(keep, log, Math.min(readable, length)));
+  await setup.run(...as('redis', 'sync', dirname(log)));
+  const cut =
+    'truncate -s "$2" "$1"; sync "$1"; echo "Holdfast cut a failed write off $1, at byte $2"';
+  await setup.run(...script(cut, log, length));
+}
+
+/** The file to which Redis appends. It may not exist. Before Redis 7, there is no manifest. */
+async function currentLog(directory: string, setup: Setup): Promise<string> {
+  const settings = await setup.read(...as('redis', 'cat', `${directory}/redis.conf`));
+  const setting = (key: string) => lastMatch(settings, `^\\s*${key}\\s+["']?([^\\s"']+)`);
+  const name = setting('appendfilename') ?? 'appendonly.aof';
+  const folder = `${directory}/${setting('appenddirname') ?? 'appendonlydir'}`;
+  const manifest = await setup.read(...as('redis', 'cat', `${folder}/${name}.manifest`));
+  const newest = lastMatch(manifest, '^file (\\S+) .*\\btype i\\b');
+  return newest === undefined ? `${directory}/${name}` : `${folder}/${newest}`;
+}
+
+function lastMatch(text: string, pattern: string): string | undefined {
+  return [...text.matchAll(new RegExp(pattern, 'gim'))].at(-1)?.[1];
+}
+
+/** Null if there is none, or if the file system cannot tell. A hole does not count, because a copy may be sparse. */
+async function firstUnwrittenByte(log: string, size: number, setup: Setup): Promise<number | null> {
+  // Without the sync of `-s`, blocks whose contents still wait in the cache would count as unwritten.
+  const extents = await setup.read(...script('filefrag -skv "$1" | grep unwritten || true', log));
+  const kibibytes = /^\s*\d+:\s*(\d+)\.\./m.exec(extents)?.[1];
+  if (kibibytes === undefined) return null;
+  const offset = Number(kibibytes) * 1024;
+  // XFS reserves blocks behind the end of a growing file.
+  return offset < size ? offset : null;
+}
+
+/** The length of the whole commands and transactions before the first damage. */
+async function readableBytes(log: string, setup: Setup): Promise<number> {
+  const report = await setup.read(...script('redis-check-aof "$1" 2>&1 || true', log));
+  const bytes = /ok_up_to=(\d+)/.exec(report)?.[1];
+  if (bytes !== undefined) return Number(bytes);
+  throw new HoldfastError('RECOVERY_FAILED', { detail: `redis-check-aof: ${report}` });
+}
+
+/** The offset behind the last newline before `offset`, or 0. */
+async function startOfLine(log: string, offset: number, setup: Setup): Promise<number> {
+  const measure = '{ head -c "$2" "$1"; echo; } | tail -n1 | head -c-1 | wc -c';
+  return offset - Number(await setup.read(...script(measure, log, offset)));
+}
