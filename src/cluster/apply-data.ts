@@ -11,7 +11,7 @@ export const recordData: GroupRule<'record-data'> = (state, group, command) => {
   const { node, resource, record } = command;
   if (group.owner !== node) return refuse('NOT_OWNER', `${node} does not own ${command.group}`);
   const service = servicesOf(group.definition).find(({ name }) => name === resource);
-  if (service === undefined) return noService(group, resource);
+  if (service === undefined) return noService(group);
   const expected = expectedData(state, group, resource);
   if (expected.kind === 'recorded') {
     if (isEqual(expected.record, record)) return acceptGroup(state, group);
@@ -26,9 +26,12 @@ export const recordData: GroupRule<'record-data'> = (state, group, command) => {
 
 /** `any state -> any | any-or-none`. It also forgets the group's failures, so that the group starts again at once. */
 export const acceptData: GroupRule<'accept-data'> = (state, group, command) => {
-  const { resource, mayBeEmpty, by } = command;
-  const service = servicesOf(group.definition).find(({ name }) => name === resource);
-  if (service === undefined) return noService(group, resource);
+  const { mayBeEmpty, by } = command;
+  const [service, another] = servicesOf(group.definition).filter(
+    ({ name }) => command.resource === null || name === command.resource,
+  );
+  if (service === undefined || another !== undefined) return noService(group);
+  const resource = service.name;
   // The monitor would record the present data again, before the operator has brought the others.
   if (isMonitored(state, group, resource)) {
     return refuse('SERVICE_RUNNING', `${resource} of ${command.group} runs on ${group.owner}`);
@@ -44,8 +47,8 @@ function isMonitored(state: ClusterState, group: GroupState, resource: string): 
   return group.phase === 'serving' && isInEpoch && !isLeftAlone;
 }
 
-function noService({ definition }: GroupState, resource: string): Refused {
+function noService({ definition }: GroupState): Refused {
   const names = servicesOf(definition).map(({ name }) => name);
-  const detail = `group ${definition.group} has no service ${resource}; it has ${names.join(', ') || 'none'}`;
+  const detail = `name one service of group ${definition.group}; it has ${names.join(', ') || 'none'}`;
   return refuse('UNKNOWN_RESOURCE', detail);
 }

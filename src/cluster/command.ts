@@ -218,7 +218,13 @@ export const commandSchema = z.discriminatedUnion('kind', [
   // The owner has created or adopted the data of a service. It launches the server only after this entry.
   kind('record-data', { ...guard, node: name, resource: name, record: dataRecordSchema }),
   // An operator lets the next start of a service adopt other data, or create them if `mayBeEmpty`.
-  kind('accept-data', { group: name, resource: name, mayBeEmpty: z.boolean(), by }),
+  kind('accept-data', {
+    group: name,
+    /** Null: the group's only service. */
+    resource: name.nullable(),
+    mayBeEmpty: z.boolean(),
+    by,
+  }),
   // The owner answers clients.
   kind('serving', { ...guard, node: name, timings }),
   // Adds phases that were measured after the `assign`, such as the leader's `decide`.

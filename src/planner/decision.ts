@@ -1,9 +1,10 @@
 /** What a rule of the planner answers for one group: a command, nothing, or a reason to wait. */
 import type { Command, CommandOf, Evidence, Reason } from '../cluster/command.ts';
 import type { GroupState } from '../cluster/state.ts';
+import { isProblemCode } from '../lib/error.ts';
 import type { Millis, NodeId } from '../lib/ids.ts';
 import type { PhaseTiming } from '../lib/phases.ts';
-import type { ProblemCode } from '../lib/problems.ts';
+import { PROBLEMS, type ProblemCode } from '../lib/problems.ts';
 import type { Proposal } from './bootstrap.ts';
 import { type Candidate, explain } from './placement.ts';
 import { ageOf, type PlannerInput } from './planner-input.ts';
@@ -29,10 +30,7 @@ export function waiting(code: ProblemCode, why: string, untilMs: Millis | null =
 }
 
 /** No node can take the group now. Where a node is given up, an operator has to act, and is told how. */
-export function noNode(
-  { definition: { group } }: GroupState,
-  candidates: readonly Candidate[],
-): Decision {
+export function noNode(group: GroupState, candidates: readonly Candidate[]): Decision {
   const { givenUp = [], others = [] } = Object.groupBy(candidates, ({ code }) =>
     code === 'GIVEN_UP' ? 'givenUp' : 'others',
   );
@@ -41,9 +39,17 @@ export function noNode(
   const reasons = [...byReason].map(
     ([why, nodes]) => `${why} on ${nodes.map(({ node }) => node).join(', ')}`,
   );
-  const remedy = `correct it with \`holdfast apply\`, or repair the nodes and run \`holdfast cleanup ${group}\``;
-  const parts = [...reasons, ...(others.length === 0 ? [] : [explain(others)]), remedy];
+  const parts = [...reasons, ...(others.length === 0 ? [] : [explain(others)]), remedyFor(group)];
   return waiting('GIVEN_UP', parts.join('; '));
+}
+
+/** A fault of a service's data follows the group to every node, so repairing the nodes would not help. */
+function remedyFor({ definition: { group }, failures }: GroupState): string {
+  const code = failures.at(-1)?.code ?? '';
+  if (isProblemCode(code) && code.startsWith('SERVICE_DATA_')) {
+    return PROBLEMS[code].remedy.replaceAll('GROUP', group);
+  }
+  return `correct it with \`holdfast apply\`, or repair the nodes and run \`holdfast cleanup ${group}\``;
 }
 
 export type Assignment = {

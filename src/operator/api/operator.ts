@@ -29,6 +29,7 @@ export type Daemon = {
   reboot(node: string, by: string): Answered<null>;
   cancelReboot(node: string, by: string): Answered<null>;
   cleanup(subject: CommandOf<'forget-failures'>['subject'], by: string): Answered<null>;
+  acceptData(request: requests.AcceptDataRequest, by: string): Answered<null>;
   inherit(node: string, by: string): Answered<null>;
   disks(): Answered<readonly answers.NodeDisks[]>;
   output(request: requests.OutputRequest): Answered<answers.OutputPiece>;

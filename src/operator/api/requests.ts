@@ -41,6 +41,12 @@ export const moveBody = z.strictObject({
 });
 export type MoveRequest = z.infer<typeof moveBody> & { readonly group: string };
 
+export const acceptDataBody = z.strictObject({
+  resource: name.nullable().default(null).describe("null: the group's only service"),
+  empty: flag('let the service create empty data if it finds none'),
+});
+export type AcceptDataRequest = z.infer<typeof acceptDataBody> & { readonly group: string };
+
 export const outputBody = z.strictObject({
   node: name,
   resource: name,

@@ -219,6 +219,8 @@ function isOnItsWay({ phase, reason, owner }: GroupStatus, members: readonly Mem
 const FULL = 'FILESYSTEM_FULL';
 /** These keep a group off a node that has passed its preflight check, also after the owner's death. */
 const NO_ROOM: readonly (string | null)[] = ['APART_FROM_GROUP', 'CAPACITY_EXCEEDED'];
+/** These last until an operator changes the node, so they are a danger even while another standby is eligible. */
+const UNFIT: readonly (string | null)[] = ['SERVICE_VERSION_UNFIT', 'SERVICE_ACCOUNT_UNFIT'];
 const RESTS = 'GROUP_RESTS: ';
 
 function groupDangers(status: GroupStatus, { members, volumes, mode: clusterMode }: Facts) {
@@ -273,6 +275,9 @@ function groupDangers(status: GroupStatus, { members, volumes, mode: clusterMode
     ...(hasSpare || status.pinned ? [] : danger(`no other node can take ${group}`, why)),
     ...preflight.flatMap(({ node, eligible, code }) =>
       eligible && code !== null ? danger(`${group} may not work on ${node}: ${code}`, why) : [],
+    ),
+    ...preflight.flatMap(({ node, code }) =>
+      UNFIT.includes(code) ? danger(`${node} cannot take ${group}: ${code}`, why) : [],
     ),
     ...resources.flatMap(({ resource, state, code, detail }) => {
       const subject = `${resource} of ${group} is`;

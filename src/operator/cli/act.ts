@@ -1,4 +1,4 @@
-/** The commands that change something: move, unmove, cleanup, inherit, disarm, arm, roles and modes. */
+/** The commands that change something: move, unmove, cleanup, data accept, inherit, disarm, arm, roles and modes. */
 
 import type { MemberRole, Mode } from '../../cluster/command.ts';
 import { policyOf } from '../../cluster/policy.ts';
@@ -90,6 +90,28 @@ export async function cleanup(
     groupsSettle((one) => one.group === group),
   );
   return printResult(context, answer, [`the failures of ${name} are forgotten`, ...results]);
+}
+
+export async function acceptData(
+  context: CommandContext,
+  group: string,
+  resource: string | undefined,
+  { empty = false, ...options }: WaitOptions & { readonly empty?: boolean },
+): Promise<ExitCode> {
+  const path = `/v1/groups/${encodeURIComponent(group)}/accept-data`;
+  const answer = await context.client.post(path, { resource, empty });
+  const results = await awaitResult(
+    context,
+    options,
+    groupsSettle((status) => status.group === group),
+  );
+  const known = groupOf(await stateOf(context), group);
+  const isKeptDown = known !== null && (known.mode !== 'online' || known.upTo !== undefined);
+  return printResult(context, answer, [
+    `${resource ?? group} adopts the data that it finds${empty ? ', or creates empty data' : ''}`,
+    ...results,
+    ...(isKeptDown ? [`when the data are in place, run \`holdfast online --group ${group}\``] : []),
+  ]);
 }
 
 export async function inherit(context: CommandContext, node: string): Promise<ExitCode> {

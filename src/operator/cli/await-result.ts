@@ -64,9 +64,18 @@ function patienceFor(status: ClusterStatus, open: readonly Progress[]): number {
 
 function causesOf({ groups }: ClusterStatus, open: readonly Progress[]) {
   const lines = open.flatMap(({ name, text }) => {
-    const last = groups.find(({ group }) => group === name)?.failures.at(-1);
-    if (last === undefined || (text.includes(last.code) && text.includes(last.detail))) return text;
-    return [text, `its last failure, on ${last.node}: ${last.code} ${last.detail}`.trim()];
+    const { failures = [], preflight = [] } = groups.find(({ group }) => group === name) ?? {};
+    const lacks = preflight.flatMap(({ node, eligible, code, detail }) =>
+      eligible || detail === undefined ? [] : `${node} cannot take it: ${code} (${detail})`,
+    );
+    const last = failures.at(-1);
+    if (last === undefined || (text.includes(last.code) && text.includes(last.detail)))
+      return [text, ...lacks];
+    return [
+      text,
+      ...lacks,
+      `its last failure, on ${last.node}: ${last.code} ${last.detail}`.trim(),
+    ];
   });
   return { detail: lines.join('\n    ') };
 }

@@ -84,6 +84,13 @@ The node also unmounts its volumes. A volume in standby stops its groups, and is
   holdfast standby --group ledger`,
   online: `Ends a standby or a maintenance, and waits until the groups are served.
 Earlier failures still count: \`holdfast cleanup\` forgets them.`,
+  'data accept': `A service starts only on the data that it has served before. Use this command after a restore,
+an upgrade to a new major version, or a change of the files' owner. It deletes nothing.
+Name the resource if the group has several services. The service must not be running.
+The command also forgets the group's failures, and waits until an online group is served.
+
+  holdfast data accept shop --because 'restored from the backup of Monday'
+  holdfast data accept shop redis --empty`,
   inherit: `The storage cannot tell two machines with one initiator name apart, so neither can fence the other.
 Use this only if the removed machine can never run again, or if it is this same machine.`,
   logs: `Only admins may read the output, because a program may print a password.

@@ -196,6 +196,11 @@ function addGroups(program: Command, act: Act): void {
       ).conflicts('node'),
     )
     .action(act(orders, 'cleanup'));
+  const data = command(program, 'data', 'accept restored, upgraded or new data for a service');
+  waiting(data.command('accept <group> [resource]'))
+    .description('let a service adopt the data that its next start finds')
+    .option('--empty', 'if it finds none, let it create empty data')
+    .action(act(orders, 'acceptData'));
   command(program, 'drill <group> [node]', 'move a group and check the time against its budgets')
     .option('--within <duration>', "the total budget, instead of the group's own", duration)
     .option('--back', 'move the group back afterwards')

@@ -227,6 +227,12 @@ export const ROUTES: readonly Route[] = [
     data: 'Nothing',
     run: (daemon, { name, by }) => daemon.cleanup({ kind: 'late-writes', group: name }, by),
   }),
+  route('POST', '/v1/groups/{group}/accept-data', {
+    summary: 'Lets a service adopt the data that its next start finds, and forgets the failures',
+    data: 'Nothing',
+    body: requests.acceptDataBody,
+    run: (daemon, { name, body, by }) => daemon.acceptData({ group: name, ...body }, by),
+  }),
   route('POST', '/v1/members/{node}/cleanup', {
     summary: 'Forgets how often a node has died, which ends its quarantine',
     data: 'Nothing',

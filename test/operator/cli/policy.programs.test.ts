@@ -286,6 +286,8 @@ it.each([
   ['cleanup ledger', 'cleanup', { kind: 'group', group: 'ledger' }],
   ['cleanup ledger --accept-late-writes', 'cleanup', { kind: 'late-writes', group: 'ledger' }],
   ['cleanup --node node1', 'cleanup', { kind: 'node', node: 'node1' }],
+  ['data accept ledger', 'acceptData', { group: 'ledger', resource: null, empty: false }],
+  ['data accept ledger db --empty', 'acceptData', { group: 'ledger', resource: 'db', empty: true }],
   ['inherit node1', 'inherit', 'node1'],
   ['reboot node1 --cancel', 'cancelReboot', 'node1'],
 ])('%s gives its own order', async (words, ...order) => {

@@ -235,6 +235,11 @@ export class FakeDaemon implements Daemon {
     return this.#answer(null);
   }
 
+  acceptData(request: unknown, by: string): Promise<Answer<null>> {
+    this.asked.push(['acceptData', request, by]);
+    return this.#answer(null);
+  }
+
   inherit(node: string, by: string): Promise<Answer<null>> {
     this.asked.push(['inherit', node, by]);
     return this.#answer(null);
