@@ -1309,8 +1309,9 @@ export const PROBLEMS = {
     remedy: 'run the agent with the argument meta-data, and compare with the OCF standard',
   },
   PATH_NOT_TRUSTED: {
-    cause: 'another user owns a link in the path of a mount point, and could redirect it',
-    remedy: 'make the mount point a real directory, or name the target of the link',
+    cause: 'another user could redirect or change a path that root must use',
+    remedy:
+      'make root the owner of the link or directory that the message names, or use another path',
   },
   AGENT_NOT_TRUSTED: {
     cause: 'the agent would run as root, but other users can write to it or to its directory',
@@ -1368,6 +1369,10 @@ export const PROBLEMS = {
     cause: 'the service is running, and only a stopped service can get other data',
     remedy:
       'stop it with `holdfast maintenance --group GROUP --up-to FILESYSTEM`, change the data, and try again',
+  },
+  SERVICE_SETUP_FAILED: {
+    cause: 'a step that sets up or checks the service has failed',
+    remedy: 'read the message, and check the settings of the service and the owners of its files',
   },
   SERVICE_VERSION_UNFIT: {
     cause: 'this node lacks the major version that the data of the service need',

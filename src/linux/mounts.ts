@@ -7,6 +7,8 @@ import { readFileSync } from 'node:fs';
 
 export type Mount = {
   readonly id: number;
+  /** The mount that this one was mounted on. */
+  readonly parentId: number;
   /** `major:minor` of the file system's device. */
   readonly device: string;
   /** The part of the file system that is mounted; `mnt:[…]` for a file that holds a mount namespace. */
@@ -37,6 +39,23 @@ export function mountOver<M extends Pick<Mount, 'directory'>>(path: string, tabl
   return above.sort((a, b) => a.directory.length - b.directory.length).at(-1) ?? null;
 }
 
+/**
+ * The mount at which a look-up of the path arrives. The table also lists mounts that a later mount further up hides,
+ * so this walks down from the root as the kernel does. `path` has no links.
+ */
+export function visibleMount(path: string, table: readonly Mount[]): Mount | null {
+  const onTheWay = table
+    .filter(({ directory }) => isWithin(path, directory))
+    .sort((a, b) => a.directory.length - b.directory.length);
+  const isOn = (upper: Mount, lower: Mount) => upper !== lower && upper.parentId === lower.id;
+  const descend = (lower: Mount): Mount => {
+    const next = onTheWay.find((upper) => isOn(upper, lower));
+    return next === undefined ? lower : descend(next);
+  };
+  const root = onTheWay.find((upper) => !onTheWay.some((lower) => isOn(upper, lower)));
+  return root === undefined ? null : descend(root);
+}
+
 export function isWithin(path: string, directory: string): boolean {
   return path === directory || path.startsWith(directory === '/' ? '/' : `${directory}/`);
 }
@@ -52,11 +71,13 @@ export function parseMountInfo(text: string): readonly Mount[] {
   return text.split('\n').flatMap((line) => {
     const [front, back] = line.split(' - ');
     if (front === undefined || back === undefined) return [];
-    const [id = '', , device = '', root = '', directory = '', options = ''] = front.split(' ');
+    const [id = '', parentId = '', device = '', root = '', directory = '', options = ''] =
+      front.split(' ');
     const [type = '', source = '', superOptions = ''] = back.split(' ');
     return [
       {
         id: Number(id),
+        parentId: Number(parentId),
         device,
         root: unescaped(root),
         directory: unescaped(directory),

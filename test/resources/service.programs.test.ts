@@ -16,7 +16,12 @@ const tools = { clock, logDirectory: tmpdir(), cgroups: false, log: () => {} };
 const service: Service = {
   programs: async () => ['no-such-server'],
   application: ({ ips }) => ({ command: ['server', ...ips] }),
-  setUp: async () => {},
+  user: null,
+  accounts: [],
+  create: async () => {},
+  vet: async () => {},
+  configure: async () => {},
+  places: async () => [],
   probe: async () => OK,
 };
 const definition = resource('any', { directory: '/srv/data', port: 1 }, { needs: ['address'] });
@@ -59,7 +64,7 @@ it('the preflight reports leftover processes before a missing program', async ()
 it('a set-up takes only a missing file for an empty one', async () => {
   const setup = new Setup(async () => null, new AbortController().signal);
   expect(await setup.read('head', '/no/such/file')).toBe('');
-  await expect(setup.read('head', '/')).rejects.toThrow(/RECOVERY_FAILED.*Is a directory/);
+  await expect(setup.read('head', '/')).rejects.toThrow(/SERVICE_SETUP_FAILED.*Is a directory/);
   expect(await setup.succeeds('test', '.', '-ef', '/proc/self/cwd')).toBe(true);
   expect(await setup.succeeds('test', '.', '-ef', '/proc/0/cwd')).toBe(false);
 });

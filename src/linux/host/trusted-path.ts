@@ -5,12 +5,13 @@
  * Reference: symlink(7); sysctl `fs.protected_symlinks`, which covers sticky directories only.
  */
 
-import { dirname, isAbsolute, join } from 'node:path';
+import { dirname, isAbsolute, join, resolve } from 'node:path';
 import { HoldfastError } from '../../lib/error.ts';
 import { constants, lstat, open, readlink } from '../files.ts';
 
 /** As the kernel has it. */
 const MOST_LINKS = 40;
+const STICKY = 0o1000;
 
 /**
  * What does not exist yet, or does not answer, has no links and stays as it is written.
@@ -60,6 +61,40 @@ export async function withPinned<T>(
   if (found !== directory) throw new HoldfastError('PATH_NOT_TRUSTED', { directory, found });
   // As a part of a path the link is followed in any case.
   return await work(`${link}/.`);
+}
+
+/**
+ * The first part of `path` that a user other than root can change, or null. `path` has no links. A sticky directory
+ * such as /tmp protects the entries that root has already made in it.
+ */
+export async function exposedPart(path: string): Promise<string | null> {
+  let at = '/';
+  let sticky: string | null = null;
+  for (const name of partsOf(path)) {
+    at = join(at, name);
+    const facts = await lstat(at).catch((error: NodeJS.ErrnoException) => {
+      if (error.code === 'ENOENT') return null;
+      throw error;
+    });
+    if (facts === null) break;
+    const writers = facts.gid === 0 ? constants.S_IWOTH : constants.S_IWOTH | constants.S_IWGRP;
+    const isWritable = (facts.mode & writers) !== 0;
+    if (facts.uid !== 0 || (isWritable && (facts.mode & STICKY) === 0)) return at;
+    sticky = isWritable ? at : null;
+  }
+  return sticky;
+}
+
+/** @throws HoldfastError PATH_NOT_TRUSTED unless only root can change where `path` leads, and what it holds */
+export async function requireProtected(path: string): Promise<void> {
+  const target = await trustedPath(path);
+  const exposed = await exposedPart(target);
+  if (exposed !== null) {
+    const detail = `run: chown root ${exposed} && chmod go-w ${exposed}`;
+    throw new HoldfastError('PATH_NOT_TRUSTED', { path, detail });
+  }
+  // The owner of the directory that holds a link can replace that link.
+  if (target !== resolve(path)) await requireProtected(dirname(path));
 }
 
 function partsOf(path: string): string[] {

@@ -5,12 +5,13 @@
  * Reference: setpriv(1), id(1), nsswitch.conf(5), capabilities(7) "ambient".
  */
 import { readFileSync } from 'node:fs';
-import { HoldfastError } from '../../lib/error.ts';
+import { HoldfastError, hasCode } from '../../lib/error.ts';
 import { readFile } from '../files.ts';
 import { type RunOptions, run } from './run.ts';
 
 /** Sources of users on the machine itself; any other asks a server, and may know more users later. */
 const LOCAL = ['files', 'systemd', 'db', 'altfiles', 'extrausers'];
+const GROUPS_TIMEOUT_MS = 3_000;
 const NO_RIGHTS = ['--ambient-caps=-all', '--inh-caps=-all'];
 
 /** For a program that runs as the daemon's own user. Empty where the daemon has no right to hand on. */
@@ -24,6 +25,31 @@ export async function asUser(user: string, bound: RunOptions): Promise<readonly 
   const identity = [`--reuid=${uid}`, `--regid=${gid}`];
   const rights = handsRightsOn() ? NO_RIGHTS : [];
   return ['setpriv', ...identity, '--init-groups', ...rights, '--'];
+}
+
+/**
+ * For the local account of a service, whose primary group has the same name. The look-up of supplementary groups asks
+ * every name service. If one of them hangs, the service gets only its groups of /etc/group, and can still start.
+ */
+export async function asServiceUser(user: string): Promise<readonly string[]> {
+  // setpriv looks a number up as a name first, which would ask the name service again.
+  const groups = (await groupsOf(user)).join();
+  return ['setpriv', `--reuid=${user}`, `--regid=${user}`, `--groups=${groups}`];
+}
+
+async function groupsOf(user: string): Promise<readonly string[]> {
+  try {
+    const { stdout } = await run(['id', '-Gnz', '--', user], { timeoutMs: GROUPS_TIMEOUT_MS });
+    if (stdout === '') throw new HoldfastError('USER_UNKNOWN', { user });
+    return stdout.split('\0').slice(0, -1);
+  } catch (error) {
+    if (!hasCode(error, 'COMMAND_TIMED_OUT')) throw error;
+  }
+  const local = (await readFile('/etc/group', 'utf8')).split('\n').flatMap((line) => {
+    const [name = '', , , members = ''] = line.split(':');
+    return members.split(',').includes(user) ? [name] : [];
+  });
+  return [user, ...local];
 }
 
 /**

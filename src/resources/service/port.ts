@@ -21,18 +21,66 @@ export type Site = {
   readonly port: number;
 };
 
+/** A file or directory that holds data of a service. */
+export type Place = {
+  /** Absolute. It may lead through links. */
+  readonly path: string;
+  /** The setting that names it, for a message. Default: the path. */
+  readonly origin?: string;
+  /**
+   * - `essential`: a start is refused if it is missing, or if it would not move with the group.
+   * - `written`: a start is refused if it would not move with the group.
+   * - `read`: no write can get lost there, so the monitor only warns if it would not move.
+   */
+  readonly use: 'essential' | 'written' | 'read';
+};
+
+/** A directory with content that has no record yet. */
+export type Brought = {
+  /** The names in the directory. */
+  readonly entries: readonly string[];
+  /** Whether the service may begin without data, if the directory holds only settings. */
+  readonly mayBeEmpty: boolean;
+};
+
+/**
+ * A start calls `create` or `vet`, and then `adopt`, if the data have no record. It always goes on with `configure`,
+ * `places` and `recover` (`data-directory.ts`). Each step may be repeated after a power loss, and throws HoldfastError.
+ */
 export type Service = {
+  /** Runs the server and its set-up, and owns its directory. Null: the server needs root. */
+  readonly user: string | null;
+  /** The names that the owner of its data has in the distributions. It needs the same ids on all nodes. */
+  readonly accounts: readonly string[];
+  /** The major versions on this node, newest first. Missing: every version reads the same data. */
+  installedVersions?(): Promise<readonly string[]>;
+  /** The major version that the data need. Default: the newest installed one. */
+  dataVersion?(site: Site, setup: Setup): Promise<string>;
+  /** A newer major version can take the data over, even after a crash. */
+  readonly readsOlderData?: boolean;
+  /** What the program itself uses to tell its instances apart. */
+  identifier?(site: Site, setup: Setup): Promise<string>;
   /** A node that lacks one of these programs is ineligible. */
   programs(): Promise<readonly string[]>;
   /** The parameters of its `application`. */
-  application(site: Site): Readonly<Record<string, Parameter>>;
-  /** Runs before each start. @throws HoldfastError */
-  setUp(site: Site, setup: Setup): Promise<void>;
+  application(site: Site): Readonly<Record<string, Parameter> & { command: readonly string[] }>;
+  /** Fills the empty directory `draft` with new data. */
+  create(draft: string, site: Site, setup: Setup): Promise<void>;
+  /** Refuses content that the server would ignore or harm, and says how to convert it. Changes nothing. */
+  vet(site: Site, setup: Setup, brought: Brought): Promise<void>;
+  /** Adds what new or vetted data still lack. */
+  adopt?(site: Site, setup: Setup): Promise<void>;
+  /** Prepares `site.run`. Changes nothing on the shared disk. */
+  configure(site: Site, setup: Setup): Promise<void>;
+  /** Asks where the data are. The monitor also calls it while the server runs. */
+  places(site: Site, setup: Setup): Promise<readonly Place[]>;
+  /** Clears away what a crash has left. It runs only after all checks have passed. */
+  recover?(site: Site, setup: Setup): Promise<void>;
   /** Replaces the parameter `readiness`. */
   probe(site: Site, call: Call, bound: ProbeOptions): Promise<Outcome>;
 };
 
-/** A command that runs as `user`. */
+/** A probe's command that runs as `user`. It has no supplementary groups, because their look-up can hang. */
 export function as(user: string, ...argv: readonly string[]): readonly string[] {
-  return ['setpriv', `--reuid=${user}`, `--regid=${user}`, '--init-groups', ...argv];
+  return ['setpriv', `--reuid=${user}`, `--regid=${user}`, '--clear-groups', ...argv];
 }

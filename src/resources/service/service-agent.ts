@@ -1,17 +1,27 @@
 /** Runs a service as an application, with the service's own set-up and probe. */
 import { withNeeds } from '../../cluster/up-to.ts';
-import { abortable } from '../../linux/deadline.ts';
-import { trustedPath } from '../../linux/host/trusted-path.ts';
+import { assertDefined } from '../../lib/assert.ts';
+import type { Clock } from '../../lib/clock.ts';
+import { abortable, withDeadline } from '../../linux/deadline.ts';
 import { isWithin } from '../../linux/mounts.ts';
 import { isInstalled } from '../../linux/process/run.ts';
-import type { Outcome } from '../agent.ts';
+import { asServiceUser } from '../../linux/process/user.ts';
+import { OK, type Outcome } from '../agent.ts';
 import { type Action, BaseAgent, type Changed } from '../base-agent.ts';
-import { noProgram } from '../outcome.ts';
+import { FROZEN, noProgram, outcomeOf } from '../outcome.ts';
 import { misconfigured, reused } from '../parameters.ts';
 import { mountsOf } from '../prerequisites/survey.ts';
 import type { ProcessHomeOptions } from '../programs/process-home.ts';
 import { ApplicationAgent, type OwnLogic } from '../types/application/agent.ts';
 import { parseCidr } from '../values.ts';
+import { DEGRADED } from '../verdict.ts';
+import { auditData, type DataOptions, prepareData } from './data-directory.ts';
+import {
+  type Installation,
+  judgeFit,
+  RecentInstallation,
+  readInstallation,
+} from './installation.ts';
 import { serviceSchema } from './manifest.ts';
 import type { Service, Site } from './port.ts';
 import { Setup } from './setup.ts';
@@ -19,15 +29,24 @@ import { Setup } from './setup.ts';
 type ServiceAction = Action<typeof serviceSchema>;
 type Resource = Omit<ServiceAction, 'signal'>;
 
+/** The probe and the check of the data must both end within this share of the monitor's timeout. */
+const MONITOR_SHARE = 0.8;
+
 export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
   protected readonly schema = serviceSchema;
   readonly #service: Service;
   readonly #applications: ApplicationAgent;
+  readonly #clock: Clock;
+  readonly #installation: RecentInstallation;
+  /** The arguments that switch to the service's user, as last looked up. */
+  #userPrefix: readonly string[] | null = null;
 
   constructor(options: ProcessHomeOptions, service: Service) {
     super();
     this.#service = service;
     this.#applications = new ApplicationAgent(options);
+    this.#clock = options.clock;
+    this.#installation = new RecentInstallation(service, options.clock);
   }
 
   protected override onPrepare = this.#passOn('prepare');
@@ -35,7 +54,6 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
   protected override onKill = this.#passOn('kill');
   protected override onSuspend = this.#passOn('suspend');
   protected override onResume = this.#passOn('resume');
-  protected onMonitor = this.#passOn('monitor');
 
   protected async onPreflight(action: ServiceAction): Promise<Outcome> {
     const outcome = await this.#applications.preflight(...this.#asApplication(action));
@@ -43,15 +61,77 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
     for (const program of await this.#service.programs()) {
       if (!(await isInstalled(program))) return noProgram(program);
     }
-    return outcome;
+    const installed = await this.#installation.get();
+    return installed === null ? OK : this.#judgeFit(action, installed);
   }
 
   protected async onStart(action: ServiceAction): Promise<Outcome> {
     if (siteOf(action).ips.length === 0) throw misconfigured(action, 'needs', 'no floating-ip');
-    // A file may name a volume that another file defines. On a local disk, the first start would make empty data.
-    if (!mountsOf(action).some((one) => isWithin(action.parameters.directory, one)))
+    // A file may name a volume that another file defines.
+    if (!mountsOf(action).some((point) => isWithin(action.parameters.directory, point)))
       throw misconfigured(action, 'directory', 'it would not move with the group');
-    return await this.#applications.start(...this.#asApplication(action));
+    const [installed, prefix] = await abortable(
+      Promise.all([readInstallation(this.#service), this.#lookUpUser()]),
+      action.signal,
+    );
+    const fit = this.#judgeFit(action, installed);
+    if (fit.status !== 0) return fit;
+    const setUp: OwnLogic['setUp'] = (command, signal) =>
+      prepareData(
+        this.#dataOptions({ ...action, signal }, new Setup(command, signal, prefix), installed),
+      );
+    const [definition, context] = this.#asApplication(action);
+    const starting = { ...context, setUp };
+    return await this.#applications.start(definition, starting);
+  }
+
+  /** Trouble with the data of a running server is only a warning, because a restart would be refused. */
+  protected async onMonitor(action: ServiceAction): Promise<Outcome> {
+    const untilMs = this.#clock.now() + action.monitorTimeoutMs * MONITOR_SHARE;
+    const health = await this.#applications.monitor(...this.#asApplication(action));
+    const isAnswering = health.status === 0 ? health !== FROZEN : DEGRADED.has(health.status);
+    if (!isAnswering) return health;
+    const audit = await withDeadline({
+      clock: this.#clock,
+      timeoutMs: untilMs - this.#clock.now(),
+      outer: action.signal,
+      work: (signal) => outcomeOf(() => this.#audit({ ...action, signal })),
+      // The monitors of the storage report a slow disk.
+      late: () => OK,
+    });
+    return audit.status === 0 ? health : { ...audit, status: 190 };
+  }
+
+  async #audit(action: ServiceAction): Promise<Outcome> {
+    const installed = await this.#installation.get();
+    if (installed === null) return OK;
+    const setup = new Setup(null, action.signal, this.#userPrefix ?? (await this.#lookUpUser()));
+    await auditData(this.#dataOptions(action, setup, installed));
+    return this.#judgeFit(action, installed);
+  }
+
+  async #lookUpUser(): Promise<readonly string[]> {
+    const { user } = this.#service;
+    this.#userPrefix = user === null ? [] : await asServiceUser(user);
+    return this.#userPrefix;
+  }
+
+  #judgeFit(action: ServiceAction, installed: Installation): Outcome {
+    const expected = recordsOf(action).expected(action.name);
+    return expected.kind === 'recorded' ? judgeFit(this.#service, installed, expected.record) : OK;
+  }
+
+  #dataOptions(action: ServiceAction, setup: Setup, installed: Installation): DataOptions {
+    const records = recordsOf(action);
+    return {
+      service: this.#service,
+      site: siteOf(action),
+      setup,
+      mountPoints: mountsOf(action),
+      installed,
+      expected: records.expected(action.name),
+      commit: (record) => records.commit(action.name, record, action.signal),
+    };
   }
 
   protected override onNote(action: Resource): unknown {
@@ -70,27 +150,28 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
     return this.#applications.teardown(...this.#asApplication(action));
   }
 
-  #passOn(verb: 'prepare' | 'stop' | 'kill' | 'suspend' | 'resume' | 'monitor') {
+  #passOn(verb: 'prepare' | 'stop' | 'kill' | 'suspend' | 'resume') {
     return (action: ServiceAction) => this.#applications[verb](...this.#asApplication(action));
   }
 
   #asApplication<Context extends Resource>(action: Context) {
     const site = siteOf(action);
-    const { application, setUp, probe } = this.#service;
+    const { application, probe } = this.#service;
     const logic: OwnLogic = {
-      setUp: async (command, signal) => {
-        await abortable(trustedPath(site.directory), signal);
-        await setUp(site, new Setup(command, signal));
-      },
       probe: (call, bound) => probe(site, call, bound),
     };
-    const parameters = reused(action.parameters, { directory: '/', ...application(site) });
+    const own = application(site);
+    const command = [...(this.#userPrefix ?? []), ...own.command];
+    const parameters = reused(action.parameters, { directory: '/', ...own, command });
     return [
       { ...action, parameters },
       { ...action, ...logic },
     ] as const;
   }
 }
+
+const recordsOf = ({ dataRecords }: Resource) =>
+  assertDefined(dataRecords, 'the records of the data');
 
 function siteOf({ group, name, needs, resources, parameters }: Resource): Site {
   const addresses = withNeeds(resources, needs)

@@ -1,91 +1,171 @@
 /**
- * The steps with which a service sets itself up. Each change on the shared disk is a command in the application's
- * control group. So it freezes and ends with the lease, and its output is in the application's log.
+ * Runs the steps that set a service up, as one user. A user who can change a directory can also plant a link in it,
+ * so each step in a service's directory runs with that user's rights, and not with root's.
  *
- * A step that fails throws RECOVERY_FAILED.
+ * During a start, each change is a command in the application's control group. So it freezes and ends with the lease,
+ * and its output is in the application's log. A step that fails throws SERVICE_SETUP_FAILED.
  */
 import { randomBytes } from 'node:crypto';
+import type { Stats } from 'node:fs';
+import { basename, dirname } from 'node:path';
 import { HoldfastError, messageOf } from '../../lib/error.ts';
 import { abortable } from '../../linux/deadline.ts';
-import { readdir, rm, writeFile } from '../../linux/files.ts';
-import { run } from '../../linux/process/run.ts';
+import { lstat, rm, writeFile } from '../../linux/files.ts';
+import { trustedPath, withPinned } from '../../linux/host/trusted-path.ts';
+import { type Completion, run } from '../../linux/process/run.ts';
 import { LONGEST_START_MS } from '../programs/start-progress.ts';
 import type { Command } from '../types/application/agent.ts';
 
 export const randomPassword = (): string => randomBytes(16).toString('hex');
 
-export class Setup {
-  readonly #command: Command;
-  readonly #signal: AbortSignal;
+/** The suffix of a file or directory that is not complete yet. */
+export const DRAFT = '.holdfast-draft';
 
-  constructor(command: Command, signal: AbortSignal) {
+/** Writes standard input to the new file $0 with mode $1. After a power loss, the file is whole or missing. */
+const ADD_FILE = `set -eC; draft=$0${DRAFT}; umask 077
+rm -f "$draft"; cat > "$draft"; chmod "$1" "$draft"; sync "$draft"
+mv -nT "$draft" "$0"; sync "$(dirname "$0")"`;
+
+export class Setup {
+  readonly #command: Command | null;
+  readonly #signal: AbortSignal;
+  readonly #prefix: readonly string[];
+
+  /**
+   * @param command runs a change among the application's processes; null outside a start
+   * @param prefix the arguments that switch to the user; empty for root
+   */
+  constructor(command: Command | null, signal: AbortSignal, prefix: readonly string[] = []) {
     this.#command = command;
     this.#signal = signal;
+    this.#prefix = prefix;
   }
 
+  as(prefix: readonly string[]): Setup {
+    return new Setup(this.#command, this.#signal, prefix);
+  }
+
+  /** Only for paths that no other user controls. */
+  get asRoot(): Setup {
+    return this.as([]);
+  }
+
+  /** Runs a command that changes something. */
   async run(...argv: readonly string[]): Promise<void> {
-    const refusal = await this.#command(argv);
-    if (refusal !== null) throw failure(refusal);
+    if (this.#command === null) {
+      await this.output(...argv);
+      return;
+    }
+    const refusal = await this.#command([...this.#prefix, ...argv]);
+    if (refusal !== null) throw setupFailure(refusal);
   }
 
-  /** What a command prints. Empty if the file that it reads is missing. */
-  async read(...argv: readonly string[]): Promise<string> {
-    const { status, stdout, stderr } = await this.#ask(argv);
-    if (status === 0) return stdout.trim();
-    if (stderr.includes('No such file or directory')) return '';
-    throw failure(`${argv[0]} ended with status ${status}: ${stderr.trim()}`);
-  }
-
-  /** For a command that answers a question with its exit status. */
-  async succeeds(...argv: readonly string[]): Promise<boolean> {
-    return (await this.#ask(argv)).status === 0;
-  }
-
-  /** Replaces a file. `options` are those of install(1), which follows no link at `path`. */
-  write(path: string, text: string, ...options: readonly string[]): Promise<void> {
-    return this.withFile(text, (file) => this.run('install', '-Tm644', ...options, file, path));
-  }
-
-  /** Hands a text to a command. In an argument, every user could read it. */
-  async withFile(text: string, use: (file: string) => Promise<void>): Promise<void> {
+  /** Like `run`, with a text on standard input. In an argument, every user could read that text. */
+  async feed(text: string, ...argv: readonly string[]): Promise<void> {
     const file = `/run/holdfast.${randomPassword()}`;
     try {
-      await this.#unlessMissing(writeFile(file, text, { mode: 0o600, flag: 'wx' }));
-      await use(file);
+      await this.wait(writeFile(file, text, { mode: 0o600, flag: 'wx' }));
+      await this.asRoot.run('sh', '-c', 'exec "$@" < "$0"', file, ...this.#prefix, ...argv);
     } finally {
       await rm(file, { force: true });
     }
   }
 
-  /** If `directory` is missing or empty, fills a draft and renames it. So a power loss leaves no half of it. */
-  async firstStart(directory: string, fill: (draft: string) => Promise<void>): Promise<void> {
-    if ((await this.#unlessMissing(readdir(directory)))?.length) return;
-    const draft = `${directory}.holdfast-draft`;
-    await this.run('rm', '-rf', draft);
-    await this.run('install', '-d', draft);
-    await fill(draft);
-    await this.run('sync', '-f', draft);
-    await this.run('mv', '-T', draft, directory);
-    await this.run('sync', '-f', directory);
+  /** Runs a command that changes nothing. Any exit status is an answer. */
+  ask(...argv: readonly string[]): Promise<Completion> {
+    const options = { signal: this.#signal, timeoutMs: LONGEST_START_MS, directory: '/' };
+    return run([...this.#prefix, ...argv], options);
   }
 
-  /** A user may have another number on each node. chown changes the top last, so an interrupted run is repeated. */
-  async giveTo(owner: string, tree: string): Promise<void> {
-    if ((await this.read('stat', '-c%U:%G', tree)) !== owner)
-      await this.run('chown', '-hR', owner, tree);
+  /** What a command prints, trimmed. The command must succeed. */
+  async output(...argv: readonly string[]): Promise<string> {
+    return outputOf(argv, await this.ask(...argv));
   }
 
-  #ask(argv: readonly string[]) {
-    return run(argv, { signal: this.#signal, timeoutMs: LONGEST_START_MS });
+  /** Like `output`, but empty if the file that the command reads is missing. */
+  async read(...argv: readonly string[]): Promise<string> {
+    const completion = await this.ask(...argv);
+    return isAboutMissingFile(completion) ? '' : outputOf(argv, completion);
   }
 
-  #unlessMissing<T>(call: Promise<T>): Promise<T | null> {
-    const answer = call.catch((error: NodeJS.ErrnoException) => {
-      if (error.code === 'ENOENT') return null;
-      throw failure(messageOf(error));
+  /** The items that a command prints, each ended by a zero byte. */
+  async list(...argv: readonly string[]): Promise<readonly string[]> {
+    return (await this.output(...argv)).split('\0').slice(0, -1);
+  }
+
+  /** For a command that answers a question with its exit status. */
+  async succeeds(...argv: readonly string[]): Promise<boolean> {
+    return (await this.ask(...argv)).status === 0;
+  }
+
+  /** Unlike test(1), this does not take an I/O error for a missing file. A dangling link exists. */
+  async exists(path: string): Promise<boolean> {
+    return (await this.read('stat', '-c%i', path)) !== '';
+  }
+
+  /** Creates a file durably, unless it exists. */
+  async addFile(path: string, text: string, mode = '644'): Promise<void> {
+    if (!(await this.exists(path))) await this.feed(text, 'sh', '-c', ADD_FILE, path, mode);
+  }
+
+  /** Creates a directory, unless it exists. `options` are those of install(1). */
+  async addDirectory(path: string, ...options: readonly string[]): Promise<void> {
+    if (await this.exists(path)) return;
+    await this.run('install', '-d', ...options, `${path}${DRAFT}`);
+    await this.run('mv', '-T', `${path}${DRAFT}`, path);
+  }
+
+  /** Replaces a file that each start generates in the runtime directory. Only root can do this. */
+  generate(path: string, text: string): Promise<void> {
+    return this.feed(text, 'install', '-DTm644', '/dev/stdin', path);
+  }
+
+  /**
+   * Makes `USER:GROUP` the owner of a tree, unless it owns the top already. chown changes the top last, so an
+   * interrupted run is repeated. A link of root keeps its owner, and its target is changed.
+   *
+   * @throws HoldfastError PATH_NOT_TRUSTED if another user owns a link in the path
+   */
+  async giveTo(owner: string, path: string): Promise<void> {
+    if ((await this.output('stat', '-Lc%U:%G', path)) === owner) return;
+    const tree = await this.wait(trustedPath(path));
+    const change = (parent: string) =>
+      this.run('chown', '-hR', owner, `${parent}/${basename(tree)}`);
+    // Another user has no access to the pinned path, and no rights that a link could abuse.
+    await (this.#prefix.length > 0 ? change(dirname(tree)) : withPinned(dirname(tree), change));
+  }
+
+  /** The owner, mode and times of a file or link, as the daemon sees them. Null if it is missing. */
+  metadata(path: string): Promise<Stats | null> {
+    return this.wait(
+      lstat(path).catch((error: NodeJS.ErrnoException) => {
+        if (error.code === 'ENOENT') return null;
+        throw error;
+      }),
+    );
+  }
+
+  /** Waits for a call of the daemon itself, which may hang on a dead disk. */
+  wait<T>(call: Promise<T>): Promise<T> {
+    const answer = call.catch((error: unknown) => {
+      throw error instanceof HoldfastError ? error : setupFailure(messageOf(error));
     });
     return abortable(answer, this.#signal);
   }
 }
 
-const failure = (detail: string) => new HoldfastError('RECOVERY_FAILED', { detail });
+export function isAboutMissingFile({ status, stderr }: Completion): boolean {
+  return status !== 0 && stderr.includes('No such file or directory');
+}
+
+function outputOf(argv: readonly string[], { status, stdout, stderr }: Completion): string {
+  if (status === 0) return stdout.trim();
+  throw setupFailure(`${argv[0]} ended with status ${status}: ${stderr.trim()}`);
+}
+
+export const setupFailure = (detail: string) =>
+  new HoldfastError('SERVICE_SETUP_FAILED', { detail });
+
+/** Refuses data that a user has brought. `detail` says how to convert them. */
+export const unsuitable = (detail: string) =>
+  new HoldfastError('SERVICE_DATA_UNSUITABLE', { detail });

@@ -5,8 +5,10 @@
  * the start, and if it names a member of the application's control group.
  */
 
+import { basename, dirname, join } from 'node:path';
 import type { Millis } from '../../../lib/ids.ts';
-import { readFile, stat } from '../../../linux/files.ts';
+import { constants, open, realpath, stat } from '../../../linux/files.ts';
+import { trustedPath } from '../../../linux/host/trusted-path.ts';
 import { isMember } from '../../../linux/process/cgroup.ts';
 import { markOf, type ProcessMark } from '../../../linux/process/process.ts';
 import type { ApplicationRun } from '../../programs/application-run.ts';
@@ -47,8 +49,18 @@ async function namedProcess(
 ): Promise<ProcessMark | null> {
   const changed = await changeOf(path);
   if (changed === null || changed === changedBefore) return null;
-  const pid = Number.parseInt(await readFile(path, 'utf8').catch(() => ''), 10);
+  const pid = Number.parseInt(await firstBytes(path).catch(() => ''), 10);
   return isMember(cgroup, pid) ? markOf(pid) : null;
+}
+
+/** The program's user can replace the file by a link or a pipe at any moment. */
+async function firstBytes(path: string): Promise<string> {
+  const flags = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK;
+  // Deployments often reach the directory through a link of their own user, so only the last part must be trusted.
+  const file = await trustedPath(join(await realpath(dirname(path)), basename(path)));
+  await using handle = await open(file, flags);
+  const { buffer, bytesRead } = await handle.read(Buffer.alloc(MOST_BYTES), 0, MOST_BYTES, 0);
+  return buffer.toString('utf8', 0, bytesRead);
 }
 
 /** The time of the last change; null if there is no small regular file. */

@@ -1,5 +1,9 @@
 /** MariaDB. It reads no settings from /etc, so they cannot differ between the nodes. */
-import { as, type Service } from '../../service/port.ts';
+import { HoldfastError } from '../../../lib/error.ts';
+import { compareVersions, versionOf } from '../../service/installation.ts';
+import type { Service } from '../../service/port.ts';
+import { unsuitable } from '../../service/setup.ts';
+import { places } from './places.ts';
 import { probe } from './probe.ts';
 
 const SETTINGS = `[mariadbd]
@@ -9,15 +13,21 @@ skip-name-resolve
 loose-innodb-buffer-pool-size-max=64G
 `;
 const DURABLE = ['--innodb-flush-log-at-trx-commit=1', '--sync-binlog=1'];
+/** These files name the version that has created or last upgraded the data. */
+const UPGRADE_INFO = ['mariadb_upgrade_info', 'mysql_upgrade_info'];
 
 export const service: Service = {
+  user: 'mysql',
+  accounts: ['mysql'],
   programs: async () => ['mariadbd', 'mariadb'],
+  installedVersions: async () => [await installedVersion()],
 
   application: ({ directory, run, ips, port }) => ({
     command: [
-      ...on(directory, 'mariadbd'),
+      'mariadbd',
+      ...optionsFor(directory),
       ...DURABLE,
-      // Otherwise the names of its files depend on the node.
+      // Otherwise the names of its files depend on the node. This also keeps the binary log in the directory.
       '--log-basename=mariadb',
       '--skip-log-error',
       `--socket=${run}/socket`,
@@ -28,25 +38,52 @@ export const service: Service = {
     progress: 'mariadb',
   }),
 
-  async setUp({ directory, run }, setup) {
-    await setup.run('install', '-d', '-o', 'mysql', run);
-    await setup.firstStart(directory, async (draft) => {
-      await setup.write(`${draft}/my.cnf`, SETTINGS);
-      await setup.run('chmod', '700', draft);
-      await setup.giveTo('mysql:mysql', draft);
-      await setup.run(
-        ...on(draft, 'mariadb-install-db'),
-        '--skip-test-db',
-        '--skip-name-resolve',
-        '--auth-root-socket-user=mysql',
-      );
-    });
-    await setup.giveTo('mysql:mysql', directory);
+  async create(draft, _site, setup) {
+    await setup.addFile(`${draft}/my.cnf`, SETTINGS);
+    await setup.run(
+      'mariadb-install-db',
+      ...optionsFor(draft),
+      '--skip-test-db',
+      '--skip-name-resolve',
+      '--auth-root-socket-user=mysql',
+    );
   },
 
+  async vet({ directory }, setup, { entries }) {
+    if (entries.includes('mysql.ibd')) {
+      throw unsuitable(
+        `${directory} holds data of MySQL 8 or later; export them with mysqldump, and import them into a new database`,
+      );
+    }
+    if (!entries.includes('mysql')) {
+      throw unsuitable(
+        `${directory} has files, but no database "mysql"; name the directory that has it, or an empty one`,
+      );
+    }
+    if (!entries.includes('my.cnf')) {
+      throw unsuitable(
+        `${directory} has no my.cnf; write the line [mariadbd] into it, and then the old server's settings`,
+      );
+    }
+    const info = UPGRADE_INFO.find((name) => entries.includes(name));
+    const written = info ? await setup.output('head', '-c20', `${directory}/${info}`) : '';
+    const [needed = '0'] = /^\d+\.\d+/.exec(written) ?? [];
+    const installed = await installedVersion();
+    if (compareVersions(needed, installed) > 0) {
+      throw new HoldfastError('SERVICE_VERSION_UNFIT', {
+        detail: `the data need version ${needed}, but this node has ${installed}`,
+      });
+    }
+  },
+
+  configure: ({ run }, setup) => setup.asRoot.run('install', '-d', '-o', 'mysql', run),
+  places,
   probe,
 };
 
-/** The user mysql can change the settings, so root must not obey them. */
-const on = (directory: string, program: string) =>
-  as('mysql', program, `--defaults-file=${directory}/my.cnf`, `--datadir=${directory}`);
+const installedVersion = () => versionOf(['mariadbd', '--no-defaults'], /Ver (\d+\.\d+)/);
+
+const optionsFor = (directory: string) => [
+  `--defaults-file=${directory}/my.cnf`,
+  `--datadir=${directory}`,
+];

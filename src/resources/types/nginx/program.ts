@@ -1,8 +1,15 @@
 /** nginx. Each start writes the main configuration, which includes the operator's own. */
+
+import { trustedPath, withPinned } from '../../../linux/host/trusted-path.ts';
+import { essentials, requireSettings } from '../../service/places.ts';
 import type { Service, Site } from '../../service/port.ts';
+import { type Setup, unsuitable } from '../../service/setup.ts';
+import { placesIn } from './places.ts';
 import { probe } from './probe.ts';
 
 export const service: Service = {
+  user: null,
+  accounts: ['www-data', 'nginx'],
   programs: async () => ['nginx'],
 
   application: ({ run }) => ({
@@ -12,22 +19,46 @@ export const service: Service = {
     'stop-signal': 'SIGQUIT',
   }),
 
-  async setUp(site, setup) {
-    const { directory, run } = site;
-    const user = (await setup.succeeds('id', '-u', 'www-data')) ? 'www-data' : 'nginx';
-    await setup.firstStart(directory, async (draft) => {
-      await setup.run('install', '-d', `${draft}/www/uploads`);
-      await setup.write(`${draft}/alive`, 'alive\n');
-      await setup.write(`${draft}/server.conf`, '');
-      await setup.write(`${draft}/passwords`, '', '-m640');
-    });
+  create: (draft, _site, setup) => setup.run('install', '-d', `${draft}/www`),
+
+  async vet({ directory }, _setup, { entries }) {
+    if (entries.includes('www')) return;
+    throw unsuitable(`${directory} has files, but no www; move the pages into ${directory}/www`);
+  },
+
+  async adopt({ directory }, setup) {
+    await setup.addFile(`${directory}/alive`, 'alive\n');
+    await setup.addFile(`${directory}/server.conf`, '');
+    await setup.addFile(`${directory}/passwords`, '', '640');
+    // The pages may belong to any user. Unlike install, mkdir changes nothing behind a link.
+    const pages = await setup.wait(trustedPath(`${directory}/www`));
+    await setup.wait(
+      withPinned(pages, (pinned) => setup.run('mkdir', '-pm755', `${pinned}/uploads`)),
+    );
+  },
+
+  async configure(site, setup) {
+    await setup.generate(`${site.run}/nginx.conf`, configuration(site, await workerUser(setup)));
+  },
+
+  async places({ directory, run }, setup) {
+    await requireSettings(`${directory}/server.conf`, setup);
+    const dump = await setup.output('nginx', '-T', '-c', `${run}/nginx.conf`);
+    return [...essentials(directory, 'www', 'www/uploads', 'passwords'), ...placesIn(dump)];
+  },
+
+  async recover({ directory }, setup) {
+    const user = await workerUser(setup);
     await setup.giveTo(`root:${user}`, `${directory}/passwords`);
     await setup.giveTo(`${user}:${user}`, `${directory}/www/uploads`);
-    await setup.write(`${run}/nginx.conf`, configuration(site, user), '-D');
   },
 
   probe,
 };
+
+async function workerUser(setup: Setup): Promise<string> {
+  return (await setup.succeeds('id', '-u', 'www-data')) ? 'www-data' : 'nginx';
+}
 
 const configuration = ({ directory, run, endpoints }: Site, user: string) => `user ${user};
 worker_processes auto;

@@ -1,31 +1,70 @@
 /** OpenSMTPD. The path of its queue is compiled in, so the disk is mounted there. */
+
+import { essentials, requireSettings } from '../../service/places.ts';
 import type { Service } from '../../service/port.ts';
+import { type Setup, setupFailure, unsuitable } from '../../service/setup.ts';
+import { placesIn } from './places.ts';
 import { probe } from './probe.ts';
 
 const SPOOL = '/var/spool/smtpd';
+/** Ends a file that includes itself. */
+const DEEPEST_INCLUDE = 8;
 const RULES = `table domains { localhost }
 action "keep" maildir "${SPOOL}/mail/%{user.username}"
 match from any for domain <domains> action "keep"
 `;
 
 export const service: Service = {
+  user: null,
+  accounts: ['opensmtpq'],
   programs: async () => ['smtpd', 'curl'],
 
   application: ({ run }) => ({
     command: ['smtpd', '-d', '-f', `${run}/smtpd.conf`],
   }),
 
-  async setUp({ directory, run, ips, port }, setup) {
-    await setup.firstStart(directory, (draft) => setup.write(`${draft}/rules.conf`, RULES));
+  create: (draft, _site, setup) => setup.addFile(`${draft}/rules.conf`, RULES),
+
+  async vet({ directory }, _setup, { entries }) {
+    if (entries.includes('rules.conf')) return;
+    throw unsuitable(
+      `${directory} has files, but no rules.conf; copy smtpd.conf to that name, without its "listen" lines`,
+    );
+  },
+
+  async adopt(_site, setup) {
+    await setup.addDirectory(`${SPOOL}/mail`, '-m1777');
+    await setup.addDirectory(`${SPOOL}/queue`, '-m700');
+  },
+
+  async configure({ directory, run, ips, port }, setup) {
+    const listen = ips.map((ip) => `listen on ${ip} port ${port}\n`).join('');
+    await setup.generate(`${run}/smtpd.conf`, `${listen}include "${directory}/rules.conf"\n`);
+  },
+
+  async places({ directory }, setup) {
+    const rules = await readRules(`${directory}/rules.conf`, setup, 0);
+    return [...essentials(SPOOL, 'queue', 'mail'), ...placesIn(rules)];
+  },
+
+  /** OpenSMTPD insists on these owners and modes. */
+  async recover(_site, setup) {
     await setup.run('chmod', '711', SPOOL);
-    await setup.run('install', '-dm1777', `${SPOOL}/mail`);
     await setup.run('install', '-dm770', '-g', 'opensmtpq', `${SPOOL}/offline`);
     await setup.run('install', '-dm700', '-o', 'opensmtpq', `${SPOOL}/purge`, `${SPOOL}/temporary`);
-    await setup.run('mkdir', '-pm700', `${SPOOL}/queue`);
     await setup.giveTo('opensmtpq:root', `${SPOOL}/queue`);
-    const listen = ips.map((ip) => `listen on ${ip} port ${port}\n`).join('');
-    await setup.write(`${run}/smtpd.conf`, `${listen}include "${directory}/rules.conf"\n`, '-D');
   },
 
   probe,
 };
+
+/** The text of a file and of all files that it includes. OpenSMTPD cannot print its configuration. */
+async function readRules(path: string, setup: Setup, depth: number): Promise<string> {
+  if (depth > DEEPEST_INCLUDE) throw setupFailure(`the includes of ${path} do not end`);
+  await requireSettings(path, setup);
+  const text = await setup.output('cat', path);
+  const included = text
+    .matchAll(/^[ \t]*include[ \t]+"(.+?)"/gm)
+    .map(([, file = '']) => readRules(file, setup, depth + 1));
+  return [text, ...(await Promise.all(included))].join('\n');
+}

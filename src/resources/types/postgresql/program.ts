@@ -1,76 +1,88 @@
 /** PostgreSQL, from the programs of the distribution. The distribution's own instance is not used. */
 import { HoldfastError } from '../../../lib/error.ts';
-import { readdir } from '../../../linux/files.ts';
-import { isInstalled } from '../../../linux/process/run.ts';
-import { as, type Service, type Site } from '../../service/port.ts';
-import type { Setup } from '../../service/setup.ts';
+import type { Service, Site } from '../../service/port.ts';
+import { type Setup, unsuitable } from '../../service/setup.ts';
+import { places } from './places.ts';
 import { probe } from './probe.ts';
+import { installations, programsOf } from './versions.ts';
 
 const DURABLE = ['--fsync=on', '--full-page-writes=on', '--synchronous-commit=on'];
 const NEW_DATABASE = ['--no-sync', '--locale=C.UTF-8', '--data-checksums'];
 const LOGINS = ['--auth-local=peer', '--auth-host=scram-sha-256'];
 
 export const service: Service = {
-  programs: async () => ((await programsOf('')) === null ? ['postgres'] : []),
+  user: 'postgres',
+  accounts: ['postgres'],
+  programs: async () => ((await installations()).size === 0 ? ['postgres'] : []),
+  installedVersions: async () => [...(await installations()).keys()],
+  dataVersion,
 
-  application: (site) => ({
+  application: ({ directory, run, ips, port }) => ({
     command: [
-      ...program(site, 'postgres'),
+      `${run}+bin/postgres`,
       '-D',
-      site.directory,
+      directory,
       '-k',
-      site.run,
+      run,
       '-h',
-      site.ips.join(),
-      `-p${site.port}`,
+      ips.join(),
+      `-p${port}`,
       ...DURABLE,
     ],
-    'pid-file': `${site.directory}/postmaster.pid`,
+    'pid-file': `${directory}/postmaster.pid`,
     // SIGTERM would wait until the clients end their sessions.
     'stop-signal': 'SIGINT',
     progress: 'postgresql',
   }),
 
-  async setUp(site, setup) {
-    const { directory, run } = site;
-    const [version = ''] =
-      /^[\d.]+$/.exec(await setup.read('head', '-c8', `${directory}/PG_VERSION`)) ?? [];
-    const programs = await programsOf(version);
-    if (programs === null) {
-      throw new HoldfastError('COMMAND_NOT_FOUND', { program: `postgres ${version}`.trim() });
-    }
-    await setup.run('install', '-d', '-o', 'postgres', run);
-    await setup.run('ln', '-sfT', programs, `${run}+bin`);
-    await setup.firstStart(directory, async (draft) => {
-      await setup.giveTo('postgres:postgres', draft);
-      await setup.run(...program(site, 'initdb'), ...NEW_DATABASE, ...LOGINS, draft);
-      const append = '$a host all all samenet scram-sha-256';
-      await setup.run(...as('postgres', 'sed', '-i', append, `${draft}/pg_hba.conf`));
-    });
-    await setup.giveTo('postgres:postgres', directory);
-    await removeStaleLocks(site, setup);
+  /** The system identifier that initdb has chosen is the first field of the control file. */
+  async identifier({ directory }, setup) {
+    const control = `${directory}/global/pg_control`;
+    const identifier = await setup.read('od', '-An', '-tu8', '-N8', control);
+    if (identifier !== '') return identifier;
+    throw new HoldfastError('SERVICE_DATA_MISSING', { detail: `${control} is missing or empty` });
   },
 
+  async create(draft, _site, setup) {
+    await setup.run(`${await programsOf('newest')}/initdb`, ...NEW_DATABASE, ...LOGINS, draft);
+    await setup.run('sed', '-i', '$a host all all samenet scram-sha-256', `${draft}/pg_hba.conf`);
+  },
+
+  async vet(site, setup, { entries }) {
+    const { directory } = site;
+    if (!entries.includes('PG_VERSION')) {
+      throw unsuitable(
+        `${directory} has files, but no PG_VERSION; name the directory that has this file, or an empty one`,
+      );
+    }
+    if (!entries.includes('postgresql.conf')) {
+      throw unsuitable(
+        `${directory} has no postgresql.conf; copy the settings there, on Debian from /etc/postgresql`,
+      );
+    }
+    await programsOf(await dataVersion(site, setup));
+  },
+
+  // PostgreSQL refuses the mode that mkdir gives to a directory.
+  adopt: ({ directory }, setup) => setup.run('chmod', 'g-w,o=', directory),
+
+  async configure(site, setup) {
+    const programs = await programsOf(await dataVersion(site, setup));
+    await setup.asRoot.run('install', '-d', '-o', 'postgres', site.run);
+    // The link outlives a restart of the daemon. No name of a resource has a plus.
+    await setup.asRoot.run('ln', '-sfT', programs, `${site.run}+bin`);
+  },
+
+  places,
+  recover: removeStaleLocks,
   probe,
 };
 
-/** The link outlives a restart of the daemon. No name of a resource has a plus. */
-const program = ({ run }: Site, name: string) => as('postgres', `${run}+bin/${name}`);
-
-/** A database stays with its major version. A new one, whose `version` is empty, gets the newest. */
-async function programsOf(version: string): Promise<string | null> {
-  const names = await Promise.all(
-    ['/usr/lib/postgresql', '/usr'].map((one) => readdir(one).catch(() => [])),
-  );
-  const installed = names.flat().flatMap((name) => /^(?:pgsql-)?([\d.]+)$/.exec(name)?.[1] ?? []);
-  const versions = version === '' ? installed.toSorted((a, b) => Number(b) - Number(a)) : [version];
-  const places = versions.flatMap((one) => [
-    `/usr/lib/postgresql/${one}/bin`,
-    `/usr/pgsql-${one}/bin`,
-  ]);
-  for (const place of [...places, '/usr/bin'])
-    if (await isInstalled(`${place}/postgres`)) return place;
-  return null;
+async function dataVersion({ directory }: Site, setup: Setup): Promise<string> {
+  const path = `${directory}/PG_VERSION`;
+  const version = await setup.read('head', '-c8', path);
+  if (/^[\d.]+$/.test(version)) return version;
+  throw new HoldfastError('SERVICE_DATA_MISSING', { detail: `${path} is missing or damaged` });
 }
 
 /** The lock file of a dead node may name an unrelated process of this node. */
@@ -78,6 +90,7 @@ async function removeStaleLocks({ directory, run, port }: Site, setup: Setup): P
   const lock = `${directory}/postmaster.pid`;
   // A server for a single user writes its number with a minus.
   const pid = Math.abs(Number(await setup.read('head', '-n1', lock)));
-  if (await setup.succeeds('test', directory, '-ef', `/proc/${pid}/cwd`)) return;
+  // Only root can look into every process.
+  if (await setup.asRoot.succeeds('test', directory, '-ef', `/proc/${pid}/cwd`)) return;
   await setup.run('rm', '-f', lock, `${run}/.s.PGSQL.${port}.lock`);
 }

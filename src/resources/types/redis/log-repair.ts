@@ -17,21 +17,30 @@
  */
 import { dirname } from 'node:path';
 import { HoldfastError } from '../../../lib/error.ts';
-import { as } from '../../service/port.ts';
+import type { Site } from '../../service/port.ts';
 import type { Setup } from '../../service/setup.ts';
+import { filesOf } from './files.ts';
 
-/** Shell text that runs as the user redis, who controls the directory. Its arguments begin at `$1`. */
-const script = (text: string, ...argv: readonly (string | number)[]) =>
-  as('redis', 'bash', '--norc', '-eo', 'pipefail', '-c', text, 'bash', ...argv.map(String));
+/** A command from shell text. Its arguments begin at `$1`. */
+const script = (text: string, ...argv: readonly (string | number)[]) => [
+  'bash',
+  '--norc',
+  '-eo',
+  'pipefail',
+  '-c',
+  text,
+  'bash',
+  ...argv.map(String),
+];
 
 /**
  * Reads only the last byte and the block map of a healthy log. What it cuts stays beside the log, in `NAME.cut-*`.
  *
- * @throws HoldfastError SERVICE_DATA_UNSUITABLE if a gap lies inside a value; RECOVERY_FAILED if a command fails
+ * @throws HoldfastError SERVICE_DATA_UNSUITABLE if a gap lies inside a value; SERVICE_SETUP_FAILED if a command fails
  */
-export async function repairLog(directory: string, setup: Setup): Promise<void> {
-  const log = await currentLog(directory, setup);
-  const size = Number(await setup.read(...as('redis', 'stat', '-Lc%s', log)));
+export async function repairLog(site: Site, setup: Setup): Promise<void> {
+  const log = await currentLog(site, setup);
+  const size = Number(await setup.read('stat', '-Lc%s', log));
   if (size === 0) return;
   const gap = await firstUnwrittenByte(log, size, setup);
   const lastByte = await setup.read(...script('tail -c1 "$1" | od -An -tx1', log));
@@ -48,25 +57,18 @@ export async function repairLog(directory: string, setup: Setup): Promise<void> 
   const keep =
     'dd if="$1" of="$(mktemp "$1.cut-$2-XXXX")" skip="$2" iflag=skip_bytes bs=4K conv=sparse,fsync';
   await setup.run(...script(keep, log, Math.min(readable, length)));
-  await setup.run(...as('redis', 'sync', dirname(log)));
+  await setup.run('sync', dirname(log));
   const cut =
     'truncate -s "$2" "$1"; sync "$1"; echo "Holdfast cut a failed write off $1, at byte $2"';
   await setup.run(...script(cut, log, length));
 }
 
 /** The file to which Redis appends. It may not exist. Before Redis 7, there is no manifest. */
-async function currentLog(directory: string, setup: Setup): Promise<string> {
-  const settings = await setup.read(...as('redis', 'cat', `${directory}/redis.conf`));
-  const setting = (key: string) => lastMatch(settings, `^\\s*${key}\\s+["']?([^\\s"']+)`);
-  const name = setting('appendfilename') ?? 'appendonly.aof';
-  const folder = `${directory}/${setting('appenddirname') ?? 'appendonlydir'}`;
-  const manifest = await setup.read(...as('redis', 'cat', `${folder}/${name}.manifest`));
-  const newest = lastMatch(manifest, '^file (\\S+) .*\\btype i\\b');
-  return newest === undefined ? `${directory}/${name}` : `${folder}/${newest}`;
-}
-
-function lastMatch(text: string, pattern: string): string | undefined {
-  return [...text.matchAll(new RegExp(pattern, 'gim'))].at(-1)?.[1];
+async function currentLog(site: Site, setup: Setup): Promise<string> {
+  const { singleLog, logDirectory, manifest } = await filesOf(site, setup);
+  const parts = await setup.read('cat', `${site.directory}/${manifest}`);
+  const newest = [...parts.matchAll(/^file (\S+) .*\btype i\b/gm)].at(-1)?.[1];
+  return `${site.directory}/${newest === undefined ? singleLog : `${logDirectory}/${newest}`}`;
 }
 
 /** Null if there is none, or if the file system cannot tell. A hole does not count, because a copy may be sparse. */
@@ -85,7 +87,7 @@ async function readableBytes(log: string, setup: Setup): Promise<number> {
   const report = await setup.read(...script('redis-check-aof "$1" 2>&1 || true', log));
   const bytes = /ok_up_to=(\d+)/.exec(report)?.[1];
   if (bytes !== undefined) return Number(bytes);
-  throw new HoldfastError('RECOVERY_FAILED', { detail: `redis-check-aof: ${report}` });
+  throw new HoldfastError('SERVICE_SETUP_FAILED', { detail: `redis-check-aof: ${report}` });
 }
 
 /** The offset behind the last newline before `offset`, or 0. */

@@ -1,30 +1,53 @@
 /** A standalone Samba. Accounts move with the group. Locks and open files do not. */
+
+import { essentials, requireSettings } from '../../service/places.ts';
 import type { Service, Site } from '../../service/port.ts';
-import { randomPassword, type Setup } from '../../service/setup.ts';
+import { randomPassword, type Setup, unsuitable } from '../../service/setup.ts';
+import { placesIn } from './places.ts';
 import { probe } from './probe.ts';
 
 const SERVER = ['smbd', '--foreground', '--no-process-group', '--debug-stdout'];
 const DURABLE = ['--option=strict sync=yes', '--option=sync always=yes'];
 
 export const service: Service = {
-  programs: async () => ['smbd', 'smbclient', 'smbpasswd'],
+  user: null,
+  accounts: [],
+  programs: async () => ['smbd', 'smbclient', 'smbpasswd', 'testparm'],
 
   application: ({ run }) => ({
     command: [...SERVER, ...DURABLE, '-s', `${run}/smb.conf`],
   }),
 
-  async setUp(site, setup) {
-    const { directory, run } = site;
-    await setup.firstStart(directory, async (draft) => {
-      await setup.run('install', '-d', `${draft}/state`, `${draft}/probe`);
-      await setup.run('install', '-dm700', `${draft}/private`);
-      await setup.run('install', '-dm2770', '-g', 'users', `${draft}/files`);
-      const share = `[files]\npath = ${directory}/files\nread only = no\nvalid users = @users\n`;
-      await setup.write(`${draft}/shares.conf`, share);
-    });
-    await setup.write(`${run}/smb.conf`, configuration(site), '-D');
-    await admitMonitor(site, setup);
+  create: (draft, _site, setup) => setup.run('install', '-dm2770', '-g', 'users', `${draft}/files`),
+
+  async vet({ directory }, _setup, { entries }) {
+    if (entries.includes('files') || entries.includes('shares.conf')) return;
+    throw unsuitable(
+      `${directory} has files, but no share; move them into ${directory}/files, or describe them in shares.conf`,
+    );
   },
+
+  async adopt({ directory }, setup) {
+    await setup.addDirectory(`${directory}/state`);
+    await setup.addDirectory(`${directory}/probe`);
+    await setup.addDirectory(`${directory}/private`, '-m700');
+    const share = `[files]\npath = ${directory}/files\nread only = no\nvalid users = @users\n`;
+    await setup.addFile(`${directory}/shares.conf`, share);
+  },
+
+  configure: (site, setup) => setup.generate(`${site.run}/smb.conf`, configuration(site)),
+
+  async places({ directory, run }, setup) {
+    for (const name of ['shares.conf', 'private', 'state']) {
+      await requireSettings(`${directory}/${name}`, setup);
+    }
+    const dump = await setup.output('testparm', '-s', '--skip-logic-checks', `${run}/smb.conf`);
+    const places = placesIn(dump);
+    const hasDefaultShare = places.some(({ path }) => path === `${directory}/files`);
+    return hasDefaultShare ? [...places, ...essentials(directory, 'files')] : places;
+  },
+
+  recover: admitMonitor,
 
   probe,
 };
@@ -32,13 +55,18 @@ export const service: Service = {
 /** The monitor logs in as the system user daemon. */
 async function admitMonitor({ directory, run }: Site, setup: Setup): Promise<void> {
   const login = `${directory}/private/monitor`;
-  if (/^password/m.test(await setup.read('head', login))) return;
+  if (await setup.exists(login)) return;
   const password = randomPassword();
-  await setup.withFile(`${password}\n${password}\n`, (file) =>
-    setup.run('sh', '-c', `smbpasswd -c ${run}/smb.conf -s -a daemon < ${file}`),
+  await setup.feed(
+    `${password}\n${password}\n`,
+    'smbpasswd',
+    '-c',
+    `${run}/smb.conf`,
+    '-sa',
+    'daemon',
   );
   await setup.run('sync', '-f', directory);
-  await setup.write(login, `username = daemon\npassword = ${password}\n`, '-m600');
+  await setup.addFile(login, `username = daemon\npassword = ${password}\n`, '600');
 }
 
 /** The NetBIOS name keeps the server's SID, and so its accounts, the same on every node. */

@@ -1,0 +1,41 @@
+/**
+ * Tells the data of a service from all other data.
+ *
+ * Holdfast marks a directory with a file that holds a random token. A backup copies that token, and a restored backup
+ * lacks the newest commits. So the identity also has the birth time of the file, which every node reads from the
+ * shared disk and which no copy keeps. A program can add an identifier of its own.
+ */
+import { randomUUID } from 'node:crypto';
+import type { Service, Site } from './port.ts';
+import type { Setup } from './setup.ts';
+
+/** Not a hidden file, so that `rm -r DIRECTORY/*` removes it with the data. */
+export const MARKER = 'holdfast.id';
+
+/** Marks the directory durably, unless it has a mark. */
+export function mark({ directory }: Site, setup: Setup): Promise<void> {
+  return setup.addFile(`${directory}/${MARKER}`, `${randomUUID()}\n`);
+}
+
+/** `TOKEN/PROGRAM'S IDENTIFIER/BIRTH`. Null if the directory has no mark. */
+export async function identityOf(service: Service, site: Site, setup: Setup) {
+  const path = `${site.directory}/${MARKER}`;
+  const marker = await setup.metadata(path);
+  if (marker === null || !marker.isFile()) return null;
+  const [token, own = ''] = await Promise.all([
+    setup.output('head', '-c36', path),
+    service.identifier?.(site, setup),
+  ]);
+  // GFS2 and old formats of ext4 and XFS keep no birth time.
+  const birth = marker.birthtimeMs > 0 ? Math.floor(marker.birthtimeMs) : marker.ino;
+  return [token.replace(/[^\da-f-]/g, ''), own, birth].join('/');
+}
+
+/** Says for an operator what a directory holds in place of the recorded data. */
+export function describeDifference(recorded: string, found: string | null): string {
+  if (found === null) return `data without the file ${MARKER}`;
+  const withoutBirth = (identity: string) => identity.slice(0, identity.lastIndexOf('/'));
+  return withoutBirth(found) === withoutBirth(recorded)
+    ? 'a copy of the data, which may lack the newest writes'
+    : 'the data of another instance';
+}

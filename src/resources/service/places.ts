@@ -1,0 +1,99 @@
+/**
+ * Checks that all data of a service move with its group. The program names the places of its data, and the mount
+ * table says which device lies below each of them. A path alone proves nothing, because a link or another mount can
+ * lead it to a local disk.
+ */
+import { HoldfastError } from '../../lib/error.ts';
+import { requireProtected, trustedPath } from '../../linux/host/trusted-path.ts';
+import { isWithin, type Mount, mounts, visibleMount } from '../../linux/mounts.ts';
+import type { Place } from './port.ts';
+import { isAboutMissingFile, type Setup, setupFailure } from './setup.ts';
+
+/** Keeps a command line far below the kernel's limit. */
+const PATHS_PER_COMMAND = 200;
+
+/** The file systems that move with a group, at one moment. */
+export type SharedStorage = {
+  readonly table: readonly Mount[];
+  readonly devices: ReadonlySet<string>;
+};
+
+export async function sharedStorage(mountPoints: readonly string[]): Promise<SharedStorage> {
+  const points = await Promise.all(mountPoints.map(trustedPath));
+  const table = mounts();
+  const devices = points.flatMap((point) => {
+    const mount = visibleMount(point, table);
+    return mount?.directory === point ? [mount.device] : [];
+  });
+  return { table, devices: new Set(devices) };
+}
+
+/**
+ * @param path has no links
+ * @throws HoldfastError SERVICE_DATA_LOCAL
+ */
+export function requireShared(storage: SharedStorage, path: string, origin: string): void {
+  const mount = visibleMount(path, storage.table);
+  if (mount !== null && storage.devices.has(mount.device)) return;
+  const detail = `${origin} leads to ${path}, which lies on the mount ${mount?.directory ?? '/'}`;
+  throw new HoldfastError('SERVICE_DATA_LOCAL', { detail });
+}
+
+/** @throws HoldfastError SERVICE_DATA_LOCAL, SERVICE_DATA_MISSING, SERVICE_ACCOUNT_UNFIT */
+export async function checkPlaces(
+  places: readonly Place[],
+  storage: SharedStorage,
+  setup: Setup,
+): Promise<void> {
+  for (let first = 0; first < places.length; first += PATHS_PER_COMMAND) {
+    const batch = places.slice(first, first + PATHS_PER_COMMAND);
+    const targets = await setup.list('realpath', '-mz', '--', ...batch.map(({ path }) => path));
+    for (const [index, { path, origin = path, use }] of batch.entries()) {
+      const target = targets[index] ?? path;
+      // The packages put the same files there on every node.
+      if (use === 'read' && isWithin(target, '/usr')) continue;
+      requireShared(storage, target, origin);
+      for (const { directory } of storage.table) {
+        if (isWithin(directory, target)) requireShared(storage, directory, `a mount in ${path}`);
+      }
+    }
+    await requirePresent(batch, setup);
+  }
+}
+
+async function requirePresent(places: readonly Place[], setup: Setup): Promise<void> {
+  const paths = places.filter(({ use }) => use === 'essential').map(({ path }) => path);
+  if (paths.length === 0) return;
+  const answer = await setup.ask('stat', '-Lc%i', '--', ...paths);
+  if (answer.status === 0) return;
+  const [detail = ''] = answer.stderr.replace(/^stat: cannot \w+ /, '').split('\n');
+  if (isAboutMissingFile(answer)) throw new HoldfastError('SERVICE_DATA_MISSING', { detail });
+  if (!detail.includes('Permission denied')) throw setupFailure(detail);
+  throw new HoldfastError('SERVICE_ACCOUNT_UNFIT', {
+    detail: `${detail}; give these files to the user of the service with chown -R`,
+  });
+}
+
+/** The parts of `directory` without which the data are incomplete. */
+export function essentials(directory: string, ...names: readonly string[]): readonly Place[] {
+  return names.map((name) => ({ path: `${directory}/${name}`, use: 'essential' }));
+}
+
+/** The files in a directory and its direct subdirectories that pass these tests of find(1), as relative paths. */
+export function filesIn(directory: string, setup: Setup, ...tests: readonly string[]) {
+  const top = ['find', `${directory}/`, '-ignore_readdir_race', '-maxdepth', '2'];
+  // What the service's user cannot open is not part of the service's data.
+  const closed = ['-type', 'd', '!', '-readable', '-prune'];
+  return setup.list(...top, ...closed, '-o', '(', ...tests, ')', '-printf', '%P\\0');
+}
+
+/**
+ * For a file or directory that a server obeys as root.
+ *
+ * @throws HoldfastError SERVICE_DATA_MISSING; PATH_NOT_TRUSTED if another user can change it
+ */
+export async function requireSettings(path: string, setup: Setup): Promise<void> {
+  await setup.wait(requireProtected(path));
+  if ((await setup.metadata(path)) !== null) return;
+  throw new HoldfastError('SERVICE_DATA_MISSING', { detail: `${path} is missing` });
+}

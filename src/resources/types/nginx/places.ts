@@ -1,0 +1,65 @@
+/** Where nginx keeps its pages and uploads, according to the configuration that `nginx -T` prints. Pure. */
+import { dirname, matchesGlob, resolve } from 'node:path';
+import type { Place } from '../../service/port.ts';
+
+/** What a block sets, or inherits from the block around it. */
+type Settings = { root?: string; takesUploads?: boolean };
+type Block = { readonly settings: Settings; readonly inner: Block[] };
+
+/** A comment, a quoted word, punctuation, or a bare word. */
+const TOKEN = /#.*|"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|[{};]|(?:\$\{|\\.|[^\s{;])+/g;
+/** A relative `root` begins here in the packages of Debian and Red Hat. */
+const PREFIX = '/usr/share/nginx';
+
+export function placesIn(dump: string): readonly Place[] {
+  const sections = dump.split(/^# configuration file /m).slice(1);
+  const files = sections.map((section) => {
+    const end = section.indexOf(':\n');
+    return { path: resolve(section.slice(0, end)), text: section.slice(end + 2) };
+  });
+  const [main] = files;
+  const top: Block = { settings: {}, inner: [] };
+  const read = (text: string, outermost: Block): void => {
+    const open = [outermost];
+    for (const { words, end } of directivesIn(text)) {
+      const block = open.at(-1) ?? outermost;
+      const [name, value = ''] = words;
+      if (end === '}') open.pop();
+      else if (end === '{') open.push(addBlock(block));
+      else if (name === 'root' || name === 'alias') block.settings.root = value;
+      else if (name === 'dav_methods') block.settings.takesUploads = value !== 'off';
+      else if (name === 'include') {
+        const pattern = resolve(dirname(main?.path ?? '/'), value);
+        for (const file of files) if (matchesGlob(file.path, pattern)) read(file.text, block);
+      }
+    }
+  };
+  read(main?.text ?? '', top);
+  return placesOf(top, {});
+}
+
+function addBlock(outer: Block): Block {
+  const block = { settings: {}, inner: [] };
+  outer.inner.push(block);
+  return block;
+}
+
+function* directivesIn(text: string) {
+  let words: string[] = [];
+  for (const [token] of text.matchAll(TOKEN)) {
+    if (/^[{};]$/.test(token)) {
+      yield { words, end: token };
+      words = [];
+    } else if (!token.startsWith('#')) words.push(token.replace(/^(["'])(.*)\1$/s, '$2'));
+  }
+}
+
+function placesOf(block: Block, inherited: Settings): readonly Place[] {
+  const settings = { ...inherited, ...block.settings };
+  const inner = block.inner.flatMap((child) => placesOf(child, settings));
+  // Only the part before a variable is known.
+  const known = settings.root?.replace(/[^/]*\$.*/, '');
+  if (!known || Object.keys(block.settings).length === 0) return inner;
+  const use = settings.takesUploads ? 'written' : 'read';
+  return [{ path: resolve(PREFIX, known), origin: 'a `root` or `alias`', use }, ...inner];
+}

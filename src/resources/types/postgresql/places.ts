@@ -1,0 +1,56 @@
+/** Where PostgreSQL keeps its data. Reference: its manual, "File Locations" and "Database File Layout". */
+import { HoldfastError } from '../../../lib/error.ts';
+import { essentials, filesIn } from '../../service/places.ts';
+import type { Place, Site } from '../../service/port.ts';
+import type { Setup } from '../../service/setup.ts';
+
+/** Links to certificates, logs and temporary files may lead anywhere. */
+const DATA = /^(base|global|pg_\w+)(\/|$)/;
+const DISPOSABLE = /^(pg_log|pg_stat_tmp|base\/pgsql_tmp)(\/|$)/;
+
+export async function places(site: Site, setup: Setup): Promise<readonly Place[]> {
+  const { directory } = site;
+  const [links, restored, logins] = await Promise.all([
+    filesIn(directory, setup, '-type', 'l'),
+    setup.read('cut', '-d', ' ', '-f2-', `${directory}/tablespace_map`),
+    settingOf('hba_file', site, setup),
+    requireOwnDirectory(site, setup),
+  ]);
+  const linked = links
+    .filter((name) => DATA.test(name) && !DISPOSABLE.test(name))
+    .map(
+      (name): Place => ({
+        // With the dot, the check must enter the tablespace, which may belong to another user.
+        path: `${directory}/${name}${name.startsWith('pg_tblspc/') ? '/.' : ''}`,
+        origin: `the link ${name}`,
+        use: 'essential',
+      }),
+    );
+  // The first start after a restore makes links from this file.
+  const mapped = (restored.match(/.+/g) ?? []).map(
+    (path): Place => ({ path, origin: 'tablespace_map', use: 'essential' }),
+  );
+  return [
+    ...linked,
+    ...mapped,
+    ...essentials(directory, 'base', 'global/pg_control'),
+    { path: logins, origin: 'the setting hba_file', use: 'read' },
+  ];
+}
+
+/** Asks the server's own parser, which follows includes. It changes nothing, and works beside a running server. */
+function settingOf(name: string, { directory, run }: Site, setup: Setup): Promise<string> {
+  return setup.output(`${run}+bin/postgres`, '-C', name, '-D', directory);
+}
+
+/** `data_directory` overrides `-D`, and Debian's postgresql.conf sets it to the node's local database. */
+async function requireOwnDirectory(site: Site, setup: Setup): Promise<void> {
+  const { directory } = site;
+  const actual = await settingOf('data_directory', site, setup);
+  if (actual === directory || (await setup.succeeds('test', actual, '-ef', directory))) return;
+  const search = ['grep', '-Rsnio', '--include=*.conf', '^ *data_directory', `${directory}/`];
+  const line = /^(.*:\d+):/.exec((await setup.ask(...search)).stdout)?.[1] ?? 'an included file';
+  throw new HoldfastError('SERVICE_DATA_LOCAL', {
+    detail: `data_directory in ${line} leads to ${actual}; remove that line`,
+  });
+}

@@ -1,0 +1,38 @@
+/** Finds the installed major versions of PostgreSQL. A database runs only with the one that has made it. */
+import { HoldfastError } from '../../../lib/error.ts';
+import { readdir } from '../../../linux/files.ts';
+import { isInstalled } from '../../../linux/process/run.ts';
+import { compareVersions, versionOf } from '../../service/installation.ts';
+
+/** Debian's packages and PostgreSQL's own RPMs name a directory after the version. */
+const LAYOUTS = [
+  { parent: '/usr/lib/postgresql', pattern: /^([\d.]+)$/ },
+  { parent: '/usr', pattern: /^pgsql-([\d.]+)$/ },
+];
+
+/** The directory of the programs for each major version, newest first. */
+export async function installations(): Promise<ReadonlyMap<string, string>> {
+  const found = new Map<string, string>();
+  if (await isInstalled('/usr/bin/postgres')) {
+    found.set(await versionOf(['/usr/bin/postgres'], /\) (9\.\d|\d+)/), '/usr/bin');
+  }
+  for (const { parent, pattern } of LAYOUTS) {
+    for (const name of await readdir(parent).catch(() => [])) {
+      const version = pattern.exec(name)?.[1];
+      const programs = `${parent}/${name}/bin`;
+      if (version && (await isInstalled(`${programs}/postgres`))) found.set(version, programs);
+    }
+  }
+  return new Map([...found].sort(([a], [b]) => compareVersions(b, a)));
+}
+
+/** @throws HoldfastError SERVICE_VERSION_UNFIT */
+export async function programsOf(version: string | 'newest'): Promise<string> {
+  const installed = await installations();
+  const programs = version === 'newest' ? [...installed.values()][0] : installed.get(version);
+  if (programs !== undefined) return programs;
+  const here = [...installed.keys()].join(', ') || 'none';
+  throw new HoldfastError('SERVICE_VERSION_UNFIT', {
+    detail: `the data need version ${version}, but this node has ${here}; pg_upgrade converts older data`,
+  });
+}

@@ -1,0 +1,52 @@
+/** Which files Redis uses. It cannot print its settings without a start, so this module reads them as Redis does. */
+import type { Site } from '../../service/port.ts';
+import { type Setup, setupFailure } from '../../service/setup.ts';
+
+/** The names are relative to the service's directory. */
+export type RedisFiles = {
+  readonly snapshot: string;
+  /** The append-only file of Redis 6. Redis 7 moves it into `logDirectory` at its first start. */
+  readonly singleLog: string;
+  readonly logDirectory: string;
+  /** Lists the parts of the append-only file since Redis 7. */
+  readonly manifest: string;
+  /** Whether Redis keeps its append-only file up to date even without Holdfast's command line. */
+  readonly isLogEnabled: boolean;
+};
+
+/** Ends a file that includes itself. */
+const DEEPEST_INCLUDE = 8;
+/** Prints the files that match the pattern $1, which may be relative to the directory $0. */
+const PRINT = 'cd "$0" && IFS= && sed -s "" $1';
+
+export async function filesOf({ directory }: Site, setup: Setup): Promise<RedisFiles> {
+  const settings = new Map<string, string>();
+  const load = async (pattern: string, depth: number): Promise<void> => {
+    if (depth > DEEPEST_INCLUDE) throw setupFailure(`the includes of ${pattern} do not end`);
+    const text = await setup.read('sh', '-c', PRINT, directory, pattern);
+    for (const [, name = '', , value = ''] of text.matchAll(
+      /^[ \t]*(\w+)[ \t]+(["']?)(.*?)\2[ \t]*$/gm,
+    )) {
+      if (name.toLowerCase() === 'include') await load(value, depth + 1);
+      else settings.set(name.toLowerCase(), value);
+    }
+  };
+  await load('redis.conf', 0);
+  const singleLog = settings.get('appendfilename') ?? 'appendonly.aof';
+  const logDirectory = settings.get('appenddirname') ?? 'appendonlydir';
+  return {
+    snapshot: settings.get('dbfilename') ?? 'dump.rdb',
+    singleLog,
+    logDirectory,
+    manifest: `${logDirectory}/${singleLog}.manifest`,
+    isLogEnabled: settings.get('appendonly')?.toLowerCase() === 'yes',
+  };
+}
+
+/** The file from which Redis would load its data. Null: it would start empty, whatever its snapshot holds. */
+export async function existingLog({ directory }: Site, files: RedisFiles, setup: Setup) {
+  for (const name of [files.manifest, files.singleLog]) {
+    if (await setup.exists(`${directory}/${name}`)) return name;
+  }
+  return null;
+}

@@ -1,0 +1,28 @@
+/** Where Samba keeps its shares and accounts, according to the configuration that `testparm -s` prints. Pure. */
+import type { Place } from '../../service/port.ts';
+
+export function placesIn(dump: string): readonly Place[] {
+  const [global, ...shares] = dump.split(/^\[/m).slice(1).map(sectionOf);
+  const defaults = global?.settings ?? new Map<string, string>();
+  const state = ['private dir', 'state directory', 'passdb backend'].flatMap((name): Place[] => {
+    const path = /^(?:tdbsam:|smbpasswd:)?(\/.*)/.exec(defaults.get(name) ?? '')?.[1];
+    return path === undefined ? [] : [{ path, origin: `the setting "${name}"`, use: 'written' }];
+  });
+  const shared = shares.flatMap(({ name, settings: own }): Place[] => {
+    const settings = new Map([...defaults, ...own]);
+    if (settings.get('printable') === 'Yes' || settings.get('available') === 'No') return [];
+    const template = settings.get('path') ?? (name.toLowerCase() === 'homes' ? '%H' : '');
+    // Only the part before a variable is known.
+    const path = template.replace(/^%H.*/, '/home').replace(/[^/]*%.*/, '');
+    const isWritable = settings.get('read only') === 'No' || settings.has('write list');
+    const use = isWritable ? 'written' : 'read';
+    return path === '' ? [] : [{ path, origin: `the share [${name}]`, use }];
+  });
+  return [...state, ...shared];
+}
+
+function sectionOf(text: string) {
+  const lines = text.matchAll(/^\t(.+?) = (.*)$/gm);
+  const settings = new Map(lines.map(([, name = '', value = '']) => [name, value] as const));
+  return { name: text.slice(0, text.indexOf(']')), settings };
+}
