@@ -10,8 +10,9 @@ import { faultOfLeaders, faultOfNeeds } from './dependencies.ts';
 import { differenceOf, interrupts } from './difference.ts';
 import { writersFor } from './disk-past.ts';
 import { excessOfGroups } from './group-limit.ts';
-import { DATA_LEVEL } from './level.ts';
+import { CLAIMS_LEVEL, DATA_LEVEL } from './level.ts';
 import { isName, NAME_RULE } from './name.ts';
+import { withAddedAddresses } from './new-addresses.ts';
 import { leadersOf } from './policy.ts';
 import { hasPowerFence, isPowerFence } from './power-duty.ts';
 import { groupCount, groupOf } from './queries.ts';
@@ -23,7 +24,6 @@ import {
   RESTORABLE_LIMIT,
   REVISION_LIMIT,
 } from './state.ts';
-import { conflictWithVolumes } from './volume-conflicts.ts';
 import { volumeOf, volumesUsedBy } from './volume-queries.ts';
 import { onWitnessDisk } from './witness-disk.ts';
 
@@ -53,7 +53,7 @@ export const defineGroup: Rule<'define-group'> = (state, command) => {
     const detail = `by ${by}, as soon as it is down: ${differences.join('; ')}`;
     return acceptGroup(state, waiting, { event: 'to-be-defined', detail });
   }
-  const group = before === null ? created(state, definition) : redefined(before, definition);
+  const group = before === null ? created(state, definition) : redefined(state, before, definition);
   const defined = { revision: group.revision, definition };
   const detail = [`revision ${group.revision}, by ${by}`, ...differences].join('; ');
   const deleted = state.deleted.filter((one) => one !== name);
@@ -85,9 +85,13 @@ function created({ restorable }: ClusterState, definition: GroupDefinition): Gro
   return withoutFormerResources({ ...firstState(definition), ...former?.past });
 }
 
-function redefined(before: GroupState, definition: GroupDefinition): GroupState {
+function redefined(
+  { level }: ClusterState,
+  before: GroupState,
+  definition: GroupDefinition,
+): GroupState {
   const replaced = { revision: before.revision, definition: before.definition };
-  return withoutFormerResources({
+  const after = withoutFormerResources({
     ...before,
     definition,
     revision: before.revision + 1,
@@ -95,6 +99,7 @@ function redefined(before: GroupState, definition: GroupDefinition): GroupState 
     failures: [],
     pending: null,
   });
+  return level < CLAIMS_LEVEL ? after : withAddedAddresses(before, after);
 }
 
 /** The past of a disk stays as long as a rollback can bring the disk back. */
@@ -121,8 +126,7 @@ function faultInMaintenance(upTo: string | undefined, { resources }: GroupDefini
 function faultWithVolumes(state: ClusterState, definition: GroupDefinition): string | null {
   if (volumeOf(state, definition.group) !== null) return 'a volume has this name';
   const unknown = volumesUsedBy(definition).find((name) => volumeOf(state, name) === null);
-  if (unknown !== undefined) return `there is no volume ${unknown}`;
-  return conflictWithVolumes(state, definition);
+  return unknown === undefined ? null : `there is no volume ${unknown}`;
 }
 
 /** Groups must not wait for each other in a circle, nor be both together and apart. */

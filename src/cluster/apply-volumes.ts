@@ -16,10 +16,9 @@ import type { Command } from './command.ts';
 import type { VolumeDefinition } from './definition.ts';
 import { NO_LOCKS } from './file-locks/schema.ts';
 import { withExtraPass, withRequest } from './file-locks/table.ts';
-import { isName, NAME_RULE } from './name.ts';
+import { isName, lockNameFault, NAME_RULE } from './name.ts';
 import { groupOf, lookup, memberOf, membersInOrder } from './queries.ts';
 import { type ClusterState, DELETED_LIMIT, firstVolumeState } from './state.ts';
-import { conflictOf, lockNameFault, neighboursIn } from './volume-conflicts.ts';
 import { allVolumes, membershipOf, volumeOf, volumesUsedBy } from './volume-queries.ts';
 import { onWitnessDisk } from './witness-disk.ts';
 
@@ -32,11 +31,7 @@ export const defineVolume: Rule<'define-volume'> = (state, command) => {
     const detail = `volume ${name} has revision ${before.revision}, not ${expectedRevision}`;
     return refuse('REVISION_MISMATCH', detail);
   }
-  const fault =
-    faultOf(state, definition) ??
-    lockNameFault(name) ??
-    conflictOf(definition, neighboursIn(state))?.detail ??
-    null;
+  const fault = faultOf(state, definition) ?? lockNameFault(name);
   if (fault !== null) return refuse('INVALID_DEFINITION', `volume ${name}: ${fault}`);
   if (onWitnessDisk(state.witness, [definition.disk]))
     return refuse('WITNESS_DISK_SHARED', `volume ${name}`);

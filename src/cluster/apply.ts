@@ -26,10 +26,12 @@ import {
 } from './apply-result.ts';
 import * as settings from './apply-settings.ts';
 import { defineVolume, ruleOnVolume } from './apply-volumes.ts';
+import { refuseVolumeConflict } from './claims/first-level.ts';
+import { refuseConflict } from './claims/rule.ts';
 import type { Command, CommandEnvelope } from './command.ts';
 import { repair, report, withLine } from './history.ts';
 import { inheritInitiators, setInitiators } from './initiators.ts';
-import { isTooNew, levelNeeded } from './level.ts';
+import { CLAIMS_LEVEL, isTooNew, levelNeeded } from './level.ts';
 import { extensionOf, groupOf, memberOf } from './queries.ts';
 import { type ClusterState, HISTORY_LIMIT, type MemberState } from './state.ts';
 import { unfencedOwners } from './volume-queries.ts';
@@ -128,7 +130,10 @@ function rule(state: ClusterState, command: Command): ApplyResult {
   }
   if ('volume' in command) return ruleOnVolume(state, command);
   if ('group' in command) return ruleOnGroup(state, command);
-  return (RULES[command.kind] as Rule<OtherKind>)(state, command);
+  const result = (RULES[command.kind] as Rule<OtherKind>)(state, command);
+  if (!result.ok) return result;
+  const refuseClaims = state.level < CLAIMS_LEVEL ? refuseVolumeConflict : refuseConflict;
+  return refuseClaims(state, command) ?? result;
 }
 
 function onMember<C extends { readonly node: string }>(inner: RuleOn<MemberState, C>) {

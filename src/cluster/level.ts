@@ -10,6 +10,9 @@ import type { Command } from './command.ts';
 
 export const FIRST_LEVEL = 1;
 
+/** From this level on, the state refuses conflicting claims (`claims/`) and notes added addresses. */
+export const CLAIMS_LEVEL = 2;
+
 /** The highest level that this release knows. */
 export const FEATURE_LEVEL = 2;
 

@@ -10,3 +10,12 @@ export const NAME_RULE =
 export function isName(text: string): boolean {
   return NAME.test(text);
 }
+
+/** GFS2 keeps `CLUSTER:VOLUME` in its superblock (mkfs.gfs2(8)). */
+const LONGEST_LOCK_NAME = 30;
+
+/** Why GFS2 cannot use this name. Null: it can. */
+export function lockNameFault(name: string): string | null {
+  if (/^[\w-]+$/.test(name) && name.length <= LONGEST_LOCK_NAME) return null;
+  return `GFS2 allows at most ${LONGEST_LOCK_NAME} letters, digits, dashes or underscores in the name of a volume`;
+}

@@ -15,6 +15,14 @@ export function parameterOnNode(parameter: string, node: NodeId): string {
   return `${parameter}${MARK}${node}`;
 }
 
+/** All values of one parameter. `node` is null for the value that names no node. */
+export function valuesByNode({ parameters }: ResourceDefinition, parameter: string) {
+  return Object.entries(parameters).flatMap(([key, value]) => {
+    const [name, node = null] = key.split(MARK);
+    return name === parameter ? [{ node, value }] : [];
+  });
+}
+
 /** The definition as `node` must read it: no key with a node's name is left. */
 export function resolveParameters(
   definition: ResourceDefinition,

@@ -68,7 +68,10 @@ export function policyOf(definition: GroupDefinition): GroupPolicy {
 }
 
 /** Whether `only` and `never` let the node run the group. */
-export function allowsNode({ only, never }: GroupPolicy, node: NodeId): boolean {
+export function allowsNode(
+  { only, never }: Pick<GroupPolicy, 'only' | 'never'>,
+  node: NodeId,
+): boolean {
   return (only.length === 0 || only.includes(node)) && !never.includes(node);
 }
 

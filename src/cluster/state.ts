@@ -200,6 +200,8 @@ export const groupStateSchema = fields({
   epochUpTo: name.optional(),
   /** The newest epoch in which clients were answered; 0: none. */
   servedEpoch: epoch,
+  /** The floating-ip resources whose address has come since that epoch (`new-addresses.ts`). Missing: none. */
+  addedAddresses: list(name).optional(),
 });
 export type GroupState = z.infer<typeof groupStateSchema>;
 

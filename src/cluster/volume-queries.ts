@@ -1,7 +1,8 @@
 /** Read-only questions about volumes, and about the groups that use them. */
+
 import type { NodeId } from '../lib/ids.ts';
 import type { ProblemCode } from '../lib/problems.ts';
-import type { GroupDefinition } from './definition.ts';
+import type { GroupDefinition, ResourceDefinition } from './definition.ts';
 import { lookup, memberOf } from './queries.ts';
 import type { ClusterState, GroupState, VolumeMember, VolumeState } from './state.ts';
 
@@ -101,4 +102,12 @@ export function unfencedOwners(
       .filter(({ node, epoch }) => unfinished.some((one) => one.node === node && one.epoch > epoch))
       .map(({ node }) => ({ volume, node }));
   });
+}
+
+/** The identity of a disk, and the devices that all nodes use for it. */
+export function diskNames({
+  type,
+  parameters: { identity, device },
+}: ResourceDefinition): string[] {
+  return type === 'disk' ? [identity ?? [], device ?? []].flat().map(String) : [];
 }

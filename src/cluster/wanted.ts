@@ -8,13 +8,16 @@
 import type { GroupId, NodeId } from '../lib/ids.ts';
 import { apply } from './apply.ts';
 import { type Refused, without, withVolume } from './apply-result.ts';
+import { refuseConflict } from './claims/rule.ts';
 import type { Command } from './command.ts';
 import type { GroupDefinition, VolumeDefinition } from './definition.ts';
 import { differenceOf, interrupts, textOf } from './difference.ts';
+import { CLAIMS_LEVEL } from './level.ts';
 import { allowsNode, policyOf } from './policy.ts';
 import { groupOf, isInUse, membersInOrder } from './queries.ts';
 import type { ClusterState } from './state.ts';
 import { volumeOf } from './volume-queries.ts';
+import { inOrderOfClaims } from './wanted-order.ts';
 import { settingChanges, type WantedSettings } from './wanted-settings.ts';
 import { definedVolumes, deletedVolumes } from './wanted-volumes.ts';
 
@@ -37,6 +40,8 @@ export type Change = {
   /** The group has to be stopped for it; the cluster does so. */
   readonly interrupts: boolean;
   readonly command: Command;
+  /** The groups and volumes whose claims it takes over. Their changes come earlier, and must be in force first. */
+  readonly takesFrom?: readonly string[];
 };
 
 /** The changes in the order in which they must be made. */
@@ -47,10 +52,12 @@ export function changesFor(state: ClusterState, wanted: Wanted, by: string): rea
   return [
     ...settingChanges(state, wanted, by),
     ...capacities(state, wanted, by),
-    ...definedVolumes(state, wanted, by),
-    ...wanted.groups.flatMap((definition) => defining(state, definition, by)),
-    ...gone.flatMap((name) => deleting(state, name, by)),
-    ...deletedVolumes(state, wanted, by),
+    ...inOrderOfClaims(state, [
+      ...definedVolumes(state, wanted, by),
+      ...wanted.groups.flatMap((definition) => defining(state, definition, by)),
+      ...gone.flatMap((name) => deleting(state, name, by)),
+      ...deletedVolumes(state, wanted, by),
+    ]),
   ];
 }
 
@@ -64,7 +71,8 @@ export type Tried = {
 /** Tries the changes one after the other, on a copy. */
 export function tryChanges(state: ClusterState, changes: readonly Change[]): Tried {
   let after = state;
-  for (const { name, command } of changes) {
+  for (const { name, command, takesFrom = [] } of changes) {
+    after = takesFrom.reduce(withPendingInForce, after);
     // A group is stopped before it is deleted, and a volume is unmounted.
     if (command.kind === 'delete-group') {
       after = { ...after, groups: without(after.groups, name) };
@@ -76,13 +84,23 @@ export function tryChanges(state: ClusterState, changes: readonly Change[]): Tri
       0,
       command,
     );
-    if (!change.outcome.ok) {
-      const { code, detail } = change.outcome;
+    // During an upgrade, the log still accepts a conflict.
+    const isUnchecked = change.outcome.ok && after.level < CLAIMS_LEVEL;
+    const outcome = (isUnchecked ? refuseConflict(after, command) : null) ?? change.outcome;
+    if (!outcome.ok) {
+      const { code, detail } = outcome;
       return { state: after, refused: { name, code, detail } };
     }
     after = change.state;
   }
   return { state: after, refused: null };
+}
+
+function withPendingInForce(state: ClusterState, name: GroupId): ClusterState {
+  const group = groupOf(state, name);
+  if (!group?.pending) return state;
+  const changed = { ...group, definition: group.pending.definition, pending: null };
+  return { ...state, groups: { ...state.groups, [name]: changed } };
 }
 
 function defining(state: ClusterState, definition: GroupDefinition, by: string): readonly Change[] {

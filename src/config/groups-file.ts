@@ -6,6 +6,7 @@ import type { Timeouts } from '../cluster/timing.ts';
 import type { WantedSettings } from '../cluster/wanted-settings.ts';
 import type { NodeId } from '../lib/ids.ts';
 import { endpoint, isUnspecific, name, parseEndpoint } from '../resources/values.ts';
+import { checkClaims } from './claims.ts';
 import { checkGroupCount, readGroups } from './groups.ts';
 import { checkNode, type Nodes } from './members.ts';
 import { fileSchema } from './schema.ts';
@@ -55,7 +56,8 @@ function read(source: Source, nodes: Nodes, current?: Timeouts): WantedGroups | 
   if (part === null) return null;
   const uses = new Uses(source);
   const groups = readGroups(source, uses, part.groups, nodes);
-  const volumes = readVolumes(source, uses, groups, nodes);
+  const volumes = readVolumes(source, uses, nodes);
+  checkClaims(source, { groups, volumes });
   for (const node of Object.keys(part.capacity)) checkNode(source, ['capacity', node], node, nodes);
   part.delete.forEach((gone, index) => {
     const isVolume = volumes?.some((one) => one.volume === gone);

@@ -1,14 +1,12 @@
-/** Reads `groups:`, and checks that no two groups use the same disk, address or mount point. */
-import type { GroupDefinition, Member, Parameter } from '../cluster/definition.ts';
+/** Reads `groups:`. */
+import type { GroupDefinition, Parameter } from '../cluster/definition.ts';
 import { faultOfLeaders } from '../cluster/dependencies.ts';
 import { excessOfGroups } from '../cluster/group-limit.ts';
 import { allowsNode, DEFAULT_POLICY, policyOf } from '../cluster/policy.ts';
 import { isPowerFence } from '../cluster/power-duty.ts';
 import { PROBLEMS } from '../lib/problems.ts';
 import { classOf } from '../resources/manifests.ts';
-import { mountPointOf } from '../resources/stack/below.ts';
 import { nodesWithoutDevice } from '../resources/types/power-fence/manifest.ts';
-import { parseCidr, parseEndpoint } from '../resources/values.ts';
 import type { Path } from './fault.ts';
 import { checkNode, type Nodes } from './members.ts';
 import { checkNfs } from './nfs.ts';
@@ -42,12 +40,11 @@ export function readGroups(
     const read = readPart(source, path, each, groupSchema);
     const policy = read && readPolicy(read);
     const owners = nodes && [...nodes].filter((node) => allowsNode(policy ?? DEFAULT_POLICY, node));
-    const resources = readResources(source, uses, path, listAt(each, 'resources'), {
+    const resources = readResources(source, path, listAt(each, 'resources'), {
       nodes,
       owners,
     });
     checkStack(source, name ?? '', resources);
-    claimUnits(uses, resources, policy?.only ?? []);
     if (read === null) return [];
     const definitions = resources.map(({ definition }) => definition);
     const group = { group: read.name, resources: definitions, preferred: read.preferred };
@@ -127,7 +124,6 @@ function checkNeighbours(
 
 function readResources(
   source: Source,
-  uses: Uses,
   path: Path,
   raw: readonly unknown[],
   hosts: Hosts,
@@ -156,8 +152,8 @@ function readResources(
   });
   checkDependencies(source, resources, written);
   const isSound = source.faults.length === mark;
-  for (const resource of resources) claim(source, uses, resource);
   for (const { path: at, definition } of resources) {
+    if (definition.type === 'disk') warnOfWeakFence(source, at, definition.parameters);
     // One entry in the log says that the group's fence has succeeded.
     if (isPowerFence(definition)) own.use('DUPLICATE_NAME', 'type', definition.type, at);
     const missing = nodesWithoutDevice(definition, hosts.owners ?? []).join(', ');
@@ -185,44 +181,6 @@ function warnOfEarlyStart(source: Source, resources: readonly PlacedResource[]):
   source.warn(program.path, detail, 'list it later, unless it only prepares the storage');
 }
 
-/** Registers the things that no other resource of the cluster may use. */
-function claim(source: Source, uses: Uses, { path, definition }: PlacedResource): void {
-  const { parameters, type } = definition;
-  const at = (key: string): Path => [...path, key];
-  const once = (kind: string, key: string): void => {
-    for (const value of new Set([parameters[key] ?? []].flat()))
-      uses.use('DUPLICATE_ADDRESS', kind, String(value), at(key));
-  };
-  switch (type) {
-    case 'disk':
-      once('disk', 'identity');
-      // Per-node device names are not compared.
-      once('device', 'device');
-      warnOfWeakFence(source, path, parameters);
-      break;
-    case 'volume-group':
-      once('volume group', 'vgname');
-      break;
-    case 'filesystem':
-    case 'bind':
-      uses.use('DUPLICATE_ADDRESS', 'mount point', mountPointOf(definition) ?? '', at('directory'));
-      break;
-    case 'floating-ip': {
-      const address = parseCidr(parameters['address'])?.address;
-      if (address !== undefined) {
-        uses.use('DUPLICATE_ADDRESS', 'IP address', address, at('address'));
-      }
-      break;
-    }
-    case 'virtual-mac':
-      once('MAC address', 'mac');
-      break;
-    case 'emulated-address':
-      once(`emulated address on ${parameters['segment']}`, 'address');
-      break;
-  }
-}
-
 export function warnOfWeakFence(
   source: Source,
   path: Path,
@@ -237,27 +195,4 @@ export function warnOfWeakFence(
     const detail = 'a write of the old owner may still reach the disk after a takeover';
     source.warn(at('accept-late-writes'), detail, 'remove this key, or accept it');
   }
-}
-
-/** One group would stop the unit that another group serves, unless `only` keeps them on different nodes. */
-function claimUnits(
-  uses: Uses,
-  resources: readonly PlacedResource[],
-  only: readonly string[],
-): void {
-  for (const { path, definition } of resources.filter((one) => one.definition.type === 'systemd')) {
-    const unit = String(definition.parameters['unit']).replace(/\.service$/, '');
-    uses.use('DUPLICATE_ADDRESS', 'unit', unit, [...path, 'unit'], only);
-  }
-}
-
-/** A floating address that is also a member's own would never fall silent on that member. */
-export function claimHosts(uses: Uses, members: readonly Member[]): void {
-  members.forEach((member, index) => {
-    for (const [interconnect, address] of Object.entries(member.addresses)) {
-      const host = parseEndpoint(address)?.host;
-      if (host === undefined) continue;
-      uses.claim('IP address', host, ['members', index, 'addresses', interconnect]);
-    }
-  });
 }

@@ -6,12 +6,15 @@
  * machine.
  */
 
+import { join } from 'node:path';
 import type { z } from 'zod';
 import { isName } from '../cluster/name.ts';
 import { DEFAULT_TIMEOUTS } from '../cluster/timing.ts';
 import type { NodeId } from '../lib/ids.ts';
+import { access } from '../linux/files.ts';
+import { checkClaims } from './claims.ts';
 import { type Fault, faultsToError, type Path } from './fault.ts';
-import { checkGroupCount, claimHosts, readGroups } from './groups.ts';
+import { checkGroupCount, readGroups } from './groups.ts';
 import { checkNode, readInterconnects, readMembers } from './members.ts';
 import { isPerNode, PER_NODE } from './resources.ts';
 import * as schemas from './schema.ts';
@@ -33,7 +36,9 @@ export type ConfigOverrides = {
 };
 
 /**
- * Calls `warned` for each warning.
+ * Calls `warned` for each warning. On a node that has run before, conflicting claims are only warnings. An older
+ * release may have accepted the file, and the node must start after an upgrade.
+ *
  * @throws {HoldfastError} with the code of the first error, and all errors in `context.faults`
  */
 export async function loadConfig(
@@ -41,15 +46,32 @@ export async function loadConfig(
   overrides: ConfigOverrides = {},
   warned: (fault: Fault) => void = () => undefined,
 ): Promise<NodeConfig> {
-  const { config, faults } = checkConfig(path, await readConfigText(path), overrides);
+  const text = await readConfigText(path);
+  const strict = checkConfig(path, text, overrides);
+  const lenient = strict.config ? null : checkConfig(path, text, overrides, 'warning');
+  const { config, faults } = lenient?.config && (await hasLog(lenient.config)) ? lenient : strict;
   if (config === null) throw faultsToError(faults);
   for (const fault of faults) warned(fault);
   return config;
 }
 
+async function hasLog({ dataDirectory }: NodeConfig): Promise<boolean> {
+  return await access(join(dataDirectory, 'log')).then(
+    () => true,
+    () => false,
+  );
+}
+
 /** Like `loadConfig`, for a text that was read from `file`. It returns the faults instead of throwing. */
-export function checkConfig(file: string, text: string, overrides: ConfigOverrides = {}) {
-  const { value: config, faults } = checkText(file, text, (source) => readFile(source, overrides));
+export function checkConfig(
+  file: string,
+  text: string,
+  overrides: ConfigOverrides = {},
+  conflicts: Fault['severity'] = 'error',
+) {
+  const { value: config, faults } = checkText(file, text, (source) =>
+    readFile(source, overrides, conflicts),
+  );
   return { config, faults };
 }
 
@@ -58,7 +80,11 @@ export function hasGroupsOnly(raw: unknown): boolean {
   return isMap(raw) && !['cluster', 'members'].some((key) => key in raw);
 }
 
-function readFile(source: Source, overrides: ConfigOverrides): NodeConfig | null {
+function readFile(
+  source: Source,
+  overrides: ConfigOverrides,
+  conflicts: Fault['severity'],
+): NodeConfig | null {
   const raw = source.value;
   if (!isMap(raw)) {
     const remedy = 'begin it with `groups:`, or let `holdfast init` write the file of a node';
@@ -87,13 +113,13 @@ function readFile(source: Source, overrides: ConfigOverrides): NodeConfig | null
   const uses = new Uses(source);
   const interconnects = readInterconnects(source, uses);
   const members = readMembers(source, uses, listAt(raw, 'members'), interconnects);
-  claimHosts(uses, members);
   if (file?.metrics !== undefined) {
     const { host, port } = file.metrics;
     uses.use('DUPLICATE_ADDRESS', 'address', `${host} port ${port}`, ['metrics']);
   }
   const groups = readGroups(source, uses, listAt(raw, 'groups'), nodes);
-  const volumes = readVolumes(source, uses, groups, nodes);
+  const volumes = readVolumes(source, uses, nodes);
+  checkClaims(source, { members, groups, volumes }, conflicts);
   const timeouts = readTimeouts(source) ?? DEFAULT_TIMEOUTS;
   if (file === null || node === undefined) return null;
   checkGroupCount(source, groups.length);

@@ -1,50 +1,37 @@
-/** Finds duplicates among names, numbers, addresses, disks and mount points. The second use is the fault. */
+/** Finds duplicates among names, numbers, endpoints and the layers of a disk. The second use is the fault. */
 import type { Path } from './fault.ts';
 import type { Source } from './source.ts';
 
 export class Uses {
   readonly #source: Source;
-  readonly #seen = new Map<
-    string,
-    readonly { readonly path: Path; readonly nodes: readonly string[] }[]
-  >();
+  readonly #seen = new Map<string, Path>();
 
   constructor(source: Source) {
     this.#source = source;
   }
 
-  /**
-   * Reports a fault if this `kind` and `value` were used before. Returns whether this is the first use.
-   * Two uses that name `nodes` conflict only if they share a node.
-   */
+  /** Reports a fault if this `kind` and `value` were used before. Returns whether this is the first use. */
   use(
     code: 'DUPLICATE_NAME' | 'DUPLICATE_ADDRESS',
     kind: string,
     value: string | number,
     path: Path,
-    nodes: readonly string[] = [],
   ): boolean {
     const key = `${kind}\u0000${value}`;
-    const earlier = this.#seen.get(key) ?? [];
-    const first = earlier.find(
-      (one) =>
-        nodes.length === 0 ||
-        one.nodes.length === 0 ||
-        nodes.some((node) => one.nodes.includes(node)),
-    );
+    const first = this.#seen.get(key);
     if (first === undefined) {
-      this.#seen.set(key, [...earlier, { path, nodes }]);
+      this.#seen.set(key, path);
       return true;
     }
-    const where = this.#source.lineOf(first.path);
+    const where = this.#source.lineOf(first);
     const remedy = `change this ${kind}, or remove one of the two`;
     this.#source.error(code, path, `${kind} ${value} is already used in ${where}`, remedy);
     return false;
   }
 
-  /** Marks a first use without complaint: several members may share one host. */
+  /** Marks a first use without complaint: several partitions may share one disk. */
   claim(kind: string, value: string | number, path: Path): void {
     const key = `${kind}\u0000${value}`;
-    if (!this.#seen.has(key)) this.#seen.set(key, [{ path, nodes: [] }]);
+    if (!this.#seen.has(key)) this.#seen.set(key, path);
   }
 }

@@ -1,7 +1,7 @@
 /** Reads `volumes:`, and checks them against the rest of the file. `docs/volumes.md` explains the keys. */
 import { resolve } from 'node:path';
-import type { GroupDefinition, VolumeDefinition } from '../cluster/definition.ts';
-import { conflictOf, lockNameFault } from '../cluster/volume-conflicts.ts';
+import type { VolumeDefinition } from '../cluster/definition.ts';
+import { lockNameFault } from '../cluster/name.ts';
 import { VOLUME_DISK } from '../resources/types/disk/manifest.ts';
 import type { Path } from './fault.ts';
 import { warnOfWeakFence } from './groups.ts';
@@ -16,7 +16,6 @@ import type { Uses } from './uses.ts';
 export function readVolumes(
   source: Source,
   uses: Uses,
-  groups: readonly GroupDefinition[],
   nodes: Nodes,
 ): readonly VolumeDefinition[] | undefined {
   checkReferences(source);
@@ -30,20 +29,6 @@ export function readVolumes(
     if (volume === null) return;
     checkName(source, [...path, 'name'], volume.volume);
     checkInterconnect(source, [...path, 'interconnect'], volume, volumes[0] ?? volume);
-    const conflict = conflictOf(volume, {
-      groups,
-      volumes,
-      witness: textAt(source.value, 'witness'),
-    });
-    if (conflict !== null) {
-      const key = conflict.over === 'disk' ? ['disk'] : ['cluster-filesystem', 'directory'];
-      source.error(
-        'DUPLICATE_ADDRESS',
-        [...path, ...key],
-        conflict.detail,
-        `give the volume a ${conflict.over} of its own`,
-      );
-    }
     volumes.push(volume);
   });
 

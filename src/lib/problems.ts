@@ -919,8 +919,10 @@ export const PROBLEMS = {
     remedy: 'change one of them; the message names the first use',
   },
   DUPLICATE_ADDRESS: {
-    cause: 'the same address, disk, directory or unit is used twice',
-    remedy: 'use each only once; the message names the first use',
+    cause:
+      'the same address, disk, directory or unit is used twice, or the directories of two groups are nested',
+    remedy:
+      'use each only once; the message names the first use; to swap two, remove one of them first',
   },
   CYCLIC_DEPENDENCY: {
     cause: 'the dependencies of a group form a cycle, so no resource in it can start first',
@@ -1045,6 +1047,13 @@ export const PROBLEMS = {
     cause: 'another machine answers for a floating address',
     remedy: 'find the machine by the MAC address in the message and take the address from it',
   },
+  ADDRESS_TAKEN: {
+    cause: 'another machine already has a new floating address, so Holdfast did not use it',
+    remedy:
+      'correct the address; or remove it from the machine with that MAC address, and run `holdfast cleanup`',
+    // A later try would take the address while the other machine reboots.
+    lasts: true,
+  },
   ADDRESS_NOT_LIVE: {
     cause: 'the guardian did not open the packet filter for a floating address in time',
     remedy: 'read in the log why the guardian did not acknowledge the lease',
@@ -1167,6 +1176,11 @@ export const PROBLEMS = {
     cause: 'the file system spans several devices, which cannot be fenced in one step',
     remedy: 'join the disks in a `volume-group` resource, and put the file system on one volume',
     lasts: true,
+  },
+  FILESYSTEM_HIDDEN: {
+    cause:
+      'another mount at or above the mount point hides the file system, so its path leads to other files',
+    remedy: "the owner's log names the other mount; unmount it, or move its group to another node",
   },
   FILESYSTEM_HAS_ERRORS: {
     cause: 'the kernel has met errors in an ext3 or ext4, and no check has run since',

@@ -22,6 +22,8 @@ export type ActionContext = {
   readonly clean?: boolean | null;
   /** The other resources of the group: a file system finds its disk here. */
   readonly resources: readonly ResourceDefinition[];
+  /** The floating-ip resources whose address the group had not served when this epoch began. Missing: none. */
+  readonly newAddresses?: readonly string[];
   /** Where each volume of the group is mounted. */
   readonly volumeDirectories?: Readonly<Record<string, string>> | undefined;
   /** For the disk agent: the takeover of this disk was verified and committed in every earlier epoch. */

@@ -1,5 +1,7 @@
 /** All that the rest of Holdfast knows about a type of resource. `docs/contributing.md` shows how to add one. */
+
 import type { z } from 'zod';
+import type { ClaimRule } from '../cluster/claims/kinds.ts';
 import type { Parameter, ResourceClass, ResourceDefinition } from '../cluster/definition.ts';
 import type { Clock } from '../lib/clock.ts';
 import type { PacketFilter } from '../linux/network/packet-filter.ts';
@@ -40,6 +42,8 @@ export type Form = {
 export type Manifest = Form & {
   readonly summary: string;
   readonly class: ResourceClass;
+  /** What no other group may use. The state machine enforces it, so read `cluster/claims/README.md` before a change. */
+  readonly claims: readonly ClaimRule[];
   /** The meaning of each parameter, unless `COMMON_DESCRIPTIONS` has it. `parent.key` wins over `key`. */
   readonly descriptions: Readonly<Record<string, string>>;
   /**

@@ -7,7 +7,7 @@ import { member, volume } from '../volume/a-volume-state.ts';
 import { founded, resource } from './a-cluster.ts';
 
 const shared = volume('running', [member(1), member(2)]);
-const state = { ...founded, groups: {}, witness: 'disk:naa.9', volumes: { shared } };
+const state = { ...founded, level: 2, groups: {}, witness: 'disk:naa.9', volumes: { shared } };
 const NOTHING: Wanted = { groups: [], gone: [], capacities: {}, prune: false };
 
 const changes = (wanted: Partial<Wanted>) => changesFor(state, { ...NOTHING, ...wanted }, 'test');
@@ -47,13 +47,17 @@ it.each<[string, Partial<Wanted>, readonly string[]]>([
 });
 
 it.each<[string, Partial<Wanted>, RegExp]>([
-  ['a second volume on the disk', second('naa.6001', '/b'), /use the same disk/],
-  ['a second volume above the first', second('naa.2', '/srv'), /above or below/],
+  ['a second volume on the disk', second('naa.6001', '/b'), /disk .* used by volume/],
+  ['a second volume above the first', second('naa.2', '/srv'), /lies above/],
   ['a second volume on another interconnect', second('naa.2', '/b', 'net-b'), /one interconnect/],
   ['a volume on an unknown interconnect', second('naa.2', '/b', 'none'), /no interconnect none/],
   ["a volume on the witness's disk", second('naa.9', '/b'), /WITNESS_DISK_SHARED/],
-  ['a group on the disk of a volume', groupWith('disk', { identity: 'naa.6001' }), /same disk/],
-  ['a bind inside a volume', groupWith('bind', { directory: '/srv/./shared/a' }), /above or below/],
+  [
+    'a group on the disk of a volume',
+    groupWith('disk', { identity: 'naa.6001' }),
+    /used by volume/,
+  ],
+  ['a bind inside a volume', groupWith('bind', { directory: '/srv/./shared/a' }), /lies below/],
 ])('the log refuses %s', (_, wanted, why) => {
   expect(JSON.stringify(tryChanges(state, changes(wanted)).refused)).toMatch(why);
 });

@@ -46,15 +46,15 @@ describe('a file with a volume', () => {
     [`identity: ${DISK}`, 'device: /dev/sda', 'identity'],
     [DISK, `${DISK}\n      reservation-type: 1`, 'unknown key'],
     ['volume: shared', 'volume: shard', 'no volume shard'],
-    ['volumes:', second(DISK, '/srv/other'), 'volume other use the same disk'],
-    ['volumes:', second('naa.2', '/srv/shared//inner'), 'above or below'],
+    ['volumes:', second(DISK, '/srv/other'), '(volume other)'],
+    ['volumes:', second('naa.2', '/srv/shared//inner'), 'lies above mount point'],
     ['volumes:', second('naa.2', '/srv/shared2', 'lan-b'), 'over one interconnect'],
     ['volumes:', 'interconnects: [a, b]\nvolumes:', 'no interconnect lan-a'],
     ['volumes:', 'delete: [shared]\nvolumes:', 'deletes volume shared'],
     [
       'resources:',
       `resources:\n      - {name: d, type: disk, identity: ${DISK}}`,
-      'group downloads use the same disk',
+      '(group downloads, resource d)',
     ],
   ])('gives one fault if %j becomes %j', (right, wrong, said) => {
     const { faults } = read(EXAMPLE.replace(right, wrong));
@@ -68,7 +68,7 @@ describe('a file with a volume', () => {
     const text = `${VALID}\n${second(DISK, '/mnt/other', over)}\n`;
     expect(checkConfig('f', text).config?.volumes).toMatchObject([{ volume: 'other' }]);
     expect(checkConfig('f', `${text}witness: disk:${DISK}`).faults).toMatchObject([
-      { detail: 'volume other and the witness use the same disk' },
+      { detail: expect.stringContaining(`disk ${DISK} is already used`) },
     ]);
   });
 });

@@ -1,6 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import { parseSuperblock } from '../../src/linux/disk/superblock.ts';
-import { isReadOnly, mountAt, mounts, parseMountInfo } from '../../src/linux/mounts.ts';
+import {
+  isReadOnly,
+  mountAt,
+  mounts,
+  parseMountInfo,
+  visibleMount,
+} from '../../src/linux/mounts.ts';
 
 const TABLE = [
   '22 1 8:1 / / rw,relatime shared:1 - ext4 /dev/sda1 rw,errors=remount-ro',
@@ -67,4 +73,20 @@ describe('a superblock', () => {
     expect(parseSuperblock(xfs)).toMatchObject({ type: 'xfs', journal: true });
     expect(parseSuperblock(Buffer.alloc(4096)).type).toBe('unknown');
   });
+});
+
+/** Each mount is `ID PARENT DIRECTORY`. The question is about mount 9. */
+it.each([
+  ['on an earlier mount above it', ['2 1 /a', '9 2 /a/b'], 9],
+  ['beside and above others', ['9 1 /ab', '2 1 /a', '3 9 /ab/c'], 9],
+  ['on top of another', ['2 1 /a', '9 2 /a'], 9],
+  ['under a mount above it', ['9 1 /a/b', '2 1 /a'], 2],
+  ['under a mount on its own directory', ['9 1 /a', '2 9 /a'], 2],
+  ['on a hidden mount', ['3 1 /a', '2 1 /a/b', '9 2 /a/b/c'], 3],
+])('what is visible at a mount %s', (_, lines, expected) => {
+  const table = ['1 1 /', ...lines].flatMap((line) =>
+    parseMountInfo(`${line.replace(' /', ' 8:1 / /')} rw - ext4 /dev/sda rw`),
+  );
+  const asked = table.filter(({ id }) => id === 9);
+  expect(asked.map(({ directory }) => visibleMount(directory, table)?.id)).toEqual([expected]);
 });

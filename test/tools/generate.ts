@@ -1,4 +1,4 @@
-/** `npm run generate`: writes the schema for editors and the reference page from the list of resource types. */
+/** `npm run generate`: writes the schema for editors, the reference page and the table of claims from the manifests. */
 import { writeFileSync } from 'node:fs';
 import { configJsonSchema } from '../../src/config/json-schema.ts';
 import { isParameter } from '../../src/config/resources.ts';
@@ -49,7 +49,22 @@ function section(resource: Schema): string {
   return `## ${type}\n\n${summary}\n\n${table}\n\nDefaults: ${defaults.join(', ')}.\n`;
 }
 
+/** The claims of each type that has some. */
+export function claimsByType() {
+  const claiming = [...MANIFESTS].filter(([, { claims }]) => claims.length > 0);
+  return Object.fromEntries(claiming.map(([type, { claims }]) => [type, claims]));
+}
+
+function claimsModule(): string {
+  return `/** The claims that the manifests name. \`npm run generate\` writes this file, because this layer cannot import them. */
+import type { ClaimRule } from './kinds.ts';
+
+export const CLAIMS_BY_TYPE: Readonly<Record<string, readonly ClaimRule[]>> = ${JSON.stringify(claimsByType())};
+`;
+}
+
 if (import.meta.main) {
+  writeFileSync(`${ROOT}/src/cluster/claims/by-type.ts`, claimsModule());
   writeFileSync(`${ROOT}/config/holdfast.schema.json`, JSON.stringify(configJsonSchema(), null, 2));
   writeFileSync(`${ROOT}/docs/resource-types.md`, referencePage());
 }

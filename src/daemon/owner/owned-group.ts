@@ -18,6 +18,7 @@
 
 import { OWNER_RESTARTED } from '../../cluster/apply-ownership.ts';
 import type { Command } from '../../cluster/command.ts';
+import { newAddressesOf } from '../../cluster/new-addresses.ts';
 import { resolveGroup } from '../../cluster/parameters.ts';
 import { policyOf } from '../../cluster/policy.ts';
 import { leftBehind } from '../../cluster/predecessor.ts';
@@ -102,6 +103,7 @@ export class OwnedGroup extends Part<keyof Node> {
       ...(volumeDirectories && { volumeDirectories }),
       resources,
       ...(inherited ? { clean: group.foundClean } : leftBehind(group)),
+      ...(!inherited && { newAddresses: newAddressesOf(group) }),
     };
     this.shortWaitEndMs = group.shortWaitMs === undefined ? null : now + group.shortWaitMs;
     const { definition, epoch, reason, previousOwner, foundClean, unmanaged } = group;

@@ -11,7 +11,7 @@ import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import type { Bound } from '../deadline.ts';
 import { callInThreadPool, cLibrary, lastError } from '../native.ts';
-import { type Address, parseAddress } from './address.ts';
+import { parseAddress } from './address.ts';
 import {
   announcements,
   claimant,
@@ -65,7 +65,20 @@ export async function probeDuplicate(
   address: string,
   options: Bound,
 ): Promise<string | null> {
-  return await askWire(device, options, parseAddress(address));
+  return (await askWire(device, options, [address])).get(address) ?? null;
+}
+
+/**
+ * The same for several addresses of one family. The map has the MAC address for each address that is claimed.
+ *
+ * @throws HoldfastError as `probeDuplicate`
+ */
+export async function probeDuplicates(
+  device: string,
+  addresses: readonly string[],
+  options: Bound,
+): Promise<ReadonlyMap<string, string>> {
+  return await askWire(device, options, addresses);
 }
 
 /**
@@ -78,31 +91,41 @@ export async function probeNeighbour(
   { own, neighbour }: { readonly own: string; readonly neighbour: string },
   options: Listening,
 ): Promise<string | null> {
-  return await askWire(device, options, parseAddress(neighbour), parseAddress(own));
+  return (await askWire(device, options, [neighbour], own)).get(neighbour) ?? null;
 }
 
-/** Sends the question, and reads frames until another host claims the address. */
+/** Sends the questions, and reads frames until other hosts have claimed all addresses. */
 async function askWire(
   device: string,
   options: Listening,
-  wanted: Address,
-  own?: Address,
-): Promise<string | null> {
+  addresses: readonly string[],
+  own?: string,
+): Promise<ReadonlyMap<string, string>> {
+  const unanswered = new Map(addresses.map((address) => [address, parseAddress(address)]));
+  const isIpv4 = [...unanswered.values()].every(({ family }) => family === 4);
+  const asker = own === undefined ? undefined : parseAddress(own);
+  const holders = new Map<string, string>();
   const through = await link(device);
   const mac = macBytes(through.mac);
-  const fd = open(through, wanted.family === 4 ? ETHERTYPE_ARP : ETHERTYPE_IPV6);
+  const fd = open(through, isIpv4 ? ETHERTYPE_ARP : ETHERTYPE_IPV6);
   try {
-    transmit(fd, neighbourQuestion(mac, wanted, own), through);
+    for (const wanted of unanswered.values()) {
+      transmit(fd, neighbourQuestion(mac, wanted, asker), through);
+    }
     const untilMs = options.clock.now() + options.timeoutMs;
-    while (options.clock.now() < untilMs) {
+    while (unanswered.size > 0 && options.clock.now() < untilMs) {
       await options.clock.after(LOOK_EVERY_MS, options.signal);
       for (const frame of received(fd)) {
         if (options.unicast && !frame.subarray(0, 6).equals(mac)) continue;
-        const claiming = claimant(frame, wanted);
-        if (claiming !== null && !claiming.equals(mac)) return macText(claiming);
+        for (const [address, wanted] of unanswered) {
+          const claiming = claimant(frame, wanted);
+          if (claiming === null || claiming.equals(mac)) continue;
+          holders.set(address, macText(claiming));
+          unanswered.delete(address);
+        }
       }
     }
-    return null;
+    return holders;
   } finally {
     void callInThreadPool('network', cLibrary().close, fd);
   }

@@ -1,7 +1,6 @@
 /** Finds what `holdfast disk format --type gfs2` writes into the superblock. The daemon supplies the defaults. */
-import { isName } from '../../cluster/name.ts';
-import { diskNames, lockNameFault } from '../../cluster/volume-conflicts.ts';
-import { allVolumes } from '../../cluster/volume-queries.ts';
+import { isName, lockNameFault } from '../../cluster/name.ts';
+import { allVolumes, diskNames } from '../../cluster/volume-queries.ts';
 import { hasCode } from '../../lib/error.ts';
 import { type CommandContext, stateOf, usage } from './command.ts';
 

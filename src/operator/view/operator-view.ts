@@ -275,12 +275,15 @@ export class OperatorView implements Daemon {
       Object.values(own).forEach(parseAddress);
     const planned = changesFor(this.#state, request, by);
     await this.#refuseImpossible(planned);
-    const changes = planned.map(({ command: _command, ...change }) => change);
+    const changes = planned.map(
+      ({ command: _command, takesFrom: _takesFrom, ...change }) => change,
+    );
     if (request.dryRun) return this.#answer({ changes, done: false });
     const groups = changes.filter(({ interrupts }) => interrupts).map(({ name }) => name);
     if (groups.length > 0 && !request.yes) throw new HoldfastError('WOULD_INTERRUPT', { groups });
     const isForced = request.cutOff === true;
-    const make = async ({ name, interrupts, command }: Change): Promise<void> => {
+    const make = async ({ name, interrupts, command, takesFrom = [] }: Change): Promise<void> => {
+      for (const giver of takesFrom) await this.#awaitNewDefinition(giver);
       if (command.kind === 'delete-group' && interrupts) await this.#stop(name, by);
       if (command.kind === 'delete-volume' && interrupts) await this.#unmount(name, by);
       const commit = () => this.#order(command);
@@ -401,6 +404,14 @@ export class OperatorView implements Daemon {
       if (tried.refused !== null) throw refusal(tried.refused, { name: tried.refused.name });
       state = tried.state;
     }
+  }
+
+  /** A group keeps its old claims until it has stopped. */
+  async #awaitNewDefinition(group: GroupId): Promise<void> {
+    const isInForce = () => !groupOf(this.#state, group)?.pending;
+    if (await this.#runtime.until(isInForce, STOP_LIMIT_MS)) return;
+    const detail = `${group} has not yet stopped for its new definition; repeat the command`;
+    throw new HoldfastError('GROUP_OWNED', { group, detail });
   }
 
   async #unmount(volume: string, by: string): Promise<void> {

@@ -30,6 +30,7 @@ export function serviceManifest(options: Options): Manifest {
   return {
     summary,
     class: 'application',
+    claims: [{ parameter: 'directory', kind: 'directory' }],
     schema: z.strictObject({
       directory: directory
         ? z.literal(directory).default(directory)

@@ -41,9 +41,13 @@ const owner = { ...guard, node: 'n1' };
 const volume = 'shared';
 const { evidence } = assign('g1', 1, 'n1');
 
-/** Each group starts after the one before it. */
+/** Each group has claims of its own, and starts after the one before it. */
 const linked = (at: number) => ({
   ...definition(`g${at}`),
+  resources: definition('').resources.map((each) => ({
+    ...each,
+    parameters: { identity: `eui.${at}`, directory: `/srv/g${at}`, address: `fd00::${at}/64` },
+  })),
   policy: { ...DEFAULT_POLICY, after: [`g${at - 1}`] },
 });
 
@@ -140,7 +144,10 @@ export const WORST_CASES: Cases = {
   'set-witness': [[busy, { address: 'disk:naa.6001405aaaaaaaaaaaaaaaaaaaaaaaaa', by }]],
   'remove-member': [[leaving, { node: 'n2' }]],
   recover: [[busy, { survivors: ['n2'], epochJump: 1, by }]],
-  'define-group': [[busy, { definition: linked(MOST_GROUPS), expectedRevision: 0, by }]],
+  'define-group': [1, FEATURE_LEVEL].map((level) => [
+    { ...busy, level },
+    { definition: linked(MOST_GROUPS), expectedRevision: 0, by },
+  ]),
   'delete-group': [[idle, { group: 'g1', by }]],
   assign: [[busy, assign('g1', 1, 'n2')]],
   release: [[busy, { ...guard, to: 'n2', reason: 'move', by }]],

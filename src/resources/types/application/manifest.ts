@@ -46,6 +46,7 @@ const applicationInFile = applicationSchema.refine(
 export const manifest: Manifest = {
   summary: 'A program that Holdfast starts and watches.',
   class: 'application',
+  claims: [{ parameter: 'pid-file', kind: 'pid file' }],
   schema: applicationInFile,
   perNode: [
     'command',

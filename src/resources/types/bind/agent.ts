@@ -20,7 +20,7 @@ import { misconfigured } from '../../parameters.ts';
 import { resourceNamed } from '../../stack/devices.ts';
 import { LINUX } from '../../stack/host.ts';
 import { mustRun } from '../../stack/layer.ts';
-import { checkVacant } from '../filesystem/checks.ts';
+import { checkVacant, checkVisible } from '../filesystem/checks.ts';
 import { bindSchema } from './manifest.ts';
 
 type BindAction = Action<typeof bindSchema>;
@@ -93,8 +93,9 @@ export class BindAgent extends BaseAgent<typeof bindSchema> {
     const { directory } = action.parameters;
     // A restarted daemon knows no mount yet. Its start checks the mount that is there.
     const isKnown = this.#bound.has(keyOf(action));
-    const found = isKnown ? this.#placeOf(action) : mountAt(await trustedPath(directory));
-    return found === null ? notRunning(`${directory} is not bound`) : OK;
+    const place = isKnown ? this.#placeOf(action) : await trustedPath(directory);
+    const found = place === null ? null : mountAt(place);
+    return found === null ? notRunning(`${directory} is not bound`) : checkVisible(found);
   }
 
   protected onTeardown({ parameters }: BindAction): readonly Teardown[] {

@@ -16,6 +16,7 @@ export const bindSchema = z.strictObject({
 export const manifest: Manifest = {
   summary: 'A directory of a shared file system that also appears in another place.',
   class: 'mount',
+  claims: [{ parameter: 'directory', kind: 'mount point' }],
   schema: bindSchema,
   refersTo: { filesystem: ['filesystem', 'volume'] },
   timeouts: seconds({ start: 15, stop: 15, interval: 2, monitor: 5 }),

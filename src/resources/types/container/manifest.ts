@@ -38,6 +38,7 @@ export const containerSchema = z.strictObject({
 export const manifest: Manifest = {
   summary: 'A container of Podman, Docker or containerd.',
   class: 'application',
+  claims: [],
   schema: containerSchema,
   perNode: ['engine', 'options', 'environment', 'environment-file', 'readiness', 'monitor'],
   timeouts: seconds({ start: 60, stop: 30, interval: 2, monitor: 10 }),

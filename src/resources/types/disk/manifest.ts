@@ -110,6 +110,10 @@ export const VOLUME_DISK: Form = {
 export const manifest: Manifest = {
   summary: 'A shared disk, fenced by a persistent reservation.',
   class: 'disk',
+  claims: [
+    { parameter: 'identity', kind: 'disk' },
+    { parameter: 'device', kind: 'disk' },
+  ],
   schema: diskSchema,
   perNode: ['device'],
   timeouts: seconds({ start: 15, stop: 5, interval: 2, monitor: 4 }),

@@ -18,6 +18,7 @@ export const emulatedAddressSchema = z.strictObject({
 export const manifest: Manifest = {
   summary: 'The floating address of the demo.',
   class: 'address',
+  claims: [{ parameter: 'address', kind: 'emulated address', within: 'segment' }],
   schema: emulatedAddressSchema,
   perNode: ['target'],
   timeouts: seconds({ start: 5, stop: 5, interval: 1, monitor: 3 }),

@@ -39,6 +39,7 @@ import { GIVES_UP_BARRIERS } from '../../stack/mount-options.ts';
 import {
   checkSuperblock,
   checkVacant,
+  checkVisible,
   describe,
   isMountedAlready,
   mountOn,
@@ -181,11 +182,14 @@ export class FilesystemAgent extends BaseAgent<typeof filesystemSchema> {
 
   protected async onMonitor(action: FilesystemAction): Promise<Outcome> {
     const place = await this.#placeOf(action);
-    const mount = mountAt(place);
+    const known = this.#mounted.get(action.parameters.directory);
+    const mount = (known && mountOn(place, known)) ?? mountAt(place);
     if (mount === null) return notRunning(`nothing is mounted on ${place}`);
+    // The checks below go by the path, and would examine the other mount.
+    const visible = checkVisible(mount);
+    if (visible.status !== 0 && !isReadOnly(mount)) return visible;
     const errors = extErrorCount(mount);
-    const { refusal } = this.#mounted.get(action.parameters.directory) ?? {};
-    if (isReadOnly(mount) || refusal?.isProven(place, errors)) {
+    if (isReadOnly(mount) || known?.refusal?.isProven(place, errors)) {
       return failed('FILESYSTEM_READ_ONLY', describe(mount));
     }
     const outcome = await this.#ask(mount, action);

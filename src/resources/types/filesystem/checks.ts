@@ -16,7 +16,7 @@ import {
   withDashes,
 } from '../../../linux/disk/superblock.ts';
 import { trustedPath } from '../../../linux/host/trusted-path.ts';
-import { type Mount, mountAt, mounts } from '../../../linux/mounts.ts';
+import { type Mount, mountAt, mounts, visibleMount } from '../../../linux/mounts.ts';
 import { OK, type Outcome } from '../../agent.ts';
 import { failed } from '../../outcome.ts';
 import { JOURNALED, mountOptionFault } from '../../stack/mount-options.ts';
@@ -29,6 +29,14 @@ export async function checkVacant(directory: string): Promise<Outcome> {
   const there = mountAt(await trustedPath(directory));
   if (there === null) return OK;
   return failed('FILESYSTEM_BUSY', `${there.source} is mounted on ${directory}`);
+}
+
+/** A hidden mount is only "degraded": programs keep their open files, and a stop could not unmount it by its path. */
+export function checkVisible(mount: Mount): Outcome {
+  const visible = visibleMount(mount.directory, mounts());
+  if (visible === null || visible.id === mount.id) return OK;
+  const detail = `${describe(visible)} hides ${describe(mount)}`;
+  return { status: 190, code: 'FILESYSTEM_HIDDEN', detail };
 }
 
 /** @throws HoldfastError FILESYSTEM_BUSY when device or directory is used for something else. */

@@ -21,6 +21,7 @@ export const filesystemSchema = z.strictObject({
 export const manifest: Manifest = {
   summary: 'A journaled file system that only the owner mounts.',
   class: 'mount',
+  claims: [{ parameter: 'directory', kind: 'mount point' }],
   schema: filesystemSchema,
   refersTo: { disk: ['disk', 'partition', 'volume-group', 'luks'] },
   timeouts: seconds({ start: 60, stop: 15, interval: 2, monitor: 5 }),

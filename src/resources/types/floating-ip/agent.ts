@@ -6,15 +6,16 @@
  * announce. `stop` and `suspend` block the address and also remove it, because a firewall reload can flush the
  * filter. Sockets outlive the removal, but the kernel drops the routes that depend on the address.
  *
- * The agent reports a duplicate, but does not fail for it. It defends the address with a new announcement
- * (RFC 5227 §2.4).
+ * The agent refuses a new address that another machine has (`cluster/new-addresses.ts`). Once the address has served,
+ * it only reports a duplicate, and defends the address with a new announcement (RFC 5227 §2.4).
  *
  * Reference: RFC 5227, RFC 4861 §7.2.6; VRRP, RFC 9568.
  */
 
 import { HoldfastError } from '../../../lib/error.ts';
-import type { Millis } from '../../../lib/ids.ts';
+import type { Epoch, Millis } from '../../../lib/ids.ts';
 import { getOrInsert } from '../../../lib/map.ts';
+import { abortable } from '../../../linux/deadline.ts';
 import { KeyedMutex } from '../../../linux/keyed-mutex.ts';
 import { parseAddress } from '../../../linux/network/address.ts';
 import { probeDuplicate, probeNeighbour } from '../../../linux/network/announce.ts';
@@ -36,6 +37,7 @@ import { failed, notRunning, outcomeOf } from '../../outcome.ts';
 import type { Prerequisites } from '../../prerequisites/prerequisites.ts';
 import { devicesOf } from '../virtual-mac/agent.ts';
 import { Announcer, LIFETIME_S } from './announcer.ts';
+import { DuplicateCheck } from './duplicate-check.ts';
 import { floatingIpSchema } from './manifest.ts';
 
 export type FloatingIpOptions = Pick<AgentTools, 'clock' | 'filter' | 'log'> & {
@@ -72,10 +74,14 @@ export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
   readonly #found = new Map<string, string>();
   /** Each probe reads all ARP frames of its device. So the served addresses of a device take turns. */
   readonly #probes = new KeyedMutex();
+  readonly #duplicates: DuplicateCheck;
+  /** The epoch in which each new address was found free. A repair or a restart in that epoch does not probe again. */
+  readonly #foundFree = new Map<string, Epoch>();
 
   constructor(options: FloatingIpOptions) {
     super();
     this.#options = options;
+    this.#duplicates = new DuplicateCheck(options.clock);
   }
 
   protected async onPreflight(action: AddressAction): Promise<Outcome> {
@@ -111,7 +117,7 @@ export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
     await this.#options.filter.guard([address]);
     this.#stateOf(action).guarded = true;
     const silent = device !== through && (await findLink(device))?.up === false;
-    if (silent && parseAddress(address).family === 4) {
+    if (silent && parseAddress(address).family === 4 && !this.#needsCheck(action)) {
       await addAddress(device, address, LIFETIME_S);
     }
     return OK;
@@ -119,6 +125,10 @@ export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
 
   protected async onStart(action: AddressAction): Promise<Outcome> {
     const { filter } = this.#options;
+    if (this.#needsCheck(action)) {
+      const checked = await this.#checkIsFree(action);
+      if (checked.status !== 0) return checked;
+    }
     const { address, device } = await this.#placeOf(action);
     const running = this.#stateOf(action);
     await running.leaving;
@@ -211,6 +221,19 @@ export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
       { kind: 'block-address', group: action.group, address },
       ...(device === undefined ? [] : [{ kind: 'delete-address', device, address } as const]),
     ];
+  }
+
+  #needsCheck({ name, epoch, parameters, newAddresses = [] }: AddressAction): boolean {
+    if (parameters['duplicate-check'] === false) return false;
+    return newAddresses.includes(name) && this.#foundFree.get(parameters.address) !== epoch;
+  }
+
+  async #checkIsFree(action: AddressAction): Promise<Outcome> {
+    const { address, through } = await this.#placeOf(action);
+    const holder = await abortable(this.#duplicates.holderOf(through, address), action.signal);
+    if (holder !== null) return failed('ADDRESS_TAKEN', `${holder} already has ${address}`);
+    this.#foundFree.set(address, action.epoch);
+    return OK;
   }
 
   /** The probe names the floating address as its sender, so it runs only while the address is live. */

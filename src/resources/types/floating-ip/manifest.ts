@@ -29,6 +29,7 @@ export const floatingIpSchema = z
     gateway: ipAddress.optional(),
     'gateway-loss': z.enum(['report', 'move']).optional(),
     'link-grace': duration.optional(),
+    'duplicate-check': z.boolean().optional(),
     ports: z.array(port).optional(),
   })
   .superRefine((given, context) => {
@@ -39,6 +40,7 @@ export const floatingIpSchema = z
 export const manifest: Manifest = {
   summary: 'An IP address that moves with the group.',
   class: 'address',
+  claims: [{ parameter: 'address', kind: 'IP address' }],
   schema: floatingIpSchema,
   perNode: ['device', 'gateway'],
   refersTo: { on: 'virtual-mac' },
@@ -49,6 +51,7 @@ export const manifest: Manifest = {
     gateway: 'A node takes the group only if this neighbour answers.',
     ports:
       'Each node checks that these TCP ports are free and open. Default: those of a service or probe.',
+    'duplicate-check': 'Refuses a new address if another machine answers for it. Default: true.',
     'gateway-loss':
       'With move, the group goes to a node that has reached the gateway for 10 s. Default: report.',
   },

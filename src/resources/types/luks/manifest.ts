@@ -21,6 +21,7 @@ export const luksSchema = z
 export const manifest: Manifest = {
   summary: 'An encrypted device on a shared disk.',
   class: 'mount',
+  claims: [],
   schema: luksSchema,
   perNode: ['key-file', 'key-command', 'key-keyring'],
   refersTo: { disk: ['disk', 'partition', 'volume-group'] },

@@ -11,6 +11,7 @@ export const moduleSchema = z.strictObject({
 export const manifest: Manifest = {
   summary: 'A resource of your own JavaScript agent.',
   class: 'application',
+  claims: [],
   schema: moduleSchema,
   perNode: ['parameters'],
   timeouts: seconds({ start: 30, stop: 15, interval: 2, monitor: 5 }),

@@ -30,6 +30,10 @@ export const nfsExportSchema = z.strictObject({
 export const manifest: Manifest = {
   summary: 'A directory that NFS clients may mount.',
   class: 'application',
+  claims: [
+    { parameter: 'directory', kind: 'export' },
+    { parameter: 'options', kind: 'fsid' },
+  ],
   schema: nfsExportSchema,
   timeouts: seconds({ start: 20, stop: 20, interval: 5, monitor: 10 }),
   descriptions: {

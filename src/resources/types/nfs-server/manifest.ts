@@ -14,6 +14,7 @@ export const nfsServerSchema = z.strictObject({
 export const manifest: Manifest = {
   summary: 'The NFS server of the kernel.',
   class: 'application',
+  claims: [{ parameter: 'directory', kind: 'directory' }],
   schema: nfsServerSchema,
   timeouts: seconds({ start: 60, stop: 30, interval: 5, monitor: 10 }),
   descriptions: {

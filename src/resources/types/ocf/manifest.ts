@@ -17,6 +17,7 @@ export const ocfSchema = z.strictObject({
 export const manifest: Manifest = {
   summary: 'A resource of an OCF agent.',
   class: 'application',
+  claims: [],
   schema: ocfSchema,
   perNode: ['parameters'],
   timeouts: seconds({ start: 60, stop: 60, interval: 10, monitor: 20 }),

@@ -17,6 +17,7 @@ export const partitionSchema = z.strictObject({
 export const manifest: Manifest = {
   summary: 'A partition of a shared disk.',
   class: 'mount',
+  claims: [],
   schema: partitionSchema,
   refersTo: { disk: 'disk' },
   timeouts: seconds({ start: 30, stop: 15, interval: 30, monitor: 20 }),

@@ -60,6 +60,7 @@ export const manifest: Manifest = {
   summary: 'Switches off a former owner that has not proven its stop.',
   // Clients do not see it. The run still lets it wait for the old lease.
   class: 'mount',
+  claims: [],
   schema: powerFence,
   timeouts: seconds({ start: 120, stop: 5, interval: 60, monitor: 5 }),
   descriptions: {

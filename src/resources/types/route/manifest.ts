@@ -19,6 +19,7 @@ export const routeSchema = z
 export const manifest: Manifest = {
   summary: 'A route that moves with the group.',
   class: 'address',
+  claims: [],
   schema: routeSchema,
   perNode: ['device', 'gateway'],
   refersTo: { on: 'virtual-mac' },

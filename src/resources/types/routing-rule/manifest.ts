@@ -28,6 +28,7 @@ export const routingRuleSchema = z
 export const manifest: Manifest = {
   summary: 'A rule of policy routing that moves with the group.',
   class: 'address',
+  claims: [],
   schema: routingRuleSchema,
   timeouts: seconds({ start: 5, stop: 5, interval: 1, monitor: 3 }),
   descriptions: {

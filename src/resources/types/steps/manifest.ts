@@ -17,6 +17,7 @@ export const stepsSchema = z.strictObject({
 export const manifest: Manifest = {
   summary: 'Commands that leave no process.',
   class: 'application',
+  claims: [],
   schema: stepsSchema,
   perNode: ['start', 'stop', 'user', 'directory', 'environment', 'environment-file', 'monitor'],
   timeouts: seconds({ start: 30, stop: 15, interval: 5, monitor: 5 }),

@@ -19,6 +19,7 @@ export const systemdSchema = z.strictObject({
 export const manifest: Manifest = {
   summary: 'A unit of systemd.',
   class: 'application',
+  claims: [{ parameter: 'unit', kind: 'unit' }],
   schema: systemdSchema,
   perNode: ['readiness', 'monitor'],
   timeouts: seconds({ start: 60, stop: 30, interval: 2, monitor: 10 }),

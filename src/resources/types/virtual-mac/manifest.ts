@@ -12,6 +12,7 @@ export const virtualMacSchema = z.strictObject({
 export const manifest: Manifest = {
   summary: 'A MAC address that moves with the group.',
   class: 'address',
+  claims: [{ parameter: 'mac', kind: 'MAC address' }],
   schema: virtualMacSchema,
   perNode: ['parent'],
   timeouts: seconds({ start: 5, stop: 5, interval: 1, monitor: 3 }),

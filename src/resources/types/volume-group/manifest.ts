@@ -12,6 +12,7 @@ export const volumeGroupSchema = z.strictObject({
 export const manifest: Manifest = {
   summary: 'A volume group of LVM on shared disks.',
   class: 'mount',
+  claims: [{ parameter: 'vgname', kind: 'volume group' }],
   schema: volumeGroupSchema,
   refersTo: { disks: ['disk', 'partition', 'luks'] },
   timeouts: seconds({ start: 60, stop: 30, interval: 30, monitor: 20 }),

@@ -6,6 +6,7 @@ import { name } from '../../values.ts';
 export const manifest: Manifest = {
   summary: 'The use of a volume, which several nodes have mounted.',
   class: 'mount',
+  claims: [],
   schema: z.strictObject({ volume: name }),
   timeouts: seconds({ start: 15, stop: 15, interval: 2, monitor: 5 }),
   descriptions: {
