@@ -7,6 +7,7 @@
  * needs a case in `levelNeeded`, because an older release refuses it.
  */
 import type { Command } from './command.ts';
+import type { ResourceDefinition } from './definition.ts';
 
 export const FIRST_LEVEL = 1;
 
@@ -26,8 +27,16 @@ const SINCE_LEVEL: Partial<Record<Command['kind'], number>> = {
 
 /** The level that a release must know to apply the command. */
 export function levelNeeded(command: Command): number {
+  if (command.kind === 'define-group' && command.definition.resources.some(replacesProbe)) return 2;
   if (command.kind !== 'set-level') return SINCE_LEVEL[command.kind] ?? FIRST_LEVEL;
   return Math.max(FIRST_LEVEL, Math.min(command.level, FEATURE_LEVEL));
+}
+
+/** At level 1, these types ignore the parameters `readiness` and `monitor`. */
+const FIRST_SERVICES = ['postgresql', 'mariadb', 'redis', 'nginx', 'samba', 'opensmtpd'];
+
+function replacesProbe({ type, parameters }: ResourceDefinition): boolean {
+  return FIRST_SERVICES.includes(type) && ('readiness' in parameters || 'monitor' in parameters);
 }
 
 /** Whether the command must wait until the level has been raised. */

@@ -1059,8 +1059,13 @@ export const PROBLEMS = {
     remedy: 'read in the log why the guardian did not acknowledge the lease',
   },
   APPLICATION_DEGRADED: {
-    cause: 'an application answers, but reports that it is degraded (status 190)',
+    cause: 'an application answers, but is degraded or does not let its probe in',
     remedy: 'read its output in the message; the group keeps running',
+  },
+  PROBE_CANNOT_RUN: {
+    cause:
+      'the probe of an application cannot run, so a hang of the application would go unnoticed',
+    remedy: "check the probe's program and user, and the node's limits; the group keeps running",
   },
   APPLICATION_EXITED: {
     cause: 'the process of an application ended by itself',

@@ -18,10 +18,12 @@ const STATES = [
 /** With these limits, the reports of a hundred groups fit into one heartbeat. */
 const MAX = { states: 128, codes: 2, codeLength: 40 };
 export const LONGEST_DETAIL = 80;
+const WARNING =
+  /^\S+: (?:FILESYSTEM_FILLING|FILESYSTEM_FULL|APPLICATION_DEGRADED|PROBE_CANNOT_RUN) (.*)/;
 
 type Condition = { readonly state: string; readonly code: string | null; readonly detail?: string };
-/** `figures` say how full a file system is. */
-type Reported = Condition & { readonly figures?: string | undefined };
+/** `warning` says how full a file system is, or why an application is degraded. */
+type Reported = Condition & { readonly warning?: string | undefined };
 
 export type ResourceReport = Pick<LocalGroup, 'resources' | 'stalled'>;
 
@@ -43,8 +45,8 @@ export function reportOn(
 ): ResourceReport {
   const conditions = resources.map((one) => {
     const { code = null, detail = '' } = health.get(one.name) ?? {};
-    const figures = /^\S+: FILESYSTEM_(?:FILLING|FULL) (.*)/.exec(detail)?.[1];
-    if (code !== null) return { state: 'degraded', code, figures };
+    const warning = WARNING.exec(detail)?.[1]?.replace(/[^ -~]/g, '?');
+    if (code !== null) return { state: 'degraded', code, warning };
     const tookMs = neededMs.get(one.name);
     if (tookMs === undefined || one.state !== 'started') return one;
     return { state: 'degraded', code: 'START_TIMEOUT_SHORT', detail: timeThatSuffices(tookMs) };
@@ -70,10 +72,10 @@ export function packResources(resources: readonly Reported[]): Pick<LocalGroup, 
   const codes = resources.flatMap(({ state, code }, at) =>
     code === null || state === 'started' ? [] : [{ at, code: code.slice(0, MAX.codeLength) }],
   );
-  // A file system may warn for months, so its figures must not hide the news of another resource.
+  // A warning may last for months, so it must not hide the news of another resource.
   const isAlone = codes.length === 1 && resources.every((one) => one.detail === undefined);
-  const [note] = resources.flatMap(({ detail, figures }, at) => {
-    const words = detail ?? (isAlone ? figures : undefined);
+  const [note] = resources.flatMap(({ detail, warning }, at) => {
+    const words = detail ?? (isAlone ? warning : undefined);
     return words === undefined ? [] : { at, detail: words.slice(0, LONGEST_DETAIL) };
   });
   if (note === undefined) return { resources: { states, codes: codes.slice(0, MAX.codes) } };

@@ -1,29 +1,61 @@
 /**
- * Lists the TCP ports on which a program listens at all addresses of the machine.
+ * Reads the kernel's table of TCP sockets: where programs listen, and how many clients they have.
  *
  * Reference: Linux Documentation/networking/proc_net_tcp.rst.
  */
 import { createReadStream } from 'node:fs';
+import { BlockList, isIPv6 } from 'node:net';
+import { endianness } from 'node:os';
 import { lines } from '../lines.ts';
 
+const ESTABLISHED = '01';
 const LISTEN = '0A';
 const LONGEST_LINE = 1_024;
 
-/** Empty if the kernel does not have this family. */
+/** The ports on which a program listens at all addresses. Empty if the kernel does not have this family. */
 export async function portsOnAllAddresses(family: 4 | 6): Promise<ReadonlySet<number>> {
   const ports = new Set<number>();
+  for await (const { hexAddress, port, state } of sockets(family)) {
+    // The kernel lists the listeners first, and a busy server has very many connections.
+    if (state !== LISTEN) break;
+    if (/^0+$/.test(hexAddress)) ports.add(port);
+  }
+  return ports;
+}
+
+/** Counts the open connections to a port of these addresses, except those that still wait for accept(2). */
+export async function acceptedConnections(ips: readonly string[], port: number): Promise<number> {
+  const wanted = new BlockList();
+  for (const ip of ips) wanted.addAddress(ip, isIPv6(ip) ? 'ipv6' : 'ipv4');
+  let count = 0;
+  for (const family of [4, 6] as const) {
+    for await (const socket of sockets(family)) {
+      if (socket.port !== port || socket.state !== ESTABLISHED || socket.inode === '0') continue;
+      if (wanted.check(addressOf(socket.hexAddress), `ipv${family}`)) count += 1;
+    }
+  }
+  return count;
+}
+
+/** The kernel prints an address as words of 32 bits, in the byte order of the machine. */
+function addressOf(hex: string): string {
+  const bytes = Buffer.from(hex, 'hex');
+  if (endianness() === 'LE') bytes.swap32();
+  return bytes.length === 4 ? bytes.join('.') : bytes.toString('hex').replace(/.{4}(?!$)/g, '$&:');
+}
+
+/** The local end of each socket. */
+async function* sockets(family: 4 | 6) {
   const file = createReadStream(family === 4 ? '/proc/net/tcp' : '/proc/net/tcp6');
   try {
     for await (const line of lines(file, LONGEST_LINE)) {
-      const [row, local = '', , state] = line.trim().split(/\s+/);
+      const fields = line.trim().split(/\s+/);
+      const [row, local = '', , state] = fields;
       if (row === 'sl') continue;
-      // The kernel lists the listeners first, and a busy server has very many connections.
-      if (state !== LISTEN) break;
-      const [, port] = /^0+:(\w+)$/.exec(local) ?? [];
-      if (port !== undefined) ports.add(Number.parseInt(port, 16));
+      const [hexAddress = '', hexPort = ''] = local.split(':');
+      yield { hexAddress, port: Number.parseInt(hexPort, 16), state, inode: fields[9] };
     }
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
   }
-  return ports;
 }

@@ -120,7 +120,7 @@ export const RECIPES: ReadonlyMap<string, Recipe> = new Map(
       about: 'A mail server that delivers into maildirs',
       directory: '/var/spool/smtpd',
       write: ({ directory }) => ({
-        install: 'apt install opensmtpd curl && systemctl disable --now opensmtpd',
+        install: 'apt install opensmtpd && systemctl disable --now opensmtpd',
         notes: [
           `After the first start, enter your domains in ${directory}/settings/rules.conf.`,
           'A recipient needs the same user number on every node. The server relays no mail.',

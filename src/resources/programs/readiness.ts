@@ -1,12 +1,13 @@
 /**
  * Asks whether an application answers. A probe is one of:
  * - `['tcp', 'host:port']`: the connection succeeds;
- * - `['http', URL]`: the status is 2xx or 3xx, or 429 for "degraded";
+ * - `['http', URL]`: the status is 2xx or 3xx, or 401, 403 or 429 for "degraded";
  * - `['command', …words]`: the exit status is 0, or 190 for "degraded" as in OCF 1.1. Status 75 means "starting
  *   or busy", and the last line of the output says how far the application has come;
- * - a function that calls programs, and judges their answers (`service/`).
+ * - a function (`service/probe.ts`).
  *
  * No answer of a probe is proof, so none has status 7. A failure carries the probe's last words.
+ * A probe that is not let in, or that cannot run, says nothing against the application: it is degraded.
  */
 import { assertDefined } from '../../lib/assert.ts';
 import type { Clock } from '../../lib/clock.ts';
@@ -14,6 +15,7 @@ import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { PROBLEMS } from '../../lib/problems.ts';
 import { hideValues } from '../../lib/secrets.ts';
+import { monotonicClock } from '../../linux/clock.ts';
 import { connectError } from '../../linux/network/endpoint.ts';
 import { type Completion, run } from '../../linux/process/run.ts';
 import { withoutRights } from '../../linux/process/user.ts';
@@ -25,14 +27,14 @@ import { DEGRADED } from '../verdict.ts';
 
 /** Runs a program. Its outputs are trimmed, and lack the values of the application's environment. */
 export type Call = (argv: readonly string[], more?: Variables) => Promise<Completion>;
-export type Probe =
-  | readonly string[]
-  | ((call: Call, bound: ProbeOptions) => Promise<Outcome>)
-  | undefined;
+export type Probe = readonly string[] | ((bound: ProbeOptions) => Promise<Outcome>) | undefined;
 
 export type ProbeOptions = {
   readonly timeoutMs: Millis;
   readonly signal: AbortSignal;
+  readonly clock?: Clock;
+  /** The control group of the application. */
+  readonly cgroup?: string | null;
   /** These three apply to a command. Without them it runs as the daemon's user, without its capabilities. */
   readonly environment?: Variables;
   readonly directory?: string | null;
@@ -42,6 +44,7 @@ export type ProbeOptions = {
 type StartOptions = Omit<ProbeOptions, 'timeoutMs'> & {
   readonly clock: Clock;
   readonly untilMs: Millis;
+  readonly startTimeoutMs: Millis;
   readonly leastPauseMs: Millis;
   /** Gets each answer that is not "ready". */
   readonly heard?: (answer: Outcome) => void;
@@ -54,8 +57,20 @@ const FIRST_TIMEOUT_MS: Millis = 2_000;
 const LONGEST_PAUSE_MS: Millis = 1_000;
 /** sysexits(3) */
 const EX_TEMPFAIL = 75;
-/** RFC 6585 §4: the server works, and limits its clients. */
-const TOO_MANY_REQUESTS = 429;
+/** A shell and setpriv end with these if they cannot execute a program. */
+const NOT_EXECUTED = [126, 127];
+/** The server works, and does not let the probe in: RFC 9110 §15.5.2 and §15.5.4, RFC 6585 §4. */
+const NOT_LET_IN = [401, 403, 429];
+/** The server has answered in TLS, but one side does not accept the other. */
+const TLS_ERROR = /CERT|^ERR_(TLS|SSL)_|^UNABLE_TO_/;
+/** This node lacks what a connection needs, so the server was not asked. */
+const LOCAL_ERROR = /^(EMFILE|ENFILE|ENOMEM|ENOBUFS|EADDRNOTAVAIL|EAI_AGAIN|ENOTFOUND)$/;
+/** A start waits this share of its timeout for a probe that cannot run, and then goes on without it. */
+const UNPROBED_SHARE = 1 / 2;
+
+/** A change of user hangs with the directory of users. This line shows that the probe itself has begun. */
+const BEGUN = 'holdfast-probe-begun';
+const REPORT_BEGIN = ['/bin/sh', '-c', `echo ${BEGUN} >&2; exec "$@"`, 'sh'];
 
 /** An entry of the history has room for so much. */
 const MOST_CHARACTERS = 240;
@@ -63,19 +78,24 @@ const MOST_CHARACTERS = 240;
 export const degraded = (detail: string): Outcome => ({
   status: 190,
   code: 'APPLICATION_DEGRADED',
-  detail: detail.slice(-MOST_CHARACTERS),
+  detail: detail.replace(/\p{Cc}+/gu, ' ').slice(0, MOST_CHARACTERS),
+});
+/** Nothing is known about the application. */
+export const cannotRun = (reason: string): Outcome => ({
+  ...degraded(reason),
+  code: 'PROBE_CANNOT_RUN',
 });
 export const refuses = (reason: string): Outcome =>
   failed('APPLICATION_NOT_ANSWERING', reason.slice(-MOST_CHARACTERS));
 /** The application starts or is busy. Another last line is progress. */
 export const starting = (lines: string): Outcome =>
   failed('APPLICATION_STARTING', (lines.split('\n').at(-1) ?? '').slice(0, 200));
-const silent = (reason: string): Outcome => failed('MONITOR_TIMED_OUT', reason);
+export const silent = (reason: string): Outcome => failed('MONITOR_TIMED_OUT', reason);
 
 /** Runs the probe once. */
 export async function ask(probe: Probe, options: ProbeOptions): Promise<Outcome> {
   if (probe === undefined) return OK;
-  if (typeof probe === 'function') return await askPrograms(probe, options);
+  if (typeof probe === 'function') return await probe(options);
   const [kind, target = ''] = probe;
   if (kind === 'tcp') return await askTcp(target, options);
   if (kind === 'http') return await askHttp(target, options);
@@ -87,11 +107,15 @@ export async function untilReady(probe: Probe, options: StartOptions): Promise<O
   const { clock, untilMs, leastPauseMs, signal } = options;
   const sinceMs = clock.now();
   let timeoutMs = FIRST_TIMEOUT_MS;
+  let lastRanMs = sinceMs;
   for (;;) {
     const ended = await options.ended();
     if (ended !== null) return ended;
     const { status, code, detail } = await ask(probe, { ...options, timeoutMs });
-    if (status === 0 || DEGRADED.has(status)) return null;
+    if (code !== 'PROBE_CANNOT_RUN') {
+      if (status === 0 || DEGRADED.has(status)) return null;
+      lastRanMs = clock.now();
+    } else if (clock.now() - lastRanMs >= options.startTimeoutMs * UNPROBED_SHARE) return null;
     signal.throwIfAborted();
     options.heard?.({ status, code, detail });
     const leftMs = untilMs - clock.now();
@@ -117,7 +141,15 @@ async function askTcp(target: string, options: ProbeOptions): Promise<Outcome> {
   const endpoint = assertDefined(parseEndpoint(target), 'a checked endpoint');
   const error = await connectError(endpoint, options);
   if (error === null) return OK;
-  return error.code === 'ACTION_TIMED_OUT' ? silent(`${target} is silent`) : refuses(error.message);
+  return error.code === 'ACTION_TIMED_OUT'
+    ? silent(`${target} is silent`)
+    : judgeError(error, error.message);
+}
+
+function judgeError(error: unknown, reason: string): Outcome {
+  const code = error instanceof Error && 'code' in error ? String(error.code) : '';
+  if (LOCAL_ERROR.test(code)) return cannotRun(reason);
+  return TLS_ERROR.test(code) ? degraded(reason) : refuses(reason);
 }
 
 async function askHttp(url: string, { timeoutMs, signal }: ProbeOptions): Promise<Outcome> {
@@ -131,11 +163,11 @@ async function askHttp(url: string, { timeoutMs, signal }: ProbeOptions): Promis
     await answer.body?.cancel();
     if (answer.status < 400) return OK;
     const detail = `${place} answered ${answer.status}`;
-    return answer.status === TOO_MANY_REQUESTS ? degraded(detail) : refuses(detail);
+    return NOT_LET_IN.includes(answer.status) ? degraded(detail) : refuses(detail);
   } catch (error) {
     const cause = error instanceof Error && error.cause instanceof Error ? error.cause : error;
     const reason = `${place}: ${cause instanceof Error ? cause.message : String(cause)}`;
-    return late.aborted ? silent(reason) : refuses(reason);
+    return late.aborted ? silent(reason) : judgeError(cause, reason);
   }
 }
 
@@ -143,33 +175,42 @@ function judgeExit({ status, stdout, stderr }: Completion): Outcome {
   if (status === 0) return OK;
   if (status === EX_TEMPFAIL) return starting(stdout || stderr);
   const detail = `status ${status}: ${(stderr || stdout).slice(-200)}`;
+  if (NOT_EXECUTED.includes(status) || stderr.startsWith('setpriv: ')) return cannotRun(detail);
   return DEGRADED.has(status) ? degraded(detail) : refuses(detail);
 }
 
-async function askPrograms(
-  judge: (call: Call, bound: ProbeOptions) => Promise<Outcome>,
+/** Gives `judge` a way to call programs. All its calls share the timeout. */
+export async function askPrograms(
+  judge: (call: Call) => Promise<Outcome>,
   bound: ProbeOptions,
-) {
-  const { prefix = withoutRights(), environment: own = {} } = bound;
-  const clean = (text: string) => hideValues(text, own).trim();
+): Promise<Outcome> {
+  const { prefix = withoutRights(), environment: own = {}, clock = monotonicClock } = bound;
+  const untilMs = clock.now() + bound.timeoutMs;
+  const looksUpGroups = prefix.includes('--init-groups');
+  const before = looksUpGroups ? [...prefix, ...REPORT_BEGIN] : prefix;
   let program: string | undefined;
+  const call: Call = async (argv, more) => {
+    program = argv.find((word) => word !== 'setpriv' && !word.startsWith('-'));
+    const environment = { ...own, ...more };
+    const { status, stdout, stderr } = await run([...before, ...argv], {
+      ...bound,
+      timeoutMs: untilMs - clock.now(),
+      environment,
+      keep: 'end',
+      alone: true,
+    });
+    const clean = (text: string) => hideValues(text, own).trim();
+    return { status, stdout: clean(stdout), stderr: clean(stderr.replace(BEGUN, '')) };
+  };
   try {
-    return await judge(async (argv, more) => {
-      program = argv.find((word) => word !== 'setpriv' && !word.startsWith('-'));
-      const asked = {
-        ...bound,
-        environment: { ...own, ...more },
-        keep: 'end',
-        alone: true,
-      } as const;
-      const { status, stdout, stderr } = await run([...prefix, ...argv], asked);
-      return { status, stdout: clean(stdout), stderr: clean(stderr) };
-    }, bound);
+    return await judge(call);
   } catch (error) {
     bound.signal.throwIfAborted();
-    if (!(error instanceof HoldfastError)) return refuses(String(error));
+    if (!(error instanceof HoldfastError)) return cannotRun(String(error));
     const reason = `${program}: ${PROBLEMS[error.code].cause}`;
-    // A probe that did not run says nothing about the application, so it keeps its own code.
-    return error.code === 'COMMAND_TIMED_OUT' ? silent(reason) : failed(error.code, reason);
+    if (error.code !== 'COMMAND_TIMED_OUT') return cannotRun(reason);
+    return looksUpGroups && error.context['stderr'] === ''
+      ? cannotRun(`${program}: the lookup of its user did not end`)
+      : silent(reason);
   }
 }

@@ -2,6 +2,7 @@
 import { resolve } from 'node:path';
 import { z } from 'zod';
 import type { Manifest } from '../manifest.ts';
+import { probe } from '../programs/values.ts';
 import { matching } from '../stack/values.ts';
 import type { Service } from './port.ts';
 
@@ -13,6 +14,8 @@ export const serviceSchema = z.strictObject({
     'an absolute path of letters, digits and _ . @ + -',
   ).transform((path) => resolve(path)),
   port,
+  readiness: probe.optional(),
+  monitor: probe.optional(),
 });
 
 type Options = Pick<Manifest, 'summary' | 'timeouts'> & {
@@ -31,7 +34,7 @@ export function serviceManifest(options: Options): Manifest {
     summary,
     class: 'application',
     claims: [{ parameter: 'directory', kind: 'directory' }],
-    schema: z.strictObject({
+    schema: serviceSchema.extend({
       directory: directory
         ? z.literal(directory).default(directory)
         : serviceSchema.shape.directory,
@@ -41,6 +44,8 @@ export function serviceManifest(options: Options): Manifest {
     descriptions: {
       directory: `Holds ${options.holds}. The first start creates it, on a file system of the group.`,
       port: `The TCP port on the floating addresses. Default: ${options.port}.`,
+      readiness: 'Replaces the built-in probe. A command does not run as root.',
+      monitor: 'Replaces the health check after the start. A command does not run as root.',
     },
     service: { mountOption },
     provesStop: true,

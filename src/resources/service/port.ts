@@ -4,7 +4,7 @@
  */
 import type { Parameter } from '../../cluster/definition.ts';
 import type { Outcome } from '../agent.ts';
-import type { Call, ProbeOptions } from '../programs/readiness.ts';
+import type { ProbeOptions } from '../programs/readiness.ts';
 import type { Setup } from './setup.ts';
 
 /** Where a service runs. No value needs quotes in a file of settings. */
@@ -76,8 +76,8 @@ export type Service = {
   places(site: Site, setup: Setup): Promise<readonly Place[]>;
   /** Clears away what a crash has left. It runs only after all checks have passed. */
   recover?(site: Site, setup: Setup): Promise<void>;
-  /** Replaces the parameter `readiness`. */
-  probe(site: Site, call: Call, bound: ProbeOptions): Promise<Outcome>;
+  /** Make it with `probeOf` of `probe.ts`. */
+  probe(site: Site, bound: ProbeOptions): Promise<Outcome>;
 };
 
 /** A probe's command that runs as `user`. It has no supplementary groups, because their look-up can hang. */

@@ -24,6 +24,7 @@ import {
 } from './installation.ts';
 import { serviceSchema } from './manifest.ts';
 import type { Service, Site } from './port.ts';
+import { givenProbes } from './probe.ts';
 import { Setup } from './setup.ts';
 
 type ServiceAction = Action<typeof serviceSchema>;
@@ -158,11 +159,12 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
     const site = siteOf(action);
     const { application, probe } = this.#service;
     const logic: OwnLogic = {
-      probe: (call, bound) => probe(site, call, bound),
+      probe: (bound) => probe(site, bound),
     };
+    const probes = givenProbes(action.parameters, this.#service);
     const own = application(site);
     const command = [...(this.#userPrefix ?? []), ...own.command];
-    const parameters = reused(action.parameters, { directory: '/', ...own, command });
+    const parameters = reused(action.parameters, { directory: '/', ...own, ...probes, command });
     return [
       { ...action, parameters },
       { ...action, ...logic },

@@ -51,7 +51,7 @@ const noteSchema = z.object({ pid: z.int().min(2), startTicks: z.number() }).nul
 /** Runs a command among the processes of the application. Null if its status was 0, else why not. */
 export type Command = (argv: readonly string[]) => Promise<string | null>;
 
-/** A service adds this to the context. It takes the place of the parameters `recover` and `readiness`. */
+/** A service adds this to the context. The parameters `readiness` and `monitor` replace its probe. */
 export type OwnLogic = {
   readonly setUp?: (command: Command, signal: AbortSignal) => Promise<void>;
   readonly probe?: Probe;
@@ -223,7 +223,7 @@ export class ApplicationAgent extends BaseAgent<typeof applicationSchema> {
     const { monitor, readiness } = action.parameters;
     const timeoutMs = action.monitorTimeoutMs * PART;
     const bound = { timeoutMs, signal: action.signal };
-    const answer = await ask(action.probe ?? monitor ?? readiness, {
+    const answer = await ask(monitor ?? readiness ?? action.probe, {
       ...run.surroundings,
       ...bound,
     });
@@ -313,7 +313,7 @@ export class ApplicationAgent extends BaseAgent<typeof applicationSchema> {
 
 async function started(
   run: ApplicationRun,
-  { parameters, signal, probe = parameters.readiness }: ApplicationAction,
+  { parameters, signal, probe, startTimeoutMs }: ApplicationAction,
   untilMs: Millis,
   heard: Start['heard'],
 ): Promise<Outcome> {
@@ -322,12 +322,13 @@ async function started(
   const options = {
     ...surroundings,
     untilMs,
+    startTimeoutMs,
     leastPauseMs: ASK_EVERY_MS,
     signal,
     heard,
     ended: ifEnded,
   };
-  const failure = (await untilReady(probe, options)) ?? (await ifEnded());
+  const failure = (await untilReady(parameters.readiness ?? probe, options)) ?? (await ifEnded());
   const detail = logProblem === null ? '' : `its output is lost: ${logProblem}`;
   return failure ?? { ...OK, detail, ...(spawnedMs === null ? {} : { spawnedMs }) };
 }

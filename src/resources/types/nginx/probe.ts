@@ -1,7 +1,13 @@
-/** Asks whether nginx answers. */
+/** Asks nginx for a file on the shared disk. The operator's rules can turn the answer into any status, also 5xx. */
+import { OK } from '../../agent.ts';
+import { degraded } from '../../programs/readiness.ts';
+import { firstLine, probeOf } from '../../service/probe.ts';
 
-import { ask } from '../../programs/readiness.ts';
-import type { Service } from '../../service/port.ts';
-
-export const probe: Service['probe'] = ({ endpoints }, _call, bound) =>
-  ask(['http', `http://${endpoints[0]}/.alive`], bound);
+export const probe = probeOf({
+  greeting: ({ endpoints }) => ({
+    request: `GET /.alive HTTP/1.1\r\nHost: ${endpoints[0]}\r\nConnection: close\r\n\r\n`,
+  }),
+  judge: (answer) =>
+    /^HTTP\/\S+ [23]/.test(answer) ? OK : degraded(`/.alive answered ${firstLine(answer)}`),
+  isSilentWhenFull: true,
+});

@@ -1,7 +1,11 @@
-/** Asks whether OpenSMTPD answers. */
+/** Waits for the banner of OpenSMTPD. Reference: RFC 5321 §3.1. */
+import { OK } from '../../agent.ts';
+import { degraded } from '../../programs/readiness.ts';
+import { firstLine, probeOf } from '../../service/probe.ts';
 
-import { ask } from '../../programs/readiness.ts';
-import type { Service } from '../../service/port.ts';
-
-export const probe: Service['probe'] = ({ endpoints }, _call, bound) =>
-  ask(['command', 'curl', '-sS', '--noproxy', '*', '-X', 'NOOP', `smtp://${endpoints[0]}`], bound);
+export const probe = probeOf({
+  // The server looks up the name of its client before it sends the banner.
+  greeting: () => ({ farewell: 'QUIT\r\n', fromLoopback: true }),
+  judge: (answer) => (answer.startsWith('220') ? OK : degraded(firstLine(answer))),
+  isSilentWhenFull: true,
+});

@@ -17,7 +17,7 @@ match from any for domain <domains> action "keep"
 export const service: Service = {
   user: null,
   accounts: ['opensmtpq'],
-  programs: async () => ['smtpd', 'curl'],
+  programs: async () => ['smtpd'],
 
   application: ({ run }) => ({
     command: ['smtpd', '-d', '-f', `${run}/smtpd.conf`],

@@ -1,28 +1,65 @@
-/** Asks whether Redis answers. */
-
+/** Asks whether Redis answers. The loading of the data is reported as progress. */
+import { basename } from 'node:path';
+import { hideWords } from '../../../lib/secrets.ts';
+import { readdir, readFile, readlink } from '../../../linux/files.ts';
+import { processesBelow } from '../../../linux/process/cgroup.ts';
 import { OK } from '../../agent.ts';
 import { degraded, refuses, starting } from '../../programs/readiness.ts';
-import { as, type Service } from '../../service/port.ts';
+import { as } from '../../service/port.ts';
+import { firstLine, probeOf } from '../../service/probe.ts';
 
-const FULL = 'max number of clients';
+const SCRIPT = 'a script blocks Redis';
+/** While it loads, Redis has few files open, and the kernel gives out the lowest free descriptor. */
+const MOST_DESCRIPTORS = 256;
 
-export const probe: Service['probe'] = async ({ directory, run, ips: [ip = ''], port }, call) => {
-  const lines = await call(as('redis', 'grep', '^requirepass ', `${directory}/redis.conf`));
-  const password = /requirepass +(["']?)(.*)\1$/.exec(lines.stdout)?.[2];
-  const ask = async (...words: string[]) => {
-    const { stdout, stderr } = await call(
-      ['redis-cli', ...words],
+export const probe = probeOf({
+  async query({ directory, run }, call) {
+    const lines = await call(as('redis', 'grep', '^requirepass ', `${directory}/redis.conf`));
+    const password = /requirepass +(["']?)(.*)\1$/.exec(lines.stdout)?.[2];
+    const { status, stdout, stderr } = await call(
+      as('redis', 'redis-cli', '-s', `${run}/socket`, 'info', 'persistence'),
       password ? { REDISCLI_AUTH: password } : {},
     );
-    return stdout + stderr;
-  };
-  const state = await ask('-s', `${run}/socket`, 'info', 'persistence');
-  const [loaded] = /loading_loaded_perc:\S+/.exec(state) ?? [];
-  if (loaded !== undefined) return starting(loaded);
-  if (state.includes('aof_last_write_status:err')) return degraded('Redis cannot write its log');
-  if (state.includes('BUSY')) return starting('a script blocks Redis');
-  if (state.includes('loading:0')) return OK;
-  // Only a client on TCP can read this refusal. It shows that the one loop of Redis runs.
-  const isFull = (await ask('-h', ip, '-p', `${port}`, 'ping')).includes(FULL);
-  return isFull ? degraded(FULL) : refuses(state);
-};
+    const [loaded] = /loading_loaded_perc:\S+/.exec(stdout) ?? [];
+    if (loaded !== undefined) return starting(loaded);
+    if (stdout.includes('aof_last_write_status:err')) return degraded('Redis cannot write its log');
+    if (stdout.includes('loading:0')) return OK;
+    const output = stdout || stderr || `redis-cli ended with status ${status}`;
+    // If AUTH was renamed, Redis quotes its arguments.
+    const message = hideWords(output, password ? [password] : []);
+    if (message.startsWith('BUSY')) return starting(SCRIPT);
+    return /^(NOAUTH|NOPERM|ERR) /.test(message) ? degraded(message) : refuses(message);
+  },
+
+  greeting: () => ({ request: 'PING\r\n', fromLoopback: true }),
+
+  async judge(answer, { cgroup }) {
+    const loading = cgroup ? await fileBeingLoaded(cgroup) : null;
+    if (loading !== null) return starting(loading);
+    if (answer.startsWith('-LOADING')) return starting('Redis loads its data');
+    if (answer.startsWith('-BUSY')) return starting(SCRIPT);
+    return /^(\+PONG|-NOAUTH)/.test(answer) ? OK : degraded(firstLine(answer).slice(1));
+  },
+});
+
+/**
+ * Redis tells only a client that has logged in that it is loading, so this asks the kernel. Redis is loading while it
+ * reads a file of data, and has not yet opened its log for writing. Returns how far it has come, or null.
+ */
+async function fileBeingLoaded(cgroup: string): Promise<string | null> {
+  let progress: string | null = null;
+  for (const pid of processesBelow(cgroup)) {
+    // A process may end, or close a file, at any moment.
+    const descriptors = await readdir(`/proc/${pid}/fd`).catch(() => []);
+    for (const fd of descriptors.filter((name) => Number(name) < MOST_DESCRIPTORS)) {
+      const path = await readlink(`/proc/${pid}/fd/${fd}`).catch(() => '');
+      if (!/\.(aof|rdb)$/.test(path)) continue;
+      const info = await readFile(`/proc/${pid}/fdinfo/${fd}`, 'utf8').catch(() => '');
+      const [, position = '0', accessMode = '0'] =
+        /pos:\s*(\d+)\sflags:\s*\d*(\d)/.exec(info) ?? [];
+      if (accessMode !== '0') return null;
+      progress = `${position} bytes of ${basename(path)} are loaded`;
+    }
+  }
+  return progress;
+}

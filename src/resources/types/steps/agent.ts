@@ -112,6 +112,7 @@ export class StepsAgent extends BaseAgent<typeof stepsSchema> {
     const bound = { timeoutMs: action.monitorTimeoutMs * PART, signal: action.signal };
     const answer = await ask(action.parameters.monitor, { ...surroundings, ...bound });
     const outcome = this.#spells.judge(action, answer, { now: this.#options.clock.now() });
+    if (outcome.code === 'PROBE_CANNOT_RUN') return outcome;
     if (outcome.code === 'APPLICATION_NOT_ANSWERING') await this.#note(action, 'doubted');
     else if (stage === 'doubted' && !isTrouble(outcome)) await this.#note(action, 'done');
     return outcome;

@@ -139,6 +139,7 @@ export class SystemdAgent extends BaseAgent<typeof systemdSchema> {
       clock: this.#clock,
       untilMs,
       heard,
+      startTimeoutMs: action.startTimeoutMs,
       leastPauseMs: ASK_EVERY_MS,
       signal: action.signal,
       ended: async () => {
