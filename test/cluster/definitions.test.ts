@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Command } from '../../src/cluster/command.ts';
 import { differenceOf, interrupts } from '../../src/cluster/difference.ts';
-import { FEATURE_LEVEL } from '../../src/cluster/level.ts';
+import { FEATURE_LEVEL, levelNeeded } from '../../src/cluster/level.ts';
 import { parameterOnNode } from '../../src/cluster/parameters.ts';
 import { DEFAULT_POLICY } from '../../src/cluster/policy.ts';
 import {
@@ -103,6 +103,13 @@ describe('the feature level', () => {
     const risen = applyAll(founded, raise);
     expect(applyAll(risen, raise, { ...raise, level: 0 })).toBe(risen);
     expect(refusal(founded, { ...raise, level: FEATURE_LEVEL + 1 })).toBe('FEATURE_LEVEL_LOW');
+  });
+
+  test.each(['readiness', 'monitor'])('must be 2 for the `%s` of a service', (key) => {
+    const parameters = { [key]: ['tcp', '192.0.2.1:80'] };
+    const needed = (type: string) =>
+      levelNeeded(define({ ...web, resources: [{ ...resource('app', type), parameters }] }, 1));
+    expect([needed('nginx'), needed('application')]).toEqual([2, 1]);
   });
 
   test('must have risen before a command of that level is applied', () => {

@@ -77,7 +77,7 @@ describe('a monitor that is not there', () => {
     const definition = app({ monitor: ['command', '/usr/bin/holdfast-replaced-just-now'] });
     await agent.start(app({}), context);
     const outcome = await agent.monitor(definition, context);
-    expect(outcome.code).toBe('COMMAND_NOT_FOUND');
+    expect(outcome).toMatchObject({ status: 190, code: 'PROBE_CANNOT_RUN' });
   });
 });
 

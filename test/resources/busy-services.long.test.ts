@@ -20,15 +20,16 @@ async function redisWith(setting: string) {
   return { ...service, cli: `redis-cli -s ${service.run}/socket -a ${password}` };
 }
 
-it('MariaDB is busy while root holds all connections, and suspect if it also writes nothing', async () => {
+it('MariaDB is only degraded while idle sessions of root hold all connections', async () => {
   const { directory, run, act, client, complaint } = await runService('mariadb', mariadb);
   await act('stop');
   appendFileSync(`${directory}/data/my.cnf`, 'max-connections=10\n');
   await act('start');
   const session = `mariadb --no-defaults -S ${run}/socket`;
   for (let count = 0; count < 11; count++) client(session);
-  expect(await complaint()).toMatchObject({ code: 'RESOURCE_BUSY' });
-  expect(await act('monitor', IMPATIENT)).toMatchObject({ status: 1 });
+  const full = { status: 190, detail: expect.stringContaining('Too many connections') };
+  expect(await complaint()).toMatchObject(full);
+  expect(await act('monitor', IMPATIENT)).toMatchObject(full);
 });
 
 it('Redis is only degraded while it has too many clients', async () => {
@@ -36,7 +37,7 @@ it('Redis is only degraded while it has too many clients', async () => {
   client(`${cli} blpop nothing 0`);
   expect(await complaint()).toMatchObject({
     status: 190,
-    detail: 'max number of clients',
+    detail: expect.stringContaining('max number of clients'),
   });
 });
 

@@ -97,7 +97,6 @@ describe('what is told of a failure repeats no value:', () => {
   it.each([
     ['a program that is not there', { command: ['/no/such/program', `--password=${SECRET}`] }],
     ['a variable without a name', { environment: [SECRET] }],
-    ['a probe that is not there', { readiness: ['command', '/no/such/program', SECRET] }],
     ['a probe that hangs', { readiness: ['command', 'sh', '-c', 'sleep 60', SECRET] }],
     ['a URL that nobody answers', { readiness: ['http', `http://127.0.0.1:1/?token=${SECRET}`] }],
     ['a URL with a password', { readiness: ['http', `http://ada:${SECRET}@127.0.0.1:1/`] }],
@@ -106,6 +105,14 @@ describe('what is told of a failure repeats no value:', () => {
     expect(outcome.status).not.toBe(0);
     expect(outcome.detail).not.toBe('');
     expect(outcome.detail).not.toContain(SECRET);
+  });
+
+  it('a probe that is not there', async () => {
+    const definition = app({ monitor: ['command', '/no/such/program', SECRET] });
+    await agent.start(definition, context);
+    const { detail } = await agent.monitor(definition, context);
+    expect(detail).toContain('/no/such/program');
+    expect(detail).not.toContain(SECRET);
   });
 
   const prints = (text: string) => ['sh', '-c', `echo "${text}" >&2; exit 1`];

@@ -20,6 +20,8 @@ export type ServiceFixture = {
   readonly read: string;
   /** The usual hardening, applied while the service runs. The client must still get in after a restart. */
   readonly harden: string;
+  /** Sets a limit of about ten clients for the next start. Without it, the test limits the file descriptors. */
+  readonly limitClients?: string;
 };
 
 export const CURL = "curl -sSf --noproxy '*'";

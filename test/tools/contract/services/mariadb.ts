@@ -13,5 +13,6 @@ export const mariadb: ServiceFixture = {
   admit: `${ROOT} -e "${ADMIT}"`,
   write: `${CLIENT} -e "insert into shop.words values ('$word')"`,
   read: `${CLIENT} -e 'select word from shop.words'`,
+  limitClients: 'echo max-connections=10 >> $data/my.cnf',
   harden: `${ROOT} -e "drop user mysql@localhost; alter user root@localhost identified by 'other'"`,
 };

@@ -13,6 +13,7 @@ export const postgresql: ServiceFixture = {
   admit: `${AS_POSTGRES} ${PSQL} -h $run -c "${ADMIT}"`,
   write: `${CLIENT} -c "insert into words values ('$word')"`,
   read: `${CLIENT} -c 'table words'`,
+  limitClients: "printf 'max_connections=5\\nmax_wal_senders=0\\n' >> $data/postgresql.conf",
   harden: `sed -i s/peer$/scram-sha-256/ $data/pg_hba.conf
     ${CLIENT} -c 'select pg_reload_conf()'`,
 };

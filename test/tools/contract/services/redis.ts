@@ -11,5 +11,6 @@ export const redis: ServiceFixture = {
   admit: '',
   write: `${CLIENT} rpush words $word | grep -x '[0-9][0-9]*'`,
   read: `${CLIENT} lrange words 0 -1`,
+  limitClients: 'echo maxclients 10 >> $data/redis.conf',
   harden: `printf 'rename-command %s ""\\n' CONFIG INFO FLUSHALL >> $data/redis.conf`,
 };

@@ -15,6 +15,7 @@ export const samba: ServiceFixture = {
   read: `cd $(mktemp -dp $home)
     ${CLIENT} -c 'prompt; mget *' >&2
     find . -type f -exec cat {} +`,
+  limitClients: "printf '[global]\\nmax smbd processes = 10\\n' >> $data/shares.conf",
   harden: `printf '[global]\\nserver smb encrypt = required\\n' >> $data/shares.conf
     smbpasswd -c $run/smb.conf -d daemon`,
 };
