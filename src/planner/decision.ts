@@ -39,17 +39,18 @@ export function noNode(group: GroupState, candidates: readonly Candidate[]): Dec
   const reasons = [...byReason].map(
     ([why, nodes]) => `${why} on ${nodes.map(({ node }) => node).join(', ')}`,
   );
-  const parts = [...reasons, ...(others.length === 0 ? [] : [explain(others)]), remedyFor(group)];
+  const remedy =
+    remedyForData(group) ??
+    `correct it with \`holdfast apply\`, or repair the nodes and run \`holdfast cleanup ${group.definition.group}\``;
+  const parts = [...reasons, ...(others.length === 0 ? [] : [explain(others)]), remedy];
   return waiting('GIVEN_UP', parts.join('; '));
 }
 
-/** A fault of a service's data follows the group to every node, so repairing the nodes would not help. */
-function remedyFor({ definition: { group }, failures }: GroupState): string {
+/** The remedy if a service has refused its data last, or else null. Such a fault follows the group to every node. */
+export function remedyForData({ definition, failures }: GroupState): string | null {
   const code = failures.at(-1)?.code ?? '';
-  if (isProblemCode(code) && code.startsWith('SERVICE_DATA_')) {
-    return PROBLEMS[code].remedy.replaceAll('GROUP', group);
-  }
-  return `correct it with \`holdfast apply\`, or repair the nodes and run \`holdfast cleanup ${group}\``;
+  if (!isProblemCode(code) || !code.startsWith('SERVICE_DATA_')) return null;
+  return PROBLEMS[code].remedy.replaceAll('GROUP', definition.group);
 }
 
 export type Assignment = {

@@ -13,7 +13,7 @@ import { diskPasts } from '../cluster/disk-past.ts';
 import { lookup } from '../cluster/queries.ts';
 import type { GroupState } from '../cluster/state.ts';
 import type { Millis } from '../lib/ids.ts';
-import { type Wait, waiting } from './decision.ts';
+import { remedyForData, type Wait, waiting } from './decision.ts';
 import type { Candidate } from './placement.ts';
 import { ageOf, type PlannerInput } from './planner-input.ts';
 
@@ -79,7 +79,10 @@ export function restOf(group: GroupState, candidates: readonly Candidate[]): Wai
   // The group was told to go, so its failed stop says nothing about the next start.
   if (releaseReason === 'move' || releaseReason === 'restart') return null;
   if (candidates.some((one) => one.eligible && one.failures === 0)) return null;
-  const detail = last.detail === '' ? '' : ` (${last.detail.slice(0, LONGEST_DETAIL)})`;
+  const dataRemedy = remedyForData(group);
+  // A refusal of data ends with how to convert them.
+  const shown = dataRemedy === null ? last.detail.slice(0, LONGEST_DETAIL) : last.detail;
+  const detail = shown === '' ? '' : ` (${shown})`;
   const cause = `it has failed on every eligible node, last on ${last.node} with ${last.code}${detail}`;
   // Neither a repair nor another try gets the disk then.
   if (last.code === 'LATE_WRITES_POSSIBLE')
@@ -91,7 +94,7 @@ export function restOf(group: GroupState, candidates: readonly Candidate[]): Wai
   const parts = [
     cause,
     `to repair it: \`holdfast maintenance --group ${definition.group} --up-to ${mount?.name ?? 'RESOURCE'}\``,
-    `to try again: \`holdfast cleanup ${definition.group}\``,
+    dataRemedy ?? `to try again: \`holdfast cleanup ${definition.group}\``,
   ];
   return waiting('GROUP_RESTS', parts.join('; '));
 }

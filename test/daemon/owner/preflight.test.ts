@@ -50,6 +50,16 @@ it('a group that runs here is neither checked nor expected', () => {
   expect(events.flatMap((event) => preflight.step(event, 0))).toEqual([]);
 });
 
+it('a group is checked at once when its service expects other data', () => {
+  const { preflight } = aStandby();
+  preflight.step(checked('SERVICE_VERSION_UNFIT'), 1);
+  const after = stateOf({
+    serviceData: [{ resource: 'app', type: 'redis', expected: { kind: 'any' } }],
+  });
+  expect(preflight.step(applied({ before: after, after }), 2)).toEqual([]);
+  expect(preflight.step(applied({ before: stateOf(), after }), 2)).toEqual(CHECK);
+});
+
 it('an answer about an earlier definition does not count', () => {
   const { node, preflight, codes } = aStandby();
   node.replica.state = stateOf({ revision: SERVED.revision + 1 });

@@ -39,6 +39,8 @@ export type Illness = {
   linkDown: boolean;
   /** The file systems have no room. That alone harms no application. */
   isFull: boolean;
+  /** The major version of the services' program. */
+  serviceVersion: string;
   /** Its management board. */
   board: 'works' | 'fails' | 'lies' | 'silent';
   /** No client reaches the machine, and its addresses have no link. */
@@ -68,6 +70,7 @@ export function healthy(): Illness {
     initiator: null,
     linkDown: false,
     isFull: false,
+    serviceVersion: '15',
     board: 'works',
     cardDead: false,
     pings: 'pass',

@@ -71,6 +71,10 @@ export class Cluster {
   readonly luns: readonly Lun[];
   readonly volumes: readonly Volume[];
   readonly clients: readonly Client[];
+  /** By group: the identity of the data in the directory of its service. Missing: there are none. */
+  readonly serviceData = new Map<string, string>();
+  /** By group: the data that a fault has taken out of that directory. */
+  readonly dataPutAside = new Map<string, string>();
   /** Every committed line. The nodes keep only the newest ones. */
   readonly history: HistoryEntry[] = [];
   /** Events that the drivers of all machines have handled. */
@@ -436,6 +440,7 @@ export class Cluster {
     this.history.push(...history);
     for (const line of history) {
       this.checkers.power.committed(line);
+      this.checkers.serviceData.committed(line);
       this.checkers.harm.committed(line);
     }
     for (const line of history.filter(({ volume }) => volume)) {

@@ -80,7 +80,11 @@ export function groupOf(
     resources: [
       ...storage,
       resource('ip', 'floating-ip', []),
-      resource('app', 'application', ['data', 'ip', ...power.map((one) => one.name)]),
+      resource('app', setting.service ? 'postgresql' : 'application', [
+        'data',
+        'ip',
+        ...power.map((one) => one.name),
+      ]),
       ...power,
     ].map((one) => ({ ...one, ...(defaults && MANIFESTS.get(one.type)?.timeouts) })),
   };

@@ -2,6 +2,7 @@
 
 import { describe, expect, it } from 'vitest';
 import { Cluster, INTERCONNECTS } from './cluster.ts';
+import { serviceDataFaults } from './faults/service-data.ts';
 import { volumeFaults } from './faults/volumes.ts';
 import { witnessFaults } from './faults/witness.ts';
 import { FAULTS, type Target, targetOf } from './faults.ts';
@@ -80,8 +81,9 @@ describe('a calm cluster', () => {
 });
 
 describe('a fault', () => {
-  // witness.test.ts and volume.test.ts show the effects of the other faults.
-  it.each(FAULTS.filter((fault) => ![...witnessFaults, ...volumeFaults].includes(fault)))(
+  // witness.test.ts, volume.test.ts and service-data.test.ts show the effects of the other faults.
+  const others = [...witnessFaults, ...volumeFaults, ...serviceDataFaults];
+  it.each(FAULTS.filter((fault) => !others.includes(fault)))(
     'that strikes is seen: $name',
     async ({ begin }) => {
       const cluster = await calmCluster(5);

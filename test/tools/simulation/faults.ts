@@ -14,6 +14,7 @@ import { hastyFaults, operatorFaults } from './faults/operators.ts';
 import { powerFaults } from './faults/power.ts';
 import { pulseFaults, stalledStreams } from './faults/pulse.ts';
 import { resourceFaults, stubbornStart } from './faults/resources.ts';
+import { serviceDataFaults } from './faults/service-data.ts';
 import { quirkFaults, storageFaults } from './faults/storage.ts';
 import { volumeFaults } from './faults/volumes.ts';
 import { witnessFaults } from './faults/witness.ts';
@@ -63,6 +64,7 @@ export const FAULTS: readonly Fault[] = [
   ...witnessFaults,
   ...volumeFaults,
   ...powerFaults,
+  ...serviceDataFaults,
   ...pulseFaults,
   ...hiccupFaults,
   ...lastingFaults,

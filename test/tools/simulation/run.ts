@@ -16,6 +16,7 @@ import { whyUnsettled } from './checkers/configuration.ts';
 import { Cluster, INTERCONNECTS, type Violation } from './cluster.ts';
 import type { Effect } from './effects.ts';
 import { CHANGES_OF_MEMBERS, declareRepaired, setMode, setRole } from './faults/operators.ts';
+import { bringDataBack } from './faults/service-data.ts';
 import { faultNamed, targetOf } from './faults.ts';
 import type { Script, Strike } from './script.ts';
 
@@ -270,6 +271,7 @@ class History {
     }
     // What is everybody's, or would make a lie of what the cluster can know.
     cluster.witness.heal();
+    bringDataBack(cluster);
     for (const lun of cluster.luns) {
       lun.serviceMs = 1;
       if (lun.strangerThere) lun.strangerGoes();

@@ -21,6 +21,8 @@ export const ALL_SABOTAGES = [
   'register-and-ignore',
   /** Owners believe in leases that are longer than those that leaders reckon with. */
   'long-lease',
+  /** A service adopts any data, and creates missing ones. */
+  'ignore-data-record',
 ] as const;
 
 export type Sabotage = (typeof ALL_SABOTAGES)[number];

@@ -292,6 +292,20 @@ const SCENARIOS = {
     safetyMs: 5_000,
     strikes: temptingAnswers,
   },
+  'lost data': {
+    ...small,
+    groups: 1,
+    services: true,
+    faults: [
+      'data-vanish',
+      'data-swapped',
+      'application-dies',
+      'move',
+      'power-loss',
+      'daemon-killed',
+      'isolated',
+    ],
+  },
   'slow stops': { ...directed, strikes: slowStops },
 } as const satisfies Readonly<Record<string, Scenario>>;
 

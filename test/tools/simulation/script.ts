@@ -30,6 +30,8 @@ export type DiskSetting = {
 export type GroupSetting = DiskSetting & {
   readonly volume?: string;
   readonly powerFence?: true;
+  /** Its application is a service, with a record of its data. */
+  readonly service?: true;
   readonly policy?: GroupPolicy;
 };
 
@@ -123,6 +125,8 @@ export type ScriptOptions = {
   readonly pulse?: boolean;
   /** `mixed` only: the first group has a power fence. Default: in each third seed, unless `faults` are chosen. */
   readonly powerFence?: boolean;
+  /** `mixed` only: each application is a service. */
+  readonly services?: true;
 };
 
 /** ρ is the difference of any two clocks; each may have half of it. */
@@ -200,7 +204,10 @@ function mixedOf(options: ScriptOptions): Script {
     seed: options.seed,
     clockRates: Array.from({ length: nodes + spares }, () => rateOf(random)),
     spares,
-    groups: ['g', 'h', 'k'].slice(0, groups).map((name) => diskSetting(name, random)),
+    groups: ['g', 'h', 'k'].slice(0, groups).map((name) => ({
+      ...diskSetting(name, random),
+      ...(options.services && { service: true }),
+    })),
     compactEvery: random.below(2) === 0 ? 2_000 : 5 + random.below(60),
     // A power of two: what is gathered comes at exactly one instant.
     gatherMs: options.seed % 4 === 0 ? 0 : 0.5,

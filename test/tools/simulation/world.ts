@@ -17,6 +17,7 @@ import type { Machine } from './machine.ts';
 import { Mount } from './mount.ts';
 import { fenceProgramsOf } from './power.ts';
 import { SanDevice } from './san-device.ts';
+import { ServiceAgent } from './service-agent.ts';
 import { GroupFile } from './volume/group-file.ts';
 
 /** Some day: every history begins on it. */
@@ -124,6 +125,7 @@ function agentsOf({ machine, kernel, clock, random }: Parts): ReadonlyMap<string
     ['filesystem', new FilesystemAgent(options)],
     ['floating-ip', new AddressAgent(options)],
     ['application', new ApplicationAgent(options)],
+    ['postgresql', new ServiceAgent(options, cluster)],
     ['systemd', new ApplicationAgent(options)],
   ]);
 }

@@ -14,6 +14,7 @@ import { RaftChecker } from './raft.ts';
 import { RecordChecker } from './records.ts';
 import type { Report } from './report.ts';
 import { ReservationChecker } from './reservations.ts';
+import { ServiceDataChecker } from './service-data.ts';
 import { TimeoutsChecker } from './timeouts.ts';
 import { TwinChecker } from './twins.ts';
 import { UnnoticedChecker } from './unnoticed.ts';
@@ -35,6 +36,7 @@ export class Checkers {
   readonly unnoticed: UnnoticedChecker;
   readonly placement: PlacementChecker;
   readonly power: PowerChecker;
+  readonly serviceData: ServiceDataChecker;
   readonly harm: HarmChecker;
   readonly answers: AnswerChecker;
 
@@ -54,6 +56,7 @@ export class Checkers {
     this.unnoticed = new UnnoticedChecker(report);
     this.placement = new PlacementChecker(report);
     this.power = new PowerChecker(report);
+    this.serviceData = new ServiceDataChecker(report);
     this.harm = new HarmChecker(report);
     this.answers = new AnswerChecker(report, times);
   }

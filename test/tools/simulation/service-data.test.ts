@@ -1,0 +1,152 @@
+/** The data of a service vanish or are swapped, its first start is cut short, or nodes do not fit its data. */
+import { describe, expect, it, onTestFinished } from 'vitest';
+import type { Command } from '../../../src/cluster/command.ts';
+import { assertDefined } from '../../../src/lib/assert.ts';
+import { renderStatus } from '../../../src/operator/cli/render-status.ts';
+import { terminalOf } from '../../../src/operator/cli/terminal.ts';
+import { whyGroup } from '../../../src/operator/explain/why.ts';
+import { clusterStatus } from '../../../src/operator/view/status.ts';
+import { Cluster } from './cluster.ts';
+import { expectPromisesKept, startChecked } from './expect-promises.ts';
+import { ask } from './faults/operators.ts';
+import { faultNamed } from './faults.ts';
+import type { Sabotage } from './sabotage.ts';
+import { scenarioScript } from './scenarios.ts';
+import { REFUSAL } from './service-agent.ts';
+
+const by = 'test';
+const accept = { kind: 'accept-data', group: 'g', resource: null, mayBeEmpty: false, by } as const;
+const upToData: Command = { kind: 'set-up-to', group: 'g', resource: 'data', by };
+const online: Command = {
+  kind: 'set-mode',
+  subject: { kind: 'group', group: 'g' },
+  mode: 'online',
+  by,
+};
+
+let cluster: Cluster;
+
+const status = () => clusterStatus(cluster.machine('node3').runtime, '1');
+const group = () => status().groups[0];
+const order = (command: Command) => ask(cluster.machine('node3'), command);
+const isServed = () => group()?.served === true && cluster.running('g').length === 1;
+const isRefusedByAll = () =>
+  group()?.failures.length === 3 && /^(GIVEN_UP|GROUP_RESTS)/.test(group()?.why ?? '');
+const records = () => cluster.history.filter(({ event }) => event === 'data-recorded');
+
+function create(...sabotage: readonly Sabotage[]): Cluster {
+  const { setting } = scenarioScript('lost data', 2);
+  cluster = new Cluster({ ...setting, leaseMs: 300, pulse: false, keepsHistory: true }, sabotage);
+  return cluster;
+}
+
+async function until(holds: () => boolean): Promise<void> {
+  expect(await cluster.clock.until(holds, 10_000), JSON.stringify(group())).toBe(true);
+}
+
+/** The fault strikes, and the server ends. Returns the end of the fault. */
+async function strike(fault: string): Promise<() => void> {
+  await until(isServed);
+  const machine = cluster.machine('node1');
+  const target = { cluster, machine, other: machine, group: 'g', amount: 0 };
+  const end = faultNamed(fault).begin(target);
+  faultNamed('application-dies').begin(target);
+  return assertDefined(end, 'the end of the fault');
+}
+
+function printedStatus(): string {
+  const answer = {
+    clusterId: 'lab',
+    answeredBy: 'node3',
+    stale: false,
+    appliedIndex: 1,
+    data: status(),
+  };
+  return renderStatus(terminalOf({}, {}), answer).join(' ').replace(/\s+/g, ' ');
+}
+
+describe.each([
+  { fault: 'data-vanish', code: 'SERVICE_DATA_MISSING', mayBeEmpty: true },
+  { fault: 'data-swapped', code: 'SERVICE_DATA_DIFFERENT', mayBeEmpty: false },
+])('$fault', ({ fault, code, mayBeEmpty }) => {
+  it('is refused with the whole reason and the remedy, until the data are back', async () => {
+    startChecked(create());
+    const bringBack = await strike(fault);
+    await until(isRefusedByAll);
+    for (const text of [
+      printedStatus(),
+      JSON.stringify(whyGroup(status(), cluster.history, 'g')),
+    ]) {
+      expect(text).toContain(`${REFUSAL} (${code}`);
+      expect(text).toContain('`holdfast data accept g');
+    }
+    expect(group()?.why).toContain(REFUSAL);
+    bringBack();
+    await until(isServed);
+    expect(records()).toHaveLength(1);
+  });
+
+  it('is accepted with one order', async () => {
+    startChecked(create());
+    await strike(fault);
+    await until(isRefusedByAll);
+    order({ ...accept, mayBeEmpty });
+    await until(isServed);
+    expect(records()).toHaveLength(2);
+  });
+
+  it('is reported by the checker if the agent ignores the record', async () => {
+    create('ignore-data-record').start();
+    onTestFinished(() => cluster.end());
+    await strike(fault);
+    await until(() => cluster.violations.length > 0);
+    expect(cluster.violations[0]?.rule).toBe('a service runs on its own data');
+  });
+});
+
+it.each([
+  ['before the data exist', () => cluster.history.some(({ event }) => event === 'fenced')],
+  ['before they are recorded', () => cluster.serviceData.has('g')],
+  ['when they are recorded', () => records().length > 0],
+])('a power loss in the first start, %s, needs no operator', async (_, isDue) => {
+  startChecked(create());
+  await until(isDue);
+  expect(group()?.phase).not.toBe('serving');
+  cluster.machine('node1').powerOff();
+  await until(isServed);
+  expect(records()).toHaveLength(1);
+});
+
+it('a group that every node has refused can be mounted for the repair', async () => {
+  startChecked(create());
+  await strike('data-vanish');
+  await until(isRefusedByAll);
+  order(upToData);
+  await until(() => group()?.upTo?.isUp === true);
+});
+
+it('a standby with another version is a danger, although the other standby fits', async () => {
+  startChecked(create());
+  cluster.machine('node2').illness.serviceVersion = '16';
+  await until(() => isServed() && status().verdict.line.includes('node2 cannot take g'));
+  expect(printedStatus()).toContain('node2 cannot take it: SERVICE_VERSION_UNFIT (postgresql 15)');
+});
+
+it('data that fit no node can be mounted, upgraded and accepted', async () => {
+  startChecked(create());
+  await until(isServed);
+  for (const { illness } of cluster.machines) illness.serviceVersion = '16';
+  await until(
+    () => group()?.preflight.filter(({ code }) => code === 'SERVICE_VERSION_UNFIT').length === 2,
+  );
+  order(upToData);
+  await until(() => group()?.upTo?.isUp === true);
+  order(accept);
+  order(online);
+  await until(isServed);
+  expect(records().at(-1)?.detail).toBe('app, version 16');
+});
+
+it('the promises hold when data are lost among other faults', async () => {
+  await expectPromisesKept(scenarioScript('lost data', 1));
+});
