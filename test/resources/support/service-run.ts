@@ -118,7 +118,16 @@ export async function prepareService(type: string, options: Options = {}) {
     await until(complains, { what: 'the monitor complains' });
     return answer;
   };
+  /** The start fails with `code`, changes nothing on the disk, and lets no client in. */
+  const expectRefusal = async (code: string, detail = /./): Promise<void> => {
+    const listing = () => shell("find $disk -printf '%p %m %U:%G %s %T@\\n' | sort");
+    const before = await listing();
+    expect(await act('start')).toMatchObject({ code, detail: expect.stringMatching(detail) });
+    expect(await listing()).toBe(before);
+    await expect(write('refused')).rejects.toThrow();
+  };
   return {
+    expectRefusal,
     type,
     home,
     directory,

@@ -1,0 +1,316 @@
+/** The ways in which each real program can end up on the wrong data. `tools/contract/service.ts` has what all share. */
+import { describe, expect, it, vi } from 'vitest';
+import type { DataRecord } from '../../../src/cluster/service-data.ts';
+import { HoldfastError } from '../../../src/lib/error.ts';
+import { POSTGRESQL_BIN } from '../../tools/sandbox/needs.ts';
+import { prepareService, runService, type ServiceRun } from '../support/service-run.ts';
+
+vi.setConfig({ testTimeout: 180_000 });
+
+const AS_POSTGRES = 'setpriv --reuid=postgres --regid=postgres --clear-groups';
+
+/** A stopped service that has stored the word "first". */
+async function stopped(type: string): Promise<ServiceRun> {
+  const service = await runService(type);
+  await service.admit();
+  await service.write('first');
+  await service.act('stop');
+  return service;
+}
+
+async function expectServed({ act, read }: ServiceRun): Promise<void> {
+  expect(await act('start')).toMatchObject({ status: 0, detail: '' });
+  expect(await read()).toEqual(['first']);
+}
+
+/** Appends each line to a file of settings in turn, and expects a refusal that names the local place. */
+async function expectEachLocal(service: ServiceRun, file: string, lines: readonly string[]) {
+  await service.shell(`cp $data/${file} $home/settings`);
+  for (const line of lines) {
+    await service.shell(`printf '%s\\n' "$line" | cat $home/settings - > $data/${file}`, { line });
+    await service.expectRefusal('SERVICE_DATA_LOCAL', /leads to \/(var|home)/);
+  }
+  await service.shell(`cat $home/settings > $data/${file}`);
+}
+
+async function changeRecord({ records, type, context }: ServiceRun, change: Partial<DataRecord>) {
+  const expected = records.expected(type);
+  if (expected.kind !== 'recorded') expect.fail('there is no record');
+  await records.commit(type, { ...expected.record, ...change }, context.signal);
+}
+
+it.each(['postgresql', 'mariadb', 'redis', 'nginx', 'samba', 'opensmtpd'])(
+  '%s leaves a directory with unknown content alone',
+  async (type) => {
+    const { shell, expectRefusal } = await prepareService(type);
+    await shell('mkdir $data; touch $data/postgresql.conf $data/my.cnf');
+    await expectRefusal('SERVICE_DATA_UNSUITABLE', /has (files, but )?no /);
+  },
+);
+
+describe('any service', () => {
+  it('is not launched if the cluster refuses its record', async () => {
+    const { records, act, shell } = await prepareService('redis');
+    vi.spyOn(records, 'commit').mockRejectedValue(new HoldfastError('STALE_EPOCH'));
+    expect(await act('start')).toMatchObject({ code: 'STALE_EPOCH' });
+    expect(await shell('ls $run')).toBe('');
+  });
+
+  it('syncs the data that it adopts before it records them', async () => {
+    const { shell, act, disk } = await prepareService('redis');
+    await shell('mkdir $data; echo "maxmemory 1gb" > $data/redis.conf');
+    expect(await act('start')).toMatchObject({ status: 0 });
+    disk.cutPower('lost');
+    await act('kill');
+    disk.remount();
+    expect(await shell('cat $data/redis.conf')).toBe('maxmemory 1gb\n');
+  });
+
+  it('creates nothing on a mount that hides its disk', async () => {
+    const { shell, act } = await prepareService('redis');
+    await shell('mount -t tmpfs -o mode=755 none $home');
+    try {
+      expect(await act('start')).toMatchObject({ code: 'SERVICE_DATA_LOCAL' });
+      expect(await shell('ls $home')).not.toContain('disk');
+    } finally {
+      await shell('umount -l $home');
+    }
+  });
+
+  it('refuses a local mount inside its directory', async () => {
+    const { shell, expectRefusal } = await stopped('redis');
+    await shell('mkdir $data/inner; mount -t tmpfs none $data/inner');
+    await expectRefusal('SERVICE_DATA_LOCAL', /a mount in/).finally(() =>
+      shell('umount $data/inner'),
+    );
+  });
+
+  it.each([
+    ['SERVICE_ACCOUNT_UNFIT', { accounts: ['redis=977:977'] }],
+    ['SERVICE_VERSION_UNFIT', { version: '99.0' }],
+  ])('answers %s in the monitor, the preflight check and the start', async (code, change) => {
+    const service = await runService('redis');
+    await changeRecord(service, change);
+    expect(await service.complaint()).toMatchObject({ status: 190, code });
+    await service.act('stop');
+    expect(await service.act('preflight')).toMatchObject({ code });
+    await service.expectRefusal(code);
+  });
+
+  it('adopts data that another uid owns', async () => {
+    const service = await stopped('redis');
+    await service.shell('chown -R 977:977 $data');
+    service.records.accept('redis');
+    await expectServed(service);
+  });
+
+  it('warns if its mark vanishes, and records accepted data durably while it runs', async () => {
+    const service = await stopped('redis');
+    const { shell, act, records, disk } = service;
+    await expectServed(service);
+    await shell('rm $data/holdfast.id');
+    expect(await service.complaint()).toMatchObject({
+      status: 190,
+      code: 'SERVICE_DATA_DIFFERENT',
+    });
+    records.accept('redis');
+    expect(await act('monitor')).toMatchObject({ status: 0 });
+    expect(records.expected('redis').kind).toBe('recorded');
+    disk.cutPower('lost');
+    await act('kill');
+    disk.remount();
+    await expectServed(service);
+  });
+
+  it('creates accepted empty data where only its mark is left', async () => {
+    const { shell, act, records, expectRefusal } = await stopped('redis');
+    await shell('find $data -mindepth 1 ! -name holdfast.id -delete');
+    await expectRefusal('SERVICE_DATA_MISSING', /missing or empty/);
+    records.accept('redis', { empty: true });
+    expect(await act('start')).toMatchObject({ status: 0 });
+  });
+});
+
+describe('PostgreSQL', () => {
+  it('refuses each way to other data, and serves again when it is undone', async () => {
+    const service = await stopped('postgresql');
+    const { shell, expectRefusal } = service;
+    await shell(`sed -i "1i data_directory = '$home'" $data/postgresql.conf`);
+    await expectRefusal('SERVICE_DATA_LOCAL', /data_directory in .*postgresql.conf:1 /);
+    await shell('sed -i 1d $data/postgresql.conf; mv $data/pg_wal $disk; ln -s $home $data/pg_wal');
+    await expectRefusal('SERVICE_DATA_LOCAL', /the link pg_wal/);
+    await shell('ln -sfn $disk/pg_wal $data/pg_wal; echo "16400 $home" > $data/tablespace_map');
+    await expectRefusal('SERVICE_DATA_LOCAL', /tablespace_map/);
+    await shell('rm $data/tablespace_map; ln -s $disk/space $data/pg_tblspc/16400');
+    await expectRefusal('SERVICE_DATA_MISSING', /pg_tblspc/);
+    await shell('install -dm700 -o 977 $disk/space');
+    await expectRefusal('SERVICE_ACCOUNT_UNFIT', /chown/);
+    await shell(
+      'rm $data/pg_tblspc/*; ln -s /var/log $data/pg_log; ln -s /etc/hosts $data/root.crt',
+    );
+    await shell(`cp $data/pg_hba.conf $home; chmod 644 $home/pg_hba.conf
+      echo "hba_file = '$home/pg_hba.conf'" >> $data/postgresql.conf`);
+    await expectServed(service);
+    expect((await service.complaint())?.detail).toContain('hba_file');
+  });
+
+  it('notices another database that was copied over its own', async () => {
+    const { shell, expectRefusal } = await stopped('postgresql');
+    await shell(`install -d -o postgres $home/other; ${AS_POSTGRES} ${POSTGRESQL_BIN}/initdb -N $home/other
+      cp -a $home/other/* $data`);
+    await expectRefusal('SERVICE_DATA_DIFFERENT', /another instance/);
+  });
+
+  it('refuses data without settings, or of a version that is not installed', async () => {
+    const { shell, expectRefusal } = await prepareService('postgresql');
+    await shell('mkdir $data; echo 9.6 > $data/PG_VERSION');
+    await expectRefusal('SERVICE_DATA_UNSUITABLE', /postgresql.conf/);
+    await shell('touch $data/postgresql.conf');
+    await expectRefusal('SERVICE_VERSION_UNFIT', /9\.6.*pg_upgrade/);
+  });
+
+  it("starts again and again behind root's link, also on a copy that root has made", async () => {
+    const service = await stopped('postgresql');
+    await service.shell('mv $data $disk/old; ln -s old $data');
+    await expectServed(service);
+    await service.act('stop');
+    await service.shell('mkdir $disk/new; cp -r $disk/old/* $disk/new; ln -sfn new $data');
+    service.records.accept('postgresql');
+    await expectServed(service);
+    await service.act('stop');
+    await expectServed(service);
+  });
+
+  it("removes a dead node's lock, but not the lock of a server that was started by hand", async () => {
+    const service = await stopped('postgresql');
+    const control = `${AS_POSTGRES} ${POSTGRESQL_BIN}/pg_ctl -D $data -l $data/by-hand.log`;
+    await service.shell(`${control} -o "-h '' -k $run -p 1" start`);
+    try {
+      expect((await service.act('start')).detail).toMatch(/another postmaster|already exists/);
+    } finally {
+      await service.shell(`${control} stop`);
+    }
+    service.client(`${AS_POSTGRES} sh -c 'echo $$ > ${service.data}/postmaster.pid; exec cat'`);
+    await expect
+      .poll(() => service.shell('cat $data/postmaster.pid'), { timeout: 30_000 })
+      .not.toBe('');
+    await expectServed(service);
+  });
+});
+
+describe('MariaDB', () => {
+  it('refuses each local place, and keeps its binary log in its directory', async () => {
+    const service = await stopped('mariadb');
+    const { shell, expectRefusal } = service;
+    await shell("printf '[server]\\naria_log_dir_path=/var/tmp\\n' > $home/more.cnf");
+    await expectEachLocal(service, 'my.cnf', [
+      'innodb_data_home_dir = /var/tmp',
+      'loose_innodb-log-group-home = "/var/tmp"',
+      'innodb_undo_directory=../../../../../../../../var/tmp',
+      'innodb_data_file_path=ibdata1:12M;/var/tmp/ibdata2:12M',
+      `!include ${service.home}/more.cnf`,
+    ]);
+    await shell('ln -s $home $data/archive');
+    await expectRefusal('SERVICE_DATA_LOCAL', /archive/);
+    await shell(`rm $data/archive; install -d -o mysql $home/logs; ln -s /etc/hosts $data/ca.pem
+      printf '%s\\n' log_bin=$home/logs/bin log_bin_index=$home/logs/index datadir=$home/logs >> $data/my.cnf`);
+    await expectServed(service);
+    expect(await shell('ls $home/logs')).toBe('');
+    expect(await shell('ls $data')).toContain('mariadb-bin.000001');
+  });
+
+  it('refuses data without settings, of a newer version, or of MySQL', async () => {
+    const { shell, expectRefusal } = await prepareService('mariadb');
+    await shell('mkdir -p $data/mysql');
+    await expectRefusal('SERVICE_DATA_UNSUITABLE', /my.cnf/);
+    await shell('touch $data/my.cnf; echo 99.1.2-MariaDB > $data/mariadb_upgrade_info');
+    await expectRefusal('SERVICE_VERSION_UNFIT', /99\.1/);
+    await shell('touch $data/mysql.ibd');
+    await expectRefusal('SERVICE_DATA_UNSUITABLE', /mysqldump/);
+  });
+});
+
+describe('Redis', () => {
+  it('refuses whatever it would ignore', async () => {
+    const { shell, expectRefusal, records } = await prepareService('redis');
+    await shell('mkdir -p $data/conf.d; touch $data/redis.conf $data/keys');
+    await expectRefusal('SERVICE_DATA_UNSUITABLE', /would ignore .*keys/);
+    await shell(`echo "include $data/conf.d/*.conf" > $data/redis.conf
+      echo 'DBFILENAME "keys"' > $data/conf.d/names.conf`);
+    await expectRefusal('SERVICE_DATA_UNSUITABLE', /mv keys appendonly.aof/);
+    await shell('touch $data/appendonly.aof');
+    await expectRefusal('SERVICE_DATA_UNSUITABLE', /has both/);
+    await shell('rm $data/keys $data/appendonly.aof');
+    records.accept('redis');
+    await expectRefusal('SERVICE_DATA_MISSING', /only settings/);
+  });
+
+  it('does not start empty because its log has got another name', async () => {
+    const { shell, expectRefusal } = await stopped('redis');
+    await shell('echo appenddirname other >> $data/redis.conf');
+    await expectRefusal('SERVICE_DATA_MISSING', /other/);
+  });
+
+  it('keeps a snapshot that it does not load', async () => {
+    const service = await stopped('redis');
+    await service.shell('echo precious > $data/dump.rdb');
+    service.records.accept('redis');
+    await expectServed(service);
+    await service.act('stop');
+    expect(await service.shell('cat $data/dump.rdb.not-loaded')).toBe('precious\n');
+  });
+
+  it('records a newer version before that version writes', async () => {
+    const service = await stopped('redis');
+    const current = service.records.expected('redis');
+    await changeRecord(service, { version: '5.0' });
+    await expectServed(service);
+    expect(service.records.expected('redis')).toEqual(current);
+  });
+
+  it('warns if a client changes its directory', async () => {
+    const { shell, act, complaint } = await prepareService('redis');
+    await shell('mkdir $data; echo enable-protected-configs yes > $data/redis.conf');
+    await act('start');
+    await shell('redis-cli -s $run/socket config set dir $home');
+    expect((await complaint())?.detail).toContain('CONFIG SET dir');
+  });
+});
+
+it('nginx refuses local uploads, warns of local pages, and allows the pages of a package', async () => {
+  const service = await stopped('nginx');
+  await service.shell('echo "dav_methods PUT;" > $data/dav.conf');
+  await expectEachLocal(service, 'server.conf', [
+    'location /a/ { alias "/var/tmp/"; dav_methods PUT; }',
+    'location /a/ { location /a/b/ { dav_methods PUT; } root /var/tmp/$host; } # }',
+    `location /a/ { root /var/tmp; include ${service.data}/dav*.conf; }`,
+  ]);
+  await service.shell(
+    `echo 'location /a/ { root html; } location /b/ { root /var/tmp; }' > $data/server.conf`,
+  );
+  await expectServed(service);
+  expect((await service.complaint())?.detail).toContain('leads to /var/tmp');
+});
+
+it('Samba refuses local accounts and writable shares, and warns of a read-only one', async () => {
+  const service = await stopped('samba');
+  await expectEachLocal(service, 'shares.conf', [
+    '[a]\ndirectory = /var/tmp/%U\nwritable = yes',
+    '[a]\npath = /var/tmp\nwrite list = root',
+    '[homes]\nread only = no',
+    '[global]\npassdb backend = tdbsam:/var/tmp/passdb.tdb',
+  ]);
+  await service.shell("printf '[a]\\npath = /var/tmp\\n' >> $data/shares.conf");
+  await expectServed(service);
+  expect((await service.complaint())?.detail).toContain('the share [a]');
+});
+
+it('OpenSMTPD refuses to deliver to a local disk', async () => {
+  const service = await stopped('opensmtpd');
+  await service.shell('echo "action other mbox" > $data/more.conf');
+  await expectEachLocal(service, 'rules.conf', [
+    'action "other" maildir junk',
+    'boxes = "/var/tmp/%{user.username}"\naction "other" \\\n maildir $boxes',
+    `include "${service.data}/more.conf"`,
+  ]);
+});

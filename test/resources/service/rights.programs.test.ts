@@ -1,0 +1,128 @@
+/** The user of a service gains nothing from what root does for that service. */
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { Setup } from '../../../src/resources/service/setup.ts';
+import { prepareService, runService, type ServiceRun } from '../support/service-run.ts';
+
+vi.setConfig({ testTimeout: 120_000 });
+
+/** Makes `$disk/victim`, a directory of root on the shared disk. The result asserts that nothing in it has changed. */
+async function withVictim({ shell }: ServiceRun): Promise<() => Promise<void>> {
+  await shell(
+    'mkdir $disk/victim; echo secret > $disk/victim/uploads; chmod 600 $disk/victim/uploads',
+  );
+  const listing = () => shell("find $disk/victim -printf '%p %m %U:%G %s\\n'");
+  const before = await listing();
+  return async () => expect(await listing()).toBe(before);
+}
+
+/** Wins a race: runs `attack` just before each step whose program is `program`. */
+function before(program: string, attack: () => Promise<unknown>): void {
+  const { run } = Setup.prototype;
+  const spy = vi.spyOn(Setup.prototype, 'run');
+  onTestFinished(() => spy.mockRestore());
+  spy.mockImplementation(async function (this: Setup, ...argv) {
+    if (argv[0] === program) await attack();
+    await run.apply(this, argv);
+  });
+}
+
+it.each(['chown redis $disk', 'chgrp redis $disk; chmod g+w $disk', 'chmod 1777 $disk'])(
+  'after "%s", a link in place of the draft reaches nothing of root',
+  async (expose) => {
+    const service = await prepareService('redis');
+    const expectUnharmed = await withVictim(service);
+    await service.shell(expose);
+    before('install', () => service.shell('ln -sfn victim $data.holdfast-draft'));
+    expect(await service.act('start')).toMatchObject({ code: 'SERVICE_SETUP_FAILED' });
+    await expectUnharmed();
+  },
+);
+
+it('a database may own its mount point, and runs with the groups of its user', async () => {
+  const { shell, act } = await prepareService('postgresql');
+  await shell('chown postgres $disk');
+  expect(await act('start')).toMatchObject({ status: 0 });
+  const status = await shell('grep ^Groups /proc/$(head -n1 $data/postmaster.pid)/status');
+  expect(status.match(/\d+/g)?.sort()).toEqual(
+    (await shell('id -G postgres')).match(/\d+/g)?.sort(),
+  );
+});
+
+it("a user who owns the mount point cannot have root's directory read or handed over", async () => {
+  const { shell, expectRefusal } = await prepareService('redis');
+  await shell('chown redis $disk; mkdir -m700 $data; touch $data/redis.conf $data/secret');
+  await expectRefusal('SERVICE_SETUP_FAILED', /Permission denied/);
+  await shell('chmod 755 $data; rm $data/secret');
+  await expectRefusal('SERVICE_SETUP_FAILED', /chown/);
+});
+
+it("a directory that is the user's own link is refused", async () => {
+  const { shell, expectRefusal } = await prepareService('redis');
+  await shell('ln -s elsewhere $data; chown -h redis $data');
+  await expectRefusal('PATH_NOT_TRUSTED');
+});
+
+it('a change of the owner follows no link inside the data', async () => {
+  const service = await prepareService('redis');
+  const expectUnharmed = await withVictim(service);
+  await service.shell('mkdir $data; touch $data/redis.conf; ln -s ../victim $data/conf.d');
+  expect(await service.act('start')).toMatchObject({ status: 0 });
+  await expectUnharmed();
+});
+
+it("a link in the data does not show root's file to the user", async () => {
+  const service = await runService('redis');
+  await service.act('stop');
+  await withVictim(service);
+  await service.shell('ln -sf ../victim/uploads $data/redis.conf');
+  await service.expectRefusal('SERVICE_SETUP_FAILED', /Permission denied/);
+});
+
+it.each([
+  ['nginx', ['$data/server.conf']],
+  ['samba', ['$data/shares.conf', '$data/private', '$data/state']],
+  ['opensmtpd', ['$data/rules.conf']],
+])('%s, which runs as root, obeys nothing that another user can change', async (type, settings) => {
+  const { shell, act, expectRefusal } = await prepareService(type);
+  await shell('chown nobody $disk');
+  await expectRefusal('PATH_NOT_TRUSTED', /chown root/);
+  await shell('chown root $disk');
+  expect(await act('start')).toMatchObject({ status: 0 });
+  await act('stop');
+  for (const path of ['$data', ...settings]) {
+    await shell(`chown nobody ${path}`);
+    await expectRefusal('PATH_NOT_TRUSTED');
+    await shell(`chown root ${path}`);
+  }
+});
+
+it("root's link is not trusted in a directory where another user can replace it", async () => {
+  const { shell, act, definition, directory } = await prepareService('nginx');
+  await shell('install -d -o nobody $disk/open; ln -s $data $disk/open/link');
+  const parameters = { ...definition.parameters, directory: `${directory}/open/link` };
+  expect(await act('start', { parameters })).toMatchObject({ code: 'PATH_NOT_TRUSTED' });
+});
+
+it('the owner of the pages cannot get a directory of root through a link', async () => {
+  const service = await prepareService('nginx');
+  const expectUnharmed = await withVictim(service);
+  await service.shell(
+    'mkdir -p $data/www; ln -s $disk/victim $data/www/uploads; chown -hR www-data $data/www',
+  );
+  expect(await service.act('start')).toMatchObject({ code: 'PATH_NOT_TRUSTED' });
+  await service.shell('rm $data/www/uploads; mkdir $data/www/uploads');
+  before('chown', () => service.shell('mv $data/www $data/old; ln -s $disk/victim $data/www'));
+  await service.act('start');
+  await expectUnharmed();
+});
+
+it.each([
+  ['redis', '$data', '700'],
+  ['redis', '$run', '700'],
+  ['nginx', '$data/passwords', '640'],
+  ['samba', '$data/private', '700'],
+  ['samba', '$data/private/monitor', '600'],
+])('%s keeps other users out of %s', async (type, path, mode) => {
+  const { shell } = await runService(type);
+  expect(await shell(`stat -c%a ${path}`)).toBe(`${mode}\n`);
+});
