@@ -25,18 +25,28 @@ const check = (key: number): ScsiResult => ({
 type Flaw =
   | 'none'
   | 'lacks the command'
+  | 'rejects FUA'
+  | 'rejects a flush'
   | 'is read-only'
   | 'does not compare'
   | 'is not atomic'
   | 'hangs on one path';
 
+/** Commands see `medium`. Only a flush makes it durable, or FUA on the disk that rejects a flush. */
 function aDisk(flaw: Flaw, size = 512) {
   const medium = Buffer.alloc(1 << 20);
+  const durable = Buffer.alloc(2 * size);
+  const flush = vi.fn((): ScsiResult => {
+    medium.copy(durable);
+    return good();
+  });
   const execute = async ({ cdb, out, inLength }: ScsiCommand): Promise<ScsiResult> => {
     const at = (cdb[9] ?? 0) * size;
     if (cdb[0] === 0x12) return good(Buffer.from([0, 0x83, 0, 5, 1, 3, 0, 1, 0x60]));
     if (cdb[0] === 0x9e) return good(Buffer.from([0, 0, 0, 0, 0, 0, 8, 0, 0, 0, size >> 8, 0]));
-    expect(cdb[1], 'FUA').toBe(8);
+    if (cdb[0] === 0x35) return flaw === 'rejects a flush' ? check(5) : flush();
+    const hasFua = cdb[1] === 8;
+    if (hasFua && flaw === 'rejects FUA') return check(5);
     if (out === null) return good(Buffer.from(medium.subarray(at, at + inLength)));
     if (flaw === 'lacks the command') return check(5);
     if (flaw === 'is read-only') return check(7);
@@ -47,6 +57,7 @@ function aDisk(flaw: Flaw, size = 512) {
       return check(14);
     if (flaw === 'is not atomic') await Promise.resolve();
     medium.set(out.subarray(size), at);
+    if (hasFua && flaw === 'rejects a flush') medium.copy(durable);
     return good();
   };
   const never = () => new Promise<never>(() => undefined);
@@ -57,6 +68,8 @@ function aDisk(flaw: Flaw, size = 512) {
   const disks = { paths: async () => ['/dev/sda', '/dev/sdb'], open };
   return {
     medium,
+    flush,
+    losePower: () => durable.copy(medium),
     disks,
     store: (disk = DISK) => new DiskWitness(disk, disks),
     verify: () => verifyWitnessDisk(DISK, signal, disks),
@@ -123,5 +136,42 @@ describe('a disk witness', () => {
     const store = aDisk('hangs on one path').store();
     await expect(store.read(AbortSignal.abort())).rejects.toThrow();
     expect(await store.read(signal)).toBe('');
+  });
+});
+
+describe('a power loss of the storage', () => {
+  const VOTE = { expected: '', next: 'a vote' };
+
+  it.each([
+    ['ignores FUA', 'none'],
+    ['rejects FUA', 'rejects FUA'],
+    ['rejects a flush', 'rejects a flush'],
+  ] as const)('undoes no swap on a disk that %s', async (_, flaw) => {
+    const { store, losePower } = aDisk(flaw);
+    expect(await store().swap(VOTE, signal)).toBe(true);
+    losePower();
+    expect(await store().read(signal)).toBe(VOTE.next);
+  });
+
+  it('undoes no record that a server has read, although its writer could not flush', async () => {
+    const { store, flush, losePower } = aDisk('none');
+    flush.mockReturnValueOnce(check(3));
+    await expect(store().swap(VOTE, signal)).rejects.toThrow('WITNESS_UNREACHABLE');
+    const reader = store();
+    expect(await reader.read(signal)).toBe(VOTE.next);
+    losePower();
+    flush.mockClear();
+    expect(await reader.read(signal)).toBe(VOTE.next);
+    expect(flush, 'an idle cluster').not.toHaveBeenCalled();
+  });
+
+  it('fails a swap if it comes before the flush', async () => {
+    const { store, flush, losePower } = aDisk('none');
+    flush.mockImplementationOnce(() => {
+      losePower();
+      return check(6);
+    });
+    await expect(store().swap(VOTE, signal)).rejects.toThrow('lost its cache');
+    expect(await store().read(signal)).toBe('');
   });
 });

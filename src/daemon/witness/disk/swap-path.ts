@@ -1,11 +1,19 @@
 /**
  * One path to a witness's disk. It reads and swaps single blocks, each with a short text and a checksum.
- * Both commands carry FUA, so neither relies on a cache that can lose power.
+ *
+ * A vote must survive a power loss of the storage. FUA alone does not ensure that: a target may ignore the bit, as
+ * LIO's backstore `iblock` does on some disks, or reject it. So a flush follows each record that this path has not
+ * flushed yet. That includes a record that it only reads, because the writer may have died before its own flush.
  *
  * Reference: SBC-3 §5.2 (COMPARE AND WRITE).
  */
 import { crc32 } from 'node:zlib';
-import { dataOf, INQUIRY_IDENTITY, outcomeOf } from '../../../fencing/devices/scsi/commands.ts';
+import {
+  dataOf,
+  INQUIRY_IDENTITY,
+  outcomeOf,
+  SYNCHRONIZE_CACHE,
+} from '../../../fencing/devices/scsi/commands.ts';
 import {
   parseCapacity,
   READ_CAPACITY,
@@ -49,6 +57,10 @@ export class SwapPath {
   readonly #port: ScsiPort;
   #blockBytes = 0;
   #hasCompared = false;
+  #acceptsFua = false;
+  #flushedRecord = '';
+  /** The number of unit attentions so far. */
+  #attentions = 0;
 
   constructor(port: ScsiPort) {
     this.#port = port;
@@ -62,11 +74,14 @@ export class SwapPath {
     const capacity = parseCapacity((await this.#send(READ_CAPACITY, signal)).data);
     if (capacity === null) throw this.#error('UNREACHABLE', 'it reports no capacity');
     this.#blockBytes = capacity.blockBytes;
+    const trial = readBytes({ block: RECORD_BLOCK, blocks: 1, blockBytes: this.#blockBytes });
+    this.#acceptsFua = await this.#sendIfSupported(forced(trial), signal);
   }
 
   async read(block: number, signal: AbortSignal): Promise<string> {
     const text = this.#textIn(await this.#readBlocks(block, 1, signal));
     if (text === '' && block === RECORD_BLOCK) await this.#expectBlank(signal);
+    if (block === RECORD_BLOCK && text !== this.#flushedRecord) await this.#flush(text, signal);
     return text;
   }
 
@@ -77,7 +92,9 @@ export class SwapPath {
       { block, blocks: 1, blockBytes: this.#blockBytes },
       out,
     );
-    return !(await this.#send(forced({ ...request, out }), signal)).isMiscompare;
+    const { isMiscompare } = await this.#send(this.#withFua({ ...request, out }), signal);
+    if (block === RECORD_BLOCK && !isMiscompare) await this.#flush(next, signal);
+    return !isMiscompare;
   }
 
   /** A disk that writes without comparing would give two servers its vote. Each open path is tested once. */
@@ -94,6 +111,20 @@ export class SwapPath {
     return this.#port.close();
   }
 
+  /** A disk that rejects the command has no volatile cache, or hides it. A takeover accepts such a disk too. */
+  async #flush(record: string, signal: AbortSignal): Promise<void> {
+    const attentionsBefore = this.#attentions;
+    await this.#sendIfSupported(SYNCHRONIZE_CACHE, signal);
+    // A storage that has restarted since the last command flushes an empty cache.
+    if (this.#attentions > attentionsBefore)
+      throw this.#error('UNREACHABLE', 'it may have lost its cache before the flush');
+    this.#flushedRecord = record;
+  }
+
+  #withFua(request: ScsiRequest): ScsiRequest {
+    return this.#acceptsFua ? forced(request) : request;
+  }
+
   /** The first block of a disk with ext4 is blank too. */
   async #expectBlank(signal: AbortSignal): Promise<void> {
     const size = this.#blockBytes;
@@ -105,7 +136,7 @@ export class SwapPath {
   }
 
   async #readBlocks(block: number, blocks: number, signal: AbortSignal): Promise<Buffer> {
-    const request = forced(readBytes({ block, blocks, blockBytes: this.#blockBytes }));
+    const request = this.#withFua(readBytes({ block, blocks, blockBytes: this.#blockBytes }));
     const { data } = await this.#send(request, signal);
     if (data.length !== request.inLength)
       throw this.#error('UNREACHABLE', 'a read came back short');
@@ -126,11 +157,24 @@ export class SwapPath {
     return text;
   }
 
+  /** False: the disk rejects the request as illegal. */
+  async #sendIfSupported(request: ScsiRequest, signal: AbortSignal): Promise<boolean> {
+    try {
+      await this.#send(request, signal);
+      return true;
+    } catch (error) {
+      if (error instanceof HoldfastError && error.code === 'WITNESS_UNSUPPORTED') return false;
+      throw error;
+    }
+  }
+
   /** A unit attention says that the command was not carried out, so it is sent again. */
   async #send(request: ScsiRequest, signal: AbortSignal) {
     const { kind, result } = await pastAttentions(async () => {
       const result = await abortable(this.#port.execute(request, signal), signal);
-      return { kind: outcomeOf(result), result };
+      const kind = outcomeOf(result);
+      if (kind === 'unit-attention') this.#attentions += 1;
+      return { kind, result };
     });
     const isMiscompare = result.kind === 'completed' && result.sense?.key === MISCOMPARE;
     if (kind === 'good' || isMiscompare) return { isMiscompare, data: dataOf(result) };

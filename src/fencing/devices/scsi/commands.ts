@@ -37,8 +37,7 @@ export function toBytes(command: PrVerb): ScsiRequest | null {
     case 'test-unit-ready':
       return TEST_UNIT_READY;
     case 'synchronize-cache':
-      // Block 0 and length 0: the whole medium.
-      return { cdb: [0x35, 0, 0, 0, 0, 0, 0, 0, 0, 0], out: null, inLength: 0 };
+      return SYNCHRONIZE_CACHE;
     case 'logical-unit-reset':
       return null;
     case 'register':
@@ -51,6 +50,12 @@ export function toBytes(command: PrVerb): ScsiRequest | null {
 }
 
 export const TEST_UNIT_READY: ScsiRequest = { cdb: [0, 0, 0, 0, 0, 0], out: null, inLength: 0 };
+/** Block 0 and length 0: the whole medium. */
+export const SYNCHRONIZE_CACHE: ScsiRequest = {
+  cdb: [0x35, 0, 0, 0, 0, 0, 0, 0, 0, 0],
+  out: null,
+  inLength: 0,
+};
 export const REPORT_CAPABILITIES: ScsiRequest = persistentReserveIn(2, 8);
 
 /** INQUIRY of VPD page 83h. */
