@@ -22,6 +22,10 @@ export function guardedAddressesIn(listing: string): readonly string[] {
   return [4, 6].flatMap((version) => elementsOf(listing, `guarded${version}`));
 }
 
+export function stampsIn(listing: string): readonly string[] {
+  return elementsOf(listing, 'stamp');
+}
+
 /** One form for all ways to write an address, with or without a prefix. */
 export function canonical(address: string): string {
   const [host = ''] = address.split('/', 1);

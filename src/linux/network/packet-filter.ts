@@ -3,7 +3,10 @@
  *
  * A packet to or from a *guarded* address passes only while the address is *live*: it is in the set *open*, and the
  * *gate* has its element. That element times out with the node's lease, so one change renews all addresses. "Guarded"
- * has no timeout, so the filter fails closed. If the rule set is flushed, the next renewal rebuilds it.
+ * has no timeout, so the filter fails closed.
+ *
+ * An operator may flush the rule set, or load a saved copy of these tables in place of them or on top of them. So each
+ * list of open addresses has a random *stamp*. A renewal writes the list anew unless it finds that stamp and no other.
  *
  * The filter covers IP (also forwarded), ARP and IPv6 neighbour advertisements. It does not cover packet sockets:
  * their users ask `liveUntilMs` first. All state is in the kernel, so both daemon and guardian can call each method.
@@ -18,7 +21,7 @@ import type { Millis } from '../../lib/ids.ts';
 import { KeyedMutex } from '../keyed-mutex.ts';
 import { SharedQuery } from '../shared-query.ts';
 import { type Address, parseAddress } from './address.ts';
-import { canonical, liveAddressesIn } from './filter-listing.ts';
+import { canonical, liveAddressesIn, stampsIn } from './filter-listing.ts';
 import { type Nftables, nftables } from './nftables.ts';
 
 /**
@@ -37,6 +40,8 @@ export type PacketFilterOptions = {
 
 type AddressSet = 'guarded' | 'open';
 type Lines = (place: Place, addresses: readonly Address[]) => readonly string[];
+/** `addresses` are joined by commas. */
+type List = { readonly addresses: string; readonly stamp: number };
 type Change = {
   readonly lines: Lines;
   readonly addresses: Address[];
@@ -47,8 +52,11 @@ type Change = {
 const OVERSHOOT_MS: Millis = 5;
 /** A large transaction takes longer than the overshoot. Its elements end earlier, so that one attempt suffices. */
 const MARGIN_PER_ADDRESS_MS: Millis = 0.1;
-/** The gate holds the protocols that may pass. This reserved one only marks that `open` has its whole list. */
-const LISTED = '0xffff';
+/** The stamp of a list from which an address was removed. */
+const NO_LIST = 0;
+const LARGEST_STAMP = 0xffff_ffff;
+/** Release 0.1.0 has no stamps, and marks each of its lists with this element of the gate. */
+const OLD_MARK = '0xffff';
 
 export class PacketFilter {
   /** Name of the tables, one for each of the families inet and arp. */
@@ -56,8 +64,10 @@ export class PacketFilter {
   readonly #clock: Clock;
   #engine: Nftables | undefined;
   #layout: FilterLayout | null = null;
-  /** The list that this process has put into the set `open`, joined by commas. */
-  #listed = '';
+  /** The list that this process has put into the set `open`. Null: the kernel may have another one. */
+  #listed: List | null = null;
+  /** What this process has opened or blocked and not forgotten, by `canonical` form. Each new list guards it again. */
+  readonly #guarded = new Map<string, Address>();
   readonly #changes = new KeyedMutex();
   /** The newest change, until its transaction begins. */
   #queued: Change | null = null;
@@ -90,6 +100,7 @@ export class PacketFilter {
    */
   async open(addresses: readonly string[], untilMs: Millis): Promise<boolean> {
     if (addresses.length === 0) return false;
+    await this.#checkStamp();
     let marginMs = Math.floor(addresses.length * MARGIN_PER_ADDRESS_MS);
     for (;;) {
       const beganMs = this.#clock.now();
@@ -107,11 +118,30 @@ export class PacketFilter {
   /** Renews only the gate if the kernel still has this list. */
   async #write(addresses: readonly string[], timeoutMs: Millis): Promise<void> {
     const place = { table: this.table, layout: await this.layout() };
-    const renewal = openingGate(place, timeoutMs);
-    const list = addresses.join();
-    if (list === this.#listed && (await this.#nftables().apply(renewal.join('\n'))).ok) return;
-    await this.#tend(addresses, (_, all) => [...listing(place, all), ...renewal]);
-    this.#listed = list;
+    if (this.#listed?.addresses === addresses.join()) {
+      const renewal = openingGate(place, this.#listed.stamp, timeoutMs);
+      if ((await this.#nftables().apply(renewal.join('\n'))).ok) return;
+    }
+    const stamp = 1 + Math.floor(Math.random() * LARGEST_STAMP);
+    this.#remember(addresses);
+    await this.#tend(addresses, (_, all) => [
+      ...guarding(place, [...this.#guarded.values()]),
+      ...listing(place, all, stamp),
+      ...openingGate(place, stamp, timeoutMs),
+    ]);
+    this.#listed = { addresses: addresses.join(), stamp };
+  }
+
+  /** A copy that is loaded without a flush adds its stamp, and opens its addresses. No transaction would notice. */
+  async #checkStamp(): Promise<void> {
+    if (this.#listed === null) return;
+    const table = `${mainFamily(await this.layout())} ${this.table}`;
+    const { output } = await this.#nftables().apply(`list set ${table} stamp`);
+    if (stampsIn(output).length !== 1) this.#listed = null;
+  }
+
+  #remember(addresses: readonly string[]): void {
+    for (const address of addresses) this.#guarded.set(canonical(address), parseAddress(address));
   }
 
   /**
@@ -121,14 +151,16 @@ export class PacketFilter {
    */
   async block(addresses: readonly string[]): Promise<void> {
     if (addresses.length === 0) return;
-    this.#listed = '';
+    this.#listed = null;
+    this.#remember(addresses);
     await this.#tend(addresses, silencing);
   }
 
   /** Neither guarded nor live any more: only for an address that this machine does not have. */
   async forget(addresses: readonly string[]): Promise<void> {
     if (addresses.length === 0) return;
-    this.#listed = '';
+    this.#listed = null;
+    for (const address of addresses) this.#guarded.delete(canonical(address));
     await this.#tend(addresses, forgetting);
   }
 
@@ -152,6 +184,7 @@ export class PacketFilter {
 
   /** Takes both tables away with everything in them. */
   async remove(): Promise<void> {
+    this.#guarded.clear();
     await this.#perform(removal({ table: this.table, layout: await this.layout() }));
   }
 
@@ -233,13 +266,17 @@ const removing = (place: Place, addresses: readonly Address[], set: AddressSet) 
   ...elements(place, addresses, 'delete', set),
 ];
 
-const marking = ({ table, layout }: Place, verb: 'add' | 'delete') =>
-  familiesOf(layout).map((family) => `${verb} element ${family} ${table} gate { ${LISTED} }`);
+const stamping = ({ table, layout }: Place, stamp: number) =>
+  familiesOf(layout).flatMap((family) => [
+    `flush set ${family} ${table} stamp`,
+    `add element ${family} ${table} stamp { ${stamp} }`,
+    `add element ${family} ${table} gate { ${OLD_MARK} }`,
+    `delete element ${family} ${table} gate { ${OLD_MARK} }`,
+  ]);
 
 const blocking = (place: Place, addresses: readonly Address[]) => [
   ...removing(place, addresses, 'open'),
-  ...marking(place, 'add'),
-  ...marking(place, 'delete'),
+  ...stamping(place, NO_LIST),
 ];
 
 const installing: Lines = (place, addresses) => [
@@ -258,26 +295,32 @@ const forgetting: Lines = (place, addresses) => [
 ];
 
 /** Makes `open` hold exactly these addresses. */
-const listing = (place: Place, addresses: readonly Address[]) => [
+const listing = (place: Place, addresses: readonly Address[], stamp: number) => [
   ...familiesOf(place.layout).flatMap((family) =>
     versionsIn(family).map((version) => `flush set ${family} ${place.table} open${version}`),
   ),
-  ...marking(place, 'add'),
-  ...guarding(place, addresses),
+  ...stamping(place, stamp),
   ...elements(place, addresses, 'add', 'open'),
 ];
 
 /**
  * Adding an element that is there leaves its old timeout; so it goes and comes in one transaction. That fails if any
- * process has blocked an address or rebuilt the tables since `listing`.
+ * process has blocked an address or replaced the tables since `listing`, or has loaded a list of release 0.1.0.
  */
-function openingGate({ table, layout }: Place, timeoutMs: Millis): readonly string[] {
+function openingGate(
+  { table, layout }: Place,
+  stamp: number,
+  timeoutMs: Millis,
+): readonly string[] {
   const protocols = (timeout: string) =>
     ['ip', 'ip6', 'arp'].map((one) => one + timeout).join(', ');
   return familiesOf(layout).flatMap((family) => [
+    `delete element ${family} ${table} stamp { ${stamp} }`,
+    `add element ${family} ${table} stamp { ${stamp} }`,
+    `create element ${family} ${table} gate { ${OLD_MARK} }`,
     `add element ${family} ${table} gate { ${protocols(' timeout 1s')} }`,
-    `delete element ${family} ${table} gate { ${protocols('')}, ${LISTED} }`,
-    `add element ${family} ${table} gate { ${protocols(` timeout ${timeoutMs}ms`)}, ${LISTED} }`,
+    `delete element ${family} ${table} gate { ${protocols('')}, ${OLD_MARK} }`,
+    `add element ${family} ${table} gate { ${protocols(` timeout ${timeoutMs}ms`)} }`,
   ]);
 }
 
@@ -330,6 +373,7 @@ function sets(family: string, table: string): string {
   return [
     `add table ${family} ${table}`,
     `add set ${family} ${table} gate { type ether_type; flags timeout; }`,
+    `add set ${family} ${table} stamp { type mark; }`,
     ...versionsIn(family).flatMap((kind) => [
       `add set ${family} ${table} open${kind} { type ipv${kind}_addr; }`,
       `add set ${family} ${table} guarded${kind} { type ipv${kind}_addr; }`,

@@ -17,6 +17,7 @@ import { followerStories } from '../../resources/stories/followers.ts';
 import { heldDiskStories } from '../../resources/stories/held-disks.ts';
 import { labs } from '../../resources/stories/labs.ts';
 import { manyAddressStories } from '../../resources/stories/many-addresses.ts';
+import { savedRulesetStories } from '../../resources/stories/saved-rulesets.ts';
 import { sourceStories } from '../../resources/stories/sources.ts';
 import { strangeLinkStories } from '../../resources/stories/strange-links.ts';
 import { bindOnVolume } from '../../resources/stories/volume-binds.ts';
@@ -50,6 +51,7 @@ try {
     ...(inGuest ? flakyStories(disks) : []),
     ...addressStories(network),
     ...flushStories(network),
+    ...savedRulesetStories(network),
     ...sourceStories(network),
     ...(inGuest ? [] : followerStories),
     ...filesystemStories(disks),
