@@ -126,6 +126,13 @@ groups:
           summary: "the log disk of {{ $labels.instance }} does not answer: it cannot lead"
           action: "look at the disk of the data directory"
 
+      - alert: HoldfastLeaseLapsed
+        expr: increase(holdfast_lease_lapses_total[10m]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "the lease of {{ $labels.instance }} has lapsed, which suspended its groups"
+          action: "holdfast why NODE names the cause"
+
       - alert: HoldfastRunsLate
         expr: histogram_quantile(0.99, rate(holdfast_loop_lateness_seconds_bucket[5m])) > 0.05
         for: 5m

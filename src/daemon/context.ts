@@ -11,6 +11,7 @@ import type { GroupStatus, GroupStatusSource } from '../detector/group-status.ts
 import type { Heartbeat, LocalGroup } from '../detector/heartbeat.ts';
 import type { PulsePeer } from '../detector/pulse.ts';
 import type { View } from '../detector/view.ts';
+import type { LapseRecord } from '../lease/lapse-record.ts';
 import type { LeaseLedger } from '../lease/lease-ledger.ts';
 import type { NodeLease } from '../lease/node-lease.ts';
 import type { Epoch, GroupId, Millis, NodeId } from '../lib/ids.ts';
@@ -120,6 +121,7 @@ export type NodeContext = {
     'longestLeaseMs' | 'remainderMs' | 'remainderOfMs' | 'shortWaitOfMs'
   >;
   readonly lease: Readonly<Omit<NodeLease, 'step'>>;
+  readonly lapses: Pick<LapseRecord, 'summary'>;
   readonly groups: Readonly<{
     isCaughtUp: boolean;
     acceptsGroups: boolean;

@@ -162,6 +162,10 @@ export class Driver implements NodeContext {
     return this.leaseHolder.lease;
   }
 
+  get lapses(): NodeContext['lapses'] {
+    return this.leaseHolder.lapses;
+  }
+
   get ledger(): NodeContext['ledger'] {
     return this.leaseGranter.ledger;
   }

@@ -17,6 +17,7 @@ import { dataRecordsOf } from './adapters/data-records.ts';
 import { Executor } from './adapters/executor.ts';
 import { GuardianLink } from './adapters/guardian-link.ts';
 import { LockCaller } from './adapters/lock-caller.ts';
+import { PingKeys } from './adapters/ping-keys.ts';
 import { PreflightProbe } from './adapters/preflight-probe.ts';
 import { PulseTimer } from './adapters/pulse-timer.ts';
 import { Questions } from './adapters/questions.ts';
@@ -41,6 +42,7 @@ export class Runtime {
   readonly witness: WitnessCaller;
   readonly questions: Questions;
   readonly #signer: WatermarkSigner | undefined;
+  readonly #pingKeys: PingKeys;
   readonly #pulse: PulseTimer | undefined;
   readonly #locks: LockCaller;
   readonly #executor: Executor;
@@ -69,7 +71,8 @@ export class Runtime {
     this.watcher = new Watcher(ports);
     const crash = (error: unknown) => this.#reactor.fail(error);
     this.#signer = world.rollback && new WatermarkSigner({ ...ports, crash, ...world.rollback });
-    this.#pulse = world.pings && new PulseTimer(ports, world.pings);
+    this.#pingKeys = new PingKeys(world.secret);
+    this.#pulse = world.pings && new PulseTimer(ports, world.pings, this.#pingKeys);
     this.#locks = new LockCaller({ ...ports, crash });
     this.#executor = new Executor(ports, this.watcher);
     this.#preflight = new PreflightProbe(ports, this.#executor);
@@ -268,7 +271,8 @@ export class Runtime {
   #sendHeartbeat(output: OfKind<Output, 'send-heartbeat'>): void {
     const heartbeat = this.#signer?.signed(output) ?? output.heartbeat;
     for (const to of output.to) {
-      for (const over of output.over) this.world.mesh.sendHeartbeat(to, over, heartbeat);
+      const withKey = this.#pingKeys.withKey(heartbeat, to);
+      for (const over of output.over) this.world.mesh.sendHeartbeat(to, over, withKey);
     }
   }
 
@@ -301,9 +305,10 @@ export class Runtime {
   }
 
   #fromMesh(event: MeshEvent): void {
-    if (event.kind === 'heartbeat' && this.#signer)
-      this.post({ ...event, heartbeat: this.#signer.verified(event.heartbeat) });
-    else if (event.kind === 'raft') this.post({ kind: 'message', message: event.message });
+    if (event.kind === 'heartbeat') {
+      const heartbeat = this.#pingKeys.takeKey(event.heartbeat);
+      this.post({ ...event, heartbeat: this.#signer?.verified(heartbeat) ?? heartbeat });
+    } else if (event.kind === 'raft') this.post({ kind: 'message', message: event.message });
     else if (event.kind !== 'control') this.post(event);
     else if (event.message.kind === 'question' || event.message.kind === 'question-reply')
       void this.questions.receive(event.message);

@@ -32,12 +32,15 @@ export type Guardian = {
   stop(): Promise<void>;
 };
 
+/** With the tag that authenticates it (`adapters/ping-keys.ts`). The tag is empty in the form of 0.1.0. */
+export type Tagged<T extends Ping> = T & { readonly tag: Uint8Array };
+
 /** Port: ICMP echo. Packets may be lost, late, repeated or forged. No call throws or waits. */
 export type PingSocket = {
   /** `address`: of a member, `host:port`. */
-  send(address: string, ping: Ping): void;
-  /** The echoes that have arrived, and the pings that this machine's kernel has answered. */
-  receive(): readonly PulsePacket[];
+  send(address: string, ping: Tagged<Ping>): void;
+  /** The echoes that have come from the pinged addresses, and the pings that this machine's kernel has answered. */
+  receive(): readonly Tagged<PulsePacket>[];
   close(): void;
 };
 
@@ -87,7 +90,7 @@ export type World = {
   readonly inspect?: (question: Question) => Promise<Reply>;
   readonly guardian: Guardian;
   readonly logger: Logger;
-  /** Returns the secret of a new epoch: 32 random bytes in hex. */
+  /** Returns a new secret, for an epoch or for pings: 32 random bytes in hex. */
   readonly secret: () => string;
   /** Gets each step before its outputs are performed. Never throws. */
   readonly record: (step: Step) => void;

@@ -1,6 +1,6 @@
 /** A heartbeat says that its sender is alive, which peers it hears, and which groups it could take. */
 import { z } from 'zod';
-import { bytes, counter, epoch, id, list, millis, name } from '../lib/schema.ts';
+import { bytes, counter, epoch, finite, id, list, millis, name } from '../lib/schema.ts';
 
 export type LinkState = 'alive' | 'suspect' | 'dead';
 
@@ -72,6 +72,16 @@ export const logWatermarksSchema = list(
 /** A member's signed word on how far its log was durable (`daemon/peers/rollback-guard.ts`). */
 export type LogWatermark = Readonly<z.infer<typeof logWatermarksSchema>[number]>;
 
+export const lapsesSchema = z.object({
+  count: counter,
+  cause: name,
+  agoMs: finite,
+  /** Null: it had not ended. */
+  lastedMs: finite.nullable(),
+});
+/** How often a node's lease has lapsed since its daemon started. All other fields describe the last lapse. */
+export type Lapses = Readonly<z.infer<typeof lapsesSchema>>;
+
 export const heartbeatSchema = z.object({
   from: id,
   /** Random at every start of a daemon. */
@@ -88,6 +98,10 @@ export const heartbeatSchema = z.object({
   watermarks: logWatermarksSchema.optional(),
   /** The sender's promise to the daemons with these incarnations (`daemon/peers/pulse-watch.ts`). */
   pulse: z.object({ terms: id, revision: counter, watches: list(counter) }).optional(),
+  /** Only on the wire: the driver never sees it (`daemon/adapters/ping-keys.ts`). Missing: the sender runs 0.1.0. */
+  pingKey: id.optional(),
+  /** Only for `why`. Missing: there was none. */
+  lapses: lapsesSchema.optional(),
   /** The code of the problem that the sender has with the witness. */
   witnessProblem: id.optional(),
   /** Which part of `preflight` and `groups` this is. Missing: both are complete. */

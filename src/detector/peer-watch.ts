@@ -118,6 +118,7 @@ export class PeerWatch {
       ...this.groups.words(now, only),
       lateMs: this.newest?.lateMs ?? 0,
       ...(this.newest?.witnessProblem && { witnessProblem: this.newest.witnessProblem }),
+      ...(this.newest?.lapses && { lapses: this.newest.lapses }),
       level: this.newest?.level,
     };
   }

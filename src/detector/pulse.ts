@@ -7,11 +7,13 @@
  *
  * A machine that was paused has not counted. So the pings to a dark peer carry a *mark*, until its kernel has one.
  *
+ * The caller passes only authentic packets (`daemon/adapters/ping-keys.ts`), but they may be replayed.
+ *
  * Reference: src/README.md, "Failure detection"; RFC 9747 (BFD's echo).
  */
 import type { NodeId } from '../lib/ids.ts';
 
-/** `from` and `to` are incarnations, which an unknown peer cannot guess. An echo repeats all fields. */
+/** `from` and `to` are incarnations, which are no secret. An echo repeats all fields. */
 export type Ping = {
   readonly from: number;
   readonly to: number;
@@ -94,8 +96,9 @@ export class Pulse {
   #read({ isEcho, from, to, tick, link, mark }: PulsePacket): void {
     const watch = this.#watches.get(isEcho ? to : from);
     if (watch === undefined || (isEcho ? from : to) !== this.#incarnation) return;
-    watch.heard = this.#tick + this.ticksAhead;
-    if (watch.level === 'dark') this.#enter(watch, 'lost');
+    // An older ping cannot keep its sender from losing this node, so a replay need not delay the darkness.
+    const newestTick = isEcho ? watch.answered : watch.peersTick;
+    if (tick > newestTick) this.#hear(watch);
     if (isEcho) {
       if (mark === watch.mark) watch.mark = 0;
       if (tick > watch.answered && tick <= this.#tick)
@@ -106,6 +109,11 @@ export class Pulse {
     if (mark <= watch.lost || mark > this.#tick) return;
     watch.lost = mark;
     this.#effects.push({ kind: 'marked', node: watch.peer.node });
+  }
+
+  #hear(watch: Watch): void {
+    watch.heard = this.#tick + this.ticksAhead;
+    if (watch.level === 'dark') this.#enter(watch, 'lost');
   }
 
   #advance(isLate: boolean): void {

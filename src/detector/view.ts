@@ -1,6 +1,6 @@
 /** What one node believes about the others at one moment. The detector makes it; the planner and `status` read it. */
 import type { GroupId, Interconnect, Millis, NodeId } from '../lib/ids.ts';
-import type { Heartbeat, LinkState, LocalGroup, Preflight } from './heartbeat.ts';
+import type { Heartbeat, Lapses, LinkState, LocalGroup, Preflight } from './heartbeat.ts';
 
 export type LinkView = {
   readonly state: LinkState;
@@ -34,6 +34,8 @@ export type NodeView = {
   readonly groups: readonly LocalGroup[];
   readonly lateMs: Millis;
   readonly witnessProblem?: string;
+  /** As last reported, `silentMs` ago. */
+  readonly lapses?: Lapses;
   /** The highest feature level that it knows; undefined: it was never heard. */
   readonly level?: number | undefined;
 };
@@ -85,6 +87,7 @@ export function withSelf(view: View, heartbeat: Heartbeat): View {
     preflight: heartbeat.preflight,
     groups: heartbeat.groups,
     lateMs: heartbeat.lateMs,
+    ...(heartbeat.lapses && { lapses: heartbeat.lapses }),
     level: heartbeat.level,
   };
   return { ...view, nodes: { ...view.nodes, [view.self]: self } };

@@ -105,6 +105,9 @@ function bind() {
     sendto: call(
       'long sendto(int fd, const void *data, size_t n, int flags, const void *to, uint m)',
     ),
+    recvfrom: call(
+      'long recvfrom(int fd, _Out_ void *data, size_t length, int flags, _Out_ void *from, _Inout_ void *fromLength)',
+    ),
     recv: call('long recv(int fd, _Out_ void *data, size_t length, int flags)'),
     setsockopt: call('int setsockopt(int fd, int level, int name, const void *value, uint length)'),
     getsockopt: call(

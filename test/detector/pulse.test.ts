@@ -84,8 +84,16 @@ it('a peer that has never sent a ping is never dark', () => {
 });
 
 it('a ping ends the darkness at once, but is no answer', () => {
-  const end = steady().runTo(40).forget().receive().runTo(60);
+  const end = steady().runTo(40).forget().receive({ tick: 78 }).runTo(60);
   expect(end.told).toEqual(['lost 40', 'dark 51']);
+});
+
+it.each([
+  ['ping', {}],
+  ['echo', { ...ECHO, tick: 20 }],
+])('a repeated %s does not keep a dead peer from being dark', (_, packet) => {
+  const end = steady().runTo(30).receive(packet).runTo(40).receive(packet);
+  expect(end.told).toEqual(SILENCE);
 });
 
 it('a late echo counts from when its ping left', () => {

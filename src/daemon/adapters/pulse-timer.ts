@@ -9,19 +9,22 @@ import {
   TICKS_IN_A_DETECTION,
 } from '../../detector/pulse.ts';
 import type { PingSocket, Ports } from '../world.ts';
+import type { PingKeys } from './ping-keys.ts';
 
 type TimerPorts = Pick<Ports, 'clock' | 'node' | 'post'>;
 
 export class PulseTimer {
   readonly #ports: TimerPorts;
   readonly #socket: PingSocket;
+  readonly #keys: PingKeys;
   readonly #pulse: Pulse;
   #peers: readonly PulsePeer[] = [];
   #cancel = (): void => {};
 
-  constructor(ports: TimerPorts, socket: PingSocket) {
+  constructor(ports: TimerPorts, socket: PingSocket, keys: PingKeys) {
     this.#ports = ports;
     this.#socket = socket;
+    this.#keys = keys;
     this.#pulse = new Pulse(ports.node.incarnation);
   }
 
@@ -47,12 +50,14 @@ export class PulseTimer {
     const { asked: peers } = this.#ports.node.pulse;
     if (peers !== this.#peers) this.#step({ kind: 'peers', peers });
     this.#peers = peers;
-    for (const packet of this.#socket.receive()) this.#step({ kind: 'packet', packet });
+    for (const packet of this.#socket.receive()) {
+      if (this.#keys.isAuthentic(packet)) this.#step({ kind: 'packet', packet });
+    }
   }
 
   #step(event: PulseEvent): void {
     for (const effect of this.#pulse.step(event)) {
-      if (effect.kind === 'ping') this.#socket.send(effect.address, effect.ping);
+      if (effect.kind === 'ping') this.#socket.send(effect.address, this.#keys.tagged(effect.ping));
       else this.#ports.post(effect);
     }
   }

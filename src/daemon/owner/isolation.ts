@@ -40,6 +40,6 @@ export class Isolation extends Part<'config' | 'witness' | 'pulse'> {
 
   private isolated(): readonly Effect[] {
     this.nextDeadlineMs = Infinity;
-    return [{ kind: 'isolated', why: 'this node has lost contact with the majority' }];
+    return [{ kind: 'isolated', why: 'the node has lost contact with the majority' }];
   }
 }

@@ -10,9 +10,10 @@
 import { extensionOfNode, holderOf } from '../../cluster/queries.ts';
 import { soonMs } from '../../cluster/timing.ts';
 import { allVolumes, membershipOf } from '../../cluster/volume-queries.ts';
+import { LapseRecord } from '../../lease/lapse-record.ts';
 import { type LeaseEvent, NodeLease } from '../../lease/node-lease.ts';
 import { type ExtensionEffect, OwnerExtension, requestFor } from '../../lease/owner-extension.ts';
-import type { Millis } from '../../lib/ids.ts';
+import type { LeaseSubject, Millis } from '../../lib/ids.ts';
 import { Part } from '../context.ts';
 import { type Effect, log, report } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
@@ -35,6 +36,7 @@ export class LeaseHolder extends Part<
   | 'volumes'
 > {
   readonly lease = new NodeLease();
+  readonly lapses = new LapseRecord();
   private readonly extension = new OwnerExtension(this.node.incarnation);
   private restartWithinMs: Millis | null = null;
 
@@ -61,14 +63,14 @@ export class LeaseHolder extends Part<
         // After a shorter delay, the peers cannot have declared this node dead.
         return event.byMs < timeouts.silenceMs
           ? this.stepLease({ kind: 'deadline' }, now)
-          : this.doubt(now);
+          : this.doubt('the daemon stalled', now);
       case 'isolated':
-        return [...this.doubt(now), log('warn', event.why)];
+        return [...this.doubt(event.why, now), log('warn', event.why)];
       case 'paused':
         // The clock has lost time, so an extension may be over.
         return [
           ...this.follow(this.extension.giveUp(), now),
-          ...this.void(now),
+          ...this.void('the machine was paused', now),
           { kind: 'suspend-inherited-volumes' },
           log('warn', 'this machine was paused', { byMs: Math.round(event.byMs) }),
         ];
@@ -82,13 +84,15 @@ export class LeaseHolder extends Part<
   }
 
   /** An extension exists to outlast silence. Only a clock that is known to be wrong ends it. */
-  private doubt(now: Millis): readonly Effect[] {
-    return this.lease.isExtended ? this.stepLease({ kind: 'deadline' }, now) : this.void(now);
+  private doubt(cause: string, now: Millis): readonly Effect[] {
+    return this.lease.isExtended
+      ? this.stepLease({ kind: 'deadline' }, now)
+      : this.void(cause, now);
   }
 
   /** The guardian blocks all addresses in one step, also one whose start is under way. */
-  private void(now: Millis): readonly Effect[] {
-    return [{ kind: 'silence' }, ...this.stepLease({ kind: 'void' }, now)];
+  private void(cause: string, now: Millis): readonly Effect[] {
+    return [{ kind: 'silence' }, ...this.stepLease({ kind: 'void' }, now, cause)];
   }
 
   private answered(reply: OfKind<NodeEvent, 'lease-round-reply'>, now: Millis): readonly Effect[] {
@@ -108,15 +112,29 @@ export class LeaseHolder extends Part<
     return [...this.stepLease({ kind: 'granted', requestId, terms, refused }, now), ...news];
   }
 
-  private stepLease(event: LeaseEvent, now: Millis): readonly Effect[] {
+  /** `voidCause`: why this node voids its lease. */
+  private stepLease(event: LeaseEvent, now: Millis, voidCause?: string): readonly Effect[] {
     const { config, incarnation, raft, pulse, detection } = this.node;
+    if (event.kind === 'remove') this.lapses.remove(event.epoch, now);
     return this.lease.step(event, now).flatMap((effect): Effect[] => {
+      if (effect.kind === 'lease-changed') this.recordCover(effect.subjects, now, voidCause);
       if (effect.kind !== 'request') return [effect];
       if (raft.leader === null || pulse.isCutOff) return [];
       const head = { from: config.node, to: raft.leader, incarnation };
       const stalls = detection.stallsFor(raft.leader, now);
       return [{ kind: 'send', message: { ...effect, ...head, ...stalls, kind: 'lease-round' } }];
     });
+  }
+
+  private recordCover(subjects: readonly LeaseSubject[], now: Millis, voidCause?: string): void {
+    const hasExpired = this.lease.remainingMs(now) === 0;
+    const cause =
+      voidCause ??
+      (hasExpired ? 'no renewal came in time' : 'the leader or the guardian refused a renewal');
+    for (const [, epoch] of subjects) {
+      if (this.lease.covers(epoch, now)) this.lapses.cover(epoch, now);
+      else this.lapses.uncover(epoch, cause, now);
+    }
   }
 
   private stepExtension(wallMs: Millis, now: Millis): readonly Effect[] {

@@ -13,7 +13,7 @@ import { type Effect, log } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
 
 type Node = Context<
-  'config' | 'incarnation' | 'raft' | 'witness' | 'members' | 'groups' | 'preflight'
+  'config' | 'incarnation' | 'raft' | 'witness' | 'members' | 'groups' | 'preflight' | 'lapses'
 >;
 
 /** A peer that has not heard a daemon by this age is probably down. */
@@ -88,6 +88,7 @@ export class Detection extends Part<keyof Node> {
   /** The part of a heartbeat that is not about groups. */
   signOfLife(now: Millis): Omit<Heartbeat, keyof GroupStatus> {
     const { config, incarnation, witness } = this.node;
+    const lapses = this.node.lapses.summary(now);
     return {
       from: config.node,
       incarnation,
@@ -96,6 +97,7 @@ export class Detection extends Part<keyof Node> {
       hears: this.detector.hears(),
       lateMs: now < this.late.untilMs ? this.late.byMs : 0,
       ...(witness.problem && { witnessProblem: witness.problem.code }),
+      ...(lapses && { lapses }),
       level: FEATURE_LEVEL,
     };
   }

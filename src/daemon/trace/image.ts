@@ -11,6 +11,7 @@ import { GroupStatusReceiver, GroupStatusSender } from '../../detector/group-sta
 import { LinkWatch } from '../../detector/link-watch.ts';
 import { PeerClock } from '../../detector/peer-clock.ts';
 import { PeerWatch } from '../../detector/peer-watch.ts';
+import { LapseRecord } from '../../lease/lapse-record.ts';
 import { LeaseLedger } from '../../lease/lease-ledger.ts';
 import { NodeLease } from '../../lease/node-lease.ts';
 import { OwnerExtension } from '../../lease/owner-extension.ts';
@@ -77,6 +78,7 @@ const CLASSES: Readonly<Record<string, { readonly prototype: object }>> = {
   ...{ Detection, FailureDetector, PeerWatch, LinkWatch, PeerClock, ClockCheck },
   ...{ Leader, LeaseGranter, LeaseLedger, MembershipReconciler, CatchUp, GroupAges, NodeAges },
   ...{ LocalGroups, OwnedGroup, GroupRun, Slots, NodeLease, LeaseHolder, Preflight },
+  LapseRecord,
   ...{ Kills, RepairBudget, Restart, RollbackGuard },
   ...{ WitnessLink, WitnessProxy, Engagement, Isolation, Deference, LeaderPlacement },
   ...{ LocalVolumes, Membership, MemberRun, BootReport, LateStops },

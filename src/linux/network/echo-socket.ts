@@ -28,10 +28,15 @@ export class EchoSocket {
   readonly #fd: number;
   readonly #icmp: (typeof ICMP)[Address['family']];
   readonly #packet = Buffer.alloc(128);
+  /** A `sockaddr_in` or `sockaddr_in6`, its length, and the address inside it. */
+  readonly #sender = Buffer.alloc(28);
+  readonly #senderLength = new Uint8Array(Uint32Array.of(this.#sender.length).buffer);
+  readonly #source: Buffer;
 
   private constructor(fd: number, family: Address['family']) {
     this.#fd = fd;
     this.#icmp = ICMP[family];
+    this.#source = family === 4 ? this.#sender.subarray(4, 8) : this.#sender.subarray(8, 24);
   }
 
   /** Null: this process lacks CAP_NET_RAW, or the kernel lacks the family. The options only help under load. */
@@ -63,15 +68,25 @@ export class EchoSocket {
     cLibrary().sendto(this.#fd, packet, packet.length, 0, to, to.length);
   }
 
-  /** Passes on each packet that has arrived. `data` is valid only during the call, and may end after 100 bytes. */
-  receive(take: (data: Buffer, isReply: boolean) => void): void {
+  /**
+   * Passes on each packet that has arrived. `data` may end after 100 bytes, and `source` is the sender's address of
+   * 4 or 16 bytes. Both are valid only during the call.
+   */
+  receive(take: (data: Buffer, isReply: boolean, source: Buffer) => void): void {
     const { request, reply, skip } = this.#icmp;
     for (let reads = 0; reads < MOST_READS; reads += 1) {
-      const length = cLibrary().recv(this.#fd, this.#packet, this.#packet.length, 0);
+      const length = cLibrary().recvfrom(
+        this.#fd,
+        this.#packet,
+        this.#packet.length,
+        0,
+        this.#sender,
+        this.#senderLength,
+      );
       if (length < 0) return;
       const type = this.#packet[skip];
       if (type === request || type === reply)
-        take(this.#packet.subarray(skip + HEADER_BYTES, length), type === reply);
+        take(this.#packet.subarray(skip + HEADER_BYTES, length), type === reply, this.#source);
     }
   }
 

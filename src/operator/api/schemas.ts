@@ -15,6 +15,7 @@ import {
 import { groupDefinitionSchema } from '../../cluster/definition.ts';
 import * as state from '../../cluster/state.ts';
 import { timeoutsSchema } from '../../cluster/timing.ts';
+import { lapsesSchema } from '../../detector/heartbeat.ts';
 import { PHASES } from '../../lib/phases.ts';
 import { counter, epoch, fields, name, table } from '../../lib/schema.ts';
 import { diskSchema, outputFields } from '../../mesh/question.ts';
@@ -63,6 +64,9 @@ const memberStatus = fields({
   lag: counter
     .nullable()
     .describe('log entries that it lacks; known only to a leader that has reached it'),
+  lapses: lapsesSchema
+    .optional()
+    .describe('how often its lease has lapsed since its daemon started, and the last lapse'),
   clash: text.optional().describe('which other member has its name at the storage'),
   waits: text.describe('on the leader: why it does not have its requested role yet, or empty'),
   self: z.boolean(),

@@ -5,6 +5,7 @@
  */
 
 import type { HistoryEntry } from '../../cluster/state.ts';
+import { durationText } from '../../lib/duration.ts';
 import type {
   ClusterStatus,
   Explanation,
@@ -75,6 +76,7 @@ export function whyGroup(
     ...unwell(group)
       .slice(group.why === '' ? 1 : 0)
       .map(now),
+    ...lapsesOf(status, group.owner),
     ...unusualMode(name, group.mode, own),
     ...unusualMode('The whole cluster', status.mode, ofCluster),
     ...objections(group).map(({ text }) => now(text)),
@@ -205,6 +207,21 @@ function groupRemedies(
 const cleanup = ({ group }: GroupStatus): string =>
   `When the cause is mended, forget the failures: \`holdfast cleanup ${group}\`.`;
 
+/** A lapse suspends the node's groups and may move none, so the history does not show it. */
+function lapsesOf({ members }: ClusterStatus, node: string | null): readonly Sentence[] {
+  const lapses = members.find((member) => member.node === node)?.lapses;
+  if (lapses === undefined) return [];
+  const { count, cause, agoMs, lastedMs } = lapses;
+  const times = count === 1 ? 'once' : `${count} times`;
+  const length = lastedMs === null ? '' : ` It lasted ${durationText(lastedMs)}.`;
+  return [
+    now(
+      `The lease of ${node} has lapsed ${times} since its daemon started. ` +
+        `The last lapse began ${durationText(agoMs)} ago, because ${cause}.${length}`,
+    ),
+  ];
+}
+
 function unusualMode(subject: string, mode: string, own: History): readonly Sentence[] {
   if (mode === 'online') return [];
   const entry = own.findLast(({ event }) => event === 'mode');
@@ -233,6 +250,7 @@ export function whyNode(status: ClusterStatus, history: History, name: string): 
   const sentences = [
     ...past.slice(-NEWEST).map(quoted),
     ...lostGroups(status, history, name),
+    ...lapsesOf(status, name),
     ...pauseAdvice(own, status.timeouts),
     ...failed.flatMap(({ group, failures }) => failureEvidence(own, group, failures)),
     ...mounts.map((one) => now(`${mountText(one.volume, one)}.`)),

@@ -45,6 +45,7 @@ export function createMetrics({ build, processMetrics = true }: Options = {}) {
     const info = 'Always 1: which program this is, on which node of which cluster';
     if (build) gauge('build_info', info, 'version', 'node', 'cluster').set(build, 1);
     showNode(gauge, status, appliedIndex);
+    showLapses(scrape, status);
     showGroups(gauge, status);
     showVolumes(gauge, status);
     return scrape.metrics();
@@ -146,6 +147,15 @@ function showNode(gauge: Gauges, status: ClusterStatus, appliedIndex: number): v
   const danger = gauge('danger', dangerHelp, 'level', 'kind', 'name', 'planned');
   for (const { level, kind, name, isPlanned = false } of status.verdict.dangers)
     danger.set({ level, kind, name, planned: String(isPlanned) }, 1);
+}
+
+function showLapses(registry: Registry, { members }: ClusterStatus): void {
+  const lapses = new Counter({
+    name: 'holdfast_lease_lapses_total',
+    help: 'How often the lease of this node lapsed, which suspends its groups and volumes',
+    registers: [registry],
+  });
+  lapses.inc(members.find(({ self }) => self)?.lapses?.count ?? 0);
 }
 
 function showGroups(gauge: Gauges, { groups }: ClusterStatus): void {

@@ -171,6 +171,7 @@ function memberStatus(
     state,
     refused: state === 'alive' ? null : (links.find((link) => link.refused)?.refused ?? null),
     clash: clashOf(driver.replica.state, node) ?? undefined,
+    lapses: seen?.lapses && { ...seen.lapses, agoMs: seen.lapses.agoMs + (seen.silentMs ?? 0) },
     version: self ? version : release,
     links,
   };

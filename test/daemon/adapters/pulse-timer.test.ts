@@ -1,21 +1,26 @@
 /** The timer of the pulse on a virtual clock, with a peer that answers until the test ends that. */
 import { expect, it, vi } from 'vitest';
+import { PingKeys } from '../../../src/daemon/adapters/ping-keys.ts';
 import { PulseTimer } from '../../../src/daemon/adapters/pulse-timer.ts';
+import type { Tagged } from '../../../src/daemon/world.ts';
+import type { Heartbeat } from '../../../src/detector/heartbeat.ts';
 import type { Ping, PulsePacket } from '../../../src/detector/pulse.ts';
 import { FreezableClock } from '../../tools/simulation/freezable-clock.ts';
 import { VirtualClock } from '../../tools/simulation/virtual-clock.ts';
 import { aNode } from '../a-node.ts';
 
-const PING = { isEcho: false, from: 2, to: 7, tick: 1, link: 0, mark: 0 };
+const PING = { isEcho: false, from: 2, to: 7, tick: 1, link: 0, mark: 0, tag: new Uint8Array(0) };
 
 async function aTimer() {
   const world = new VirtualClock();
   const clock = new FreezableClock(world);
-  const inbox: PulsePacket[] = [PING];
-  const send = vi.fn((_: string, ping: Ping) => void inbox.push({ ...ping, isEcho: true }));
+  const inbox: Tagged<PulsePacket>[] = [PING];
+  const send = vi.fn((_: string, ping: Tagged<Ping>) => void inbox.push({ ...ping, isEcho: true }));
   const socket = { send, receive: () => inbox.splice(0), close: vi.fn() };
   const node = aNode({ pulse: { asked: [{ node: 'node2', incarnation: 2, addresses: ['a'] }] } });
   const told: string[] = [];
+  const keys = new PingKeys(() => 'secret');
+  keys.takeKey({ from: 'node2', incarnation: 2 } as Heartbeat);
   const timer = new PulseTimer(
     {
       clock,
@@ -23,6 +28,7 @@ async function aTimer() {
       post: (one) => told.push(`${one.kind === 'pulse' ? one.level : one.kind} ${world.now()}`),
     },
     socket,
+    keys,
   );
   timer.start();
   await world.advance(205);
@@ -34,7 +40,7 @@ it('a peer is lost one detection after its last answered ping', async () => {
   const { world, inbox, socket, told, timer } = await aTimer();
   socket.send.mockImplementation(() => undefined);
   await world.advance(200);
-  inbox.push(PING);
+  inbox.push({ ...PING, tick: 2 });
   timer.read();
   expect(told).toEqual(['late 1280', 'lost 1300', 'dark 1340', 'lost 1405']);
 });

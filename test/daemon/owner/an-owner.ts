@@ -69,6 +69,10 @@ export class Owner {
     return this.effects.slice(length);
   }
 
+  get lapses() {
+    return this.#holder.lapses;
+  }
+
   #deliver(event: { readonly kind: string }): void {
     const isForLease = FOR_THE_LEASE.includes(event.kind);
     if (isForLease || FOR_BOTH.includes(event.kind))

@@ -126,3 +126,45 @@ describe('an extension stands while a group may still have the long deadline, be
     expect(ends(owner)).toHaveLength(1);
   });
 });
+
+describe('the record of lapses', () => {
+  const lapsesOf = (owner: Owner) => owner.lapses.summary(owner.now);
+
+  it.each<[string, (owner: Owner) => unknown]>([
+    ['no renewal came in time', (owner) => owner.wait(TIMEOUTS.leaseMs)],
+    [
+      'the leader or the guardian refused a renewal',
+      (owner) => owner.acknowledge(owner.grant(PENDING)),
+    ],
+    ['the daemon stalled', (owner) => owner.step({ kind: 'woke-late', byMs: TIMEOUTS.silenceMs })],
+  ])('counts once for all groups if %s', (cause, strike) => {
+    const owner = ownerOfTwo();
+    expect(lapsesOf(owner)).toBeNull();
+    strike(owner);
+    expect(lapsesOf(owner)).toMatchObject({ count: 1, cause });
+  });
+
+  it('measures a lapse until the next grant, and then counts anew', () => {
+    const owner = ownerOfTwo();
+    owner.step({ kind: 'isolated', why: 'first' });
+    owner.finish();
+    owner.wait(20);
+    owner.acknowledge();
+    expect(lapsesOf(owner)).toEqual({ count: 1, cause: 'first', agoMs: 20, lastedMs: 20 });
+    owner.step({ kind: 'isolated', why: 'second' });
+    expect(lapsesOf(owner)).toEqual({ count: 2, cause: 'second', agoMs: 0, lastedMs: null });
+  });
+
+  it('ends a lapse with the last of its groups', () => {
+    const owner = ownerOfTwo();
+    owner.step({ kind: 'isolated', why: '' });
+    owner.wait(TIMEOUTS.leaseMs);
+    expect(lapsesOf(owner)?.lastedMs).toBeGreaterThan(0);
+  });
+
+  it('counts nothing before the first grant', () => {
+    const owner = newOwner();
+    owner.step({ kind: 'isolated', why: '' });
+    expect(lapsesOf(owner)).toBeNull();
+  });
+});

@@ -333,6 +333,12 @@ export const deceivedOwners = (seed: number): readonly Strike[] => [
   ...darkOwners('card-dead')(seed),
 ];
 
+/** A stranger sends marked pings to the owner of a healthy cluster, and then repeats real ones. */
+export const forgedMarks = (): readonly Strike[] => [
+  strike(1_000, 'pings-forged', 1_500, { aim: 'owner' }),
+  strike(2_600, 'pings-replayed', 1_000, { aim: 'owner' }),
+];
+
 /** Daemons stand still for 3 s, a standby loses its power, and a firewall begins to drop ICMP. */
 export const slowButAlive = (seed: number): readonly Strike[] => [
   strike(1_000 + ((130 * seed) % 1_000), 'daemon-stopped', 3_000, { aim: 'owner' }),

@@ -1,6 +1,10 @@
 /** One seed of each story about the pulse, with the default timeouts, and the reach of its excuse. */
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { whyGroup, whyNode } from '../../../src/operator/explain/why.ts';
+import { createMetrics } from '../../../src/operator/metrics/metrics.ts';
+import { clusterStatus } from '../../../src/operator/view/status.ts';
 import { expectPromisesKept } from './expect-promises.ts';
+import { ObservedMesh } from './observed-mesh.ts';
 import { SCENARIO_NAMES, scenarioScript } from './scenarios.ts';
 import { StoryCluster } from './story-cluster.ts';
 
@@ -50,4 +54,53 @@ describe('an owner that is dark', () => {
       { node: 'node1' },
     ]);
   });
+});
+
+const statusOn = (cluster: StoryCluster, node: string) =>
+  clusterStatus(cluster.machine(node).runtime, 'test');
+
+it('no client notices forged marks', async () => {
+  expect((await expectPromisesKept(scenarioScript('forged marks', 1))).failovers).toBe(0);
+});
+
+it('the keys of the pings reach no step of a driver, and no status', async () => {
+  const { cluster, clock } = await served();
+  const sendHeartbeat = vi.spyOn(ObservedMesh.prototype, 'sendHeartbeat');
+  onTestFinished(() => sendHeartbeat.mockRestore());
+  const steps: unknown[] = [];
+  cluster.traced = (_, step) => steps.push(step);
+  await clock.advance(1_100);
+  const keys = new Set(sendHeartbeat.mock.calls.map(([, , heartbeat]) => heartbeat.pingKey));
+  const shown = JSON.stringify([steps, statusOn(cluster, 'node1')]);
+  expect(keys.size).toBe(6);
+  expect(shown).toContain('"kind":"heartbeat"');
+  for (const key of keys) expect(shown).not.toContain(key);
+});
+
+it('a lapse shows in `why` on every node, and in the metrics of its own', async () => {
+  const { cluster, clock, owner } = await served();
+  owner.runtime.post({ kind: 'marked', node: 'node2' });
+  await clock.advance(2_000);
+  const sentence =
+    /lease of node1 has lapsed once .* 2\.0 s ago, because .* lost contact .* It lasted \d+ ms/;
+  for (const { name } of cluster.machines) {
+    const status = statusOn(cluster, name);
+    expect(JSON.stringify(whyGroup(status, [], 'g'))).toMatch(sentence);
+    expect(JSON.stringify(whyNode(status, [], 'node1'))).toMatch(sentence);
+    expect(JSON.stringify(whyNode(status, [], 'node2'))).not.toContain('lapse');
+    expect(await createMetrics({ processMetrics: false }).text(status, 0)).toContain(
+      `holdfast_lease_lapses_total ${name === 'node1' ? 1 : 0}`,
+    );
+  }
+});
+
+it('a move is no lapse', async () => {
+  const { cluster, clock, owner } = await served();
+  void owner.runtime.submit(
+    { kind: 'set-mode', subject: { kind: 'node', node: 'node1' }, mode: 'standby', by: 'test' },
+    1_000,
+  );
+  await clock.advance(3_000);
+  expect(cluster.serving()).toBe('node2');
+  expect(statusOn(cluster, 'node3').members.filter(({ lapses }) => lapses)).toEqual([]);
 });

@@ -26,6 +26,13 @@ export const COUNTING: readonly Mutant[] = [
       test: 'ends the darkness',
     },
     {
+      name: 'replay-ends-the-darkness',
+      find: 'if (tick > newestTick) ',
+      replace: '',
+      breaks: 'A replay delays no failover.',
+      test: 'a repeated',
+    },
+    {
       name: 'any-echo-ends-the-mark',
       find: 'if (mark === watch.mark) ',
       replace: '',
@@ -153,10 +160,17 @@ export const COUNTING: readonly Mutant[] = [
     [
       {
         name: 'short-ping-is-read',
-        find: 'if (data.length !== this.#data.length) return;',
+        find: 'if (!LENGTHS.includes(data.length)) return;',
         replace: '',
         breaks: 'A stranger cannot crash the daemon.',
         test: 'a short packet',
+      },
+      {
+        name: 'reflected-echo-counts',
+        find: ' && source.equals(ip.bytes)',
+        replace: '',
+        breaks: 'P4: only the pinged machine can answer a ping.',
+        test: 'an echo counts only',
       },
     ],
   ),
@@ -166,8 +180,8 @@ export const COUNTING: readonly Mutant[] = [
     [
       {
         name: 'request-taken-for-an-echo',
-        find: 'length), type === reply)',
-        replace: 'length), true)',
+        find: 'length), type === reply,',
+        replace: 'length), true,',
         breaks: 'A request is no answer.',
         test: 'with all fields',
       },

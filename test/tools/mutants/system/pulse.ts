@@ -2,6 +2,7 @@
 import type { SystemMutant } from './system-mutant.ts';
 
 const pulse = 'src/detector/pulse.ts';
+const timer = 'src/daemon/adapters/pulse-timer.ts';
 const watch = 'src/daemon/peers/pulse-watch.ts';
 
 export const PULSE: readonly SystemMutant[] = [
@@ -51,11 +52,20 @@ export const PULSE: readonly SystemMutant[] = [
     within: 2,
   },
   {
+    name: 'owner-believes-a-forged-mark',
+    file: timer,
+    find: 'this.#keys.isAuthentic(packet)',
+    replace: '!packet.isEcho || this.#keys.isAuthentic(packet)',
+    breaks: 'Failure detection: a ping counts only with its tag',
+    scenario: 'forged marks',
+    within: 2,
+  },
+  {
     name: 'owner-believes-a-forged-echo',
-    file: pulse,
-    find: ' || (isEcho ? from : to) !== this.#incarnation',
-    replace: ' || (!isEcho && to !== this.#incarnation)',
-    breaks: 'Failure detection: an echo counts only with both incarnations',
+    file: timer,
+    find: 'this.#keys.isAuthentic(packet)',
+    replace: 'packet.isEcho || this.#keys.isAuthentic(packet)',
+    breaks: 'Failure detection: an echo counts only with its tag',
     scenario: 'dark and deceived',
     within: 4,
   },
