@@ -89,8 +89,8 @@ const SYNCHRONOUS = new RegExp(
 
 /** C functions that wait for no disk. */
 const QUICK = new Set(
-  `socket bind send sendto recv setsockopt getsockopt close fcntl pipe2 waitpid adjtimex _exit mmap mlock2 madvise
-  connect mallopt malloc_trim sigfillset pthread_sigmask sched_setscheduler sched_getscheduler`.split(
+  `socket bind send sendto recv recvfrom setsockopt getsockopt close fcntl pipe2 waitpid adjtimex _exit mmap mlock2
+  madvise connect mallopt malloc_trim sigfillset pthread_sigmask sched_setscheduler sched_getscheduler`.split(
     /\s+/,
   ),
 );

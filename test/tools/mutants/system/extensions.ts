@@ -84,8 +84,8 @@ export const EXTENSIONS: readonly SystemMutant[] = [
   {
     name: 'silence-voids-an-extension',
     file: holder,
-    find: 'this.lease.isExtended ? this.stepLease',
-    replace: 'now < 0 ? this.stepLease',
+    find: 'return this.lease.isExtended',
+    replace: 'return now < 0',
     breaks: 'Restart and disarm: a disarmed owner serves without any connection',
     ...unnoticed,
   },
