@@ -117,7 +117,7 @@ export class Setup {
 
   /** Replaces a file that each start generates in the runtime directory. Only root can do this. */
   generate(path: string, text: string): Promise<void> {
-    return this.feed(text, 'install', '-DTm644', '/dev/stdin', path);
+    return this.feed(text, 'install', '-DTm644', '/proc/self/fd/0', path);
   }
 
   /**
