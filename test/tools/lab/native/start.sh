@@ -24,6 +24,8 @@ mount --bind $lab_share $root/lab; mount --bind $lab_state $root/var/lib/holdfas
 cd $root; mkdir -p run/old; pivot_root . run/old; umount -l /run/old
 export HOME=/root TERM=dumb PATH=$HOLDFAST_ROOT/node_modules/.bin:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 export LAB_NEXUS=/run/nexus NODE_COMPILE_CACHE=$real/.cache/holdfast-lab
+# This host has a /tmp of its own, without the directory of the test runner.
+unset TMPDIR
 hostname $name
 # The laboratory moves the cables in when it sees this process.
 echo "@@CABLES 0"
