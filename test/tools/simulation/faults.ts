@@ -56,6 +56,7 @@ export const DIRECTED_FAULTS: readonly Fault[] = [
   stubbornStart,
   stalledStreams,
   ...hastyFaults,
+  ...serviceDataFaults,
 ];
 
 export const FAULTS: readonly Fault[] = [
@@ -64,7 +65,6 @@ export const FAULTS: readonly Fault[] = [
   ...witnessFaults,
   ...volumeFaults,
   ...powerFaults,
-  ...serviceDataFaults,
   ...pulseFaults,
   ...hiccupFaults,
   ...lastingFaults,

@@ -1,4 +1,4 @@
-/** The data of a service that has served vanish, or others take their place. In the end, an operator brings them back. */
+/** The data of a service that has served vanish, or others take their place. Later they come back. */
 import type { Cluster } from '../cluster.ts';
 import type { Fault, Target } from '../faults.ts';
 import { declareRepaired } from './operators.ts';
