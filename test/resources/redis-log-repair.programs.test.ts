@@ -65,17 +65,28 @@ describe('a log that ends in zeros', () => {
     await expectServed();
   });
 
+  it.each([[[]], [[zeros(3)]]])('keeps the zeros that end a snapshot, before %j', async (tails) => {
+    const { data, shell, start, act, expectServed } = await stoppedRedis();
+    appendFileSync(`${data}/redis.conf`, 'rdbchecksum no\n');
+    await start();
+    await act('stop');
+    await shell('cd $data; rm -r appendonlydir; mv dump.rdb appendonly.aof');
+    appendFileSync(`${data}/appendonly.aof`, tails.join(''));
+    await expectServed();
+    expect(globSync(`${data}/*.cut-*`).map((file) => readFileSync(file, 'latin1'))).toEqual(tails);
+  });
+
   it('is not cut if the cut cannot be kept', async () => {
     const { data, log, expectRefused } = await stoppedRedis();
     appendFileSync(log, zeros(30));
     must('chmod', '500', `${data}/appendonlydir`);
-    await expectRefused('RECOVERY_FAILED');
+    await expectRefused('SERVICE_SETUP_FAILED');
   });
 
   it("is not cut if it is a link to root's file", async () => {
     const { log, shell, expectRefused } = await stoppedRedis();
     await shell(`truncate -s 30 $disk/foreign; ln -sf $disk/foreign ${log}`);
-    await expectRefused('RECOVERY_FAILED');
+    await expectRefused('SERVICE_SETUP_FAILED');
   });
 
   it('after a real I/O error is served with all acknowledged writes', async () => {

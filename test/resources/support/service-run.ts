@@ -90,7 +90,7 @@ export async function prepareService(type: string, options: Options = {}) {
   /** Runs shell text with the variables of a fixture, and returns its output. @throws if a command fails */
   const shell = async (script: string, variables: Record<string, string> = {}): Promise<string> => {
     const env = { ...process.env, ip, data, run, home, disk: directory, ...variables };
-    const limits = { cwd: '/', env, timeout: 120_000 };
+    const limits = { cwd: '/', env, timeout: 120_000, killSignal: 'SIGKILL' } as const;
     return (await promisify(execFile)('sh', ['-ec', script], limits)).stdout;
   };
   /** Lets the client of `write` and `read` in. Call it once for new data, while the service runs. */

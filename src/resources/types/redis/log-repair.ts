@@ -43,7 +43,7 @@ export async function repairLog(site: Site, setup: Setup): Promise<void> {
   const size = Number(await setup.read('stat', '-Lc%s', log));
   if (size === 0) return;
   const gap = await firstUnwrittenByte(log, size, setup);
-  const lastByte = await setup.read(...script('tail -c1 "$1" | od -An -tx1', log));
+  const lastByte = await setup.output(...script('tail -c1 "$1" | od -An -tx1', log));
   if (gap === null && lastByte !== '00') return;
 
   const readable = await readableBytes(log, setup);
@@ -53,10 +53,22 @@ export async function repairLog(site: Site, setup: Setup): Promise<void> {
       detail: `${log} has unwritten blocks inside a value, at byte ${gap}; see "I/O errors" in docs/recipes.md`,
     });
   }
-  const length = await startOfLine(log, gap ?? size, setup);
+  const lineStart = await startOfLine(log, gap ?? size, setup);
+  // A log may begin with a snapshot, which can end in any byte.
+  const hasSnapshot = (await setup.output('head', '-c5', log)) === 'REDIS';
+  const length = hasSnapshot ? Math.max(readable, lineStart) : lineStart;
+  if (length < size) await cutAndKeep(log, { length, keptFrom: Math.min(readable, length) }, setup);
+}
+
+/** The copy begins with the unfinished command, and is durable before the log shrinks. */
+async function cutAndKeep(
+  log: string,
+  { length, keptFrom }: { readonly length: number; readonly keptFrom: number },
+  setup: Setup,
+): Promise<void> {
   const keep =
     'dd if="$1" of="$(mktemp "$1.cut-$2-XXXX")" skip="$2" iflag=skip_bytes bs=4K conv=sparse,fsync';
-  await setup.run(...script(keep, log, Math.min(readable, length)));
+  await setup.run(...script(keep, log, keptFrom));
   await setup.run('sync', dirname(log));
   const cut =
     'truncate -s "$2" "$1"; sync "$1"; echo "Holdfast cut a failed write off $1, at byte $2"';
@@ -74,7 +86,7 @@ async function currentLog(site: Site, setup: Setup): Promise<string> {
 /** Null if there is none, or if the file system cannot tell. A hole does not count, because a copy may be sparse. */
 async function firstUnwrittenByte(log: string, size: number, setup: Setup): Promise<number | null> {
   // Without the sync of `-s`, blocks whose contents still wait in the cache would count as unwritten.
-  const extents = await setup.read(...script('filefrag -skv "$1" | grep unwritten || true', log));
+  const extents = await setup.output(...script('filefrag -skv "$1" | grep unwritten || true', log));
   const kibibytes = /^\s*\d+:\s*(\d+)\.\./m.exec(extents)?.[1];
   if (kibibytes === undefined) return null;
   const offset = Number(kibibytes) * 1024;
@@ -84,7 +96,7 @@ async function firstUnwrittenByte(log: string, size: number, setup: Setup): Prom
 
 /** The length of the whole commands and transactions before the first damage. */
 async function readableBytes(log: string, setup: Setup): Promise<number> {
-  const report = await setup.read(...script('redis-check-aof "$1" 2>&1 || true', log));
+  const report = await setup.output(...script('redis-check-aof "$1" 2>&1 || true', log));
   const bytes = /ok_up_to=(\d+)/.exec(report)?.[1];
   if (bytes !== undefined) return Number(bytes);
   throw new HoldfastError('SERVICE_SETUP_FAILED', { detail: `redis-check-aof: ${report}` });
@@ -93,5 +105,5 @@ async function readableBytes(log: string, setup: Setup): Promise<number> {
 /** The offset behind the last newline before `offset`, or 0. */
 async function startOfLine(log: string, offset: number, setup: Setup): Promise<number> {
   const measure = '{ head -c "$2" "$1"; echo; } | tail -n1 | head -c-1 | wc -c';
-  return offset - Number(await setup.read(...script(measure, log, offset)));
+  return offset - Number(await setup.output(...script(measure, log, offset)));
 }
