@@ -22,6 +22,19 @@ export type ServiceFixture = {
   readonly harden: string;
   /** Sets a limit of about ten clients for the next start. Without it, the test limits the file descriptors. */
   readonly limitClients?: string;
+  /** Paths without which the program would serve empty data, or none. */
+  readonly essentials: readonly string[];
+  /** Gives the running service a place for data below `$home`. */
+  readonly localPlace: string;
+  readonly existing: {
+    /**
+     * Stores the word "old" with the distribution's own instance, and copies its data and settings to the disk.
+     * It runs in namespaces of its own. There, `private DIRECTORY…` keeps its changes from the machine.
+     */
+    readonly make: string;
+    /** If the type cannot serve that copy: its error, a part of its advice, and the script that follows the advice. */
+    readonly refusal?: { readonly code: string; readonly advice: string; readonly convert: string };
+  };
 };
 
 export const CURL = "curl -sSf --noproxy '*'";

@@ -15,4 +15,21 @@ export const mariadb: ServiceFixture = {
   read: `${CLIENT} -e 'select word from shop.words'`,
   limitClients: 'echo max-connections=10 >> $data/my.cnf',
   harden: `${ROOT} -e "drop user mysql@localhost; alter user root@localhost identified by 'other'"`,
+  essentials: ['$data/ibdata1', '$data/mysql', '$data/my.cnf'],
+  localPlace: `install -d -o mysql $home/space
+    ${ROOT} -e "create table shop.fast (word text) data directory '$home/space'"`,
+  existing: {
+    make: `private /var/lib/mysql
+      install -d -o mysql /run/mysqld
+      mariadbd --user=mysql &
+      until mariadb-admin --silent ping; do kill -0 $!; done
+      mariadb -e "${ADMIT}; insert into shop.words values ('old'); shutdown"
+      wait
+      cp -a /var/lib/mysql $data`,
+    refusal: {
+      code: 'SERVICE_DATA_UNSUITABLE',
+      advice: 'my.cnf',
+      convert: "(echo '[mariadbd]'; my_print_defaults --mysqld | cut -c3-) > $data/my.cnf",
+    },
+  },
 };

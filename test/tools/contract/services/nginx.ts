@@ -12,4 +12,16 @@ export const nginx: ServiceFixture = {
   write: `echo $word | ${CLIENT} -T - http://$ip/uploads/$word`,
   read: `for name in $(ls $data/www/uploads); do ${CLIENT} http://$ip/uploads/$name; done`,
   harden: `echo 'allow ${CLIENT_IP}; deny all;' >> $data/server.conf`,
+  essentials: ['$data/www', '$data/www/uploads', '$data/server.conf'],
+  localPlace: 'echo "location /more/ { root $home; dav_methods PUT; }" >> $data/server.conf',
+  existing: {
+    // By default, nginx writes nothing itself.
+    make: 'cp -a /var/www/html $data; mkdir $data/uploads; echo old > $data/uploads/old',
+    refusal: {
+      code: 'SERVICE_DATA_UNSUITABLE',
+      advice: 'move the pages',
+      convert: `mv $data $disk/www; mkdir $data; mv $disk/www $data
+        echo 'client:{PLAIN}secret' > $data/passwords`,
+    },
+  },
 };

@@ -16,4 +16,21 @@ export const postgresql: ServiceFixture = {
   limitClients: "printf 'max_connections=5\\nmax_wal_senders=0\\n' >> $data/postgresql.conf",
   harden: `sed -i s/peer$/scram-sha-256/ $data/pg_hba.conf
     ${CLIENT} -c 'select pg_reload_conf()'`,
+  essentials: ['$data/PG_VERSION', '$data/base', '$data/global/pg_control'],
+  localPlace: `install -d -o postgres $home/space
+    ${CLIENT} -c "create tablespace fast location '$home/space'"`,
+  existing: {
+    make: `private /var/lib/postgresql /var/log/postgresql
+      service postgresql start
+      ${AS_POSTGRES} ${PSQL} -c "${ADMIT}; insert into words values ('old')"
+      service postgresql stop
+      cp -a /var/lib/postgresql/*/main $data
+      cp -a /etc/postgresql/*/main/* $data`,
+    refusal: {
+      code: 'SERVICE_DATA_LOCAL',
+      advice: 'data_directory',
+      convert:
+        "sed -Ei '/^(data_directory|hba_file|ident_file|external_pid_file)/d' $data/postgresql.conf",
+    },
+  },
 };

@@ -13,4 +13,24 @@ export const redis: ServiceFixture = {
   read: `${CLIENT} lrange words 0 -1`,
   limitClients: 'echo maxclients 10 >> $data/redis.conf',
   harden: `printf 'rename-command %s ""\\n' CONFIG INFO FLUSHALL >> $data/redis.conf`,
+  essentials: [
+    '$data/appendonlydir',
+    '$data/appendonlydir/appendonly.aof.manifest',
+    '$data/redis.conf',
+  ],
+  localPlace: 'mv $data/appendonlydir $home; ln -s $home/appendonlydir $data',
+  existing: {
+    make: `private /var/lib/redis /var/log/redis
+      setpriv --reuid=redis --regid=redis --init-groups redis-server /etc/redis/redis.conf --daemonize no &
+      until redis-cli -e rpush words old; do kill -0 $!; done
+      redis-cli shutdown
+      wait
+      cp -a /var/lib/redis $data
+      cp -a /etc/redis/redis.conf $data`,
+    refusal: {
+      code: 'SERVICE_DATA_UNSUITABLE',
+      advice: 'mv dump.rdb appendonly.aof',
+      convert: 'cd $data; mv dump.rdb appendonly.aof',
+    },
+  },
 };

@@ -18,4 +18,16 @@ export const samba: ServiceFixture = {
   limitClients: "printf '[global]\\nmax smbd processes = 10\\n' >> $data/shares.conf",
   harden: `printf '[global]\\nserver smb encrypt = required\\n' >> $data/shares.conf
     smbpasswd -c $run/smb.conf -d daemon`,
+  essentials: ['$data/files', '$data/private', '$data/shares.conf'],
+  localPlace: `printf '[more]\\npath = %s\\nread only = no\\n' $home >> $data/shares.conf`,
+  existing: {
+    make: `private /etc/samba /var/lib/samba /var/cache/samba /var/log/samba
+      mkdir -p $data/documents /run/samba
+      printf '[files]\\npath = %s\\nread only = no\\n' $data/documents > $data/shares.conf
+      cat $data/shares.conf >> /etc/samba/smb.conf
+      printf 'secret\\nsecret\\n' | smbpasswd -s -a root
+      smbd --foreground &
+      until echo old | ${CLIENT} -c 'put - old'; do kill -0 $!; done
+      cp -a /var/lib/samba/private $data`,
+  },
 };

@@ -1,0 +1,38 @@
+import { describe, expect, it } from 'vitest';
+import { MANIFESTS } from '../../../src/resources/manifests.ts';
+import type { Service } from '../../../src/resources/service/port.ts';
+import { requireKernel } from '../../linux/support/kernel.ts';
+import { prepareService } from '../../resources/support/service-run.ts';
+import { interruptedFirstStarts, ioErrors, serviceContract } from './service.ts';
+import { SERVICE_FIXTURES } from './services/index.ts';
+import { redis } from './services/redis.ts';
+
+await requireKernel('XFS');
+
+it('has a fixture for every type of service', () => {
+  const types = [...MANIFESTS].filter(([, { service }]) => service).map(([type]) => type);
+  expect(Object.keys(SERVICE_FIXTURES).toSorted()).toEqual(types.toSorted());
+});
+
+for (const [type, fixture] of Object.entries(SERVICE_FIXTURES)) serviceContract(type, fixture);
+
+describe('the contract notices', { timeout: 120_000 }, () => {
+  /** A Redis that runs this script in its directory before each start. */
+  const redisAfter = (script: string) => {
+    const service: Service = {
+      ...redis.service,
+      recover: ({ directory }, setup) => setup.run('sh', '-ec', `cd ${directory}; ${script}`),
+    };
+    return prepareService('redis', { service });
+  };
+
+  it('a step that does not sync its file', async () => {
+    const careless = await redisAfter('[ -e key ] || echo secret > key; grep secret key');
+    await expect(interruptedFirstStarts(careless)).rejects.toThrow('echo secret');
+  });
+
+  it('a repair that drops acknowledged data', async () => {
+    const careless = await redisAfter('truncate -cs0 appendonlydir/*.incr.aof');
+    await expect(ioErrors(careless, 1)).rejects.toThrow('acknowledged words');
+  });
+});
