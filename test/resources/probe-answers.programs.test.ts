@@ -1,4 +1,6 @@
 /** How probes judge answers that no healthy server gives on demand. */
+
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
@@ -8,7 +10,9 @@ import { ask, cannotRun, refuses, untilReady } from '../../src/resources/program
 import type { Site } from '../../src/resources/service/port.ts';
 import { probe as mariadb } from '../../src/resources/types/mariadb/probe.ts';
 import { probe as nginx } from '../../src/resources/types/nginx/probe.ts';
+import { probe as opensmtpd } from '../../src/resources/types/opensmtpd/probe.ts';
 import { probe as postgresql } from '../../src/resources/types/postgresql/probe.ts';
+import { probe as samba } from '../../src/resources/types/samba/probe.ts';
 import { scratch } from '../tools/scratch.ts';
 import { until } from '../tools/until.ts';
 
@@ -17,6 +21,11 @@ const CANNOT_RUN = { status: 190, code: 'PROBE_CANNOT_RUN' };
 const DEGRADED = { status: 190, code: 'APPLICATION_DEGRADED' };
 const REFUSED = { status: 1, code: 'APPLICATION_NOT_ANSWERING' };
 const SILENT = { status: 1, code: 'MONITOR_TIMED_OUT' };
+
+const NEVER_ACCEPTS = `const server = net.createServer().listen(0, '127.0.0.1', () => {
+  fs.writeSync(1, String(server.address().port));
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);
+});`;
 
 async function serve(accept: (socket: Socket) => void) {
   const server = createServer((socket) => accept(socket.on('error', () => {}).resume()));
@@ -107,6 +116,20 @@ describe("a service's probe", () => {
     writeFileSync(`${cgroup}/cgroup.procs`, `${process.pid}\n`);
     expect(await nginx(site, { ...bound, cgroup, timeoutMs: 100 })).toMatchObject(SILENT);
   });
+
+  it.each(Object.entries({ opensmtpd, samba }))(
+    'lets %s wait for a name, but only while it accepts clients',
+    async (_, probe) => {
+      const brief = { ...bound, timeoutMs: 200 };
+      const { site } = await serve(() => {});
+      await until(async () => (await probe(site, brief)).code === DEGRADED.code);
+
+      const deadlocked = spawn(process.execPath, ['-e', NEVER_ACCEPTS]);
+      onTestFinished(() => void deadlocked.kill());
+      const port = Number(await once(deadlocked.stdout, 'data'));
+      expect(await probe({ ...site, port }, brief)).toMatchObject(SILENT);
+    },
+  );
 
   it('believes an answer on the socket, even if the port is closed', async () => {
     const { server, site } = await serve(() => {});

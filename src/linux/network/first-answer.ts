@@ -1,7 +1,8 @@
-/** Opens a TCP connection, and reports the first thing that the server does with it. */
+/** Opens a TCP connection to a server on this machine, and reports the first thing that the server does with it. */
 import { connect, isIPv6 } from 'node:net';
 import { abortable, type Bound, withDeadline } from '../deadline.ts';
 import type { Endpoint } from './endpoint.ts';
+import { acceptedConnections } from './listening.ts';
 
 export type Greeting = {
   /** Left out if the server speaks first. */
@@ -17,8 +18,8 @@ export type FirstAnswer =
   | { readonly kind: 'answered'; readonly text: string }
   /** The connection was accepted, and then closed or reset without an answer. */
   | { readonly kind: 'closed' }
-  /** The kernel also completes connections for a program that hangs, so a mere connection is silence. */
-  | { readonly kind: 'silent' }
+  /** The kernel also completes connections for a program that hangs, but only the program can accept them. */
+  | { readonly kind: 'silent'; readonly wasAccepted: boolean }
   | { readonly kind: 'unconnected'; readonly error: NodeJS.ErrnoException };
 
 /** @throws the signal's reason when it aborts. */
@@ -41,13 +42,20 @@ export async function firstAnswer(
     resolve(wasAccepted ? { kind: 'closed' } : { kind: 'unconnected', error });
   });
   try {
-    return await withDeadline<FirstAnswer>({
+    const inTime = await withDeadline<FirstAnswer | null>({
       clock,
       timeoutMs,
       outer,
       work: (signal) => abortable(answer, signal),
-      late: () => ({ kind: 'silent' }),
+      late: () => null,
     });
+    if (inTime !== null) return inTime;
+    const accepted = await acceptedConnections(
+      [endpoint.host],
+      endpoint.port,
+      socket.localPort ?? 0,
+    );
+    return { kind: 'silent', wasAccepted: accepted > 0 };
   } finally {
     socket.destroy();
   }

@@ -23,14 +23,22 @@ export async function portsOnAllAddresses(family: 4 | 6): Promise<ReadonlySet<nu
   return ports;
 }
 
-/** Counts the open connections to a port of these addresses, except those that still wait for accept(2). */
-export async function acceptedConnections(ips: readonly string[], port: number): Promise<number> {
+/**
+ * Counts the open connections to a port of these addresses, except those that still wait for accept(2).
+ * With `clientPort`, only connections from that port count.
+ */
+export async function acceptedConnections(
+  ips: readonly string[],
+  port: number,
+  clientPort?: number,
+): Promise<number> {
   const wanted = new BlockList();
   for (const ip of ips) wanted.addAddress(ip, isIPv6(ip) ? 'ipv6' : 'ipv4');
   let count = 0;
   for (const family of [4, 6] as const) {
     for await (const socket of sockets(family)) {
       if (socket.port !== port || socket.state !== ESTABLISHED || socket.inode === '0') continue;
+      if (clientPort !== undefined && socket.remotePort !== clientPort) continue;
       if (wanted.check(addressOf(socket.hexAddress), `ipv${family}`)) count += 1;
     }
   }
@@ -44,16 +52,17 @@ function addressOf(hex: string): string {
   return bytes.length === 4 ? bytes.join('.') : bytes.toString('hex').replace(/.{4}(?!$)/g, '$&:');
 }
 
-/** The local end of each socket. */
+/** `hexAddress` and `port` are the local end. */
 async function* sockets(family: 4 | 6) {
   const file = createReadStream(family === 4 ? '/proc/net/tcp' : '/proc/net/tcp6');
   try {
     for await (const line of lines(file, LONGEST_LINE)) {
       const fields = line.trim().split(/\s+/);
-      const [row, local = '', , state] = fields;
+      const [row, local = '', remote = '', state] = fields;
       if (row === 'sl') continue;
       const [hexAddress = '', hexPort = ''] = local.split(':');
-      yield { hexAddress, port: Number.parseInt(hexPort, 16), state, inode: fields[9] };
+      const remotePort = Number.parseInt(remote.slice(-4), 16);
+      yield { hexAddress, port: Number.parseInt(hexPort, 16), remotePort, state, inode: fields[9] };
     }
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;

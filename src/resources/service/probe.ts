@@ -12,7 +12,8 @@
  * | the server says that it starts or recovers | busy |
  * | any other answer, or the server closes the connection | degraded |
  * | the greeting cannot be sent | PROBE_CANNOT_RUN |
- * | silence, nothing listens, or an answer that the type lists as fatal | a failure |
+ * | silence that the kernel explains (`silence.ts`) | degraded |
+ * | other silence, nothing listens, or an answer that the type lists as fatal | a failure |
  */
 import { assertDefined } from '../../lib/assert.ts';
 import { monotonicClock as clock } from '../../linux/clock.ts';
@@ -28,10 +29,10 @@ import {
   refuses,
   silent,
 } from '../programs/readiness.ts';
-import { isCrowded } from './crowded.ts';
 import { as, type Service, type Site } from './port.ts';
+import { explainSilence, type Silences } from './silence.ts';
 
-export type Protocol = {
+export type Protocol = Silences & {
   /** Returns `degraded` only for an answer that is certainly the server's, and `refuses` for any other trouble. */
   readonly query?: (site: Site, call: Call) => Promise<Outcome>;
   /** Answers to the query that only a restart fixes. */
@@ -39,8 +40,6 @@ export type Protocol = {
   readonly greeting: (site: Site) => Greeting;
   /** Judges the answer to the greeting: well, degraded or starting. */
   readonly judge: (answer: string, bound: ProbeOptions) => Outcome | Promise<Outcome>;
-  /** Without free file descriptors, this server stops accepting connections instead of refusing them. */
-  readonly isSilentWhenFull?: boolean;
 };
 
 /** A client program that hangs must leave time for the greeting. */
@@ -84,10 +83,15 @@ async function greet(protocol: Protocol, site: Site, bound: ProbeOptions): Promi
       return answer.error.code === 'ECONNREFUSED'
         ? refuses(answer.error.message)
         : cannotRun(answer.error.message);
-    case 'silent':
-      return protocol.isSilentWhenFull && (await isCrowded(bound.cgroup ?? null, site))
-        ? degraded('clients hold all connections')
-        : silent(`${site.endpoints[0]} is silent`);
+    case 'silent': {
+      const { cgroup = null } = bound;
+      const reason = await explainSilence(protocol, {
+        site,
+        cgroup,
+        wasAccepted: answer.wasAccepted,
+      });
+      return reason === null ? silent(`${site.endpoints[0]} is silent`) : degraded(reason);
+    }
   }
 }
 

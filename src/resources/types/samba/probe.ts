@@ -28,6 +28,7 @@ export const probe = probeOf({
 
   greeting: () => ({ request: negotiateRequest(), fromLoopback: true }),
   judge: () => OK,
+  looksUpNames: true,
 });
 
 function negotiateRequest(): Buffer {
