@@ -108,6 +108,13 @@ describe.each(['ext4', 'xfs'] as const)('a log on %s', (fstype) => {
     expect(cuts()).toEqual([expect.stringContaining(PUSH)]);
   });
 
+  it('is cut at its last newline, though blocks are reserved behind its end', async () => {
+    const { log, expectServed } = await stoppedRedis(fstype);
+    appendFileSync(log, zeros(30));
+    must('fallocate', '--keep-size', '-l', '1M', log);
+    await expectServed();
+  });
+
   it('stays whole with zeros in a value, unsynced contents and reserved blocks', async () => {
     const { log, cuts, expectServed } = await stoppedRedis(fstype);
     must('fallocate', '--keep-size', '-l', '1M', log);
