@@ -56,7 +56,7 @@ export function claimsByType() {
 }
 
 function claimsModule(): string {
-  return `/** The claims that the manifests name. \`npm run generate\` writes this file, because this layer cannot import them. */
+  return `/** The claims that the manifests name. \`npm run generate\` writes this file. */
 import type { ClaimRule } from './kinds.ts';
 
 export const CLAIMS_BY_TYPE: Readonly<Record<string, readonly ClaimRule[]>> = ${JSON.stringify(claimsByType())};

@@ -1,4 +1,4 @@
-/** The claims that the manifests name. `npm run generate` writes this file, because this layer cannot import them. */
+/** The claims that the manifests name. `npm run generate` writes this file. */
 import type { ClaimRule } from './kinds.ts';
 
 export const CLAIMS_BY_TYPE: Readonly<Record<string, readonly ClaimRule[]>> = {
