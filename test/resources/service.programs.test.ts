@@ -1,15 +1,17 @@
 /** What all services share. */
 import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { monotonicClock as clock } from '../../src/linux/clock.ts';
 import { OK } from '../../src/resources/agent.ts';
 import { ProcessHomes } from '../../src/resources/programs/process-home.ts';
-import type { Service } from '../../src/resources/service/port.ts';
+import { as, type Service } from '../../src/resources/service/port.ts';
 import { ServiceAgent } from '../../src/resources/service/service-agent.ts';
-import { Setup } from '../../src/resources/service/setup.ts';
+import { DRAFT, Setup } from '../../src/resources/service/setup.ts';
 import { ApplicationAgent } from '../../src/resources/types/application/agent.ts';
 import { applicationSchema } from '../../src/resources/types/application/manifest.ts';
 import { ContainerAgent } from '../../src/resources/types/container/agent.ts';
+import { scratch } from '../tools/scratch.ts';
 import { contextOf, resource } from './support/definitions.ts';
 
 const tools = { clock, logDirectory: tmpdir(), cgroups: false, log: () => {} };
@@ -67,4 +69,23 @@ it('a set-up takes only a missing file for an empty one', async () => {
   await expect(setup.read('head', '/')).rejects.toThrow(/SERVICE_SETUP_FAILED.*Is a directory/);
   expect(await setup.succeeds('test', '.', '-ef', '/proc/self/cwd')).toBe(true);
   expect(await setup.succeeds('test', '.', '-ef', '/proc/0/cwd')).toBe(false);
+});
+
+it("a set-up hands a secret to the service's user, and to nobody else", async () => {
+  const setup = new Setup(null, new AbortController().signal, as('daemon'));
+  await expect(
+    setup.feed('secret', 'sh', '-c', '(id -un; stat -c%a -; cat) >&2; false'),
+  ).rejects.toThrow('daemon\n600\nsecret');
+});
+
+it('a set-up neither shows a half-made file, nor replaces one that has appeared meanwhile', async () => {
+  const setup = new Setup(null, new AbortController().signal);
+  const path = join(scratch('holdfast-setup-'), 'file');
+  await expect(setup.addFile(path, 'secret', 'no-such-mode')).rejects.toThrow('chmod');
+  expect(await setup.output('stat', '-c%a', `${path}${DRAFT}`)).toBe('600');
+  await setup.addFile(path, 'first');
+  vi.spyOn(setup, 'exists').mockResolvedValue(false);
+  // Whether mv calls this an error depends on its version.
+  await Promise.allSettled([setup.addFile(path, 'second')]);
+  expect(await setup.output('cat', path)).toBe('first');
 });

@@ -48,7 +48,41 @@ it.each(['postgresql', 'mariadb', 'redis', 'nginx', 'samba', 'opensmtpd'])(
   },
 );
 
+it.each([
+  [
+    'postgresql',
+    'postgresql.conf',
+    'fsync = off\nsynchronous_commit = off\nwal_writer_delay = 10s',
+  ],
+  ['mariadb', 'my.cnf', 'innodb_flush_log_at_trx_commit = 0\ninnodb_flush_log_at_timeout = 100'],
+  ['redis', 'redis.conf', 'appendonly no\nappendfsync no'],
+  ['samba', 'shares.conf', '[global]\nstrict sync = no\nsync always = no'],
+])('%s syncs each write, whatever %s says', async (type, file, lines) => {
+  const { shell, act, write, read, disk } = await stopped(type);
+  await shell(`echo "$lines" >> $data/${file}; sync -f $data`, { lines });
+  await act('start');
+  await write('second');
+  disk.cutPower('lost');
+  await act('kill');
+  disk.remount();
+  await act('start');
+  expect(await read()).toEqual(['first', 'second']);
+});
+
+it('a new PostgreSQL trusts no client', async () => {
+  const { shell } = await runService('postgresql');
+  expect(await shell('grep -v "^#" $data/pg_hba.conf')).not.toContain('trust');
+});
+
 describe('any service', () => {
+  it('removes nothing that is mounted in an old draft', async () => {
+    const { shell, act } = await prepareService('redis');
+    const inner = '$data.holdfast-draft/inner';
+    await shell(`mkdir -p ${inner}; mount -t tmpfs none ${inner}; touch ${inner}/file`);
+    await act('start');
+    expect(await shell(`ls ${inner}; umount ${inner}`)).toBe('file\n');
+  });
+
   it('is not launched if the cluster refuses its record', async () => {
     const { records, act, shell } = await prepareService('redis');
     vi.spyOn(records, 'commit').mockRejectedValue(new HoldfastError('STALE_EPOCH'));

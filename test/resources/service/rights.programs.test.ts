@@ -1,6 +1,9 @@
 /** The user of a service gains nothing from what root does for that service. */
 import { expect, it, onTestFinished, vi } from 'vitest';
+import { OK } from '../../../src/resources/agent.ts';
+import type { Service } from '../../../src/resources/service/port.ts';
 import { Setup } from '../../../src/resources/service/setup.ts';
+import { service as redis } from '../../../src/resources/types/redis/program.ts';
 import { prepareService, runService, type ServiceRun } from '../support/service-run.ts';
 
 vi.setConfig({ testTimeout: 120_000 });
@@ -74,7 +77,9 @@ it("a link in the data does not show root's file to the user", async () => {
   const service = await runService('redis');
   await service.act('stop');
   await withVictim(service);
-  await service.shell('ln -sf ../victim/uploads $data/redis.conf');
+  await service.shell('echo dbfilename secret > $disk/victim/uploads; touch $data/secret');
+  await service.shell('ln -sf ../victim/uploads $data/redis.conf; rm -r $data/appendonlydir');
+  service.records.accept('redis');
   await service.expectRefusal('SERVICE_SETUP_FAILED', /Permission denied/);
 });
 
@@ -125,4 +130,25 @@ it.each([
 ])('%s keeps other users out of %s', async (type, path, mode) => {
   const { shell } = await runService(type);
   expect(await shell(`stat -c%a ${path}`)).toBe(`${mode}\n`);
+});
+
+it('the owner of the pages cannot have a directory made elsewhere', async () => {
+  const { shell, act } = await prepareService('nginx');
+  await shell('mkdir -p $data/www $disk/victim');
+  before('mkdir', () => shell('mv $data/www $data/old; ln -s $disk/victim $data/www'));
+  await act('start');
+  expect(await shell('ls $disk/victim')).toBe('');
+});
+
+it("root does not read a PID file through the user's link", async () => {
+  const script = 'cd "$0"; echo $$ > real; ln -s real pid; exec tail -f /dev/null';
+  const service: Service = {
+    ...redis,
+    application: ({ run }) => ({ command: ['sh', '-c', script, run], 'pid-file': `${run}/pid` }),
+    probe: async () => OK,
+  };
+  const { act } = await prepareService('redis', { service });
+  expect(await act('start', { startTimeoutMs: 4_000 })).toMatchObject({
+    code: expect.toBeOneOf(['PID_FILE_INVALID', 'START_TIMED_OUT']),
+  });
 });
