@@ -119,15 +119,16 @@ export async function prepareService(type: string, options: Options = {}) {
     return answer;
   };
   /** The start fails with `code`, changes nothing on the disk, and lets no client in. */
-  const expectRefusal = async (code: string, detail = /./): Promise<void> => {
+  const expectRefusal = async (code: string, detail: RegExp | string = ''): Promise<void> => {
     const listing = () => shell("find $disk -printf '%p %m %U:%G %s %T@\\n' | sort");
     const before = await listing();
-    expect(await act('start')).toMatchObject({ code, detail: expect.stringMatching(detail) });
+    const outcome = await act('start');
+    expect(outcome.code, outcome.detail).toBe(code);
+    expect(outcome.detail).toMatch(detail);
     expect(await listing()).toBe(before);
     await expect(write('refused')).rejects.toThrow();
   };
   return {
-    expectRefusal,
     type,
     home,
     directory,
@@ -146,6 +147,7 @@ export async function prepareService(type: string, options: Options = {}) {
     read,
     client,
     complaint,
+    expectRefusal,
   };
 }
 

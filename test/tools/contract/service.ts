@@ -40,7 +40,7 @@ async function existingData(type: string, { existing }: ServiceFixture): Promise
   const service = await prepareService(type);
   await service.shell(`${IN_NAMESPACES} sh -ec "$script"`, { script: OLD_SERVER + existing.make });
   if (existing.refusal !== undefined) {
-    expect(await expectRefusal(service, existing.refusal.code)).toContain(existing.refusal.advice);
+    await service.expectRefusal(existing.refusal.code, existing.refusal.advice);
     expect(service.records.expected(type).kind).toBe('any-or-none');
     await service.shell(existing.refusal.convert);
   }
@@ -58,13 +58,13 @@ async function missingData(type: string, { essentials }: ServiceFixture): Promis
   await act('stop');
   for (const path of essentials) {
     await shell(`mv ${path} $disk/aside`);
-    await expectRefusal(service, 'SERVICE_DATA_MISSING');
+    await service.expectRefusal('SERVICE_DATA_MISSING');
     await shell(`mv -T $disk/aside ${path}`);
   }
   await shell('mv $data $disk/aside');
-  await expectRefusal(service, 'SERVICE_DATA_MISSING');
+  await service.expectRefusal('SERVICE_DATA_MISSING');
   await shell('mkdir $data');
-  await expectRefusal(service, 'SERVICE_DATA_MISSING');
+  await service.expectRefusal('SERVICE_DATA_MISSING');
   await shell('mv -T $disk/aside $data');
   await start(service);
   expect(await service.read()).toEqual(['first']);
@@ -72,7 +72,7 @@ async function missingData(type: string, { essentials }: ServiceFixture): Promis
   await act('kill');
   service.disk.format();
   records.accept(type);
-  await expectRefusal(service, 'SERVICE_DATA_MISSING');
+  await service.expectRefusal('SERVICE_DATA_MISSING');
   records.accept(type, { empty: true });
   await expectNewData(service);
 }
@@ -86,7 +86,7 @@ async function restore(type: string): Promise<void> {
   await service.write('later');
   await act('stop');
   await shell('rm -r $disk/*; cp -a $home/backup/* $disk');
-  await expectRefusal(service, 'SERVICE_DATA_DIFFERENT');
+  await service.expectRefusal('SERVICE_DATA_DIFFERENT');
   service.records.accept(type);
   await start(service);
   expect(service.records.expected(type).kind).toBe('recorded');
@@ -114,14 +114,14 @@ async function localData(type: string, { localPlace }: ServiceFixture): Promise<
   const { act, shell } = service;
   await act('stop');
   await shell('mkdir $home/empty; mount --bind $home/empty $data');
-  await expectRefusal(service, 'SERVICE_DATA_LOCAL');
+  await service.expectRefusal('SERVICE_DATA_LOCAL');
   await shell('umount $data');
 
   await start(service);
   await shell(localPlace);
   expect(await service.complaint()).toMatchObject({ status: DEGRADED, code: 'SERVICE_DATA_LOCAL' });
   await act('stop');
-  await expectRefusal(service, 'SERVICE_DATA_LOCAL');
+  await service.expectRefusal('SERVICE_DATA_LOCAL');
 }
 
 export async function interruptedFirstStarts(service: ServiceRun): Promise<void> {
@@ -240,15 +240,4 @@ async function takeOver(service: ServiceRun): Promise<void> {
   await service.act('kill');
   service.disk.remount();
   await start(service);
-}
-
-/** The start fails with `code`, changes nothing on the disk, and lets no client in. Returns the detail. */
-async function expectRefusal({ act, shell, write }: ServiceRun, code: string): Promise<string> {
-  const listing = () => shell("find $disk -printf '%p %m %U:%G %s %T@\\n' | sort");
-  const before = await listing();
-  const outcome = await act('start');
-  expect(outcome.code, outcome.detail).toBe(code);
-  expect(await listing()).toBe(before);
-  await expect(write('refused')).rejects.toThrow();
-  return outcome.detail;
 }
