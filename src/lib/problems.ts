@@ -1364,7 +1364,7 @@ export const PROBLEMS = {
   SERVICE_DATA_MISSING: {
     cause: 'the data of the service are missing, and Holdfast creates data only once',
     remedy:
-      'bring the data back and run `holdfast cleanup GROUP`; to start with empty data, run `holdfast data accept GROUP --empty`',
+      'bring the data back and run `holdfast cleanup GROUP`, or start anew with `holdfast data accept GROUP --empty`',
     lasts: true,
   },
   SERVICE_DATA_DIFFERENT: {
@@ -1401,7 +1401,7 @@ export const PROBLEMS = {
   SERVICE_ACCOUNT_UNFIT: {
     cause: 'the user of the service has another uid or gid on this node than its files have',
     remedy:
-      'align the numbers with `usermod -u` and `groupmod -g`; to change the files instead, stop the service and run `holdfast data accept GROUP`',
+      'give the user the same numbers on all nodes, with `usermod -u` and `groupmod -g`; see docs/service-data.md',
   },
   RECOVERY_FAILED: {
     cause: 'the recovery command of an application failed, so the application does not start',

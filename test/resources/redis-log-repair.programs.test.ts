@@ -124,7 +124,28 @@ describe.each(['ext4', 'xfs'] as const)('a log on %s', (fstype) => {
   });
 });
 
+it('a log is cut if its last synced block lacks the next write, though later blocks have it', async () => {
+  const { log, cuts, expectServed } = await stoppedRedis('xfs');
+  const tail = zeros(BLOCK_BYTES - statSync(log).size) + SEVERAL_BLOCKS.slice(5) + PUSH;
+  appendFileSync(log, tail);
+  await expectServed();
+  expect(cuts()).toEqual([tail]);
+});
+
 describe('damage that may lie before acknowledged writes', () => {
+  it.each<[string, (room: number) => string]>([
+    ['end inside a block', (room) => zeros(room + 1) + PUSH],
+    [
+      'fill a whole block',
+      (room) => command('set', 'k', 'x'.repeat(room - 29)) + zeros(BLOCK_BYTES) + PUSH,
+    ],
+    ['lie far from the end', (room) => `${zeros(room)}${SEVERAL_BLOCKS.repeat(700)}\0${PUSH}`],
+  ])('is refused if zeros after a command %s', async (_, tailOf) => {
+    const { log, expectRefused } = await stoppedRedis();
+    appendFileSync(log, tailOf(BLOCK_BYTES - statSync(log).size));
+    await expectRefused('APPLICATION_EXITED');
+  });
+
   it.each(['overwritten', 'a hole'] as const)('is refused if a block is %s', async (how) => {
     const { log, blank, expectRefused } = await stoppedRedis();
     appendFileSync(log, SEVERAL_BLOCKS);

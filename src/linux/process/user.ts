@@ -33,8 +33,9 @@ export async function asUser(user: string, bound: RunOptions): Promise<readonly 
  */
 export async function asServiceUser(user: string): Promise<readonly string[]> {
   // setpriv looks a number up as a name first, which would ask the name service again.
-  const groups = (await groupsOf(user)).join();
-  return ['setpriv', `--reuid=${user}`, `--regid=${user}`, `--groups=${groups}`];
+  const groups = await groupsOf(user);
+  const supplementary = groups.join() === user ? '--clear-groups' : `--groups=${groups.join()}`;
+  return ['setpriv', `--reuid=${user}`, `--regid=${user}`, supplementary];
 }
 
 async function groupsOf(user: string): Promise<readonly string[]> {

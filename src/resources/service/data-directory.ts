@@ -80,6 +80,7 @@ export async function auditData(options: DataOptions): Promise<void> {
   const { found, storage } = await examine(options);
   if (decideOrRefuse(options, found) === 'adopt') await record(options);
   await checkPlaces(await placesOf(options), storage, options.setup);
+  await options.service.audit?.(options.site, options.setup);
 }
 
 /** Changes nothing. */
@@ -131,6 +132,17 @@ function decideOrRefuse({ site, expected }: DataOptions, found: FoundData) {
 /** Fills a draft and renames it, so a power loss leaves all of the new data or none. */
 async function create({ service, site, setup }: DataOptions, { path, inParent }: Directory) {
   const draft = `${path}${DRAFT}`;
+  // If a third user controls the parent, neither root nor the service's user may create the directory.
+  const isClosed = await inParent.succeeds(
+    'test',
+    '-e',
+    dirname(path),
+    '-a',
+    '!',
+    '-w',
+    dirname(path),
+  );
+  if (isClosed) await setup.wait(requireProtected(dirname(path)));
   await inParent.run('rm', '-rf', '--one-file-system', draft, `${path}/${MARKER}`);
   await inParent.run('install', '-d', '-m', service.user === null ? '755' : '700', draft);
   await giveToUser(service, inParent, draft);

@@ -6,6 +6,8 @@
  * shared disk and which no copy keeps. A program can add an identifier of its own.
  */
 import { randomUUID } from 'node:crypto';
+import type { Stats } from 'node:fs';
+import { HoldfastError } from '../../lib/error.ts';
 import type { Service, Site } from './port.ts';
 import type { Setup } from './setup.ts';
 
@@ -26,16 +28,26 @@ export async function identityOf(service: Service, site: Site, setup: Setup) {
     setup.output('head', '-c36', path),
     service.identifier?.(site, setup),
   ]);
-  // GFS2 and old formats of ext4 and XFS keep no birth time.
-  const birth = marker.birthtimeMs > 0 ? Math.floor(marker.birthtimeMs) : marker.ino;
-  return [token.replace(/[^\da-f-]/g, ''), own, birth].join('/');
+  const anchors = service.anchor
+    ? [await anchorOf(`${site.directory}/${service.anchor}`, setup)]
+    : [];
+  return [token.replace(/[^\da-f-]/g, ''), own, [marker, ...anchors].map(birthOf).join()].join('/');
 }
+
+async function anchorOf(path: string, setup: Setup): Promise<Stats> {
+  const anchor = await setup.metadata(path);
+  if (anchor !== null) return anchor;
+  throw new HoldfastError('SERVICE_DATA_MISSING', { detail: `${path} is missing` });
+}
+
+/** GFS2 and old formats of ext4 and XFS keep no birth time. */
+const birthOf = ({ birthtimeMs, ino }: Stats) => (birthtimeMs > 0 ? Math.floor(birthtimeMs) : ino);
 
 /** Says for an operator what a directory holds in place of the recorded data. */
 export function describeDifference(recorded: string, found: string | null): string {
   if (found === null) return `data without the file ${MARKER}`;
   const withoutBirth = (identity: string) => identity.slice(0, identity.lastIndexOf('/'));
   return withoutBirth(found) === withoutBirth(recorded)
-    ? 'a copy of the data, which may lack the newest writes'
+    ? 'copied or replaced data, which may lack the newest writes'
     : 'the data of another instance';
 }

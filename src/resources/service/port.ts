@@ -58,6 +58,8 @@ export type Service = {
   dataVersion?(site: Site, setup: Setup): Promise<string>;
   /** A newer major version can take the data over, even after a crash. */
   readonly readsOlderData?: boolean;
+  /** A subdirectory that the program creates once. If it was replaced, the data are different. */
+  readonly anchor?: string;
   /** What the program itself uses to tell its instances apart. */
   identifier?(site: Site, setup: Setup): Promise<string>;
   /** A node that lacks one of these programs is ineligible. */
@@ -74,6 +76,8 @@ export type Service = {
   configure(site: Site, setup: Setup): Promise<void>;
   /** Asks where the data are. The monitor also calls it while the server runs. */
   places(site: Site, setup: Setup): Promise<readonly Place[]>;
+  /** More checks of the monitor. What this throws becomes a warning. */
+  audit?(site: Site, setup: Setup): Promise<void>;
   /** Clears away what a crash has left. It runs only after all checks have passed. */
   recover?(site: Site, setup: Setup): Promise<void>;
   /** Make it with `probeOf` of `probe.ts`. */

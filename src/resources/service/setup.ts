@@ -122,17 +122,18 @@ export class Setup {
 
   /**
    * Makes `USER:GROUP` the owner of a tree, unless it owns the top already. chown changes the top last, so an
-   * interrupted run is repeated. A link of root keeps its owner, and its target is changed.
+   * interrupted run is repeated. If `path` is a link, nothing changes: another user may have renamed root's link to it.
    *
-   * @throws HoldfastError PATH_NOT_TRUSTED if another user owns a link in the path
+   * @throws HoldfastError PATH_NOT_TRUSTED if another user owns a link further up in the path
    */
   async giveTo(owner: string, path: string): Promise<void> {
-    if ((await this.output('stat', '-Lc%U:%G', path)) === owner) return;
-    const tree = await this.wait(trustedPath(path));
-    const change = (parent: string) =>
-      this.run('chown', '-hR', owner, `${parent}/${basename(tree)}`);
+    const [present, kind] = (await this.output('stat', '-c%U:%G/%F', path)).split('/');
+    if (present === owner || kind === 'symbolic link') return;
+    const parent = await this.wait(trustedPath(dirname(path)));
+    const change = (pinned: string) =>
+      this.run('chown', '-hR', owner, `${pinned}/${basename(path)}`);
     // Another user has no access to the pinned path, and no rights that a link could abuse.
-    await (this.#prefix.length > 0 ? change(dirname(tree)) : withPinned(dirname(tree), change));
+    await (this.#prefix.length > 0 ? change(parent) : withPinned(parent, change));
   }
 
   /** The owner, mode and times of a file or link, as the daemon sees them. Null if it is missing. */

@@ -1,4 +1,5 @@
 /** When a survey runs, and what the eligibility of a node makes of it. */
+
 import { expect, it } from 'vitest';
 import { emptyState, firstState } from '../../../src/cluster/state.ts';
 import type { Executor } from '../../../src/daemon/adapters/executor.ts';
@@ -16,6 +17,7 @@ import {
 import { aNode } from '../../daemon/a-node.ts';
 import { VirtualClock } from '../../tools/simulation/virtual-clock.ts';
 import { contextOf, resource } from '../support/definitions.ts';
+import { MemoryDataRecords } from '../support/memory-data-records.ts';
 import { aHost } from './a-host.ts';
 
 const resources = [
@@ -86,6 +88,7 @@ it.each([
   const events: NodeEvent[] = [];
   const ports = {
     ...{ clock, prerequisites, post: (event: NodeEvent) => events.push(event) },
+    dataRecords: () => new MemoryDataRecords(),
     agents: new Map(resources.map(({ type }) => [type, { preflight: async () => OK }])),
     node: aNode({ replica: { state: { ...emptyState, groups } } }),
   };

@@ -179,6 +179,8 @@ describe('PostgreSQL', () => {
     await expectRefusal('SERVICE_DATA_MISSING', /pg_tblspc/);
     await shell('install -dm700 -o 977 $disk/space');
     await expectRefusal('SERVICE_ACCOUNT_UNFIT', /chown/);
+    await shell('chown postgres $disk/space');
+    await expectRefusal('SERVICE_DATA_MISSING', /16400 is empty/);
     await shell(
       'rm $data/pg_tblspc/*; ln -s /var/log $data/pg_log; ln -s /etc/hosts $data/root.crt',
     );
@@ -247,10 +249,17 @@ describe('MariaDB', () => {
     await shell('ln -s $home $data/archive');
     await expectRefusal('SERVICE_DATA_LOCAL', /archive/);
     await shell(`rm $data/archive; install -d -o mysql $home/logs; ln -s /etc/hosts $data/ca.pem
-      printf '%s\\n' log_bin=$home/logs/bin log_bin_index=$home/logs/index datadir=$home/logs >> $data/my.cnf`);
+      printf '%s\\n' log_bin=$home/logs/bin log_bin_index=$home/logs/index >> $data/my.cnf
+      printf '%s\\n' relay_log=$home/logs/relay datadir=$home/logs >> $data/my.cnf`);
     await expectServed(service);
     expect(await shell('ls $home/logs')).toBe('');
     expect(await shell('ls $data')).toContain('mariadb-bin.000001');
+  });
+
+  it('notices that its data were replaced beside its mark', async () => {
+    const { shell, expectRefusal } = await stopped('mariadb');
+    await shell('mv $data/mysql $disk; cp -a $disk/mysql $data');
+    await expectRefusal('SERVICE_DATA_DIFFERENT');
   });
 
   it('refuses data without settings, of a newer version, or of MySQL', async () => {
@@ -274,7 +283,13 @@ describe('Redis', () => {
     await expectRefusal('SERVICE_DATA_UNSUITABLE', /mv keys appendonly.aof/);
     await shell('touch $data/appendonly.aof');
     await expectRefusal('SERVICE_DATA_UNSUITABLE', /has both/);
-    await shell('rm $data/keys $data/appendonly.aof');
+    await shell(
+      'cd $data; rm keys; mkdir appendonlydir; touch appendonlydir/appendonly.aof.manifest',
+    );
+    await expectRefusal('SERVICE_DATA_UNSUITABLE', /both appendonly.aof and appendonlydir/);
+    await shell('rm -r $data/append*; touch $home/keys; echo "dir $home" >> $data/redis.conf');
+    await expectRefusal('SERVICE_DATA_UNSUITABLE', /remove the line "dir"/);
+    await shell('rm $home/keys');
     records.accept('redis');
     await expectRefusal('SERVICE_DATA_MISSING', /only settings/);
   });
@@ -285,13 +300,16 @@ describe('Redis', () => {
     await expectRefusal('SERVICE_DATA_MISSING', /other/);
   });
 
-  it('keeps a snapshot that it does not load', async () => {
+  it('keeps each snapshot that was copied in, and warns that it was not loaded', async () => {
     const service = await stopped('redis');
-    await service.shell('echo precious > $data/dump.rdb');
-    service.records.accept('redis');
+    for (const name of ['one', 'two']) {
+      await service.shell(`printf 'REDIS0010\\372\\5ctime\\302AAAA${name}' > $data/dump.rdb`);
+      await expectServed(service);
+      expect((await service.complaint())?.detail).toContain('dump.rdb.not-loaded');
+      await service.act('stop');
+    }
     await expectServed(service);
-    await service.act('stop');
-    expect(await service.shell('cat $data/dump.rdb.not-loaded')).toBe('precious\n');
+    expect(await service.shell('tail -qc3 $data/dump.rdb.not-loaded*')).toBe('twoone');
   });
 
   it('records a newer version before that version writes', async () => {
@@ -302,10 +320,12 @@ describe('Redis', () => {
     expect(service.records.expected('redis')).toEqual(current);
   });
 
-  it('warns if a client changes its directory', async () => {
+  it('warns if a client turns its log off, or changes its directory', async () => {
     const { shell, act, complaint } = await prepareService('redis');
     await shell('mkdir $data; echo enable-protected-configs yes > $data/redis.conf');
     await act('start');
+    await shell('redis-cli -s $run/socket config set appendonly no');
+    expect((await complaint())?.detail).toContain('appendonly yes');
     await shell('redis-cli -s $run/socket config set dir $home');
     expect((await complaint())?.detail).toContain('CONFIG SET dir');
   });

@@ -112,9 +112,11 @@ it('the owner of the pages cannot get a directory of root through a link', async
   const service = await prepareService('nginx');
   const expectUnharmed = await withVictim(service);
   await service.shell(
-    'mkdir -p $data/www; ln -s $disk/victim $data/www/uploads; chown -hR www-data $data/www',
+    'mkdir -p $data/www; ln -s $disk/victim $data/www/uploads; chown www-data $data/www',
   );
-  expect(await service.act('start')).toMatchObject({ code: 'PATH_NOT_TRUSTED' });
+  await service.act('start');
+  await service.act('stop');
+  expect(await service.shell('stat -c%U $data/www/uploads')).toBe('root\n');
   await service.shell('rm $data/www/uploads; mkdir $data/www/uploads');
   before('chown', () => service.shell('mv $data/www $data/old; ln -s $disk/victim $data/www'));
   await service.act('start');
@@ -151,4 +153,18 @@ it("root does not read a PID file through the user's link", async () => {
   expect(await act('start', { startTimeoutMs: 4_000 })).toMatchObject({
     code: expect.toBeOneOf(['PID_FILE_INVALID', 'START_TIMED_OUT']),
   });
+});
+
+it("an include of Redis is no option for root's programs", async () => {
+  const service = await prepareService('redis');
+  const expectUnharmed = await withVictim(service);
+  await service.shell('mkdir $data; echo "include -ew$disk/victim/uploads" > $data/redis.conf');
+  await service.act('start');
+  await expectUnharmed();
+});
+
+it('a first start says what to do if a third user owns the mount point', async () => {
+  const { shell, expectRefusal } = await prepareService('redis');
+  await shell('chown nobody $disk');
+  await expectRefusal('PATH_NOT_TRUSTED', /chown root/);
 });

@@ -26,9 +26,11 @@ export async function places({ directory }: Site, setup: Setup): Promise<readonl
     optionsOf(`${directory}/my.cnf`, setup),
     filesIn(directory, setup, '-type', 'l', '-o', '-name', '*.isl'),
   ]);
-  // MariaDB also takes the beginning of an option's name, and the last value wins.
+  // MariaDB also takes the beginning of an option's name, unless that is an option itself. The last value wins.
   const valueFor = (option: string) =>
-    options.findLast(({ name }) => name.includes('-') && option.startsWith(name))?.value;
+    options.findLast(
+      ({ name }) => name !== 'relay-log' && name.includes('-') && option.startsWith(name),
+    )?.value;
   const configured = PATH_OPTIONS.flatMap((option): Place[] => {
     const value = valueFor(option);
     if (!value) return [];

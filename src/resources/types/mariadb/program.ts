@@ -19,6 +19,7 @@ const UPGRADE_INFO = ['mariadb_upgrade_info', 'mysql_upgrade_info'];
 export const service: Service = {
   user: 'mysql',
   accounts: ['mysql'],
+  anchor: 'mysql',
   programs: async () => ['mariadbd', 'mariadb'],
   installedVersions: async () => [await installedVersion()],
 

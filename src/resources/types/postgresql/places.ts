@@ -15,6 +15,7 @@ export async function places(site: Site, setup: Setup): Promise<readonly Place[]
     setup.read('cut', '-d', ' ', '-f2-', `${directory}/tablespace_map`),
     settingOf('hba_file', site, setup),
     requireOwnDirectory(site, setup),
+    requireFilledTablespaces(site, setup),
   ]);
   const linked = links
     .filter((name) => DATA.test(name) && !DISPOSABLE.test(name))
@@ -53,4 +54,11 @@ async function requireOwnDirectory(site: Site, setup: Setup): Promise<void> {
   throw new HoldfastError('SERVICE_DATA_LOCAL', {
     detail: `data_directory in ${line} leads to ${actual}; remove that line`,
   });
+}
+
+/** PostgreSQL would start without the tables. The check of the places reports a tablespace that cannot be read. */
+async function requireFilledTablespaces({ directory }: Site, setup: Setup): Promise<void> {
+  const search = ['find', '-L', `${directory}/pg_tblspc`, '-mindepth', '1', '-maxdepth', '1'];
+  const [empty] = (await setup.ask(...search, '-empty')).stdout.split('\n');
+  if (empty) throw new HoldfastError('SERVICE_DATA_MISSING', { detail: `${empty} is empty` });
 }

@@ -16,6 +16,7 @@ export const service: Service = {
   programs: async () => ((await installations()).size === 0 ? ['postgres'] : []),
   installedVersions: async () => [...(await installations()).keys()],
   dataVersion,
+  anchor: 'global',
 
   application: ({ directory, run, ips, port }) => ({
     command: [

@@ -10,6 +10,8 @@ export type RedisFiles = {
   readonly logDirectory: string;
   /** Lists the parts of the append-only file since Redis 7. */
   readonly manifest: string;
+  /** The setting `dir`, which Holdfast's command line overrides. */
+  readonly configuredDirectory: string;
   /** Whether Redis keeps its append-only file up to date even without Holdfast's command line. */
   readonly isLogEnabled: boolean;
 };
@@ -17,7 +19,7 @@ export type RedisFiles = {
 /** Ends a file that includes itself. */
 const DEEPEST_INCLUDE = 8;
 /** Prints the files that match the pattern $1, which may be relative to the directory $0. */
-const PRINT = 'cd "$0" && IFS= && sed -s "" $1';
+const PRINT = 'cd "$0" && IFS= && sed -s -e "" -- $1';
 
 export async function filesOf({ directory }: Site, setup: Setup): Promise<RedisFiles> {
   const settings = new Map<string, string>();
@@ -39,6 +41,7 @@ export async function filesOf({ directory }: Site, setup: Setup): Promise<RedisF
     singleLog,
     logDirectory,
     manifest: `${logDirectory}/${singleLog}.manifest`,
+    configuredDirectory: settings.get('dir') ?? '.',
     isLogEnabled: settings.get('appendonly')?.toLowerCase() === 'yes',
   };
 }

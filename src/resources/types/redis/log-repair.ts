@@ -3,10 +3,12 @@
  *
  * After an I/O error or a power loss, the file may have its new length without its new contents. The gap reads as
  * zeros, and Redis refuses to start. Redis acknowledges a write only after its sync, and exits if the sync fails. So
- * nothing behind such a gap was acknowledged. Only two findings justify a cut:
+ * nothing behind such a gap was acknowledged. Only three findings justify a cut:
  *
  * - The file ends in zeros. Every command ends with a newline, so no whole command lies behind the last newline.
  * - The file is unreadable at blocks that the file system has marked as never written. No sync of them has succeeded.
+ * - Near the end, a block has whole commands and then only zeros. That is how the last successful sync has left it, so
+ *   the next write has reached only its later blocks.
  *
  * Other damage may lie before acknowledged writes, so it stays, and Redis refuses it. `redis-check-aof --fix` would
  * drop those writes. The mount option `data_err=abort` is no substitute, because a power loss reports no error.
@@ -21,6 +23,11 @@ import type { Site } from '../../service/port.ts';
 import type { Setup } from '../../service/setup.ts';
 import { filesOf } from './files.ts';
 
+/** A block of a file system is a multiple of this. */
+const SMALLEST_BLOCK_BYTES = 1024;
+/** Redis syncs once for each turn of its event loop. A stale block further from the end counts as other damage. */
+const LARGEST_WRITE_BYTES = 16 * 1024 * 1024;
+
 /** A command from shell text. Its arguments begin at `$1`. */
 const script = (text: string, ...argv: readonly (string | number)[]) => [
   'bash',
@@ -34,7 +41,7 @@ const script = (text: string, ...argv: readonly (string | number)[]) => [
 ];
 
 /**
- * Reads only the last byte and the block map of a healthy log. What it cuts stays beside the log, in `NAME.cut-*`.
+ * Reads only the end and the block map of a healthy log. What it cuts stays beside the log, in `NAME.cut-*`.
  *
  * @throws HoldfastError SERVICE_DATA_UNSUITABLE if a gap lies inside a value; SERVICE_SETUP_FAILED if a command fails
  */
@@ -42,11 +49,14 @@ export async function repairLog(site: Site, setup: Setup): Promise<void> {
   const log = await currentLog(site, setup);
   const size = Number(await setup.read('stat', '-Lc%s', log));
   if (size === 0) return;
-  const gap = await firstUnwrittenByte(log, size, setup);
-  const lastByte = await setup.output(...script('tail -c1 "$1" | od -An -tx1', log));
-  if (gap === null && lastByte !== '00') return;
+  const unwritten = await firstUnwrittenByte(log, size, setup);
+  const endsInZeros = (await setup.output(...script('tail -c1 "$1" | od -An -tx1', log))) === '00';
+  if (unwritten === null && !endsInZeros && !(await hasZerosAfterNewline(log, setup))) return;
 
   const readable = await readableBytes(log, setup);
+  const isStale = size - readable <= LARGEST_WRITE_BYTES && (await isStaleAt(log, readable, setup));
+  const gap = isStale ? Math.min(readable, unwritten ?? readable) : unwritten;
+  if (gap === null && !endsInZeros) return;
   if (gap !== null && gap < readable) {
     // Redis would serve zeros in a value. But it may have done so before, and acknowledged more writes since.
     throw new HoldfastError('SERVICE_DATA_UNSUITABLE', {
@@ -92,6 +102,20 @@ async function firstUnwrittenByte(log: string, size: number, setup: Setup): Prom
   const offset = Number(kibibytes) * 1024;
   // XFS reserves blocks behind the end of a growing file.
   return offset < size ? offset : null;
+}
+
+/** A cheap sign of a stale block. A binary value can look the same. */
+function hasZerosAfterNewline(log: string, setup: Setup): Promise<boolean> {
+  return setup.succeeds(
+    ...script('tail -c "$2" "$1" | grep -acP "^\\x00"', log, LARGEST_WRITE_BYTES),
+  );
+}
+
+/** Whether zeros begin at `offset`, inside a block, and end exactly where a later block begins. */
+async function isStaleAt(log: string, offset: number, setup: Setup): Promise<boolean> {
+  const { stdout } = await setup.ask('cmp', `--ignore-initial=${offset}:0`, log, '/dev/zero');
+  const zeros = Number(/ differ: \w+ (\d+)/.exec(stdout)?.[1] ?? 1) - 1;
+  return offset % SMALLEST_BLOCK_BYTES !== 0 && (offset + zeros) % SMALLEST_BLOCK_BYTES === 0;
 }
 
 /** The length of the whole commands and transactions before the first damage. */

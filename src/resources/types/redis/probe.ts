@@ -8,6 +8,7 @@ import { degraded, refuses, starting } from '../../programs/readiness.ts';
 import { as } from '../../service/port.ts';
 import { firstLine, probeOf } from '../../service/probe.ts';
 
+const LOG_IS_OFF = 'a restart would lose writes; run CONFIG SET appendonly yes';
 const SCRIPT = 'a script blocks Redis';
 /** While it loads, Redis has few files open, and the kernel gives out the lowest free descriptor. */
 const MOST_DESCRIPTORS = 256;
@@ -23,6 +24,7 @@ export const probe = probeOf({
     const [loaded] = /loading_loaded_perc:\S+/.exec(stdout) ?? [];
     if (loaded !== undefined) return starting(loaded);
     if (stdout.includes('aof_last_write_status:err')) return degraded('Redis cannot write its log');
+    if (stdout.includes('aof_enabled:0')) return degraded(LOG_IS_OFF);
     if (stdout.includes('loading:0')) return OK;
     const output = stdout || stderr || `redis-cli ended with status ${status}`;
     // If AUTH was renamed, Redis quotes its arguments.

@@ -2,15 +2,18 @@
  * Redis, with an append-only file (its *log*) that is synced at each write. In this mode Redis ignores a snapshot,
  * and overwrites it at the next stop. So it must never start without a current log.
  */
+
+import { resolve } from 'node:path';
 import { HoldfastError } from '../../../lib/error.ts';
 import { MARKER } from '../../service/identity.ts';
 import { versionOf } from '../../service/installation.ts';
 import { essentials, filesIn } from '../../service/places.ts';
-import type { Place, Service } from '../../service/port.ts';
-import { randomPassword, unsuitable } from '../../service/setup.ts';
+import type { Brought, Place, Service, Site } from '../../service/port.ts';
+import { randomPassword, type Setup, unsuitable } from '../../service/setup.ts';
 import { existingLog, filesOf } from './files.ts';
 import { repairLog } from './log-repair.ts';
 import { probe } from './probe.ts';
+import { keepForeignSnapshot, reportKeptSnapshot } from './snapshot.ts';
 
 /** Redis syncs each write before it answers, so an unfinished command at the end of its log was not acknowledged. */
 const DURABLE = [
@@ -57,46 +60,12 @@ export const service: Service = {
   create: (draft, _site, setup) =>
     setup.addFile(`${draft}/redis.conf`, `requirepass ${randomPassword()}\n`),
 
-  async vet(site, setup, { entries, mayBeEmpty }) {
-    const { directory } = site;
-    if (!entries.includes('redis.conf')) {
-      throw unsuitable(`${directory} has no redis.conf; copy it there, on Debian from /etc/redis`);
-    }
-    const files = await filesOf(site, setup);
-    const { snapshot, singleLog } = files;
-    const log = await existingLog(site, files, setup);
-    if (log !== null) {
-      const isForeign = mayBeEmpty && !entries.includes(MARKER);
-      if (!isForeign || files.isLogEnabled || !entries.includes(snapshot)) return;
-      throw unsuitable(
-        `${directory} has both ${snapshot} and ${log.split('/')[0]}, but redis.conf lacks "appendonly yes"; ` +
-          'move the outdated one away',
-      );
-    }
-    if (entries.includes(snapshot)) {
-      throw unsuitable(
-        `Redis would ignore the snapshot; turn it into a log: cd ${directory} && mv ${snapshot} ${singleLog}`,
-      );
-    }
-    const unknown = entries.find((name) => !SETTINGS.test(name));
-    if (unknown !== undefined) {
-      throw unsuitable(
-        `Redis would ignore ${directory}/${unknown} and start empty; name the data in redis.conf, or move it away`,
-      );
-    }
-    if (mayBeEmpty) return;
-    throw new HoldfastError('SERVICE_DATA_MISSING', { detail: `${directory} holds only settings` });
-  },
+  vet,
 
   async adopt(site, setup) {
     const files = await filesOf(site, setup);
-    const snapshot = `${site.directory}/${files.snapshot}`;
-    if ((await existingLog(site, files, setup)) === null) {
-      await setup.addFile(`${site.directory}/${files.singleLog}`, '');
-    } else if (await setup.exists(snapshot)) {
-      // The operator may have meant to restore this snapshot, and Redis would overwrite it.
-      await setup.run('mv', '-fT', snapshot, `${snapshot}.not-loaded`);
-    }
+    if ((await existingLog(site, files, setup)) !== null) return;
+    await setup.addFile(`${site.directory}/${files.singleLog}`, '');
   },
 
   configure: ({ run }, setup) => setup.asRoot.run('install', '-dm700', '-o', 'redis', run),
@@ -122,6 +91,52 @@ export const service: Service = {
     ];
   },
 
-  recover: repairLog,
+  async recover(site, setup) {
+    await keepForeignSnapshot(site, setup);
+    await repairLog(site, setup);
+  },
+
+  audit: reportKeptSnapshot,
   probe,
 };
+
+async function vet(site: Site, setup: Setup, { entries, mayBeEmpty }: Brought): Promise<void> {
+  const { directory } = site;
+  if (!entries.includes('redis.conf')) {
+    throw unsuitable(`${directory} has no redis.conf; copy it there, on Debian from /etc/redis`);
+  }
+  const files = await filesOf(site, setup);
+  const { snapshot, singleLog, logDirectory } = files;
+  const log = await existingLog(site, files, setup);
+  const ambiguous = (ignored: string) =>
+    unsuitable(
+      `${directory} has both ${ignored} and ${log?.split('/')[0]}, and Redis would ignore the first; ` +
+        'move the outdated one away',
+    );
+  if (log === files.manifest && entries.includes(singleLog)) throw ambiguous(singleLog);
+  // Outside Holdfast, Redis has kept its log up to date only if its own settings say so.
+  const mayBeStale = mayBeEmpty && !entries.includes(MARKER) && !files.isLogEnabled;
+  if (log !== null && mayBeStale && entries.includes(snapshot)) throw ambiguous(snapshot);
+  if (log !== null) return;
+
+  if (entries.includes(snapshot)) {
+    throw unsuitable(
+      `Redis would ignore the snapshot; turn it into a log: cd ${directory} && mv ${snapshot} ${singleLog}`,
+    );
+  }
+  const unknown = entries.find((name) => !SETTINGS.test(name));
+  if (unknown !== undefined) {
+    throw unsuitable(
+      `Redis would ignore ${directory}/${unknown} and start empty; name the data in redis.conf, or move it away`,
+    );
+  }
+  for (const name of [logDirectory, singleLog, snapshot]) {
+    const leftBehind = resolve(directory, files.configuredDirectory, name);
+    if (!(await setup.exists(leftBehind))) continue;
+    throw unsuitable(
+      `Redis would ignore ${leftBehind}; copy it into ${directory}, or remove the line "dir" from redis.conf`,
+    );
+  }
+  if (mayBeEmpty) return;
+  throw new HoldfastError('SERVICE_DATA_MISSING', { detail: `${directory} holds only settings` });
+}
