@@ -111,7 +111,8 @@ const HARDENING: Record<string, readonly (readonly [script: string, reason: stri
   ],
   mariadb: [
     ['echo require-secure-transport >> $data/my.cnf', null],
-    [`mariadb -S $run/socket -e 'drop user mysql@localhost'`, 'Access denied'],
+    [`mariadb -S $run/socket -e "alter user root@localhost identified by 'secret'"`, null],
+    [`mariadb -S $run/socket -psecret -e 'drop user mysql@localhost'`, 'Access denied'],
   ],
   redis: [
     [`echo 'rename-command INFO ""' >> $data/redis.conf`, 'unknown command'],
