@@ -106,7 +106,9 @@ try {
 
   await report('writes the waiting lines after the thaw', async () => {
     must('fsfreeze', '--unfreeze', frozen);
-    const isWritten = () => log().includes('the log file was opened again');
+    // The lines arrive in several writes.
+    const isWritten = () =>
+      log().includes('the log file was opened again') && log().includes('SIGKILL');
     await until(isWritten, { what: 'the log goes on', limitMs: PATIENCE_MS });
     match(log().slice(logBefore.length), /SIGKILL/);
   });

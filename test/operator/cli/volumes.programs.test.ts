@@ -231,10 +231,10 @@ it('apply refuses what would harm a mounted volume, and deletes it together with
   const refusals = {
     [VOLUME.replace('/srv/shared', '/srv/new')]: 'VOLUME_IN_USE',
     [`${VOLUME}    nodes: [node1]`]: 'WOULD_INTERRUPT',
-    [VOLUME.replaceAll('shared', 'other')]: 'INVALID_DEFINITION',
+    [VOLUME.replaceAll('shared', 'other')]: 'DUPLICATE_ADDRESS',
     [GROUP.replace('shared', 'other')]: 'INVALID_DEFINITION',
     'groups: [{name: db, resources: [{name: d, type: disk, identity: naa.6001}]}]':
-      'INVALID_DEFINITION',
+      'DUPLICATE_ADDRESS',
     'addresses: {node2: {ic1: "10.1.0.22:7100"}}': 'VOLUME_NEEDS_INTERCONNECT',
     'delete: [shared]': 'VOLUME_IN_USE',
     'delete: [shared, web]': 'WOULD_INTERRUPT',
