@@ -20,6 +20,8 @@ const STATUS: Partial<Readonly<Record<ProblemCode, OcfStatus>>> = {
   NFS_SERVER_DOWN: 5,
   NFS_SERVER_IN_USE: 5,
   MODULE_AGENT_INVALID: 5,
+  SERVICE_VERSION_UNFIT: 5,
+  SERVICE_ACCOUNT_UNFIT: 5,
   AGENT_NOT_TRUSTED: 4,
   SECRET_FILE_EXPOSED: 4,
   SECRET_FILE_UNREADABLE: 5,
@@ -63,10 +65,16 @@ export async function outcomeOf(act: () => Promise<Outcome | undefined>): Promis
     if (!(error instanceof HoldfastError)) throw error;
     const missing = error.code === 'COMMAND_NOT_FOUND' && error.context['program'];
     return {
-      ...failed(error.code, error.message),
+      ...failed(error.code, detailOf(error)),
       ...(typeof missing === 'string' && { missing }),
     };
   }
+}
+
+/** A sentence of its own stands alone. With code and cause before it, `status` would have no space left for it. */
+function detailOf({ context, message }: HoldfastError): string {
+  const { detail, ...facts } = context;
+  return typeof detail === 'string' && Object.keys(facts).length === 0 ? detail : message;
 }
 
 export function noProgram(program: string): Outcome {

@@ -72,7 +72,7 @@ describe('the type postgresql', { timeout: 120_000 }, () => {
     must('sh', '-c', `echo 99 > ${data}/PG_VERSION`);
     expect(await act('start')).toMatchObject({
       status: 5,
-      detail: expect.stringContaining('postgres 99'),
+      detail: expect.stringContaining('version 99'),
     });
   });
 

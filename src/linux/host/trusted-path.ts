@@ -90,8 +90,8 @@ export async function requireProtected(path: string): Promise<void> {
   const target = await trustedPath(path);
   const exposed = await exposedPart(target);
   if (exposed !== null) {
-    const detail = `run: chown root ${exposed} && chmod go-w ${exposed}`;
-    throw new HoldfastError('PATH_NOT_TRUSTED', { path, detail });
+    const detail = `only root may write to ${exposed}; fix that with chown root and chmod go-w`;
+    throw new HoldfastError('PATH_NOT_TRUSTED', { detail });
   }
   // The owner of the directory that holds a link can replace that link.
   if (target !== resolve(path)) await requireProtected(dirname(path));
