@@ -33,7 +33,9 @@ type Directory = {
   /** Without links. */
   readonly path: string;
   readonly storage: SharedStorage;
-  /** Changes the parent directory: root if only root controls it, or else the service's user. */
+  /** A user other than root controls a directory above it. */
+  readonly isExposed: boolean;
+  /** Changes the parent directory: as the service's user if it is exposed, and else as root. */
   readonly inParent: Setup;
   /** Reads the directory as its present owner. Data that a user brings may belong to anybody. */
   readonly asOwner: Setup;
@@ -57,6 +59,7 @@ export async function prepareData(options: DataOptions): Promise<void> {
   }
   if (decision === 'create') await create(options, directory);
   else await giveToUser(service, directory.inParent, directory.path);
+  if (decision === 'adopt') await giveCopiesToUser(service, directory);
   if (decision !== 'serve') await service.adopt?.(site, setup);
   await service.configure(site, setup);
   const written = (await placesOf(options)).filter(({ use }) => use !== 'read');
@@ -96,7 +99,7 @@ async function examine(options: DataOptions): Promise<Directory> {
   const asOwner = isExposed || top === null ? setup : setupOfOwner(options, top);
   const listing = ['find', `${path}/`, '-mindepth', '1', '-maxdepth', '1', '-printf', '%P\\0'];
   const entries = top === null ? [] : await asOwner.list(...listing);
-  const directory = { path, storage, inParent, asOwner, entries };
+  const directory = { path, storage, isExposed, inParent, asOwner, entries };
   if (entries.every((name) => name === MARKER)) return { ...directory, found: { kind: 'none' } };
   const identity = expected.kind === 'recorded' ? await identityOf(service, site, asOwner) : null;
   return { ...directory, found: { kind: 'data', identity } };
@@ -154,6 +157,12 @@ async function create({ service, site, setup }: DataOptions, { path, inParent }:
 
 async function giveToUser({ user }: Service, inParent: Setup, path: string): Promise<void> {
   if (user !== null) await inParent.giveTo(`${user}:${user}`, path);
+}
+
+/** A plain `cp` or an unpacked backup leaves files of root in the user's directory. */
+async function giveCopiesToUser({ user }: Service, { path, inParent, isExposed }: Directory) {
+  if (user === null || isExposed) return;
+  await inParent.run('chown', '-hR', '--from=+0:+0', `${user}:${user}`, path);
 }
 
 async function placesOf({ service, site, setup }: DataOptions): Promise<readonly Place[]> {

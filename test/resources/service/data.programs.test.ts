@@ -2,6 +2,7 @@
 import { describe, expect, it, vi } from 'vitest';
 import type { DataRecord } from '../../../src/cluster/service-data.ts';
 import { HoldfastError } from '../../../src/lib/error.ts';
+import { service as redis } from '../../../src/resources/types/redis/program.ts';
 import { POSTGRESQL_BIN } from '../../tools/sandbox/needs.ts';
 import { prepareService, runService, type ServiceRun } from '../support/service-run.ts';
 
@@ -280,7 +281,7 @@ describe('Redis', () => {
     await expectRefusal('SERVICE_DATA_UNSUITABLE', /would ignore .*keys/);
     await shell(`echo "include $data/conf.d/*.conf" > $data/redis.conf
       echo 'DBFILENAME "keys"' > $data/conf.d/names.conf`);
-    await expectRefusal('SERVICE_DATA_UNSUITABLE', /mv keys appendonly.aof/);
+    await expectRefusal('SERVICE_DATA_UNSUITABLE', /keys: .*another backup/);
     await shell('touch $data/appendonly.aof');
     await expectRefusal('SERVICE_DATA_UNSUITABLE', /has both/);
     await shell(
@@ -310,6 +311,25 @@ describe('Redis', () => {
     }
     await expectServed(service);
     expect(await service.shell('tail -qc3 $data/dump.rdb.not-loaded*')).toBe('twoone');
+  });
+
+  it("converts root's copy of a snapshot, also after a power loss at the end of that", async () => {
+    const service = await stopped('redis');
+    const { shell, act, records, disk } = service;
+    await shell(`cd $data; mv dump.rdb $home; rm -r appendonlydir holdfast.id
+      install -m400 $home/dump.rdb .; sync -f .`);
+    records.accept('redis', { empty: true });
+    const configure = vi.spyOn(redis, 'configure').mockImplementationOnce(async () => {
+      disk.cutPower('committed');
+    });
+    await act('start').finally(() => configure.mockRestore());
+    await act('kill');
+    disk.remount();
+    await expectServed(service);
+    expect(await act('monitor')).toMatchObject({ status: 0 });
+    await service.write('second');
+    await act('stop');
+    await shell('cmp $home/dump.rdb $data/dump.rdb.converted');
   });
 
   it('records a newer version before that version writes', async () => {

@@ -67,7 +67,8 @@ export const service: Service = {
       );
     }
     const info = UPGRADE_INFO.find((name) => entries.includes(name));
-    const written = info ? await setup.output('head', '-c20', `${directory}/${info}`) : '';
+    // After a mariadb-upgrade, only root may be able to read the file. Then the server itself judges the data.
+    const written = info ? (await setup.ask('head', '-c20', `${directory}/${info}`)).stdout : '';
     const [needed = '0'] = /^\d+\.\d+/.exec(written) ?? [];
     const installed = await installedVersion();
     if (compareVersions(needed, installed) > 0) {

@@ -13,7 +13,13 @@ import { randomPassword, type Setup, unsuitable } from '../../service/setup.ts';
 import { existingLog, filesOf } from './files.ts';
 import { repairLog } from './log-repair.ts';
 import { probe } from './probe.ts';
-import { keepForeignSnapshot, reportKeptSnapshot } from './snapshot.ts';
+import {
+  convertSnapshot,
+  isConverted,
+  keepForeignSnapshot,
+  reportKeptSnapshot,
+  vetSnapshot,
+} from './snapshot.ts';
 
 /** Redis syncs each write before it answers, so an unfinished command at the end of its log was not acknowledged. */
 const DURABLE = [
@@ -65,7 +71,10 @@ export const service: Service = {
   async adopt(site, setup) {
     const files = await filesOf(site, setup);
     if ((await existingLog(site, files, setup)) !== null) return;
-    await setup.addFile(`${site.directory}/${files.singleLog}`, '');
+    const snapshot = `${site.directory}/${files.snapshot}`;
+    const log = `${site.directory}/${files.singleLog}`;
+    if (await setup.exists(snapshot)) await convertSnapshot({ snapshot, log }, setup);
+    else await setup.addFile(log, '');
   },
 
   configure: ({ run }, setup) => setup.asRoot.run('install', '-dm700', '-o', 'redis', run),
@@ -116,14 +125,13 @@ async function vet(site: Site, setup: Setup, { entries, mayBeEmpty }: Brought): 
   if (log === files.manifest && entries.includes(singleLog)) throw ambiguous(singleLog);
   // Outside Holdfast, Redis has kept its log up to date only if its own settings say so.
   const mayBeStale = mayBeEmpty && !entries.includes(MARKER) && !files.isLogEnabled;
-  if (log !== null && mayBeStale && entries.includes(snapshot)) throw ambiguous(snapshot);
+  const snapshotPath = `${directory}/${snapshot}`;
+  if (entries.includes(snapshot)) {
+    if (log === null) return await vetSnapshot(snapshotPath, setup);
+    if (mayBeStale && !(await isConverted(snapshotPath, setup))) throw ambiguous(snapshot);
+  }
   if (log !== null) return;
 
-  if (entries.includes(snapshot)) {
-    throw unsuitable(
-      `Redis would ignore the snapshot; turn it into a log: cd ${directory} && mv ${snapshot} ${singleLog}`,
-    );
-  }
   const unknown = entries.find((name) => !SETTINGS.test(name));
   if (unknown !== undefined) {
     throw unsuitable(

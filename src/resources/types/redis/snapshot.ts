@@ -1,13 +1,15 @@
 /**
- * Protects a snapshot that somebody has copied in, probably to restore it. Redis loads only its log, and would
- * overwrite that snapshot with its next one. So a start renames it, and the monitor says that it was not loaded.
+ * Protects a snapshot that somebody has brought. Redis loads only its log, and would overwrite that snapshot with its
+ * next one. Without a log, the snapshot becomes the log. Beside a log, a start renames it, and the monitor says that it
+ * was not loaded.
  *
  * Reference: the auxiliary field `ctime` in Redis's rdb.c.
  */
 import type { Site } from '../../service/port.ts';
-import { type Setup, unsuitable } from '../../service/setup.ts';
+import { DRAFT, type Setup, unsuitable } from '../../service/setup.ts';
 import { filesOf } from './files.ts';
 
+const CONVERTED = '.converted';
 const NOT_LOADED = '.not-loaded';
 /** The field's name with its length, and the code for the 32-bit integer that follows. */
 const SAVED_AT = Buffer.from('\x05ctime\xc2', 'latin1');
@@ -15,6 +17,31 @@ const SAVED_AT = Buffer.from('\x05ctime\xc2', 'latin1');
 const TOLERANCE_MS = 2_000;
 /** A file system without birth times shows only when the snapshot was finished. */
 const LONGEST_SAVE_MS = 600_000;
+
+/** @throws HoldfastError SERVICE_DATA_UNSUITABLE if the snapshot is damaged, or from a newer Redis */
+export async function vetSnapshot(path: string, setup: Setup): Promise<void> {
+  const { stdout } = await setup.ask('redis-check-rdb', path);
+  const error = /RDB ERROR DETECTED.*\n(.*)/.exec(stdout)?.[1];
+  if (error === undefined) return;
+  throw unsuitable(`${path}: ${error}; install the Redis that wrote it, or use another backup`);
+}
+
+/** A snapshot is a valid beginning of a log. It also gets a second name, under which it outlives the next snapshot. */
+export async function convertSnapshot(
+  paths: Readonly<Record<'snapshot' | 'log', string>>,
+  setup: Setup,
+): Promise<void> {
+  const { snapshot, log } = paths;
+  if (!(await isConverted(snapshot, setup))) {
+    await setup.run('ln', '--backup=numbered', '-T', snapshot, `${snapshot}${CONVERTED}`);
+  }
+  await setup.run('install', '-Tm640', snapshot, `${log}${DRAFT}`);
+  await setup.run('sync', `${log}${DRAFT}`);
+  await setup.run('mv', '-T', `${log}${DRAFT}`, log);
+}
+
+export const isConverted = (snapshot: string, setup: Setup) =>
+  setup.succeeds('test', snapshot, '-ef', `${snapshot}${CONVERTED}`);
 
 export async function keepForeignSnapshot(site: Site, setup: Setup): Promise<void> {
   const path = `${site.directory}/${(await filesOf(site, setup)).snapshot}`;
@@ -29,7 +56,7 @@ export async function keepForeignSnapshot(site: Site, setup: Setup): Promise<voi
     file.birthtimeMs > 0
       ? Math.abs(file.birthtimeMs - savedMs) < TOLERANCE_MS
       : file.ctimeMs - savedMs < LONGEST_SAVE_MS;
-  if (isOwn) return;
+  if (isOwn || (await isConverted(path, setup))) return;
   await setup.run('mv', '--backup=numbered', '-T', path, `${path}${NOT_LOADED}`);
 }
 

@@ -27,10 +27,5 @@ export const redis: ServiceFixture = {
       wait
       cp -a /var/lib/redis $data
       cp -a /etc/redis/redis.conf $data`,
-    refusal: {
-      code: 'SERVICE_DATA_UNSUITABLE',
-      advice: 'mv dump.rdb appendonly.aof',
-      convert: 'cd $data; mv dump.rdb appendonly.aof',
-    },
   },
 };
