@@ -110,17 +110,12 @@ describe("a service's probe", () => {
     expect(await nginx(site, bound)).toMatchObject(REFUSED);
   });
 
-  it('fails on a silent server that has few clients', async () => {
-    const { site } = await serve(() => {});
-    const cgroup = scratch('holdfast-cgroup-');
-    writeFileSync(`${cgroup}/cgroup.procs`, `${process.pid}\n`);
-    expect(await nginx(site, { ...bound, cgroup, timeoutMs: 100 })).toMatchObject(SILENT);
-  });
-
-  it.each(Object.entries({ opensmtpd, samba }))(
-    'lets %s wait for a name, but only while it accepts clients',
+  it.each(Object.entries({ nginx, opensmtpd, samba }))(
+    'lets %s be silent with few clients, but only while it accepts them',
     async (_, probe) => {
-      const brief = { ...bound, timeoutMs: 200 };
+      const cgroup = scratch('holdfast-cgroup-');
+      writeFileSync(`${cgroup}/cgroup.procs`, `${process.pid}\n`);
+      const brief = { ...bound, cgroup, timeoutMs: 200 };
       const { site } = await serve(() => {});
       await until(async () => (await probe(site, brief)).code === DEGRADED.code);
 

@@ -1,13 +1,14 @@
 /** The clauses of the services' contract that concern the probe. They run for every type, with the real program. */
 import { readFileSync, statSync, writeFileSync } from 'node:fs';
-import { connect, type Socket } from 'node:net';
+import { connect, createServer, type Socket } from 'node:net';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { assertDefined } from '../../src/lib/assert.ts';
 import { processesBelow, signalCgroup } from '../../src/linux/process/cgroup.ts';
 import type { Service } from '../../src/resources/service/port.ts';
+import { service as opensmtpd } from '../../src/resources/types/opensmtpd/program.ts';
 import { SERVICE_FIXTURES } from '../tools/contract/services/index.ts';
 import { until } from '../tools/until.ts';
-import { runService } from './support/service-run.ts';
+import { runService, type ServiceRun } from './support/service-run.ts';
 import { works } from './support/shell.ts';
 
 /** Without a start timeout, an answer that is only tolerated for a while is a failure at once. */
@@ -177,5 +178,58 @@ it("the operator's `readiness` decides the start", async () => {
   const parameters = { ...definition.parameters, readiness };
   expect(await act('start', { parameters, startTimeoutMs: 1_000 })).toMatchObject({
     code: 'START_TIMED_OUT',
+  });
+});
+
+describe('a silent server is only degraded', { timeout: 120_000 }, () => {
+  const waitsFor = ({ act }: ServiceRun, reason: string) =>
+    expect
+      .poll(() => act('monitor', IMPATIENT), { timeout: 60_000 })
+      .toMatchObject({ ...DEGRADED, detail: expect.stringContaining(reason) });
+  const restartWith = async ({ act, shell }: ServiceRun, file: string, lines: string) => {
+    await act('stop');
+    await shell(`echo "$lines" >> $data/${file}`, { lines });
+    expect(await act('start')).toMatchObject({ status: 0 });
+  };
+
+  it("while queries fill MariaDB's thread pool", async () => {
+    const service = await runService('mariadb');
+    const pool = 'thread_handling=pool-of-threads\nthread_pool_size=1\nthread_pool_max_threads=3';
+    await restartWith(service, 'my.cnf', pool);
+    for (let count = 0; count < 6; count += 1) {
+      service.client(`mariadb --no-defaults -S ${service.run}/socket -e 'select sleep(600)'`);
+    }
+    await waitsFor(service, 'thread pool');
+  });
+
+  it('while nginx waits for a backend that authenticates its clients', async () => {
+    const service = await runService('nginx');
+    const backend = createServer((socket) => socket.on('error', () => {}).resume()).listen(
+      81,
+      service.ip,
+    );
+    onTestFinished(() => void backend.close());
+    const rules = `auth_request /a; location = /a { proxy_pass http://${service.ip}:81; }`;
+    await restartWith(service, 'server.conf', rules);
+    await waitsFor(service, 'backends');
+  });
+
+  it("while clients of a second port hold all of OpenSMTPD's descriptors", async () => {
+    const service = await runProbed('opensmtpd', opensmtpd);
+    await restartWith(service, 'rules.conf', `listen on ${service.ip} port 587`);
+    for (const pid of processesBelow(service.probed.cgroup)) limitDescriptors(pid);
+    // One after another, because its backlog is short.
+    const clients: Socket[] = [];
+    const add = (): number =>
+      clients.push(
+        connect(587, service.ip)
+          .on('error', () => {})
+          .once('data', add),
+      );
+    onTestFinished(() => {
+      for (const client of clients) client.destroy();
+    });
+    add();
+    await waitsFor(service, 'clients hold all connections');
   });
 });

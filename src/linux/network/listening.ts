@@ -29,7 +29,7 @@ export async function portsOnAllAddresses(family: 4 | 6): Promise<ReadonlySet<nu
  */
 export async function acceptedConnections(
   ips: readonly string[],
-  port: number,
+  port: number | 'any',
   clientPort?: number,
 ): Promise<number> {
   const wanted = new BlockList();
@@ -37,7 +37,8 @@ export async function acceptedConnections(
   let count = 0;
   for (const family of [4, 6] as const) {
     for await (const socket of sockets(family)) {
-      if (socket.port !== port || socket.state !== ESTABLISHED || socket.inode === '0') continue;
+      if (port !== 'any' && socket.port !== port) continue;
+      if (socket.state !== ESTABLISHED || socket.inode === '0') continue;
       if (clientPort !== undefined && socket.remotePort !== clientPort) continue;
       if (wanted.check(addressOf(socket.hexAddress), `ipv${family}`)) count += 1;
     }

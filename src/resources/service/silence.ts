@@ -17,8 +17,8 @@ const STOPPED = ['T', 't'];
 export type Silences = {
   /** Without free file descriptors, it stops accepting connections instead of refusing them. */
   readonly isSilentWhenFull?: boolean;
-  /** It accepts a connection, and then waits for DNS or the directory of users before it answers. */
-  readonly looksUpNames?: boolean;
+  /** It accepts a connection, and may then wait for this before it answers. */
+  readonly mayWaitFor?: string;
 };
 
 type Silence = {
@@ -34,17 +34,18 @@ export async function explainSilence(
 ): Promise<string | null> {
   const pids = cgroup === null ? [] : processesBelow(cgroup);
   if (pids.some((pid) => STOPPED.includes(processStat(pid)?.state ?? ''))) return null;
-  if (type.looksUpNames && wasAccepted)
-    return 'it accepts clients, but is silent; check DNS and the directory of users';
+  if (type.mayWaitFor && wasAccepted)
+    return `it accepts clients, but is silent; check ${type.mayWaitFor}`;
   if (type.isSilentWhenFull && (await isCrowded(pids, site))) return 'clients hold all connections';
   return null;
 }
 
 /** A hung server accepts no new connections, so it stops being crowded when its clients give up. */
-async function isCrowded(pids: readonly number[], { ips, port }: Site): Promise<boolean> {
+async function isCrowded(pids: readonly number[], { ips }: Site): Promise<boolean> {
   const limits = pids.flatMap(
     (pid) => /^Max open files +(\d+)/m.exec(textOf(`/proc/${pid}/limits`))?.[1] ?? [],
   );
-  const descriptors = (await acceptedConnections(ips, port)) * DESCRIPTORS_PER_CLIENT;
+  // The operator's settings may open more ports.
+  const descriptors = (await acceptedConnections(ips, 'any')) * DESCRIPTORS_PER_CLIENT;
   return limits.some((limit) => descriptors >= Number(limit));
 }

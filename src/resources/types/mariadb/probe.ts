@@ -21,4 +21,5 @@ export const probe = probeOf({
   // The server would block any other address after `max_connect_errors` greetings without a login.
   greeting: () => ({ fromLoopback: true }),
   judge: () => OK,
+  mayWaitFor: 'its thread pool',
 });

@@ -10,4 +10,5 @@ export const probe = probeOf({
   judge: (answer) =>
     /^HTTP\/\S+ [23]/.test(answer) ? OK : degraded(`/.alive answered ${firstLine(answer)}`),
   isSilentWhenFull: true,
+  mayWaitFor: 'its backends, such as auth_request',
 });

@@ -8,5 +8,5 @@ export const probe = probeOf({
   greeting: () => ({ farewell: 'QUIT\r\n', fromLoopback: true }),
   judge: (answer) => (answer.startsWith('220') ? OK : degraded(firstLine(answer))),
   isSilentWhenFull: true,
-  looksUpNames: true,
+  mayWaitFor: 'DNS and the directory of users',
 });

@@ -28,7 +28,7 @@ export const probe = probeOf({
 
   greeting: () => ({ request: negotiateRequest(), fromLoopback: true }),
   judge: () => OK,
-  looksUpNames: true,
+  mayWaitFor: 'DNS and the directory of users',
 });
 
 function negotiateRequest(): Buffer {
