@@ -3,6 +3,7 @@
  * It also ends what would keep this node ineligible for ever: the leftovers of a run, and stray units.
  */
 import type { ResourceDefinition } from '../../cluster/definition.ts';
+import { newAddressesOf } from '../../cluster/new-addresses.ts';
 import { groupOf, inMaintenance, memberOf, modeOf } from '../../cluster/queries.ts';
 import { definitionUpTo } from '../../cluster/up-to.ts';
 import { volumeDirectoriesOf } from '../../cluster/volume-queries.ts';
@@ -165,6 +166,7 @@ export class PreflightProbe {
 
   #context(name: GroupId): GroupContext | null {
     const group = groupOf(this.#ports.node.replica.state, name);
-    return group === null ? null : contextOf(this.#ports.node, group);
+    if (group === null) return null;
+    return { ...contextOf(this.#ports.node, group), newAddresses: newAddressesOf(group) };
   }
 }

@@ -26,6 +26,7 @@ import {
   deleteAddress,
   deviceFor,
   findLink,
+  hasAddress,
   link,
 } from '../../../linux/network/network.ts';
 import type { Teardown } from '../../../linux/teardown.ts';
@@ -93,6 +94,10 @@ export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
     }
     if ((await addressState(device, address)) !== 'absent') {
       return failed('ADDRESS_DUPLICATE', `${address} is still on ${device} of this node`);
+    }
+    // A node does not answer its own probe, and the guard of the address would block it on every device.
+    if (action.newAddresses?.includes(action.name) && (await hasAddress(address))) {
+      return failed('ADDRESS_DUPLICATE', `${address} is on another device of this node`);
     }
     const { gateway } = action.parameters;
     if (gateway === undefined) return OK;
@@ -230,8 +235,13 @@ export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
 
   async #checkIsFree(action: AddressAction): Promise<Outcome> {
     const { address, through } = await this.#placeOf(action);
-    const holder = await abortable(this.#duplicates.holderOf(through, address), action.signal);
-    if (holder !== null) return failed('ADDRESS_TAKEN', `${holder} already has ${address}`);
+    // An address from the network of another device would cut this node off from its holder, such as the storage.
+    const probes = [
+      this.#duplicates.holderOf(through, address),
+      this.#duplicates.holderInNetworkOf(address, through),
+    ];
+    const holder = (await abortable(Promise.all(probes), action.signal)).find(Boolean);
+    if (holder) return failed('ADDRESS_TAKEN', `${holder} already has ${address}`);
     this.#foundFree.set(address, action.epoch);
     return OK;
   }

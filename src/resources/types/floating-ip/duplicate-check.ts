@@ -10,6 +10,7 @@ import type { Clock } from '../../../lib/clock.ts';
 import type { Millis } from '../../../lib/ids.ts';
 import { parseAddress } from '../../../linux/network/address.ts';
 import { probeDuplicates } from '../../../linux/network/announce.ts';
+import { deviceFor, findLink } from '../../../linux/network/network.ts';
 
 /** One lost frame must not make an address look free. */
 const PROBES = 3;
@@ -45,6 +46,14 @@ export class DuplicateCheck {
     }
     batch.addresses.push(address);
     return (await batch.holders).get(address) ?? null;
+  }
+
+  /** The same on the device that has the address's network. Null also if no Ethernet device other than `except` has. */
+  async holderInNetworkOf(address: string, except?: string): Promise<string | null> {
+    const device = await deviceFor(address);
+    const found = device === null || device === except ? null : await findLink(device);
+    if (!found?.carrier || !/^(..:){5}..$/.test(found.mac)) return null;
+    return await this.holderOf(found.name, address);
   }
 
   async #run(key: string, device: string, addresses: readonly string[]) {

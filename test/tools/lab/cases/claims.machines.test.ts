@@ -97,6 +97,26 @@ it.each([
   expect(await stage.ok(1, `kill ${monitor}; cat /tmp/addresses`)).toContain(cidr);
 });
 
+it('a running group is not stopped for an address that another machine has', async () => {
+  await mustApply(group('edited', floating(30)));
+  const { epoch } = await stage.served('edited');
+  for (const machine of [0, 1]) {
+    const mistyped = address(`${guestAddress(machine, 3)}/24`);
+    const { status, output } = await stage.apply([group('edited', mistyped)], '--yes');
+    expect(output).toContain('already has');
+    expect(status).not.toBe(0);
+  }
+  expect(await stage.group('edited')).toMatchObject({ phase: 'serving', epoch });
+});
+
+it("a node's address on another network is neither used nor blocked", async () => {
+  const own = guestAddress(1, 0);
+  const { status, output } = await stage.apply([group('storage', address(`${own}/24`))]);
+  expect(output).toContain(`already has ${own}`);
+  expect(status).not.toBe(0);
+  expect(await stage.ok(1, 'nft list ruleset')).not.toContain(own);
+});
+
 it('a duplicate of an address that has served prevents no repair, no restart of the daemon and no move', async () => {
   const cidr = `${floatingAddress(20)}/24`;
   await mustApply(group('old', address(cidr)));
