@@ -2,13 +2,14 @@
 import { withNeeds } from '../../cluster/up-to.ts';
 import { assertDefined } from '../../lib/assert.ts';
 import type { Clock } from '../../lib/clock.ts';
+import { messageOf } from '../../lib/error.ts';
 import { abortable, withDeadline } from '../../linux/deadline.ts';
 import { isWithin } from '../../linux/mounts.ts';
 import { isInstalled } from '../../linux/process/run.ts';
 import { asServiceUser } from '../../linux/process/user.ts';
 import { OK, type Outcome } from '../agent.ts';
 import { type Action, BaseAgent, type Changed } from '../base-agent.ts';
-import { FROZEN, noProgram, outcomeOf } from '../outcome.ts';
+import { FROZEN, failed, noProgram, outcomeOf } from '../outcome.ts';
 import { misconfigured, reused } from '../parameters.ts';
 import { mountsOf } from '../prerequisites/survey.ts';
 import type { ProcessHomeOptions } from '../programs/process-home.ts';
@@ -99,6 +100,9 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
       work: (signal) => outcomeOf(() => this.#audit({ ...action, signal })),
       // The monitors of the storage report a slow disk.
       late: () => OK,
+    }).catch((error: unknown) => {
+      action.signal.throwIfAborted();
+      return failed('SERVICE_SETUP_FAILED', `its data cannot be checked: ${messageOf(error)}`);
     });
     return audit.status === 0 ? health : { ...audit, status: 190 };
   }

@@ -132,6 +132,15 @@ describe('any service', () => {
     await service.expectRefusal(code);
   });
 
+  it('is only degraded if the check of its data fails unexpectedly', async () => {
+    const audit = () => Promise.reject(new TypeError('unforeseen'));
+    const { complaint } = await runService('redis', { ...redis, audit });
+    expect(await complaint()).toMatchObject({
+      status: 190,
+      detail: expect.stringContaining('unforeseen'),
+    });
+  });
+
   it('adopts data that another uid owns', async () => {
     const service = await stopped('redis');
     await service.shell('chown -R 977:977 $data');

@@ -75,7 +75,7 @@ async function remoteTablespaces(directory: string, setup: Setup): Promise<reado
     'printf "%s\\0" "$0"/*/*.isl | xargs -0 sed -sn 1p',
     directory,
   );
-  return (paths.match(/.+/g) ?? []).map((path) => ({
+  return (paths.match(/[^\n\0]+/g) ?? []).map((path) => ({
     path: within(directory, path),
     origin: 'the DATA DIRECTORY of a table',
     // A crash in CREATE TABLE can leave a path without a file.

@@ -74,6 +74,16 @@ it('a backup is restored', async () => {
   expect(await stage.client(read)).toBe('42');
 });
 
+it('status names a tablespace on the local disk, until it is dropped', async () => {
+  const [{ read }] = DATABASES;
+  const status = async () => (await stage.run(2, 'holdfast status')).output;
+  await stage.ok(1, 'install -d -o postgres /var/space');
+  await stage.client(`${read} -c "create tablespace local_space location '/var/space'"`);
+  await expect.poll(status, { timeout: 60_000 }).toMatch(/SERVICE_DATA_LOCAL.*\/var\/space/s);
+  await stage.client(`${read} -c 'drop tablespace local_space'`);
+  await expect.poll(status, { timeout: 60_000 }).not.toContain('SERVICE_DATA_LOCAL');
+});
+
 it('all data survive the loss of the node that they came from', async () => {
   await stage.lab.guest(1).powerOff();
   await stage.served('shop', 2);
