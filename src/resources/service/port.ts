@@ -76,7 +76,7 @@ export type Service = {
   configure(site: Site, setup: Setup): Promise<void>;
   /** Asks where the data are. The monitor also calls it while the server runs. */
   places(site: Site, setup: Setup): Promise<readonly Place[]>;
-  /** More checks of the monitor. What this throws becomes a warning. */
+  /** The monitor calls it after `places`. What this throws becomes a warning. */
   audit?(site: Site, setup: Setup): Promise<void>;
   /** Clears away what a crash has left. It runs only after all checks have passed. */
   recover?(site: Site, setup: Setup): Promise<void>;

@@ -1,7 +1,7 @@
 /** PostgreSQL, from the programs of the distribution. The distribution's own instance is not used. */
 import { HoldfastError } from '../../../lib/error.ts';
 import type { Service, Site } from '../../service/port.ts';
-import { type Setup, unsuitable } from '../../service/setup.ts';
+import { type Setup, setupFailure, unsuitable } from '../../service/setup.ts';
 import { places } from './places.ts';
 import { probe } from './probe.ts';
 import { installations, programsOf } from './versions.ts';
@@ -75,6 +75,7 @@ export const service: Service = {
   },
 
   places,
+  audit: checkpointTablespaces,
   recover: removeStaleLocks,
   probe,
 };
@@ -84,6 +85,25 @@ async function dataVersion({ directory }: Site, setup: Setup): Promise<string> {
   const version = await setup.read('head', '-c8', path);
   if (/^[\d.]+$/.test(version)) return version;
   throw new HoldfastError('SERVICE_DATA_MISSING', { detail: `${path} is missing or damaged` });
+}
+
+/**
+ * A recovery repeats CREATE TABLESPACE, and fails on a node that lacks the directory. So a local tablespace that was
+ * dropped again still prevents a failover, until the next checkpoint.
+ */
+async function checkpointTablespaces({ directory, run, port }: Site, setup: Setup): Promise<void> {
+  // A time in the future comes from the clock of an earlier owner.
+  const sinceCheckpoint = ['-newer', `${directory}/global/pg_control`, '!', '-newermt', 'now'];
+  const changed = await setup.output(
+    'find',
+    `${directory}/pg_tblspc/`,
+    '-prune',
+    ...sinceCheckpoint,
+  );
+  if (changed === '') return;
+  if (await setup.succeeds(`${run}+bin/psql`, '-Xw', '-h', run, `-p${port}`, '-c', 'checkpoint'))
+    return;
+  throw setupFailure('its tablespaces have changed; run CHECKPOINT before a failover');
 }
 
 /** The lock file of a dead node may name an unrelated process of this node. */
