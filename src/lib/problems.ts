@@ -1364,7 +1364,7 @@ export const PROBLEMS = {
   SERVICE_DATA_MISSING: {
     cause: 'the data of the service are missing, and Holdfast creates data only once',
     remedy:
-      'bring the data back and run `holdfast cleanup GROUP`, or start anew with `holdfast data accept GROUP --empty`',
+      'bring the data back and run `holdfast cleanup GROUP`, or start over with `holdfast data accept GROUP --empty`',
     lasts: true,
   },
   SERVICE_DATA_DIFFERENT: {

@@ -19,7 +19,7 @@ const STATES = [
 const MAX = { states: 128, codes: 2, codeLength: 40 };
 export const LONGEST_DETAIL = 80;
 const WARNING =
-  /^\S+: (?:FILESYSTEM_(?:FILLING|FULL|HIDDEN)|APPLICATION_DEGRADED|PROBE_CANNOT_RUN|SERVICE_\w+|PATH_NOT_TRUSTED) (.*)/;
+  /^\S+: (?:FILESYSTEM_(?:FILLING|FULL|HIDDEN)|APPLICATION_DEGRADED|PROBE_\w+|SERVICE_\w+|PATH_NOT_TRUSTED) (.*)/;
 
 type Condition = { readonly state: string; readonly code: string | null; readonly detail?: string };
 /** `warning` says how full a file system is, or why an application is degraded. */

@@ -52,7 +52,7 @@ async function requireOwnDirectory(site: Site, setup: Setup): Promise<void> {
   const search = ['grep', '-Rsnio', '--include=*.conf', '^ *data_directory', `${directory}/`];
   const line = /^(.*:\d+):/.exec((await setup.ask(...search)).stdout)?.[1] ?? 'an included file';
   throw new HoldfastError('SERVICE_DATA_LOCAL', {
-    detail: `data_directory in ${line} leads to ${actual}; copy the data from there if they are newer, and remove that line`,
+    detail: `data_directory in ${line} leads to ${actual}; copy newer data from there, and remove that line`,
   });
 }
 
