@@ -1,4 +1,4 @@
-/** The commands about the data of a service: its owner records them, and an operator accepts others. */
+/** The commands about the data of a service: its owner records and stamps them, and an operator accepts others. */
 import { isEqual } from '../lib/equal.ts';
 import { acceptGroup, type GroupRule, type Refused, refuse } from './apply-result.ts';
 import { expectedData, servicesOf, withExpectedData } from './data-past.ts';
@@ -19,9 +19,24 @@ export const recordData: GroupRule<'record-data'> = (state, group, command) => {
       return refuse('SERVICE_DATA_DIFFERENT', `other data are recorded for ${resource}`);
     }
   }
-  const recorded = withExpectedData(group, service, { kind: 'recorded', record });
+  const recorded = withExpectedData(group, service, { ...expected, kind: 'recorded', record });
   const detail = record.version === '' ? resource : `${resource}, version ${record.version}`;
   return acceptGroup(state, recorded, { event: 'data-recorded', node, detail });
+};
+
+/** Keeps the newest stamp of the recorded data. Stamps come regularly, so they write no line into the history. */
+export const stampData: GroupRule<'stamp-data'> = (state, group, { resource, identity, stamp }) => {
+  const service = servicesOf(group.definition).find(({ name }) => name === resource);
+  if (service === undefined) return noService(group);
+  const expected = expectedData(state, group, resource);
+  const isNews =
+    expected.kind === 'recorded' &&
+    expected.record.identity === identity &&
+    stamp.atMs > (expected.stamp?.atMs ?? 0);
+  return acceptGroup(
+    state,
+    isNews ? withExpectedData(group, service, { ...expected, stamp }) : group,
+  );
 };
 
 /** `any state -> any | any-or-none`. It also forgets the group's failures, so that the group starts again at once. */

@@ -9,7 +9,7 @@
 
 import { isEqual } from '../lib/equal.ts';
 import type { Epoch } from '../lib/ids.ts';
-import { acceptData, recordData } from './apply-data.ts';
+import { acceptData, recordData, stampData } from './apply-data.ts';
 import * as extension from './apply-extension.ts';
 import * as groups from './apply-groups.ts';
 import * as members from './apply-members.ts';
@@ -111,6 +111,7 @@ const GROUP_RULES: { readonly [K in GroupCommand['kind']]: GroupRule<K> } = {
   fenced: ownership.fenced,
   'power-fenced': ownership.powerFenced,
   'record-data': recordData,
+  'stamp-data': stampData,
   'accept-data': acceptData,
   serving: ownership.serving,
   report,

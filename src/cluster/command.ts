@@ -13,7 +13,7 @@ import {
   volumeDefinitionSchema,
 } from './definition.ts';
 import { lockRequestSchema } from './file-locks/schema.ts';
-import { dataRecordSchema } from './service-data.ts';
+import { dataRecordSchema, dataStampSchema } from './service-data.ts';
 import { timeoutsSchema } from './timing.ts';
 
 /** In `standby` the subject runs nothing. In `maintenance` the cluster leaves the subject alone. */
@@ -217,6 +217,8 @@ export const commandSchema = z.discriminatedUnion('kind', [
   kind('power-fenced', { ...guard, node: name, bootId: text }),
   // The owner has created or adopted the data of a service. It launches the server only after this entry.
   kind('record-data', { ...guard, node: name, resource: name, record: dataRecordSchema }),
+  // The owner has stamped the data with this identity. Nothing waits for this entry.
+  kind('stamp-data', { ...guard, resource: name, identity: text, stamp: dataStampSchema }),
   // An operator lets the next start of a service adopt other data, or create them if `mayBeEmpty`.
   kind('accept-data', {
     group: name,

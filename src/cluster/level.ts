@@ -22,6 +22,7 @@ export const DATA_LEVEL = 2;
 
 const SINCE_LEVEL: Partial<Record<Command['kind'], number>> = {
   'record-data': DATA_LEVEL,
+  'stamp-data': DATA_LEVEL,
   'accept-data': DATA_LEVEL,
 };
 

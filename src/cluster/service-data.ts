@@ -5,7 +5,7 @@
  * service never serves an empty or a foreign database in place of its own.
  */
 import { z } from 'zod';
-import { fields, list, name, text } from '../lib/schema.ts';
+import { counter, fields, finite, list, name, text } from '../lib/schema.ts';
 
 export const dataRecordSchema = fields({
   /** Tells these data from all others, and from a copy of them. Only the agent interprets it. */
@@ -14,15 +14,30 @@ export const dataRecordSchema = fields({
   version: text,
   /** The accounts that own the files, each as `NAME=UID:GID`. */
   accounts: list(text),
+  /** The local accounts of the service's users, as `NAME=UID:GID` or `@GROUP=GID`. They change while it runs. */
+  fileOwners: list(text).optional(),
 });
 export type DataRecord = z.infer<typeof dataRecordSchema>;
+
+export const dataStampSchema = fields({
+  /** A wall-clock time that only grows. It was durable beside the data before it was proposed. */
+  atMs: counter,
+  /** Set by a graceful stop: the modification times of the server's control files, in milliseconds. */
+  seal: list(finite).optional(),
+});
+/** Tells the newest state of the data from a backup of them (`resources/service/stamp.ts`). */
+export type DataStamp = z.infer<typeof dataStampSchema>;
 
 const expectedDataSchema = z.union([
   // The service is new, or an operator has allowed empty data. It adopts the data that it finds, or creates some.
   fields({ kind: z.literal('any-or-none') }),
   // It has served without a record, or an operator has accepted other data. It adopts data, and creates none.
   fields({ kind: z.literal('any') }),
-  fields({ kind: z.literal('recorded'), record: dataRecordSchema }),
+  fields({
+    kind: z.literal('recorded'),
+    record: dataRecordSchema,
+    stamp: dataStampSchema.optional(),
+  }),
 ]);
 /** What the next start of a service may do with its directory. */
 export type ExpectedData = z.infer<typeof expectedDataSchema>;

@@ -5,7 +5,7 @@
 import type { Reason } from '../cluster/command.ts';
 import type { ResourceDefinition } from '../cluster/definition.ts';
 import type { DiskPast } from '../cluster/disk-past.ts';
-import type { DataRecord, ExpectedData } from '../cluster/service-data.ts';
+import type { DataRecord, DataStamp, ExpectedData } from '../cluster/service-data.ts';
 import type { Clock } from '../lib/clock.ts';
 import type { Epoch, GroupId, Millis, NodeId } from '../lib/ids.ts';
 import type { Teardown } from '../linux/teardown.ts';
@@ -43,7 +43,7 @@ export type ActionContext = {
   readonly isMember?: (node: NodeId) => boolean;
   /** Whether this node has lost contact with all other nodes, which may still run. The executor gives it too. */
   readonly isCutOff?: () => boolean;
-  /** For services. The daemon gives it to `preflight`, `start`, `adopt` and `monitor`. */
+  /** For services. The daemon gives it to `preflight`, `start`, `adopt`, `monitor` and `stop`. */
   readonly dataRecords?: DataRecords | undefined;
   readonly signal: AbortSignal;
   /** Moves the deadline of a start or a stop. It has no effect in `kill` and `suspend`. */
@@ -66,6 +66,8 @@ export type DataRecords = {
    * @throws HoldfastError if the cluster refuses the record; the signal's reason if it aborts
    */
   commit(resource: string, record: DataRecord, signal: AbortSignal): Promise<void>;
+  /** Proposes a stamp once, and does not wait. A lost proposal is harmless, because newer data are never refused. */
+  stamp(resource: string, identity: string, stamp: DataStamp): void;
 };
 
 export type Progress = {
@@ -91,6 +93,8 @@ export type Outcome = {
   readonly byForce?: boolean;
   /** The user or program that this node lacks. */
   readonly missing?: string;
+  /** `monitor` only: it runs, but its next start would be refused or lose data, on any node. */
+  readonly isRestartUnsafe?: true;
 };
 
 export const OK: Outcome = { status: 0, code: null, detail: '' };

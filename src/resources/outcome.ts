@@ -62,13 +62,18 @@ export async function outcomeOf(act: () => Promise<Outcome | undefined>): Promis
   try {
     return (await act()) ?? OK;
   } catch (error) {
-    if (!(error instanceof HoldfastError)) throw error;
-    const missing = error.code === 'COMMAND_NOT_FOUND' && error.context['program'];
-    return {
-      ...failed(error.code, detailOf(error)),
-      ...(typeof missing === 'string' && { missing }),
-    };
+    return outcomeOfError(error);
   }
+}
+
+/** @throws what it is given, unless that is an operating error */
+export function outcomeOfError(error: unknown): Outcome {
+  if (!(error instanceof HoldfastError)) throw error;
+  const missing = error.code === 'COMMAND_NOT_FOUND' && error.context['program'];
+  return {
+    ...failed(error.code, detailOf(error)),
+    ...(typeof missing === 'string' && { missing }),
+  };
 }
 
 /** A sentence of its own stands alone. With code and cause before it, `status` would have no space left for it. */

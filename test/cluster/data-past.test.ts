@@ -71,6 +71,34 @@ it('knows each type of service', () => {
   expect(servicesOf({ ...definition('web'), resources })).toEqual(services);
 });
 
+describe('a stamp', () => {
+  const stampAt = (atMs: number, identity = 'first'): Command => ({
+    kind: 'stamp-data',
+    group: 'web',
+    expectedEpoch: 1,
+    resource: 'db',
+    identity,
+    stamp: { atMs },
+  });
+  const stamped = applyAll(running, stampAt(5));
+
+  it('only grows, outlives a change of the record, and leaves the history alone', () => {
+    const newer = { ...commit, record: { ...record, version: '16' } };
+    expect(stamped.history).toEqual(running.history);
+    expect(expected(applyAll(stamped, stampAt(4), newer))).toMatchObject({ stamp: { atMs: 5 } });
+    expect(expected(applyAll(stamped, stampAt(6)))).toMatchObject({ stamp: { atMs: 6 } });
+  });
+
+  it('counts for no other data, and does not undo an acceptance by coming late', () => {
+    expect(expected(applyAll(running, stampAt(5, 'second')))).toEqual(RECORDED);
+    expect(expected(applyAll(stamped, stoppedN1, accept, stampAt(6)))).toEqual(ANY);
+  });
+
+  it('of an earlier owner is refused', () => {
+    expect(refusal(applyAll(stamped, assign('web', 1, 'n2')), stampAt(6))).toBe('STALE_EPOCH');
+  });
+});
+
 describe('a record', () => {
   it('ends the right to create data, which an interrupted first start does not', () => {
     expect(expected(applyAll(starting, assign('web', 1, 'n2')))).toEqual(ANY_OR_NONE);

@@ -12,13 +12,13 @@ const zeros = (count: number) => '\0'.repeat(count);
 const PUSH = command('rpush', 'words', 'unacknowledged');
 const SEVERAL_BLOCKS = command('incr', 'counter').repeat(1000);
 
-/** A stopped Redis that has acknowledged one word. */
-async function stoppedRedis(fstype: FilesystemType = 'ext4') {
+/** A Redis that has acknowledged one word, and then crashed. */
+async function crashedRedis(fstype: FilesystemType = 'ext4') {
   const redis = await prepareService('redis', { fstype });
   const start = async () => expect(await redis.act('start')).toMatchObject({ status: 0 });
   await start();
   await redis.write('first');
-  await redis.act('stop');
+  await redis.act('kill');
   appendFileSync(`${redis.data}/redis.conf`, 'aof-load-truncated no\n');
   const log = `${redis.data}/appendonlydir/appendonly.aof.1.incr.aof`;
   const cuts = () => globSync(`${log}.cut-*`).map((file) => readFileSync(file, 'latin1'));
@@ -51,14 +51,14 @@ describe('a log that ends in zeros', () => {
     ['in a transaction', command('multi') + PUSH + zeros(3 * BLOCK_BYTES)],
     ['in a timestamp', `#TS:17${zeros(30)}`],
   ])('%s is cut, and the cut is kept', async (_, tail) => {
-    const { log, cuts, expectServed } = await stoppedRedis();
+    const { log, cuts, expectServed } = await crashedRedis();
     appendFileSync(log, tail);
     await expectServed();
     expect(cuts()).toEqual([tail]);
   });
 
   it('is found in another folder, after a rewrite has begun a new file', async () => {
-    const { shell, expectServed } = await stoppedRedis();
+    const { shell, expectServed } = await crashedRedis();
     await shell(`cd $data; mv appendonlydir logs; echo 'appenddirname "logs"' >> redis.conf; cd logs
       echo file appendonly.aof.2.incr.aof seq 2 type i >> appendonly.aof.manifest
       fallocate -l 50 appendonly.aof.2.incr.aof; chown redis:redis *`);
@@ -66,10 +66,12 @@ describe('a log that ends in zeros', () => {
   });
 
   it.each([[[]], [[zeros(3)]]])('keeps the zeros that end a snapshot, before %j', async (tails) => {
-    const { data, shell, start, act, expectServed } = await stoppedRedis();
+    const { data, shell, start, act, expectServed } = await crashedRedis();
     appendFileSync(`${data}/redis.conf`, 'rdbchecksum no\n');
     await start();
     await act('stop');
+    await start();
+    await act('kill');
     await shell('cd $data; rm -r appendonlydir; mv dump.rdb appendonly.aof');
     appendFileSync(`${data}/appendonly.aof`, tails.join(''));
     await expectServed();
@@ -77,20 +79,20 @@ describe('a log that ends in zeros', () => {
   });
 
   it('is not cut if the cut cannot be kept', async () => {
-    const { data, log, expectRefused } = await stoppedRedis();
+    const { data, log, expectRefused } = await crashedRedis();
     appendFileSync(log, zeros(30));
     must('chmod', '500', `${data}/appendonlydir`);
     await expectRefused('SERVICE_SETUP_FAILED');
   });
 
   it("is not cut if it is a link to root's file", async () => {
-    const { log, shell, expectRefused } = await stoppedRedis();
+    const { log, shell, expectRefused } = await crashedRedis();
     await shell(`truncate -s 30 $disk/foreign; ln -sf $disk/foreign ${log}`);
     await expectRefused('SERVICE_SETUP_FAILED');
   });
 
   it('after a real I/O error is served with all acknowledged writes', async () => {
-    const { start, disk, write, act, expectServed } = await stoppedRedis();
+    const { start, disk, write, act, expectServed } = await crashedRedis();
     await start();
     await disk.failWrites(() => expect(write('refused')).rejects.toThrow());
     await act('kill');
@@ -101,7 +103,7 @@ describe('a log that ends in zeros', () => {
 
 describe.each(['ext4', 'xfs'] as const)('a log on %s', (fstype) => {
   it('is cut at a block that was never written, though later blocks were', async () => {
-    const { log, blank, cuts, expectServed } = await stoppedRedis(fstype);
+    const { log, blank, cuts, expectServed } = await crashedRedis(fstype);
     appendFileSync(log, SEVERAL_BLOCKS + PUSH);
     blank('unwritten');
     await expectServed();
@@ -109,14 +111,14 @@ describe.each(['ext4', 'xfs'] as const)('a log on %s', (fstype) => {
   });
 
   it('is cut at its last newline, though blocks are reserved behind its end', async () => {
-    const { log, expectServed } = await stoppedRedis(fstype);
+    const { log, expectServed } = await crashedRedis(fstype);
     appendFileSync(log, zeros(30));
     must('fallocate', '--keep-size', '-l', '1M', log);
     await expectServed();
   });
 
   it('stays whole with zeros in a value, unsynced contents and reserved blocks', async () => {
-    const { log, cuts, expectServed } = await stoppedRedis(fstype);
+    const { log, cuts, expectServed } = await crashedRedis(fstype);
     must('fallocate', '--keep-size', '-l', '1M', log);
     appendFileSync(log, command('set', 'bitmap', zeros(3 * BLOCK_BYTES)));
     await expectServed();
@@ -125,7 +127,7 @@ describe.each(['ext4', 'xfs'] as const)('a log on %s', (fstype) => {
 });
 
 it('a log is cut if its last synced block lacks the next write, though later blocks have it', async () => {
-  const { log, cuts, expectServed } = await stoppedRedis('xfs');
+  const { log, cuts, expectServed } = await crashedRedis('xfs');
   const tail = zeros(BLOCK_BYTES - statSync(log).size) + SEVERAL_BLOCKS.slice(5) + PUSH;
   appendFileSync(log, tail);
   await expectServed();
@@ -141,20 +143,20 @@ describe('damage that may lie before acknowledged writes', () => {
     ],
     ['lie far from the end', (room) => `${zeros(room)}${SEVERAL_BLOCKS.repeat(700)}\0${PUSH}`],
   ])('is refused if zeros after a command %s', async (_, tailOf) => {
-    const { log, expectRefused } = await stoppedRedis();
+    const { log, expectRefused } = await crashedRedis();
     appendFileSync(log, tailOf(BLOCK_BYTES - statSync(log).size));
     await expectRefused('APPLICATION_EXITED');
   });
 
   it.each(['overwritten', 'a hole'] as const)('is refused if a block is %s', async (how) => {
-    const { log, blank, expectRefused } = await stoppedRedis();
+    const { log, blank, expectRefused } = await crashedRedis();
     appendFileSync(log, SEVERAL_BLOCKS);
     blank(how);
     await expectRefused('APPLICATION_EXITED');
   });
 
   it('is still refused when the log also ends in zeros', async () => {
-    const { log, blank, act } = await stoppedRedis();
+    const { log, blank, act } = await crashedRedis();
     appendFileSync(log, SEVERAL_BLOCKS);
     blank('overwritten');
     const { size } = statSync(log);
@@ -167,7 +169,7 @@ describe('damage that may lie before acknowledged writes', () => {
     ['cuts it', `truncate -s ${BLOCK_BYTES} $log`],
     ['keeps it', 'dd if=$log of=$log conv=notrunc,fsync'],
   ])('is refused inside a value, until the operator %s', async (_, remedy) => {
-    const { log, blank, shell, expectRefused, expectServed } = await stoppedRedis();
+    const { log, blank, shell, expectRefused, expectServed } = await crashedRedis();
     appendFileSync(log, command('set', 'large', 'x'.repeat(3 * BLOCK_BYTES)));
     blank('unwritten');
     await expectRefused('SERVICE_DATA_UNSUITABLE');

@@ -24,14 +24,14 @@ export function dataRecordsOf(
   log: Log,
   { group, node, epoch }: Pick<GroupContext, 'group' | 'node' | 'epoch'>,
 ): DataRecords {
+  const guard = { group, expectedEpoch: epoch };
   return {
     expected(resource) {
       const known = groupOf(log.state(), group);
       return known === null ? { kind: 'any' } : expectedData(log.state(), known, resource);
     },
     async commit(resource, record, signal) {
-      const guard = { group, expectedEpoch: epoch, node };
-      const command = { kind: 'record-data', ...guard, resource, record } as const;
+      const command = { kind: 'record-data', ...guard, node, resource, record } as const;
       if (isTooNew(log.state(), command)) return;
       let outcome: Applied | null = null;
       while (outcome === null) {
@@ -39,6 +39,10 @@ export function dataRecordsOf(
         outcome = await abortable(log.submit(command, PROPOSAL_TIMEOUT_MS), signal);
       }
       if (!outcome.ok) throw new HoldfastError(outcome.code, { detail: outcome.detail });
+    },
+    stamp(resource, identity, stamp) {
+      const command = { kind: 'stamp-data', ...guard, resource, identity, stamp } as const;
+      if (!isTooNew(log.state(), command)) void log.submit(command, PROPOSAL_TIMEOUT_MS);
     },
   };
 }

@@ -6,26 +6,35 @@
  * it finds. Every later start compares the directory with the record before it changes anything.
  */
 import { dirname } from 'node:path';
-import type { DataRecord, ExpectedData } from '../../cluster/service-data.ts';
+import type { DataRecord, DataStamp, ExpectedData } from '../../cluster/service-data.ts';
 import { isEqual } from '../../lib/equal.ts';
 import { HoldfastError } from '../../lib/error.ts';
+import type { Millis } from '../../lib/ids.ts';
 import { exposedPart, requireProtected, trustedPath } from '../../linux/host/trusted-path.ts';
-import { decide, type FoundData } from './decide.ts';
-import { describeDifference, identityOf, MARKER, mark } from './identity.ts';
+import type { Outcome } from '../agent.ts';
+import { outcomeOf, outcomeOfError } from '../outcome.ts';
+import { type DataRefusal, decide, type FoundData } from './decide.ts';
+import { localOwners } from './file-owners.ts';
+import { describeDifference, MARKER, type Mark, mark, readMark } from './identity.ts';
 import type { Installation } from './installation.ts';
 import { checkPlaces, requireShared, type SharedStorage, sharedStorage } from './places.ts';
 import type { Place, Service, Site } from './port.ts';
 import { DRAFT, type Setup, setupFailure } from './setup.ts';
+import { isStampDue, sealOf, writeStamp } from './stamp.ts';
 
-export type DataOptions = {
+export type StampOptions = {
   readonly service: Service;
   readonly site: Site;
   /** Runs as the service's user. */
   readonly setup: Setup;
+  readonly expected: ExpectedData;
+  readonly proposeStamp: (identity: string, stamp: DataStamp) => void;
+};
+
+export type DataOptions = StampOptions & {
   /** The mount points of the group. */
   readonly mountPoints: readonly string[];
   readonly installed: Installation;
-  readonly expected: ExpectedData;
   readonly commit: (record: DataRecord) => Promise<void>;
 };
 
@@ -62,33 +71,70 @@ export async function prepareData(options: DataOptions): Promise<void> {
   if (decision === 'adopt') await giveCopiesToUser(service, directory);
   if (decision !== 'serve') await service.adopt?.(site, setup);
   await service.configure(site, setup);
-  const written = (await placesOf(options)).filter(({ use }) => use !== 'read');
-  await checkPlaces(written, directory.storage, setup);
-  if (expected.kind === 'recorded') {
-    await noteUpgrade(options, expected.record);
-  } else {
-    // An operator may have copied the data here a moment ago.
-    await setup.asRoot.run('sync', '-f', ...options.mountPoints);
-    await record(options);
-  }
+  await checkPlaces((await placesOf(options)).filter(isWritten), directory.storage, setup);
+  // An operator may have copied the data here a moment ago.
+  if (decision !== 'serve') await setup.asRoot.run('sync', '-f', ...options.mountPoints);
+  const own = await ownMark(options, directory.found);
+  if (expected.kind === 'recorded') await noteUpgrade(options, expected.record);
   await service.recover?.(site, setup);
+  await stamp(options, own).catch((error: unknown) => {
+    // Only a new stamp ends a seal. Without a seal, the server may start, and the monitor reports the error.
+    if (committedSeal(expected) !== undefined || !(error instanceof HoldfastError)) throw error;
+  });
 }
 
 /**
- * Checks the data of a running service, and records them if they have no record, as after an upgrade of Holdfast.
- *
- * @throws HoldfastError what the next start would throw; SERVICE_DATA_LOCAL also for a place that is only read
+ * Checks the data of a running service, and keeps their record and their stamp up to date. It records data that have no
+ * record, as after an upgrade of Holdfast. What the next start would refuse has `isRestartUnsafe`.
  */
-export async function auditData(options: DataOptions): Promise<void> {
-  const { found, storage } = await examine(options);
-  if (decideOrRefuse(options, found) === 'adopt') await record(options);
-  await checkPlaces(await placesOf(options), storage, options.setup);
-  await options.service.audit?.(options.site, options.setup);
+export async function auditData(options: DataOptions): Promise<Outcome> {
+  const { service, site, setup } = options;
+  let checked: Awaited<ReturnType<typeof checkLikeStart>>;
+  try {
+    checked = await checkLikeStart(options);
+  } catch (error) {
+    return { ...outcomeOfError(error), isRestartUnsafe: true };
+  }
+  const { own, places, storage } = checked;
+  return await outcomeOf(async () => {
+    if (isStampDue(own.stamp)) await stamp(options, own);
+    await noteFileOwners(options, places.filter(isWritten));
+    await checkPlaces(
+      places.filter((place) => !isWritten(place)),
+      storage,
+      setup,
+    );
+    await service.audit?.(site, setup);
+    return undefined;
+  });
 }
+
+/** Runs after a graceful stop. It leaves data alone that were replaced while the server ran. */
+export async function sealData(options: StampOptions): Promise<void> {
+  const { service, site, setup, expected } = options;
+  const own = expected.kind === 'recorded' ? await readMark(service, site, setup) : null;
+  if (own === null || decide(expected, { kind: 'marked', ...own }) !== 'serve') return;
+  const files = (await service.controlFiles?.(site, setup)) ?? [];
+  await stamp(options, own, await sealOf(files, setup, { sync: true }));
+}
+
+async function checkLikeStart(options: DataOptions) {
+  const { found, storage } = await examine(options);
+  decideOrRefuse(options, found);
+  const own = await ownMark(options, found);
+  const places = await placesOf(options);
+  await checkPlaces(places.filter(isWritten), storage, options.setup);
+  return { own, places, storage };
+}
+
+const isWritten = ({ use }: Place) => use !== 'read';
+
+const committedSeal = (expected: ExpectedData) =>
+  expected.kind === 'recorded' ? expected.stamp?.seal : undefined;
 
 /** Changes nothing. */
 async function examine(options: DataOptions): Promise<Directory> {
-  const { service, site, setup, expected } = options;
+  const { service, site, setup } = options;
   const path = await setup.wait(trustedPath(site.directory));
   const storage = await setup.wait(sharedStorage(options.mountPoints));
   requireShared(storage, path, '`directory`');
@@ -101,8 +147,15 @@ async function examine(options: DataOptions): Promise<Directory> {
   const entries = top === null ? [] : await asOwner.list(...listing);
   const directory = { path, storage, isExposed, inParent, asOwner, entries };
   if (entries.every((name) => name === MARKER)) return { ...directory, found: { kind: 'none' } };
-  const identity = expected.kind === 'recorded' ? await identityOf(service, site, asOwner) : null;
-  return { ...directory, found: { kind: 'data', identity } };
+  return { ...directory, found: await identify({ ...options, setup: asOwner }) };
+}
+
+async function identify({ service, site, setup, expected }: DataOptions): Promise<FoundData> {
+  const own = expected.kind === 'recorded' ? await readMark(service, site, setup) : null;
+  if (own === null) return { kind: 'unmarked' };
+  if (committedSeal(expected) === undefined) return { kind: 'marked', ...own };
+  const seal = await sealOf((await service.controlFiles?.(site, setup)) ?? [], setup);
+  return { kind: 'marked', identity: own.identity, stamp: { ...own.stamp, seal } };
 }
 
 function setupOfOwner(
@@ -120,16 +173,25 @@ function setupOfOwner(
 
 function decideOrRefuse({ site, expected }: DataOptions, found: FoundData) {
   const decision = decide(expected, found);
-  if (decision !== 'missing' && decision !== 'different') return decision;
-  if (expected.kind === 'recorded' && found.kind === 'data') {
-    const content = describeDifference(expected.record.identity, found.identity);
-    throw new HoldfastError('SERVICE_DATA_DIFFERENT', {
-      detail: `${site.directory} holds ${content}`,
-    });
-  }
-  throw new HoldfastError('SERVICE_DATA_MISSING', {
-    detail: `${site.directory} is missing or empty`,
-  });
+  if (decision === 'create' || decision === 'adopt' || decision === 'serve') return decision;
+  const code = decision === 'missing' ? 'SERVICE_DATA_MISSING' : 'SERVICE_DATA_DIFFERENT';
+  const detail = `${site.directory} ${describeRefusal(decision, expected, found)}`;
+  throw new HoldfastError(code, { detail });
+}
+
+function describeRefusal(refusal: DataRefusal, expected: ExpectedData, found: FoundData): string {
+  if (expected.kind !== 'recorded' || found.kind === 'none') return 'is missing or empty';
+  if (found.kind === 'unmarked') return `holds data without the file ${MARKER}`;
+  if (refusal === 'different')
+    return `holds ${describeDifference(expected.record.identity, found.identity)}`;
+  if (refusal === 'changed') return 'was overwritten or changed after the service had stopped';
+  const served = `the service still ran at ${timeOf(expected.stamp)}`;
+  return `holds an outdated copy from ${timeOf(found.stamp)}; ${served}`;
+}
+
+function timeOf(stamp: DataStamp | undefined): string {
+  if (!stamp?.atMs) return 'an unknown time';
+  return `${new Date(stamp.atMs).toISOString().slice(0, 19).replace('T', ' ')} UTC`;
 }
 
 /** Fills a draft and renames it, so a power loss leaves all of the new data or none. */
@@ -169,13 +231,34 @@ async function placesOf({ service, site, setup }: DataOptions): Promise<readonly
   return [{ path: site.directory, use: 'essential' }, ...(await service.places(site, setup))];
 }
 
-async function record(options: DataOptions): Promise<void> {
+/** The mark of data that may be served. Data without a record get their mark and their record here. */
+async function ownMark(options: DataOptions, found: FoundData): Promise<Mark> {
+  if (found.kind === 'marked') return found;
   const { service, site, setup, installed } = options;
   await mark(site, setup);
-  const identity = await identityOf(service, site, setup);
-  if (identity === null) throw setupFailure(`${site.directory}/${MARKER} is no regular file`);
+  const own = await readMark(service, site, setup);
+  if (own === null) throw setupFailure(`${site.directory}/${MARKER} is no regular file`);
   const version = (await service.dataVersion?.(site, setup)) ?? installed.versions[0] ?? '';
-  await options.commit({ identity, version, accounts: installed.accounts });
+  await options.commit({ identity: own.identity, version, accounts: installed.accounts });
+  return own;
+}
+
+async function stamp(
+  { site, setup, proposeStamp }: StampOptions,
+  own: Mark,
+  seal: readonly Millis[] = [],
+) {
+  const atMs = await writeStamp(site, setup, own.stamp);
+  proposeStamp(own.identity, { atMs, ...(seal.length > 0 && { seal }) });
+}
+
+/** Users come and go while the server runs, so the record follows the accounts of the node that serves. */
+async function noteFileOwners(options: DataOptions, places: readonly Place[]): Promise<void> {
+  const { service, site, setup, expected, commit } = options;
+  if (expected.kind !== 'recorded' || service.fileOwners === undefined) return;
+  const fileOwners = await localOwners(await service.fileOwners(site, setup, places));
+  if (!isEqual(fileOwners, expected.record.fileOwners ?? []))
+    await commit({ ...expected.record, fileOwners });
 }
 
 /** A newer program writes a format that the older ones of other nodes cannot read. */

@@ -7,6 +7,7 @@
  */
 import { randomUUID } from 'node:crypto';
 import type { Stats } from 'node:fs';
+import type { DataStamp } from '../../cluster/service-data.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Service, Site } from './port.ts';
 import type { Setup } from './setup.ts';
@@ -14,24 +15,32 @@ import type { Setup } from './setup.ts';
 /** Not a hidden file, so that `rm -r DIRECTORY/*` removes it with the data. */
 export const MARKER = 'holdfast.id';
 
+/** The marker's first line is the token. Its second line is the stamp (`stamp.ts`). */
+export const TOKEN_BYTES = 36;
+
+export type Mark = { readonly identity: string; readonly stamp: DataStamp };
+
 /** Marks the directory durably, unless it has a mark. */
 export function mark({ directory }: Site, setup: Setup): Promise<void> {
   return setup.addFile(`${directory}/${MARKER}`, `${randomUUID()}\n`);
 }
 
-/** `TOKEN/PROGRAM'S IDENTIFIER/BIRTH`. Null if the directory has no mark. */
-export async function identityOf(service: Service, site: Site, setup: Setup) {
+/** The identity has the form `TOKEN/PROGRAM'S IDENTIFIER/BIRTH`. Null if the directory has no mark. */
+export async function readMark(service: Service, site: Site, setup: Setup): Promise<Mark | null> {
   const path = `${site.directory}/${MARKER}`;
   const marker = await setup.metadata(path);
   if (marker === null || !marker.isFile()) return null;
-  const [token, own = ''] = await Promise.all([
-    setup.output('head', '-c36', path),
+  const [text, own = ''] = await Promise.all([
+    setup.output('head', '-c64', path),
     service.identifier?.(site, setup),
   ]);
   const anchors = service.anchor
     ? [await anchorOf(`${site.directory}/${service.anchor}`, setup)]
     : [];
-  return [token.replace(/[^\da-f-]/g, ''), own, [marker, ...anchors].map(birthOf).join()].join('/');
+  const token = text.slice(0, TOKEN_BYTES).replace(/[^\da-f-]/g, '');
+  const births = [marker, ...anchors].map(birthOf).join();
+  const [, stampMs = '0'] = /^\n(\d{13})\b/.exec(text.slice(TOKEN_BYTES)) ?? [];
+  return { identity: [token, own, births].join('/'), stamp: { atMs: Number(stampMs) } };
 }
 
 async function anchorOf(path: string, setup: Setup): Promise<Stats> {
@@ -44,8 +53,7 @@ async function anchorOf(path: string, setup: Setup): Promise<Stats> {
 const birthOf = ({ birthtimeMs, ino }: Stats) => (birthtimeMs > 0 ? Math.floor(birthtimeMs) : ino);
 
 /** Says for an operator what a directory holds in place of the recorded data. */
-export function describeDifference(recorded: string, found: string | null): string {
-  if (found === null) return `data without the file ${MARKER}`;
+export function describeDifference(recorded: string, found: string): string {
   const withoutBirth = (identity: string) => identity.slice(0, identity.lastIndexOf('/'));
   return withoutBirth(found) === withoutBirth(recorded)
     ? 'copied or replaced data, which may lack the newest writes'

@@ -64,13 +64,8 @@ const numbersOf = (version: string) => version.split('.').map(Number);
 
 /** Whether this installation can serve the recorded data. */
 export function judgeFit(service: Service, installed: Installation, record: DataRecord): Outcome {
-  const lacking = (what: string, here: readonly string[]) =>
-    `the data need ${what}, but this node has ${here.join(', ') || 'none'}`;
   const account = record.accounts.find((wanted) => !installed.accounts.includes(wanted));
-  if (account !== undefined) {
-    const detail = lacking(`the account ${account}`, installed.accounts);
-    return { ...failed('SERVICE_ACCOUNT_UNFIT', detail), missing: account };
-  }
+  if (account !== undefined) return unfitAccount(account, installed.accounts);
   const fits = (version: string) =>
     service.readsOlderData
       ? compareVersions(version, record.version) >= 0
@@ -79,6 +74,13 @@ export function judgeFit(service: Service, installed: Installation, record: Data
   const missing = `version ${record.version}`;
   return { ...failed('SERVICE_VERSION_UNFIT', lacking(missing, installed.versions)), missing };
 }
+
+export function unfitAccount(missing: string, here: readonly string[]): Outcome {
+  return { ...failed('SERVICE_ACCOUNT_UNFIT', lacking(`the account ${missing}`, here)), missing };
+}
+
+const lacking = (what: string, here: readonly string[]) =>
+  `the data need ${what}, but this node has ${here.join(', ') || 'none'}`;
 
 /** Keeps a recent reading for the regular checks, which must not wait for a slow name service. */
 export class RecentInstallation {

@@ -35,6 +35,9 @@ export type Place = {
   readonly use: 'essential' | 'written' | 'read';
 };
 
+/** Users and groups, each by its name or its number. */
+export type FileOwners = { readonly users: readonly string[]; readonly groups: readonly string[] };
+
 /** A directory with content that has no record yet. */
 export type Brought = {
   /** The names in the directory. */
@@ -60,6 +63,8 @@ export type Service = {
   readonly readsOlderData?: boolean;
   /** A subdirectory that the program creates once. If it was replaced, the data are different. */
   readonly anchor?: string;
+  /** A few files that only the server writes, and that any restore replaces (`stamp.ts`). They need not exist. */
+  controlFiles?(site: Site, setup: Setup): Promise<readonly string[]>;
   /** What the program itself uses to tell its instances apart. */
   identifier?(site: Site, setup: Setup): Promise<string>;
   /** A node that lacks one of these programs is ineligible. */
@@ -76,6 +81,8 @@ export type Service = {
   configure(site: Site, setup: Setup): Promise<void>;
   /** Asks where the data are. The monitor also calls it while the server runs. */
   places(site: Site, setup: Setup): Promise<readonly Place[]>;
+  /** For a server whose clients have files of their own. The monitor calls it with the places that are written. */
+  fileOwners?(site: Site, setup: Setup, places: readonly Place[]): Promise<FileOwners>;
   /** The monitor calls it after `places`. What this throws becomes a warning. */
   audit?(site: Site, setup: Setup): Promise<void>;
   /** Clears away what a crash has left. It runs only after all checks have passed. */

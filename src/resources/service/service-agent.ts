@@ -2,21 +2,29 @@
 import { withNeeds } from '../../cluster/up-to.ts';
 import { assertDefined } from '../../lib/assert.ts';
 import type { Clock } from '../../lib/clock.ts';
-import { messageOf } from '../../lib/error.ts';
+import type { Millis } from '../../lib/ids.ts';
 import { abortable, withDeadline } from '../../linux/deadline.ts';
 import { isWithin } from '../../linux/mounts.ts';
 import { isInstalled } from '../../linux/process/run.ts';
 import { asServiceUser } from '../../linux/process/user.ts';
 import { OK, type Outcome } from '../agent.ts';
-import { type Action, BaseAgent, type Changed } from '../base-agent.ts';
-import { FROZEN, failed, noProgram, outcomeOf } from '../outcome.ts';
+import { type Action, BaseAgent, type Changed, keyOf } from '../base-agent.ts';
+import { FROZEN, noProgram, outcomeOf } from '../outcome.ts';
 import { misconfigured, reused } from '../parameters.ts';
 import { mountsOf } from '../prerequisites/survey.ts';
 import type { ProcessHomeOptions } from '../programs/process-home.ts';
 import { ApplicationAgent, type OwnLogic } from '../types/application/agent.ts';
 import { parseCidr } from '../values.ts';
 import { DEGRADED } from '../verdict.ts';
-import { auditData, type DataOptions, prepareData } from './data-directory.ts';
+import { Audits } from './audits.ts';
+import {
+  auditData,
+  type DataOptions,
+  prepareData,
+  type StampOptions,
+  sealData,
+} from './data-directory.ts';
+import { judgeOwners } from './file-owners.ts';
 import {
   type Installation,
   judgeFit,
@@ -31,8 +39,10 @@ import { Setup } from './setup.ts';
 type ServiceAction = Action<typeof serviceSchema>;
 type Resource = Omit<ServiceAction, 'signal'>;
 
-/** The probe and the check of the data must both end within this share of the monitor's timeout. */
+/** The monitor waits for the check of the data until this share of its timeout is over. */
 const MONITOR_SHARE = 0.8;
+/** A stop waits no longer for its seal. Without a seal, the next start only checks less. */
+const SEAL_TIMEOUT_MS: Millis = 2_000;
 
 export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
   protected readonly schema = serviceSchema;
@@ -40,6 +50,7 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
   readonly #applications: ApplicationAgent;
   readonly #clock: Clock;
   readonly #installation: RecentInstallation;
+  readonly #audits: Audits;
   /** The arguments that switch to the service's user, as last looked up. */
   #userPrefix: readonly string[] | null = null;
 
@@ -49,11 +60,10 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
     this.#applications = new ApplicationAgent(options);
     this.#clock = options.clock;
     this.#installation = new RecentInstallation(service, options.clock);
+    this.#audits = new Audits(options.clock);
   }
 
   protected override onPrepare = this.#passOn('prepare');
-  protected onStop = this.#passOn('stop');
-  protected override onKill = this.#passOn('kill');
   protected override onSuspend = this.#passOn('suspend');
   protected override onResume = this.#passOn('resume');
 
@@ -64,7 +74,7 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
       if (!(await isInstalled(program))) return noProgram(program);
     }
     const installed = await this.#installation.get();
-    return installed === null ? OK : this.#judgeFit(action, installed);
+    return installed === null ? OK : await this.#judgeNode(action, installed);
   }
 
   protected async onStart(action: ServiceAction): Promise<Outcome> {
@@ -76,7 +86,7 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
       Promise.all([readInstallation(this.#service), this.#lookUpUser()]),
       action.signal,
     );
-    const fit = this.#judgeFit(action, installed);
+    const fit = await this.#judgeNode(action, installed);
     if (fit.status !== 0) return fit;
     const setUp: OwnLogic['setUp'] = (command, signal) =>
       prepareData(
@@ -93,26 +103,54 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
     const health = await this.#applications.monitor(...this.#asApplication(action));
     const isAnswering = health.status === 0 ? health !== FROZEN : DEGRADED.has(health.status);
     if (!isAnswering) return health;
-    const audit = await withDeadline({
+    const finding = await this.#audits.finding(
+      keyOf(action),
+      (signal) => outcomeOf(() => this.#audit({ ...action, signal })),
+      { timeoutMs: untilMs - this.#clock.now(), signal: action.signal },
+    );
+    // If the probe has found that a restart is unsafe, that stays.
+    return finding.status === 0 ? health : { ...health, ...finding, status: 190 };
+  }
+
+  protected async onStop(action: ServiceAction): Promise<Outcome> {
+    this.#audits.end(keyOf(action));
+    const [definition, context] = this.#asApplication(action);
+    const wasRunning = this.#applications.runs(action);
+    const stopped = await this.#applications.stop(definition, context);
+    if (!wasRunning || stopped.status !== 0 || stopped.byForce) return stopped;
+    action.progress?.({ withinMs: 2 * SEAL_TIMEOUT_MS });
+    const { detail } = await withDeadline({
       clock: this.#clock,
-      timeoutMs: untilMs - this.#clock.now(),
+      timeoutMs: SEAL_TIMEOUT_MS,
       outer: action.signal,
-      work: (signal) => outcomeOf(() => this.#audit({ ...action, signal })),
-      // The monitors of the storage report a slow disk.
-      late: () => OK,
-    }).catch((error: unknown) => {
-      action.signal.throwIfAborted();
-      return failed('SERVICE_SETUP_FAILED', `its data cannot be checked: ${messageOf(error)}`);
+      work: (signal) => outcomeOf(() => this.#seal({ ...action, signal })),
+      late: () => ({ ...OK, detail: 'the disk is slow' }),
     });
-    return audit.status === 0 ? health : { ...audit, status: 190 };
+    return detail === '' ? stopped : { ...stopped, detail: `its data are not sealed: ${detail}` };
+  }
+
+  protected override onKill(action: ServiceAction): Promise<Outcome> {
+    this.#audits.end(keyOf(action));
+    return this.#applications.kill(...this.#asApplication(action));
   }
 
   async #audit(action: ServiceAction): Promise<Outcome> {
     const installed = await this.#installation.get();
     if (installed === null) return OK;
-    const setup = new Setup(null, action.signal, this.#userPrefix ?? (await this.#lookUpUser()));
-    await auditData(this.#dataOptions(action, setup, installed));
-    return this.#judgeFit(action, installed);
+    // On an unfit node the checks may fail too, and yet a move would help.
+    const fit = this.#judgeFit(action, installed);
+    if (fit.status !== 0) return fit;
+    const setup = await this.#setupOutsideStart(action);
+    return await auditData(this.#dataOptions(action, setup, installed));
+  }
+
+  async #seal(action: ServiceAction): Promise<Outcome> {
+    await sealData(this.#stampOptions(action, await this.#setupOutsideStart(action)));
+    return OK;
+  }
+
+  async #setupOutsideStart({ signal }: ServiceAction): Promise<Setup> {
+    return new Setup(null, signal, this.#userPrefix ?? (await this.#lookUpUser()));
   }
 
   async #lookUpUser(): Promise<readonly string[]> {
@@ -126,16 +164,31 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
     return expected.kind === 'recorded' ? judgeFit(this.#service, installed, expected.record) : OK;
   }
 
-  #dataOptions(action: ServiceAction, setup: Setup, installed: Installation): DataOptions {
+  /** For a node on which the server does not run yet. Where it runs, the record follows the owners of the files. */
+  async #judgeNode(action: ServiceAction, installed: Installation): Promise<Outcome> {
+    const fit = this.#judgeFit(action, installed);
+    const expected = recordsOf(action).expected(action.name);
+    if (fit.status !== 0 || expected.kind !== 'recorded') return fit;
+    return await judgeOwners(expected.record.fileOwners);
+  }
+
+  #stampOptions(action: ServiceAction, setup: Setup): StampOptions {
     const records = recordsOf(action);
     return {
       service: this.#service,
       site: siteOf(action),
       setup,
+      expected: records.expected(action.name),
+      proposeStamp: (identity, stamp) => records.stamp(action.name, identity, stamp),
+    };
+  }
+
+  #dataOptions(action: ServiceAction, setup: Setup, installed: Installation): DataOptions {
+    return {
+      ...this.#stampOptions(action, setup),
       mountPoints: mountsOf(action),
       installed,
-      expected: records.expected(action.name),
-      commit: (record) => records.commit(action.name, record, action.signal),
+      commit: (record) => recordsOf(action).commit(action.name, record, action.signal),
     };
   }
 
@@ -155,7 +208,7 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
     return this.#applications.teardown(...this.#asApplication(action));
   }
 
-  #passOn(verb: 'prepare' | 'stop' | 'kill' | 'suspend' | 'resume') {
+  #passOn(verb: 'prepare' | 'suspend' | 'resume') {
     return (action: ServiceAction) => this.#applications[verb](...this.#asApplication(action));
   }
 

@@ -108,6 +108,13 @@ const unrecorded = {
 const recording = applyAll(unrecorded, { kind: 'set-level', level: FEATURE_LEVEL });
 const service = { group: 'g1', resource: 'db' };
 const record = { identity: '7', version: '', accounts: [] };
+const recorded = applyAll(recording, {
+  kind: 'record-data',
+  ...service,
+  expectedEpoch: 2,
+  node: 'n2',
+  record,
+});
 const invitation = { peerId: 'key', node: null, role: 'voter', expiresAtMs: 1, by } as const;
 const invited = applyAll(busy, { kind: 'invite', ...invitation });
 const leaving = applyAll(idle, { kind: 'set-role', node: 'n2', role: 'leaving', by });
@@ -178,6 +185,7 @@ export const WORST_CASES: Cases = {
   'set-up-to': [[busy, { group: 'g1', resource: 'data', by }]],
   'set-level': [[unrecorded, { level: FEATURE_LEVEL }]],
   'record-data': [[recording, { ...service, expectedEpoch: 2, node: 'n2', record }]],
+  'stamp-data': [[recorded, { ...service, expectedEpoch: 2, identity: '7', stamp: { atMs: 1 } }]],
   'accept-data': [[recording, { ...service, mayBeEmpty: true, by }]],
   'forget-failures': [[busy, { subject: { kind: 'node', node: 'n1' }, throughEpoch: 1, by }]],
   'clear-location-preference': [[busy, { group: 'g1', by }]],

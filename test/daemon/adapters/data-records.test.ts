@@ -40,3 +40,16 @@ it('proposes nothing while a member may run release 0.1.0', async () => {
   await done;
   expect(submit).not.toHaveBeenCalled();
 });
+
+it.each([
+  [
+    DATA_LEVEL,
+    [[{ kind: 'stamp-data', expectedEpoch: 7, stamp: { atMs: 5 } }, expect.any(Number)]],
+  ],
+  [FIRST_LEVEL, []],
+])('at level %i, a stamp waits for no majority', (level, calls) => {
+  const submit = vi.fn(() => new Promise<Applied | null>(() => {}));
+  const log = { state: () => ({ ...takingOver, level }), submit };
+  dataRecordsOf(log, { group: 'web', node: 'n1', epoch: 7 }).stamp('db', 'first', { atMs: 5 });
+  expect(submit.mock.calls).toMatchObject(calls);
+});

@@ -73,6 +73,7 @@ const COMMAND_KINDS: Readonly<Record<Command['kind'], true>> = {
   fenced: true,
   'power-fenced': true,
   'record-data': true,
+  'stamp-data': true,
   'accept-data': true,
   serving: true,
   report: true,

@@ -4,20 +4,16 @@ import type { DataRecord } from '../../../src/cluster/service-data.ts';
 import { HoldfastError } from '../../../src/lib/error.ts';
 import { service as redis } from '../../../src/resources/types/redis/program.ts';
 import { POSTGRESQL_BIN } from '../../tools/sandbox/needs.ts';
-import { prepareService, runService, type ServiceRun } from '../support/service-run.ts';
+import {
+  prepareService,
+  runService,
+  type ServiceRun,
+  stoppedService,
+} from '../support/service-run.ts';
 
 vi.setConfig({ testTimeout: 180_000 });
 
 const AS_POSTGRES = 'setpriv --reuid=postgres --regid=postgres --clear-groups';
-
-/** A stopped service that has stored the word "first". */
-async function stopped(type: string): Promise<ServiceRun> {
-  const service = await runService(type);
-  await service.admit();
-  await service.write('first');
-  await service.act('stop');
-  return service;
-}
 
 async function expectServed({ act, read }: ServiceRun): Promise<void> {
   expect(await act('start')).toMatchObject({ status: 0, detail: '' });
@@ -59,7 +55,7 @@ it.each([
   ['redis', 'redis.conf', 'appendonly no\nappendfsync no'],
   ['samba', 'shares.conf', '[global]\nstrict sync = no\nsync always = no'],
 ])('%s syncs each write, whatever %s says', async (type, file, lines) => {
-  const { shell, act, write, read, disk } = await stopped(type);
+  const { shell, act, write, read, disk } = await stoppedService(type);
   await shell(`echo "$lines" >> $data/${file}; sync -f $data`, { lines });
   await act('start');
   await write('second');
@@ -113,7 +109,7 @@ describe('any service', () => {
   });
 
   it('refuses a local mount inside its directory', async () => {
-    const { shell, expectRefusal } = await stopped('redis');
+    const { shell, expectRefusal } = await stoppedService('redis');
     await shell('mkdir $data/inner; mount -t tmpfs none $data/inner');
     await expectRefusal('SERVICE_DATA_LOCAL', /a mount in/).finally(() =>
       shell('umount $data/inner'),
@@ -142,14 +138,14 @@ describe('any service', () => {
   });
 
   it('adopts data that another uid owns', async () => {
-    const service = await stopped('redis');
+    const service = await stoppedService('redis');
     await service.shell('chown -R 977:977 $data');
     service.records.accept('redis');
     await expectServed(service);
   });
 
   it('warns if its mark vanishes, and records accepted data durably while it runs', async () => {
-    const service = await stopped('redis');
+    const service = await stoppedService('redis');
     const { shell, act, records, disk } = service;
     await expectServed(service);
     await shell('rm $data/holdfast.id');
@@ -167,7 +163,7 @@ describe('any service', () => {
   });
 
   it('creates accepted empty data where only its mark is left', async () => {
-    const { shell, act, records, expectRefusal } = await stopped('redis');
+    const { shell, act, records, expectRefusal } = await stoppedService('redis');
     await shell('find $data -mindepth 1 ! -name holdfast.id -delete');
     await expectRefusal('SERVICE_DATA_MISSING', /missing or empty/);
     records.accept('redis', { empty: true });
@@ -177,7 +173,7 @@ describe('any service', () => {
 
 describe('PostgreSQL', () => {
   it('refuses each way to other data, and serves again when it is undone', async () => {
-    const service = await stopped('postgresql');
+    const service = await stoppedService('postgresql');
     const { shell, expectRefusal } = service;
     await shell(`sed -i "1i data_directory = '$home'" $data/postgresql.conf`);
     await expectRefusal('SERVICE_DATA_LOCAL', /data_directory in .*postgresql.conf:1 /);
@@ -197,11 +193,23 @@ describe('PostgreSQL', () => {
     await shell(`cp $data/pg_hba.conf $home; chmod 644 $home/pg_hba.conf
       echo "hba_file = '$home/pg_hba.conf'" >> $data/postgresql.conf`);
     await expectServed(service);
-    expect((await service.complaint())?.detail).toContain('hba_file');
+    const warning = await service.complaint();
+    expect(warning?.detail).toContain('hba_file');
+    expect(warning?.isRestartUnsafe).toBeUndefined();
+  });
+
+  it('warns that it would not start again with a syntax error in its settings', async () => {
+    const { shell, complaint } = await runService('postgresql');
+    await shell('echo "work_mem = 1 = 2" >> $data/postgresql.conf');
+    expect(await complaint()).toMatchObject({
+      status: 190,
+      detail: expect.stringContaining('syntax error'),
+      isRestartUnsafe: true,
+    });
   });
 
   it('notices another database that was copied over its own', async () => {
-    const { shell, expectRefusal } = await stopped('postgresql');
+    const { shell, expectRefusal } = await stoppedService('postgresql');
     await shell(`install -d -o postgres $home/other; ${AS_POSTGRES} ${POSTGRESQL_BIN}/initdb -N $home/other
       cp -a $home/other/* $data`);
     await expectRefusal('SERVICE_DATA_DIFFERENT', /another instance/);
@@ -216,7 +224,7 @@ describe('PostgreSQL', () => {
   });
 
   it("starts again and again behind root's link, also on a copy that root has made", async () => {
-    const service = await stopped('postgresql');
+    const service = await stoppedService('postgresql');
     await service.shell('mv $data $disk/old; ln -s old $data');
     await expectServed(service);
     await service.act('stop');
@@ -228,7 +236,9 @@ describe('PostgreSQL', () => {
   });
 
   it("removes a dead node's lock, but not the lock of a server that was started by hand", async () => {
-    const service = await stopped('postgresql');
+    const service = await stoppedService('postgresql');
+    // Otherwise the start is refused earlier, because that server changes the data.
+    service.records.accept('postgresql');
     const control = `${AS_POSTGRES} ${POSTGRESQL_BIN}/pg_ctl -D $data -l $data/by-hand.log`;
     await service.shell(`${control} -o "-h '' -k $run -p 1" start`);
     try {
@@ -246,7 +256,7 @@ describe('PostgreSQL', () => {
 
 describe('MariaDB', () => {
   it('refuses each local place, and keeps its binary log in its directory', async () => {
-    const service = await stopped('mariadb');
+    const service = await stoppedService('mariadb');
     const { shell, expectRefusal } = service;
     await shell("printf '[server]\\naria_log_dir_path=/var/tmp\\n' > $home/more.cnf");
     await expectEachLocal(service, 'my.cnf', [
@@ -267,7 +277,7 @@ describe('MariaDB', () => {
   });
 
   it('notices that its data were replaced beside its mark', async () => {
-    const { shell, expectRefusal } = await stopped('mariadb');
+    const { shell, expectRefusal } = await stoppedService('mariadb');
     await shell('mv $data/mysql $disk; cp -a $disk/mysql $data');
     await expectRefusal('SERVICE_DATA_DIFFERENT');
   });
@@ -305,13 +315,13 @@ describe('Redis', () => {
   });
 
   it('does not start empty because its log has got another name', async () => {
-    const { shell, expectRefusal } = await stopped('redis');
+    const { shell, expectRefusal } = await stoppedService('redis');
     await shell('echo appenddirname other >> $data/redis.conf');
     await expectRefusal('SERVICE_DATA_MISSING', /other/);
   });
 
   it('keeps each snapshot that was copied in, and warns that it was not loaded', async () => {
-    const service = await stopped('redis');
+    const service = await stoppedService('redis');
     for (const name of ['one', 'two']) {
       await service.shell(`printf 'REDIS0010\\372\\5ctime\\302AAAA${name}' > $data/dump.rdb`);
       await expectServed(service);
@@ -323,7 +333,7 @@ describe('Redis', () => {
   });
 
   it("converts root's copy of a snapshot, also after a power loss at the end of that", async () => {
-    const service = await stopped('redis');
+    const service = await stoppedService('redis');
     const { shell, act, records, disk } = service;
     await shell(`cd $data; mv dump.rdb $home; rm -r appendonlydir holdfast.id
       install -m400 $home/dump.rdb .; sync -f .`);
@@ -342,11 +352,11 @@ describe('Redis', () => {
   });
 
   it('records a newer version before that version writes', async () => {
-    const service = await stopped('redis');
+    const service = await stoppedService('redis');
     const current = service.records.expected('redis');
     await changeRecord(service, { version: '5.0' });
     await expectServed(service);
-    expect(service.records.expected('redis')).toEqual(current);
+    expect(service.records.expected('redis')).toEqual({ ...current, stamp: expect.anything() });
   });
 
   it('warns if a client turns its log off, or changes its directory', async () => {
@@ -354,14 +364,17 @@ describe('Redis', () => {
     await shell('mkdir $data; echo enable-protected-configs yes > $data/redis.conf');
     await act('start');
     await shell('redis-cli -s $run/socket config set appendonly no');
-    expect((await complaint())?.detail).toContain('appendonly yes');
+    expect(await complaint()).toMatchObject({
+      detail: expect.stringContaining('appendonly yes'),
+      isRestartUnsafe: true,
+    });
     await shell('redis-cli -s $run/socket config set dir $home');
     expect((await complaint())?.detail).toContain('CONFIG SET dir');
   });
 });
 
 it('nginx refuses local uploads, warns of local pages, and allows the pages of a package', async () => {
-  const service = await stopped('nginx');
+  const service = await stoppedService('nginx');
   await service.shell('echo "dav_methods PUT;" > $data/dav.conf');
   await expectEachLocal(service, 'server.conf', [
     'location /a/ { alias "/var/tmp/"; dav_methods PUT; }',
@@ -376,7 +389,7 @@ it('nginx refuses local uploads, warns of local pages, and allows the pages of a
 });
 
 it('Samba refuses local accounts and writable shares, and warns of a read-only one', async () => {
-  const service = await stopped('samba');
+  const service = await stoppedService('samba');
   await expectEachLocal(service, 'shares.conf', [
     '[a]\ndirectory = /var/tmp/%U\nwritable = yes',
     '[a]\npath = /var/tmp\nwrite list = root',
@@ -389,7 +402,7 @@ it('Samba refuses local accounts and writable shares, and warns of a read-only o
 });
 
 it('OpenSMTPD refuses to deliver to a local disk', async () => {
-  const service = await stopped('opensmtpd');
+  const service = await stoppedService('opensmtpd');
   await service.shell('echo "action other mbox" > $data/more.conf');
   await expectEachLocal(service, 'rules.conf', [
     'action "other" maildir junk',

@@ -1,5 +1,5 @@
 /** The records of services' data, as the cluster would keep them. */
-import type { DataRecord, ExpectedData } from '../../../src/cluster/service-data.ts';
+import type { DataRecord, DataStamp, ExpectedData } from '../../../src/cluster/service-data.ts';
 import { HoldfastError } from '../../../src/lib/error.ts';
 import type { DataRecords } from '../../../src/resources/agent.ts';
 
@@ -16,7 +16,13 @@ export class MemoryDataRecords implements DataRecords {
     if (before.kind === 'recorded' && before.record.identity !== record.identity) {
       throw new HoldfastError('SERVICE_DATA_DIFFERENT', { resource });
     }
-    this.#expected.set(resource, { kind: 'recorded', record });
+    this.#expected.set(resource, { ...before, kind: 'recorded', record });
+  }
+
+  stamp(resource: string, identity: string, stamp: DataStamp): void {
+    const before = this.expected(resource);
+    if (before.kind !== 'recorded' || before.record.identity !== identity) return;
+    if (stamp.atMs > (before.stamp?.atMs ?? 0)) this.#expected.set(resource, { ...before, stamp });
   }
 
   /** Does what `holdfast data accept [--empty]` does. */

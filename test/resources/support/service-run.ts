@@ -39,6 +39,15 @@ export async function runService(type: string, service?: Service): Promise<Servi
   return prepared;
 }
 
+/** A stopped service that has stored the word "first". */
+export async function stoppedService(type: string): Promise<ServiceRun> {
+  const service = await runService(type);
+  await service.admit();
+  await service.write('first');
+  await service.act('stop');
+  return service;
+}
+
 /**
  * Mounts an empty disk for a service, and starts nothing. The end of the test removes everything. The resource has the
  * name of its type. `directory` is the mount point, `data` the service's directory, and `home` lies on the local disk.

@@ -24,6 +24,7 @@ export function serviceContract(type: string, fixture: ServiceFixture): void {
     it('creates no data in place of missing ones, until that is accepted', () =>
       missingData(type, fixture));
     it('serves a restored backup only after it is accepted', () => restore(type));
+    it('notices a backup that was copied over its files', () => restoreInPlace(type));
     it('is at worst degraded after the usual hardening', () => hardening(type, fixture));
     it('refuses data on a local disk, and warns of them while it runs', () =>
       localData(type, fixture));
@@ -95,6 +96,24 @@ async function restore(type: string): Promise<void> {
   expect(await service.read()).toEqual(['first']);
 }
 
+/** The backup is taken while the service runs, and overwrites the same files. So their birth times stay. */
+async function restoreInPlace(type: string): Promise<void> {
+  const service = await serving(type);
+  const { act, shell } = service;
+  await shell('cp -a $disk $home/backup || true # A file of the running server may vanish.');
+  await service.write('later');
+  await act('stop');
+  await shell('cp -a $disk $home/newest; cp -a $home/backup/. $disk');
+  await service.expectRefusal('SERVICE_DATA_DIFFERENT', /outdated copy from .* UTC/);
+  await shell('cp -a $home/newest/. $disk');
+  await start(service);
+  expect(await service.read()).toEqual(['first', 'later']);
+
+  await act('kill');
+  await shell('cp -a $home/newest/. $disk');
+  await service.expectRefusal('SERVICE_DATA_DIFFERENT', /outdated copy/);
+}
+
 async function hardening(type: string, { harden }: ServiceFixture): Promise<void> {
   const service = await serving(type);
   const alive = { status: expect.toBeOneOf([0, DEGRADED]) };
@@ -119,7 +138,11 @@ async function localData(type: string, { localPlace }: ServiceFixture): Promise<
 
   await start(service);
   await shell(localPlace);
-  expect(await service.complaint()).toMatchObject({ status: DEGRADED, code: 'SERVICE_DATA_LOCAL' });
+  expect(await service.complaint()).toMatchObject({
+    status: DEGRADED,
+    code: 'SERVICE_DATA_LOCAL',
+    isRestartUnsafe: true,
+  });
   await act('stop');
   await service.expectRefusal('SERVICE_DATA_LOCAL');
 }

@@ -13,6 +13,7 @@ skip-name-resolve
 loose-innodb-buffer-pool-size-max=64G
 `;
 const DURABLE = ['--innodb-flush-log-at-trx-commit=1', '--sync-binlog=1'];
+const CONTROL_FILES = ['ibdata1', 'ib_logfile0', 'aria_log_control'];
 /** These files name the version that has created or last upgraded the data. */
 const UPGRADE_INFO = ['mariadb_upgrade_info', 'mysql_upgrade_info'];
 
@@ -20,6 +21,7 @@ export const service: Service = {
   user: 'mysql',
   accounts: ['mysql'],
   anchor: 'mysql',
+  controlFiles: async ({ directory }) => CONTROL_FILES.map((name) => `${directory}/${name}`),
   programs: async () => ['mariadbd', 'mariadb'],
   installedVersions: async () => [await installedVersion()],
 

@@ -1,5 +1,6 @@
 /** OpenSMTPD. The path of its queue is compiled in, so the disk is mounted there. */
 
+import { idsIn } from '../../service/file-owners.ts';
 import { essentials, requireSettings } from '../../service/places.ts';
 import type { Service } from '../../service/port.ts';
 import { type Setup, setupFailure, unsuitable } from '../../service/setup.ts';
@@ -45,6 +46,12 @@ export const service: Service = {
   async places({ directory }, setup) {
     const rules = await readRules(`${directory}/rules.conf`, setup, 0);
     return [...essentials(SPOOL, 'queue', 'mail'), ...placesIn(rules)];
+  },
+
+  /** A mailbox belongs to its recipient. */
+  async fileOwners(_site, setup, places) {
+    const mailboxes = places.filter(({ use }) => use === 'written');
+    return { users: await idsIn(mailboxes, setup, { id: '%U' }), groups: [] };
   },
 
   /** OpenSMTPD insists on these owners and modes. */

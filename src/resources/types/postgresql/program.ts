@@ -17,6 +17,7 @@ export const service: Service = {
   installedVersions: async () => [...(await installations()).keys()],
   dataVersion,
   anchor: 'global',
+  controlFiles: async ({ directory }) => [`${directory}/global/pg_control`],
 
   application: ({ directory, run, ips, port }) => ({
     command: [

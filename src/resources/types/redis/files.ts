@@ -53,3 +53,11 @@ export async function existingLog({ directory }: Site, files: RedisFiles, setup:
   }
   return null;
 }
+
+/** The path of the file to which Redis appends. It may not exist. Before Redis 7, there is no manifest. */
+export async function currentLog({ directory }: Site, files: RedisFiles, setup: Setup) {
+  const { singleLog, logDirectory, manifest } = files;
+  const parts = await setup.read('cat', `${directory}/${manifest}`);
+  const newest = [...parts.matchAll(/^file (\S+) .*\btype i\b/gm)].at(-1)?.[1];
+  return `${directory}/${newest === undefined ? singleLog : `${logDirectory}/${newest}`}`;
+}

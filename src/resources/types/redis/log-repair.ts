@@ -21,7 +21,7 @@ import { dirname } from 'node:path';
 import { HoldfastError } from '../../../lib/error.ts';
 import type { Site } from '../../service/port.ts';
 import type { Setup } from '../../service/setup.ts';
-import { filesOf } from './files.ts';
+import { currentLog, filesOf } from './files.ts';
 
 /** A block of a file system is a multiple of this. */
 const SMALLEST_BLOCK_BYTES = 1024;
@@ -46,7 +46,7 @@ const script = (text: string, ...argv: readonly (string | number)[]) => [
  * @throws HoldfastError SERVICE_DATA_UNSUITABLE if a gap lies inside a value; SERVICE_SETUP_FAILED if a command fails
  */
 export async function repairLog(site: Site, setup: Setup): Promise<void> {
-  const log = await currentLog(site, setup);
+  const log = await currentLog(site, await filesOf(site, setup), setup);
   const size = Number(await setup.read('stat', '-Lc%s', log));
   if (size === 0) return;
   const unwritten = await firstUnwrittenByte(log, size, setup);
@@ -83,14 +83,6 @@ async function cutAndKeep(
   const cut =
     'truncate -s "$2" "$1"; sync "$1"; echo "Holdfast cut a failed write off $1, at byte $2"';
   await setup.run(...script(cut, log, length));
-}
-
-/** The file to which Redis appends. It may not exist. Before Redis 7, there is no manifest. */
-async function currentLog(site: Site, setup: Setup): Promise<string> {
-  const { singleLog, logDirectory, manifest } = await filesOf(site, setup);
-  const parts = await setup.read('cat', `${site.directory}/${manifest}`);
-  const newest = [...parts.matchAll(/^file (\S+) .*\btype i\b/gm)].at(-1)?.[1];
-  return `${site.directory}/${newest === undefined ? singleLog : `${logDirectory}/${newest}`}`;
 }
 
 /** Null if there is none, or if the file system cannot tell. A hole does not count, because a copy may be sparse. */

@@ -24,7 +24,7 @@ export const probe = probeOf({
     const [loaded] = /loading_loaded_perc:\S+/.exec(stdout) ?? [];
     if (loaded !== undefined) return starting(loaded);
     if (stdout.includes('aof_last_write_status:err')) return degraded('Redis cannot write its log');
-    if (stdout.includes('aof_enabled:0')) return degraded(LOG_IS_OFF);
+    if (stdout.includes('aof_enabled:0')) return { ...degraded(LOG_IS_OFF), isRestartUnsafe: true };
     if (stdout.includes('loading:0')) return OK;
     const output = stdout || stderr || `redis-cli ended with status ${status}`;
     // If AUTH was renamed, Redis quotes its arguments.

@@ -10,7 +10,7 @@ import { versionOf } from '../../service/installation.ts';
 import { essentials, filesIn } from '../../service/places.ts';
 import type { Brought, Place, Service, Site } from '../../service/port.ts';
 import { randomPassword, type Setup, unsuitable } from '../../service/setup.ts';
-import { existingLog, filesOf } from './files.ts';
+import { currentLog, existingLog, filesOf } from './files.ts';
 import { repairLog } from './log-repair.ts';
 import { probe } from './probe.ts';
 import {
@@ -62,6 +62,11 @@ export const service: Service = {
       ...ips,
     ],
   }),
+
+  async controlFiles(site, setup) {
+    const files = await filesOf(site, setup);
+    return [`${site.directory}/${files.manifest}`, await currentLog(site, files, setup)];
+  },
 
   create: (draft, _site, setup) =>
     setup.addFile(`${draft}/redis.conf`, `requirepass ${randomPassword()}\n`),

@@ -1,7 +1,8 @@
 /** A standalone Samba. Accounts move with the group. Locks and open files do not. */
 
+import { idsIn } from '../../service/file-owners.ts';
 import { essentials, requireSettings } from '../../service/places.ts';
-import type { Service, Site } from '../../service/port.ts';
+import type { FileOwners, Place, Service, Site } from '../../service/port.ts';
 import { randomPassword, type Setup, unsuitable } from '../../service/setup.ts';
 import { placesIn } from './places.ts';
 import { probe } from './probe.ts';
@@ -12,7 +13,7 @@ const DURABLE = ['--option=strict sync=yes', '--option=sync always=yes'];
 export const service: Service = {
   user: null,
   accounts: [],
-  programs: async () => ['smbd', 'smbclient', 'smbpasswd', 'testparm'],
+  programs: async () => ['smbd', 'smbclient', 'smbpasswd', 'pdbedit', 'testparm'],
 
   application: ({ run }) => ({
     command: [...SERVER, ...DURABLE, '-s', `${run}/smb.conf`],
@@ -41,16 +42,41 @@ export const service: Service = {
     for (const name of ['shares.conf', 'private', 'state']) {
       await requireSettings(`${directory}/${name}`, setup);
     }
-    const dump = await setup.output('testparm', '-s', '--skip-logic-checks', `${run}/smb.conf`);
-    const places = placesIn(dump);
+    const places = placesIn(await settingsOf(run, setup));
     const hasDefaultShare = places.some(({ path }) => path === `${directory}/files`);
     return hasDefaultShare ? [...places, ...essentials(directory, 'files')] : places;
   },
 
+  fileOwners,
   recover: admitMonitor,
 
   probe,
 };
+
+const settingsOf = (run: string, setup: Setup) =>
+  setup.output('testparm', '-s', '--skip-logic-checks', `${run}/smb.conf`);
+
+/** Samba's accounts, the forced ones, and the groups that share a directory at the top of a share. */
+async function fileOwners(
+  { run }: Site,
+  setup: Setup,
+  places: readonly Place[],
+): Promise<FileOwners> {
+  const settings = await settingsOf(run, setup);
+  const forced = (kind: string) =>
+    settings.match(new RegExp(`(?<=^\\tforce ${kind} = \\+?)[^+].*`, 'gm')) ?? [];
+  const [accounts, groups] = await Promise.all([
+    // A directory server has the same accounts for all nodes, and may have thousands.
+    /passdb backend = ldap/.test(settings)
+      ? ''
+      : setup.output('pdbedit', '-L', '-s', `${run}/smb.conf`),
+    idsIn(places, setup, { id: '%G', tests: ['-type', 'd', '-perm', '-g=w'] }),
+  ]);
+  return {
+    users: [...(accounts.match(/^[^:\n]+(?=:)/gm) ?? []), ...forced('user')],
+    groups: [...groups, ...forced('group')],
+  };
+}
 
 /** The monitor logs in as the system user daemon. */
 async function admitMonitor({ directory, run }: Site, setup: Setup): Promise<void> {
