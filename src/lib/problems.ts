@@ -1384,6 +1384,12 @@ export const PROBLEMS = {
       'move them to a file system of the group, correct the setting or link, and run `holdfast cleanup GROUP`',
     lasts: true,
   },
+  RESTART_UNSAFE: {
+    cause:
+      'the group still runs, but would stay down or lose data after a stop, so it does not move',
+    remedy:
+      'fix what `holdfast why GROUP` names; `holdfast standby --group GROUP` stops the group anyway',
+  },
   SERVICE_RUNNING: {
     cause: 'the service is running, and only a stopped service can get other data',
     remedy:
@@ -1399,9 +1405,10 @@ export const PROBLEMS = {
       'install that version; to upgrade the data, stop the service and run `holdfast data accept GROUP`',
   },
   SERVICE_ACCOUNT_UNFIT: {
-    cause: 'the user of the service has another uid or gid on this node than its files have',
+    cause:
+      'an account that owns files of the service is missing on this node, or has another uid or gid',
     remedy:
-      'give the user the same numbers on all nodes, with `usermod -u` and `groupmod -g`; see docs/service-data.md',
+      'give the account the same numbers on all nodes, with `usermod -u` and `groupmod -g`; see docs/service-data.md',
   },
   RECOVERY_FAILED: {
     cause: 'the recovery command of an application failed, so the application does not start',

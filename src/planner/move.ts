@@ -6,6 +6,7 @@ import type { GroupId, Millis, NodeId } from '../lib/ids.ts';
 import type { ProblemCode } from '../lib/problems.ts';
 import { failure, type Result, success } from '../lib/result.ts';
 import { explain, ranking } from './placement.ts';
+import { whyRestartIsUnsafe } from './unsafe-restart.ts';
 
 export type MoveRefused = { readonly code: ProblemCode; readonly detail: string };
 
@@ -36,6 +37,8 @@ export function canMove(
   if (known.phase !== 'serving' && known.phase !== 'taking-over') {
     return failure({ code: 'WRONG_PHASE', detail: `${group} is ${known.phase}` });
   }
+  const unsafe = whyRestartIsUnsafe(state, view, known);
+  if (unsafe !== null) return failure({ code: 'RESTART_UNSAFE', detail: unsafe });
   const candidates = ranking({ state, view, group: known, maxPreflightAgeMs, first: to });
   const others = candidates.filter(({ node }) => node !== known.owner);
   const asked = to === null ? others : others.filter(({ node }) => node === to);

@@ -242,7 +242,8 @@ export class LocalGroups extends Part<
 
 /** What the leader must learn at once. */
 function newsOf({ run, resourceReport }: OwnedGroup): string {
-  return `${stateOf(run)} ${resourceReport.stalled} ${run.blockedBy}`;
+  const { stalled, isRestartUnsafe } = resourceReport;
+  return `${stateOf(run)} ${stalled} ${isRestartUnsafe} ${run.blockedBy}`;
 }
 
 function stateOf({ phase, suspended }: GroupRun): LocalGroup['state'] {

@@ -272,6 +272,9 @@ function groupDangers(status: GroupStatus, { members, volumes, mode: clusterMode
   }
   return [
     ...unusual,
+    ...(status.candidates.some(({ code }) => code === 'RESTART_UNSAFE')
+      ? danger(`${group} would not survive a restart or a failover`, why)
+      : []),
     ...(hasSpare || status.pinned ? [] : danger(`no other node can take ${group}`, why)),
     ...preflight.flatMap(({ node, eligible, code }) =>
       eligible && code !== null ? danger(`${group} may not work on ${node}: ${code}`, why) : [],

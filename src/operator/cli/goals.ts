@@ -49,6 +49,13 @@ export function nodeEmpties(node: string, had: readonly string[]): Goal {
   const leaves = (status: ClusterStatus, group: GroupStatus): Progress => {
     const { group: name, owner, pinned, why } = group;
     if (owner !== node || isInStandby(status, group)) return settles(status, group);
+    const unsafe = group.candidates.find(({ code }) => code === 'RESTART_UNSAFE');
+    if (unsafe !== undefined)
+      return {
+        name,
+        state: 'failed',
+        text: `${name} stays on ${node}: RESTART_UNSAFE: ${unsafe.why}`,
+      };
     if (!pinned)
       return waits(group, `${name} is still on ${node}: ${why || 'no other node has taken it'}`);
     return reached(

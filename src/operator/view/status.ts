@@ -15,7 +15,7 @@ import type { NodeContext } from '../../daemon/context.ts';
 import { unpackResource } from '../../daemon/owner/resource-report.ts';
 import type { Runtime } from '../../daemon/runtime.ts';
 import type { LocalGroup, Preflight } from '../../detector/heartbeat.ts';
-import { nodeView, preflightFor, type View } from '../../detector/view.ts';
+import { nodeView, ownersReport, preflightFor, type View } from '../../detector/view.ts';
 import type { Epoch, GroupId, Interconnect, Millis, NodeId } from '../../lib/ids.ts';
 import { PROBLEMS } from '../../lib/problems.ts';
 import { lastingFailure, warningAbout } from '../../planner/placement.ts';
@@ -28,14 +28,7 @@ import type { ClusterStatus, GroupStatus, LinkStatus, MemberStatus } from '../ap
 import { verdictOf } from '../api/verdict.ts';
 import { reasonText, servedEpochs } from '../explain/entry.ts';
 import { volumeStatuses } from './volume-status.ts';
-import {
-  isServed,
-  isUpTo,
-  otherNodes,
-  ownersReport,
-  type SeenGroups,
-  whyNotServed,
-} from './why-not-served.ts';
+import { isServed, isUpTo, otherNodes, type SeenGroups, whyNotServed } from './why-not-served.ts';
 import { whyNoVote, witnessStatus } from './witness-status.ts';
 
 export function clusterStatus(runtime: Runtime, version: string): ClusterStatus {

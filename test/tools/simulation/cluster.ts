@@ -33,6 +33,7 @@ import type { Sabotage } from './sabotage.ts';
 import { San } from './san.ts';
 import { Score } from './score.ts';
 import type { Setting } from './script.ts';
+import type { SimulatedData } from './service-agent.ts';
 import { VirtualClock } from './virtual-clock.ts';
 import { SimulatedVolumes } from './volume/port.ts';
 import { Volume } from './volume/volume.ts';
@@ -71,10 +72,10 @@ export class Cluster {
   readonly luns: readonly Lun[];
   readonly volumes: readonly Volume[];
   readonly clients: readonly Client[];
-  /** By group: the identity of the data in the directory of its service. Missing: there are none. */
-  readonly serviceData = new Map<string, string>();
+  /** By group: the data in the directory of its service. Missing: there are none. */
+  readonly serviceData = new Map<string, SimulatedData>();
   /** By group: the data that a fault has taken out of that directory. */
-  readonly dataPutAside = new Map<string, string>();
+  readonly dataPutAside = new Map<string, SimulatedData>();
   /** Every committed line. The nodes keep only the newest ones. */
   readonly history: HistoryEntry[] = [];
   /** Events that the drivers of all machines have handled. */

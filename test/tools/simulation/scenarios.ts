@@ -301,6 +301,7 @@ const SCENARIOS = {
     faults: [
       'data-vanish',
       'data-swapped',
+      'data-rolled-back',
       'application-dies',
       'move',
       'power-loss',

@@ -1,12 +1,17 @@
 /**
  * A simulated service is an application that checks its data first, with production's decision and records.
- * Its directory is only an identity in `Cluster.serviceData`. The ledger does not lie in it.
+ * Its directory is only a mark in `Cluster.serviceData`. The ledger does not lie in it.
  */
 import type { ResourceDefinition } from '../../../src/cluster/definition.ts';
 import { assertDefined } from '../../../src/lib/assert.ts';
 import type { ActionContext, Outcome } from '../../../src/resources/agent.ts';
 import { failed } from '../../../src/resources/outcome.ts';
-import { decide } from '../../../src/resources/service/decide.ts';
+import {
+  type DataDecision,
+  decide,
+  type FoundData,
+} from '../../../src/resources/service/decide.ts';
+import type { Mark } from '../../../src/resources/service/identity.ts';
 import { type AgentOptions, ApplicationAgent } from './agents.ts';
 import type { Cluster } from './cluster.ts';
 
@@ -14,6 +19,9 @@ const CREATION_MS = 10;
 
 /** As long as the refusals of the real agent, which also say how to convert the data. */
 export const REFUSAL = `${'the directory does not hold the recorded data, '.repeat(8)}so nothing was changed`;
+
+/** `content` is what a client would see. A backup has the identity of the data, but other content. */
+export type SimulatedData = Mark & { readonly content: string };
 
 export class ServiceAgent extends ApplicationAgent {
   readonly #cluster: Cluster;
@@ -38,32 +46,55 @@ export class ServiceAgent extends ApplicationAgent {
     return { ...failed('SERVICE_VERSION_UNFIT', missing), missing };
   }
 
+  override async monitor(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
+    const health = await super.monitor(definition, context);
+    const refusal = health.status === 0 ? refusalOf(this.#decide(definition, context)) : null;
+    return refusal === null ? health : { ...refusal, status: 190, isRestartUnsafe: true };
+  }
+
   protected override async up(
     definition: ResourceDefinition,
     context: ActionContext,
   ): Promise<Outcome> {
-    const { clock, illness, sabotage } = this.options;
+    const { clock, illness } = this.options;
     const { serviceData, checkers } = this.#cluster;
     const { group, node, signal } = context;
     const records = assertDefined(context.dataRecords, 'the records');
-    const ignoresRecord = sabotage.has('ignore-data-record');
-    const found = serviceData.get(group);
-    const decision = decide(
-      ignoresRecord ? { kind: 'any-or-none' } : records.expected(definition.name),
-      found === undefined ? { kind: 'none' } : { kind: 'data', identity: found },
-    );
-    if (decision === 'missing') return failed('SERVICE_DATA_MISSING', REFUSAL);
-    if (decision === 'different') return failed('SERVICE_DATA_DIFFERENT', REFUSAL);
-    const identity = found ?? `the data created at ${this.#cluster.clock.now()} ms`;
-    if (decision === 'create') {
-      serviceData.set(group, identity);
-      await clock.after(CREATION_MS, signal);
-    }
-    if (decision !== 'serve' && !ignoresRecord) {
+    const decision = this.#decide(definition, context);
+    const refusal = refusalOf(decision);
+    if (refusal !== null) return refusal;
+    const created = `the data created at ${this.#cluster.clock.now()} ms`;
+    const found = serviceData.get(group) ?? {
+      identity: created,
+      content: created,
+      stamp: { atMs: 0 },
+    };
+    const { identity, content } = found;
+    const stamp = { atMs: found.stamp.atMs + 1 };
+    serviceData.set(group, { identity, content, stamp });
+    if (decision === 'create') await clock.after(CREATION_MS, signal);
+    if (records.expected(definition.name).kind !== 'recorded') {
       const record = { identity, version: illness().serviceVersion, accounts: [] };
       await records.commit(definition.name, record, signal);
     }
-    checkers.serviceData.launched(group, node, identity);
+    records.stamp(definition.name, identity, stamp);
+    checkers.serviceData.launched(group, node, content);
     return await super.up(definition, context);
   }
+
+  #decide({ name }: ResourceDefinition, { group, dataRecords }: ActionContext): DataDecision {
+    const data = this.#cluster.serviceData.get(group);
+    const found: FoundData = data === undefined ? { kind: 'none' } : { kind: 'marked', ...data };
+    return this.options.sabotage.has('ignore-data-record')
+      ? decide({ kind: 'any-or-none' }, found)
+      : decide(assertDefined(dataRecords, 'the records').expected(name), found);
+  }
+}
+
+function refusalOf(decision: DataDecision): Outcome | null {
+  if (decision === 'create' || decision === 'adopt' || decision === 'serve') return null;
+  return failed(
+    decision === 'missing' ? 'SERVICE_DATA_MISSING' : 'SERVICE_DATA_DIFFERENT',
+    REFUSAL,
+  );
 }

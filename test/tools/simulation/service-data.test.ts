@@ -1,4 +1,4 @@
-/** The data of a service vanish or are swapped, its first start is cut short, or nodes do not fit its data. */
+/** The data of a service vanish or are replaced, its first start is cut short, or nodes do not fit its data. */
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { Command } from '../../../src/cluster/command.ts';
 import { assertDefined } from '../../../src/lib/assert.ts';
@@ -44,13 +44,18 @@ async function until(holds: () => boolean): Promise<void> {
   expect(await cluster.clock.until(holds, 10_000), JSON.stringify(group())).toBe(true);
 }
 
-/** The fault strikes, and the server ends. Returns the end of the fault. */
-async function strike(fault: string): Promise<() => void> {
+/** The fault strikes the serving node. Returns the end of the fault. */
+async function begin(fault: string): Promise<(() => void) | undefined> {
   await until(isServed);
   const machine = cluster.machine('node1');
   const target = { cluster, machine, other: machine, group: 'g', amount: 0 };
-  const end = faultNamed(fault).begin(target);
-  faultNamed('application-dies').begin(target);
+  return faultNamed(fault).begin(target) ?? undefined;
+}
+
+/** The same, and the server ends. */
+async function strike(fault: string): Promise<() => void> {
+  const end = await begin(fault);
+  await begin('application-dies');
   return assertDefined(end, 'the end of the fault');
 }
 
@@ -68,6 +73,7 @@ function printedStatus(): string {
 describe.each([
   { fault: 'data-vanish', code: 'SERVICE_DATA_MISSING', mayBeEmpty: true },
   { fault: 'data-swapped', code: 'SERVICE_DATA_DIFFERENT', mayBeEmpty: false },
+  { fault: 'data-rolled-back', code: 'SERVICE_DATA_DIFFERENT', mayBeEmpty: false },
 ])('$fault', ({ fault, code, mayBeEmpty }) => {
   it('is refused with the whole reason and the remedy, until the data are back', async () => {
     startChecked(create());
@@ -115,6 +121,18 @@ it.each([
   cluster.machine('node1').powerOff();
   await until(isServed);
   expect(records()).toHaveLength(1);
+});
+
+it('a group that would not start again stays on a node in standby, until its data are back', async () => {
+  startChecked(create());
+  const bringBack = await begin('data-swapped');
+  await until(() => status().verdict.line.includes('g would not survive a restart'));
+  const { epoch } = assertDefined(group(), 'the group');
+  order({ kind: 'set-mode', subject: { kind: 'node', node: 'node1' }, mode: 'standby', by });
+  expect(await cluster.clock.until(() => !isServed(), 3_000)).toBe(false);
+  expect(group()).toMatchObject({ owner: 'node1', epoch });
+  bringBack?.();
+  await until(() => isServed() && group()?.owner !== 'node1');
 });
 
 it('a group that every node has refused can be mounted for the repair', async () => {

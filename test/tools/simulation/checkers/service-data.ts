@@ -7,7 +7,7 @@ import type { Report } from './report.ts';
 
 export class ServiceDataChecker {
   readonly #report: Report;
-  /** By group: the identity of the data that its clients know. */
+  /** By group: the content that its clients know. */
   readonly #served = new Map<string, string>();
 
   constructor(report: Report) {
@@ -18,14 +18,14 @@ export class ServiceDataChecker {
     if (event === 'data-accepted' && group !== null) this.#served.delete(group);
   }
 
-  launched(group: string, node: string, identity: string): void {
-    const known = this.#served.get(group) ?? identity;
+  launched(group: string, node: string, content: string): void {
+    const known = this.#served.get(group) ?? content;
     this.#served.set(group, known);
-    if (identity !== known) {
+    if (content !== known) {
       this.#report(
         'a service runs on its own data',
         node,
-        `${group} serves ${identity}, not ${known}`,
+        `${group} serves ${content}, not ${known}`,
       );
     }
   }
