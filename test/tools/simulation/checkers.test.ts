@@ -12,6 +12,7 @@ import { Checkers } from './checkers/index.ts';
 import { JournalChecker } from './checkers/journals.ts';
 import { EMPTY, LineChecker } from './checkers/lines.ts';
 import { checkReplacement } from './checkers/replacement.ts';
+import { groupOf } from './definitions.ts';
 
 function bench() {
   const told: string[] = [];
@@ -69,6 +70,25 @@ it('a configuration that is not what the roles say, and a member that does not g
   expect(whyUnsettled(leader, { ...roles, c: { role: 'leaving' } })).toBe('c did not go');
   expect(whyUnsettled(leader, { ...roles, c: { role: 'voter' } })).toBe(
     'voters a b; learners c, and not voters a b c; learners ',
+  );
+});
+
+it('two groups with one claim, also in a pending definition', () => {
+  const { told, checkers } = bench();
+  const defined = (name: string, address: string) =>
+    groupOf({ name, paths: ['a'], target: {} }, { preferred: [], nodes: [], address });
+  const g = defined('g', '10.3.0.1');
+  const h = { definition: defined('h', '10.3.0.2'), pending: null };
+  checkers.claims.committed([{ definition: g, pending: { definition: g } }, h]);
+  expect(told).toEqual([]);
+  checkers.claims.committed([
+    { definition: g, pending: null },
+    { ...h, pending: { definition: { ...g, group: 'h' } } },
+  ]);
+  expect(told).toEqual(
+    ['disk naa.g', 'filesystem /srv/g', 'floating-ip 10.3.0.1'].map(
+      (claim) => `a thing belongs to one group: log: g and h: ${claim}`,
+    ),
   );
 });
 

@@ -212,7 +212,7 @@ export class Cluster {
     const nodes = this.machines.map(({ name }) => name);
     const { defaults = false } = options;
     const groups = options.groups.map((one, i) =>
-      groupOf(one, { preferred: this.#wanted(i), nodes, defaults }),
+      groupOf(one, { preferred: this.#wanted(i), nodes, address: `10.3.0.${i + 1}/16`, defaults }),
     );
     const volumes = options.volumes?.map((one) => volumeOf(one, defaults));
     const config: NodeConfig = {
@@ -438,6 +438,7 @@ export class Cluster {
   #committed({ index, history, after }: Extract<News, { kind: 'applied' }>): void {
     this.#committedIndex = index;
     this.checkers.lease.committed(after, (node) => this.machine(node).hostNow);
+    this.checkers.claims.committed(Object.values(after.groups));
     this.history.push(...history);
     for (const line of history) {
       this.checkers.power.committed(line);

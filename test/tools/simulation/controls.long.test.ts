@@ -24,6 +24,7 @@ const MUTANTS: readonly (readonly [string, RegExp, ScenarioName])[] = [
   ['probes-count-in-a-stall', /no needless (kill|restart)/, 'paused arrays'],
   ['restart-kills', /no needless kill/, 'slow restarts'],
   ['stall-is-not-told', /liveness/, 'silent storage'],
+  ['claims-are-not-compared', /one group/, 'rival groups'],
   ['why-overlooks-a-standby', /why is true/, 'tempting answers'],
   ['restart-counts-as-served', /served is true/, 'tempting answers'],
   ['plan-overlooks-the-death', /plan is true/, 'tempting answers'],

@@ -59,19 +59,20 @@ function powerFenceOf(group: string, nodes: readonly string[]): ResourceDefiniti
 }
 
 type Surroundings = Record<'preferred' | 'nodes', readonly string[]> & {
+  readonly address: string;
   /** See `Setting`. */
   readonly defaults?: boolean;
 };
 
 export function groupOf(
   setting: GroupSetting,
-  { preferred, nodes, defaults }: Surroundings,
+  { preferred, nodes, address, defaults }: Surroundings,
 ): GroupDefinition {
   const { name, volume, policy = DEFAULT_POLICY } = setting;
   const power = setting.powerFence ? [powerFenceOf(name, nodes)] : [];
   const storage =
     volume === undefined
-      ? [diskOf(setting), resource('data', 'filesystem', ['lun'])]
+      ? [diskOf(setting), resource('data', 'filesystem', ['lun'], { directory: `/srv/${name}` })]
       : [resource('data', 'volume', [], { volume })];
   return {
     group: name,
@@ -79,7 +80,7 @@ export function groupOf(
     policy: { ...policy, ...(!defaults && { diskTimeoutMs: DISK_TIMEOUT_MS }) },
     resources: [
       ...storage,
-      resource('ip', 'floating-ip', []),
+      resource('ip', 'floating-ip', [], { address }),
       resource('app', setting.service ? 'postgresql' : 'application', [
         'data',
         'ip',

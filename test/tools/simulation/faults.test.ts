@@ -2,6 +2,7 @@
 
 import { describe, expect, it } from 'vitest';
 import { Cluster, INTERCONNECTS } from './cluster.ts';
+import { claimTaken } from './faults/claims.ts';
 import { serviceDataFaults } from './faults/service-data.ts';
 import { volumeFaults } from './faults/volumes.ts';
 import { witnessFaults } from './faults/witness.ts';
@@ -81,8 +82,8 @@ describe('a calm cluster', () => {
 });
 
 describe('a fault', () => {
-  // witness.test.ts, volume.test.ts and service-data.test.ts show the effects of the other faults.
-  const others = [...witnessFaults, ...volumeFaults, ...serviceDataFaults];
+  // witness.test.ts, volume.test.ts, service-data.test.ts and claims.test.ts show the effects of the other faults.
+  const others = [...witnessFaults, ...volumeFaults, ...serviceDataFaults, claimTaken];
   it.each(FAULTS.filter((fault) => !others.includes(fault)))(
     'that strikes is seen: $name',
     async ({ begin }) => {

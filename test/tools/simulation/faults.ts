@@ -6,6 +6,7 @@
 import { assertDefined } from '../../../src/lib/assert.ts';
 import type { Millis } from '../../../src/lib/ids.ts';
 import type { Cluster } from './cluster.ts';
+import { claimTaken } from './faults/claims.ts';
 import { hiccupFaults, lastingFaults } from './faults/hiccups.ts';
 import { hostFaults } from './faults/hosts.ts';
 import { livingFaults } from './faults/living.ts';
@@ -57,6 +58,7 @@ export const DIRECTED_FAULTS: readonly Fault[] = [
   stalledStreams,
   ...hastyFaults,
   ...serviceDataFaults,
+  claimTaken,
 ];
 
 export const FAULTS: readonly Fault[] = [

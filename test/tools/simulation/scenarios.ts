@@ -309,6 +309,17 @@ const SCENARIOS = {
       'isolated',
     ],
   },
+  'rival groups': {
+    ...small,
+    faults: [
+      'claim-taken',
+      'leadership-transfer',
+      'power-loss',
+      'daemon-killed',
+      'isolated',
+      'move',
+    ],
+  },
   'slow stops': { ...directed, strikes: slowStops },
 } as const satisfies Readonly<Record<string, Scenario>>;
 

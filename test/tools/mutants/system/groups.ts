@@ -148,4 +148,13 @@ export const GROUPS: readonly SystemMutant[] = [
     scenario: 'full voters',
     within: 8,
   },
+  {
+    name: 'claims-are-not-compared',
+    file: 'src/cluster/apply.ts',
+    find: 'state.level < CLAIMS_LEVEL',
+    replace: 'state.level < Infinity',
+    breaks: 'Claims, invariant 1: no command adds a conflict',
+    scenario: 'rival groups',
+    within: 2,
+  },
 ];

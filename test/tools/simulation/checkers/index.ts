@@ -1,6 +1,7 @@
 /** All checkers of one history. Each has a file of its own and a test that makes it speak. */
 
 import { AnswerChecker } from './answers.ts';
+import { ClaimChecker } from './claims.ts';
 import { StrangerChecker } from './foreign-keys.ts';
 import { HarmChecker } from './harm.ts';
 import { HistoryChecker } from './history.ts';
@@ -37,6 +38,7 @@ export class Checkers {
   readonly placement: PlacementChecker;
   readonly power: PowerChecker;
   readonly serviceData: ServiceDataChecker;
+  readonly claims: ClaimChecker;
   readonly harm: HarmChecker;
   readonly answers: AnswerChecker;
 
@@ -57,6 +59,7 @@ export class Checkers {
     this.placement = new PlacementChecker(report);
     this.power = new PowerChecker(report);
     this.serviceData = new ServiceDataChecker(report);
+    this.claims = new ClaimChecker(report);
     this.harm = new HarmChecker(report);
     this.answers = new AnswerChecker(report, times);
   }
