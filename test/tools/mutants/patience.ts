@@ -27,6 +27,15 @@ export const PATIENCE: readonly Mutant[] = [
     caughtBy: { file: judged, test: 'counts at the third refusal' },
   },
   {
+    name: 'degraded-is-a-failure',
+    file: patience,
+    find: 'if (DEGRADED.has(status))',
+    replace:
+      "if (DEGRADED.has(status) && code !== 'APPLICATION_DEGRADED' && code !== 'PROBE_CANNOT_RUN')",
+    breaks: 'A probe that is not let in, or that cannot run, restarts nothing.',
+    caughtBy: { file: 'test/tools/simulation/hiccups.test.ts', test: 'only shows in `status`' },
+  },
+  {
     name: 'silent-storage-is-broken',
     file: patience,
     find: ' || (isStorage(definition) && SILENCE.has(code))',

@@ -113,7 +113,6 @@ const WAIT_MS = 100;
 const NO_LINK = failed('LINK_DOWN', 'the card has no link');
 const NO_GATEWAY = failed('GATEWAY_SILENT', 'the gateway is gone');
 const REFUSED = failed('APPLICATION_NOT_ANSWERING', 'the probe is refused');
-const BUSY: Outcome = { status: 190, code: 'RESOURCE_BUSY', detail: 'it recovers' };
 const FULL: Outcome = { status: 190, code: 'FILESYSTEM_FULL', detail: 'no block is free' };
 
 abstract class SimulatedAgent implements ResourceAgent {
@@ -462,6 +461,6 @@ export class ApplicationAgent extends SimulatedAgent {
     if (miss === 'silent' || illness().hangs) await clock.after(FOREVER_MS, signal);
     if (miss === 'refused' || probes?.isWedged || illness().linkDown) return REFUSED;
     while (isStoragePaused()) await clock.after(WAIT_MS, signal);
-    return probes?.isBusy ? BUSY : OK;
+    return probes?.degraded ?? OK;
   }
 }

@@ -18,6 +18,7 @@ const MUTANTS: readonly (readonly [string, RegExp, ScenarioName])[] = [
   ['suspended-address-not-removed', /one answer/, 'flushed owners'],
   ['no-guardian', /lease|one answer|one application/, 'silenced owners'],
   ['one-refusal-is-enough', /no needless restart/, 'missed probes'],
+  ['degraded-is-a-failure', /no needless restart/, 'degraded probes'],
   ['slow-disk-is-proof', /no needless kill/, 'paused arrays'],
   ['standby-need-not-stay-fit', /no needless move/, 'paused arrays'],
   ['pause-of-the-array-expels', /no needless move/, 'paused arrays'],

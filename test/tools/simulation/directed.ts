@@ -289,6 +289,11 @@ export const slowRestarts = (): readonly Strike[] => [
   strike(FIRST_MS, 'application-wedged', 1, {}),
 ];
 
+/** For a minute, the probe is not let in (seed 1), cannot run (seed 2), or finds the application busy (seed 3). */
+export const degradedProbes = (seed: number): readonly Strike[] => [
+  strike(FIRST_MS, 'application-degraded', 60_000, { amount: seed }),
+];
+
 /** The owner alone gets no answer from its storage any more. In even seeds, that begins with a pause for all. */
 export const silentStorage = (seed: number): readonly Strike[] => [
   strike(FIRST_MS + 100 * (seed % 20), 'storage-paused', FOR_GOOD_MS, { aim: 'owner' }),

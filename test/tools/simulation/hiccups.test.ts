@@ -1,6 +1,9 @@
 /** Slow is not dead, and dead is not slow. `seeds.long.test.ts` has more seeds. */
 import { describe, expect, it } from 'vitest';
-import { expectPromisesKept } from './expect-promises.ts';
+import { clusterStatus } from '../../../src/operator/view/status.ts';
+import { Cluster } from './cluster.ts';
+import { expectPromisesKept, startChecked } from './expect-promises.ts';
+import { faultNamed } from './faults.ts';
 import { play } from './run.ts';
 import { scenarioScript } from './scenarios.ts';
 import { type Script, scriptOf } from './script.ts';
@@ -17,6 +20,36 @@ describe('hiccups', () => {
   it('do no harm if the array pauses for longer than the probes allow', async () => {
     await expectPromisesKept(scenarioScript('paused arrays', 1));
   });
+});
+
+it.each([
+  ['is not let in', 1, 'APPLICATION_DEGRADED'],
+  ['cannot run', 2, 'PROBE_CANNOT_RUN'],
+])('a probe that %s for a minute only shows in `status`', async (_, amount, code) => {
+  const cluster = new Cluster(scenarioScript('degraded probes', 1).setting);
+  const { clock, checkers, machines } = cluster;
+  startChecked(cluster);
+  const groups = () => machines.map(({ runtime }) => clusterStatus(runtime, '1').groups[0]);
+  const expectAllToShow = (application: object) => {
+    for (const group of groups()) {
+      expect(group?.served).toBe(true);
+      expect(group?.resources.at(-1)).toMatchObject({ resource: 'app', ...application });
+    }
+  };
+  await clock.advance(10_000);
+  expectAllToShow({ state: 'started', code: null });
+
+  checkers.harm.isWatching = true;
+  const machine = cluster.machine('node1');
+  const target = { cluster, machine, other: machine, group: 'g', amount };
+  const end = faultNamed('application-degraded').begin(target);
+  await clock.advance(60_000);
+  expectAllToShow({ state: 'degraded', code });
+
+  end?.();
+  await clock.advance(5_000);
+  expectAllToShow({ state: 'started', code: null });
+  checkers.harm.isWatching = false;
 });
 
 describe('trouble that lasts', () => {

@@ -5,6 +5,7 @@
  * told that something of its file is lost. What it finds in the file when it starts it syncs first, and
  * then shows it to its readers as durable.
  */
+import type { Outcome } from '../../../src/resources/agent.ts';
 import type { Mount, OpenFile } from './mount.ts';
 
 export type Acted = 'append' | 'acknowledge';
@@ -31,7 +32,11 @@ export type LedgerOptions = {
 export class Ledger {
   readonly mount: LedgerFile;
   /** How this process answers its monitor. Each probe takes one of the `misses`. */
-  readonly probes = { misses: [] as ('refused' | 'silent')[], isBusy: false, isWedged: false };
+  readonly probes = {
+    misses: [] as ('refused' | 'silent')[],
+    degraded: null as Outcome | null,
+    isWedged: false,
+  };
   readonly #options: LedgerOptions;
   readonly #file: OpenFile;
   #state: 'running' | 'frozen' | 'dead' = 'running';

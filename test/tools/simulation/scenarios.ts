@@ -5,6 +5,7 @@ import {
   darkOwners,
   deadCards,
   deceivedOwners,
+  degradedProbes,
   equalPauses,
   failedFences,
   flushedOwners,
@@ -65,6 +66,7 @@ const SCENARIOS = {
   'paused arrays': { ...slow, faults: ['array-paused'] },
   'paused owners': { ...slow, faults: ['storage-paused'] },
   'missed probes': { ...slow, safetyMs: 60_000, faults: ['probes-missed'] },
+  'degraded probes': { ...slow, safetyMs: 65_000, strikes: degradedProbes },
   'slow restarts': { ...slow, safetyMs: 30_000, strikes: slowRestarts },
   /** The times are the bounds for the move: `disk-timeout`, or two restarts in place, and the stops that hang. */
   'silent storage': { ...slow, safetyMs: 75_000, moves: true, strikes: silentStorage },

@@ -4,6 +4,8 @@
  * Reference: src/README.md, "Slow is not dead".
  */
 import type { Millis } from '../../../../src/lib/ids.ts';
+import type { Outcome } from '../../../../src/resources/agent.ts';
+import { cannotRun, degraded } from '../../../../src/resources/programs/readiness.ts';
 import type { Cluster } from '../cluster.ts';
 import type { Fault, Target } from '../faults.ts';
 import type { Ledger } from '../ledger.ts';
@@ -21,6 +23,13 @@ export type Hiccup = Fault & {
 const SPREAD_MS: Millis = 4_000;
 /** A silent probe ends, and a good one follows. */
 const PROBE_REST_MS: Millis = 8_000;
+
+/** What the monitor of a healthy application may answer. */
+const DEGRADED_ANSWERS: readonly Outcome[] = [
+  { status: 190, code: 'RESOURCE_BUSY', detail: 'it recovers' },
+  degraded('the probe is not let in'),
+  cannotRun('the program of the probe is missing'),
+];
 
 /** The trouble begins on all machines at once. It ends on each one at its own moment. */
 function everywhere(
@@ -42,7 +51,8 @@ function setProbes({ cluster, group }: Target, change: Partial<Ledger['probes']>
   const application = applicationOf(cluster, group);
   if (application !== undefined) Object.assign(application.probes, change);
   return () => {
-    if (application !== undefined) Object.assign(application.probes, { misses: [], isBusy: false });
+    if (application !== undefined)
+      Object.assign(application.probes, { misses: [], degraded: null });
   };
 }
 
@@ -99,12 +109,16 @@ export const hiccupFaults: readonly Hiccup[] = [
     },
   },
   {
-    name: 'application-busy',
+    // The application serves its clients. It is busy, or its probe is not let in or cannot run.
+    name: 'application-degraded',
     rate: 2,
     longestMs: 60_000,
     lane: 'probes',
     restMs: PROBE_REST_MS,
-    begin: (target) => setProbes(target, { isBusy: true }),
+    begin: (target) =>
+      setProbes(target, {
+        degraded: DEGRADED_ANSWERS[target.amount % DEGRADED_ANSWERS.length] ?? null,
+      }),
   },
   {
     name: 'gateway-gone',
