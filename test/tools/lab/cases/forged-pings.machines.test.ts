@@ -1,10 +1,16 @@
-/** A client that has read the status forges pings to the owner, before and after the upgrade from 0.1.0. */
+/**
+ * A client that has read the status forges pings to the owner, before and after the upgrade from 0.1.0.
+ * Then a user without rights floods the upgraded owner with pings.
+ */
 import { join } from 'node:path';
 import { beforeAll, expect, it } from 'vitest';
 import { until } from '../../until.ts';
 import { floatingAddress, Stage } from './stage.ts';
 
 const FORGER = join(import.meta.dirname, 'forge-marks.ts');
+const FLOODER = join(import.meta.dirname, 'flood-pings.ts');
+/** Three times the detection, so the pulse has time to lose a peer. */
+const FLOOD_MS = 3_000;
 const PATIENT = { limitMs: 60_000, intervalMs: 200 };
 
 let stage: Stage;
@@ -24,6 +30,11 @@ async function forgeMarksOf(peer: number): Promise<void> {
   await stage.client(
     `${process.execPath} ${FORGER} 10.99.3.11 ${from?.incarnation} ${to?.incarnation}`,
   );
+}
+
+/** The packets for which node1's raw ICMP socket had no free space. Only the daemon has such a socket. */
+async function droppedPings(): Promise<number> {
+  return Number(await stage.ok(1, `awk '$2 ~ /:0001$/ { print $NF }' /proc/net/raw`));
 }
 
 /** Counts only ordinary leases, because an extension ignores marks. The pulse reads its socket between two. */
@@ -60,4 +71,21 @@ it('an upgrade keeps the lease and the pulse, and ends the harm of forged marks'
   await renewals(2);
   expect(linesWith('has lapsed')).toBe(lapses);
   expect(await stage.group('web')).toMatchObject({ epoch, served: true });
+});
+
+it('a flood of large pings overflows the socket of the pulse, and costs no lease', async () => {
+  const { epoch } = await stage.served('web', 1);
+  const lapses = linesWith('has lapsed');
+  const dropped = await droppedPings();
+
+  // Most distributions let every user ping. The setting belongs to the node's network namespace.
+  await stage.ok(1, 'echo 0 65534 > /proc/sys/net/ipv4/ping_group_range');
+  await stage.ok(1, `node ${FLOODER} ${FLOOD_MS}`);
+  expect(await droppedPings()).toBeGreaterThan(dropped);
+
+  await renewals(2);
+  expect(linesWith('has lapsed')).toBe(lapses);
+  expect(await stage.group('web')).toMatchObject({ epoch, served: true });
+  const hasPulse = async () => (await stage.daemons.status(1))?.noPulse?.length === 0;
+  await until(hasPulse, { what: 'node1 has the pulse of all peers', ...PATIENT });
 });
