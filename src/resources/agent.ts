@@ -121,6 +121,8 @@ export type ResourceAgent = {
     context: Omit<ActionContext, 'signal'>,
     timeoutMs: Millis,
   ): Promise<boolean>;
+  /** Addresses only, before `apply` stops a group: ADDRESS_TAKEN if any machine has it. Changes nothing. */
+  checkUnused?(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;
   /** Does the work that is invisible outside, such as making a device that stays down. Needs no lease. */
   prepare(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;
   start(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;

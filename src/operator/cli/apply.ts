@@ -11,7 +11,6 @@ import { type CommandContext, printResult, stateOf, usage } from './command.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
 import { type Goal, groupsSettle, groupsVanish } from './goals.ts';
 import { renderFaults } from './render-faults.ts';
-import { refuseTakenAddresses } from './taken-addresses.ts';
 import { paint, type Terminal } from './terminal.ts';
 
 export type ApplyOptions = WaitOptions & {
@@ -81,7 +80,6 @@ async function make(
   const { changes } = asked.data;
   const { terminal } = context;
   if (!context.json) context.print(renderChanges(terminal, asked));
-  await refuseTakenAddresses(context, asked.data);
   if (dryRun) return printResult(context, asked, []);
   const gone = changes.filter(({ subject, what }) => subject === 'group' && what === 'delete');
   const goal: Goal = (status) => [

@@ -50,7 +50,7 @@ import type { Metrics } from '../metrics/metrics.ts';
 import { changeInterconnect } from './interconnect-change.ts';
 import { eventsOf } from './observe.ts';
 import { clusterStatus } from './status.ts';
-import { refuseUnsafeRestarts } from './unsafe-changes.ts';
+import { refuseUnsafeChanges } from './unsafe-changes.ts';
 import { witnessStatus } from './witness-status.ts';
 
 export type OperatorViewOptions = {
@@ -276,8 +276,7 @@ export class OperatorView implements Daemon {
       Object.values(own).forEach(parseAddress);
     const planned = changesFor(this.#state, request, by);
     await this.#refuseImpossible(planned);
-    if (planned.some(({ interrupts }) => interrupts))
-      refuseUnsafeRestarts(this.#state, this.#view(), planned);
+    await refuseUnsafeChanges(this.#runtime, planned);
     const changes = planned.map(
       ({ command: _command, takesFrom: _takesFrom, ...change }) => change,
     );

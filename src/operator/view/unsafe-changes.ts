@@ -1,27 +1,50 @@
-/** Refuses a new definition that would stop a group which does not start again (`planner/unsafe-restart.ts`). */
+/**
+ * Refuses a new definition before it stops a running group, if the group is known not to start again. The owner would
+ * find that out too, but only at the next start, and the group would stay down until somebody corrects the cause.
+ */
+import { KINDS } from '../../cluster/claims/kinds.ts';
+import { claimsIn } from '../../cluster/claims/rule.ts';
 import { servicesOf } from '../../cluster/data-past.ts';
 import type { GroupDefinition } from '../../cluster/definition.ts';
 import { groupOf } from '../../cluster/queries.ts';
-import type { ClusterState } from '../../cluster/state.ts';
+import type { GroupState } from '../../cluster/state.ts';
 import type { Change } from '../../cluster/wanted.ts';
-import type { View } from '../../detector/view.ts';
+import { callAgent } from '../../daemon/adapters/call-agent.ts';
+import { contextOf } from '../../daemon/owner/owned-group.ts';
+import type { Runtime } from '../../daemon/runtime.ts';
 import { isEqual } from '../../lib/equal.ts';
 import { HoldfastError } from '../../lib/error.ts';
+import type { Millis } from '../../lib/ids.ts';
 import { whyRestartIsUnsafe } from '../../planner/unsafe-restart.ts';
+import { OK } from '../../resources/agent.ts';
 import { isStorage } from '../../resources/verdict.ts';
 
-/** A change of the storage or of a service's directory passes, because it may be the remedy. @throws HoldfastError */
-export function refuseUnsafeRestarts(
-  state: ClusterState,
-  view: View,
+const PROBE_LIMIT_MS: Millis = 3_000;
+
+/** A running group, and the definition for which it would stop. */
+type Restart = { readonly group: GroupState; readonly definition: GroupDefinition };
+
+/** @throws HoldfastError RESTART_UNSAFE, ADDRESS_TAKEN */
+export async function refuseUnsafeChanges(
+  runtime: Runtime,
   changes: readonly Change[],
-): void {
-  for (const { name, interrupts, definitions } of changes) {
-    const group = groupOf(state, name);
-    if (!interrupts || group === null || definitions === undefined) continue;
-    const detail = whyRestartIsUnsafe(state, view, group);
-    if (detail !== null && isEqual(storageOf(definitions.before), storageOf(definitions.after)))
-      throw new HoldfastError('RESTART_UNSAFE', { group: name, detail });
+): Promise<void> {
+  const restarts = changes.flatMap(({ name, interrupts, definitions }): Restart[] => {
+    const group = groupOf(runtime.driver.replica.state, name);
+    return interrupts && group && definitions ? [{ group, definition: definitions.after }] : [];
+  });
+  if (restarts.length === 0) return;
+  refuseUnsafeRestarts(runtime, restarts);
+  await refuseTakenAddresses(runtime, restarts);
+}
+
+/** A change of the storage or of a service's directory passes, because it may be the remedy. */
+function refuseUnsafeRestarts({ driver, world }: Runtime, restarts: readonly Restart[]): void {
+  const view = driver.detection.view(world.clock.now());
+  for (const { group, definition } of restarts) {
+    const detail = whyRestartIsUnsafe(driver.replica.state, view, group);
+    if (detail !== null && isEqual(storageOf(group.definition), storageOf(definition)))
+      throw new HoldfastError('RESTART_UNSAFE', { detail });
   }
 }
 
@@ -30,4 +53,29 @@ function storageOf(definition: GroupDefinition): readonly unknown[] {
     ...definition.resources.filter(isStorage).map(({ parameters }) => parameters),
     ...servicesOf(definition).map(({ parameters }) => parameters['directory']),
   ];
+}
+
+/** A probe that cannot run refuses nothing, because this node need not be on the clients' network. */
+async function refuseTakenAddresses({ driver, world }: Runtime, restarts: readonly Restart[]) {
+  const claims = claimsIn(driver.replica.state).flat();
+  const ours = new Set<string | null>(claims.map(({ value }) => value));
+  const probes = restarts.flatMap(({ group, definition }) => {
+    const context = contextOf(driver, { ...group, definition });
+    const added = context.resources.filter(
+      ({ type, parameters }) =>
+        type === 'floating-ip' &&
+        !ours.has(KINDS['IP address'].spell(String(parameters['address']))),
+    );
+    return added.map((resource) =>
+      callAgent(world, {
+        type: resource.type,
+        timeoutMs: PROBE_LIMIT_MS,
+        outer: new AbortController().signal,
+        work: async (agent, signal) =>
+          (await agent.checkUnused?.(resource, { ...context, signal })) ?? OK,
+      }),
+    );
+  });
+  const taken = (await Promise.all(probes)).find(({ code }) => code === 'ADDRESS_TAKEN');
+  if (taken !== undefined) throw new HoldfastError('ADDRESS_TAKEN', { detail: taken.detail });
 }

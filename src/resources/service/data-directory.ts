@@ -3,7 +3,7 @@
  *
  * A first start creates or adopts the data, marks them, syncs them, and commits their record. Only then may the
  * server run. A power loss before the commit is harmless: no client has written yet, and the next start adopts what
- * it finds. Every later start compares the directory with the record before it changes anything.
+ * it finds. Every later start compares the directory with the record and its stamp before it changes anything.
  */
 import { dirname } from 'node:path';
 import type { DataRecord, DataStamp, ExpectedData } from '../../cluster/service-data.ts';

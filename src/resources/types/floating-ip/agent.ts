@@ -116,6 +116,15 @@ export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
     return (await probeDuplicate(through, address, { ...this.#options, timeoutMs })) !== null;
   };
 
+  readonly checkUnused = this.verb(async (action) => {
+    const { address, 'duplicate-check': isWanted = true } = action.parameters;
+    if (!isWanted) return OK;
+    // A node does not answer its own probe.
+    if (await hasAddress(address))
+      return failed('ADDRESS_TAKEN', `this node already has ${address}`);
+    return await this.#askNetwork(action);
+  });
+
   /** On a virtual MAC that is still down it also adds the address: no frame passes, but a program can bind to it. */
   protected override async onPrepare(action: AddressAction): Promise<Outcome> {
     const { address, device, through } = await this.#placeOf(action);
@@ -234,6 +243,12 @@ export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
   }
 
   async #checkIsFree(action: AddressAction): Promise<Outcome> {
+    const outcome = await this.#askNetwork(action);
+    if (outcome.status === 0) this.#foundFree.set(action.parameters.address, action.epoch);
+    return outcome;
+  }
+
+  async #askNetwork(action: AddressAction): Promise<Outcome> {
     const { address, through } = await this.#placeOf(action);
     // An address from the network of another device would cut this node off from its holder, such as the storage.
     const probes = [
@@ -241,9 +256,7 @@ export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
       this.#duplicates.holderInNetworkOf(address, through),
     ];
     const holder = (await abortable(Promise.all(probes), action.signal)).find(Boolean);
-    if (holder) return failed('ADDRESS_TAKEN', `${holder} already has ${address}`);
-    this.#foundFree.set(address, action.epoch);
-    return OK;
+    return holder ? failed('ADDRESS_TAKEN', `${holder} already has ${address}`) : OK;
   }
 
   /** The probe names the floating address as its sender, so it runs only while the address is live. */

@@ -100,9 +100,19 @@ it.each([
 it('a running group is not stopped for an address that another machine has', async () => {
   await mustApply(group('edited', floating(30)));
   const { epoch } = await stage.served('edited');
-  for (const machine of [0, 1]) {
-    const mistyped = address(`${guestAddress(machine, 3)}/24`);
-    const { status, output } = await stage.apply([group('edited', mistyped)], '--yes');
+  // No node has an address in this network, so only the definition names the device.
+  const foreign = '10.88.0.7/24';
+  await giveToOtherMachine(foreign);
+  for (const mistyped of [
+    [address(`${guestAddress(0, 3)}/24`)],
+    [address(`${guestAddress(1, 3)}/24`)],
+    [address(foreign)],
+    [
+      { type: 'virtual-mac', parent: 'eth3' },
+      { type: 'floating-ip', address: foreign },
+    ],
+  ]) {
+    const { status, output } = await stage.apply([group('edited', ...mistyped)], '--yes');
     expect(output).toContain('already has');
     expect(status).not.toBe(0);
   }
