@@ -63,6 +63,8 @@ export const service: Service = {
       );
     }
     await programsOf(await dataVersion(site, setup));
+    // With this file, PostgreSQL makes a copy of a running server consistent.
+    if (!entries.includes('backup_label')) await refuseLiveCopy(site, setup);
   },
 
   // PostgreSQL refuses the mode that mkdir gives to a directory.
@@ -86,6 +88,20 @@ async function dataVersion({ directory }: Site, setup: Setup): Promise<string> {
   const version = await setup.read('head', '-c8', path);
   if (/^[\d.]+$/.test(version)) return version;
   throw new HoldfastError('SERVICE_DATA_MISSING', { detail: `${path} is missing or damaged` });
+}
+
+/**
+ * The files of such a copy are from different moments, and PostgreSQL may serve them without a complaint. The second
+ * line of the lock file names the server's directory, so a crash in this directory does not count.
+ */
+async function refuseLiveCopy({ directory }: Site, setup: Setup): Promise<void> {
+  const lock = `${directory}/postmaster.pid`;
+  const origin = await setup.read('sed', '-n', '2{p;q}', lock);
+  if (!origin.startsWith('/') || (await setup.succeeds('test', origin, '-ef', directory))) return;
+  throw unsuitable(
+    `the data were copied from ${origin} while its server ran; stop that server and copy them again, ` +
+      `or remove ${lock} if they are from an atomic snapshot or a crashed server`,
+  );
 }
 
 /**

@@ -8,8 +8,17 @@ import { commandsUnder } from '../first-hour/manual.ts';
 import { floatingAddress, Stage } from './stage.ts';
 
 const IP = floatingAddress(0);
-/** These nodes have no systemd, so the package's init script stops the server. */
-const SYSTEMCTL = 'systemctl() { /etc/init.d/$3 stop; }';
+/**
+ * These nodes have no systemd, so the packages' own scripts stop the servers. Debian's unit `postgresql` is /bin/true,
+ * and systemctl returns while the instances still run.
+ */
+const SYSTEMCTL = `systemctl() {
+  case $3 in
+    postgresql) ;;
+    postgresql@*) pg_ctlcluster -m fast "\${3#*@}" stop ;;
+    *) /etc/init.d/$3 stop ;;
+  esac
+}`;
 const ORDERS = 'create table orders (n int); insert into orders values (42)';
 
 const DATABASES = [
@@ -59,6 +68,11 @@ it.each(DATABASES)('$name moves in with its data', async ({ name, fill, read }) 
   await stage.ok(1, `cd /; set -e; ${fill}`);
   await type(`Migrate ${name}`);
   expect(await stage.client(read)).toBe('42');
+});
+
+it('a boot would not start the old PostgreSQL', async () => {
+  const generate = '/lib/systemd/system-generators/postgresql-generator /run/generated';
+  await stage.ok(1, `${generate} && test -z "$(ls /run/generated/postgresql.service.wants)"`);
 });
 
 it('a backup is restored', async () => {
