@@ -1,11 +1,14 @@
 /** Data and settings that a user brings to PostgreSQL, with the real program. */
 import { describe, expect, it, vi } from 'vitest';
-import { runService, type ServiceRun } from '../support/service-run.ts';
+import { runService, type ServiceRun, stoppedService } from '../support/service-run.ts';
 
 vi.setConfig({ testTimeout: 180_000 });
 
 const AS_POSTGRES = 'setpriv --reuid=postgres --regid=postgres --clear-groups';
+const PSQL = `${AS_POSTGRES} $run+bin/psql -XAtw -h $run`;
 const WELL = { status: 0, detail: '' };
+
+const degradedBy = (cause: string) => ({ status: 190, detail: expect.stringContaining(cause) });
 
 async function serving(): Promise<ServiceRun> {
   const service = await runService('postgresql');
@@ -52,4 +55,52 @@ describe('data with the lock file of a server', () => {
     await service.shell(`rm -r $data; mv $disk/backup $data; ${FROM_ELSEWHERE}`);
     await expectAdopted(service);
   });
+});
+
+describe('a server that cannot commit', () => {
+  it('is degraded as a standby, until it is promoted', async () => {
+    const { shell, act, write } = await stoppedService('postgresql');
+    await shell(`${AS_POSTGRES} touch $data/standby.signal`);
+    expect(await act('start')).toMatchObject({ status: expect.toBeOneOf([0, 190]) });
+    expect(await act('monitor')).toMatchObject(degradedBy('standby.signal'));
+    await shell(`${PSQL} -c 'select pg_promote()'`);
+    expect(await act('monitor')).toMatchObject(WELL);
+    await write('second');
+  });
+
+  it('is well at the end of a point-in-time recovery', async () => {
+    const { shell, act, write, read, records, type } = await stoppedService('postgresql');
+    await shell(`echo "restore_command = 'false'" >> $data/postgresql.conf
+      touch $data/recovery.signal`);
+    records.accept(type);
+    expect(await act('start')).toMatchObject({ status: expect.toBeOneOf([0, 190]) });
+    await expect.poll(() => act('monitor'), { timeout: 30_000 }).toMatchObject(WELL);
+    await write('second');
+    expect(await read()).toEqual(['first', 'second']);
+  });
+});
+
+it.each([
+  { wanted: 'off', runs: 'local', health: WELL },
+  { wanted: 'local', runs: 'local', health: WELL },
+  { wanted: 'on', runs: 'on', health: degradedBy('synchronous_standby_names') },
+  { wanted: 'remote_apply', runs: 'remote_apply', health: degradedBy('synchronous_standby_names') },
+])('synchronous_commit = $wanted with an absent standby runs as $runs', async (row) => {
+  const { shell, act } = await stoppedService('postgresql');
+  await shell(`echo "synchronous_commit = ${row.wanted}" >> $data/postgresql.conf
+    echo "synchronous_standby_names = 'old'" >> $data/postgresql.conf`);
+  await act('start');
+  expect(await shell(`${PSQL} -c 'show synchronous_commit'`)).toBe(`${row.runs}\n`);
+  expect(await act('monitor')).toMatchObject(row.health);
+});
+
+it('a server is well while its synchronous standby is connected', async () => {
+  const { shell, act, client, write } = await stoppedService('postgresql');
+  await shell(`echo "synchronous_standby_names = '*'" >> $data/postgresql.conf
+    install -d -o postgres $home/wal`);
+  await act('start');
+  const paths = (await shell('echo $run+bin/pg_receivewal -h $run -D $home/wal')).trim();
+  client(`${AS_POSTGRES} ${paths} --synchronous`);
+  await write('second');
+  expect(await act('monitor')).toMatchObject(WELL);
 });

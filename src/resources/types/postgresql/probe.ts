@@ -8,16 +8,24 @@ import { degraded, refuses, starting } from '../../programs/readiness.ts';
 import { as } from '../../service/port.ts';
 import { probeOf } from '../../service/probe.ts';
 
-const QUERY = 'select count(*) from pg_database';
+/** Reads a table, and prints why clients cannot commit, or nothing. */
+const QUERY = `select case
+  when pg_is_in_recovery() then
+    'it is read-only because of standby.signal or recovery.signal; pg_promote() ends the recovery'
+  when current_setting('synchronous_standby_names') <> ''
+    and current_setting('synchronous_commit') <> 'local'
+    and not exists (select from pg_stat_replication where sync_state in ('sync', 'quorum')) then
+    'commits wait, because no standby of synchronous_standby_names is connected'
+  end from pg_database limit 1`.replace(/\s+/g, ' ');
 const PROTOCOL_3_0 = 0x3_0000;
 /** The server checks this before the login, and the code is the same in every language. */
 const CANNOT_CONNECT_NOW = 'C57P03';
 
 export const probe = probeOf({
   async query({ run, port }, call) {
-    const psql = as('postgres', `${run}+bin/psql`, '-Xw', '-h', run, `-p${port}`, '-c', QUERY);
-    const { status, stderr } = await call(psql);
-    if (status === 0) return OK;
+    const psql = as('postgres', `${run}+bin/psql`, '-XAtw', '-h', run, `-p${port}`, '-c', QUERY);
+    const { status, stdout, stderr } = await call(psql);
+    if (status === 0) return stdout.trim() === '' ? OK : degraded(stdout.trim());
     const message = /(?:FATAL|ERROR|fe_sendauth): +(.*)/s.exec(stderr)?.[1];
     if (message === undefined) return refuses(stderr || `psql ended with status ${status}`);
     return message.includes('the database system is') ? starting(message) : degraded(message);

@@ -6,7 +6,14 @@ import { places } from './places.ts';
 import { probe } from './probe.ts';
 import { installations, programsOf } from './versions.ts';
 
-const DURABLE = ['--fsync=on', '--full-page-writes=on', '--synchronous-commit=on'];
+const DURABLE = ['--fsync=on', '--full-page-writes=on'];
+/**
+ * Runs the server with the user's `synchronous_commit`, but at least with `local`. A fixed `on` would weaken
+ * `remote_apply`, and would make commits wait for a standby that a user of `local` no longer has.
+ */
+const WITH_DURABLE_COMMITS = `level=$("$0" -C synchronous_commit "$@") || exit
+if [ "$level" = off ]; then level=local; fi
+exec "$0" "$@" --synchronous-commit="$level"`;
 const NEW_DATABASE = ['--no-sync', '--locale=C.UTF-8', '--data-checksums'];
 const LOGINS = ['--auth-local=peer', '--auth-host=scram-sha-256'];
 
@@ -21,6 +28,9 @@ export const service: Service = {
 
   application: ({ directory, run, ips, port }) => ({
     command: [
+      'sh',
+      '-c',
+      WITH_DURABLE_COMMITS,
       `${run}+bin/postgres`,
       '-D',
       directory,
