@@ -5,15 +5,18 @@ import { as } from '../../service/port.ts';
 import { probeOf } from '../../service/probe.ts';
 
 /** mariadb-install-db creates the account mysql@localhost, which the system user of that name may use. */
-const CLIENT = ['mariadb', '--no-defaults', '--local-infile=0', '-umysql'];
-const QUERY = 'select count(*) from mysql.innodb_table_stats';
+const CLIENT = ['mariadb', '--no-defaults', '--local-infile=0', '-N', '-umysql'];
+const QUERY =
+  "show variables like 'skip_networking'; select count(*) from mysql.innodb_table_stats";
+const NO_NETWORK = 'no client can connect over TCP; remove skip-networking from my.cnf';
 /** The client's own errors have the numbers 2000 to 2999, and from 5000. */
 const SERVER_ERROR = /ERROR [134]\d{3}\b.*/s;
 
 export const probe = probeOf({
   async query({ run }, call) {
-    const { status, stderr } = await call(as('mysql', ...CLIENT, `-S${run}/socket`, '-e', QUERY));
-    if (status === 0) return OK;
+    const client = as('mysql', ...CLIENT, `-S${run}/socket`, '-e', QUERY);
+    const { status, stdout, stderr } = await call(client);
+    if (status === 0) return stdout.includes('ON') ? degraded(NO_NETWORK) : OK;
     const [message] = SERVER_ERROR.exec(stderr) ?? [];
     return message ? degraded(message) : refuses(stderr || `mariadb ended with status ${status}`);
   },
