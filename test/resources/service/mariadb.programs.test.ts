@@ -1,8 +1,19 @@
 /** Settings that a user brings to MariaDB, with the real program. */
 import { expect, it, vi } from 'vitest';
-import { stoppedService } from '../support/service-run.ts';
+import { COLLECT_SETTINGS } from '../../tools/contract/services/mariadb.ts';
+import { runService, stoppedService } from '../support/service-run.ts';
 
 vi.setConfig({ testTimeout: 180_000 });
+
+const CLIENT = 'mariadb --no-defaults -N -h $ip -uclient -psecret shop';
+const WELL = { status: 0, detail: '' };
+const TABLES = ['plain', 'parts', 'isam', 'aria'];
+/** Each kind of table that can lie outside the data directory, in `$place`. */
+const CREATE_REMOTE_TABLES = `install -d -o mysql $place; ${CLIENT} -e "
+  create table plain (n int) data directory '$place';
+  create table parts (n int) partition by hash (n) (partition one data directory '$place');
+  create table isam (n int) engine myisam data directory '$place' index directory '$place';
+  create table aria (n int) engine aria data directory '$place'"`;
 
 it('a server with skip-networking starts, and is degraded', async () => {
   const { shell, act } = await stoppedService('mariadb');
@@ -12,4 +23,61 @@ it('a server with skip-networking starts, and is degraded', async () => {
     status: 190,
     detail: expect.stringContaining('skip-networking'),
   });
+});
+
+it.each([
+  ['a new database', 'true'],
+  ['a migrated database', COLLECT_SETTINGS],
+])('a client of %s cannot put a table on a local disk', async (_name, writeSettings) => {
+  const { shell, act } = await stoppedService('mariadb');
+  await shell(writeSettings);
+  await act('start');
+  expect(await shell(`place=$home/space; ${CREATE_REMOTE_TABLES}; find $place -type f`)).toBe('');
+  await act('stop');
+  expect(await act('start')).toMatchObject(WELL);
+});
+
+it('a local table is reported and refused if an administrator allows symbolic links', async () => {
+  const { shell, act, complaint, expectRefusal } = await stoppedService('mariadb');
+  await shell('sed -i /^skip-symbolic-links/d $data/my.cnf');
+  await act('start');
+  await shell(`install -d -o mysql $home/space
+    ${CLIENT} -e "create table fast (word text) data directory '$home/space'"`);
+  expect(await complaint()).toMatchObject({
+    status: 190,
+    code: 'SERVICE_DATA_LOCAL',
+    isRestartUnsafe: true,
+  });
+  await act('stop');
+  await expectRefusal('SERVICE_DATA_LOCAL', 'DATA DIRECTORY');
+});
+
+it('tables elsewhere on the shared disk keep their rows with skip-symbolic-links', async () => {
+  const { shell, act } = await stoppedService('mariadb');
+  const onEach = (sql: string) =>
+    shell(`for table in ${TABLES.join(' ')}; do ${CLIENT} -e "${sql}"; done`);
+  await shell('sed -i /^skip-symbolic-links/d $data/my.cnf');
+  await act('start');
+  await shell(`place=$disk/space; ${CREATE_REMOTE_TABLES}`);
+  await onEach('insert into $table values (1)');
+  await act('stop');
+  await shell('echo skip-symbolic-links >> $data/my.cnf');
+  expect(await act('start')).toMatchObject(WELL);
+  await onEach('insert into $table values (2); alter table $table force');
+  expect(await onEach('select sum(n) from $table')).toBe('3\n'.repeat(TABLES.length));
+});
+
+it('the migration guide keeps values with special characters', async () => {
+  const { shell } = await runService('mariadb');
+  const settings = ['[mariadbd]', 'a="pa#ss"', `b='say "#" = 1'`, 'c=x\\\\by', 'd=', 'e'];
+  const print = (file: string) => `command my_print_defaults --defaults-file=${file} --mysqld`;
+  await shell(
+    `printf '%s\\n' "$settings" > $home/old.cnf
+    my_print_defaults() { ${print('$home/old.cnf')}; }
+    ${COLLECT_SETTINGS}`,
+    { settings: settings.join('\n') },
+  );
+  const before = await shell(print('$home/old.cnf'));
+  expect(before).toContain('--a=pa#ss\n');
+  expect(await shell(print('$data/my.cnf'))).toBe(`--skip-symbolic-links\n${before}`);
 });

@@ -9,6 +9,8 @@ import { probe } from './probe.ts';
 const SETTINGS = `[mariadbd]
 character-set-server=utf8mb4
 skip-name-resolve
+# Otherwise any user can put a table on a local disk with DATA DIRECTORY, which prevents the next start.
+skip-symbolic-links
 # Without this limit, InnoDB reserves 8 TB of address space, which some machines do not have.
 loose-innodb-buffer-pool-size-max=64G
 `;

@@ -1,4 +1,5 @@
 import { service } from '../../../../src/resources/types/mariadb/program.ts';
+import { commandsUnder } from '../../lab/first-hour/manual.ts';
 import { MARIADB } from '../../sandbox/needs.ts';
 import type { ServiceFixture } from './fixture.ts';
 
@@ -6,6 +7,11 @@ const ROOT = 'mariadb --no-defaults -S $run/socket';
 const CLIENT = 'mariadb --no-defaults -N -h $ip -u client -psecret';
 const ADMIT = `create database shop; create table shop.words (word text);
   grant all on shop.* to client@'127.%' identified by 'secret'`;
+/** The commands of the migration guide that write my.cnf. */
+export const COLLECT_SETTINGS = commandsUnder('Migrate MariaDB')
+  .filter(({ text }) => text.endsWith('/my.cnf'))
+  .map(({ text }) => text.replace('/srv/shop/mariadb', '$data'))
+  .join('\n');
 
 export const mariadb: ServiceFixture = {
   service,
@@ -16,8 +22,8 @@ export const mariadb: ServiceFixture = {
   limitClients: 'echo max-connections=10 >> $data/my.cnf',
   harden: `${ROOT} -e "drop user mysql@localhost; alter user root@localhost identified by 'other'"`,
   essentials: ['$data/ibdata1', '$data/mysql', '$data/my.cnf'],
-  localPlace: `install -d -o mysql $home/space
-    ${ROOT} -e "create table shop.fast (word text) data directory '$home/space'"`,
+  localPlace: `install -d -o mysql $home/space; ln -s $home/space $data/fast
+    ${ROOT} -e 'create table fast.words (word text)'`,
   existing: {
     make: `private /var/lib/mysql
       install -d -o mysql /run/mysqld
@@ -29,7 +35,7 @@ export const mariadb: ServiceFixture = {
     refusal: {
       code: 'SERVICE_DATA_UNSUITABLE',
       advice: 'my.cnf',
-      convert: "(echo '[mariadbd]'; my_print_defaults --mysqld | cut -c3-) > $data/my.cnf",
+      convert: COLLECT_SETTINGS,
     },
   },
 };
