@@ -81,3 +81,28 @@ it('the migration guide keeps values with special characters', async () => {
   expect(before).toContain('--a=pa#ss\n');
   expect(await shell(print('$data/my.cnf'))).toBe(`--skip-symbolic-links\n${before}`);
 });
+
+it('keys and settings on a local disk give a warning, and do not prevent a start', async () => {
+  const { shell, act } = await stoppedService('mariadb');
+  await shell(`mkdir $home/local $data/conf.d; touch $home/local/own.cnf
+    echo "!includedir $data/conf.d" >> $data/my.cnf
+    echo loose-file-key-management-filekey=/local/is/a/password >> $data/my.cnf`);
+  expect(await act('start')).toMatchObject(WELL);
+  for (const change of [
+    `printf 'loose_file_key_management_filename=%s\\nloose-file-key-management=ON\\n' $home/local/keys >> $data/my.cnf`,
+    'echo loose-file-key-management-filekey=FILE:$home/local/password >> $data/my.cnf',
+    'echo "!include $home/local/own.cnf" >> $data/my.cnf',
+    'echo "!includedir $home/local" > $data/conf.d/nested.cnf',
+    'ln -s $home/local/own.cnf $data/conf.d',
+  ]) {
+    await shell(`cp $data/my.cnf $home/settings; ${change}`);
+    const finding = await act('monitor');
+    expect(finding, change).toMatchObject({ status: 190, code: 'SERVICE_DATA_LOCAL' });
+    expect(finding.detail).toContain('/local');
+    expect(finding.isRestartUnsafe).toBeFalsy();
+    await act('stop');
+    expect(await act('start'), change).toMatchObject({ status: 0 });
+    await shell('cat $home/settings > $data/my.cnf; rm -f $data/conf.d/*');
+    expect(await act('monitor')).toMatchObject(WELL);
+  }
+});

@@ -104,3 +104,28 @@ it('a server is well while its synchronous standby is connected', async () => {
   await write('second');
   expect(await act('monitor')).toMatchObject(WELL);
 });
+
+it('settings on a local disk give a warning, and do not prevent a start', async () => {
+  const { shell, act } = await stoppedService('postgresql');
+  await shell(`mkdir $home/local $data/conf.d; touch $home/local/own.conf
+    echo "include_dir = 'conf.d'  # as on Debian" >> $data/postgresql.conf
+    echo "include_if_exists = '$home/local/own.conf'" >> $data/postgresql.conf
+    echo "ssl_key_file = '/etc/ssl/private/ssl-cert-snakeoil.key'" >> $data/postgresql.conf`);
+  expect(await act('start')).toMatchObject(WELL);
+  for (const change of [
+    `echo "ident_file = '$home/local/own.conf'" >> $data/postgresql.conf`,
+    `echo "include '$home/local/own.conf'" >> $data/postgresql.conf`,
+    `echo "INCLUDE_DIR='../../../local'" > $data/conf.d/nested.conf`,
+    'ln -s $home/local/own.conf $data/conf.d',
+  ]) {
+    await shell(`cp $data/postgresql.conf $home/settings; ${change}`);
+    const finding = await act('monitor');
+    expect(finding, change).toMatchObject({ status: 190, code: 'SERVICE_DATA_LOCAL' });
+    expect(finding.detail).toContain('/local');
+    expect(finding.isRestartUnsafe).toBeFalsy();
+    await act('stop');
+    expect(await act('start'), change).toMatchObject({ status: 0 });
+    await shell('cat $home/settings > $data/postgresql.conf; rm -f $data/conf.d/*');
+    expect(await act('monitor')).toMatchObject(WELL);
+  }
+});

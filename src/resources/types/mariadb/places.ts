@@ -18,18 +18,26 @@ const PATH_OPTIONS = [
   'rocksdb-datadir',
   'rocksdb-wal-dir',
 ];
-/** Links to settings, certificates and logs may lead anywhere. */
+/** These are options themselves, and not the beginning of a longer name. */
+const WHOLE_OPTIONS = ['relay-log', 'file-key-management'];
+/** Links to settings, certificates and logs do not prevent a start, wherever they lead. */
 const NO_DATA = /\.(cnf|d|pem|crt|key|sock|pid|log|err)$/;
+const SETTINGS = /\.(cnf|d)$/;
+/** Prints each include in these files or directories. */
+const FIND_INCLUDES = 'for path; do grep -sh "^\\s*!include" "$path" "$path"/*.cnf; done';
+/** MariaDB's own limit. */
+const DEEPEST_INCLUDE = 10;
 
 export async function places({ directory }: Site, setup: Setup): Promise<readonly Place[]> {
-  const [options, pointers] = await Promise.all([
+  const [options, pointers, included] = await Promise.all([
     optionsOf(`${directory}/my.cnf`, setup),
     filesIn(directory, setup, '-type', 'l', '-o', '-name', '*.isl'),
+    includedBy([`${directory}/my.cnf`], setup),
   ]);
   // MariaDB also takes the beginning of an option's name, unless that is an option itself. The last value wins.
   const valueFor = (option: string) =>
     options.findLast(
-      ({ name }) => name !== 'relay-log' && name.includes('-') && option.startsWith(name),
+      ({ name }) => !WHOLE_OPTIONS.includes(name) && name.includes('-') && option.startsWith(name),
     )?.value;
   const configured = PATH_OPTIONS.flatMap((option): Place[] => {
     const value = valueFor(option);
@@ -48,7 +56,36 @@ export async function places({ directory }: Site, setup: Setup): Promise<readonl
   const links = pointers.filter((name) => !name.endsWith('.isl') && !NO_DATA.test(name));
   const hasRemote = pointers.some((name) => name.endsWith('.isl'));
   const remote = hasRemote ? await remoteTablespaces(directory, setup) : [];
-  return [...configured, ...essentials(directory, 'mysql', ...links), ...system, ...remote];
+  // Without these keys, encrypted tables are unreadable. It is normal that each node has its own TLS files.
+  const keys = [
+    valueFor('file-key-management-filename'),
+    /^FILE:(.+)/.exec(valueFor('file-key-management-filekey') ?? '')?.[1],
+  ].flatMap((key) => (key ? read(within(directory, key), 'a key of file-key-management') : []));
+  const linkedSettings = pointers
+    .filter((name) => SETTINGS.test(name))
+    .map((name) => read(`${directory}/${name}`));
+  return [
+    ...configured,
+    ...essentials(directory, 'mysql', ...links),
+    ...system,
+    ...remote,
+    ...keys,
+    ...included,
+    ...linkedSettings,
+  ];
+}
+
+const read = (path: string, origin = path): Place => ({ path, origin, use: 'read' });
+
+async function includedBy(paths: readonly string[], setup: Setup, depth = 0): Promise<Place[]> {
+  if (paths.length === 0 || depth === DEEPEST_INCLUDE) return [];
+  const { stdout } = await setup.ask('sh', '-c', FIND_INCLUDES, 'sh', ...new Set(paths));
+  // The server reads its settings while its working directory is still the root.
+  const found = [...stdout.matchAll(/!include(?:dir)?[ \t]+(.*\S)/g)].map(([, path = '']) =>
+    within('', path),
+  );
+  const deeper = await includedBy(found, setup, depth + 1);
+  return [...found.map((path) => read(path, 'an !include')), ...deeper];
 }
 
 /** Unlike `resolve`, this leaves `..` to the kernel, because the directory may be a link. */

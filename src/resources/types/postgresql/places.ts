@@ -1,4 +1,5 @@
 /** Where PostgreSQL keeps its data. Reference: its manual, "File Locations" and "Database File Layout". */
+import { dirname, isAbsolute } from 'node:path';
 import { HoldfastError } from '../../../lib/error.ts';
 import { essentials, filesIn } from '../../service/places.ts';
 import type { Place, Site } from '../../service/port.ts';
@@ -7,13 +8,19 @@ import type { Setup } from '../../service/setup.ts';
 /** Links to certificates, logs and temporary files may lead anywhere. */
 const DATA = /^(base|global|pg_\w+)(\/|$)/;
 const DISPOSABLE = /^(pg_log|pg_stat_tmp|base\/pgsql_tmp)(\/|$)/;
+/** Prints the name of the file, a zero byte and the line, for each include in these files or directories. */
+const FIND_INCLUDES = 'for path; do grep -sHZi "^\\s*include" "$path" "$path"/*.conf; done';
+/** `include_if_exists` is the way to have settings of one node, so it does not count. */
+const INCLUDE = /^(.+)\0\s*include(?:_dir)?\b[\s=]*(?:'([^']+)'|([^\s#]+))/gim;
+/** PostgreSQL's own limit. */
+const DEEPEST_INCLUDE = 10;
 
 export async function places(site: Site, setup: Setup): Promise<readonly Place[]> {
   const { directory } = site;
-  const [links, restored, logins] = await Promise.all([
+  const [links, restored, settings] = await Promise.all([
     filesIn(directory, setup, '-type', 'l'),
     setup.read('cut', '-d', ' ', '-f2-', `${directory}/tablespace_map`),
-    settingOf('hba_file', site, setup),
+    settingsFiles(site, setup),
     requireOwnDirectory(site, setup),
     requireFilledTablespaces(site, setup),
   ]);
@@ -35,8 +42,36 @@ export async function places(site: Site, setup: Setup): Promise<readonly Place[]
     ...linked,
     ...mapped,
     ...essentials(directory, 'base', 'global/pg_control'),
-    { path: logins, origin: 'the setting hba_file', use: 'read' },
+    ...settings,
+    ...links.filter((name) => name.endsWith('.conf')).map((name) => read(`${directory}/${name}`)),
   ];
+}
+
+const read = (path: string, origin = path): Place => ({ path, origin, use: 'read' });
+
+/** TLS files are left out, because it is normal that each node has its own. */
+async function settingsFiles(site: Site, setup: Setup): Promise<readonly Place[]> {
+  const [logins, userMaps, included] = await Promise.all([
+    settingOf('hba_file', site, setup),
+    settingOf('ident_file', site, setup),
+    includedBy([`${site.directory}/postgresql.conf`], setup),
+  ]);
+  return [
+    read(logins, 'the setting hba_file'),
+    read(userMaps, 'the setting ident_file'),
+    ...included,
+  ];
+}
+
+async function includedBy(paths: readonly string[], setup: Setup, depth = 0): Promise<Place[]> {
+  if (paths.length === 0 || depth === DEEPEST_INCLUDE) return [];
+  const { stdout } = await setup.ask('sh', '-c', FIND_INCLUDES, 'sh', ...new Set(paths));
+  const found = [...stdout.matchAll(INCLUDE)].map(([, file = '', quoted, bare = '']) => {
+    const path = quoted ?? bare;
+    return read(isAbsolute(path) ? path : `${dirname(file)}/${path}`, `an include in ${file}`);
+  });
+  const next = found.map(({ path }) => path);
+  return [...found, ...(await includedBy(next, setup, depth + 1))];
 }
 
 /** Asks the server's own parser, which follows includes. It changes nothing, and works beside a running server. */

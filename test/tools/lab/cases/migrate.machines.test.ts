@@ -70,6 +70,10 @@ it.each(DATABASES)('$name moves in with its data', async ({ name, fill, read }) 
   expect(await stage.client(read)).toBe('42');
 });
 
+it("Debian's own settings give no warning", async () => {
+  expect((await stage.run(2, 'holdfast status')).output).not.toMatch(/degraded|SERVICE_DATA/);
+});
+
 it('a boot would not start the old PostgreSQL', async () => {
   const generate = '/lib/systemd/system-generators/postgresql-generator /run/generated';
   await stage.ok(1, `${generate} && test -z "$(ls /run/generated/postgresql.service.wants)"`);
