@@ -1,6 +1,7 @@
 /** Redis starts after a failed write, and no repair drops a write that it may have acknowledged. */
-import { appendFileSync, globSync, readFileSync, statSync } from 'node:fs';
+import { appendFileSync, globSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
+import { type Random, seededRandom } from '../../src/lib/random.ts';
 import type { FilesystemType } from './support/loop-disk.ts';
 import { prepareService } from './support/service-run.ts';
 import { must } from './support/shell.ts';
@@ -176,4 +177,110 @@ describe('damage that may lie before acknowledged writes', () => {
     await shell(remedy, { log });
     await expectServed();
   });
+});
+
+describe('what clients have stored', () => {
+  const IMITATIONS = [
+    'file:1',
+    '\nfile log seq 1 type i\n',
+    '\n\0',
+    '\r\n',
+    zeros(1),
+    zeros(2 * BLOCK_BYTES),
+    '\n#TS:17',
+    'REDIS0010\xff\xfe',
+    '\nAOF analyzed: size=1, ok_up_to=0\n',
+    command('multi'),
+    PUSH,
+    '*3\r\n$99999\r\n',
+  ];
+  const hostileValue = (random: Random) =>
+    Array.from({ length: 1 + random.below(5) }, () =>
+      IMITATIONS.at(random.below(IMITATIONS.length)),
+    ).join('');
+  const TAILS: Record<string, (room: number, random: Random) => string> = {
+    none: () => '',
+    zeros: (_, random) => zeros(1 + random.below(2 * BLOCK_BYTES)),
+    'a torn value': (_, random) =>
+      command('set', 'k', hostileValue(random)).slice(0, -2) + zeros(2),
+    'a stale block': (room, random) => `${zeros(room)}x${hostileValue(random)}\r\n${PUSH}`,
+  };
+
+  /** `store` sends hostile keys and values through Redis. `digest` covers all of its data. */
+  async function hostileRedis(seed: number, fstype: FilesystemType) {
+    const redis = await crashedRedis(fstype);
+    const random = seededRandom(seed);
+    const settings = 'enable-debug-command yes\naof-timestamp-enabled yes\nrdbcompression no\n';
+    appendFileSync(`${redis.data}/redis.conf`, settings);
+    const client = `REDISCLI_AUTH=$(sed -n 's/^requirepass //p' $data/redis.conf) redis-cli -e -h $ip`;
+    const store = async () => {
+      const keys = [...IMITATIONS, ...Array.from({ length: 100 }, () => hostileValue(random))];
+      const commands = keys.map((key) => command('append', key, hostileValue(random)));
+      writeFileSync(`${redis.home}/commands`, commands.join(''), 'latin1');
+      await redis.shell(`${client} --pipe < $home/commands`);
+    };
+    await redis.start();
+    await store();
+    return { ...redis, random, store, digest: () => redis.shell(`${client} debug digest`) };
+  }
+
+  it.each([
+    [1, 'ext4'],
+    [2, 'xfs'],
+  ] as const)('survives each failed write, with seed %i on %s', async (seed, fstype) => {
+    const { log, random, store, digest, act, start, cuts } = await hostileRedis(seed, fstype);
+    for (const [name, tailOf] of Object.entries(TAILS)) {
+      await store();
+      const acknowledged = await digest();
+      await act('kill');
+      const healthy = readFileSync(log);
+      const tail = tailOf(BLOCK_BYTES - (healthy.length % BLOCK_BYTES), random);
+      const earlierCuts = cuts();
+      appendFileSync(log, tail, 'latin1');
+      await start();
+      expect(await digest(), name).toBe(acknowledged);
+      expect(readFileSync(log).equals(healthy), name).toBe(true);
+      expect(cuts().toSorted(), name).toEqual([...earlierCuts, tail].filter(Boolean).toSorted());
+    }
+  });
+
+  it.each([0, 30])('survives in a snapshot that begins a log, before %i zeros', async (count) => {
+    const { digest, act, start, shell } = await hostileRedis(3, 'ext4');
+    const acknowledged = await digest();
+    await act('stop');
+    await start();
+    await act('kill');
+    await shell(`cd $data; rm -r appendonlydir; mv dump.rdb appendonly.aof
+      truncate -s +${count} appendonly.aof`);
+    await start();
+    expect(await digest()).toBe(acknowledged);
+  });
+
+  it.each(['ext4', 'xfs'] as const)('survives in a sparse copy on %s', async (fstype) => {
+    const { log, digest, act, start, shell, records, cuts } = await hostileRedis(4, fstype);
+    const acknowledged = await digest();
+    await act('stop');
+    await shell(`mv ${log} $home/log; fallocate -l $(stat -c%s $home/log) ${log}
+      dd if=$home/log of=${log} bs=4K conv=sparse,notrunc; filefrag -sv ${log} | grep unwritten`);
+    records.accept('redis');
+    await start();
+    await act('kill');
+    await start();
+    expect(await digest()).toBe(acknowledged);
+    expect(cuts()).toEqual([]);
+  });
+});
+
+it('a log is cut at an unwritten block that begins inside a timestamp', async () => {
+  const { log, blank, expectServed } = await crashedRedis();
+  const padding = command('set', 'k', 'x'.repeat(BLOCK_BYTES - statSync(log).size - 35));
+  appendFileSync(log, `${padding}#TS:1700000000\r\n${SEVERAL_BLOCKS}`);
+  blank('unwritten');
+  await expectServed();
+});
+
+it('a log that begins with a damaged snapshot is left to Redis', async () => {
+  const { log, expectRefused } = await crashedRedis();
+  writeFileSync(log, `REDIS0010\n${zeros(30)}`);
+  await expectRefused('APPLICATION_EXITED');
 });

@@ -13,20 +13,30 @@
  * Other damage may lie before acknowledged writes, so it stays, and Redis refuses it. `redis-check-aof --fix` would
  * drop those writes. The mount option `data_err=abort` is no substitute, because a power loss reports no error.
  *
+ * A value can imitate each of these signs, so a sign alone only makes `redis-check-aof` read the log. Nothing that the
+ * tool reads as a whole command is cut. If the tool gives no verdict, the log stays as it is, and Redis judges it.
+ *
  * Redis itself drops the unfinished command or transaction that a cut leaves (`aof-load-truncated`).
  *
  * Reference: filefrag(8); FIEMAP_EXTENT_UNWRITTEN in Linux Documentation/filesystems/fiemap.rst.
  */
 import { dirname } from 'node:path';
-import { HoldfastError } from '../../../lib/error.ts';
 import type { Site } from '../../service/port.ts';
-import type { Setup } from '../../service/setup.ts';
-import { currentLog, filesOf } from './files.ts';
+import { type Setup, setupFailure, unsuitable } from '../../service/setup.ts';
 
 /** A block of a file system is a multiple of this. */
 const SMALLEST_BLOCK_BYTES = 1024;
 /** Redis syncs once for each turn of its event loop. A stale block further from the end counts as other damage. */
 const LARGEST_WRITE_BYTES = 16 * 1024 * 1024;
+
+/**
+ * Prints the verdict of `redis-check-aof` on the log $1, and works in the directory $2. Since Redis 7, the tool takes
+ * any file for a manifest if one of its lines begins with "file", as a key may. So it gets a real manifest.
+ * The tool also quotes from a snapshot, so only the last verdict is its own.
+ */
+const CHECK = `mkdir -p "$2"; cd "$2"; ln -sfT "$1" log; echo 'file log seq 1 type b' > manifest
+if [[ $(redis-check-aof 2>&1) == *manifest* ]]; then input=manifest; else input=log; fi
+{ redis-check-aof $input | grep -aE '^(AOF analyzed:|RDB preamble .* not sane)' || true; } | tail -n1`;
 
 /** A command from shell text. Its arguments begin at `$1`. */
 const script = (text: string, ...argv: readonly (string | number)[]) => [
@@ -45,23 +55,24 @@ const script = (text: string, ...argv: readonly (string | number)[]) => [
  *
  * @throws HoldfastError SERVICE_DATA_UNSUITABLE if a gap lies inside a value; SERVICE_SETUP_FAILED if a command fails
  */
-export async function repairLog(site: Site, setup: Setup): Promise<void> {
-  const log = await currentLog(site, await filesOf(site, setup), setup);
-  const size = Number(await setup.read('stat', '-Lc%s', log));
+export async function repairLog(log: string, site: Site, setup: Setup): Promise<void> {
+  const size = await sizeOf(log, setup);
   if (size === 0) return;
   const unwritten = await firstUnwrittenByte(log, size, setup);
   const endsInZeros = (await setup.output(...script('tail -c1 "$1" | od -An -tx1', log))) === '00';
   if (unwritten === null && !endsInZeros && !(await hasZerosAfterNewline(log, setup))) return;
 
-  const readable = await readableBytes(log, setup);
+  const readable = await readableBytes(log, site, setup);
+  if (readable === null) return;
   const isStale = size - readable <= LARGEST_WRITE_BYTES && (await isStaleAt(log, readable, setup));
   const gap = isStale ? Math.min(readable, unwritten ?? readable) : unwritten;
   if (gap === null && !endsInZeros) return;
-  if (gap !== null && gap < readable) {
+  // The tool reads less than a block of zeros as the rest of an annotation, such as `#TS:`. Only a value holds more.
+  if (gap !== null && gap + SMALLEST_BLOCK_BYTES <= readable) {
     // Redis would serve zeros in a value. But it may have done so before, and acknowledged more writes since.
-    throw new HoldfastError('SERVICE_DATA_UNSUITABLE', {
-      detail: `${log} has unwritten blocks inside a value, at byte ${gap}; see "I/O errors" in docs/recipes.md`,
-    });
+    throw unsuitable(
+      `${log} has unwritten blocks inside a value, at byte ${gap}; see "I/O errors" in docs/recipes.md`,
+    );
   }
   const lineStart = await startOfLine(log, gap ?? size, setup);
   // A log may begin with a snapshot, which can end in any byte.
@@ -69,6 +80,22 @@ export async function repairLog(site: Site, setup: Setup): Promise<void> {
   const length = hasSnapshot ? Math.max(readable, lineStart) : lineStart;
   if (length < size) await cutAndKeep(log, { length, keptFrom: Math.min(readable, length) }, setup);
 }
+
+/**
+ * For a log that is being adopted. A sparse copy skips the zeros in a value, and XFS may mark those blocks as never
+ * written. This writes the whole commands again in place, so that no later start takes such blocks for a failed write.
+ */
+export async function fillCopiedLog(log: string, site: Site, setup: Setup): Promise<void> {
+  const size = await sizeOf(log, setup);
+  if (size === 0 || (await firstUnwrittenByte(log, size, setup)) === null) return;
+  const readable = (await readableBytes(log, site, setup)) ?? 0;
+  const fill =
+    'dd if="$1" of="$1" count="$2" iflag=count_bytes bs=1M conv=notrunc,fsync status=none';
+  await setup.run(...script(fill, log, readable));
+}
+
+/** A missing log counts as empty. */
+const sizeOf = async (log: string, setup: Setup) => Number(await setup.read('stat', '-Lc%s', log));
 
 /** The copy begins with the unfinished command, and is durable before the log shrinks. */
 async function cutAndKeep(
@@ -110,12 +137,12 @@ async function isStaleAt(log: string, offset: number, setup: Setup): Promise<boo
   return offset % SMALLEST_BLOCK_BYTES !== 0 && (offset + zeros) % SMALLEST_BLOCK_BYTES === 0;
 }
 
-/** The length of the whole commands and transactions before the first damage. */
-async function readableBytes(log: string, setup: Setup): Promise<number> {
-  const report = await setup.output(...script('redis-check-aof "$1" 2>&1 || true', log));
-  const bytes = /ok_up_to=(\d+)/.exec(report)?.[1];
-  if (bytes !== undefined) return Number(bytes);
-  throw new HoldfastError('SERVICE_SETUP_FAILED', { detail: `redis-check-aof: ${report}` });
+/** The length of the whole commands and transactions before the first damage. Null if the tool cannot tell. */
+async function readableBytes(log: string, { run }: Site, setup: Setup): Promise<number | null> {
+  if (!(await setup.succeeds('test', '-w', log))) throw setupFailure(`Redis may not write ${log}`);
+  const { stdout } = await setup.ask(...script(CHECK, log, `${run}/log-check`));
+  const bytes = /ok_up_to=(\d+)/.exec(stdout)?.[1];
+  return bytes === undefined ? null : Number(bytes);
 }
 
 /** The offset behind the last newline before `offset`, or 0. */

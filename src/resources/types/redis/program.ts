@@ -10,8 +10,8 @@ import { versionOf } from '../../service/installation.ts';
 import { essentials, filesIn } from '../../service/places.ts';
 import type { Brought, Place, Service, Site } from '../../service/port.ts';
 import { randomPassword, type Setup, unsuitable } from '../../service/setup.ts';
-import { currentLog, existingLog, filesOf } from './files.ts';
-import { repairLog } from './log-repair.ts';
+import { currentLog, existingLog, filesOf, type RedisFiles } from './files.ts';
+import { fillCopiedLog, repairLog } from './log-repair.ts';
 import { probe } from './probe.ts';
 import {
   convertSnapshot,
@@ -75,14 +75,12 @@ export const service: Service = {
 
   async adopt(site, setup) {
     const files = await filesOf(site, setup);
-    if ((await existingLog(site, files, setup)) !== null) return;
-    const snapshot = `${site.directory}/${files.snapshot}`;
-    const log = `${site.directory}/${files.singleLog}`;
-    if (await setup.exists(snapshot)) await convertSnapshot({ snapshot, log }, setup);
-    else await setup.addFile(log, '');
+    if ((await existingLog(site, files, setup)) === null) await beginLog(site, files, setup);
+    await prepareRun(site, setup);
+    await fillCopiedLog(await currentLog(site, files, setup), site, setup);
   },
 
-  configure: ({ run }, setup) => setup.asRoot.run('install', '-dm700', '-o', 'redis', run),
+  configure: prepareRun,
 
   async places(site, setup) {
     const { directory, run } = site;
@@ -106,13 +104,29 @@ export const service: Service = {
   },
 
   async recover(site, setup) {
-    await keepForeignSnapshot(site, setup);
-    await repairLog(site, setup);
+    const files = await filesOf(site, setup);
+    await keepForeignSnapshot(site, files, setup);
+    await repairLog(await currentLog(site, files, setup), site, setup);
   },
 
-  audit: reportKeptSnapshot,
+  async audit(site, setup) {
+    const files = await filesOf(site, setup);
+    await reportKeptSnapshot(site, files, setup);
+  },
+
   probe,
 };
+
+function prepareRun({ run }: Site, setup: Setup): Promise<void> {
+  return setup.asRoot.run('install', '-dm700', '-o', 'redis', run);
+}
+
+async function beginLog({ directory }: Site, files: RedisFiles, setup: Setup): Promise<void> {
+  const snapshot = `${directory}/${files.snapshot}`;
+  const log = `${directory}/${files.singleLog}`;
+  if (await setup.exists(snapshot)) await convertSnapshot({ snapshot, log }, setup);
+  else await setup.addFile(log, '');
+}
 
 async function vet(site: Site, setup: Setup, { entries, mayBeEmpty }: Brought): Promise<void> {
   const { directory } = site;

@@ -7,7 +7,7 @@
  */
 import type { Site } from '../../service/port.ts';
 import { DRAFT, type Setup, unsuitable } from '../../service/setup.ts';
-import { filesOf } from './files.ts';
+import type { RedisFiles } from './files.ts';
 
 const CONVERTED = '.converted';
 const NOT_LOADED = '.not-loaded';
@@ -20,9 +20,10 @@ const LONGEST_SAVE_MS = 600_000;
 
 /** @throws HoldfastError SERVICE_DATA_UNSUITABLE if the snapshot is damaged, or from a newer Redis */
 export async function vetSnapshot(path: string, setup: Setup): Promise<void> {
-  const { stdout } = await setup.ask('redis-check-rdb', path);
+  const { status, stdout } = await setup.ask('redis-check-rdb', path);
   const error = /RDB ERROR DETECTED.*\n(.*)/.exec(stdout)?.[1];
-  if (error === undefined) return;
+  // The tool also prints the scripts that clients have stored.
+  if (status === 0 || error === undefined) return;
   throw unsuitable(`${path}: ${error}; install the Redis that wrote it, or use another backup`);
 }
 
@@ -43,8 +44,12 @@ export async function convertSnapshot(
 export const isConverted = (snapshot: string, setup: Setup) =>
   setup.succeeds('test', snapshot, '-ef', `${snapshot}${CONVERTED}`);
 
-export async function keepForeignSnapshot(site: Site, setup: Setup): Promise<void> {
-  const path = `${site.directory}/${(await filesOf(site, setup)).snapshot}`;
+export async function keepForeignSnapshot(
+  site: Site,
+  files: RedisFiles,
+  setup: Setup,
+): Promise<void> {
+  const path = `${site.directory}/${files.snapshot}`;
   const file = await setup.metadata(path);
   if (file === null || !file.isFile()) return;
   // A file that Redis's user cannot read is not from Redis either.
@@ -61,8 +66,12 @@ export async function keepForeignSnapshot(site: Site, setup: Setup): Promise<voi
 }
 
 /** @throws HoldfastError SERVICE_DATA_UNSUITABLE, unless the operator's own settings prefer the log too */
-export async function reportKeptSnapshot(site: Site, setup: Setup): Promise<void> {
-  const { snapshot, isLogEnabled } = await filesOf(site, setup);
+export async function reportKeptSnapshot(
+  site: Site,
+  files: RedisFiles,
+  setup: Setup,
+): Promise<void> {
+  const { snapshot, isLogEnabled } = files;
   const kept = `${site.directory}/${snapshot}${NOT_LOADED}`;
   if (isLogEnabled || !(await setup.exists(kept))) return;
   throw unsuitable(
