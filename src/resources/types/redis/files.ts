@@ -1,5 +1,6 @@
-/** Which files Redis uses. It cannot print its settings without a start, so this module reads them as Redis does. */
-import type { Site } from '../../service/port.ts';
+/** The files and settings of Redis. It cannot print them without a start, so this module reads them as Redis does. */
+import { resolve } from 'node:path';
+import type { Place, Site } from '../../service/port.ts';
 import { type Setup, setupFailure } from '../../service/setup.ts';
 
 /** The names are relative to the service's directory. */
@@ -14,6 +15,10 @@ export type RedisFiles = {
   readonly configuredDirectory: string;
   /** Whether Redis keeps its append-only file up to date even without Holdfast's command line. */
   readonly isLogEnabled: boolean;
+  /** The last value of each setting, by its name in lower case. */
+  readonly settings: ReadonlyMap<string, string>;
+  /** The patterns of all `include` lines. */
+  readonly includes: readonly string[];
 };
 
 /** Ends a file that includes itself. */
@@ -23,14 +28,18 @@ const PRINT = 'cd "$0" && IFS= && sed -s -e "" -- $1';
 
 export async function filesOf({ directory }: Site, setup: Setup): Promise<RedisFiles> {
   const settings = new Map<string, string>();
+  const includes: string[] = [];
   const load = async (pattern: string, depth: number): Promise<void> => {
     if (depth > DEEPEST_INCLUDE) throw setupFailure(`the includes of ${pattern} do not end`);
     const text = await setup.read('sh', '-c', PRINT, directory, pattern);
     for (const [, name = '', , value = ''] of text.matchAll(
-      /^[ \t]*(\w+)[ \t]+(["']?)(.*?)\2[ \t]*$/gm,
+      /^[ \t]*([\w-]+)[ \t]+(["']?)(.*?)\2[ \t]*$/gm,
     )) {
-      if (name.toLowerCase() === 'include') await load(value, depth + 1);
-      else settings.set(name.toLowerCase(), value);
+      const setting = name.toLowerCase().replace(/^slaveof$/, 'replicaof');
+      if (setting === 'include') {
+        includes.push(value);
+        await load(value, depth + 1);
+      } else settings.set(setting, value);
     }
   };
   await load('redis.conf', 0);
@@ -43,7 +52,23 @@ export async function filesOf({ directory }: Site, setup: Setup): Promise<RedisF
     manifest: `${logDirectory}/${singleLog}.manifest`,
     configuredDirectory: settings.get('dir') ?? '.',
     isLogEnabled: settings.get('appendonly')?.toLowerCase() === 'yes',
+    settings,
+    includes,
   };
+}
+
+/** The files beside `redis.conf` that a start reads, and that the next owner therefore needs. */
+export function settingsPlaces({ directory }: Site, { settings, includes }: RedisFiles): Place[] {
+  const place = (origin: string, path: string): Place => ({
+    path: resolve(directory, path),
+    origin,
+    use: 'read',
+  });
+  const named = [...settings].filter(([name]) => /^(aclfile|tls-.*-(file|dir))$/.test(name));
+  return [
+    ...includes.map((pattern) => place('include', pattern)),
+    ...named.map(([name, path]) => place(name, path)),
+  ];
 }
 
 /** The file from which Redis would load its data. Null: it would start empty, whatever its snapshot holds. */

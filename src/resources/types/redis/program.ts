@@ -3,23 +3,15 @@
  * and overwrites it at the next stop. So it must never start without a current log.
  */
 
-import { resolve } from 'node:path';
-import { HoldfastError } from '../../../lib/error.ts';
-import { MARKER } from '../../service/identity.ts';
 import { versionOf } from '../../service/installation.ts';
 import { essentials, filesIn } from '../../service/places.ts';
-import type { Brought, Place, Service, Site } from '../../service/port.ts';
-import { randomPassword, type Setup, unsuitable } from '../../service/setup.ts';
-import { currentLog, existingLog, filesOf, type RedisFiles } from './files.ts';
+import type { Place, Service, Site } from '../../service/port.ts';
+import { randomPassword, type Setup } from '../../service/setup.ts';
+import { currentLog, existingLog, filesOf, type RedisFiles, settingsPlaces } from './files.ts';
 import { fillCopiedLog, repairLog } from './log-repair.ts';
 import { probe } from './probe.ts';
-import {
-  convertSnapshot,
-  isConverted,
-  keepForeignSnapshot,
-  reportKeptSnapshot,
-  vetSnapshot,
-} from './snapshot.ts';
+import { convertSnapshot, keepForeignSnapshot, reportKeptSnapshot } from './snapshot.ts';
+import { vet, vetSettings } from './vet.ts';
 
 /** Redis syncs each write before it answers, so an unfinished command at the end of its log was not acknowledged. */
 const DURABLE = [
@@ -34,8 +26,8 @@ const DURABLE = [
 ];
 /** The settings of a distribution ask for the opposite. */
 const FOREGROUND = ['--daemonize', 'no', '--supervised', 'no'];
-/** What a directory may hold, and still be without data. */
-const SETTINGS = /\.(conf|d|acl|pem|crt|key|log|id|holdfast-draft)$/;
+/** Redis then prints to the application's log, where Holdfast finds the reason for a failed start. */
+const LOG_TO_OUTPUT = ['--logfile', ''];
 
 export const service: Service = {
   user: 'redis',
@@ -52,6 +44,7 @@ export const service: Service = {
       directory,
       ...DURABLE,
       ...FOREGROUND,
+      ...LOG_TO_OUTPUT,
       '--pidfile',
       `${run}/pid`,
       '--unixsocket',
@@ -100,6 +93,7 @@ export const service: Service = {
     return [
       ...essentials(directory, 'redis.conf', log, ...linkedParts),
       ...(isRunning ? [current] : []),
+      ...settingsPlaces(site, files),
     ];
   },
 
@@ -111,6 +105,7 @@ export const service: Service = {
 
   async audit(site, setup) {
     const files = await filesOf(site, setup);
+    vetSettings(site, files);
     await reportKeptSnapshot(site, files, setup);
   },
 
@@ -126,44 +121,4 @@ async function beginLog({ directory }: Site, files: RedisFiles, setup: Setup): P
   const log = `${directory}/${files.singleLog}`;
   if (await setup.exists(snapshot)) await convertSnapshot({ snapshot, log }, setup);
   else await setup.addFile(log, '');
-}
-
-async function vet(site: Site, setup: Setup, { entries, mayBeEmpty }: Brought): Promise<void> {
-  const { directory } = site;
-  if (!entries.includes('redis.conf')) {
-    throw unsuitable(`${directory} has no redis.conf; copy it there, on Debian from /etc/redis`);
-  }
-  const files = await filesOf(site, setup);
-  const { snapshot, singleLog, logDirectory } = files;
-  const log = await existingLog(site, files, setup);
-  const ambiguous = (ignored: string) =>
-    unsuitable(
-      `${directory} has both ${ignored} and ${log?.split('/')[0]}, and Redis would ignore the first; ` +
-        'move the outdated one away',
-    );
-  if (log === files.manifest && entries.includes(singleLog)) throw ambiguous(singleLog);
-  // Outside Holdfast, Redis has kept its log up to date only if its own settings say so.
-  const mayBeStale = mayBeEmpty && !entries.includes(MARKER) && !files.isLogEnabled;
-  const snapshotPath = `${directory}/${snapshot}`;
-  if (entries.includes(snapshot)) {
-    if (log === null) return await vetSnapshot(snapshotPath, setup);
-    if (mayBeStale && !(await isConverted(snapshotPath, setup))) throw ambiguous(snapshot);
-  }
-  if (log !== null) return;
-
-  const unknown = entries.find((name) => !SETTINGS.test(name));
-  if (unknown !== undefined) {
-    throw unsuitable(
-      `Redis would ignore ${directory}/${unknown} and start empty; name the data in redis.conf, or move it away`,
-    );
-  }
-  for (const name of [logDirectory, singleLog, snapshot]) {
-    const leftBehind = resolve(directory, files.configuredDirectory, name);
-    if (!(await setup.exists(leftBehind))) continue;
-    throw unsuitable(
-      `Redis would ignore ${leftBehind}; copy it into ${directory}, or remove the line "dir" from redis.conf`,
-    );
-  }
-  if (mayBeEmpty) return;
-  throw new HoldfastError('SERVICE_DATA_MISSING', { detail: `${directory} holds only settings` });
 }
