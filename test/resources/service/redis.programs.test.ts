@@ -58,8 +58,8 @@ describe('settings that do not fit', () => {
       ['replicaof 127.0.0.1 1', /remove "replicaof"/],
       ['SLAVEOF 127.0.0.1 1', /remove "replicaof" or "slaveof"/],
       ['cluster-enabled yes', /remove "cluster-enabled"/],
-      ['port 0\ntls-port 6380', /"port 0".*without TLS/],
-      ['port 6380\ntls-port 6379', /change "tls-port"/],
+      ['port 0', /"port 0".*remove that line/],
+      ['port 0\ntls-port 6380', /give the resource `port: 6380`/],
     ] as const) {
       await service.shell('echo "$line" > $data/more.conf', { line });
       await service.expectRefusal(UNSUITABLE, advice);
@@ -88,6 +88,25 @@ describe('settings that do not fit', () => {
   );
 });
 
+it.each([
+  [6379, 0],
+  [6380, 190],
+])(
+  'a Redis that allows only TLS, on port %i, admits no client without it',
+  async (port, status) => {
+    const { shell, act, read } = await stoppedService('redis');
+    await shell(`cd $data
+    openssl req -x509 -newkey ed25519 -nodes -subj /CN=redis -keyout tls.key -out tls.crt; chown redis tls.*
+    printf '%s\\n' 'port 0' 'tls-port ${port}' "tls-cert-file $data/tls.crt" "tls-key-file $data/tls.key" \\
+      "tls-ca-cert-file $data/tls.crt" >> redis.conf`);
+    expect(await act('start')).toMatchObject({ status: 0 });
+    await expect(read()).rejects.toThrow();
+    const tls = `--tls -p ${port} --cacert $data/tls.crt --cert $data/tls.crt --key $data/tls.key`;
+    expect(await shell(`${CLIENT} ${tls} lrange words 0 -1`)).toBe('first\n');
+    expect(await act('monitor')).toMatchObject({ status });
+  },
+);
+
 it('Redis is degraded while a client has made it a replica', async () => {
   const { shell, act, complaint } = await stoppedService('redis');
   await act('start');
@@ -98,7 +117,7 @@ it('Redis is degraded while a client has made it a replica', async () => {
   expect(await act('monitor')).toMatchObject({ status: 0 });
 });
 
-it.each(['aclfile', 'include', 'tls-key-file', 'tls-ca-cert-dir'])(
+it.each(['aclfile', 'include'])(
   'Redis starts with a local %s, and the monitor warns',
   async (setting) => {
     const service = await stoppedService('redis');

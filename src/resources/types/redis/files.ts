@@ -57,17 +57,17 @@ export async function filesOf({ directory }: Site, setup: Setup): Promise<RedisF
   };
 }
 
-/** The files beside `redis.conf` that a start reads, and that the next owner therefore needs. */
+/** The files that a start reads besides `redis.conf`. TLS files are left out, because each node may have its own. */
 export function settingsPlaces({ directory }: Site, { settings, includes }: RedisFiles): Place[] {
   const place = (origin: string, path: string): Place => ({
     path: resolve(directory, path),
     origin,
     use: 'read',
   });
-  const named = [...settings].filter(([name]) => /^(aclfile|tls-.*-(file|dir))$/.test(name));
+  const users = settings.get('aclfile');
   return [
     ...includes.map((pattern) => place('include', pattern)),
-    ...named.map(([name, path]) => place(name, path)),
+    ...(users ? [place('aclfile', users)] : []),
   ];
 }
 
@@ -85,4 +85,10 @@ export async function currentLog({ directory }: Site, files: RedisFiles, setup: 
   const parts = await setup.read('cat', `${directory}/${manifest}`);
   const newest = [...parts.matchAll(/^file (\S+) .*\btype i\b/gm)].at(-1)?.[1];
   return `${directory}/${newest === undefined ? singleLog : `${logDirectory}/${newest}`}`;
+}
+
+/** The port for TLS if Redis must open no other one, or else null. */
+export function tlsOnlyPort({ port }: Site, { settings }: RedisFiles): number | null {
+  const tlsPort = Number(settings.get('tls-port') ?? 0);
+  return tlsPort === port || (tlsPort > 0 && settings.get('port') === '0') ? tlsPort : null;
 }

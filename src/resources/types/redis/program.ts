@@ -7,7 +7,14 @@ import { versionOf } from '../../service/installation.ts';
 import { essentials, filesIn } from '../../service/places.ts';
 import type { Place, Service, Site } from '../../service/port.ts';
 import { randomPassword, type Setup } from '../../service/setup.ts';
-import { currentLog, existingLog, filesOf, type RedisFiles, settingsPlaces } from './files.ts';
+import {
+  currentLog,
+  existingLog,
+  filesOf,
+  type RedisFiles,
+  settingsPlaces,
+  tlsOnlyPort,
+} from './files.ts';
 import { fillCopiedLog, repairLog } from './log-repair.ts';
 import { probe } from './probe.ts';
 import { convertSnapshot, keepForeignSnapshot, reportKeptSnapshot } from './snapshot.ts';
@@ -36,7 +43,7 @@ export const service: Service = {
   installedVersions: async () => [await versionOf(['redis-server'], /v=(\d+\.\d+)/)],
   readsOlderData: true,
 
-  application: ({ directory, run, ips, port }) => ({
+  application: ({ directory, run, ips }) => ({
     command: [
       'redis-server',
       `${directory}/redis.conf`,
@@ -49,8 +56,8 @@ export const service: Service = {
       `${run}/pid`,
       '--unixsocket',
       `${run}/socket`,
-      '--port',
-      `${port}`,
+      '--include',
+      portFileOf(run),
       '--bind',
       ...ips,
     ],
@@ -73,7 +80,11 @@ export const service: Service = {
     await fillCopiedLog(await currentLog(site, files, setup), site, setup);
   },
 
-  configure: prepareRun,
+  async configure(site, setup) {
+    await prepareRun(site, setup);
+    const isTlsOnly = tlsOnlyPort(site, await filesOf(site, setup)) !== null;
+    await setup.asRoot.generate(portFileOf(site.run), `port ${isTlsOnly ? 0 : site.port}\n`);
+  },
 
   async places(site, setup) {
     const { directory, run } = site;
@@ -111,6 +122,9 @@ export const service: Service = {
 
   probe,
 };
+
+/** It lies outside the directory that Redis's user owns, because root writes it. No name of a resource has a plus. */
+const portFileOf = (run: string) => `${run}+port.conf`;
 
 function prepareRun({ run }: Site, setup: Setup): Promise<void> {
   return setup.asRoot.run('install', '-dm700', '-o', 'redis', run);

@@ -7,7 +7,7 @@ import { HoldfastError } from '../../../lib/error.ts';
 import { MARKER } from '../../service/identity.ts';
 import type { Brought, Site } from '../../service/port.ts';
 import { type Setup, unsuitable } from '../../service/setup.ts';
-import { existingLog, filesOf, type RedisFiles } from './files.ts';
+import { existingLog, filesOf, type RedisFiles, tlsOnlyPort } from './files.ts';
 import { isConverted, vetSnapshot } from './snapshot.ts';
 
 /** What a directory may hold, and still be without data. */
@@ -69,7 +69,8 @@ export async function vet(
  *
  * @throws HoldfastError SERVICE_DATA_UNSUITABLE
  */
-export function vetSettings({ port }: Site, { settings }: RedisFiles): void {
+export function vetSettings(site: Site, files: RedisFiles): void {
+  const { settings } = files;
   if (!/^no\s+one$/i.test(settings.get('replicaof') ?? 'no one')) {
     throw unsuitable(
       'a replica is read-only, and its master can erase its keys; remove "replicaof" or "slaveof" from redis.conf',
@@ -80,15 +81,15 @@ export function vetSettings({ port }: Site, { settings }: RedisFiles): void {
       'the failover of Redis Cluster can erase all keys; remove "cluster-enabled" from redis.conf',
     );
   }
-  if (settings.get('port') === '0') {
+  const tlsPort = tlsOnlyPort(site, files);
+  if (tlsPort === null && settings.get('port') === '0') {
     throw unsuitable(
-      `redis.conf has "port 0", but Holdfast opens port ${port} without TLS; ` +
-        'remove that line to allow this, or see docs/migrate.md',
+      `redis.conf has "port 0", but clients need port ${site.port}; remove that line`,
     );
   }
-  if (settings.get('tls-port') === `${port}`) {
+  if (tlsPort !== null && tlsPort !== site.port) {
     throw unsuitable(
-      `Holdfast opens port ${port} without TLS; change "tls-port" in redis.conf, or \`port\` of the resource`,
+      `Redis listens only on its "tls-port"; give the resource \`port: ${tlsPort}\``,
     );
   }
 }
