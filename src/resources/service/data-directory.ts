@@ -6,30 +6,21 @@
  * it finds. Every later start compares the directory with the record and its stamp before it changes anything.
  */
 import { dirname } from 'node:path';
-import type { DataRecord, DataStamp, ExpectedData } from '../../cluster/service-data.ts';
+import type { DataRecord } from '../../cluster/service-data.ts';
 import { isEqual } from '../../lib/equal.ts';
 import { HoldfastError } from '../../lib/error.ts';
-import type { Millis } from '../../lib/ids.ts';
 import { exposedPart, requireProtected, trustedPath } from '../../linux/host/trusted-path.ts';
 import type { Outcome } from '../agent.ts';
 import { outcomeOf, outcomeOfError } from '../outcome.ts';
-import { type DataRefusal, decide, type FoundData } from './decide.ts';
+import type { FoundData } from './decide.ts';
 import { localOwners } from './file-owners.ts';
-import { describeDifference, MARKER, type Mark, mark, readMark } from './identity.ts';
+import { MARKER, type Mark, mark, readMark } from './identity.ts';
 import type { Installation } from './installation.ts';
 import { checkPlaces, requireShared, type SharedStorage, sharedStorage } from './places.ts';
-import type { Place, Service, Site } from './port.ts';
+import type { Place, Service } from './port.ts';
+import { decideOrRefuse } from './refusal.ts';
 import { DRAFT, type Setup, setupFailure } from './setup.ts';
-import { isStampDue, sealOf, writeStamp } from './stamp.ts';
-
-export type StampOptions = {
-  readonly service: Service;
-  readonly site: Site;
-  /** Runs as the service's user. */
-  readonly setup: Setup;
-  readonly expected: ExpectedData;
-  readonly proposeStamp: (identity: string, stamp: DataStamp) => void;
-};
+import { committedSeal, identify, isStampDue, renewStamp, type StampOptions } from './stamp.ts';
 
 export type DataOptions = StampOptions & {
   /** The mount points of the group. */
@@ -61,7 +52,7 @@ type Directory = {
 export async function prepareData(options: DataOptions): Promise<void> {
   const { service, site, setup, expected } = options;
   const directory = await examine(options);
-  const decision = decideOrRefuse(options, directory.found);
+  const decision = decideOrRefuse(site, expected, directory.found);
   if (decision === 'adopt') {
     const brought = { entries: directory.entries, mayBeEmpty: expected.kind === 'any-or-none' };
     await service.vet(site, directory.asOwner, brought);
@@ -77,7 +68,7 @@ export async function prepareData(options: DataOptions): Promise<void> {
   const own = await ownMark(options, directory.found);
   if (expected.kind === 'recorded') await noteUpgrade(options, expected.record);
   await service.recover?.(site, setup);
-  await stamp(options, own).catch((error: unknown) => {
+  await renewStamp(options, own).catch((error: unknown) => {
     // Only a new stamp ends a seal. Without a seal, the server may start, and the monitor reports the error.
     if (committedSeal(expected) !== undefined || !(error instanceof HoldfastError)) throw error;
   });
@@ -97,7 +88,7 @@ export async function auditData(options: DataOptions): Promise<Outcome> {
   }
   const { own, places, storage } = checked;
   return await outcomeOf(async () => {
-    if (isStampDue(own.stamp)) await stamp(options, own);
+    if (isStampDue(own.stamp)) await renewStamp(options, own);
     await noteFileOwners(options, places.filter(isWritten));
     await checkPlaces(
       places.filter((place) => !isWritten(place)),
@@ -109,18 +100,9 @@ export async function auditData(options: DataOptions): Promise<Outcome> {
   });
 }
 
-/** Runs after a graceful stop. It leaves data alone that were replaced while the server ran. */
-export async function sealData(options: StampOptions): Promise<void> {
-  const { service, site, setup, expected } = options;
-  const own = expected.kind === 'recorded' ? await readMark(service, site, setup) : null;
-  if (own === null || decide(expected, { kind: 'marked', ...own }) !== 'serve') return;
-  const files = (await service.controlFiles?.(site, setup)) ?? [];
-  await stamp(options, own, await sealOf(files, setup, { sync: true }));
-}
-
 async function checkLikeStart(options: DataOptions) {
   const { found, storage } = await examine(options);
-  decideOrRefuse(options, found);
+  decideOrRefuse(options.site, options.expected, found);
   const own = await ownMark(options, found);
   const places = await placesOf(options);
   await checkPlaces(places.filter(isWritten), storage, options.setup);
@@ -128,9 +110,6 @@ async function checkLikeStart(options: DataOptions) {
 }
 
 const isWritten = ({ use }: Place) => use !== 'read';
-
-const committedSeal = (expected: ExpectedData) =>
-  expected.kind === 'recorded' ? expected.stamp?.seal : undefined;
 
 /** Changes nothing. */
 async function examine(options: DataOptions): Promise<Directory> {
@@ -150,14 +129,6 @@ async function examine(options: DataOptions): Promise<Directory> {
   return { ...directory, found: await identify({ ...options, setup: asOwner }) };
 }
 
-async function identify({ service, site, setup, expected }: DataOptions): Promise<FoundData> {
-  const own = expected.kind === 'recorded' ? await readMark(service, site, setup) : null;
-  if (own === null) return { kind: 'unmarked' };
-  if (committedSeal(expected) === undefined) return { kind: 'marked', ...own };
-  const seal = await sealOf((await service.controlFiles?.(site, setup)) ?? [], setup);
-  return { kind: 'marked', identity: own.identity, stamp: { ...own.stamp, seal } };
-}
-
 function setupOfOwner(
   { service, setup, installed }: DataOptions,
   { uid, gid }: { readonly uid: number; readonly gid: number },
@@ -169,29 +140,6 @@ function setupOfOwner(
   return isUser
     ? setup
     : setup.as(['setpriv', `--reuid=${uid}`, `--regid=${gid}`, '--clear-groups']);
-}
-
-function decideOrRefuse({ site, expected }: DataOptions, found: FoundData) {
-  const decision = decide(expected, found);
-  if (decision === 'create' || decision === 'adopt' || decision === 'serve') return decision;
-  const code = decision === 'missing' ? 'SERVICE_DATA_MISSING' : 'SERVICE_DATA_DIFFERENT';
-  const detail = `${site.directory} ${describeRefusal(decision, expected, found)}`;
-  throw new HoldfastError(code, { detail });
-}
-
-function describeRefusal(refusal: DataRefusal, expected: ExpectedData, found: FoundData): string {
-  if (expected.kind !== 'recorded' || found.kind === 'none') return 'is missing or empty';
-  if (found.kind === 'unmarked') return `holds data without the file ${MARKER}`;
-  if (refusal === 'different')
-    return `holds ${describeDifference(expected.record.identity, found.identity)}`;
-  if (refusal === 'changed') return 'was overwritten or changed after the service had stopped';
-  const served = `the service still ran at ${timeOf(expected.stamp)}`;
-  return `holds an outdated copy from ${timeOf(found.stamp)}; ${served}`;
-}
-
-function timeOf(stamp: DataStamp | undefined): string {
-  if (!stamp?.atMs) return 'an unknown time';
-  return `${new Date(stamp.atMs).toISOString().slice(0, 19).replace('T', ' ')} UTC`;
 }
 
 /** Fills a draft and renames it, so a power loss leaves all of the new data or none. */
@@ -241,15 +189,6 @@ async function ownMark(options: DataOptions, found: FoundData): Promise<Mark> {
   const version = (await service.dataVersion?.(site, setup)) ?? installed.versions[0] ?? '';
   await options.commit({ identity: own.identity, version, accounts: installed.accounts });
   return own;
-}
-
-async function stamp(
-  { site, setup, proposeStamp }: StampOptions,
-  own: Mark,
-  seal: readonly Millis[] = [],
-) {
-  const atMs = await writeStamp(site, setup, own.stamp);
-  proposeStamp(own.identity, { atMs, ...(seal.length > 0 && { seal }) });
 }
 
 /** Users come and go while the server runs, so the record follows the accounts of the node that serves. */

@@ -51,11 +51,3 @@ async function anchorOf(path: string, setup: Setup): Promise<Stats> {
 
 /** GFS2 and old formats of ext4 and XFS keep no birth time. */
 const birthOf = ({ birthtimeMs, ino }: Stats) => (birthtimeMs > 0 ? Math.floor(birthtimeMs) : ino);
-
-/** Says for an operator what a directory holds in place of the recorded data. */
-export function describeDifference(recorded: string, found: string): string {
-  const withoutBirth = (identity: string) => identity.slice(0, identity.lastIndexOf('/'));
-  return withoutBirth(found) === withoutBirth(recorded)
-    ? 'copied or replaced data, which may lack the newest writes'
-    : 'the data of another instance';
-}

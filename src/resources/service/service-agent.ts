@@ -17,13 +17,7 @@ import { ApplicationAgent, type OwnLogic } from '../types/application/agent.ts';
 import { parseCidr } from '../values.ts';
 import { DEGRADED } from '../verdict.ts';
 import { Audits } from './audits.ts';
-import {
-  auditData,
-  type DataOptions,
-  prepareData,
-  type StampOptions,
-  sealData,
-} from './data-directory.ts';
+import { auditData, type DataOptions, prepareData } from './data-directory.ts';
 import { judgeOwners } from './file-owners.ts';
 import {
   type Installation,
@@ -35,6 +29,7 @@ import { serviceSchema } from './manifest.ts';
 import type { Service, Site } from './port.ts';
 import { givenProbes } from './probe.ts';
 import { Setup } from './setup.ts';
+import { type StampOptions, sealData } from './stamp.ts';
 
 type ServiceAction = Action<typeof serviceSchema>;
 type Resource = Omit<ServiceAction, 'signal'>;

@@ -9,11 +9,21 @@
  * A backup may lack the marker file. So a graceful stop also commits a *seal*: the modification times of the server's
  * control files. The seal counts only until the next stamp, so a failover after a crash never depends on it.
  */
-import type { DataStamp } from '../../cluster/service-data.ts';
+import type { DataStamp, ExpectedData } from '../../cluster/service-data.ts';
 import type { Millis } from '../../lib/ids.ts';
-import { MARKER, TOKEN_BYTES } from './identity.ts';
-import type { Site } from './port.ts';
+import { decide, type FoundData } from './decide.ts';
+import { MARKER, type Mark, readMark, TOKEN_BYTES } from './identity.ts';
+import type { Service, Site } from './port.ts';
 import type { Setup } from './setup.ts';
+
+export type StampOptions = {
+  readonly service: Service;
+  readonly site: Site;
+  /** Runs as the service's user. */
+  readonly setup: Setup;
+  readonly expected: ExpectedData;
+  readonly proposeStamp: (identity: string, stamp: DataStamp) => void;
+};
 
 const STAMP_EVERY_MS: Millis = 60_000;
 
@@ -24,22 +34,48 @@ const OVERWRITE =
 export const isStampDue = (last: DataStamp): boolean =>
   Math.abs(Date.now() - last.atMs) >= STAMP_EVERY_MS;
 
-/** Writes the stamp that follows `last`, durably. Returns its time. */
-export async function writeStamp(site: Site, setup: Setup, last: DataStamp): Promise<Millis> {
-  const atMs = Math.max(Date.now(), last.atMs + 1);
-  const marker = `${site.directory}/${MARKER}`;
-  await setup.run('sh', '-c', OVERWRITE, marker, `${atMs}`, `${TOKEN_BYTES + 1}`);
-  return atMs;
+export const committedSeal = (expected: ExpectedData) =>
+  expected.kind === 'recorded' ? expected.stamp?.seal : undefined;
+
+/** Reads what `decide` compares with the record. Changes nothing. */
+export async function identify(options: StampOptions): Promise<FoundData> {
+  const { service, site, setup, expected } = options;
+  const own = expected.kind === 'recorded' ? await readMark(service, site, setup) : null;
+  if (own === null) return { kind: 'unmarked' };
+  if (committedSeal(expected) === undefined) return { kind: 'marked', ...own };
+  const seal = (await controlFilesOf(options)).map(({ modifiedMs }) => modifiedMs);
+  return { kind: 'marked', identity: own.identity, stamp: { ...own.stamp, seal } };
 }
 
-/** The modification times of those control files that exist. With `sync`, a power loss cannot change them any more. */
-export async function sealOf(
-  files: readonly string[],
-  setup: Setup,
-  { sync = false }: { readonly sync?: boolean } = {},
-): Promise<readonly Millis[]> {
-  const found = await Promise.all(files.map((path) => setup.metadata(path)));
-  const present = files.filter((_, index) => found[index] !== null);
-  if (sync && present.length > 0) await setup.run('sync', ...present);
-  return found.flatMap((file) => (file === null ? [] : Math.floor(file.mtimeMs)));
+/** Writes the stamp that follows the one in `own`, and proposes it once it is durable. */
+export async function renewStamp(
+  { site, setup, proposeStamp }: StampOptions,
+  own: Mark,
+  seal: readonly Millis[] = [],
+): Promise<void> {
+  const atMs = Math.max(Date.now(), own.stamp.atMs + 1);
+  const marker = `${site.directory}/${MARKER}`;
+  await setup.run('sh', '-c', OVERWRITE, marker, `${atMs}`, `${TOKEN_BYTES + 1}`);
+  proposeStamp(own.identity, { atMs, ...(seal.length > 0 && { seal }) });
+}
+
+/** Runs after a graceful stop. It leaves data alone that were replaced while the server ran. */
+export async function sealData(options: StampOptions): Promise<void> {
+  const found = await identify(options);
+  if (found.kind !== 'marked' || decide(options.expected, found) !== 'serve') return;
+  const files = await controlFilesOf(options);
+  // A power loss must not change what the seal says.
+  if (files.length > 0) await options.setup.run('sync', ...files.map(({ path }) => path));
+  const seal = files.map(({ modifiedMs }) => modifiedMs);
+  await renewStamp(options, found, seal);
+}
+
+/** Those that exist. */
+async function controlFilesOf({ service, site, setup }: StampOptions) {
+  const paths = (await service.controlFiles?.(site, setup)) ?? [];
+  const files = paths.map(async (path) => {
+    const file = await setup.metadata(path);
+    return file === null ? [] : [{ path, modifiedMs: Math.floor(file.mtimeMs) }];
+  });
+  return (await Promise.all(files)).flat();
 }

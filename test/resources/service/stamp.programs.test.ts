@@ -1,5 +1,6 @@
 /** A backup over the same files is noticed, and the true data are never taken for one. */
 import { expect, it, onTestFinished, vi } from 'vitest';
+import { Setup } from '../../../src/resources/service/setup.ts';
 import { runService, type ServiceRun, stoppedService } from '../support/service-run.ts';
 
 vi.setConfig({ testTimeout: 180_000 });
@@ -111,4 +112,24 @@ it('a marker that cannot be written prevents only a start behind a seal', async 
   const complaint = await service.complaint();
   expect(complaint?.detail).toContain('holdfast.id');
   expect(complaint?.isRestartUnsafe).toBeUndefined();
+});
+
+it('a stop syncs the control files before it seals them', async () => {
+  const { act } = await runService('redis');
+  const run = vi.spyOn(Setup.prototype, 'run');
+  onTestFinished(() => run.mockRestore());
+  await act('stop');
+  expect(run.mock.calls).toEqual([
+    expect.arrayContaining(['sync']),
+    expect.arrayContaining(['sh']),
+  ]);
+});
+
+it('a server that has crashed gets no seal, because its last writes may not be durable', async () => {
+  const { act, shell, records } = await runService('redis');
+  await shell('kill -KILL $(cat $run/pid)');
+  await expect.poll(() => act('monitor'), { timeout: 30_000 }).toMatchObject({ status: 7 });
+  await act('stop');
+  expect(records.expected('redis')).toMatchObject({ stamp: { atMs: expect.any(Number) } });
+  expect(records.expected('redis')).not.toHaveProperty('stamp.seal');
 });
