@@ -1,43 +1,74 @@
-/** The commands about the data of a service: its owner records and stamps them, and an operator accepts others. */
+/** The commands about the data of a service: its owner records and checks them, and an operator accepts others. */
 import { isEqual } from '../lib/equal.ts';
-import { acceptGroup, type GroupRule, type Refused, refuse } from './apply-result.ts';
+import {
+  type ApplyResult,
+  acceptGroup,
+  clipped,
+  type GroupRule,
+  type Refused,
+  refuse,
+} from './apply-result.ts';
 import { expectedData, servicesOf, withExpectedData } from './data-past.ts';
 import { inMaintenance } from './queries.ts';
+import type { ExpectedData } from './service-data.ts';
 import type { ClusterState, GroupState } from './state.ts';
 import { runDefinition } from './up-to.ts';
 
-/** `any-or-none | any -> recorded`. A record gives way only to one with the same identity. */
+type Recorded = Extract<ExpectedData, { readonly kind: 'recorded' }>;
+
+/**
+ * `any-or-none | any -> recorded`. A record gives way only to one with the same identity. It ends a seal, because the
+ * server is about to run.
+ */
 export const recordData: GroupRule<'record-data'> = (state, group, command) => {
   const { node, resource, record } = command;
   if (group.owner !== node) return refuse('NOT_OWNER', `${node} does not own ${command.group}`);
   const service = servicesOf(group.definition).find(({ name }) => name === resource);
   if (service === undefined) return noService(group);
   const expected = expectedData(state, group, resource);
-  if (expected.kind === 'recorded') {
-    if (isEqual(expected.record, record)) return acceptGroup(state, group);
-    if (expected.record.identity !== record.identity) {
-      return refuse('SERVICE_DATA_DIFFERENT', `other data are recorded for ${resource}`);
-    }
-  }
-  const recorded = withExpectedData(group, service, { ...expected, kind: 'recorded', record });
+  const before = expected.kind === 'recorded' ? expected : null;
+  if (before !== null && before.record.identity !== record.identity)
+    return refuse('SERVICE_DATA_DIFFERENT', `other data are recorded for ${resource}`);
+  const unsealed = before?.stamp && { stamp: { atMs: before.stamp.atMs } };
+  const after: Recorded = { ...before, ...unsealed, kind: 'recorded', record };
+  if (isEqual(before, after)) return acceptGroup(state, group);
   const detail = record.version === '' ? resource : `${resource}, version ${record.version}`;
-  return acceptGroup(state, recorded, { event: 'data-recorded', node, detail });
+  const line = { event: 'data-recorded', node, detail } as const;
+  const isNews = !isEqual(before?.record, record);
+  return acceptGroup(state, withExpectedData(group, service, after), isNews ? line : undefined);
 };
 
-/** Keeps the newest stamp of the recorded data. Stamps come regularly, so they write no line into the history. */
-export const stampData: GroupRule<'stamp-data'> = (state, group, { resource, identity, stamp }) => {
+/** Keeps the newest stamp of the recorded data. */
+export const stampData: GroupRule<'stamp-data'> = (state, group, { resource, identity, stamp }) =>
+  changeRecorded(state, group, resource, (before) =>
+    before.record.identity === identity && stamp.atMs > (before.stamp?.atMs ?? 0)
+      ? { ...before, stamp }
+      : before,
+  );
+
+export const judgeRestart: GroupRule<'judge-restart'> = (state, group, { resource, unsafe }) =>
+  changeRecorded(state, group, resource, ({ unsafeRestart: _, ...safe }) =>
+    unsafe === null
+      ? safe
+      : { ...safe, unsafeRestart: { epoch: group.epoch, reason: clipped(unsafe) } },
+  );
+
+/** Leaves data without a record alone. Such changes may come regularly, so they write no line into the history. */
+function changeRecorded(
+  state: ClusterState,
+  group: GroupState,
+  resource: string,
+  change: (before: Recorded) => Recorded,
+): ApplyResult {
   const service = servicesOf(group.definition).find(({ name }) => name === resource);
   if (service === undefined) return noService(group);
-  const expected = expectedData(state, group, resource);
-  const isNews =
-    expected.kind === 'recorded' &&
-    expected.record.identity === identity &&
-    stamp.atMs > (expected.stamp?.atMs ?? 0);
+  const before = expectedData(state, group, resource);
+  const after = before.kind === 'recorded' ? change(before) : before;
   return acceptGroup(
     state,
-    isNews ? withExpectedData(group, service, { ...expected, stamp }) : group,
+    isEqual(before, after) ? group : withExpectedData(group, service, after),
   );
-};
+}
 
 /** `any state -> any | any-or-none`. It also forgets the group's failures, so that the group starts again at once. */
 export const acceptData: GroupRule<'accept-data'> = (state, group, command) => {

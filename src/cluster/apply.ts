@@ -9,7 +9,7 @@
 
 import { isEqual } from '../lib/equal.ts';
 import type { Epoch } from '../lib/ids.ts';
-import { acceptData, recordData, stampData } from './apply-data.ts';
+import { acceptData, judgeRestart, recordData, stampData } from './apply-data.ts';
 import * as extension from './apply-extension.ts';
 import * as groups from './apply-groups.ts';
 import * as members from './apply-members.ts';
@@ -112,6 +112,7 @@ const GROUP_RULES: { readonly [K in GroupCommand['kind']]: GroupRule<K> } = {
   'power-fenced': ownership.powerFenced,
   'record-data': recordData,
   'stamp-data': stampData,
+  'judge-restart': judgeRestart,
   'accept-data': acceptData,
   serving: ownership.serving,
   report,

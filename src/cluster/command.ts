@@ -219,6 +219,8 @@ export const commandSchema = z.discriminatedUnion('kind', [
   kind('record-data', { ...guard, node: name, resource: name, record: dataRecordSchema }),
   // The owner has stamped the data with this identity. Nothing waits for this entry.
   kind('stamp-data', { ...guard, resource: name, identity: text, stamp: dataStampSchema }),
+  // The owner has found why a running service would not start again. Null: it would.
+  kind('judge-restart', { ...guard, resource: name, unsafe: text.nullable() }),
   // An operator lets the next start of a service adopt other data, or create them if `mayBeEmpty`.
   kind('accept-data', {
     group: name,

@@ -32,6 +32,12 @@ export function expectedData(
   return group.serviceData?.find((entry) => service && isAbout(entry, service))?.expected ?? ANY;
 }
 
+/** Why a service would not start again, as its owner has found in the current epoch. Null: no reason is known. */
+export function unsafeRestartIn(group: GroupState, expected: ExpectedData): string | null {
+  const found = expected.kind === 'recorded' ? expected.unsafeRestart : undefined;
+  return found?.epoch === group.epoch ? found.reason : null;
+}
+
 export function withExpectedData(
   group: GroupState,
   service: ResourceDefinition,

@@ -23,6 +23,7 @@ export const DATA_LEVEL = 2;
 const SINCE_LEVEL: Partial<Record<Command['kind'], number>> = {
   'record-data': DATA_LEVEL,
   'stamp-data': DATA_LEVEL,
+  'judge-restart': DATA_LEVEL,
   'accept-data': DATA_LEVEL,
 };
 

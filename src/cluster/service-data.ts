@@ -5,7 +5,7 @@
  * service never serves an empty or a foreign database in place of its own.
  */
 import { z } from 'zod';
-import { counter, fields, finite, list, name, text } from '../lib/schema.ts';
+import { counter, epoch, fields, finite, list, name, text } from '../lib/schema.ts';
 
 export const dataRecordSchema = fields({
   /** Tells these data from all others, and from a copy of them. Only the agent interprets it. */
@@ -14,7 +14,7 @@ export const dataRecordSchema = fields({
   version: text,
   /** The accounts that own the files, each as `NAME=UID:GID`. */
   accounts: list(text),
-  /** The local accounts of the service's users, as `NAME=UID:GID` or `@GROUP=GID`. They change while it runs. */
+  /** The local accounts of the service's users, as `NAME=UID:GID`, `@GROUP=GID` or `NAME in @GROUP`. */
   fileOwners: list(text).optional(),
 });
 export type DataRecord = z.infer<typeof dataRecordSchema>;
@@ -37,6 +37,8 @@ const expectedDataSchema = z.union([
     kind: z.literal('recorded'),
     record: dataRecordSchema,
     stamp: dataStampSchema.optional(),
+    /** Why the server that runs in this epoch would not start again with all its data. */
+    unsafeRestart: fields({ epoch, reason: text }).optional(),
   }),
 ]);
 /** What the next start of a service may do with its directory. */

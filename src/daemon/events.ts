@@ -68,7 +68,6 @@ export type OwnershipEvent = Ownership &
         readonly detail: string;
         /** It waits for something that all nodes share (`resources/verdict.ts`). */
         readonly isStalled?: true;
-        readonly isRestartUnsafe?: true;
       }
     /** The guardian holds a secret with this hash. The secret itself never reaches the driver. */
     | { readonly kind: 'guarded'; readonly secretHash: string }

@@ -219,7 +219,6 @@ function isSame(one: Entry = {}, other: Entry = {}): boolean {
     one.local?.epoch === other.local?.epoch &&
     one.local?.state === other.local?.state &&
     one.local?.blockedBy === other.local?.blockedBy &&
-    one.local?.isRestartUnsafe === other.local?.isRestartUnsafe &&
     one.local?.stalled === other.local?.stalled
   );
 }

@@ -30,8 +30,6 @@ export const localGroupSchema = z.object({
   state: z.enum(['stopped', 'starting', 'serving', 'frozen', 'stopping', 'failed']),
   /** What the group waits for (`planner/stall.ts`). Missing: nothing. */
   stalled: stallCauseSchema.optional(),
-  /** A service runs, but would not start again with all its data (`planner/unsafe-restart.ts`). */
-  isRestartUnsafe: z.literal(true).optional(),
   accounts,
   /** This application cannot be brought down. The owner keeps its lease, or it must reset its machine. */
   blockedBy: name.optional(),

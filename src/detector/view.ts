@@ -1,5 +1,4 @@
 /** What one node believes about the others at one moment. The detector makes it; the planner and `status` read it. */
-import type { GroupState } from '../cluster/state.ts';
 import type { GroupId, Interconnect, Millis, NodeId } from '../lib/ids.ts';
 import type { Heartbeat, Lapses, LinkState, LocalGroup, Preflight } from './heartbeat.ts';
 
@@ -56,13 +55,6 @@ export function nodeView(view: View, node: NodeId): NodeView | null {
 /** What it said of its part in the group; null: nothing. */
 export function localGroup(seen: NodeView | null, name: GroupId): LocalGroup | null {
   return seen === null ? null : of(seen.groups, name);
-}
-
-/** What the owner's heartbeat says about the current epoch. Null: nothing, or the owner is not alive. */
-export function ownersReport(view: View, { definition, owner, epoch }: GroupState) {
-  const seen = owner === null ? null : nodeView(view, owner);
-  const report = seen?.state === 'alive' ? localGroup(seen, definition.group) : null;
-  return report?.epoch === epoch ? report : null;
 }
 
 /** Whether it could take the group, as it said last; null: it has not said. */

@@ -37,7 +37,7 @@ export function canMove(
   if (known.phase !== 'serving' && known.phase !== 'taking-over') {
     return failure({ code: 'WRONG_PHASE', detail: `${group} is ${known.phase}` });
   }
-  const unsafe = whyRestartIsUnsafe(state, view, known);
+  const unsafe = whyRestartIsUnsafe(state, known);
   if (unsafe !== null) return failure({ code: 'RESTART_UNSAFE', detail: unsafe });
   const candidates = ranking({ state, view, group: known, maxPreflightAgeMs, first: to });
   const others = candidates.filter(({ node }) => node !== known.owner);

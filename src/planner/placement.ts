@@ -24,7 +24,6 @@ import type { Millis, NodeId } from '../lib/ids.ts';
 import { lasts } from '../lib/problems.ts';
 import { followersOf, loadOf, objection } from './neighbours.ts';
 import { maxPreflightAgeMs, type PlannerInput } from './planner-input.ts';
-import { whyRestartIsUnsafe } from './unsafe-restart.ts';
 
 export type Candidate = {
   readonly node: NodeId;
@@ -128,8 +127,6 @@ function judge(question: PlacementQuestion, { member, mode, role }: MemberState)
   if (against !== null) return no(against.code, against.why);
   const lasting = lastingFailure(question.group, node);
   if (lasting !== null) return no('GIVEN_UP', `failed with ${lasting.code}`);
-  const unsafe = whyRestartIsUnsafe(state, question.view, group);
-  if (unsafe !== null) return no('RESTART_UNSAFE', unsafe);
   const last = faults.at(-1);
   const warning = warningAbout(question.view, group, node);
   const buts = [

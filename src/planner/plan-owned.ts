@@ -14,6 +14,7 @@ import { ageOf, type PlannerInput } from './planner-input.ts';
 import { judgeOwner, type OwnerVerdict } from './recovery.ts';
 import { planStalled } from './stall.ts';
 import { stopBudgetMs } from './stop-budget.ts';
+import { whyRestartIsUnsafe } from './unsafe-restart.ts';
 import { barringVolume } from './volumes.ts';
 
 type Gone = Extract<OwnerVerdict, { readonly kind: 'gone' }>;
@@ -149,6 +150,12 @@ function wantedOff(input: PlannerInput, group: GroupState, owner: NodeId): Decis
       group.upTo === undefined ? 'the end of maintenance' : `maintenance up to ${group.upTo}`;
     return release(group, null, 'restart', by);
   }
+  const decision = wantedElsewhere(input, group, owner);
+  const unsafe = decision.kind === 'propose' ? whyRestartIsUnsafe(input.state, group) : null;
+  return unsafe === null ? decision : waiting('RESTART_UNSAFE', unsafe);
+}
+
+function wantedElsewhere(input: PlannerInput, group: GroupState, owner: NodeId): Decision {
   const member = memberOf(input.state, owner);
   const leaves = member?.role === 'leaving';
   const barring = barringVolume(input.state, group, owner);

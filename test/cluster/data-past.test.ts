@@ -72,8 +72,8 @@ it('knows each type of service', () => {
 });
 
 describe('a stamp', () => {
-  const stampAt = (atMs: number, identity = 'first'): Command => ({
-    kind: 'stamp-data',
+  const stampAt = (atMs: number, identity = 'first') => ({
+    kind: 'stamp-data' as const,
     group: 'web',
     expectedEpoch: 1,
     resource: 'db',
@@ -92,6 +92,13 @@ describe('a stamp', () => {
   it('counts for no other data, and does not undo an acceptance by coming late', () => {
     expect(expected(applyAll(running, stampAt(5, 'second')))).toEqual(RECORDED);
     expect(expected(applyAll(stamped, stoppedN1, accept, stampAt(6)))).toEqual(ANY);
+  });
+
+  it('loses its seal with the next record, and no line is written for that', () => {
+    const sealed = applyAll(running, { ...stampAt(5), stamp: { atMs: 5, seal: [1] } });
+    const { history } = sealed;
+    expect(expected(applyAll(sealed, commit))).toEqual({ ...RECORDED, stamp: { atMs: 5 } });
+    expect(applyAll(sealed, commit).history).toEqual(history);
   });
 
   it('of an earlier owner is refused', () => {

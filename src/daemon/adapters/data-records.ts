@@ -1,7 +1,8 @@
 /** Gives an agent the port `DataRecords`. It reads this node's replica, and proposes records in the action's epoch. */
 import type { Applied } from '../../cluster/apply.ts';
+import { clipped } from '../../cluster/apply-result.ts';
 import type { Command } from '../../cluster/command.ts';
-import { expectedData } from '../../cluster/data-past.ts';
+import { expectedData, unsafeRestartIn } from '../../cluster/data-past.ts';
 import { isTooNew } from '../../cluster/level.ts';
 import { groupOf } from '../../cluster/queries.ts';
 import type { ClusterState } from '../../cluster/state.ts';
@@ -25,6 +26,9 @@ export function dataRecordsOf(
   { group, node, epoch }: Pick<GroupContext, 'group' | 'node' | 'epoch'>,
 ): DataRecords {
   const guard = { group, expectedEpoch: epoch };
+  const propose = (command: Command): void => {
+    if (!isTooNew(log.state(), command)) void log.submit(command, PROPOSAL_TIMEOUT_MS);
+  };
   return {
     expected(resource) {
       const known = groupOf(log.state(), group);
@@ -41,8 +45,13 @@ export function dataRecordsOf(
       if (!outcome.ok) throw new HoldfastError(outcome.code, { detail: outcome.detail });
     },
     stamp(resource, identity, stamp) {
-      const command = { kind: 'stamp-data', ...guard, resource, identity, stamp } as const;
-      if (!isTooNew(log.state(), command)) void log.submit(command, PROPOSAL_TIMEOUT_MS);
+      propose({ kind: 'stamp-data', ...guard, resource, identity, stamp });
+    },
+    judgeRestart(resource, unsafe) {
+      const known = groupOf(log.state(), group);
+      const before = known && unsafeRestartIn(known, expectedData(log.state(), known, resource));
+      if (before !== (unsafe && clipped(unsafe)))
+        propose({ kind: 'judge-restart', ...guard, resource, unsafe });
     },
   };
 }

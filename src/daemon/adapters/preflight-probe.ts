@@ -41,12 +41,14 @@ export class PreflightProbe {
   async check(group: GroupId): Promise<void> {
     const context = this.#context(group);
     const surveying = context === null ? undefined : this.#survey(context);
-    const hindrance = this.#executor.busy(group) ? HELD : await this.#hindrance(group);
+    const outcomes = this.#executor.busy(group) ? [HELD] : await this.#askAgents(group);
     const { lacks, accounts }: Survey = surveying === undefined ? { lacks: [] } : await surveying;
-    const bar = hindrance ?? lacks.find(({ isCertain }) => isCertain);
+    const bar =
+      outcomes.find(({ status }) => status !== 0) ?? lacks.find(({ isCertain }) => isCertain);
     const code = bar === undefined ? null : (bar.code ?? 'NODE_NOT_ELIGIBLE');
-    const warning = code === null ? lacks[0]?.code : undefined;
-    const detail = (bar ?? lacks[0])?.missing?.replace(/[^ -~]/g, '?').slice(-MOST_NAME_BYTES);
+    const doubt = lacks[0] ?? outcomes.find((outcome) => outcome.code !== null);
+    const warning = code === null ? doubt?.code : undefined;
+    const detail = (bar ?? doubt)?.missing?.replace(/[^ -~]/g, '?').slice(-MOST_NAME_BYTES);
     const initiators = this.#context(group)
       ?.resources.map((one) => this.#ports.agents.get(one.type)?.initiators?.(one) ?? [])
       .find((names) => names.length > 0);
@@ -69,9 +71,9 @@ export class PreflightProbe {
     this.#stop.abort(WITHDRAWN);
   }
 
-  async #hindrance(group: GroupId): Promise<Outcome | undefined> {
+  async #askAgents(group: GroupId): Promise<readonly Outcome[]> {
     const context = this.#context(group);
-    if (context === null) return failed('UNKNOWN_GROUP', group);
+    if (context === null) return [failed('UNKNOWN_GROUP', group)];
     const dataRecords = this.#dataRecords(context);
     const calls = context.resources.map((resource) =>
       callAgent(this.#ports, {
@@ -87,9 +89,8 @@ export class PreflightProbe {
       const { code, detail = '' } = outcomes[at] ?? {};
       if (code === 'UNIT_STRAY') void this.#stopStray(resource, context, detail);
     }
-    const bad = outcomes.find(({ status }) => status !== 0);
-    if (bad !== undefined) this.#killLeftovers(group);
-    return bad;
+    if (outcomes.some(({ status }) => status !== 0)) this.#killLeftovers(group);
+    return outcomes;
   }
 
   /** A service that `maintenance --up-to` leaves out need not fit its data, or no node might be left for the repair. */

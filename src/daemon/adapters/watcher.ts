@@ -197,18 +197,14 @@ export class Watcher {
     if (after === null) watch.wellMs = this.#ports.clock.now();
     watch.judgement = judgement;
     watch.degraded = after;
-    const isSame =
-      before?.code === after?.code &&
-      before?.detail === after?.detail &&
-      before?.isRestartUnsafe === after?.isRestartUnsafe;
+    const isSame = before?.code === after?.code && before?.detail === after?.detail;
     if (isSame && isStalled === wasStalled) return;
     const { group, epoch } = watch.context;
     const resource = definition.name;
     const code = after === null ? null : String(after.code ?? after.status);
     const detail = after === null ? resource : `${resource}: ${code} ${after.detail}`;
-    const { isRestartUnsafe } = outcome;
-    const flags = { ...(isStalled && { isStalled }), ...(isRestartUnsafe && { isRestartUnsafe }) };
-    this.#ports.post({ kind: 'health', group, epoch, resource, code, detail, ...flags });
+    const stall = isStalled && { isStalled };
+    this.#ports.post({ kind: 'health', group, epoch, resource, code, detail, ...stall });
   }
 
   #reportBroken(

@@ -242,8 +242,7 @@ export class LocalGroups extends Part<
 
 /** What the leader must learn at once. */
 function newsOf({ run, resourceReport }: OwnedGroup): string {
-  const { stalled, isRestartUnsafe } = resourceReport;
-  return `${stateOf(run)} ${stalled} ${isRestartUnsafe} ${run.blockedBy}`;
+  return `${stateOf(run)} ${resourceReport.stalled} ${run.blockedBy}`;
 }
 
 function stateOf({ phase, suspended }: GroupRun): LocalGroup['state'] {

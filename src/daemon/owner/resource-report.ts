@@ -1,7 +1,7 @@
 /**
  * Packs the states of a group's resources for the owner's heartbeat, so that every node can show them. A healthy
- * group adds no byte. The leader's planner reads only `stalled` and `isRestartUnsafe`. Other changes wait for the next
- * round of `group-status.ts`.
+ * group adds no byte. The leader's planner reads only `stalled`. Other changes wait for the next round of
+ * `group-status.ts`.
  */
 
 import type { LocalGroup } from '../../detector/heartbeat.ts';
@@ -25,14 +25,13 @@ type Condition = { readonly state: string; readonly code: string | null; readonl
 /** `warning` says how full a file system is, or why an application is degraded. */
 type Reported = Condition & { readonly warning?: string | undefined };
 
-export type ResourceReport = Pick<LocalGroup, 'resources' | 'stalled' | 'isRestartUnsafe'>;
+export type ResourceReport = Pick<LocalGroup, 'resources' | 'stalled'>;
 
 /** The last answer of a monitor. `code` is null if the resource is well. */
 export type Health = {
   readonly code: string | null;
   readonly detail?: string;
   readonly isStalled?: true;
-  readonly isRestartUnsafe?: true;
 };
 
 /**
@@ -58,12 +57,7 @@ export function reportOn(
   const lacksLink = resources.some(({ state }) => state === 'repairing');
   const cause = stalled.some(isStorage) ? 'storage' : lacksLink ? 'link' : 'gateway';
   const waits = lacksLink || stalled.length > 0;
-  const isRestartUnsafe = resources.some(({ name }) => health.get(name)?.isRestartUnsafe);
-  return {
-    ...packResources(conditions),
-    ...(waits && { stalled: cause }),
-    ...(isRestartUnsafe && { isRestartUnsafe }),
-  };
+  return { ...packResources(conditions), ...(waits && { stalled: cause }) };
 }
 
 /** No monitor watches a disk yet while it starts. Its agent has words for the operator only while it waits. */

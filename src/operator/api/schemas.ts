@@ -121,6 +121,7 @@ const groupStatus = fields({
   disarmed: state.disarmedSchema.optional().describe('set by `holdfast disarm`'),
   extension: state.extensionSchema.optional().describe('a long lease, which rules out a failover'),
   stalled: z.enum(['storage', 'gateway', 'link']).optional().describe('what its owner waits for'),
+  unsafeRestart: text.optional().describe('why it would not start again, and so does not move'),
   pending: z.boolean().optional().describe('a new definition waits until the group has stopped'),
   pinned: z.boolean().optional().describe('`only` or `never` allows no node but the owner'),
   volumes: list(name).optional().describe('the volumes that it uses'),

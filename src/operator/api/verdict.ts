@@ -272,15 +272,15 @@ function groupDangers(status: GroupStatus, { members, volumes, mode: clusterMode
   }
   return [
     ...unusual,
-    ...(status.candidates.some(({ code }) => code === 'RESTART_UNSAFE')
+    ...(status.unsafeRestart
       ? danger(`${group} would not survive a restart or a failover`, why)
       : []),
     ...(hasSpare || status.pinned ? [] : danger(`no other node can take ${group}`, why)),
     ...preflight.flatMap(({ node, eligible, code }) =>
       eligible && code !== null ? danger(`${group} may not work on ${node}: ${code}`, why) : [],
     ),
-    ...preflight.flatMap(({ node, code }) =>
-      UNFIT.includes(code) ? danger(`${node} cannot take ${group}: ${code}`, why) : [],
+    ...preflight.flatMap(({ node, eligible, code }) =>
+      !eligible && UNFIT.includes(code) ? danger(`${node} cannot take ${group}: ${code}`, why) : [],
     ),
     ...resources.flatMap(({ resource, state, code, detail }) => {
       const subject = `${resource} of ${group} is`;

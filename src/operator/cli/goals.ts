@@ -47,14 +47,13 @@ export function groupMoves(name: string, from: string | null, to: string | null)
 /** The groups that the node `had` are up elsewhere, and it has unmounted. A pinned group stays, with its volumes. */
 export function nodeEmpties(node: string, had: readonly string[]): Goal {
   const leaves = (status: ClusterStatus, group: GroupStatus): Progress => {
-    const { group: name, owner, pinned, why } = group;
+    const { group: name, owner, pinned, why, unsafeRestart } = group;
     if (owner !== node || isInStandby(status, group)) return settles(status, group);
-    const unsafe = group.candidates.find(({ code }) => code === 'RESTART_UNSAFE');
-    if (unsafe !== undefined)
+    if (unsafeRestart && !pinned)
       return {
         name,
         state: 'failed',
-        text: `${name} stays on ${node}: RESTART_UNSAFE: ${unsafe.why}`,
+        text: `${name} stays on ${node}: RESTART_UNSAFE: ${unsafeRestart}`,
       };
     if (!pinned)
       return waits(group, `${name} is still on ${node}: ${why || 'no other node has taken it'}`);

@@ -74,7 +74,7 @@ export function whyGroup(
       now(`Its data lie on volume ${volume}${served ? '' : `, which is not served: ${why}`}.`),
     ),
     ...unwell(group)
-      .slice(group.why === '' ? 1 : 0)
+      .slice(group.why === '' && !group.unsafeRestart ? 1 : 0)
       .map(now),
     ...lapsesOf(status, group.owner),
     ...unusualMode(name, group.mode, own),
@@ -102,6 +102,7 @@ function unwell({ served, resources }: GroupStatus): readonly string[] {
 
 function servedAnswer(status: ClusterStatus, own: History, group: GroupStatus): readonly string[] {
   const served = `${group.group} is served by ${group.owner} in epoch ${group.epoch}.`;
+  if (group.unsafeRestart) return [served, `It does not move, because ${group.unsafeRestart}.`];
   const trouble = group.why === '' ? unwell(group)[0] : `It waits: ${group.why}.`;
   if (trouble !== undefined) return [served, trouble];
   const assigned = own.find(({ event, epoch }) => event === 'assigned' && epoch === group.epoch);

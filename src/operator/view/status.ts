@@ -15,10 +15,11 @@ import type { NodeContext } from '../../daemon/context.ts';
 import { unpackResource } from '../../daemon/owner/resource-report.ts';
 import type { Runtime } from '../../daemon/runtime.ts';
 import type { LocalGroup, Preflight } from '../../detector/heartbeat.ts';
-import { nodeView, ownersReport, preflightFor, type View } from '../../detector/view.ts';
+import { nodeView, preflightFor, type View } from '../../detector/view.ts';
 import type { Epoch, GroupId, Interconnect, Millis, NodeId } from '../../lib/ids.ts';
 import { PROBLEMS } from '../../lib/problems.ts';
 import { lastingFailure, warningAbout } from '../../planner/placement.ts';
+import { whyRestartIsUnsafe } from '../../planner/unsafe-restart.ts';
 import { votersOf } from '../../raft/configuration.ts';
 import { tally } from '../../raft/quorum.ts';
 import type { Configuration, RaftStatus } from '../../raft/types.ts';
@@ -28,7 +29,14 @@ import type { ClusterStatus, GroupStatus, LinkStatus, MemberStatus } from '../ap
 import { verdictOf } from '../api/verdict.ts';
 import { reasonText, servedEpochs } from '../explain/entry.ts';
 import { volumeStatuses } from './volume-status.ts';
-import { isServed, isUpTo, otherNodes, type SeenGroups, whyNotServed } from './why-not-served.ts';
+import {
+  isServed,
+  isUpTo,
+  otherNodes,
+  ownersReport,
+  type SeenGroups,
+  whyNotServed,
+} from './why-not-served.ts';
 import { whyNoVote, witnessStatus } from './witness-status.ts';
 
 export function clusterStatus(runtime: Runtime, version: string): ClusterStatus {
@@ -245,6 +253,7 @@ function groupStatus(facts: GroupFacts, group: GroupState): GroupStatus {
   const extension = extensionOf(driver.replica.state, group);
   const isCovered = owned !== undefined && driver.lease.covers(owned.run.epoch, now);
   const { upTo } = group;
+  const unsafeRestart = whyRestartIsUnsafe(driver.replica.state, group);
   const running = group.owner === null ? [] : runDefinition(group).resources.map((one) => one.name);
   // An owner with a long lease needs no majority to know that it serves.
   const noQuorum = isCovered && driver.lease.isExtended ? '' : facts.noQuorum;
@@ -285,6 +294,7 @@ function groupStatus(facts: GroupFacts, group: GroupState): GroupStatus {
     ...(disarmed && { disarmed }),
     ...(extension && { extension }),
     ...(report?.stalled && { stalled: report.stalled }),
+    ...(unsafeRestart !== null && { unsafeRestart }),
     ...(isPinned(driver, group) && { pinned: true }),
     ...(volumes.length > 0 && { volumes }),
     unmanaged: group.unmanaged,

@@ -38,21 +38,19 @@ export async function refuseUnsafeChanges(
   await refuseTakenAddresses(runtime, restarts);
 }
 
-/** A change of the storage or of a service's directory passes, because it may be the remedy. */
-function refuseUnsafeRestarts({ driver, world }: Runtime, restarts: readonly Restart[]): void {
-  const view = driver.detection.view(world.clock.now());
+/** Another disk, mount point or directory of a service passes, because it may be the remedy. */
+function refuseUnsafeRestarts({ driver }: Runtime, restarts: readonly Restart[]): void {
   for (const { group, definition } of restarts) {
-    const detail = whyRestartIsUnsafe(driver.replica.state, view, group);
+    const detail = whyRestartIsUnsafe(driver.replica.state, group);
     if (detail !== null && isEqual(storageOf(group.definition), storageOf(definition)))
       throw new HoldfastError('RESTART_UNSAFE', { detail });
   }
 }
 
 function storageOf(definition: GroupDefinition): readonly unknown[] {
-  return [
-    ...definition.resources.filter(isStorage).map(({ parameters }) => parameters),
-    ...servicesOf(definition).map(({ parameters }) => parameters['directory']),
-  ];
+  return [...definition.resources.filter(isStorage), ...servicesOf(definition)].map(
+    ({ parameters }) => [parameters['identity'], parameters['volume'], parameters['directory']],
+  );
 }
 
 /** A probe that cannot run refuses nothing, because this node need not be on the clients' network. */

@@ -7,7 +7,7 @@ import type { GroupState } from '../../cluster/state.ts';
 import { runDefinition, runsUpTo } from '../../cluster/up-to.ts';
 import type { NodeContext } from '../../daemon/context.ts';
 import { isAnyStopping } from '../../daemon/owner/resource-report.ts';
-import { nodeView, ownersReport, type View } from '../../detector/view.ts';
+import { localGroup, nodeView, type View } from '../../detector/view.ts';
 import type { GroupId } from '../../lib/ids.ts';
 import { waitForLeaders } from '../../planner/constraints.ts';
 import { noNode } from '../../planner/decision.ts';
@@ -102,6 +102,13 @@ function whyUnowned(seen: SeenGroups, group: GroupState): string | null {
   if (decision === null) return null;
   const told = inMaintenance(state, group) ? maintained(state, group, decision) : decision;
   return told.kind === 'wait' ? `${told.code}: ${told.why}` : null;
+}
+
+/** What the owner's heartbeat says about the current epoch. Null: nothing, or the owner is not alive. */
+export function ownersReport(view: View, { definition, owner, epoch }: GroupState) {
+  const seen = owner === null ? null : nodeView(view, owner);
+  const said = seen?.state === 'alive' ? localGroup(seen, definition.group) : null;
+  return said?.epoch === epoch ? said : null;
 }
 
 export function isServed(seen: SeenGroups, group: GroupState): boolean {

@@ -186,6 +186,7 @@ export const WORST_CASES: Cases = {
   'set-level': [[unrecorded, { level: FEATURE_LEVEL }]],
   'record-data': [[recording, { ...service, expectedEpoch: 2, node: 'n2', record }]],
   'stamp-data': [[recorded, { ...service, expectedEpoch: 2, identity: '7', stamp: { atMs: 1 } }]],
+  'judge-restart': [[recorded, { ...service, expectedEpoch: 2, unsafe: 'a local tablespace' }]],
   'accept-data': [[recording, { ...service, mayBeEmpty: true, by }]],
   'forget-failures': [[busy, { subject: { kind: 'node', node: 'n1' }, throughEpoch: 1, by }]],
   'clear-location-preference': [[busy, { group: 'g1', by }]],

@@ -53,3 +53,12 @@ it.each([
   dataRecordsOf(log, { group: 'web', node: 'n1', epoch: 7 }).stamp('db', 'first', { atMs: 5 });
   expect(submit.mock.calls).toMatchObject(calls);
 });
+
+it('proposes a finding about a restart only if the cluster does not have it', () => {
+  const submit = vi.fn(() => new Promise<Applied | null>(() => {}));
+  const log = { state: () => ({ ...takingOver, level: DATA_LEVEL }), submit };
+  const records = dataRecordsOf(log, { group: 'web', node: 'n1', epoch: 7 });
+  records.judgeRestart('db', null);
+  records.judgeRestart('db', 'a typo');
+  expect(submit.mock.calls).toMatchObject([[{ unsafe: 'a typo' }, expect.any(Number)]]);
+});

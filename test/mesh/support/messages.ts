@@ -144,6 +144,7 @@ export function everyCommand(): readonly Command[] {
       by: 'operator',
     },
     { kind: 'set-level', level: 3 },
+    { ...guard, kind: 'judge-restart', resource: 'db', unsafe: 'a local tablespace' },
     { ...guard, kind: 'stamp-data', resource: 'db', identity: '7', stamp: { atMs: 9, seal: [8] } },
     {
       ...guard,

@@ -74,6 +74,7 @@ const COMMAND_KINDS: Readonly<Record<Command['kind'], true>> = {
   'power-fenced': true,
   'record-data': true,
   'stamp-data': true,
+  'judge-restart': true,
   'accept-data': true,
   serving: true,
   report: true,

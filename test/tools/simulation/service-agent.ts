@@ -48,8 +48,10 @@ export class ServiceAgent extends ApplicationAgent {
 
   override async monitor(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
     const health = await super.monitor(definition, context);
-    const refusal = health.status === 0 ? refusalOf(this.#decide(definition, context)) : null;
-    return refusal === null ? health : { ...refusal, status: 190, isRestartUnsafe: true };
+    if (health.status !== 0) return health;
+    const refusal = refusalOf(this.#decide(definition, context));
+    context.dataRecords?.judgeRestart(definition.name, refusal?.detail ?? null);
+    return refusal === null ? health : { ...refusal, status: 190 };
   }
 
   protected override async up(
