@@ -68,6 +68,11 @@ export type DataRecords = {
   commit(resource: string, record: DataRecord, signal: AbortSignal): Promise<void>;
   /** Proposes a stamp once, and does not wait. A lost proposal is harmless, because newer data are never refused. */
   stamp(resource: string, identity: string, stamp: DataStamp): void;
+  /**
+   * Says why the running service would not start again with all its data; null: it would. The cluster keeps that until
+   * the next call or epoch. It proposes only a change, and does not wait, so repeat the call after each check.
+   */
+  judgeRestart(resource: string, unsafe: string | null): void;
 };
 
 export type Progress = {
@@ -82,7 +87,7 @@ export type OcfStatus = 0 | 1 | 2 | 3 | 4 | 5 | 6 | 7 | 8 | 9 | 190 | 191;
 
 export type Outcome = {
   readonly status: OcfStatus;
-  /** A code of lib/problems.ts when status ≠ 0 and ≠ 7. */
+  /** A code of lib/problems.ts when status ≠ 0 and ≠ 7. With status 0, it is a warning of `preflight`. */
   readonly code: string | null;
   readonly detail: string;
   /** Application only: monotonic time at which its process ran, before it answered. */
@@ -93,8 +98,6 @@ export type Outcome = {
   readonly byForce?: boolean;
   /** The user or program that this node lacks. */
   readonly missing?: string;
-  /** `monitor` only: it runs, but its next start would be refused or lose data, on any node. */
-  readonly isRestartUnsafe?: true;
 };
 
 export const OK: Outcome = { status: 0, code: null, detail: '' };

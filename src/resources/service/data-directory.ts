@@ -10,8 +10,7 @@ import type { DataRecord } from '../../cluster/service-data.ts';
 import { isEqual } from '../../lib/equal.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import { exposedPart, requireProtected, trustedPath } from '../../linux/host/trusted-path.ts';
-import type { Outcome } from '../agent.ts';
-import { outcomeOf, outcomeOfError } from '../outcome.ts';
+import { outcomeOfError } from '../outcome.ts';
 import type { FoundData } from './decide.ts';
 import { localOwners } from './file-owners.ts';
 import { MARKER, type Mark, mark, readMark } from './identity.ts';
@@ -22,11 +21,15 @@ import { decideOrRefuse } from './refusal.ts';
 import { DRAFT, type Setup, setupFailure } from './setup.ts';
 import { committedSeal, identify, isStampDue, renewStamp, type StampOptions } from './stamp.ts';
 
+/** Any other error, such as a command that cannot run, says nothing about a start on another node. */
+const ABOUT_THE_DATA = /^(SERVICE_|PATH_NOT_TRUSTED)/;
+
 export type DataOptions = StampOptions & {
   /** The mount points of the group. */
   readonly mountPoints: readonly string[];
   readonly installed: Installation;
   readonly commit: (record: DataRecord) => Promise<void>;
+  readonly judgeRestart: (unsafe: string | null) => void;
 };
 
 type Directory = {
@@ -66,38 +69,35 @@ export async function prepareData(options: DataOptions): Promise<void> {
   // An operator may have copied the data here a moment ago.
   if (decision !== 'serve') await setup.asRoot.run('sync', '-f', ...options.mountPoints);
   const own = await ownMark(options, directory.found);
-  if (expected.kind === 'recorded') await noteUpgrade(options, expected.record);
+  const record = expected.kind === 'recorded' ? await noteUpgrade(options, expected.record) : null;
   await service.recover?.(site, setup);
-  await renewStamp(options, own).catch((error: unknown) => {
-    // Only a new stamp ends a seal. Without a seal, the server may start, and the monitor reports the error.
-    if (committedSeal(expected) !== undefined || !(error instanceof HoldfastError)) throw error;
+  await renewStamp(options, own).catch(async (error: unknown) => {
+    if (!(error instanceof HoldfastError)) throw error;
+    // The server may run without a stamp, and the monitor reports the error. A commit ends the seal instead.
+    if (record !== null && committedSeal(expected)) await options.commit(record);
   });
+  options.judgeRestart(null);
 }
 
 /**
  * Checks the data of a running service, and keeps their record and their stamp up to date. It records data that have no
- * record, as after an upgrade of Holdfast. What the next start would refuse has `isRestartUnsafe`.
+ * record, as after an upgrade of Holdfast. It tells the cluster whether the service would start again.
+ *
+ * @throws HoldfastError what the next start would throw; SERVICE_DATA_LOCAL also for a place that is only read
  */
-export async function auditData(options: DataOptions): Promise<Outcome> {
+export async function auditData(options: DataOptions): Promise<void> {
   const { service, site, setup } = options;
-  let checked: Awaited<ReturnType<typeof checkLikeStart>>;
-  try {
-    checked = await checkLikeStart(options);
-  } catch (error) {
-    return { ...outcomeOfError(error), isRestartUnsafe: true };
-  }
-  const { own, places, storage } = checked;
-  return await outcomeOf(async () => {
-    if (isStampDue(own.stamp)) await renewStamp(options, own);
-    await noteFileOwners(options, places.filter(isWritten));
-    await checkPlaces(
-      places.filter((place) => !isWritten(place)),
-      storage,
-      setup,
-    );
-    await service.audit?.(site, setup);
-    return undefined;
+  const { own, places, storage } = await checkLikeStart(options).catch((error: unknown) => {
+    const { code, detail } = outcomeOfError(error);
+    if (code !== null && ABOUT_THE_DATA.test(code)) options.judgeRestart(detail);
+    throw error;
   });
+  options.judgeRestart(null);
+  if (await isStampDue(site, setup)) await renewStamp(options, own);
+  await noteFileOwners(options, places.filter(isWritten));
+  const onlyRead = places.filter((place) => !isWritten(place));
+  await checkPlaces(onlyRead, storage, setup);
+  await service.audit?.(site, setup);
 }
 
 async function checkLikeStart(options: DataOptions) {
@@ -106,6 +106,7 @@ async function checkLikeStart(options: DataOptions) {
   const own = await ownMark(options, found);
   const places = await placesOf(options);
   await checkPlaces(places.filter(isWritten), storage, options.setup);
+  await options.service.requireRestartable?.(options.site, options.setup);
   return { own, places, storage };
 }
 
@@ -200,8 +201,10 @@ async function noteFileOwners(options: DataOptions, places: readonly Place[]): P
     await commit({ ...expected.record, fileOwners });
 }
 
-/** A newer program writes a format that the older ones of other nodes cannot read. */
+/** A newer program writes a format that the older ones of other nodes cannot read. Returns the current record. */
 async function noteUpgrade({ service, installed, commit }: DataOptions, before: DataRecord) {
   const after = { ...before, version: installed.versions[0] ?? '' };
-  if (service.readsOlderData && !isEqual(before, after)) await commit(after);
+  if (!service.readsOlderData || isEqual(before, after)) return before;
+  await commit(after);
+  return after;
 }

@@ -7,7 +7,6 @@
  * question to it could hang.
  */
 import { readFile } from '../../linux/files.ts';
-import { asksServers } from '../../linux/process/user.ts';
 import { OK, type Outcome } from '../agent.ts';
 import { unfitAccount } from './installation.ts';
 import type { FileOwners, Place } from './port.ts';
@@ -16,46 +15,75 @@ import type { Setup } from './setup.ts';
 /** A record has space for no more. */
 const MOST_OWNERS = 4_096;
 
-/** `spelling` is `NAME=UID:GID` or `@GROUP=GID`, as in a record. */
-type Account = { readonly name: string; readonly id: string; readonly spelling: string };
+/** A group's `spelling` is `@NAME=GID`, and a user's is `NAME=UID:GID`. */
+type Account = {
+  readonly name: string;
+  readonly id: string;
+  readonly spelling: string;
+  readonly members: readonly string[];
+};
 
-async function accountsIn(file: '/etc/passwd' | '/etc/group'): Promise<readonly Account[]> {
-  const lines = (await readFile(file, 'utf8')).matchAll(/^([^:\n]+):[^:\n]*:(\d+):(\d*)/gm);
-  return [...lines].map(([, name = '', id = '', gid]) => ({
-    name,
-    id,
-    spelling: file === '/etc/passwd' ? `${name}=${id}:${gid}` : `@${name}=${id}`,
-  }));
+async function localAccounts() {
+  const read = async (file: string) => {
+    const lines = (await readFile(file, 'utf8')).matchAll(/^([^:\n]+):[^:\n]*:(\d+):([^:\n]*)/gm);
+    return [...lines].map(([, name = '', id = '', fourth = '']) => ({ name, id, fourth }));
+  };
+  const users = (await read('/etc/passwd')).map(
+    ({ name, id, fourth }): Account => ({
+      name,
+      id,
+      spelling: `${name}=${id}:${fourth}`,
+      members: [],
+    }),
+  );
+  const groups = (await read('/etc/group')).map(
+    ({ name, id, fourth }): Account => ({
+      name,
+      id,
+      spelling: `@${name}=${id}`,
+      members: fourth.split(','),
+    }),
+  );
+  return { users, groups };
 }
 
-/** The local accounts among `owners`, sorted, as a record spells them. */
+const membership = (user: string, group: Account) => `${user} in @${group.name}`;
+
+/** The local accounts among `owners`, and which of these users are in which of these groups. Sorted. */
 export async function localOwners(owners: FileOwners): Promise<readonly string[]> {
   const among = (accounts: readonly Account[], wanted: ReadonlySet<string>) =>
     accounts.filter(({ name, id }) => id !== '0' && (wanted.has(name) || wanted.has(id)));
-  const found = [
-    ...among(await accountsIn('/etc/passwd'), new Set(owners.users)),
-    ...among(await accountsIn('/etc/group'), new Set(owners.groups)),
-  ];
-  return found
-    .map(({ spelling }) => spelling)
-    .sort()
-    .slice(0, MOST_OWNERS);
+  const local = await localAccounts();
+  const users = among(local.users, new Set(owners.users));
+  const groups = among(local.groups, new Set(owners.groups));
+  const names = new Set(users.map(({ name }) => name));
+  const memberships = groups.flatMap((group) =>
+    group.members.filter((user) => names.has(user)).map((user) => membership(user, group)),
+  );
+  const spellings = [...users, ...groups].map(({ spelling }) => spelling);
+  return [...spellings.sort(), ...memberships.sort()].slice(0, MOST_OWNERS);
 }
 
-/** Whether this node has each recorded account with the same numbers. */
+/**
+ * A node is unfit if it gives a recorded name or number another meaning, because files would then belong to the wrong
+ * person. What it merely lacks locks only that person out, so that is a warning, and the others get their failover.
+ */
 export async function judgeOwners(recorded: readonly string[] = []): Promise<Outcome> {
   if (recorded.length === 0) return OK;
-  const nameOf = (spelling: string) => spelling.slice(0, spelling.lastIndexOf('='));
-  const local = [...(await accountsIn('/etc/passwd')), ...(await accountsIn('/etc/group'))];
-  // Of two lines with one name, the first counts.
-  const byName = new Map(local.toReversed().map(({ spelling }) => [nameOf(spelling), spelling]));
-  const hasServers = asksServers(await readFile('/etc/nsswitch.conf', 'utf8').catch(() => ''));
-  for (const wanted of recorded) {
-    const here = byName.get(nameOf(wanted));
-    const fits = here === undefined ? hasServers : here === wanted;
-    if (!fits) return unfitAccount(wanted, here === undefined ? [] : [here]);
+  const { users, groups } = await localAccounts();
+  const present = new Set([
+    ...[...users, ...groups].map(({ spelling }) => spelling),
+    ...groups.flatMap((group) => group.members.map((user) => membership(user, group))),
+  ]);
+  const lacking = recorded.filter((wanted) => !present.has(wanted));
+  for (const wanted of lacking) {
+    const [, isGroup, wantedName, wantedId] = /^(@?)(.+)=(\d+)/.exec(wanted) ?? [];
+    const rival = (isGroup ? groups : users).find(
+      ({ name, id }) => name === wantedName || id === wantedId,
+    );
+    if (rival !== undefined) return unfitAccount(wanted, [rival.spelling]);
   }
-  return OK;
+  return lacking[0] === undefined ? OK : { ...unfitAccount(lacking[0], []), status: 0 };
 }
 
 /** The uids (`%U`) or gids (`%G`) of the places and of their entries that pass these tests of find(1). */

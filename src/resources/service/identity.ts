@@ -39,7 +39,7 @@ export async function readMark(service: Service, site: Site, setup: Setup): Prom
     : [];
   const token = text.slice(0, TOKEN_BYTES).replace(/[^\da-f-]/g, '');
   const births = [marker, ...anchors].map(birthOf).join();
-  const [, stampMs = '0'] = /^\n(\d{13})\b/.exec(text.slice(TOKEN_BYTES)) ?? [];
+  const [, stampMs = '0'] = /^\n(\d{1,15})\b/.exec(text.slice(TOKEN_BYTES)) ?? [];
   return { identity: [token, own, births].join('/'), stamp: { atMs: Number(stampMs) } };
 }
 

@@ -83,7 +83,9 @@ export type Service = {
   places(site: Site, setup: Setup): Promise<readonly Place[]>;
   /** For a server whose clients have files of their own. The monitor calls it with the places that are written. */
   fileOwners?(site: Site, setup: Setup, places: readonly Place[]): Promise<FileOwners>;
-  /** The monitor calls it after `places`. What this throws becomes a warning. */
+  /** The monitor calls it after `places`. It throws if the server would not start again, or would lose writes then. */
+  requireRestartable?(site: Site, setup: Setup): Promise<void>;
+  /** The monitor calls it last. What this throws becomes a warning. */
   audit?(site: Site, setup: Setup): Promise<void>;
   /** Clears away what a crash has left. It runs only after all checks have passed. */
   recover?(site: Site, setup: Setup): Promise<void>;

@@ -103,8 +103,7 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
       (signal) => outcomeOf(() => this.#audit({ ...action, signal })),
       { timeoutMs: untilMs - this.#clock.now(), signal: action.signal },
     );
-    // If the probe has found that a restart is unsafe, that stays.
-    return finding.status === 0 ? health : { ...health, ...finding, status: 190 };
+    return finding.status === 0 ? health : { ...finding, status: 190 };
   }
 
   protected async onStop(action: ServiceAction): Promise<Outcome> {
@@ -136,7 +135,8 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
     const fit = this.#judgeFit(action, installed);
     if (fit.status !== 0) return fit;
     const setup = await this.#setupOutsideStart(action);
-    return await auditData(this.#dataOptions(action, setup, installed));
+    await auditData(this.#dataOptions(action, setup, installed));
+    return OK;
   }
 
   async #seal(action: ServiceAction): Promise<Outcome> {
@@ -184,6 +184,7 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
       mountPoints: mountsOf(action),
       installed,
       commit: (record) => recordsOf(action).commit(action.name, record, action.signal),
+      judgeRestart: (unsafe) => recordsOf(action).judgeRestart(action.name, unsafe),
     };
   }
 

@@ -161,6 +161,8 @@ export function isAboutMissingFile({ status, stderr }: Completion): boolean {
 
 function outputOf(argv: readonly string[], { status, stdout, stderr }: Completion): string {
   if (status === 0) return stdout.trim();
+  // setpriv and a shell end with this status if the program is missing on this node.
+  if (status === 127) throw new HoldfastError('COMMAND_NOT_FOUND', { program: argv[0] ?? '' });
   throw setupFailure(`${argv[0]} ended with status ${status}: ${stderr.trim()}`);
 }
 

@@ -27,12 +27,15 @@ export type StampOptions = {
 
 const STAMP_EVERY_MS: Millis = 60_000;
 
-/** Writes the line $1 at byte $2 of the file $0. In place, the file keeps its birth time and needs no free space. */
+/** Writes the line $1 at byte $2 of the file $0. In place, the file keeps its birth time. */
 const OVERWRITE =
   'echo "$1" | dd of="$0" seek="$2" oflag=seek_bytes conv=nocreat,notrunc,fsync status=none';
 
-export const isStampDue = (last: DataStamp): boolean =>
-  Math.abs(Date.now() - last.atMs) >= STAMP_EVERY_MS;
+/** Goes by the time of the write, because the stamp itself stays ahead after a clock was wrong. */
+export async function isStampDue({ directory }: Site, setup: Setup): Promise<boolean> {
+  const marker = await setup.metadata(`${directory}/${MARKER}`);
+  return marker !== null && Math.abs(Date.now() - marker.mtimeMs) >= STAMP_EVERY_MS;
+}
 
 export const committedSeal = (expected: ExpectedData) =>
   expected.kind === 'recorded' ? expected.stamp?.seal : undefined;

@@ -66,6 +66,27 @@ it.each([
   expect(await read()).toEqual(['first', 'second']);
 });
 
+it.each([
+  ['postgresql', 'postgresql.conf', 'work_mem = 1 = 2', 'syntax error'],
+  ['postgresql', 'pg_hba.conf', 'host all all samenet scram-sha256', 'scram-sha256'],
+  ['nginx', 'server.conf', 'alow all;', 'alow'],
+  ['opensmtpd', 'rules.conf', 'mach from any reject', 'syntax error'],
+])(
+  '%s would not start again with a typo in %s, until that is fixed',
+  async (type, file, line, cause) => {
+    const { shell, act, complaint, records } = await runService(type);
+    await shell(`echo "$line" >> $data/${file}`, { line });
+    expect(await complaint()).toMatchObject({
+      status: 190,
+      detail: expect.stringContaining(cause),
+      isRestartUnsafe: true,
+    });
+    await shell(`sed -i '$d' $data/${file}`);
+    expect(await act('monitor')).toMatchObject({ status: 0 });
+    expect(records.unsafeRestart).toBeNull();
+  },
+);
+
 it('a new PostgreSQL trusts no client', async () => {
   const { shell } = await runService('postgresql');
   expect(await shell('grep -v "^#" $data/pg_hba.conf')).not.toContain('trust');
@@ -195,17 +216,19 @@ describe('PostgreSQL', () => {
     await expectServed(service);
     const warning = await service.complaint();
     expect(warning?.detail).toContain('hba_file');
-    expect(warning?.isRestartUnsafe).toBeUndefined();
+    expect(warning?.isRestartUnsafe).toBe(false);
   });
 
-  it('warns that it would not start again with a syntax error in its settings', async () => {
+  it('would start again with a line for TLS clients, although TLS is off', async () => {
+    const { shell, act } = await runService('postgresql');
+    await shell('echo "hostssl all all samenet scram-sha-256" >> $data/pg_hba.conf');
+    expect(await act('monitor')).toMatchObject({ status: 0 });
+  });
+
+  it('is not held on a node that has lost its programs', async () => {
     const { shell, complaint } = await runService('postgresql');
-    await shell('echo "work_mem = 1 = 2" >> $data/postgresql.conf');
-    expect(await complaint()).toMatchObject({
-      status: 190,
-      detail: expect.stringContaining('syntax error'),
-      isRestartUnsafe: true,
-    });
+    await shell('rm $run+bin');
+    expect(await complaint()).toMatchObject({ code: 'COMMAND_NOT_FOUND', isRestartUnsafe: false });
   });
 
   it('notices another database that was copied over its own', async () => {
@@ -360,16 +383,14 @@ describe('Redis', () => {
   });
 
   it('warns if a client turns its log off, or changes its directory', async () => {
-    const { shell, act, complaint } = await prepareService('redis');
+    const { shell, act, complaint, records } = await prepareService('redis');
     await shell('mkdir $data; echo enable-protected-configs yes > $data/redis.conf');
     await act('start');
-    await shell('redis-cli -s $run/socket config set appendonly no');
-    expect(await complaint()).toMatchObject({
-      detail: expect.stringContaining('appendonly yes'),
-      isRestartUnsafe: true,
-    });
     await shell('redis-cli -s $run/socket config set dir $home');
-    expect((await complaint())?.detail).toContain('CONFIG SET dir');
+    expect((await complaint()).detail).toContain('CONFIG SET dir');
+    await shell('redis-cli -s $run/socket config set appendonly no');
+    const check = () => act('monitor').then(() => records.unsafeRestart);
+    await expect.poll(check, { timeout: 30_000 }).toContain('appendonly yes');
   });
 });
 

@@ -83,7 +83,7 @@ it('the migration guide keeps values with special characters', async () => {
 });
 
 it('keys and settings on a local disk give a warning, and do not prevent a start', async () => {
-  const { shell, act } = await stoppedService('mariadb');
+  const { records, shell, act } = await stoppedService('mariadb');
   await shell(`mkdir $home/local $data/conf.d; touch $home/local/own.cnf
     echo "!includedir $data/conf.d" >> $data/my.cnf
     echo loose-file-key-management-filekey=/local/is/a/password >> $data/my.cnf`);
@@ -99,7 +99,7 @@ it('keys and settings on a local disk give a warning, and do not prevent a start
     const finding = await act('monitor');
     expect(finding, change).toMatchObject({ status: 190, code: 'SERVICE_DATA_LOCAL' });
     expect(finding.detail).toContain('/local');
-    expect(finding.isRestartUnsafe).toBeFalsy();
+    expect(records.unsafeRestart).toBeNull();
     await act('stop');
     expect(await act('start'), change).toMatchObject({ status: 0 });
     await shell('cat $home/settings > $data/my.cnf; rm -f $data/conf.d/*');

@@ -106,7 +106,7 @@ it('a server is well while its synchronous standby is connected', async () => {
 });
 
 it('settings on a local disk give a warning, and do not prevent a start', async () => {
-  const { shell, act } = await stoppedService('postgresql');
+  const { records, shell, act } = await stoppedService('postgresql');
   await shell(`mkdir $home/local $data/conf.d; touch $home/local/own.conf
     echo "include_dir = 'conf.d'  # as on Debian" >> $data/postgresql.conf
     echo "include_if_exists = '$home/local/own.conf'" >> $data/postgresql.conf
@@ -122,7 +122,7 @@ it('settings on a local disk give a warning, and do not prevent a start', async 
     const finding = await act('monitor');
     expect(finding, change).toMatchObject({ status: 190, code: 'SERVICE_DATA_LOCAL' });
     expect(finding.detail).toContain('/local');
-    expect(finding.isRestartUnsafe).toBeFalsy();
+    expect(records.unsafeRestart).toBeNull();
     await act('stop');
     expect(await act('start'), change).toMatchObject({ status: 0 });
     await shell('cat $home/settings > $data/postgresql.conf; rm -f $data/conf.d/*');

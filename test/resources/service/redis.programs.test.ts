@@ -125,7 +125,7 @@ it.each(['aclfile', 'include'])(
     expect(await service.act('start')).toMatchObject({ status: 0 });
     const warning = await service.complaint();
     expect(warning?.detail).toContain(`${setting} leads to ${service.home}/local`);
-    expect(warning?.isRestartUnsafe).toBeUndefined();
+    expect(warning?.isRestartUnsafe).toBe(false);
   },
 );
 
@@ -137,4 +137,28 @@ it('a failed start gives its reason, although the settings name a log file', asy
     detail: expect.stringContaining('ACL'),
   });
   expect(await shell('cat $home/*/redis.log')).toContain('lost.acl');
+});
+
+it('a restart stays unsafe while the log is off, also if the probe is locked out', async () => {
+  const { shell, act, complaint, records } = await stoppedService('redis');
+  await act('start');
+  await shell(`${CLIENT} config set appendonly no requirepass other`);
+  expect(await complaint()).toMatchObject({ isRestartUnsafe: true });
+  await shell('REDISCLI_AUTH=other redis-cli -e -h $ip config set appendonly yes');
+  const check = () => act('monitor').then(() => records.unsafeRestart);
+  await expect.poll(check, { timeout: 30_000 }).toBeNull();
+});
+
+it('Redis stops gracefully although it cannot save its snapshot', async () => {
+  const { shell, act, read } = await stoppedService('redis');
+  await act('start');
+  await shell('rm $data/dump.rdb; ! cat /dev/zero > $disk/ballast');
+  expect(await act('stop', { stopTimeoutMs: 30_000 })).toEqual({
+    status: 0,
+    code: null,
+    detail: '',
+  });
+  await shell('rm $disk/ballast');
+  await act('start');
+  expect(await read()).toEqual(['first']);
 });

@@ -101,6 +101,26 @@ it.each([
   }
 });
 
+it.each([
+  ['nginx', 'server.conf', 'include %s;', '*'],
+  ['samba', 'shares.conf', 'include = %s', '%m'],
+])(
+  '%s obeys no included file that another user can change or add',
+  async (type, file, include, any) => {
+    const { shell, act, complaint, expectRefusal } = await runService(type);
+    await shell(`mkdir -p $data/sites/a; touch $data/sites/a/own.conf
+    printf '${include}\\n' $data/more.conf >> $data/${file}
+    printf '${include}\\n' "$data/sites/${any}/own.conf" > $data/more.conf`);
+    expect(await act('monitor')).toMatchObject({ status: 0 });
+    await shell('chown nobody $data/sites/a/own.conf');
+    expect(await complaint()).toMatchObject({ code: 'PATH_NOT_TRUSTED' });
+    await act('stop');
+    await expectRefusal('PATH_NOT_TRUSTED', /own.conf/);
+    await shell('rm $data/sites/a/own.conf; chown nobody $data/sites/a');
+    await expectRefusal('PATH_NOT_TRUSTED', /sites\/a/);
+  },
+);
+
 it("root's link is not trusted in a directory where another user can replace it", async () => {
   const { shell, act, definition, directory } = await prepareService('nginx');
   await shell('install -d -o nobody $disk/open; ln -s $data $disk/open/link');

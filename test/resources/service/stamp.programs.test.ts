@@ -95,23 +95,33 @@ it('a full disk takes a stamp', async () => {
   expect(await service.shell('cat $data/holdfast.id')).not.toBe(before);
 });
 
-it('a marker that cannot be written prevents only a start behind a seal', async () => {
+it('a marker that cannot be written prevents no start, neither behind a seal nor after a crash', async () => {
   const service = await stoppedService('redis');
   const { act, shell } = service;
-  await shell('chmod a-w $data/holdfast.id');
-  await service.expectRefusal('SERVICE_SETUP_FAILED', /holdfast.id/);
-  await shell('chmod u+w $data/holdfast.id');
+  await shell('chown root $data/holdfast.id');
   await expectStart(service);
-  await shell('chmod a-w $data/holdfast.id');
+  await service.write('later');
+  await act('kill');
+  await expectStart(service);
+  shiftWallClock(MINUTE_MS);
+  expect(await service.complaint()).toMatchObject({
+    detail: expect.stringContaining('holdfast.id'),
+    isRestartUnsafe: false,
+  });
   expect(await act('stop')).toMatchObject({
     status: 0,
     detail: expect.stringMatching(/not sealed/),
   });
+});
+
+it('a first start in the year 2000 writes a stamp that later starts can read', async () => {
+  const clock = vi.spyOn(Date, 'now').mockReturnValue(Date.UTC(2000, 0));
+  onTestFinished(() => clock.mockRestore());
+  const service = await stoppedService('redis');
   await expectStart(service);
-  shiftWallClock(MINUTE_MS);
-  const complaint = await service.complaint();
-  expect(complaint?.detail).toContain('holdfast.id');
-  expect(complaint?.isRestartUnsafe).toBeUndefined();
+  await service.act('stop');
+  clock.mockRestore();
+  await expectStart(service);
 });
 
 it('a stop syncs the control files before it seals them', async () => {

@@ -4,6 +4,8 @@ import { HoldfastError } from '../../../src/lib/error.ts';
 import type { DataRecords } from '../../../src/resources/agent.ts';
 
 export class MemoryDataRecords implements DataRecords {
+  /** The last finding about any service. */
+  unsafeRestart: string | null = null;
   readonly #expected = new Map<string, ExpectedData>();
 
   expected(resource: string): ExpectedData {
@@ -16,13 +18,19 @@ export class MemoryDataRecords implements DataRecords {
     if (before.kind === 'recorded' && before.record.identity !== record.identity) {
       throw new HoldfastError('SERVICE_DATA_DIFFERENT', { resource });
     }
-    this.#expected.set(resource, { ...before, kind: 'recorded', record });
+    const unsealed = before.kind === 'recorded' &&
+      before.stamp && { stamp: { atMs: before.stamp.atMs } };
+    this.#expected.set(resource, { ...unsealed, kind: 'recorded', record });
   }
 
   stamp(resource: string, identity: string, stamp: DataStamp): void {
     const before = this.expected(resource);
     if (before.kind !== 'recorded' || before.record.identity !== identity) return;
     if (stamp.atMs > (before.stamp?.atMs ?? 0)) this.#expected.set(resource, { ...before, stamp });
+  }
+
+  judgeRestart(_resource: string, unsafe: string | null): void {
+    this.unsafeRestart = unsafe;
   }
 
   /** Does what `holdfast data accept [--empty]` does. */

@@ -117,15 +117,18 @@ export async function prepareService(type: string, options: Options = {}) {
     });
     onTestFinished(() => void process.kill(-assertDefined(pid, 'a client'), 'SIGKILL'));
   };
-  /** The monitor's first answer that is not "well". */
-  const complaint = async (): Promise<Outcome | undefined> => {
+  /** The monitor's first answer that is not "well", and whether the cluster would now hold the group back. */
+  const complaint = async () => {
     let answer: Outcome | undefined;
     const complains = async () => {
       answer = await act('monitor');
       return answer.status !== 0;
     };
     await until(complains, { what: 'the monitor complains' });
-    return answer;
+    return {
+      ...assertDefined(answer, 'an answer'),
+      isRestartUnsafe: records.unsafeRestart !== null,
+    };
   };
   /** The start fails with `code`, changes nothing on the disk, and lets no client in. */
   const expectRefusal = async (code: string, detail: RegExp | string = ''): Promise<void> => {

@@ -38,6 +38,13 @@ export function placesIn(dump: string): readonly Place[] {
   return placesOf(top, {});
 }
 
+/** The patterns that a file includes. A relative one begins in `base`, the directory of the main file. */
+export function includesIn(text: string, base: string): readonly string[] {
+  return [...directivesIn(text)].flatMap(({ words: [name, pattern] }) =>
+    name === 'include' && pattern !== undefined ? resolve(base, pattern) : [],
+  );
+}
+
 function addBlock(outer: Block): Block {
   const block = { settings: {}, inner: [] };
   outer.inner.push(block);

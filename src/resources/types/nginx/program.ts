@@ -1,10 +1,10 @@
 /** nginx. Each start writes the main configuration, which includes the operator's own. */
 
 import { trustedPath, withPinned } from '../../../linux/host/trusted-path.ts';
-import { essentials, requireSettings } from '../../service/places.ts';
+import { essentials, requireProtectedIncludes, requireSettings } from '../../service/places.ts';
 import type { Service, Site } from '../../service/port.ts';
 import { type Setup, unsuitable } from '../../service/setup.ts';
-import { placesIn } from './places.ts';
+import { includesIn, placesIn } from './places.ts';
 import { probe } from './probe.ts';
 
 export const service: Service = {
@@ -43,6 +43,12 @@ export const service: Service = {
 
   async places({ directory, run }, setup) {
     await requireSettings(`${directory}/server.conf`, setup);
+    // Even this test obeys the settings: it creates the logs that they name.
+    await requireProtectedIncludes(
+      `${directory}/server.conf`,
+      (text) => includesIn(text, run),
+      setup,
+    );
     const dump = await setup.output('nginx', '-T', '-c', `${run}/nginx.conf`);
     return [...essentials(directory, 'www', 'www/uploads', 'passwords'), ...placesIn(dump)];
   },

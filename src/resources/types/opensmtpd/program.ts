@@ -10,6 +10,8 @@ import { probe } from './probe.ts';
 const SPOOL = '/var/spool/smtpd';
 /** Ends a file that includes itself. */
 const DEEPEST_INCLUDE = 8;
+/** The uids that useradd(8) gives out by default, as a test of find(1). */
+const OF_A_PERSON = ['-uid', '+999', '-uid', '-60001'];
 const RULES = `table domains { localhost }
 action "keep" maildir "${SPOOL}/mail/%{user.username}"
 match from any for domain <domains> action "keep"
@@ -48,10 +50,12 @@ export const service: Service = {
     return [...essentials(SPOOL, 'queue', 'mail'), ...placesIn(rules)];
   },
 
-  /** A mailbox belongs to its recipient. */
+  requireRestartable: ({ run }, setup) => setup.run('smtpd', '-n', '-f', `${run}/smtpd.conf`),
+
+  /** A mailbox belongs to its recipient. A stranger can send mail to any system account, so those do not count. */
   async fileOwners(_site, setup, places) {
     const mailboxes = places.filter(({ use }) => use === 'written');
-    return { users: await idsIn(mailboxes, setup, { id: '%U' }), groups: [] };
+    return { users: await idsIn(mailboxes, setup, { id: '%U', tests: OF_A_PERSON }), groups: [] };
   },
 
   /** OpenSMTPD insists on these owners and modes. */

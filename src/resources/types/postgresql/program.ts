@@ -88,6 +88,7 @@ export const service: Service = {
   },
 
   places,
+  requireRestartable: requireValidLogins,
   audit: checkpointTablespaces,
   recover: removeStaleLocks,
   probe,
@@ -114,11 +115,24 @@ async function refuseLiveCopy({ directory }: Site, setup: Setup): Promise<void> 
   );
 }
 
+const psql = ({ run, port }: Site, sql: string) =>
+  [`${run}+bin/psql`, '-XAtw', '-h', run, `-p${port}`, '-c', sql] as const;
+
+/** A reload ignores a faulty pg_hba.conf, but a start fails. The probe reports a server that does not let psql in. */
+async function requireValidLogins(site: Site, setup: Setup): Promise<void> {
+  // A line that only cannot match, such as hostssl without TLS, also has an error. But it keeps its type.
+  const firstError = `select format('line %s: %s', line_number, error) from pg_hba_file_rules
+    where type is null limit 1`;
+  const { stdout } = await setup.ask(...psql(site, firstError));
+  if (stdout !== '') throw setupFailure(`pg_hba.conf, ${stdout.trim()}`);
+}
+
 /**
  * A recovery repeats CREATE TABLESPACE, and fails on a node that lacks the directory. So a local tablespace that was
  * dropped again still prevents a failover, until the next checkpoint.
  */
-async function checkpointTablespaces({ directory, run, port }: Site, setup: Setup): Promise<void> {
+async function checkpointTablespaces(site: Site, setup: Setup): Promise<void> {
+  const { directory } = site;
   // A time in the future comes from the clock of an earlier owner.
   const sinceCheckpoint = ['-newer', `${directory}/global/pg_control`, '!', '-newermt', 'now'];
   const changed = await setup.output(
@@ -128,8 +142,7 @@ async function checkpointTablespaces({ directory, run, port }: Site, setup: Setu
     ...sinceCheckpoint,
   );
   if (changed === '') return;
-  if (await setup.succeeds(`${run}+bin/psql`, '-Xw', '-h', run, `-p${port}`, '-c', 'checkpoint'))
-    return;
+  if (await setup.succeeds(...psql(site, 'checkpoint'))) return;
   throw setupFailure('its tablespaces have changed; run CHECKPOINT before a failover');
 }
 

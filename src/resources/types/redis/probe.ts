@@ -8,7 +8,6 @@ import { degraded, refuses, starting } from '../../programs/readiness.ts';
 import { as } from '../../service/port.ts';
 import { firstLine, probeOf } from '../../service/probe.ts';
 
-const LOG_IS_OFF = 'a restart would lose writes; run CONFIG SET appendonly yes';
 const REPLICA = 'Redis is a replica, so its master can erase its keys; run REPLICAOF NO ONE';
 const SCRIPT = 'a script blocks Redis';
 /** While it loads, Redis has few files open, and the kernel gives out the lowest free descriptor. */
@@ -25,7 +24,6 @@ export const probe = probeOf({
     const [loaded] = /^loading_loaded_perc:\S+/m.exec(stdout) ?? [];
     if (loaded !== undefined) return starting(loaded);
     if (stdout.includes('aof_last_write_status:err')) return degraded('Redis cannot write its log');
-    if (stdout.includes('aof_enabled:0')) return { ...degraded(LOG_IS_OFF), isRestartUnsafe: true };
     if (/^role:slave/m.test(stdout)) return degraded(REPLICA);
     if (stdout.includes('loading:0')) return OK;
     const output = stdout || stderr || `redis-cli ended with status ${status}`;

@@ -3,10 +3,10 @@
  * and overwrites it at the next stop. So it must never start without a current log.
  */
 
-import { versionOf } from '../../service/installation.ts';
+import { compareVersions, versionOf } from '../../service/installation.ts';
 import { essentials, filesIn } from '../../service/places.ts';
 import type { Place, Service, Site } from '../../service/port.ts';
-import { randomPassword, type Setup } from '../../service/setup.ts';
+import { randomPassword, type Setup, unsuitable } from '../../service/setup.ts';
 import {
   currentLog,
   existingLog,
@@ -40,7 +40,7 @@ export const service: Service = {
   user: 'redis',
   accounts: ['redis'],
   programs: async () => ['redis-server', 'redis-cli'],
-  installedVersions: async () => [await versionOf(['redis-server'], /v=(\d+\.\d+)/)],
+  installedVersions: async () => [await installedVersion()],
   readsOlderData: true,
 
   application: ({ directory, run, ips }) => ({
@@ -57,7 +57,7 @@ export const service: Service = {
       '--unixsocket',
       `${run}/socket`,
       '--include',
-      portFileOf(run),
+      overridesOf(run),
       '--bind',
       ...ips,
     ],
@@ -81,9 +81,14 @@ export const service: Service = {
   },
 
   async configure(site, setup) {
+    const [files, version] = await Promise.all([filesOf(site, setup), installedVersion()]);
+    const overrides = [
+      `port ${tlsOnlyPort(site, files) === null ? site.port : 0}`,
+      // Otherwise Redis ignores a stop while it cannot save a snapshot, as on a full disk. Its log has all writes.
+      ...(compareVersions(version, '7.0') >= 0 ? ['shutdown-on-sigterm force'] : []),
+    ];
     await prepareRun(site, setup);
-    const isTlsOnly = tlsOnlyPort(site, await filesOf(site, setup)) !== null;
-    await setup.asRoot.generate(portFileOf(site.run), `port ${isTlsOnly ? 0 : site.port}\n`);
+    await setup.asRoot.generate(overridesOf(site.run), `${overrides.join('\n')}\n`);
   },
 
   async places(site, setup) {
@@ -108,6 +113,8 @@ export const service: Service = {
     ];
   },
 
+  requireRestartable: requireOpenLog,
+
   async recover(site, setup) {
     const files = await filesOf(site, setup);
     await keepForeignSnapshot(site, files, setup);
@@ -123,8 +130,22 @@ export const service: Service = {
   probe,
 };
 
+const installedVersion = () => versionOf(['redis-server'], /v=(\d+\.\d+)/);
+
 /** It lies outside the directory that Redis's user owns, because root writes it. No name of a resource has a plus. */
-const portFileOf = (run: string) => `${run}+port.conf`;
+const overridesOf = (run: string) => `${run}+overrides.conf`;
+
+/** Asks the kernel, because Redis may not let the probe in. */
+async function requireOpenLog(site: Site, setup: Setup): Promise<void> {
+  const pid = Number(await setup.read('head', '-c16', `${site.run}/pid`));
+  const { singleLog } = await filesOf(site, setup);
+  const isLog = ['-lname', `*/${singleLog}`, '-o', '-lname', `*/${singleLog}.*.incr.aof`];
+  const search = ['find', `/proc/${pid}/fd/`, '-ignore_readdir_race', '(', ...isLog, ')'];
+  const { status, stdout } = await setup.ask(...search, '-print', '-quit');
+  // The search fails if Redis has just ended, which the monitor finds by itself.
+  if (status === 0 && stdout === '')
+    throw unsuitable('Redis does not write its log; run CONFIG SET appendonly yes');
+}
 
 function prepareRun({ run }: Site, setup: Setup): Promise<void> {
   return setup.asRoot.run('install', '-dm700', '-o', 'redis', run);

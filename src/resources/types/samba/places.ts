@@ -21,6 +21,14 @@ export function placesIn(dump: string): readonly Place[] {
   return [...state, ...shared];
 }
 
+/** The files that a text of settings includes. A variable such as %m may stand for any name. */
+export function includesIn(text: string): readonly string[] {
+  const lines = text
+    .replaceAll('\\\n', '')
+    .matchAll(/^\s*(?:include|config\s*file)\s*=\s*(\/.*\S)/gim);
+  return [...lines].map(([, path = '']) => path.replace(/%(\$\(.*?\)|.)/g, '*'));
+}
+
 function sectionOf(text: string) {
   const lines = text.matchAll(/^\t(.+?) = (.*)$/gm);
   const settings = new Map(lines.map(([, name = '', value = '']) => [name, value] as const));

@@ -1,10 +1,10 @@
 /** A standalone Samba. Accounts move with the group. Locks and open files do not. */
 
 import { idsIn } from '../../service/file-owners.ts';
-import { essentials, requireSettings } from '../../service/places.ts';
+import { essentials, requireProtectedIncludes, requireSettings } from '../../service/places.ts';
 import type { FileOwners, Place, Service, Site } from '../../service/port.ts';
 import { randomPassword, type Setup, unsuitable } from '../../service/setup.ts';
-import { placesIn } from './places.ts';
+import { includesIn, placesIn } from './places.ts';
 import { probe } from './probe.ts';
 
 const SERVER = ['smbd', '--foreground', '--no-process-group', '--debug-stdout'];
@@ -42,6 +42,7 @@ export const service: Service = {
     for (const name of ['shares.conf', 'private', 'state']) {
       await requireSettings(`${directory}/${name}`, setup);
     }
+    await requireProtectedIncludes(`${directory}/shares.conf`, includesIn, setup);
     const places = placesIn(await settingsOf(run, setup));
     const hasDefaultShare = places.some(({ path }) => path === `${directory}/files`);
     return hasDefaultShare ? [...places, ...essentials(directory, 'files')] : places;
@@ -70,7 +71,7 @@ async function fileOwners(
     /passdb backend = ldap/.test(settings)
       ? ''
       : setup.output('pdbedit', '-L', '-s', `${run}/smb.conf`),
-    idsIn(places, setup, { id: '%G', tests: ['-type', 'd', '-perm', '-g=w'] }),
+    idsIn(places, setup, { id: '%G', tests: ['-type', 'd', '-perm', '/g=ws'] }),
   ]);
   return {
     users: [...(accounts.match(/^[^:\n]+(?=:)/gm) ?? []), ...forced('user')],

@@ -20,12 +20,12 @@ async function expectRefused(id: number, command: string, text: string): Promise
   expect(status).not.toBe(0);
 }
 
-/** Waits until a standby is ineligible for lack of this account, or eligible if that is null. */
-function standbyLacks(group: string, id: number, account: string | null) {
-  return stage.waitForGroup(group, `finds that node${id} lacks ${account}`, ({ preflight }) =>
+/** Waits until a standby says this about the group, such as "ineligible alice=2001:100". */
+function standbyIs(group: string, id: number, verdict: string) {
+  return stage.waitForGroup(group, `finds node${id} ${verdict}`, ({ preflight }) =>
     preflight.some(
-      ({ node, eligible, detail = null }) =>
-        node === `node${id}` && eligible === (account === null) && detail === account,
+      ({ node, eligible, detail = '' }) =>
+        node === `node${id}` && `${eligible ? '' : 'in'}eligible ${detail}`.trim() === verdict,
     ),
   );
 }
@@ -54,48 +54,64 @@ beforeAll(async () => {
 });
 
 it('a standby with other numbers for a Samba user or a shared group is ineligible', async () => {
-  await stage.ok(1, 'groupadd -g 3001 sales && useradd -u 2001 -g users alice');
+  await stage.ok(1, 'groupadd -g 3001 sales && useradd -u 2001 -g sales -G users alice');
   await stage.ok(2, 'groupadd -g 3002 sales && useradd -u 2002 -g users alice');
+  await stage.ok(3, 'useradd -u 2001 -g users mallory');
   await stage.ok(
     1,
     "printf 'x\\nx\\n' | smbpasswd -c /run/holdfast.files/samba/smb.conf -sa alice",
   );
-  await standbyLacks('files', 2, 'alice=2001:100');
-  await standbyLacks('files', 3, 'alice=2001:100');
+  await standbyIs('files', 2, 'ineligible alice=2001:3001');
+  await standbyIs('files', 3, 'ineligible alice=2001:3001');
   await expectRefused(3, 'holdfast move files node2', 'SERVICE_ACCOUNT_UNFIT');
-  await stage.ok(2, 'usermod -u 2001 alice');
-  await standbyLacks('files', 2, null);
 
-  await stage.ok(1, 'install -dm2770 -g sales /srv/files/data/files/offers');
-  await standbyLacks('files', 2, '@sales=3001');
+  await stage.ok(2, 'groupadd -g 3001 other && usermod -u 2001 -g other alice');
+  await stage.ok(3, 'userdel mallory');
+  await standbyIs('files', 2, 'eligible alice in @users');
+  await standbyIs('files', 3, 'eligible alice=2001:3001');
+
+  await stage.ok(1, 'install -dm2750 -g sales /srv/files/data/files/offers');
+  await standbyIs('files', 2, 'ineligible @sales=3001');
   await stage.ok(1, 'userdel alice && rmdir /srv/files/data/files/offers');
-  await standbyLacks('files', 3, null);
+  await standbyIs('files', 3, 'eligible');
 });
 
-it('so is one with another number for a recipient of mail', async () => {
-  await stage.ok(1, 'useradd -u 2003 -g users bob');
-  await stage.ok(2, 'useradd -u 2004 -g users bob');
-  await stage.ok(3, 'useradd -u 2003 -g users bob');
-  await stage.client(
-    `printf 'Subject: hello\\r\\n\\r\\n' | ${CURL} --mail-from a@example.net --mail-rcpt bob@localhost ` +
-      `-T - smtp://${floatingAddress(2)}/client.example`,
-  );
-  await standbyLacks('mail', 2, 'bob=2003:100');
-  await standbyLacks('mail', 3, null);
+it('so is one with another number for a recipient of mail, but not for a system account', async () => {
+  for (const id of [1, 2, 3]) {
+    await stage.ok(
+      id,
+      `useradd -u ${id === 2 ? 2004 : 2003} -g users bob && useradd -ru ${980 + id} -g users agent`,
+    );
+  }
+  for (const user of ['agent', 'bob']) {
+    await stage.client(
+      `printf 'Subject: hello\\r\\n\\r\\n' | ${CURL} --mail-from a@example.net --mail-rcpt ${user}@localhost ` +
+        `-T - smtp://${floatingAddress(2)}/client.example`,
+    );
+    const mailboxes = () => stage.ok(1, 'ls /var/spool/smtpd/mail');
+    await expect.poll(mailboxes, { timeout: 60_000 }).toContain(user);
+  }
+  await standbyIs('mail', 2, 'ineligible bob=2003:100');
+  await standbyIs('mail', 3, 'eligible');
 });
 
 it('no command stops a database that would not start again, until that is fixed', async () => {
   const { epoch } = await stage.served('shop', 1);
   await stage.ok(1, 'install -d -o postgres /var/local/space');
   await sql(1, "create tablespace fast location '/var/local/space'");
-  const isHeld = ({ candidates }: GroupStatus) =>
-    candidates.some(({ code }) => code === 'RESTART_UNSAFE');
+  const isHeld = ({ unsafeRestart }: GroupStatus) => unsafeRestart !== undefined;
   await stage.waitForGroup('shop', 'is held on its node', isHeld);
   await expectRefused(1, 'holdfast move shop node2', 'RESTART_UNSAFE');
   await expectRefused(1, 'holdfast standby node1', 'RESTART_UNSAFE');
+  // The standby stays in force, and a new daemon has not checked the data yet.
+  await stage.restartDaemon(1);
+  await expectRefused(1, 'holdfast move shop node2', 'RESTART_UNSAFE');
   await stage.ok(1, 'holdfast online node1');
   const changed = await stage.serviceGroup('shop', 0, { type: 'postgresql', port: 5433 });
-  expect((await stage.apply([changed], '--yes')).output).toContain('RESTART_UNSAFE');
+  const resources = changed.resources.with(1, { ...changed.resources[1], options: ['noatime'] });
+  expect((await stage.apply([{ ...changed, resources }], '--yes')).output).toContain(
+    'RESTART_UNSAFE',
+  );
   expect(await stage.ok(1, 'holdfast why shop')).toContain('/var/local/space');
   expect(await stage.served('shop', 1)).toMatchObject({ epoch });
 
