@@ -76,9 +76,10 @@ export const RECIPES: ReadonlyMap<string, Recipe> = new Map(
     },
     nginx: {
       about: 'A web server that also takes uploads',
-      write: ({ data }) => ({
+      write: ({ data, disk }) => ({
         install: 'apt install nginx && systemctl disable --now nginx',
         notes: [
+          ...formatAsXfs(disk, 'an upload'),
           `Put pages into ${data}/www, and settings into ${data}/server.conf.`,
           'To let a user PUT files into /uploads/:',
           `  echo "NAME:$(openssl passwd -6)" >> ${data}/passwords`,
@@ -119,9 +120,10 @@ export const RECIPES: ReadonlyMap<string, Recipe> = new Map(
     opensmtpd: {
       about: 'A mail server that delivers into maildirs',
       directory: '/var/spool/smtpd',
-      write: ({ directory }) => ({
+      write: ({ directory, disk }) => ({
         install: 'apt install opensmtpd && systemctl disable --now opensmtpd',
         notes: [
+          ...formatAsXfs(disk, 'a mail'),
           `After the first start, enter your domains in ${directory}/settings/rules.conf.`,
           'A recipient needs the same user number on every node. The server relays no mail.',
         ],
@@ -131,11 +133,12 @@ export const RECIPES: ReadonlyMap<string, Recipe> = new Map(
     },
     container: {
       about: 'A container with its data on the shared disk',
-      write: ({ data, host, image, engine, port, volume }) => ({
+      write: ({ data, disk, host, image, engine, port, volume }) => ({
         install: `apt install ${engine === 'docker' ? 'docker.io' : engine}`,
         notes: [
           `The container uses the node's network. Only its files in ${volume} move with the group.`,
           'If the program syncs its own data, remove the mount option `sync`: it makes writes slow.',
+          ...formatAsXfs(disk, 'a renamed file'),
         ],
         ofFilesystem: ', options: [sync]',
         afterAddress: [
@@ -176,4 +179,12 @@ export function groupsFile(name: string, recipe: Recipe, choices: Choices): stri
     `groups:\n  - name: "${group}"${ofGroup}\n    resources:`,
     ...resources.map((line) => `      ${line}`),
   ].join('\n');
+}
+
+/** With the mount option `sync`, ext4 reports success for a rename whose commit fails. XFS reports the error. */
+function formatAsXfs(disk: string, what: string): readonly string[] {
+  return [
+    `Use XFS, because ext4 can lose ${what} that meets an I/O error. For a new disk, run once:`,
+    `  holdfast disk format --type xfs ${disk}`,
+  ];
 }

@@ -142,6 +142,8 @@ export async function prepareService(type: string, options: Options = {}) {
   };
   return {
     type,
+    /** ext4 reports success for a rename whose commit fails, and such a service has no sync of its own after it. */
+    mayLoseRename: options.fstype !== 'xfs' && manifest.service?.mountOption === 'sync',
     home,
     directory,
     data,
