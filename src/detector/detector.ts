@@ -59,8 +59,11 @@ export type DetectorEffect =
   | OnLink<'probe'>
   /** We were paused, our clock with us: a peer's ran ahead by `byMs`. Leases are void. */
   | { readonly kind: 'paused'; readonly byMs: Millis }
-  /** The last established connection was lost, or the majority by the pulse. Leases are void. */
-  | { readonly kind: 'alone' };
+  /**
+   * The last established connection was lost, or the majority by the pulse. Leases are void.
+   * `reconnectedMs`: newer connections remain, and the oldest of them opened then. Later requests still count.
+   */
+  | { readonly kind: 'alone'; readonly reconnectedMs?: Millis };
 
 type Reported = {
   state: LinkState;
@@ -253,10 +256,10 @@ export class FailureDetector {
    */
   private lostConnection(lost: LinkWatch, now: Millis): void {
     const oldMs = Math.max(lost.signMs, now - HOLD_INTERVALS * this.options.heartbeatMs);
-    for (const { links } of this.peers.values()) {
-      for (const link of links.values()) if (link.connectedSinceMs <= oldMs) return;
-    }
-    this.effects.push({ kind: 'alone' });
+    const links = [...this.peers.values()].flatMap((peer) => [...peer.links.values()]);
+    const reconnectedMs = Math.min(...links.map((link) => link.connectedSinceMs));
+    if (reconnectedMs <= oldMs) return;
+    this.effects.push({ kind: 'alone', ...(reconnectedMs < Infinity && { reconnectedMs }) });
     this.hold(now);
   }
 

@@ -359,11 +359,12 @@ describe('doubt yourself first', () => {
     bench.close('n2');
     bench.pass(H / 4);
     bench.open('n2');
+    const reconnectedMs = bench.now;
     bench.beat('n2');
     bench.pass(H);
     bench.beat('n2');
     bench.close('n3');
-    expect(bench.told('alone')).toEqual(['alone']);
+    expect(bench.effects.filter(({ kind }) => kind === 'alone')).toMatchObject([{ reconnectedMs }]);
     bench.forget();
     bench.open('n3');
     bench.close('n3');

@@ -1,6 +1,9 @@
 /**
  * Decides whether a node that is alone voids its lease. It usually does, because the others may take its groups.
  *
+ * A lease survives if one connection has lasted since its request. A pause in which the peers gave this node up would
+ * have ended that connection too. So a peer may restart right after this daemon has, as in a rolling upgrade.
+ *
  * With two servers, each stop of the other one ends the last connection. So a leader first asks the witness. If a new
  * quorum round succeeds at once, no other leader has given a group away, and clients notice nothing.
  */
@@ -9,7 +12,7 @@ import { Part } from '../context.ts';
 import type { Effect } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
 
-export class Isolation extends Part<'config' | 'witness' | 'pulse'> {
+export class Isolation extends Part<'config' | 'witness' | 'pulse' | 'lease'> {
   nextDeadlineMs: Millis = Infinity;
   /** Raft has not answered the last read yet. That read proves nothing about a later loss. */
   private isAsking = false;
@@ -20,6 +23,8 @@ export class Isolation extends Part<'config' | 'witness' | 'pulse'> {
   ): readonly Effect[] {
     switch (event.kind) {
       case 'alone':
+        if (event.reconnectedMs !== undefined && event.reconnectedMs < this.node.lease.askedMs)
+          return [];
         if (this.isAsking || !this.needsNoPeer) return this.isolated();
         this.isAsking = true;
         this.nextDeadlineMs = now + this.node.config.timeouts.shortWaitMs / 2;

@@ -75,7 +75,7 @@ export const NODE_LEASE: readonly Mutant[] = [
   {
     name: 'closed-connections-say-nothing',
     file: 'src/detector/detector.ts',
-    find: "this.effects.push({ kind: 'alone' });",
+    find: "this.effects.push({ kind: 'alone', ...(reconnectedMs < Infinity && { reconnectedMs }) });",
     replace: '',
     breaks: 'A node voids its lease with its last connection, even before the deadline.',
     caughtBy: {

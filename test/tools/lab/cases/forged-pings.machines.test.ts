@@ -56,7 +56,7 @@ it('an upgrade keeps the lease and the pulse, and ends the harm of forged marks'
   for (const id of [1, 2]) await stage.restartDaemon(id);
   await renewals(5);
   for (const id of [1, 2, 3]) expect((await stage.daemons.status(id))?.noPulse).toEqual([]);
-  expect(linesWith('has lapsed')).toBe(0);
+  expect(linesWith('has lapsed'), stage.log(1)).toBe(0);
 
   // node3 still runs 0.1.0, and its short wait relies on a mark without a tag. This is also the forger's control.
   await forgeMarksOf(3);
