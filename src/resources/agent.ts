@@ -73,6 +73,8 @@ export type DataRecords = {
    * the next call or epoch. It proposes only a change, and does not wait, so repeat the call after each check.
    */
   judgeRestart(resource: string, unsafe: string | null): void;
+  /** What the cluster keeps of `judgeRestart`, as this node has applied the log now. A long text is cut short. */
+  restartFinding(resource: string): string | null;
 };
 
 export type Progress = {

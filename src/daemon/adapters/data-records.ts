@@ -29,6 +29,10 @@ export function dataRecordsOf(
   const propose = (command: Command): void => {
     if (!isTooNew(log.state(), command)) void log.submit(command, PROPOSAL_TIMEOUT_MS);
   };
+  const restartFinding = (resource: string): string | null => {
+    const known = groupOf(log.state(), group);
+    return known && unsafeRestartIn(known, expectedData(log.state(), known, resource));
+  };
   return {
     expected(resource) {
       const known = groupOf(log.state(), group);
@@ -47,10 +51,9 @@ export function dataRecordsOf(
     stamp(resource, identity, stamp) {
       propose({ kind: 'stamp-data', ...guard, resource, identity, stamp });
     },
+    restartFinding,
     judgeRestart(resource, unsafe) {
-      const known = groupOf(log.state(), group);
-      const before = known && unsafeRestartIn(known, expectedData(log.state(), known, resource));
-      if (before !== (unsafe && clipped(unsafe)))
+      if (restartFinding(resource) !== (unsafe && clipped(unsafe)))
         propose({ kind: 'judge-restart', ...guard, resource, unsafe });
     },
   };

@@ -18,6 +18,7 @@ import type { Installation } from './installation.ts';
 import { checkPlaces, requireShared, type SharedStorage, sharedStorage } from './places.ts';
 import type { Place, Service } from './port.ts';
 import { decideOrRefuse } from './refusal.ts';
+import { findingAfterRefusal, findingAfterVerdict } from './restart-finding.ts';
 import { DRAFT, type Setup, setupFailure } from './setup.ts';
 import { committedSeal, identify, isStampDue, renewStamp, type StampOptions } from './stamp.ts';
 
@@ -29,6 +30,7 @@ export type DataOptions = StampOptions & {
   readonly mountPoints: readonly string[];
   readonly installed: Installation;
   readonly commit: (record: DataRecord) => Promise<void>;
+  readonly restartFinding: () => string | null;
   readonly judgeRestart: (unsafe: string | null) => void;
 };
 
@@ -86,18 +88,24 @@ export async function prepareData(options: DataOptions): Promise<void> {
  * @throws HoldfastError what the next start would throw; SERVICE_DATA_LOCAL also for a place that is only read
  */
 export async function auditData(options: DataOptions): Promise<void> {
-  const { service, site, setup } = options;
+  const { service, site, setup, restartFinding, judgeRestart } = options;
   const { own, places, storage } = await checkLikeStart(options).catch((error: unknown) => {
     const { code, detail } = outcomeOfError(error);
-    if (code !== null && ABOUT_THE_DATA.test(code)) options.judgeRestart(detail);
+    if (code !== null && ABOUT_THE_DATA.test(code))
+      judgeRestart(findingAfterRefusal(restartFinding(), detail));
     throw error;
   });
-  options.judgeRestart(null);
+  const verdict = (await service.checkRestart?.(site, setup)) ?? { kind: 'safe' };
+  const finding = findingAfterVerdict(restartFinding(), verdict);
+  judgeRestart(finding);
+  if (verdict.kind === 'unsafe') throw verdict.error;
   if (await isStampDue(site, setup)) await renewStamp(options, own);
   await noteFileOwners(options, places.filter(isWritten));
   const onlyRead = places.filter((place) => !isWritten(place));
   await checkPlaces(onlyRead, storage, setup);
   await service.audit?.(site, setup);
+  if (verdict.kind === 'unknown' && finding !== null)
+    throw setupFailure(`${finding}; that cannot be checked again: ${verdict.reason}`);
 }
 
 async function checkLikeStart(options: DataOptions) {
@@ -106,7 +114,6 @@ async function checkLikeStart(options: DataOptions) {
   const own = await ownMark(options, found);
   const places = await placesOf(options);
   await checkPlaces(places.filter(isWritten), storage, options.setup);
-  await options.service.requireRestartable?.(options.site, options.setup);
   return { own, places, storage };
 }
 

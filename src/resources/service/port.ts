@@ -5,6 +5,7 @@
 import type { Parameter } from '../../cluster/definition.ts';
 import type { Outcome } from '../agent.ts';
 import type { ProbeOptions } from '../programs/readiness.ts';
+import type { RestartVerdict } from './restart-finding.ts';
 import type { Setup } from './setup.ts';
 
 /** Where a service runs. No value needs quotes in a file of settings. */
@@ -83,8 +84,8 @@ export type Service = {
   places(site: Site, setup: Setup): Promise<readonly Place[]>;
   /** For a server whose clients have files of their own. The monitor calls it with the places that are written. */
   fileOwners?(site: Site, setup: Setup, places: readonly Place[]): Promise<FileOwners>;
-  /** The monitor calls it after `places`. It throws if the server would not start again, or would lose writes then. */
-  requireRestartable?(site: Site, setup: Setup): Promise<void>;
+  /** The monitor calls it after `places`. It finds the faults that those checks cannot see. Default: safe. */
+  checkRestart?(site: Site, setup: Setup): Promise<RestartVerdict>;
   /** The monitor calls it last. What this throws becomes a warning. */
   audit?(site: Site, setup: Setup): Promise<void>;
   /** Clears away what a crash has left. It runs only after all checks have passed. */

@@ -184,6 +184,7 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
       mountPoints: mountsOf(action),
       installed,
       commit: (record) => recordsOf(action).commit(action.name, record, action.signal),
+      restartFinding: () => recordsOf(action).restartFinding(action.name),
       judgeRestart: (unsafe) => recordsOf(action).judgeRestart(action.name, unsafe),
     };
   }

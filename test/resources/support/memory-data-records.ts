@@ -33,6 +33,10 @@ export class MemoryDataRecords implements DataRecords {
     this.unsafeRestart = unsafe;
   }
 
+  restartFinding(): string | null {
+    return this.unsafeRestart;
+  }
+
   /** Does what `holdfast data accept [--empty]` does. */
   accept(resource: string, { empty = false }: { readonly empty?: boolean } = {}): void {
     this.#expected.set(resource, { kind: empty ? 'any-or-none' : 'any' });

@@ -2,7 +2,8 @@
 
 import { idsIn } from '../../service/file-owners.ts';
 import { essentials, requireSettings } from '../../service/places.ts';
-import type { Service } from '../../service/port.ts';
+import type { Service, Site } from '../../service/port.ts';
+import type { RestartVerdict } from '../../service/restart-finding.ts';
 import { type Setup, setupFailure, unsuitable } from '../../service/setup.ts';
 import { placesIn } from './places.ts';
 import { probe } from './probe.ts';
@@ -50,7 +51,7 @@ export const service: Service = {
     return [...essentials(SPOOL, 'queue', 'mail'), ...placesIn(rules)];
   },
 
-  requireRestartable: ({ run }, setup) => setup.run('smtpd', '-n', '-f', `${run}/smtpd.conf`),
+  checkRestart: checkSyntax,
 
   /** A mailbox belongs to its recipient. A stranger can send mail to any system account, so those do not count. */
   async fileOwners(_site, setup, places) {
@@ -68,6 +69,16 @@ export const service: Service = {
 
   probe,
 };
+
+async function checkSyntax({ run }: Site, setup: Setup): Promise<RestartVerdict> {
+  const { status, stderr } = await setup.ask('smtpd', '-n', '-f', `${run}/smtpd.conf`);
+  if (status === 0) return { kind: 'safe' };
+  const reason = `smtpd ended with status ${status}: ${stderr.trim()}`;
+  // Any other status means that smtpd is missing or was killed.
+  return status === 1
+    ? { kind: 'unsafe', error: setupFailure(reason) }
+    : { kind: 'unknown', reason };
+}
 
 /** The text of a file and of all files that it includes. OpenSMTPD cannot print its configuration. */
 async function readRules(path: string, setup: Setup, depth: number): Promise<string> {

@@ -1,6 +1,7 @@
 /** PostgreSQL, from the programs of the distribution. The distribution's own instance is not used. */
 import { HoldfastError } from '../../../lib/error.ts';
 import type { Service, Site } from '../../service/port.ts';
+import type { RestartVerdict } from '../../service/restart-finding.ts';
 import { type Setup, setupFailure, unsuitable } from '../../service/setup.ts';
 import { places } from './places.ts';
 import { probe } from './probe.ts';
@@ -88,7 +89,7 @@ export const service: Service = {
   },
 
   places,
-  requireRestartable: requireValidLogins,
+  checkRestart: checkLogins,
   audit: checkpointTablespaces,
   recover: removeStaleLocks,
   probe,
@@ -118,13 +119,15 @@ async function refuseLiveCopy({ directory }: Site, setup: Setup): Promise<void> 
 const psql = ({ run, port }: Site, sql: string) =>
   [`${run}+bin/psql`, '-XAtw', '-h', run, `-p${port}`, '-c', sql] as const;
 
-/** A reload ignores a faulty pg_hba.conf, but a start fails. The probe reports a server that does not let psql in. */
-async function requireValidLogins(site: Site, setup: Setup): Promise<void> {
+/** A reload ignores a faulty pg_hba.conf, but a start fails. Only a running server can check that file. */
+async function checkLogins(site: Site, setup: Setup): Promise<RestartVerdict> {
   // A line that only cannot match, such as hostssl without TLS, also has an error. But it keeps its type.
   const firstError = `select format('line %s: %s', line_number, error) from pg_hba_file_rules
     where type is null limit 1`;
-  const { stdout } = await setup.ask(...psql(site, firstError));
-  if (stdout !== '') throw setupFailure(`pg_hba.conf, ${stdout.trim()}`);
+  const { status, stdout, stderr } = await setup.ask(...psql(site, firstError));
+  if (status !== 0) return { kind: 'unknown', reason: stderr.trim() };
+  if (stdout === '') return { kind: 'safe' };
+  return { kind: 'unsafe', error: setupFailure(`pg_hba.conf, ${stdout.trim()}`) };
 }
 
 /**

@@ -6,6 +6,7 @@
 import { compareVersions, versionOf } from '../../service/installation.ts';
 import { essentials, filesIn } from '../../service/places.ts';
 import type { Place, Service, Site } from '../../service/port.ts';
+import type { RestartVerdict } from '../../service/restart-finding.ts';
 import { randomPassword, type Setup, unsuitable } from '../../service/setup.ts';
 import {
   currentLog,
@@ -113,7 +114,7 @@ export const service: Service = {
     ];
   },
 
-  requireRestartable: requireOpenLog,
+  checkRestart: checkOpenLog,
 
   async recover(site, setup) {
     const files = await filesOf(site, setup);
@@ -136,15 +137,17 @@ const installedVersion = () => versionOf(['redis-server'], /v=(\d+\.\d+)/);
 const overridesOf = (run: string) => `${run}+overrides.conf`;
 
 /** Asks the kernel, because Redis may not let the probe in. */
-async function requireOpenLog(site: Site, setup: Setup): Promise<void> {
+async function checkOpenLog(site: Site, setup: Setup): Promise<RestartVerdict> {
   const pid = Number(await setup.read('head', '-c16', `${site.run}/pid`));
   const { singleLog } = await filesOf(site, setup);
   const isLog = ['-lname', `*/${singleLog}`, '-o', '-lname', `*/${singleLog}.*.incr.aof`];
   const search = ['find', `/proc/${pid}/fd/`, '-ignore_readdir_race', '(', ...isLog, ')'];
-  const { status, stdout } = await setup.ask(...search, '-print', '-quit');
-  // The search fails if Redis has just ended, which the monitor finds by itself.
-  if (status === 0 && stdout === '')
-    throw unsuitable('Redis does not write its log; run CONFIG SET appendonly yes');
+  const { status, stdout, stderr } = await setup.ask(...search, '-print', '-quit');
+  if (stdout !== '') return { kind: 'safe' };
+  // The search fails if the PID file is lost, or if Redis has just ended.
+  if (status !== 0) return { kind: 'unknown', reason: stderr.trim() };
+  const error = unsuitable('Redis does not write its log; run CONFIG SET appendonly yes');
+  return { kind: 'unsafe', error };
 }
 
 function prepareRun({ run }: Site, setup: Setup): Promise<void> {
