@@ -23,7 +23,7 @@ const service: Service = {
   create: async () => {},
   vet: async () => {},
   configure: async () => {},
-  places: async () => [],
+  inspect: async () => ({ places: [] }),
   probe: async () => OK,
 };
 const definition = resource('any', { directory: '/srv/data', port: 1 }, { needs: ['address'] });

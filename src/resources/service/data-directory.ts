@@ -16,7 +16,7 @@ import { localOwners } from './file-owners.ts';
 import { MARKER, type Mark, mark, readMark } from './identity.ts';
 import type { Installation } from './installation.ts';
 import { checkPlaces, requireShared, type SharedStorage, sharedStorage } from './places.ts';
-import type { Place, Service } from './port.ts';
+import type { Inspection, Place, Service } from './port.ts';
 import { decideOrRefuse } from './refusal.ts';
 import { findingAfterRefusal, findingAfterVerdict } from './restart-finding.ts';
 import { DRAFT, type Setup, setupFailure } from './setup.ts';
@@ -55,24 +55,24 @@ type Directory = {
  *   that begin with SERVICE_; PATH_NOT_TRUSTED
  */
 export async function prepareData(options: DataOptions): Promise<void> {
-  const { service, site, setup, expected } = options;
+  const { service, site, setup, expected, installed } = options;
   const directory = await examine(options);
   const decision = decideOrRefuse(site, expected, directory.found);
   if (decision === 'adopt') {
     const brought = { entries: directory.entries, mayBeEmpty: expected.kind === 'any-or-none' };
-    await service.vet(site, directory.asOwner, brought);
+    await service.vet(site, directory.asOwner, brought, installed.versions);
   }
   if (decision === 'create') await create(options, directory);
   else await giveToUser(service, directory.inParent, directory.path);
   if (decision === 'adopt') await giveCopiesToUser(service, directory);
   if (decision !== 'serve') await service.adopt?.(site, setup);
   await service.configure(site, setup);
-  await checkPlaces((await placesOf(options)).filter(isWritten), directory.storage, setup);
+  const inspection = await inspect(options, directory.storage);
   // An operator may have copied the data here a moment ago.
   if (decision !== 'serve') await setup.asRoot.run('sync', '-f', ...options.mountPoints);
   const own = await ownMark(options, directory.found);
   const record = expected.kind === 'recorded' ? await noteUpgrade(options, expected.record) : null;
-  await service.recover?.(site, setup);
+  await inspection.prepareLaunch?.(installed.versions);
   await renewStamp(options, own).catch(async (error: unknown) => {
     if (!(error instanceof HoldfastError)) throw error;
     // The server may run without a stamp, and the monitor reports the error. A commit ends the seal instead.
@@ -88,22 +88,22 @@ export async function prepareData(options: DataOptions): Promise<void> {
  * @throws HoldfastError what the next start would throw; SERVICE_DATA_LOCAL also for a place that is only read
  */
 export async function auditData(options: DataOptions): Promise<void> {
-  const { service, site, setup, restartFinding, judgeRestart } = options;
-  const { own, places, storage } = await checkLikeStart(options).catch((error: unknown) => {
+  const { site, setup, restartFinding, judgeRestart } = options;
+  const { own, inspection, storage } = await checkLikeStart(options).catch((error: unknown) => {
     const { code, detail } = outcomeOfError(error);
     if (code !== null && ABOUT_THE_DATA.test(code))
       judgeRestart(findingAfterRefusal(restartFinding(), detail));
     throw error;
   });
-  const verdict = (await service.checkRestart?.(site, setup)) ?? { kind: 'safe' };
+  const verdict = (await inspection.checkRestart?.()) ?? { kind: 'safe' };
   const finding = findingAfterVerdict(restartFinding(), verdict);
   judgeRestart(finding);
   if (verdict.kind === 'unsafe') throw verdict.error;
   if (await isStampDue(site, setup)) await renewStamp(options, own);
-  await noteFileOwners(options, places.filter(isWritten));
-  const onlyRead = places.filter((place) => !isWritten(place));
+  await noteFileOwners(options, inspection);
+  const onlyRead = inspection.places.filter((place) => !isWritten(place));
   await checkPlaces(onlyRead, storage, setup);
-  await service.audit?.(site, setup);
+  await inspection.audit?.();
   if (verdict.kind === 'unknown' && finding !== null)
     throw setupFailure(`${finding}; that cannot be checked again: ${verdict.reason}`);
 }
@@ -112,9 +112,7 @@ async function checkLikeStart(options: DataOptions) {
   const { found, storage } = await examine(options);
   decideOrRefuse(options.site, options.expected, found);
   const own = await ownMark(options, found);
-  const places = await placesOf(options);
-  await checkPlaces(places.filter(isWritten), storage, options.setup);
-  return { own, places, storage };
+  return { own, inspection: await inspect(options, storage), storage };
 }
 
 const isWritten = ({ use }: Place) => use !== 'read';
@@ -183,8 +181,18 @@ async function giveCopiesToUser({ user }: Service, { path, inParent, isExposed }
   await inParent.run('chown', '-hR', '--from=+0:+0', `${user}:${user}`, path);
 }
 
-async function placesOf({ service, site, setup }: DataOptions): Promise<readonly Place[]> {
-  return [{ path: site.directory, use: 'essential' }, ...(await service.places(site, setup))];
+/** Adds the directory itself to the places, and checks those that are written. */
+async function inspect(
+  { service, site, setup }: DataOptions,
+  storage: SharedStorage,
+): Promise<Inspection> {
+  const inspection = await service.inspect(site, setup);
+  const places: readonly Place[] = [
+    { path: site.directory, use: 'essential' },
+    ...inspection.places,
+  ];
+  await checkPlaces(places.filter(isWritten), storage, setup);
+  return { ...inspection, places };
 }
 
 /** The mark of data that may be served. Data without a record get their mark and their record here. */
@@ -200,10 +208,14 @@ async function ownMark(options: DataOptions, found: FoundData): Promise<Mark> {
 }
 
 /** Users come and go while the server runs, so the record follows the accounts of the node that serves. */
-async function noteFileOwners(options: DataOptions, places: readonly Place[]): Promise<void> {
-  const { service, site, setup, expected, commit } = options;
-  if (expected.kind !== 'recorded' || service.fileOwners === undefined) return;
-  const fileOwners = await localOwners(await service.fileOwners(site, setup, places));
+async function noteFileOwners(
+  { expected, commit }: DataOptions,
+  inspection: Inspection,
+): Promise<void> {
+  if (expected.kind !== 'recorded' || inspection.fileOwners === undefined) return;
+  const fileOwners = await localOwners(
+    await inspection.fileOwners(inspection.places.filter(isWritten)),
+  );
   if (!isEqual(fileOwners, expected.record.fileOwners ?? []))
     await commit({ ...expected.record, fileOwners });
 }

@@ -39,6 +39,9 @@ export type Place = {
 /** Users and groups, each by its name or its number. */
 export type FileOwners = { readonly users: readonly string[]; readonly groups: readonly string[] };
 
+/** The major versions of a program on this node, newest first. */
+type Versions = readonly string[];
+
 /** A directory with content that has no record yet. */
 export type Brought = {
   /** The names in the directory. */
@@ -48,16 +51,33 @@ export type Brought = {
 };
 
 /**
- * A start calls `create` or `vet`, and then `adopt`, if the data have no record. It always goes on with `configure`,
- * `places` and `recover` (`data-directory.ts`). Each step may be repeated after a power loss, and throws HoldfastError.
+ * What one reading of a service's settings has shown, and the steps that go on from it. Each start and each check of
+ * the monitor makes a new one.
+ */
+export type Inspection = {
+  /** Where the data are. */
+  readonly places: readonly Place[];
+  /** The last step of a start, after all checks have passed. It also clears away what a crash has left. */
+  prepareLaunch?(installed: Versions): Promise<void>;
+  /** The monitor calls it if the places are in order. It finds the faults that they do not show. Default: safe. */
+  checkRestart?(): Promise<RestartVerdict>;
+  /** For a server whose clients have files of their own. The monitor calls it with the places that are written. */
+  fileOwners?(written: readonly Place[]): Promise<FileOwners>;
+  /** The monitor calls it last. What this throws becomes a warning. */
+  audit?(): Promise<void>;
+};
+
+/**
+ * A start calls `create` or `vet`, and then `adopt`, if the data have no record. It always goes on with `configure`
+ * and `inspect` (`data-directory.ts`). Each step may be repeated after a power loss, and throws HoldfastError.
  */
 export type Service = {
   /** Runs the server and its set-up, and owns its directory. Null: the server needs root. */
   readonly user: string | null;
   /** The names that the owner of its data has in the distributions. It needs the same ids on all nodes. */
   readonly accounts: readonly string[];
-  /** The major versions on this node, newest first. Missing: every version reads the same data. */
-  installedVersions?(): Promise<readonly string[]>;
+  /** Missing: every version reads the same data. */
+  installedVersions?(): Promise<Versions>;
   /** The major version that the data need. Default: the newest installed one. */
   dataVersion?(site: Site, setup: Setup): Promise<string>;
   /** A newer major version can take the data over, even after a crash. */
@@ -75,21 +95,13 @@ export type Service = {
   /** Fills the empty directory `draft` with new data. */
   create(draft: string, site: Site, setup: Setup): Promise<void>;
   /** Refuses content that the server would ignore or harm, and says how to convert it. Changes nothing. */
-  vet(site: Site, setup: Setup, brought: Brought): Promise<void>;
+  vet(site: Site, setup: Setup, brought: Brought, installed: Versions): Promise<void>;
   /** Adds what new or vetted data still lack. */
   adopt?(site: Site, setup: Setup): Promise<void>;
   /** Prepares `site.run`. Changes nothing on the shared disk. */
   configure(site: Site, setup: Setup): Promise<void>;
-  /** Asks where the data are. The monitor also calls it while the server runs. */
-  places(site: Site, setup: Setup): Promise<readonly Place[]>;
-  /** For a server whose clients have files of their own. The monitor calls it with the places that are written. */
-  fileOwners?(site: Site, setup: Setup, places: readonly Place[]): Promise<FileOwners>;
-  /** The monitor calls it after `places`. It finds the faults that those checks cannot see. Default: safe. */
-  checkRestart?(site: Site, setup: Setup): Promise<RestartVerdict>;
-  /** The monitor calls it last. What this throws becomes a warning. */
-  audit?(site: Site, setup: Setup): Promise<void>;
-  /** Clears away what a crash has left. It runs only after all checks have passed. */
-  recover?(site: Site, setup: Setup): Promise<void>;
+  /** Reads the settings, and asks where the data are. The monitor also calls it while the server runs. */
+  inspect(site: Site, setup: Setup): Promise<Inspection>;
   /** Make it with `probeOf` of `probe.ts`. */
   probe(site: Site, bound: ProbeOptions): Promise<Outcome>;
 };

@@ -151,7 +151,10 @@ describe('any service', () => {
 
   it('is only degraded if the check of its data fails unexpectedly', async () => {
     const audit = () => Promise.reject(new TypeError('unforeseen'));
-    const { complaint } = await runService('redis', { ...redis, audit });
+    const { complaint } = await runService('redis', {
+      ...redis,
+      inspect: async (site, setup) => ({ ...(await redis.inspect(site, setup)), audit }),
+    });
     expect(await complaint()).toMatchObject({
       status: 190,
       detail: expect.stringContaining('unforeseen'),

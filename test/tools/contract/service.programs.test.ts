@@ -36,7 +36,16 @@ describe('the contract notices', { timeout: 120_000 }, () => {
   const redisAfter = (script: string) => {
     const service: Service = {
       ...redis.service,
-      recover: ({ directory }, setup) => setup.run('sh', '-ec', `cd ${directory}; ${script}`),
+      async inspect(site, setup) {
+        const inspection = await redis.service.inspect(site, setup);
+        return {
+          ...inspection,
+          async prepareLaunch(installed) {
+            await inspection.prepareLaunch?.(installed);
+            await setup.run('sh', '-ec', `cd ${site.directory}; ${script}`);
+          },
+        };
+      },
     };
     return prepareService('redis', { service });
   };

@@ -25,7 +25,7 @@ export const service: Service = {
   anchor: 'mysql',
   controlFiles: async ({ directory }) => CONTROL_FILES.map((name) => `${directory}/${name}`),
   programs: async () => ['mariadbd', 'mariadb'],
-  installedVersions: async () => [await installedVersion()],
+  installedVersions: async () => [await versionOf(['mariadbd', '--no-defaults'], /Ver (\d+\.\d+)/)],
 
   application: ({ directory, run, ips, port }) => ({
     command: [
@@ -54,7 +54,7 @@ export const service: Service = {
     );
   },
 
-  async vet({ directory }, setup, { entries }) {
+  async vet({ directory }, setup, { entries }, [installed = '']) {
     if (entries.includes('mysql.ibd')) {
       throw unsuitable(
         `${directory} holds data of MySQL 8 or later; export them with mysqldump, and import them into a new database`,
@@ -74,7 +74,6 @@ export const service: Service = {
     // After a mariadb-upgrade, only root may be able to read the file. Then the server itself judges the data.
     const written = info ? (await setup.ask('head', '-c20', `${directory}/${info}`)).stdout : '';
     const [needed = '0'] = /^\d+\.\d+/.exec(written) ?? [];
-    const installed = await installedVersion();
     if (compareVersions(needed, installed) > 0) {
       throw new HoldfastError('SERVICE_VERSION_UNFIT', {
         detail: `the data need version ${needed}, but this node has ${installed}`,
@@ -83,11 +82,9 @@ export const service: Service = {
   },
 
   configure: ({ run }, setup) => setup.asRoot.run('install', '-d', '-o', 'mysql', run),
-  places,
+  inspect: async (site, setup) => ({ places: await places(site, setup) }),
   probe,
 };
-
-const installedVersion = () => versionOf(['mariadbd', '--no-defaults'], /Ver (\d+\.\d+)/);
 
 const optionsFor = (directory: string) => [
   `--defaults-file=${directory}/my.cnf`,

@@ -41,7 +41,7 @@ export const service: Service = {
     await setup.generate(`${site.run}/nginx.conf`, configuration(site, await workerUser(setup)));
   },
 
-  async places({ directory, run }, setup) {
+  async inspect({ directory, run }, setup) {
     await requireSettings(`${directory}/server.conf`, setup);
     // Even this test obeys the settings: it creates the logs that they name.
     await requireProtectedIncludes(
@@ -50,13 +50,14 @@ export const service: Service = {
       setup,
     );
     const dump = await setup.output('nginx', '-T', '-c', `${run}/nginx.conf`);
-    return [...essentials(directory, 'www', 'www/uploads', 'passwords'), ...placesIn(dump)];
-  },
-
-  async recover({ directory }, setup) {
-    const user = await workerUser(setup);
-    await setup.giveTo(`root:${user}`, `${directory}/passwords`);
-    await setup.giveTo(`${user}:${user}`, `${directory}/www/uploads`);
+    return {
+      places: [...essentials(directory, 'www', 'www/uploads', 'passwords'), ...placesIn(dump)],
+      async prepareLaunch() {
+        const user = await workerUser(setup);
+        await setup.giveTo(`root:${user}`, `${directory}/passwords`);
+        await setup.giveTo(`${user}:${user}`, `${directory}/www/uploads`);
+      },
+    };
   },
 
   probe,

@@ -2,7 +2,7 @@
 
 import { idsIn } from '../../service/file-owners.ts';
 import { essentials, requireSettings } from '../../service/places.ts';
-import type { Service, Site } from '../../service/port.ts';
+import type { FileOwners, Place, Service, Site } from '../../service/port.ts';
 import type { RestartVerdict } from '../../service/restart-finding.ts';
 import { type Setup, setupFailure, unsuitable } from '../../service/setup.ts';
 import { placesIn } from './places.ts';
@@ -46,29 +46,32 @@ export const service: Service = {
     await setup.generate(`${run}/smtpd.conf`, `${listen}include "${directory}/rules.conf"\n`);
   },
 
-  async places({ directory }, setup) {
-    const rules = await readRules(`${directory}/rules.conf`, setup, 0);
-    return [...essentials(SPOOL, 'queue', 'mail'), ...placesIn(rules)];
-  },
-
-  checkRestart: checkSyntax,
-
-  /** A mailbox belongs to its recipient. A stranger can send mail to any system account, so those do not count. */
-  async fileOwners(_site, setup, places) {
-    const mailboxes = places.filter(({ use }) => use === 'written');
-    return { users: await idsIn(mailboxes, setup, { id: '%U', tests: OF_A_PERSON }), groups: [] };
-  },
-
-  /** OpenSMTPD insists on these owners and modes. */
-  async recover(_site, setup) {
-    await setup.run('chmod', '711', SPOOL);
-    await setup.run('install', '-dm770', '-g', 'opensmtpq', `${SPOOL}/offline`);
-    await setup.run('install', '-dm700', '-o', 'opensmtpq', `${SPOOL}/purge`, `${SPOOL}/temporary`);
-    await setup.giveTo('opensmtpq:root', `${SPOOL}/queue`);
+  async inspect(site, setup) {
+    const rules = await readRules(`${site.directory}/rules.conf`, setup, 0);
+    return {
+      places: [...essentials(SPOOL, 'queue', 'mail'), ...placesIn(rules)],
+      prepareLaunch: () => prepareSpool(setup),
+      checkRestart: () => checkSyntax(site, setup),
+      fileOwners: (written) => recipients(written, setup),
+    };
   },
 
   probe,
 };
+
+/** OpenSMTPD insists on these owners and modes. */
+async function prepareSpool(setup: Setup): Promise<void> {
+  await setup.run('chmod', '711', SPOOL);
+  await setup.run('install', '-dm770', '-g', 'opensmtpq', `${SPOOL}/offline`);
+  await setup.run('install', '-dm700', '-o', 'opensmtpq', `${SPOOL}/purge`, `${SPOOL}/temporary`);
+  await setup.giveTo('opensmtpq:root', `${SPOOL}/queue`);
+}
+
+/** A mailbox belongs to its recipient. A stranger can send mail to any system account, so those do not count. */
+async function recipients(places: readonly Place[], setup: Setup): Promise<FileOwners> {
+  const mailboxes = places.filter(({ use }) => use === 'written');
+  return { users: await idsIn(mailboxes, setup, { id: '%U', tests: OF_A_PERSON }), groups: [] };
+}
 
 async function checkSyntax({ run }: Site, setup: Setup): Promise<RestartVerdict> {
   const { status, stderr } = await setup.ask('smtpd', '-n', '-f', `${run}/smtpd.conf`);

@@ -88,10 +88,13 @@ export const service: Service = {
     await setup.asRoot.run('ln', '-sfT', programs, `${site.run}+bin`);
   },
 
-  places,
-  checkRestart: checkLogins,
-  audit: checkpointTablespaces,
-  recover: removeStaleLocks,
+  inspect: async (site, setup) => ({
+    places: await places(site, setup),
+    prepareLaunch: () => removeStaleLocks(site, setup),
+    checkRestart: () => checkLogins(site, setup),
+    audit: () => checkpointTablespaces(site, setup),
+  }),
+
   probe,
 };
 

@@ -41,7 +41,7 @@ export const service: Service = {
   user: 'redis',
   accounts: ['redis'],
   programs: async () => ['redis-server', 'redis-cli'],
-  installedVersions: async () => [await installedVersion()],
+  installedVersions: async () => [await versionOf(['redis-server'], /v=(\d+\.\d+)/)],
   readsOlderData: true,
 
   application: ({ directory, run, ips }) => ({
@@ -81,65 +81,68 @@ export const service: Service = {
     await fillCopiedLog(await currentLog(site, files, setup), site, setup);
   },
 
-  async configure(site, setup) {
-    const [files, version] = await Promise.all([filesOf(site, setup), installedVersion()]);
-    const overrides = [
-      `port ${tlsOnlyPort(site, files) === null ? site.port : 0}`,
-      // Otherwise Redis ignores a stop while it cannot save a snapshot, as on a full disk. Its log has all writes.
-      ...(compareVersions(version, '7.0') >= 0 ? ['shutdown-on-sigterm force'] : []),
-    ];
-    await prepareRun(site, setup);
-    await setup.asRoot.generate(overridesOf(site.run), `${overrides.join('\n')}\n`);
-  },
+  configure: prepareRun,
 
-  async places(site, setup) {
-    const { directory, run } = site;
-    const [files, links, pid] = await Promise.all([
-      filesOf(site, setup),
-      filesIn(directory, setup, '-type', 'l'),
-      setup.read('head', '-c16', `${run}/pid`),
-    ]);
-    const log = (await existingLog(site, files, setup)) ?? files.manifest;
-    const linkedParts = links.filter((name) => name.split('/')[0] === files.logDirectory);
-    const current: Place = {
-      path: `/proc/${Number(pid)}/cwd`,
-      origin: 'CONFIG SET dir',
-      use: 'read',
+  async inspect(site, setup) {
+    const files = await filesOf(site, setup);
+    return {
+      places: await placesOf(site, files, setup),
+      async prepareLaunch([version = '']) {
+        await setup.asRoot.generate(overridesOf(site.run), overrides(site, files, version));
+        await keepForeignSnapshot(site, files, setup);
+        await repairLog(await currentLog(site, files, setup), site, setup);
+      },
+      checkRestart: () => checkOpenLog(site, files, setup),
+      async audit() {
+        vetSettings(site, files);
+        await reportKeptSnapshot(site, files, setup);
+      },
     };
-    const isRunning = pid !== '' && (await setup.succeeds('test', '-e', current.path));
-    return [
-      ...essentials(directory, 'redis.conf', log, ...linkedParts),
-      ...(isRunning ? [current] : []),
-      ...settingsPlaces(site, files),
-    ];
-  },
-
-  checkRestart: checkOpenLog,
-
-  async recover(site, setup) {
-    const files = await filesOf(site, setup);
-    await keepForeignSnapshot(site, files, setup);
-    await repairLog(await currentLog(site, files, setup), site, setup);
-  },
-
-  async audit(site, setup) {
-    const files = await filesOf(site, setup);
-    vetSettings(site, files);
-    await reportKeptSnapshot(site, files, setup);
   },
 
   probe,
 };
 
-const installedVersion = () => versionOf(['redis-server'], /v=(\d+\.\d+)/);
-
 /** It lies outside the directory that Redis's user owns, because root writes it. No name of a resource has a plus. */
 const overridesOf = (run: string) => `${run}+overrides.conf`;
 
+function overrides(site: Site, files: RedisFiles, version: string): string {
+  const lines = [
+    `port ${tlsOnlyPort(site, files) === null ? site.port : 0}`,
+    // Otherwise Redis ignores a stop while it cannot save a snapshot, as on a full disk. Its log has all writes.
+    ...(compareVersions(version, '7.0') >= 0 ? ['shutdown-on-sigterm force'] : []),
+  ];
+  return `${lines.join('\n')}\n`;
+}
+
+async function placesOf(site: Site, files: RedisFiles, setup: Setup): Promise<readonly Place[]> {
+  const { directory, run } = site;
+  const [links, pid] = await Promise.all([
+    filesIn(directory, setup, '-type', 'l'),
+    setup.read('head', '-c16', `${run}/pid`),
+  ]);
+  const log = (await existingLog(site, files, setup)) ?? files.manifest;
+  const linkedParts = links.filter((name) => name.split('/')[0] === files.logDirectory);
+  const current: Place = {
+    path: `/proc/${Number(pid)}/cwd`,
+    origin: 'CONFIG SET dir',
+    use: 'read',
+  };
+  const isRunning = pid !== '' && (await setup.succeeds('test', '-e', current.path));
+  return [
+    ...essentials(directory, 'redis.conf', log, ...linkedParts),
+    ...(isRunning ? [current] : []),
+    ...settingsPlaces(site, files),
+  ];
+}
+
 /** Asks the kernel, because Redis may not let the probe in. */
-async function checkOpenLog(site: Site, setup: Setup): Promise<RestartVerdict> {
+async function checkOpenLog(
+  site: Site,
+  { singleLog }: RedisFiles,
+  setup: Setup,
+): Promise<RestartVerdict> {
   const pid = Number(await setup.read('head', '-c16', `${site.run}/pid`));
-  const { singleLog } = await filesOf(site, setup);
   const isLog = ['-lname', `*/${singleLog}`, '-o', '-lname', `*/${singleLog}.*.incr.aof`];
   const search = ['find', `/proc/${pid}/fd/`, '-ignore_readdir_race', '(', ...isLog, ')'];
   const { status, stdout, stderr } = await setup.ask(...search, '-print', '-quit');

@@ -38,32 +38,31 @@ export const service: Service = {
 
   configure: (site, setup) => setup.generate(`${site.run}/smb.conf`, configuration(site)),
 
-  async places({ directory, run }, setup) {
+  async inspect(site, setup) {
+    const { directory, run } = site;
     for (const name of ['shares.conf', 'private', 'state']) {
       await requireSettings(`${directory}/${name}`, setup);
     }
     await requireProtectedIncludes(`${directory}/shares.conf`, includesIn, setup);
-    const places = placesIn(await settingsOf(run, setup));
+    const settings = await setup.output('testparm', '-s', '--skip-logic-checks', `${run}/smb.conf`);
+    const places = placesIn(settings);
     const hasDefaultShare = places.some(({ path }) => path === `${directory}/files`);
-    return hasDefaultShare ? [...places, ...essentials(directory, 'files')] : places;
+    return {
+      places: hasDefaultShare ? [...places, ...essentials(directory, 'files')] : places,
+      prepareLaunch: () => admitMonitor(site, setup),
+      fileOwners: (written) => fileOwners(site, setup, { settings, written }),
+    };
   },
-
-  fileOwners,
-  recover: admitMonitor,
 
   probe,
 };
-
-const settingsOf = (run: string, setup: Setup) =>
-  setup.output('testparm', '-s', '--skip-logic-checks', `${run}/smb.conf`);
 
 /** Samba's accounts, the forced ones, and the groups that share a directory at the top of a share. */
 async function fileOwners(
   { run }: Site,
   setup: Setup,
-  places: readonly Place[],
+  { settings, written }: { readonly settings: string; readonly written: readonly Place[] },
 ): Promise<FileOwners> {
-  const settings = await settingsOf(run, setup);
   const forced = (kind: string) =>
     settings.match(new RegExp(`(?<=^\\tforce ${kind} = \\+?)[^+].*`, 'gm')) ?? [];
   const [accounts, groups] = await Promise.all([
@@ -71,7 +70,7 @@ async function fileOwners(
     /passdb backend = ldap/.test(settings)
       ? ''
       : setup.output('pdbedit', '-L', '-s', `${run}/smb.conf`),
-    idsIn(places, setup, { id: '%G', tests: ['-type', 'd', '-perm', '/g=ws'] }),
+    idsIn(written, setup, { id: '%G', tests: ['-type', 'd', '-perm', '/g=ws'] }),
   ]);
   return {
     users: [...(accounts.match(/^[^:\n]+(?=:)/gm) ?? []), ...forced('user')],
