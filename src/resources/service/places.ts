@@ -3,9 +3,7 @@
  * table says which device lies below each of them. A path alone proves nothing, because a link or another mount can
  * lead it to a local disk.
  */
-import { dirname } from 'node:path';
 import { HoldfastError } from '../../lib/error.ts';
-import { readFile } from '../../linux/files.ts';
 import { requireProtected, trustedPath } from '../../linux/host/trusted-path.ts';
 import { isWithin, type Mount, mounts, visibleMount } from '../../linux/mounts.ts';
 import type { Place } from './port.ts';
@@ -13,9 +11,6 @@ import { isAboutMissingFile, type Setup, setupFailure } from './setup.ts';
 
 /** Keeps a command line far below the kernel's limit. */
 const PATHS_PER_COMMAND = 200;
-const MOST_INCLUDES = 10_000;
-/** Prints the paths that match the pattern $0. */
-const EXPAND = 'IFS=; for path in $0; do [ ! -e "$path" ] || printf "%s\\0" "$path"; done';
 
 /** The file systems that move with a group, at one moment. */
 export type SharedStorage = {
@@ -101,43 +96,4 @@ export async function requireSettings(path: string, setup: Setup): Promise<void>
   await setup.wait(requireProtected(path));
   if ((await setup.metadata(path)) !== null) return;
   throw new HoldfastError('SERVICE_DATA_MISSING', { detail: `${path} is missing` });
-}
-
-/**
- * The same for all that such a file includes. An included file may be missing.
- *
- * @param includesIn gives the absolute paths that a text includes; they may have wildcards
- * @throws HoldfastError PATH_NOT_TRUSTED
- */
-export async function requireProtectedIncludes(
-  path: string,
-  includesIn: (text: string) => readonly string[],
-  setup: Setup,
-): Promise<void> {
-  // A set visits what is added to it during the loop, and each file only once.
-  const files = new Set([path]);
-  for (const file of files) {
-    if (files.size > MOST_INCLUDES) throw setupFailure(`the includes of ${path} do not end`);
-    for (const pattern of includesIn(await textOf(file, setup))) {
-      for (const match of await protectedMatches(pattern, setup)) files.add(match);
-    }
-  }
-}
-
-/** A user who may write to a directory of the pattern could add a match, so those directories count too. */
-async function protectedMatches(pattern: string, setup: Setup): Promise<readonly string[]> {
-  const hasWildcard = /[*?[]/.test(pattern);
-  if (hasWildcard) await protectedMatches(dirname(pattern), setup);
-  const matches = hasWildcard ? await setup.list('sh', '-c', EXPAND, pattern) : [pattern];
-  for (const match of matches) await setup.wait(requireProtected(match));
-  return matches;
-}
-
-/** A server may include hundreds of files, and only root can change them, so the daemon reads them itself. */
-function textOf(file: string, setup: Setup): Promise<string> {
-  const text = readFile(file, 'utf8').catch((error: NodeJS.ErrnoException) => {
-    if (error.code === 'ENOENT' || error.code === 'EISDIR') return '';
-    throw error;
-  });
-  return setup.wait(text);
 }

@@ -1,6 +1,7 @@
 /** Where MariaDB keeps its data: in the places that its options name, behind links, and in remote tablespaces. */
 import { isAbsolute } from 'node:path';
 import { HoldfastError } from '../../../lib/error.ts';
+import { includedFrom } from '../../service/includes.ts';
 import { essentials, filesIn } from '../../service/places.ts';
 import type { Place, Site } from '../../service/port.ts';
 import type { Setup } from '../../service/setup.ts';
@@ -32,7 +33,7 @@ export async function places({ directory }: Site, setup: Setup): Promise<readonl
   const [options, pointers, included] = await Promise.all([
     optionsOf(`${directory}/my.cnf`, setup),
     filesIn(directory, setup, '-type', 'l', '-o', '-name', '*.isl'),
-    includedBy([`${directory}/my.cnf`], setup),
+    includedFrom(`${directory}/my.cnf`, (paths) => includesIn(paths, setup), DEEPEST_INCLUDE),
   ]);
   // MariaDB also takes the beginning of an option's name, unless that is an option itself. The last value wins.
   const valueFor = (option: string) =>
@@ -77,15 +78,12 @@ export async function places({ directory }: Site, setup: Setup): Promise<readonl
 
 const read = (path: string, origin = path): Place => ({ path, origin, use: 'read' });
 
-async function includedBy(paths: readonly string[], setup: Setup, depth = 0): Promise<Place[]> {
-  if (paths.length === 0 || depth === DEEPEST_INCLUDE) return [];
-  const { stdout } = await setup.ask('sh', '-c', FIND_INCLUDES, 'sh', ...new Set(paths));
+async function includesIn(paths: readonly string[], setup: Setup): Promise<readonly Place[]> {
+  const { stdout } = await setup.ask('sh', '-c', FIND_INCLUDES, 'sh', ...paths);
   // The server reads its settings while its working directory is still the root.
-  const found = [...stdout.matchAll(/!include(?:dir)?[ \t]+(.*\S)/g)].map(([, path = '']) =>
-    within('', path),
+  return [...stdout.matchAll(/!include(?:dir)?[ \t]+(.*\S)/g)].map(([, path = '']) =>
+    read(within('', path), 'an !include'),
   );
-  const deeper = await includedBy(found, setup, depth + 1);
-  return [...found.map((path) => read(path, 'an !include')), ...deeper];
 }
 
 /** Unlike `resolve`, this leaves `..` to the kernel, because the directory may be a link. */

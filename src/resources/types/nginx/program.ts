@@ -1,7 +1,8 @@
 /** nginx. Each start writes the main configuration, which includes the operator's own. */
 
 import { trustedPath, withPinned } from '../../../linux/host/trusted-path.ts';
-import { essentials, requireProtectedIncludes, requireSettings } from '../../service/places.ts';
+import { requireProtectedIncludes } from '../../service/includes.ts';
+import { essentials, requireSettings } from '../../service/places.ts';
 import type { Service, Site } from '../../service/port.ts';
 import { type Setup, unsuitable } from '../../service/setup.ts';
 import { includesIn, placesIn } from './places.ts';

@@ -1,6 +1,7 @@
 /** OpenSMTPD. The path of its queue is compiled in, so the disk is mounted there. */
 
 import { idsIn } from '../../service/file-owners.ts';
+import { type Entry, expandIncludes } from '../../service/includes.ts';
 import { essentials, requireSettings } from '../../service/places.ts';
 import type { FileOwners, Place, Service, Site } from '../../service/port.ts';
 import type { RestartVerdict } from '../../service/restart-finding.ts';
@@ -9,8 +10,6 @@ import { placesIn } from './places.ts';
 import { probe } from './probe.ts';
 
 const SPOOL = '/var/spool/smtpd';
-/** Ends a file that includes itself. */
-const DEEPEST_INCLUDE = 8;
 /** The uids that useradd(8) gives out by default, as a test of find(1). */
 const OF_A_PERSON = ['-uid', '+999', '-uid', '-60001'];
 const RULES = `table domains { localhost }
@@ -47,7 +46,7 @@ export const service: Service = {
   },
 
   async inspect(site, setup) {
-    const rules = await readRules(`${site.directory}/rules.conf`, setup, 0);
+    const rules = await readRules(`${site.directory}/rules.conf`, setup);
     return {
       places: [...essentials(SPOOL, 'queue', 'mail'), ...placesIn(rules)],
       prepareLaunch: () => prepareSpool(setup),
@@ -84,12 +83,17 @@ async function checkSyntax({ run }: Site, setup: Setup): Promise<RestartVerdict>
 }
 
 /** The text of a file and of all files that it includes. OpenSMTPD cannot print its configuration. */
-async function readRules(path: string, setup: Setup, depth: number): Promise<string> {
-  if (depth > DEEPEST_INCLUDE) throw setupFailure(`the includes of ${path} do not end`);
-  await requireSettings(path, setup);
-  const text = await setup.output('cat', path);
-  const included = text
+async function readRules(first: string, setup: Setup): Promise<string> {
+  const texts = await expandIncludes(first, async (path) => {
+    await requireSettings(path, setup);
+    return entriesIn(await setup.output('cat', path));
+  });
+  return texts.join('\n');
+}
+
+function entriesIn(text: string): readonly Entry<string>[] {
+  const includes = text
     .matchAll(/^[ \t]*include[ \t]+"(.+?)"/gm)
-    .map(([, file = '']) => readRules(file, setup, depth + 1));
-  return [text, ...(await Promise.all(included))].join('\n');
+    .map(([, path = '']) => ({ kind: 'include', path }) as const);
+  return [{ kind: 'content', content: text }, ...includes];
 }

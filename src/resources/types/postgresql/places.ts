@@ -1,6 +1,7 @@
 /** Where PostgreSQL keeps its data. Reference: its manual, "File Locations" and "Database File Layout". */
 import { dirname, isAbsolute } from 'node:path';
 import { HoldfastError } from '../../../lib/error.ts';
+import { includedFrom } from '../../service/includes.ts';
 import { essentials, filesIn } from '../../service/places.ts';
 import type { Place, Site } from '../../service/port.ts';
 import type { Setup } from '../../service/setup.ts';
@@ -54,7 +55,11 @@ async function settingsFiles(site: Site, setup: Setup): Promise<readonly Place[]
   const [logins, userMaps, included] = await Promise.all([
     settingOf('hba_file', site, setup),
     settingOf('ident_file', site, setup),
-    includedBy([`${site.directory}/postgresql.conf`], setup),
+    includedFrom(
+      `${site.directory}/postgresql.conf`,
+      (paths) => includesIn(paths, setup),
+      DEEPEST_INCLUDE,
+    ),
   ]);
   return [
     read(logins, 'the setting hba_file'),
@@ -63,15 +68,12 @@ async function settingsFiles(site: Site, setup: Setup): Promise<readonly Place[]
   ];
 }
 
-async function includedBy(paths: readonly string[], setup: Setup, depth = 0): Promise<Place[]> {
-  if (paths.length === 0 || depth === DEEPEST_INCLUDE) return [];
-  const { stdout } = await setup.ask('sh', '-c', FIND_INCLUDES, 'sh', ...new Set(paths));
-  const found = [...stdout.matchAll(INCLUDE)].map(([, file = '', quoted, bare = '']) => {
+async function includesIn(paths: readonly string[], setup: Setup): Promise<readonly Place[]> {
+  const { stdout } = await setup.ask('sh', '-c', FIND_INCLUDES, 'sh', ...paths);
+  return [...stdout.matchAll(INCLUDE)].map(([, file = '', quoted, bare = '']) => {
     const path = quoted ?? bare;
     return read(isAbsolute(path) ? path : `${dirname(file)}/${path}`, `an include in ${file}`);
   });
-  const next = found.map(({ path }) => path);
-  return [...found, ...(await includedBy(next, setup, depth + 1))];
 }
 
 /** Asks the server's own parser, which follows includes. It changes nothing, and works beside a running server. */

@@ -1,7 +1,8 @@
 /** The files and settings of Redis. It cannot print them without a start, so this module reads them as Redis does. */
 import { resolve } from 'node:path';
+import { type Entry, expandIncludes } from '../../service/includes.ts';
 import type { Place, Site } from '../../service/port.ts';
-import { type Setup, setupFailure } from '../../service/setup.ts';
+import type { Setup } from '../../service/setup.ts';
 
 /** The names are relative to the service's directory. */
 export type RedisFiles = {
@@ -21,28 +22,17 @@ export type RedisFiles = {
   readonly includes: readonly string[];
 };
 
-/** Ends a file that includes itself. */
-const DEEPEST_INCLUDE = 8;
+type Setting = readonly [name: string, value: string];
+
+const SETTING = /^[ \t]*([\w-]+)[ \t]+(["']?)(.*?)\2[ \t]*$/gm;
 /** Prints the files that match the pattern $1, which may be relative to the directory $0. */
 const PRINT = 'cd "$0" && IFS= && sed -s -e "" -- $1';
 
 export async function filesOf({ directory }: Site, setup: Setup): Promise<RedisFiles> {
-  const settings = new Map<string, string>();
-  const includes: string[] = [];
-  const load = async (pattern: string, depth: number): Promise<void> => {
-    if (depth > DEEPEST_INCLUDE) throw setupFailure(`the includes of ${pattern} do not end`);
-    const text = await setup.read('sh', '-c', PRINT, directory, pattern);
-    for (const [, name = '', , value = ''] of text.matchAll(
-      /^[ \t]*([\w-]+)[ \t]+(["']?)(.*?)\2[ \t]*$/gm,
-    )) {
-      const setting = name.toLowerCase().replace(/^slaveof$/, 'replicaof');
-      if (setting === 'include') {
-        includes.push(value);
-        await load(value, depth + 1);
-      } else settings.set(setting, value);
-    }
-  };
-  await load('redis.conf', 0);
+  const lines = await expandIncludes('redis.conf', async (pattern) =>
+    entriesIn(await setup.read('sh', '-c', PRINT, directory, pattern)),
+  );
+  const settings = new Map(lines);
   const singleLog = settings.get('appendfilename') ?? 'appendonly.aof';
   const logDirectory = settings.get('appenddirname') ?? 'appendonlydir';
   return {
@@ -53,8 +43,18 @@ export async function filesOf({ directory }: Site, setup: Setup): Promise<RedisF
     configuredDirectory: settings.get('dir') ?? '.',
     isLogEnabled: settings.get('appendonly')?.toLowerCase() === 'yes',
     settings,
-    includes,
+    includes: lines.filter(([name]) => name === 'include').map(([, pattern]) => pattern),
   };
+}
+
+function entriesIn(text: string): readonly Entry<Setting>[] {
+  return [...text.matchAll(SETTING)].flatMap(
+    ([, spelling = '', , value = '']): Entry<Setting>[] => {
+      const name = spelling.toLowerCase().replace(/^slaveof$/, 'replicaof');
+      const setting = { kind: 'content', content: [name, value] } as const;
+      return name === 'include' ? [setting, { kind: 'include', path: value }] : [setting];
+    },
+  );
 }
 
 /** The files that a start reads besides `redis.conf`. TLS files are left out, because each node may have its own. */

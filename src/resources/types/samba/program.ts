@@ -1,7 +1,8 @@
 /** A standalone Samba. Accounts move with the group. Locks and open files do not. */
 
 import { idsIn } from '../../service/file-owners.ts';
-import { essentials, requireProtectedIncludes, requireSettings } from '../../service/places.ts';
+import { requireProtectedIncludes } from '../../service/includes.ts';
+import { essentials, requireSettings } from '../../service/places.ts';
 import type { FileOwners, Place, Service, Site } from '../../service/port.ts';
 import { randomPassword, type Setup, unsuitable } from '../../service/setup.ts';
 import { includesIn, placesIn } from './places.ts';
