@@ -1,16 +1,47 @@
-/** Numbers of groups, as this machine's own file has them; directories such as LDAP are not asked. */
+/**
+ * The users and groups in this machine's own files. Directories such as LDAP are not asked, because they can hang.
+ *
+ * Reference: passwd(5), group(5).
+ */
 import { readFileSync } from 'node:fs';
+import { readFile } from '../files.ts';
 
 const MAX_ID = 0xffff_fffe;
+const GROUP_FILE = '/etc/group';
+/** In both files, a line begins with the name, the password and the number. */
+const LINE = /^([^:\n]+):[^:\n]*:(\d+)(?::([^:\n]*)|$)/gm;
+
+type LocalUser = { readonly name: string; readonly uid: string; readonly gid: string };
+type LocalGroup = {
+  readonly name: string;
+  readonly gid: string;
+  /** The users for whom it is a supplementary group. */
+  readonly members: readonly string[];
+};
+
+export async function localUsers(): Promise<readonly LocalUser[]> {
+  const lines = (await readFile('/etc/passwd', 'utf8')).matchAll(LINE);
+  return [...lines].map(([, name = '', uid = '', gid = '']) => ({ name, uid, gid }));
+}
+
+export async function localGroups(): Promise<readonly LocalGroup[]> {
+  return groupsIn(await readFile(GROUP_FILE, 'utf8'));
+}
 
 /** The number of a group that is named, or is a number already; null: no such group here. */
-export function groupId(nameOrNumber: string, path = '/etc/group'): number | null {
+export function groupId(nameOrNumber: string, path = GROUP_FILE): number | null {
   if (/^\d+$/.test(nameOrNumber)) {
     const id = Number(nameOrNumber);
     return id <= MAX_ID ? id : null;
   }
-  const lines = readFileSync(path, 'utf8').split('\n');
-  const fields = lines.map((line) => line.split(':')).find(([name]) => name === nameOrNumber);
-  const id = Number(fields?.[2] ?? Number.NaN);
-  return Number.isInteger(id) ? id : null;
+  const group = groupsIn(readFileSync(path, 'utf8')).find(({ name }) => name === nameOrNumber);
+  return group === undefined ? null : Number(group.gid);
+}
+
+function groupsIn(text: string): readonly LocalGroup[] {
+  return [...text.matchAll(LINE)].map(([, name = '', gid = '', members = '']) => ({
+    name,
+    gid,
+    members: members.match(/[^,]+/g) ?? [],
+  }));
 }

@@ -7,6 +7,7 @@
 import { readFileSync } from 'node:fs';
 import { HoldfastError, hasCode } from '../../lib/error.ts';
 import { readFile } from '../files.ts';
+import { localGroups } from '../host/accounts.ts';
 import { type RunOptions, run } from './run.ts';
 
 /** Sources of users on the machine itself; any other asks a server, and may know more users later. */
@@ -46,11 +47,8 @@ async function groupsOf(user: string): Promise<readonly string[]> {
   } catch (error) {
     if (!hasCode(error, 'COMMAND_TIMED_OUT')) throw error;
   }
-  const local = (await readFile('/etc/group', 'utf8')).split('\n').flatMap((line) => {
-    const [name = '', , , members = ''] = line.split(':');
-    return members.split(',').includes(user) ? [name] : [];
-  });
-  return [user, ...local];
+  const local = (await localGroups()).filter(({ members }) => members.includes(user));
+  return [user, ...local.map(({ name }) => name)];
 }
 
 /**

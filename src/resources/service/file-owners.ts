@@ -6,7 +6,7 @@
  * Only accounts in /etc/passwd and /etc/group count. A directory server gives the same numbers to all nodes, and a
  * question to it could hang.
  */
-import { readFile } from '../../linux/files.ts';
+import { localGroups, localUsers } from '../../linux/host/accounts.ts';
 import { OK, type Outcome } from '../agent.ts';
 import { unfitAccount } from './installation.ts';
 import type { FileOwners, Place } from './port.ts';
@@ -24,25 +24,16 @@ type Account = {
 };
 
 async function localAccounts() {
-  const read = async (file: string) => {
-    const lines = (await readFile(file, 'utf8')).matchAll(/^([^:\n]+):[^:\n]*:(\d+):([^:\n]*)/gm);
-    return [...lines].map(([, name = '', id = '', fourth = '']) => ({ name, id, fourth }));
-  };
-  const users = (await read('/etc/passwd')).map(
-    ({ name, id, fourth }): Account => ({
+  const users = (await localUsers()).map(
+    ({ name, uid, gid }): Account => ({
       name,
-      id,
-      spelling: `${name}=${id}:${fourth}`,
+      id: uid,
+      spelling: `${name}=${uid}:${gid}`,
       members: [],
     }),
   );
-  const groups = (await read('/etc/group')).map(
-    ({ name, id, fourth }): Account => ({
-      name,
-      id,
-      spelling: `@${name}=${id}`,
-      members: fourth.split(','),
-    }),
+  const groups = (await localGroups()).map(
+    ({ name, gid, members }): Account => ({ name, id: gid, spelling: `@${name}=${gid}`, members }),
   );
   return { users, groups };
 }
