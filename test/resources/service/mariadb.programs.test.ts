@@ -1,7 +1,7 @@
 /** Settings that a user brings to MariaDB, with the real program. */
 import { expect, it, vi } from 'vitest';
 import { COLLECT_SETTINGS } from '../../tools/contract/services/mariadb.ts';
-import { runService, stoppedService } from '../support/service-run.ts';
+import { expectOnlyWarnings, runService, stoppedService } from '../support/service-run.ts';
 
 vi.setConfig({ testTimeout: 180_000 });
 
@@ -83,26 +83,15 @@ it('the migration guide keeps values with special characters', async () => {
 });
 
 it('keys and settings on a local disk give a warning, and do not prevent a start', async () => {
-  const { records, shell, act } = await stoppedService('mariadb');
-  await shell(`mkdir $home/local $data/conf.d; touch $home/local/own.cnf
+  const service = await stoppedService('mariadb');
+  await service.shell(`mkdir $home/local $data/conf.d; touch $home/local/own.cnf
     echo "!includedir $data/conf.d" >> $data/my.cnf
     echo loose-file-key-management-filekey=/local/is/a/password >> $data/my.cnf`);
-  expect(await act('start')).toMatchObject(WELL);
-  for (const change of [
+  await expectOnlyWarnings(service, 'my.cnf', [
     `printf 'loose_file_key_management_filename=%s\\nloose-file-key-management=ON\\n' $home/local/keys >> $data/my.cnf`,
     'echo loose-file-key-management-filekey=FILE:$home/local/password >> $data/my.cnf',
     'echo "!include $home/local/own.cnf" >> $data/my.cnf',
     'echo "!includedir $home/local" > $data/conf.d/nested.cnf',
     'ln -s $home/local/own.cnf $data/conf.d',
-  ]) {
-    await shell(`cp $data/my.cnf $home/settings; ${change}`);
-    const finding = await act('monitor');
-    expect(finding, change).toMatchObject({ status: 190, code: 'SERVICE_DATA_LOCAL' });
-    expect(finding.detail).toContain('/local');
-    expect(records.unsafeRestart).toBeNull();
-    await act('stop');
-    expect(await act('start'), change).toMatchObject({ status: 0 });
-    await shell('cat $home/settings > $data/my.cnf; rm -f $data/conf.d/*');
-    expect(await act('monitor')).toMatchObject(WELL);
-  }
+  ]);
 });

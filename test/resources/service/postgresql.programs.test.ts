@@ -1,6 +1,11 @@
 /** Data and settings that a user brings to PostgreSQL, with the real program. */
 import { describe, expect, it, vi } from 'vitest';
-import { runService, type ServiceRun, stoppedService } from '../support/service-run.ts';
+import {
+  expectOnlyWarnings,
+  runService,
+  type ServiceRun,
+  stoppedService,
+} from '../support/service-run.ts';
 
 vi.setConfig({ testTimeout: 180_000 });
 
@@ -106,26 +111,15 @@ it('a server is well while its synchronous standby is connected', async () => {
 });
 
 it('settings on a local disk give a warning, and do not prevent a start', async () => {
-  const { records, shell, act } = await stoppedService('postgresql');
-  await shell(`mkdir $home/local $data/conf.d; touch $home/local/own.conf
+  const service = await stoppedService('postgresql');
+  await service.shell(`mkdir $home/local $data/conf.d; touch $home/local/own.conf
     echo "include_dir = 'conf.d'  # as on Debian" >> $data/postgresql.conf
     echo "include_if_exists = '$home/local/own.conf'" >> $data/postgresql.conf
     echo "ssl_key_file = '/etc/ssl/private/ssl-cert-snakeoil.key'" >> $data/postgresql.conf`);
-  expect(await act('start')).toMatchObject(WELL);
-  for (const change of [
+  await expectOnlyWarnings(service, 'postgresql.conf', [
     `echo "ident_file = '$home/local/own.conf'" >> $data/postgresql.conf`,
     `echo "include '$home/local/own.conf'" >> $data/postgresql.conf`,
     `echo "INCLUDE_DIR='../../../local'" > $data/conf.d/nested.conf`,
     'ln -s $home/local/own.conf $data/conf.d',
-  ]) {
-    await shell(`cp $data/postgresql.conf $home/settings; ${change}`);
-    const finding = await act('monitor');
-    expect(finding, change).toMatchObject({ status: 190, code: 'SERVICE_DATA_LOCAL' });
-    expect(finding.detail).toContain('/local');
-    expect(records.unsafeRestart).toBeNull();
-    await act('stop');
-    expect(await act('start'), change).toMatchObject({ status: 0 });
-    await shell('cat $home/settings > $data/postgresql.conf; rm -f $data/conf.d/*');
-    expect(await act('monitor')).toMatchObject(WELL);
-  }
+  ]);
 });

@@ -49,6 +49,30 @@ export async function stoppedService(type: string): Promise<ServiceRun> {
 }
 
 /**
+ * Starts a stopped service, and makes each change in turn. A change is shell text that leads the settings in `file` or
+ * in `$data/conf.d` to `$home/local`. The monitor must warn of it, and the service must still start again.
+ */
+export async function expectOnlyWarnings(
+  { records, shell, act }: ServiceRun,
+  file: string,
+  changes: readonly string[],
+): Promise<void> {
+  const well = { status: 0, detail: '' };
+  expect(await act('start')).toMatchObject(well);
+  for (const change of changes) {
+    await shell(`cp $data/${file} $home/settings; ${change}`);
+    const finding = await act('monitor');
+    expect(finding, change).toMatchObject({ status: 190, code: 'SERVICE_DATA_LOCAL' });
+    expect(finding.detail).toContain('/local');
+    expect(records.unsafeRestart).toBeNull();
+    await act('stop');
+    expect(await act('start'), change).toMatchObject({ status: 0 });
+    await shell(`cat $home/settings > $data/${file}; rm -f $data/conf.d/*`);
+    expect(await act('monitor')).toMatchObject(well);
+  }
+}
+
+/**
  * Mounts an empty disk for a service, and starts nothing. The end of the test removes everything. The resource has the
  * name of its type. `directory` is the mount point, `data` the service's directory, and `home` lies on the local disk.
  */
