@@ -120,10 +120,9 @@ export const RECIPES: ReadonlyMap<string, Recipe> = new Map(
     opensmtpd: {
       about: 'A mail server that delivers into maildirs',
       directory: '/var/spool/smtpd',
-      write: ({ directory, disk }) => ({
+      write: ({ directory }) => ({
         install: 'apt install opensmtpd && systemctl disable --now opensmtpd',
         notes: [
-          ...formatAsXfs(disk, 'a mail'),
           `After the first start, enter your domains in ${directory}/settings/rules.conf.`,
           'A recipient needs the same user number on every node. The server relays no mail.',
         ],

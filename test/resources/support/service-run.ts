@@ -91,7 +91,7 @@ export async function prepareService(type: string, options: Options = {}) {
   const disk = new LoopDisk({
     image: join(home, 'disk.img'),
     mountPoint: directory,
-    fstype: options.fstype ?? 'ext4',
+    fstype: options.fstype ?? fixture.fstype ?? 'ext4',
     mountOption: manifest.service?.mountOption,
   });
   onTestFinished(() => disk.remove());
@@ -166,8 +166,6 @@ export async function prepareService(type: string, options: Options = {}) {
   };
   return {
     type,
-    /** ext4 reports success for a rename whose commit fails, and such a service has no sync of its own after it. */
-    mayLoseRename: options.fstype !== 'xfs' && manifest.service?.mountOption === 'sync',
     home,
     directory,
     data,

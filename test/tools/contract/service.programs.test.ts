@@ -16,21 +16,6 @@ it('has a fixture for every type of service', () => {
 
 for (const [type, fixture] of Object.entries(SERVICE_FIXTURES)) serviceContract(type, fixture);
 
-it.each([
-  ['ext4', 'renamed'],
-  ['xfs', 'refused'],
-] as const)('a rename that meets an I/O error on %s is %s, and lost', async (fstype, answer) => {
-  const { shell, disk } = await prepareService('nginx', { fstype });
-  await shell('echo upload > $disk/draft');
-  await disk.failWrites(async () => {
-    expect(await shell('mv $disk/draft $disk/done && echo renamed || echo refused')).toContain(
-      answer,
-    );
-  });
-  disk.remount();
-  expect(await shell('ls $disk')).not.toContain('done');
-});
-
 describe('the contract notices', { timeout: 120_000 }, () => {
   /** A Redis that runs this script in its directory before each start. */
   const redisAfter = (script: string) => {

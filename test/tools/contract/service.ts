@@ -203,7 +203,7 @@ async function startUntilPowerLoss(service: ServiceRun, step: number): Promise<s
 
 /**
  * A client writes before, during and after each error. Then the disk is mounted again, as the cluster does before any
- * restart that follows a lost write. With `mayLoseRename`, the last write before the first failure does not count.
+ * restart that follows a lost write.
  */
 export async function ioErrors(service: ServiceRun, rounds: number): Promise<void> {
   await expectNewData(service);
@@ -219,17 +219,13 @@ export async function ioErrors(service: ServiceRun, rounds: number): Promise<voi
   };
   for (let round = 0; round < rounds; round++) {
     const before = { acknowledged: acknowledged.length, failures };
-    let firstFailureAt = 0;
     let isWriting = true;
     const writer = (async () => {
       while (isWriting) await attempt();
     })();
     try {
       await until(() => acknowledged.length > before.acknowledged + 1);
-      await service.disk.failWrites(async () => {
-        await until(() => failures > before.failures);
-        firstFailureAt = acknowledged.length;
-      });
+      await service.disk.failWrites(() => until(() => failures > before.failures));
       const attemptsSoFar = attempts;
       await until(() => attempts > attemptsSoFar + 1);
     } finally {
@@ -238,7 +234,6 @@ export async function ioErrors(service: ServiceRun, rounds: number): Promise<voi
       await writer;
     }
     await takeOver(service);
-    if (service.mayLoseRename) acknowledged.splice(firstFailureAt - 1, 1);
     expect(await service.read(), 'acknowledged words').toEqual(
       expect.arrayContaining(acknowledged),
     );
