@@ -1,6 +1,11 @@
 /** nginx and OpenSMTPD acknowledge a write after a rename, and ext4 does not report an I/O error in a rename. */
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { prepareService, runService } from '../support/service-run.ts';
+import { STRACE } from '../../tools/sandbox/needs.ts';
+import { provide } from '../../tools/sandbox/packages.ts';
+import { until } from '../../tools/until.ts';
+import { prepareService, runService, stoppedService } from '../support/service-run.ts';
 
 it.each([
   ['ext4', 'renamed'],
@@ -44,32 +49,56 @@ describe('nginx', () => {
 });
 
 describe('OpenSMTPD', { timeout: 120_000 }, () => {
-  /** Stops the server with the mails "kept" and "lost" in its queue, and undoes the rename of the second one. */
+  /** With the mail's bucket in place and the journal empty, only the commit of the rename meets the error. */
+  const PREPARE_RENAME = `install -dm700 -o opensmtpq $disk/queue/$(ls $disk/incoming | cut -c1-2)
+    fsfreeze --freeze $disk; fsfreeze --unfreeze $disk`;
+  const QUEUE_PROCESS =
+    'for pid in $(pgrep -u opensmtpq); do [ ! /proc/$pid/root -ef $disk ] || echo $pid; done';
+  /** A mail takes two renames: its text into `incoming`, and then its directory into the queue. */
+  const STOP_AFTER_FIRST_RENAME = '-e inject=/^rename:signal=STOP:when=1';
+
+  /** The server acknowledges the mail "late", although the disk fails during its last rename. Then it is killed. */
   async function afterLostRename() {
+    provide(STRACE);
     const service = await runService('opensmtpd');
-    await service.shell('smtpctl pause mda');
-    for (const word of ['kept', 'lost']) await service.write(word);
+    const { shell, disk } = service;
+    const pid = Number(await shell(QUEUE_PROCESS));
+    const trace = join(service.home, 'trace');
+    const traceHas = (text: string) => () =>
+      existsSync(trace) && readFileSync(trace, 'utf8').includes(text);
+    const tracing = shell(`strace -p ${pid} ${STOP_AFTER_FIRST_RENAME} 2> ${trace}`);
+    await until(traceHas('attached'), { what: 'strace has attached' });
+
+    const acknowledged = service.write('late');
+    await until(traceHas('stopped by SIGSTOP'), { what: 'the queue process has stopped' });
+    await shell(PREPARE_RENAME);
+    await disk.failWrites(async () => {
+      process.kill(pid, 'SIGCONT');
+      await acknowledged;
+    });
     await service.act('kill');
-    await service.shell(`mail=$(dirname $(grep -rl 'Subject: lost' $disk/queue))
-      mv $mail $disk/incoming; rmdir --ignore-fail-on-non-empty $(dirname $mail)`);
+    await tracing;
+    disk.remount();
+    expect(await shell('grep -rl "Subject: late" $disk')).toMatch(/^\S+incoming\S+\n$/);
     return service;
   }
 
   it('delivers a mail whose rename into the queue was undone', async () => {
     const { act, read } = await afterLostRename();
     expect(await act('start')).toMatchObject({ status: 0 });
-    expect(await read()).toEqual(['kept', 'lost']);
+    expect(await read()).toEqual(['late']);
   });
 
   it('drops a mail that was not complete', async () => {
-    const { act, shell, read } = await afterLostRename();
+    const { act, shell, write, read } = await afterLostRename();
     await shell('mv $disk/incoming/*/message $disk/temporary');
     expect(await act('start')).toMatchObject({ status: 0 });
-    expect(await read()).toEqual(['kept']);
+    await write('next');
+    expect(await read()).toEqual(['next']);
   });
 
-  it('moves the mail with the rights of the queue, so a link leads to no file of root', async () => {
-    const { act, shell } = await afterLostRename();
+  it('moves mails with the rights of the queue, so a link leads to no file of root', async () => {
+    const { act, shell } = await stoppedService('opensmtpd');
     await shell(`mkdir -p $home/secrets/00000000; touch $home/secrets/00000000/message
       rm -r $disk/incoming; ln -s $home/secrets $disk/incoming`);
     await act('start');
