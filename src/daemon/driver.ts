@@ -216,7 +216,7 @@ export class Driver implements NodeContext {
         this.tell(event, this.groups, this.detection, this.pulse, this.darkPoll);
         break;
       case 'link':
-        this.tell(event, this.detection, this.heartbeats);
+        this.tell(event, this.detection, this.heartbeats, this.leaseHolder);
         break;
       case 'probe':
         this.tell(event, this.detection);

@@ -30,7 +30,7 @@ export type LeaseEvent =
   | (LeaseEnd & { readonly kind: 'inherit'; readonly epoch: Epoch; readonly isExtended: boolean })
   /** Makes a request if one is due. While the lease is in trouble, the next one is due after `againInMs`. */
   | { readonly kind: 'ask'; readonly againInMs: Millis }
-  /** A request is due: this node's heartbeat leaves, or the leader has changed. */
+  /** A request is due: this node's heartbeat leaves, a connection has opened, or the leader has changed. */
   | { readonly kind: 'due' }
   | (Answer & { readonly kind: 'granted'; readonly terms: LeaseTerms })
   /** The guardian's answer to `renew`. */

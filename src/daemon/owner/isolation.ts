@@ -1,8 +1,9 @@
 /**
  * Decides whether a node that is alone voids its lease. It usually does, because the others may take its groups.
  *
- * A lease survives if one connection has lasted since its request. A pause in which the peers gave this node up would
- * have ended that connection too. So a peer may restart right after this daemon has, as in a rolling upgrade.
+ * A lease survives while one connection is left that is older than its request. If this machine was paused since, that
+ * connection shows it as any other would: by the peer's clock, or by its end. So daemons may restart one right after
+ * the other, as in a rolling upgrade.
  *
  * With two servers, each stop of the other one ends the last connection. So a leader first asks the witness. If a new
  * quorum round succeeds at once, no other leader has given a group away, and clients notice nothing.
@@ -23,7 +24,7 @@ export class Isolation extends Part<'config' | 'witness' | 'pulse' | 'lease'> {
   ): readonly Effect[] {
     switch (event.kind) {
       case 'alone':
-        if (event.reconnectedMs !== undefined && event.reconnectedMs < this.node.lease.askedMs)
+        if (event.reconnectedMs !== undefined && event.reconnectedMs <= this.node.lease.askedMs)
           return [];
         if (this.isAsking || !this.needsNoPeer) return this.isolated();
         this.isAsking = true;

@@ -19,7 +19,7 @@ import { type Effect, log, report } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
 
 export type LeaseHolderEvent =
-  | OfKind<NodeEvent, 'deadline' | 'woke-late' | 'turn-ended' | 'restart'>
+  | OfKind<NodeEvent, 'deadline' | 'woke-late' | 'turn-ended' | 'restart' | 'link'>
   | OfKind<NodeEvent, 'lease-round-reply' | 'renewed'>
   | OfKind<Effect, 'lease' | 'frozen' | 'paused' | 'isolated' | 'leadership'>
   | OfKind<Effect, 'heartbeat-due'>;
@@ -48,6 +48,9 @@ export class LeaseHolder extends Part<
       case 'leadership':
       case 'heartbeat-due':
         return this.stepLease({ kind: 'due' }, now);
+      case 'link':
+        // Only a lease that is newer than this connection survives the loss of the others (`isolation.ts`).
+        return event.state === 'open' ? this.stepLease({ kind: 'due' }, now) : [];
       case 'turn-ended':
         return [
           ...this.stepExtension(event.wallMs, now),

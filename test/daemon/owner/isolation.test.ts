@@ -15,7 +15,7 @@ it.each([
     { reconnectedMs: 501 },
     ['isolated'],
   ],
-  ['the last connection opened before that request', { reconnectedMs: 499 }, []],
+  ['the last connection opened before that request', { reconnectedMs: 500 }, []],
 ])('when %s', (_, remaining, expected) => {
   const node = aNode({
     lease: { askedMs: 500 },
@@ -26,7 +26,7 @@ it.each([
   expect(effects.map(({ kind }) => kind)).toEqual(expected);
 });
 
-it("an owner's new daemon keeps its lease if the peer that it reached first restarts next", async () => {
+async function servingCluster() {
   const cluster = new StoryCluster({ nodes: 3, leaseMs: 6_000, pulse: true });
   const { clock } = cluster;
   startChecked(cluster);
@@ -34,7 +34,11 @@ it("an owner's new daemon keeps its lease if the peer that it reached first rest
   expect(cluster.serving()).toBe('node1');
   const owner = cluster.machine('node1');
   const driver = () => assertDefined(owner.daemon, 'a daemon').driver;
+  return { cluster, clock, owner, driver };
+}
 
+it("an owner's new daemon keeps its lease if the peer that it reached first restarts next", async () => {
+  const { cluster, clock, owner, driver } = await servingCluster();
   for (const over of INTERCONNECTS) cluster.cutPath('node1', 'node3', over, true);
   void owner.restartDaemon(300);
   await clock.advance(1_000);
@@ -46,3 +50,20 @@ it("an owner's new daemon keeps its lease if the peer that it reached first rest
   await clock.advance(3_000);
   expect(driver().lapses.summary(clock.now()), cluster.story()).toBeNull();
 });
+
+it.each([0, 450])(
+  'an owner keeps its lease if one peer restarts right after the other (%d ms later)',
+  async (delayMs) => {
+    const { cluster, clock, driver } = await servingCluster();
+    await clock.advance(delayMs);
+    for (const peer of ['node2', 'node3']) {
+      const isHeard = () => driver().detection.view(clock.now()).nodes[peer]?.state === 'alive';
+      void cluster.machine(peer).restartDaemon(300);
+      expect(await clock.until(() => !isHeard(), 3_000, 1)).toBe(true);
+      expect(await clock.until(isHeard, 3_000, 1)).toBe(true);
+      // A round trip to the leader, and one to the guardian.
+      await clock.advance(20);
+    }
+    expect(driver().lapses.summary(clock.now()), cluster.story()).toBeNull();
+  },
+);
