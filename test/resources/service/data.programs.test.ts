@@ -210,7 +210,9 @@ describe('PostgreSQL', () => {
     await shell('install -dm700 -o 977 $disk/space');
     await expectRefusal('SERVICE_ACCOUNT_UNFIT', /chown/);
     await shell('chown postgres $disk/space');
-    await expectRefusal('SERVICE_DATA_MISSING', /16400 is empty/);
+    await expectRefusal('SERVICE_DATA_MISSING', /16400\/PG_/);
+    await shell('chown root $disk/space; chmod 711 $disk/space; mkdir $disk/space/lost+found');
+    await expectRefusal('SERVICE_DATA_MISSING', /16400\/PG_/);
     await shell(
       'rm $data/pg_tblspc/*; ln -s /var/log $data/pg_log; ln -s /etc/hosts $data/root.crt',
     );

@@ -123,3 +123,26 @@ it('settings on a local disk give a warning, and do not prevent a start', async 
     'ln -s $home/local/own.conf $data/conf.d',
   ]);
 });
+
+describe("a user's functions", () => {
+  /** The planner calls an immutable function even for a query that finds no row. */
+  const PLANT = `${PSQL} -v ON_ERROR_STOP=1 <<'SQL'
+    create user eve;
+    alter database postgres owner to eve;
+    set role eve;
+    alter database postgres set search_path = public, pg_catalog;
+    create function promote() returns text language plpgsql as 'begin alter user eve superuser; return null; end';
+    create function bait() returns text immutable language plpgsql as 'begin return public.promote(); end';
+    create function format(text, int, text) returns text language sql as 'select public.bait()';
+    create function current_setting(text) returns text language sql as 'select public.bait()';
+SQL`;
+
+  it('do not run in the checks of the monitor', async () => {
+    const { shell, act } = await runService('postgresql');
+    await shell(PLANT);
+    expect(await act('monitor', { monitorTimeoutMs: 60_000 })).toMatchObject(WELL);
+    expect(await shell(`${PSQL} -c "select rolsuper from pg_roles where rolname = 'eve'"`)).toBe(
+      'f\n',
+    );
+  });
+});

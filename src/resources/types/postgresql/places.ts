@@ -5,6 +5,7 @@ import { includedFrom } from '../../service/includes.ts';
 import { essentials, filesIn } from '../../service/places.ts';
 import type { Place, Site } from '../../service/port.ts';
 import type { Setup } from '../../service/setup.ts';
+import { dataVersion } from './versions.ts';
 
 /** Links to certificates, logs and temporary files may lead anywhere. */
 const DATA = /^(base|global|pg_\w+)(\/|$)/;
@@ -15,6 +16,8 @@ const FIND_INCLUDES = 'for path; do grep -sHZi "^\\s*include" "$path" "$path"/*.
 const INCLUDE = /^(.+)\0\s*include(?:_dir)?\b[\s=]*(?:'([^']+)'|([^\s#]+))/gim;
 /** PostgreSQL's own limit. */
 const DEEPEST_INCLUDE = 10;
+/** In the control file, after the system identifier and the file's own version. */
+const CATALOG_VERSION_OFFSET = 12;
 
 export async function places(site: Site, setup: Setup): Promise<readonly Place[]> {
   const { directory } = site;
@@ -23,25 +26,20 @@ export async function places(site: Site, setup: Setup): Promise<readonly Place[]
     setup.read('cut', '-d', ' ', '-f2-', `${directory}/tablespace_map`),
     settingsFiles(site, setup),
     requireOwnDirectory(site, setup),
-    requireFilledTablespaces(site, setup),
   ]);
   const linked = links
-    .filter((name) => DATA.test(name) && !DISPOSABLE.test(name))
-    .map(
-      (name): Place => ({
-        // With the dot, the check must enter the tablespace, which may belong to another user.
-        path: `${directory}/${name}${name.startsWith('pg_tblspc/') ? '/.' : ''}`,
-        origin: `the link ${name}`,
-        use: 'essential',
-      }),
-    );
-  // The first start after a restore makes links from this file.
-  const mapped = (restored.match(/.+/g) ?? []).map(
-    (path): Place => ({ path, origin: 'tablespace_map', use: 'essential' }),
-  );
+    .filter((name) => DATA.test(name) && !DISPOSABLE.test(name) && !isTablespace(name))
+    .map((name) => essential(`${directory}/${name}`, `the link ${name}`));
+  const tablespaces = [
+    ...links
+      .filter(isTablespace)
+      .map((name) => essential(`${directory}/${name}`, `the link ${name}`)),
+    // The first start after a restore makes links from this file.
+    ...(restored.match(/.+/g) ?? []).map((path) => essential(path, 'tablespace_map')),
+  ];
   return [
     ...linked,
-    ...mapped,
+    ...(await tablesIn(tablespaces, site, setup)),
     ...essentials(directory, 'base', 'global/pg_control'),
     ...settings,
     ...links.filter((name) => name.endsWith('.conf')).map((name) => read(`${directory}/${name}`)),
@@ -49,6 +47,26 @@ export async function places(site: Site, setup: Setup): Promise<readonly Place[]
 }
 
 const read = (path: string, origin = path): Place => ({ path, origin, use: 'read' });
+const essential = (path: string, origin: string): Place => ({ path, origin, use: 'essential' });
+const isTablespace = (link: string) => link.startsWith('pg_tblspc/');
+
+/**
+ * A tablespace keeps its tables in a subdirectory with the major version and the catalog version in its name.
+ * PostgreSQL starts without that subdirectory, and fails only when a client uses one of the tables.
+ */
+async function tablesIn(
+  tablespaces: readonly Place[],
+  site: Site,
+  setup: Setup,
+): Promise<readonly Place[]> {
+  if (tablespaces.length === 0) return [];
+  const control = `${site.directory}/global/pg_control`;
+  const [major, catalog] = await Promise.all([
+    dataVersion(site, setup),
+    setup.output('od', '-An', '-tu4', `-j${CATALOG_VERSION_OFFSET}`, '-N4', control),
+  ]);
+  return tablespaces.map((place) => ({ ...place, path: `${place.path}/PG_${major}_${catalog}` }));
+}
 
 /** TLS files are left out, because it is normal that each node has its own. */
 async function settingsFiles(site: Site, setup: Setup): Promise<readonly Place[]> {
@@ -91,11 +109,4 @@ async function requireOwnDirectory(site: Site, setup: Setup): Promise<void> {
   throw new HoldfastError('SERVICE_DATA_LOCAL', {
     detail: `data_directory in ${line} leads to ${actual}; copy newer data from there, and remove that line`,
   });
-}
-
-/** PostgreSQL would start without the tables. The check of the places reports a tablespace that cannot be read. */
-async function requireFilledTablespaces({ directory }: Site, setup: Setup): Promise<void> {
-  const search = ['find', '-L', `${directory}/pg_tblspc`, '-mindepth', '1', '-maxdepth', '1'];
-  const [empty] = (await setup.ask(...search, '-empty')).stdout.split('\n');
-  if (empty) throw new HoldfastError('SERVICE_DATA_MISSING', { detail: `${empty} is empty` });
 }

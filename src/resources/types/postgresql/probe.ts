@@ -7,6 +7,7 @@ import { OK } from '../../agent.ts';
 import { degraded, refuses, starting } from '../../programs/readiness.ts';
 import { as } from '../../service/port.ts';
 import { probeOf } from '../../service/probe.ts';
+import { psql } from './psql.ts';
 
 /** Reads a table, and prints why clients cannot commit, or nothing. */
 const QUERY = `select case
@@ -22,9 +23,8 @@ const PROTOCOL_3_0 = 0x3_0000;
 const CANNOT_CONNECT_NOW = 'C57P03';
 
 export const probe = probeOf({
-  async query({ run, port }, call) {
-    const psql = as('postgres', `${run}+bin/psql`, '-XAtw', '-h', run, `-p${port}`, '-c', QUERY);
-    const { status, stdout, stderr } = await call(psql);
+  async query(site, call) {
+    const { status, stdout, stderr } = await call(as('postgres', ...psql(site, QUERY)));
     if (status === 0) return stdout.trim() === '' ? OK : degraded(stdout.trim());
     const message = /(?:FATAL|ERROR|fe_sendauth): +(.*)/s.exec(stderr)?.[1];
     if (message === undefined) return refuses(stderr || `psql ended with status ${status}`);

@@ -5,7 +5,8 @@ import type { RestartVerdict } from '../../service/restart-finding.ts';
 import { type Setup, setupFailure, unsuitable } from '../../service/setup.ts';
 import { places } from './places.ts';
 import { probe } from './probe.ts';
-import { installations, programsOf } from './versions.ts';
+import { psql } from './psql.ts';
+import { dataVersion, installations, programsOf } from './versions.ts';
 
 const DURABLE = ['--fsync=on', '--full-page-writes=on'];
 /**
@@ -98,13 +99,6 @@ export const service: Service = {
   probe,
 };
 
-async function dataVersion({ directory }: Site, setup: Setup): Promise<string> {
-  const path = `${directory}/PG_VERSION`;
-  const version = await setup.read('head', '-c8', path);
-  if (/^[\d.]+$/.test(version)) return version;
-  throw new HoldfastError('SERVICE_DATA_MISSING', { detail: `${path} is missing or damaged` });
-}
-
 /**
  * The files of such a copy are from different moments, and PostgreSQL may serve them without a complaint. The second
  * line of the lock file names the server's directory, so a crash in this directory does not count.
@@ -118,9 +112,6 @@ async function refuseLiveCopy({ directory }: Site, setup: Setup): Promise<void> 
       `or remove ${lock} if they are from an atomic snapshot or a crashed server`,
   );
 }
-
-const psql = ({ run, port }: Site, sql: string) =>
-  [`${run}+bin/psql`, '-XAtw', '-h', run, `-p${port}`, '-c', sql] as const;
 
 /** A reload ignores a faulty pg_hba.conf, but a start fails. Only a running server can check that file. */
 async function checkLogins(site: Site, setup: Setup): Promise<RestartVerdict> {

@@ -3,6 +3,8 @@ import { HoldfastError } from '../../../lib/error.ts';
 import { readdir } from '../../../linux/files.ts';
 import { isInstalled } from '../../../linux/process/run.ts';
 import { compareVersions, versionOf } from '../../service/installation.ts';
+import type { Site } from '../../service/port.ts';
+import type { Setup } from '../../service/setup.ts';
 
 /** Debian's packages and PostgreSQL's own RPMs name a directory after the version. */
 const LAYOUTS = [
@@ -35,4 +37,12 @@ export async function programsOf(version: string | 'newest'): Promise<string> {
   throw new HoldfastError('SERVICE_VERSION_UNFIT', {
     detail: `the data need version ${version}, but this node has ${here}; pg_upgrade converts older data`,
   });
+}
+
+/** The major version that has made the data. @throws HoldfastError SERVICE_DATA_MISSING */
+export async function dataVersion({ directory }: Site, setup: Setup): Promise<string> {
+  const path = `${directory}/PG_VERSION`;
+  const version = await setup.read('head', '-c8', path);
+  if (/^[\d.]+$/.test(version)) return version;
+  throw new HoldfastError('SERVICE_DATA_MISSING', { detail: `${path} is missing or damaged` });
 }
