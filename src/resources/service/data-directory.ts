@@ -88,16 +88,8 @@ export async function prepareData(options: DataOptions): Promise<void> {
  * @throws HoldfastError what the next start would throw; SERVICE_DATA_LOCAL also for a place that is only read
  */
 export async function auditData(options: DataOptions): Promise<void> {
-  const { site, setup, restartFinding, judgeRestart } = options;
-  const { own, inspection, storage } = await checkLikeStart(options).catch((error: unknown) => {
-    const { code, detail } = outcomeOfError(error);
-    if (code !== null && ABOUT_THE_DATA.test(code))
-      judgeRestart(findingAfterRefusal(restartFinding(), detail));
-    throw error;
-  });
-  const verdict = (await inspection.checkRestart?.()) ?? { kind: 'safe' };
-  const finding = findingAfterVerdict(restartFinding(), verdict);
-  judgeRestart(finding);
+  const { site, setup } = options;
+  const { own, inspection, storage, verdict, finding } = await judgeNextStart(options);
   if (verdict.kind === 'unsafe') throw verdict.error;
   if (await isStampDue(site, setup)) await renewStamp(options, own);
   await noteFileOwners(options, inspection);
@@ -106,6 +98,34 @@ export async function auditData(options: DataOptions): Promise<void> {
   await inspection.audit?.();
   if (verdict.kind === 'unknown' && finding !== null)
     throw setupFailure(`${finding}; that cannot be checked again: ${verdict.reason}`);
+}
+
+/**
+ * For an owner whose accounts or version no longer fit the data. Its checks may fail for that reason alone, and a move
+ * would help. So they can only withdraw a finding.
+ *
+ * @throws HoldfastError what the next start would throw
+ */
+export async function withdrawRepairedFinding(options: DataOptions): Promise<void> {
+  if (options.restartFinding() === null) return;
+  const judgeRestart = (unsafe: string | null) => {
+    if (unsafe === null) options.judgeRestart(null);
+  };
+  await judgeNextStart({ ...options, judgeRestart });
+}
+
+async function judgeNextStart(options: DataOptions) {
+  const { restartFinding, judgeRestart } = options;
+  const checked = await checkLikeStart(options).catch((error: unknown) => {
+    const { code, detail } = outcomeOfError(error);
+    if (code !== null && ABOUT_THE_DATA.test(code))
+      judgeRestart(findingAfterRefusal(restartFinding(), detail));
+    throw error;
+  });
+  const verdict = (await checked.inspection.checkRestart?.()) ?? ({ kind: 'safe' } as const);
+  const finding = findingAfterVerdict(restartFinding(), verdict);
+  judgeRestart(finding);
+  return { ...checked, verdict, finding };
 }
 
 async function checkLikeStart(options: DataOptions) {

@@ -17,7 +17,12 @@ import { ApplicationAgent, type OwnLogic } from '../types/application/agent.ts';
 import { parseCidr } from '../values.ts';
 import { DEGRADED } from '../verdict.ts';
 import { Audits } from './audits.ts';
-import { auditData, type DataOptions, prepareData } from './data-directory.ts';
+import {
+  auditData,
+  type DataOptions,
+  prepareData,
+  withdrawRepairedFinding,
+} from './data-directory.ts';
 import { judgeOwners } from './file-owners.ts';
 import {
   type Installation,
@@ -103,7 +108,10 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
       (signal) => outcomeOf(() => this.#audit({ ...action, signal })),
       { timeoutMs: untilMs - this.#clock.now(), signal: action.signal },
     );
-    return finding.status === 0 ? health : { ...finding, status: 190 };
+    if (finding.status === 0) return health;
+    const detail =
+      health.status === 0 ? finding.detail : `${finding.detail}; also: ${health.detail}`;
+    return { ...finding, status: 190, detail };
   }
 
   protected async onStop(action: ServiceAction): Promise<Outcome> {
@@ -131,12 +139,13 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
   async #audit(action: ServiceAction): Promise<Outcome> {
     const installed = await this.#installation.get();
     if (installed === null) return OK;
-    // On an unfit node the checks may fail too, and yet a move would help.
     const fit = this.#judgeFit(action, installed);
-    if (fit.status !== 0) return fit;
-    const setup = await this.#setupOutsideStart(action);
-    await auditData(this.#dataOptions(action, setup, installed));
-    return OK;
+    const check = fit.status === 0 ? auditData : withdrawRepairedFinding;
+    const checked = await outcomeOf(async () => {
+      await check(this.#dataOptions(action, await this.#setupOutsideStart(action), installed));
+      return OK;
+    });
+    return fit.status === 0 ? checked : fit;
   }
 
   async #seal(action: ServiceAction): Promise<Outcome> {

@@ -26,6 +26,9 @@ const ADD_FILE = `set -eC; draft=$0${DRAFT}; umask 077
 rm -f "$draft"; cat > "$draft"; chmod "$1" "$draft"; sync "$draft"
 mv -nT "$draft" "$0"; sync "$(dirname "$0")"`;
 
+/** As PostgreSQL and nginx print them. With them, each check would commit the same fault as a new finding. */
+const TIME_AND_PID = /^\d{4}\D\d\d\D\d\d [\d:.]+ (?:\S+ \[\d+\] )?|\b\d+#\d+: /gm;
+
 export class Setup {
   readonly #command: Command | null;
   readonly #signal: AbortSignal;
@@ -163,7 +166,9 @@ function outputOf(argv: readonly string[], { status, stdout, stderr }: Completio
   if (status === 0) return stdout.trim();
   // setpriv and a shell end with this status if the program is missing on this node.
   if (status === 127) throw new HoldfastError('COMMAND_NOT_FOUND', { program: argv[0] ?? '' });
-  throw setupFailure(`${argv[0]} ended with status ${status}: ${stderr.trim()}`);
+  throw setupFailure(
+    `${argv[0]} ended with status ${status}: ${stderr.replace(TIME_AND_PID, '').trim()}`,
+  );
 }
 
 export const setupFailure = (detail: string) =>

@@ -1,5 +1,5 @@
 /** What the cluster believes about a restart while the monitor cannot ask the running server. */
-import { describe, expect, it, vi } from 'vitest';
+import { assert, describe, expect, it, vi } from 'vitest';
 import { stoppedService } from '../support/service-run.ts';
 
 vi.setConfig({ testTimeout: 180_000 });
@@ -76,4 +76,38 @@ it("a finding about Redis's log stays while the process cannot be found", async 
   await expect.poll(finding, { timeout: 30_000 }).toContain('appendonly yes');
   await shell('rm $run/pid');
   expect(await finding()).toContain('appendonly yes');
+});
+
+it.each([
+  ['postgresql', 'postgresql.conf'],
+  ['nginx', 'server.conf'],
+])('each check of %s describes a syntax error in the same words', async (type, file) => {
+  const { shell, finding } = await running(type);
+  await shell(`echo '= ;' >> $data/${file}`);
+  const first = await finding();
+  expect(first).toContain(file);
+  expect(await finding()).toBe(first);
+});
+
+it('an owner that has become unfit withdraws a finding, but makes none', async () => {
+  const { shell, finding, records, complaint } = await running('postgresql');
+  const BREAK_SETTINGS = "echo '=' >> $data/postgresql.conf";
+  await shell(BREAK_SETTINGS);
+  expect(await finding()).toContain('syntax error');
+
+  const expected = records.expected('postgresql');
+  assert(expected.kind === 'recorded');
+  await records.commit(
+    'postgresql',
+    { ...expected.record, accounts: ['postgres=1:1'] },
+    new AbortController().signal,
+  );
+  expect(await finding()).toContain('syntax error');
+  await shell("sed -i '$d' $data/postgresql.conf");
+  expect(await finding()).toBeNull();
+  await shell(BREAK_SETTINGS);
+  expect(await complaint()).toMatchObject({
+    code: 'SERVICE_ACCOUNT_UNFIT',
+    isRestartUnsafe: false,
+  });
 });
