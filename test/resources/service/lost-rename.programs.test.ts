@@ -28,9 +28,11 @@ describe('nginx', () => {
   it.each([
     ['a user for /uploads/', "echo 'client:{PLAIN}secret' >> $data/passwords"],
     ['a location of its own for uploads', OWN_LOCATION],
+    ['clients that need no password', "echo 'satisfy any; allow all;' >> $data/server.conf"],
   ])('is well on ext4, until it has %s', async (_, change) => {
     const { act, shell, complaint } = await prepareService('nginx', { fstype: 'ext4' });
     expect(await act('start')).toMatchObject({ status: 0 });
+    await shell("echo '# NAME:HASH' > $data/passwords");
     expect(await act('monitor')).toMatchObject({ status: 0 });
     await shell(change);
     expect(await complaint()).toMatchObject({
@@ -83,8 +85,16 @@ describe('OpenSMTPD', { timeout: 120_000 }, () => {
     return service;
   }
 
-  it('delivers a mail whose rename into the queue was undone', async () => {
-    const { act, read } = await afterLostRename();
+  const QUEUE_A_COPY = 'cp -a $disk/incoming/* $disk/queue/$(ls $disk/incoming | cut -c1-2)';
+
+  it.each([
+    ['on the same disk', ''],
+    ['in a copy that belongs to root', 'chown -R root $disk/incoming $disk/queue'],
+    ['in a backup that also has it in the queue', QUEUE_A_COPY],
+    ['after an owner whose clock was ahead', "touch -d '1 hour' $disk/incoming/*/*"],
+  ])('delivers a mail whose rename was undone, %s', async (_, change) => {
+    const { act, shell, read } = await afterLostRename();
+    await shell(change);
     expect(await act('start')).toMatchObject({ status: 0 });
     expect(await read()).toEqual(['late']);
   });

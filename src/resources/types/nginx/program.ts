@@ -3,13 +3,11 @@
 import { trustedPath, withPinned } from '../../../linux/host/trusted-path.ts';
 import { requireProtectedIncludes } from '../../service/includes.ts';
 import { essentials, requireSettings } from '../../service/places.ts';
-import type { Place, Service, Site } from '../../service/port.ts';
+import type { Service, Site } from '../../service/port.ts';
 import { type Setup, unsuitable } from '../../service/setup.ts';
 import { includesIn, placesIn } from './places.ts';
 import { probe } from './probe.ts';
-
-/** As statfs(2) reports it, also for ext3. */
-const EXT4_MAGIC = 'ef53';
+import { reportUploadsOnExt4 } from './uploads.ts';
 
 export const service: Service = {
   user: null,
@@ -53,10 +51,11 @@ export const service: Service = {
       (text) => includesIn(text, run),
       setup,
     );
-    const roots = placesIn(await setup.output('nginx', '-T', '-c', `${run}/nginx.conf`));
+    const dump = await setup.output('nginx', '-T', '-c', `${run}/nginx.conf`);
+    const roots = placesIn(dump);
     return {
       places: [...essentials(directory, 'www', 'www/uploads', 'passwords'), ...roots],
-      audit: () => reportUploadsOnExt4(directory, roots, setup),
+      audit: () => reportUploadsOnExt4({ directory, dump, roots }, setup),
       async prepareLaunch() {
         const user = await workerUser(setup);
         await setup.giveTo(`root:${user}`, `${directory}/passwords`);
@@ -67,23 +66,6 @@ export const service: Service = {
 
   probe,
 };
-
-/**
- * nginx acknowledges an upload right after it has renamed the file, and cannot be told to sync. With the mount option
- * `sync`, XFS reports an I/O error in that rename, but ext4 reports success.
- */
-async function reportUploadsOnExt4(directory: string, roots: readonly Place[], setup: Setup) {
-  const written = roots.filter(({ use }) => use === 'written').map(({ path }) => path);
-  // One of these is /uploads/, which lets nobody write until `passwords` has a user.
-  const takesUploads =
-    written.length > 1 || (await setup.succeeds('test', '-s', `${directory}/passwords`));
-  if (!takesUploads) return;
-  const { stdout: magicNumbers } = await setup.ask('stat', '-fc%t', '--', ...written);
-  if (!magicNumbers.split('\n').includes(EXT4_MAGIC)) return;
-  throw unsuitable(
-    'on ext4, nginx can acknowledge an upload that an I/O error undoes; move the data to XFS (docs/recipes.md)',
-  );
-}
 
 async function workerUser(setup: Setup): Promise<string> {
   return (await setup.succeeds('id', '-u', 'www-data')) ? 'www-data' : 'nginx';

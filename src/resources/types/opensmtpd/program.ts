@@ -8,23 +8,14 @@ import type { RestartVerdict } from '../../service/restart-finding.ts';
 import { type Setup, setupFailure, unsuitable } from '../../service/setup.ts';
 import { placesIn } from './places.ts';
 import { probe } from './probe.ts';
+import { prepareSpool, SPOOL } from './spool.ts';
 
-const SPOOL = '/var/spool/smtpd';
 /** The uids that useradd(8) gives out by default, as a test of find(1). */
 const OF_A_PERSON = ['-uid', '+999', '-uid', '-60001'];
 const RULES = `table domains { localhost }
 action "keep" maildir "${SPOOL}/mail/%{user.username}"
 match from any for domain <domains> action "keep"
 `;
-const AS_QUEUE_USER = ['setpriv', '--reuid=opensmtpq', '--regid=opensmtpq', '--clear-groups'];
-/** A mail's directory has the file `message` only if the mail is complete. The first two digits name its bucket. */
-const QUEUE_COMPLETE_MAILS = `for message in ${SPOOL}/incoming/*/message; do
-  [ -e "$message" ] || continue
-  mail=$(dirname "$message")
-  bucket=${SPOOL}/queue/$(basename "$mail" | cut -c1-2)
-  mkdir -pm700 "$bucket"
-  mv "$mail" "$bucket"
-done`;
 
 export const service: Service = {
   user: null,
@@ -58,10 +49,7 @@ export const service: Service = {
     const rules = await readRules(`${site.directory}/rules.conf`, setup);
     return {
       places: [...essentials(SPOOL, 'queue', 'mail'), ...placesIn(rules)],
-      async prepareLaunch() {
-        await prepareSpool(setup);
-        await rescueMails(setup);
-      },
+      prepareLaunch: () => prepareSpool(setup),
       checkRestart: () => checkSyntax(site, setup),
       fileOwners: (written) => recipients(written, setup),
     };
@@ -69,23 +57,6 @@ export const service: Service = {
 
   probe,
 };
-
-/** OpenSMTPD insists on these owners and modes. */
-async function prepareSpool(setup: Setup): Promise<void> {
-  await setup.run('chmod', '711', SPOOL);
-  await setup.run('install', '-dm770', '-g', 'opensmtpq', `${SPOOL}/offline`);
-  await setup.run('install', '-dm700', '-o', 'opensmtpq', `${SPOOL}/purge`, `${SPOOL}/temporary`);
-  await setup.giveTo('opensmtpq:root', `${SPOOL}/queue`);
-}
-
-/**
- * OpenSMTPD accepts a mail by renaming it from `incoming` into the queue, and its start empties `incoming`. But ext4
- * reports success for a rename that an I/O error undoes, so the sender of such a mail may have got an acknowledgement.
- * If it has got none, the mail arrives twice, which SMTP allows (RFC 5321 §6.1).
- */
-function rescueMails(setup: Setup): Promise<void> {
-  return setup.as(AS_QUEUE_USER).run('sh', '-ec', QUEUE_COMPLETE_MAILS);
-}
 
 /** A mailbox belongs to its recipient. A stranger can send mail to any system account, so those do not count. */
 async function recipients(places: readonly Place[], setup: Setup): Promise<FileOwners> {
