@@ -40,6 +40,8 @@ export const service: Service = {
       `--bind-address=${ips.join()}`,
       `--port=${port}`,
     ],
+    // A MariaDB that starts deletes all temporary tables in its `tmpdir`, so no two servers may share /tmp.
+    environment: [`TMPDIR=${directory}`],
     progress: 'mariadb',
   }),
 
@@ -48,6 +50,7 @@ export const service: Service = {
     await setup.run(
       'mariadb-install-db',
       ...optionsFor(draft),
+      `--tmpdir=${draft}`,
       '--skip-test-db',
       '--skip-name-resolve',
       '--auth-root-socket-user=mysql',
