@@ -48,7 +48,7 @@ fi
 # Key, log and configuration stay.
 if [ "$1" = 0 ]; then
   umount --lazy /run/holdfast/cgroup 2>/dev/null || true
-  rm -rf --one-file-system /run/holdfast /run/holdfast.*/ /var/cache/holdfast || true
+  rm -rf --one-file-system /run/holdfast /run/holdfast.*/ /var/cache/holdfast /var/cache/holdfast.*/ || true
   [ ! -d /run/systemd/system ] || systemctl daemon-reload || true
 fi
 

@@ -37,6 +37,7 @@ async function serve(accept: (socket: Socket) => void) {
     group: 'web',
     directory: '/none',
     run: '/none',
+    cache: '/none',
     addresses: [],
     ips: ['127.0.0.1'],
     endpoints: [endpoint],

@@ -44,7 +44,6 @@ type Directory = {
   readonly inParent: Setup;
   /** Reads the directory as its present owner. Data that a user brings may belong to anybody. */
   readonly asOwner: Setup;
-  readonly entries: readonly string[];
   readonly found: FoundData;
 };
 
@@ -59,7 +58,8 @@ export async function prepareData(options: DataOptions): Promise<void> {
   const directory = await examine(options);
   const decision = decideOrRefuse(site, expected, directory.found);
   if (decision === 'adopt') {
-    const brought = { entries: directory.entries, mayBeEmpty: expected.kind === 'any-or-none' };
+    const entries = await directory.asOwner.list(...entriesOf(directory.path), '-printf', '%P\\0');
+    const brought = { entries, mayBeEmpty: expected.kind === 'any-or-none' };
     await service.vet(site, directory.asOwner, brought, installed.versions);
   }
   if (decision === 'create') await create(options, directory);
@@ -116,12 +116,15 @@ export async function withdrawRepairedFinding(options: DataOptions): Promise<voi
 
 async function judgeNextStart(options: DataOptions) {
   const { restartFinding, judgeRestart } = options;
-  const checked = await checkLikeStart(options).catch((error: unknown) => {
-    const { code, detail } = outcomeOfError(error);
-    if (code !== null && ABOUT_THE_DATA.test(code))
-      judgeRestart(findingAfterRefusal(restartFinding(), detail));
-    throw error;
-  });
+  // A check can meet a change that is under way, such as DROP TABLESPACE. So only a repeated refusal counts.
+  const checked = await checkLikeStart(options)
+    .catch(() => checkLikeStart(options))
+    .catch((error: unknown) => {
+      const { code, detail } = outcomeOfError(error);
+      if (code !== null && ABOUT_THE_DATA.test(code))
+        judgeRestart(findingAfterRefusal(restartFinding(), detail));
+      throw error;
+    });
   const verdict = (await checked.inspection.checkRestart?.()) ?? ({ kind: 'safe' } as const);
   const finding = findingAfterVerdict(restartFinding(), verdict);
   judgeRestart(finding);
@@ -136,6 +139,7 @@ async function checkLikeStart(options: DataOptions) {
 }
 
 const isWritten = ({ use }: Place) => use !== 'read';
+const entriesOf = (path: string) => ['find', `${path}/`, '-mindepth', '1', '-maxdepth', '1'];
 
 /** Changes nothing. */
 async function examine(options: DataOptions): Promise<Directory> {
@@ -148,10 +152,11 @@ async function examine(options: DataOptions): Promise<Directory> {
   const inParent = isExposed ? setup : setup.asRoot;
   const top = await setup.metadata(path);
   const asOwner = isExposed || top === null ? setup : setupOfOwner(options, top);
-  const listing = ['find', `${path}/`, '-mindepth', '1', '-maxdepth', '1', '-printf', '%P\\0'];
-  const entries = top === null ? [] : await asOwner.list(...listing);
-  const directory = { path, storage, isExposed, inParent, asOwner, entries };
-  if (entries.every((name) => name === MARKER)) return { ...directory, found: { kind: 'none' } };
+  const directory = { path, storage, isExposed, inParent, asOwner };
+  // A client may be able to fill the directory with more names than a command may print.
+  const firstEntry = [...entriesOf(path), '!', '-name', MARKER, '-printf', 'found', '-quit'];
+  const isEmpty = top === null || (await asOwner.output(...firstEntry)) === '';
+  if (isEmpty) return { ...directory, found: { kind: 'none' } };
   return { ...directory, found: await identify({ ...options, setup: asOwner }) };
 }
 

@@ -80,11 +80,28 @@ export function essentials(directory: string, ...names: readonly string[]): read
 }
 
 /** The files in a directory and its direct subdirectories that pass these tests of find(1), as relative paths. */
-export function filesIn(directory: string, setup: Setup, ...tests: readonly string[]) {
-  const top = ['find', `${directory}/`, '-ignore_readdir_race', '-maxdepth', '2'];
+export async function filesIn(directory: string, setup: Setup, ...tests: readonly string[]) {
+  const top = ['find', `${directory}/`, '-maxdepth', '2'];
   // What the service's user cannot open is not part of the service's data.
   const closed = ['-type', 'd', '!', '-readable', '-prune'];
-  return setup.list(...top, ...closed, '-o', '(', ...tests, ')', '-printf', '%P\\0');
+  const { status, stdout, stderr } = await setup.ask(
+    ...top,
+    ...closed,
+    '-o',
+    '(',
+    ...tests,
+    ')',
+    '-printf',
+    '%P\\0',
+  );
+  // Clients remove files and directories during the search.
+  const errors = stderr
+    .trim()
+    .split('\n')
+    .filter((line) => !line.endsWith('No such file or directory'));
+  if (status !== 0 && errors.length > 0)
+    throw setupFailure(`find ended with status ${status}: ${errors[0]}`);
+  return stdout.split('\0').slice(0, -1);
 }
 
 /**

@@ -15,6 +15,8 @@ export type Site = {
   readonly directory: string;
   /** A directory of the owner for sockets and PID files. A reboot empties it. */
   readonly run: string;
+  /** For large temporary files, on the local disk. A type that needs it creates it. */
+  readonly cache: string;
   /** The floating addresses that it needs: with prefix length, without it, and as `host:port`. */
   readonly addresses: readonly string[];
   readonly ips: readonly string[];
@@ -80,6 +82,8 @@ export type Service = {
   installedVersions?(): Promise<Versions>;
   /** The major version that the data need. Default: the newest installed one. */
   dataVersion?(site: Site, setup: Setup): Promise<string>;
+  /** Any stranger can make an account the owner of a file. So other ids on a standby give only a warning. */
+  readonly strangersAddFileOwners?: true;
   /** A newer major version can take the data over, even after a crash. */
   readonly readsOlderData?: boolean;
   /** A subdirectory that the program creates once. If it was replaced, the data are different. */

@@ -173,7 +173,8 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
     const fit = this.#judgeFit(action, installed);
     const expected = recordsOf(action).expected(action.name);
     if (fit.status !== 0 || expected.kind !== 'recorded') return fit;
-    return await judgeOwners(expected.record.fileOwners);
+    const owners = await judgeOwners(expected.record.fileOwners);
+    return this.#service.strangersAddFileOwners ? { ...owners, status: 0 } : owners;
   }
 
   #stampOptions(action: ServiceAction, setup: Setup): StampOptions {
@@ -244,5 +245,7 @@ function siteOf({ group, name, needs, resources, parameters }: Resource): Site {
     .map((one) => String(one.parameters['address']));
   const ips = addresses.flatMap((one) => parseCidr(one)?.address ?? []);
   const endpoints = ips.map((ip) => `${ip.includes(':') ? `[${ip}]` : ip}:${parameters.port}`);
-  return { ...parameters, group, run: `/run/holdfast.${group}/${name}`, addresses, ips, endpoints };
+  const run = `/run/holdfast.${group}/${name}`;
+  const cache = `/var/cache/holdfast.${group}/${name}`;
+  return { ...parameters, group, run, cache, addresses, ips, endpoints };
 }

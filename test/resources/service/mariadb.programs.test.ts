@@ -99,9 +99,9 @@ it('keys and settings on a local disk give a warning, and do not prevent a start
 it('keeps its temporary tables where the start of another server cannot delete them', async () => {
   const { shell, act } = await stoppedService('mariadb');
   const SHOW_TEMPORARY_TABLE = `${CLIENT} -e "create temporary table t (n int) engine aria;
-    system find $disk -name '#sql*.MAI' -printf %h"`;
+    system find $disk /var/cache/holdfast.$(basename $home) -name '#sql*.MAI' -printf %h"`;
   expect(await act('start')).toMatchObject(WELL);
-  expect(await shell(SHOW_TEMPORARY_TABLE)).toMatch(/disk\/data$/);
+  expect(await shell(SHOW_TEMPORARY_TABLE)).toMatch(/^\/var\/cache\/.*\/mariadb$/);
 
   await act('stop');
   await shell('install -d -o mysql $disk/own; echo tmpdir=$disk/own >> $data/my.cnf');

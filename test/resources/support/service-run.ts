@@ -117,7 +117,8 @@ export async function prepareService(type: string, options: Options = {}) {
     agent[verb]({ ...definition, ...changes }, context);
   onTestFinished(async () => {
     await act('kill');
-    rmSync(dirname(run), { recursive: true, force: true });
+    for (const parent of ['/run', '/var/cache'])
+      rmSync(`${parent}/holdfast.${group}`, { recursive: true, force: true });
   });
 
   /** Runs shell text with the variables of a fixture, and returns its output. @throws if a command fails */

@@ -27,7 +27,7 @@ export const service: Service = {
   programs: async () => ['mariadbd', 'mariadb'],
   installedVersions: async () => [await versionOf(['mariadbd', '--no-defaults'], /Ver (\d+\.\d+)/)],
 
-  application: ({ directory, run, ips, port }) => ({
+  application: ({ directory, run, cache, ips, port }) => ({
     command: [
       'mariadbd',
       ...optionsFor(directory),
@@ -41,7 +41,7 @@ export const service: Service = {
       `--port=${port}`,
     ],
     // A MariaDB that starts deletes all temporary tables in its `tmpdir`, so no two servers may share /tmp.
-    environment: [`TMPDIR=${directory}`],
+    environment: [`TMPDIR=${cache}`],
     progress: 'mariadb',
   }),
 
@@ -84,7 +84,11 @@ export const service: Service = {
     }
   },
 
-  configure: ({ run }, setup) => setup.asRoot.run('install', '-d', '-o', 'mysql', run),
+  async configure({ run, cache }, setup) {
+    await setup.asRoot.run('install', '-d', '-o', 'mysql', run);
+    await setup.asRoot.run('install', '-dm700', '-o', 'mysql', cache);
+  },
+
   inspect: async (site, setup) => ({ places: await places(site, setup) }),
   probe,
 };

@@ -20,6 +20,7 @@ match from any for domain <domains> action "keep"
 export const service: Service = {
   user: null,
   accounts: ['opensmtpq'],
+  strangersAddFileOwners: true,
   programs: async () => ['smtpd'],
 
   application: ({ run }) => ({

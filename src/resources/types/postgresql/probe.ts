@@ -28,11 +28,11 @@ export const probe = probeOf({
     if (status === 0) return stdout.trim() === '' ? OK : degraded(stdout.trim());
     const message = /(?:FATAL|ERROR|fe_sendauth): +(.*)/s.exec(stderr)?.[1];
     if (message === undefined) return refuses(stderr || `psql ended with status ${status}`);
-    return message.includes('the database system is') ? starting(message) : degraded(message);
+    return message.startsWith('the database system is') ? starting(message) : degraded(message);
   },
 
   // Something has removed the server's shared memory, as logind does with RemoveIPC.
-  fatal: /could not open shared memory segment.*No such file/,
+  fatal: /^could not open shared memory segment.*No such file/,
 
   greeting: () => ({ request: startupMessage(), fromLoopback: true }),
 

@@ -1,12 +1,16 @@
 /** The command with which Holdfast asks the running server, as its superuser. */
 import type { Site } from '../../service/port.ts';
 
-/**
- * Otherwise a user who may create a function in the schema `public` could have it called with the superuser's rights.
- * Reference: the PostgreSQL manual, "Schemas", "Usage Patterns"; CVE-2018-1058.
- */
-const ONLY_BUILT_IN_NAMES = "options='-c search_path=pg_catalog'";
+/** These settings override those of the database `postgres`, whose owner need not be a superuser. */
+const SETTINGS = [
+  // Otherwise a user's function in the schema `public` could run with the superuser's rights (CVE-2018-1058).
+  'search_path=pg_catalog',
+  // Otherwise that owner could fail each login, or put any text before an error.
+  'local_preload_libraries=',
+  'client_min_messages=error',
+];
+const CONNECTION = `options='${SETTINGS.map((setting) => `-c ${setting}`).join(' ')}'`;
 
 export function psql({ run, port }: Site, sql: string): readonly string[] {
-  return [`${run}+bin/psql`, '-XAtw', '-h', run, `-p${port}`, '-d', ONLY_BUILT_IN_NAMES, '-c', sql];
+  return [`${run}+bin/psql`, '-XAtw', '-h', run, `-p${port}`, '-d', CONNECTION, '-c', sql];
 }

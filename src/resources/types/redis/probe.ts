@@ -21,11 +21,12 @@ export const probe = probeOf({
       as('redis', 'redis-cli', '-s', `${run}/socket`, 'info'),
       password ? { REDISCLI_AUTH: password } : {},
     );
-    const [loaded] = /^loading_loaded_perc:\S+/m.exec(stdout) ?? [];
-    if (loaded !== undefined) return starting(loaded);
-    if (stdout.includes('aof_last_write_status:err')) return degraded('Redis cannot write its log');
-    if (/^role:slave/m.test(stdout)) return degraded(REPLICA);
-    if (stdout.includes('loading:0')) return OK;
+    const info = fieldsOf(stdout);
+    const loaded = info.get('loading_loaded_perc');
+    if (loaded !== undefined) return starting(`loading_loaded_perc:${loaded}`);
+    if (info.get('aof_last_write_status') === 'err') return degraded('Redis cannot write its log');
+    if (info.get('role') === 'slave') return degraded(REPLICA);
+    if (info.get('loading') === '0') return OK;
     const output = stdout || stderr || `redis-cli ended with status ${status}`;
     // If AUTH was renamed, Redis quotes its arguments.
     const message = hideWords(output, password ? [password] : []);
@@ -43,6 +44,12 @@ export const probe = probeOf({
     return /^(\+PONG|-NOAUTH)/.test(answer) ? OK : degraded(firstLine(answer).slice(1));
   },
 });
+
+/** Only whole names count, because a client's script can put any text into the names of the error statistics. */
+function fieldsOf(info: string): ReadonlyMap<string, string> {
+  const lines = info.split('\n').map((line) => line.trimEnd().split(':'));
+  return new Map(lines.map(([name = '', value = '']) => [name, value]));
+}
 
 /**
  * Redis tells only a client that has logged in that it is loading, so this asks the kernel. Redis is loading while it

@@ -104,6 +104,7 @@ interfaces = ${addresses.join(' ')}
 bind interfaces only = yes
 smb ports = ${port}
 load printers = no
+usershare max shares = 0
 private dir = ${directory}/private
 state directory = ${directory}/state
 lock directory = ${run}/lock

@@ -1,0 +1,81 @@
+/** What a client without special rights does must not fail a service's checks, or prevent its next start. */
+import { linkSync } from 'node:fs';
+import { assert, expect, it, vi } from 'vitest';
+import { CURL } from '../../tools/contract/services/fixture.ts';
+import { runService, stoppedService } from '../support/service-run.ts';
+
+vi.setConfig({ testTimeout: 180_000 });
+
+const WELL = { status: 0, detail: '' };
+const PATIENT = { monitorTimeoutMs: 60_000 };
+
+it('a directory with more names than a command may print is served', async () => {
+  const { data, shell, act, read } = await stoppedService('mariadb');
+  await shell('touch $data/first');
+  for (let count = 0; count < 20_000; count++)
+    linkSync(`${data}/first`, `${data}/${`${count}`.padEnd(250, 'x')}`);
+  expect(await act('start')).toMatchObject(WELL);
+  expect(await read()).toEqual(['first']);
+});
+
+it('databases that come and go hold no group back', async () => {
+  const { data, client, act, records } = await runService('mariadb');
+  client(`perl -e 'for (;;) { mkdir "${data}/t$_" for 1..50; rmdir "${data}/t$_" for 1..50 }'`);
+  for (let check = 0; check < 15; check++) {
+    expect(await act('monitor', PATIENT)).toMatchObject(WELL);
+    expect(records.unsafeRestart).toBeNull();
+  }
+});
+
+it("a script's error does not make Redis look as if it were loading", async () => {
+  const { shell, act } = await runService('redis');
+  // JavaScript's regular expressions take these three bytes for the end of a line.
+  const script = String.raw`return redis.error_reply('\226\128\168loading_loaded_perc x')`;
+  const info = await shell(
+    `export REDISCLI_AUTH=$(sed -n 's/^requirepass //p' $data/redis.conf)
+    redis-cli -h $ip eval "$script" 0; redis-cli -h $ip info`,
+    { script },
+  );
+  expect(info).toContain('loading_loaded_perc:');
+  expect(await act('monitor', PATIENT)).toMatchObject(WELL);
+});
+
+it("the owner of the database postgres cannot forge the server's fatal error", async () => {
+  const { shell, act } = await runService('postgresql');
+  await shell(`setpriv --reuid=postgres $run+bin/psql -XAtw -h $run -c "create user eve;
+    alter database postgres owner to eve; set role eve;
+    alter database postgres set local_preload_libraries = 'could not open shared memory segment'"`);
+  expect(await act('monitor', PATIENT)).toMatchObject(WELL);
+});
+
+it('an uploader can delete a file, but not the directory of the uploads', async () => {
+  const { shell, admit, write, read, act } = await runService('nginx');
+  await admit();
+  await shell('chown www-data $data/www');
+  for (const word of ['kept', 'removed']) await write(word);
+  const remove = (path: string) => shell(`${CURL} -u client:secret -X DELETE http://$ip${path}`);
+  await remove('/uploads/removed');
+  await expect(remove('/uploads/')).rejects.toThrow('409');
+  expect(await read()).toEqual(['kept']);
+  expect(await act('monitor', PATIENT)).toMatchObject(WELL);
+});
+
+it.each([
+  ['opensmtpd', 0],
+  ['samba', expect.toSatisfy((status) => status !== 0)],
+])("a standby of %s whose account has a file owner's uid", async (type, status) => {
+  const { records, act } = await stoppedService(type);
+  const expected = records.expected(type);
+  assert(expected.kind === 'recorded');
+  // On this node, that uid is the user daemon's.
+  const record = { ...expected.record, fileOwners: ['admin=1:1'] };
+  await records.commit(type, record, new AbortController().signal);
+  expect(await act('preflight')).toMatchObject({ status, code: 'SERVICE_ACCOUNT_UNFIT' });
+});
+
+it("Samba serves none of the node's usershares, which lie on a local disk", async () => {
+  const { shell } = await runService('samba');
+  expect(await shell('testparm -s --parameter-name="usershare max shares" $run/smb.conf')).toBe(
+    '0\n',
+  );
+});
