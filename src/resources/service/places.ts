@@ -84,16 +84,8 @@ export async function filesIn(directory: string, setup: Setup, ...tests: readonl
   const top = ['find', `${directory}/`, '-maxdepth', '2'];
   // What the service's user cannot open is not part of the service's data.
   const closed = ['-type', 'd', '!', '-readable', '-prune'];
-  const { status, stdout, stderr } = await setup.ask(
-    ...top,
-    ...closed,
-    '-o',
-    '(',
-    ...tests,
-    ')',
-    '-printf',
-    '%P\\0',
-  );
+  const wanted = ['(', ...tests, ')', '-printf', '%P\\0'];
+  const { status, stdout, stderr } = await setup.ask(...top, ...closed, '-o', ...wanted);
   // Clients remove files and directories during the search.
   const errors = stderr
     .trim()
