@@ -76,7 +76,7 @@ it('a standby with other numbers for a Samba user or a shared group is ineligibl
   await standbyIs('files', 3, 'eligible');
 });
 
-it('so is one with another number for a recipient of mail, but not for a system account', async () => {
+it('another number for a recipient of mail gives only a warning, and a system account none', async () => {
   for (const id of [1, 2, 3]) {
     await stage.ok(
       id,
@@ -91,7 +91,7 @@ it('so is one with another number for a recipient of mail, but not for a system 
     const mailboxes = () => stage.ok(1, 'ls /var/spool/smtpd/mail');
     await expect.poll(mailboxes, { timeout: 60_000 }).toContain(user);
   }
-  await standbyIs('mail', 2, 'ineligible bob=2003:100');
+  await standbyIs('mail', 2, 'eligible bob=2003:100');
   await standbyIs('mail', 3, 'eligible');
 });
 
