@@ -5,7 +5,9 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { assertDefined } from '../../src/lib/assert.ts';
 import { processesBelow, signalCgroup } from '../../src/linux/process/cgroup.ts';
 import type { Service } from '../../src/resources/service/port.ts';
+import { service as nginx } from '../../src/resources/types/nginx/program.ts';
 import { service as opensmtpd } from '../../src/resources/types/opensmtpd/program.ts';
+import { CURL } from '../tools/contract/services/fixture.ts';
 import { SERVICE_FIXTURES } from '../tools/contract/services/index.ts';
 import { until } from '../tools/until.ts';
 import { runService, type ServiceRun } from './support/service-run.ts';
@@ -212,6 +214,28 @@ describe('a silent server is only degraded', { timeout: 120_000 }, () => {
     const rules = `auth_request /a; location = /a { proxy_pass http://${service.ip}:81; }`;
     await restartWith(service, 'server.conf', rules);
     await waitsFor(service, 'backends');
+  });
+
+  it("while nginx's only worker copies a large upload", async () => {
+    const service = await runService('nginx', {
+      ...nginx,
+      async configure(site, setup) {
+        await nginx.configure(site, setup);
+        await setup.run('sed', '-i', '/^worker_processes/s/auto/1/', `${site.run}/nginx.conf`);
+      },
+    });
+    const { shell, admit, act, client, home, ip } = service;
+    await admit();
+    await restartWith(
+      service,
+      'server.conf',
+      'client_max_body_size 0; client_body_buffer_size 8m;',
+    );
+    await shell('truncate -s 80M $home/large');
+    client(`${CURL} -u client:secret -T ${home}/large http://${ip}/uploads/large`);
+    await expect
+      .poll(() => act('monitor', { ...IMPATIENT, monitorTimeoutMs: 100 }), { timeout: 60_000 })
+      .toMatchObject({ ...DEGRADED, detail: expect.stringContaining('copying a large file') });
   });
 
   it("while clients of a second port hold all of OpenSMTPD's descriptors", async () => {

@@ -76,10 +76,9 @@ export const RECIPES: ReadonlyMap<string, Recipe> = new Map(
     },
     nginx: {
       about: 'A web server that also takes uploads',
-      write: ({ data, disk }) => ({
+      write: ({ data }) => ({
         install: 'apt install nginx && systemctl disable --now nginx',
         notes: [
-          ...formatAsXfs(disk, 'an upload'),
           `Put pages into ${data}/www, and settings into ${data}/server.conf.`,
           'To let a user PUT files into /uploads/:',
           `  echo "NAME:$(openssl passwd -6)" >> ${data}/passwords`,
@@ -137,7 +136,8 @@ export const RECIPES: ReadonlyMap<string, Recipe> = new Map(
         notes: [
           `The container uses the node's network. Only its files in ${volume} move with the group.`,
           'If the program syncs its own data, remove the mount option `sync`: it makes writes slow.',
-          ...formatAsXfs(disk, 'a renamed file'),
+          'If it does not, use XFS, because ext4 hides an I/O error in a rename. For a new disk, run once:',
+          `  holdfast disk format --type xfs ${disk}`,
         ],
         ofFilesystem: ', options: [sync]',
         afterAddress: [
@@ -178,12 +178,4 @@ export function groupsFile(name: string, recipe: Recipe, choices: Choices): stri
     `groups:\n  - name: "${group}"${ofGroup}\n    resources:`,
     ...resources.map((line) => `      ${line}`),
   ].join('\n');
-}
-
-/** With the mount option `sync`, ext4 reports success for a rename whose commit fails. XFS reports the error. */
-function formatAsXfs(disk: string, what: string): readonly string[] {
-  return [
-    `Use XFS, because ext4 can lose ${what} that meets an I/O error. For a new disk, run once:`,
-    `  holdfast disk format --type xfs ${disk}`,
-  ];
 }

@@ -10,6 +10,7 @@ import type { DataRecord } from '../../cluster/service-data.ts';
 import { isEqual } from '../../lib/equal.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import { exposedPart, requireProtected, trustedPath } from '../../linux/host/trusted-path.ts';
+import { visibleMount } from '../../linux/mounts.ts';
 import { outcomeOfError } from '../outcome.ts';
 import type { FoundData } from './decide.ts';
 import { localOwners } from './file-owners.ts';
@@ -19,7 +20,7 @@ import { checkPlaces, requireShared, type SharedStorage, sharedStorage } from '.
 import type { Inspection, Place, Service } from './port.ts';
 import { decideOrRefuse } from './refusal.ts';
 import { findingAfterRefusal, findingAfterVerdict } from './restart-finding.ts';
-import { DRAFT, type Setup, setupFailure } from './setup.ts';
+import { DRAFT, type Setup, setupFailure, unsuitable } from './setup.ts';
 import { committedSeal, identify, isStampDue, renewStamp, type StampOptions } from './stamp.ts';
 
 /** Any other error, such as a command that cannot run, says nothing about a start on another node. */
@@ -28,6 +29,8 @@ const ABOUT_THE_DATA = /^(SERVICE_|PATH_NOT_TRUSTED)/;
 export type DataOptions = StampOptions & {
   /** The mount points of the group. */
   readonly mountPoints: readonly string[];
+  /** The mount option that makes the program's renames durable, if it does not sync them itself. */
+  readonly mountOption: string | undefined;
   readonly installed: Installation;
   readonly commit: (record: DataRecord) => Promise<void>;
   readonly restartFinding: () => string | null;
@@ -57,6 +60,8 @@ export async function prepareData(options: DataOptions): Promise<void> {
   const { service, site, setup, expected, installed } = options;
   const directory = await examine(options);
   const decision = decideOrRefuse(site, expected, directory.found);
+  // Data that exist only get the monitor's warning, because a refusal would stop a service that has worked.
+  if (decision === 'create') requireDurableRenames(options, directory);
   if (decision === 'adopt') {
     const entries = await directory.asOwner.list(...entriesOf(directory.path), '-printf', '%P\\0');
     const brought = { entries, mayBeEmpty: expected.kind === 'any-or-none' };
@@ -89,13 +94,14 @@ export async function prepareData(options: DataOptions): Promise<void> {
  */
 export async function auditData(options: DataOptions): Promise<void> {
   const { site, setup } = options;
-  const { own, inspection, storage, verdict, finding } = await judgeNextStart(options);
+  const { own, inspection, directory, verdict, finding } = await judgeNextStart(options);
   if (verdict.kind === 'unsafe') throw verdict.error;
   if (await isStampDue(site, setup)) await renewStamp(options, own);
   await noteFileOwners(options, inspection);
   const onlyRead = inspection.places.filter((place) => !isWritten(place));
-  await checkPlaces(onlyRead, storage, setup);
+  await checkPlaces(onlyRead, directory.storage, setup);
   await inspection.audit?.();
+  requireDurableRenames(options, directory);
   if (verdict.kind === 'unknown' && finding !== null)
     throw setupFailure(`${finding}; that cannot be checked again: ${verdict.reason}`);
 }
@@ -116,13 +122,20 @@ export async function withdrawRepairedFinding(options: DataOptions): Promise<voi
 
 async function judgeNextStart(options: DataOptions) {
   const { restartFinding, judgeRestart } = options;
-  // A check can meet a change that is under way, such as DROP TABLESPACE. So only a repeated refusal counts.
+  const findingAfter = (error: unknown): string | null => {
+    const { code, detail } = outcomeOfError(error);
+    const isAboutData = code !== null && ABOUT_THE_DATA.test(code);
+    return isAboutData ? findingAfterRefusal(restartFinding(), detail) : restartFinding();
+  };
   const checked = await checkLikeStart(options)
-    .catch(() => checkLikeStart(options))
     .catch((error: unknown) => {
-      const { code, detail } = outcomeOfError(error);
-      if (code !== null && ABOUT_THE_DATA.test(code))
-        judgeRestart(findingAfterRefusal(restartFinding(), detail));
+      if (findingAfter(error) === restartFinding()) throw error;
+      // A check can meet a change that is under way, such as DROP TABLESPACE. So a new finding needs a second look.
+      return checkLikeStart(options);
+    })
+    .catch((error: unknown) => {
+      const finding = findingAfter(error);
+      if (finding !== null) judgeRestart(finding);
       throw error;
     });
   const verdict = (await checked.inspection.checkRestart?.()) ?? ({ kind: 'safe' } as const);
@@ -132,10 +145,19 @@ async function judgeNextStart(options: DataOptions) {
 }
 
 async function checkLikeStart(options: DataOptions) {
-  const { found, storage } = await examine(options);
-  decideOrRefuse(options.site, options.expected, found);
-  const own = await ownMark(options, found);
-  return { own, inspection: await inspect(options, storage), storage };
+  const directory = await examine(options);
+  decideOrRefuse(options.site, options.expected, directory.found);
+  const own = await ownMark(options, directory.found);
+  return { own, inspection: await inspect(options, directory.storage), directory };
+}
+
+/** Btrfs accepts the mount options `sync` and `dirsync`, but a rename stays in memory until its next commit. */
+function requireDurableRenames({ mountOption }: DataOptions, { path, storage }: Directory): void {
+  if (mountOption === undefined || visibleMount(path, storage.table)?.type !== 'btrfs') return;
+  throw unsuitable(
+    `Btrfs ignores the mount option \`${mountOption}\` in a rename, so a power loss can undo acknowledged writes; ` +
+      'put the directory on ext4 or XFS',
+  );
 }
 
 const isWritten = ({ use }: Place) => use !== 'read';

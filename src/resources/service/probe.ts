@@ -30,7 +30,7 @@ import {
   silent,
 } from '../programs/readiness.ts';
 import { as, type Service, type Site } from './port.ts';
-import { explainSilence, type Silences } from './silence.ts';
+import { type Silences, watchForSilence } from './silence.ts';
 
 export type Protocol = Silences & {
   /** Returns `degraded` only for an answer that is certainly the server's, and `refuses` for any other trouble. */
@@ -71,6 +71,7 @@ async function greet(protocol: Protocol, site: Site, bound: ProbeOptions): Promi
       signal: bound.signal,
       timeoutMs: untilMs - clock.now(),
     });
+  const explainSilence = watchForSilence(protocol, site, bound.cgroup ?? null);
   const first = await send();
   // A server that exits also closes its connections, but only once.
   const answer = first.kind === 'closed' ? await send() : first;
@@ -84,12 +85,7 @@ async function greet(protocol: Protocol, site: Site, bound: ProbeOptions): Promi
         ? refuses(answer.error.message)
         : cannotRun(answer.error.message);
     case 'silent': {
-      const { cgroup = null } = bound;
-      const reason = await explainSilence(protocol, {
-        site,
-        cgroup,
-        wasAccepted: answer.wasAccepted,
-      });
+      const reason = await explainSilence(answer);
       return reason === null ? silent(`${site.endpoints[0]} is silent`) : degraded(reason);
     }
   }

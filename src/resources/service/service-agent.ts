@@ -9,6 +9,7 @@ import { isInstalled } from '../../linux/process/run.ts';
 import { asServiceUser } from '../../linux/process/user.ts';
 import { OK, type Outcome } from '../agent.ts';
 import { type Action, BaseAgent, type Changed, keyOf } from '../base-agent.ts';
+import { MANIFESTS } from '../manifests.ts';
 import { FROZEN, noProgram, outcomeOf } from '../outcome.ts';
 import { misconfigured, reused } from '../parameters.ts';
 import { mountsOf } from '../prerequisites/survey.ts';
@@ -41,8 +42,8 @@ type Resource = Omit<ServiceAction, 'signal'>;
 
 /** The monitor waits for the check of the data until this share of its timeout is over. */
 const MONITOR_SHARE = 0.8;
-/** A stop waits no longer for its seal. Without a seal, the next start only checks less. */
-const SEAL_TIMEOUT_MS: Millis = 2_000;
+/** A stop waits no longer for its clean-up and its seal. Without a seal, the next start only checks less. */
+const AFTER_STOP_TIMEOUT_MS: Millis = 2_000;
 
 export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
   protected readonly schema = serviceSchema;
@@ -119,16 +120,18 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
     const [definition, context] = this.#asApplication(action);
     const wasRunning = this.#applications.runs(action);
     const stopped = await this.#applications.stop(definition, context);
-    if (!wasRunning || stopped.status !== 0 || stopped.byForce) return stopped;
-    action.progress?.({ withinMs: 2 * SEAL_TIMEOUT_MS });
+    if (stopped.status !== 0) return stopped;
+    const wasGraceful = wasRunning && !stopped.byForce;
+    action.progress?.({ withinMs: 2 * AFTER_STOP_TIMEOUT_MS });
     const { detail } = await withDeadline({
       clock: this.#clock,
-      timeoutMs: SEAL_TIMEOUT_MS,
+      timeoutMs: AFTER_STOP_TIMEOUT_MS,
       outer: action.signal,
-      work: (signal) => outcomeOf(() => this.#seal({ ...action, signal })),
+      work: (signal) => outcomeOf(() => this.#afterStop({ ...action, signal }, wasGraceful)),
       late: () => ({ ...OK, detail: 'the disk is slow' }),
     });
-    return detail === '' ? stopped : { ...stopped, detail: `its data are not sealed: ${detail}` };
+    if (detail === '' || !wasGraceful) return stopped;
+    return { ...stopped, detail: `its data are not sealed: ${detail}` };
   }
 
   protected override onKill(action: ServiceAction): Promise<Outcome> {
@@ -148,8 +151,11 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
     return fit.status === 0 ? checked : fit;
   }
 
-  async #seal(action: ServiceAction): Promise<Outcome> {
-    await sealData(this.#stampOptions(action, await this.#setupOutsideStart(action)));
+  async #afterStop(action: ServiceAction, wasGraceful: boolean): Promise<Outcome> {
+    if (this.#service.cleanUp)
+      await abortable(this.#service.cleanUp(siteOf(action)), action.signal);
+    if (wasGraceful)
+      await sealData(this.#stampOptions(action, await this.#setupOutsideStart(action)));
     return OK;
   }
 
@@ -192,6 +198,7 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
     return {
       ...this.#stampOptions(action, setup),
       mountPoints: mountsOf(action),
+      mountOption: MANIFESTS.get(action.type)?.service?.mountOption,
       installed,
       commit: (record) => recordsOf(action).commit(action.name, record, action.signal),
       restartFinding: () => recordsOf(action).restartFinding(action.name),

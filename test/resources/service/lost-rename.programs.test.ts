@@ -2,10 +2,16 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { CURL } from '../../tools/contract/services/fixture.ts';
 import { STRACE } from '../../tools/sandbox/needs.ts';
 import { provide } from '../../tools/sandbox/packages.ts';
 import { until } from '../../tools/until.ts';
-import { prepareService, runService, stoppedService } from '../support/service-run.ts';
+import {
+  prepareService,
+  runService,
+  type ServiceRun,
+  stoppedService,
+} from '../support/service-run.ts';
 
 it.each([
   ['ext4', 'renamed'],
@@ -22,38 +28,142 @@ it.each([
   expect(await shell('ls $disk')).not.toContain('done');
 });
 
-describe('nginx', () => {
-  const OWN_LOCATION = 'echo "location /more/ { dav_methods PUT; }" >> $data/server.conf';
+/** With an empty journal, only the commit of the next change meets an error. */
+const EMPTY_JOURNAL = 'fsfreeze --freeze $disk; fsfreeze --unfreeze $disk';
+
+/** Stops processes at a system call. `tracing` ends with these processes. */
+async function intercept({ shell, home }: ServiceRun, pids: readonly string[], injection: string) {
+  provide(STRACE);
+  const trace = join(home, 'trace');
+  const output = () => (existsSync(trace) ? readFileSync(trace, 'utf8') : '');
+  const tracing = shell(`strace -p ${pids.join(',')} ${injection} 2> ${trace}`);
+  await until(() => output().split('attached').length > pids.length, {
+    what: 'strace has attached',
+  });
+  const untilStopped = () =>
+    until(() => output().includes('stopped by SIGSTOP'), { what: 'a process has stopped' });
+  return { untilStopped, tracing };
+}
+
+describe('nginx', { timeout: 120_000 }, () => {
+  const OWN_LOCATION = `install -do www-data $data/www/more
+    echo 'location /more/ { dav_methods PUT; }' >> $data/server.conf`;
+  const WORKERS = 'pgrep -P $(cat $run/pid)';
+  const MOUNTS = 'findmnt -rno TARGET -R $disk';
+  /**
+   * With a date, nginx sets the time of a file right before it renames it, so the test can stop it there. It does so
+   * once for the temporary file, and a second time for a copy.
+   */
+  const upload = (path: string) =>
+    `echo late | ${CURL} -u client:secret -H 'Date: Thu, 01 Jan 2026 00:00:00 GMT' -T - http://$ip/${path}`;
+
+  /** The disk fails during the rename that gives an upload its name. Returns the client's result. */
+  async function uploadWithLostRename(service: ServiceRun, path: string, timesSet: number) {
+    const { shell, disk } = service;
+    const workers = (await shell(WORKERS)).trim().split('\n');
+    const injection = `-e inject=/^utime:signal=STOP:when=${timesSet}`;
+    const { untilStopped, tracing } = await intercept(service, workers, injection);
+    const answer = shell(`${upload(path)} && echo acknowledged || echo refused`);
+    await untilStopped();
+    await shell(EMPTY_JOURNAL);
+    await disk.failWrites(async () => {
+      await shell(`kill -CONT ${workers.join(' ')}`);
+      await answer;
+    });
+    await service.act('kill');
+    await tracing;
+    disk.remount();
+    expect(existsSync(`${service.data}/www/${path}`)).toBe(false);
+    return (await answer).trim();
+  }
+
+  async function serving(settings = ''): Promise<ServiceRun> {
+    const service = await stoppedService('nginx');
+    await service.shell(settings);
+    expect(await service.act('start')).toMatchObject({ status: 0 });
+    return service;
+  }
 
   it.each([
-    ['a user for /uploads/', "echo 'client:{PLAIN}secret' >> $data/passwords"],
-    ['a location of its own for uploads', OWN_LOCATION],
-    ['clients that need no password', "echo 'satisfy any; allow all;' >> $data/server.conf"],
-  ])('is well on ext4, until it has %s', async (_, change) => {
-    const { act, shell, complaint } = await prepareService('nginx', { fstype: 'ext4' });
+    ['into /uploads/', 'uploads/late', ''],
+    ["into a location of the operator's", 'more/late', OWN_LOCATION],
+    [
+      'beside other temporary files',
+      'uploads/late',
+      'echo "client_body_temp_path $disk/t;" > $data/server.conf',
+    ],
+  ])('refuses an upload %s whose rename ext4 has undone', async (_, path, settings) => {
+    expect(await uploadWithLostRename(await serving(settings), path, 2)).toBe('refused');
+  });
+
+  it('would acknowledge that upload without its mount', async () => {
+    const service = await serving();
+    await service.shell('umount $data/incoming');
+    expect(await uploadWithLostRename(service, 'uploads/late', 1)).toBe('acknowledged');
+  });
+
+  it('gets its mount once, also from the monitor, and a stop removes it', async () => {
+    const { act, shell, directory, data } = await serving();
+    await shell('umount $data/incoming');
+    const slowly = { monitorTimeoutMs: 60_000 };
+    for (const verb of ['monitor', 'monitor', 'kill', 'start'] as const) {
+      expect(await act(verb, slowly)).toMatchObject({ status: 0 });
+      expect(await shell(MOUNTS)).toBe(`${directory}\n${data}/incoming\n`);
+    }
+    await act('kill');
+    await act('stop');
+    expect(await shell(MOUNTS)).toBe(`${directory}\n`);
+  });
+
+  it('needs no mount on XFS', async () => {
+    const { act, shell, directory } = await prepareService('nginx', { fstype: 'xfs' });
     expect(await act('start')).toMatchObject({ status: 0 });
-    await shell("echo '# NAME:HASH' > $data/passwords");
-    expect(await act('monitor')).toMatchObject({ status: 0 });
-    await shell(change);
+    expect(await shell(MOUNTS)).toBe(`${directory}\n`);
+    expect(await act('monitor', { monitorTimeoutMs: 60_000 })).toMatchObject({ status: 0 });
+  });
+
+  it.each(['$disk', '$home'])(
+    'warns of uploads on ext4 that pass through temporary files in %s',
+    async (place) => {
+      const { act, shell, complaint } = await serving(OWN_LOCATION);
+      expect(await act('monitor', { monitorTimeoutMs: 60_000 })).toMatchObject({ status: 0 });
+      await shell(`echo "client_body_temp_path ${place}/temporary;" >> $data/server.conf`);
+      expect(await complaint()).toMatchObject({
+        status: 190,
+        detail: expect.stringContaining('an I/O error can undo an upload'),
+        isRestartUnsafe: false,
+      });
+    },
+  );
+});
+
+describe('Btrfs, which leaves a rename in memory in spite of `sync`', { timeout: 120_000 }, () => {
+  it.each(['nginx', 'samba', 'opensmtpd'])('gets no new data of %s', async (type) => {
+    const { expectRefusal } = await prepareService(type, { fstype: 'btrfs' });
+    await expectRefusal('SERVICE_DATA_UNSUITABLE', 'put the directory on ext4 or XFS');
+  });
+
+  it('keeps serving the data that it has, with a warning', async () => {
+    const { act, shell, complaint } = await prepareService('nginx', { fstype: 'btrfs' });
+    await shell('mkdir -p $data/www');
+    expect(await act('start')).toMatchObject({ status: 0 });
     expect(await complaint()).toMatchObject({
-      status: 190,
-      detail: expect.stringContaining('move the data to XFS'),
+      detail: expect.stringContaining('Btrfs ignores'),
       isRestartUnsafe: false,
     });
   });
 
-  it('is well with uploads on XFS', async () => {
-    const { act, shell, admit } = await runService('nginx');
-    await admit();
-    await shell(OWN_LOCATION);
-    expect(await act('monitor')).toMatchObject({ status: 0 });
+  it('is fine for a program that syncs', async () => {
+    const { act } = await prepareService('redis', { fstype: 'btrfs' });
+    expect(await act('start')).toMatchObject({ status: 0 });
+    expect(await act('monitor', { monitorTimeoutMs: 60_000 })).toMatchObject({ status: 0 });
   });
 });
 
 describe('OpenSMTPD', { timeout: 120_000 }, () => {
-  /** With the mail's bucket in place and the journal empty, only the commit of the rename meets the error. */
+  /** With the mail's bucket in place, the rename is the next change. */
   const PREPARE_RENAME = `install -dm700 -o opensmtpq $disk/queue/$(ls $disk/incoming | cut -c1-2)
-    fsfreeze --freeze $disk; fsfreeze --unfreeze $disk`;
+    ${EMPTY_JOURNAL}`;
   const QUEUE_PROCESS =
     'for pid in $(pgrep -u opensmtpq); do [ ! /proc/$pid/root -ef $disk ] || echo $pid; done';
   /** A mail takes two renames: its text into `incoming`, and then its directory into the queue. */
@@ -61,18 +171,17 @@ describe('OpenSMTPD', { timeout: 120_000 }, () => {
 
   /** The server acknowledges the mail "late", although the disk fails during its last rename. Then it is killed. */
   async function afterLostRename() {
-    provide(STRACE);
     const service = await runService('opensmtpd');
     const { shell, disk } = service;
     const pid = Number(await shell(QUEUE_PROCESS));
-    const trace = join(service.home, 'trace');
-    const traceHas = (text: string) => () =>
-      existsSync(trace) && readFileSync(trace, 'utf8').includes(text);
-    const tracing = shell(`strace -p ${pid} ${STOP_AFTER_FIRST_RENAME} 2> ${trace}`);
-    await until(traceHas('attached'), { what: 'strace has attached' });
+    const { untilStopped, tracing } = await intercept(
+      service,
+      [String(pid)],
+      STOP_AFTER_FIRST_RENAME,
+    );
 
     const acknowledged = service.write('late');
-    await until(traceHas('stopped by SIGSTOP'), { what: 'the queue process has stopped' });
+    await untilStopped();
     await shell(PREPARE_RENAME);
     await disk.failWrites(async () => {
       process.kill(pid, 'SIGCONT');

@@ -3,7 +3,7 @@ import { equal } from 'node:assert/strict';
 import { rmSync, statSync } from 'node:fs';
 import { must, works } from './shell.ts';
 
-export type FilesystemType = 'ext4' | 'xfs';
+export type FilesystemType = 'ext4' | 'xfs' | 'btrfs';
 
 type Options = {
   readonly image: string;
@@ -17,6 +17,7 @@ const SIZE = '320M';
 const FORMAT = {
   ext4: ['mkfs.ext4', '-q', '-b4096', '-Jsize=4', '-Elazy_journal_init'],
   xfs: ['mkfs.xfs', '-q'],
+  btrfs: ['mkfs.btrfs', '-q'],
 } as const;
 
 export class LoopDisk {

@@ -91,7 +91,7 @@ export async function prepareService(type: string, options: Options = {}) {
   const disk = new LoopDisk({
     image: join(home, 'disk.img'),
     mountPoint: directory,
-    fstype: options.fstype ?? fixture.fstype ?? 'ext4',
+    fstype: options.fstype ?? 'ext4',
     mountOption: manifest.service?.mountOption,
   });
   onTestFinished(() => disk.remove());

@@ -3,15 +3,32 @@ import { dirname, matchesGlob, resolve } from 'node:path';
 import type { Place } from '../../service/port.ts';
 
 /** What a block sets, or inherits from the block around it. */
-type Settings = { root?: string; takesUploads?: boolean };
+type Settings = { root?: string; takesUploads?: boolean; temporary?: string };
 type Block = { readonly settings: Settings; readonly inner: Block[] };
 
 /** A comment, a quoted word, punctuation, or a bare word. */
 const TOKEN = /#.*|"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|[{};]|(?:\$\{|\\.|[^\s{;])+/g;
-/** A relative `root` begins here in the packages of Debian and Red Hat. */
+/** A relative path begins here in the packages of Debian and Red Hat. */
 const PREFIX = '/usr/share/nginx';
 
+/** A directory that takes uploads, and the directory in which nginx receives them. */
+export type Uploads = { readonly root: string; readonly temporary: string };
+
 export function placesIn(dump: string): readonly Place[] {
+  return rootsOf(parse(dump), {}).map(({ root, takesUploads }) => ({
+    path: root,
+    origin: 'a `root` or `alias`',
+    use: takesUploads ? 'written' : 'read',
+  }));
+}
+
+export function uploadsIn(dump: string): readonly Uploads[] {
+  return rootsOf(parse(dump), {}).flatMap(({ root, takesUploads, temporary = '' }) =>
+    takesUploads ? { root, temporary: resolve(PREFIX, temporary) } : [],
+  );
+}
+
+function parse(dump: string): Block {
   const sections = dump.split(/^# configuration file /m).slice(1);
   const files = sections.map((section) => {
     const end = section.indexOf(':\n');
@@ -28,6 +45,7 @@ export function placesIn(dump: string): readonly Place[] {
       else if (end === '{') open.push(addBlock(block));
       else if (name === 'root' || name === 'alias') block.settings.root = value;
       else if (name === 'dav_methods') block.settings.takesUploads = value !== 'off';
+      else if (name === 'client_body_temp_path') block.settings.temporary = value;
       else if (name === 'include') {
         const pattern = resolve(dirname(main?.path ?? '/'), value);
         for (const file of files) if (matchesGlob(file.path, pattern)) read(file.text, block);
@@ -35,7 +53,7 @@ export function placesIn(dump: string): readonly Place[] {
     }
   };
   read(main?.text ?? '', top);
-  return placesOf(top, {});
+  return top;
 }
 
 /** The patterns that a file includes. A relative one begins in `base`, the directory of the main file. */
@@ -61,12 +79,12 @@ function* directivesIn(text: string) {
   }
 }
 
-function placesOf(block: Block, inherited: Settings): readonly Place[] {
+/** The settings of each block that has a root and changes a setting. Each root is absolute. */
+function rootsOf(block: Block, inherited: Settings): readonly (Settings & { root: string })[] {
   const settings = { ...inherited, ...block.settings };
-  const inner = block.inner.flatMap((child) => placesOf(child, settings));
+  const inner = block.inner.flatMap((child) => rootsOf(child, settings));
   // Only the part before a variable is known.
   const known = settings.root?.replace(/[^/]*\$.*/, '');
   if (!known || Object.keys(block.settings).length === 0) return inner;
-  const use = settings.takesUploads ? 'written' : 'read';
-  return [{ path: resolve(PREFIX, known), origin: 'a `root` or `alias`', use }, ...inner];
+  return [{ ...settings, root: resolve(PREFIX, known) }, ...inner];
 }

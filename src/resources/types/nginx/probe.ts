@@ -10,5 +10,6 @@ export const probe = probeOf({
   judge: (answer) =>
     /^HTTP\/\S+ [23]/.test(answer) ? OK : degraded(`/.alive answered ${firstLine(answer)}`),
   isSilentWhenFull: true,
+  isSilentWhileCopying: true,
   mayWaitFor: 'its backends, such as auth_request',
 });

@@ -5,9 +5,9 @@ import { requireProtectedIncludes } from '../../service/includes.ts';
 import { essentials, requireSettings } from '../../service/places.ts';
 import type { Service, Site } from '../../service/port.ts';
 import { type Setup, unsuitable } from '../../service/setup.ts';
-import { includesIn, placesIn } from './places.ts';
+import { includesIn, placesIn, uploadsIn } from './places.ts';
 import { probe } from './probe.ts';
-import { reportUploadsOnExt4 } from './uploads.ts';
+import { incomingOf, mountIncoming, reportUnprotected, unmountIncoming } from './uploads.ts';
 
 export const service: Service = {
   user: null,
@@ -43,7 +43,8 @@ export const service: Service = {
     await setup.generate(`${site.run}/nginx.conf`, configuration(site, await workerUser(setup)));
   },
 
-  async inspect({ directory, run }, setup) {
+  async inspect(site, setup) {
+    const { directory, run } = site;
     await requireSettings(`${directory}/server.conf`, setup);
     // Even this test obeys the settings: it creates the logs that they name.
     await requireProtectedIncludes(
@@ -52,17 +53,24 @@ export const service: Service = {
       setup,
     );
     const dump = await setup.output('nginx', '-T', '-c', `${run}/nginx.conf`);
-    const roots = placesIn(dump);
     return {
-      places: [...essentials(directory, 'www', 'www/uploads', 'passwords'), ...roots],
-      audit: () => reportUploadsOnExt4({ directory, dump, roots }, setup),
+      places: [...essentials(directory, 'www', 'www/uploads', 'passwords'), ...placesIn(dump)],
       async prepareLaunch() {
         const user = await workerUser(setup);
         await setup.giveTo(`root:${user}`, `${directory}/passwords`);
         await setup.giveTo(`${user}:${user}`, `${directory}/www/uploads`);
+        await mountIncoming(site, setup);
+      },
+      async audit() {
+        // An older Holdfast may have started this server.
+        await mountIncoming(site, setup);
+        const own = { root: `${directory}/www/uploads`, temporary: incomingOf(site) };
+        await reportUnprotected([own, ...uploadsIn(dump)], setup);
       },
     };
   },
+
+  cleanUp: unmountIncoming,
 
   probe,
 };
@@ -71,7 +79,9 @@ async function workerUser(setup: Setup): Promise<string> {
   return (await setup.succeeds('id', '-u', 'www-data')) ? 'www-data' : 'nginx';
 }
 
-const configuration = ({ directory, run, endpoints }: Site, user: string) => `user ${user};
+function configuration(site: Site, user: string): string {
+  const { directory, run, endpoints } = site;
+  return `user ${user};
 worker_processes auto;
 worker_shutdown_timeout 20s;
 pid ${run}/pid;
@@ -80,13 +90,14 @@ events {}
 http {
   include /etc/nginx/mime.types;
   access_log syslog:server=unix:/dev/log,nohostname;
-  client_body_temp_path ${directory}/incoming; # On the same disk, an upload appears in one step.
+  client_body_temp_path ${incomingOf(site)};
   server {
-    ${endpoints.map((one) => `listen ${one};`).join(' ')}
+    ${endpoints.map((endpoint) => `listen ${endpoint};`).join(' ')}
     root ${directory}/www;
     location = /.alive { alias ${directory}/alive; access_log off; auth_basic off; }
     location /uploads/ {
       dav_methods PUT DELETE;
+      client_body_temp_path ${incomingOf(site)}; # Whatever server.conf sets.
       min_delete_depth 2; # No client removes /uploads/ itself.
       limit_except GET { auth_basic uploads; auth_basic_user_file ${directory}/passwords; }
     }
@@ -94,3 +105,4 @@ http {
   }
 }
 `;
+}

@@ -1,41 +1,60 @@
 /**
- * nginx acknowledges an upload right after it has renamed the file, and cannot be told to sync. With the mount option
- * `sync`, XFS reports an I/O error in that rename, but ext4 reports success. So uploads on ext4 get a warning.
+ * Keeps nginx from acknowledging an upload that an I/O error has undone.
+ *
+ * nginx receives an upload in a temporary file, renames that file, and answers. With the mount option `sync`, XFS
+ * reports an I/O error in the rename. But ext4 reports success, and only refuses the changes that follow.
+ *
+ * So on ext4, the directory of the temporary files becomes a mount of its own. Linux renames no file from one mount to
+ * another. nginx then copies the upload, renames the copy, and deletes the temporary file before it answers. If the
+ * rename was undone, that deletion fails, and the client gets an error.
+ *
+ * Reference: ext4_rename in Linux fs/ext4/namei.c; ngx_ext_rename_file in nginx src/core/ngx_file.c.
  */
-import type { Place } from '../../service/port.ts';
+import { unmountDirectly } from '../../../linux/disk/mount-call.ts';
+import { trustedPath } from '../../../linux/host/trusted-path.ts';
+import { type Mount, mountAt, mounts, visibleMount } from '../../../linux/mounts.ts';
+import type { Site } from '../../service/port.ts';
 import { type Setup, unsuitable } from '../../service/setup.ts';
+import type { Uploads } from './places.ts';
 
-/** As statfs(2) reports it, also for ext3. */
-const EXT4_MAGIC = 'ef53';
-/** With this setting, an allowed address needs no password. */
-const SATISFY_ANY = /^[^#\n]*\bsatisfy\s+any\b/m;
+/** The directory of the temporary files. */
+export const incomingOf = ({ directory }: Site): string => `${directory}/incoming`;
 
-type Settings = {
-  readonly directory: string;
-  /** The output of `nginx -T`. */
-  readonly dump: string;
-  readonly roots: readonly Place[];
-};
+const hidesErrors = (mount: Mount | null): mount is Mount =>
+  mount?.type === 'ext4' || mount?.type === 'ext3';
 
-/** @throws HoldfastError SERVICE_DATA_UNSUITABLE */
-export async function reportUploadsOnExt4(settings: Settings, setup: Setup): Promise<void> {
-  const targets = await uploadTargets(settings, setup);
-  if (targets.length === 0) return;
-  // A target that does not exist yet has no file system, and stat goes on with the others.
-  const { stdout } = await setup.ask('stat', '-fc%t', '--', ...targets);
-  if (!stdout.split('\n').includes(EXT4_MAGIC)) return;
-  throw unsuitable(
-    'on ext4, nginx can acknowledge an upload that an I/O error undoes; move the data to XFS (docs/recipes.md)',
-  );
+/** Also works while nginx runs. The mount lies below the group's file system, so a forced unmount takes it along. */
+export async function mountIncoming(site: Site, setup: Setup): Promise<void> {
+  const path = await setup.wait(trustedPath(incomingOf(site)));
+  const mount = visibleMount(path, mounts());
+  if (hidesErrors(mount) && mount.directory !== path)
+    await setup.run('mount', '--bind', path, path);
 }
 
-/** The directories to which a client can write. */
-async function uploadTargets({ directory, dump, roots }: Settings, setup: Setup) {
-  const written = roots.filter(({ use }) => use === 'written').map(({ path }) => path);
-  const ofOperator = written.toSpliced(written.indexOf(`${directory}/www`), 1);
-  // Holdfast's own location /uploads/ is closed until the operator lets somebody in.
-  const isOpen =
-    SATISFY_ANY.test(dump) ||
-    (await setup.succeeds('grep', '-q', '^[^#].*:', `${directory}/passwords`));
-  return isOpen ? [`${directory}/www/uploads`, ...ofOperator] : ofOperator;
+/** A mount that is busy stays, and the stop of the file system removes it. */
+export async function unmountIncoming(site: Site): Promise<void> {
+  const path = await trustedPath(incomingOf(site));
+  const mount = mountAt(path);
+  const below = mounts().find(({ id }) => id === mount?.parentId);
+  // Any other mount in this place is the operator's.
+  if (hidesErrors(mount) && mount.device === below?.device) await unmountDirectly(path);
+}
+
+/**
+ * Finds uploads that the operator has moved out of this protection: to another disk, or through other temporary files.
+ *
+ * @throws HoldfastError SERVICE_DATA_UNSUITABLE
+ */
+export async function reportUnprotected(all: readonly Uploads[], setup: Setup): Promise<void> {
+  const table = mounts();
+  for (const uploads of all) {
+    const paths = await setup.list('realpath', '-mz', '--', uploads.root, uploads.temporary);
+    const [root = null, temporary = null] = paths.map((path) => visibleMount(path, table));
+    const isProtected = temporary !== root && temporary?.device === root?.device;
+    if (isProtected || !hidesErrors(root)) continue;
+    throw unsuitable(
+      `an I/O error can undo an upload into ${uploads.root}; put it on XFS, or pass it through ` +
+        'a bind mount of the same disk (docs/recipes.md)',
+    );
+  }
 }

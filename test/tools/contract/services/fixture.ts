@@ -12,8 +12,6 @@ export type ServiceFixture = {
   readonly needs: Needs;
   /** A directory that the program dictates. The disk is mounted on its parent. */
   readonly fixedDirectory?: string;
-  /** The only file system on which the service is well with the client's writes. Default: any. */
-  readonly fstype?: 'xfs';
   /** Lets the client in, while the service runs on new data. */
   readonly admit: string;
   /** Stores `$word` through a real client. Status 0 is the acknowledgement. */

@@ -8,7 +8,6 @@ const CLIENT = `${CURL} --interface ${CLIENT_IP} -u client:secret`;
 export const nginx: ServiceFixture = {
   service,
   needs: NGINX,
-  fstype: 'xfs',
   admit: "echo 'client:{PLAIN}secret' >> $data/passwords",
   write: `echo $word | ${CLIENT} -T - http://$ip/uploads/$word`,
   read: `for name in $(ls $data/www/uploads); do ${CLIENT} http://$ip/uploads/$name; done`,
