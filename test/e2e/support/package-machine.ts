@@ -13,8 +13,8 @@ mount -t tmpfs none "$1"
 mkdir "$1/upper" "$1/work" "$1/root"
 mount -t overlay none -o "lowerdir=/,upperdir=$1/upper,workdir=$1/work" "$1/root"
 for place in proc dev; do mount --rbind /$place "$1/root/$place"; done
-# Other tests create /run/holdfast on this machine, and overlayfs allows no change below it.
-mount -t tmpfs none "$1/root/run"
+# Tests that run at the same time create and remove their own holdfast* in these places of this machine.
+for place in run var/cache; do mount -t tmpfs none "$1/root/$place"; done
 echo ready
 cat
 `;
