@@ -16,7 +16,13 @@ import type { FoundData } from './decide.ts';
 import { localOwners } from './file-owners.ts';
 import { MARKER, type Mark, mark, readMark } from './identity.ts';
 import type { Installation } from './installation.ts';
-import { checkPlaces, requireShared, type SharedStorage, sharedStorage } from './places.ts';
+import {
+  checkPlaces,
+  entriesOf,
+  requireShared,
+  type SharedStorage,
+  sharedStorage,
+} from './places.ts';
 import type { Inspection, Place, Service } from './port.ts';
 import { decideOrRefuse } from './refusal.ts';
 import { findingAfterRefusal, findingAfterVerdict } from './restart-finding.ts';
@@ -63,8 +69,8 @@ export async function prepareData(options: DataOptions): Promise<void> {
   // Data that exist only get the monitor's warning, because a refusal would stop a service that has worked.
   if (decision === 'create') requireDurableRenames(options, directory);
   if (decision === 'adopt') {
-    const entries = await directory.asOwner.list(...entriesOf(directory.path), '-printf', '%P\\0');
-    const brought = { entries, mayBeEmpty: expected.kind === 'any-or-none' };
+    const has = (name: string) => directory.asOwner.exists(`${directory.path}/${name}`);
+    const brought = { has, mayBeEmpty: expected.kind === 'any-or-none' };
     await service.vet(site, directory.asOwner, brought, installed.versions);
   }
   if (decision === 'create') await create(options, directory);
@@ -161,7 +167,6 @@ function requireDurableRenames({ mountOption }: DataOptions, { path, storage }: 
 }
 
 const isWritten = ({ use }: Place) => use !== 'read';
-const entriesOf = (path: string) => ['find', `${path}/`, '-mindepth', '1', '-maxdepth', '1'];
 
 /** Changes nothing. */
 async function examine(options: DataOptions): Promise<Directory> {

@@ -79,6 +79,16 @@ export function essentials(directory: string, ...names: readonly string[]): read
   return names.map((name) => ({ path: `${directory}/${name}`, use: 'essential' }));
 }
 
+/** The beginning of a command that finds the entries of a directory. */
+export const entriesOf = (directory: string): readonly string[] => [
+  'find',
+  `${directory}/`,
+  '-mindepth',
+  '1',
+  '-maxdepth',
+  '1',
+];
+
 /** The files in a directory and its direct subdirectories that pass these tests of find(1), as relative paths. */
 export async function filesIn(directory: string, setup: Setup, ...tests: readonly string[]) {
   const top = ['find', `${directory}/`, '-maxdepth', '2'];

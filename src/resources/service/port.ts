@@ -46,8 +46,8 @@ type Versions = readonly string[];
 
 /** A directory with content that has no record yet. */
 export type Brought = {
-  /** The names in the directory. */
-  readonly entries: readonly string[];
+  /** Whether the directory has an entry of this name. Clients may have made too many for a list of all. */
+  has(name: string): Promise<boolean>;
   /** Whether the service may begin without data, if the directory holds only settings. */
   readonly mayBeEmpty: boolean;
 };

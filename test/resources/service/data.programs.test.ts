@@ -1,6 +1,5 @@
 /** The ways in which each real program can end up on the wrong data. `tools/contract/service.ts` has what all share. */
 import { describe, expect, it, vi } from 'vitest';
-import type { DataRecord } from '../../../src/cluster/service-data.ts';
 import { HoldfastError } from '../../../src/lib/error.ts';
 import { service as redis } from '../../../src/resources/types/redis/program.ts';
 import { POSTGRESQL_BIN } from '../../tools/sandbox/needs.ts';
@@ -28,12 +27,6 @@ async function expectEachLocal(service: ServiceRun, file: string, lines: readonl
     await service.expectRefusal('SERVICE_DATA_LOCAL', /leads to \/(var|home)/);
   }
   await service.shell(`cat $home/settings > $data/${file}`);
-}
-
-async function changeRecord({ records, type, context }: ServiceRun, change: Partial<DataRecord>) {
-  const expected = records.expected(type);
-  if (expected.kind !== 'recorded') expect.fail('there is no record');
-  await records.commit(type, { ...expected.record, ...change }, context.signal);
 }
 
 it.each(['postgresql', 'mariadb', 'redis', 'nginx', 'samba', 'opensmtpd'])(
@@ -142,7 +135,7 @@ describe('any service', () => {
     ['SERVICE_VERSION_UNFIT', { version: '99.0' }],
   ])('answers %s in the monitor, the preflight check and the start', async (code, change) => {
     const service = await runService('redis');
-    await changeRecord(service, change);
+    service.records.change(service.type, change);
     expect(await service.complaint()).toMatchObject({ status: 190, code });
     await service.act('stop');
     expect(await service.act('preflight')).toMatchObject({ code });
@@ -382,7 +375,7 @@ describe('Redis', () => {
   it('records a newer version before that version writes', async () => {
     const service = await stoppedService('redis');
     const current = service.records.expected('redis');
-    await changeRecord(service, { version: '5.0' });
+    service.records.change(service.type, { version: '5.0' });
     await expectServed(service);
     expect(service.records.expected('redis')).toEqual({ ...current, stamp: expect.anything() });
   });

@@ -1,6 +1,6 @@
 /** What a client without special rights does must not fail a service's checks, or prevent its next start. */
 import { linkSync } from 'node:fs';
-import { assert, expect, it, vi } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { CURL } from '../../tools/contract/services/fixture.ts';
 import { runService, stoppedService } from '../support/service-run.ts';
 
@@ -9,11 +9,14 @@ vi.setConfig({ testTimeout: 180_000 });
 const WELL = { status: 0, detail: '' };
 const PATIENT = { monitorTimeoutMs: 60_000 };
 
-it('a directory with more names than a command may print is served', async () => {
-  const { data, shell, act, read } = await stoppedService('mariadb');
+it('a directory with more names than a command may print is served, and can be accepted', async () => {
+  const { data, shell, act, read, records } = await stoppedService('mariadb');
   await shell('touch $data/first');
   for (let count = 0; count < 20_000; count++)
     linkSync(`${data}/first`, `${data}/${`${count}`.padEnd(250, 'x')}`);
+  expect(await act('start')).toMatchObject(WELL);
+  await act('stop');
+  records.accept('mariadb');
   expect(await act('start')).toMatchObject(WELL);
   expect(await read()).toEqual(['first']);
 });
@@ -65,11 +68,8 @@ it.each([
   ['samba', expect.toSatisfy((status) => status !== 0)],
 ])("a standby of %s whose account has a file owner's uid", async (type, status) => {
   const { records, act } = await stoppedService(type);
-  const expected = records.expected(type);
-  assert(expected.kind === 'recorded');
   // On this node, that uid is the user daemon's.
-  const record = { ...expected.record, fileOwners: ['admin=1:1'] };
-  await records.commit(type, record, new AbortController().signal);
+  records.change(type, { fileOwners: ['admin=1:1'] });
   expect(await act('preflight')).toMatchObject({ status, code: 'SERVICE_ACCOUNT_UNFIT' });
 });
 

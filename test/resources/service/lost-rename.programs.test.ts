@@ -173,7 +173,9 @@ describe('OpenSMTPD', { timeout: 120_000 }, () => {
   async function afterLostRename() {
     const service = await runService('opensmtpd');
     const { shell, disk } = service;
-    const pid = Number(await shell(QUEUE_PROCESS));
+    const pid = await until(async () => Number(await shell(QUEUE_PROCESS)) || null, {
+      what: 'the queue process has changed its root',
+    });
     const { untilStopped, tracing } = await intercept(
       service,
       [String(pid)],

@@ -1,5 +1,5 @@
 /** What the cluster believes about a restart while the monitor cannot ask the running server. */
-import { assert, describe, expect, it, vi } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { stoppedService } from '../support/service-run.ts';
 
 vi.setConfig({ testTimeout: 180_000 });
@@ -95,13 +95,7 @@ it('an owner that has become unfit withdraws a finding, but makes none', async (
   await shell(BREAK_SETTINGS);
   expect(await finding()).toContain('syntax error');
 
-  const expected = records.expected('postgresql');
-  assert(expected.kind === 'recorded');
-  await records.commit(
-    'postgresql',
-    { ...expected.record, accounts: ['postgres=1:1'] },
-    new AbortController().signal,
-  );
+  records.change('postgresql', { accounts: ['postgres=1:1'] });
   expect(await finding()).toContain('syntax error');
   await shell("sed -i '$d' $data/postgresql.conf");
   expect(await finding()).toBeNull();

@@ -1,5 +1,6 @@
 /** The records of services' data, as the cluster would keep them. */
 import type { DataRecord, DataStamp, ExpectedData } from '../../../src/cluster/service-data.ts';
+import { assert } from '../../../src/lib/assert.ts';
 import { HoldfastError } from '../../../src/lib/error.ts';
 import type { DataRecords } from '../../../src/resources/agent.ts';
 
@@ -35,6 +36,13 @@ export class MemoryDataRecords implements DataRecords {
 
   restartFinding(): string | null {
     return this.unsafeRestart;
+  }
+
+  /** Pretends that another node has made the record. */
+  change(resource: string, change: Partial<DataRecord>): void {
+    const before = this.expected(resource);
+    assert(before.kind === 'recorded', `${resource} has a record`);
+    this.#expected.set(resource, { ...before, record: { ...before.record, ...change } });
   }
 
   /** Does what `holdfast data accept [--empty]` does. */

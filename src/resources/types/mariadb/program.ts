@@ -17,7 +17,8 @@ loose-innodb-buffer-pool-size-max=64G
 const DURABLE = ['--innodb-flush-log-at-trx-commit=1', '--sync-binlog=1'];
 const CONTROL_FILES = ['ibdata1', 'ib_logfile0', 'aria_log_control'];
 /** These files name the version that has created or last upgraded the data. */
-const UPGRADE_INFO = ['mariadb_upgrade_info', 'mysql_upgrade_info'];
+const UPGRADE_INFO = 'mariadb_upgrade_info';
+const OLD_UPGRADE_INFO = 'mysql_upgrade_info';
 
 export const service: Service = {
   user: 'mysql',
@@ -57,25 +58,25 @@ export const service: Service = {
     );
   },
 
-  async vet({ directory }, setup, { entries }, [installed = '']) {
-    if (entries.includes('mysql.ibd')) {
+  async vet({ directory }, setup, { has }, [installed = '']) {
+    if (await has('mysql.ibd')) {
       throw unsuitable(
         `${directory} holds data of MySQL 8 or later; export them with mysqldump, and import them into a new database`,
       );
     }
-    if (!entries.includes('mysql')) {
+    if (!(await has('mysql'))) {
       throw unsuitable(
         `${directory} has files, but no database "mysql"; name the directory that has it, or an empty one`,
       );
     }
-    if (!entries.includes('my.cnf')) {
+    if (!(await has('my.cnf'))) {
       throw unsuitable(
         `${directory} has no my.cnf; write the line [mariadbd] into it, and then the old server's settings`,
       );
     }
-    const info = UPGRADE_INFO.find((name) => entries.includes(name));
-    // After a mariadb-upgrade, only root may be able to read the file. Then the server itself judges the data.
-    const written = info ? (await setup.ask('head', '-c20', `${directory}/${info}`)).stdout : '';
+    const info = (await has(UPGRADE_INFO)) ? UPGRADE_INFO : OLD_UPGRADE_INFO;
+    // The file may be missing, or readable only for root after a mariadb-upgrade. Then the server itself judges the data.
+    const { stdout: written } = await setup.ask('head', '-c20', `${directory}/${info}`);
     const [needed = '0'] = /^\d+\.\d+/.exec(written) ?? [];
     if (compareVersions(needed, installed) > 0) {
       throw new HoldfastError('SERVICE_VERSION_UNFIT', {

@@ -23,8 +23,8 @@ export const service: Service = {
 
   create: (draft, _site, setup) => setup.run('install', '-d', `${draft}/www`),
 
-  async vet({ directory }, _setup, { entries }) {
-    if (entries.includes('www')) return;
+  async vet({ directory }, _setup, { has }) {
+    if (await has('www')) return;
     throw unsuitable(`${directory} has files, but no www; move the pages into ${directory}/www`);
   },
 

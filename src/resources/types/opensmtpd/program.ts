@@ -29,8 +29,8 @@ export const service: Service = {
 
   create: (draft, _site, setup) => setup.addFile(`${draft}/rules.conf`, RULES),
 
-  async vet({ directory }, _setup, { entries }) {
-    if (entries.includes('rules.conf')) return;
+  async vet({ directory }, _setup, { has }) {
+    if (await has('rules.conf')) return;
     throw unsuitable(
       `${directory} has files, but no rules.conf; copy smtpd.conf to that name, without its "listen" lines`,
     );

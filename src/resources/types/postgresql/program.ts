@@ -62,21 +62,21 @@ export const service: Service = {
     await setup.run('sed', '-i', '$a host all all samenet scram-sha-256', `${draft}/pg_hba.conf`);
   },
 
-  async vet(site, setup, { entries }) {
+  async vet(site, setup, { has }) {
     const { directory } = site;
-    if (!entries.includes('PG_VERSION')) {
+    if (!(await has('PG_VERSION'))) {
       throw unsuitable(
         `${directory} has files, but no PG_VERSION; name the directory that has this file, or an empty one`,
       );
     }
-    if (!entries.includes('postgresql.conf')) {
+    if (!(await has('postgresql.conf'))) {
       throw unsuitable(
         `${directory} has no postgresql.conf; copy the settings there, on Debian from /etc/postgresql`,
       );
     }
     await programsOf(await dataVersion(site, setup));
     // With this file, PostgreSQL makes a copy of a running server consistent.
-    if (!entries.includes('backup_label')) await refuseLiveCopy(site, setup);
+    if (!(await has('backup_label'))) await refuseLiveCopy(site, setup);
   },
 
   // PostgreSQL refuses the mode that mkdir gives to a directory.

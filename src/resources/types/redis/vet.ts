@@ -5,6 +5,7 @@
 import { resolve } from 'node:path';
 import { HoldfastError } from '../../../lib/error.ts';
 import { MARKER } from '../../service/identity.ts';
+import { entriesOf } from '../../service/places.ts';
 import type { Brought, Site } from '../../service/port.ts';
 import { type Setup, unsuitable } from '../../service/setup.ts';
 import { existingLog, filesOf, type RedisFiles, tlsOnlyPort } from './files.ts';
@@ -14,12 +15,9 @@ import { isConverted, vetSnapshot } from './snapshot.ts';
 const SETTINGS = /\.(conf|d|acl|pem|crt|key|log|id|holdfast-draft)$/;
 
 /** @throws HoldfastError SERVICE_DATA_UNSUITABLE, SERVICE_DATA_MISSING */
-export async function vet(
-  site: Site,
-  setup: Setup,
-  { entries, mayBeEmpty }: Brought,
-): Promise<void> {
+export async function vet(site: Site, setup: Setup, { mayBeEmpty }: Brought): Promise<void> {
   const { directory } = site;
+  const entries = await setup.list(...entriesOf(directory), '-printf', '%P\0');
   if (!entries.includes('redis.conf')) {
     throw unsuitable(`${directory} has no redis.conf; copy it there, on Debian from /etc/redis`);
   }

@@ -22,8 +22,8 @@ export const service: Service = {
 
   create: (draft, _site, setup) => setup.run('install', '-dm2770', '-g', 'users', `${draft}/files`),
 
-  async vet({ directory }, _setup, { entries }) {
-    if (entries.includes('files') || entries.includes('shares.conf')) return;
+  async vet({ directory }, _setup, { has }) {
+    if ((await has('files')) || (await has('shares.conf'))) return;
     throw unsuitable(
       `${directory} has files, but no share; move them into ${directory}/files, or describe them in shares.conf`,
     );
