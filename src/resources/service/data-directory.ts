@@ -16,6 +16,7 @@ import type { FoundData } from './decide.ts';
 import { localOwners } from './file-owners.ts';
 import { MARKER, type Mark, mark, readMark } from './identity.ts';
 import type { Installation } from './installation.ts';
+import { addMountOption, type Reliance, requireDurableRenames } from './mount-option.ts';
 import {
   checkPlaces,
   entriesOf,
@@ -26,7 +27,7 @@ import {
 import type { Inspection, Place, Service } from './port.ts';
 import { decideOrRefuse } from './refusal.ts';
 import { findingAfterRefusal, findingAfterVerdict } from './restart-finding.ts';
-import { DRAFT, type Setup, setupFailure, unsuitable } from './setup.ts';
+import { DRAFT, type Setup, setupFailure } from './setup.ts';
 import { committedSeal, identify, isStampDue, renewStamp, type StampOptions } from './stamp.ts';
 
 /** Any other error, such as a command that cannot run, says nothing about a start on another node. */
@@ -35,7 +36,7 @@ const ABOUT_THE_DATA = /^(SERVICE_|PATH_NOT_TRUSTED)/;
 export type DataOptions = StampOptions & {
   /** The mount points of the group. */
   readonly mountPoints: readonly string[];
-  /** The mount option that makes the program's renames durable, if it does not sync them itself. */
+  /** From the manifest, for a program that does not sync all that it acknowledges. */
   readonly mountOption: string | undefined;
   readonly installed: Installation;
   readonly commit: (record: DataRecord) => Promise<void>;
@@ -47,6 +48,7 @@ type Directory = {
   /** Without links. */
   readonly path: string;
   readonly storage: SharedStorage;
+  readonly reliance: Reliance;
   /** A user other than root controls a directory above it. */
   readonly isExposed: boolean;
   /** Changes the parent directory: as the service's user if it is exposed, and else as root. */
@@ -67,7 +69,7 @@ export async function prepareData(options: DataOptions): Promise<void> {
   const directory = await examine(options);
   const decision = decideOrRefuse(site, expected, directory.found);
   // Data that exist only get the monitor's warning, because a refusal would stop a service that has worked.
-  if (decision === 'create') requireDurableRenames(options, directory);
+  if (decision === 'create') requireDurableRenames(directory.reliance);
   if (decision === 'adopt') {
     const has = (name: string) => directory.asOwner.exists(`${directory.path}/${name}`);
     const brought = { has, mayBeEmpty: expected.kind === 'any-or-none' };
@@ -83,6 +85,7 @@ export async function prepareData(options: DataOptions): Promise<void> {
   if (decision !== 'serve') await setup.asRoot.run('sync', '-f', ...options.mountPoints);
   const own = await ownMark(options, directory.found);
   const record = expected.kind === 'recorded' ? await noteUpgrade(options, expected.record) : null;
+  await addMountOption(directory.reliance, setup);
   await inspection.prepareLaunch?.(installed.versions);
   await renewStamp(options, own).catch(async (error: unknown) => {
     if (!(error instanceof HoldfastError)) throw error;
@@ -101,13 +104,14 @@ export async function prepareData(options: DataOptions): Promise<void> {
 export async function auditData(options: DataOptions): Promise<void> {
   const { site, setup } = options;
   const { own, inspection, directory, verdict, finding } = await judgeNextStart(options);
+  await addMountOption(directory.reliance, setup);
   if (verdict.kind === 'unsafe') throw verdict.error;
   if (await isStampDue(site, setup)) await renewStamp(options, own);
   await noteFileOwners(options, inspection);
   const onlyRead = inspection.places.filter((place) => !isWritten(place));
   await checkPlaces(onlyRead, directory.storage, setup);
   await inspection.audit?.();
-  requireDurableRenames(options, directory);
+  requireDurableRenames(directory.reliance);
   if (verdict.kind === 'unknown' && finding !== null)
     throw setupFailure(`${finding}; that cannot be checked again: ${verdict.reason}`);
 }
@@ -157,15 +161,6 @@ async function checkLikeStart(options: DataOptions) {
   return { own, inspection: await inspect(options, directory.storage), directory };
 }
 
-/** Btrfs accepts the mount options `sync` and `dirsync`, but a rename stays in memory until its next commit. */
-function requireDurableRenames({ mountOption }: DataOptions, { path, storage }: Directory): void {
-  if (mountOption === undefined || visibleMount(path, storage.table)?.type !== 'btrfs') return;
-  throw unsuitable(
-    `Btrfs ignores the mount option \`${mountOption}\` in a rename, so a power loss can undo acknowledged writes; ` +
-      'put the directory on ext4 or XFS',
-  );
-}
-
 const isWritten = ({ use }: Place) => use !== 'read';
 
 /** Changes nothing. */
@@ -179,7 +174,8 @@ async function examine(options: DataOptions): Promise<Directory> {
   const inParent = isExposed ? setup : setup.asRoot;
   const top = await setup.metadata(path);
   const asOwner = isExposed || top === null ? setup : setupOfOwner(options, top);
-  const directory = { path, storage, isExposed, inParent, asOwner };
+  const reliance = { mount: visibleMount(path, storage.table), option: options.mountOption };
+  const directory = { path, storage, reliance, isExposed, inParent, asOwner };
   // A client may be able to fill the directory with more names than a command may print.
   const firstEntry = [...entriesOf(path), '!', '-name', MARKER, '-printf', 'found', '-quit'];
   const isEmpty = top === null || (await asOwner.output(...firstEntry)) === '';

@@ -9,7 +9,7 @@
 import { localGroups, localUsers } from '../../linux/host/accounts.ts';
 import { OK, type Outcome } from '../agent.ts';
 import { unfitAccount } from './installation.ts';
-import type { FileOwners, Place } from './port.ts';
+import type { FileOwners, Place, Service } from './port.ts';
 import type { Setup } from './setup.ts';
 
 /** A record has space for no more. */
@@ -58,8 +58,13 @@ export async function localOwners(owners: FileOwners): Promise<readonly string[]
 /**
  * A node is unfit if it gives a recorded name or number another meaning, because files would then belong to the wrong
  * person. What it merely lacks locks only that person out, so that is a warning, and the others get their failover.
+ *
+ * A stranger can send mail to a login that exists on one node alone. So for such a service, only the names count.
  */
-export async function judgeOwners(recorded: readonly string[] = []): Promise<Outcome> {
+export async function judgeOwners(
+  recorded: readonly string[],
+  { strangersAddFileOwners }: Pick<Service, 'strangersAddFileOwners'>,
+): Promise<Outcome> {
   if (recorded.length === 0) return OK;
   const { users, groups } = await localAccounts();
   const present = new Set([
@@ -70,12 +75,15 @@ export async function judgeOwners(recorded: readonly string[] = []): Promise<Out
   for (const wanted of lacking) {
     const [, isGroup, wantedName, wantedId] = /^(@?)(.+)=(\d+)/.exec(wanted) ?? [];
     const rival = (isGroup ? groups : users).find(
-      ({ name, id }) => name === wantedName || id === wantedId,
+      ({ name, id }) => name === wantedName || (id === wantedId && !strangersAddFileOwners),
     );
     if (rival !== undefined) return unfitAccount(wanted, [rival.spelling]);
   }
   return lacking[0] === undefined ? OK : { ...unfitAccount(lacking[0], []), status: 0 };
 }
+
+/** A test of find(1) for the numbers that useradd(8) and groupadd(8) give to accounts that are no system accounts. */
+export const isRegularId = (id: '-uid' | '-gid'): readonly string[] => [id, '+999', id, '-60001'];
 
 /** The uids (`%U`) or gids (`%G`) of the places and of their entries that pass these tests of find(1). */
 export async function idsIn(

@@ -82,7 +82,7 @@ export type Service = {
   installedVersions?(): Promise<Versions>;
   /** The major version that the data need. Default: the newest installed one. */
   dataVersion?(site: Site, setup: Setup): Promise<string>;
-  /** Any stranger can make an account the owner of a file. So other ids on a standby give only a warning. */
+  /** Any stranger can make an account the owner of a file. That changes which standbys fit (`file-owners.ts`). */
   readonly strangersAddFileOwners?: true;
   /** A newer major version can take the data over, even after a crash. */
   readonly readsOlderData?: boolean;

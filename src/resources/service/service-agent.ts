@@ -179,8 +179,7 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
     const fit = this.#judgeFit(action, installed);
     const expected = recordsOf(action).expected(action.name);
     if (fit.status !== 0 || expected.kind !== 'recorded') return fit;
-    const owners = await judgeOwners(expected.record.fileOwners);
-    return this.#service.strangersAddFileOwners ? { ...owners, status: 0 } : owners;
+    return await judgeOwners(expected.record.fileOwners ?? [], this.#service);
   }
 
   #stampOptions(action: ServiceAction, setup: Setup): StampOptions {

@@ -28,7 +28,7 @@ export type Silences = {
 /** Gives the reason for a silence. Null if the server counts as hung. */
 type Explain = (silence: { readonly wasAccepted: boolean }) => Promise<string | null>;
 
-/** Call this before the server is greeted. A server always counts as hung if a signal has stopped one of its processes. */
+/** Call this before the server is greeted. It counts as hung if a signal has stopped one of its processes. */
 export function watchForSilence(type: Silences, site: Site, cgroup: string | null): Explain {
   const processes = () => (cgroup === null ? [] : processesBelow(cgroup));
   const writtenBefore = type.isSilentWhileCopying ? writtenBytes(processes()) : null;

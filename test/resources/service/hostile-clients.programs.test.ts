@@ -1,7 +1,8 @@
 /** What a client without special rights does must not fail a service's checks, or prevent its next start. */
-import { linkSync } from 'node:fs';
+import { linkSync, readdirSync } from 'node:fs';
 import { expect, it, vi } from 'vitest';
 import { CURL } from '../../tools/contract/services/fixture.ts';
+import { SMB_CLIENT } from '../../tools/contract/services/samba.ts';
 import { runService, stoppedService } from '../support/service-run.ts';
 
 vi.setConfig({ testTimeout: 180_000 });
@@ -43,6 +44,15 @@ it("a script's error does not make Redis look as if it were loading", async () =
   expect(await act('monitor', PATIENT)).toMatchObject(WELL);
 });
 
+it('thousands of different errors of a script leave Redis well', async () => {
+  const { shell, act } = await runService('redis');
+  const info = await shell(`export REDISCLI_AUTH=$(sed -n 's/^requirepass //p' $data/redis.conf)
+    seq -f "eval \\"return redis.error_reply('BUSY%020g x')\\" 0" 6000 | redis-cli -h $ip > /dev/null
+    redis-cli -h $ip info | wc -c`);
+  expect(Number(info)).toBeGreaterThan(200_000);
+  expect(await act('monitor', PATIENT)).toMatchObject(WELL);
+});
+
 it("the owner of the database postgres cannot forge the server's fatal error", async () => {
   const { shell, act } = await runService('postgresql');
   await shell(`setpriv --reuid=postgres $run+bin/psql -XAtw -h $run -c "create user eve;
@@ -71,6 +81,40 @@ it.each([
   // On this node, that uid is the user daemon's.
   records.change(type, { fileOwners: ['admin=1:1'] });
   expect(await act('preflight')).toMatchObject({ status, code: 'SERVICE_ACCOUNT_UNFIT' });
+});
+
+it("a standby that has a recipient's name with another uid is ineligible", async () => {
+  const { records, act } = await stoppedService('opensmtpd');
+  records.change('opensmtpd', { fileOwners: ['daemon=2001:2001'] });
+  for (const verb of ['preflight', 'start'] as const) {
+    const { status, code } = await act(verb);
+    expect(code).toBe('SERVICE_ACCOUNT_UNFIT');
+    expect(status).not.toBe(0);
+  }
+});
+
+it.each([
+  ['a client', 'games', false],
+  ['root', 'root', true],
+])('a system group on a directory of %s', async (_, owner, isRecorded) => {
+  const { shell, act, records } = await runService('samba');
+  await shell(`install -dm2770 -o ${owner} -g mail $data/files/team`);
+  expect(await act('monitor', PATIENT)).toMatchObject(WELL);
+  expect(JSON.stringify(records.expected('samba')).includes('@mail=')).toBe(isRecorded);
+});
+
+it('an SMB1 client cannot make a link', async () => {
+  const { shell, admit, act, data } = await runService('samba');
+  await admit();
+  await shell("printf '[global]\\nserver min protocol = NT1\\n' >> $data/shares.conf");
+  await act('stop');
+  expect(await act('start')).toMatchObject(WELL);
+  await shell(`${SMB_CLIENT} -m NT1 --option='client min protocol=NT1' <<END || true
+    mkdir plain
+    posix
+    symlink /tmp scans
+END`);
+  expect(readdirSync(`${data}/files`)).toEqual(['plain']);
 });
 
 it("Samba serves none of the node's usershares, which lie on a local disk", async () => {

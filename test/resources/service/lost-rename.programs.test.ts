@@ -137,29 +137,6 @@ describe('nginx', { timeout: 120_000 }, () => {
   );
 });
 
-describe('Btrfs, which leaves a rename in memory in spite of `sync`', { timeout: 120_000 }, () => {
-  it.each(['nginx', 'samba', 'opensmtpd'])('gets no new data of %s', async (type) => {
-    const { expectRefusal } = await prepareService(type, { fstype: 'btrfs' });
-    await expectRefusal('SERVICE_DATA_UNSUITABLE', 'put the directory on ext4 or XFS');
-  });
-
-  it('keeps serving the data that it has, with a warning', async () => {
-    const { act, shell, complaint } = await prepareService('nginx', { fstype: 'btrfs' });
-    await shell('mkdir -p $data/www');
-    expect(await act('start')).toMatchObject({ status: 0 });
-    expect(await complaint()).toMatchObject({
-      detail: expect.stringContaining('Btrfs ignores'),
-      isRestartUnsafe: false,
-    });
-  });
-
-  it('is fine for a program that syncs', async () => {
-    const { act } = await prepareService('redis', { fstype: 'btrfs' });
-    expect(await act('start')).toMatchObject({ status: 0 });
-    expect(await act('monitor', { monitorTimeoutMs: 60_000 })).toMatchObject({ status: 0 });
-  });
-});
-
 describe('OpenSMTPD', { timeout: 120_000 }, () => {
   /** With the mail's bucket in place, the rename is the next change. */
   const PREPARE_RENAME = `install -dm700 -o opensmtpq $disk/queue/$(ls $disk/incoming | cut -c1-2)

@@ -75,7 +75,7 @@ export const service: Service = {
       );
     }
     const info = (await has(UPGRADE_INFO)) ? UPGRADE_INFO : OLD_UPGRADE_INFO;
-    // The file may be missing, or readable only for root after a mariadb-upgrade. Then the server itself judges the data.
+    // The file may be missing, or only root may be able to read it. Then the server itself judges the data.
     const { stdout: written } = await setup.ask('head', '-c20', `${directory}/${info}`);
     const [needed = '0'] = /^\d+\.\d+/.exec(written) ?? [];
     if (compareVersions(needed, installed) > 0) {

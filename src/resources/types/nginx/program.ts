@@ -97,7 +97,7 @@ http {
     location = /.alive { alias ${directory}/alive; access_log off; auth_basic off; }
     location /uploads/ {
       dav_methods PUT DELETE;
-      client_body_temp_path ${incomingOf(site)}; # Whatever server.conf sets.
+      client_body_temp_path ${incomingOf(site)}; # server.conf cannot change it here.
       min_delete_depth 2; # No client removes /uploads/ itself.
       limit_except GET { auth_basic uploads; auth_basic_user_file ${directory}/passwords; }
     }

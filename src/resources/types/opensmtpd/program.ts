@@ -1,6 +1,6 @@
 /** OpenSMTPD. The path of its queue is compiled in, so the disk is mounted there. */
 
-import { idsIn } from '../../service/file-owners.ts';
+import { idsIn, isRegularId } from '../../service/file-owners.ts';
 import { type Entry, expandIncludes } from '../../service/includes.ts';
 import { essentials, requireSettings } from '../../service/places.ts';
 import type { FileOwners, Place, Service, Site } from '../../service/port.ts';
@@ -10,8 +10,6 @@ import { placesIn } from './places.ts';
 import { probe } from './probe.ts';
 import { prepareSpool, SPOOL } from './spool.ts';
 
-/** The uids that useradd(8) gives out by default, as a test of find(1). */
-const OF_A_PERSON = ['-uid', '+999', '-uid', '-60001'];
 const RULES = `table domains { localhost }
 action "keep" maildir "${SPOOL}/mail/%{user.username}"
 match from any for domain <domains> action "keep"
@@ -62,7 +60,10 @@ export const service: Service = {
 /** A mailbox belongs to its recipient. A stranger can send mail to any system account, so those do not count. */
 async function recipients(places: readonly Place[], setup: Setup): Promise<FileOwners> {
   const mailboxes = places.filter(({ use }) => use === 'written');
-  return { users: await idsIn(mailboxes, setup, { id: '%U', tests: OF_A_PERSON }), groups: [] };
+  return {
+    users: await idsIn(mailboxes, setup, { id: '%U', tests: isRegularId('-uid') }),
+    groups: [],
+  };
 }
 
 async function checkSyntax({ run }: Site, setup: Setup): Promise<RestartVerdict> {

@@ -17,16 +17,21 @@ export const probe = probeOf({
   async query({ directory, run }, call) {
     const lines = await call(as('redis', 'grep', '^requirepass ', `${directory}/redis.conf`));
     const password = /requirepass +(["']?)(.*)\1$/.exec(lines.stdout)?.[2];
-    const { status, stdout, stderr } = await call(
-      as('redis', 'redis-cli', '-s', `${run}/socket`, 'info'),
-      password ? { REDISCLI_AUTH: password } : {},
-    );
+    // A client's script can put any amount of any text into the section of the error statistics.
+    const ask = (section: 'persistence' | 'replication') =>
+      call(
+        as('redis', 'redis-cli', '-s', `${run}/socket`, 'info', section),
+        password ? { REDISCLI_AUTH: password } : {},
+      );
+    const { status, stdout, stderr } = await ask('persistence');
     const info = fieldsOf(stdout);
     const loaded = info.get('loading_loaded_perc');
     if (loaded !== undefined) return starting(`loading_loaded_perc:${loaded}`);
     if (info.get('aof_last_write_status') === 'err') return degraded('Redis cannot write its log');
-    if (info.get('role') === 'slave') return degraded(REPLICA);
-    if (info.get('loading') === '0') return OK;
+    if (info.get('loading') === '0') {
+      const replication = fieldsOf((await ask('replication')).stdout);
+      return replication.get('role') === 'slave' ? degraded(REPLICA) : OK;
+    }
     const output = stdout || stderr || `redis-cli ended with status ${status}`;
     // If AUTH was renamed, Redis quotes its arguments.
     const message = hideWords(output, password ? [password] : []);
@@ -45,7 +50,6 @@ export const probe = probeOf({
   },
 });
 
-/** Only whole names count, because a client's script can put any text into the names of the error statistics. */
 function fieldsOf(info: string): ReadonlyMap<string, string> {
   const lines = info.split('\n').map((line) => line.trimEnd().split(':'));
   return new Map(lines.map(([name = '', value = '']) => [name, value]));

@@ -17,7 +17,7 @@ const SETTINGS = /\.(conf|d|acl|pem|crt|key|log|id|holdfast-draft)$/;
 /** @throws HoldfastError SERVICE_DATA_UNSUITABLE, SERVICE_DATA_MISSING */
 export async function vet(site: Site, setup: Setup, { mayBeEmpty }: Brought): Promise<void> {
   const { directory } = site;
-  const entries = await setup.list(...entriesOf(directory), '-printf', '%P\0');
+  const entries = await setup.list(...entriesOf(directory), '-printf', '%P\\0');
   if (!entries.includes('redis.conf')) {
     throw unsuitable(`${directory} has no redis.conf; copy it there, on Debian from /etc/redis`);
   }

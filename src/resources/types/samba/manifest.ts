@@ -6,7 +6,8 @@ export const manifest = serviceManifest({
   summary: 'A Samba file server with the share "files".',
   holds: '`files`, `shares.conf` and the accounts',
   port: 445,
-  mountOption: 'dirsync',
+  // Even with `sync always`, Samba syncs neither names nor a copy that a client asks the server to make.
+  mountOption: 'sync',
   timeouts: seconds({ start: 120, stop: 30, interval: 10, monitor: 20 }),
   load: () => import('./program.ts'),
 });

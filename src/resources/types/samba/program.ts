@@ -1,6 +1,6 @@
 /** A standalone Samba. Accounts move with the group. Locks and open files do not. */
 
-import { idsIn } from '../../service/file-owners.ts';
+import { idsIn, isRegularId } from '../../service/file-owners.ts';
 import { requireProtectedIncludes } from '../../service/includes.ts';
 import { essentials, requireSettings } from '../../service/places.ts';
 import type { FileOwners, Place, Service, Site } from '../../service/port.ts';
@@ -10,6 +10,22 @@ import { probe } from './probe.ts';
 
 const SERVER = ['smbd', '--foreground', '--no-process-group', '--debug-stdout'];
 const DURABLE = ['--option=strict sync=yes', '--option=sync always=yes'];
+/**
+ * As tests of find(1). A client can give its own directory to any of its groups. So there, a system group such as
+ * docker does not count: each node's packages choose its number.
+ */
+const SHARED_DIRECTORY = [
+  '-type',
+  'd',
+  '-perm',
+  '/g=ws',
+  '(',
+  '-uid',
+  '0',
+  '-o',
+  ...isRegularId('-gid'),
+  ')',
+];
 
 export const service: Service = {
   user: null,
@@ -71,7 +87,7 @@ async function fileOwners(
     /passdb backend = ldap/.test(settings)
       ? ''
       : setup.output('pdbedit', '-L', '-s', `${run}/smb.conf`),
-    idsIn(written, setup, { id: '%G', tests: ['-type', 'd', '-perm', '/g=ws'] }),
+    idsIn(written, setup, { id: '%G', tests: SHARED_DIRECTORY }),
   ]);
   return {
     users: [...(accounts.match(/^[^:\n]+(?=:)/gm) ?? []), ...forced('user')],
@@ -96,7 +112,10 @@ async function admitMonitor({ directory, run }: Site, setup: Setup): Promise<voi
   await setup.addFile(login, `username = daemon\npassword = ${password}\n`, '600');
 }
 
-/** The NetBIOS name keeps the server's SID, and so its accounts, the same on every node. */
+/**
+ * The NetBIOS name keeps the server's SID, and so its accounts, the same on every node. With the Unix extensions of SMB1,
+ * a client could replace the directory of a nested share by a link to a local disk.
+ */
 const configuration = ({ group, directory, run, addresses, port }: Site) => `[global]
 server role = standalone server
 netbios name = ${group.slice(0, 15)}
@@ -105,6 +124,7 @@ bind interfaces only = yes
 smb ports = ${port}
 load printers = no
 usershare max shares = 0
+unix extensions = no
 private dir = ${directory}/private
 state directory = ${directory}/state
 lock directory = ${run}/lock

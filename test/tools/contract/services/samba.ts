@@ -3,7 +3,7 @@ import { SAMBA } from '../../sandbox/needs.ts';
 import type { ServiceFixture } from './fixture.ts';
 
 /** The client is root, because a test must add no account to the machine. */
-const CLIENT = 'smbclient //$ip/files -s /dev/null -U root%secret';
+export const SMB_CLIENT = 'smbclient //$ip/files -s /dev/null -U root%secret';
 
 export const samba: ServiceFixture = {
   service,
@@ -11,9 +11,9 @@ export const samba: ServiceFixture = {
   admit: `sed -i 's/@users/root/' $data/shares.conf
     printf 'secret\\nsecret\\n' | smbpasswd -c $run/smb.conf -s -a root
     sync -f $data`,
-  write: `echo $word | ${CLIENT} -c "put - $word"`,
+  write: `echo $word | ${SMB_CLIENT} -c "put - $word"`,
   read: `cd $(mktemp -dp $home)
-    ${CLIENT} -c 'prompt; mget *' >&2
+    ${SMB_CLIENT} -c 'prompt; mget *' >&2
     find . -type f -exec cat {} +`,
   limitClients: "printf '[global]\\nmax smbd processes = 10\\n' >> $data/shares.conf",
   harden: `printf '[global]\\nserver smb encrypt = required\\n' >> $data/shares.conf
@@ -27,7 +27,7 @@ export const samba: ServiceFixture = {
       cat $data/shares.conf >> /etc/samba/smb.conf
       printf 'secret\\nsecret\\n' | smbpasswd -s -a root
       smbd --foreground &
-      until echo old | ${CLIENT} -c 'put - old'; do kill -0 $!; done
+      until echo old | ${SMB_CLIENT} -c 'put - old'; do kill -0 $!; done
       cp -a /var/lib/samba/private $data`,
   },
 };

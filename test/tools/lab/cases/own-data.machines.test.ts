@@ -76,7 +76,7 @@ it('a standby with other numbers for a Samba user or a shared group is ineligibl
   await standbyIs('files', 3, 'eligible');
 });
 
-it('another number for a recipient of mail gives only a warning, and a system account none', async () => {
+it('a standby with another number for a recipient of mail is ineligible, unless that is a system account', async () => {
   for (const id of [1, 2, 3]) {
     await stage.ok(
       id,
@@ -91,8 +91,12 @@ it('another number for a recipient of mail gives only a warning, and a system ac
     const mailboxes = () => stage.ok(1, 'ls /var/spool/smtpd/mail');
     await expect.poll(mailboxes, { timeout: 60_000 }).toContain(user);
   }
-  await standbyIs('mail', 2, 'eligible bob=2003:100');
+  await standbyIs('mail', 2, 'ineligible bob=2003:100');
   await standbyIs('mail', 3, 'eligible');
+
+  // Now the stranger has written to a login that node3 does not have.
+  await stage.ok(3, 'usermod -l carol bob');
+  await standbyIs('mail', 3, 'eligible bob=2003:100');
 });
 
 it('no command stops a database that would not start again, until that is fixed', async () => {
