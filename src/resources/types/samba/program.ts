@@ -113,8 +113,8 @@ async function admitMonitor({ directory, run }: Site, setup: Setup): Promise<voi
 }
 
 /**
- * The NetBIOS name keeps the server's SID, and so its accounts, the same on every node. With the Unix extensions of SMB1,
- * a client could replace the directory of a nested share by a link to a local disk.
+ * The NetBIOS name keeps the server's SID, and so its accounts, the same on every node. With the Unix extensions of
+ * SMB1, a client could replace the directory of a nested share by a link to a local disk.
  */
 const configuration = ({ group, directory, run, addresses, port }: Site) => `[global]
 server role = standalone server

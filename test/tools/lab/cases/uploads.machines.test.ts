@@ -14,6 +14,11 @@ let stage: Stage;
 const mountsOn = async (id: number) =>
   await stage.ok(id, 'findmnt -rno TARGET | grep ^/srv/web || true');
 
+const eligible = (id: number) =>
+  stage.waitForGroup('web', `finds node${id} eligible`, ({ preflight }) =>
+    preflight.some((report) => report.node === `node${id}` && report.eligible),
+  );
+
 /** Node `id` has its mount, takes an upload, and still has the earlier one. */
 async function expectUploads(id: number, earlier: string, next: string): Promise<void> {
   await stage.served('web', id);
@@ -38,17 +43,19 @@ beforeAll(async () => {
 
 it('a move after a restart of the daemon leaves no mount', async () => {
   await stage.restartDaemon(1);
+  await eligible(2);
   await stage.ok(1, 'holdfast move web node2');
   await expectUploads(2, 'first', 'second');
   expect(await mountsOn(1)).toBe('');
 });
 
 it('an owner that was frozen drops its mounts, and can take the group again', async () => {
+  await eligible(1);
   stage.lab.guest(2).freeze();
   await expectUploads(1, 'second', 'third');
   stage.lab.guest(2).thaw();
   await until(async () => (await mountsOn(2)) === '', { what: 'node2 has dropped its mounts' });
-  await stage.daemons.whole();
+  await eligible(2);
   await stage.ok(1, 'holdfast move web node2');
   await expectUploads(2, 'third', 'fourth');
 });
