@@ -83,16 +83,16 @@ export async function judgeOwners(
 }
 
 /** A test of find(1) for the numbers that useradd(8) and groupadd(8) give to accounts that are no system accounts. */
-export const isRegularId = (id: '-uid' | '-gid'): readonly string[] => [id, '+999', id, '-60001'];
+export const isRegularId = (id: '-uid' | '-gid'): string => `${id} +999 ${id} -60001`;
 
 /** The uids (`%U`) or gids (`%G`) of the places and of their entries that pass these tests of find(1). */
 export async function idsIn(
   places: readonly Place[],
   setup: Setup,
-  { id, tests = [] }: { readonly id: '%U' | '%G'; readonly tests?: readonly string[] },
+  { id, tests }: { readonly id: '%U' | '%G'; readonly tests: string },
 ): Promise<readonly string[]> {
   if (places.length === 0) return [];
-  const search = ['-maxdepth', '1', ...tests, '-printf', `${id}\\n`];
+  const search = ['-maxdepth', '1', ...tests.split(' '), '-printf', `${id}\\n`];
   // A place may not exist yet, which is an error for find.
   const { stdout } = await setup.ask('find', '-H', ...places.map(({ path }) => path), ...search);
   return [...new Set(stdout.match(/\d+/g))];

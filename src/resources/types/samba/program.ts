@@ -14,18 +14,7 @@ const DURABLE = ['--option=strict sync=yes', '--option=sync always=yes'];
  * As tests of find(1). A client can give its own directory to any of its groups. So there, a system group such as
  * docker does not count: each node's packages choose its number.
  */
-const SHARED_DIRECTORY = [
-  '-type',
-  'd',
-  '-perm',
-  '/g=ws',
-  '(',
-  '-uid',
-  '0',
-  '-o',
-  ...isRegularId('-gid'),
-  ')',
-];
+const SHARED_DIRECTORY = `-type d -perm /g=ws ( -uid 0 -o ${isRegularId('-gid')} )`;
 
 export const service: Service = {
   user: null,
