@@ -39,6 +39,9 @@ export type Form = {
   readonly timeouts: ActionTimeouts;
 };
 
+/** With `sync`, each change is durable when its system call returns. With `dirsync`, each change of a name is. */
+export type MountOption = 'sync' | 'dirsync';
+
 export type Manifest = Form & {
   readonly summary: string;
   readonly class: ResourceClass;
@@ -52,7 +55,7 @@ export type Manifest = Form & {
    */
   readonly provesStop?: boolean;
   /** Set for the types of `service/`. Without its `mountOption`, the program loses acknowledged data. */
-  readonly service?: { readonly mountOption: string | undefined };
+  readonly service?: { readonly mountOption: MountOption | undefined };
   /** Loads the agent's code, which only a daemon needs. Null: the runtime makes this agent. */
   readonly createAgent: ((tools: AgentTools) => Promise<ResourceAgent>) | null;
 };

@@ -10,13 +10,14 @@ import type { DataRecord } from '../../cluster/service-data.ts';
 import { isEqual } from '../../lib/equal.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import { exposedPart, requireProtected, trustedPath } from '../../linux/host/trusted-path.ts';
-import { visibleMount } from '../../linux/mounts.ts';
+import type { Mount } from '../../linux/mounts.ts';
+import type { MountOption } from '../manifest.ts';
 import { outcomeOfError } from '../outcome.ts';
 import type { FoundData } from './decide.ts';
 import { localOwners } from './file-owners.ts';
 import { MARKER, type Mark, mark, readMark } from './identity.ts';
 import type { Installation } from './installation.ts';
-import { addMountOption, type Reliance, requireDurableRenames } from './mount-option.ts';
+import { addSyncOption, type MountNeeds, refuseBtrfs, requireMountOption } from './mount-option.ts';
 import {
   checkPlaces,
   entriesOf,
@@ -37,7 +38,7 @@ export type DataOptions = StampOptions & {
   /** The mount points of the group. */
   readonly mountPoints: readonly string[];
   /** From the manifest, for a program that does not sync all that it acknowledges. */
-  readonly mountOption: string | undefined;
+  readonly mountOption: MountOption | undefined;
   readonly installed: Installation;
   readonly commit: (record: DataRecord) => Promise<void>;
   readonly restartFinding: () => string | null;
@@ -48,7 +49,7 @@ type Directory = {
   /** Without links. */
   readonly path: string;
   readonly storage: SharedStorage;
-  readonly reliance: Reliance;
+  readonly mount: Mount;
   /** A user other than root controls a directory above it. */
   readonly isExposed: boolean;
   /** Changes the parent directory: as the service's user if it is exposed, and else as root. */
@@ -69,7 +70,8 @@ export async function prepareData(options: DataOptions): Promise<void> {
   const directory = await examine(options);
   const decision = decideOrRefuse(site, expected, directory.found);
   // Data that exist only get the monitor's warning, because a refusal would stop a service that has worked.
-  if (decision === 'create') requireDurableRenames(directory.reliance);
+  if (decision === 'create')
+    refuseBtrfs({ mounts: [directory.mount], option: options.mountOption });
   if (decision === 'adopt') {
     const has = (name: string) => directory.asOwner.exists(`${directory.path}/${name}`);
     const brought = { has, mayBeEmpty: expected.kind === 'any-or-none' };
@@ -85,7 +87,7 @@ export async function prepareData(options: DataOptions): Promise<void> {
   if (decision !== 'serve') await setup.asRoot.run('sync', '-f', ...options.mountPoints);
   const own = await ownMark(options, directory.found);
   const record = expected.kind === 'recorded' ? await noteUpgrade(options, expected.record) : null;
-  await addMountOption(directory.reliance, setup);
+  await addSyncOption(inspection.mountNeeds, setup);
   await inspection.prepareLaunch?.(installed.versions);
   await renewStamp(options, own).catch(async (error: unknown) => {
     if (!(error instanceof HoldfastError)) throw error;
@@ -103,15 +105,15 @@ export async function prepareData(options: DataOptions): Promise<void> {
  */
 export async function auditData(options: DataOptions): Promise<void> {
   const { site, setup } = options;
-  const { own, inspection, directory, verdict, finding } = await judgeNextStart(options);
-  await addMountOption(directory.reliance, setup);
+  const { own, inspection, storage, verdict, finding } = await judgeNextStart(options);
+  await addSyncOption(inspection.mountNeeds, setup);
   if (verdict.kind === 'unsafe') throw verdict.error;
   if (await isStampDue(site, setup)) await renewStamp(options, own);
   await noteFileOwners(options, inspection);
-  const onlyRead = inspection.places.filter((place) => !isWritten(place));
-  await checkPlaces(onlyRead, directory.storage, setup);
   await inspection.audit?.();
-  requireDurableRenames(directory.reliance);
+  const onlyRead = inspection.places.filter((place) => !isWritten(place));
+  await checkPlaces(onlyRead, storage, setup);
+  requireMountOption(inspection.mountNeeds);
   if (verdict.kind === 'unknown' && finding !== null)
     throw setupFailure(`${finding}; that cannot be checked again: ${verdict.reason}`);
 }
@@ -155,10 +157,10 @@ async function judgeNextStart(options: DataOptions) {
 }
 
 async function checkLikeStart(options: DataOptions) {
-  const directory = await examine(options);
-  decideOrRefuse(options.site, options.expected, directory.found);
-  const own = await ownMark(options, directory.found);
-  return { own, inspection: await inspect(options, directory.storage), directory };
+  const { found, storage } = await examine(options);
+  decideOrRefuse(options.site, options.expected, found);
+  const own = await ownMark(options, found);
+  return { own, inspection: await inspect(options, storage), storage };
 }
 
 const isWritten = ({ use }: Place) => use !== 'read';
@@ -168,14 +170,13 @@ async function examine(options: DataOptions): Promise<Directory> {
   const { service, site, setup } = options;
   const path = await setup.wait(trustedPath(site.directory));
   const storage = await setup.wait(sharedStorage(options.mountPoints));
-  requireShared(storage, path, '`directory`');
+  const mount = requireShared(storage, path, '`directory`');
   if (service.user === null) await setup.wait(requireProtected(site.directory));
   const isExposed = (await setup.wait(exposedPart(dirname(path)))) !== null;
   const inParent = isExposed ? setup : setup.asRoot;
   const top = await setup.metadata(path);
   const asOwner = isExposed || top === null ? setup : setupOfOwner(options, top);
-  const reliance = { mount: visibleMount(path, storage.table), option: options.mountOption };
-  const directory = { path, storage, reliance, isExposed, inParent, asOwner };
+  const directory = { path, storage, mount, isExposed, inParent, asOwner };
   // A client may be able to fill the directory with more names than a command may print.
   const firstEntry = [...entriesOf(path), '!', '-name', MARKER, '-printf', 'found', '-quit'];
   const isEmpty = top === null || (await asOwner.output(...firstEntry)) === '';
@@ -231,16 +232,16 @@ async function giveCopiesToUser({ user }: Service, { path, inParent, isExposed }
 
 /** Adds the directory itself to the places, and checks those that are written. */
 async function inspect(
-  { service, site, setup }: DataOptions,
+  { service, site, setup, mountOption }: DataOptions,
   storage: SharedStorage,
-): Promise<Inspection> {
+): Promise<Inspection & { readonly mountNeeds: MountNeeds }> {
   const inspection = await service.inspect(site, setup);
   const places: readonly Place[] = [
     { path: site.directory, use: 'essential' },
     ...inspection.places,
   ];
-  await checkPlaces(places.filter(isWritten), storage, setup);
-  return { ...inspection, places };
+  const mounts = await checkPlaces(places.filter(isWritten), storage, setup);
+  return { ...inspection, places, mountNeeds: { mounts, option: mountOption } };
 }
 
 /** The mark of data that may be served. Data without a record get their mark and their record here. */

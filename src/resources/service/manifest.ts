@@ -1,7 +1,7 @@
 /** What the manifests of all services share. */
 import { resolve } from 'node:path';
 import { z } from 'zod';
-import type { Manifest } from '../manifest.ts';
+import type { Manifest, MountOption } from '../manifest.ts';
 import { probe } from '../programs/values.ts';
 import { matching } from '../stack/values.ts';
 import type { Service } from './port.ts';
@@ -24,7 +24,7 @@ type Options = Pick<Manifest, 'summary' | 'timeouts'> & {
   readonly holds: string;
   /** A directory that the program dictates. */
   readonly directory?: string;
-  readonly mountOption?: string;
+  readonly mountOption?: MountOption;
   readonly load: () => Promise<{ readonly service: Service }>;
 };
 

@@ -29,22 +29,29 @@ export async function sharedStorage(mountPoints: readonly string[]): Promise<Sha
 }
 
 /**
+ * Returns the mount of the path.
+ *
  * @param path has no links
  * @throws HoldfastError SERVICE_DATA_LOCAL
  */
-export function requireShared(storage: SharedStorage, path: string, origin: string): void {
+export function requireShared(storage: SharedStorage, path: string, origin: string): Mount {
   const mount = visibleMount(path, storage.table);
-  if (mount !== null && storage.devices.has(mount.device)) return;
+  if (mount !== null && storage.devices.has(mount.device)) return mount;
   const detail = `${origin} leads to ${path}, which lies on the mount ${mount?.directory ?? '/'}`;
   throw new HoldfastError('SERVICE_DATA_LOCAL', { detail });
 }
 
-/** @throws HoldfastError SERVICE_DATA_LOCAL, SERVICE_DATA_MISSING, SERVICE_ACCOUNT_UNFIT */
+/**
+ * Returns the mounts of the places, and the mounts inside them.
+ *
+ * @throws HoldfastError SERVICE_DATA_LOCAL, SERVICE_DATA_MISSING, SERVICE_ACCOUNT_UNFIT
+ */
 export async function checkPlaces(
   places: readonly Place[],
   storage: SharedStorage,
   setup: Setup,
-): Promise<void> {
+): Promise<readonly Mount[]> {
+  const found = new Set<Mount>();
   for (let first = 0; first < places.length; first += PATHS_PER_COMMAND) {
     const batch = places.slice(first, first + PATHS_PER_COMMAND);
     const targets = await setup.list('realpath', '-mz', '--', ...batch.map(({ path }) => path));
@@ -52,13 +59,15 @@ export async function checkPlaces(
       const target = targets[index] ?? path;
       // The packages put the same files there on every node.
       if (use === 'read' && isWithin(target, '/usr')) continue;
-      requireShared(storage, target, origin);
+      found.add(requireShared(storage, target, origin));
       for (const { directory } of storage.table) {
-        if (isWithin(directory, target)) requireShared(storage, directory, `a mount in ${path}`);
+        if (isWithin(directory, target))
+          found.add(requireShared(storage, directory, `a mount in ${path}`));
       }
     }
     await requirePresent(batch, setup);
   }
+  return [...found];
 }
 
 async function requirePresent(places: readonly Place[], setup: Setup): Promise<void> {

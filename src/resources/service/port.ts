@@ -65,7 +65,7 @@ export type Inspection = {
   checkRestart?(): Promise<RestartVerdict>;
   /** For a server whose clients have files of their own. The monitor calls it with the places that are written. */
   fileOwners?(written: readonly Place[]): Promise<FileOwners>;
-  /** The monitor calls it last. What this throws becomes a warning. */
+  /** The monitor calls it if the service would start again. What this throws becomes a warning. */
   audit?(): Promise<void>;
 };
 

@@ -162,3 +162,47 @@ it('Redis stops gracefully although it cannot save its snapshot', async () => {
   await act('start');
   expect(await read()).toEqual(['first']);
 });
+
+describe('the file of the users', { timeout: 120_000 }, () => {
+  const WITHOUT_PASSWORD = 'redis-cli -h $ip ping';
+
+  async function withUsers(lines: string) {
+    const service = await stoppedService('redis');
+    await service.shell(
+      `printf "$lines" > $data/users.acl; echo aclfile $data/users.acl >> $data/redis.conf; sync -f $data`,
+      { lines },
+    );
+    expect(await service.act('start')).toMatchObject({ status: 0 });
+    await service.act('monitor', { monitorTimeoutMs: 60_000 });
+    return service;
+  }
+
+  it('comes back if a power loss has left it empty', async () => {
+    const { act, shell } = await withUsers('user default on >secret ~* +@all');
+    await act('kill');
+    await shell('truncate -s0 $data/users.acl');
+    expect(await act('start')).toMatchObject({ status: 0 });
+    expect(await shell(WITHOUT_PASSWORD)).toContain('NOAUTH');
+  });
+
+  it('keeps a change that the monitor has seen over a power loss', async () => {
+    const { act, shell, disk } = await withUsers(
+      'user default on >secret ~* +@all\\nuser former on >x',
+    );
+    await shell('printf "acl deluser former\\nacl save" | redis-cli -h $ip -a secret');
+    await act('monitor', { monitorTimeoutMs: 60_000 });
+    disk.cutPower('lost');
+    await act('kill');
+    disk.remount();
+    expect(await shell('cat $data/users.acl')).toMatch(/^user default [^\n]+\n$/);
+  });
+
+  it('stays empty if the operator has emptied it while Redis ran', async () => {
+    const { act, shell } = await withUsers('user default on >secret ~* +@all');
+    await shell('truncate -s0 $data/users.acl');
+    await act('monitor', { monitorTimeoutMs: 60_000 });
+    await act('stop');
+    expect(await act('start')).toMatchObject({ status: 0 });
+    expect(await shell('cat $data/users.acl')).toBe('');
+  });
+});

@@ -26,6 +26,8 @@ type Options = {
   /** Default: the type's own. */
   readonly service?: Service | undefined;
   readonly fstype?: FilesystemType;
+  /** Default: the one that the type needs. */
+  readonly mountOption?: string;
   /** More parameters of the resource. */
   readonly parameters?: ResourceDefinition['parameters'];
 };
@@ -92,7 +94,7 @@ export async function prepareService(type: string, options: Options = {}) {
     image: join(home, 'disk.img'),
     mountPoint: directory,
     fstype: options.fstype ?? 'ext4',
-    mountOption: manifest.service?.mountOption,
+    mountOption: options.mountOption ?? manifest.service?.mountOption,
   });
   onTestFinished(() => disk.remove());
   disk.format();
@@ -108,9 +110,10 @@ export async function prepareService(type: string, options: Options = {}) {
   );
   const agent = new ServiceAgent({ clock, logDirectory: home }, options.service ?? fixture.service);
   const records = new MemoryDataRecords();
+  const resources = [resource('filesystem', { directory }), address, definition];
   const context = contextOf({
     group,
-    resources: [resource('filesystem', { directory }), address, definition],
+    resources,
     dataRecords: records,
   });
   const act = (verb: Verb, changes?: Partial<ResourceDefinition>) =>
@@ -176,6 +179,7 @@ export async function prepareService(type: string, options: Options = {}) {
     records,
     agent,
     definition,
+    resources,
     context,
     act,
     shell,
