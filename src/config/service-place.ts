@@ -7,26 +7,26 @@ import { mountPointOf } from '../resources/stack/below.ts';
 import type { PlacedResource } from './resources.ts';
 import type { Source } from './source.ts';
 
-/** Returns the resources. A file system gets the mount options without which its services lose acknowledged data. */
+/** Returns the resources. A file system gets the mount option `sync` if a service on it needs that. */
 export function fitServices(
   source: Source,
   resources: readonly PlacedResource[],
 ): readonly PlacedResource[] {
   const all = resources.map(({ definition }) => definition);
-  const wanted = resources.flatMap((placed) => {
+  const synced = resources.flatMap((placed) => {
     const { service } = MANIFESTS.get(placed.definition.type) ?? {};
     const home = service && homeOf(source, placed, withNeeds(all, placed.definition.needs));
-    const option = service?.mountOption;
-    if (home === undefined || option === undefined) return [];
-    if (home.type === 'filesystem') return { home, option };
+    if (home === undefined || !service?.needsSyncMount) return [];
+    if (home.type === 'filesystem') return home;
     const detail = `${placed.definition.type} does not sync all that it acknowledges`;
-    source.warn(placed.path, detail, `check that the volume has the mount option \`${option}\``);
+    source.warn(placed.path, detail, 'check that the volume has the mount option `sync`');
     return [];
   });
   return resources.map(({ path, definition }) => {
-    const more = wanted.filter(({ home }) => home === definition).map(({ option }) => option);
-    if (more.length === 0) return { path, definition };
-    const options = [...new Set([definition.parameters['options'] ?? [], more].flat().map(String))];
+    if (!synced.includes(definition)) return { path, definition };
+    const options = [
+      ...new Set([definition.parameters['options'] ?? [], 'sync'].flat().map(String)),
+    ];
     return {
       path,
       definition: { ...definition, parameters: { ...definition.parameters, options } },

@@ -39,9 +39,6 @@ export type Form = {
   readonly timeouts: ActionTimeouts;
 };
 
-/** With `sync`, each change is durable when its system call returns. With `dirsync`, each change of a name is. */
-export type MountOption = 'sync' | 'dirsync';
-
 export type Manifest = Form & {
   readonly summary: string;
   readonly class: ResourceClass;
@@ -54,8 +51,8 @@ export type Manifest = Form & {
    * Default: true, except for the class `application`.
    */
   readonly provesStop?: boolean;
-  /** Set for the types of `service/`. Without its `mountOption`, the program loses acknowledged data. */
-  readonly service?: { readonly mountOption: MountOption | undefined };
+  /** Set for the types of `service/`. Some programs lose acknowledged data without the mount option `sync`. */
+  readonly service?: { readonly needsSyncMount: boolean };
   /** Loads the agent's code, which only a daemon needs. Null: the runtime makes this agent. */
   readonly createAgent: ((tools: AgentTools) => Promise<ResourceAgent>) | null;
 };

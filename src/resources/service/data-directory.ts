@@ -11,13 +11,11 @@ import { isEqual } from '../../lib/equal.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import { exposedPart, requireProtected, trustedPath } from '../../linux/host/trusted-path.ts';
 import type { Mount } from '../../linux/mounts.ts';
-import type { MountOption } from '../manifest.ts';
 import { outcomeOfError } from '../outcome.ts';
 import type { FoundData } from './decide.ts';
 import { localOwners } from './file-owners.ts';
 import { MARKER, type Mark, mark, readMark } from './identity.ts';
 import type { Installation } from './installation.ts';
-import { addSyncOption, type MountNeeds, refuseBtrfs, requireMountOption } from './mount-option.ts';
 import {
   checkPlaces,
   entriesOf,
@@ -30,6 +28,7 @@ import { decideOrRefuse } from './refusal.ts';
 import { findingAfterRefusal, findingAfterVerdict } from './restart-finding.ts';
 import { DRAFT, type Setup, setupFailure } from './setup.ts';
 import { committedSeal, identify, isStampDue, renewStamp, type StampOptions } from './stamp.ts';
+import { addSyncOption, refuseBtrfs, requireSyncOption } from './sync-mount.ts';
 
 /** Any other error, such as a command that cannot run, says nothing about a start on another node. */
 const ABOUT_THE_DATA = /^(SERVICE_|PATH_NOT_TRUSTED)/;
@@ -38,7 +37,7 @@ export type DataOptions = StampOptions & {
   /** The mount points of the group. */
   readonly mountPoints: readonly string[];
   /** From the manifest, for a program that does not sync all that it acknowledges. */
-  readonly mountOption: MountOption | undefined;
+  readonly needsSyncMount: boolean;
   readonly installed: Installation;
   readonly commit: (record: DataRecord) => Promise<void>;
   readonly restartFinding: () => string | null;
@@ -70,8 +69,7 @@ export async function prepareData(options: DataOptions): Promise<void> {
   const directory = await examine(options);
   const decision = decideOrRefuse(site, expected, directory.found);
   // Data that exist only get the monitor's warning, because a refusal would stop a service that has worked.
-  if (decision === 'create')
-    refuseBtrfs({ mounts: [directory.mount], option: options.mountOption });
+  if (decision === 'create' && options.needsSyncMount) refuseBtrfs([directory.mount]);
   if (decision === 'adopt') {
     const has = (name: string) => directory.asOwner.exists(`${directory.path}/${name}`);
     const brought = { has, mayBeEmpty: expected.kind === 'any-or-none' };
@@ -87,7 +85,7 @@ export async function prepareData(options: DataOptions): Promise<void> {
   if (decision !== 'serve') await setup.asRoot.run('sync', '-f', ...options.mountPoints);
   const own = await ownMark(options, directory.found);
   const record = expected.kind === 'recorded' ? await noteUpgrade(options, expected.record) : null;
-  await addSyncOption(inspection.mountNeeds, setup);
+  await addSyncOption(inspection.syncMounts, setup);
   await inspection.prepareLaunch?.(installed.versions);
   await renewStamp(options, own).catch(async (error: unknown) => {
     if (!(error instanceof HoldfastError)) throw error;
@@ -106,14 +104,14 @@ export async function prepareData(options: DataOptions): Promise<void> {
 export async function auditData(options: DataOptions): Promise<void> {
   const { site, setup } = options;
   const { own, inspection, storage, verdict, finding } = await judgeNextStart(options);
-  await addSyncOption(inspection.mountNeeds, setup);
+  await addSyncOption(inspection.syncMounts, setup);
   if (verdict.kind === 'unsafe') throw verdict.error;
   if (await isStampDue(site, setup)) await renewStamp(options, own);
   await noteFileOwners(options, inspection);
   await inspection.audit?.();
   const onlyRead = inspection.places.filter((place) => !isWritten(place));
   await checkPlaces(onlyRead, storage, setup);
-  requireMountOption(inspection.mountNeeds);
+  requireSyncOption(inspection.syncMounts);
   if (verdict.kind === 'unknown' && finding !== null)
     throw setupFailure(`${finding}; that cannot be checked again: ${verdict.reason}`);
 }
@@ -230,18 +228,18 @@ async function giveCopiesToUser({ user }: Service, { path, inParent, isExposed }
   await inParent.run('chown', '-hR', '--from=+0:+0', `${user}:${user}`, path);
 }
 
-/** Adds the directory itself to the places, and checks those that are written. */
+/** Adds the directory itself to the places, and checks those that are written. `syncMounts` need the option `sync`. */
 async function inspect(
-  { service, site, setup, mountOption }: DataOptions,
+  { service, site, setup, needsSyncMount }: DataOptions,
   storage: SharedStorage,
-): Promise<Inspection & { readonly mountNeeds: MountNeeds }> {
+): Promise<Inspection & { readonly syncMounts: readonly Mount[] }> {
   const inspection = await service.inspect(site, setup);
   const places: readonly Place[] = [
     { path: site.directory, use: 'essential' },
     ...inspection.places,
   ];
   const mounts = await checkPlaces(places.filter(isWritten), storage, setup);
-  return { ...inspection, places, mountNeeds: { mounts, option: mountOption } };
+  return { ...inspection, places, syncMounts: needsSyncMount ? mounts : [] };
 }
 
 /** The mark of data that may be served. Data without a record get their mark and their record here. */

@@ -1,7 +1,7 @@
 /** What the manifests of all services share. */
 import { resolve } from 'node:path';
 import { z } from 'zod';
-import type { Manifest, MountOption } from '../manifest.ts';
+import type { Manifest } from '../manifest.ts';
 import { probe } from '../programs/values.ts';
 import { matching } from '../stack/values.ts';
 import type { Service } from './port.ts';
@@ -24,12 +24,12 @@ type Options = Pick<Manifest, 'summary' | 'timeouts'> & {
   readonly holds: string;
   /** A directory that the program dictates. */
   readonly directory?: string;
-  readonly mountOption?: MountOption;
+  readonly needsSyncMount?: true;
   readonly load: () => Promise<{ readonly service: Service }>;
 };
 
 export function serviceManifest(options: Options): Manifest {
-  const { summary, timeouts, directory, mountOption } = options;
+  const { summary, timeouts, directory, needsSyncMount = false } = options;
   return {
     summary,
     class: 'application',
@@ -47,7 +47,7 @@ export function serviceManifest(options: Options): Manifest {
       readiness: 'Replaces the built-in probe. A command does not run as root.',
       monitor: 'Replaces the health check after the start. A command does not run as root.',
     },
-    service: { mountOption },
+    service: { needsSyncMount },
     provesStop: true,
     createAgent: async (tools) => {
       const { ServiceAgent } = await import('./service-agent.ts');

@@ -15,34 +15,36 @@ const PATHS_PER_COMMAND = 200;
 /** The file systems that move with a group, at one moment. */
 export type SharedStorage = {
   readonly table: readonly Mount[];
-  readonly devices: ReadonlySet<string>;
+  /** The group's own mounts. The first one of a device is the file system itself, and later ones are binds. */
+  readonly own: readonly Mount[];
 };
 
 export async function sharedStorage(mountPoints: readonly string[]): Promise<SharedStorage> {
   const points = await Promise.all(mountPoints.map(trustedPath));
   const table = mounts();
-  const devices = points.flatMap((point) => {
+  const own = points.flatMap((point) => {
     const mount = visibleMount(point, table);
-    return mount?.directory === point ? [mount.device] : [];
+    return mount?.directory === point ? [mount] : [];
   });
-  return { table, devices: new Set(devices) };
+  return { table, own };
 }
 
 /**
- * Returns the mount of the path.
+ * Returns the group's file system that holds the path.
  *
  * @param path has no links
  * @throws HoldfastError SERVICE_DATA_LOCAL
  */
 export function requireShared(storage: SharedStorage, path: string, origin: string): Mount {
   const mount = visibleMount(path, storage.table);
-  if (mount !== null && storage.devices.has(mount.device)) return mount;
+  const filesystem = storage.own.find(({ device }) => device === mount?.device);
+  if (filesystem !== undefined) return filesystem;
   const detail = `${origin} leads to ${path}, which lies on the mount ${mount?.directory ?? '/'}`;
   throw new HoldfastError('SERVICE_DATA_LOCAL', { detail });
 }
 
 /**
- * Returns the mounts of the places, and the mounts inside them.
+ * Returns the group's file systems that hold the places, or are mounted inside them.
  *
  * @throws HoldfastError SERVICE_DATA_LOCAL, SERVICE_DATA_MISSING, SERVICE_ACCOUNT_UNFIT
  */

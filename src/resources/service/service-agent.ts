@@ -197,7 +197,7 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
     return {
       ...this.#stampOptions(action, setup),
       mountPoints: mountsOf(action),
-      mountOption: MANIFESTS.get(action.type)?.service?.mountOption,
+      needsSyncMount: MANIFESTS.get(action.type)?.service?.needsSyncMount ?? false,
       installed,
       commit: (record) => recordsOf(action).commit(action.name, record, action.signal),
       restartFinding: () => recordsOf(action).restartFinding(action.name),

@@ -3,7 +3,7 @@ import { linkSync, readdirSync } from 'node:fs';
 import { expect, it, vi } from 'vitest';
 import { CURL } from '../../tools/contract/services/fixture.ts';
 import { SMB_CLIENT } from '../../tools/contract/services/samba.ts';
-import { prepareService, runService, stoppedService } from '../support/service-run.ts';
+import { runService, stoppedService } from '../support/service-run.ts';
 
 vi.setConfig({ testTimeout: 180_000 });
 
@@ -11,14 +11,9 @@ const WELL = { status: 0, detail: '' };
 const PATIENT = { monitorTimeoutMs: 60_000 };
 
 it('a directory with more names than a command may print is served, and can be accepted', async () => {
-  // With `dirsync`, each of the names would cost a commit.
-  const service = await prepareService('mariadb', { mountOption: 'defaults' });
-  const { data, shell, act, admit, write, read, records } = service;
-  expect(await act('start')).toMatchObject(WELL);
-  await admit();
-  await write('first');
-  await act('stop');
-  await shell('touch $data/first');
+  const { data, shell, act, read, records } = await stoppedService('mariadb');
+  // Otherwise each of the names would cost a commit. The start adds the option again.
+  await shell('mount -o remount,async $disk; touch $data/first');
   for (let count = 0; count < 20_000; count++)
     linkSync(`${data}/first`, `${data}/${`${count}`.padEnd(250, 'x')}`);
   expect(await act('start')).toMatchObject(WELL);

@@ -173,7 +173,6 @@ describe('the file of the users', { timeout: 120_000 }, () => {
       { lines },
     );
     expect(await service.act('start')).toMatchObject({ status: 0 });
-    await service.act('monitor', { monitorTimeoutMs: 60_000 });
     return service;
   }
 
@@ -195,6 +194,14 @@ describe('the file of the users', { timeout: 120_000 }, () => {
     await act('kill');
     disk.remount();
     expect(await shell('cat $data/users.acl')).toMatch(/^user default [^\n]+\n$/);
+  });
+
+  it('gives no old users to another file', async () => {
+    const { act, shell } = await withUsers('user default on >secret ~* +@all');
+    await act('stop');
+    await shell('touch $data/new.acl; echo aclfile $data/new.acl >> $data/redis.conf');
+    expect(await act('start')).toMatchObject({ status: 0 });
+    expect(await shell('cat $data/new.acl')).toBe('');
   });
 
   it('stays empty if the operator has emptied it while Redis ran', async () => {

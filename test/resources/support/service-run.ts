@@ -94,7 +94,7 @@ export async function prepareService(type: string, options: Options = {}) {
     image: join(home, 'disk.img'),
     mountPoint: directory,
     fstype: options.fstype ?? 'ext4',
-    mountOption: options.mountOption ?? manifest.service?.mountOption,
+    mountOption: options.mountOption ?? (manifest.service?.needsSyncMount ? 'sync' : undefined),
   });
   onTestFinished(() => disk.remove());
   disk.format();

@@ -6,7 +6,7 @@ export const manifest = serviceManifest({
   summary: 'A web server that also takes uploads.',
   holds: 'the pages in `www`, `server.conf` and `passwords`',
   port: 80,
-  mountOption: 'sync',
+  needsSyncMount: true,
   timeouts: seconds({ start: 60, stop: 30, interval: 5, monitor: 10 }),
   load: () => import('./program.ts'),
 });

@@ -8,7 +8,7 @@ export const manifest = serviceManifest({
   holds: '`rules.conf`',
   port: 25,
   directory: '/var/spool/smtpd/settings',
-  mountOption: 'sync',
+  needsSyncMount: true,
   timeouts: seconds({ start: 120, stop: 60, interval: 10, monitor: 20 }),
   load: () => import('./program.ts'),
 });

@@ -1,30 +1,33 @@
 /**
  * `ACL SAVE` replaces the file of Redis's users without a sync. A power loss can then leave that file empty, and with
- * an empty file, Redis asks nobody for a password. So the monitor syncs the file and keeps a copy, and a start puts
- * that copy in the place of an empty file.
+ * an empty file, Redis asks nobody for a password. So each start and each check syncs the file and keeps a copy, and
+ * a start puts that copy in the place of an empty file.
  */
 import { resolve } from 'node:path';
 import type { Site } from '../../service/port.ts';
 import { DRAFT, type Setup } from '../../service/setup.ts';
 import type { RedisFiles } from './files.ts';
 
-const COPY = 'holdfast-copy.acl';
-
 /** Makes $2 a durable copy of $1. */
 const REPLACE = `replace() {
-  umask 077; cat "$1" > "$2${DRAFT}"; sync "$1" "$2${DRAFT}"; mv -T "$2${DRAFT}" "$2"; sync "$(dirname "$2")"
+  umask 077
+  cat "$1" > "$2${DRAFT}" && sync "$1" "$2${DRAFT}" && mv -T "$2${DRAFT}" "$2" && sync "$(dirname "$2")"
 }`;
 /** `ACL SAVE` can replace the file $0 only in a directory that Redis may change. $1 is the copy. */
 const IF_REPLACEABLE = `${REPLACE}; [ -f "$0" ] && [ -w "$(dirname "$0")" ] || exit 0`;
 
-export const copyAclFile = stepOf('cmp -s "$0" "$1" || replace "$0" "$1"');
-export const restoreEmptyAclFile = stepOf('[ -s "$0" ] || [ ! -s "$1" ] || replace "$1" "$0"');
+const COPY = 'cmp -s "$0" "$1" || replace "$0" "$1"';
+const RESTORE = '[ -s "$0" ] || [ ! -s "$1" ] || replace "$1" "$0"';
+
+export const copyAclFile = stepOf(COPY);
+/** A full disk must not prevent a start, so a copy that fails is left to the monitor. */
+export const prepareAclFile = stepOf(`${RESTORE}; ${COPY} || true`);
 
 function stepOf(script: string) {
   return async ({ directory }: Site, { settings }: RedisFiles, setup: Setup): Promise<void> => {
     const file = settings.get('aclfile');
     if (!file) return;
-    const paths = [resolve(directory, file), `${directory}/${COPY}`];
-    await setup.run('sh', '-ec', `${IF_REPLACEABLE}; ${script}`, ...paths);
+    const path = resolve(directory, file);
+    await setup.run('sh', '-ec', `${IF_REPLACEABLE}; ${script}`, path, `${path}.holdfast-copy`);
   };
 }

@@ -8,7 +8,7 @@ import { essentials, filesIn } from '../../service/places.ts';
 import type { Place, Service, Site } from '../../service/port.ts';
 import type { RestartVerdict } from '../../service/restart-finding.ts';
 import { randomPassword, type Setup, unsuitable } from '../../service/setup.ts';
-import { copyAclFile, restoreEmptyAclFile } from './acl-file.ts';
+import { copyAclFile, prepareAclFile } from './acl-file.ts';
 import {
   currentLog,
   existingLog,
@@ -90,7 +90,7 @@ export const service: Service = {
       places: await placesOf(site, files, setup),
       async prepareLaunch([version = '']) {
         await setup.asRoot.generate(overridesOf(site.run), overrides(site, files, version));
-        await restoreEmptyAclFile(site, files, setup);
+        await prepareAclFile(site, files, setup);
         await keepForeignSnapshot(site, files, setup);
         await repairLog(await currentLog(site, files, setup), site, setup);
       },

@@ -12,7 +12,7 @@ import { existingLog, filesOf, type RedisFiles, tlsOnlyPort } from './files.ts';
 import { isConverted, vetSnapshot } from './snapshot.ts';
 
 /** What a directory may hold, and still be without data. */
-const SETTINGS = /\.(conf|d|acl|pem|crt|key|log|id|holdfast-draft)$/;
+const SETTINGS = /\.(conf|d|acl|pem|crt|key|log|id|holdfast-draft|holdfast-copy)$/;
 
 /** @throws HoldfastError SERVICE_DATA_UNSUITABLE, SERVICE_DATA_MISSING */
 export async function vet(site: Site, setup: Setup, { mayBeEmpty }: Brought): Promise<void> {

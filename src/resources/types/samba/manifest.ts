@@ -7,7 +7,7 @@ export const manifest = serviceManifest({
   holds: '`files`, `shares.conf` and the accounts',
   port: 445,
   // Even with `sync always`, Samba syncs neither names nor a copy that a client asks the server to make.
-  mountOption: 'sync',
+  needsSyncMount: true,
   timeouts: seconds({ start: 120, stop: 30, interval: 10, monitor: 20 }),
   load: () => import('./program.ts'),
 });

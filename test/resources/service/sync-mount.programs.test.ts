@@ -1,4 +1,4 @@
-/** Programs that do not sync all that they acknowledge rely on a mount option. */
+/** Programs that do not sync all that they acknowledge rely on the mount option `sync`. */
 import { mkdirSync } from 'node:fs';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { requireKernel } from '../../linux/support/kernel.ts';
@@ -71,10 +71,20 @@ describe('a share on a second disk of the group', { timeout: 120_000 }, () => {
     expect(await shell(`cat ${mountPoint}/copy`)).toBe('original\n');
   });
 
+  it('stays writable although the share has a read-only view of it', async () => {
+    const { act, shell, mountPoint } = await withShareOn('ext4');
+    await act('stop');
+    await shell(`mount -o remount,async ${mountPoint}; mkdir ${mountPoint}/public ${mountPoint}/view
+      mount --bind -o ro ${mountPoint}/public ${mountPoint}/view`);
+    expect(await act('start')).toMatchObject({ status: 0 });
+    expect(await act('monitor', { monitorTimeoutMs: 60_000 })).toMatchObject({ status: 0 });
+    expect(await shell(`findmnt -no FS-OPTIONS ${mountPoint}`)).toMatch(/^rw,sync/);
+  });
+
   it('gets a warning on XFS, where a remount is not enough', async () => {
     const { complaint, mountPoint } = await withShareOn('xfs');
     expect(await complaint()).toMatchObject({
-      detail: expect.stringContaining(`${mountPoint} needs the mount option sync`),
+      detail: expect.stringContaining(`add the mount option sync to ${mountPoint}`),
       isRestartUnsafe: false,
     });
   });
@@ -83,33 +93,58 @@ describe('a share on a second disk of the group', { timeout: 120_000 }, () => {
 describe('MariaDB', { timeout: 120_000 }, () => {
   const SQL = 'mariadb --no-defaults -N -S $run/socket -e "$sql"';
 
-  it.each(['ext4', 'xfs'] as const)(
-    'keeps a table that was altered before a power loss on %s',
-    async (fstype) => {
+  const BY_RANGE = 'partition by range (id) (partition low values less than (10))';
+  /** Each script leaves a table `orders` that has the id 1, and takes the id 15. */
+  const CHANGES = {
+    altered: 'alter table plain add price int; rename table plain to orders',
+    'given a partition': `alter table parts add partition (partition high values less than (20));
+      rename table parts to orders`,
+    partitioned:
+      'alter table plain partition by hash (id) partitions 3; rename table plain to orders',
+    'created with partitions': `create table orders (id int) partition by key (id) partitions 2;
+      insert into orders values (1)`,
+  };
+
+  it.each([
+    ['ext4', 'lost'],
+    ['ext4', 'committed'],
+    ['xfs', 'committed'],
+  ] as const)(
+    'keeps tables that were changed before a power loss, on %s with its journal %s',
+    async (fstype, journal) => {
       const { act, shell, disk } = await prepareService('mariadb', { fstype });
       expect(await act('start')).toMatchObject({ status: 0 });
       expect(await act('monitor', { monitorTimeoutMs: 60_000 })).toMatchObject({ status: 0 });
-      const sql = 'create database shop; use shop; create table draft (id int) select 1 id';
-      await shell(`${SQL}; sync -f $data`, { sql });
-      await shell(SQL, {
-        sql: 'use shop; alter table draft add price int default 7; rename table draft to orders',
-      });
-      disk.cutPower('lost');
-      await act('kill');
-      disk.remount();
-      expect(await act('start')).toMatchObject({ status: 0 });
-      expect(await shell(SQL, { sql: 'select price from shop.orders' })).toBe('7\n');
+      for (const [index, [what, change]] of Object.entries(CHANGES).entries()) {
+        const sql = `create database shop${index}; use shop${index};
+        create table plain (id int) select 1 id; create table parts (id int) ${BY_RANGE} select 1 id`;
+        await shell(`${SQL}; sync -f $data`, { sql });
+        await shell(SQL, {
+          sql: `use shop${index}; ${change}; insert into orders (id) values (15)`,
+        });
+        disk.cutPower(journal);
+        await act('kill');
+        disk.remount();
+        expect(await act('start'), what).toMatchObject({ status: 0 });
+        expect(await shell(SQL, { sql: `select sum(id) from shop${index}.orders` }), what).toBe(
+          '16\n',
+        );
+      }
     },
   );
 
-  it('starts on a mount as version 0.1.0 defined it, with a warning', async () => {
-    const { act, complaint } = await prepareService('mariadb', { mountOption: 'defaults' });
-    expect(await act('start')).toMatchObject({ status: 0 });
-    expect(await complaint()).toMatchObject({
-      detail: expect.stringContaining('needs the mount option dirsync'),
-      isRestartUnsafe: false,
-    });
-  });
+  it.each([
+    ['ext4', 0],
+    ['xfs', 190],
+  ] as const)(
+    'starts on %s as version 0.1.0 defined it, and its monitor answers %i',
+    async (fstype, status) => {
+      const { act, shell } = await prepareService('mariadb', { fstype, mountOption: 'defaults' });
+      expect(await act('start')).toMatchObject({ status: 0 });
+      expect(await shell('findmnt -no FS-OPTIONS $disk')).toMatch(/^rw,sync/);
+      expect(await act('monitor', { monitorTimeoutMs: 60_000 })).toMatchObject({ status });
+    },
+  );
 });
 
 describe('Btrfs, which leaves a rename in memory in spite of `sync`', { timeout: 120_000 }, () => {

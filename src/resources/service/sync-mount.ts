@@ -1,0 +1,53 @@
+/**
+ * Some programs acknowledge changes that they have not synced, so they need the mount option `sync`. `holdfast apply`
+ * adds it to the file system of the service's directory. A mount can still lack the option: an older Holdfast has
+ * written the definition, or the program's settings put data on a second disk.
+ *
+ * A service is never stopped for this. Holdfast adds the option where the kernel allows it, and otherwise warns.
+ */
+import { HoldfastError } from '../../lib/error.ts';
+import { type Mount, mountAt } from '../../linux/mounts.ts';
+import { type Setup, unsuitable } from './setup.ts';
+
+/** A volume is left to its own definition, because its options must be the same on all nodes. */
+const REMOUNTABLE = ['ext3', 'ext4', 'xfs'];
+
+/** Works while the server runs. A failed remount must not prevent a start, so `requireSyncOption` reports it. */
+export async function addSyncOption(filesystems: readonly Mount[], setup: Setup): Promise<void> {
+  for (const { type, superOptions, directory } of filesystems) {
+    if (!REMOUNTABLE.includes(type) || superOptions.includes('sync')) continue;
+    try {
+      await setup.asRoot.run('mount', '--options-source=mtab', '-o', 'remount,sync', directory);
+    } catch (error) {
+      if (!(error instanceof HoldfastError)) throw error;
+    }
+  }
+}
+
+/** @throws HoldfastError SERVICE_DATA_UNSUITABLE */
+export function requireSyncOption(filesystems: readonly Mount[]): void {
+  refuseBtrfs(filesystems);
+  for (const { type, directory } of filesystems) {
+    // After a remount, XFS syncs only the content of files. It shows `wsync` if it was mounted with `sync`.
+    const proof = type === 'xfs' ? 'wsync' : 'sync';
+    if (!REMOUNTABLE.includes(type) || mountAt(directory)?.superOptions.includes(proof)) continue;
+    throw unsuitable(
+      `add the mount option sync to ${directory}, and apply the group's file; ` +
+        'until then, a power loss can undo acknowledged changes',
+    );
+  }
+}
+
+/**
+ * Btrfs accepts the option, but a rename stays in memory until its next commit.
+ *
+ * @throws HoldfastError SERVICE_DATA_UNSUITABLE
+ */
+export function refuseBtrfs(filesystems: readonly Mount[]): void {
+  const btrfs = filesystems.find(({ type }) => type === 'btrfs');
+  if (btrfs === undefined) return;
+  throw unsuitable(
+    `put ${btrfs.directory} on ext4 or XFS; Btrfs ignores the mount option sync in a rename, ` +
+      'so a power loss can undo acknowledged changes',
+  );
+}
