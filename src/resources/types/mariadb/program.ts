@@ -1,8 +1,8 @@
 /** MariaDB. It reads no settings from /etc, so they cannot differ between the nodes. */
 import { HoldfastError } from '../../../lib/error.ts';
 import { compareVersions, versionOf } from '../../service/installation.ts';
-import type { Service } from '../../service/port.ts';
-import { unsuitable } from '../../service/setup.ts';
+import type { Service, Site } from '../../service/port.ts';
+import { type Setup, unsuitable } from '../../service/setup.ts';
 import { places } from './places.ts';
 import { probe } from './probe.ts';
 
@@ -31,7 +31,8 @@ export const service: Service = {
   application: ({ directory, run, cache, ips, port }) => ({
     command: [
       'mariadbd',
-      ...optionsFor(directory),
+      `--defaults-file=${directory}/my.cnf`,
+      `--datadir=${directory}`,
       ...DURABLE,
       // Otherwise the names of its files depend on the node. This also keeps the binary log in the directory.
       '--log-basename=mariadb',
@@ -46,16 +47,27 @@ export const service: Service = {
     progress: 'mariadb',
   }),
 
-  async create(draft, _site, setup) {
+  /**
+   * The system tables take about 20,000 small writes, and the mount option `sync` would wait for each of them. So they
+   * are made on the local disk, and then copied. InnoDB's large files go straight into the draft.
+   */
+  async create(draft, site, setup) {
+    const local = `${site.cache}/first-start`;
+    await prepareLocalDirectories(site, setup);
+    await setup.run('sh', '-ec', 'rm -rf "$0"; mkdir -m700 "$0"', local);
     await setup.addFile(`${draft}/my.cnf`, SETTINGS);
     await setup.run(
       'mariadb-install-db',
-      ...optionsFor(draft),
-      `--tmpdir=${draft}`,
+      `--defaults-file=${draft}/my.cnf`,
+      `--datadir=${local}`,
+      `--tmpdir=${local}`,
+      `--innodb-data-home-dir=${draft}`,
+      `--innodb-log-group-home-dir=${draft}`,
       '--skip-test-db',
       '--skip-name-resolve',
       '--auth-root-socket-user=mysql',
     );
+    await setup.run('sh', '-ec', 'cp -aT "$0" "$1"; rm -r "$0"', local, draft);
   },
 
   async vet({ directory }, setup, { has }, [installed = '']) {
@@ -85,16 +97,13 @@ export const service: Service = {
     }
   },
 
-  async configure({ run, cache }, setup) {
-    await setup.asRoot.run('install', '-d', '-o', 'mysql', run);
-    await setup.asRoot.run('install', '-dm700', '-o', 'mysql', cache);
-  },
+  configure: prepareLocalDirectories,
 
   inspect: async (site, setup) => ({ places: await places(site, setup) }),
   probe,
 };
 
-const optionsFor = (directory: string) => [
-  `--defaults-file=${directory}/my.cnf`,
-  `--datadir=${directory}`,
-];
+async function prepareLocalDirectories({ run, cache }: Site, setup: Setup): Promise<void> {
+  await setup.asRoot.run('install', '-d', '-o', 'mysql', run);
+  await setup.asRoot.run('install', '-dm700', '-o', 'mysql', cache);
+}
