@@ -32,9 +32,16 @@ async function forgeMarksOf(peer: number): Promise<void> {
   );
 }
 
-/** The packets for which node1's raw ICMP socket had no free space. Only the daemon has such a socket. */
+/**
+ * The packets for which the socket of node1's pulse had no free space. It is the only raw ICMP socket of the node,
+ * except while the daemon tests the MTU.
+ */
 async function droppedPings(): Promise<number> {
-  return Number(await stage.ok(1, `awk '$2 ~ /:0001$/ { print $NF }' /proc/net/raw`));
+  const ofOnlySocket = async () => {
+    const drops = await stage.ok(1, `awk '$2 ~ /:0001$/ { print $NF }' /proc/net/raw`);
+    return /^\d+$/.test(drops) && Number(drops);
+  };
+  return await until(ofOnlySocket, { what: 'node1 has one raw ICMP socket', ...PATIENT });
 }
 
 /** Counts only ordinary leases, because an extension ignores marks. The pulse reads its socket between two. */
