@@ -8,8 +8,7 @@ import { enterSandbox } from '../test/tools/sandbox/sandbox.ts';
 
 const BENCHMARKS: Readonly<Record<string, string>> = {
   mesh: 'what a heartbeat, a frame and a reset cost between two processes',
-  raft: 'what a commit costs: core, cluster, floor, etcd: [--json] [--rounds N] [--kills N]',
-  demo: 'outage and phases of the demonstration, run by run: [--embedded] [--runs N]',
+  raft: 'what a commit costs: cluster, floor, etcd: [--json] [--rounds N] [--kills N]',
   failover: 'how long clients wait, fault by fault, in a laboratory: --help',
   steady: 'false alarms of a busy machine: [--minutes N] [--detection D] [--lab native|kernel]',
   living:
@@ -18,7 +17,6 @@ const BENCHMARKS: Readonly<Record<string, string>> = {
     'what an idle node costs: [--members 3,5,9] [--groups 1,10,100,1000] [--empty] [--seconds N] [--limit S]',
   groups: 'how calm a cluster of many groups is: [--groups 10,1000] [--detection D] [--seconds N]',
   volume: 'how long clients wait for a group on its own disk, and on a volume: [--runs N]',
-  witness: 'the memory of a network witness: [--clusters N] [--rounds N]',
   peers: 'Pacemaker and keepalived in the same laboratory: [--runs N]',
 };
 

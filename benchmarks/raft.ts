@@ -1,7 +1,7 @@
 /**
- * What a commit costs, from the core alone to a cluster of three daemons, beside the floor of this
+ * What a commit costs in a cluster of three daemons, beside the floor of this
  * machine and beside etcd in the same run. `node benchmarks/raft.ts [--json] [--rounds N] [--kills N]
- * [--no-core] [--no-etcd] [--profile DIRECTORY] [--save]`; the last line is one JSON object.
+ * [--no-etcd] [--profile DIRECTORY] [--save]`; the last line is one JSON object.
  * What is measured and what is not: `raft/README.md`.
  */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -13,7 +13,6 @@ import { findEtcd } from './raft/etcd-packages.ts';
 import { measure } from './raft/measure.ts';
 import { endAllOnExit, passOnNiceness } from './raft/processes.ts';
 import { table } from './raft/table.ts';
-import { measureCore } from './raft-core.ts';
 
 const RESULTS = fileURLToPath(new URL('results/raft.json', import.meta.url));
 
@@ -22,7 +21,6 @@ const { values } = parseArgs({
     json: { type: 'boolean', default: false },
     rounds: { type: 'string', default: '3' },
     kills: { type: 'string', default: '12' },
-    'no-core': { type: 'boolean', default: false },
     'no-etcd': { type: 'boolean', default: false },
     /** Where our members leave their processor profiles. */
     profile: { type: 'string' },
@@ -39,8 +37,6 @@ endAllOnExit();
 passOnNiceness(process.pid);
 const directory = mkdtempSync(join(tmpdir(), 'holdfast-raft-'));
 try {
-  if (!values['no-core']) say('the core in memory');
-  const core = values['no-core'] ? null : measureCore();
   const { cluster, etcd, floor, machineLoad } = await measure({
     directory,
     rounds: Number(values.rounds),
@@ -55,7 +51,7 @@ try {
     node: process.version,
     loadAverage: machineLoad,
   };
-  const result = { core, cluster, floor, etcd, machine };
+  const result = { cluster, floor, etcd, machine };
   if (!values.json) process.stdout.write(`${table(result)}\n`);
   const line = JSON.stringify(result);
   if (values.save) {

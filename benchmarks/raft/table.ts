@@ -1,10 +1,8 @@
 /** The figures of one run in words. */
-import type { CoreFigures } from '../raft-core.ts';
 import type { Latency, Rate } from './figures.ts';
 import type { Figures } from './measure.ts';
 
 export type Result = Omit<Figures, 'machineLoad'> & {
-  readonly core: CoreFigures | null;
   readonly machine: {
     readonly processors: number;
     readonly model: string;
@@ -15,14 +13,13 @@ export type Result = Omit<Figures, 'machineLoad'> & {
 
 const NAME_WIDTH = 52;
 
-export function table({ cluster, core, etcd, floor, machine }: Result): string {
+export function table({ cluster, etcd, floor, machine }: Result): string {
   const { leaderKillMs } = cluster;
   const kills = etcd?.leaderKillMs ?? null;
   return [
     `${machine.processors} processors, ${machine.model}, Node ${machine.node}`,
     `load average of the machine: ${machine.loadAverage.join(', ')}`,
     '',
-    ...(core === null ? [] : coreLines(core)),
     ...line('floor: round trip over TCP', ms(floor.roundTripMs)),
     ...line('floor: one synced write', ms(floor.syncedWriteMs)),
     ...line('floor: both', `p50 ${floor.sumMs} ms`),
@@ -36,16 +33,6 @@ export function table({ cluster, core, etcd, floor, machine }: Result): string {
     ...(kills === null ? [] : line('etcd, leader killed (100/10 ms)', ms(kills.short))),
     ...(etcd === null ? ['etcd: not measured'] : []),
   ].join('\n');
-}
-
-function coreLines({ batched, single }: CoreFigures): readonly string[] {
-  return [
-    ...line('core in memory, batched', `${batched.proposalsPerSecond} proposals/s`),
-    ...line(
-      'core in memory, one at a time',
-      `p50 ${single.commitP50Us} µs, p99 ${single.commitP99Us} µs`,
-    ),
-  ];
 }
 
 function rates(what: string, byLoad: readonly Rate[]): readonly string[] {

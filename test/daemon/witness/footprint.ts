@@ -9,7 +9,7 @@ import { admit, NetworkWitness } from '../../../src/daemon/witness/network/netwo
 import { keyInSecret, keyText } from '../../../src/daemon/witness/network/wire.ts';
 import { assert, assertDefined } from '../../../src/lib/assert.ts';
 
-/** `rssMb` is the highest VmRSS under load, with Node's binary. `startMb` includes the start of the process. */
+/** `rssMb` is the highest VmRSS under load, with Node's binary. */
 export async function witnessFootprint(
   [program = '', ...args]: readonly string[],
   clusters: number,
@@ -19,8 +19,8 @@ export async function witnessFootprint(
   const options = ['--listen', '127.0.0.1:0', '--data-directory', directory];
   const child = spawn(program, [...args, ...options], { stdio: ['ignore', 'pipe', 'inherit'] });
   const ended = once(child, 'exit');
-  const megabytes = (field: string): number => {
-    const [, kibibytes] = readFileSync(`/proc/${child.pid}/status`, 'utf8').split(`${field}:`);
+  const residentMb = (): number => {
+    const [, kibibytes] = readFileSync(`/proc/${child.pid}/status`, 'utf8').split('VmRSS:');
     return Math.round(Number.parseInt(kibibytes ?? '', 10) * 0.01024) / 10;
   };
   try {
@@ -46,17 +46,16 @@ export async function witnessFootprint(
       pairs.push([new NetworkWitness(node), new NetworkWitness(node)] as const);
     }
     const text = (round: number): string => (round === 0 ? '' : String(round).padEnd(250, '.'));
-    const most = { rssMb: 0, privateMb: 0 };
+    let rssMb = 0;
     for (let round = 0; round < rounds; round += 1) {
       for (const [leader, follower] of pairs) {
         const signal = AbortSignal.timeout(60_000);
         await leader.swap({ expected: text(round), next: text(round + 1) }, signal);
         assert((await follower.read(signal)) === text(round + 1), 'the swap is stored');
-        most.rssMb = Math.max(most.rssMb, megabytes('VmRSS'));
-        most.privateMb = Math.max(most.privateMb, megabytes('RssAnon'));
+        rssMb = Math.max(rssMb, residentMb());
       }
     }
-    return { clusters, requests: 2 * clusters * rounds, ...most, startMb: megabytes('VmHWM') };
+    return { rssMb };
   } finally {
     child.kill();
     await ended;
