@@ -1,6 +1,6 @@
 /**
  * Holds the house rules that a compiler does not know: imports go down the layers, pure modules stay
- * pure, files and functions stay small, every module has a short page that names only existing files.
+ * pure, lines stay short, every module has a short page that names only existing files.
  * Each rule has a negative control: a made-up file that breaks it must be reported.
  */
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
@@ -128,18 +128,9 @@ function loopProblems(source: Source): string[] {
   return used ? [`${source.path}: holds up the daemon's loop; answer with the snapshot`] : [];
 }
 
-/** One list that is read as a whole (STYLE rule 5): long, and without any logic. */
-const CATALOGUES: ReadonlySet<string> = new Set(['src/lib/problems.ts']);
-
-function sizeProblems(source: Source): string[] {
-  const lines = source.text.split('\n');
-  const long = lines.findIndex((line) => line.length > 120);
-  const limit = 500;
-  const tooLong = lines.length > limit && !CATALOGUES.has(source.path);
-  return [
-    ...(tooLong ? [`${source.path}: ${lines.length} lines, split before ${limit}`] : []),
-    ...(long >= 0 ? [`${source.path}:${long + 1}: a line of more than 120 characters`] : []),
-  ];
+function widthProblems({ path, text }: Source): string[] {
+  const long = text.split('\n').findIndex((line) => line.length > 120);
+  return long >= 0 ? [`${path}:${long + 1}: a line of more than 120 characters`] : [];
 }
 
 function styleProblems(source: Source): string[] {
@@ -300,7 +291,7 @@ const CHECKS = [
   nativeProblems,
   loopProblems,
   ({ path, text }: Source) => blockingProblems({ path, text: withoutComments(text) }),
-  sizeProblems,
+  widthProblems,
   styleProblems,
   ...CHECKS_OF_ANY_FILE,
 ] as const;
@@ -327,7 +318,7 @@ describe('the tree', () => {
       if (path.startsWith('src/') && CODE.test(path))
         return CHECKS.flatMap((check) => check(source));
       const always = CHECKS_OF_ANY_FILE.flatMap((check) => check(source));
-      return CODE.test(path) ? [...sizeProblems(source), ...always] : always;
+      return CODE.test(path) ? [...widthProblems(source), ...always] : always;
     });
     expect(problems).toEqual([]);
   });
@@ -450,9 +441,9 @@ describe('each rule reports a file that breaks it', () => {
       ] as const
     ).map(([name, text, expected]) => [name, { path: 'src/daemon/x.ts', text }, expected] as const),
     [
-      'a long file',
-      { path: 'src/daemon/x.ts', text: `/** x */${'\n'.repeat(500)}` },
-      /split before/,
+      'a long line',
+      { path: 'src/daemon/x.ts', text: `/** ${'x'.repeat(120)} */` },
+      /more than 120 characters/,
     ],
   ];
   it.each(cases)('%s', (_name, source, expected) => {
