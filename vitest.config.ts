@@ -1,4 +1,5 @@
 import { defineConfig } from 'vitest/config';
+import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import { mutantPlugins } from './test/tools/mutants/plugin.ts';
 import { filesOf, type TierName } from './test/tools/tiers.ts';
 
@@ -13,6 +14,23 @@ const tier = (name: TierName, groupOrder: number, settings: object) => ({
 /** A laboratory is four machines on two cores, and so is a cluster of containers: one at a time. */
 const ALONE = { maxWorkers: 1, testTimeout: 10 * MINUTE_MS, hookTimeout: 10 * MINUTE_MS };
 
+/** Steps bound these tests, so their time limit only ends a hang. They share one load of the modules. */
+const SHARED = {
+  maxWorkers: '100%',
+  isolate: false,
+  testTimeout: 5 * MINUTE_MS,
+  hookTimeout: 5 * MINUTE_MS,
+};
+
+/** The demo mostly waits for real daemons. If it started last, the whole tier would wait with it. */
+class DemoFirst extends BaseSequencer {
+  override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
+    const isDemo = ({ moduleId }: TestSpecification) => moduleId.endsWith('/demo/demo.test.ts');
+    const sorted = await super.sort(files);
+    return [...sorted.filter(isDemo), ...sorted.filter((file) => !isDemo(file))];
+  }
+}
+
 export default defineConfig({
   plugins: mutantPlugins(process.env['HOLDFAST_MUTANT']),
   test: {
@@ -20,19 +38,16 @@ export default defineConfig({
     env: { NODE_COMPILE_CACHE: `${import.meta.dirname}/node_modules/.cache/holdfast-tests` },
     setupFiles: ['test/tools/one-seed.ts'],
     pool: 'forks',
+    sequence: { sequencer: DemoFirst },
     slowTestThreshold: 10_000,
     projects: [
-      // Steps bound these tests, so their time limit only ends a hang. They share one load of the modules.
-      tier('fast', 0, {
-        maxWorkers: '100%',
-        isolate: false,
-        testTimeout: 5 * MINUTE_MS,
-        hookTimeout: 5 * MINUTE_MS,
-      }),
+      tier('fast', 0, SHARED),
+      tier('wide', 1, SHARED),
       // One more than there are processors: a test that waits for a lease to run out needs none.
-      tier('programs', 1, { maxWorkers: 3, testTimeout: 30_000, hookTimeout: MINUTE_MS }),
-      tier('machines', 2, ALONE),
-      tier('long', 3, ALONE),
+      tier('programs', 2, { maxWorkers: 3, testTimeout: 30_000, hookTimeout: MINUTE_MS }),
+      tier('machines', 3, ALONE),
+      tier('long', 4, ALONE),
+      tier('release', 5, ALONE),
     ],
   },
 });

@@ -1,6 +1,7 @@
 /**
- * `npm run coverage [-- VITEST_OPTION…]`: runs the fast tier with vitest's coverage. It prints a line for each folder
- * of `src`, and the files with the most branches that no test took. `coverage/index.html` shows each line.
+ * `npm run coverage [-- VITEST_OPTION…]`: runs the tiers `fast` and `wide` with vitest's coverage. It prints a line
+ * for each folder of `src`, and the files with the most branches that no test took. `coverage/index.html` shows each
+ * line.
  *
  * It counts only what runs in the tests' own process, so no daemon and no other tier. It sets no threshold: a branch
  * that ran may still be unchecked, which only a mutant shows.
@@ -41,7 +42,8 @@ rmSync(SUMMARY, { force: true });
 const { status } = spawnSync(
   join(ROOT, 'node_modules/.bin/vitest'),
   [
-    ...['run', '--project=fast', '--reporter=dot', '--coverage', '--coverage.reportOnFailure'],
+    ...['run', '--project=fast', '--project=wide', '--reporter=dot'],
+    ...['--coverage', '--coverage.reportOnFailure'],
     ...['--coverage.include=src/**/*.ts', '--coverage.exclude=src/operator/dashboard/page/**'],
     ...['--coverage.reporter=json-summary', '--coverage.reporter=html'],
     ...process.argv.slice(2),

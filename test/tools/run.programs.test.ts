@@ -11,7 +11,6 @@ function npmTest(words: readonly string[], wrapper: readonly string[] = []) {
 it.each([
   [['unit'], 'There is no tier "unit".'],
   [['--long'], "Unknown option '--long'"],
-  [['long', '--piece', '5/4'], 'There is no piece "5/4".'],
   [['fast', 'no-such-file'], 'No file of the tier "fast" was chosen.'],
 ])('%j is misuse', (words, said) => {
   const { status, stderr } = npmTest(words);

@@ -1,5 +1,5 @@
 /**
- * `npm test [-- TIER [WORD…] [--piece I/N]]`: runs one tier of `tiers.ts`, by default the fast one.
+ * `npm test [-- TIER [WORD…]]`: runs one tier of `tiers.ts`, by default the fast one.
  *
  * The exit status is 0 only if every chosen test ran and passed. It is 1 if one failed, if one was skipped, or if this
  * machine cannot run the tier. It is 2 after misuse.
@@ -9,37 +9,42 @@ import { once } from 'node:events';
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
 import { parseArgs } from 'node:util';
 import { BASICS, PROGRAMS_TIER } from './sandbox/needs.ts';
 import { PackagesMissing, provide } from './sandbox/packages.ts';
 import { enterSandbox, whyNoSandbox } from './sandbox/sandbox.ts';
 import {
-  type Choice,
   type Counts,
   chosen,
+  durationTable,
   filesOf,
   isGreen,
   isTier,
+  type Results,
   ROOT,
   TIERS,
   type TierName,
 } from './tiers.ts';
 
-const USAGE = `usage: npm test -- [${Object.keys(TIERS).join('|')}] [WORD…] [--piece I/N]
-  WORD         only the files whose path has one of these words
-  --piece I/N  only the I-th of N pieces`;
+const USAGE = `usage: npm test -- [${Object.keys(TIERS).join('|')}] [WORD…]
+  WORD  only the files whose path has one of these words`;
 /** These tests need the engine and the images that `main.ts` of this folder makes. */
 const CONTAINERS = 'test/e2e/containers/';
 /** A command after these words is ended even if this process is killed. */
 const TIED = ['setpriv', '--pdeathsig', 'TERM'];
 
 const bin = (name: string): string => join(ROOT, 'node_modules/.bin', name);
+/** With one thread, tsc needs the least processor time, and leaves the rest to the tests. */
+const TSC = [bin('tsc'), '--noEmit', '--singleThreaded'];
 const CHECKS: Readonly<Record<string, readonly string[]>> = {
-  types: [bin('tsc'), '--noEmit'],
-  "the dashboard's types": [bin('tsc'), '--noEmit', '-p', 'src/operator/dashboard/page'],
+  types: TSC,
+  "the dashboard's types": [...TSC, '-p', 'src/operator/dashboard/page'],
   lint: [bin('biome'), 'check', '--error-on-warnings', '.'],
   'unused code': [bin('knip'), '--production'],
 };
+
+const NOTHING: Results = { passed: 0, failed: 0, skipped: 0, durations: [] };
 
 const interruption = new AbortController();
 
@@ -48,41 +53,46 @@ function misuse(why: string): never {
   process.exit(2);
 }
 
-function request(): Choice & { readonly tier: TierName } {
+function request(): { readonly tier: TierName; readonly words: readonly string[] } {
   try {
-    const options = { piece: { type: 'string', default: '1/1' } } as const;
-    const { values, positionals } = parseArgs({ options, allowPositionals: true });
-    const [tier = 'fast', ...words] = positionals;
+    const [tier = 'fast', ...words] = parseArgs({ allowPositionals: true }).positionals;
     if (!isTier(tier)) return misuse(`There is no tier "${tier}".`);
-    const [, number = 0, of = 0] = /^(\d+)\/(\d+)$/.exec(values.piece)?.map(Number) ?? [];
-    if (number < 1 || number > of) return misuse(`There is no piece "${values.piece}".`);
-    return { tier, words, piece: { number, of } };
+    return { tier, words };
   } catch (error) {
     return misuse(error instanceof Error ? error.message : String(error));
   }
 }
 
-/** Runs a command in a process group of its own, so that an interruption reaches all its children. */
-async function succeeds([file = '', ...words]: readonly string[]): Promise<boolean> {
-  if (interruption.signal.aborted) return false;
-  const child = spawn(file, words, {
-    cwd: ROOT,
-    stdio: ['ignore', 'inherit', 'inherit'],
-    detached: true,
-  });
+/**
+ * Runs a command in a process group of its own, so that an interruption reaches all its children.
+ * With `pipe`, it returns the command's output instead of printing it.
+ */
+async function execute(
+  [file = '', ...argv]: readonly string[],
+  stdio: 'inherit' | 'pipe',
+): Promise<{ readonly ok: boolean; readonly output: string }> {
+  if (interruption.signal.aborted) return { ok: false, output: '' };
+  const child = spawn(file, argv, { cwd: ROOT, stdio: ['ignore', stdio, stdio], detached: true });
   const end = (): void => {
     if (child.pid !== undefined) process.kill(-child.pid, 'SIGTERM');
   };
+  const streams = [child.stdout, child.stderr].filter((stream) => stream !== null);
+  const outputs = Promise.all(streams.map((stream) => text(stream)));
   interruption.signal.addEventListener('abort', end);
   const [status] = await once(child, 'exit');
   interruption.signal.removeEventListener('abort', end);
-  return status === 0;
+  return { ok: status === 0, output: (await outputs).join('') };
 }
 
-async function check(name: string, command: readonly string[]): Promise<Counts> {
-  console.log(`checking ${name}`);
-  const ok = await succeeds(command);
-  return { passed: ok ? 1 : 0, failed: ok ? 0 : 1, skipped: 0 };
+/** Runs one check after the other. Only a check that fails shows its output. */
+async function runChecks(): Promise<Results> {
+  const counts = { passed: 0, failed: 0 };
+  for (const [name, command] of Object.entries(CHECKS)) {
+    const { ok, output } = await execute(command, 'pipe');
+    console.log(ok ? `  ok      ${name}` : `  FAILED  ${name}\n${output}`);
+    counts[ok ? 'passed' : 'failed'] += 1;
+  }
+  return { ...NOTHING, ...counts };
 }
 
 /** @param wrapper the command that runs vitest, if any */
@@ -90,58 +100,63 @@ async function vitest(
   tier: TierName,
   files: readonly string[],
   wrapper: readonly string[] = [],
-): Promise<Counts> {
+): Promise<Results> {
+  if (files.length === 0) return NOTHING;
   const folder = mkdtempSync(join(tmpdir(), 'holdfast-test-'));
-  const path = join(folder, 'counts.json');
-  process.env['HOLDFAST_COUNTS'] = path;
-  const ok = await succeeds([
-    ...[...wrapper, bin('vitest'), 'run', `--project=${tier}`, ...files],
-    ...['--reporter=default', '--reporter=./test/tools/counts-reporter.ts'],
-  ]);
-  const counts: Counts = existsSync(path)
-    ? JSON.parse(readFileSync(path, 'utf8'))
-    : { passed: 0, failed: 0, skipped: 0 };
+  const path = join(folder, 'results.json');
+  process.env['HOLDFAST_RESULTS'] = path;
+  const reporters = [
+    `--reporter=${tier === 'fast' ? './test/tools/summary-reporter.ts' : 'default'}`,
+    '--reporter=./test/tools/results-reporter.ts',
+  ];
+  const command = [...wrapper, bin('vitest'), 'run', `--project=${tier}`, ...files, ...reporters];
+  const { ok } = await execute(command, 'inherit');
+  const results: Results = existsSync(path) ? JSON.parse(readFileSync(path, 'utf8')) : NOTHING;
   rmSync(folder, { recursive: true });
   // A file that cannot be loaded has no failed test.
-  return { ...counts, failed: Math.max(counts.failed, ok ? 0 : 1) };
+  return { ...results, failed: Math.max(results.failed, ok ? 0 : 1) };
 }
 
-async function run(tier: TierName, files: readonly string[]): Promise<Counts> {
-  const results: Counts[] = [];
+async function run(tier: TierName, files: readonly string[]): Promise<readonly Results[]> {
   if (tier === 'fast' && files.length === filesOf(tier).length) {
-    for (const [name, command] of Object.entries(CHECKS)) results.push(await check(name, command));
+    console.log(`Checking types, lint and unused code, and running ${files.length} test files:`);
+    console.log(`${TIERS.fast.holds}. This takes about ${TIERS.fast.minutes} minutes.`);
+    return await Promise.all([runChecks(), vitest(tier, files)]);
   }
-  const needsEngine = (file: string): boolean =>
-    (tier === 'machines' || tier === 'long') && file.startsWith(CONTAINERS);
-  const [plain, contained] = [
-    files.filter((file) => !needsEngine(file)),
-    files.filter(needsEngine),
+  if (!TIERS[tier].needsRoot) return [await vitest(tier, files)];
+  const needsEngine = (file: string): boolean => tier !== 'programs' && file.startsWith(CONTAINERS);
+  const plain = files.filter((file) => !needsEngine(file));
+  const contained = files.filter(needsEngine);
+  return [
+    await vitest(tier, plain, [...TIED, 'sh', 'test/tools/sandbox/clean-up.sh']),
+    await vitest(tier, contained, [...TIED, process.execPath, `${CONTAINERS}main.ts`]),
   ];
-  const wrapper = tier === 'fast' ? [] : [...TIED, 'sh', 'test/tools/sandbox/clean-up.sh'];
-  if (plain.length > 0) results.push(await vitest(tier, plain, wrapper));
-  if (contained.length > 0) {
-    results.push(
-      await vitest(tier, contained, [...TIED, process.execPath, `${CONTAINERS}main.ts`]),
-    );
-  }
-  const sum = (key: keyof Counts): number => results.reduce((all, one) => all + one[key], 0);
+}
+
+function totalOf(results: readonly Counts[]): Counts {
+  const sum = (key: keyof Counts): number => results.reduce((all, part) => all + part[key], 0);
   return { passed: sum('passed'), failed: sum('failed'), skipped: sum('skipped') };
 }
 
 function otherTiers(): string {
-  const lines = Object.entries(TIERS)
-    .filter(([name]) => name !== 'fast')
-    .map(([name, { holds, minutes }]) => {
-      return `  npm test -- ${name.padEnd(8)} ${String(minutes).padStart(4)} min  ${holds}`;
-    });
-  const needs = 'The other tiers need root on Debian 12. They change nothing on the machine:';
-  return [needs, ...lines].join('\n');
+  const lines = (withRoot: boolean): readonly string[] =>
+    Object.entries(TIERS)
+      .filter(([name, { needsRoot }]) => name !== 'fast' && needsRoot === withRoot)
+      .map(([name, { holds, minutes }]) => {
+        return `  npm test -- ${name.padEnd(8)} ${String(minutes).padStart(4)} min  ${holds}`;
+      });
+  return [
+    'More tests that need only Node:',
+    ...lines(false),
+    'More tests that need root on Debian 12. They change nothing on the machine:',
+    ...lines(true),
+  ].join('\n');
 }
 
-const { tier, ...choice } = request();
-const files = chosen(filesOf(tier), choice);
+const { tier, words } = request();
+const files = chosen(filesOf(tier), words);
 if (files.length === 0) misuse(`No file of the tier "${tier}" was chosen.`);
-if (tier !== 'fast') {
+if (TIERS[tier].needsRoot) {
   const lack = whyNoSandbox();
   if (lack !== null) {
     console.error(`The tier "${tier}" cannot run: it needs root on Debian 12, but ${lack}.`);
@@ -159,7 +174,11 @@ if (tier !== 'fast') {
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'])
   process.on(signal, () => interruption.abort());
 
-const counts = await run(tier, files);
+const results = await run(tier, files);
+if (tier === 'long' || tier === 'release') {
+  console.log(`\n${durationTable(results.flatMap(({ durations }) => durations))}`);
+}
+const counts = totalOf(results);
 const { passed, failed, skipped } = counts;
 const seconds = (performance.now() / 1_000).toFixed(0);
 console.log(`\n${tier}: ${passed} passed, ${failed} failed, ${skipped} skipped, in ${seconds} s`);

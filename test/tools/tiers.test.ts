@@ -1,17 +1,17 @@
 /** A file's name decides its tier, and a tier is green only if all of it ran. */
 import { describe, expect, it } from 'vitest';
-import { chosen, filesOf, isGreen, TIERS, type TierName, tierOf } from './tiers.ts';
-
-const WHOLE = { number: 1, of: 1 };
+import { chosen, durationTable, filesOf, isGreen, tierOf } from './tiers.ts';
 
 describe('the name of a file', () => {
   it.each([
     ['test/raft/log.test.ts', 'fast'],
     ['test/raft/log.property.test.ts', 'fast'],
     ['test/long/machines.test.ts', 'fast'],
+    ['test/planner/planner.property.wide.test.ts', 'wide'],
     ['test/operator/cli/backup.programs.test.ts', 'programs'],
     ['test/tools/lab/failover.machines.test.ts', 'machines'],
     ['test/tools/lab/volume.long.test.ts', 'long'],
+    ['test/e2e/packages.release.test.ts', 'release'],
   ])('%s belongs to the tier %s', (file, tier) => {
     expect(tierOf(file)).toBe(tier);
   });
@@ -22,20 +22,18 @@ describe('the name of a file', () => {
   });
 });
 
-describe('a choice', () => {
-  it.each(Object.keys(TIERS) as TierName[])('of all pieces of %s has each file once', (tier) => {
-    const files = filesOf(tier);
-    const pieces = [1, 2, 3].map((number) =>
-      chosen(files, { words: [], piece: { number, of: 3 } }),
-    );
-    expect(pieces.flat().sort()).toEqual(files);
-    expect(pieces.map((piece) => piece.length)).not.toContain(0);
-  });
+it('a choice by words keeps the files that have any of them', () => {
+  const files = ['test/a/x.test.ts', 'test/b/y.test.ts', 'test/c/z.test.ts'];
+  expect(chosen(files, ['a/', 'z.'])).toEqual([files[0], files[2]]);
+  expect(chosen(files, [])).toEqual(files);
+});
 
-  it('by words keeps the files that have any of them', () => {
-    const files = ['test/a/x.test.ts', 'test/b/y.test.ts', 'test/c/z.test.ts'];
-    expect(chosen(files, { words: ['a/', 'z.'], piece: WHOLE })).toEqual([files[0], files[2]]);
-  });
+it('the table of durations begins with the slowest file', () => {
+  const table = durationTable([
+    { file: 'quick', durationMs: 9_400 },
+    { file: 'slow', durationMs: 600_000 },
+  ]);
+  expect(table.split('\n')).toEqual(['seconds  file', '    600  slow', '      9  quick']);
 });
 
 it.each([

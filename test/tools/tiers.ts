@@ -1,25 +1,40 @@
-/** The four tiers of tests. A file's name decides its tier, and never the machine or what is installed on it. */
+/** The tiers of tests. A file's name decides its tier, and never the machine or what is installed on it. */
 import { globSync } from 'node:fs';
 import { resolve } from 'node:path';
 
 export const ROOT: string = resolve(import.meta.dirname, '../..');
 
+/** `minutes` is the usual time on two cores. A tier that `needsRoot` runs in the sandbox. */
 export const TIERS = {
   fast: {
-    holds: 'types, lint, house rules, pure code, virtual clocks, and one failover of real daemons',
-    minutes: 4,
+    holds: 'pure code, clusters on a virtual clock, failovers of real daemons',
+    minutes: 2,
+    needsRoot: false,
+  },
+  wide: {
+    holds: 'simulations with many seeds, exhaustive searches',
+    minutes: 2,
+    needsRoot: false,
   },
   programs: {
     holds: 'command line, sockets, LevelDB, libp2p, real programs, the browser',
     minutes: 15,
+    needsRoot: true,
   },
   machines: {
     holds: 'real kernels and containers: contracts, faults and their controls',
     minutes: 25,
+    needsRoot: true,
   },
   long: {
-    holds: 'every other story, the wide explorations, all mutants',
-    minutes: 360,
+    holds: 'the slow scenarios on real kernels and with real programs',
+    minutes: 90,
+    needsRoot: true,
+  },
+  release: {
+    holds: 'installations, other systems, compatibility with foreign tools',
+    minutes: 120,
+    needsRoot: true,
   },
 } as const;
 
@@ -41,20 +56,22 @@ export function filesOf(tier: TierName): readonly string[] {
   return all.filter((file) => tierOf(file) === tier).sort();
 }
 
-export type Choice = {
-  /** Keeps the files whose path has one of these. None keeps all. */
-  readonly words: readonly string[];
-  /** Keeps piece `number` of `of`, counted from 1. The pieces together hold each file once. */
-  readonly piece: { readonly number: number; readonly of: number };
-};
-
-export function chosen(files: readonly string[], { words, piece }: Choice): readonly string[] {
-  return files
-    .filter((file) => words.length === 0 || words.some((word) => file.includes(word)))
-    .filter((_, place) => place % piece.of === piece.number - 1);
+/** The files whose path has one of the words. Without a word, all files. */
+export function chosen(files: readonly string[], words: readonly string[]): readonly string[] {
+  return files.filter((file) => words.length === 0 || words.some((word) => file.includes(word)));
 }
 
 export type Counts = { readonly passed: number; readonly failed: number; readonly skipped: number };
+export type Duration = { readonly file: string; readonly durationMs: number };
+export type Results = Counts & { readonly durations: readonly Duration[] };
+
+/** One line for each file, slowest first. */
+export function durationTable(durations: readonly Duration[]): string {
+  const lines = durations
+    .toSorted((a, b) => b.durationMs - a.durationMs)
+    .map(({ file, durationMs }) => `${(durationMs / 1_000).toFixed(0).padStart(7)}  ${file}`);
+  return ['seconds  file', ...lines].join('\n');
+}
 
 /** A skipped test proves nothing, and neither does a run without tests. */
 export const isGreen = ({ passed, failed, skipped }: Counts): boolean =>
