@@ -1,13 +1,13 @@
 /**
  * The core in a hostile world, seed by seed. HOLDFAST_SEEDS sets how many seeds are run,
  * HOLDFAST_FIRST_SEED where they begin; a failing seed alone is `HOLDFAST_SEEDS=1` from it.
+ * `simulation.wide.test.ts` has more seeds, and the controls.
  */
 import { expect, test } from 'vitest';
-import type { Sabotage } from './simulation/host.ts';
 import { runSeed } from './simulation/run.ts';
 import { checkSeeds } from './simulation/seeds.ts';
 
-const SEEDS = Number(process.env['HOLDFAST_SEEDS'] ?? 300);
+const SEEDS = Number(process.env['HOLDFAST_SEEDS'] ?? 30);
 const FIRST_SEED = Number(process.env['HOLDFAST_FIRST_SEED'] ?? 1);
 
 test(`no seed of ${SEEDS} breaks an invariant or fails to recover`, () => {
@@ -30,29 +30,3 @@ test('the same seed gives the same history, step by step', () => {
   for (const [first, second] of twice) expect(second).toEqual(first);
   expect(new Set(twice.map(([{ trace }]) => trace)).size).toBe(twice.length);
 });
-
-/** With a mechanism switched off, the checkers must find the harm, and call it by its name. */
-const CONTROLS: readonly { readonly sabotage: Sabotage; readonly finds: RegExp }[] = [
-  { sabotage: 'messages-before-sync', finds: /CommittedOnQuorum|OneVotePerTerm/ },
-  { sabotage: 'durable-before-sync', finds: /CommittedOnQuorum|OneVotePerTerm/ },
-  { sabotage: 'vote-forgotten-at-restart', finds: /OneVotePerTerm|ElectionSafety/ },
-  { sabotage: 'no-log-check', finds: /LeaderCompleteness/ },
-  { sabotage: 'acknowledged-unseen', finds: /CommittedOnQuorum/ },
-  { sabotage: 'echoes-unseen-round', finds: /Horizon|ReadIndex/ },
-  { sabotage: 'quiet-overstated', finds: /Horizon/ },
-  { sabotage: 'change-without-joint', finds: /StateMachineSafety|SameState|LeaderCompleteness/ },
-  { sabotage: 'only-new-half-asked', finds: /CommittedOnQuorum/ },
-];
-
-for (const { sabotage, finds } of CONTROLS) {
-  test(`control: ${sabotage} is found`, () => {
-    const found: string[] = [];
-    for (let seed = 1; seed <= 3000 && !found.some((story) => finds.test(story)); seed += 1) {
-      found.push(...runSeed(seed, sabotage).violations);
-    }
-    expect(
-      found.some((story) => finds.test(story)),
-      found.join('\n'),
-    ).toBe(true);
-  });
-}

@@ -1,6 +1,6 @@
 /**
- * Every history of machines that take one disk from each other, in the smallest scopes, and each rule of these scopes
- * switched off. `exploration.long.test.ts` has all scopes and rules.
+ * Every history of machines that take one disk from each other, in two small scopes, and each rule of these scopes
+ * switched off. `exploration.wide.test.ts` has more scopes and rules.
  */
 import { expect, test } from 'vitest';
 import { checkRule, checkScope, MAX_STATES, titleOf } from './checks.ts';
@@ -9,20 +9,7 @@ import { patched, REAL } from './protocol.ts';
 import { RULES, type Rule } from './rules.ts';
 import { scopeOf } from './scope.ts';
 
-const SMALL = [
-  'two-attackers',
-  'two-attackers-5',
-  'two-attackers-3',
-  'appointed-again-6',
-  'appointed-again',
-  'late-registration',
-  'slow-aborts',
-  'no-reset',
-  'no-reset-reboot',
-  'logins',
-  'power-loss',
-  'stranger',
-];
+const SMALL = ['power-loss', 'stranger'];
 
 for (const scope of SMALL.map(scopeOf)) {
   test(`${scope.name}: ${scope.about}`, () => {

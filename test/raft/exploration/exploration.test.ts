@@ -1,33 +1,21 @@
-/** Every history of three cores in the smallest scopes. `exploration.long.test.ts` has all scopes. */
+/** Every history of three cores in one small scope, and the cheap controls. `exploration.wide.test.ts` has more. */
 import { expect, test } from 'vitest';
 import { keyOf } from './catalogue.ts';
 import { CONTROLS, checkControl, checkScope, walk } from './checks.ts';
 import { scopeOf } from './scopes.ts';
 
-const SMALL = ['repeated-votes', 'succession', 'reads'];
+const scope = scopeOf('reads');
 
-for (const scope of SMALL.map(scopeOf)) {
-  test(`${scope.name}: ${scope.about}`, () => {
-    checkScope(scope);
-  });
+test(`${scope.name}: ${scope.about}`, () => {
+  checkScope(scope);
+});
 
-  test(`states with one fingerprint behave alike in ${scope.name}`, () => {
-    expect(walk(scope.name, keyOf)).toBe('alike');
-  });
-}
+test(`states with one fingerprint behave alike in ${scope.name}`, () => {
+  expect(walk(scope.name, keyOf)).toBe('alike');
+});
 
 for (const control of CONTROLS.filter(({ isCostly }) => !isCostly)) {
   test(`control: ${control.sabotage} breaks ${control.finds} in ${control.scope}`, () => {
     checkControl(control);
   });
 }
-
-test.each([
-  ['when the leader was heard', /leaderContactMs:\S+/, 'succession'],
-  ['whom it follows', /\bleader:\S+/, 'two-elections'],
-  ['which round is open', /\bround:\S+/, 'reads'],
-  ['how far the followers are', /\b(?:next|inflight|match):\S+/g, 'succession'],
-  ['that the disk hangs', /diskStalled:\S+/g, 'false-news'],
-])('control: a fingerprint that forgets %s is noticed', (_, part, scope) => {
-  expect(walk(scope, (node) => keyOf(node).replace(part, ''))).toContain('differs');
-});

@@ -1,15 +1,11 @@
-/** Slow is not dead, and dead is not slow. `seeds.long.test.ts` has more seeds. */
+/** Slow is not dead. `hiccups.wide.test.ts` has trouble that lasts, and `seeds.long.test.ts` more seeds. */
 import { describe, expect, it } from 'vitest';
 import { clusterStatus } from '../../../src/operator/view/status.ts';
 import { Cluster } from './cluster.ts';
 import { expectPromisesKept, startChecked } from './expect-promises.ts';
 import { faultNamed } from './faults.ts';
-import { play } from './run.ts';
 import { scenarioScript } from './scenarios.ts';
-import { type Script, scriptOf } from './script.ts';
-
-const rulesBrokenBy = async (script: Script) =>
-  (await play({ script })).violations.map(({ rule }) => rule);
+import { scriptOf } from './script.ts';
 
 describe('hiccups', () => {
   it.each([2, 5])('do no harm: npm run sim -- --family hiccups --seed %i', async (seed) => {
@@ -52,30 +48,7 @@ it.each([
   checkers.harm.isWatching = false;
 });
 
-describe('trouble that lasts', () => {
-  it('in one process costs an orderly restart, however slow its stop is', async () => {
-    await expectPromisesKept(scenarioScript('slow restarts', 1));
-  });
-
-  it.each(['silent storage', 'hung applications'] as const)('moves the group: %s', async (name) => {
-    const { assignments } = await expectPromisesKept(scenarioScript(name, 1));
-    expect(assignments).toBe(2);
-  });
-});
-
 it('a takeover that alone waits for the storage gives way after `disk-timeout`', async () => {
   const { assignments } = await expectPromisesKept(scenarioScript('silent heirs', 1));
   expect(assignments).toBe(3);
-});
-
-describe('control: a checker reports', () => {
-  it('the move after a real fault, if the script calls it a hiccup', async () => {
-    const script = { ...scenarioScript('silent storage', 1), harmless: true };
-    expect(await rulesBrokenBy(script)).toContain('no needless move');
-  });
-
-  it('a group that has not moved in time', async () => {
-    const script = { ...scenarioScript('silent storage', 1), safetyMs: 20_000 };
-    expect(await rulesBrokenBy(script)).toEqual(['liveness']);
-  });
 });

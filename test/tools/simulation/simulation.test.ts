@@ -1,31 +1,14 @@
-/** A few histories of a whole cluster, and a few controls. The files `*.long.test.ts` here have the wide runs. */
+/** One history of a whole cluster, and a few controls. `simulation.wide.test.ts` has more histories. */
 import { describe, expect, it } from 'vitest';
-import { printOf, seekHarm } from './controls.ts';
+import { seekHarm } from './controls.ts';
 import { expectPromisesKept } from './expect-promises.ts';
 import { DIRECTED_FAULTS, FAULTS } from './faults.ts';
 import { SCENARIO_NAMES, scenarioScript } from './scenarios.ts';
 import { scriptOf } from './script.ts';
 
-describe('a cluster under random faults', () => {
-  it.each([1, 2, 3])('keeps every promise: npm run sim -- --seed %i', async (seed) => {
-    const { acknowledged } = await expectPromisesKept(scriptOf({ seed }));
-    expect(acknowledged).toBeGreaterThan(0);
-  });
-
-  it.each([
-    ['living', 1],
-    ['members', 1],
-    ['stubborn starts', 1],
-    ['stubborn starts', 2],
-  ] as const)('keeps every promise in the scenario "%s", seed %i', async (name, seed) => {
-    await expectPromisesKept(scenarioScript(name, seed));
-  });
-
-  it('has one history for each seed', async () => {
-    const first = await printOf(2);
-    expect(first.lines).toBeGreaterThan(3_000);
-    expect(await printOf(2)).toEqual(first);
-  });
+it('a cluster under random faults keeps every promise: npm run sim -- --seed 1', async () => {
+  const { acknowledged } = await expectPromisesKept(scriptOf({ seed: 1 }));
+  expect(acknowledged).toBeGreaterThan(0);
 });
 
 it.each([
