@@ -48,6 +48,16 @@ export default defineConfig({
       tier('machines', 3, ALONE),
       tier('long', 4, ALONE),
       tier('release', 5, ALONE),
+      // No tier: see `test/tools/suite.ts`. One at a time, because a search may need gigabytes.
+      {
+        extends: true,
+        test: {
+          name: 'suites',
+          include: ['test/**/*.suite.ts'],
+          sequence: { groupOrder: 6 },
+          ...ALONE,
+        },
+      },
     ],
   },
 });

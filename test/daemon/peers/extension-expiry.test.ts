@@ -1,5 +1,6 @@
 /**
- * How a node ends an extension that its owner cannot end. `test/tools/simulation/extensions.wide.test.ts` has the stories.
+ * How a node ends an extension that its owner cannot end.
+ * `test/tools/simulation/extensions.wide.test.ts` has the stories.
  */
 import { describe, expect, it } from 'vitest';
 import type { Command } from '../../../src/cluster/command.ts';

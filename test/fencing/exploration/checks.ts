@@ -1,4 +1,4 @@
-/** What the tests ask of a scope and of a rule. The fast tier and the long tier choose among them. */
+/** What the tests ask of a scope and of a rule. The tiers and the suite choose among them. */
 import { expect } from 'vitest';
 import { Explorer, type Outcome } from './explorer.ts';
 import { patched, REAL } from './protocol.ts';

@@ -6,9 +6,11 @@
  *   --scope NAME   one scope only
  *   --rule NAME    switch a rule off (part of its name), and see the shortest history of the harm
  *   --rules        each rule in turn
+ *   --suite        instead: all scopes and rules with their assertions, also those of a volume's disk
  *   --json         the last line is one JSON object
  */
 import { parseArgs } from 'node:util';
+import { runSuites } from '../../tools/suite.ts';
 import { Explorer, type Outcome } from './explorer.ts';
 import { patched } from './protocol.ts';
 import { RULES, type Rule } from './rules.ts';
@@ -25,9 +27,12 @@ const { values } = parseArgs({
     scope: { type: 'string' },
     rule: { type: 'string' },
     rules: { type: 'boolean', default: false },
+    suite: { type: 'boolean', default: false },
     json: { type: 'boolean', default: false },
   },
 });
+
+if (values.suite) process.exit(runSuites(['test/fencing/']));
 
 type Row = Omit<Outcome, 'finding'> & { readonly scope: string; readonly seconds: number };
 const rows: Row[] = [];

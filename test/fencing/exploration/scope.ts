@@ -292,7 +292,7 @@ export const SCOPES: readonly Scope[] = [
   },
 ];
 
-/** Larger ones, for the long tier and `--long`. */
+/** Larger ones, for `--suite` and `--long`. */
 export const WIDE: readonly Scope[] = [
   {
     name: 'no-reset-cleared',

@@ -1,4 +1,4 @@
-/** Every history of a volume's disk within small bounds. `exploration.long.test.ts` has the larger scopes. */
+/** Every history of a volume's disk within small bounds. `exploration.suite.ts` has the larger scopes. */
 import { describe, expect, it } from 'vitest';
 import { patched, REAL } from '../exploration/protocol.ts';
 import { Explorer } from './explorer.ts';

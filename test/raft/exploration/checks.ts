@@ -1,4 +1,4 @@
-/** What the tests ask of a scope and of a control. The fast tier and the long tier choose among them. */
+/** What the tests ask of a scope and of a control. The tiers and the suite choose among them. */
 import { expect } from 'vitest';
 import { seededRandom } from '../../../src/lib/random.ts';
 import type { Scope } from './bounds.ts';
@@ -50,7 +50,7 @@ type Control = {
   readonly scope: string;
   readonly finds: string;
   readonly blindTo?: readonly string[];
-  /** It takes seconds, so only the long tier runs it. */
+  /** It takes seconds, so only the suite runs it. */
   readonly isCostly?: true;
 };
 

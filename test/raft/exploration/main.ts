@@ -4,9 +4,11 @@
  *   --states N      go on with larger scopes until so many states were seen
  *   --scope NAME    one scope only
  *   --sabotage NAME break a mechanism, and see the shortest history in which it does harm
+ *   --suite         instead: all scopes with their landmarks and controls, also those of the witness
  *   --json          the last line is one JSON object
  */
 import { parseArgs } from 'node:util';
+import { runSuites } from '../../tools/suite.ts';
 import { Explorer, type Outcome } from './explorer.ts';
 import { SABOTAGES, type Sabotage } from './sabotage.ts';
 import { SCOPES, scopeOf, WIDE } from './scopes.ts';
@@ -21,9 +23,12 @@ const { values } = parseArgs({
     states: { type: 'string', default: '0' },
     scope: { type: 'string' },
     sabotage: { type: 'string', default: 'none' },
+    suite: { type: 'boolean', default: false },
     json: { type: 'boolean', default: false },
   },
 });
+
+if (values.suite) process.exit(runSuites(['test/raft/exploration/', 'test/raft/witness/']));
 
 const wanted = Number(values.states);
 const { sabotage } = values;

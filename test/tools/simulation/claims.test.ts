@@ -1,4 +1,4 @@
-/** A thing belongs to one group. `controls.long.test.ts` has the negative control. */
+/** A thing belongs to one group. `controls.suite.ts` has the negative control. */
 import { expect, it } from 'vitest';
 import { assertDefined } from '../../../src/lib/assert.ts';
 import { Cluster } from './cluster.ts';

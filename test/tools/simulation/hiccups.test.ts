@@ -1,4 +1,4 @@
-/** Slow is not dead. `hiccups.wide.test.ts` has trouble that lasts, and `seeds.long.test.ts` more seeds. */
+/** Slow is not dead. `hiccups.wide.test.ts` has trouble that lasts, and `seeds.suite.ts` more seeds. */
 import { describe, expect, it } from 'vitest';
 import { clusterStatus } from '../../../src/operator/view/status.ts';
 import { Cluster } from './cluster.ts';

@@ -6,6 +6,7 @@
 import { closeSync, openSync, writeSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { parseArgs } from 'node:util';
+import { runSuites } from '../suite.ts';
 import { FAULTS } from './faults.ts';
 import { appendPiece, sumOf } from './pieces.ts';
 import { keepRegression, readRegression } from './regression.ts';
@@ -28,6 +29,7 @@ const USAGE = `usage: npm run sim -- [options]
   --nodes N, --groups N, --safety-ms MS   instead of what the seed draws
   --out FILE    appends a line of JSON for each 20 seeds (--piece N); --sum FILE adds such lines up
   --stop N      ends after so many failing seeds (default 3)
+  --suite       instead: every scenario, kept script and negative control, and fixed seeds of each family
   --sabotage LIST, --no-shrink, --json, --score LINES
 `;
 const { values } = parseArgs({
@@ -49,12 +51,15 @@ const { values } = parseArgs({
     sabotage: { type: 'string' },
     score: { type: 'string' },
     stop: { type: 'string' },
+    suite: { type: 'boolean', default: false },
     json: { type: 'boolean', default: false },
     'no-shrink': { type: 'boolean', default: false },
     help: { type: 'boolean', default: false },
   },
 });
 
+/** With the simulation of Raft alone, and the replay of simulated histories. */
+const SUITES = ['test/tools/simulation/', 'test/raft/simulation', 'test/daemon/trace/'];
 const PROGRESS_MS = 5_000;
 const SHRINK_ATTEMPTS = 300;
 
@@ -146,6 +151,7 @@ async function main(): Promise<number> {
     process.stdout.write(USAGE);
     return 0;
   }
+  if (values.suite) return runSuites(SUITES);
   if (values.faults === 'list') {
     for (const { name, rate, longestMs } of FAULTS) {
       process.stdout.write(`${name.padEnd(22)} rate ${rate}, up to ${longestMs} ms\n`);

@@ -1,4 +1,4 @@
-/** Every history of a volume in the small scopes. `exploration.long.test.ts` has the others, and the rules. */
+/** Every history of a volume in the small scopes. `npm run explore:volume -- --long` has the others, and the rules. */
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { apply } from '../../../src/cluster/apply.ts';
