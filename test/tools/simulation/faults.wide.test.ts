@@ -82,7 +82,7 @@ describe('a calm cluster', () => {
 });
 
 describe('a fault', () => {
-  // witness.test.ts, volume.wide.test.ts, service-data.test.ts and claims.test.ts show the effects of the other faults.
+  // The tests of the witness, of volumes, of service data and of claims show the effects of the other faults.
   const others = [...witnessFaults, ...volumeFaults, ...serviceDataFaults, claimTaken];
   it.each(FAULTS.filter((fault) => !others.includes(fault)))(
     'that strikes is seen: $name',

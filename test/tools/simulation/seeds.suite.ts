@@ -1,4 +1,4 @@
-/** More seeds of each family than `npm test` and `scenarios.suite.ts` play. `npm run sim` plays any number. */
+/** More seeds of each family than the tiers and `scenarios.suite.ts` run. `npm run sim` runs any number. */
 import { expect, it } from 'vitest';
 import { printOf } from './controls.ts';
 import { expectPromisesKept } from './expect-promises.ts';
