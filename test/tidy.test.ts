@@ -8,6 +8,7 @@ import { dirname, join, normalize, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { blockingProblems, EXCEPTIONS } from './tools/blocking-calls.ts';
+import { GUARDIAN, IMPURE, isIn, isPure } from './tools/pure-files.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 
@@ -17,25 +18,6 @@ const LAYERS: readonly string[] = [
   ...['detector', 'lease', 'planner', 'fencing', 'resources'],
   ...['volume', 'config', 'mesh', 'daemon', 'operator'],
   ...['start-daemon.ts', 'main.ts', 'holdfast.js'],
-];
-const GUARDIAN = 'src/lease/guardian/';
-/** Adapters inside a pure folder. */
-const IMPURE: readonly string[] = [GUARDIAN, 'src/volume/gfs2/'];
-
-const PURE: readonly string[] = [
-  'src/lib/',
-  'src/raft/',
-  'src/cluster/',
-  'src/detector/',
-  'src/lease/',
-  'src/planner/',
-  'src/volume/',
-  'src/operator/what-if/',
-  'src/fencing/protocol/',
-  'src/resources/run/',
-  ...['driver.ts', 'consensus/', 'peers/', 'leader/', 'owner/', 'volumes/'].map(
-    (part) => `src/daemon/${part}`,
-  ),
 ];
 
 const IMPURITIES: readonly (readonly [RegExp, string])[] = [
@@ -74,10 +56,6 @@ function importsOf(source: Source): string[] {
     normalize(join(dirname(source.path), match[1] ?? '')),
   );
 }
-
-const isIn = (folders: readonly string[], path: string) =>
-  folders.some((one) => path.startsWith(one));
-const isPure = (path: string) => isIn(PURE, path) && !isIn(IMPURE, path);
 
 function directionProblems(source: Source): string[] {
   const from = moduleOf(source.path);
