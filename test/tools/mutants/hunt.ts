@@ -8,7 +8,6 @@
  */
 import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import type { Area } from './catalogue.ts';
 import type { Mutant, TestName } from './mutant.ts';
 import { type Failure, runTests, type TestRun } from './vitest-run.ts';
 
@@ -36,7 +35,7 @@ const root = new URL('../../../', import.meta.url);
 export async function hunt(
   mutant: Mutant,
   reach: Reach,
-  wider: Area['wider'],
+  wider: readonly string[],
   limitMs: number = DESIGNATED_LIMIT_MS,
 ): Promise<Verdict> {
   const started = performance.now();
@@ -62,7 +61,7 @@ export async function hunt(
 }
 
 function runWider(
-  wider: Area['wider'],
+  wider: readonly string[],
   mutant: string | null,
   stopAtFirstFailure: boolean,
 ): Promise<TestRun> {
@@ -74,7 +73,7 @@ function runWider(
 const widerFaults = new Map<string, Promise<string | null>>();
 
 /** A test that fails anyway would catch everything. */
-function faultsOfWiderTests(wider: Area['wider']): Promise<string | null> {
+function faultsOfWiderTests(wider: readonly string[]): Promise<string | null> {
   const key = wider.join();
   const known = widerFaults.get(key) ?? runWider(wider, null, true).then(faultOf);
   widerFaults.set(key, known);

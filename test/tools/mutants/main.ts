@@ -7,31 +7,34 @@
  * `--part raft` or `--part system` hunts those of the consensus core, by tests, or those of the whole
  * system, by the simulation; both without it. `--reach N` gives the simulation N times the seeds.
  *
- * `--designated` asks only the test that is named for a mutant (as the tier `long` does), `--all` lists every
+ * `--designated` asks only the test that is named for a mutant, `--all` lists every
  * test that catches it. With `--json` the last line of the standard output is one JSON object.
  */
 import { writeFile } from 'node:fs/promises';
 import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
-import { AREAS } from './catalogue.ts';
+import { HUNTED_BY_TESTS } from './catalogue.ts';
 import { CONTROLS } from './controls.ts';
 import { faultsOfDesignatedTests, hunt, type Verdict } from './hunt.ts';
 import type { Mutant } from './mutant.ts';
+import { RAFT } from './raft/index.ts';
 import { faultsOfScenarios, huntSystem } from './system/hunt.ts';
 import { SYSTEM } from './system/index.ts';
 import type { SystemMutant } from './system/system-mutant.ts';
 import { counts, sums, table } from './table.ts';
 
-type Prey = { readonly mutant: Mutant; readonly wider: readonly string[] };
-
 const PARTS = ['raft', 'system'] as const;
+const RAFT_TESTS = ['test/raft', 'test/tools/spec', 'test/tools/golden/raft'];
 
-function preyOf(only: readonly string[]): readonly Prey[] {
-  const all = AREAS.flatMap(({ mutants, wider }) => mutants.map((mutant) => ({ mutant, wider })));
-  if (only.length === 0) return all;
+function preyOf(only: readonly string[]): readonly Mutant[] {
+  if (only.length === 0) return HUNTED_BY_TESTS;
   // A control is met only by those who ask for it: it is there to survive.
-  const any = [...all, ...CONTROLS.map((mutant) => ({ mutant, wider: [mutant.caughtBy.file] }))];
-  return any.filter(({ mutant }) => only.includes(mutant.name));
+  return [...HUNTED_BY_TESTS, ...CONTROLS].filter(({ name }) => only.includes(name));
+}
+
+/** The tests that may catch a mutant, besides the one that it names. */
+function widerTestsOf(mutant: Mutant): readonly string[] {
+  return RAFT.includes(mutant) ? RAFT_TESTS : [mutant.caughtBy.file];
 }
 
 /** As many at a time as `jobs`; the answers come in the order of the catalogue. */
@@ -79,7 +82,7 @@ async function main(): Promise<number> {
   if (part !== undefined && !PARTS.some((one) => one === part)) return misuse(`no part ${part}`);
   const prey = part === 'system' ? [] : preyOf(values.only);
   const system = part === 'raft' ? [] : systemPreyOf(values.only);
-  const names = [...prey.map(({ mutant }) => mutant.name), ...system.map(({ name }) => name)];
+  const names = [...prey, ...system].map(({ name }) => name);
   const unknown = values.only.filter((name) => !names.includes(name));
   if (unknown.length > 0) return misuse(`no mutant is called ${unknown.join(', ')}`);
   if (values.all && values.designated) return misuse('--all and --designated exclude each other');
@@ -87,14 +90,11 @@ async function main(): Promise<number> {
   if (!Number.isInteger(jobs) || jobs < 1 || jobs > 64) return misuse('--jobs: from 1 to 64');
 
   const started = performance.now();
-  const faults = [
-    ...(await faultsOfDesignatedTests(prey.map(({ mutant }) => mutant))),
-    ...(await faultsOfScenarios(system)),
-  ];
+  const faults = [...(await faultsOfDesignatedTests(prey)), ...(await faultsOfScenarios(system))];
   if (faults.length > 0) return misuse(faults.join('\n'));
   const reach = values.all ? 'all' : values.designated ? 'designated' : 'first';
   const verdicts = [
-    ...(await huntAll(prey, jobs, ({ mutant, wider }) => hunt(mutant, reach, wider))),
+    ...(await huntAll(prey, jobs, (mutant) => hunt(mutant, reach, widerTestsOf(mutant)))),
     ...(await huntAll(system, jobs, (mutant) => huntSystem(mutant, Number(values.reach)))),
   ];
   const seconds = (performance.now() - started) / 1_000;

@@ -9,7 +9,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { describe, expect, test } from 'vitest';
 import { scratch } from '../scratch.ts';
-import { AREAS, mutatedFiles } from './catalogue.ts';
+import { HUNTED_BY_TESTS, mutatedFiles } from './catalogue.ts';
 import { CONTROLS, ENDLESS, HARMLESS, UNREADABLE } from './controls.ts';
 import { faultOf, faultsOfDesignatedTests, hunt, type Verdict } from './hunt.ts';
 import { type Mutant, mutated } from './mutant.ts';
@@ -20,7 +20,6 @@ import { counts, sums, table } from './table.ts';
 import { runTests } from './vitest-run.ts';
 
 const root = fileURLToPath(new URL('../../..', import.meta.url));
-const all = AREAS.flatMap(({ mutants }) => mutants);
 
 const asMutant = (mutant: SystemMutant): Mutant => ({ ...mutant, caughtBy: HARMLESS.caughtBy });
 
@@ -30,7 +29,7 @@ async function textWith(mutant: Mutant): Promise<string> {
 }
 
 describe('the catalogue', () => {
-  test.each([...all, ...CONTROLS])('$name fits the sources', async (mutant) => {
+  test.each([...HUNTED_BY_TESTS, ...CONTROLS])('$name fits the sources', async (mutant) => {
     expect(mutant.file).toMatch(/^src\//);
     expect(mutant.caughtBy.file).toMatch(/^test\/.*\.test\.ts$/);
     await textWith(mutant);
@@ -45,7 +44,7 @@ describe('the catalogue', () => {
   });
 
   test('no two mutants have one name, or do the same', async () => {
-    const everyone = [...all, ...SYSTEM.map(asMutant)];
+    const everyone = [...HUNTED_BY_TESTS, ...SYSTEM.map(asMutant)];
     const texts = await Promise.all(everyone.map(textWith));
     expect(new Set(texts).size).toBe(everyone.length);
     expect(new Set([...everyone, ...CONTROLS].map(({ name }) => name)).size).toBe(
@@ -56,7 +55,7 @@ describe('the catalogue', () => {
   /** One that calls what does not exist would be caught by whatever comes along. */
   test('every mutant is well typed', { timeout: 120_000 }, async () => {
     const wrong = { ...HARMLESS, find: 'return incoming;', replace: 'return outgoing;' };
-    const faults = await typeFaults([...all, ...SYSTEM.map(asMutant), wrong]);
+    const faults = await typeFaults([...HUNTED_BY_TESTS, ...SYSTEM.map(asMutant), wrong]);
     expect(faults).toEqual([expect.stringMatching(/outgoing/)]);
   });
 });
@@ -105,7 +104,8 @@ describe('a mutant that does not fit is an error', () => {
   });
 });
 
-const known = (name: string): Mutant => all.find((one) => one.name === name) ?? expect.fail(name);
+const known = (name: string): Mutant =>
+  HUNTED_BY_TESTS.find((one) => one.name === name) ?? expect.fail(name);
 
 describe('the hunt', { timeout: 60_000 }, () => {
   test('a mutant that changes nothing survives', async () => {

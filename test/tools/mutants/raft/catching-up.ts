@@ -7,14 +7,6 @@ const tests = 'test/raft/catching-up.test.ts';
 
 export const CATCHING_UP: readonly Mutant[] = [
   {
-    name: 'chunks-without-pace',
-    file: sending,
-    find: '  if (bulk.chunks >= most) return false;\n',
-    replace: '',
-    breaks: 'Consensus: bulk does not delay heartbeats',
-    caughtBy: { file: tests, test: 'sends four chunks in the time of a heartbeat' },
-  },
-  {
     name: 'chunks-to-the-silent',
     file: sending,
     find: 'if (!isInContact(state, progress) || !takesChunk(state, lead)) return;',
@@ -37,14 +29,6 @@ export const CATCHING_UP: readonly Mutant[] = [
     replace: 'index - RETAINED_ENTRIES',
     breaks: 'Consensus: what a follower that is being served needs next is kept',
     caughtBy: { file: tests, test: 'keeps that also far below its snapshot' },
-  },
-  {
-    name: 'kept-entries-unbounded',
-    file: log,
-    find: '      if (bytes > maxBytes) break;\n',
-    replace: '      void maxBytes;\n',
-    breaks: 'Consensus: what is kept below a snapshot is bounded',
-    caughtBy: { file: tests, test: 'keeps no more below its snapshot than the bound' },
   },
   {
     name: 'follower-left-with-an-old-snapshot',

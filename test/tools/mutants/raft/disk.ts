@@ -16,17 +16,6 @@ export const DISK: readonly Mutant[] = [
     caughtBy: { file: tests, test: 'term and entries of one step are one write' },
   },
   {
-    name: 'vote-not-written',
-    file: core,
-    find: 'issued.term !== state.term || issued.votedFor !== state.votedFor;',
-    replace: 'issued.term !== state.term;',
-    breaks: 'Raft figure 2: votedFor is on stable storage',
-    caughtBy: {
-      file: 'test/raft/election.test.ts',
-      test: 'a vote in a term that is known already',
-    },
-  },
-  {
     name: 'vote-forgotten-at-restart',
     file: core,
     find: '      votedFor: hardState.votedFor,',
@@ -76,29 +65,11 @@ export const DISK: readonly Mutant[] = [
     caughtBy: { file: tests, test: 'entries that replace durable ones are not durable yet' },
   },
   {
-    name: 'truncation-is-not-told-to-the-writes',
-    file: 'src/raft/following.ts',
-    find: '      writes.truncated(entry.index);\n',
-    replace: '',
-    breaks:
-      'etcd-io/raft, async_storage_writes_append_aba_race: a late answer vouches for what it wrote',
-    caughtBy: { file: tests, test: ABA },
-  },
-  {
     name: 'one-answer-for-all-writes',
     file: writeQueue,
     find: 'this.outstanding.findLastIndex((write) => write.mark <= mark) + 1;',
     replace: 'this.outstanding.length;',
     breaks: 'src/raft/README.md: a mark stands for the writes up to it',
     caughtBy: { file: tests, test: ABA },
-  },
-  {
-    name: 'stalled-leader-stays',
-    file: 'src/raft/leadership.ts',
-    find: `  if (successor !== null) sendNow(state, successor, { kind: 'timeout-now' });
-  becomeFollower(state, state.term, null);`,
-    replace: `  if (successor !== null) sendNow(state, successor, { kind: 'timeout-now' });`,
-    breaks: 'Consensus: a leader whose log cannot be written steps down',
-    caughtBy: { file: 'test/raft/leadership.test.ts', test: 'makes a leader step down' },
   },
 ];

@@ -24,22 +24,6 @@ export const ELECTIONS: readonly Mutant[] = [
     caughtBy: { file: tests, test: '§5.4.1 log 1,1,2 against a candidate at 9/1: false' },
   },
   {
-    name: 'log-compared-by-length',
-    file: 'src/raft/log.ts',
-    find: '    if (lastTerm !== this.lastTerm) return lastTerm > this.lastTerm;\n',
-    replace: '',
-    breaks: 'Raft §5.4.1: the later last term wins, whatever the lengths',
-    caughtBy: { file: tests, test: '§5.4.1 log 1,1,2 against a candidate at 1/3: true' },
-  },
-  {
-    name: 'log-compared-by-term',
-    file: 'src/raft/log.ts',
-    find: 'return lastIndex >= this.lastIndex;',
-    replace: 'return true;',
-    breaks: 'Raft §5.4.1: with equal last terms the longer log wins',
-    caughtBy: { file: tests, test: '§5.4.1 log 1,1,2 against a candidate at 2/2: false' },
-  },
-  {
     name: 'second-vote-in-a-term',
     file,
     find: '(state.votedFor === from || (state.votedFor === null && state.leader === null)) &&',
@@ -83,15 +67,6 @@ export const ELECTIONS: readonly Mutant[] = [
     caughtBy: { file: tests, test: 'asks for pre-votes and keeps its term' },
   },
   {
-    name: 'election-overtakes-the-vote-on-its-way',
-    file,
-    find: `  if (state.role.kind === 'candidate' && !identityIsDurable(state)) return;
-`,
-    replace: '',
-    breaks: 'Raft §5.2 with an asynchronous disk: one election for each vote that is being written',
-    caughtBy: { file: tests, test: 'whose vote is not on its disk yet starts no other election' },
-  },
-  {
     name: 'pre-vote-raises-term-of-voter',
     file: 'src/raft/receiving.ts',
     find: '    onPreVote(state, message);',
@@ -111,14 +86,6 @@ export const ELECTIONS: readonly Mutant[] = [
       file: tests,
       test: 'a candidate whose election stays open asks for pre-votes again',
     },
-  },
-  {
-    name: 'pre-vote-of-another-campaign-counts',
-    file,
-    find: '|| (message.granted && message.term !== ours)) return;',
-    replace: ') return;',
-    breaks: 'Raft §5.2: a vote is for one candidate in one term',
-    caughtBy: { file: tests, test: 'a pre-vote that was granted for an earlier campaign' },
   },
   {
     name: 'refused-pre-vote-without-term',
@@ -153,28 +120,12 @@ export const ELECTIONS: readonly Mutant[] = [
     caughtBy: { file: tests, test: 'stickiness: who hears a leader refuses pre-votes' },
   },
   {
-    name: 'stickiness-against-the-leader-itself',
-    file,
-    find: 'if (leader === null || leader === from) return false;',
-    replace: 'if (leader === null) return false;',
-    breaks: 'hashicorp/raft#605: a leader that asks for votes has given up leading',
-    caughtBy: { file: tests, test: 'stickiness does not protect a leader from itself' },
-  },
-  {
     name: 'stickiness-against-a-handover',
     file: 'src/raft/receiving.ts',
     find: 'if (!message.transfer && hearsLeaderOtherThan',
     replace: 'if (hearsLeaderOtherThan',
     breaks: 'thesis §3.10, §4.2.3: an election that the leader asked for is not refused',
     caughtBy: { file: tests, test: 'a vote that the leader asked for is granted' },
-  },
-  {
-    name: 'stalled-node-campaigns',
-    file,
-    find: '  if (diskStalled) return false;\n',
-    replace: '',
-    breaks: 'Consensus: nobody campaigns while a write is missing',
-    caughtBy: { file: tests, test: 'a node whose disk is stalled does not campaign' },
   },
   {
     name: 'stalled-voter-promises-its-vote',
@@ -191,13 +142,5 @@ export const ELECTIONS: readonly Mutant[] = [
     replace: 'return membersOf(configuration).includes(node);',
     breaks: 'thesis §4.2.1: a learner does not vote and is not elected',
     caughtBy: { file: tests, test: 'a node that is no voter never campaigns' },
-  },
-  {
-    name: 'all-campaign-at-once',
-    file,
-    find: 'const place = Math.max(0, others.indexOf(options.id));',
-    replace: 'const place = Math.min(0, others.indexOf(options.id));',
-    breaks: 'Consensus: at a proof of death the voters campaign one gap apart',
-    caughtBy: { file: 'test/raft/forget-leader.test.ts', test: 'the second waits for one gap' },
   },
 ];

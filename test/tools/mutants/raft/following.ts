@@ -14,14 +14,6 @@ export const FOLLOWING: readonly Mutant[] = [
     caughtBy: { file: tests, test: 'with a log that is of another term at the place' },
   },
   {
-    name: 'late-append-shortens-the-log',
-    file,
-    find: 'if (entry.index <= state.commitIndex || log.termAt(entry.index) === entry.term) continue;',
-    replace: 'if (entry.index <= state.commitIndex) continue;',
-    breaks: 'Raft §5.3, figure 2: only an entry that conflicts is deleted',
-    caughtBy: { file: tests, test: '§5.3 a late append does not shorten the log' },
-  },
-  {
     name: 'conflicting-entries-stay',
     file,
     find: 'if (entry.index <= state.commitIndex || log.termAt(entry.index) === entry.term) continue;',
@@ -36,40 +28,6 @@ export const FOLLOWING: readonly Mutant[] = [
     replace: 'if (!follow(',
     breaks: 'Raft §5.4.3: a leader holds what is committed, so who does not is none',
     caughtBy: { file: tests, test: 'never touches what is committed' },
-  },
-  {
-    name: 'committed-entries-skipped-by-term-only',
-    file,
-    find: 'if (entry.index <= state.commitIndex || log.termAt(entry.index) === entry.term) continue;',
-    replace: 'if (log.termAt(entry.index) === entry.term) continue;',
-    breaks: 'Raft §5.4.3: what is committed is never deleted',
-    caughtBy: { file: tests, test: 'never touches what lies below the last committed entry' },
-  },
-  {
-    name: 'acknowledges-before-durable',
-    file,
-    find: `  if (now) sendNow(state, message.from, body);
-  else sendAfterPersist(state, message.from, body);
-}
-
-/** What waited`,
-    replace: `  sendNow(state, message.from, body);
-}
-
-/** What waited`,
-    breaks: 'Raft figure 2: entries are on stable storage before they are acknowledged',
-    caughtBy: { file: tests, test: 'acknowledges them when they are durable' },
-  },
-  {
-    name: 'answered-whatever-the-round',
-    file,
-    find: 'return sent && told.round === round && told.matchIndex >= match;',
-    replace: 'return sent && told.matchIndex >= match;',
-    breaks: 'thesis §6.2, §6.4: every round is echoed',
-    caughtBy: {
-      file: 'test/raft/answers.test.ts',
-      test: 'a bare commit index in a round that was answered is taken without a second answer',
-    },
   },
   {
     name: 'heartbeat-vouches-for-what-is-being-written',
@@ -94,25 +52,6 @@ export const FOLLOWING: readonly Mutant[] = [
     replace: 'commitUpTo(state, Math.min(message.commitIndex, log.lastIndex));',
     breaks: 'Raft figure 2: the commit index goes to the last entry that this message vouches for',
     caughtBy: { file: tests, test: 'commits no further than it has verified' },
-  },
-  {
-    name: 'second-leader-of-a-term',
-    file,
-    find: '  if (state.leader !== null && state.leader !== from) return false;\n',
-    replace: '',
-    breaks: 'Raft §5.2: a term has one leader',
-    caughtBy: {
-      file: 'test/raft/election.test.ts',
-      test: 'a second leader of the same term is not believed',
-    },
-  },
-  {
-    name: 'refused-append-is-no-sign-of-life',
-    file,
-    find: '  armElection(state);\n  return true;',
-    replace: '  return true;',
-    breaks: 'Raft §5.2, redpanda#30817: every message of the leader puts the election off',
-    caughtBy: { file: tests, test: 'a refused append is a sign of life all the same' },
   },
   {
     name: 'candidate-does-not-yield',

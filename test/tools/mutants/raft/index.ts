@@ -1,4 +1,4 @@
-/** Every mutant of the consensus core. */
+/** Design mistakes in the consensus core. `npm run mutate` generates the simple ones, such as a missing condition. */
 
 import type { Mutant } from '../mutant.ts';
 import { CATCHING_UP } from './catching-up.ts';

@@ -7,14 +7,6 @@ const replication = 'test/raft/replication.test.ts';
 
 export const LEADING: readonly Mutant[] = [
   {
-    name: 'commits-entries-of-earlier-terms',
-    file: leadership,
-    find: 'if (reached <= state.commitIndex || log.termAt(reached) !== state.term) return;',
-    replace: 'if (reached <= state.commitIndex) return;',
-    breaks: 'Raft §5.4.2, figure 8: only entries of the present term are committed by counting',
-    caughtBy: { file: replication, test: '§5.4.2 figure 8' },
-  },
-  {
     name: 'no-no-op',
     file: leadership,
     find: "  appendOwn(state, lead, { kind: 'no-op', index: log.lastIndex + 1, term: state.term });\n",
@@ -53,30 +45,6 @@ export const LEADING: readonly Mutant[] = [
     replace: 'maxInflight > 0;',
     breaks: 'thesis §10.2.2, Consensus: appends under way are bounded',
     caughtBy: { file: replication, test: 'sends no more than the window' },
-  },
-  {
-    name: 'match-goes-back',
-    file: progress,
-    find: '    if (index <= this.match) return false;\n',
-    replace: '',
-    breaks: 'Raft figure 2: matchIndex increases monotonically',
-    caughtBy: { file: replication, test: 'a late acknowledgement takes nothing back' },
-  },
-  {
-    name: 'refusals-multiply',
-    file: progress,
-    find: "    if (this.state === 'probe' && next === this.next) return;\n",
-    replace: '',
-    breaks: 'Consensus: one answer brings at most one append',
-    caughtBy: { file: replication, test: 'repeated refusals do not multiply appends' },
-  },
-  {
-    name: 'acknowledgement-beyond-the-log-counts',
-    file: 'src/raft/replication.ts',
-    find: 'if (progress === undefined || reply.matchIndex > state.log.lastIndex) return;',
-    replace: 'if (progress === undefined) return;',
-    breaks: 'Raft §5.3: a follower cannot hold what was never sent',
-    caughtBy: { file: replication, test: 'of strangers and beyond the log count for nothing' },
   },
   {
     name: 'commit-waits-for-the-heartbeat',

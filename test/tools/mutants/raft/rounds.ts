@@ -31,25 +31,6 @@ export const ROUNDS: readonly Mutant[] = [
     caughtBy: { file: tests, test: '§6.4 waits for the first commit of the term' },
   },
   {
-    name: 'heartbeat-takes-reads-before-the-first-commit',
-    file,
-    find: '  if (!hasCommittedInTerm(state)) return;\n',
-    replace: '',
-    breaks: 'thesis §6.4, etcd#7331: a leader does not know yet what is committed',
-    caughtBy: { file: tests, test: '§6.4 a heartbeat before the first commit of the term' },
-  },
-  {
-    name: 'made-up-echo-believed',
-    file,
-    find: 'if (round > lead.round || round <= progress.echoedRound) return;',
-    replace: 'if (round <= progress.echoedRound) return;',
-    breaks: 'thesis §6.4: nobody has seen a round that was never begun',
-    caughtBy: {
-      file: tests,
-      test: '§6.4 an echo of a round that was never begun confirms no read',
-    },
-  },
-  {
     name: 'any-bytes-are-contact',
     file: 'src/raft/replication.ts',
     find: '  echoed(lead, progress, reply.readId);\n  const grew = progress.matched(reply.matchIndex);',
@@ -76,14 +57,6 @@ export const ROUNDS: readonly Mutant[] = [
     replace: 'return state.now < quorumContactMs(state, lead);',
     breaks: 'thesis §6.2: a leader without quorum steps down',
     caughtBy: { file: tests, test: 'a leader that no quorum answers steps down' },
-  },
-  {
-    name: 'thawed-leader-reads',
-    file: 'src/raft/core.ts',
-    find: 'function onRead(state: State, readId: number): void {\n  stepDownWithoutQuorum(state);\n',
-    replace: 'function onRead(state: State, readId: number): void {\n',
-    breaks: 'thesis §6.2: a leader that stood still knows nothing of its quorum',
-    caughtBy: { file: tests, test: 'a thawed leader refuses proposals and reads' },
   },
   {
     name: 'one-more-heartbeat-without-quorum',

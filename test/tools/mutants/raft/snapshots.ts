@@ -6,46 +6,6 @@ const tests = 'test/raft/snapshot.test.ts';
 
 export const SNAPSHOTS: readonly Mutant[] = [
   {
-    name: 'old-snapshot-overrides-committed-entries',
-    file: install,
-    find: 'meta.index <= state.commitIndex || state.log.termAt(meta.index) === meta.term',
-    replace: 'state.log.termAt(meta.index) === meta.term',
-    breaks: 'Raft §7: a snapshot of what is committed here already changes nothing',
-    caughtBy: { file: tests, test: 'a snapshot from before the own one changes nothing' },
-  },
-  {
-    name: 'snapshot-discards-the-log-that-follows',
-    file: install,
-    find: 'meta.index <= state.commitIndex || state.log.termAt(meta.index) === meta.term',
-    replace: 'meta.index <= state.commitIndex',
-    breaks: 'Raft figure 13, step 6: the log that follows the snapshot is kept',
-    caughtBy: { file: tests, test: 'figure 13: keeps the log that follows' },
-  },
-  {
-    name: 'chunk-out-of-order',
-    file: install,
-    find: 'if (message.offset === incoming.bytes) take(incoming, message.chunk);',
-    replace: 'take(incoming, message.chunk);',
-    breaks: 'Raft figure 13: a chunk is written at its offset',
-    caughtBy: { file: tests, test: 'chunks that are lost, repeated or reordered' },
-  },
-  {
-    name: 'chunks-of-two-snapshots-mixed',
-    file: install,
-    find: '    known.meta.index === meta.index &&\n',
-    replace: '',
-    breaks: 'Raft figure 13: another snapshot begins anew',
-    caughtBy: { file: tests, test: 'another snapshot, or another leader, begins anew' },
-  },
-  {
-    name: 'incomplete-snapshot-installed',
-    file: install,
-    find: 'const complete = message.last && incoming.bytes === message.offset + message.chunk.byteLength;',
-    replace: 'const complete = message.last;',
-    breaks: 'Raft figure 13: only a complete snapshot has an effect',
-    caughtBy: { file: tests, test: 'chunks that are lost, repeated or reordered' },
-  },
-  {
     name: 'snapshot-acknowledged-before-durable',
     file: install,
     find: 'if (!done && identityIsDurable(state)) sendNow',

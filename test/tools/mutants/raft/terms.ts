@@ -8,14 +8,6 @@ const replication = 'test/raft/replication.test.ts';
 
 export const TERMS: readonly Mutant[] = [
   {
-    name: 'vote-cleared-on-same-term-step-down',
-    file: roles,
-    find: '  if (term > state.term) {',
-    replace: '  if (term >= state.term) {',
-    breaks: 'Raft §5.2, microsoft/CCF#8094: a step-down in the same term keeps the vote',
-    caughtBy: { file: elections, test: 'a step-down in the same term keeps the vote' },
-  },
-  {
     name: 'vote-kept-in-a-new-term',
     file: roles,
     find: '    state.votedFor = null;\n',
@@ -33,14 +25,6 @@ export const TERMS: readonly Mutant[] = [
       file: 'test/raft/leadership.test.ts',
       test: 'is refused by a follower, and when the leader steps down',
     },
-  },
-  {
-    name: 'proposals-forgotten-with-the-election',
-    file: roles,
-    find: "      outbox.rejectProposal(proposalId, 'NOT_LEADER', leader);\n",
-    replace: '      void proposalId;\n',
-    breaks: 'Consensus: a proposal is accepted or refused, never lost',
-    caughtBy: { file: replication, test: 'are refused when it is lost' },
   },
   {
     name: 'acknowledgement-of-an-earlier-term-counts',

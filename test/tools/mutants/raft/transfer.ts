@@ -14,14 +14,6 @@ export const TRANSFER: readonly Mutant[] = [
     caughtBy: { file: tests, test: 'is asked only by the leader that it follows' },
   },
   {
-    name: 'hand-over-to-one-that-lags',
-    file,
-    find: '  if (lead.peers.get(to)?.match !== state.log.lastIndex) return;\n',
-    replace: '',
-    breaks: 'thesis §3.10: the target is brought up to date first',
-    caughtBy: { file: tests, test: '§3.10 brings the target up to date, then tells it' },
-  },
-  {
     name: 'proposals-while-handing-over',
     file: 'src/raft/leadership.ts',
     find: '  else if (role.transfer !== null) {',
@@ -38,14 +30,6 @@ export const TRANSFER: readonly Mutant[] = [
     caughtBy: { file: tests, test: '§3.10 goes on at the bound' },
   },
   {
-    name: 'hand-over-bound-pushed-out',
-    file,
-    find: '  if (role.transfer?.to === to) return;\n',
-    replace: '',
-    breaks: 'thesis §3.10: the bound of a handover counts from its beginning',
-    caughtBy: { file: tests, test: 'which a repeated request does not push out' },
-  },
-  {
     name: 'hand-over-to-a-learner',
     file,
     find: 'const able = to !== options.id && isVoter(configurations.inForce, to);',
@@ -54,28 +38,12 @@ export const TRANSFER: readonly Mutant[] = [
     caughtBy: { file: tests, test: 'refuses at once what is not another voter' },
   },
   {
-    name: 'refused-hand-over-goes-on',
-    file,
-    find: 'if (lead.transfer?.to === from) lead.transfer = null;',
-    replace: 'void [lead, from];',
-    breaks: 'raft-rs#144: a leader whose target refuses goes on at once',
-    caughtBy: { file: tests, test: 'goes on at once when the target refuses' },
-  },
-  {
     name: 'refusal-of-anyone-ends-the-hand-over',
     file,
     find: 'if (lead.transfer?.to === from) lead.transfer = null;',
     replace: "if (from !== '') lead.transfer = null;",
     breaks: 'Consensus: only the target refuses',
     caughtBy: { file: tests, test: 'is not moved by a refusal of another node' },
-  },
-  {
-    name: 'joint-configuration-left-while-handing-over',
-    file: 'src/raft/change.ts',
-    find: '  if (lead.transfer !== null) return;\n',
-    replace: '',
-    breaks: 'thesis §3.10: the log does not grow while a leader hands over',
-    caughtBy: { file: tests, test: 'leaves a joint configuration only afterwards' },
   },
   {
     name: 'refusal-waits-for-a-stalled-disk',
