@@ -131,6 +131,12 @@ it('the pings to a dark peer carry its newest tick, until one of them is answere
   expect(end.sent.map(({ mark }) => mark)).toEqual([77, 77, 0]);
 });
 
+it('the pings to a peer that is lost but not yet dark carry no mark', () => {
+  const end = steady().runTo(33);
+  expect(end.level).toBe('lost');
+  expect(end.sent.filter(({ mark }) => mark !== 0)).toEqual([]);
+});
+
 it('a mark is reported once, and only by a node that has missed the silence', () => {
   expect(steady().receive({ mark: 20 }).receive({ mark: 20 }).told).toEqual(['marked']);
   expect(steady().runTo(40).receive({ mark: 20 }).told).not.toContain('marked');

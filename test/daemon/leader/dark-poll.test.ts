@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { DarkPoll } from '../../../src/daemon/leader/dark-poll.ts';
 import { heartbeat as heartbeatFrom } from '../../mesh/support/messages.ts';
-import { aNode, elect, messages } from '../a-node.ts';
+import { aNode, elect, messages, TIMEOUTS } from '../a-node.ts';
 
 const QUESTION = { incarnation: 7, requestId: 1, node: 'node3', terms: '100/3' };
 const DARK = { kind: 'dark', node: 'node3', silentMs: 100 } as const;
@@ -24,12 +24,16 @@ function aPoll({ isVoter = false, horizonMs = 0 } = {}) {
   const commit = (changes: object) => {
     node.replica.state = { ...node.replica.state, ...changes };
   };
-  return { node, dark, poll, asked, agree, commit };
+  const hear = (now: number) =>
+    poll.step({ kind: 'heartbeat', over: 'ic1', heartbeat: heartbeatFrom('node3', 1) }, now);
+  return { node, dark, poll, asked, agree, commit, hear };
 }
 
 it('two different voters prove that the grants before the question are void', () => {
   const { asked, agree } = aPoll();
-  expect(asked).toMatchObject(['node1', 'node2'].map((to) => ({ ...QUESTION, to })));
+  expect(asked).toMatchObject(
+    ['node1', 'node2'].map((to) => ({ kind: 'dark-poll', ...QUESTION, to })),
+  );
   expect([agree('node1'), agree('node1')]).toEqual([[], []]);
   expect(agree('node2')).toEqual([{ kind: 'lease-voided', node: 'node3', grantsUpToMs: 100 }]);
 });
@@ -68,12 +72,26 @@ it('a server that may have led with the witness in the dark gets no poll', () =>
 });
 
 it.each([true, false])('a return is reported once, if the silence cost a group: %s', (hasCost) => {
-  const { dark, poll, commit } = aPoll();
-  const heartbeat = heartbeatFrom('node3', 1);
-  const hear = (now: number) => poll.step({ kind: 'heartbeat', over: 'ic1', heartbeat }, now);
+  const { dark, commit, hear } = aPoll();
   if (hasCost) commit({ members: { node3: { losses: [4] } } });
   expect(hear(200)).toEqual([]);
   dark.untilMs = 400;
   const command = { kind: 'returned', node: 'node3', silentMs: 400 };
   expect([...hear(450), ...hear(500)]).toMatchObject(hasCost ? [{ command }] : []);
+});
+
+it('a return is reported half a heartbeat after the darkness, and the report is tried for a lease', () => {
+  const { dark, commit, hear } = aPoll();
+  commit({ members: { node3: { losses: [4] } } });
+  dark.untilMs = 400;
+  const dueMs = dark.untilMs + TIMEOUTS.heartbeatMs / 2;
+  expect(hear(dueMs - 1)).toEqual([]);
+  expect(hear(dueMs)).toMatchObject([{ deadlineMs: dueMs + TIMEOUTS.leaseMs }]);
+});
+
+it('a node that comes back with a new daemon is not reported as only paused', () => {
+  const { node, commit, hear } = aPoll();
+  commit({ members: { node3: { losses: [4] } } });
+  Object.assign(node.pulse, { darknessOf: () => null });
+  expect(hear(500)).toEqual([]);
 });

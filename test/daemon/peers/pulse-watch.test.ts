@@ -1,15 +1,20 @@
 /** What node1 concludes from the pulse. The daemon of each other node N has the incarnation N. */
 import { describe, expect, it } from 'vitest';
 import type { NodeContext } from '../../../src/daemon/context.ts';
+import type { Effect } from '../../../src/daemon/effects.ts';
 import { PulseWatch } from '../../../src/daemon/peers/pulse-watch.ts';
 import type { Heartbeat } from '../../../src/detector/heartbeat.ts';
 import type { PulseLevel } from '../../../src/detector/pulse.ts';
 import { member } from '../../cluster/a-cluster.ts';
-import { aNode } from '../a-node.ts';
+import { aNode, messages, TIMEOUTS } from '../a-node.ts';
 
 const PROMISE = { terms: '100/3', revision: 0, watches: [7] };
 const FROM_2 = { from: 'node2', to: 'node1', requestId: 1 };
+const UNWATCH = { kind: 'unwatch-pulse', ...FROM_2, incarnation: 2 } as const;
+const NODE_2_CHANGED = { kind: 'node-changed', node: 'node2', proof: false } as const;
 const YES = ['dark-poll-reply'];
+/** A daemon that runs has sent a heartbeat within this time. */
+const RECENT_MS = 2 * (TIMEOUTS.heartbeatMs + TIMEOUTS.detectionMs);
 
 /** One of six nodes. Each peer answers, and has given its promise. */
 class Watcher {
@@ -18,6 +23,8 @@ class Watcher {
   readonly incarnations: Record<string, number> = {};
   readonly node: NodeContext;
   readonly watch: PulseWatch;
+  /** Of the last step. */
+  effects: readonly Effect[] = [];
   now = 1_000;
   #sequence = 0;
 
@@ -40,8 +47,8 @@ class Watcher {
 
   /** Returns the kinds of the effects and of the messages. */
   step(event: Parameters<PulseWatch['step']>[0]): readonly string[] {
-    const effects = this.watch.step(event, this.now);
-    return effects.map((one) => (one.kind === 'send' ? one.message : one).kind);
+    this.effects = this.watch.step(event, this.now);
+    return this.effects.map((one) => (one.kind === 'send' ? one.message : one).kind);
   }
 
   hear(n: number, changes: Partial<Heartbeat> = {}) {
@@ -71,6 +78,19 @@ class Watcher {
 
   daemonEnds(proof: boolean) {
     return this.step({ kind: 'node-changed', node: 'node2', state: 'dead', proof });
+  }
+
+  /** The pulse of node2 fails, and its daemon releases this node from the promise. */
+  stopsWatching(): this {
+    this.finds(2, 'late');
+    this.released();
+    return this;
+  }
+
+  votersBecome(...voters: string[]) {
+    const configuration = { voters, outgoing: [], learners: [] };
+    Object.assign(this.node.raft, { membership: () => ({ configuration }) });
+    return this.step({ kind: 'admit', members: [], guests: { invited: [], removed: [] } });
   }
 }
 
@@ -179,6 +199,66 @@ describe('an owner', () => {
     ]);
   });
 
+  it('does not distrust a pulse that is only late while it earns that trust', () => {
+    const one = new Watcher().stopsWatching();
+    one.finds(2, 'lost');
+    one.finds(2, 'answers');
+    one.now += TIMEOUTS.heartbeatMs;
+    one.finds(2, 'late');
+    expect(one.finds(2, 'answers')).toEqual(['peer-reached']);
+  });
+
+  it('names its daemon and its next revision when it asks for a release', () => {
+    const one = new Watcher();
+    one.finds(2, 'late');
+    expect(messages(one.effects)).toEqual([
+      { kind: 'unwatch-pulse', from: 'node1', to: 'node2', incarnation: 7, requestId: 1 },
+    ]);
+  });
+
+  it('does not take a release for a sign that it has reached the peer', () => {
+    const one = new Watcher();
+    one.finds(2, 'late');
+    expect(one.released()).toEqual([]);
+  });
+
+  it.each([
+    ['late', false],
+    ['lost', true],
+  ] as const)('says whether it had lost a peer that answers again: %s', (level, wasLost) => {
+    const one = new Watcher();
+    one.finds(2, level);
+    one.finds(2, 'answers');
+    expect(one.effects).toEqual([{ kind: 'peer-reached', wasLost }]);
+  });
+
+  it('is not alone a second time when a lost server becomes dark', () => {
+    const one = new Watcher(['node1', 'node2']);
+    expect(one.finds(2, 'lost')).toContain('alone');
+    expect(one.finds(2, 'dark')).toEqual(['dark']);
+  });
+
+  it('counts no server that it never lost, even if it never asked for a lease', () => {
+    const one = new Watcher();
+    one.lease.askedMs = -Infinity;
+    expect(one.finds(2, 'lost')).not.toContain('alone');
+  });
+
+  it('keeps its promise to a host that refuses connections until a detection time has passed', () => {
+    const one = new Watcher();
+    one.daemonEnds(true);
+    one.beat(TIMEOUTS.detectionMs - 1);
+    expect(one.watch.promise.pulse?.watches).toEqual([2, 3]);
+    one.beat(1);
+    expect(one.watch.promise.pulse?.watches).toEqual([3]);
+  });
+
+  it('promises nothing while no server answers', () => {
+    const one = new Watcher(['node1', 'node2']);
+    one.finds(2, 'late');
+    expect(one.watch.promise).toEqual({});
+  });
+
   it('is exempt as the third node beside two servers and a witness', () => {
     const one = new Watcher(['node2', 'node3', 'witness:1:a']);
     expect(one.watch.promise).toEqual({});
@@ -195,8 +275,6 @@ describe('an owner', () => {
 });
 
 describe('a voter', () => {
-  const UNWATCH = { kind: 'unwatch-pulse', ...FROM_2, incarnation: 2 } as const;
-
   it('agrees as soon as the owner is dark, and only while it is', () => {
     const one = new Watcher();
     one.finds(2, 'lost');
@@ -219,6 +297,66 @@ describe('a voter', () => {
     expect(one.poll()).toEqual([]);
   });
 
+  it.each<Case>([
+    [
+      'the detector finds the owner dead because it is dark',
+      (one) => one.step({ ...NODE_2_CHANGED, state: 'dead', isDark: true }),
+    ],
+    [
+      'the detector finds the owner alive',
+      (one) => one.step({ ...NODE_2_CHANGED, state: 'alive' }),
+    ],
+    ['a daemon that hung promises again', (one) => [one.daemonEnds(false), one.hear(2)]],
+    ['an earlier daemon asks for a release', (one) => one.step({ ...UNWATCH, incarnation: 1 })],
+    ['the time in which a heartbeat is recent', (one) => one.beat(RECENT_MS)],
+  ])('still agrees after %s', (_, happen) => {
+    const one = new Watcher();
+    happen(one);
+    one.finds(2, 'dark');
+    expect(one.poll()).toEqual(YES);
+  });
+
+  it('does not take a second copy of a heartbeat for a new promise', () => {
+    const one = new Watcher();
+    one.hear(2, { sequence: 50 });
+    one.now += RECENT_MS + 1;
+    one.hear(2, { sequence: 50 });
+    one.finds(2, 'dark');
+    expect(one.poll()).toEqual([]);
+  });
+
+  it('stops agreeing at the first echo of the owner', () => {
+    const one = new Watcher();
+    one.finds(2, 'dark');
+    one.finds(2, 'answers');
+    expect(one.poll()).toEqual([]);
+  });
+
+  it('remembers that it has agreed when a ping, but no echo, ends the darkness', () => {
+    const one = new Watcher();
+    one.finds(2, 'dark');
+    one.poll();
+    one.finds(2, 'lost');
+    one.step(UNWATCH);
+    expect(messages(one.effects)).toMatchObject([{ wasReported: true }]);
+  });
+
+  it('has not agreed about a new daemon whose kernel has never answered', () => {
+    const one = new Watcher();
+    one.incarnations['node2'] = 22;
+    one.hear(2, { incarnation: 22 });
+    one.step({ ...UNWATCH, incarnation: 22 });
+    expect(messages(one.effects)).toMatchObject([{ wasReported: false }]);
+  });
+
+  it('releases a daemon that it has never heard', () => {
+    const one = new Watcher();
+    one.step({ ...UNWATCH, from: 'node9' });
+    expect(messages(one.effects)).toEqual([
+      { ...UNWATCH, kind: 'pulse-unwatched', from: 'node1', to: 'node9', wasReported: false },
+    ]);
+  });
+
   it('says in a release whether it has agreed since the last echo', () => {
     const one = new Watcher();
     one.finds(2, 'dark');
@@ -226,5 +364,98 @@ describe('a voter', () => {
     expect(one.watch.step(UNWATCH, one.now)).toMatchObject([{ message: { wasReported: true } }]);
     one.finds(2, 'answers');
     expect(one.watch.step(UNWATCH, one.now)).toMatchObject([{ message: { wasReported: false } }]);
+  });
+});
+
+it('a node that was never heard is neither dark nor lost, whatever is said about it', () => {
+  const one = new Watcher();
+  expect([one.finds(9, 'dark'), one.released({ from: 'node9' })]).toEqual([[], []]);
+  expect(one.watch.darknessOf('node9')).toBeNull();
+});
+
+it('the darkness of a peer lasts from the verdict to its next packet', () => {
+  const one = new Watcher();
+  expect(one.watch.darknessOf('node2')).toBeNull();
+  one.finds(2, 'dark');
+  expect(one.watch.darknessOf('node2')).toEqual({ sinceMs: 1_000, untilMs: Infinity });
+  one.now = 1_200;
+  one.finds(2, 'lost');
+  one.now = 1_300;
+  one.finds(2, 'answers');
+  expect(one.watch.darknessOf('node2')).toEqual({ sinceMs: 1_000, untilMs: 1_200 });
+});
+
+describe('`status` misses the pulse of a peer that sends heartbeats', () => {
+  const missingAfter = (ms: number, one: Watcher, heartbeat: Partial<Heartbeat> = {}) => {
+    one.now += ms;
+    one.hear(2, heartbeat);
+    return one.watch.missing(one.now);
+  };
+
+  it.each([
+    ['late', []],
+    ['lost', ['node2']],
+    ['dark', ['node2']],
+  ] as const)('only if its kernel has stopped answering: %s', (level, missing) => {
+    const one = new Watcher().stopsWatching();
+    one.finds(2, level);
+    expect(missingAfter(1_000, one)).toEqual(missing);
+  });
+
+  it('not while the release is still open', () => {
+    const one = new Watcher();
+    one.finds(2, 'lost');
+    expect(missingAfter(1_000, one)).toEqual([]);
+  });
+
+  it('not after its daemon has fallen silent too', () => {
+    const one = new Watcher().stopsWatching();
+    one.finds(2, 'lost');
+    expect(missingAfter(1_000, one)).toEqual(['node2']);
+    one.daemonEnds(false);
+    expect(one.watch.missing(one.now)).toEqual([]);
+  });
+
+  it('not before a new daemon has had time to answer', () => {
+    const one = new Watcher();
+    const restarted = { incarnation: 22 };
+    one.incarnations['node2'] = restarted.incarnation;
+    const missing = [0, RECENT_MS, 1].map((ms) => missingAfter(ms, one, restarted));
+    expect(missing).toEqual([[], [], ['node2']]);
+  });
+});
+
+describe('a change of the members', () => {
+  it('keeps the promises and the losses that concern the remaining voters', () => {
+    const one = new Watcher();
+    one.finds(2, 'lost');
+    expect(one.votersBecome('node2', 'node3', 'node4')).toEqual([]);
+    expect(one.watch.promise.pulse?.watches).toEqual([3, 4]);
+    expect(one.finds(3, 'lost')).toContain('alone');
+  });
+
+  it('ends the darkness of a peer that is no longer pinged', () => {
+    const one = new Watcher();
+    one.finds(2, 'dark');
+    one.votersBecome('node3', 'node4', 'node5');
+    expect([one.watch.darknessOf('node2'), one.poll(), one.beat(0)]).toEqual([null, [], []]);
+  });
+
+  it('makes a peer that is pinged again neither trusted nor lost before its first answer', () => {
+    const one = new Watcher();
+    one.votersBecome('node3', 'node4', 'node5');
+    one.votersBecome('node1', 'node2');
+    expect([one.beat(0), one.watch.promise, one.watch.isCutOff]).toEqual([[], {}, false]);
+    expect(one.finds(2, 'answers')).toEqual(['peer-reached']);
+  });
+
+  it('forgets the daemon of a removed member, also if a new member gets its name', () => {
+    const one = new Watcher();
+    const { all, peers } = one.node.members;
+    Object.assign(one.node.members, { all: all.slice(0, -1), peers: peers.slice(0, -1) });
+    one.votersBecome('node1', 'node2', 'node3');
+    Object.assign(one.node.members, { all, peers });
+    one.votersBecome('node1', 'node2', 'node3');
+    expect(one.watch.asked.map(({ node }) => node)).not.toContain('node6');
   });
 });
