@@ -55,6 +55,7 @@ export class Server {
       raft: Object.assign(this.raft, { status, membership: status }),
       replica: this.replica,
       members: { all: [member(1), member(2)] },
+      pulse: { servers: ['n1', 'n2'] },
       detection: { view: () => this.#view() },
       preflight: { verdicts: () => [this.verdict] },
       volumes: {

@@ -1,10 +1,8 @@
-/** When a server asks its witness, what Raft gets back, and who may write a new record. */
+/** When a server asks its witness, and what Raft gets back. */
 import { describe, expect, it } from 'vitest';
-import type { ClusterState } from '../../../src/cluster/state.ts';
-import { firstRecord, type WitnessRecord } from '../../../src/raft/witness/record.ts';
 import { witnessName } from '../../../src/raft/witness/voter.ts';
 import { ofKind, TIMEOUTS } from '../a-node.ts';
-import { ADDRESS, aServer, LAST, RECORD, Server, TERM, votersOf, WITNESS } from './a-server.ts';
+import { aServer, LAST, RECORD, Server, TERM, votersOf, WITNESS } from './a-server.ts';
 
 const LOOK_MS = TIMEOUTS.preflightIntervalMs;
 const SILENT_MS = TIMEOUTS.electionTimeoutMs / 2;
@@ -43,6 +41,37 @@ describe('a leader whose other server answers', () => {
     server.step({ kind: 'alone' });
     server.round();
     expect(server.settle()).toEqual(['swap']);
+  });
+
+  it.each([
+    ['the other server', 'n2', ['swap']],
+    ['a node without a vote', 'n3', []],
+  ])(
+    'asks the witness at once only if the late pulse is that of a server: %s',
+    (_, node, asked) => {
+      const server = aServer('leader');
+      server.running = 'serving';
+      server.step({ kind: 'pulse-late', node });
+      server.round();
+      expect(server.settle()).toEqual(asked);
+    },
+  );
+
+  it('notes nothing at the witness while the other server lacks the last entry', () => {
+    const server = aServer('leader');
+    server.now += LOOK_MS;
+    server.hearFollower(LAST.index - 1);
+    server.round();
+    expect(server.settle()).toEqual(['read']);
+  });
+
+  it('reads a record that it has never seen before it notes anything there', () => {
+    const server = new Server();
+    server.become('leader');
+    server.now += 1;
+    server.hearFollower();
+    server.round();
+    expect(server.settle()).toEqual(['read']);
   });
 });
 
@@ -104,6 +133,24 @@ describe('a leader whose other server is silent', () => {
     expect([server.settle(), server.settle()]).toEqual([['swap'], []]);
   });
 
+  it('keeps its waiting round when Raft sends the witness a message that it cannot take', () => {
+    const server = aLoneLeader();
+    server.round(5);
+    const message = { kind: 'timeout-now', from: 'n1', to: WITNESS, term: TERM } as const;
+    server.step({ kind: 'send-raft', message });
+    server.settle();
+    expect(server.replies).toMatchObject([{ readId: 5 }]);
+  });
+
+  it('still gives Raft the answer to a round if it has stepped down meanwhile', () => {
+    const server = aLoneLeader();
+    server.round(5);
+    server.turn();
+    server.become('follower');
+    server.answer();
+    expect(server.replies).toMatchObject([{ readId: 5 }]);
+  });
+
   it('drops its waiting round when it steps down', () => {
     const server = aServer('leader');
     server.round();
@@ -120,6 +167,14 @@ describe('a candidate', () => {
     expect(server.record).toMatchObject({ term: TERM + 1, votedFor: 'n1' });
     expect(server.replies).toMatchObject([{ kind: 'vote-reply', granted: true }]);
     expect(ofKind(server.effects, 'isolated')).toEqual([]);
+  });
+
+  it('keeps a request for a vote that Raft sent before it announced the new role', () => {
+    const server = aServer('follower');
+    server.campaign('vote');
+    server.become('candidate');
+    server.settle();
+    expect(server.replies).toMatchObject([{ kind: 'vote-reply', granted: true }]);
   });
 
   it('leaves a leader alone until the record has stood still for an election timeout', () => {
@@ -181,6 +236,57 @@ describe('an idle server', () => {
     expect(server.reports).toEqual(['WITNESS_UNREACHABLE', null]);
   });
 
+  it.each([
+    [TIMEOUTS.checkQuorumMs, []],
+    [TIMEOUTS.checkQuorumMs + 1, ['WITNESS_UNREACHABLE']],
+  ])(
+    'reports a witness that is too slow for a lone leader: three answers after %i ms',
+    (ms, reports) => {
+      const server = aServer('follower');
+      for (const _ of [1, 2, 3]) {
+        server.turn(LOOK_MS);
+        server.now += ms;
+        server.answer();
+      }
+      expect(server.reports).toEqual(reports);
+    },
+  );
+
+  it('logs a warning when the witness fails, and a note when it is back', () => {
+    const server = aServer('follower');
+    for (const isStoreDown of [true, true, true, false]) {
+      server.isStoreDown = isStoreDown;
+      server.settle(LOOK_MS);
+    }
+    expect(ofKind(server.effects, 'log')).toMatchObject([
+      { level: 'warn', facts: { code: 'WITNESS_UNREACHABLE' } },
+      { level: 'info', text: 'the witness answers again' },
+    ]);
+  });
+
+  it('lets a command be slow only while the servers hear each other', () => {
+    const server = aServer('follower');
+    const mayBeSlow = () => server.link.mayBeSlow(server.now);
+    expect(mayBeSlow()).toBe(false);
+    server.turn(LOOK_MS);
+    expect(mayBeSlow()).toBe(true);
+    server.other.silentMs = SILENT_MS;
+    expect(mayBeSlow()).toBe(false);
+  });
+
+  it('asks nothing as a follower that loses the other server', () => {
+    const server = aServer('follower');
+    server.step({ kind: 'pulse-late', node: 'n2' });
+    server.step({ kind: 'alone' });
+    expect([server.settle(), server.effects]).toEqual([[], []]);
+  });
+
+  it('knows that the witness votes, but is not behind a record that it has not read', () => {
+    const server = new Server();
+    server.turn();
+    expect([server.link.isVoter, server.link.isAhead]).toEqual([true, false]);
+  });
+
   it('reports no failures that have a success between them', () => {
     const server = aServer('follower');
     for (const isStoreDown of [true, true, false, true, true]) {
@@ -214,6 +320,16 @@ describe('a change of the witness', () => {
     expect([opened(server), server.link.isVoter]).toEqual([['host:7401', null], false]);
   });
 
+  it('lets the old voter answer until it has left the configuration', () => {
+    const server = aLoneLeader();
+    server.replica.state = { ...server.replica.state, witness: 'host:7401' };
+    server.round(5);
+    server.turn();
+    server.turn();
+    server.answer();
+    expect(server.replies).toMatchObject([{ readId: 5 }]);
+  });
+
   it('makes the answer of the old witness worthless', () => {
     const server = aLoneLeader();
     server.round();
@@ -240,127 +356,5 @@ describe('a change of the witness', () => {
     for (const _ of [1, 2, 3]) server.settle(LOOK_MS);
     server.raft.configuration = votersOf('n1', 'n2', OTHER);
     expect([server.settle(), server.link.problem]).toEqual([['read'], null]);
-  });
-});
-
-describe('a witness that is no voter yet', () => {
-  const FIRST = witnessName({ generation: '7-1', address: ADDRESS });
-  const by = (peerId: string, term: number) => firstRecord('old', { peerId, term });
-
-  /** n1 leads, and `peer-9` was removed from the cluster. */
-  function aLeaderThatFinds(record: WitnessRecord | null): Server {
-    const server = new Server();
-    const removed = [{ peerId: 'peer-9' }] as unknown as ClusterState['removed'];
-    server.replica.state = { ...server.replica.state, removed };
-    server.raft.configuration = votersOf('n1', 'n2');
-    server.record = record;
-    server.become('leader');
-    return server;
-  }
-
-  it('may vote only after the store has confirmed the new record', () => {
-    const server = aLeaderThatFinds(null);
-    server.turn();
-    server.answer();
-    expect(server.link.healthyVoter).toBeNull();
-    server.answer();
-    expect(server.record).toEqual(firstRecord('7-1', { peerId: 'peer-1', term: TERM }));
-    expect(server.link.healthyVoter).toBe(FIRST);
-    expect(ofKind(server.effects, 'witness-ready')).toHaveLength(1);
-    expect([server.settle(LOOK_MS - 1), server.settle(1)]).toEqual([[], ['read']]);
-  });
-
-  it.each([
-    ['a member in this term', by('peer-2', TERM)],
-    ['a removed member in a later term, before a restore', by('peer-9', TERM + 5)],
-  ])('loses the record of %s', (_, record) => {
-    const server = aLeaderThatFinds(record);
-    expect([server.settle(), server.link.healthyVoter]).toEqual([['read', 'swap'], FIRST]);
-  });
-
-  it('keeps the record of the successor of a deposed leader', () => {
-    const server = aLeaderThatFinds(by('peer-2', TERM + 1));
-    expect([server.settle(), server.link.healthyVoter]).toEqual([['read'], null]);
-  });
-
-  it('keeps the record of another cluster, and is reported', () => {
-    const server = aLeaderThatFinds(by('stranger', 1));
-    expect([server.settle(), server.reports]).toEqual([['read'], ['WITNESS_FOREIGN']]);
-  });
-
-  it.each<[string, (server: Server) => unknown]>([
-    ['a follower', (server) => server.become('follower')],
-    ['a leader that has applied no entry of its term', ({ replica }) => replica.appliedTerm--],
-    [
-      'a leader that has not committed the removal of the voter',
-      ({ raft }) => Object.assign(raft, { configurationIndex: 11, lastIndex: 11 }),
-    ],
-  ])('gets no new record from %s', (_, change) => {
-    const server = aLeaderThatFinds(RECORD);
-    change(server);
-    expect(server.settle()).toEqual(['read']);
-  });
-
-  it('gets no vote if another server was first at the swap', () => {
-    const server = aLeaderThatFinds(null);
-    server.turn();
-    server.answer();
-    server.record = by('peer-2', TERM + 1);
-    server.answer();
-    expect(server.link.healthyVoter).toBeNull();
-  });
-
-  it('gets a new generation if the store has lost the first one', () => {
-    const server = aLeaderThatFinds(null);
-    server.settle();
-    server.record = null;
-    server.settle(LOOK_MS);
-    expect(server.link.healthyVoter).toBe(witnessName({ generation: '7-2', address: ADDRESS }));
-  });
-
-  it('gets no vote with a record that the leader of a later term has replaced', () => {
-    const server = aLeaderThatFinds(null);
-    server.settle();
-    server.record = by('peer-2', TERM + 1);
-    server.settle(LOOK_MS);
-    expect(server.link.healthyVoter).toBeNull();
-  });
-
-  it('never gets the name of a voter that was removed, and its store stays open', () => {
-    const server = aLeaderThatFinds(null);
-    server.settle();
-    server.forget().raft.configuration = votersOf('n1', 'n2', FIRST);
-    server.settle();
-    server.raft.configuration = votersOf('n1', 'n2');
-    server.turn();
-    expect([server.link.healthyVoter, ofKind(server.effects, 'use-witness')]).toEqual([null, []]);
-  });
-
-  it('keeps its record if it becomes a voter in the turn of an answer', () => {
-    const server = aLeaderThatFinds(RECORD);
-    server.turn();
-    server.raft.configuration = votersOf('n1', 'n2', WITNESS);
-    server.answer();
-    expect(server.command).toBeNull();
-  });
-
-  it('is reported if it answers each read and fails each swap', () => {
-    const server = aLeaderThatFinds(null);
-    for (const _ of [1, 2, 3]) {
-      server.isStoreDown = false;
-      server.turn(TIMEOUTS.heartbeatMs);
-      server.answer();
-      server.isStoreDown = true;
-      server.answer();
-    }
-    expect(server.reports).toEqual(['WITNESS_UNREACHABLE']);
-  });
-
-  it('gets no vote with a record from an earlier term of this leader', () => {
-    const server = aLeaderThatFinds(null);
-    server.settle();
-    server.become('follower');
-    server.become('leader');
-    expect(server.link.healthyVoter).toBeNull();
   });
 });
