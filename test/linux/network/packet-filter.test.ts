@@ -33,6 +33,16 @@ it.each([[[6, 12, 18]], [[6, 20, 60, 180, 540]], [[3_000]]])(
 );
 
 it.each([
+  [5, 1],
+  [6, 2],
+])(
+  'a transaction is repeated only if it overshoots by more than 5 ms: %i ms',
+  async (ms, attempts) => {
+    expect(await renew(() => ms)).toMatchObject({ isOpen: true, attempts });
+  },
+);
+
+it.each([
   ['one stall', () => LEASE_MS],
   ['ever slower transactions', (attempt: number) => 6 * 3 ** attempt],
 ])('the address is blocked if the lease ends during %s', async (_, delayMs) => {
