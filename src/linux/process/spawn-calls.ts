@@ -5,7 +5,7 @@
  * Reference: posix_spawn(3), posix_spawnattr_setflags(3), <spawn.h> of glibc, wait(2).
  */
 
-import { quietly } from '../disk/kernel-files.ts';
+import { namesIn, quietly } from '../disk/kernel-files.ts';
 import { binder, callInThreadPool, lastError, nativeModule } from '../native.ts';
 import { shareOf } from '../thread-pool.ts';
 
@@ -32,6 +32,8 @@ const SETSID_SETSIGMASK_SETSIGDEF = 0x80 | 0x08 | 0x04;
 const O_RDONLY = 0;
 const O_CLOEXEC = 0o2_000_000;
 const WNOHANG = 1;
+const FIRST_OTHER_FD = 3;
+const SPARE_FDS = 64;
 
 let calls: SpawnCalls | null | undefined;
 
@@ -39,6 +41,12 @@ let calls: SpawnCalls | null | undefined;
 export function spawnCalls(): SpawnCalls | null {
   if (calls === undefined) calls = quietly(bind, null);
   return calls;
+}
+
+/** Each number that is in use, and those that another thread may take before the child starts. */
+function otherDescriptors(): readonly number[] {
+  const highest = Math.max(...namesIn('/proc/self/fd').map(Number)) + SPARE_FDS;
+  return Array.from({ length: highest }, (_, index) => FIRST_OTHER_FD + index);
 }
 
 function bind() {
@@ -56,6 +64,7 @@ function bind() {
   // glibc has it since 2.34.
   const closeFrom = 'int posix_spawn_file_actions_addclosefrom_np(void *actions, int from)';
   const addCloseFrom = quietly(() => call(closeFrom), null);
+  const addClose = call('int posix_spawn_file_actions_addclose(void *actions, int fd)');
   const attributesInit = call('int posix_spawnattr_init(void *attributes)');
   const setFlags = call('int posix_spawnattr_setflags(void *attributes, short flags)');
   const setDefaults = call('int posix_spawnattr_setsigdefault(void *attributes, const void *set)');
@@ -72,6 +81,12 @@ function bind() {
   setDefaults(attributes, every);
   setMask(attributes, Buffer.alloc(ROOM_BYTES));
 
+  /** LevelDB opens the Raft log without O_CLOEXEC. With those descriptors, any user's program could write to it. */
+  const closeOthers = (actions: Buffer): void => {
+    if (addCloseFrom !== null) addCloseFrom(actions, FIRST_OTHER_FD);
+    else for (const fd of otherDescriptors()) addClose(actions, fd);
+  };
+
   return {
     /** Runs on a thread of the pool. `error` is an errno, 0, or `NOT_CALLED` after an abort. */
     spawn: async (request: SpawnRequest) => {
@@ -83,11 +98,9 @@ function bind() {
       else addDup(actions, input, 0);
       addDup(actions, output, 1);
       addDup(actions, errors, 2);
-      if (directory !== null) {
-        // The child may hang in this directory. It must not keep the disks and pipes of the daemon open meanwhile.
-        addCloseFrom?.(actions, 3);
-        addDirectory(actions, directory);
-      }
+      // This comes first, because the child may hang in its directory with the daemon's disks and pipes open.
+      closeOthers(actions);
+      if (directory !== null) addDirectory(actions, directory);
       const args = [...argv, null];
       const words = [...environment, null];
       const share = directory === null ? 'machine' : shareOf(directory);

@@ -10,7 +10,8 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { beforeEach, describe, expect, test, vi } from 'vitest';
+import { Level } from 'level';
+import { beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { type Launch, type Launched, launch } from '../../../src/linux/process/launch.ts';
 import { spawnCalls } from '../../../src/linux/process/spawn-calls.ts';
 import { suiteScratch } from '../../tools/scratch.ts';
@@ -52,6 +53,16 @@ function program(name: string, content: string): string {
 
 test('the C library can be called here, or the first half below would say nothing', () => {
   expect(spawnCalls()).not.toBeNull();
+});
+
+test('a process gets no file of the Raft log, which LevelDB opens without O_CLOEXEC', async () => {
+  way.kernel = true;
+  const location = join(directory, 'log');
+  const log = new Level(location);
+  await log.open();
+  onTestFinished(() => log.close());
+  expect(readdirSync('/proc/self/fd').map(linkOf)).toContain(join(location, 'LOCK'));
+  expect(await said(await start(['sh', '-c', 'ls -l /proc/$$/fd']))).not.toContain(location);
 });
 
 describe.each([
