@@ -1,10 +1,12 @@
 /** What both kinds of laboratory have while they are up: machines, networks, a client and a directory. */
+import { Journal } from './journal.ts';
 import type { Client } from './kernel/client.ts';
 import { LabError } from './kernel/lab-error.ts';
 import type { Cut, Network } from './kernel/network.ts';
 import type { RunDirectory } from './kernel/run-directory.ts';
 
 export abstract class BaseLab<Guest> {
+  readonly journal: Journal = new Journal();
   protected runDirectory: RunDirectory | undefined;
   protected network: Network | undefined;
   protected ownClient: Client | undefined;

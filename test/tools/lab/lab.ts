@@ -3,6 +3,7 @@
  * What is told with it runs in each of them. `kernel/` gives every node a kernel of its own;
  * `native/` lets nodes share the host's, at the host's own speed.
  */
+import type { Journal } from './journal.ts';
 import type { Client } from './kernel/client.ts';
 import type { Cut } from './kernel/network.ts';
 
@@ -47,10 +48,12 @@ export type Reservation = {
 export type Lab = {
   readonly kind: 'kernel' | 'native';
   readonly namespace: string;
+  /** Its folder `disks` has the image `lunN` of each LUN. */
   readonly directory: string;
   readonly nodes: readonly Machine[];
   readonly storage: Machine;
   readonly client: Client;
+  readonly journal: Journal;
   /** 0 is the storage, 1 to n are the nodes. */
   guest(id: number): Machine;
   /** off → on, as after the power came back, and logged in to the storage. */
@@ -58,9 +61,11 @@ export type Lab = {
   cut(...cuts: readonly Cut[]): Promise<void>;
   restore(...cuts: readonly Cut[]): Promise<void>;
   restoreAll(): Promise<void>;
+  /** While a node's paths fail, each of its commands to the storage ends at once with an I/O error. */
+  setPaths(id: number, state: 'failing' | 'working'): Promise<void>;
   down(): Promise<void>;
   /** The parameters of a `disk` resource for a LUN of this laboratory. */
   diskParameters(lun: number): Promise<Readonly<Record<string, string | boolean>>>;
-  /** Asked of the target, never of who believes to hold it. */
+  /** Asked of the target, never of who believes to hold it. A LUN is missing if the target has not answered. */
   reservations(luns: number, timeoutMs: number): Promise<readonly Reservation[]>;
 };

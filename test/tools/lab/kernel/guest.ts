@@ -15,6 +15,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, mkdirSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { availableParallelism, cpus } from 'node:os';
 import { join } from 'node:path';
+import type { Journal } from '../journal.ts';
 import type { Answer, Machine } from '../lab.ts';
 import { CommandAgent } from './command-agent.ts';
 import { AS_A_GUEST, favourSessionOf } from './go-first.ts';
@@ -24,6 +25,7 @@ import { SerialLine } from './serial-line.ts';
 
 export type GuestOptions = Omit<Hardware, 'name'> & {
   readonly namespace: string;
+  readonly journal: Journal;
   /** The repository: visible in the guest at the same path. */
   readonly root: string;
   /** The guest's own disk holds a whole system. Otherwise it is /var/lib/holdfast, and the rest is the host's. */
@@ -65,7 +67,7 @@ export class Guest implements Machine {
   /** off → on. Resolves when the guest's agent answers. @throws LabError GUEST_NOT_BOOTED */
   async boot(): Promise<void> {
     if (this.#running !== undefined) throw new LabError('USAGE', `${this.name} is already on`);
-    const { directory } = this.#options;
+    const { directory, journal } = this.#options;
     rmSync(join(directory, `uml-${this.name}`), { recursive: true, force: true });
     mkdirSync(join(this.share, 'overlay'), { recursive: true });
     writeFileSync(this.#clockShift, Buffer.alloc(8)); // A fresh boot reads the host's clock again.
@@ -91,6 +93,7 @@ export class Guest implements Machine {
     }
     this.#kernelPid = childrenOf(child.pid)[0];
     await favourSessionOf(this.#pid());
+    journal.end({ kind: 'off', node: this.id });
   }
 
   /** Runs a shell command; a program that it leaves in the background must have its output redirected. */
@@ -105,6 +108,7 @@ export class Guest implements Machine {
 
   /** on or frozen → off, as when the plug is pulled. Resolves when no process of the guest is left. */
   async powerOff(): Promise<void> {
+    this.#options.journal.powerLost(this.id);
     const running = this.#running;
     if (running === undefined) return;
     const pid = this.#kernelPid ?? childrenOf(running.child.pid)[0] ?? running.child.pid;
@@ -115,11 +119,13 @@ export class Guest implements Machine {
   /** on → frozen: the whole machine stands still, in the middle of an instruction. */
   freeze(): void {
     signal(this.#pid(), 'SIGSTOP');
+    this.#options.journal.begin({ kind: 'frozen', node: this.id });
   }
 
   /** frozen → on: it goes on as if nothing had happened, with a clock that jumps. */
   thaw(): void {
     signal(this.#pid(), 'SIGCONT');
+    this.#options.journal.end({ kind: 'frozen', node: this.id });
   }
 
   /** frozen: when it is thawed, its clock will have run so much longer. Needs `LabOptions.clocks`. */

@@ -16,5 +16,5 @@ for i in $(seq 50); do
   kill -KILL $left 2>/dev/null; sleep 0.1
 done
 ip netns del "$1" 2>/dev/null
-umount "$2/fuse" 2>/dev/null
+umount -l "$2/fuse" "$2/disks" 2>/dev/null
 [ -e "$2/kept" ] || rm -rf "$2"

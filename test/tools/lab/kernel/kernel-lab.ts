@@ -60,6 +60,8 @@ export class KernelLab extends BaseLab<Guest> implements Lab {
   #options: Required<LabOptions> | undefined;
   /** Null with iSCSI. */
   #nvmeModules: string | null = null;
+  /** Of each LUN that was asked for. Later, a node's link to it may lead to a multipath map, which has no page 83h. */
+  readonly #identities = new Map<number, string>();
 
   /** nothing → up. When it fails, nothing is left behind. */
   async up(options: LabOptions = {}): Promise<void> {
@@ -96,7 +98,7 @@ export class KernelLab extends BaseLab<Guest> implements Lab {
     await directory.open(all.keep);
     this.runDirectory = directory;
     try {
-      this.network = new Network(directory.namespace);
+      this.network = new Network(directory.namespace, this.journal);
       this.ownClient = new Client(directory.namespace);
       await this.network.up(all.nodes);
       this.guests = await this.#makeGuests(directory, all, system);
@@ -125,12 +127,24 @@ export class KernelLab extends BaseLab<Guest> implements Lab {
 
   async diskParameters(lun: number): Promise<Readonly<Record<string, string | boolean>>> {
     if (this.#nvmeModules !== null) return nvmeParameters(lun);
+    const identity = this.#identities.get(lun) ?? (await this.#readIdentity(lun));
+    this.#identities.set(lun, identity);
+    return { identity };
+  }
+
+  async #readIdentity(lun: number): Promise<string> {
     const page = await this.guest(1).ok(
       `base64 -w0 /sys/block/$(basename $(readlink /dev/lab/lun${lun}))/device/vpd_pg83`,
     );
     const identity = identityOf(Buffer.from(page.trim(), 'base64'));
     if (identity === null) throw new LabError('EXPECTATION_FAILED', 'a LUN without page 83h');
-    return { identity };
+    return identity;
+  }
+
+  async setPaths(id: number, state: 'failing' | 'working'): Promise<void> {
+    if (this.#nvmeModules !== null) throw new LabError('USAGE', 'only SCSI paths can be failed');
+    const word = state === 'failing' ? 'offline' : 'running';
+    await this.guest(id).ok(`echo ${word} | tee /sys/block/sd*/device/state`);
   }
 
   /** LIO's own words, out of the target's configfs. */
@@ -187,6 +201,7 @@ export class KernelLab extends BaseLab<Guest> implements Lab {
         return new Guest({
           id,
           namespace: directory.namespace,
+          journal: this.journal,
           directory: directory.path,
           root: repositoryRoot,
           memoryMb: id === 0 ? storageMemoryMb : all.memoryMb,

@@ -3,12 +3,12 @@
  * SAN, 1 and 2 are the interconnects, 3 is the public network. The namespace holds .254 on each of
  * them: it is the client.
  *
- * A fault is a set element of one nftables table in the bridge family: frames vanish, nobody is
- * told, connections hang, which is what a dead switch looks like. Several faults set in one call
- * start at the same instant. What it cannot do: a loss of carrier (the guests' vector devices have
- * none), nor delay or random loss.
+ * A fault is a rule of one nftables table in the bridge family: frames vanish, nobody is told, and connections hang,
+ * which is what a dead switch looks like. Several faults set in one call start at the same instant. It cannot take the
+ * carrier away, because the guests' vector devices have none, and it cannot delay frames.
  */
 
+import type { Journal } from '../journal.ts';
 import { run } from './host.ts';
 
 export type NetworkNumber = 0 | 1 | 2 | 3;
@@ -21,6 +21,8 @@ export type Cut =
       readonly guest: number;
       readonly network: NetworkNumber;
       readonly direction?: 'both' | 'from-guest' | 'to-guest';
+      /** The cable loses only this share of its frames, at random. */
+      readonly lossPercent?: number;
     }
   | { readonly between: readonly [number, number]; readonly network: NetworkNumber };
 
@@ -32,21 +34,22 @@ export const guestMac = (guest: number, network: NetworkNumber): string =>
 const clientMac = (network: NetworkNumber): string => `02:bb:00:00:0${network}:fe`;
 export const tapOf = (guest: number, network: NetworkNumber): string => `g${guest}n${network}`;
 
-const faultTable = `table bridge lab {
-  set silenced { typeof iifname; }
-  set deafened { typeof oifname; }
-  set apart { typeof iifname . oifname; }
-  chain from { type filter hook prerouting priority -300; iifname @silenced drop; }
-  chain between { type filter hook forward priority 0; iifname . oifname @apart drop; }
-  chain to { type filter hook postrouting priority 300; oifname @deafened drop; }
+const FAULT_TABLE = `table bridge lab {
+  chain from { type filter hook prerouting priority -300; }
+  chain between { type filter hook forward priority 0; }
+  chain to { type filter hook postrouting priority 300; }
 }
 `;
 
 export class Network {
   readonly namespace: string;
+  /** Its lasting cuts are the rules of the table. */
+  readonly #journal: Journal;
+  #lastChange: Promise<unknown> = Promise.resolve();
 
-  constructor(namespace: string) {
+  constructor(namespace: string, journal: Journal) {
     this.namespace = namespace;
+    this.#journal = journal;
   }
 
   /** Makes the namespace, the bridges, and taps for guests 0 to `lastGuest`; −1: no taps. */
@@ -66,30 +69,35 @@ export class Network {
       }
     }
     await run(['ip', '-n', this.namespace, '-batch', '-'], { input: `${lines.join('\n')}\n` });
-    await this.#nft(faultTable);
+    await this.#nft(FAULT_TABLE);
   }
 
-  /** Frames vanish from now on, for all of these cuts at once. Cutting twice is cutting once. */
+  /** Frames vanish from now on, for all of these cuts at once. */
   async cut(...cuts: readonly Cut[]): Promise<void> {
-    await this.#nft(
-      cuts
-        .flatMap(elements)
-        .map((e) => `add element bridge lab ${e}\n`)
-        .join(''),
-    );
+    for (const cut of cuts) this.#journal.begin({ kind: 'cut', cut });
+    await this.#writeRules();
   }
 
+  /** Other cuts of the same cables stay. */
   async restore(...cuts: readonly Cut[]): Promise<void> {
-    // Deleting what is not there is an error in nft, so each is added first, in the same transaction.
-    const both = cuts.flatMap(elements);
-    const lines = both.map((e) => `add element bridge lab ${e}\ndelete element bridge lab ${e}\n`);
-    await this.#nft(lines.join(''));
+    for (const cut of cuts) this.#journal.end({ kind: 'cut', cut });
+    await this.#writeRules();
   }
 
   async restoreAll(): Promise<void> {
-    await this.#nft(
-      ['silenced', 'deafened', 'apart'].map((s) => `flush set bridge lab ${s}\n`).join(''),
-    );
+    await this.restore(...this.#cuts);
+  }
+
+  get #cuts(): readonly Cut[] {
+    return this.#journal.lasting.flatMap((what) => (what.kind === 'cut' ? what.cut : []));
+  }
+
+  /** Replaces all rules in one transaction, after the changes that were asked for earlier. */
+  async #writeRules(): Promise<void> {
+    const rules = this.#cuts.flatMap(rulesOf).map((rule) => `add rule bridge lab ${rule} drop\n`);
+    const write = () => this.#nft(`flush table bridge lab\n${rules.join('')}`);
+    this.#lastChange = this.#lastChange.then(write, write);
+    await this.#lastChange;
   }
 
   async #nft(script: string): Promise<void> {
@@ -97,15 +105,17 @@ export class Network {
   }
 }
 
-function elements(cut: Cut): readonly string[] {
+/** The chain and the condition of each rule. */
+function rulesOf(cut: Cut): readonly string[] {
   if ('between' in cut) {
-    const [a, b] = [tapOf(cut.between[0], cut.network), tapOf(cut.between[1], cut.network)];
-    return [`apart { "${a}" . "${b}" }`, `apart { "${b}" . "${a}" }`];
+    const [a, b] = cut.between.map((guest) => tapOf(guest, cut.network));
+    return [`between iifname "${a}" oifname "${b}"`, `between iifname "${b}" oifname "${a}"`];
   }
-  const tap = tapOf(cut.guest, cut.network);
-  const direction = cut.direction ?? 'both';
+  const { guest, network, direction, lossPercent } = cut;
+  const share = lossPercent === undefined ? '' : ` numgen random mod 100 < ${lossPercent}`;
+  const tap = tapOf(guest, network);
   return [
-    ...(direction === 'to-guest' ? [] : [`silenced { "${tap}" }`]),
-    ...(direction === 'from-guest' ? [] : [`deafened { "${tap}" }`]),
+    ...(direction === 'to-guest' ? [] : [`from iifname "${tap}"${share}`]),
+    ...(direction === 'from-guest' ? [] : [`to oifname "${tap}"${share}`]),
   ];
 }

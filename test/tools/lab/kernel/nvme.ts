@@ -82,7 +82,8 @@ const REPORT = `for $id (1 .. $ARGV[0]) {
   print unpack("H*", $data), "\\n" }`;
 
 export async function nvmeReservations(storage: Machine, luns: number): Promise<Reservation[]> {
-  const lines = (await storage.ok(`perl -e '${REPORT}' ${luns}`)).trim().split('\n');
+  const { status, output } = await storage.exec(`perl -e '${REPORT}' ${luns}`);
+  const lines = status === 0 ? output.trim().split('\n') : [];
   return lines.map((line, lun) => {
     const report = Buffer.from(line, 'hex');
     const hosts = Array.from({ length: report.readUInt16LE(5) }, (_, index) => {

@@ -53,9 +53,9 @@ export class Cables {
 
   /** The cables of an earlier boot: its namespace goes a little after its last process. */
   async #pull(host: number): Promise<void> {
-    const there = await run(['ip', '-n', this.#namespace, '-br', 'link']);
-    const old = networks.map((n) => tapOf(host, n)).filter((port) => there.includes(`${port}@`));
-    for (const port of old) await run(['ip', '-n', this.#namespace, 'link', 'del', port]);
+    const input = networks.map((n) => `link del ${tapOf(host, n)}\n`).join('');
+    // A cable may vanish at any moment, so an error means nothing here. One that is left fails the next command.
+    await run(['ip', '-n', this.#namespace, '-force', '-batch', '-'], { input }).catch(() => {});
   }
 
   /** Has happened when it returns: a fault has a moment. */

@@ -16,6 +16,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import {
   closeSync,
+  existsSync,
   mkdirSync,
   openSync,
   readdirSync,
@@ -26,6 +27,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { until } from '../../until.ts';
+import type { Journal } from '../journal.ts';
 import { CommandAgent } from '../kernel/command-agent.ts';
 import { LabError } from '../kernel/lab-error.ts';
 import { SerialLine } from '../kernel/serial-line.ts';
@@ -39,6 +41,7 @@ export type NativeHostOptions = {
   readonly root: string;
   readonly tools: string;
   readonly cables: Cables;
+  readonly journal: Journal;
   /** Directory of the laboratory's control group (version 2). */
   readonly cgroup: string;
 };
@@ -76,7 +79,7 @@ export class NativeHost implements Machine {
   /** off → on. Resolves when its agent answers. @throws LabError GUEST_NOT_BOOTED */
   async boot(): Promise<void> {
     if (this.#running !== undefined) throw new LabError('USAGE', `${this.name} is already on`);
-    const { directory, cables } = this.#options;
+    const { directory, cables, journal } = this.#options;
     mkdirSync(this.share, { recursive: true });
     mkdirSync(join(directory, `state-${this.name}`), { recursive: true });
     mkdirSync(this.#cgroup, { recursive: true });
@@ -102,6 +105,7 @@ export class NativeHost implements Machine {
       await this.#expect(line.answer('CABLES', bootTimeoutMs));
       await cables.plug(this.id, child.pid ?? 0);
       await this.#expect(line.ask('READY', bootTimeoutMs));
+      journal.end({ kind: 'off', node: this.id });
     } catch (error) {
       await this.powerOff();
       throw error;
@@ -117,6 +121,7 @@ export class NativeHost implements Machine {
   }
 
   async powerOff(): Promise<void> {
+    this.#options.journal.powerLost(this.id);
     const running = this.#running;
     if (running === undefined) return;
     this.#options.cables.unplug(this.id);
@@ -128,23 +133,26 @@ export class NativeHost implements Machine {
       limitMs: bootTimeoutMs,
       intervalMs: 2,
     });
-    this.#switch('cgroup.freeze', '0');
+    // The next boot must find no control group of this one.
+    removeGroups(this.#cgroup);
   }
 
   freeze(): void {
     this.#options.cables.unplug(this.id);
     this.#switch('cgroup.freeze', '1');
+    this.#options.journal.begin({ kind: 'frozen', node: this.id });
   }
 
   /** The cables first: the kernel answers again before any process of the host has run. */
   thaw(): void {
     this.#options.cables.replug(this.id);
     this.#switch('cgroup.freeze', '0');
+    this.#options.journal.end({ kind: 'frozen', node: this.id });
   }
 
-  /** After the last power-off: nothing of it stays. */
+  /** After the last power-off: nothing stays, even of a host that had ended by itself. */
   remove(): void {
-    removeGroups(this.#cgroup);
+    if (existsSync(this.#cgroup)) removeGroups(this.#cgroup);
   }
 
   get #cgroup(): string {
@@ -196,6 +204,7 @@ export class NativeHost implements Machine {
       lab_id: String(this.id),
       lab_share: this.share,
       lab_state: join(directory, `state-${this.name}`),
+      lab_disks: join(directory, 'disks'),
       LAB_TOOLS: tools,
       HOLDFAST_ROOT: root,
     };

@@ -53,7 +53,7 @@ export class NativeLab extends BaseLab<NativeHost> implements Lab {
     this.runDirectory = directory;
     try {
       const cables = new Cables(directory.namespace);
-      this.network = new Network(directory.namespace);
+      this.network = new Network(directory.namespace, this.journal);
       this.ownClient = new Client(directory.namespace);
       await this.network.up(-1);
       await cables.up();
@@ -63,7 +63,12 @@ export class NativeLab extends BaseLab<NativeHost> implements Lab {
       await run(['mount', '-t', 'fusectl', 'fusectl', control]);
       this.#cgroup = join(hierarchy(), `holdfast-lab-${directory.namespace}`);
       mkdirSync(this.#cgroup);
-      const shared = { directory: directory.path, root: repositoryRoot, tools, cables };
+      // In memory, as behind a battery.
+      const disks = join(directory.path, 'disks');
+      mkdirSync(disks);
+      await run(['mount', '-t', 'tmpfs', 'disks', disks]);
+      const { journal } = this;
+      const shared = { directory: directory.path, root: repositoryRoot, tools, cables, journal };
       const cgroup = this.#cgroup;
       this.guests = Array.from(
         { length: all.nodes + 1 },
@@ -92,9 +97,11 @@ export class NativeLab extends BaseLab<NativeHost> implements Lab {
     const { luns, lunSizeMb } = this.whileUp(this.#options);
     const host = this.guest(id);
     await host.boot();
-    await host.ok(
-      id === 0 ? `sh ${scripts}/target.sh ${luns} ${lunSizeMb}` : `sh ${scripts}/login.sh ${luns}`,
-    );
+    await host.ok(`sh ${scripts}/${id === 0 ? 'target' : 'login'}.sh ${luns} ${lunSizeMb}`);
+  }
+
+  async setPaths(id: number, state: 'failing' | 'working'): Promise<void> {
+    await this.guest(id).ok(`${state === 'failing' ? 'touch' : 'rm -f'} $LAB_NEXUS/no-path`);
   }
 
   /** tgt forgets reservations with its power, and says so; it can reset, so late writes are ruled out. */
@@ -107,9 +114,12 @@ export class NativeLab extends BaseLab<NativeHost> implements Lab {
     };
   }
 
-  reservations(luns: number, timeoutMs: number): Promise<readonly Reservation[]> {
+  async reservations(luns: number, timeoutMs: number): Promise<readonly Reservation[]> {
     const all = Array.from({ length: luns }, (_, lun) => lun);
-    return Promise.all(all.map((lun) => readReservation(this.storage, lun, timeoutMs)));
+    const answers = await Promise.all(
+      all.map((lun) => readReservation(this.storage, lun, timeoutMs)),
+    );
+    return answers.filter((answer) => answer !== null);
   }
 }
 

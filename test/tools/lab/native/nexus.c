@@ -1,5 +1,5 @@
 /*
- * nexus URL INITIATOR DIRECTORY NAME: one iSCSI session of one node as a block device.
+ * nexus URL INITIATOR DIRECTORY NAME SIZE_MB: one iSCSI session of one node as a block device.
  *
  * The host's kernel has no SCSI disks, so the session lives in this process. Data: a FUSE file of one session, a loop
  * device on it, a mount on that. Commands: a Unix socket that carries CDBs, for `sg-shim.c`. Both travel on the SAME
@@ -10,7 +10,9 @@
  * "N" to DIRECTORY/NAME.loop. The loop device goes by itself (autoclear) when this process is gone and nothing is
  * mounted; this process holds it open for reading only, so that it counts as nobody's writer.
  *
- * It never logs in again: a session that ended is a host whose registration is gone.
+ * Like open-iscsi, it waits two minutes for a silent target. A command fails after that time, or when the connection
+ * breaks, and the next command logs in again. To tgt, that is a new nexus without a registration. While the file
+ * DIRECTORY/no-path exists, each command fails at once and the session stays.
  */
 #define _GNU_SOURCE
 #define FUSE_USE_VERSION 32
@@ -21,7 +23,11 @@
 #include <iscsi/scsi-lowlevel.h>
 #include <linux/loop.h>
 #include <malloc.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <poll.h>
 #include <pthread.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -30,50 +36,105 @@
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 #include <sys/un.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "wire.h"
 
-enum { TIMEOUT_S = 4, TRIES = 8, SECTOR = 4096, TRANSFER = 1 << 20 };
+enum { REPLACEMENT_TIMEOUT_S = 120, LOGIN_TIMEOUT_S = 2, TRIES = 8, BLOCK = 512, SECTOR = 4096, TRANSFER = 1 << 20 };
+/* A socket option since Linux 6.15. */
+enum { RTO_MAX_MS = 44 };
 
-static struct iscsi_context *session;
-static pthread_mutex_t turn = PTHREAD_MUTEX_INITIALIZER;
-static int lun;
+static const char *url_text, *initiator, *directory, *name;
+static char no_path[512];
 static uint64_t disk_bytes;
-static uint32_t block;
-static const char *directory, *name;
+
+/* One request at a time: `turn` guards all below. */
+static pthread_mutex_t turn = PTHREAD_MUTEX_INITIALIZER;
+/* NULL: not logged in. */
+static struct iscsi_context *session;
+static int lun, is_answered, answer_status;
 
 static void die(const char *what) {
-  fprintf(stderr, "nexus: %s: %s\n", what, session ? iscsi_get_error(session) : strerror(errno));
+  fprintf(stderr, "nexus: %s: %s\n", what, strerror(errno));
   exit(1);
 }
 
-/* One command at a time. NULL: the session is gone. A unit attention says "not executed": the data path asks again. */
+static void on_answer(struct iscsi_context *context, int status, void *data, void *unused) {
+  (void)context, (void)data, (void)unused;
+  is_answered = 1;
+  answer_status = status;
+}
+
+/* Waits for the answer to the request whose submission has returned `refused`. Without an answer, the session ends. */
+static int awaits(int refused, int limit_s) {
+  time_t end = time(NULL) + limit_s;
+  int broken = refused, is_late = 0;
+  while (!broken && !is_answered && !is_late) {
+    struct pollfd connection = {.fd = iscsi_get_fd(session), .events = iscsi_which_events(session)};
+    if (poll(&connection, 1, 500) > 0) broken = iscsi_service(session, connection.revents) < 0;
+    else is_late = time(NULL) > end;
+  }
+  /* libiscsi reports its own failures as statuses beyond those of SCSI. */
+  int got_one = is_answered && answer_status >= 0 && answer_status <= 0xff;
+  if (!got_one) {
+    fprintf(stderr, "nexus: %s has no session: %s\n", name, is_late ? "no answer" : iscsi_get_error(session));
+    iscsi_destroy_context(session);
+    session = NULL;
+  }
+  is_answered = 0;
+  return got_one;
+}
+
+static int logs_in(void) {
+  session = iscsi_create_context(initiator);
+  struct iscsi_url *url = session ? iscsi_parse_full_url(session, url_text) : NULL;
+  if (!url) die("URL");
+  iscsi_set_targetname(session, url->target);
+  iscsi_set_session_type(session, ISCSI_SESSION_NORMAL);
+  iscsi_set_header_digest(session, ISCSI_HEADER_DIGEST_NONE);
+  iscsi_set_noautoreconnect(session, 1);
+  lun = url->lun;
+  int refused = iscsi_full_connect_async(session, url->portal, lun, on_answer, NULL);
+  iscsi_destroy_url(url);
+  if (!awaits(refused, LOGIN_TIMEOUT_S)) return 0;
+  /* After a cut, it sends again each second. An older kernel refuses this, and takes longer. */
+  setsockopt(iscsi_get_fd(session), IPPROTO_TCP, RTO_MAX_MS, &(int){1000}, sizeof(int));
+  /* Otherwise TCP would give up after fifteen of those tries. */
+  setsockopt(iscsi_get_fd(session), IPPROTO_TCP, TCP_USER_TIMEOUT, &(int){1000 * REPLACEMENT_TIMEOUT_S}, sizeof(int));
+  return 1;
+}
+
+static int has_path(void) { return access(no_path, F_OK) != 0 && (session || logs_in()); }
+
+/* NULL: no answer came. A unit attention says "not executed": the data path asks again. */
 static struct scsi_task *command(const uint8_t *cdb, int cdb_length, int direction, void *out, uint32_t length,
                                  int attentions) {
   for (int attempt = 0;; attempt++) {
     struct scsi_task *task = scsi_create_task(cdb_length, (unsigned char *)cdb, direction, length);
-    struct iscsi_data data = {.size = length, .data = out};
+    struct iscsi_data data = {.size = length, .data = out}, *sent = direction == SCSI_XFER_WRITE ? &data : NULL;
     if (!task) return NULL;
     pthread_mutex_lock(&turn);
-    struct scsi_task *done = iscsi_scsi_command_sync(session, lun, task, direction == SCSI_XFER_WRITE ? &data : NULL);
+    int is_done = has_path() &&
+                  awaits(iscsi_scsi_command_async(session, lun, task, on_answer, sent, NULL), REPLACEMENT_TIMEOUT_S);
+    if (is_done) task->status = answer_status;
     pthread_mutex_unlock(&turn);
-    if (!done) {
+    if (!is_done) {
       scsi_free_scsi_task(task);
       return NULL;
     }
-    int again = done->status == SCSI_STATUS_CHECK_CONDITION && done->sense.key == SCSI_SENSE_UNIT_ATTENTION;
-    if (!again || attempt >= attentions) return done;
-    scsi_free_scsi_task(done);
+    int again = task->status == SCSI_STATUS_CHECK_CONDITION && task->sense.key == SCSI_SENSE_UNIT_ATTENTION;
+    if (!again || attempt >= attentions) return task;
+    scsi_free_scsi_task(task);
   }
 }
 
 /* The data path: READ (16), WRITE (16), SYNCHRONIZE CACHE (10). */
 static int transfer(int opcode, int direction, char *buffer, size_t length, off_t offset) {
-  if (length % block || offset % block || (uint64_t)offset + length > disk_bytes) return -EINVAL;
+  if (length % BLOCK || offset % BLOCK || (uint64_t)offset + length > disk_bytes) return -EINVAL;
   uint8_t cdb[16] = {opcode};
-  uint64_t at = offset / block;
-  uint32_t blocks = length / block;
+  uint64_t at = offset / BLOCK;
+  uint32_t blocks = length / BLOCK;
   for (int i = 0; i < 8; i++) cdb[2 + i] = at >> (56 - 8 * i);
   for (int i = 0; i < 4; i++) cdb[10 + i] = blocks >> (24 - 8 * i);
   struct scsi_task *task = command(cdb, 16, direction, buffer, length, TRIES);
@@ -147,7 +208,8 @@ static int exactly(int fd, void *buffer, size_t length, int writing) {
 static void answer(struct wire_request *request, uint8_t *data, struct wire_reply *reply, struct scsi_task **keep) {
   if (request->reset) {
     pthread_mutex_lock(&turn);
-    reply->lost = iscsi_task_mgmt_lun_reset_sync(session, lun) != 0;
+    reply->lost = !has_path() ||
+                  !awaits(iscsi_task_mgmt_lun_reset_async(session, lun, on_answer, NULL), REPLACEMENT_TIMEOUT_S);
     pthread_mutex_unlock(&turn);
     return;
   }
@@ -235,34 +297,18 @@ static void *publish(void *unused) {
   return NULL;
 }
 
-static void login(const char *url_text, const char *initiator) {
-  session = iscsi_create_context(initiator);
-  struct iscsi_url *url = session ? iscsi_parse_full_url(session, url_text) : NULL;
-  if (!url) die("URL");
-  iscsi_set_targetname(session, url->target);
-  iscsi_set_session_type(session, ISCSI_SESSION_NORMAL);
-  iscsi_set_header_digest(session, ISCSI_HEADER_DIGEST_NONE);
-  iscsi_set_noautoreconnect(session, 1);
-  iscsi_set_timeout(session, TIMEOUT_S);
-  iscsi_set_tcp_user_timeout(session, TIMEOUT_S * 1000);
-  lun = url->lun;
-  if (iscsi_full_connect_sync(session, url->portal, lun)) die("login");
-  struct scsi_task *task = iscsi_readcapacity16_sync(session, lun);
-  struct scsi_readcapacity16 *capacity = task ? scsi_datain_unmarshall(task) : NULL;
-  if (!capacity) die("READ CAPACITY");
-  block = capacity->block_length;
-  disk_bytes = (capacity->returned_lba + 1) * block;
-}
-
 int main(int argc, char **argv) {
-  if (argc != 5) {
-    fprintf(stderr, "usage: nexus URL INITIATOR DIRECTORY NAME\n");
+  if (argc != 6) {
+    fprintf(stderr, "usage: nexus URL INITIATOR DIRECTORY NAME SIZE_MB\n");
     return 2;
   }
   /* It stands for a driver: memory that it has had once is not asked of the kernel again, page by page. */
   mallopt(M_ARENA_MAX, 1), mallopt(M_TRIM_THRESHOLD, 1 << 28), mallopt(M_MMAP_THRESHOLD, 1 << 25);
-  directory = argv[3], name = argv[4];
-  login(argv[1], argv[2]);
+  /* A caller may end before it has its answer. */
+  signal(SIGPIPE, SIG_IGN);
+  url_text = argv[1], initiator = argv[2], directory = argv[3], name = argv[4];
+  disk_bytes = strtoull(argv[5], NULL, 10) << 20;
+  snprintf(no_path, sizeof no_path, "%s/no-path", directory);
   char mount_point[512];
   snprintf(mount_point, sizeof mount_point, "%s/%s.file", directory, name);
   mkdir(mount_point, 0700);

@@ -4,16 +4,17 @@
  */
 import type { Machine, Reservation } from '../lab.ts';
 
+/** Null: the target has not answered. */
 export async function readReservation(
   storage: Machine,
   lun: number,
   timeoutMs: number,
-): Promise<Reservation> {
-  const { output } = await storage.exec(
+): Promise<Reservation | null> {
+  const { status, output } = await storage.exec(
     `$LAB_TOOLS/reservations iscsi://10.99.0.10/iqn.2026-01.lab:san/${lun + 1}`,
     timeoutMs,
   );
-  return parseReservations(lun, output);
+  return status === 0 ? parseReservations(lun, output) : null;
 }
 
 /**

@@ -1,6 +1,6 @@
 # First process of a host: its own process ids, mounts, network, name; becomes its command agent (../kernel/guest).
-# Environment: lab_id, lab_share (directory of the real host), lab_state (survives power loss), lab_cgroup (the group that
-# is this host's power switch), LAB_TOOLS (built programs), HOLDFAST_ROOT.
+# Environment: lab_id, lab_share (directory of the real host), lab_state (survives power loss),
+# lab_disks (the images of the LUNs), LAB_TOOLS (built programs), HOLDFAST_ROOT.
 set -e
 exec 1>&3 3>&-
 [ "$lab_id" = 0 ] && name=storage || name=node$lab_id
@@ -21,6 +21,10 @@ mkdir -p $root$HOLDFAST_ROOT $root$real $root$LAB_TOOLS
 mount --bind $HOLDFAST_ROOT $root$HOLDFAST_ROOT; mount --bind $real $root$real
 mkdir -p $real/.cache/holdfast-lab; mount --bind $LAB_TOOLS $root$LAB_TOOLS
 mount --bind $lab_share $root/lab; mount --bind $lab_state $root/var/lib/holdfast
+[ "$lab_id" != 0 ] || { mkdir $root/run/luns; mount --bind $lab_disks $root/run/luns; }
+# Each boot has an id of its own, and no host can reset the real machine.
+cat /proc/sys/kernel/random/uuid > $root/run/boot-id; mount --bind $root/run/boot-id $root/proc/sys/kernel/random/boot_id
+[ ! -e /proc/sysrq-trigger ] || mount --bind /dev/null $root/proc/sysrq-trigger
 cd $root; mkdir -p run/old; pivot_root . run/old; umount -l /run/old
 export HOME=/root TERM=dumb PATH=$HOLDFAST_ROOT/node_modules/.bin:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 export LAB_NEXUS=/run/nexus NODE_COMPILE_CACHE=$real/.cache/holdfast-lab
