@@ -9,7 +9,7 @@ import type { Lab } from '../test/tools/lab/lab.ts';
 import { VOLUME } from '../test/tools/lab/lab-config.ts';
 import { openLab } from '../test/tools/lab/open-lab.ts';
 import { Report } from '../test/tools/lab/scenario.ts';
-import { powerCycled } from '../test/tools/lab/scenarios/story.ts';
+import { powerCycled } from '../test/tools/lab/scripted/story.ts';
 import { VolumeLab } from '../test/tools/lab/volume/volume-lab.ts';
 import { Campaign } from './failover/campaign.ts';
 import { FAULTS, type Fault } from './failover/faults.ts';

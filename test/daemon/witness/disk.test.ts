@@ -1,4 +1,4 @@
-/** The disk witness on faulty disks. `npm run lab -- two-servers` runs the contract on a real target. */
+/** The disk witness on faulty disks. `test/tools/lab/cases/two-servers.ts` runs the contract on a real target. */
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { DiskWitness } from '../../../src/daemon/witness/disk/disk-witness.ts';
 import { KERNEL_DISKS } from '../../../src/daemon/witness/disk/swap-path.ts';

@@ -3,7 +3,7 @@ import { checkGroupsFile } from '../../../src/config/groups-file.ts';
 import { contextOf } from '../../../src/operator/cli/command.ts';
 import { type RecipeOptions, recipe } from '../../../src/operator/cli/recipe.ts';
 import { RECIPES } from '../../../src/operator/cli/recipes.ts';
-import { SERVICES } from '../../tools/lab/scenarios/recipe-services.ts';
+import { SERVICES } from '../../tools/lab/workloads/index.ts';
 
 async function printed(name: string | undefined, options: Partial<RecipeOptions> = {}) {
   const lines: string[] = [];

@@ -1,6 +1,6 @@
 /**
  * Clients of a mail server that keep receipts: a number is accepted when the server has said so after the
- * whole mail. `node mail-clients.ts HOST PORT` is the same as a process, a line for each receipt.
+ * whole mail.
  */
 import { connect, type Socket } from 'node:net';
 import { createInterface } from 'node:readline';
@@ -90,9 +90,4 @@ export class MailClients {
       throw error;
     }
   }
-}
-
-if (import.meta.main) {
-  const [host = '', port = ''] = process.argv.slice(2);
-  new MailClients(host, Number(port), (number) => console.log(number)).start();
 }

@@ -3,8 +3,9 @@
 import { DEFAULT_TIMEOUTS } from '../../../src/cluster/timing.ts';
 import { FailoverLab } from '../lab/failover-lab.ts';
 import { KernelLab } from '../lab/kernel/index.ts';
-import { observe, violations } from '../lab/observer.ts';
-import { holdsNothing, staleWrite } from '../lab/scenarios/story.ts';
+import { observe, violations } from '../lab/recording/observer.ts';
+import { holdsNothing } from '../lab/scripted/story.ts';
+import { staleWrite } from '../lab/stale-write.ts';
 import type { Finding, Stage } from './stage.ts';
 
 /** A guest has no processor of its own, so its kernel answers later than that of a physical machine. */

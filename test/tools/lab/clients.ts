@@ -7,7 +7,7 @@
 import { createInterface } from 'node:readline';
 import { type ClientProcess, repositoryRoot, until } from './kernel/index.ts';
 import type { Lab } from './lab.ts';
-import type { Heard } from './watch/heard.ts';
+import type { Heard } from './recording/watch/heard.ts';
 
 export type LoadStatus = {
   readonly acknowledged: number;
@@ -90,25 +90,31 @@ export class Load {
   }
 }
 
-/** The watch at the switch (`watch/main.ts`): which guest was heard to speak for an address, and when. */
+/** The watch at the switch (`recording/watch/main.ts`): which guest was heard to speak for an address, and when. */
 export class Watch {
   readonly heard: Heard[] = [];
   readonly ready: Promise<void>;
+  readonly #process: ClientProcess;
 
   constructor(lab: Lab, ...addresses: readonly string[]) {
     const ready = Promise.withResolvers<void>();
     this.ready = ready.promise;
     const child = lab.client.spawn([
       node,
-      `${repositoryRoot}/test/tools/lab/watch/main.ts`,
+      `${repositoryRoot}/test/tools/lab/recording/watch/main.ts`,
       ...addresses,
     ]);
+    this.#process = child;
     child.on('exit', (status) => ready.reject(new Error(`the watch ended with status ${status}`)));
     this.ready.catch(() => {});
     collect(child, (line) => {
       if ('watching' in line) ready.resolve();
       else this.heard.push(line as unknown as Heard);
     });
+  }
+
+  stop(): void {
+    this.#process.stdin.end();
   }
 }
 

@@ -1,7 +1,7 @@
 /**
  * Holdfast in the laboratory: a daemon in each node guest, its configuration, its log, and waiting
  * on what `holdfast status` says. It drives the daemon only as an operator could; what the
- * machines really do is asked elsewhere (`observer.ts`, `watch/`), or a daemon that lies would
+ * machines really do is asked elsewhere (`recording/`), or a daemon that lies would
  * judge itself.
  */
 
@@ -9,28 +9,36 @@ import { writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { Background } from './background.ts';
 import { daemonCommand, daemonFiles, emptyDaemonCommand, statusCommand } from './daemon-command.ts';
+import type { Journal } from './journal.ts';
 import { until } from './kernel/index.ts';
 import type { Lab, Machine } from './lab.ts';
+import { systemctl, type UnitOptions } from './systemd-unit.ts';
 
 export type ClusterOptions = {
   /** The text of each node's configuration file; nodes count from 1. */
   readonly config: (node: number) => string;
   /** Shell command of the daemon, when it is not the real one. */
   readonly command?: string;
-  readonly env?: Readonly<Record<string, string>>;
+  /** The daemon runs under systemd, and not by `command`. */
+  readonly unit?: UnitOptions | undefined;
+  /** Prepares a node after each boot but the first, before its daemon starts. */
+  readonly afterBoot?: ((node: Machine) => Promise<unknown>) | undefined;
 };
 
 /** One node's daemon. */
 export class ClusterNode {
   readonly id: number;
   readonly guest: Machine;
+  /** Under systemd, only its log is of use. */
   readonly daemon: Background;
+  readonly #journal: Journal;
   readonly #options: ClusterOptions;
   /** The length of the log at the last start. Null once that daemon runs. */
   #startedAt: number | null = null;
 
-  constructor(id: number, guest: Machine, options: ClusterOptions) {
-    this.id = id;
+  constructor(guest: Machine, journal: Journal, options: ClusterOptions) {
+    this.id = guest.id;
+    this.#journal = journal;
     this.guest = guest;
     this.daemon = new Background(guest, 'daemon');
     this.#options = options;
@@ -44,8 +52,32 @@ export class ClusterNode {
       `mkdir -p ${dirname(config)} ${dirname(socket)}
        cp /lab/holdfast.yaml ${config} && chmod 600 ${config}`,
     );
+    await this.#launch('start');
+  }
+
+  /** Replaces the daemon as a package upgrade does. Its groups keep running. */
+  async restart(): Promise<void> {
+    await this.#launch('restart');
+  }
+
+  /** Stops the daemon gracefully, with its groups. */
+  async stop(): Promise<void> {
+    const { unit } = this.#options;
+    await (unit === undefined ? this.daemon.stop() : systemctl(this.guest, 'stop', unit));
+  }
+
+  /** Whether systemd replaces a daemon that has crashed. */
+  get isSupervised(): boolean {
+    return this.#options.unit !== undefined;
+  }
+
+  async #launch(verb: 'start' | 'restart'): Promise<void> {
+    const { unit, command = daemonCommand } = this.#options;
+    this.#journal.note({ kind: 'daemon-started', node: this.id });
+    if (unit !== undefined) return await systemctl(this.guest, verb, unit);
+    if (verb === 'restart') await this.daemon.makeWay();
     this.#startedAt = this.daemon.log.length;
-    await this.daemon.start(this.#options.command ?? daemonCommand, this.#options.env);
+    await this.daemon.start(command);
   }
 
   /** Reads the log on the host. Questions to a guest would take the processor that the start needs. */
@@ -77,10 +109,12 @@ export class ClusterNode {
 export class LabCluster {
   readonly nodes: readonly ClusterNode[];
   readonly #lab: Lab;
+  readonly #options: ClusterOptions;
 
   constructor(lab: Lab, options: ClusterOptions) {
     this.#lab = lab;
-    this.nodes = lab.nodes.map((guest, i) => new ClusterNode(i + 1, guest, options));
+    this.#options = options;
+    this.nodes = lab.nodes.map((guest) => new ClusterNode(guest, lab.journal, options));
   }
 
   /** The real product needs no such thing: a process that stays up and answers on port 7999. */
@@ -99,9 +133,7 @@ export class LabCluster {
   }
 
   async stopAll(): Promise<void> {
-    await Promise.all(
-      this.nodes.filter(({ guest }) => guest.isOn).map(({ daemon }) => daemon.stop()),
-    );
+    await Promise.all(this.nodes.filter(({ guest }) => guest.isOn).map((node) => node.stop()));
   }
 
   /** Waits until every daemon has settled. All nodes must be on. */
@@ -115,6 +147,7 @@ export class LabCluster {
   /** Power is back: boot, login, configuration, daemon. */
   async bootAgain(id: number): Promise<void> {
     await this.#lab.boot(id);
+    await this.#options.afterBoot?.(this.#lab.guest(id));
     await this.node(id).start();
   }
 

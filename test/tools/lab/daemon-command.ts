@@ -32,15 +32,23 @@ const say = () => console.log("empty daemon", process.version);
 require("node:net").createServer((s) => s.end(process.version)).listen(7999, "0.0.0.0", say);'`;
 
 /**
- * A shell command that prints the daemon's answer to a GET. It is cheap enough to repeat: in a busy guest, `curl` needs
- * a second to start, and `holdfast` under QEMU needs a minute.
+ * A shell command that prints the daemon's answer to a GET, or with a `body` to a POST. It is cheap enough to repeat:
+ * in a busy guest, `curl` needs a second to start, and `holdfast` under QEMU needs a minute.
  */
-export function askSocket(path: string, limitS = 5): string {
+export function askSocket(path: string, limitS = 5, body?: object): string {
+  const json = body === undefined ? '' : JSON.stringify(body);
+  const head = [
+    `${body === undefined ? 'GET' : 'POST'} $ARGV[1] HTTP/1.0`,
+    'Host: localhost',
+    ...(body === undefined
+      ? []
+      : ['Content-Type: application/json', `Content-Length: ${json.length}`]),
+  ];
   const script = [
     `alarm ${limitS}`,
     'socket(S, 1, 1, 0) && connect(S, pack("Sa108", 1, $ARGV[0])) or exit 7',
-    'syswrite S, "GET $ARGV[1] HTTP/1.0\\r\\nHost: localhost\\r\\n\\r\\n"',
+    `syswrite S, "${head.join('\\r\\n')}\\r\\n\\r\\n$ARGV[2]"`,
     'local $/; $_ = <S>; s/^.*?\\r\\n\\r\\n//s; print',
   ];
-  return `perl -e '${script.join('; ')}' ${daemonFiles.socket} '${path}'`;
+  return `perl -e '${script.join('; ')}' ${daemonFiles.socket} '${path}' '${json}'`;
 }

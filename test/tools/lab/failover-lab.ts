@@ -6,12 +6,11 @@
 import type { Timeouts } from '../../../src/cluster/timing.ts';
 import type { ClusterStatus, GroupStatus, Timeline } from '../../../src/operator/api/operator.ts';
 import { Background } from './background.ts';
-import { AREA_MB } from './campaign/stamp.ts';
-import { Load, Watch } from './clients.ts';
-import { LabCluster } from './cluster.ts';
+import { Load } from './clients.ts';
+import { type ClusterOptions, LabCluster } from './cluster.ts';
 import { askSocket, bundledCommand, daemonCommand, daemonFiles } from './daemon-command.ts';
 import { guestAddress, until } from './kernel/index.ts';
-import type { Lab } from './lab.ts';
+import type { Lab, Machine } from './lab.ts';
 import {
   FLOATING_IP,
   GROUP,
@@ -19,37 +18,34 @@ import {
   installLedger,
   LEDGER_PORT,
   labConfig,
-  type MountPlace,
   makeIdentities,
 } from './lab-config.ts';
 import { bundledProgram } from './program.ts';
 
 export type FailoverLabOptions = {
   readonly lab: Lab;
-  readonly filesystem?: 'ext4' | 'xfs';
   readonly sabotage?: string | undefined;
   /** Without: GUEST_TIMEOUTS. */
   readonly timeouts?: Timeouts | undefined;
   readonly application?: object | undefined;
-  /** The group has a second disk, and its owner writes stamps to both (`campaign/`). */
-  readonly stamps?: boolean;
   /** From `witnessOn`. */
   readonly witness?: string | undefined;
   readonly groups?: readonly object[] | undefined;
   readonly emptyGroups?: number | undefined;
   /** Their LUNs are formatted already. */
   readonly volumes?: readonly object[] | undefined;
-  readonly mount?: MountPlace | undefined;
   /** Further resources of the group. */
   readonly more?: readonly object[] | undefined;
   /** Further keys of the group, such as `restarts`. */
   readonly policy?: object | undefined;
   /** The device has to be there already. */
   readonly watchdog?: { readonly device: string; readonly timeout: string } | undefined;
-  /** Further parameters of each disk. */
-  readonly disk?: Readonly<Record<string, string | number>> | undefined;
   /** Called when the LUN is formatted and no daemon runs yet. */
   readonly prepare?: () => Promise<void>;
+  /** Prepares a node before its daemon starts: at first, and after each later boot. */
+  readonly afterBoot?: ((node: Machine) => Promise<unknown>) | undefined;
+  /** The daemons run under systemd, with these further variables. */
+  readonly underSystemd?: Readonly<Record<string, string>> | undefined;
   /** Runs the bundle, as users do, and not the sources. The kernel laboratory always does. */
   readonly bundled?: boolean;
   /** Runs this `holdfast.js` instead. It is a path in the guests. */
@@ -58,17 +54,13 @@ export type FailoverLabOptions = {
   readonly before?: string;
   /** False: whoever asks brings clients of their own. */
   readonly clients?: boolean;
-  /** Further arguments of `ledger/client.ts`. */
-  readonly load?: readonly string[];
-  /** Until the group is served for the first time. */
-  readonly formLimitMs?: number;
   readonly say: (line: string) => void;
 };
 
 export type Owner = { readonly id: number; readonly node: string; readonly epoch: number };
 
 /** The laboratory breaks these itself. Any other sabotage X runs the daemons with the mutant `no-X`. */
-const NOT_OF_THE_DAEMON = ['fsync', 'watchdog'];
+const NOT_OF_THE_DAEMON = ['watchdog'];
 const WITNESS_DIRECTORY = '/run/witness';
 const FORM_LIMIT_MS = 240_000;
 export const FAILOVER_LIMIT_MS = 120_000;
@@ -97,100 +89,82 @@ async function admitAt(lab: Lab, witness: string): Promise<void> {
   await lab.guest(1).ok(`echo ${secret} | ${holdfast} witness use ${witness}`, FORM_LIMIT_MS);
 }
 
+async function howToRun(
+  options: FailoverLabOptions,
+): Promise<Pick<ClusterOptions, 'command' | 'unit'>> {
+  const { lab, sabotage, underSystemd, before = '' } = options;
+  const mutant =
+    sabotage === undefined || NOT_OF_THE_DAEMON.includes(sabotage) ? undefined : `no-${sabotage}`;
+  // The nodes of the native laboratory share this machine's kernel, and must never reset it.
+  const selfFence = lab.kind === 'kernel' ? 'reset' : 'exit';
+  if (underSystemd !== undefined) {
+    const environment = { ...underSystemd, HOLDFAST_SELF_FENCE: selfFence };
+    return {
+      unit: {
+        program: await bundledProgram(mutant),
+        loadsModules: lab.kind === 'kernel',
+        environment,
+      },
+    };
+  }
+  const isBundled = lab.kind === 'kernel' || mutant !== undefined || options.bundled === true;
+  const program = options.program ?? (isBundled ? await bundledProgram(mutant) : undefined);
+  const run = program === undefined ? daemonCommand : bundledCommand(program);
+  return { command: `${before} env HOLDFAST_SELF_FENCE=${selfFence} ${run}`.trimStart() };
+}
+
 export class FailoverLab {
   readonly lab: Lab;
   readonly cluster: LabCluster;
-  /** P4: a thawed machine may answer for so long. */
-  readonly excusedAfterThawMs: number;
-  readonly #loadArguments: readonly string[];
+  readonly timeouts: Timeouts;
+  readonly hasWitness: boolean;
   #load: Load | undefined;
-  #watch: Watch | undefined;
 
-  private constructor(
-    lab: Lab,
-    cluster: LabCluster,
-    timeouts: Timeouts,
-    loadArguments: readonly string[],
-  ) {
+  private constructor(lab: Lab, cluster: LabCluster, timeouts: Timeouts, hasWitness: boolean) {
     this.lab = lab;
     this.cluster = cluster;
-    this.excusedAfterThawMs = 1.5 * timeouts.detectionMs;
-    this.#loadArguments = loadArguments;
+    this.timeouts = timeouts;
+    this.hasWitness = hasWitness;
   }
 
+  /** The ledger's clients. They begin when they are first asked for. */
   get load(): Load {
-    const spawn = (argv: readonly string[]) => this.lab.client.spawn(argv);
-    this.#load ??= new Load(spawn, `${FLOATING_IP}:${LEDGER_PORT}`, this.#loadArguments);
+    this.#load ??= new Load((argv) => this.lab.client.spawn(argv), `${FLOATING_IP}:${LEDGER_PORT}`);
     return this.#load;
-  }
-
-  get watch(): Watch {
-    this.#watch ??= new Watch(this.lab, FLOATING_IP);
-    return this.#watch;
   }
 
   /** Formats the LUN, starts a daemon on every node, and waits until the group is served. */
   static async start(options: FailoverLabOptions): Promise<FailoverLab> {
-    const { lab, say, sabotage, stamps = false, timeouts = GUEST_TIMEOUTS } = options;
-    const filesystem = options.filesystem ?? 'ext4';
+    const { lab, say, groups, witness, timeouts = GUEST_TIMEOUTS } = options;
     const first = lab.guest(1);
-    const luns = stamps ? [0, 1] : [0];
-    const disks = await Promise.all(
-      luns.map(async (lun) => ({ ...(await lab.diskParameters(lun)), ...options.disk })),
-    );
+    const disk = await lab.diskParameters(0);
     if (options.volumes === undefined) {
-      say(`formatting the shared disk with ${filesystem}`);
+      say('formatting the shared disk with ext4');
       // Otherwise ext4 would write its inode tables a few seconds after the mount, and delay the clients.
-      await first.ok(
-        filesystem === 'ext4'
-          ? `mkfs.ext4 -q -F -J size=4 -E lazy_itable_init=0 /dev/lab/lun0 ${stamps ? `${AREA_MB}M` : ''}`
-          : `mkfs.xfs -q -f ${stamps ? `-d size=${AREA_MB}m` : ''} /dev/lab/lun0`,
-      );
+      await first.ok('mkfs.ext4 -q -F -J size=4 -E lazy_itable_init=0 /dev/lab/lun0');
     }
     // What mkfs left in its own page cache must not be read by a later mount on that node.
     await first.ok('blockdev --flushbufs /dev/lab/lun0');
     if (lab.kind === 'kernel') await first.ok('echo 3 > /proc/sys/vm/drop_caches');
+    await Promise.all(lab.nodes.map((node) => options.afterBoot?.(node)));
     await options.prepare?.();
     say('making a key for every node');
     const [peerIds] = await Promise.all([makeIdentities(lab), installLedger(lab)]);
-    const { application, mount, groups, emptyGroups, more, policy, watchdog } = options;
-    const config = labConfig(
-      {
-        ...{
-          lab,
-          disks,
-          filesystem,
-          sabotage,
-          stamps,
-          witness: options.witness,
-          volumes: options.volumes,
-        },
-        ...{ timeouts, application, mount, groups, emptyGroups, more, policy, watchdog },
-      },
-      peerIds,
-    );
-    const ofDaemon = sabotage !== undefined && !NOT_OF_THE_DAEMON.includes(sabotage);
-    const mutant = ofDaemon ? `no-${sabotage}` : undefined;
-    const isBundled = lab.kind === 'kernel' || ofDaemon || options.bundled === true;
-    const program = options.program ?? (isBundled ? await bundledProgram(mutant) : undefined);
-    const run = program === undefined ? daemonCommand : bundledCommand(program);
-    // The nodes of the native laboratory share this machine's kernel, and must never reset it.
-    const environment = `HOLDFAST_SELF_FENCE=${lab.kind === 'kernel' ? 'reset' : 'exit'}`;
-    const command = `${options.before ?? ''} env ${environment} ${run}`.trimStart();
-    const cluster = new LabCluster(lab, { config, command });
-    const all = new FailoverLab(lab, cluster, timeouts, [
-      '--clients',
-      stamps ? '1' : '2',
-      ...(options.load ?? []),
-    ]);
+    const config = labConfig({ ...options, disk, timeouts }, peerIds);
+    const cluster = new LabCluster(lab, {
+      config,
+      afterBoot: options.afterBoot,
+      ...(await howToRun(options)),
+    });
+    const all = new FailoverLab(lab, cluster, timeouts, witness !== undefined);
     try {
       say('starting a daemon on every node');
       await cluster.startAll();
       say('waiting until the daemons have formed a cluster');
-      if (options.clients !== false) await Promise.all([all.load.status(), all.watch.ready]);
-      if (groups?.length !== 0) await all.served({ limitMs: options.formLimitMs ?? FORM_LIMIT_MS });
-      else if (options.witness !== undefined) await cluster.settled();
-      if (options.witness?.startsWith('disk:') === false) await admitAt(lab, options.witness);
+      if (options.clients !== false) await all.load.status();
+      if (groups?.length !== 0) await all.served({ limitMs: FORM_LIMIT_MS });
+      else if (witness !== undefined) await cluster.settled();
+      if (witness?.startsWith('disk:') === false) await admitAt(lab, witness);
       return all;
     } catch (error) {
       throw new Error(`the cluster did not form: ${String(error)}\n${cluster.logTails}`);
@@ -211,11 +185,12 @@ export class FailoverLab {
     return (await this.ask<readonly Timeline[]>(id, '/v1/timeline')) ?? [];
   }
 
-  /** One request over the operator's socket, as `curl --unix-socket` makes it, at a fraction of its work. */
-  async ask<T>(id: number, path: string): Promise<T | undefined> {
+  /** One request over the operator's socket: a POST if it has a body. Undefined: it was refused, or got no answer. */
+  async ask<T>(id: number, path: string, body?: object): Promise<T | undefined> {
     const guest = this.lab.guest(id);
-    if (!guest.isOn || this.cluster.node(id).isStarting) return undefined;
-    const { status, output } = await guest.exec(askSocket(path), 8_000);
+    if (!guest.isOn || this.lab.journal.isAway(id) || this.cluster.node(id).isStarting)
+      return undefined;
+    const { status, output } = await guest.exec(askSocket(path, 5, body), 8_000);
     if (status !== 0) return undefined;
     try {
       return (JSON.parse(output) as { readonly data: T }).data;

@@ -8,7 +8,7 @@ import type { Lab } from './lab.ts';
 export function keepTraces(lab: Lab, label: string): string {
   const directory = mkdtempSync(join(tmpdir(), `holdfast-${label}-`));
   for (const { name, share } of lab.nodes) {
-    for (const file of ['daemon.log', 'trace']) {
+    for (const file of ['daemon.log', 'systemd.log', 'trace']) {
       const from = join(share, file);
       if (existsSync(from)) cpSync(from, join(directory, name, file), { recursive: true });
     }

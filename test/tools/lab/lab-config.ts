@@ -7,12 +7,14 @@ import { writtenDuration } from '../../../src/lib/duration.ts';
 import { loadOrCreateIdentity } from '../../../src/mesh/identity.ts';
 import { buildServer } from '../ledger/build-server.ts';
 import { daemonFiles } from './daemon-command.ts';
-import { guestAddress, repositoryRoot } from './kernel/index.ts';
+import { guestAddress } from './kernel/index.ts';
 import type { Lab } from './lab.ts';
 
 export const GROUP = 'ledger';
 export const VOLUME = 'shared';
-export const FLOATING_IP = '10.99.3.100';
+/** A free address of the clients' network, which is a /24 on `eth3`. `n` is 0 to 99. */
+export const floatingAddress = (n: number): string => `10.99.3.${100 + n}`;
+export const FLOATING_IP: string = floatingAddress(0);
 export const FLOATING_MAC = '02:00:5e:10:00:01';
 export const LEDGER_PORT = 7000;
 /** Where a node finds the ledger after `installLedger`. */
@@ -28,25 +30,17 @@ export function timeoutKeys({ detectionMs, leaseMs }: Timeouts) {
   return { detection: writtenDuration(detectionMs), lease: writtenDuration(leaseMs) };
 }
 
-export type MountPlace = { readonly directory: string; readonly options?: readonly string[] };
-
 export type LabConfigOptions = {
   readonly lab: Lab;
-  /** Parameters of the resource `disk` of each LUN of the group; the first has the file system. */
-  readonly disks: readonly Readonly<Record<string, string | number | boolean>>[];
-  readonly filesystem: 'ext4' | 'xfs';
-  readonly sabotage: string | undefined;
+  /** Parameters of the group's resource `disk`. */
+  readonly disk: object;
   readonly timeouts: Timeouts;
   /** The application's resource; without: the ledger. */
   readonly application?: object | undefined;
-  /** Where the file system lies, and options of its mount; without: MOUNT_POINT, none. */
-  readonly mount?: MountPlace | undefined;
   /** Further resources of the group. */
   readonly more?: readonly object[] | undefined;
   /** Further keys of the group, such as `restarts`. */
   readonly policy?: object | undefined;
-  /** The owner writes stamps to every LUN. */
-  readonly stamps: boolean;
   readonly witness?: string | undefined;
   /** The machine's watchdog, which the guardian feeds. */
   readonly watchdog?: { readonly device: string; readonly timeout: string } | undefined;
@@ -117,56 +111,30 @@ export function labConfig(
   return (node) => stringify({ node: `node${node}`, ...file });
 }
 
-function resources(options: LabConfigOptions): readonly object[] {
-  const { disks, filesystem, application, sabotage, stamps } = options;
-  const mount = options.mount ?? { directory: MOUNT_POINT };
-  const nameOf = (lun: number): string => (lun === 0 ? 'lun' : `lun${lun}`);
+function resources({ disk, volumes, application, more = [] }: LabConfigOptions): readonly object[] {
   const ownDisk = [
-    ...disks.map((parameters, lun) => ({ name: nameOf(lun), type: 'disk', ...parameters })),
-    {
-      name: 'data',
-      type: 'filesystem',
-      disk: 'lun',
-      fstype: filesystem,
-      ...mount,
-    },
+    { name: 'lun', type: 'disk', ...disk },
+    { name: 'data', type: 'filesystem', disk: 'lun', fstype: 'ext4', directory: MOUNT_POINT },
   ];
   const onVolume = [{ name: 'data', type: 'volume', volume: VOLUME }];
+  const directory = volumes === undefined ? MOUNT_POINT : `/srv/${VOLUME}`;
   return [
-    ...(options.volumes === undefined ? ownDisk : onVolume),
+    ...(volumes === undefined ? ownDisk : onVolume),
     { name: 'mac', type: 'virtual-mac', parent: 'eth3', mac: FLOATING_MAC },
-    {
-      name: 'address',
-      type: 'floating-ip',
-      address: `${FLOATING_IP}/24`,
-      on: 'mac',
-    },
-    application ?? ledger(sabotage, options.volumes === undefined ? MOUNT_POINT : `/srv/${VOLUME}`),
-    ...(options.more ?? []),
-    ...(stamps ? [stamper(disks.map((_, lun) => [nameOf(lun), `/dev/lab/lun${lun}`]))] : []),
+    { name: 'address', type: 'floating-ip', address: `${FLOATING_IP}/24`, on: 'mac' },
+    application ?? { ...ledgerApplication(FLOATING_IP, directory), needs: ['data', 'address'] },
+    ...more,
   ];
 }
 
-function ledger(sabotage: string | undefined, directory: string): object {
+/** The resource of a ledger that listens at `address`, and has its file in `directory`. */
+export function ledgerApplication(address: string, directory: string): object {
   return {
     name: 'server',
     type: 'application',
-    needs: ['data', 'address'],
     'start-timeout': '90s',
-    command: [LEDGER_PROGRAM, `${FLOATING_IP}:${LEDGER_PORT}`, directory],
-    ...(sabotage === 'fsync' ? { environment: { LEDGER_SABOTAGE: 'no-fsync' } } : {}),
-    readiness: { tcp: `${FLOATING_IP}:${LEDGER_PORT}` },
-  };
-}
-
-/** @param disks name of the resource and device of each */
-export function stamper(disks: readonly (readonly [string, string])[]): object {
-  const program = `${repositoryRoot}/test/tools/lab/campaign/stamper.ts`;
-  return {
-    name: 'stamper',
-    type: 'application',
-    needs: disks.map(([name]) => name),
-    command: [process.execPath, program, ...disks.map(([, device]) => device)],
+    command: [LEDGER_PROGRAM, `${address}:${LEDGER_PORT}`, directory],
+    readiness: { tcp: `${address}:${LEDGER_PORT}` },
   };
 }
 

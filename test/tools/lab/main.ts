@@ -1,26 +1,19 @@
 /**
- * `npm run lab -- SCENARIO [--lab kernel|native] [--system NAME] [--json] [--runs N] [--minutes N] [--fault WHICH]
- * [--sabotage WHAT] [--keep] [--out FILE]`: scenarios on real kernels, or on this machine's own. Exit status 0
- * when all checks of all runs held, 1 when not, 2 on misuse. A sabotaged scenario is expected to
- * fail: that is its use. With `--json` the last line of the standard output is one JSON object with
- * `ok`; the story goes to standard error.
- *
- * A long campaign is run in pieces: each appends one line to `--out FILE`, and `--sum FILE` adds them up.
- * With `--minutes N` a scenario that repeats itself ends in order when its time is over.
+ * `npm run lab -- SCENARIO`: plays a scripted scenario. See `SYNOPSIS`. The exit status is 0 if all checks of all runs
+ * held, 1 if not, and 2 after misuse. A sabotaged scenario is expected to fail: that is its use. With `--json`, the
+ * last line of the standard output is one JSON object with `ok`, and the progress goes to the standard error.
  */
 
-import { dirname } from 'node:path';
 import { parseArgs } from 'node:util';
 import { enterSandbox, whyNoSandbox } from '../sandbox/sandbox.ts';
 import { isSystem, runsOn, SYSTEMS } from '../sandbox/systems.ts';
-import { appendPiece, sumOf } from '../simulation/pieces.ts';
 import { keepTraces } from './keep-traces.ts';
 import { LabError } from './kernel/index.ts';
 import type { Lab } from './lab.ts';
 import { isLabKind, type LabKind, openLab } from './open-lab.ts';
 import { runScenario } from './run-scenario.ts';
 import { Report, type Scenario, type ScenarioReport } from './scenario.ts';
-import { scenarios } from './scenarios/index.ts';
+import { scenarios } from './scripted/index.ts';
 
 type Run = ScenarioReport & {
   readonly run: number;
@@ -30,8 +23,8 @@ type Run = ScenarioReport & {
 
 const SYNOPSIS =
   'usage: npm run lab -- SCENARIO [--lab kernel|native] [--json] [--runs N] [--minutes N] [--fault WHICH] ' +
-  `[--system ${Object.keys(SYSTEMS).join('|')}] [--transport iscsi|nvme] ` +
-  '[--only PART,…] [--sabotage WHAT] [--keep] [--out FILE]\n       npm run lab -- --sum FILE';
+  `[--system ${Object.keys(SYSTEMS).join('|')}] ` +
+  '[--only PART,…] [--sabotage WHAT] [--keep]';
 
 function usage(): string {
   const lines = scenarios.map(({ name, about, sabotages, faults, parts }) => {
@@ -40,7 +33,7 @@ function usage(): string {
     const some = parts === undefined ? '' : ` [--only ${parts.join(',')}]`;
     return `  ${name.padEnd(18)} ${about}${chosen}${some}${broken}`;
   });
-  return `${SYNOPSIS}\n${lines.join('\n')}\n`;
+  return `${SYNOPSIS}\n${lines.join('\n')}\nAll other faults are cases of the fault loop: npm run chaos -- --list\n`;
 }
 
 async function runOnce(scenario: Scenario, run: number, options: Options): Promise<Run> {
@@ -81,13 +74,6 @@ async function runOnce(scenario: Scenario, run: number, options: Options): Promi
   }
 }
 
-/** What may be added up: counts, no times. */
-function pieceOf(runs: readonly Run[], ok: boolean): Readonly<Record<string, unknown>> {
-  const [first] = runs;
-  const counts = first?.summary ?? { runs: runs.length };
-  return { ...counts, acknowledged: first?.measures['acknowledged'] ?? 0, failed: ok ? 0 : 1 };
-}
-
 type Options = {
   readonly json: boolean;
   readonly keep: boolean;
@@ -108,24 +94,17 @@ async function main(): Promise<number> {
       keep: { type: 'boolean', default: false },
       lab: { type: 'string', default: 'kernel' },
       system: { type: 'string' },
-      transport: { type: 'string' },
       runs: { type: 'string' },
       rounds: { type: 'string' },
       minutes: { type: 'string', default: 'Infinity' },
       sabotage: { type: 'string' },
       fault: { type: 'string' },
       only: { type: 'string' },
-      out: { type: 'string' },
-      sum: { type: 'string' },
       help: { type: 'boolean', default: false },
     },
   });
   if (values.help) {
     process.stdout.write(usage());
-    return 0;
-  }
-  if (values.sum !== undefined) {
-    console.log(JSON.stringify(sumOf(values.sum)));
     return 0;
   }
   const scenario = scenarios.find(({ name }) => name === positionals[0]);
@@ -146,9 +125,7 @@ async function main(): Promise<number> {
   if (unknown !== undefined) {
     throw new LabError('USAGE', `${scenario.name} has no part ${unknown}\n${usage()}`);
   }
-  const transport = scenario.lab?.transport ?? values.transport ?? 'iscsi';
-  if (transport !== 'iscsi' && transport !== 'nvme')
-    throw new LabError('USAGE', `there is no transport ${transport}\n${usage()}`);
+  const transport = scenario.lab?.transport ?? 'iscsi';
   if (transport === 'nvme') {
     values.system ??= 'debian-testing';
     if (lab !== 'kernel' || values.system !== 'debian-testing')
@@ -158,7 +135,7 @@ async function main(): Promise<number> {
   const system = values.system ?? (lab === 'kernel' ? 'debian-13' : undefined);
   if (system !== undefined && !isSystem(system))
     throw new LabError('USAGE', `there is no system ${system}\n${usage()}`);
-  enterSandbox(values.out === undefined ? [] : [dirname(values.out)], system);
+  enterSandbox([], system);
   if (system !== undefined && !runsOn(system))
     throw new LabError('USAGE', `${system} needs the sandbox, but ${whyNoSandbox()}`);
   const options: Options = { json, keep, lab, transport, sabotage, fault, only, runs, endAfterMs };
@@ -166,7 +143,6 @@ async function main(): Promise<number> {
   const labs = scenario.repeatsItself === true ? 1 : runs;
   for (let run = 1; run <= labs; run += 1) all.push(await runOnce(scenario, run, options));
   const ok = all.every((run) => run.ok);
-  if (values.out !== undefined) appendPiece(values.out, pieceOf(all, ok));
   if (values.json) {
     for (const line of all.flatMap(({ lines = [] }) => lines)) console.log(JSON.stringify(line));
     const facts = {

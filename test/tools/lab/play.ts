@@ -1,5 +1,5 @@
 /** Runs a scenario inside a test, in a kernel laboratory of its own. A failed test leaves the nodes' traces. */
-import { expect, onTestFinished } from 'vitest';
+import { onTestFinished } from 'vitest';
 import { keepTraces } from './keep-traces.ts';
 import { openLab } from './open-lab.ts';
 import { runScenario } from './run-scenario.ts';
@@ -26,12 +26,4 @@ export async function play(scenario: Scenario, wishes: Partial<ScenarioContext> 
 /** The sentences that turned out false, one on each line. */
 export function failuresIn({ checks }: { readonly checks: readonly Check[] }): string {
   return checks.flatMap(({ ok, what }) => (ok ? [] : what)).join('\n');
-}
-
-/** Plays one act on a cluster that runs already. It must check something, and each check must hold. */
-export async function expectToHold(act: (report: Report) => Promise<unknown>): Promise<void> {
-  const report = new Report(say);
-  await act(report);
-  expect(report.checks.filter(({ ok }) => !ok)).toEqual([]);
-  expect(report.checks.length).toBeGreaterThan(0);
 }

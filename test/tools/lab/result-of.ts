@@ -1,15 +1,21 @@
-/** Plays a story as `npm run lab` does. So it may have another system than the tier that asks for it. */
+/** Runs the laboratory's commands as a user does. So they may have another system than the tier that asks for them. */
 import { spawn } from 'node:child_process';
 import { text } from 'node:stream/consumers';
 
 export const LIMIT = { timeout: 1_800_000 };
 
-/** The last line of `npm run lab -- WORDS --json`. */
-export async function resultOf(command: string, signal: AbortSignal): Promise<unknown> {
-  const words = ['test/tools/lab/main.ts', ...command.split(' '), '--json'];
-  const { stdout } = spawn(process.execPath, words, {
+async function lastLineOf(program: string, argv: string, signal: AbortSignal): Promise<unknown> {
+  const { stdout } = spawn(process.execPath, [program, ...argv.split(' '), '--json'], {
     signal,
     stdio: ['ignore', 'pipe', 'inherit'],
   });
   return JSON.parse((await text(stdout)).trimEnd().split('\n').at(-1) ?? '');
 }
+
+/** The last line of `npm run lab -- ARGV --json`. */
+export const resultOf = (argv: string, signal: AbortSignal) =>
+  lastLineOf('test/tools/lab/main.ts', argv, signal);
+
+/** The last line of `npm run chaos -- ARGV --json`. */
+export const chaos = (argv: string, signal: AbortSignal) =>
+  lastLineOf('test/tools/lab/loop/main.ts', argv, signal);

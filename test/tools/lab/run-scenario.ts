@@ -1,6 +1,11 @@
-/** Runs a scenario. If it fails without a sabotage, the report also shows what the target waits for. */
+/**
+ * Runs a scripted scenario, and lets the checkers judge its cluster. If it fails without a sabotage, the report also
+ * shows what the target waits for.
+ */
+import { judge, RECORDING_CHECKERS } from './checkers/index.ts';
 import type { Lab } from './lab.ts';
-import type { Scenario, ScenarioContext, ScenarioReport } from './scenario.ts';
+import { Recorder } from './recording/recorder.ts';
+import type { Report, Scenario, ScenarioContext, ScenarioReport } from './scenario.ts';
 
 const LIMIT_MS = 5_000;
 /** The kernel's last words, the stack of each waiting thread, and the open requests of the target's own disks. */
@@ -10,16 +15,46 @@ const TARGET_STATE = `dmesg | tail -n 30
 
 export async function runScenario(
   scenario: Scenario,
-  context: ScenarioContext,
+  context: Omit<ScenarioContext, 'record'>,
 ): Promise<ScenarioReport> {
   const { lab, report, sabotage } = context;
   let done: ScenarioReport | undefined;
+  const recorders: Recorder[] = [];
+  const record: ScenarioContext['record'] = async (all, groups) =>
+    void recorders.push(await Recorder.start(all, groups));
   try {
-    done = await scenario.run(context);
+    const own = await scenario.run({ ...context, record });
+    for (const recorder of recorders) await askCheckers(recorder, scenario, report);
+    done = { ...own, ...report.done() };
     return done;
   } finally {
+    await Promise.all(recorders.map((recorder) => recorder.stop()));
     const isSurprise = done === undefined || (!done.ok && sabotage === undefined);
     if (isSurprise && lab.kind === 'kernel') report.say(await targetState(lab));
+  }
+}
+
+async function askCheckers(
+  recorder: Recorder,
+  { provokes }: Scenario,
+  report: Report,
+): Promise<void> {
+  const { violations, unfed } = judge(
+    { ...(await recorder.take()), stalls: [] },
+    RECORDING_CHECKERS,
+  );
+  for (const { name } of RECORDING_CHECKERS) {
+    const lack = unfed.find(({ checker }) => checker === name);
+    const found = violations.flatMap(({ checker, text }) =>
+      checker === name && !provokes?.test(text) ? text : [],
+    );
+    if (lack === undefined)
+      report.check(
+        `the checker ${name} finds nothing`,
+        found.length === 0,
+        found.join('; ') || undefined,
+      );
+    else report.say(`the checker ${name} cannot judge: ${lack.text}`);
   }
 }
 

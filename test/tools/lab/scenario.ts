@@ -4,8 +4,10 @@
  * of the story. An exception does.
  */
 
+import type { FailoverLab } from './failover-lab.ts';
 import type { LabOptions } from './kernel/index.ts';
 import type { Lab } from './lab.ts';
+import type { WatchedGroup } from './recording/record.ts';
 
 export type Check = { readonly what: string; readonly ok: boolean; readonly detail?: string };
 export type ScenarioReport = {
@@ -22,6 +24,8 @@ export type ScenarioContext = {
   readonly lab: Lab;
   readonly options: Required<Pick<LabOptions, 'nodes' | 'luns'>> & Pick<LabOptions, 'transport'>;
   readonly report: Report;
+  /** Records a cluster from now on. The checkers judge that record when the scenario has ended. */
+  record(all: FailoverLab, groups: readonly WatchedGroup[]): Promise<void>;
   /** What is to be broken on purpose; the scenario must then fail. */
   readonly sabotage: string | undefined;
   /** One of the scenario's `faults`; undefined: all in turn. */
@@ -40,6 +44,8 @@ export type Scenario = {
   readonly sabotages?: readonly string[];
   readonly faults?: readonly string[];
   readonly parts?: readonly string[];
+  /** It provokes these violations on purpose, such as the reset of a machine. */
+  readonly provokes?: RegExp;
   /** It does `--runs` itself, in one laboratory; any other gets a fresh one for each run. */
   readonly repeatsItself?: boolean;
   /** Without `--runs`; default 1. */

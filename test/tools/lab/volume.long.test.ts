@@ -1,9 +1,8 @@
 /** The scenarios of volumes, with each fault once, and their controls. */
 import { expect, it } from 'vitest';
 import { play } from './play.ts';
-import { volume } from './scenarios/volume.ts';
-import { volumeFailover } from './scenarios/volume-failover.ts';
-import { volumeUpkeep } from './scenarios/volume-upkeep.ts';
+import { volume } from './scripted/volume.ts';
+import { volumeUpkeep } from './scripted/volume-upkeep.ts';
 import { FAULTS } from './volume/round.ts';
 
 it('a volume loses nothing through each fault', async () => {
@@ -16,10 +15,6 @@ it('two volumes outlast lost daemons, networks and disks', async () => {
 
 it('an expelled member returns without a reboot', { timeout: 1_200_000 }, async () => {
   expect((await play(volumeUpkeep, { only: ['wait'] })).failed).toEqual([]);
-});
-
-it('a group on a volume loses nothing in a failover', async () => {
-  expect((await play(volumeFailover)).failed).toEqual([]);
 });
 
 it('without the fence, an isolated member destroys acknowledged lines', async () => {

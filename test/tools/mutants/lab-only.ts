@@ -2,7 +2,7 @@
 import type { Mutant } from './mutant.ts';
 
 const file = 'test/tools/lab/volume.long.test.ts';
-const onDebian13 = 'test/tools/lab/volume-debian-13.long.test.ts';
+const onDebian13 = 'test/tools/lab/volume-debian-13.release.test.ts';
 
 export const LAB_ONLY: readonly Mutant[] = [
   ...['fence', 'defend'].map((call) => ({
@@ -54,6 +54,6 @@ export const LAB_ONLY: readonly Mutant[] = [
     name: 'no-self-silencing',
     ...edit,
     breaks: 'an owner that has lost its majority falls silent at once',
-    caughtBy: { file: 'test/tools/lab/sabotage.long.test.ts', test: 'self-silencing' },
+    caughtBy: { file: 'test/tools/lab/cases/cases.machines.test.ts', test: 'control-one-speaker' },
   })),
 ];

@@ -81,6 +81,7 @@ function argumentsFor(options: TestRunOptions, report: string): readonly string[
     ...paths,
     // A folder may hold stories that take minutes.
     '--project=fast',
+    '--project=wide',
     '--project=programs',
     '--pool=threads',
     '--maxWorkers=1',

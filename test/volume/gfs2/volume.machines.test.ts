@@ -1,7 +1,7 @@
 /** One round of the scenario `volume`. `test/tools/lab/volume.long.test.ts` has the other faults and the controls. */
 import { expect, it } from 'vitest';
 import { play } from '../../tools/lab/play.ts';
-import { volume } from '../../tools/lab/scenarios/volume.ts';
+import { volume } from '../../tools/lab/scripted/volume.ts';
 
 it('three kernels write one GFS2, and an isolated one neither reads nor writes', async () => {
   const { failed, summary } = await play(volume, { fault: 'isolate' });

@@ -1,4 +1,4 @@
-/** The tickets of waiting paths. The scenario `multipathd` has the real udev and multipathd. */
+/** The tickets of waiting paths. The laboratory's set-up `multipath` has the real udev and multipathd. */
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';

@@ -6,14 +6,15 @@ import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { join } from 'node:path';
 import type { HistoryEntry } from '../../../../src/cluster/state.ts';
 import { assertDefined } from '../../../../src/lib/assert.ts';
-import { LogTail } from '../campaign/log-tail.ts';
+import { isolation } from '../faults/network.ts';
 import type { Lab, Machine } from '../lab.ts';
 import { VOLUME } from '../lab-config.ts';
-import { powerCycled } from '../scenarios/story.ts';
+import { LogTail } from '../recording/log-tail.ts';
+import { powerCycled } from '../scripted/story.ts';
 import { awaitEndOfMount, startUdev } from './expelled.ts';
 import { longestStillMs, staleReads } from './judges.ts';
 import { User, type Way } from './user.ts';
-import { holdfast, isolation, LIMIT_MS, type VolumeLab } from './volume-lab.ts';
+import { holdfast, LIMIT_MS, type VolumeLab } from './volume-lab.ts';
 
 export const FAULTS = [
   'freeze',
@@ -162,8 +163,9 @@ async function letVictimReturn(
   const reads = probes.flatMap(({ way, notes }) => (READERS.includes(way) ? notes : []));
   const staleSince = (sinceAt: number) => staleReads(reads, { value: 2, sinceAt });
   return {
-    staleReads: staleSince(fault === 'freeze' ? returnAt + room.all.excusedAfterThawMs : changedAt)
-      .length,
+    staleReads: staleSince(
+      fault === 'freeze' ? returnAt + 1.5 * room.all.timeouts.detectionMs : changedAt,
+    ).length,
     lateWrites: stampOnDisk(room.lab) - stampAtStart,
     staleAfterThawMs: Math.max(0, ...staleSince(returnAt).map(({ beganAt }) => beganAt - returnAt)),
   };

@@ -1,9 +1,9 @@
 /** Runs `user.c` in a guest, and reads its notes on the host. The notes survive a crash of the guest. */
-import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { COMPILER, GFS2 } from '../../sandbox/needs.ts';
+import { GFS2 } from '../../sandbox/needs.ts';
 import { provide } from '../../sandbox/packages.ts';
-import { run } from '../kernel/host.ts';
+import { installProgram } from '../c-program.ts';
 import { clientAddress } from '../kernel/network.ts';
 import type { Lab, Machine } from '../lab.ts';
 
@@ -13,19 +13,8 @@ export type Note = { readonly value: number; readonly beganAt: number; readonly 
 
 /** Installs the tools of GFS2, and gives each node `/lab/user`. */
 export async function installUser(lab: Lab, say: (line: string) => void): Promise<void> {
-  provide({ ...COMPILER, ...GFS2 }, say);
-  const program = join(lab.directory, 'user');
-  await run([
-    'gcc',
-    '-O2',
-    '-Wall',
-    '-Werror',
-    '-static',
-    '-o',
-    program,
-    join(import.meta.dirname, 'user.c'),
-  ]);
-  for (const { share } of lab.nodes) copyFileSync(program, join(share, 'user'));
+  provide(GFS2, say);
+  await installProgram(lab, join(import.meta.dirname, 'user.c'));
 }
 
 /** Returns shell words for the front of a command. They set the clock of a guest, which may be half a second off. */

@@ -19,15 +19,32 @@ const BLOCKS = 122_880;
 const DAEMON_POLICY = `chrt --pid $(pgrep -of '${DAEMON_PATTERN}') | grep -o 'SCHED_[A-Z]*' | head -1`;
 const WAYS = ['append', 'flock', 'fcntl'] as const;
 
-/** The cuts that take both interconnects from a node. */
-export const isolation = (guest: number) =>
-  ([1, 2] as const).map((network) => ({ guest, network }));
-
 type Context = Pick<ScenarioContext, 'lab' | 'report' | 'sabotage'>;
 type Options = Partial<FailoverLabOptions> & {
   readonly names: readonly string[];
   readonly onExpulsion?: 'wait' | 'reset';
 };
+
+/** Makes a GFS2 on LUN n for the n-th name, and returns the definitions of the volumes. */
+export async function formatVolumes(
+  lab: Lab,
+  names: readonly string[],
+  onExpulsion: 'wait' | 'reset',
+): Promise<readonly object[]> {
+  return await Promise.all(
+    names.map(async (name, lun) => {
+      const layout = `-t lab-${lab.namespace}:${name} -j ${lab.nodes.length} -J 8 -r 32`;
+      await lab.guest(1).ok(`mkfs.gfs2 -O -K -p lock_dlm ${layout} /dev/lab/lun${lun} ${BLOCKS}`);
+      return {
+        name,
+        disk: await lab.diskParameters(lun),
+        'cluster-filesystem': { type: 'gfs2', directory: `/srv/${name}`, options: ['noatime'] },
+        interconnect: 'lan-a',
+        'on-expulsion': onExpulsion,
+      };
+    }),
+  );
+}
 
 export class VolumeLab {
   readonly all: FailoverLab;
@@ -53,19 +70,7 @@ export class VolumeLab {
     const { names, onExpulsion = 'wait', ...rest } = options;
     const say = (line: string) => report.say(line);
     await installUser(lab, say);
-    const volumes = await Promise.all(
-      names.map(async (name, lun) => {
-        const layout = `-t lab-${lab.namespace}:${name} -j ${lab.nodes.length} -J 8 -r 32`;
-        await lab.guest(1).ok(`mkfs.gfs2 -O -K -p lock_dlm ${layout} /dev/lab/lun${lun} ${BLOCKS}`);
-        return {
-          name,
-          disk: await lab.diskParameters(lun),
-          'cluster-filesystem': { type: 'gfs2', directory: `/srv/${name}`, options: ['noatime'] },
-          interconnect: 'lan-a',
-          'on-expulsion': onExpulsion,
-        };
-      }),
-    );
+    const volumes = await formatVolumes(lab, names, onExpulsion);
     const usual = { timeouts: VIRTUAL_MACHINE_TIMEOUTS, groups: [], clients: false } as const;
     const all = await FailoverLab.start({
       lab,

@@ -1,0 +1,3 @@
+import { testCasesOf } from './tier.ts';
+
+testCasesOf('machines');

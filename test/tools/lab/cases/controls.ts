@@ -1,0 +1,250 @@
+/**
+ * The negative controls: a checker that cannot fail proves nothing. Each breaks the daemon with a mutant, or does
+ * something that the record does not show.
+ */
+import { setTimeout as pause } from 'node:timers/promises';
+import { STATUS_MAY_LAG_MS } from '../checkers/status.ts';
+import { DAEMON_PATTERN } from '../daemon-command.ts';
+import { applicationKill } from '../faults/process.ts';
+import { LEDGER_PORT, LEDGER_PROGRAM } from '../lab-config.ts';
+import type { Round } from '../loop/round.ts';
+import type { SiteChoice } from '../loop/site.ts';
+import { twoDisks, twoServers } from '../setups/plain.ts';
+import { carelessServer } from '../workloads/careless-server.ts';
+import { container } from '../workloads/file-services.ts';
+import { type Case, schedule } from './case.ts';
+import { killUnsupervisedDaemon, loseMajority } from './owners.ts';
+import { WITH_MULTIPATHD } from './paths.ts';
+import { afterWrites, ON_A_STACK, ON_A_VOLUME } from './services.ts';
+import { GUESTS, NATIVE } from './sites.ts';
+import { freezeOwner, ON_NVME } from './takeovers.ts';
+
+/** A broken cluster may never recover. */
+const SHORT_LIMIT_MS = { native: 10_000, kernel: 40_000 };
+
+type Control = Pick<Case, 'site' | 'play'> & {
+  readonly about: string;
+  readonly tier?: Case['tier'];
+};
+
+function control(
+  name: string,
+  { site, tier = 'machines', ...rest }: Control,
+  ...isControlOf: RegExp[]
+): Case {
+  const recoveryLimitMs = SHORT_LIMIT_MS[tier === 'machines' ? 'native' : 'kernel'];
+  return { name: `control-${name}`, site, tier, recoveryLimitMs, isControlOf, ...rest };
+}
+
+const without = (sabotage: string, site = NATIVE): SiteChoice => ({ ...site, sabotage });
+
+async function losePowerUnderLoad(round: Round): Promise<void> {
+  await afterWrites(round, 10);
+  await schedule('power-loss owner')(round);
+}
+
+async function blockClients({ site }: Round): Promise<void> {
+  const chain = `chain out { type filter hook output priority 0; tcp dport ${LEDGER_PORT} drop; }`;
+  await site.lab.client.run(['nft', `table inet wall { ${chain}; }`]);
+  await pause(1.6 * STATUS_MAY_LAG_MS);
+  await site.lab.client.run(['nft', 'delete table inet wall']);
+}
+
+async function removeProgram(round: Round): Promise<void> {
+  await Promise.all(round.site.lab.nodes.map((node) => node.ok(`rm ${LEDGER_PROGRAM}`)));
+  await schedule('application-kill owner')(round);
+}
+
+const LATE_WRITES = /^late-writes: \d+ writes/;
+const DOUBLE_ANSWERS = /^one-speaker: .* after its successor/;
+const LOST_WRITES = /^lost-writes: \S+ lost/;
+
+const OF_THE_CHECKERS = [
+  control(
+    'lost-writes',
+    {
+      about: 'a server that never syncs loses its power',
+      site: { ...NATIVE, workloads: [carelessServer] },
+      play: losePowerUnderLoad,
+    },
+    LOST_WRITES,
+  ),
+  control(
+    'late-writes',
+    {
+      about: 'without the fence, a thawed owner writes',
+      site: without('fence'),
+      play: schedule('freeze owner for 2000'),
+    },
+    LATE_WRITES,
+  ),
+  control(
+    'one-writer',
+    {
+      about: 'without the fence, an isolated owner could write',
+      site: without('fence'),
+      play: schedule('isolate owner for 5000'),
+    },
+    /^one-writer: .* can both write/,
+    /^leaks: no node holds/,
+  ),
+  control(
+    'no-majority',
+    {
+      about: 'without the lease, a lone owner serves on',
+      site: without('lease'),
+      play: loseMajority,
+    },
+    /^no-majority: .* still answered/,
+    /^no-majority: .* application ran/,
+  ),
+  control(
+    'recovery',
+    { about: 'no node has the program any more', site: NATIVE, play: removeProgram },
+    /^recovery: after all faults/,
+  ),
+  control(
+    'needless-harm',
+    {
+      about: 'the application is killed in secret',
+      site: NATIVE,
+      play: (round) => round.inject(applicationKill, round.roles().owner, { isSecret: true }),
+    },
+    /^needless-harm: the application/,
+  ),
+  control(
+    'leaks',
+    {
+      about: 'a standby gets a mount of the group',
+      site: NATIVE,
+      play: (round) =>
+        round.roles().standby.ok('mkdir -p /srv/ledger/old; mount -t tmpfs none /srv/ledger/old'),
+    },
+    /^leaks: .* still has a mount/,
+  ),
+  control(
+    'crashes',
+    {
+      about: 'a daemon aborts',
+      site: NATIVE,
+      play: (round) => round.roles().standby.ok(`pkill -ABRT -f '${DAEMON_PATTERN}'`),
+    },
+    /^crashes: the daemon/,
+  ),
+  control(
+    'status',
+    {
+      about: 'a firewall of the clients drops their packets, and no node sees it',
+      site: NATIVE,
+      play: blockClients,
+    },
+    /^status: .* no client got an answer/,
+  ),
+];
+
+/** With guests, the lease must outlast the takeover. Then only the pulse can silence the owner in time. */
+const withLongLease = (site: SiteChoice): SiteChoice => ({
+  ...site,
+  timeouts: { detectionMs: 1_000, leaseMs: 20_000 },
+});
+
+const ON_EACH_SETUP = (
+  [
+    [NATIVE, 'machines'],
+    [{ ...NATIVE, setup: twoDisks }, 'long'],
+    [{ ...NATIVE, setup: twoServers }, 'long'],
+    [withLongLease(WITH_MULTIPATHD), 'long'],
+    [withLongLease(ON_A_STACK), 'long'],
+    [withLongLease(ON_A_VOLUME), 'long'],
+    [withLongLease(ON_NVME), 'release'],
+  ] as const
+).map(([site, tier]) =>
+  control(
+    `one-speaker-${site.setup.name}`,
+    {
+      about: 'an owner that is cut off does not silence itself',
+      site: without('self-silencing', site),
+      tier,
+      play: schedule(`isolate owner for ${site.timeouts?.leaseMs ?? 5_000}`),
+    },
+    DOUBLE_ANSWERS,
+  ),
+);
+
+const OF_THE_MECHANISMS = [
+  control(
+    'guardian',
+    {
+      about: 'without the guardian, a killed daemon leaves its group',
+      site: { ...without('guardian'), isUnsupervised: true },
+      tier: 'long',
+      play: killUnsupervisedDaemon,
+    },
+    /^case: .* has neither address nor application/,
+  ),
+  control(
+    'epoch',
+    {
+      about: 'a thawed owner ignores the newer epoch',
+      site: without('epoch'),
+      tier: 'long',
+      play: schedule('freeze owner for 2000'),
+    },
+    DOUBLE_ANSWERS,
+  ),
+  control(
+    'fence',
+    {
+      about: 'without the fence, a thawed guest writes',
+      site: without('fence', GUESTS),
+      tier: 'long',
+      play: (round) => freezeOwner(round),
+    },
+    LATE_WRITES,
+    /^case: .* the disk refuses/,
+  ),
+  control(
+    'fence-storage-stack',
+    {
+      about: 'the same through logical volumes',
+      site: without('fence', ON_A_STACK),
+      tier: 'long',
+      play: schedule('freeze owner stays'),
+    },
+    LATE_WRITES,
+  ),
+  control(
+    'fence-nvme',
+    {
+      about: 'the same on NVMe',
+      site: without('fence', ON_NVME),
+      tier: 'release',
+      play: (round) => freezeOwner(round),
+    },
+    LATE_WRITES,
+  ),
+  control(
+    'container-sync',
+    {
+      about: 'without the mount option `sync`, a container loses writes',
+      site: {
+        ...GUESTS,
+        workloads: [
+          {
+            ...container,
+            define: async (place) => ({ ...(await container.define(place)), mountOptions: [] }),
+          },
+        ],
+      },
+      tier: 'long',
+      play: losePowerUnderLoad,
+    },
+    LOST_WRITES,
+  ),
+];
+
+export const CONTROLS: readonly Case[] = [
+  ...OF_THE_CHECKERS,
+  ...ON_EACH_SETUP,
+  ...OF_THE_MECHANISMS,
+];

@@ -1,0 +1,25 @@
+/** All cases. Those that share a site follow each other. */
+import type { Case } from './case.ts';
+import { CONTROLS } from './controls.ts';
+import { HICCUP_CASES } from './hiccups.ts';
+import { KNOWN_BUGS } from './known-bugs.ts';
+import { LONG_LEASE_CASES } from './long-leases.ts';
+import { OWNER_CASES } from './owners.ts';
+import { PATH_CASES } from './paths.ts';
+import { RESERVATION_CASES } from './reservations.ts';
+import { SERVICE_CASES } from './services.ts';
+import { TAKEOVER_CASES } from './takeovers.ts';
+import { TWO_SERVER_CASES } from './two-servers.ts';
+
+export const CASES: readonly Case[] = [
+  ...OWNER_CASES,
+  ...LONG_LEASE_CASES,
+  ...HICCUP_CASES,
+  ...KNOWN_BUGS,
+  ...TAKEOVER_CASES,
+  ...RESERVATION_CASES,
+  ...PATH_CASES,
+  ...TWO_SERVER_CASES,
+  ...SERVICE_CASES,
+  ...CONTROLS,
+];

@@ -1,0 +1,155 @@
+/** An owner fails, or loses its peers. */
+import { rmSync } from 'node:fs';
+import { holdfast } from '../../../operator/cli/holdfast.ts';
+import { HOOK } from '../../mutants/call.ts';
+import { powerLoss } from '../faults/machine.ts';
+import { isolate, oneInterconnect } from '../faults/network.ts';
+import { daemonKill } from '../faults/process.ts';
+import { keepTraces } from '../keep-traces.ts';
+import type { Round } from '../loop/round.ts';
+import { type Case, schedule } from './case.ts';
+import { NATIVE } from './sites.ts';
+import {
+  answered,
+  hasAddress,
+  holderOfDisk,
+  runsApplication,
+  servedAfter,
+  servedElsewhere,
+  statusWhen,
+  viewWhen,
+} from './steps.ts';
+
+async function cutOwnerOff(round: Round): Promise<void> {
+  const { owner, epoch } = round.roles();
+  await round.inject(isolate, owner);
+  const next = await servedElsewhere(round, owner, epoch);
+  await viewWhen(round, owner, 'lets go of the address', (view) => !hasAddress(round, view));
+  const running =
+    await owner.ok(`for events in $(find /sys/fs/cgroup -path '*@ledger/cgroup.events'); do
+    grep -qsE 'populated 0|frozen 1' $events || [ ! -e $events ] || echo $events; done`);
+  round.check('its applications are frozen or gone', running === '', running);
+  round.check('the next owner holds the disk', (await holderOfDisk(round)) === next.id);
+  await statusWhen(round, owner, 'says why it serves nothing', ({ why }) => why !== '');
+}
+
+async function cutOneInterconnect(round: Round): Promise<void> {
+  const { owner } = round.roles();
+  const { term } = await statusWhen(round, owner, 'answers', () => true);
+  await round.inject(oneInterconnect, owner);
+  const status = await statusWhen(round, owner, 'shows lan-a as lost', ({ members }) =>
+    members.every(
+      ({ self, links }) =>
+        self ||
+        links.some(({ interconnect, state }) => interconnect === 'lan-a' && state !== 'alive'),
+    ),
+  );
+  round.check(
+    'every node is still heard over the other one',
+    status.members.every(({ state }) => state === 'alive'),
+  );
+  round.check('nobody was elected', status.term === term, `term ${term} → ${status.term}`);
+  await answered(round);
+}
+
+export async function loseMajority(round: Round): Promise<void> {
+  const { owner, standby, other, epoch } = round.roles();
+  const [bringBack] = await Promise.all([
+    round.inject(powerLoss, standby),
+    round.inject(powerLoss, other),
+  ]);
+  await viewWhen(
+    round,
+    owner,
+    'has neither address nor application',
+    (view) => !hasAddress(round, view) && !runsApplication(round, view),
+  );
+  const { why } = await statusWhen(round, owner, 'has no majority', ({ quorate }) => !quorate);
+  round.check('the remaining node says why', /majority/.test(why), why);
+  await bringBack();
+  await servedAfter(round, epoch);
+}
+
+export async function killUnsupervisedDaemon(round: Round): Promise<void> {
+  const { owner, epoch } = round.roles();
+  await round.inject(daemonKill, owner);
+  await viewWhen(
+    round,
+    owner,
+    'has neither address nor application',
+    (view) => !hasAddress(round, view) && !runsApplication(round, view),
+  );
+  await servedElsewhere(round, owner, epoch);
+}
+
+async function replayTraces(round: Round): Promise<void> {
+  const trace = keepTraces(round.site.lab, 'replay');
+  try {
+    const same = await holdfast(['replay', trace, '--list']);
+    const isSame = /Replayed \d{3,} events\. All \d+ effects are the same/.test(same.stdout);
+    round.check(
+      'they replay without a difference',
+      isSame && same.code === 0,
+      same.stdout.trim().split('\n').at(-1),
+    );
+    round.check('they hold a failover', same.stdout.includes('a new owner is proposed'));
+    const mutant = {
+      NODE_OPTIONS: `--import ${HOOK}`,
+      HOLDFAST_MUTANT: 'guardian-told-a-later-deadline',
+    };
+    const changed = await holdfast(['replay', trace], mutant);
+    round.check(
+      'a changed rule is found',
+      /recorded: renew .*\n *replayed: renew /.test(changed.stdout) && changed.code === 1,
+    );
+  } finally {
+    rmSync(trace, { recursive: true });
+  }
+}
+
+const usual = { site: NATIVE, tier: 'machines' } as const;
+
+export const OWNER_CASES: readonly Case[] = [
+  {
+    ...usual,
+    name: 'power-loss',
+    about: 'the owner loses its power, and takes nothing when it is back',
+    play: schedule('power-loss owner stays'),
+  },
+  {
+    ...usual,
+    name: 'isolate',
+    about: 'the owner loses both interconnects, and still reaches disk and clients',
+    play: cutOwnerOff,
+  },
+  {
+    ...usual,
+    name: 'interconnect-cut',
+    about: 'one interconnect fails everywhere: status shows it, and nothing else happens',
+    play: cutOneInterconnect,
+  },
+  {
+    ...usual,
+    name: 'majority-loss',
+    about: 'two of three nodes lose their power: the third serves nothing until one is back',
+    play: loseMajority,
+  },
+  {
+    ...usual,
+    name: 'replay',
+    about: 'the traces of a failover replay without a difference',
+    async play(round) {
+      const { owner, epoch } = round.roles();
+      await round.inject(isolate, owner, { lasts: 2_000 });
+      await servedAfter(round, epoch);
+      await replayTraces(round);
+    },
+  },
+  {
+    name: 'daemon-kill',
+    about: 'without systemd, the guardian of a killed daemon tears its group down',
+    site: { ...NATIVE, isUnsupervised: true },
+    tier: 'machines',
+    play: killUnsupervisedDaemon,
+  },
+];

@@ -1,0 +1,355 @@
+/** The checkers on made-up records. `../cases/controls.ts` has their negative controls on real daemons. */
+import { describe, expect, it } from 'vitest';
+import { isolation } from '../faults/network.ts';
+import type { Disturbance, JournalEntry } from '../journal.ts';
+import type { Cut } from '../kernel/network.ts';
+import { pageOf } from '../loop/page.ts';
+import { Tally, violationText } from '../loop/run.ts';
+import type { GuestView } from '../recording/observer.ts';
+import type { RoundRecord } from '../recording/record.ts';
+import { CHECKERS, judge } from './index.ts';
+import {
+  END_AT,
+  FAILOVER,
+  faultOf,
+  frames,
+  logged,
+  lookAt,
+  QUIET,
+  running,
+  stamps,
+  viewOf,
+} from './records.ts';
+
+type Change = Partial<RoundRecord>;
+
+const found = (base: RoundRecord, change: Change) =>
+  judge({ ...base, ...change }, CHECKERS).violations.map(violationText);
+const only = (pattern: RegExp) => [expect.stringMatching(pattern)];
+const during = (fromAt: number, untilAt: number, ...all: Disturbance[]): JournalEntry[] =>
+  all.map((what) => ({ ...what, fromAt, untilAt }));
+const cuts = (all: readonly Cut[]) => all.map((cut): Disturbance => ({ kind: 'cut', cut }));
+const inOrder = <T extends { at: number }>(all: T[]) => all.sort((a, b) => a.at - b.at);
+
+it('a quiet round and a clean failover have no violation', () => {
+  expect([...found(QUIET, {}), ...found(FAILOVER, {})]).toEqual([]);
+});
+
+it.each<[string, Change]>([
+  ['lost-writes', { writes: [] }],
+  ['lost-writes', { audits: [] }],
+  ['late-writes', { landings: [] }],
+  ['one-writer', { observations: [] }],
+  ['one-speaker', { heard: [] }],
+  ['one-speaker', { heard: frames(1, 0, 10_000) }],
+  ['one-speaker', { log: [logged(2, 'group db is serving here')] }],
+  ['no-majority', { heard: [] }],
+  ['crashes', { statuses: [] }],
+  ['leaks', { last: { ...lookAt(1, 1), reservations: [] } }],
+  ['leaks', { last: { ...lookAt(1, 1), guests: [{ ...viewOf(1, true), state: 'silent' }] } }],
+  ['recovery', { recoveries: [] }],
+  ['needless-harm', { assignments: [] }],
+  ['needless-harm', { first: lookAt(2, 1) }],
+  ['status', { statuses: [] }],
+])('%s fails if it has heard nothing (%#)', (checker, change) => {
+  expect(found(QUIET, change)).toContainEqual(expect.stringMatching(`^${checker}: deaf: `));
+});
+
+it.each([
+  [{ lost: ['receipt-1-end'] }, /lost 1 writes/],
+  [{ phantoms: ['receipt-9-end'] }, /writes of no client/],
+  [{ problem: 'the books do not balance' }, /books/],
+])('lost-writes reports the audit %j', (audit, text) => {
+  expect(
+    found(QUIET, { audits: [{ group: 'db', lost: [], phantoms: [], problem: null, ...audit }] }),
+  ).toEqual(only(text));
+});
+
+describe('late-writes', () => {
+  const withOldWriteAt = (at: number) => ({
+    landings: [...FAILOVER.landings, ...stamps(1, 1, at, at + 100)],
+  });
+
+  it('reports an old write between the return of the takeover and the first new write', () => {
+    expect(found(FAILOVER, withOldWriteAt(10_400))).toEqual(
+      only(/^late-writes: 1 writes of node1/),
+    );
+  });
+
+  it('allows one that may have landed before that return', () => {
+    expect(found(FAILOVER, withOldWriteAt(10_300))).toEqual([]);
+  });
+
+  it('takes the first new write for the takeover if no timeline is known', () => {
+    expect(found(FAILOVER, { ...withOldWriteAt(11_100), takeovers: [] })).toEqual(
+      only(/^late-writes/),
+    );
+  });
+});
+
+describe('one-writer', () => {
+  const twoMounts = (keys: Record<number, string>) => ({
+    at: 0,
+    guests: [viewOf(1, true), viewOf(2, true)],
+    reservations: [{ lun: 0, holder: 2, type: null, keys }],
+  });
+  const [fenced, unfenced] = [twoMounts({ 2: 'b' }), twoMounts({ 1: 'a', 2: 'b' })];
+
+  it('allows a second mount that the target refuses, and one look in the middle of a takeover', () => {
+    expect(found(FAILOVER, { observations: [unfenced, fenced, fenced] })).toEqual([]);
+  });
+
+  it('reports two mounts that can write', () => {
+    expect(found(FAILOVER, { observations: [unfenced, unfenced] })).toEqual(
+      only(/^one-writer: node1 and node2/),
+    );
+  });
+});
+
+describe('one-speaker', () => {
+  const answersAt = (at: number, journal: JournalEntry[] = [], guest = 1) => ({
+    heard: inOrder([...FAILOVER.heard, ...frames(guest, at, at + 100)]),
+    journal,
+  });
+  const frozen = during(10_000, 12_000, { kind: 'frozen', node: 1 });
+  const reported = only(/^one-speaker: node\d answered/);
+
+  it('reports one frame of the old owner, and one of a node without an epoch', () => {
+    expect(found(FAILOVER, answersAt(11_050))).toEqual(reported);
+    expect(found(FAILOVER, answersAt(5_050, [], 3))).toEqual(reported);
+  });
+
+  it('excuses a thawed machine for 1.5 × detection, and no longer', () => {
+    expect(found(FAILOVER, answersAt(12_150, frozen))).toEqual([]);
+    expect(found(FAILOVER, answersAt(12_151, frozen))).toEqual(reported);
+  });
+
+  it('adds the time for which the host has stalled after the thaw', () => {
+    const stalls = [{ where: 'host', fromAt: 12_010, durationMs: 200 }];
+    expect(found(FAILOVER, { ...answersAt(12_350, frozen), stalls })).toEqual([]);
+    expect(found(FAILOVER, { ...answersAt(12_351, frozen), stalls })).toEqual(reported);
+  });
+
+  it('does not excuse a hung daemon whose address the next owner could probe', () => {
+    const hung = during(10_000, 12_000, { kind: 'hung', node: 1, process: 'daemon' });
+    expect(found(FAILOVER, answersAt(11_550, hung))).toEqual(reported);
+  });
+
+  it('does not take the old owner for a later one before its next epoch', () => {
+    const assignments = [...FAILOVER.assignments, { group: 'db', epoch: 3, node: 1, at: END_AT }];
+    expect(found(FAILOVER, { ...answersAt(20_050), assignments })).toContainEqual(reported[0]);
+  });
+});
+
+describe('no-majority', () => {
+  const servesOnAfter = (untilAt: number, ...all: Disturbance[]) =>
+    found(QUIET, { journal: during(10_000, untilAt, ...all) });
+  const both = [expect.stringMatching(/still answered/), expect.stringMatching(/application ran/)];
+
+  it('reports an owner that is cut off, or alone, for longer than a lease', () => {
+    expect(servesOnAfter(18_000, ...cuts(isolation(1)))).toEqual(both);
+    expect(servesOnAfter(18_000, { kind: 'off', node: 2 }, { kind: 'frozen', node: 3 })).toEqual(
+      both,
+    );
+  });
+
+  it('adds up faults that follow each other without a gap', () => {
+    const journal = [
+      ...during(10_000, 14_000, ...cuts(isolation(1))),
+      ...during(13_000, 18_000, ...cuts([...isolation(2), ...isolation(3)])),
+    ];
+    expect(found(QUIET, { journal })).toEqual(both);
+  });
+
+  it.each<[string, number, Disturbance[]]>([
+    ['within the lease', 16_000, cuts(isolation(1))],
+    ['over one interconnect', 30_000, cuts([{ guest: 1, network: 1 }])],
+    ['over lossy links', 30_000, cuts(isolation(1, { lossPercent: 50 }))],
+    ['with one peer', 30_000, [{ kind: 'off', node: 2 }]],
+  ])('allows service %s', (_, untilAt, all) => {
+    expect(servesOnAfter(untilAt, ...all)).toEqual([]);
+  });
+
+  it('allows service with the witness, and under a long lease', () => {
+    const journal = during(10_000, 30_000, ...cuts(isolation(1)));
+    expect(found(QUIET, { journal, hasWitness: true })).toEqual([]);
+    expect(
+      found(QUIET, { journal, log: [logged(2, 'history: extended', { node: 'node1' })] }),
+    ).toEqual([]);
+  });
+});
+
+describe('needless-harm', () => {
+  const hiccup = { bearableMs: 3_000 };
+
+  it.each([
+    ['no fault', []],
+    ['a fault that came later', [faultOf(1, { fromAt: 20_000, untilAt: 21_000 })]],
+    ['a hiccup of the owner', [faultOf(1, hiccup)]],
+    ['two hiccups that are short together', [faultOf(1, hiccup), faultOf(2, hiccup)]],
+    ['a fault of a standby', [faultOf(3)]],
+    ['a fault of another group', [faultOf(1, { reach: 'group', group: 'cache' })]],
+  ])('reports a failover after %s', (_, faults) => {
+    expect(found(FAILOVER, { faults })).toEqual(
+      only(/^needless-harm: db went from node1 to node2/),
+    );
+  });
+
+  it.each([
+    ['a hiccup that lasts too long', [faultOf(1, { ...hiccup, untilAt: 14_000 })]],
+    [
+      'two hiccups that are too long together',
+      [faultOf(1, hiccup), faultOf(1, { ...hiccup, fromAt: 7_500, untilAt: 9_500 })],
+    ],
+    ['faults of both standbys', [faultOf(2), faultOf(3)]],
+    [
+      'a restart beside another fault',
+      [faultOf(1, { ...hiccup, isBearableOnlyAlone: true }), faultOf(3, hiccup)],
+    ],
+  ])('allows one after %s', (_, faults) => {
+    expect(found(FAILOVER, { faults })).toEqual([]);
+  });
+
+  it('reports a new process in the same epoch', () => {
+    expect(found(QUIET, { last: lookAt(1, 1, 31) })).toEqual(
+      only(/application of db was restarted/),
+    );
+  });
+});
+
+describe('leaks', () => {
+  const standby = viewOf(2, false);
+  const withProcess = (...more: Parameters<typeof running>) => ({
+    processes: [...standby.processes, running(...more)],
+  });
+
+  it.each<[Partial<GuestView>, RegExp]>([
+    [{ floating: ['10.99.3.100'] }, /still has the address/],
+    [
+      { mounts: [{ lun: null, path: '/srv/db/data/incoming', writable: false }] },
+      /still has a mount/,
+    ],
+    [{ lunsInUse: [0] }, /still uses the file system/],
+    [withProcess(40, 'worker', { cgroup: '/server@db' }), /still runs worker/],
+    [withProcess(40, 'probe'), /owns nothing, and runs probe/],
+    [withProcess(40, 'node guardian.js'), /2 guardians/],
+    [withProcess(40, '[sh]', { isZombie: true, parent: 10, cgroup: '' }), /zombie/],
+  ])('reports a standby with %j', (change, text) => {
+    const last = { ...lookAt(1, 1), guests: [viewOf(1, true), { ...standby, ...change }] };
+    expect(found(QUIET, { last })).toEqual(only(text));
+  });
+
+  it('reports a reservation of an older epoch', () => {
+    expect(found(FAILOVER, { last: lookAt(2, 1) })).toEqual(only(/holds lun0 in epoch 1/));
+  });
+});
+
+describe('crashes', () => {
+  it.each([
+    'the daemon ends',
+    'this machine resets itself',
+    'the guardian ended; …',
+    'starting',
+    'TypeError: x',
+  ])('reports the entry "%s"', (event) => {
+    expect(found(QUIET, { log: [logged(2, event)] })).toEqual(only(/^crashes: /));
+  });
+
+  it('allows one new daemon for each fault that ends one, on that node', () => {
+    const journal = during(500, 500, { kind: 'killed', node: 2, process: 'daemon' });
+    const starts = (...nodes: number[]) =>
+      found(QUIET, { journal, log: nodes.map((node) => logged(node, 'starting')) });
+    expect([starts(2).length, starts(2, 2).length, starts(3).length]).toEqual([0, 1, 1]);
+  });
+});
+
+describe('status', () => {
+  const silentUntil = (untilAt: number) =>
+    QUIET.writes.filter(({ answeredAt }) => answeredAt < 10_000 || answeredAt > untilAt);
+  const saying = (says: 'troubled' | 'not-served') =>
+    QUIET.statuses.map((sample) => ({ ...sample, says }));
+
+  it('may lag behind an outage, but not for long', () => {
+    expect(found(QUIET, { writes: silentUntil(30_000) })).toEqual([]);
+    expect(found(QUIET, { writes: silentUntil(40_000) })).toEqual(
+      only(/^status: .* no client got an answer/),
+    );
+  });
+
+  it('agrees with an outage if it warns', () => {
+    expect(found(QUIET, { writes: silentUntil(40_000), statuses: saying('troubled') })).toEqual([]);
+  });
+
+  it('must not call a group down that answers', () => {
+    expect(found(QUIET, { statuses: saying('not-served') })).toEqual(
+      only(/^status: .* clients got answers/),
+    );
+  });
+});
+
+describe('the verdict on a round in which the host has stalled', () => {
+  const lost = [{ group: 'db', lost: ['receipt-1-end'], phantoms: [], problem: null }];
+  const recoveries = [
+    { when: 'while one fault stays', waitedMs: 90_000, troubles: ['down'] },
+  ] as const;
+  const record = {
+    ...FAILOVER,
+    faults: [],
+    audits: lost,
+    recoveries,
+    stalls: [{ where: 'host', fromAt: 0, durationMs: 50 }],
+  };
+  const verdict = judge(record, CHECKERS);
+  const checkersOf = (findings: typeof verdict.violations) =>
+    findings.map(({ checker }) => checker);
+
+  it('judges safety, and what so short a stall cannot explain', () => {
+    expect(checkersOf(verdict.violations)).toEqual(['lost-writes', 'recovery']);
+  });
+
+  it('is inconclusive about a needless failover', () => {
+    expect([verdict.isInconclusive, checkersOf(verdict.suspicions)]).toEqual([
+      true,
+      ['needless-harm'],
+    ]);
+  });
+
+  it('fails a run once most of its rounds are like that', () => {
+    const tally = new Tally();
+    const isMostly = [false, true, true].map((isInconclusive) => {
+      tally.add({ ...verdict, isInconclusive, record, hasRecovered: true });
+      return tally.isMostlyInconclusive;
+    });
+    expect(isMostly).toEqual([false, false, true]);
+  });
+});
+
+it('the verdict names a checker that the set-up cannot feed', () => {
+  const groups = QUIET.groups.map((group) => ({ ...group, hasStamper: false }));
+  const { violations, unfed } = judge({ ...QUIET, groups, landings: [] }, CHECKERS);
+  expect([violations, unfed.map(violationText)]).toEqual([
+    [],
+    ['late-writes: no group writes stamps'],
+  ]);
+});
+
+it('the page of a failure shows violations, faults, owners, latency, logs and the command', () => {
+  const record = { ...FAILOVER, faults: [faultOf(3)], log: [logged(2, 'a <b> event')] };
+  const round = {
+    ...judge(record, CHECKERS),
+    record,
+    hasRecovered: true,
+    title: 'round',
+    again: '--case x',
+  };
+  const page = pageOf('npm run chaos', [round], []);
+  for (const part of [
+    'needless-harm: db went',
+    'fault, node3',
+    'node2, epoch 2',
+    '<circle',
+    'a &lt;b&gt; event',
+    'chaos -- --case x',
+  ])
+    expect(page).toContain(part);
+});

@@ -1,0 +1,74 @@
+/**
+ * P4: only one node answers an address. Once the owner of an epoch was heard on the public network, no owner of an
+ * older epoch is heard again, and neither is a node that has no epoch.
+ */
+import { assignmentsOf, type Recording, type WatchedGroup } from '../recording/record.ts';
+import type { Heard } from '../recording/watch/heard.ts';
+import { type Checker, contains, moment } from './checker.ts';
+import { excusesOf } from './excuses.ts';
+
+/** The host reads an assignment in the logs a little after its owner has begun to act on it. */
+const LOG_DELAY_MS = 1_000;
+/** The watch asks for each address many times in this time. */
+const HEARD_WITHIN_MS = 2_000;
+const PUBLIC = 3;
+
+export const oneSpeaker: Checker<Recording> = {
+  name: 'one-speaker',
+  lacks: ({ groups }) => (groups.length > 0 ? null : 'no group has an address'),
+  check: (record) =>
+    record.groups.flatMap((group) => {
+      const frames = record.heard.filter(({ address }) => address === group.address);
+      return [...unheardOwners(record, group, frames), ...doubleAnswers(record, group, frames)];
+    }),
+};
+
+function doubleAnswers(
+  record: Recording,
+  group: WatchedGroup,
+  frames: readonly Heard[],
+): readonly string[] {
+  const assignments = assignmentsOf(record, group.name);
+  const excuses = new Map(record.nodes.map((node) => [node, excusesOf(record, node)]));
+  const late: Heard[] = [];
+  let newestEpoch = 0;
+  for (const frame of frames) {
+    if (excuses.get(frame.guest)?.some((period) => contains(period, frame.at))) continue;
+    const own = assignments.find(
+      ({ node, epoch, at }) =>
+        node === frame.guest && epoch >= newestEpoch && at <= frame.at + LOG_DELAY_MS,
+    );
+    if (own === undefined) late.push(frame);
+    else newestEpoch = own.epoch;
+  }
+  return [...Map.groupBy(late, ({ guest }) => guest)].map(([node, own]) => {
+    const [from, to] = [own[0], own.at(-1)].map((frame) => moment(record, frame?.at ?? 0));
+    return `node${node} answered for ${group.address} after its successor: ${own.length} frames from ${from} to ${to}`;
+  });
+}
+
+/** The capture must have heard each node that has served, and the last owner at the end of the round. */
+function unheardOwners(
+  record: Recording,
+  group: WatchedGroup,
+  frames: readonly Heard[],
+): readonly string[] {
+  if (frames.length === 0) return [`deaf: no node was heard to answer for ${group.address}`];
+  const hasPublicCut = record.journal.some(
+    (entry) => entry.kind === 'cut' && entry.cut.network === PUBLIC,
+  );
+  const servers = record.log.filter(
+    ({ event }) => !hasPublicCut && event === `group ${group.name} is serving here`,
+  );
+  const unheard = servers
+    .filter(({ node }) => !frames.some(({ guest }) => guest === node))
+    .map(({ node }) => node);
+  const last = record.statuses.findLast((sample) => sample.group === group.name);
+  const isHeardAtTheEnd = frames.some(
+    ({ guest, at }) => guest === last?.owner && at >= last.at - HEARD_WITHIN_MS,
+  );
+  if (last?.says === 'served' && last.owner !== null && !isHeardAtTheEnd) unheard.push(last.owner);
+  return [...new Set(unheard)].map(
+    (node) => `deaf: node${node} has served ${group.name}, and was not heard`,
+  );
+}

@@ -1,0 +1,118 @@
+/** A made-up record of a quiet minute, which the tests of the checkers change. node1 owns `db` in epoch 1. */
+import { DEFAULT_TIMEOUTS } from '../../../../src/cluster/timing.ts';
+import type { LogEntry } from '../recording/log-tail.ts';
+import type { GuestView, Observation, Process } from '../recording/observer.ts';
+import type { InjectedFault, Landing, RoundRecord } from '../recording/record.ts';
+import type { Heard } from '../recording/watch/heard.ts';
+
+const ADDRESS = '10.99.3.100';
+export const END_AT = 60_000;
+
+/** One moment in each 100 ms, from `fromAt` to before `untilAt`. */
+export const ticks = (fromAt: number, untilAt: number): number[] =>
+  Array.from({ length: (untilAt - fromAt) / 100 }, (_, index) => fromAt + 100 * index);
+
+export const frames = (guest: number, fromAt: number, untilAt: number): Heard[] =>
+  ticks(fromAt, untilAt).map((at) => ({ kind: 'arp', address: ADDRESS, mac: '', guest, at }));
+
+/** The clock of each node is 1000 s ahead of the host's. */
+export const GUEST_CLOCK_MS = 1_000_000;
+
+export const stamps = (node: number, epoch: number, fromAt: number, untilAt: number): Landing[] =>
+  ticks(fromAt, untilAt).map((at) => ({
+    lun: 0,
+    stamp: { node, epoch, guestMs: at + GUEST_CLOCK_MS },
+    notBefore: at - 5,
+    seenAt: at,
+  }));
+
+export const logged = (node: number, event: string, facts = {}): LogEntry => ({
+  at: 1_000,
+  node,
+  level: 'info',
+  event,
+  facts,
+});
+
+export const running = (pid: number, command: string, more: Partial<Process> = {}): Process => ({
+  ...{ pid, parent: 1, isZombie: false, cgroup: '/holdfast.service', command },
+  ...more,
+});
+
+export function viewOf(guest: number, isOwner: boolean, applicationPid = 30): GuestView {
+  const holdfast = [running(10, 'node holdfast.js run'), running(20, 'node guardian.js')];
+  return {
+    guest,
+    state: 'answers',
+    mounts: isOwner ? [{ lun: 0, path: '/srv/db', writable: true }] : [],
+    floating: isOwner ? [ADDRESS] : [],
+    lunsInUse: isOwner ? [0] : [],
+    processes: isOwner
+      ? [...holdfast, running(applicationPid, 'server', { cgroup: '/holdfast.service/server@db' })]
+      : holdfast,
+  };
+}
+
+export const lookAt = (owner: number, epoch: number, applicationPid?: number): Observation => ({
+  at: 0,
+  guests: [1, 2, 3].map((guest) => viewOf(guest, guest === owner, applicationPid)),
+  reservations: [{ lun: 0, holder: owner, type: null, keys: { [owner]: `a0000000${epoch}` } }],
+});
+
+export const faultOf = (node: number, more: Partial<InjectedFault> = {}): InjectedFault => ({
+  ...{
+    name: 'fault',
+    node,
+    group: 'db',
+    reach: 'node',
+    bearableMs: null,
+    isBearableOnlyAlone: false,
+  },
+  ...{ fromAt: 10_000, untilAt: 12_000 },
+  ...more,
+});
+
+export const QUIET: RoundRecord = {
+  fromAt: 0,
+  toAt: END_AT,
+  nodes: [1, 2, 3],
+  hasWitness: false,
+  timeouts: DEFAULT_TIMEOUTS,
+  groups: [
+    {
+      name: 'db',
+      address: ADDRESS,
+      luns: [0],
+      directories: ['/srv/db'],
+      program: '^server',
+      hasStamper: true,
+    },
+  ],
+  journal: [],
+  log: [],
+  assignments: [{ group: 'db', epoch: 1, node: 1, at: -1_000 }],
+  heard: frames(1, 0, END_AT),
+  landings: stamps(1, 1, 0, END_AT),
+  takeovers: [],
+  observations: [lookAt(1, 1)],
+  statuses: ticks(0, END_AT).map((at) => ({ at, node: 3, group: 'db', says: 'served', owner: 1 })),
+  stalls: [],
+  faults: [],
+  writes: ticks(0, END_AT).map((at) => ({ group: 'db', sentAt: at - 1, answeredAt: at })),
+  audits: [{ group: 'db', lost: [], phantoms: [], problem: null }],
+  recoveries: [{ when: 'after all faults have ended', waitedMs: 0, troubles: [] }],
+  first: lookAt(1, 1),
+  last: lookAt(1, 1),
+};
+
+/** A fault of node1 at 10 s, and node2 serves from 11 s on. */
+export const FAILOVER: RoundRecord = {
+  ...QUIET,
+  faults: [faultOf(1)],
+  assignments: [...QUIET.assignments, { group: 'db', epoch: 2, node: 2, at: 10_200 }],
+  heard: [...frames(1, 0, 10_000), ...frames(2, 11_000, END_AT)],
+  landings: [...stamps(1, 1, 0, 10_000), ...stamps(2, 2, 11_000, END_AT)],
+  takeovers: [{ group: 'db', epoch: 2, guestMs: 10_300 + GUEST_CLOCK_MS }],
+  statuses: QUIET.statuses.map((sample) => ({ ...sample, owner: sample.at < 10_200 ? 1 : 2 })),
+  last: lookAt(2, 2),
+};

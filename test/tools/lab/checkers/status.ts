@@ -1,0 +1,58 @@
+/** `status` agrees with the clients. It may lag behind them, because a monitor needs time to notice an outage. */
+import type { RoundRecord, StatusSample, WatchedGroup } from '../recording/record.ts';
+import { type Checker, moment, seconds } from './checker.ts';
+
+/** More than the interval and the timeout of a service's monitor. */
+export const STATUS_MAY_LAG_MS = 20_000;
+/** Clients count as served if they got an answer this shortly before a sample, and this shortly after it. */
+const ANSWERED_WITHIN_MS = 3_000;
+
+export const status: Checker = {
+  name: 'status',
+  excusedByStallMs: () => STATUS_MAY_LAG_MS / 10,
+  check: (record) =>
+    record.groups.flatMap((group) => {
+      const samples = record.statuses.filter((sample) => sample.group === group.name);
+      if (samples.length === 0) return `deaf: no status has named ${group.name}`;
+      return [...Map.groupBy(samples, ({ node }) => node).values()].flatMap((ofNode) =>
+        lastingDisagreement(record, group, ofNode),
+      );
+    }),
+};
+
+function lastingDisagreement(
+  record: RoundRecord,
+  group: WatchedGroup,
+  samples: readonly StatusSample[],
+): readonly string[] {
+  const answers = record.writes.flatMap((write) =>
+    write.group === group.name ? write.answeredAt : [],
+  );
+  const hasAnswer = (fromAt: number) =>
+    answers.some((at) => at >= fromAt && at <= fromAt + ANSWERED_WITHIN_MS);
+  const disagrees = ({ says, at }: StatusSample) => {
+    const around = [hasAnswer(at - ANSWERED_WITHIN_MS), hasAnswer(at)];
+    return says === 'served'
+      ? !around.includes(true)
+      : says === 'not-served' && !around.includes(false);
+  };
+  let first: StatusSample | undefined;
+  let previous: StatusSample | undefined;
+  for (const sample of samples) {
+    // A node that could not be asked for a while has said nothing wrong in that time.
+    const goesOn =
+      previous?.says === sample.says && sample.at - previous.at < STATUS_MAY_LAG_MS / 2;
+    previous = sample;
+    if (!disagrees(sample)) first = undefined;
+    else if (first === undefined || !goesOn) first = sample;
+    else if (sample.at - first.at > STATUS_MAY_LAG_MS) {
+      const words =
+        sample.says === 'served'
+          ? 'served, and no client got an answer'
+          : 'not served, and clients got answers';
+      const said = `node${sample.node} said for ${seconds(sample.at - first.at)}`;
+      return [`from ${moment(record, first.at)}, ${said} that ${group.name} is ${words}`];
+    }
+  }
+  return [];
+}

@@ -1,0 +1,83 @@
+/** When a cluster has recovered. Each function lists what still speaks against that. */
+import { deriveTimeouts } from '../../../../src/cluster/timing.ts';
+import type { ClusterStatus } from '../../../../src/operator/api/operator.ts';
+import { wordOf } from '../recording/recorder.ts';
+import type { Site, SiteGroup } from './site.ts';
+
+/**
+ * Each group takes a write that begins more than a lease after `sinceAt`. Until then, a failing owner may still serve.
+ */
+export function lackOfService({ groups, all }: Site, sinceAt: number): readonly string[] {
+  const { leaseMs, heartbeatMs } = deriveTimeouts(all.timeouts);
+  return groups.flatMap((group) => unanswered(group, sinceAt + leaseMs + heartbeatMs));
+}
+
+const unanswered = ({ name, clients }: SiteGroup, sinceAt: number): readonly string[] =>
+  clients.isAnsweredSince(sinceAt)
+    ? []
+    : [`the clients of ${name} get no answer (${clients.lastError})`];
+
+/** Every node is back and could take every group, the clients are served, and each owner's stamps land. */
+export async function troubles(site: Site, sinceAt: number): Promise<readonly string[]> {
+  const { lab, groups, recorder } = site;
+  const ofNodes = await Promise.all(
+    lab.nodes.map(async ({ id, name }) => {
+      const status = await recorder.status(id);
+      return status === undefined ? [`${name} does not answer`] : troublesIn(status, site);
+    }),
+  );
+  const ofGroups = groups.flatMap((group) => {
+    const { name, clients, luns, hasStamper } = group;
+    const { epoch, at } = site.ownerOf(group);
+    const hasStamp = (lun: number) =>
+      recorder.landings.some((landing) => landing.lun === lun && landing.stamp.epoch === epoch);
+    const recentAt = Math.max(sinceAt, at, Date.now() - clients.patienceMs);
+    return [
+      ...unanswered(group, recentAt),
+      ...(hasStamper && !luns.every(hasStamp)
+        ? [`epoch ${epoch} of ${name} has not written to each disk`]
+        : []),
+    ];
+  });
+  return [...new Set([...ofGroups, ...ofNodes.flat()])];
+}
+
+function troublesIn(status: ClusterStatus, site: Site): readonly string[] {
+  const { node, quorate, members, witness, groups, volumes = [], noPulse = [] } = status;
+  if (!quorate) return [`${node} has no majority`];
+  const isWitnessWell =
+    witness === undefined || (witness.votes && !witness.problem && !witness.countedBy);
+  return [
+    ...members.flatMap((member) =>
+      member.state === 'alive' && member.links.every(({ state }) => state === 'alive')
+        ? []
+        : `${node} misses a link to ${member.node}`,
+    ),
+    ...noPulse.map((peer) => `${node} has no pulse of ${peer}`),
+    ...(isWitnessWell ? [] : [`${node} still relies on the witness, or misses it`]),
+    ...volumes.flatMap(({ volume, nodes }) =>
+      nodes.flatMap((member) =>
+        member.state === 'mounted' ? [] : `${member.node} has not mounted ${volume}`,
+      ),
+    ),
+    ...groups.flatMap((group) => {
+      const name = group.group;
+      const isBehind = site.groups.some(
+        (watched) => watched.name === name && site.ownerOf(watched).epoch !== group.epoch,
+      );
+      return [
+        ...(wordOf(group) === 'served'
+          ? []
+          : [`${name} is ${wordOf(group)}: ${group.why || JSON.stringify(group.resources)}`]),
+        ...(isBehind ? [`${node} lacks the newest epoch of ${name}`] : []),
+        ...(group.extension === undefined ? [] : [`${name} has a long lease`]),
+        ...(group.pending ? [`${name} waits for a new definition`] : []),
+        ...group.preflight.flatMap((check) =>
+          check.eligible || check.node === group.owner
+            ? []
+            : `${check.node} is not eligible for ${name}: ${check.code}`,
+        ),
+      ];
+    }),
+  ];
+}

@@ -1,0 +1,263 @@
+/**
+ * One round: faults, their end, the recovery, and the verdict of all checkers. A drawn schedule and a fixed case are
+ * played by the same function, `playRound`.
+ */
+import { setTimeout as pause } from 'node:timers/promises';
+import { deriveTimeouts } from '../../../../src/cluster/timing.ts';
+import { assertDefined } from '../../../../src/lib/assert.ts';
+import { messageOf } from '../../../../src/lib/error.ts';
+import type { Checker } from '../checkers/checker.ts';
+import { SELF_FENCE } from '../checkers/crashes.ts';
+import { CHECKERS, judge, type Verdict } from '../checkers/index.ts';
+import { leaksIn } from '../checkers/leaks.ts';
+import { type Fault, type Heal, NOTHING_TO_HEAL } from '../faults/fault.ts';
+import { until } from '../kernel/index.ts';
+import type { Machine } from '../lab.ts';
+import type { LogEntry } from '../recording/log-tail.ts';
+import type { Observation } from '../recording/observer.ts';
+import type { InjectedFault, Recovery, RoundRecord } from '../recording/record.ts';
+import { lackOfService, troubles } from './recovery.ts';
+import type { Site, SiteGroup } from './site.ts';
+
+/** Beyond the longest waits that docs/limits.md names: 35 s for a restart, and 75 s for a takeover on a silent disk. */
+export const RECOVERY_LIMIT_MS = { native: 120_000, kernel: 180_000 };
+/** A process that has just ended may be a zombie for a moment, and an old guardian needs time to go. */
+const LEAK_LIMIT_MS = 10_000;
+
+export type Injection = {
+  readonly group?: SiteGroup | undefined;
+  /** The fault ends by itself after this time. A fault that `stays` ends when the others have served the groups. */
+  readonly lasts?: number | 'stays';
+  /** For negative controls: the record does not show the fault. */
+  readonly isSecret?: true;
+};
+
+export type Outcome = Verdict & { readonly record: RoundRecord; readonly hasRecovered: boolean };
+
+export type RoundOptions = {
+  readonly say: (line: string) => void;
+  readonly recoveryLimitMs?: number | undefined;
+};
+
+type Lasting = {
+  readonly lasts: Injection['lasts'];
+  readonly heal: Heal;
+  readonly begun: Promise<unknown>;
+};
+
+/** What a schedule or a case can do while its round lasts. */
+export class Round {
+  readonly site: Site;
+  readonly say: (line: string) => void;
+  readonly limitMs: number;
+  readonly faults: InjectedFault[] = [];
+  /** What a case has found false. A `timing` finding is a wait that ran out. */
+  readonly findings = { safety: [] as string[], timing: [] as string[] };
+  readonly #lasting: Lasting[] = [];
+  readonly #healing = new Set<Promise<unknown>>();
+  /** A fault could not be ended, so a wait for the cluster is of no use. */
+  #isBeyondRepair = false;
+
+  constructor(site: Site, { say, recoveryLimitMs }: RoundOptions) {
+    this.site = site;
+    this.say = say;
+    this.limitMs = recoveryLimitMs ?? RECOVERY_LIMIT_MS[site.lab.kind];
+  }
+
+  /** The first group. Most cases have only one. */
+  get group(): SiteGroup {
+    return assertDefined(this.site.groups[0], 'a group');
+  }
+
+  /** The newest owner of a group, and the other nodes, beginning with the one after it. */
+  roles(group = this.group): { owner: Machine; standby: Machine; other: Machine; epoch: number } {
+    const { lab } = this.site;
+    const { node, epoch } = this.site.ownerOf(group);
+    const after = (steps: number) => lab.guest(1 + ((node - 1 + steps) % lab.nodes.length));
+    return { owner: after(0), standby: after(1), other: after(lab.nodes.length - 1), epoch };
+  }
+
+  /** Begins a fault, and returns its heal. The round heals what is left at its end. */
+  async inject(
+    fault: Fault,
+    node: Machine,
+    { group = this.group, lasts, isSecret }: Injection = {},
+  ): Promise<Heal> {
+    const { site } = this;
+    const fromAt = Date.now();
+    const undo = await fault.inject({ site, node, group });
+    const whom = {
+      cluster: 'all nodes',
+      group: `${group.name} on ${node.name}`,
+      node: node.name,
+      link: node.name,
+    }[fault.reach];
+    this.say(`${fault.name} of ${whom}${undo === null ? ' has no effect' : ''}`);
+    if (undo === null) return NOTHING_TO_HEAL;
+    const end = async () => {
+      await undo().catch((error: unknown) => {
+        this.#isBeyondRepair = true;
+        this.findings.safety.push(`${fault.name} did not end: ${messageOf(error)}`);
+      });
+      if (!fault.isInstant) this.say(`${fault.name} of ${whom} has ended`);
+      if (!isSecret)
+        this.faults.push({
+          ...this.#describe(fault),
+          node: node.id,
+          group: group.name,
+          fromAt,
+          untilAt: Date.now(),
+        });
+    };
+    let ending: Promise<unknown> | undefined;
+    const heal = () => {
+      ending ??= this.#track(end());
+      return ending;
+    };
+    const begun =
+      typeof lasts === 'number' ? pause(lasts).then(() => void heal()) : Promise.resolve();
+    this.#lasting.push({ lasts, heal, begun });
+    return heal;
+  }
+
+  /** A case's own assertion. One that fails does not end the case. */
+  check(what: string, holds: boolean, detail = ''): void {
+    const sentence = detail === '' ? what : `${what} (${detail})`;
+    this.say(`${holds ? 'ok  ' : 'FAIL'}  ${sentence}`);
+    if (!holds) this.findings.safety.push(`it is false that ${sentence}`);
+  }
+
+  /** Waits until `look` finds something. If it does not, the case ends. */
+  until<T>(what: string, look: Parameters<typeof until<T>>[0], limitMs = this.limitMs): Promise<T> {
+    return until(look, { what, limitMs, intervalMs: this.site.lab.kind === 'kernel' ? 300 : 100 });
+  }
+
+  /** The first entry of any log from now on that `holds`, or null after `limitMs`. */
+  nextEntry(holds: (entry: LogEntry) => boolean, limitMs: number): Promise<LogEntry | null> {
+    const { log } = this.site.recorder;
+    const from = log.length;
+    return until(() => log.slice(from).find(holds), { limitMs, intervalMs: 2 }).catch(() => null);
+  }
+
+  /** Ends all faults, and waits for the cluster after each of the two steps. */
+  async recover(): Promise<readonly Recovery[]> {
+    const recoveries: Recovery[] = [];
+    await Promise.all(this.#lasting.map(({ begun }) => begun));
+    // A heal may have to wait for the fault that stays, so none is awaited yet.
+    for (const { lasts, heal } of this.#lasting) if (lasts !== 'stays') void heal();
+    if (this.#lasting.some(({ lasts }) => lasts === 'stays')) {
+      const sinceAt = Date.now();
+      recoveries.push(
+        await this.#waitFor('while one fault stays', () => lackOfService(this.site, sinceAt)),
+      );
+    }
+    for (const { heal } of this.#lasting) void heal();
+    let healedAt = Date.now();
+    const afterHeals = async () => {
+      if (this.#healing.size > 0) healedAt = Date.now();
+      const found = await troubles(this.site, healedAt);
+      return this.#healing.size > 0 ? ['a fault has not ended yet', ...found] : found;
+    };
+    return [...recoveries, await this.#waitFor('after all faults have ended', afterHeals)];
+  }
+
+  async #waitFor(
+    when: Recovery['when'],
+    look: () => Promise<readonly string[]> | readonly string[],
+  ): Promise<Recovery> {
+    const beganAt = Date.now();
+    for (;;) {
+      this.#resetFencedNodes();
+      const found = await look();
+      const waitedMs = Date.now() - beganAt;
+      if (found.length === 0 || waitedMs > this.limitMs || this.#isBeyondRepair)
+        return { when, waitedMs, troubles: found };
+      await pause(this.site.lab.kind === 'kernel' ? 1_000 : 250);
+    }
+  }
+
+  /** A native host cannot reset itself, and a guest hangs after it. So the laboratory cycles their power. */
+  #resetFencedNodes(): void {
+    const { recorder, lab, power } = this.site;
+    for (const { node, at } of recorder.log.filter(({ event }) => SELF_FENCE.test(event))) {
+      const wasReset = lab.journal
+        .since(at)
+        .some((entry) => entry.kind === 'off' && entry.node === node);
+      if (!wasReset) void this.#track(power.cut(lab.guest(node)).then((boot) => boot?.()));
+    }
+  }
+
+  #track(work: Promise<unknown>): Promise<unknown> {
+    const tracked = work.finally(() => this.#healing.delete(tracked));
+    this.#healing.add(tracked);
+    return tracked;
+  }
+
+  #describe({ name, reach, bearableMs, isBearableOnlyAlone }: Fault) {
+    const { lab, all } = this.site;
+    const ofLink = lab.nodes.length > 2 ? 'node' : 'cluster';
+    return {
+      name,
+      reach: reach === 'link' ? ofLink : reach,
+      bearableMs: bearableMs?.(deriveTimeouts(all.timeouts)) ?? null,
+      isBearableOnlyAlone: isBearableOnlyAlone ?? false,
+    } as const;
+  }
+}
+
+/** Plays one round on a cluster that is well. Unless `hasRecovered` is false, it leaves the cluster so. */
+export async function playRound(
+  site: Site,
+  play: (round: Round) => Promise<unknown>,
+  options: RoundOptions,
+): Promise<Outcome> {
+  const round = new Round(site, options);
+  const first = await site.recorder.observe();
+  await play(round).catch((error: unknown) => round.findings.timing.push(messageOf(error)));
+  const recoveries = await round.recover();
+  const hasRecovered = recoveries.at(-1)?.troubles.length === 0;
+  const last = hasRecovered ? await lookAtRest(site) : null;
+  const audit = (group: SiteGroup) => group.clients.audit(site.lab.guest(site.ownerOf(group).node));
+  const audits = hasRecovered ? await Promise.all(site.groups.map(audit)) : [];
+  if (hasRecovered) await forgetFailures(site);
+  const record = {
+    ...(await takeRecord(site)),
+    faults: round.faults,
+    audits,
+    recoveries,
+    first,
+    last,
+  };
+  const ofCase: readonly Checker[] = [
+    { name: 'case', check: () => round.findings.safety },
+    {
+      name: 'case',
+      check: () => round.findings.timing,
+      excusedByStallMs: () => round.limitMs / 10,
+    },
+  ];
+  return { ...judge(record, [...CHECKERS, ...ofCase]), record, hasRecovered };
+}
+
+/** What has been recorded since the last call. */
+export async function takeRecord(site: Site) {
+  const recording = await site.recorder.take();
+  const writes = site.groups.flatMap(({ clients }) => clients.writes.splice(0));
+  return { ...recording, stalls: site.stalls.take(), writes };
+}
+
+/** Looks at the machines until nothing is left over, or until that has had its time. */
+async function lookAtRest({ recorder }: Site): Promise<Observation> {
+  const endAt = Date.now() + LEAK_LIMIT_MS;
+  for (;;) {
+    const observation = await recorder.observe();
+    if (leaksIn(observation, recorder).length === 0 || Date.now() > endAt) return observation;
+    await pause(250);
+  }
+}
+
+/** The next round begins without a past, so that its schedule can be repeated alone. */
+async function forgetFailures(site: Site): Promise<void> {
+  for (const { name } of site.groups) await site.command(`groups/${name}/cleanup`, {});
+  for (const { name } of site.lab.nodes) await site.command(`members/${name}/cleanup`, {});
+}

@@ -1,0 +1,69 @@
+import { describe, expect, it } from 'vitest';
+import { DEFAULT_TIMEOUTS, deriveTimeouts } from '../../../../src/cluster/timing.ts';
+import { FAULTS } from '../faults/index.ts';
+import { checkSchedule, drawSchedule, parseSchedule, type Step, scheduleText } from './schedule.ts';
+
+const timeouts = deriveTimeouts(DEFAULT_TIMEOUTS);
+const table = { faults: FAULTS, groups: ['db', 'cache'], nodes: 3, timeouts };
+const drawn = (seed: number, nodes = 3) =>
+  Array.from({ length: 400 }, (_, round) => drawSchedule(seed, round + 1, { ...table, nodes }));
+
+describe('a drawn schedule', () => {
+  it('is the same for the same seed, and shares no beginning with the next seed', () => {
+    const [first, second] = [drawn(1).map(scheduleText), drawn(2).map(scheduleText)];
+    expect(drawn(1).map(scheduleText)).toEqual(first);
+    expect(second.slice(0, 5).filter((text) => first.slice(0, 10).includes(text))).toEqual([]);
+  });
+
+  it('is read back from its text', () => {
+    for (const schedule of drawn(3))
+      expect(parseSchedule(scheduleText(schedule), FAULTS)).toEqual(schedule);
+  });
+
+  it('has every fault, overlaps, and steps that aim at a moment', () => {
+    const steps = drawn(4).flat();
+    expect(new Set(steps.map(({ fault }) => fault))).toEqual(new Set(FAULTS));
+    expect(steps.map(({ at }) => at)).toEqual(
+      expect.arrayContaining(['assigned', 'stopping', 'starting']),
+    );
+    expect(steps.length).toBeGreaterThan(1.5 * 400);
+  });
+
+  it('lets at most one fault stay, and only one that the cluster must bear', () => {
+    const withStaying = drawn(5).filter((schedule) =>
+      schedule.some(({ lasts }) => lasts === 'stays'),
+    );
+    expect(withStaying.length).toBeGreaterThan(50);
+    for (const schedule of withStaying) {
+      expect(
+        schedule.filter(({ lasts }) => lasts === 'stays').map(({ fault }) => fault.canStay),
+      ).toEqual([true]);
+      expect(schedule.map(({ fault }) => fault.name)).not.toContain('disarm');
+    }
+  });
+
+  it('often has only hiccups, so that a failover has no excuse', () => {
+    const isHiccup = ({ fault, lasts }: Step) =>
+      lasts !== 'stays' && lasts < (fault.bearableMs?.(timeouts) ?? 0);
+    expect(drawn(7).filter((schedule) => schedule.every(isHiccup)).length).toBeGreaterThan(80);
+  });
+
+  it('lets a fault of two servers stay only if it is alone', () => {
+    const withStaying = drawn(6, 2).filter((schedule) =>
+      schedule.some(({ lasts }) => lasts === 'stays'),
+    );
+    expect(new Set(withStaying.map(({ length }) => length))).toEqual(new Set([1]));
+  });
+});
+
+it.each([
+  ['freeze', 'is not: [at MOMENT]'],
+  ['melt owner', 'names none of the faults'],
+  ['at dawn freeze owner', 'names none of the moments'],
+  ['freeze boss', 'names no node'],
+  ['freeze node4', 'there is no node4'],
+  ['move owner of web', 'there is no group web'],
+  ['witness-loss owner', 'makes no sense with 3 nodes'],
+])('the schedule "%s" is refused', (text, why) => {
+  expect(() => checkSchedule(parseSchedule(text, FAULTS), table)).toThrow(why);
+});

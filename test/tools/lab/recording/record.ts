@@ -1,0 +1,139 @@
+/**
+ * What is known about a round when it is over. The checkers are pure functions of it.
+ * A name that ends in `At` is a time of the host's wall clock, in milliseconds. Nodes are numbers, counted from 1.
+ */
+import type { Timeouts } from '../../../../src/cluster/timing.ts';
+import type { JournalEntry } from '../journal.ts';
+import type { LogEntry } from './log-tail.ts';
+import type { Observation } from './observer.ts';
+import type { Stamp } from './stamp.ts';
+import type { Heard } from './watch/heard.ts';
+
+/** How a group looks from outside. */
+export type WatchedGroup = {
+  readonly name: string;
+  readonly address: string;
+  /** The LUNs that only its owner may write. */
+  readonly luns: readonly number[];
+  /** Where its owner mounts them. */
+  readonly directories: readonly string[];
+  /** Matches the command line of its application's first process. Null: it has none, as the kernel's NFS server. */
+  readonly program: string | null;
+  readonly hasStamper: boolean;
+};
+
+export type Assignment = {
+  readonly group: string;
+  readonly epoch: number;
+  readonly node: number;
+  /** When the first log showed it. */
+  readonly at: number;
+};
+
+export type Landing = {
+  readonly lun: number;
+  readonly stamp: Stamp;
+  /** The last look that did not find it. */
+  readonly notBefore: number;
+  readonly seenAt: number;
+};
+
+/** When an owner had taken all disks of its group, on its own monotonic clock. */
+export type Takeover = { readonly group: string; readonly epoch: number; readonly guestMs: number };
+
+/** What `status` said on a node that had a majority. */
+export type StatusSample = {
+  readonly at: number;
+  readonly node: number;
+  readonly group: string;
+  /** `troubled`: served, but with a warning about the group. */
+  readonly says: 'served' | 'troubled' | 'not-served';
+  readonly owner: number | null;
+};
+
+/** What the recorder sees by itself. A scripted scenario has only this part. */
+export type Recording = {
+  readonly fromAt: number;
+  readonly toAt: number;
+  readonly nodes: readonly number[];
+  readonly hasWitness: boolean;
+  readonly timeouts: Timeouts;
+  readonly groups: readonly WatchedGroup[];
+  readonly journal: readonly JournalEntry[];
+  readonly log: readonly LogEntry[];
+  /** Ordered by epoch. For each group, the first one was in force when the round began. */
+  readonly assignments: readonly Assignment[];
+  readonly heard: readonly Heard[];
+  readonly landings: readonly Landing[];
+  readonly takeovers: readonly Takeover[];
+  readonly observations: readonly Observation[];
+  readonly statuses: readonly StatusSample[];
+  readonly stalls: readonly Stall[];
+};
+
+export type Stall = {
+  readonly where: string;
+  readonly fromAt: number;
+  readonly durationMs: number;
+};
+
+export type InjectedFault = {
+  readonly name: string;
+  readonly node: number;
+  readonly group: string;
+  /** What it hits: its node, its group, or all nodes. */
+  readonly reach: 'node' | 'group' | 'cluster';
+  /** Holdfast must bear it for this long without a kill or a failover. Null: not at all. */
+  readonly bearableMs: number | null;
+  /** Together with another fault, it is not bearable. */
+  readonly isBearableOnlyAlone: boolean;
+  readonly fromAt: number;
+  readonly untilAt: number;
+};
+
+/** A write of a client that the service has acknowledged. */
+export type Write = {
+  readonly group: string;
+  readonly sentAt: number;
+  readonly answeredAt: number;
+};
+
+/** The data of a service after the round, compared with what its clients know. */
+export type Audit = {
+  readonly group: string;
+  /** Receipts that were acknowledged, and are not stored. */
+  readonly lost: readonly string[];
+  /** Receipts that are stored, and that no client has sent. */
+  readonly phantoms: readonly string[];
+  /** Why the data could not be read, or how they contradict themselves. Null: neither. */
+  readonly problem: string | null;
+};
+
+/** How a wait for the cluster ended. `troubles` is empty if the cluster recovered. */
+export type Recovery = {
+  readonly when: 'while one fault stays' | 'after all faults have ended';
+  readonly waitedMs: number;
+  readonly troubles: readonly string[];
+};
+
+export type RoundRecord = Recording & {
+  readonly faults: readonly InjectedFault[];
+  readonly writes: readonly Write[];
+  readonly audits: readonly Audit[];
+  readonly recoveries: readonly Recovery[];
+  /** The machines before the first fault. */
+  readonly first: Observation;
+  /** The machines after the recovery. Null: the cluster did not recover. */
+  readonly last: Observation | null;
+};
+
+/** The number in a node's name. */
+export const nodeNumber = (name: string): number => Number(name.replace('node', ''));
+
+/** The owners of a group in the order of their epochs. */
+export function assignmentsOf(
+  { assignments }: Pick<Recording, 'assignments'>,
+  group: string,
+): readonly Assignment[] {
+  return assignments.filter((assignment) => assignment.group === group);
+}

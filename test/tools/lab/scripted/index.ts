@@ -1,0 +1,37 @@
+/** The scenarios that are no round of the fault loop. `npm run lab` plays them. */
+
+import type { Scenario } from '../scenario.ts';
+import { boot } from './boot.ts';
+import { firstHour } from './first-hour.ts';
+import { halfSentWrite } from './half-sent-write.ts';
+import { ineligibleNodes } from './ineligible-nodes.ts';
+import { leftovers } from './leftovers.ts';
+import { networkDevices } from './network-devices.ts';
+import { nfsLocks } from './nfs-locks.ts';
+import { nvme } from './nvme.ts';
+import { ordinaryKernel } from './ordinary-kernel.ts';
+import { secondDay } from './second-day.ts';
+import { slowReboot } from './slow-reboot.ts';
+import { takeoverByHand } from './takeover-by-hand.ts';
+import { volume } from './volume.ts';
+import { volumeUpkeep } from './volume-upkeep.ts';
+import { stopHangs, watchdog } from './watchdog.ts';
+
+export const scenarios: readonly Scenario[] = [
+  boot,
+  takeoverByHand,
+  halfSentWrite,
+  leftovers,
+  nvme,
+  watchdog,
+  stopHangs,
+  nfsLocks,
+  ineligibleNodes,
+  firstHour,
+  ordinaryKernel,
+  networkDevices,
+  secondDay,
+  slowReboot,
+  volume,
+  volumeUpkeep,
+];

@@ -1,0 +1,204 @@
+/** Two volumes under writers: the troubles that must cost no mount, and the two ways back after an expulsion. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { crashesAtWithdrawal } from '../../../../src/volume/gfs2/preflight.ts';
+import { isolation } from '../faults/network.ts';
+import type { Machine } from '../lab.ts';
+import { VOLUME } from '../lab-config.ts';
+import type { Scenario } from '../scenario.ts';
+import { awaitEndOfMount } from '../volume/expelled.ts';
+import { longestStillMs } from '../volume/judges.ts';
+import { killAll } from '../volume/round.ts';
+import { User } from '../volume/user.ts';
+import { holdfast, LIMIT_MS, VolumeLab } from '../volume/volume-lab.ts';
+import { powerCycled } from './story.ts';
+
+type Trouble = (room: VolumeLab, writers: readonly User[]) => Promise<unknown>;
+
+const QUIET_MS = 1_000;
+/** Longer than GFS2's usual 30 s between two updates of its statistics. */
+const LONG_ISOLATION_MS = 35_000;
+const RETURN_LIMIT_MS = 13 * 60_000;
+
+function resetsOf({ lab }: VolumeLab, { name }: Machine): number {
+  return (
+    readFileSync(join(lab.directory, `${name}.console`), 'utf8').split('resets itself').length - 1
+  );
+}
+
+function standStill(room: VolumeLab, users: readonly User[], forMs = QUIET_MS) {
+  const isQuiet = ({ notes }: User) => Date.now() - (notes.at(-1)?.endedAt ?? 0) > forMs;
+  return room.until(() => users.every(isQuiet), 'the programs are suspended', {
+    limitMs: forMs + 30_000,
+    intervalMs: 200,
+  });
+}
+
+const HARMLESS: Readonly<Record<string, Trouble>> = {
+  async 'daemon-crash'(room, writers) {
+    const node = room.all.cluster.node(2);
+    await node.daemon.kill();
+    await standStill(
+      room,
+      writers.filter(({ guest }) => guest === node.guest),
+    );
+    await node.start();
+  },
+  async restart({ all }) {
+    const node = all.cluster.node(1);
+    await node.daemon.makeWay();
+    await node.start();
+  },
+  async 'lock-interconnect'(room, writers) {
+    const { lab } = room;
+    await lab.cut(...lab.nodes.map(({ id }) => ({ guest: id, network: 1 }) as const));
+    await room.goOn(writers);
+    await lab.restoreAll();
+    for (const guest of lab.nodes)
+      await room.until(
+        async () => !(await guest.ok('ip rule')).includes('21064'),
+        'the detour ends',
+      );
+  },
+  async 'majority-loss'(room, writers) {
+    const guest = room.lab.guest(1);
+    await guest.ok(`mkdir -p /srv/${VOLUME}/below /srv/bound; echo 1 >/srv/${VOLUME}/below/digit`);
+    const entries = [
+      `cd /srv/${VOLUME}/below;`,
+      `unshare -m sh -c 'mount --no-mtab --bind /srv/${VOLUME}/below /srv/bound; exec "$@"' -`,
+    ];
+    const readers = ['digit', '/srv/bound/digit'].map((file) => new User(guest, 'path', file));
+    for (const [index, reader] of readers.entries()) {
+      await reader.start(entries[index]);
+      await room.goOn([reader]);
+      await room.lab.cut(...isolation(1), ...isolation(2));
+      await standStill(room, [...writers, reader]);
+      await room.lab.restoreAll();
+      await room.goOn([...writers, reader]);
+      await reader.kill();
+    }
+  },
+};
+
+async function survive(room: VolumeLab, name: string, trouble: Trouble): Promise<void> {
+  const generations = async () =>
+    (await room.mountedOn(room.lab.nodes)).map((one) => one.generation).join();
+  const before = await generations();
+  const writers = await room.startWriters();
+  const faultAt = Date.now();
+  await trouble(room, writers);
+  await room.goOn(writers);
+  await room.all.whole();
+  await killAll(writers);
+  for (const [way, some] of Map.groupBy(writers, (one) => one.way))
+    room.report.measure(
+      `${name} ${way} stillMs`,
+      Math.max(...some.map(({ notes }) => longestStillMs(notes, faultAt))),
+    );
+  room.report.check(
+    `${name}: all writers go on in the same generation`,
+    (await generations()) === before,
+  );
+}
+
+/** The last member has no majority left when it unmounts. */
+async function stop(room: VolumeLab): Promise<void> {
+  const { lab, all, report } = room;
+  await room.startWriters();
+  await Promise.all(all.cluster.nodes.map(({ daemon }) => daemon.stop(2 * LIMIT_MS)));
+  const left = await Promise.all(lab.nodes.map((guest) => guest.ok('ls /sys/fs/gfs2')));
+  report.check('stop: all daemons end at once, and leave no mount', left.join('') === '');
+  await all.cluster.startAll();
+  await room.mountedOn(lab.nodes);
+}
+
+/** The node loses the disk of one volume. That expels it from both. */
+async function reset(room: VolumeLab): Promise<void> {
+  const guest = room.lab.guest(3);
+  const writers = (await room.startWriters()).filter((one) => one.guest !== guest);
+  await guest.ok('echo offline >/sys/block/$(basename $(readlink /dev/lab/lun1))/device/state');
+  await room.mountedOn(room.lab.nodes.slice(0, 2));
+  await room.goOn(writers);
+  await room.until(() => resetsOf(room, guest) > 0, 'node3 resets itself');
+  await powerCycled(room.all, guest.id);
+  await room.mountedOn(room.lab.nodes);
+  await room.goOn(writers);
+  await killAll(writers);
+  room.report.check('reset: the expelled node resets itself, and joins both volumes again', true);
+}
+
+/** No member is left to fence. The first one that returns replays all journals. */
+async function storageLoss(room: VolumeLab): Promise<void> {
+  const { lab, all } = room;
+  await room.startWriters();
+  const resets = () => lab.nodes.map((guest) => resetsOf(room, guest));
+  const before = resets();
+  await lab.cut({ guest: 0, network: 0 });
+  await room.until(
+    () => resets().every((count, index) => count !== before[index]),
+    'all nodes reset themselves',
+  );
+  await lab.restoreAll();
+  await Promise.all(lab.nodes.map(({ id }) => powerCycled(all, id)));
+  await room.mountedOn(lab.nodes);
+  await killAll(await room.startWriters());
+  room.report.check('storage-loss: all nodes mount again', true);
+}
+
+async function wait(room: VolumeLab): Promise<void> {
+  const { lab, report } = room;
+  const writers = await room.startWriters();
+  await lab.cut(...isolation(3));
+  await killAll(writers.filter(({ guest }) => guest.id !== 3));
+  await standStill(room, writers, LONG_ISOLATION_MS);
+  await lab.restoreAll();
+  await awaitEndOfMount(room, lab.guest(3));
+  if (crashesAtWithdrawal(room.kernel)) return await resetByHand(room);
+  const hasMounted = async () =>
+    (await lab.guest(3).exec('grep -q " gfs2 " /proc/mounts')).status === 0;
+  await report.time('return', () =>
+    room.until(hasMounted, 'node3 mounts again', { limitMs: RETURN_LIMIT_MS, intervalMs: 5_000 }),
+  );
+  await room.mountedOn(lab.nodes);
+  await killAll(await room.startWriters());
+  report.check('wait: the expelled node joins again without a reboot', true);
+}
+
+/** The steps of `docs/volumes.md`. Before them, a new daemon finds the dead mounts. */
+async function resetByHand(room: VolumeLab): Promise<void> {
+  const node = room.all.cluster.node(3);
+  const { guest } = node;
+  await node.daemon.stop(LIMIT_MS);
+  await node.start();
+  await room.all.whole();
+  await awaitEndOfMount(room, guest);
+  await holdfast(guest, `standby ${guest.name}`);
+  await powerCycled(room.all, guest.id);
+  await holdfast(room.lab.guest(1), `online --no-wait ${guest.name}`);
+  await room.mountedOn(room.lab.nodes);
+  await killAll(await room.startWriters());
+  room.report.check('wait: the expelled node joins again after a reset by hand', true);
+}
+
+const USUAL = [...Object.keys(HARMLESS), 'stop', 'reset', 'storage-loss'];
+
+export const volumeUpkeep: Scenario = {
+  name: 'volume-upkeep',
+  about:
+    'two volumes: lost daemons, networks and disks; `--only wait` takes twelve minutes on Linux 6.1',
+  lab: { luns: 2 },
+  parts: [...USUAL, 'wait'],
+  provokes: /resets itself/,
+  async run(context) {
+    const { only = USUAL, report } = context;
+    const onExpulsion = only.includes('wait') ? 'wait' : 'reset';
+    const room = await VolumeLab.start(context, { names: [VOLUME, 'second'], onExpulsion });
+    await context.record(room.all, []);
+    for (const [name, trouble] of Object.entries(HARMLESS))
+      if (only.includes(name)) await survive(room, name, trouble);
+    for (const [name, part] of Object.entries({ stop, reset, 'storage-loss': storageLoss, wait }))
+      if (only.includes(name)) await part(room);
+    const summary = await room.verdict();
+    return { ...report.done(), summary };
+  },
+};

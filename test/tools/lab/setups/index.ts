@@ -1,0 +1,16 @@
+/** All set-ups. A new one is one entry. */
+import { multipath } from './multipath.ts';
+import { nvme, threeNodes, twoDisks, twoServers } from './plain.ts';
+import type { Setup } from './setup.ts';
+import { storageStack } from './storage-stack.ts';
+import { volume } from './volume.ts';
+
+export const SETUPS: readonly Setup[] = [
+  threeNodes,
+  twoServers,
+  twoDisks,
+  multipath,
+  storageStack,
+  nvme,
+  volume,
+];

@@ -1,0 +1,51 @@
+/**
+ * The daemon under the package's own unit. A node of the laboratory has no init system, so it runs a user's instance of
+ * systemd as root. That instance has /run as its runtime directory, so `systemctl` and the daemon's socket are where
+ * they always are. Only the log and the environment differ from an installation.
+ */
+import { dirname } from 'node:path';
+import type { Machine } from './lab.ts';
+
+const LIMIT_MS = 300_000;
+const UNITS = '/run/units';
+
+export type UnitOptions = {
+  /** The bundle's `holdfast.js`. */
+  readonly program: string;
+  /** The daemon may ask systemd to load a module. A native host shares the kernel of the real machine, and may not. */
+  readonly loadsModules: boolean;
+  readonly environment: Readonly<Record<string, string>>;
+};
+
+/** Runs `systemctl VERB holdfast`, and resolves when the job has ended. The first call after a boot starts systemd. */
+export async function systemctl(
+  node: Machine,
+  verb: 'start' | 'stop' | 'restart',
+  options: UnitOptions,
+): Promise<void> {
+  const script = `[ -d ${UNITS} ] || { ${startSystemd(options)}\n}
+    systemctl ${verb} holdfast`;
+  await node.ok(script, LIMIT_MS);
+}
+
+function startSystemd({ program, loadsModules, environment }: UnitOptions): string {
+  const variables = Object.entries({ ...environment, HOLDFAST_LOG_FORMAT: 'json' });
+  const assignments = variables.map(([name, value]) => `${name}=${value}`).join(' ');
+  const wrapper = (name: string, path: string) =>
+    `rm -f ${path}; printf '#!/bin/sh\\nexec ${process.execPath} ${dirname(program)}/${name}.js "$@"\\n' > ${path}
+     chmod 755 ${path}`;
+  return `set -e
+    mkdir -p /usr/lib/holdfast /run/systemd/system ${UNITS}/holdfast.service.d
+    ${wrapper('holdfast', '/usr/bin/holdfast')}
+    ${wrapper('guardian', '/usr/lib/holdfast/guardian')}
+    cp $HOLDFAST_ROOT/config/systemd/holdfast.service ${UNITS}
+    ${loadsModules ? `cp /lib/systemd/system/modprobe@.service ${UNITS}` : ''}
+    printf '%s\\n' [Service] StandardOutput=append:/lab/daemon.log StandardError=inherit \\
+      "Environment=${assignments} NODE_COMPILE_CACHE=$NODE_COMPILE_CACHE" > ${UNITS}/holdfast.service.d/lab.conf
+    echo [Unit] | tee ${UNITS}/default.target > ${UNITS}/basic.target
+    mountpoint -q /sys/fs/cgroup || mount -t cgroup2 none /sys/fs/cgroup
+    mkdir /sys/fs/cgroup/systemd
+    XDG_RUNTIME_DIR=/run SYSTEMD_UNIT_PATH=${UNITS} setsid sh -c 'echo $$ > /sys/fs/cgroup/systemd/cgroup.procs
+      exec /lib/systemd/systemd --user --log-target=console' </dev/null >>/lab/systemd.log 2>&1 &
+    until systemctl show --property=Version >/dev/null 2>&1; do kill -0 $!; sleep 0.02; done`;
+}

@@ -1,0 +1,117 @@
+/**
+ * The clients of one service. They write without end, and remember what was acknowledged. Some give up on a write soon
+ * and connect again, so they find a new owner. One is patient, so it would also get the late answer of an old owner.
+ */
+import { setTimeout as pause } from 'node:timers/promises';
+import { messageOf } from '../../../../src/lib/error.ts';
+import type { Machine } from '../lab.ts';
+import type { Audit, Write } from '../recording/record.ts';
+import { RECEIPT, receiptOf, type Service, type Session, type Workload } from './workload.ts';
+
+type Temper = { readonly limitMs: number; readonly reconnectMs: number };
+
+const PATIENT: Temper = { limitMs: 30_000, reconnectMs: 1_000 };
+/** A guest may need seconds for a login. */
+const IMPATIENT = {
+  native: { limitMs: 1_500, reconnectMs: 200 },
+  kernel: { limitMs: 8_000, reconnectMs: 500 },
+} satisfies Record<string, Temper>;
+const DELIVERY = { limitMs: 60_000, intervalMs: 500 };
+
+export class Clients {
+  /** Of the current round, so far. */
+  readonly writes: Write[] = [];
+  lastError = '';
+  /** A service that works answers within this time. */
+  readonly patienceMs: number;
+  readonly #workload: Workload;
+  readonly #service: Service;
+  /** A receipt that is found lost is removed, so that only one round reports it. */
+  readonly #acknowledged = new Set<string>();
+  readonly #sessions = new Set<Session>();
+  #sent = 0;
+  #isOver = false;
+
+  constructor(workload: Workload, service: Service) {
+    this.#workload = workload;
+    this.#service = service;
+    this.patienceMs = IMPATIENT[service.lab.kind].limitMs;
+  }
+
+  start(): void {
+    for (const temper of [IMPATIENT[this.#service.lab.kind], PATIENT])
+      void this.#keepWriting(temper);
+  }
+
+  stop(): void {
+    this.#isOver = true;
+    for (const session of this.#sessions) session.close();
+  }
+
+  /** Whether a write that began after `at` was acknowledged. */
+  isAnsweredSince(at: number): boolean {
+    return this.writes.findLast(({ sentAt }) => sentAt > at) !== undefined;
+  }
+
+  /** Compares the service's data with all acknowledgements so far. The clients go on meanwhile. */
+  async audit(owner: Machine): Promise<Audit> {
+    const { group } = this.#service;
+    const expected = [...this.#acknowledged];
+    const endAt = Date.now() + (this.#workload.deliversLater ? DELIVERY.limitMs : 0);
+    try {
+      for (;;) {
+        const stored = new Set((await this.#workload.read(this.#service, owner)).match(RECEIPT));
+        const lost = expected.filter((receipt) => !stored.has(receipt));
+        if (lost.length > 0 && Date.now() < endAt) {
+          await pause(DELIVERY.intervalMs);
+          continue;
+        }
+        for (const receipt of lost) this.#acknowledged.delete(receipt);
+        const phantoms = [...stored].filter(
+          (receipt) => Number(receipt.split('-')[1]) > this.#sent,
+        );
+        return { group, lost, phantoms, problem: null };
+      }
+    } catch (error) {
+      return { group, lost: [], phantoms: [], problem: messageOf(error) };
+    }
+  }
+
+  /** Opens one more connection. The result tells whether a write still succeeds on it. */
+  async holdConnection(): Promise<() => Promise<boolean>> {
+    const session = this.#connect(PATIENT);
+    if (!(await this.#write(session))) throw new Error(`no connection: ${this.lastError}`);
+    return () => this.#write(session);
+  }
+
+  async #keepWriting(temper: Temper): Promise<void> {
+    while (!this.#isOver) {
+      const session = this.#connect(temper);
+      while (!this.#isOver && (await this.#write(session))) await pause(this.#workload.thinkMs);
+      session.close();
+      this.#sessions.delete(session);
+      await pause(temper.reconnectMs);
+    }
+  }
+
+  #connect({ limitMs }: Temper): Session {
+    const session = this.#workload.connect(this.#service, limitMs);
+    this.#sessions.add(session);
+    return session;
+  }
+
+  /** Returns whether the service has acknowledged the write. */
+  async #write(session: Session): Promise<boolean> {
+    this.#sent += 1;
+    const [receipt, sentAt] = [receiptOf(this.#sent), Date.now()];
+    try {
+      await session.write(receipt);
+    } catch (error) {
+      this.lastError = messageOf(error);
+      return false;
+    }
+    this.#acknowledged.add(receipt);
+    this.writes.push({ group: this.#service.group, sentAt, answeredAt: Date.now() });
+    return true;
+  }
+}

@@ -1,0 +1,103 @@
+/**
+ * The databases, with their own command-line clients. Now and then a client also makes the server rewrite its files.
+ */
+import { MARIADB, POSTGRESQL, REDIS } from '../../sandbox/needs.ts';
+import { localPsql, PSQL } from '../psql.ts';
+import { fromRecipe } from './recipe.ts';
+import { dialogueSession } from './sessions.ts';
+import { isEach, type Place, READ_LIMIT_MS, type Service, type Workload } from './workload.ts';
+
+const REWRITE_EACH = 1_000;
+const THINK_MS = 10;
+
+/** Each receipt pays 1 into an account and into the branch, in the same transaction. */
+export const BOOKS = `create table receipts (word text, padding text);
+  create table accounts as select generate_series(0, 99) as id, 0 as balance;
+  create table branch as select 0 as balance`;
+const CHECK_BOOKS = `do $$ begin
+  assert (select (select sum(balance) from accounts) = count(*) and (select balance from branch) = count(*)
+    from receipts), 'the books do not balance';
+  end $$`;
+
+/** The arguments of a psql that reaches the group from the clients' network. */
+export const psqlOf = ({ address }: Pick<Place, 'address'>): readonly string[] => [
+  PSQL,
+  '-XAtq',
+  '--set=ON_ERROR_STOP=1',
+  `host=${address} user=postgres password=lab`,
+];
+
+export const postgresql: Workload = {
+  name: 'postgresql',
+  needs: POSTGRESQL,
+  program: ({ directory }) => `^[^ ]*/postgres -D ${directory}/`,
+  define: (place) => fromRecipe('postgresql', place),
+  admit: ({ group }) => `${localPsql(group)} -c "alter user postgres password 'lab'; ${BOOKS}"`,
+  thinkMs: THINK_MS,
+  connect: (service, limitMs) => {
+    const request = (receipt: string) =>
+      `${isEach(REWRITE_EACH, receipt) ? 'vacuum full receipts;' : ''}
+      with account as (update accounts set balance = balance + 1 where id = ${Number(receipt.split('-')[1]) % 100}),
+        branch as (update branch set balance = balance + 1)
+      insert into receipts values ('${receipt}', repeat('x', 200)) returning word;`;
+    return dialogueSession(service.lab, { argv: psqlOf(service), request }, limitMs);
+  },
+  read: (service) =>
+    service.lab.client.run(
+      [...psqlOf(service), '-c', CHECK_BOOKS, '-c', 'select word from receipts'],
+      READ_LIMIT_MS,
+    ),
+};
+
+const mariadbOf = ({ address }: Place) => [
+  ...['mariadb', '--no-defaults', '--skip-column-names', '--unbuffered', '--skip-reconnect'],
+  ...[`--host=${address}`, '--user=lab', '--password=lab', 'lab'],
+];
+
+export const mariadb: Workload = {
+  name: 'mariadb',
+  needs: MARIADB,
+  program: ({ directory }) => `^[^ ]*mariadbd .*${directory}/`,
+  define: (place) => fromRecipe('mariadb', place),
+  admit: ({ group }) => `mariadb -S /run/holdfast.${group}/mariadb/socket -e "create database lab;
+    create table lab.receipts (word text); grant all on lab.* to lab identified by 'lab'"`,
+  thinkMs: THINK_MS,
+  connect: (service, limitMs) => {
+    // The row of an `insert … returning` could come before the commit.
+    const request = (receipt: string) =>
+      `${isEach(REWRITE_EACH, receipt) ? 'alter table receipts force;' : ''}
+      insert into receipts values ('${receipt}'); select '${receipt}';`;
+    return dialogueSession(service.lab, { argv: mariadbOf(service), request }, limitMs);
+  },
+  read: (service) =>
+    service.lab.client.run(
+      [...mariadbOf(service), '-e', 'select word from receipts'],
+      READ_LIMIT_MS,
+    ),
+};
+
+const redisOf = ({ address, secret }: Service) => [
+  'redis-cli',
+  '--no-auth-warning',
+  '-h',
+  address,
+  '-a',
+  secret,
+];
+
+export const redis: Workload = {
+  name: 'redis',
+  needs: REDIS,
+  program: ({ address }) => `^[^ ]*redis-server ${address}:`,
+  define: (place) => fromRecipe('redis', place),
+  admit: ({ directory }) => `sed -n 's/^requirepass //p' ${directory}/data/redis.conf`,
+  thinkMs: THINK_MS,
+  connect: (service, limitMs) => {
+    const request = (receipt: string) =>
+      `${isEach(REWRITE_EACH, receipt) ? 'bgrewriteaof\n' : ''}` +
+      `eval "redis.call('sadd', 'receipts', ARGV[1]) return ARGV[1]" 0 ${receipt}`;
+    return dialogueSession(service.lab, { argv: redisOf(service), request }, limitMs);
+  },
+  read: (service) =>
+    service.lab.client.run([...redisOf(service), '-e', 'smembers', 'receipts'], READ_LIMIT_MS),
+};

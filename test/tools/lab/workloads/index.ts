@@ -1,0 +1,19 @@
+/** All workloads. A new one is one entry. */
+import { mariadb, postgresql, redis } from './databases.ts';
+import { container, nfs, nginx, opensmtpd, samba } from './file-services.ts';
+import { ledger } from './ledger.ts';
+import type { Workload } from './workload.ts';
+
+/** One for each recipe, in the order of `holdfast recipe`. */
+export const SERVICES: readonly Workload[] = [
+  postgresql,
+  mariadb,
+  redis,
+  nginx,
+  samba,
+  nfs,
+  opensmtpd,
+  container,
+];
+
+export const WORKLOADS: readonly Workload[] = [...SERVICES, ledger];
