@@ -71,7 +71,7 @@ static long stamp(int fd, long count) {
 }
 
 static void set_clock(void) {
-  struct sockaddr_in host = {AF_INET, htons(37), {inet_addr(file)}};
+  struct sockaddr_in host = {.sin_family = AF_INET, .sin_port = htons(37), .sin_addr = {inet_addr(file)}};
   long told = 0, asked = 0;
   /* Only a prompt answer is exact. */
   for (int attempt = 0; attempt < 2000 && (told == 0 || now() - asked > 2 + attempt / 50); attempt++) {
