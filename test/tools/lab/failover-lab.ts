@@ -3,6 +3,7 @@
  * need. It knows how to ask and how to wait; what must hold is said by whoever uses it.
  */
 
+import type { HistoryEntry } from '../../../src/cluster/state.ts';
 import type { Timeouts } from '../../../src/cluster/timing.ts';
 import type { ClusterStatus, GroupStatus, Timeline } from '../../../src/operator/api/operator.ts';
 import { Background } from './background.ts';
@@ -163,11 +164,28 @@ export class FailoverLab {
       say('waiting until the daemons have formed a cluster');
       if (options.clients !== false) await all.load.status();
       if (groups?.length !== 0) await all.served({ limitMs: FORM_LIMIT_MS });
-      else if (witness !== undefined) await cluster.settled();
+      else await all.#created();
+      if (groups?.length === 0 && witness !== undefined) await cluster.settled();
       if (witness?.startsWith('disk:') === false) await admitAt(lab, witness);
       return all;
     } catch (error) {
       throw new Error(`the cluster did not form: ${String(error)}\n${cluster.logTails}`);
+    }
+  }
+
+  /** The first leader is known a moment before it has created the cluster. Until then, it refuses every command. */
+  async #created(): Promise<void> {
+    const { nodes } = this.lab;
+    for (const { id, name } of nodes) {
+      const knowsAllMembers = async () => {
+        const history = (await this.ask<readonly HistoryEntry[]>(id, '/v1/history')) ?? [];
+        return history.filter(({ event }) => event === 'member-admitted').length === nodes.length;
+      };
+      await until(knowsAllMembers, {
+        what: `${name} knows all members`,
+        limitMs: FORM_LIMIT_MS,
+        intervalMs: 100,
+      });
     }
   }
 
