@@ -44,6 +44,13 @@ const CHECKS: Readonly<Record<string, readonly string[]>> = {
   'unused code': [bin('knip'), '--production'],
 };
 
+/** In a tier that takes hours, one file may take one of them. So each test is printed when it ends. */
+const REPORTERS: Readonly<Partial<Record<TierName, string>>> = {
+  fast: './test/tools/summary-reporter.ts',
+  long: 'verbose',
+  release: 'verbose',
+};
+
 const NOTHING: Results = { passed: 0, failed: 0, skipped: 0, durations: [] };
 
 const interruption = new AbortController();
@@ -106,7 +113,7 @@ async function vitest(
   const path = join(folder, 'results.json');
   process.env['HOLDFAST_RESULTS'] = path;
   const reporters = [
-    `--reporter=${tier === 'fast' ? './test/tools/summary-reporter.ts' : 'default'}`,
+    `--reporter=${REPORTERS[tier] ?? 'default'}`,
     '--reporter=./test/tools/results-reporter.ts',
   ];
   const command = [...wrapper, bin('vitest'), 'run', `--project=${tier}`, ...files, ...reporters];

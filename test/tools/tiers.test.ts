@@ -10,7 +10,7 @@ describe('the name of a file', () => {
     ['test/planner/planner.property.wide.test.ts', 'wide'],
     ['test/operator/cli/backup.programs.test.ts', 'programs'],
     ['test/tools/lab/cases/cases.machines.test.ts', 'machines'],
-    ['test/tools/lab/volume.long.test.ts', 'long'],
+    ['test/tools/lab/laboratory.long.test.ts', 'long'],
     ['test/e2e/packages.release.test.ts', 'release'],
   ])('%s belongs to the tier %s', (file, tier) => {
     expect(tierOf(file)).toBe(tier);

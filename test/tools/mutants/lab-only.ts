@@ -1,7 +1,7 @@
 /** Edits of code that only a real kernel runs. `npm run lab -- volume --sabotage fence` uses `no-volume-fence`. */
 import type { Mutant } from './mutant.ts';
 
-const file = 'test/tools/lab/volume.long.test.ts';
+const file = 'test/tools/lab/volume.release.test.ts';
 const onDebian13 = 'test/tools/lab/volume-debian-13.release.test.ts';
 
 export const LAB_ONLY: readonly Mutant[] = [
