@@ -12,11 +12,17 @@ import { editsOf } from './system/system-mutant.ts';
 /** Each one names the test that catches it. The simulation hunts the mutants of `SYSTEM`. */
 export const HUNTED_BY_TESTS: readonly Mutant[] = [...RAFT, ...NEEDLESS_HARM];
 
+const ALL = [...HUNTED_BY_TESTS, ...CONTROLS, ...LAB_ONLY, ...SYSTEM.flatMap(editsOf)];
+
+/** The mutants that remove a whole mechanism, without the "no-" of their names. */
+export const SABOTAGES: readonly string[] = [
+  ...new Set(ALL.flatMap(({ name }) => /^no-(.+)/.exec(name)?.[1] ?? [])),
+];
+
 /** The changed text of each file that a mutant edits, by absolute path. Throws if it does not fit. */
 export function mutatedFiles(name: string): ReadonlyMap<string, string> {
-  const all = [...HUNTED_BY_TESTS, ...CONTROLS, ...LAB_ONLY, ...SYSTEM.flatMap(editsOf)];
   const files = new Map<string, string>();
-  for (const edit of all.filter((one) => one.name === name)) {
+  for (const edit of ALL.filter((mutant) => mutant.name === name)) {
     const path = fileURLToPath(new URL(`../../../${edit.file}`, import.meta.url));
     const mutation = mutated(files.get(path) ?? readFileSync(path, 'utf8'), edit);
     if (mutation.kind === 'misfit') throw new Error(mutation.why);

@@ -8,6 +8,7 @@
 import { parseArgs } from 'node:util';
 import { deriveTimeouts } from '../../../../src/cluster/timing.ts';
 import { messageOf } from '../../../../src/lib/error.ts';
+import { SABOTAGES } from '../../mutants/catalogue.ts';
 import { enterSandbox, whyNoSandbox } from '../../sandbox/sandbox.ts';
 import { isSystem, runsOn, SYSTEMS } from '../../sandbox/systems.ts';
 import { CASES } from '../cases/index.ts';
@@ -97,11 +98,15 @@ function positive(
 
 function choiceOf(values: Values): SiteChoice {
   const kinds = labKinds.map((name) => ({ name }));
+  const sabotages = SABOTAGES.map((name) => ({ name }));
   const choice = {
     setup: named('set-up', SETUPS, values.setup),
     workloads: allNamed('workload', WORKLOADS, values.workload),
     lab: values.lab === undefined ? undefined : named('back end', kinds, values.lab).name,
-    sabotage: values.sabotage,
+    sabotage:
+      values.sabotage === undefined
+        ? undefined
+        : named('sabotage', sabotages, values.sabotage).name,
   };
   const usual = timeoutsOf(choice);
   const detectionMs = positive(values, 'detection') ?? usual.detectionMs;
