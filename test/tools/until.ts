@@ -30,3 +30,20 @@ export async function until<T>(
     await pause(intervalMs);
   }
 }
+
+/**
+ * Looks until `isGood` accepts what it sees, or until the limit. Returns the last look either way, so that the caller
+ * can report what was still wrong.
+ */
+export async function lastLook<T>(
+  look: () => Promise<T> | T,
+  isGood: (seen: T) => boolean,
+  { limitMs, intervalMs }: { readonly limitMs: number; readonly intervalMs: number },
+): Promise<T> {
+  const end = performance.now() + limitMs;
+  for (;;) {
+    const seen = await look();
+    if (isGood(seen) || performance.now() >= end) return seen;
+    await pause(intervalMs);
+  }
+}

@@ -6,12 +6,12 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { deriveTimeouts } from '../../../../src/cluster/timing.ts';
 import { assertDefined } from '../../../../src/lib/assert.ts';
 import { messageOf } from '../../../../src/lib/error.ts';
+import { lastLook, until } from '../../until.ts';
 import type { Checker } from '../checkers/checker.ts';
 import { SELF_FENCE } from '../checkers/crashes.ts';
 import { CHECKERS, judge, type Verdict } from '../checkers/index.ts';
 import { leaksIn } from '../checkers/leaks.ts';
 import { type Fault, type Heal, NOTHING_TO_HEAL } from '../faults/fault.ts';
-import { until } from '../kernel/index.ts';
 import type { Machine } from '../lab.ts';
 import type { LogEntry } from '../recording/log-tail.ts';
 import type { Observation } from '../recording/observer.ts';
@@ -23,6 +23,8 @@ import type { Site, SiteGroup } from './site.ts';
 export const RECOVERY_LIMIT_MS = { native: 120_000, kernel: 180_000 };
 /** A process that has just ended may be a zombie for a moment, and an old guardian needs time to go. */
 const LEAK_LIMIT_MS = 10_000;
+/** A change of the leader may refuse a command. */
+const CLEANUP = { limitMs: 10_000, intervalMs: 250 };
 
 export type Injection = {
   readonly group?: SiteGroup | undefined;
@@ -45,15 +47,18 @@ type Lasting = {
   readonly begun: Promise<unknown>;
 };
 
+/** `untilAt` is null while the fault lasts. */
+type Injected = { readonly fault: Omit<InjectedFault, 'untilAt'>; untilAt: number | null };
+
 /** What a schedule or a case can do while its round lasts. */
 export class Round {
   readonly site: Site;
   readonly say: (line: string) => void;
   readonly limitMs: number;
-  readonly faults: InjectedFault[] = [];
   /** What a case has found false. A `timing` finding is a wait that ran out. */
   readonly findings = { safety: [] as string[], timing: [] as string[] };
   readonly #lasting: Lasting[] = [];
+  readonly #injected: Injected[] = [];
   readonly #healing = new Set<Promise<unknown>>();
   /** A fault could not be ended, so a wait for the cluster is of no use. */
   #isBeyondRepair = false;
@@ -62,6 +67,14 @@ export class Round {
     this.site = site;
     this.say = say;
     this.limitMs = recoveryLimitMs ?? RECOVERY_LIMIT_MS[site.lab.kind];
+  }
+
+  /** The faults so far. One that has not ended lasts until now. */
+  get faults(): readonly InjectedFault[] {
+    return this.#injected.map(({ fault, untilAt }) => ({
+      ...fault,
+      untilAt: untilAt ?? Date.now(),
+    }));
   }
 
   /** The first group. Most cases have only one. */
@@ -94,20 +107,18 @@ export class Round {
     }[fault.reach];
     this.say(`${fault.name} of ${whom}${undo === null ? ' has no effect' : ''}`);
     if (undo === null) return NOTHING_TO_HEAL;
+    const injected: Injected = {
+      fault: { ...this.#describe(fault), node: node.id, group: group.name, fromAt },
+      untilAt: null,
+    };
+    if (!isSecret) this.#injected.push(injected);
     const end = async () => {
       await undo().catch((error: unknown) => {
         this.#isBeyondRepair = true;
         this.findings.safety.push(`${fault.name} did not end: ${messageOf(error)}`);
       });
       if (!fault.isInstant) this.say(`${fault.name} of ${whom} has ended`);
-      if (!isSecret)
-        this.faults.push({
-          ...this.#describe(fault),
-          node: node.id,
-          group: group.name,
-          fromAt,
-          untilAt: Date.now(),
-        });
+      injected.untilAt = Date.now();
     };
     let ending: Promise<unknown> | undefined;
     const heal = () => {
@@ -166,14 +177,15 @@ export class Round {
     look: () => Promise<readonly string[]> | readonly string[],
   ): Promise<Recovery> {
     const beganAt = Date.now();
-    for (;;) {
-      this.#resetFencedNodes();
-      const found = await look();
-      const waitedMs = Date.now() - beganAt;
-      if (found.length === 0 || waitedMs > this.limitMs || this.#isBeyondRepair)
-        return { when, waitedMs, troubles: found };
-      await pause(this.site.lab.kind === 'kernel' ? 1_000 : 250);
-    }
+    const troubles = await lastLook(
+      () => {
+        this.#resetFencedNodes();
+        return look();
+      },
+      (found) => found.length === 0 || this.#isBeyondRepair,
+      { limitMs: this.limitMs, intervalMs: this.site.lab.kind === 'kernel' ? 1_000 : 250 },
+    );
+    return { when, waitedMs: Date.now() - beganAt, troubles };
   }
 
   /** A native host cannot reset itself, and a guest hangs after it. So the laboratory cycles their power. */
@@ -219,7 +231,7 @@ export async function playRound(
   const last = hasRecovered ? await lookAtRest(site) : null;
   const audit = (group: SiteGroup) => group.clients.audit(site.lab.guest(site.ownerOf(group).node));
   const audits = hasRecovered ? await Promise.all(site.groups.map(audit)) : [];
-  if (hasRecovered) await forgetFailures(site);
+  if (hasRecovered) await forgetFailures(round);
   const record = {
     ...(await takeRecord(site)),
     faults: round.faults,
@@ -247,17 +259,22 @@ export async function takeRecord(site: Site) {
 }
 
 /** Looks at the machines until nothing is left over, or until that has had its time. */
-async function lookAtRest({ recorder }: Site): Promise<Observation> {
-  const endAt = Date.now() + LEAK_LIMIT_MS;
-  for (;;) {
-    const observation = await recorder.observe();
-    if (leaksIn(observation, recorder).length === 0 || Date.now() > endAt) return observation;
-    await pause(250);
-  }
+function lookAtRest({ recorder }: Site): Promise<Observation> {
+  return lastLook(
+    () => recorder.observe(),
+    (observation) => leaksIn(observation, recorder).length === 0,
+    { limitMs: LEAK_LIMIT_MS, intervalMs: 250 },
+  );
 }
 
 /** The next round begins without a past, so that its schedule can be repeated alone. */
-async function forgetFailures(site: Site): Promise<void> {
-  for (const { name } of site.groups) await site.command(`groups/${name}/cleanup`, {});
-  for (const { name } of site.lab.nodes) await site.command(`members/${name}/cleanup`, {});
+async function forgetFailures({ site, findings }: Round): Promise<void> {
+  const paths = [
+    ...site.groups.map(({ name }) => `groups/${name}/cleanup`),
+    ...site.lab.nodes.map(({ name }) => `members/${name}/cleanup`),
+  ];
+  for (const path of paths) {
+    const isAccepted = await lastLook(() => site.command(path, {}), Boolean, CLEANUP);
+    if (!isAccepted) findings.timing.push(`no node of the recovered cluster accepts ${path}`);
+  }
 }

@@ -4,6 +4,7 @@
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { messageOf } from '../../../../src/lib/error.ts';
+import { lastLook } from '../../until.ts';
 import type { Machine } from '../lab.ts';
 import type { Audit, Write } from '../recording/record.ts';
 import { RECEIPT, receiptOf, type Service, type Session, type Workload } from './workload.ts';
@@ -57,21 +58,18 @@ export class Clients {
   async audit(owner: Machine): Promise<Audit> {
     const { group } = this.#service;
     const expected = [...this.#acknowledged];
-    const endAt = Date.now() + (this.#workload.deliversLater ? DELIVERY.limitMs : 0);
+    const missingIn = (stored: ReadonlySet<string>) =>
+      expected.filter((receipt) => !stored.has(receipt));
     try {
-      for (;;) {
-        const stored = new Set((await this.#workload.read(this.#service, owner)).match(RECEIPT));
-        const lost = expected.filter((receipt) => !stored.has(receipt));
-        if (lost.length > 0 && Date.now() < endAt) {
-          await pause(DELIVERY.intervalMs);
-          continue;
-        }
-        for (const receipt of lost) this.#acknowledged.delete(receipt);
-        const phantoms = [...stored].filter(
-          (receipt) => Number(receipt.split('-')[1]) > this.#sent,
-        );
-        return { group, lost, phantoms, problem: null };
-      }
+      const stored = await lastLook(
+        async () => new Set((await this.#workload.read(this.#service, owner)).match(RECEIPT)),
+        (found) => !this.#workload.deliversLater || missingIn(found).length === 0,
+        DELIVERY,
+      );
+      const lost = missingIn(stored);
+      for (const receipt of lost) this.#acknowledged.delete(receipt);
+      const phantoms = [...stored].filter((receipt) => Number(receipt.split('-')[1]) > this.#sent);
+      return { group, lost, phantoms, problem: null };
     } catch (error) {
       return { group, lost: [], phantoms: [], problem: messageOf(error) };
     }
