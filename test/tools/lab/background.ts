@@ -8,6 +8,7 @@
 
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { assertDefined } from '../../../src/lib/assert.ts';
 import { until } from './kernel/index.ts';
 import type { Machine } from './lab.ts';
 
@@ -60,7 +61,7 @@ export class Background {
 
   /** SIGTERM, and waits for its end. */
   async stop(limitMs: number = stopLimitMs): Promise<void> {
-    await this.#end('TERM', limitMs);
+    if (this.#process !== undefined) await this.#end('TERM', limitMs);
   }
 
   /** SIGUSR2, and waits for its end. The daemon leaves its groups running. */
@@ -74,7 +75,7 @@ export class Background {
 
   /** SIGSTOP or SIGCONT of the program alone, the machine around it goes on. */
   async signal(name: 'STOP' | 'CONT' | 'TERM' | 'KILL' | 'HUP' | 'USR2'): Promise<void> {
-    if (this.#process !== undefined) await this.guest.exec(`kill -${name} ${this.#process.pid}`);
+    await this.guest.exec(`kill -${name} ${this.#pid}`);
   }
 
   /** Everything that it said, over all of its starts. */
@@ -83,9 +84,15 @@ export class Background {
     return existsSync(path) ? readFileSync(path, 'utf8') : '';
   }
 
+  /** A signal to a program that something else has started, such as systemd, would silently hit nothing. */
+  get #pid(): number {
+    return assertDefined(this.#process, `a ${this.name} that was started here`).pid;
+  }
+
   async #end(signal: 'TERM' | 'KILL' | 'USR2', limitMs: number): Promise<void> {
+    const pid = this.#pid;
     if (!(await this.isRunning())) return;
-    await this.signal(signal);
+    await this.guest.exec(`kill -${signal} ${pid}`);
     await until(
       async () => !(await this.isRunning()),
       { what: `${this.guest.name}: ${this.name} ends after SIG${signal}`, limitMs },

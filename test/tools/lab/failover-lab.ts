@@ -9,7 +9,7 @@ import type { ClusterStatus, GroupStatus, Timeline } from '../../../src/operator
 import { Background } from './background.ts';
 import { Load } from './clients.ts';
 import { type ClusterOptions, LabCluster } from './cluster.ts';
-import { askSocket, bundledCommand, daemonCommand, daemonFiles } from './daemon-command.ts';
+import { askSocket, bundledCommand, daemonCommand } from './daemon-command.ts';
 import { guestAddress, until } from './kernel/index.ts';
 import type { Lab, Machine } from './lab.ts';
 import {
@@ -21,7 +21,7 @@ import {
   labConfig,
   makeIdentities,
 } from './lab-config.ts';
-import { bundledProgram } from './program.ts';
+import { bundledProgram, holdfastCommand } from './program.ts';
 
 export type FailoverLabOptions = {
   readonly lab: Lab;
@@ -78,16 +78,23 @@ export async function witnessOn(lab: Lab, lun: number): Promise<string> {
 export async function networkWitness(lab: Lab): Promise<string> {
   const witness = new Background(lab.storage, 'witness');
   const options = `--listen ${guestAddress(0, 0)}:7401 --data-directory ${WITNESS_DIRECTORY}`;
-  await witness.start(`chrt -r 3 node ${await bundledProgram()} witness ${options}`);
+  await witness.start(`chrt -r 3 ${await holdfastCommand(`witness ${options}`)}`);
   const address = () => /address is (\S+)\n/.exec(witness.log)?.[1];
   return await until(address, { what: 'the witness listens', limitMs: 60_000 }, () => witness.log);
+}
+
+export async function formatExt4(lab: Lab, lun: number): Promise<void> {
+  const device = `/dev/lab/lun${lun}`;
+  // Otherwise ext4 would write its inode tables a few seconds after the mount, and delay the clients.
+  const format = `mkfs.ext4 -qF -J size=4 -E lazy_itable_init=0 ${device}`;
+  await lab.guest(1).ok(`${format} && blockdev --flushbufs ${device}`);
 }
 
 /** A network witness takes a new cluster only with its secret. */
 async function admitAt(lab: Lab, witness: string): Promise<void> {
   const secret = (await lab.storage.ok(`cat ${WITNESS_DIRECTORY}/secret`)).trim();
-  const holdfast = `node ${await bundledProgram()} --socket ${daemonFiles.socket}`;
-  await lab.guest(1).ok(`echo ${secret} | ${holdfast} witness use ${witness}`, FORM_LIMIT_MS);
+  const use = await holdfastCommand(`witness use ${witness}`);
+  await lab.guest(1).ok(`echo ${secret} | ${use}`, FORM_LIMIT_MS);
 }
 
 async function howToRun(
@@ -134,19 +141,17 @@ export class FailoverLab {
     return this.#load;
   }
 
-  /** Formats the LUN, starts a daemon on every node, and waits until the group is served. */
+  /** Starts a daemon on every node. Unless `groups` is empty, it formats LUN 0, and waits until the group is served. */
   static async start(options: FailoverLabOptions): Promise<FailoverLab> {
     const { lab, say, groups, witness, timeouts = GUEST_TIMEOUTS } = options;
-    const first = lab.guest(1);
     const disk = await lab.diskParameters(0);
-    if (options.volumes === undefined) {
+    const hasGroups = groups?.length !== 0;
+    if (hasGroups && options.volumes === undefined) {
       say('formatting the shared disk with ext4');
-      // Otherwise ext4 would write its inode tables a few seconds after the mount, and delay the clients.
-      await first.ok('mkfs.ext4 -q -F -J size=4 -E lazy_itable_init=0 /dev/lab/lun0');
+      await formatExt4(lab, 0);
     }
-    // What mkfs left in its own page cache must not be read by a later mount on that node.
-    await first.ok('blockdev --flushbufs /dev/lab/lun0');
-    if (lab.kind === 'kernel') await first.ok('echo 3 > /proc/sys/vm/drop_caches');
+    // What a mkfs has left in its own page cache must not be read by a later mount on that node.
+    if (lab.kind === 'kernel') await lab.guest(1).ok('echo 3 > /proc/sys/vm/drop_caches');
     await Promise.all(lab.nodes.map((node) => options.afterBoot?.(node)));
     await options.prepare?.();
     say('making a key for every node');
@@ -163,9 +168,8 @@ export class FailoverLab {
       await cluster.startAll();
       say('waiting until the daemons have formed a cluster');
       if (options.clients !== false) await all.load.status();
-      if (groups?.length !== 0) await all.served({ limitMs: FORM_LIMIT_MS });
-      else await all.#created();
-      if (groups?.length === 0 && witness !== undefined) await cluster.settled();
+      await (hasGroups ? all.served({ limitMs: FORM_LIMIT_MS }) : all.#created());
+      if (!hasGroups && witness !== undefined) await cluster.settled();
       if (witness?.startsWith('disk:') === false) await admitAt(lab, witness);
       return all;
     } catch (error) {

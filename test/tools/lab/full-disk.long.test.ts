@@ -1,11 +1,10 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { POSTGRESQL } from '../sandbox/needs.ts';
-import { daemonFiles } from './daemon-command.ts';
 import { FailoverLab } from './failover-lab.ts';
 import type { Lab } from './lab.ts';
 import { FLOATING_IP, GROUP } from './lab-config.ts';
 import { openLab } from './open-lab.ts';
-import { bundledProgram } from './program.ts';
+import { holdfastCommand } from './program.ts';
 import { localPsql } from './psql.ts';
 
 const DIRECTORY = '/srv/postgresql';
@@ -26,13 +25,11 @@ it('a full disk moves nothing, and a group that fails everywhere rests until it 
   const say = (): void => undefined;
   const lab = await openLab('native', { nodes: 3, luns: 1, needs: POSTGRESQL, say });
   onTestFinished(() => lab.down());
-  const program = await bundledProgram();
   const groups = [await database(lab)];
   const all = await FailoverLab.start({ lab, say, groups, clients: false, bundled: true });
   const { id, epoch } = await all.served();
   const owner = lab.guest(id);
-  const holdfast = (words: string) =>
-    owner.ok(`node ${program} --socket ${daemonFiles.socket} ${words}`, LIMIT_MS);
+  const holdfast = async (argv: string) => owner.ok(await holdfastCommand(argv), LIMIT_MS);
   const told = async (words: RegExp) => {
     const { groups: seen } = await all.waitForStatus(
       (id % 3) + 1,

@@ -3,7 +3,7 @@
  * the time in which its host opens fifty, and the sources with their packages are some two thousand: it
  * needs 8 s to load those, and 2 s for this.
  */
-import { createHash } from 'node:crypto';
+import { createHash, randomUUID } from 'node:crypto';
 import {
   existsSync,
   mkdirSync,
@@ -19,6 +19,7 @@ import { buildSync, type Plugin } from 'esbuild';
 import { bundle, packageVersion } from '../../../config/package/bundle.ts';
 import { mutatedFiles } from '../mutants/catalogue.ts';
 import { repositoryRoot } from './kernel/index.ts';
+import type { Machine } from './lab.ts';
 
 /** Named after their contents, so that a laboratory that runs keeps its own. */
 const programs = join(repositoryRoot, 'node_modules/.cache/holdfast-lab-programs');
@@ -31,6 +32,22 @@ export function bundledProgram(mutant?: string): Promise<string> {
   const program = built.get(mutant) ?? build(mutant === undefined ? [] : [mutantPlugin(mutant)]);
   built.set(mutant, program);
   return program;
+}
+
+/** The shell command `holdfast ARGUMENTS` on a node. */
+export async function holdfastCommand(argv: string): Promise<string> {
+  return `node ${await bundledProgram()} ${argv}`;
+}
+
+/** Puts a file with these groups on a node, and returns the shell command that applies it there. */
+export async function applyCommand(
+  node: Machine,
+  groups: readonly object[],
+  flags: string,
+): Promise<string> {
+  const name = `groups-${randomUUID()}.json`;
+  writeFileSync(join(node.share, name), JSON.stringify({ groups }));
+  return await holdfastCommand(`apply ${flags} -f /lab/${name}`);
 }
 
 /**

@@ -1,7 +1,6 @@
 /**
  * A set-up with its workloads running: real daemons, their clients, and the recorder. All rounds of a run share one.
  */
-import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { DEFAULT_TIMEOUTS, type Timeouts } from '../../../../src/cluster/timing.ts';
 import { assertDefined } from '../../../../src/lib/assert.ts';
@@ -15,7 +14,7 @@ import { LabError, until } from '../kernel/index.ts';
 import type { Answer, Lab, Machine } from '../lab.ts';
 import { floatingAddress, GUEST_TIMEOUTS } from '../lab-config.ts';
 import { type LabKind, openLab } from '../open-lab.ts';
-import { bundledProgram } from '../program.ts';
+import { applyCommand, holdfastCommand } from '../program.ts';
 import {
   type Assignment,
   assignmentsOf,
@@ -144,21 +143,19 @@ export class Site {
 
   /** Types `holdfast ARGUMENTS` on a node, by default on the last one that is up. */
   async holdfast(argv: string, node = this.#reachable.at(-1)): Promise<Answer> {
-    const program = await bundledProgram();
-    if (node === undefined || !node.isOn) return { status: -1, output: 'no node is up' };
-    return await node.exec(`node ${program} ${argv}`, START_LIMIT_MS);
+    return await runOn(node, () => holdfastCommand(argv));
   }
 
   /** Applies these groups beside the others. `flags` are further arguments. */
   async apply(groups: readonly object[], flags: string): Promise<Answer> {
-    const name = `groups-${++this.#edition}.json`;
-    for (const { share } of this.lab.nodes)
-      writeFileSync(join(share, name), JSON.stringify({ groups }));
-    return await this.holdfast(`apply --yes ${flags} -f /lab/${name}`);
+    return await runOn(this.#reachable.at(-1), (node) =>
+      applyCommand(node, groups, `--yes ${flags}`),
+    );
   }
 
   /** Applies a definition of the group whose last resource has another environment. */
   async applyNextEdition({ definition }: SiteGroup): Promise<Answer> {
+    this.#edition += 1;
     const edited = { ...definition.resources.at(-1), environment: { EDITION: `${this.#edition}` } };
     return await this.apply(
       [{ ...definition, resources: [...definition.resources.slice(0, -1), edited] }],
@@ -169,6 +166,14 @@ export class Site {
   get #reachable(): readonly Machine[] {
     return this.lab.nodes.filter((node) => !this.power.isAway(node));
   }
+}
+
+async function runOn(
+  node: Machine | undefined,
+  command: (node: Machine) => Promise<string>,
+): Promise<Answer> {
+  if (node === undefined || !node.isOn) return { status: -1, output: 'no node is up' };
+  return await node.exec(await command(node), START_LIMIT_MS);
 }
 
 async function openMachines(choice: SiteChoice, say: (line: string) => void): Promise<Lab> {
@@ -290,11 +295,7 @@ async function startGroup(
   place: Place,
 ): Promise<string> {
   const first = all.lab.guest(1);
-  writeFileSync(join(first.share, 'group.json'), JSON.stringify({ groups: [definition] }));
-  await first.ok(
-    `node ${await bundledProgram()} apply --no-wait -f /lab/group.json`,
-    START_LIMIT_MS,
-  );
+  await first.ok(await applyCommand(first, [definition], '--no-wait'), START_LIMIT_MS);
   let last = '';
   const ownerIfServed = async () => {
     const group = (await all.status(2))?.groups.find(({ group: name }) => name === definition.name);

@@ -11,7 +11,7 @@ import { FailoverLab, type Owner } from '../failover-lab.ts';
 import { until } from '../kernel/index.ts';
 import type { Lab, Machine } from '../lab.ts';
 import { FLOATING_IP, GROUP, MOUNT_POINT } from '../lab-config.ts';
-import { bundledProgram } from '../program.ts';
+import { holdfastCommand } from '../program.ts';
 import type { Scenario, ScenarioContext, ScenarioReport } from '../scenario.ts';
 import { USUAL_GROUP } from './story.ts';
 
@@ -130,8 +130,7 @@ async function startWriters(client: Machine): Promise<readonly Background[]> {
 }
 
 async function move(all: FailoverLab, from: Owner): Promise<Owner> {
-  const command = `node ${await bundledProgram()} move --no-wait ${GROUP} --socket ${daemonFiles.socket}`;
-  await all.lab.guest(from.id).ok(command);
+  await all.lab.guest(from.id).ok(await holdfastCommand(`move --no-wait ${GROUP}`));
   return await all.served({ not: from.id, after: from.epoch });
 }
 

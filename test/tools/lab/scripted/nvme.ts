@@ -1,18 +1,14 @@
-/** What is special to NVMe, on Linux' own target. `npm run chaos -- --setup nvme` has the usual faults. */
-import { writeFileSync } from 'node:fs';
-import { join } from 'node:path';
 import type { Finding } from '../../../../src/fencing/verify/words.ts';
 import { NVMET_LIMITS } from '../../../fencing/devices/nvme/controller.ts';
 import { FENCE_DEVICE_CONTRACT } from '../../contract/fence-device.ts';
 import type { ClauseReport } from '../../contract/report-line.ts';
 import { allowStart, awaitsOperator } from '../allow-start.ts';
 import { Background } from '../background.ts';
-import { daemonFiles } from '../daemon-command.ts';
 import { FAILOVER_LIMIT_MS, FailoverLab } from '../failover-lab.ts';
 import { type Cut, guestAddress, repositoryRoot, until } from '../kernel/index.ts';
 import { connect, disconnect, nvmeParameters } from '../kernel/nvme.ts';
 import type { Lab, Machine } from '../lab.ts';
-import { bundledProgram, runnerCommand } from '../program.ts';
+import { applyCommand, bundledProgram, runnerCommand } from '../program.ts';
 import type { Report, Scenario } from '../scenario.ts';
 import { staleWrite } from '../stale-write.ts';
 import { type Act, noteOutage, USUAL_GROUP, verdict } from './story.ts';
@@ -97,9 +93,7 @@ const unsafe: Act = async (all, report) => {
     resources: [{ name: 'disk', type: 'disk', ...disk }],
   }));
   const guest = all.lab.guest(1);
-  writeFileSync(join(guest.share, 'unsafe.yaml'), JSON.stringify({ groups }));
-  const holdfast = `node ${await bundledProgram()} --socket ${daemonFiles.socket}`;
-  await guest.ok(`${holdfast} apply -f /lab/unsafe.yaml --no-wait`, FAILOVER_LIMIT_MS);
+  await guest.ok(await applyCommand(guest, groups, '--no-wait'), FAILOVER_LIMIT_MS);
   for (const { code } of cases) {
     await all.waitForStatus(
       1,

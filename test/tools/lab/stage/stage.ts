@@ -16,7 +16,7 @@ import { stringify } from 'yaml';
 import type { Timeouts } from '../../../../src/cluster/timing.ts';
 import type { GroupStatus } from '../../../../src/operator/api/operator.ts';
 import { layPrevious } from '../../../e2e/support/releases.ts';
-import { FailoverLab, networkWitness } from '../failover-lab.ts';
+import { FailoverLab, formatExt4, networkWitness } from '../failover-lab.ts';
 import { type LabOptions, until } from '../kernel/index.ts';
 import type { Answer, Lab, Machine } from '../lab.ts';
 import { floatingAddress } from '../lab-config.ts';
@@ -61,13 +61,7 @@ export class Stage {
     const lab = await openLab('native', { nodes, luns, lunSizeMb, needs });
     try {
       for (const node of lab.nodes) await installRelease(node, release);
-      // `FailoverLab` formats LUN 0.
-      for (let lun = 1; lun < luns; lun += 1) {
-        const device = `/dev/lab/lun${lun}`;
-        await lab
-          .guest(1)
-          .ok(`mkfs.ext4 -qF -J size=4 ${device} && blockdev --flushbufs ${device}`);
-      }
+      for (let lun = 0; lun < luns; lun += 1) await formatExt4(lab, lun);
       const daemons = await FailoverLab.start({
         lab,
         witness: nodes === 2 ? await networkWitness(lab) : undefined,

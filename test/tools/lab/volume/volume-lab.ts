@@ -4,11 +4,11 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { VIRTUAL_MACHINE_TIMEOUTS } from '../../../../src/cluster/timing.ts';
 import type { VolumeStatus } from '../../../../src/operator/api/operator.ts';
-import { DAEMON_PATTERN, daemonFiles } from '../daemon-command.ts';
+import { DAEMON_PATTERN } from '../daemon-command.ts';
 import { FailoverLab, type FailoverLabOptions } from '../failover-lab.ts';
 import { LabError, until } from '../kernel/index.ts';
 import type { Lab, Machine } from '../lab.ts';
-import { bundledProgram } from '../program.ts';
+import { holdfastCommand } from '../program.ts';
 import type { Report, ScenarioContext } from '../scenario.ts';
 import { lostLines } from './judges.ts';
 import { installUser, shareClock, User } from './user.ts';
@@ -224,9 +224,6 @@ async function hasMount(guest: Machine): Promise<boolean> {
   return (await guest.exec('grep -q " gfs2 " /proc/mounts')).status === 0;
 }
 
-export async function holdfast(guest: Machine, words: string): Promise<string> {
-  return await guest.ok(
-    `node ${await bundledProgram()} ${words} --socket ${daemonFiles.socket}`,
-    LIMIT_MS,
-  );
+export async function holdfast(guest: Machine, argv: string): Promise<string> {
+  return await guest.ok(await holdfastCommand(argv), LIMIT_MS);
 }
