@@ -5,7 +5,8 @@
  * Reference: posix_spawn(3), posix_spawnattr_setflags(3), <spawn.h> of glibc, wait(2).
  */
 
-import { namesIn, quietly } from '../disk/kernel-files.ts';
+import { readdirSync } from 'node:fs';
+import { quietly } from '../disk/kernel-files.ts';
 import { binder, callInThreadPool, lastError, nativeModule } from '../native.ts';
 import { shareOf } from '../thread-pool.ts';
 
@@ -43,9 +44,20 @@ export function spawnCalls(): SpawnCalls | null {
   return calls;
 }
 
-/** Each number that is in use, and those that another thread may take before the child starts. */
+/** Where the C library cannot change the directory of a child, a shell does. */
+function throughShell(request: SpawnRequest): Pick<SpawnRequest, 'program' | 'argv'> {
+  const { program, argv, directory } = request;
+  if (directory === null) return request;
+  const script = 'cd -- "$0" && exec "$@"';
+  return { program: '/bin/sh', argv: ['sh', '-c', script, directory, program, ...argv.slice(1)] };
+}
+
+/**
+ * Each number that is in use, and those that another thread may take before the child starts. It throws if it cannot
+ * list them, so that no child starts with them open.
+ */
 function otherDescriptors(): readonly number[] {
-  const highest = Math.max(...namesIn('/proc/self/fd').map(Number)) + SPARE_FDS;
+  const highest = Math.max(...readdirSync('/proc/self/fd').map(Number)) + SPARE_FDS;
   return Array.from({ length: highest }, (_, index) => FIRST_OTHER_FD + index);
 }
 
@@ -60,8 +72,9 @@ function bind() {
   const addOpen = call(
     'int posix_spawn_file_actions_addopen(void *actions, int fd, str path, int flags, int mode)',
   );
-  const addDirectory = call('int posix_spawn_file_actions_addchdir_np(void *actions, str path)');
-  // glibc has it since 2.34.
+  // glibc has these two since 2.29 and 2.34.
+  const changeDirectory = 'int posix_spawn_file_actions_addchdir_np(void *actions, str path)';
+  const addDirectory = quietly(() => call(changeDirectory), null);
   const closeFrom = 'int posix_spawn_file_actions_addclosefrom_np(void *actions, int from)';
   const addCloseFrom = quietly(() => call(closeFrom), null);
   const addClose = call('int posix_spawn_file_actions_addclose(void *actions, int fd)');
@@ -90,21 +103,22 @@ function bind() {
   return {
     /** Runs on a thread of the pool. `error` is an errno, 0, or `NOT_CALLED` after an abort. */
     spawn: async (request: SpawnRequest) => {
-      const { program, argv, environment, directory, input, output, errors } = request;
-      const actions = Buffer.alloc(ROOM_BYTES);
-      const pid = Buffer.alloc(4);
-      actionsInit(actions);
-      if (input === null) addOpen(actions, 0, '/dev/null', O_RDONLY, 0);
-      else addDup(actions, input, 0);
-      addDup(actions, output, 1);
-      addDup(actions, errors, 2);
-      // This comes first, because the child may hang in its directory with the daemon's disks and pipes open.
-      closeOthers(actions);
-      if (directory !== null) addDirectory(actions, directory);
+      const { environment, directory, input, output, errors } = request;
+      const { program, argv } = addDirectory === null ? throughShell(request) : request;
       const args = [...argv, null];
       const words = [...environment, null];
       const share = directory === null ? 'machine' : shareOf(directory);
+      const actions = Buffer.alloc(ROOM_BYTES);
+      const pid = Buffer.alloc(4);
+      actionsInit(actions);
       try {
+        if (input === null) addOpen(actions, 0, '/dev/null', O_RDONLY, 0);
+        else addDup(actions, input, 0);
+        addDup(actions, output, 1);
+        addDup(actions, errors, 2);
+        // This comes first, because the child may hang in its directory with the daemon's disks and pipes open.
+        closeOthers(actions);
+        if (directory !== null) addDirectory?.(actions, directory);
         const error = await callInThreadPool(
           { share, signal: request.signal },
           spawn,
