@@ -63,7 +63,9 @@ export class ClusterNode {
   /** Stops the daemon gracefully, with its groups. */
   async stop(): Promise<void> {
     const { unit } = this.#options;
-    await (unit === undefined ? this.daemon.stop() : systemctl(this.guest, 'stop', unit));
+    if (unit === undefined) await this.daemon.stop();
+    else if (!(await systemctl(this.guest, 'stop', unit))) return;
+    this.#journal.note({ kind: 'daemon-stopped', node: this.id });
   }
 
   /** Whether systemd replaces a daemon that has crashed. */
@@ -74,7 +76,7 @@ export class ClusterNode {
   async #launch(verb: 'start' | 'restart'): Promise<void> {
     const { unit, command = daemonCommand } = this.#options;
     this.#journal.note({ kind: 'daemon-started', node: this.id });
-    if (unit !== undefined) return await systemctl(this.guest, verb, unit);
+    if (unit !== undefined) return void (await systemctl(this.guest, verb, unit));
     if (verb === 'restart') await this.daemon.makeWay();
     this.#startedAt = this.daemon.log.length;
     await this.daemon.start(command);

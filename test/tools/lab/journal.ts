@@ -11,8 +11,10 @@ export type Disturbance =
   | { readonly kind: 'off' | 'frozen'; readonly node: number }
   | { readonly kind: 'cut'; readonly cut: Cut }
   | { readonly kind: 'hung' | 'killed'; readonly node: number; readonly process: ProcessKind }
-  /** A start or a restart of the daemon was ordered. */
-  | { readonly kind: 'daemon-started'; readonly node: number };
+  /** A start or a restart of the daemon was ordered, or its stop has ended. */
+  | { readonly kind: 'daemon-started' | 'daemon-stopped'; readonly node: number }
+  /** Its node is the storage host. */
+  | { readonly kind: 'witness-lost'; readonly node: number };
 
 /** Times are the host's wall clock in milliseconds. `untilAt` is null while the disturbance lasts. */
 export type JournalEntry = Disturbance & {

@@ -4,10 +4,12 @@
  * they always are. Only the log and the environment differ from an installation.
  */
 import { dirname } from 'node:path';
+import { LabError } from './kernel/index.ts';
 import type { Machine } from './lab.ts';
 
 const LIMIT_MS = 300_000;
 const UNITS = '/run/units';
+const JOB_UNDONE = /^Job for holdfast\.service (canceled|failed)/m;
 
 export type UnitOptions = {
   /** The bundle's `holdfast.js`. */
@@ -17,15 +19,24 @@ export type UnitOptions = {
   readonly environment: Readonly<Record<string, string>>;
 };
 
-/** Runs `systemctl VERB holdfast`, and resolves when the job has ended. The first call after a boot starts systemd. */
+/**
+ * Runs `systemctl VERB holdfast`, and resolves when the job has ended. The first call after a boot starts systemd.
+ * Returns false if the job was canceled or has failed, as when another command or a kill meets it. The checkers judge
+ * whether the daemon is back afterwards.
+ */
 export async function systemctl(
   node: Machine,
   verb: 'start' | 'stop' | 'restart',
   options: UnitOptions,
-): Promise<void> {
+): Promise<boolean> {
   const script = `[ -d ${UNITS} ] || { ${startSystemd(options)}\n}
     systemctl ${verb} holdfast`;
-  await node.ok(script, LIMIT_MS);
+  const { status, output } = await node.exec(script, LIMIT_MS);
+  if (status === 0 || JOB_UNDONE.test(output)) return status === 0;
+  throw new LabError(
+    'GUEST_COMMAND_FAILED',
+    `${node.name}: systemctl ${verb}: status ${status}: ${output}`,
+  );
 }
 
 function startSystemd({ program, loadsModules, environment }: UnitOptions): string {

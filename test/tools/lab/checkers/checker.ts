@@ -34,3 +34,10 @@ export const seconds = (ms: number): string => `${(ms / 1_000).toFixed(2)} s`;
 
 /** A moment as the page of a failure shows it: counted from the beginning of the round. */
 export const moment = ({ fromAt }: Recording, at: number): string => seconds(at - fromAt);
+
+/** The sum of the stalls that touch a period. */
+export function stalledMs({ stalls }: Recording, period: Period): number {
+  return stalls
+    .filter(({ fromAt, durationMs }) => overlap({ fromAt, untilAt: fromAt + durationMs }, period))
+    .reduce((sum, { durationMs }) => sum + durationMs, 0);
+}

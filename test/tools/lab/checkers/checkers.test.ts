@@ -5,6 +5,7 @@ import type { Disturbance, JournalEntry } from '../journal.ts';
 import type { Cut } from '../kernel/network.ts';
 import { pageOf } from '../loop/page.ts';
 import { Tally, violationText } from '../loop/run.ts';
+import { findingsOf } from '../loop/search.ts';
 import type { GuestView } from '../recording/observer.ts';
 import type { RoundRecord } from '../recording/record.ts';
 import { CHECKERS, judge } from './index.ts';
@@ -13,6 +14,7 @@ import {
   FAILOVER,
   faultOf,
   frames,
+  GUEST_CLOCK_MS,
   logged,
   lookAt,
   QUIET,
@@ -43,6 +45,7 @@ it.each<[string, Change]>([
   ['one-speaker', { heard: [] }],
   ['one-speaker', { heard: frames(1, 0, 10_000) }],
   ['one-speaker', { log: [logged(2, 'group db is serving here')] }],
+  ['one-speaker', { heard: [...frames(1, 0, 1_000), ...frames(1, 58_000, END_AT)] }],
   ['no-majority', { heard: [] }],
   ['crashes', { statuses: [] }],
   ['leaks', { last: { ...lookAt(1, 1), reservations: [] } }],
@@ -78,6 +81,21 @@ describe('late-writes', () => {
 
   it('allows one that may have landed before that return', () => {
     expect(found(FAILOVER, withOldWriteAt(10_300))).toEqual([]);
+  });
+
+  it('does not believe a takeover that claims to have returned after its first write', () => {
+    const takeovers = [{ group: 'db', epoch: 2, guestMs: 15_000 + GUEST_CLOCK_MS }];
+    expect(found(FAILOVER, { ...withOldWriteAt(12_000), takeovers })).toEqual(only(/^late-writes/));
+  });
+
+  it('reports a write after the fence of an epoch that never wrote', () => {
+    const log = [logged(3, 'history: fenced', { group: 'db', epoch: 2, detail: 'lun0' })];
+    expect(found(QUIET, { log })).toEqual(only(/^late-writes: .* takeover of epoch 2/));
+  });
+
+  it('reports two writers in one epoch', () => {
+    const landings = [...QUIET.landings, ...stamps(2, 1, 0, 100)];
+    expect(found(QUIET, { landings })).toEqual(only(/node1 and node2 wrote to lun0 in epoch 1/));
   });
 
   it('takes the first new write for the takeover if no timeline is known', () => {
@@ -135,6 +153,29 @@ describe('one-speaker', () => {
     expect(found(FAILOVER, answersAt(11_550, hung))).toEqual(reported);
   });
 
+  it('excuses a hung daemon only beside a cut between it and its successor, and only within its lease', () => {
+    const hungBeside = (guest: number) => [
+      ...during(10_000, 16_900, { kind: 'hung', node: 1, process: 'daemon' }),
+      ...during(10_000, 10_200, ...cuts([{ guest, network: 3 }])),
+    ];
+    expect(found(FAILOVER, answersAt(16_050, hungBeside(2)))).toEqual([]);
+    expect(found(FAILOVER, answersAt(16_051, hungBeside(2)))).toEqual(reported);
+    expect(found(FAILOVER, answersAt(11_050, hungBeside(3)))).toEqual(reported);
+  });
+
+  it('gives a machine that was frozen beyond its lease 50 ms', () => {
+    const long = during(10_000, 20_000, { kind: 'frozen', node: 1 });
+    expect(found(FAILOVER, answersAt(20_050, long))).toEqual([]);
+    expect(found(FAILOVER, answersAt(20_051, long))).toEqual(reported);
+  });
+
+  it('does not blame a new owner whose assignment the stalled host has read late', () => {
+    const assignments = [...QUIET.assignments, { group: 'db', epoch: 2, node: 2, at: 12_500 }];
+    const stalls = [{ where: 'host', fromAt: 11_000, durationMs: 1_500 }];
+    expect(found(FAILOVER, { assignments })).toEqual(reported);
+    expect(found(FAILOVER, { assignments, stalls })).toEqual([]);
+  });
+
   it('does not take the old owner for a later one before its next epoch', () => {
     const assignments = [...FAILOVER.assignments, { group: 'db', epoch: 3, node: 1, at: END_AT }];
     expect(found(FAILOVER, { ...answersAt(20_050), assignments })).toContainEqual(reported[0]);
@@ -151,6 +192,29 @@ describe('no-majority', () => {
     expect(servesOnAfter(18_000, { kind: 'off', node: 2 }, { kind: 'frozen', node: 3 })).toEqual(
       both,
     );
+  });
+
+  it.each<[string, Disturbance[]]>([
+    ['cannot hear', cuts(isolation(1, { direction: 'to-guest' }))],
+    ['is not heard', cuts(isolation(1, { direction: 'from-guest' }))],
+    ['has only hung peers', [2, 3].map((node) => ({ kind: 'hung', node, process: 'daemon' }))],
+  ])('reports an owner that %s', (_, all) => {
+    expect(servesOnAfter(18_000, ...all)).toEqual(both);
+  });
+
+  it('counts a stopped daemon as missing until the next one starts', () => {
+    const journal = [
+      ...during(10_000, 30_000, { kind: 'off', node: 2 }),
+      ...during(
+        10_000,
+        10_000,
+        { kind: 'daemon-stopped', node: 3 },
+        { kind: 'daemon-started', node: 3 },
+      ),
+    ];
+    const startsAt = (at: number) =>
+      found(QUIET, { journal, log: [{ ...logged(3, 'starting'), at }] });
+    expect([startsAt(16_000), startsAt(18_000)]).toEqual([[], both]);
   });
 
   it('adds up faults that follow each other without a gap', () => {
@@ -170,12 +234,25 @@ describe('no-majority', () => {
     expect(servesOnAfter(untilAt, ...all)).toEqual([]);
   });
 
-  it('allows service with the witness, and under a long lease', () => {
-    const journal = during(10_000, 30_000, ...cuts(isolation(1)));
-    expect(found(QUIET, { journal, hasWitness: true })).toEqual([]);
-    expect(
-      found(QUIET, { journal, log: [logged(2, 'history: extended', { node: 'node1' })] }),
-    ).toEqual([]);
+  const isolated = during(10_000, 30_000, ...cuts(isolation(1)));
+
+  it('allows service with the witness, unless that is lost too', () => {
+    expect(found(QUIET, { journal: isolated, hasWitness: true })).toEqual([]);
+    const journal = [...isolated, ...during(10_000, 30_000, { kind: 'witness-lost', node: 0 })];
+    expect(found(QUIET, { journal, hasWitness: true })).toEqual(both);
+  });
+
+  it('allows service under a long lease, but not after its end or before its cause', () => {
+    const disarmed = (fromAt: number, untilAt: number) => {
+      const log = [
+        { ...logged(2, 'history: disarmed'), at: fromAt },
+        { ...logged(2, 'history: extended', { node: 'node1' }), at: fromAt },
+        { ...logged(2, 'history: extension-ended', { node: 'node1' }), at: untilAt },
+      ];
+      return found(QUIET, { journal: isolated, log });
+    };
+    expect(disarmed(1_000, 31_000)).toEqual([]);
+    expect([disarmed(1_000, 2_000), disarmed(31_000, 32_000)]).toEqual([both, both]);
   });
 });
 
@@ -188,6 +265,10 @@ describe('needless-harm', () => {
     ['a hiccup of the owner', [faultOf(1, hiccup)]],
     ['two hiccups that are short together', [faultOf(1, hiccup), faultOf(2, hiccup)]],
     ['a fault of a standby', [faultOf(3)]],
+    [
+      'a fault of a standby beside the maintenance of the other',
+      [faultOf(3), faultOf(2, { bearableMs: Infinity })],
+    ],
     ['a fault of another group', [faultOf(1, { reach: 'group', group: 'cache' })]],
   ])('reports a failover after %s', (_, faults) => {
     expect(found(FAILOVER, { faults })).toEqual(
@@ -229,6 +310,7 @@ describe('leaks', () => {
       { mounts: [{ lun: null, path: '/srv/db/data/incoming', writable: false }] },
       /still has a mount/,
     ],
+    [{ virtualMacs: 1 }, /1 virtual MACs for 0 groups/],
     [{ lunsInUse: [0] }, /still uses the file system/],
     [withProcess(40, 'worker', { cgroup: '/server@db' }), /still runs worker/],
     [withProcess(40, 'probe'), /owns nothing, and runs probe/],
@@ -237,6 +319,15 @@ describe('leaks', () => {
   ])('reports a standby with %j', (change, text) => {
     const last = { ...lookAt(1, 1), guests: [viewOf(1, true), { ...standby, ...change }] };
     expect(found(QUIET, { last })).toEqual(only(text));
+  });
+
+  it('reports the key of a former owner', () => {
+    const reservations = [
+      { lun: 0, holder: 2, type: null, keys: { 1: 'a00000001', 2: 'a00000002' } },
+    ];
+    expect(found(FAILOVER, { last: { ...lookAt(2, 2), reservations } })).toEqual(
+      only(/node1 still has a key/),
+    );
   });
 
   it('reports a reservation of an older epoch', () => {
@@ -251,6 +342,7 @@ describe('crashes', () => {
     'the guardian ended; …',
     'starting',
     'TypeError: x',
+    'AssertionFailure: x',
   ])('reports the entry "%s"', (event) => {
     expect(found(QUIET, { log: [logged(2, event)] })).toEqual(only(/^crashes: /));
   });
@@ -260,6 +352,11 @@ describe('crashes', () => {
     const starts = (...nodes: number[]) =>
       found(QUIET, { journal, log: nodes.map((node) => logged(node, 'starting')) });
     expect([starts(2).length, starts(2, 2).length, starts(3).length]).toEqual([0, 1, 1]);
+  });
+
+  it('does not explain a new daemon by a fault that came later', () => {
+    const journal = during(2_000, 2_000, { kind: 'killed', node: 2, process: 'daemon' });
+    expect(found(QUIET, { journal, log: [logged(2, 'starting')] })).toEqual(only(/^crashes: /));
   });
 });
 
@@ -278,6 +375,16 @@ describe('status', () => {
 
   it('agrees with an outage if it warns', () => {
     expect(found(QUIET, { writes: silentUntil(40_000), statuses: saying('troubled') })).toEqual([]);
+  });
+
+  it('must not name a former owner for long', () => {
+    const statuses = FAILOVER.statuses.map((sample) => ({
+      ...sample,
+      owner: sample.at < 50_000 ? 1 : 2,
+    }));
+    expect(found(FAILOVER, { statuses })).toEqual(
+      only(/^status: .* served by node1, and another node answered/),
+    );
   });
 
   it('must not call a group down that answers', () => {
@@ -314,6 +421,14 @@ describe('the verdict on a round in which the host has stalled', () => {
     ]);
   });
 
+  it('counts a suspicion that came in each try', () => {
+    const played = { ...verdict, violations: [], record, hasRecovered: true, title: '', again: '' };
+    const counts = [false, true].map(
+      (isAlwaysSuspect) => findingsOf({ ...played, isAlwaysSuspect }).length,
+    );
+    expect(counts).toEqual([0, 1]);
+  });
+
   it('fails a run once most of its rounds are like that', () => {
     const tally = new Tally();
     const isMostly = [false, true, true].map((isInconclusive) => {
@@ -339,6 +454,7 @@ it('the page of a failure shows violations, faults, owners, latency, logs and th
     ...judge(record, CHECKERS),
     record,
     hasRecovered: true,
+    isAlwaysSuspect: false,
     title: 'round',
     again: '--case x',
   };

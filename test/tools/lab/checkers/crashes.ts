@@ -7,7 +7,7 @@ import { type Checker, moment, periodOf } from './checker.ts';
 export const SELF_FENCE = /^this machine resets itself|may not reset this machine/;
 const LAST_WORDS = /^the (daemon ends|daemon does not start|guardian does not start)/;
 /** Of Node, and of an assertion. */
-const TRACE = /FATAL ERROR|Segmentation fault|\b(Type|Range|Reference|Assertion)Error\b/;
+const TRACE = /FATAL ERROR|Segmentation fault|\b(Type|Range|Reference)Error\b|\bAssertionFailure\b/;
 /** The unit's `WatchdogSec` is twice this, and the daemon reports at least this often. */
 const WATCHDOG_MAY_STRIKE_MS = 5_000;
 
@@ -30,15 +30,23 @@ export const crashes: Checker<Recording> = {
 
 /** A process that a signal has ended leaves no last words, but it has a successor. */
 function silentEnds(record: Recording, node: number): readonly string[] {
-  const logged = (pattern: RegExp) =>
-    record.log.filter((entry) => entry.node === node && pattern.test(entry.event)).length;
-  const ordered = (holds: (entry: JournalEntry) => boolean) =>
-    record.journal.filter((entry) => 'node' in entry && entry.node === node && holds(entry)).length;
+  /** Each fault explains one end that comes after its beginning. */
+  const unexplained = (sign: RegExp, isCause: (entry: JournalEntry) => boolean) => {
+    const causes = record.journal.filter(
+      (entry) => 'node' in entry && entry.node === node && isCause(entry),
+    );
+    const signs = record.log.filter((entry) => entry.node === node && sign.test(entry.event));
+    let explained = 0;
+    for (const { at } of signs)
+      if (causes.filter(({ fromAt }) => fromAt <= at).length > explained) explained += 1;
+    return signs.length - explained;
+  };
   const ends = {
-    daemon: logged(/^starting$/) - ordered((entry) => bringsNewDaemon(entry, record)),
-    guardian:
-      logged(/^the guardian ended/) -
-      ordered((entry) => 'process' in entry && entry.process === 'guardian'),
+    daemon: unexplained(/^starting$/, (entry) => bringsNewDaemon(entry, record)),
+    guardian: unexplained(
+      /^the guardian ended/,
+      (entry) => 'process' in entry && entry.process === 'guardian',
+    ),
   };
   return Object.entries(ends).flatMap(([process, count]) =>
     count > 0

@@ -7,6 +7,7 @@
  * LUN did not have it yet in a look after the return. That is never so by mistake, and misses only the few milliseconds
  * between two looks.
  */
+import { getOrInsert } from '../../../../src/lib/map.ts';
 import type { Landing, Recording, WatchedGroup } from '../recording/record.ts';
 import { type Checker, moment, seconds } from './checker.ts';
 
@@ -33,6 +34,25 @@ export function clockOffsets(landings: readonly Landing[]): ReadonlyMap<number, 
 function checkLun(record: Recording, group: WatchedGroup, lun: number): readonly string[] {
   const landings = record.landings.filter((landing) => landing.lun === lun);
   if (landings.length === 0) return [`deaf: no stamp has landed on lun${lun}`];
+  return [...sharedEpochs(landings, lun), ...lateLandings(record, group, lun, landings)];
+}
+
+/** P1: an epoch has one owner. */
+function sharedEpochs(landings: readonly Landing[], lun: number): readonly string[] {
+  return [...Map.groupBy(landings, ({ stamp }) => stamp.epoch)].flatMap(([epoch, ofEpoch]) => {
+    const writers = [...new Set(ofEpoch.map(({ stamp }) => `node${stamp.node}`))];
+    return writers.length > 1
+      ? `${writers.join(' and ')} wrote to lun${lun} in epoch ${epoch}`
+      : [];
+  });
+}
+
+function lateLandings(
+  record: Recording,
+  group: WatchedGroup,
+  lun: number,
+  landings: readonly Landing[],
+): readonly string[] {
   return [...takenAt(record, group, landings)].flatMap(([epoch, at]) => {
     const late = landings.filter(({ stamp, notBefore }) => stamp.epoch < epoch && notBefore >= at);
     const last = late.at(-1);
@@ -43,19 +63,32 @@ function checkLun(record: Recording, group: WatchedGroup, lun: number): readonly
   });
 }
 
-/** By when each epoch had the LUN for certain: at the return of its takeover, or else at its first stamp. */
+/**
+ * By when each epoch had the LUN for certain. That is the earliest of three moments: its first stamp, the line of the
+ * history about its last disk, and the return of its takeover.
+ */
 function takenAt(
-  { takeovers }: Recording,
+  { takeovers, log }: Recording,
   group: WatchedGroup,
   landings: readonly Landing[],
 ): ReadonlyMap<number, number> {
-  const offsets = clockOffsets(landings);
   const times = new Map<number, number>();
-  for (const { stamp, seenAt } of landings)
-    if (!times.has(stamp.epoch)) times.set(stamp.epoch, seenAt);
+  const note = (epoch: number, at: number) =>
+    times.set(epoch, Math.min(at, times.get(epoch) ?? at));
+  for (const { stamp, seenAt } of landings) note(stamp.epoch, seenAt);
+
+  const fencedDisks = new Map<number, Set<unknown>>();
+  for (const { event, facts, at } of log) {
+    if (event !== 'history: fenced' || facts['group'] !== group.name) continue;
+    const epoch = Number(facts['epoch']);
+    const disks = getOrInsert(fencedDisks, epoch, () => new Set()).add(facts['detail']);
+    if (disks.size === group.luns.length) note(epoch, at);
+  }
+
+  const offsets = clockOffsets(landings);
   for (const { epoch, guestMs } of takeovers.filter((takeover) => takeover.group === group.name)) {
     const offsetMs = offsets.get(epoch);
-    if (offsetMs !== undefined) times.set(epoch, guestMs + offsetMs);
+    if (offsetMs !== undefined) note(epoch, guestMs + offsetMs);
   }
   return times;
 }

@@ -1,5 +1,5 @@
 /**
- * After the recovery, each node has exactly what belongs to its groups: addresses, mounts, processes and reservations.
+ * After the recovery, each node has exactly what belongs to its groups: addresses, mounts, processes and keys.
  * It also has one daemon and one guardian.
  */
 import { DAEMON_PATTERN, GUARDIAN_PATTERN } from '../daemon-command.ts';
@@ -34,12 +34,13 @@ export function leaksIn(
   const ofNodes = guests.flatMap((view) => {
     if (view.state !== 'answers') return `deaf: node${view.guest} does not answer`;
     const isOwner = (owner: Assignment | undefined) => owner?.node === view.guest;
+    const groupCount = owned.filter(({ owner }) => isOwner(owner)).length;
     const findings = [
       ...owned.flatMap(({ group, owner }) => partsOf(group, view, isOwner(owner))),
-      ...strayProcesses(
-        view,
-        owned.some(({ owner }) => isOwner(owner)),
-      ),
+      ...strayProcesses(view, groupCount > 0),
+      ...(view.virtualMacs > groupCount
+        ? [`has ${view.virtualMacs} virtual MACs for ${groupCount} groups`]
+        : []),
     ];
     return findings.map((finding) => `node${view.guest} ${finding}`);
   });
@@ -114,7 +115,9 @@ function wrongHolder(
   if (disk.holder === null) return [`no node holds lun${lun}`];
   // The lower half of a reservation key is the epoch.
   const epoch = Number.parseInt((disk.keys[disk.holder] ?? '0').slice(-8), 16);
-  if (disk.holder === owner?.node && epoch === owner.epoch) return [];
+  const others = Object.keys(disk.keys).filter((node) => Number(node) !== disk.holder);
+  if (disk.holder === owner?.node && epoch === owner.epoch)
+    return others.map((node) => `node${node} still has a key on lun${lun}`);
   return [
     `node${disk.holder} holds lun${lun} in epoch ${epoch}, but the owner is node${owner?.node} in ${owner?.epoch}`,
   ];

@@ -79,11 +79,15 @@ function isCause(
   // A node that has returned may need a lease until it votes again.
   return record.faults.some(
     (other) =>
-      other.reach !== 'group' &&
+      mayCostAVote(other) &&
       (other.reach === 'cluster' || other.node !== fault.node) &&
       other.fromAt <= harm.at &&
       overlap(fault, other, record.timeouts.leaseMs),
   );
+}
+
+function mayCostAVote({ reach, bearableMs, isBearableOnlyAlone }: InjectedFault): boolean {
+  return reach !== 'group' && (bearableMs !== Number.POSITIVE_INFINITY || isBearableOnlyAlone);
 }
 
 function isSevere({ faults, timeouts }: RoundRecord, fault: InjectedFault): boolean {

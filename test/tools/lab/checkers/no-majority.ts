@@ -1,8 +1,8 @@
 /**
  * P5: a node that has been without a majority for a lease answers for no address, and its applications do not run.
  *
- * The journal tells when a node had no majority for certain. A link counts as working if any frame can pass it, also
- * through a third node. A server that may reach the witness counts as having a majority.
+ * The journal tells when a node had no majority for certain. Two running daemons count as connected if frames can pass
+ * in both directions, also through a third one. A server that may reach the witness counts as having a majority.
  */
 import type { JournalEntry } from '../journal.ts';
 import { isReplayed } from '../recording/log-tail.ts';
@@ -14,6 +14,7 @@ import { clockOffsets } from './late-writes.ts';
 /** The journal notes a cut just before the switch makes it, and timers are not exact. */
 const MARGIN_MS = 1_000;
 const INTERCONNECTS = [1, 2];
+const AWAY: readonly JournalEntry['kind'][] = ['off', 'frozen', 'witness-lost'];
 /** Both kinds of witness are on the storage host. */
 const STORAGE = { node: 0, network: 0 };
 
@@ -27,25 +28,18 @@ export const noMajority: Checker<Recording> = {
 };
 
 function checkNode(record: Recording, node: number): readonly string[] {
-  // "A restart of the daemon or a disarm gives the owner one long lease" (docs/limits.md).
-  const hasLongLease = record.log.some(
-    (entry) =>
-      entry.event === 'history: extended' &&
-      entry.facts['node'] === `node${node}` &&
-      !isReplayed(entry),
-  );
-  if (hasLongLease) return [];
   const excuses = excusesOf(record, node);
   const { frames, stamps } = signsOfLife(record, node);
   return withoutMajority(record, node).flatMap((period) => {
+    if (mayHaveLongLease(record, node, period.fromAt)) return [];
     const mustBeSilent = { ...period, fromAt: period.fromAt + record.timeouts.leaseMs + MARGIN_MS };
-    const lastOf = (times: readonly number[]) =>
+    const lastOf = (times: readonly number[], excused: readonly Period[]) =>
       times.findLast(
-        (at) => contains(mustBeSilent, at) && !excuses.some((excuse) => contains(excuse, at)),
+        (at) => contains(mustBeSilent, at) && !excused.some((excuse) => contains(excuse, at)),
       );
     const since = `node${node} had no majority since ${moment(record, period.fromAt)}`;
-    const answeredAt = lastOf(frames);
-    const wroteAt = canFreeze(record, node, period) ? lastOf(stamps) : undefined;
+    const answeredAt = lastOf(frames, excuses.answers);
+    const wroteAt = canFreeze(record, node, period) ? lastOf(stamps, excuses.runs) : undefined;
     return [
       ...(answeredAt === undefined
         ? []
@@ -55,6 +49,32 @@ function checkNode(record: Recording, node: number): readonly string[] {
         : [`${since}, and its application ran at ${moment(record, wroteAt)}`]),
     ];
   });
+}
+
+/**
+ * "A restart of the daemon or a disarm gives the owner one long lease" (docs/limits.md). The history shows that lease
+ * only some time after its beginning, and a cut may keep the line back. So the lease counts from its cause on.
+ */
+function mayHaveLongLease(
+  { log, journal, timeouts }: Recording,
+  node: number,
+  at: number,
+): boolean {
+  const news = log.filter((entry) => !isReplayed(entry));
+  const lines = news.filter(
+    ({ event, facts }) =>
+      /^history: (extended|extension-ended)$/.test(event) && facts['node'] === `node${node}`,
+  );
+  const last = lines.at(-1);
+  if (last === undefined) return false;
+  if (last.event === 'history: extension-ended' && last.at + timeouts.leaseMs < at) return false;
+  const causes = [
+    ...journal.flatMap((entry) =>
+      entry.kind === 'daemon-started' && entry.node === node ? entry.fromAt : [],
+    ),
+    ...news.flatMap((entry) => (entry.event === 'history: disarmed' ? entry.at : [])),
+  ];
+  return causes.some((causeAt) => causeAt <= at + MARGIN_MS);
 }
 
 /** When the node was heard, and when its stampers gave a write to the kernel. */
@@ -83,7 +103,7 @@ function canFreeze(record: Recording, node: number, period: Period): boolean {
 
 /** The periods in which a node had no majority for certain. */
 export function withoutMajority(record: Recording, node: number): readonly Period[] {
-  const entries = record.journal.map((entry) => ({ entry, ...periodOf(entry, record) }));
+  const entries = record.journal.map((entry) => ({ entry, ...effectOf(entry, record) }));
   const changes = [...new Set(entries.flatMap(({ fromAt, untilAt }) => [fromAt, untilAt]))].sort(
     (a, b) => a - b,
   );
@@ -106,6 +126,21 @@ export function withoutMajority(record: Recording, node: number): readonly Perio
   return periods;
 }
 
+/** A daemon that was stopped is missing until the next one starts. That start also ends a hang. */
+function effectOf(entry: JournalEntry, record: Recording): Period {
+  const period = periodOf(entry, record);
+  if (!lacksDaemon(entry)) return period;
+  const nextStart = record.log.find(
+    ({ node, event, at }) => node === entry.node && event === 'starting' && at >= entry.fromAt,
+  );
+  const latestAt = entry.kind === 'hung' ? period.untilAt : record.toAt;
+  return { ...period, untilAt: Math.min(latestAt, nextStart?.at ?? latestAt) };
+}
+
+function lacksDaemon(entry: JournalEntry): entry is JournalEntry & { readonly node: number } {
+  return entry.kind === 'daemon-stopped' || (entry.kind === 'hung' && entry.process === 'daemon');
+}
+
 function mayHaveMajority(
   { nodes, hasWitness }: Recording,
   lasting: readonly JournalEntry[],
@@ -113,17 +148,24 @@ function mayHaveMajority(
 ): boolean {
   const isUp = (id: number) =>
     !lasting.some(
-      (entry) => (entry.kind === 'off' || entry.kind === 'frozen') && entry.node === id,
+      (entry) =>
+        'node' in entry && entry.node === id && (AWAY.includes(entry.kind) || lacksDaemon(entry)),
     );
-  const isLinked = (a: number, b: number, network: number) =>
-    isUp(a) && isUp(b) && (passes(lasting, a, b, network) || passes(lasting, b, a, network));
-  if (hasWitness && isLinked(node, STORAGE.node, STORAGE.network)) return true;
-  const reached = new Set([node]);
-  // A set also visits what is added during the loop.
-  for (const from of reached)
-    for (const to of nodes)
-      if (INTERCONNECTS.some((network) => isLinked(from, to, network))) reached.add(to);
-  return reached.size > nodes.length / 2;
+  const sends = (from: number, to: number, network: number) =>
+    isUp(from) && isUp(to) && passes(lasting, from, to, network);
+  const reachesWitness = (id: number) =>
+    sends(id, STORAGE.node, STORAGE.network) && sends(STORAGE.node, id, STORAGE.network);
+  if (hasWitness && reachesWitness(node)) return true;
+  const reachedFrom = (first: number) => {
+    const reached = new Set([first]);
+    // A set also visits what is added during the loop.
+    for (const from of reached)
+      for (const to of nodes)
+        if (INTERCONNECTS.some((network) => sends(from, to, network))) reached.add(to);
+    return reached;
+  };
+  const connected = [...reachedFrom(node)].filter((other) => reachedFrom(other).has(node));
+  return connected.length > nodes.length / 2;
 }
 
 function passes(

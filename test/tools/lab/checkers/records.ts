@@ -46,6 +46,7 @@ export function viewOf(guest: number, isOwner: boolean, applicationPid = 30): Gu
     state: 'answers',
     mounts: isOwner ? [{ lun: 0, path: '/srv/db', writable: true }] : [],
     floating: isOwner ? [ADDRESS] : [],
+    virtualMacs: isOwner ? 1 : 0,
     lunsInUse: isOwner ? [0] : [],
     processes: isOwner
       ? [...holdfast, running(applicationPid, 'server', { cgroup: '/holdfast.service/server@db' })]

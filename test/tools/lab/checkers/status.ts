@@ -30,11 +30,16 @@ function lastingDisagreement(
   );
   const hasAnswer = (fromAt: number) =>
     answers.some((at) => at >= fromAt && at <= fromAt + ANSWERED_WITHIN_MS);
-  const disagrees = ({ says, at }: StatusSample) => {
+  const frames = record.heard.filter(({ address }) => address === group.address);
+  /** How the sample disagrees with the clients. Null: it does not. */
+  const disagreement = ({ says, owner, at }: StatusSample): string | null => {
     const around = [hasAnswer(at - ANSWERED_WITHIN_MS), hasAnswer(at)];
-    return says === 'served'
-      ? !around.includes(true)
-      : says === 'not-served' && !around.includes(false);
+    if (says === 'not-served')
+      return around.includes(false) ? null : 'not served, and clients got answers';
+    if (says === 'served' && !around.includes(true)) return 'served, and no client got an answer';
+    const near = frames.filter((frame) => Math.abs(frame.at - at) <= ANSWERED_WITHIN_MS);
+    const isElsewhere = near.length > 0 && near.every(({ guest }) => guest !== owner);
+    return isElsewhere ? `served by node${owner}, and another node answered` : null;
   };
   let first: StatusSample | undefined;
   let previous: StatusSample | undefined;
@@ -43,15 +48,12 @@ function lastingDisagreement(
     const goesOn =
       previous?.says === sample.says && sample.at - previous.at < STATUS_MAY_LAG_MS / 2;
     previous = sample;
-    if (!disagrees(sample)) first = undefined;
+    const how = disagreement(sample);
+    if (how === null) first = undefined;
     else if (first === undefined || !goesOn) first = sample;
     else if (sample.at - first.at > STATUS_MAY_LAG_MS) {
-      const words =
-        sample.says === 'served'
-          ? 'served, and no client got an answer'
-          : 'not served, and clients got answers';
       const said = `node${sample.node} said for ${seconds(sample.at - first.at)}`;
-      return [`from ${moment(record, first.at)}, ${said} that ${group.name} is ${words}`];
+      return [`from ${moment(record, first.at)}, ${said} that ${group.name} is ${how}`];
     }
   }
   return [];

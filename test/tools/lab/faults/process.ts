@@ -42,9 +42,11 @@ async function kill(process: ProcessKind, target: Target): Promise<Heal | null> 
 
 async function hang(process: ProcessKind, target: Target): Promise<Heal | null> {
   const { site, node } = target;
+  const hung = { kind: 'hung', node: node.id, process } as const;
+  // The first heal would end both hangs. A node has several applications, and the checkers do not read their entries.
+  if (process !== 'application' && site.lab.journal.lasts(hung)) return null;
   const pids = await send('STOP', process, target);
   if (pids.length === 0) return null;
-  const hung = { kind: 'hung', node: node.id, process } as const;
   site.lab.journal.begin(hung);
   return site.power.inThisBoot(node, async () => {
     // A process may have been killed meanwhile.

@@ -59,8 +59,9 @@ export const witnessLoss: Fault = {
   isBearableOnlyAlone: true,
   fits: ({ nodes }) => nodes === 2,
   async inject({ site }) {
-    const { storage, kind } = site.lab;
-    if (site.power.isAway(storage)) return null;
+    const { storage, kind, journal } = site.lab;
+    const lost = { kind: 'witness-lost', node: storage.id } as const;
+    if (site.power.isAway(storage) || journal.lasts(lost)) return null;
     const lun = `lun_${site.groups.length}`;
     const forEachNode = (command: string) =>
       `for l in ${PORTAL_GROUP}/acls/*/${lun}; do ${command}; done`;
@@ -75,6 +76,10 @@ export const witnessLoss: Fault = {
       },
     }[kind];
     await storage.ok(commands.begin);
-    return site.power.inThisBoot(storage, () => storage.ok(commands.end));
+    journal.begin(lost);
+    return site.power.inThisBoot(storage, () => {
+      journal.end(lost);
+      return storage.ok(commands.end);
+    });
   },
 };

@@ -31,6 +31,8 @@ export type GuestView = {
   readonly mounts: readonly Mount[];
   /** Addresses on the public network, without the machine's own. */
   readonly floating: readonly string[];
+  /** The number of its macvlan devices. */
+  readonly virtualMacs: number;
   /** The LUNs whose file system is still alive in the kernel, even if no mount shows it. */
   readonly lunsInUse: readonly number[];
   readonly processes: readonly Process[];
@@ -50,6 +52,7 @@ const LOOK = `for l in /dev/lab/lun*; do
   done
   while read -r l; do echo "mount $l"; done < /proc/mounts
   ip -o -4 addr show | sed -n 's/.* inet \\(10\\.99\\.3\\.[0-9]*\\).*/address \\1/p'
+  ip -o link show type macvlan | sed 's/^/macvlan /'
   ps -ww -N --ppid 2 -o pid=,ppid=,stat=,cgroup:400=,args= | sed 's/  */ /g; s/^ */process /'`;
 
 /** Does not wait for a machine that is frozen or boots, or that is in `silent`. */
@@ -96,7 +99,14 @@ export function violations({ guests, reservations }: Observation): readonly stri
 
 async function look(lab: Lab, id: number, isSilent: boolean): Promise<GuestView> {
   const guest = lab.guest(id);
-  const none = { guest: id, mounts: [], floating: [], lunsInUse: [], processes: [] };
+  const none = {
+    guest: id,
+    mounts: [],
+    floating: [],
+    virtualMacs: 0,
+    lunsInUse: [],
+    processes: [],
+  };
   if (!guest.isOn) return { ...none, state: 'off' };
   if (isSilent) return { ...none, state: 'silent' };
   const { status, output } = await guest.exec(LOOK, lookTimeoutMs);
@@ -118,6 +128,7 @@ async function look(lab: Lab, id: number, isSilent: boolean): Promise<GuestView>
     floating: facts('address')
       .flat()
       .filter((address) => address !== guestAddress(id, 3)),
+    virtualMacs: facts('macvlan').length,
     lunsInUse: facts('used').map(([link]) => lunOf(link)),
     processes: facts('process').map(([pid, parent, state = '', cgroups = '', ...argv]) => ({
       pid: Number(pid),

@@ -102,6 +102,7 @@ iSCSI Node: iqn.2026-01.lab:node2,i,0x00023d000001 Key: 0x00000000000000a2 PRgen
       state: 'answers',
       mounts: [mount],
       floating: [vip],
+      virtualMacs: 0,
       lunsInUse: [],
       processes: [],
     })),
