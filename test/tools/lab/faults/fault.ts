@@ -60,3 +60,9 @@ export const ALWAYS = (): number => Number.POSITIVE_INFINITY;
 /** A daemon that is silent for this long is neither suspect, nor does it lose its lease. */
 export const WITHIN_THE_LEASE = ({ silenceMs, heartbeatMs }: DerivedTimeouts): number =>
   silenceMs - heartbeatMs;
+
+/** For work that goes on until its heal awaits it. A failure before that must not end the process. */
+export function awaitedLater(work: Promise<unknown>): Heal {
+  work.catch(() => {}); // The heal rejects with it.
+  return () => work;
+}

@@ -1,7 +1,14 @@
 /** Faults of cables and switches. Frames vanish, and nobody is told. */
 import { setTimeout as pause } from 'node:timers/promises';
 import { type Cut, type NetworkNumber, networks } from '../kernel/network.ts';
-import { ALWAYS, type Fault, IN_A_FAILOVER, type Target, WITHIN_THE_LEASE } from './fault.ts';
+import {
+  ALWAYS,
+  awaitedLater,
+  type Fault,
+  IN_A_FAILOVER,
+  type Target,
+  WITHIN_THE_LEASE,
+} from './fault.ts';
 
 const INTERCONNECTS = [1, 2] as const;
 const PUBLIC = 3;
@@ -76,10 +83,10 @@ export const flappingLinks: Fault = {
         await pause(periodMs);
       }
     };
-    const flapping = flap();
+    const flapped = awaitedLater(flap());
     return async () => {
       isHealed = true;
-      await flapping;
+      await flapped();
     };
   },
 };

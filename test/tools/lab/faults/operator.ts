@@ -4,6 +4,7 @@ import { until } from '../kernel/index.ts';
 import type { Site } from '../loop/site.ts';
 import {
   ALWAYS,
+  awaitedLater,
   type Fault,
   type Heal,
   IN_A_MOVE,
@@ -22,9 +23,9 @@ function withUndo(
   undo: Request,
   isUndone: (status: ClusterStatus) => boolean,
 ): Heal {
-  const sending = site.command(command.path, command.body);
+  const sent = awaitedLater(site.command(command.path, command.body));
   return async () => {
-    await sending;
+    await sent();
     const undoOnce = async () => {
       await site.command(undo.path, undo.body);
       const status = await site.currentStatus();
@@ -60,8 +61,7 @@ export const move: Fault = {
   leadsTo: IN_A_MOVE,
   async inject({ site, node, group }) {
     const to = site.ownerOf(group).node === node.id ? null : node.name;
-    const sending = site.command(`groups/${group.name}/move`, { to, locationPreferenceMs: 0 });
-    return () => sending;
+    return awaitedLater(site.command(`groups/${group.name}/move`, { to, locationPreferenceMs: 0 }));
   },
 };
 
@@ -102,10 +102,7 @@ export const apply: Fault = {
   weight: 2,
   isInstant: true,
   leadsTo: IN_A_MOVE,
-  async inject({ site, group }) {
-    const applying = site.applyNextEdition(group);
-    return () => applying;
-  },
+  inject: async ({ site, group }) => awaitedLater(site.applyNextEdition(group)),
 };
 
 export const restart: Fault = {
@@ -118,8 +115,7 @@ export const restart: Fault = {
   leadsTo: ['daemon-ends', ...IN_A_RESTART],
   async inject({ site, node }) {
     if (site.power.isAway(node)) return null;
-    const restarting = site.power.whileOn(node, () => site.all.cluster.node(node.id).restart());
-    return () => restarting;
+    return awaitedLater(site.power.whileOn(node, () => site.all.cluster.node(node.id).restart()));
   },
 };
 
@@ -134,8 +130,7 @@ export const rollingRestart: Fault = {
       for (const node of target.site.lab.nodes)
         await ((await restart.inject({ ...target, node })) ?? NOTHING_TO_HEAL)();
     };
-    const restarting = restartAll();
-    return () => restarting;
+    return awaitedLater(restartAll());
   },
 };
 
@@ -148,9 +143,9 @@ export const stop: Fault = {
   async inject({ site, node }) {
     if (site.power.isAway(node)) return null;
     const member = site.all.cluster.node(node.id);
-    const stopping = site.power.whileOn(node, () => member.stop());
+    const stopped = awaitedLater(site.power.whileOn(node, () => member.stop()));
     return site.power.inThisBoot(node, async () => {
-      await stopping;
+      await stopped();
       await member.start();
     });
   },

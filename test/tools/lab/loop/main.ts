@@ -66,6 +66,9 @@ const OPTIONS = {
   list: flag,
   help: flag,
 } as const;
+const NOT_FOR_CASES = Object.keys(OPTIONS).filter(
+  (option) => !['case', 'system', 'json'].includes(option),
+);
 type Values = ReturnType<typeof parseArgs<{ options: typeof OPTIONS }>>['values'];
 
 function named<T extends { readonly name: string }>(
@@ -186,9 +189,25 @@ async function run(values: Values, tally: Tally, say: (line: string) => void): P
     enterSystem(values.system ?? wish.choice.setup.system);
     return await search(wish, tally, say);
   }
+  const ignored = NOT_FOR_CASES.find((option) =>
+    process.argv.some((word) => word.startsWith(`--${option}`)),
+  );
+  if (ignored !== undefined)
+    throw new LabError(
+      'USAGE',
+      `a case brings its own set-up and faults, so --${ignored} would have no effect`,
+    );
   const cases = allNamed('case', CASES, values.case);
   enterSystem(values.system ?? cases.find(({ site }) => site.setup.system)?.site.setup.system);
   return await playCases(cases, tally, say);
+}
+
+/** Why a run has judged too little to pass. Null: it has judged enough. */
+function shortfallOf({ faults, isMostlyInconclusive }: Tally): string | null {
+  if (faults === 0) return 'no fault has had an effect.';
+  return isMostlyInconclusive
+    ? 'the host has stalled in most rounds. Give it less other work, or raise --detection.'
+    : null;
 }
 
 async function main(): Promise<number> {
@@ -204,17 +223,16 @@ async function main(): Promise<number> {
   const tally = new Tally();
   const { findings, pages } = await run(values, tally, say);
   // Cases have their own rule for stalls: see ../cases/play.ts.
-  const hasJudgedTooLittle = values.case === undefined && tally.isMostlyInconclusive;
-  const ok = findings.length === 0 && !hasJudgedTooLittle;
-  const { rounds, inconclusive, faults, acknowledged, lost } = tally;
+  const shortfall = values.case === undefined ? shortfallOf(tally) : null;
+  const ok = findings.length === 0 && shortfall === null;
+  const { rounds, inconclusive, faults, acknowledged, lost, unread } = tally;
   say(`${rounds} rounds with ${faults} faults, ${inconclusive} inconclusive`);
-  say(`${acknowledged} acknowledged writes, ${lost} lost`);
+  say(
+    `${acknowledged} acknowledged writes, ${lost} lost${unread > 0 ? `, ${unread} not read back` : ''}`,
+  );
   for (const [checker, why] of Object.entries(tally.unfed))
     say(`${checker} could not judge: ${why}`);
-  if (hasJudgedTooLittle)
-    say(
-      'FAILED: the host has stalled in most rounds. Give it less other work, or raise --detection.',
-    );
+  if (shortfall !== null) say(`FAILED: ${shortfall}`);
   say(findings.length === 0 ? 'no violation' : `FAILED: ${findings.length} violations`);
   for (const page of pages) say(`the page of the failure: ${page}`);
   if (values.json)

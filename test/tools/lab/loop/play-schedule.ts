@@ -39,7 +39,10 @@ async function nodeAt(round: Round, moment: Moment): Promise<Machine | null> {
     (next) => MOMENTS[moment].test(next.event) && !isReplayed(next),
     all.timeouts.leaseMs,
   );
-  if (entry === null) return null;
+  if (entry === null) {
+    round.say(`the moment "${moment}" did not come`);
+    return null;
+  }
   const named = entry.facts['leader'] ?? entry.facts['node'];
   return lab.guest(typeof named === 'string' ? nodeNumber(named) : entry.node);
 }

@@ -18,7 +18,11 @@ export type Play = {
   readonly recoveryLimitMs?: number | undefined;
 };
 
-export type Played = Pick<Play, 'title' | 'again'> & Outcome;
+export type Played = Pick<Play, 'title' | 'again'> &
+  Outcome & {
+    /** Each try had a suspicion, so stalls no longer explain it. */
+    readonly isAlwaysSuspect: boolean;
+  };
 
 export class Tally {
   /** Each try of a round counts. */
@@ -27,15 +31,21 @@ export class Tally {
   faults = 0;
   acknowledged = 0;
   lost = 0;
+  /** Acknowledged in a round that did not recover, so nobody could read them back. */
+  unread = 0;
+  /** What checkers of timing have found beside a stall. */
+  readonly suspicions: string[] = [];
   readonly faultsByName: Record<string, number> = {};
   /** The checkers that the set-up could not feed, with the reason. */
   readonly unfed: Record<string, string> = {};
 
-  add({ record, isInconclusive, unfed }: Outcome): void {
+  add({ record, isInconclusive, hasRecovered, suspicions, unfed }: Outcome): void {
     this.rounds += 1;
     if (isInconclusive) this.inconclusive += 1;
     this.faults += record.faults.length;
     this.acknowledged += record.writes.length;
+    if (!hasRecovered) this.unread += record.writes.length;
+    this.suspicions.push(...suspicions.map(violationText));
     for (const { lost } of record.audits) this.lost += lost.length;
     for (const { name } of record.faults)
       this.faultsByName[name] = (this.faultsByName[name] ?? 0) + 1;
@@ -77,6 +87,7 @@ export async function playUntilConclusive(
     mayRepeat = () => true,
   }: { tally: Tally; say: RoundOptions['say']; mayRepeat?: (outcome: Outcome) => boolean },
 ): Promise<Played> {
+  let suspectTries = 0;
   for (let tries = 1; ; tries += 1) {
     say(`round ${tally.rounds + 1}: ${title}`);
     const outcome = await playRound(site, play, {
@@ -87,7 +98,9 @@ export async function playUntilConclusive(
     for (const line of inWords(outcome)) say(`    ${line}`);
     const isFinal =
       !outcome.isInconclusive || outcome.violations.length > 0 || !outcome.hasRecovered;
-    if (isFinal || tries === TRIES || !mayRepeat(outcome)) return { title, again, ...outcome };
+    if (outcome.suspicions.length > 0) suspectTries += 1;
+    if (isFinal || tries === TRIES || !mayRepeat(outcome))
+      return { title, again, ...outcome, isAlwaysSuspect: suspectTries === TRIES };
   }
 }
 

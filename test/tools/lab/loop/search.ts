@@ -1,9 +1,10 @@
 /** The loop itself: one round after the other on one site, until the time is over or a checker finds a violation. */
+import { messageOf } from '../../../../src/lib/error.ts';
 import { keepEvidence } from './evidence.ts';
 import { playSchedule } from './play-schedule.ts';
 import { openSite, type Played, playUntilConclusive, type Tally, violationText } from './run.ts';
 import { type Schedule, scheduleText } from './schedule.ts';
-import type { SiteChoice } from './site.ts';
+import type { Site, SiteChoice } from './site.ts';
 
 export type Search = {
   readonly choice: SiteChoice;
@@ -33,26 +34,18 @@ export async function search(
 ): Promise<Result> {
   const site = await openSite(wish.choice, say);
   try {
-    const endAt = Date.now() + wish.durationMs;
-    const hasTime = () => Date.now() < endAt;
-    const failed: Played[] = [];
-    let last: Played | undefined;
-    for (let number = 1; number <= wish.rounds && hasTime(); number += 1) {
-      const schedule = wish.scheduleOf(number);
-      const title = scheduleText(schedule);
-      const again = `${wish.siteArguments} --schedule '${title}'`;
-      last = await playUntilConclusive(
-        site,
-        { title, again, play: (round) => playSchedule(round, schedule) },
-        { tally, say, mayRepeat: hasTime },
-      );
-      if (findingsOf(last).length > 0) failed.push(last);
-      if (!last.hasRecovered || (failed.length > 0 && !wish.keepsGoing)) break;
-    }
-    const shown =
-      failed.length === 0 && tally.isMostlyInconclusive && last !== undefined ? [last] : failed;
+    const rounds: Rounds = { failed: [], last: undefined };
+    // The findings so far still count if the laboratory itself fails.
+    const breakdowns = await playRounds(site, wish, rounds, { tally, say }).then(
+      () => [],
+      (error: unknown) => [`laboratory: ${messageOf(error)}`],
+    );
+    const { failed, last } = rounds;
+    const findings = [...failed.flatMap(findingsOf), ...breakdowns];
+    const showsLast = breakdowns.length > 0 || tally.isMostlyInconclusive;
+    const shown = failed.length === 0 && showsLast && last !== undefined ? [last] : failed;
     return {
-      findings: failed.flatMap(findingsOf),
+      findings,
       pages: shown.length === 0 ? [] : [await keepEvidence(site, wish.command, shown)],
     };
   } finally {
@@ -60,7 +53,35 @@ export async function search(
   }
 }
 
-/** A cluster that does not recover ends the run. So that is a finding even if the host has stalled. */
-export function findingsOf({ violations, suspicions, hasRecovered }: Played): readonly string[] {
-  return [...violations, ...(hasRecovered ? [] : suspicions)].map(violationText);
+type Rounds = { readonly failed: Played[]; last: Played | undefined };
+
+async function playRounds(
+  site: Site,
+  wish: Search,
+  rounds: Rounds,
+  { tally, say }: { tally: Tally; say: (line: string) => void },
+): Promise<void> {
+  const endAt = Date.now() + wish.durationMs;
+  const hasTime = () => Date.now() < endAt;
+  for (let number = 1; number <= wish.rounds && hasTime(); number += 1) {
+    const schedule = wish.scheduleOf(number);
+    const title = scheduleText(schedule);
+    const again = `${wish.siteArguments} --schedule '${title}'`;
+    const played = await playUntilConclusive(
+      site,
+      { title, again, play: (round) => playSchedule(round, schedule) },
+      { tally, say, mayRepeat: ({ suspicions }) => hasTime() || suspicions.length > 0 },
+    );
+    rounds.last = played;
+    if (findingsOf(played).length > 0) rounds.failed.push(played);
+    if (!played.hasRecovered || (rounds.failed.length > 0 && !wish.keepsGoing)) return;
+  }
+}
+
+/** A suspicion is a finding if it came in each try, or if the cluster has not recovered, which ends the run. */
+export function findingsOf(played: Played): readonly string[] {
+  const { violations, suspicions, hasRecovered, isAlwaysSuspect } = played;
+  return [...violations, ...(hasRecovered && !isAlwaysSuspect ? [] : suspicions)].map(
+    violationText,
+  );
 }
