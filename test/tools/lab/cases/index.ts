@@ -1,6 +1,7 @@
 /** All cases. Those that share a site follow each other. */
 import type { Case } from './case.ts';
 import { CONTROLS } from './controls.ts';
+import { EACH_FAULT } from './each-fault.ts';
 import { HICCUP_CASES } from './hiccups.ts';
 import { KNOWN_BUGS } from './known-bugs.ts';
 import { LONG_LEASE_CASES } from './long-leases.ts';
@@ -13,6 +14,7 @@ import { TWO_SERVER_CASES } from './two-servers.ts';
 
 export const CASES: readonly Case[] = [
   ...OWNER_CASES,
+  ...EACH_FAULT,
   ...LONG_LEASE_CASES,
   ...HICCUP_CASES,
   ...KNOWN_BUGS,

@@ -1,0 +1,63 @@
+/** Each fault once and alone, because a few minutes of drawn rounds leave some out. Commands must also have their effect. */
+import { FAULTS } from '../faults/index.ts';
+import { apply, maintenance, move, standby as standbyMode } from '../faults/operator.ts';
+import type { Round } from '../loop/round.ts';
+import { type Case, schedule } from './case.ts';
+import { NATIVE } from './sites.ts';
+import { servedAfter, servedElsewhere, statusWhen } from './steps.ts';
+
+/** A drawn command may be refused or lost. On a cluster that is well, none may be. */
+async function giveCommands(round: Round): Promise<void> {
+  const first = round.roles();
+  await round.inject(move, first.standby, { lasts: 0 });
+  round.check(
+    'the move reaches its target',
+    (await servedAfter(round, first.epoch)) === first.standby,
+  );
+
+  const second = round.roles();
+  const online = await round.inject(standbyMode, second.owner);
+  await servedElsewhere(round, second.owner, second.epoch);
+  await online();
+
+  const third = round.roles();
+  await round.inject(apply, third.owner, { lasts: 0 });
+  await servedAfter(round, third.epoch);
+
+  await round.inject(maintenance, third.standby);
+  await statusWhen(round, third.other, 'shows the maintenance', ({ members }) =>
+    members.some(({ mode }) => mode === 'maintenance'),
+  );
+}
+
+/** See `known-bugs.ts`. */
+const KNOWN_BUG = 'switch-outage';
+const usual = { site: NATIVE, tier: 'long' } as const;
+
+export const EACH_FAULT: readonly Case[] = [
+  {
+    ...usual,
+    name: 'commands',
+    about: "each of an operator's commands has its effect",
+    play: giveCommands,
+  },
+  {
+    ...usual,
+    name: 'jobs-collide',
+    about: 'a restart cancels a stop, and a kill meets the next restart',
+    play: schedule(
+      'stop owner for 3000; after 20 restart it; after 4000 restart it; at daemon-starts daemon-kill it',
+    ),
+  },
+  ...FAULTS.filter(({ name, fits }) => name !== KNOWN_BUG && (fits?.({ nodes: 3 }) ?? true)).map(
+    ({ name }): Case => ({
+      ...usual,
+      name: `only-${name}`,
+      about: `${name}, alone`,
+      async play(round) {
+        await schedule(`${name} owner for 1000`)(round);
+        round.check('the fault has an effect', round.faults.length > 0);
+      },
+    }),
+  ),
+];
