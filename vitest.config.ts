@@ -22,12 +22,18 @@ const SHARED = {
   hookTimeout: 5 * MINUTE_MS,
 };
 
-/** The demo mostly waits for real daemons. If it started last, the whole tier would wait with it. */
-class DemoFirst extends BaseSequencer {
+/**
+ * The demo mostly waits for real daemons. If it started last, the whole tier would wait with it. The cases of the fault
+ * loop are two thirds of `long`, and the most likely to fail.
+ */
+const FIRST = ['/demo/demo.test.ts', '/cases/cases.long.test.ts'];
+
+class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
-    const isDemo = ({ moduleId }: TestSpecification) => moduleId.endsWith('/demo/demo.test.ts');
+    const isFirst = ({ moduleId }: TestSpecification) =>
+      FIRST.some((end) => moduleId.endsWith(end));
     const sorted = await super.sort(files);
-    return [...sorted.filter(isDemo), ...sorted.filter((file) => !isDemo(file))];
+    return [...sorted.filter(isFirst), ...sorted.filter((file) => !isFirst(file))];
   }
 }
 
@@ -38,7 +44,7 @@ export default defineConfig({
     env: { NODE_COMPILE_CACHE: `${import.meta.dirname}/node_modules/.cache/holdfast-tests` },
     setupFiles: ['test/tools/one-seed.ts'],
     pool: 'forks',
-    sequence: { sequencer: DemoFirst },
+    sequence: { sequencer: LongestFirst },
     slowTestThreshold: 10_000,
     projects: [
       tier('fast', 0, SHARED),

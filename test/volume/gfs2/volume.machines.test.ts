@@ -1,4 +1,4 @@
-/** One round of the scenario `volume`. `test/tools/lab/volume.release.test.ts` has the other faults and the controls. */
+/** One round of the scenario `volume`. `test/tools/lab/volume.release.test.ts` has the other faults. */
 import { expect, it } from 'vitest';
 import { play } from '../../tools/lab/play.ts';
 import { volume } from '../../tools/lab/scripted/volume.ts';
