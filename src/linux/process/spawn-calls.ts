@@ -5,8 +5,8 @@
  * Reference: posix_spawn(3), posix_spawnattr_setflags(3), <spawn.h> of glibc, wait(2).
  */
 
-import { readdirSync } from 'node:fs';
-import { quietly } from '../disk/kernel-files.ts';
+import { HoldfastError } from '../../lib/error.ts';
+import { namesIn, quietly } from '../disk/kernel-files.ts';
 import { binder, callInThreadPool, lastError, nativeModule } from '../native.ts';
 import { shareOf } from '../thread-pool.ts';
 
@@ -57,7 +57,10 @@ function throughShell(request: SpawnRequest): Pick<SpawnRequest, 'program' | 'ar
  * list them, so that no child starts with them open.
  */
 function otherDescriptors(): readonly number[] {
-  const highest = Math.max(...readdirSync('/proc/self/fd').map(Number)) + SPARE_FDS;
+  const used = namesIn('/proc/self/fd').map(Number);
+  if (used.length === 0)
+    throw new HoldfastError('COMMAND_NOT_STARTED', { reason: '/proc/self/fd cannot be read' });
+  const highest = Math.max(...used) + SPARE_FDS;
   return Array.from({ length: highest }, (_, index) => FIRST_OTHER_FD + index);
 }
 

@@ -1,4 +1,4 @@
-/** Each fault once and alone, because a few minutes of drawn rounds leave some out. Commands must also have their effect. */
+/** Each fault once and alone, because a few minutes of drawn rounds leave some out. */
 import { FAULTS } from '../faults/index.ts';
 import { apply, maintenance, move, standby as standbyMode } from '../faults/operator.ts';
 import type { Round } from '../loop/round.ts';
