@@ -52,14 +52,23 @@ export function whyNotServed(seen: SeenGroups, group: GroupState): string {
   }
   if (phase === 'serving' && !isMaintained) {
     if (isServed(seen, group)) return '';
-    return `its owner, ${owner}, does not report that it serves${progressOf(seen.view, group)}`;
+    const more = `${progressOf(seen.view, group)}${lackOfHeir(seen, group)}`;
+    return `its owner, ${owner}, does not report that it serves${more}`;
   }
   const failure = group.failures.at(-1);
   const last = failure === undefined ? '' : `; last failure on ${failure.node}: ${failure.code}`;
   if (phase === 'taking-over')
-    return `${owner} is taking the group over${progressOf(seen.view, group)}${last}`;
+    return `${owner} is taking the group over${progressOf(seen.view, group)}${last}${lackOfHeir(seen, group)}`;
   if (phase === 'releasing') return `${owner} is handing the group over`;
   return whyUnowned(seen, group) ?? `${owner ?? 'no node'} owns the group${last}`;
+}
+
+/** Only the leader has the planner's answer. But any node can tell that a dead owner has no eligible successor. */
+function lackOfHeir(seen: SeenGroups, group: GroupState): string {
+  if (group.owner === null || nodeView(seen.view, group.owner)?.state !== 'dead') return '';
+  const candidates = candidatesOf(seen, group);
+  const decision = candidates[0]?.eligible ? null : noNode(group, candidates);
+  return decision?.kind === 'wait' ? `; ${decision.code}: ${decision.why}` : '';
 }
 
 function progressOf(view: View, group: GroupState): string {

@@ -90,3 +90,15 @@ it('each node names the program that a standby lacks', async () => {
   }
   expect(JSON.stringify(why())).toContain('node2 cannot take g: COMMAND_NOT_FOUND (smbd)');
 });
+
+it('each node says why no other one takes the group of a dead owner', async () => {
+  await start();
+  const owner = cluster.machine(assertDefined(cluster.serving(), 'an owner'));
+  const others = cluster.machines.filter((machine) => machine !== owner);
+  for (const { illness } of others) illness.linkDown = true;
+  await cluster.clock.advance(5_000);
+  owner.powerOff();
+  await cluster.clock.advance(5_000);
+  for (const { name } of others)
+    expect(status(name).groups[0]?.why).toMatch(/NO_ELIGIBLE_NODE: .*LINK_DOWN/);
+});
