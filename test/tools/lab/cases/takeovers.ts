@@ -13,7 +13,7 @@ import { sentenceOf } from '../recording/log-tail.ts';
 import { nvme } from '../setups/plain.ts';
 import { type Case, schedule } from './case.ts';
 import { GUESTS, GUESTS_WITH_TWO_DISKS } from './sites.ts';
-import { holderOfDisk, isRefused, letsGo, servedAfter, servedElsewhere } from './steps.ts';
+import { holderOfDisk, isRefused, said, servedAfter, servedElsewhere } from './steps.ts';
 
 const HOUR_MS = 3_600_000;
 /** A takeover needs about this long. */
@@ -31,7 +31,8 @@ export async function freezeOwner(
   await thaw();
   // Before it has torn anything down.
   await isRefused(round, owner);
-  await letsGo(round, owner);
+  // After a long freeze, systemd's watchdog replaces the daemon before it says anything. `leaks` judges both ways.
+  await said(round, owner, /^(group \S+ is (killing|stopping) here|starting)$/);
 }
 
 /** Nobody gives the disk back during a move, so the first owner is refused all the same. */
