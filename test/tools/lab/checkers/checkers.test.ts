@@ -373,6 +373,12 @@ describe('status', () => {
     );
   });
 
+  it('may lag for as long as the slowest monitor of the group needs', () => {
+    const groups = QUIET.groups.map((group) => ({ ...group, monitorMs: 30_000 }));
+    expect(found(QUIET, { groups, writes: silentUntil(40_000) })).toEqual([]);
+    expect(found(QUIET, { groups, writes: silentUntil(50_000) })).toEqual(only(/^status: /));
+  });
+
   it('agrees with an outage if it warns', () => {
     expect(found(QUIET, { writes: silentUntil(40_000), statuses: saying('troubled') })).toEqual([]);
   });

@@ -87,6 +87,7 @@ export const QUIET: RoundRecord = {
       directories: ['/srv/db'],
       program: '^server',
       hasStamper: true,
+      monitorMs: 6_000,
     },
   ],
   journal: [],

@@ -2,7 +2,7 @@
 import type { RoundRecord, StatusSample, WatchedGroup } from '../recording/record.ts';
 import { type Checker, moment, seconds } from './checker.ts';
 
-/** More than the interval and the timeout of a service's monitor. */
+/** A group with a slower monitor gets that monitor's time. */
 export const STATUS_MAY_LAG_MS = 20_000;
 /** Clients count as served if they got an answer this shortly before a sample, and this shortly after it. */
 const ANSWERED_WITHIN_MS = 3_000;
@@ -41,6 +41,7 @@ function lastingDisagreement(
     const isElsewhere = near.length > 0 && near.every(({ guest }) => guest !== owner);
     return isElsewhere ? `served by node${owner}, and another node answered` : null;
   };
+  const mayLagMs = Math.max(STATUS_MAY_LAG_MS, group.monitorMs);
   let first: StatusSample | undefined;
   let previous: StatusSample | undefined;
   for (const sample of samples) {
@@ -51,7 +52,7 @@ function lastingDisagreement(
     const how = disagreement(sample);
     if (how === null) first = undefined;
     else if (first === undefined || !goesOn) first = sample;
-    else if (sample.at - first.at > STATUS_MAY_LAG_MS) {
+    else if (sample.at - first.at > mayLagMs) {
       const said = `node${sample.node} said for ${seconds(sample.at - first.at)}`;
       return [`from ${moment(record, first.at)}, ${said} that ${group.name} is ${how}`];
     }

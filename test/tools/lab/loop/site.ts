@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { DEFAULT_TIMEOUTS, type Timeouts } from '../../../../src/cluster/timing.ts';
 import { assertDefined } from '../../../../src/lib/assert.ts';
 import type { ClusterStatus } from '../../../../src/operator/api/operator.ts';
+import { MANIFESTS } from '../../../../src/resources/manifests.ts';
 import { SYSTEMD } from '../../sandbox/needs.ts';
 import { installProgram } from '../c-program.ts';
 import { FailoverLab } from '../failover-lab.ts';
@@ -280,11 +281,18 @@ async function startGroups(
       directories,
       program,
       hasStamper: stamps !== null,
+      monitorMs: Math.max(...resources.map(monitorMsOf)),
       clients,
       definition,
     });
   }
   return groups;
+}
+
+/** The workloads keep the timeouts of their types. */
+function monitorMsOf({ type }: Resource): number {
+  const { timeouts } = assertDefined(MANIFESTS.get(type), `the type ${type}`);
+  return timeouts.monitorIntervalMs + timeouts.monitorTimeoutMs;
 }
 
 /** Returns the secret of the clients. */

@@ -20,6 +20,8 @@ export type WatchedGroup = {
   /** Matches the command line of its application's first process. Null: it has none, as the kernel's NFS server. */
   readonly program: string | null;
   readonly hasStamper: boolean;
+  /** The longest time that one of its monitors may need to notice a hang: its interval and its timeout. */
+  readonly monitorMs: number;
 };
 
 export type Assignment = {

@@ -17,6 +17,7 @@ export const USUAL_GROUP: WatchedGroup = {
   directories: [MOUNT_POINT],
   program: null,
   hasStamper: false,
+  monitorMs: 0,
 };
 
 /** What happens to a running cluster, and what must hold. Leaves it whole, for the next act. */
