@@ -23,6 +23,7 @@ import type { Site, SiteGroup } from './site.ts';
 export const RECOVERY_LIMIT_MS = { native: 120_000, kernel: 180_000 };
 /** A process that has just ended may be a zombie for a moment, and an old guardian needs time to go. */
 const LEAK_LIMIT_MS = 10_000;
+const FIRST_LOOK_LIMIT_MS = 30_000;
 /** A change of the leader may refuse a command. */
 const CLEANUP = { limitMs: 10_000, intervalMs: 250 };
 
@@ -224,7 +225,7 @@ export async function playRound(
   options: RoundOptions,
 ): Promise<Outcome> {
   const round = new Round(site, options);
-  const first = await site.recorder.observe();
+  const first = await lookAtAll(site);
   await play(round).catch((error: unknown) => round.findings.timing.push(messageOf(error)));
   const recoveries = await round.recover();
   const hasRecovered = recoveries.at(-1)?.troubles.length === 0;
@@ -256,6 +257,15 @@ export async function takeRecord(site: Site) {
   const recording = await site.recorder.take();
   const writes = site.groups.flatMap(({ clients }) => clients.writes.splice(0));
   return { ...recording, stalls: site.stalls.take(), writes };
+}
+
+/** A busy guest may miss the time of one look. */
+function lookAtAll({ recorder }: Site): Promise<Observation> {
+  return lastLook(
+    () => recorder.observe(),
+    ({ guests }) => guests.every(({ state }) => state === 'answers'),
+    { limitMs: FIRST_LOOK_LIMIT_MS, intervalMs: 250 },
+  );
 }
 
 /** Looks at the machines until nothing is left over, or until that has had its time. */
