@@ -254,6 +254,27 @@ describe('no-majority', () => {
     expect(disarmed(1_000, 31_000)).toEqual([]);
     expect([disarmed(1_000, 2_000), disarmed(31_000, 32_000)]).toEqual([both, both]);
   });
+
+  const restartAt = (at: number, endsAt: number) => ({
+    journal: during(at, at, { kind: 'daemon-started', node: 1 }),
+    log: [{ ...logged(2, 'history: extension-ended', { node: 'node1' }), at: endsAt }],
+  });
+
+  it('excuses nothing between two restarts', () => {
+    const [first, second] = [restartAt(500, 2_000), restartAt(33_000, 35_000)];
+    const journal = [...first.journal, ...isolated, ...second.journal];
+    expect(found(QUIET, { journal, log: [...first.log, ...second.log] })).toEqual(both);
+  });
+
+  it('ends the long lease of a restart after 35 s', () => {
+    const { journal, log } = restartAt(9_000, 59_000);
+    const cutUntil = (untilAt: number) =>
+      found(QUIET, {
+        journal: [...journal, ...during(10_000, untilAt, ...cuts(isolation(1)))],
+        log,
+      });
+    expect([cutUntil(50_000), cutUntil(53_000)]).toEqual([[], both]);
+  });
 });
 
 describe('needless-harm', () => {

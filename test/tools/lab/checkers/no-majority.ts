@@ -13,6 +13,8 @@ import { clockOffsets } from './late-writes.ts';
 
 /** The journal notes a cut just before the switch makes it, and timers are not exact. */
 const MARGIN_MS = 1_000;
+/** The long lease of a restart lasts at most this long. */
+const LONGEST_RESTART_MS = 35_000;
 const INTERCONNECTS = [1, 2];
 const AWAY: readonly JournalEntry['kind'][] = ['off', 'frozen', 'witness-lost'];
 /** Both kinds of witness are on the storage host. */
@@ -29,17 +31,19 @@ export const noMajority: Checker<Recording> = {
 
 function checkNode(record: Recording, node: number): readonly string[] {
   const excuses = excusesOf(record, node);
+  const extended = longLeases(record, node);
   const { frames, stamps } = signsOfLife(record, node);
   return withoutMajority(record, node).flatMap((period) => {
-    if (mayHaveLongLease(record, node, period.fromAt)) return [];
     const mustBeSilent = { ...period, fromAt: period.fromAt + record.timeouts.leaseMs + MARGIN_MS };
     const lastOf = (times: readonly number[], excused: readonly Period[]) =>
       times.findLast(
         (at) => contains(mustBeSilent, at) && !excused.some((excuse) => contains(excuse, at)),
       );
     const since = `node${node} had no majority since ${moment(record, period.fromAt)}`;
-    const answeredAt = lastOf(frames, excuses.answers);
-    const wroteAt = canFreeze(record, node, period) ? lastOf(stamps, excuses.runs) : undefined;
+    const answeredAt = lastOf(frames, [...excuses.answers, ...extended]);
+    const wroteAt = canFreeze(record, node, period)
+      ? lastOf(stamps, [...excuses.runs, ...extended])
+      : undefined;
     return [
       ...(answeredAt === undefined
         ? []
@@ -53,28 +57,31 @@ function checkNode(record: Recording, node: number): readonly string[] {
 
 /**
  * "A restart of the daemon or a disarm gives the owner one long lease" (docs/limits.md). The history shows that lease
- * only some time after its beginning, and a cut may keep the line back. So the lease counts from its cause on.
+ * only some time after its beginning, and a cut may keep the line back. So the lease also counts from its cause on.
  */
-function mayHaveLongLease(
-  { log, journal, timeouts }: Recording,
-  node: number,
-  at: number,
-): boolean {
+function longLeases({ log, journal, timeouts, toAt }: Recording, node: number): readonly Period[] {
   const news = log.filter((entry) => !isReplayed(entry));
-  const lines = news.filter(
-    ({ event, facts }) =>
-      /^history: (extended|extension-ended)$/.test(event) && facts['node'] === `node${node}`,
-  );
-  const last = lines.at(-1);
-  if (last === undefined) return false;
-  if (last.event === 'history: extension-ended' && last.at + timeouts.leaseMs < at) return false;
+  const linesOf = (event: string) =>
+    news.filter((entry) => entry.event === event && entry.facts['node'] === `node${node}`);
+  const [grants, ends] = [linesOf('history: extended'), linesOf('history: extension-ended')];
   const causes = [
-    ...journal.flatMap((entry) =>
-      entry.kind === 'daemon-started' && entry.node === node ? entry.fromAt : [],
-    ),
-    ...news.flatMap((entry) => (entry.event === 'history: disarmed' ? entry.at : [])),
+    ...journal
+      .filter((entry) => entry.kind === 'daemon-started' && entry.node === node)
+      .map(({ fromAt }) => ({ at: fromAt, isRestart: true })),
+    ...news
+      .filter(({ event }) => event === 'history: disarmed')
+      .map(({ at }) => ({ at, isRestart: false })),
   ];
-  return causes.some((causeAt) => causeAt <= at + MARGIN_MS);
+  const beginnings = [
+    ...causes.filter((cause) => [...grants, ...ends].some(({ at }) => at >= cause.at)),
+    ...grants.map(({ at, facts }) => ({ at, isRestart: /restart/.test(String(facts['detail'])) })),
+  ];
+  return beginnings.map(({ at, isRestart }) => {
+    const endedAt = ends.find((end) => end.at >= at)?.at ?? toAt;
+    const overAt = isRestart ? Math.min(endedAt, at + LONGEST_RESTART_MS) : endedAt;
+    // An ordinary lease may follow it.
+    return { fromAt: at, untilAt: overAt + timeouts.leaseMs + MARGIN_MS };
+  });
 }
 
 /** When the node was heard, and when its stampers gave a write to the kernel. */
