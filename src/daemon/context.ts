@@ -102,6 +102,7 @@ export type NodeContext = {
   readonly detection: {
     view(now: Millis, only?: readonly GroupId[]): View;
     incarnationOf(node: NodeId): number | null;
+    isAlive(node: NodeId): boolean;
     isNewToPeers(now: Millis): boolean;
     stallsFor(leader: NodeId, now: Millis): { readonly stalled?: readonly LocalGroup[] };
     signOfLife(now: Millis): Omit<Heartbeat, keyof GroupStatus>;

@@ -133,6 +133,10 @@ export class FailureDetector {
     return this.peers.get(node)?.incarnation ?? null;
   }
 
+  isAlive(node: NodeId): boolean {
+    return this.peers.get(node)?.state === 'alive';
+  }
+
   /** The part of the view that a heartbeat carries. */
   hears(): View['hears'] {
     const heard: { node: NodeId; interconnect: Interconnect }[] = [];

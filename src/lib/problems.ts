@@ -412,6 +412,11 @@ export const PROBLEMS = {
     cause: 'the owner was asked to stop the group and has not finished yet',
     remedy: 'wait; check the resources of the group on that node if it takes long',
   },
+  OWNER_MAY_RETURN: {
+    cause: 'the nodes had lost their majority, and the owner may still have the group, frozen',
+    remedy:
+      'nothing to do; if the owner does not return within a few seconds, the group fails over',
+  },
   OWNER_SUSPECT: {
     cause: 'the owner is silent, but not yet long enough for a failover',
     remedy: 'nothing to do; the leader decides within the detection time',

@@ -51,6 +51,8 @@ export type PlannerInput = {
   readonly timeouts: PlannerTimeouts;
   /** How long the election took that made this node leader; null: unknown. */
   readonly electionMs: Millis | null;
+  /** When this node last began to hear a majority again. Null or missing: it has never lost it. */
+  readonly majorityRegainedMs?: Millis | null;
   /** From `GroupAges`. */
   readonly ages: GroupAgesAt;
   /** From `NodeAges`; missing: nothing was lost. */

@@ -4,6 +4,7 @@
  * - A proof of death counts at once, and so does a live owner's own report of a failure.
  *   Exception: the guardian has promised to wait for a new daemon while the lease lasts.
  * - A dark owner is gone when the voters agree, if its group allows the short wait. Otherwise its lease must run out.
+ * - A majority that has just formed again gives the owner as long to return as a silence may usually last.
  * - Silence counts only on all interconnects. If another node still hears the owner, its lease must run out first.
  *
  * A wrong "gone" interrupts service but never costs data: the next owner still fences and waits for the lease.
@@ -57,6 +58,8 @@ function judgeSilent(input: PlannerInput, group: GroupState, seen: NodeView): Ow
     if (now < untilMs)
       return waiting('BOOT_GRACE', `${seen.node} has sent no heartbeat to the leader yet`, untilMs);
   }
+  const returning = waitForReturn(input, seen);
+  if (returning !== null) return returning;
   if (shortWait(input, group) !== null)
     return gone(input, seen, 'silence', 'its kernel answers on no network, and the voters agree');
   const leaseMs = ledger.remainderMs(group, now);
@@ -72,6 +75,20 @@ function judgeSilent(input: PlannerInput, group: GroupState, seen: NodeView): Ow
     ? 'though another node gets one; its lease has run out'
     : 'and no other node gets one either';
   return gone(input, seen, 'silence', `no heartbeat on any network, ${witnesses}`);
+}
+
+/** Null: the owner has had its time, or has been heard since the majority formed. */
+function waitForReturn(
+  { majorityRegainedMs = null, now, timeouts }: PlannerInput,
+  seen: NodeView,
+): Wait | null {
+  if (majorityRegainedMs === null) return null;
+  const untilMs = majorityRegainedMs + timeouts.silenceMs + timeouts.heartbeatMs;
+  const hasReturned =
+    seen.state !== 'alive' && now - (seen.silentMs ?? Infinity) > majorityRegainedMs;
+  if (now >= untilMs || hasReturned) return null;
+  const why = `the majority has just formed again, and ${seen.node} may be about to return`;
+  return waiting('OWNER_MAY_RETURN', why, untilMs);
 }
 
 /** The owner lives; does it do what was committed? */
@@ -92,7 +109,7 @@ function judgeLiving(input: PlannerInput, group: GroupState, seen: NodeView): Ow
     const isCutOff = local.state === 'frozen' && !isHeardBy(input.view, seen);
     if (!isCutOff || input.ledger.remainderMs(group, now) > 0) return FINE;
     const words = `${seen.node} is frozen without a lease and does not hear ${input.self}`;
-    return gone(input, seen, 'reported', words);
+    return waitForReturn(input, seen) ?? gone(input, seen, 'reported', words);
   }
   const { changedMs, idleSinceMs } = ageOf(input, name);
   const sinceMs = Math.max(changedMs, leaderSinceMs, idleSinceMs ?? now);

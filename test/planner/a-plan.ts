@@ -45,6 +45,7 @@ export class Leader {
   now: Millis = 100_000;
   leaderSinceMs: Millis = 10_000;
   electionMs: Millis | null = null;
+  majorityRegainedMs: Millis | null = null;
   appliedOwnTerm = true;
   bootstrapMembers: readonly Member[] = [1, 2, 3].map(member);
   bootstrapGroups: readonly GroupDefinition[] = [];
@@ -103,6 +104,7 @@ export class Leader {
       inFlight: this.inFlight,
       timeouts: TIMEOUTS,
       electionMs: this.electionMs,
+      majorityRegainedMs: this.majorityRegainedMs,
       ages: this.ages.observe(this.state, view, this.now),
     };
   }

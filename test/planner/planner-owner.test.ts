@@ -204,3 +204,28 @@ describe('the owner lives', () => {
     expect(leader.plan()).toEqual(['web waits: OWNER_NOT_RUNNING for 1450']);
   });
 });
+
+describe('a majority that has formed again', () => {
+  const planAfter = (sinceMs: number, ofOwner: ReturnType<typeof dead>) => {
+    const leader = new Leader(servedByN2, { n1: eligible, n2: ofOwner, n3: eligible });
+    leader.majorityRegainedMs = leader.now - sinceMs;
+    return leader.plan();
+  };
+  const failover = [expect.stringMatching(/^assign web@1 to n1/)];
+
+  test('counts the silence of the owner from its own beginning', () => {
+    expect(planAfter(100, dead(15_000))).toEqual(['web waits: OWNER_MAY_RETURN for 150']);
+    expect(planAfter(250, dead(15_000))).toEqual(failover);
+  });
+
+  test('waits for a frozen owner that does not hear the leader yet', () => {
+    expect(planAfter(100, alive({ ...runs(1, 'frozen'), links: {} }))).toEqual([
+      'web waits: OWNER_MAY_RETURN for 150',
+    ]);
+  });
+
+  test('does not wait for an owner that has returned and failed again, or whose daemon is gone', () => {
+    expect(planAfter(200, dead(100))).toEqual(failover);
+    expect(planAfter(100, dead(15_000, { proofOfDeath: true }))).toEqual(failover);
+  });
+});

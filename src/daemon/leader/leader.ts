@@ -24,6 +24,7 @@ import { Part } from '../context.ts';
 import { type Effect, log } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
 import { expiredInvitations } from './invitations.ts';
+import { MajorityWatch } from './majority-watch.ts';
 import { MembershipReconciler } from './membership-reconciler.ts';
 
 type Settled = {
@@ -74,9 +75,13 @@ export class Leader extends Part<
   /** Null while this node does not lead. */
   private term: Term | null = null;
   private electionBeganMs: Millis | null = null;
+  /** It outlasts terms, because a majority that forms again usually elects. */
+  private readonly majority = new MajorityWatch();
 
   step(event: LeaderEvent, now: Millis): readonly Effect[] {
     if (event.kind === 'leadership') this.followRole(event, now);
+    if (event.kind === 'wake' && event.groups === undefined)
+      this.majority.observe(this.hearsMajority, now);
     const { term } = this;
     if (term === null) return [];
     switch (event.kind) {
@@ -125,6 +130,16 @@ export class Leader extends Part<
   /** For `status`: what each member waits for. */
   get waitingMembers(): MembershipReconciler['waiting'] {
     return this.term?.membership.waiting ?? [];
+  }
+
+  private get hearsMajority(): boolean {
+    const { raft, detection, witness, config } = this.node;
+    const { voters } = raft.membership().configuration;
+    const heard = voters.filter(
+      (voter) =>
+        voter === config.node || voter === witness.healthyVoter || detection.isAlive(voter),
+    );
+    return heard.length > voters.length / 2;
   }
 
   private followRole({ role, term, horizonMs }: OfKind<Effect, 'leadership'>, now: Millis): void {
@@ -260,6 +275,7 @@ export class Leader extends Part<
       inFlight: new Set([...term.inFlight.keys(), ...failing]),
       timeouts: config.timeouts,
       electionMs: term.electionMs,
+      majorityRegainedMs: this.majority.regainedMs,
       ages: term.groupAges.observe(state, view, now, focus),
       nodeAges: term.nodeAges.observe(state, now),
     };

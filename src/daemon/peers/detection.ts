@@ -78,6 +78,10 @@ export class Detection extends Part<keyof Node> {
     return this.detector.incarnationOf(node);
   }
 
+  isAlive(node: NodeId): boolean {
+    return this.detector.isAlive(node);
+  }
+
   /** This daemon is new, and a peer has not reported yet that it hears it. */
   isNewToPeers(now: Millis): boolean {
     if (now >= this.startedMs + NEW_FOR_MS) return false;

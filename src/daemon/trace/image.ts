@@ -48,6 +48,7 @@ import { DarkPoll } from '../leader/dark-poll.ts';
 import { Leader } from '../leader/leader.ts';
 import { LeaderPlacement } from '../leader/leader-placement.ts';
 import { LeaseGranter } from '../leader/lease-granter.ts';
+import { MajorityWatch } from '../leader/majority-watch.ts';
 import { MembershipReconciler } from '../leader/membership-reconciler.ts';
 import { TimeoutsChanger } from '../leader/timeouts-changer.ts';
 import { Isolation } from '../owner/isolation.ts';
@@ -79,6 +80,7 @@ const CLASSES: Readonly<Record<string, { readonly prototype: object }>> = {
   ...{ Leader, LeaseGranter, LeaseLedger, MembershipReconciler, CatchUp, GroupAges, NodeAges },
   ...{ LocalGroups, OwnedGroup, GroupRun, Slots, NodeLease, LeaseHolder, Preflight },
   LapseRecord,
+  MajorityWatch,
   ...{ Kills, RepairBudget, Restart, RollbackGuard },
   ...{ WitnessLink, WitnessProxy, Engagement, Isolation, Deference, LeaderPlacement },
   ...{ LocalVolumes, Membership, MemberRun, BootReport, LateStops },
