@@ -184,7 +184,14 @@ export type Output =
       readonly verb: ActionVerb;
       readonly timeoutMs: Millis;
       readonly awaitsRoom?: true;
+      readonly isDiskFenced?: true;
     })
+  | {
+      readonly kind: 'hold-start';
+      readonly group: GroupId;
+      readonly resource: string;
+      readonly isHeld: boolean;
+    }
   /** In place of a `start`, and answered like one. */
   | (OnResource & { readonly kind: 'adopt'; readonly timeoutMs: Millis })
   | (OnResource & { readonly kind: 'watch' })

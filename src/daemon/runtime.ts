@@ -222,6 +222,9 @@ export class Runtime {
       case 'act':
         this.#executor.perform(output);
         break;
+      case 'hold-start':
+        this.#executor.holdStart(output);
+        break;
       case 'adopt': {
         const note = this.guardian.noteOf(output.context.group, output.definition.name);
         this.#executor.perform({ ...output, kind: 'act', verb: 'start', inherited: { note } });

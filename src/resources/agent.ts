@@ -45,12 +45,17 @@ export type ActionContext = {
   readonly isCutOff?: () => boolean;
   /** For services. The daemon gives it to `preflight`, `start`, `adopt`, `monitor` and `stop`. */
   readonly dataRecords?: DataRecords | undefined;
+  /**
+   * `suspend` only: the disk fences whatever a process still writes. So the agent need not wait for a process that
+   * waits for the disk, because that process freezes before it runs its own code again.
+   */
+  readonly isDiskFenced?: boolean | undefined;
   readonly signal: AbortSignal;
   /** Moves the deadline of a start or a stop. It has no effect in `kill` and `suspend`. */
   readonly progress?: (progress: Progress) => void;
   /**
-   * The clock for the timeout of a start or a stop. It stands still during a pause of the group's storage, so its times
-   * mean nothing on another clock. Missing: the action gets no such time.
+   * The clock for the timeout of a start or a stop. It stands still during a pause of the group's storage, and while a
+   * start is frozen. So its times mean nothing on another clock. Missing: the action gets no such time.
    */
   readonly storageClock?: Clock | undefined;
 };
@@ -137,6 +142,8 @@ export type ResourceAgent = {
   /** Soft expiry: the resource falls silent or freezes. `resume` undoes that at once. */
   suspend(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;
   resume(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;
+  /** `suspend` and `resume` also work beside a `start` that is under way. Otherwise that start runs on without a lease. */
+  readonly suspendsStart?: boolean;
   /** Class `address` only: puts back what has vanished, while the group serves. Default: `start`. */
   repair?(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;
   monitor(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;

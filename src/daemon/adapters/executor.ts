@@ -14,7 +14,14 @@ import { HoldfastError } from '../../lib/error.ts';
 import type { GroupId, Millis, NodeId } from '../../lib/ids.ts';
 import { withDeadline } from '../../linux/deadline.ts';
 import { adoptWithRetries } from '../../resources/adopt.ts';
-import type { ActionContext, Outcome, Progress, ResourceAgent } from '../../resources/agent.ts';
+import {
+  type ActionContext,
+  OK,
+  type Outcome,
+  type Progress,
+  type ResourceAgent,
+} from '../../resources/agent.ts';
+import { classOf } from '../../resources/manifests.ts';
 import type { ActionEnd, ActionVerb } from '../../resources/run/run-types.ts';
 import { isStorage } from '../../resources/verdict.ts';
 import type { GroupContext, Output } from '../effects.ts';
@@ -23,6 +30,7 @@ import { LONGEST_DETAIL } from '../owner/resource-report.ts';
 import type { Ports } from '../world.ts';
 import { callAgent, failed } from './call-agent.ts';
 import { blamedOn, waitForRoom, whatIsFull } from './room.ts';
+import { StartHold } from './start-hold.ts';
 import type { Watcher } from './watcher.ts';
 
 /** With `inherited`, a `start` adopts the resource. */
@@ -38,6 +46,8 @@ type Attempt = Action & {
   readonly ended: PromiseWithResolvers<void>;
   /** The executor has stopped waiting for the agent. */
   isAbandoned: boolean;
+  /** Only the start of an application has one. */
+  hold?: StartHold;
 };
 
 const INTERRUPTS: Partial<Record<ActionVerb, readonly ActionVerb[]>> = {
@@ -47,6 +57,8 @@ const INTERRUPTS: Partial<Record<ActionVerb, readonly ActionVerb[]>> = {
 
 /** A kill may have a long timeout, but it begins soon even if the interrupted action goes on. */
 const KILL_WAITS_MS: Millis = 1_000;
+/** For one freeze or thaw of a start. Neither waits for a program. */
+const HOLD_TIMEOUT_MS: Millis = 2_000;
 
 export class Executor {
   readonly #ports: ExecutorPorts;
@@ -71,7 +83,15 @@ export class Executor {
     const interrupts = verb === 'kill' || INTERRUPTS[verb]?.some((one) => one === before?.verb);
     if (interrupts) before?.abort.abort(new HoldfastError('ACTION_INTERRUPTED'));
     const ended = Promise.withResolvers<void>();
-    const attempt = { ...action, key, abort: new AbortController(), ended, isAbandoned: false };
+    const attempt: Attempt = {
+      ...action,
+      key,
+      abort: new AbortController(),
+      ended,
+      isAbandoned: false,
+    };
+    if (verb === 'start' && classOf(definition) === 'application' && !action.inherited)
+      attempt.hold = this.#holdOf(attempt);
     this.#attempts.set(key, attempt);
     this.#leftBehind.delete(key);
     void this.#run(attempt, before).then((end) => {
@@ -82,6 +102,11 @@ export class Executor {
       this.#ports.post({ kind: 'action-done', group, epoch, resource: definition.name, verb, end });
       ended.resolve();
     });
+  }
+
+  /** A start that has just ended needs no hold: the run suspends its resource. */
+  holdStart({ group, resource, isHeld }: OfKind<Output, 'hold-start'>): void {
+    this.#attempts.get(`${group}/${resource}`)?.hold?.set(isHeld);
   }
 
   /** An action of this group is still making or ending something, so a new start would fail. */
@@ -126,6 +151,7 @@ export class Executor {
     const leftMs = attempt.timeoutMs - (startedMs - askedMs);
     let outcome = this.#refusal(attempt) ?? (await this.#call(attempt, leftMs));
     attempt.isAbandoned = true;
+    await attempt.hold?.end();
     if (attempt.verb === 'start' && outcome.status !== 0 && !attempt.inherited) {
       const context = { ...attempt.context, signal: attempt.abort.signal };
       outcome = blamedOn(await whatIsFull(this.#ports, attempt.definition, context), outcome);
@@ -163,7 +189,8 @@ export class Executor {
     // The start of storage has its own time for a pause (`pause-allowance.ts`). An adoption is bound by the lease.
     const mayWait =
       verb === 'stop' || (verb === 'start' && !isStorage(definition) && !attempt.inherited);
-    const storageClock = mayWait ? this.#watcher.storageClock(attempt.context) : undefined;
+    const storageClock =
+      attempt.hold?.clock ?? (mayWait ? this.#watcher.storageClock(attempt.context) : undefined);
     const ports = { agents: this.#ports.agents, clock: storageClock ?? this.#ports.clock };
     return callAgent(ports, {
       type: definition.type,
@@ -174,6 +201,7 @@ export class Executor {
           ...attempt.context,
           signal,
           storageClock,
+          isDiskFenced: attempt.isDiskFenced,
           progress: this.#progress(attempt, renew),
           powerTargets: () => this.#powerTargets(attempt.context),
           dataRecords: this.#ports.dataRecords?.(attempt.context),
@@ -181,6 +209,27 @@ export class Executor {
           isMember: (node) => memberOf(this.#ports.node.replica.state, node) !== null,
         }),
       late: failed('ACTION_TIMED_OUT', `${verb} took longer than ${Math.round(timeoutMs)} ms`),
+    });
+  }
+
+  #holdOf({ definition, context, abort }: Attempt): StartHold {
+    const { clock } = this.#ports;
+    const call = (verb: 'suspend' | 'resume') =>
+      callAgent(this.#ports, {
+        type: definition.type,
+        timeoutMs: HOLD_TIMEOUT_MS,
+        outer: abort.signal,
+        work: async (agent, signal) =>
+          agent.suspendsStart && !signal.aborted
+            ? await agent[verb](definition, { ...context, isDiskFenced: true, signal })
+            : OK,
+        late: failed('ACTION_TIMED_OUT', `${verb} took longer than ${HOLD_TIMEOUT_MS} ms`),
+      });
+    return new StartHold({
+      clock,
+      startClock: this.#watcher.storageClock(context) ?? clock,
+      call,
+      failed: ({ detail }) => abort.abort(new HoldfastError('ACTION_INTERRUPTED', { detail })),
     });
   }
 

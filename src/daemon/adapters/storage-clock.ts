@@ -2,7 +2,8 @@
  * The time of a group's starts and stops. It stands still while the group's storage is stalled, because a program that
  * waits for its disk is not late. So no timeout kills a program for a pause of the storage.
  *
- * A stall holds this clock for at most one longest pause, so each timeout still comes.
+ * A stall holds this clock for at most one longest pause, so each timeout still comes. `start-hold.ts` holds such a clock
+ * in the same way, for a start that is frozen.
  */
 import type { Clock } from '../../lib/clock.ts';
 import type { Millis } from '../../lib/ids.ts';
@@ -13,6 +14,7 @@ const LOOK_EVERY_MS: Millis = 100;
 
 export class StorageClock implements Clock {
   readonly #clock: Clock;
+  readonly #longestMs: Millis;
   /** The resources that are stalled now. */
   readonly #stalled = new Set<string>();
   /** When the current stall began. */
@@ -20,8 +22,9 @@ export class StorageClock implements Clock {
   /** How long the earlier stalls have held this clock. */
   #earlierMs: Millis = 0;
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, longestMs: Millis = STORAGE_PAUSE_MS) {
     this.#clock = clock;
+    this.#longestMs = longestMs;
   }
 
   now(): Millis {
@@ -49,6 +52,6 @@ export class StorageClock implements Clock {
 
   #heldMs(): Millis {
     if (this.#stalled.size === 0) return this.#earlierMs;
-    return this.#earlierMs + Math.min(this.#clock.now() - this.#sinceMs, STORAGE_PAUSE_MS);
+    return this.#earlierMs + Math.min(this.#clock.now() - this.#sinceMs, this.#longestMs);
   }
 }

@@ -9,7 +9,7 @@
  *
  * A group that the lease no longer covers expires in two steps:
  * - Soft: it falls silent. A later grant for the same epoch undoes that.
- * - Hard, W later: its resources go down. A group that is silent by then gets the grace time too.
+ * - Hard: its resources go down. `lapse-rule.ts` says when, and a group that is silent in time gets much longer.
  *
  * For a restart, the group leaves a `handover.ts`. The next daemon follows `adoption.ts`.
  *
@@ -22,6 +22,7 @@ import { newAddressesOf } from '../../cluster/new-addresses.ts';
 import { resolveGroup } from '../../cluster/parameters.ts';
 import { policyOf } from '../../cluster/policy.ts';
 import { leftBehind } from '../../cluster/predecessor.ts';
+import { groupOf } from '../../cluster/queries.ts';
 import type { GroupState } from '../../cluster/state.ts';
 import { volumeDirectoriesOf } from '../../cluster/volume-queries.ts';
 import { assert, assertDefined } from '../../lib/assert.ts';
@@ -36,6 +37,7 @@ import { type Effect, type GroupContext, log, report } from '../effects.ts';
 import type { NodeEvent, OfKind, Ownership, OwnershipEvent } from '../events.ts';
 import { judgeAdoption } from './adoption.ts';
 import { comesBackInTime, type Handover } from './handover.ts';
+import { type LapseRule, lapseRuleOf } from './lapse-rule.ts';
 import { type Health, type ResourceReport, reportOn } from './resource-report.ts';
 
 type Node = Context<'config' | 'incarnation' | 'comebackMs' | 'bootId' | 'replica' | 'lease'>;
@@ -47,12 +49,16 @@ export type OwnedGroupEvent =
   | OfKind<RunEvent, 'power-fenced'>
   | OfKind<NodeEvent, 'inherited' | 'restart' | 'leave'>;
 
-/** `waiting`: no grant has covered the group yet. `hasGrace`: the guardian knows that the group is frozen. */
+/** `waiting`: no grant has covered the group yet. `hasGrace`: the guardian knows that the group is silent. */
 type Cover =
   | { readonly kind: 'waiting' | 'covered' | 'over' }
-  | { readonly kind: 'lapsed'; readonly hardMs: Millis; readonly hasGrace: boolean };
+  | {
+      readonly kind: 'lapsed';
+      readonly sinceMs: Millis;
+      readonly rule: LapseRule;
+      readonly hasGrace: boolean;
+    };
 
-const NEXT_STATE = { waiting: 'serve', covered: 'suspend', lapsed: 'resume' } as const;
 /** The commit of a restart's report would slow the restart down. So it waits for the next report, or for so long. */
 const QUICK_RESTART_MS: Millis = 200;
 /** One lost frame must not end the wait for an owner that has just answered. */
@@ -215,7 +221,9 @@ export class OwnedGroup extends Part<keyof Node> {
   }
 
   private get hardMs(): Millis {
-    return this.cover.kind === 'lapsed' ? this.cover.hardMs : Infinity;
+    if (this.cover.kind !== 'lapsed') return Infinity;
+    const { sinceMs, rule, hasGrace } = this.cover;
+    return sinceMs + (hasGrace ? rule.renewedWithinMs : rule.silentWithinMs);
   }
 
   private get isCompletelyUp(): boolean {
@@ -308,17 +316,27 @@ export class OwnedGroup extends Part<keyof Node> {
 
   /** waiting | lapsed -> covered, or covered -> lapsed. If a pause delays the soft step, the hard one waits too. */
   private followLease(now: Millis): void {
-    const { lease, config } = this.node;
     const { group, epoch } = this.ownership;
     const before = this.cover.kind;
-    if (before === 'over' || lease.covers(epoch, now) === (before === 'covered')) return;
-    const hardMs = now + config.timeouts.teardownMs;
-    const state = NEXT_STATE[before];
-    this.cover =
-      state === 'suspend' ? { kind: 'lapsed', hardMs, hasGrace: false } : { kind: 'covered' };
-    const change = state === 'suspend' ? 'has lapsed' : 'is valid again';
-    if (state !== 'serve') this.effects.push(log('warn', `the lease of ${group} ${change}`));
-    this.stepRun({ kind: 'lease', state }, now);
+    if (before === 'over' || this.node.lease.covers(epoch, now) === (before === 'covered')) return;
+    if (before === 'covered') {
+      this.lapse(now);
+      return;
+    }
+    this.cover = { kind: 'covered' };
+    if (before === 'lapsed') this.effects.push(log('warn', `the lease of ${group} is valid again`));
+    this.stepRun({ kind: 'lease', state: before === 'lapsed' ? 'resume' : 'serve' }, now);
+  }
+
+  /** covered -> lapsed. A policy can change within an epoch, so each lapse looks its rule up. */
+  private lapse(now: Millis): void {
+    const { replica, config } = this.node;
+    const { group } = this.ownership;
+    const { definition } = groupOf(replica.state, group) ?? this.state;
+    const rule = lapseRuleOf(this.context.resources, policyOf(definition), config.timeouts);
+    this.cover = { kind: 'lapsed', sinceMs: now, rule, hasGrace: false };
+    this.effects.push(log('warn', `the lease of ${group} has lapsed`));
+    this.stepRun({ kind: 'lease', state: 'suspend', isDiskFenced: rule.isDiskFenced }, now);
   }
 
   private lose(now: Millis): void {
@@ -365,6 +383,9 @@ export class OwnedGroup extends Part<keyof Node> {
         } else effects.push({ ...effect, ...subject });
         break;
       }
+      case 'hold-start':
+        effects.push({ ...effect, group: ownership.group });
+        break;
       case 'unwatch':
         this.health.delete(effect.resource);
         effects.push({ ...effect, group: ownership.group });
@@ -417,13 +438,12 @@ export class OwnedGroup extends Part<keyof Node> {
     this.effects.push({ kind: 'lease', event: { kind: 'remove', epoch: this.ownership.epoch } });
   }
 
-  /** The suspended group is silent and frozen. So daemon and guardian may wait for a renewal. */
+  /** The suspended group is silent. So daemon and guardian may wait for a renewal. */
   private beginGrace(): void {
     if (this.cover.kind !== 'lapsed' || this.cover.hasGrace) return;
-    const { teardownMs, quorumLossGraceMs } = this.node.config.timeouts;
-    const hardMs = this.cover.hardMs + quorumLossGraceMs;
-    this.cover = { kind: 'lapsed', hardMs, hasGrace: true };
-    this.effects.push({ kind: 'frozen', ...this.ownership, downByMs: hardMs + teardownMs });
+    this.cover = { ...this.cover, hasGrace: true };
+    const downByMs = this.hardMs + this.node.config.timeouts.teardownMs;
+    this.effects.push({ kind: 'frozen', ...this.ownership, downByMs });
   }
 }
 

@@ -44,11 +44,25 @@ export function createCgroup(path: string): void {
  *
  * @throws HoldfastError CGROUP_FAILED, also at the deadline.
  */
-export const freezeCgroup = (path: string, bound: Bound) => setFrozen(path, true, bound);
+export async function freezeCgroup(path: string, bound: FreezeBound): Promise<void> {
+  if (bound.isAskEnough) askFreezer(path, true);
+  else await setFrozen(path, true, bound);
+}
+
 export const thawCgroup = (path: string, bound: Bound) => setFrozen(path, false, bound);
 
-async function setFrozen(path: string, frozen: boolean, bound: Bound): Promise<void> {
+/**
+ * `isAskEnough`: do not wait for the confirmation. The kernel withholds it while a process waits for its disk, but no
+ * process of the group returns to its own code after the request.
+ */
+export type FreezeBound = Bound & { readonly isAskEnough?: boolean | undefined };
+
+function askFreezer(path: string, frozen: boolean): void {
   attempt(path, 'freeze', () => writeFileSync(join(path, 'cgroup.freeze'), frozen ? '1' : '0'));
+}
+
+async function setFrozen(path: string, frozen: boolean, bound: Bound): Promise<void> {
+  askFreezer(path, frozen);
   const settled = await pollUntil(bound, () => eventOf(path, 'frozen') === (frozen ? 1 : 0));
   if (!settled) throw new HoldfastError('CGROUP_FAILED', { path, what: 'freeze', frozen });
 }
@@ -74,7 +88,7 @@ export async function killCgroup(path: string, bound: Bound): Promise<void> {
 /** Like `killCgroup`, but the group stays, frozen. A process that enters it later cannot run. */
 export async function sealCgroup(path: string, bound: Bound): Promise<void> {
   if (eventOf(path, 'populated') === null) return;
-  attempt(path, 'freeze', () => writeFileSync(join(path, 'cgroup.freeze'), '1'));
+  askFreezer(path, true);
   await killMembers(path, bound);
 }
 

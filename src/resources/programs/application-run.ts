@@ -108,6 +108,12 @@ export class ApplicationRun {
     return cgroup === null ? this.marks.length > 0 : isPopulated(cgroup) === true;
   }
 
+  /** A kill removes the control group. */
+  get hasCgroup(): boolean {
+    const { cgroup } = this.surroundings;
+    return cgroup !== null && isPopulated(cgroup) !== null;
+  }
+
   isAlive(): boolean {
     const { cgroup } = this.surroundings;
     if (this.isBackground) return cgroup !== null && isPopulated(cgroup) === true;
@@ -245,10 +251,19 @@ export class ApplicationRun {
     else this.signal(name);
   }
 
-  async freeze(signal: AbortSignal): Promise<void> {
+  async freeze({
+    signal,
+    isDiskFenced,
+  }: Pick<ActionContext, 'signal' | 'isDiskFenced'>): Promise<void> {
     const { cgroup, clock } = this.surroundings;
     if (cgroup === null) this.signal('SIGSTOP');
-    else await freezeCgroup(cgroup, { clock, timeoutMs: FREEZE_TIMEOUT_MS, signal });
+    else
+      await freezeCgroup(cgroup, {
+        clock,
+        timeoutMs: FREEZE_TIMEOUT_MS,
+        signal,
+        isAskEnough: isDiskFenced,
+      });
     this.suspended = true;
   }
 

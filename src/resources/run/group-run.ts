@@ -8,6 +8,7 @@
  * A run stops its resources in one of three ways:
  * - Stop: dependents first, each with its own timeout. A resource is killed only if its stop fails (`kills.ts`).
  * - Suspend, at soft expiry: addresses fall silent and applications freeze. A renewal undoes it, addresses first.
+ *   If the disk fences the group, a start freezes too, and a stop goes on behind the silent addresses.
  * - Kill, when the lease or the storage is lost: addresses and applications first, then mounts, then disks.
  *
  * It repairs a broken resource in place, as often as the group allows. Then it stops, and gives the group back.
@@ -56,6 +57,8 @@ export class GroupRun {
   phase: RunPhase = 'starting';
   private leaseValid = false;
   suspended = false;
+  /** The lease has lapsed, and only a successor kills the group. */
+  private isPatient = false;
   private visibleFromMs: Millis;
   /** The rest of the predecessor's lease is over, or what it allowed is known to be down. */
   mayBeSeen = false;
@@ -82,9 +85,9 @@ export class GroupRun {
     this.visibleFromMs = options.visibleFromMs;
   }
 
-  /** No resource that clients can see is up. */
+  /** No client can reach the group, and no application runs that P5 forbids. */
   get silent(): boolean {
-    return this.slots.silent;
+    return this.isPatient && this.followsLease ? this.slots.areAtRest : this.slots.silent;
   }
 
   /** The application that cannot be brought down, and keeps the group on this node. */
@@ -123,7 +126,7 @@ export class GroupRun {
         this.broken(this.slots.named(event.resource), event);
         break;
       case 'lease':
-        this.lease(event.state);
+        this.lease(event);
         break;
       case 'stop':
         if (this.runs) this.enter('stopping', '');
@@ -184,6 +187,7 @@ export class GroupRun {
       return;
     }
     slot.state = 'failed';
+    slot.hold = 'never';
     slot.code = code;
     slot.forced = ends;
     slot.unclean ||= slot.class !== 'address';
@@ -211,6 +215,8 @@ export class GroupRun {
     }
     // The lease went while the start was under way: what became visible goes silent at once.
     if (this.suspended && this.followsLease && isVisible(slot)) this.act(slot, 'suspend');
+    // The start may have ended before its release arrived.
+    else if (slot.hold !== 'never') Object.assign(slot, { state: 'suspended', hold: 'never' });
   }
 
   private broken(
@@ -291,23 +297,34 @@ export class GroupRun {
     }
   }
 
-  private lease(state: 'serve' | 'suspend' | 'resume' | 'lost'): void {
+  private lease(event: Extract<RunEvent, { kind: 'lease' }>): void {
+    const { state } = event;
     if (state === 'lost') {
       this.lose('LEASE_LOST', 'the lease ran out');
       return;
     }
     this.leaseValid = state !== 'suspend';
     this.suspended = state === 'suspend';
+    this.isPatient = state === 'suspend' && event.isDiskFenced === true;
     if (!this.followsLease || !this.suspended) return;
     for (const slot of this.slots.lossOrder().filter(isVisible)) {
       if (['started', 'resuming', 'repairing'].includes(slot.state)) this.act(slot, 'suspend');
+      const isStarting = slot.class === 'application' && slot.state === 'starting';
+      if (isStarting && this.isPatient) this.holdStart(slot, true);
     }
+  }
+
+  private holdStart(slot: Slot, isHeld: boolean): void {
+    if ((slot.hold === 'held') === isHeld) return;
+    slot.hold = isHeld ? 'held' : 'released';
+    this.effects.push({ kind: 'hold-start', resource: slot.definition.name, isHeld });
   }
 
   /** A running suspension finishes first. Otherwise a flapping lease would queue up resumptions. */
   private resumeWhatMay(): void {
     for (const slot of this.slots.all) {
       if (slot.state === 'suspended' && this.slots.hasItsAddresses(slot)) this.act(slot, 'resume');
+      if (slot.hold === 'held' && this.slots.hasItsAddresses(slot)) this.holdStart(slot, false);
     }
   }
 
@@ -372,8 +389,10 @@ export class GroupRun {
   }
 
   private stopWhatMay(slots: readonly Slot[]): void {
+    const mayThaw = this.isPatient && this.slots.areAddressesSilent;
     for (const slot of slots) {
-      const verb = this.slots.nextEnding(slot, slot.owed === 'stop' || this.ending !== null);
+      const afterFailure = slot.owed === 'stop' || this.ending !== null;
+      const verb = this.slots.nextEnding(slot, { afterFailure, mayThaw });
       if (verb !== null) this.act(slot, verb);
     }
   }
@@ -439,7 +458,8 @@ export class GroupRun {
     begin(slot, verb);
     const timeoutMs = this.timeoutOf(slot, verb);
     const waits = verb === 'prepare' && slot.awaitsRoom && ({ awaitsRoom: true } as const);
-    this.effects.push({ kind: 'act', resource: name, verb, timeoutMs, ...waits });
+    const fenced = verb === 'suspend' && this.isPatient && ({ isDiskFenced: true } as const);
+    this.effects.push({ kind: 'act', resource: name, verb, timeoutMs, ...waits, ...fenced });
   }
 
   private timeoutOf(slot: Slot, verb: ActionVerb): Millis {

@@ -27,6 +27,8 @@ export type Slot = {
   unmanaged: boolean;
   /** It has failed on a full file system, so its next `prepare` waits for room. */
   awaitsRoom: boolean;
+  /** Of the start that is under way. `held`: it is frozen until the lease returns. */
+  hold: 'never' | 'held' | 'released';
   /** The action that a repair in place still owes this resource. */
   owed: 'repair' | 'stop' | null;
   /**
@@ -57,6 +59,8 @@ const REACHED_BY: Readonly<Record<ActionVerb, RunResourceState>> = {
   resume: 'started',
   repair: 'started',
 };
+
+const SILENT: readonly RunResourceState[] = ['stopped', 'preparing', 'prepared', 'suspended'];
 
 /** On loss of the lease: what clients see first, then what works for them, then the mounts. */
 const LOSS_RANK: Readonly<Record<ResourceClass, number>> = {
@@ -94,6 +98,7 @@ export class Slots {
         detail: null,
         unmanaged: false,
         awaitsRoom: false,
+        hold: 'never',
         owed: null,
         proof: 'given',
       };
@@ -198,19 +203,29 @@ export class Slots {
   }
 
   /**
-   * The next action of an orderly stop; null: none now. `afterFailure`: the start of an application may wait in vain
-   * for what has failed.
+   * The next action of an orderly stop; null: none now.
+   *
+   * - `afterFailure`: the start of an application may wait in vain for what has failed.
+   * - `mayThaw`: a frozen application may run again for its stop, although the lease has lapsed.
    */
-  nextEnding(slot: Slot, afterFailure: boolean): 'stop' | 'kill' | null {
+  nextEnding(
+    slot: Slot,
+    { afterFailure, mayThaw }: Record<'afterFailure' | 'mayThaw', boolean>,
+  ): 'stop' | 'kill' | null {
     const { state, definition } = slot;
     if (isOver(slot) || ['stopping', 'killing'].includes(state)) return null;
     if (state === 'preparing' && !slot.awaitsRoom) return null;
     // A start that makes progress may take hours, so the stop interrupts it.
-    const interrupts = slot.detail !== null || (afterFailure && slot.class === 'application');
+    const interrupts =
+      slot.detail !== null ||
+      slot.hold === 'held' ||
+      (afterFailure && slot.class === 'application');
     if (state === 'starting' && !interrupts) return null;
     if (slot.forced) return 'kill';
-    // A stop would thaw the application. Only a renewal may do that (P5).
-    if (slot.class === 'application' && ['suspending', 'suspended'].includes(state)) return null;
+    if (slot.class === 'application' && state === 'suspending') return null;
+    // A stop thaws the application (P5).
+    if (slot.class === 'application' && (state === 'suspended' || slot.hold === 'held') && !mayThaw)
+      return null;
     const users = this.all.filter((other) => other.definition.needs.includes(definition.name));
     if (!users.every(isOver)) return null;
     // Storage cannot stop in order below a process that is left, or below a mount that was only detached.
@@ -231,8 +246,21 @@ export class Slots {
 
   /** Nothing that clients can see is up, coming up, or not yet silent. */
   get silent(): boolean {
-    const silent: readonly RunResourceState[] = ['stopped', 'preparing', 'prepared', 'suspended'];
-    return this.all.every((slot) => !isVisible(slot) || silent.includes(slot.state));
+    return this.all.every((slot) => !isVisible(slot) || SILENT.includes(slot.state));
+  }
+
+  get areAddressesSilent(): boolean {
+    return this.all.every((slot) => slot.class !== 'address' || SILENT.includes(slot.state));
+  }
+
+  /** As `silent`, but an application may also be frozen in its start, or stop gracefully. */
+  get areAtRest(): boolean {
+    const rests = ({ state, hold }: Slot) =>
+      SILENT.includes(state) || hold === 'held' || state === 'stopping';
+    return (
+      this.areAddressesSilent &&
+      this.all.every((slot) => slot.class !== 'application' || rests(slot))
+    );
   }
 }
 
@@ -240,6 +268,7 @@ export class Slots {
 export function begin(slot: Slot, verb: ActionVerb): void {
   slot.state = WAITING_FOR[verb];
   slot.detail = null;
+  slot.hold = 'never';
   slot.touched = true;
   slot.forced = verb === 'kill';
   slot.unclean ||= slot.forced;

@@ -55,7 +55,9 @@ export type RunEvent =
       /** For a suspicion: the time since the resource was last found well. Default: 0. */
       readonly lastedMs?: Millis;
     }
-  | { readonly kind: 'lease'; readonly state: 'serve' | 'suspend' | 'resume' | 'lost' }
+  | { readonly kind: 'lease'; readonly state: 'serve' | 'resume' | 'lost' }
+  /** `isDiskFenced`: only a successor kills this group, so it may also wait in a start, and stop gracefully. */
+  | { readonly kind: 'lease'; readonly state: 'suspend'; readonly isDiskFenced?: boolean }
   /** A committed `release`, or the daemon is asked to stop. */
   | { readonly kind: 'stop' }
   /** Under maintenance now, by name: not watched, and what is found broken changes nothing. */
@@ -76,7 +78,11 @@ export type RunEffect =
       readonly timeoutMs: Millis;
       /** `prepare` only: it first waits until the application's file systems have room. */
       readonly awaitsRoom?: true;
+      /** `suspend` only: see `ActionContext`. */
+      readonly isDiskFenced?: true;
     }
+  /** Freezes the start that is under way, and its timeout, or lets both go on. The end of the start also ends a hold. */
+  | { readonly kind: 'hold-start'; readonly resource: string; readonly isHeld: boolean }
   | { readonly kind: 'watch'; readonly resource: string }
   | { readonly kind: 'unwatch'; readonly resource: string }
   | { readonly kind: 'propose'; readonly command: Command }

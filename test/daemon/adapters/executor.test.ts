@@ -219,3 +219,53 @@ describe('a kill that has failed', () => {
     expect(did).toEqual(['kill', 'start']);
   });
 });
+
+describe('a start that is held', () => {
+  /** Its start takes 100 ms of the start's own clock. */
+  async function heldStart(change: Partial<ResourceAgent> = {}) {
+    const bench = anExecutor((clock) => ({
+      suspendsStart: true,
+      start: async (_, { storageClock = clock, signal }) => {
+        await storageClock.after(100, signal);
+        return OK;
+      },
+      ...change,
+    }));
+    const hold = (isHeld: boolean) =>
+      bench.executor.holdStart({ kind: 'hold-start', group: 'g', resource: 'it', isHeld });
+    bench.perform('start');
+    await bench.clock.advance(10);
+    hold(true);
+    await bench.clock.advance(120_000);
+    return { ...bench, hold };
+  }
+
+  it('is frozen again and again, outlasts its timeout, and is thawed once', async () => {
+    const { clock, did, ends, hold } = await heldStart();
+    expect([new Set(did), did.length > 1, ends]).toEqual([new Set(['suspend']), true, []]);
+    did.length = 0;
+    hold(false);
+    await clock.advance(500);
+    expect([did, ends]).toMatchObject([['resume'], [['start', { ok: true }]]]);
+  });
+
+  it('is not thawed before a kill', async () => {
+    const { clock, did, perform } = await heldStart();
+    did.length = 0;
+    perform('kill');
+    await clock.advance(500);
+    expect(did).toEqual(['kill']);
+  });
+
+  it('fails if it cannot be frozen', async () => {
+    const { ends } = await heldStart({
+      suspend: async () => ({ status: 1, code: 'CGROUP_FAILED', detail: '' }),
+    });
+    expect(ends).toMatchObject([['start', { ok: false }]]);
+  });
+
+  it('keeps only its time if its agent cannot freeze a start', async () => {
+    const { did, ends } = await heldStart({ suspendsStart: false });
+    expect([did, ends]).toEqual([[], []]);
+  });
+});

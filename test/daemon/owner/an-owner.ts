@@ -36,12 +36,8 @@ export class Owner {
   readonly effects: Effect[] = [];
   /** Submitted, and not committed yet. */
   readonly submitted: Command[] = [];
-  readonly #actions: {
-    readonly group: string;
-    readonly epoch: number;
-    readonly resource: string;
-    readonly verb: Verb;
-  }[] = [];
+  #actions: Action[] = [];
+  readonly #held = new Map<string, readonly Action[]>();
   readonly #holder: LeaseHolder;
   #requestId = 0;
 
@@ -141,6 +137,19 @@ export class Owner {
     this.step({ kind: 'action-done', ...action, end: { ...END, ok } });
   }
 
+  /** The open actions of this resource do not end until `release`. */
+  hold(name: string): void {
+    this.#held.set(
+      name,
+      this.#actions.filter(({ resource }) => resource === name),
+    );
+    this.#actions = this.#actions.filter(({ resource }) => resource !== name);
+  }
+
+  release(name: string): void {
+    this.#actions.push(...assertDefined(this.#held.get(name), `a held action of ${name}`));
+  }
+
   forget(): this {
     this.effects.length = 0;
     return this;
@@ -163,6 +172,12 @@ export class Owner {
 }
 
 type Verb = Extract<Effect, { kind: 'act' }>['verb'];
+type Action = {
+  readonly group: string;
+  readonly epoch: number;
+  readonly resource: string;
+  readonly verb: Verb;
+};
 
 /** It has got `web` in epoch 1, and has asked for a lease. */
 export function newOwner(comebackMs?: number): Owner {

@@ -4,8 +4,7 @@ import { assign, founded } from '../../cluster/a-cluster.ts';
 import { ofKind, TIMEOUTS } from '../a-node.ts';
 import { newOwner, Owner, servingOwner, WEB } from './an-owner.ts';
 
-const { teardownMs: W, quorumLossGraceMs: GRACE } = TIMEOUTS;
-const SOFT_MS = TIMEOUTS.leaseMs - W;
+const SOFT_MS = TIMEOUTS.leaseMs - TIMEOUTS.teardownMs;
 
 it('the guardian is told what to undo before anything is done', () => {
   const order = newOwner().effects.filter(({ kind }) => kind === 'guard' || kind === 'act');
@@ -29,37 +28,6 @@ it('a grant counts when the guardian has acknowledged it, and not before', () =>
   owner.acknowledge(grant);
   owner.finish();
   expect(owner.phase).toBe('serving');
-});
-
-it.each([SOFT_MS, 60_000])(
-  'a group that is not silent is killed W after a lapse at %i ms',
-  (ms) => {
-    const owner = servingOwner();
-    owner.wait(ms);
-    owner.wait(W - 1);
-    expect([owner.phase, owner.asked('suspend')]).toEqual(['serving', ['ip', 'app']]);
-    owner.wait(1);
-    expect([owner.phase, ofKind(owner.effects, 'frozen')]).toEqual(['killing', []]);
-  },
-);
-
-it('a silent group gets the grace time, and the guardian waits a little longer', () => {
-  const owner = servingOwner();
-  owner.wait(SOFT_MS);
-  owner.finish();
-  expect(ofKind(owner.effects, 'frozen')).toMatchObject([{ downByMs: owner.now + 2 * W + GRACE }]);
-  owner.wait(W + GRACE - 1);
-  expect(owner.phase).toBe('serving');
-  owner.wait(1);
-  expect(owner.phase).toBe('killing');
-});
-
-it('a grant after the hard expiry thaws nothing, even if the timer is late', () => {
-  const owner = servingOwner();
-  owner.wait(SOFT_MS);
-  owner.now += W;
-  owner.acknowledge();
-  expect(owner.phase).toBe('killing');
 });
 
 it('a run that is down unregisters its guardian and asks for nothing more', () => {

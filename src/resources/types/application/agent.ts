@@ -61,6 +61,7 @@ type ApplicationAction = Action<typeof applicationSchema> & OwnLogic;
 
 export class ApplicationAgent extends BaseAgent<typeof applicationSchema> {
   protected readonly schema = applicationSchema;
+  readonly suspendsStart = true;
   readonly #options: ProcessHomeOptions;
   readonly #homes: ProcessHomes;
   readonly #running = new Map<string, ApplicationRun>();
@@ -203,13 +204,15 @@ export class ApplicationAgent extends BaseAgent<typeof applicationSchema> {
 
   protected override async onSuspend(action: ApplicationAction): Promise<Outcome> {
     const run = this.#running.get(keyOf(action));
-    if (run?.hasProcesses === true) await run.freeze(action.signal);
+    if (run?.hasProcesses === true) await run.freeze(action);
     return OK;
   }
 
   protected override async onResume(action: ApplicationAction): Promise<Outcome> {
     const run = this.#running.get(keyOf(action));
-    if (run?.hasProcesses === true) await run.thaw(action.signal);
+    // A start may still launch a process into a frozen control group that has emptied.
+    if (run?.hasProcesses === true || (run?.suspended === true && run.hasCgroup))
+      await run.thaw(action.signal);
     return OK;
   }
 

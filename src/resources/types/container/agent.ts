@@ -53,6 +53,7 @@ const PASSED_ON = ['environment-file', 'recover', 'readiness', 'monitor', 'progr
 
 export class ContainerAgent extends BaseAgent<typeof containerSchema> {
   protected readonly schema = containerSchema;
+  readonly suspendsStart = true;
   readonly #options: Options;
   readonly #clients: ApplicationAgent;
   readonly #supplies = new Map<string, ImageSupply>();
@@ -129,7 +130,8 @@ export class ContainerAgent extends BaseAgent<typeof containerSchema> {
 
   protected override async onSuspend(action: ContainerAction): Promise<Outcome> {
     const { cgroup } = placeOf(action);
-    if (isPopulated(cgroup) !== null) await freezeCgroup(cgroup, this.#bound(action));
+    if (isPopulated(cgroup) !== null)
+      await freezeCgroup(cgroup, { ...this.#bound(action), isAskEnough: action.isDiskFenced });
     return await this.#clients.suspend(this.#client(action), action);
   }
 

@@ -43,6 +43,7 @@ type OcfAction = Action<typeof ocfSchema>;
 
 export class OcfAgent extends BaseAgent<typeof ocfSchema> {
   protected readonly schema = ocfSchema;
+  readonly suspendsStart = true;
   readonly #options: OcfOptions;
   readonly #homes: ProcessHomes;
   readonly #programs = new Map<string, OcfProgram>();
@@ -136,7 +137,7 @@ export class OcfAgent extends BaseAgent<typeof ocfSchema> {
     const cgroup = this.#homes.made(action);
     if (cgroup === null || isPopulated(cgroup) !== true) return OK;
     this.#suspended.add(keyOf(action));
-    await this.#run(action, {}).freeze(action.signal);
+    await this.#run(action, {}).freeze(action);
     return OK;
   }
 

@@ -39,6 +39,7 @@ const boot = (): string => textOf('/proc/sys/kernel/random/boot_id').trim();
 
 export class StepsAgent extends BaseAgent<typeof stepsSchema> {
   protected readonly schema = stepsSchema;
+  readonly suspendsStart = true;
   readonly #options: ProcessHomeOptions;
   readonly #homes: ProcessHomes;
   readonly #runs = new Map<string, ApplicationRun>();
@@ -93,7 +94,7 @@ export class StepsAgent extends BaseAgent<typeof stepsSchema> {
   }
 
   protected override async onSuspend(action: StepsAction): Promise<Outcome> {
-    if (this.#runs.has(keyOf(action))) await (await this.#open(action)).freeze(action.signal);
+    if (this.#runs.has(keyOf(action))) await (await this.#open(action)).freeze(action);
     return OK;
   }
 

@@ -454,7 +454,8 @@ export class SystemdAgent extends BaseAgent<typeof systemdSchema> {
 
   async #changeCgroup(action: UnitAction, change: typeof freezeCgroup): Promise<Outcome> {
     const cgroup = this.#cgroups.get(unitOf(action));
-    const bound = { clock: this.#clock, timeoutMs: this.#freezeTimeoutMs, signal: action.signal };
+    const { signal, isDiskFenced: isAskEnough } = action;
+    const bound = { clock: this.#clock, timeoutMs: this.#freezeTimeoutMs, signal, isAskEnough };
     if (cgroup === undefined || isPopulated(cgroup) === null) return OK;
     await change(cgroup, bound).catch((error: unknown) => {
       // systemd removes the control group at the end of a stop.

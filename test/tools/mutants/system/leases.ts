@@ -97,8 +97,8 @@ export const LEASES: readonly SystemMutant[] = [
   {
     name: 'grace-for-what-is-not-silent',
     file: owned,
-    find: 'now + config.timeouts.teardownMs;',
-    replace: 'now + config.timeouts.teardownMs + config.timeouts.quorumLossGraceMs;',
+    find: 'hasGrace ? rule.renewedWithinMs : rule.silentWithinMs',
+    replace: 'rule.renewedWithinMs',
     breaks: 'Ownership and lease: what is not silent when its lease ends is brought down',
     scenario: 'a-start-that-outlives-its-lease-without-a-guardian.json',
     within: 1,

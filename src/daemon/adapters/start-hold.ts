@@ -1,0 +1,67 @@
+/**
+ * Freezes the start of an application while the lease has lapsed, so that a short outage does not end a long recovery.
+ * The timeout of the start stands still meanwhile.
+ *
+ * A start may launch a process at any moment, also into a new control group. So the freeze is repeated.
+ */
+import type { Clock } from '../../lib/clock.ts';
+import type { Millis } from '../../lib/ids.ts';
+import type { Outcome } from '../../resources/agent.ts';
+import { LONGEST_LAPSE_MS } from '../owner/lapse-rule.ts';
+import { StorageClock } from './storage-clock.ts';
+
+const FREEZE_EVERY_MS: Millis = 50;
+
+export type StartHoldOptions = {
+  readonly clock: Clock;
+  /** The clock of the start without a hold. */
+  readonly startClock: Clock;
+  readonly call: (verb: 'suspend' | 'resume') => Promise<Outcome>;
+  /** The start could not be frozen or thawed, and must end. */
+  readonly failed: (outcome: Outcome) => void;
+};
+
+export class StartHold {
+  /** For the timeout of the start. */
+  readonly clock: StorageClock;
+  readonly #options: StartHoldOptions;
+  #isHeld = false;
+  #isOver = false;
+  /** Null: the start runs, and no call is under way. */
+  #following: Promise<void> | null = null;
+
+  constructor(options: StartHoldOptions) {
+    this.#options = options;
+    this.clock = new StorageClock(options.startClock, LONGEST_LAPSE_MS);
+  }
+
+  set(isHeld: boolean): void {
+    this.#isHeld = isHeld;
+    this.clock.note('lease', isHeld);
+    if (isHeld && !this.#isOver) this.#following ??= this.#follow();
+  }
+
+  /** Resolves when no call is under way. What is still held stays frozen: only the next action may thaw it. */
+  async end(): Promise<void> {
+    this.#isOver = true;
+    await this.#following;
+  }
+
+  async #follow(): Promise<void> {
+    do {
+      while (this.#isHeld && !this.#isOver) {
+        await this.#call('suspend');
+        await this.#options.clock.after(FREEZE_EVERY_MS);
+      }
+      if (!this.#isHeld) await this.#call('resume');
+    } while (this.#isHeld && !this.#isOver);
+    this.#following = null;
+  }
+
+  async #call(verb: 'suspend' | 'resume'): Promise<void> {
+    const outcome = await this.#options.call(verb);
+    if (outcome.status === 0) return;
+    this.#isOver = true;
+    this.#options.failed(outcome);
+  }
+}
