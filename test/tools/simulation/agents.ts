@@ -106,6 +106,7 @@ export type AgentOptions = {
 };
 
 const STOP_MS = 2;
+const FREEZE_TIMEOUT_MS = 500;
 const STUBBORN_MS = 9_000;
 const FOREVER_MS = 3_600_000;
 /** How often a probe that waits for the storage looks again. */
@@ -117,6 +118,8 @@ const FULL: Outcome = { status: 190, code: 'FILESYSTEM_FULL', detail: 'no block 
 
 abstract class SimulatedAgent implements ResourceAgent {
   protected readonly options: AgentOptions;
+  /** By group/resource: a start that is under way makes no progress. */
+  protected readonly frozenStarts = new Set<string>();
 
   constructor(options: AgentOptions) {
     this.options = options;
@@ -140,6 +143,8 @@ abstract class SimulatedAgent implements ResourceAgent {
       await clock.after(STUBBORN_MS);
       this.options.comesUpLate(this instanceof AddressAgent);
     } else await clock.after(hangs ? FOREVER_MS : startDelayMs, context.signal);
+    while (this.frozenStarts.has(`${context.group}/${definition.name}`))
+      await clock.after(WAIT_MS / 10, context.signal);
     if (failStart === definition.name) return failed(failCode, 'fate says no');
     return await this.up(definition, context);
   }
@@ -369,28 +374,44 @@ export class AddressAgent extends SimulatedAgent {
 }
 
 export class ApplicationAgent extends SimulatedAgent {
+  readonly suspendsStart = true;
+
   teardown({ name }: ResourceDefinition, { group }: ActionContext): readonly Teardown[] {
     return [{ kind: 'kill-cgroup', path: `${group}/${name}` }];
   }
 
   override async stop(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
-    const { clock, illness } = this.options;
+    const { clock, illness, kernel } = this.options;
     const { hangs, stopShare } = illness();
+    kernel.applications.get(`${context.group}/${definition.name}`)?.beginStop();
     const takesMs = hangs ? FOREVER_MS : stopShare * definition.stopTimeoutMs;
     if (takesMs > 0 && this.look(definition, context) === OK)
       await clock.after(takesMs, context.signal);
     return await super.stop(definition, context);
   }
 
-  override async suspend({ name }: ResourceDefinition, { group, signal }: ActionContext) {
-    await this.options.clock.after(1, signal);
-    this.options.kernel.applications.get(`${group}/${name}`)?.freeze();
+  /** The kernel confirms a freeze only when no process waits for its disk any more. */
+  override async suspend(
+    { name }: ResourceDefinition,
+    { group, signal, isDiskFenced }: ActionContext,
+  ) {
+    const { clock, kernel } = this.options;
+    await clock.after(1, signal);
+    const application = kernel.applications.get(`${group}/${name}`);
+    application?.freeze();
+    if (application?.isAlive !== true) this.frozenStarts.add(`${group}/${name}`);
+    const untilMs = clock.now() + FREEZE_TIMEOUT_MS;
+    while (!isDiskFenced && application?.waitsForDisk && this.options.isStoragePaused()) {
+      if (clock.now() >= untilMs) return failed('CGROUP_FAILED', 'it waits for its disk');
+      await clock.after(WAIT_MS / 10, signal);
+    }
     return OK;
   }
 
   override async resume({ name }: ResourceDefinition, context: ActionContext) {
     await this.options.clock.after(1, context.signal);
     this.acts('resume-application', context);
+    this.frozenStarts.delete(`${context.group}/${name}`);
     this.options.kernel.applications.get(`${context.group}/${name}`)?.thaw();
     this.options.shown(context.group);
     return OK;
@@ -442,6 +463,7 @@ export class ApplicationAgent extends SimulatedAgent {
     force: boolean,
   ): Promise<Outcome> {
     const { kernel, clock } = this.options;
+    this.frozenStarts.delete(`${group}/${name}`);
     const application = kernel.applications.get(`${group}/${name}`);
     application?.kill(force ? 'killed' : 'stopped');
     while (application?.isAlive) await clock.after(5 * STOP_MS, signal);

@@ -332,7 +332,17 @@ export class Cluster {
 
   acted(machine: Machine, act: Act): void {
     const { name, hostNow: now, isExcused, slowMs } = machine;
+    const isOfProcess = act.what === 'append' || act.what === 'acknowledge';
+    if (isOfProcess && this.#stopsUnseen(machine, act.group)) return;
     this.checkers.lease.act(name, act, { now, isExcused, slowMs });
+  }
+
+  /** P5: an application that its own disk fences may stop gracefully without a lease, behind a blocked address. */
+  #stopsUnseen({ kernel }: Machine, group: string): boolean {
+    const setting = this.options.groups.find(({ name }) => name === group);
+    const isDiskFenced = setting?.volume === undefined && !setting?.policy?.waitsForLease;
+    const isStopping = kernel?.applications.get(`${group}/app`)?.isStopping === true;
+    return isDiskFenced && isStopping && kernel?.answers(`${group}/ip`) === false;
   }
 
   /** Something of the group can be seen on one more machine. */
@@ -471,9 +481,12 @@ export class Cluster {
     );
     visible.application(
       `${group}/app`,
-      this.running(group).map(({ name, isExcused, darkExcuse }) => ({
-        host: name,
-        isExcused: isExcused || darkExcuse.coversApplication(group),
+      this.running(group).map((machine) => ({
+        host: machine.name,
+        isExcused:
+          machine.isExcused ||
+          machine.darkExcuse.coversApplication(group) ||
+          this.#stopsUnseen(machine, group),
       })),
     );
   }

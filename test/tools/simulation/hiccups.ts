@@ -16,9 +16,12 @@ const TAKEOVER_MS: Millis = 500;
 export function hiccupStrikes(
   random: Random,
   safetyMs: Millis,
-  allowed?: readonly FaultName[],
+  { allowed, hasPlainDisks }: { allowed: readonly FaultName[] | undefined; hasPlainDisks: boolean },
 ): readonly Strike[] {
-  const hiccups = hiccupFaults.filter(({ name }) => allowed?.includes(name) ?? true);
+  const hiccups = hiccupFaults.filter(
+    ({ name, needsPlainDisks }) =>
+      (allowed?.includes(name) ?? true) && (hasPlainDisks || !needsPlainDisks),
+  );
   return [...Map.groupBy(hiccups, ({ lane }) => lane).values()]
     .flatMap((lane) => laneStrikes(random, safetyMs, lane))
     .toSorted((a, b) => a.atMs - b.atMs);

@@ -37,6 +37,8 @@ export class Ledger {
     degraded: null as Outcome | null,
     isWedged: false,
   };
+  /** It was told to stop gracefully. */
+  isStopping = false;
   readonly #options: LedgerOptions;
   readonly #file: OpenFile;
   #state: 'running' | 'frozen' | 'dead' = 'running';
@@ -65,6 +67,10 @@ export class Ledger {
     return this.#state !== 'dead' || (this.#syncs > 0 && this.mount.holdsProcess);
   }
 
+  get waitsForDisk(): boolean {
+    return this.#syncs > 0;
+  }
+
   /** A client's record. No answer is an answer, too: the client gives up. */
   handle(record: string, acknowledge: () => void): void {
     this.#run(() => {
@@ -90,6 +96,12 @@ export class Ledger {
     if (this.#state !== 'frozen') return;
     this.#state = 'running';
     for (const action of this.#held.splice(0)) this.#run(action);
+  }
+
+  /** A process cannot obey while it is frozen. */
+  beginStop(): void {
+    this.isStopping = true;
+    this.thaw();
   }
 
   kill(how: Ending = 'killed'): void {

@@ -177,7 +177,10 @@ function hiccupsOf(options: ScriptOptions): Script {
   const { leaseMs } = DEFAULT_TIMEOUTS;
   return {
     setting: { ...plain, leaseMs, pulse: true, defaults: true, thinkMs: 300 },
-    strikes: hiccupStrikes(seededRandom(seed + 2 ** 29), safetyMs, options.faults),
+    strikes: hiccupStrikes(seededRandom(seed + 2 ** 29), safetyMs, {
+      allowed: options.faults,
+      hasPlainDisks: family === 'mixed',
+    }),
     safetyMs,
     quorum: setting.clockRates.map((_, i) => `node${i + 1}`),
     harmless: true,

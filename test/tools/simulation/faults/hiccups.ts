@@ -10,13 +10,16 @@ import type { Cluster } from '../cluster.ts';
 import type { Fault, Target } from '../faults.ts';
 import type { Ledger } from '../ledger.ts';
 import type { Machine } from '../machine.ts';
+import { cutAll } from './networks.ts';
 import { ill } from './resources.ts';
 
 export type Hiccup = Fault & {
   /** Two hiccups of one lane may add up to a real fault. So they take turns, while the lanes overlap. */
-  readonly lane: 'probes' | 'gateway' | 'link' | 'others';
+  readonly lane: 'probes' | 'gateway' | 'link' | 'interconnects' | 'others';
   /** The lane stays quiet for so long afterwards. */
   readonly restMs: Millis;
+  /** With a volume or a witness, it is a real fault. */
+  readonly needsPlainDisks?: true;
 };
 
 /** The nodes recover from a common trouble within this time. */
@@ -164,6 +167,16 @@ export const hiccupFaults: readonly Hiccup[] = [
     begin: (target) => everywhere(target, (one) => ill(one, { isFull: true }, { isFull: false })),
   },
   filterFlushed,
+  {
+    // A switch stack converges. Its ports return all at once, or one after the other.
+    name: 'blackout',
+    rate: 1,
+    longestMs: 60_000,
+    lane: 'interconnects',
+    restMs: SPREAD_MS + 8_000,
+    needsPlainDisks: true,
+    begin: (target) => cutAll(target, target.amount % 2 === 0 ? 1 : SPREAD_MS / 2),
+  },
 ];
 
 /** These look like hiccups at first, but do not pass by themselves. */

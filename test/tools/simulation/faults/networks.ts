@@ -1,6 +1,7 @@
 /** Interconnects: cuts of every shape, and weather. */
+import type { Millis } from '../../../../src/lib/ids.ts';
 import { type Cluster, INTERCONNECTS } from '../cluster.ts';
-import type { Fault } from '../faults.ts';
+import type { Fault, Target } from '../faults.ts';
 import type { Weather } from '../network.ts';
 
 type Path = readonly [from: string, to: string, over: string];
@@ -27,6 +28,22 @@ function weather(cluster: Cluster, paths: readonly Path[], what: Weather): () =>
   for (const path of paths) cluster.network.setWeather(...path, what);
   return () => {
     for (const path of paths) cluster.network.setWeather(...path, null);
+  };
+}
+
+/** No node reaches another one. The links of each node return at a moment of their own, within `spreadMs`. */
+export function cutAll({ cluster, amount }: Target, spreadMs: Millis): () => void {
+  const mends = cluster.machines.map((machine) =>
+    cut(
+      cluster,
+      cluster.machines.flatMap((other) =>
+        other === machine ? [] : both(machine.name, other.name, INTERCONNECTS),
+      ),
+    ),
+  );
+  return () => {
+    for (const [i, mend] of mends.entries())
+      cluster.clock.schedule((amount * 53 * (i + 1) ** 2) % spreadMs, mend);
   };
 }
 
