@@ -30,8 +30,6 @@ async function giveCommands(round: Round): Promise<void> {
   );
 }
 
-/** See `known-bugs.ts`. */
-const KNOWN_BUG = 'switch-outage';
 const usual = { site: NATIVE, tier: 'long' } as const;
 
 export const EACH_FAULT: readonly Case[] = [
@@ -49,7 +47,7 @@ export const EACH_FAULT: readonly Case[] = [
       'stop owner for 3000; after 20 restart it; after 4000 restart it; at daemon-starts daemon-kill it',
     ),
   },
-  ...FAULTS.filter(({ name, fits }) => name !== KNOWN_BUG && (fits?.({ nodes: 3 }) ?? true)).map(
+  ...FAULTS.filter(({ fits }) => fits?.({ nodes: 3 }) ?? true).map(
     ({ name }): Case => ({
       ...usual,
       name: `only-${name}`,

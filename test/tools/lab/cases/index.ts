@@ -4,6 +4,7 @@ import { CONTROLS } from './controls.ts';
 import { EACH_FAULT } from './each-fault.ts';
 import { HICCUP_CASES } from './hiccups.ts';
 import { KNOWN_BUGS } from './known-bugs.ts';
+import { LAPSE_CASES } from './lapses.ts';
 import { LONG_LEASE_CASES } from './long-leases.ts';
 import { OWNER_CASES } from './owners.ts';
 import { PATH_CASES } from './paths.ts';
@@ -18,6 +19,7 @@ export const CASES: readonly Case[] = [
   ...LONG_LEASE_CASES,
   ...HICCUP_CASES,
   ...KNOWN_BUGS,
+  ...LAPSE_CASES,
   ...TAKEOVER_CASES,
   ...RESERVATION_CASES,
   ...PATH_CASES,

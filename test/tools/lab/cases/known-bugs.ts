@@ -18,12 +18,4 @@ export const KNOWN_BUGS: readonly Case[] = [
     recoveryLimitMs: 60_000,
     knownBug: /^recovery: while one fault stays/,
   },
-  {
-    name: 'switch-blip',
-    about: 'a switch that also carries the storage is gone for 2 s, and the database is killed',
-    site: WITH_POSTGRESQL,
-    tier: 'long',
-    play: schedule('switch-outage owner for 2000'),
-    knownBug: /^needless-harm: /,
-  },
 ];

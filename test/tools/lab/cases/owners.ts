@@ -6,6 +6,7 @@ import { powerLoss } from '../faults/machine.ts';
 import { isolate, oneInterconnect } from '../faults/network.ts';
 import { daemonKill } from '../faults/process.ts';
 import { keepTraces } from '../keep-traces.ts';
+import type { Machine } from '../lab.ts';
 import type { Round } from '../loop/round.ts';
 import { type Case, schedule } from './case.ts';
 import { NATIVE } from './sites.ts';
@@ -20,15 +21,19 @@ import {
   viewWhen,
 } from './steps.ts';
 
+async function checkFrozenOrGone(round: Round, owner: Machine): Promise<void> {
+  const running =
+    await owner.ok(`for events in $(find /sys/fs/cgroup -path '*@ledger/cgroup.events'); do
+    grep -qsE 'populated 0|frozen 1' $events || [ ! -e $events ] || echo $events; done`);
+  round.check('its applications are frozen or gone', running === '', running);
+}
+
 async function cutOwnerOff(round: Round): Promise<void> {
   const { owner, epoch } = round.roles();
   await round.inject(isolate, owner);
   const next = await servedElsewhere(round, owner, epoch);
   await viewWhen(round, owner, 'lets go of the address', (view) => !hasAddress(round, view));
-  const running =
-    await owner.ok(`for events in $(find /sys/fs/cgroup -path '*@ledger/cgroup.events'); do
-    grep -qsE 'populated 0|frozen 1' $events || [ ! -e $events ] || echo $events; done`);
-  round.check('its applications are frozen or gone', running === '', running);
+  await checkFrozenOrGone(round, owner);
   round.check('the next owner holds the disk', (await holderOfDisk(round)) === next.id);
   await statusWhen(round, owner, 'says why it serves nothing', ({ why }) => why !== '');
 }
@@ -58,16 +63,13 @@ export async function loseMajority(round: Round): Promise<void> {
     round.inject(powerLoss, standby),
     round.inject(powerLoss, other),
   ]);
-  await viewWhen(
-    round,
-    owner,
-    'has neither address nor application',
-    (view) => !hasAddress(round, view) && !runsApplication(round, view),
-  );
+  await viewWhen(round, owner, 'lets go of the address', (view) => !hasAddress(round, view));
+  await checkFrozenOrGone(round, owner);
   const { why } = await statusWhen(round, owner, 'has no majority', ({ quorate }) => !quorate);
   round.check('the remaining node says why', /majority/.test(why), why);
   await bringBack();
-  await servedAfter(round, epoch);
+  await answered(round);
+  round.check('the group goes on in its epoch', round.roles().epoch === epoch);
 }
 
 export async function killUnsupervisedDaemon(round: Round): Promise<void> {

@@ -236,6 +236,13 @@ describe('no-majority', () => {
 
   const isolated = during(10_000, 30_000, ...cuts(isolation(1)));
 
+  it('lets an application run for its graceful stop, but not answer', () => {
+    const log = [{ ...logged(1, 'group db is stopping here'), at: 12_000 }];
+    expect(found(QUIET, { journal: isolated, log })).toEqual(only(/still answered/));
+    const down = { ...logged(1, 'group db is down here'), at: 20_000 };
+    expect(found(QUIET, { journal: isolated, log: [...log, down] })).toEqual(both);
+  });
+
   it('allows service with the witness, unless that is lost too', () => {
     expect(found(QUIET, { journal: isolated, hasWitness: true })).toEqual([]);
     const journal = [...isolated, ...during(10_000, 30_000, { kind: 'witness-lost', node: 0 })];

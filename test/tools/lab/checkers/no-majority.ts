@@ -1,5 +1,6 @@
 /**
- * P5: a node that has been without a majority for a lease answers for no address, and its applications do not run.
+ * P5: a node that has been without a majority for a lease answers for no address, and its applications do not run,
+ * except to stop gracefully.
  *
  * The journal tells when a node had no majority for certain. Two running daemons count as connected if frames can pass
  * in both directions, also through a third one. A server that may reach the witness counts as having a majority.
@@ -42,7 +43,7 @@ function checkNode(record: Recording, node: number): readonly string[] {
     const since = `node${node} had no majority since ${moment(record, period.fromAt)}`;
     const answeredAt = lastOf(frames, [...excuses.answers, ...extended]);
     const wroteAt = canFreeze(record, node, period)
-      ? lastOf(stamps, [...excuses.runs, ...extended])
+      ? lastOf(stamps, [...excuses.runs, ...extended, ...gracefulStops(record, node)])
       : undefined;
     return [
       ...(answeredAt === undefined
@@ -82,6 +83,21 @@ function longLeases({ log, journal, timeouts, toAt }: Recording, node: number): 
     // An ordinary lease may follow it.
     return { fromAt: at, untilAt: overAt + timeouts.leaseMs + MARGIN_MS };
   });
+}
+
+/** "A group that its own disk fences may stop gracefully without a majority" (docs/limits.md). */
+function gracefulStops({ log, groups, toAt }: Recording, node: number): readonly Period[] {
+  const own = log.filter((entry) => entry.node === node);
+  return groups
+    .filter(({ luns }) => luns.length > 0)
+    .flatMap(({ name }) => {
+      const timesOf = (phase: string) =>
+        own.flatMap(({ event, at }) => (event === `group ${name} is ${phase} here` ? at : []));
+      return timesOf('stopping').map((at) => ({
+        fromAt: at - MARGIN_MS,
+        untilAt: timesOf('down').find((downAt) => downAt >= at) ?? toAt,
+      }));
+    });
 }
 
 /** When the node was heard, and when its stampers gave a write to the kernel. */

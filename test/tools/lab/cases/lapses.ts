@@ -1,0 +1,138 @@
+/** A lost lease silences, and only a successor kills (src/README.md). `needless-harm` judges that the process lives on. */
+import { setTimeout as pause } from 'node:timers/promises';
+import { LONGEST_LAPSE_MS } from '../../../../src/daemon/owner/lapse-rule.ts';
+import type { Fault } from '../faults/fault.ts';
+import { blackout } from '../faults/machine.ts';
+import { partition, switchOutage } from '../faults/network.ts';
+import { stop } from '../faults/operator.ts';
+import { applicationKill } from '../faults/process.ts';
+import { storagePause } from '../faults/storage.ts';
+import type { Round } from '../loop/round.ts';
+import { ledger } from '../workloads/ledger.ts';
+import type { Case } from './case.ts';
+import { WITH_POSTGRESQL } from './hiccups.ts';
+import { NATIVE } from './sites.ts';
+import { answered, groupWhen, said } from './steps.ts';
+
+/** A drawn round may have groups with the stricter rule, so the fault itself promises less. */
+const bearable = (fault: Fault): Fault => ({ ...fault, bearableMs: () => LONGEST_LAPSE_MS });
+
+const outage =
+  (fault: Fault, durationMs: number): Case['play'] =>
+  (round) =>
+    round.inject(bearable(fault), round.roles().owner, { lasts: durationMs });
+
+async function blinkDuringPause(round: Round): Promise<void> {
+  const { owner } = round.roles();
+  await round.inject(storagePause, owner, { lasts: 2_000 });
+  await pause(300);
+  await round.inject(partition, owner, { lasts: 300 });
+}
+
+/** As a UPS does it: each daemon gets SIGTERM, and the power goes when all have ended. */
+async function shutDownAll(round: Round): Promise<void> {
+  const { lab, recorder } = round.site;
+  const { owner } = round.roles();
+  const starts = await Promise.all(lab.nodes.map((node) => round.inject(stop, node)));
+  await said(round, owner, /^group \S+ is down here$/);
+  const kill = recorder.log.find(({ event }) => /is killing here$/.test(event));
+  round.check('nothing is killed', kill === undefined);
+  const stops = await owner.ok('cat /lab/stops');
+  round.check('the application has finished its stop', stops.includes('clean'), stops);
+  await round.inject(blackout, owner, { lasts: 0 });
+  await Promise.all(starts.map((start) => start()));
+}
+
+/** The start needs 5 s of its own time, has a timeout of 10 s, and meets an outage of 15 s. */
+async function cutDuringStart(round: Round): Promise<void> {
+  const { owner, epoch } = round.roles();
+  const ticks = async () => (await owner.ok('cat /lab/ticks')).length;
+  await owner.ok(': > /lab/ticks');
+  await round.inject(applicationKill, owner);
+  await round.until('the start has begun', async () => (await ticks()) > 0);
+  const reconnect = await round.inject(bearable(partition), owner);
+  await said(round, owner, /has lapsed$/);
+  await pause(1_000);
+  const frozenAt = await ticks();
+  await pause(14_000);
+  round.check('the start stands still', (await ticks()) === frozenAt);
+  await reconnect();
+  await groupWhen(round, owner, 'the group is served', ({ served }) => served);
+  await answered(round);
+  round.check(
+    'it is the same start',
+    (await ticks()) === START_TICKS && round.roles().epoch === epoch,
+  );
+}
+
+const START_TICKS = 50;
+/** Only a start that finds /lab/ticks is slow. */
+const SLOW = {
+  recover: [
+    'sh',
+    '-c',
+    `[ ! -e /lab/ticks ] || for i in $(seq ${START_TICKS}); do printf . >> /lab/ticks; sleep 0.1; done`,
+  ],
+  'start-timeout': '10s',
+  stop: ['sh', '-c', 'sleep 10; echo clean >> /lab/stops; exit 1'],
+  'stop-timeout': '2min',
+};
+
+const WITH_SLOW_LEDGER: Case['site'] = {
+  ...NATIVE,
+  workloads: [
+    {
+      ...ledger,
+      async define(place) {
+        const group = await ledger.define(place);
+        const resources = group.resources.map((resource) =>
+          resource.type === 'application' ? { ...resource, ...SLOW } : resource,
+        );
+        return { ...group, resources };
+      },
+    },
+  ],
+};
+
+const usual = { site: WITH_POSTGRESQL, tier: 'long' } as const;
+
+export const LAPSE_CASES: readonly Case[] = [
+  {
+    ...usual,
+    name: 'switch-blip',
+    about: 'a switch that also carries the storage is gone for 2 s',
+    play: outage(switchOutage, 2_000),
+  },
+  {
+    ...usual,
+    name: 'switch-reboot',
+    about: 'that switch is gone for 15 s',
+    play: outage(switchOutage, 15_000),
+  },
+  {
+    ...usual,
+    name: 'no-interconnects',
+    about: 'no node reaches another one for 30 s',
+    play: outage(partition, 30_000),
+  },
+  {
+    ...usual,
+    name: 'blink',
+    about: 'the interconnects blink while the storage pauses',
+    play: blinkDuringPause,
+  },
+  {
+    name: 'shutdown-all',
+    about: 'all machines shut down together, and the application needs 10 s to stop',
+    site: WITH_SLOW_LEDGER,
+    tier: 'long',
+    play: shutDownAll,
+  },
+  {
+    name: 'cut-during-start',
+    about: 'the majority is lost in the middle of a slow start',
+    site: WITH_SLOW_LEDGER,
+    tier: 'long',
+    play: cutDuringStart,
+  },
+];
