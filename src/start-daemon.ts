@@ -30,7 +30,7 @@ import { WatermarkFile } from './daemon/log/watermark-file.ts';
 import { restartWindowMs } from './daemon/owner/restart.ts';
 import { provenOwner } from './daemon/peers/teardown-evidence.ts';
 import { Runtime } from './daemon/runtime.ts';
-import { SystemdWatchdog } from './daemon/systemd-watchdog.ts';
+import { longestLeaseMs, SystemdWatchdog } from './daemon/systemd-watchdog.ts';
 import { Recorder } from './daemon/trace/recorder.ts';
 import { TraceRing } from './daemon/trace/trace-file.ts';
 import type { World } from './daemon/world.ts';
@@ -206,8 +206,13 @@ export async function startDaemon(options: DaemonOptions): Promise<RunningDaemon
   const view = new OperatorView(runtime, { metrics, version, issueToken });
   const operator = options.serve(view);
   const reboot = new OwnReboot(runtime, machine);
-  const summary = () => serviceSummary(driver);
-  const systemd = new SystemdWatchdog({ supervisor: options.supervisor, clock, runtime, summary });
+  const systemd = new SystemdWatchdog({
+    supervisor: options.supervisor,
+    clock,
+    runtime,
+    summary: () => serviceSummary(driver),
+    leaseMs: () => longestLeaseMs(driver, clock.now()),
+  });
   // A replica without a majority may lack a group, so only a committed deletion counts.
   const stopSweeping = sweepLogs(output, (group) => !driver.replica.state.deleted.includes(group));
   logger.info('starting', { node, clusterId, host: hostname(), incarnation, version });

@@ -49,7 +49,8 @@ const heard = async (
     () => socket.heard().join('\n'),
   );
 };
-const signs = (): number => socket.heard().filter((word) => word === 'WATCHDOG=1').length;
+const SIGN_OF_LIFE = /^WATCHDOG=1\nWATCHDOG_USEC=\d{7,}$/;
+const signs = (): number => socket.heard().filter((word) => SIGN_OF_LIFE.test(word)).length;
 
 test('it says that it is ready, and in one line what it does', async () => {
   await heard('it is ready', (words) => words.some((word) => word.startsWith('READY=1\nSTATUS=')));

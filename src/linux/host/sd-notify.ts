@@ -17,7 +17,8 @@ const LONGEST_PATH = 107;
 export type SupervisedState =
   | { readonly READY: 1; readonly STATUS?: string }
   | { readonly STATUS: string }
-  | { readonly WATCHDOG: 1 }
+  /** `WATCHDOG_USEC` replaces the unit's `WatchdogSec` until this process ends. */
+  | { readonly WATCHDOG: 1; readonly WATCHDOG_USEC: number }
   | { readonly EXTEND_TIMEOUT_USEC: number }
   | { readonly STOPPING: 1 };
 

@@ -26,12 +26,12 @@ describe('the service supervisor', () => {
     socket = new NotifySocket(name());
     const supervisor = Supervisor.of({ NOTIFY_SOCKET: socket.name }, PID);
     supervisor?.tell({ READY: 1, STATUS: 'leader,\nserves ledger' });
-    supervisor?.tell({ WATCHDOG: 1 });
+    supervisor?.tell({ WATCHDOG: 1, WATCHDOG_USEC: 9 });
     supervisor?.tell({ STOPPING: 1 });
     expect(supervisor?.fault).toBe('');
     expect(socket.heard()).toEqual([
       'READY=1\nSTATUS=leader, serves ledger',
-      'WATCHDOG=1',
+      'WATCHDOG=1\nWATCHDOG_USEC=9',
       'STOPPING=1',
     ]);
   });
@@ -47,7 +47,7 @@ describe('the service supervisor', () => {
     const supervisor = Supervisor.of({ NOTIFY_SOCKET: socket.name }, PID);
     let told = 0;
     while (supervisor?.fault === '' && told < 100_000) {
-      supervisor.tell({ WATCHDOG: 1 });
+      supervisor.tell({ WATCHDOG: 1, WATCHDOG_USEC: 9 });
       told += 1;
     }
     expect(supervisor?.fault).toBe('EAGAIN');

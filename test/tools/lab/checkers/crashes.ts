@@ -8,7 +8,7 @@ export const SELF_FENCE = /^this machine resets itself|may not reset this machin
 const LAST_WORDS = /^the (daemon ends|daemon does not start|guardian does not start)/;
 /** Of Node, and of an assertion. */
 const TRACE = /FATAL ERROR|Segmentation fault|\b(Type|Range|Reference)Error\b|\bAssertionFailure\b/;
-/** The unit's `WatchdogSec` is twice this, and the daemon reports at least this often. */
+/** systemd's watchdog never strikes within the lease, nor within this half of the unit's `WatchdogSec`. */
 const WATCHDOG_MAY_STRIKE_MS = 5_000;
 
 export const crashes: Checker<Recording> = {
@@ -61,5 +61,7 @@ function bringsNewDaemon(entry: JournalEntry, record: Recording): boolean {
   const standsStill =
     entry.kind === 'frozen' || (entry.kind === 'hung' && entry.process === 'daemon');
   const { fromAt, untilAt } = periodOf(entry, record);
-  return standsStill && untilAt - fromAt >= WATCHDOG_MAY_STRIKE_MS;
+  return (
+    standsStill && untilAt - fromAt >= Math.max(WATCHDOG_MAY_STRIKE_MS, record.timeouts.leaseMs)
+  );
 }
