@@ -51,13 +51,20 @@ const LISTEN_EVERY_MS: Millis = 5;
 /** A background child may keep the pipes open; what the command itself wrote is there at once. */
 const DRAIN_MS: Millis = 200;
 
-/** Sets English messages, and adds the sbin directories to PATH. The size of the thread pool is not passed on. */
+/**
+ * Sets English messages, and adds the sbin directories to PATH. The size of the thread pool is not passed on.
+ *
+ * `su` and `runuser -l` ask logind for a session, which moves their command out of its control group. No freeze and no
+ * kill would reach it there. The session class `none` prevents that: a newer systemd opens no session for it, and an
+ * older one refuses the unknown class, which PAM ignores (pam_systemd(8)).
+ */
 export function commandEnvironment(): Record<string, string | undefined> {
   const path = process.env['PATH'] ?? '';
   return {
     ...process.env,
     UV_THREADPOOL_SIZE: undefined,
     LC_ALL: 'C',
+    XDG_SESSION_CLASS: 'none',
     PATH: `${path}:/usr/local/sbin:/usr/sbin:/sbin:/usr/bin:/bin`,
   };
 }

@@ -237,7 +237,7 @@ export class ApplicationRun {
     else killed.catch(() => undefined); // it never began, or waits for its disk in the kernel
   }
 
-  /** Signals each process once. The process group finds a child that left the control group, as `su` may. */
+  /** Signals each process once. The process group finds a child that has left the control group. */
   signal(name: NodeJS.Signals): void {
     const { cgroup } = this.surroundings;
     const told = cgroup === null ? [] : signalCgroup(cgroup, name);
