@@ -53,6 +53,9 @@ export type GuardianOptions = {
   readonly remember?: (groups: readonly LeftOverGroup[]) => void;
 };
 
+/** So many renewals in a row may fail in the packet filter before the guardian refuses. A lease outlasts four. */
+const FORGIVEN_FAILURES = 2;
+
 export class Guardian {
   readonly #options: GuardianOptions;
   /** Each has the deadlines of the newest renewal that covered it, or those of its grace. */
@@ -70,6 +73,8 @@ export class Guardian {
   readonly #remembered = new Map<GroupId, LeftOverGroup>();
   /** Why the last renewal was refused. Each reason is logged once. */
   #refused: Reasons = new Map();
+  /** The renewals in a row that have failed in the packet filter. */
+  #filterFailures = 0;
   #abort = new AbortController();
   /** When `watch` checks the deadlines next. */
   #wakesAtMs: Millis = 0;
@@ -151,6 +156,11 @@ export class Guardian {
       () => null,
       (error: unknown) => `packet filter: ${String(error)}`,
     );
+    this.#filterFailures = failure === null ? 0 : this.#filterFailures + 1;
+    if (failure !== null && this.#mayAwaitNextRenewal(subjects)) {
+      log(`a renewal has failed, and the earlier lease goes on: ${failure}`);
+      return;
+    }
     const reasons: Reasons = new Map();
     for (const [group, epoch] of subjects) {
       const registration = this.#held(group, epoch);
@@ -163,6 +173,18 @@ export class Guardian {
       if (this.#refused.get(group) !== reason) log(`renewal of ${group} refused: ${reason}`);
     this.#refused = reasons;
     tell({ kind: 'renewed', requestId, refused: [...reasons.keys()] });
+  }
+
+  /**
+   * A refusal would suspend every group with an address at once, although the kernel still enforces its earlier
+   * deadline. Without an answer, the daemon keeps that deadline too and asks again, as after a lost grant.
+   */
+  #mayAwaitNextRenewal(subjects: readonly LeaseSubject[]): boolean {
+    const now = this.#options.clock.now();
+    const servesAnAddress = subjects
+      .flatMap((subject) => this.#held(...subject) ?? [])
+      .some(({ addresses, serveUntilMs }) => addresses.length > 0 && now < serveUntilMs);
+    return servesAnAddress && this.#filterFailures <= FORGIVEN_FAILURES;
   }
 
   async #silence(): Promise<void> {

@@ -55,7 +55,8 @@ describe('the guardian', () => {
   it('acknowledges nothing when the packet filter fails, yet undoes it when its time comes', async () => {
     const stage = new Stage();
     stage.filterFails = true;
-    await stage.register();
+    // A new group has no earlier lease to go on with.
+    await stage.guardian.receive(stage.message({ serveUntilMs: 0 }), stage.renewal({}));
     expect(stage.told).toMatchObject([{ refused: ['db'], requestId: 1 }]);
     await stage.guardian.tearDownAll();
     expect(stage.done).toContain('kill-process-group');
@@ -70,6 +71,26 @@ describe('the guardian', () => {
     await stage.register({ requestId: 3, downByMs: 9_500 });
     expect(stage.done).toContain('block-address');
     expect(stage.told.at(-1)).toMatchObject({ refused: ['db'], requestId: 3 });
+  });
+
+  it('refuses a serving group only when the packet filter has failed three times in a row', async () => {
+    const stage = await registeredStage();
+    stage.told.length = 0;
+    for (const [at, fails] of [true, true, false, true, true, true].entries()) {
+      stage.filterFails = fails;
+      await stage.guardian.receive(stage.renewal({ requestId: 2 + at }));
+    }
+    expect(stage.told).toEqual([
+      { kind: 'renewed', requestId: 4, refused: [] },
+      { kind: 'renewed', requestId: 7, refused: ['db'] },
+    ]);
+  });
+
+  it('refuses a silent group at the first failure of the packet filter', async () => {
+    const stage = await registeredStage();
+    stage.filterFails = true;
+    await stage.guardian.receive({ kind: 'silence' }, stage.renewal({ requestId: 2 }));
+    expect(stage.told.at(-1)).toEqual({ kind: 'renewed', requestId: 2, refused: ['db'] });
   });
 
   it('kept waiting, finds what was renewed all the time, and leaves it up', async () => {
@@ -163,7 +184,8 @@ describe('the guardian', () => {
       const stage = await two();
       await stage.register({ group: 'web', epoch: 8, addresses: [] });
       stage.filterFails = true;
-      await stage.guardian.receive(renewal(['db', 7], ['web', 8]));
+      const both = renewal(['db', 7], ['web', 8]);
+      await stage.guardian.receive(both, both, both);
       expect(stage.told.at(-1)).toMatchObject({ kind: 'renewed', refused: ['db'] });
       stage.nowMs = 1_400;
       expect(stage.guardian.trouble(0)).toContain('group db');
