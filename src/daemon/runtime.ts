@@ -67,7 +67,10 @@ export class Runtime {
       post: (event) => this.post(event),
       dataRecords: (context) => dataRecordsOf(log, context),
     };
-    this.guardian = new GuardianLink(ports);
+    this.guardian = new GuardianLink({
+      ...ports,
+      unfinishedWork: (group) => this.#executor.unfinishedWork(group),
+    });
     this.watcher = new Watcher(ports);
     const crash = (error: unknown) => this.#reactor.fail(error);
     this.#signer = world.rollback && new WatermarkSigner({ ...ports, crash, ...world.rollback });

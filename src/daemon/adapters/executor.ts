@@ -65,8 +65,8 @@ export class Executor {
   readonly #watcher: Pick<Watcher, 'storageClock'>;
   /** The newest attempt of each resource. */
   readonly #attempts = new Map<string, Attempt>();
-  /** Resources whose agent is still making something, abandoned or not, or repeats a kill. */
-  readonly #making = new Set<string>();
+  /** Resources whose agent is still making something, abandoned or not, or repeats a kill. Each resolves at the end. */
+  readonly #making = new Map<string, Promise<void>>();
   /** Resources whose newest action is a kill that failed. */
   readonly #leftBehind = new Map<string, Attempt>();
 
@@ -111,7 +111,15 @@ export class Executor {
 
   /** An action of this group is still making or ending something, so a new start would fail. */
   busy(group: GroupId): boolean {
-    return [...this.#making, ...this.#attempts.keys()].some((key) => key.startsWith(`${group}/`));
+    return [...this.#making.keys(), ...this.#attempts.keys()].some((key) =>
+      key.startsWith(`${group}/`),
+    );
+  }
+
+  /** Resolves when no agent makes anything of this group, and late results are undone. Null: none does now. */
+  unfinishedWork(group: GroupId): Promise<unknown> | null {
+    const work = [...this.#making].filter(([key]) => key.startsWith(`${group}/`));
+    return work.length === 0 ? null : Promise.all(work.map(([, ended]) => ended));
   }
 
   /** Repeats the failed kills of a group that does not run here. Each one gets its resource's whole stop timeout. */
@@ -123,12 +131,22 @@ export class Executor {
       if (attempt?.definition.type !== type || !agent || this.#making.has(key)) continue;
       // What an older definition names may belong to another group by now.
       if (!isDeepStrictEqual(attempt.definition.parameters, parameters)) continue;
-      this.#making.add(key);
+      const endMaking = this.#beginMaking(key);
       void this.#killAgain(agent, attempt).then((isDown) => {
         if (isDown && this.#leftBehind.get(key) === attempt) this.#leftBehind.delete(key);
-        this.#making.delete(key);
+        endMaking();
       });
     }
+  }
+
+  /** Returns the function that ends it. */
+  #beginMaking(key: string): () => void {
+    const ended = Promise.withResolvers<void>();
+    this.#making.set(key, ended.promise);
+    return () => {
+      this.#making.delete(key);
+      ended.resolve();
+    };
   }
 
   async #run(attempt: Attempt, before: Attempt | undefined): Promise<ActionEnd> {
@@ -276,7 +294,7 @@ export class Executor {
     const { definition, verb, key } = attempt;
     if (!makes(verb)) return await agent[verb](definition, context);
     if (attempt.awaitsRoom) await waitForRoom(this.#ports, definition, context);
-    this.#making.add(key);
+    const endMaking = this.#beginMaking(key);
     try {
       const { inherited } = attempt;
       const { clock } = this.#ports;
@@ -285,7 +303,7 @@ export class Executor {
       return await (agent[verb] ?? agent.start).call(agent, definition, context);
     } finally {
       if (attempt.isAbandoned) await this.#killAgain(agent, attempt);
-      this.#making.delete(key);
+      endMaking();
     }
   }
 

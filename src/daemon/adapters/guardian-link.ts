@@ -24,6 +24,8 @@ import type { Ports } from '../world.ts';
 
 type LinkPorts = Pick<Ports, 'agents' | 'secret' | 'post'> & {
   readonly guardian: Pick<Ports['guardian'], 'send'>;
+  /** See `Executor.unfinishedWork`. */
+  readonly unfinishedWork?: (group: GroupId) => Promise<unknown> | null;
 };
 
 type Guarded = OfKind<GuardianOutput, 'guard'> & {
@@ -160,10 +162,19 @@ export class GuardianLink {
         guarded.handover = null;
         break;
       case 'unregister':
-        this.#guarded.delete(output.group);
-        break;
+        this.#unregister(output);
+        return;
     }
     this.#ports.guardian.send(output);
+  }
+
+  /** A start that has ignored its timeout may add its address when another node serves it. So the block must last. */
+  #unregister(output: OfKind<GuardianOutput, 'unregister'>): void {
+    const { guardian, unfinishedWork } = this.#ports;
+    this.#guarded.delete(output.group);
+    const work = unfinishedWork?.(output.group) ?? null;
+    guardian.send(work === null ? output : { ...output, keepsBlocked: true });
+    void work?.then(() => guardian.send(output));
   }
 
   #sendList(guarded: Guarded): void {

@@ -282,14 +282,14 @@ export class Guardian {
     return late === undefined ? null : words(late, 'it is not down yet');
   }
 
-  #unregister({ group, epoch }: Unregister): void {
+  #unregister({ group, epoch, keepsBlocked }: Unregister): void {
     const registered = this.#held(group, epoch);
     if (registered !== undefined) {
       this.#end(registered);
       this.#forget(group);
     }
     const ended = this.#ended.get(group);
-    if (ended?.epoch === epoch) {
+    if (ended?.epoch === epoch && !keepsBlocked) {
       this.#ended.set(group, { epoch, addresses: [] });
       this.#endSilence(ended.addresses);
     }

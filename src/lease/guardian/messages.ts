@@ -44,7 +44,8 @@ export type ToGuardian =
   | { readonly kind: 'silence' }
   /** The group is silent and frozen. So it may stay until `downByMs`, unless a later `renew` covers it. */
   | (About<'frozen'> & { readonly downByMs: Millis })
-  | About<'unregister'>;
+  /** `keepsBlocked`: an action of the daemon may still add an address. A second `unregister` follows its end. */
+  | (About<'unregister'> & { readonly keepsBlocked?: true });
 
 export type RegisteredGroup = Extract<ToGuardian, { kind: 'register' }>;
 

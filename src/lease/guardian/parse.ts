@@ -78,7 +78,7 @@ const isMessage = oneOf<ToGuardian | RegisteredVolume>({
   renew: { requestId: number, serveUntilMs: number, downByMs: number, subjects: list(subject) },
   silence: {},
   frozen: { group: text, epoch: number, downByMs: number },
-  unregister: { group: text, epoch: number },
+  unregister: { group: text, epoch: number, keepsBlocked: optional((value) => value === true) },
 });
 
 /** Returns null if the line is not a message. */

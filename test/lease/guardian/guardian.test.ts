@@ -93,6 +93,17 @@ describe('the guardian', () => {
     expect(stage.told.at(-1)).toEqual({ kind: 'renewed', requestId: 2, refused: ['db'] });
   });
 
+  it('keeps an address blocked while a start may still add it', async () => {
+    const stage = await registeredStage();
+    const unregister = { kind: 'unregister', group: 'db', epoch: 7 } as const;
+    await stage.guardian.receive({ ...unregister, keepsBlocked: true });
+    await turn();
+    expect([stage.guardian.groups, stage.forgotten]).toEqual([[], []]);
+    await stage.guardian.receive(unregister);
+    await turn();
+    expect(stage.forgotten).toEqual(['192.0.2.9']);
+  });
+
   it('kept waiting, finds what was renewed all the time, and leaves it up', async () => {
     const stage = await registeredStage();
     stage.nowMs = 1_500;

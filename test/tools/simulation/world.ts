@@ -108,9 +108,8 @@ function agentsOf({ machine, kernel, clock, random }: Parts): ReadonlyMap<string
       return false;
     },
     comesUpLate: (isAddress) => {
-      // The packet filter has forgotten the address by now: an exception to P4 in docs/limits.md.
-      if (isAddress && !machine.isUnaware) machine.excuse.unaware(UNDO_MS);
-      else machine.excuse.thawed(UNDO_MS);
+      // A late application is a limit of P5 in docs/limits.md. A late address has no excuse.
+      if (!isAddress) machine.excuse.thawed(UNDO_MS);
       cluster.judgeAfter(UNDO_MS);
     },
     sabotage,
