@@ -36,6 +36,7 @@ import { LateStops } from './owner/late-stops.ts';
 import { LeaseHolder } from './owner/lease-holder.ts';
 import { LocalGroups } from './owner/local-groups.ts';
 import { Preflight } from './owner/preflight.ts';
+import { Reannouncer } from './owner/reannouncer.ts';
 import { Restart } from './owner/restart.ts';
 import { admissionsIn } from './peers/admission.ts';
 import { BootReport } from './peers/boot-report.ts';
@@ -83,7 +84,14 @@ const TURN = {
   // The lease comes first, so that a heartbeat never reports an expired group as serving.
   deadline: [
     ...(['isolation', 'leaseHolder', 'groups', 'heartbeats', 'detection', 'raft'] as const),
-    ...(['election', 'extensions', 'preflight', 'leader', 'timeoutsChanger'] as const),
+    ...([
+      'election',
+      'extensions',
+      'preflight',
+      'leader',
+      'timeoutsChanger',
+      'reannouncer',
+    ] as const),
   ],
   'heartbeat-due': ['leaseHolder', 'pulse', 'groups', 'volumes', 'heartbeats', 'settings'],
   // Raft comes twice, so that all proposals of the turn share one write.
@@ -126,6 +134,7 @@ export class Driver implements NodeContext {
   readonly locks = new LockRelay(this);
   readonly isolation = new Isolation(this);
   readonly preflight = new Preflight(this);
+  readonly reannouncer = new Reannouncer(this);
   readonly restart = new Restart(this);
   readonly rollbackGuard: RollbackGuard | undefined;
   /** The time and the outputs of the current step. */
@@ -272,6 +281,7 @@ export class Driver implements NodeContext {
         break;
       case 'lease-round-reply':
       case 'renewed':
+      case 'check-lease':
         this.tell(event, this.leaseHolder);
         break;
       case 'inherited':
@@ -352,6 +362,7 @@ export class Driver implements NodeContext {
         }
         this.tell(effect, this.settings, this.leader, this.proposals, this.extensions);
         this.tell(effect, this.preflight, this.groups, this.volumes, this.bootReport);
+        this.tell(effect, this.reannouncer);
         this.outputs.push(effect);
         break;
       case 'restore':
@@ -389,7 +400,7 @@ export class Driver implements NodeContext {
         this.tell({ kind: 'wake' }, this.leader);
         break;
       case 'node-changed':
-        this.tell(effect, this.preflight, this.pulse, this.election);
+        this.tell(effect, this.preflight, this.pulse, this.election, this.reannouncer);
         this.tell({ kind: 'wake' }, this.leader);
         break;
       case 'pulse-late':

@@ -197,6 +197,8 @@ export type Output =
   | (OnResource & { readonly kind: 'watch' })
   | { readonly kind: 'unwatch'; readonly group: GroupId; readonly resource: string }
   | { readonly kind: 'probe-addresses'; readonly context: GroupContext; readonly timeoutMs: Millis }
+  /** Another machine may have drawn the clients of this node's addresses to itself. */
+  | { readonly kind: 'announce-addresses' }
   | { readonly kind: 'check-preflight'; readonly group: GroupId }
   /** The group may have to start here soon. Its agents may look ahead. */
   | { readonly kind: 'expect-start'; readonly group: GroupId }

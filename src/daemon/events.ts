@@ -36,6 +36,8 @@ type LoopEvent =
   | { readonly kind: 'deadline' }
   /** The process was paused or starved. */
   | { readonly kind: 'woke-late'; readonly byMs: Millis }
+  /** The process has stalled for a whole `detection`. Its addresses are not announced before the next grant. */
+  | { readonly kind: 'check-lease' }
   /** A late loop still reads its sockets. The node sends signs of life and decides nothing. */
   | { readonly kind: 'beat' }
   /** The queue is empty. `wallMs`: milliseconds since 1970. */

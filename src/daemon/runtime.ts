@@ -8,7 +8,7 @@
 import type { Applied } from '../cluster/apply.ts';
 import type { Command } from '../cluster/command.ts';
 import { soonMs } from '../cluster/timing.ts';
-import type { Millis } from '../lib/ids.ts';
+import type { Epoch, Millis } from '../lib/ids.ts';
 import { withDeadline } from '../linux/deadline.ts';
 import type { MeshEvent } from '../mesh/mesh.ts';
 import { volumeAgent } from '../resources/types/volume/agent.ts';
@@ -66,6 +66,7 @@ export class Runtime {
       node: driver,
       post: (event) => this.post(event),
       dataRecords: (context) => dataRecordsOf(log, context),
+      isLeaseChecked: (epoch) => this.#isLeaseChecked(epoch),
     };
     this.guardian = new GuardianLink({
       ...ports,
@@ -146,6 +147,14 @@ export class Runtime {
     const endMs = clock.now() + timeoutMs;
     while (!holds() && clock.now() < endMs) await clock.after(POLL_MS);
     return holds();
+  }
+
+  /** Only a grant that was requested after a stall shows that no node has taken over. None can under an extension. */
+  #isLeaseChecked(epoch: Epoch): boolean {
+    const { lease } = this.driver;
+    if (!lease.covers(epoch, this.world.clock.now())) return false;
+    const stallEndedMs = this.#pulse?.stallEndedMs ?? null;
+    return stallEndedMs === null || lease.isExtended || lease.askedMs >= stallEndedMs;
   }
 
   #request(timeoutMs: Millis) {
@@ -241,6 +250,9 @@ export class Runtime {
         break;
       case 'probe-addresses':
         void probeAddresses({ ...this.world, post: (event) => this.post(event) }, output);
+        break;
+      case 'announce-addresses':
+        for (const agent of this.world.agents.values()) agent.announceAgain?.();
         break;
       case 'check-preflight':
         void this.#preflight.check(output.group);

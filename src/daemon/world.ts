@@ -7,7 +7,7 @@ import type { LogWatermark } from '../detector/heartbeat.ts';
 import type { Ping, PulsePacket } from '../detector/pulse.ts';
 import type { FromGuardian, ToGuardian } from '../lease/guardian/messages.ts';
 import type { AlarmClock } from '../lib/clock.ts';
-import type { Millis } from '../lib/ids.ts';
+import type { Epoch, Millis } from '../lib/ids.ts';
 import type { Logger } from '../linux/logger/logger.ts';
 import type { Mesh, Signer } from '../mesh/mesh.ts';
 import type { Question, Reply } from '../mesh/question.ts';
@@ -106,4 +106,6 @@ export type Ports = World & {
   readonly node: NodeContext;
   readonly post: (event: NodeEvent) => void;
   readonly dataRecords: (context: GroupContext) => DataRecords;
+  /** See `ActionContext`. */
+  readonly isLeaseChecked: (epoch: Epoch) => boolean;
 };

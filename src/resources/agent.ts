@@ -43,6 +43,11 @@ export type ActionContext = {
   readonly isMember?: (node: NodeId) => boolean;
   /** Whether this node has lost contact with all other nodes, which may still run. The executor gives it too. */
   readonly isCutOff?: () => boolean;
+  /**
+   * Whether the epoch has a lease that no pause of this machine has put in doubt. After a pause, the packet filter may
+   * still be open although another node serves. The executor gives it too, and it stays valid after the action.
+   */
+  readonly isLeaseChecked?: () => boolean;
   /** For services. The daemon gives it to `preflight`, `start`, `adopt`, `monitor` and `stop`. */
   readonly dataRecords?: DataRecords | undefined;
   /**
@@ -131,6 +136,8 @@ export type ResourceAgent = {
     context: Omit<ActionContext, 'signal'>,
     timeoutMs: Millis,
   ): Promise<boolean>;
+  /** Addresses only: announces all that this node serves again, because clients may have heard another machine. */
+  announceAgain?(): void;
   /** Addresses only, before `apply` stops a group: ADDRESS_TAKEN if any machine has it. Changes nothing. */
   checkUnused?(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;
   /** Does the work that is invisible outside, such as making a device that stays down. Needs no lease. */

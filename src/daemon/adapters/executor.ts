@@ -37,7 +37,7 @@ import type { Watcher } from './watcher.ts';
 export type Action = OfKind<Output, 'act'> & { readonly inherited?: { readonly note: unknown } };
 
 type ExecutorPorts = Pick<Ports, 'clock' | 'agents' | 'node' | 'post'> &
-  Partial<Pick<Ports, 'dataRecords'>>;
+  Partial<Pick<Ports, 'dataRecords' | 'isLeaseChecked'>>;
 
 type Attempt = Action & {
   /** `group/resource` */
@@ -224,6 +224,7 @@ export class Executor {
           powerTargets: () => this.#powerTargets(attempt.context),
           dataRecords: this.#ports.dataRecords?.(attempt.context),
           isCutOff: () => this.#isCutOff(),
+          isLeaseChecked: () => this.#ports.isLeaseChecked?.(attempt.context.epoch) ?? true,
           isMember: (node) => memberOf(this.#ports.node.replica.state, node) !== null,
         }),
       late: failed('ACTION_TIMED_OUT', `${verb} took longer than ${Math.round(timeoutMs)} ms`),

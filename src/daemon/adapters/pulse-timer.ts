@@ -8,6 +8,7 @@ import {
   type PulsePeer,
   TICKS_IN_A_DETECTION,
 } from '../../detector/pulse.ts';
+import type { Millis } from '../../lib/ids.ts';
 import type { PingSocket, Ports } from '../world.ts';
 import type { PingKeys } from './ping-keys.ts';
 
@@ -20,6 +21,9 @@ export class PulseTimer {
   readonly #pulse: Pulse;
   #peers: readonly PulsePeer[] = [];
   #cancel = (): void => {};
+  /** A tick after this time shows a stall. */
+  #lateMs: Millis = Infinity;
+  #stallEndedMs: Millis | null = null;
 
   constructor(ports: TimerPorts, socket: PingSocket, keys: PingKeys) {
     this.#ports = ports;
@@ -28,14 +32,28 @@ export class PulseTimer {
     this.#pulse = new Pulse(ports.node.incarnation);
   }
 
+  /**
+   * When this process last continued after a stall of a whole `detection`. Null: it has had none. The answer holds even
+   * before the late tick, because any other timer may fire first.
+   */
+  get stallEndedMs(): Millis | null {
+    const now = this.#ports.clock.now();
+    return now > this.#lateMs ? now : this.#stallEndedMs;
+  }
+
   start(): void {
     const { clock, node } = this.#ports;
     const { detectionMs } = node.config.timeouts;
-    const lateMs = clock.now() + detectionMs;
+    this.#lateMs = clock.now() + detectionMs;
     const delayMs = (this.#pulse.ticksAhead * detectionMs) / TICKS_IN_A_DETECTION;
     this.#cancel = clock.alarm(delayMs, () => {
       this.read();
-      this.#step({ kind: 'tick', isLate: clock.now() > lateMs });
+      const isLate = clock.now() > this.#lateMs;
+      this.#step({ kind: 'tick', isLate });
+      if (isLate) {
+        this.#stallEndedMs = clock.now();
+        this.#ports.post({ kind: 'check-lease' });
+      }
       this.start();
     });
   }

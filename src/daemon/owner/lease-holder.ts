@@ -20,7 +20,7 @@ import type { NodeEvent, OfKind } from '../events.ts';
 
 export type LeaseHolderEvent =
   | OfKind<NodeEvent, 'deadline' | 'woke-late' | 'turn-ended' | 'restart' | 'link'>
-  | OfKind<NodeEvent, 'lease-round-reply' | 'renewed'>
+  | OfKind<NodeEvent, 'lease-round-reply' | 'renewed' | 'check-lease'>
   | OfKind<Effect, 'lease' | 'frozen' | 'paused' | 'isolated' | 'leadership'>
   | OfKind<Effect, 'heartbeat-due'>;
 
@@ -47,6 +47,7 @@ export class LeaseHolder extends Part<
         return this.stepLease(event.event, now);
       case 'leadership':
       case 'heartbeat-due':
+      case 'check-lease':
         return this.stepLease({ kind: 'due' }, now);
       case 'link':
         // Only a lease that is newer than this connection survives the loss of the others (`isolation.ts`).

@@ -57,6 +57,7 @@ import { LeaseHolder } from '../owner/lease-holder.ts';
 import { LocalGroups } from '../owner/local-groups.ts';
 import { OwnedGroup } from '../owner/owned-group.ts';
 import { Preflight } from '../owner/preflight.ts';
+import { Reannouncer } from '../owner/reannouncer.ts';
 import { Restart } from '../owner/restart.ts';
 import { BootReport } from '../peers/boot-report.ts';
 import { Detection } from '../peers/detection.ts';
@@ -83,7 +84,7 @@ const CLASSES: Readonly<Record<string, { readonly prototype: object }>> = {
   MajorityWatch,
   ...{ Kills, RepairBudget, Restart, RollbackGuard },
   ...{ WitnessLink, WitnessProxy, Engagement, Isolation, Deference, LeaderPlacement },
-  ...{ LocalVolumes, Membership, MemberRun, BootReport, LateStops },
+  ...{ LocalVolumes, Membership, MemberRun, BootReport, LateStops, Reannouncer },
   ...{ OwnerExtension, ExtensionExpiry, Focus },
   ...{ Settings, TimeoutsChanger, PulseWatch, DarkPoll, EarlyElection },
   Object,

@@ -53,7 +53,19 @@ it('a thawed process accuses no peer, and finds a mark within one tick', async (
   await world.advance(1);
   inbox.push({ ...PING, mark: 20 });
   await world.advance(200);
-  expect(told).toEqual(['marked 2010']);
+  expect(told).toEqual(['check-lease 2000', 'marked 2010']);
+});
+
+it('a stall of one detection shows before the late tick, and a shorter one does not show', async () => {
+  const { world, clock, timer } = await aTimer();
+  clock.freeze();
+  await world.advance(90);
+  expect(timer.stallEndedMs).toBeNull();
+  await world.advance(705);
+  expect(timer.stallEndedMs).toBe(2_000);
+  clock.thaw();
+  await world.advance(500);
+  expect(timer.stallEndedMs).toBe(2_000);
 });
 
 it('a stopped timer closes its socket, and sends no more', async () => {

@@ -97,6 +97,45 @@ function lifeOf(stage: NetworkStage, address: string): readonly Story[] {
       },
     },
     {
+      name: `${address} is announced only with a checked lease`,
+      run: async () => {
+        const { mac } = await link(PUBLIC);
+        let isChecked = false;
+        let refusals = 0;
+        const isLeaseChecked = () => {
+          if (!isChecked) refusals += 1;
+          return isChecked;
+        };
+        await floatingIp.kill(definition, context);
+        stage.mislead(address);
+        await lease(address);
+        equal((await floatingIp.start(definition, { ...context, isLeaseChecked })).status, 0);
+        await until(() => refusals >= 5, { what: 'the announcer asks again' });
+        equal(stage.macOf(address), '02:00:00:00:ff:ff', 'an announcement before the check');
+        isChecked = true;
+        await until(() => stage.macOf(address) === mac, { what: 'the first announcement' });
+        await floatingIp.stop(definition, context);
+      },
+    },
+    {
+      name: `${address} is announced again on request`,
+      run: async () => {
+        const { mac } = await link(PUBLIC);
+        // No timer of this agent ever fires, so no regular announcement can teach the neighbour.
+        const still = {
+          now: () => clock.now(),
+          after: (_: number, signal?: AbortSignal) => clock.after(3_600_000, signal),
+        };
+        const agent = new FloatingIpAgent({ clock: still, filter, log: () => {} });
+        await lease(address);
+        equal((await agent.start(definition, context)).status, 0);
+        stage.mislead(address);
+        agent.announceAgain();
+        await until(() => stage.macOf(address) === mac, { what: 'the neighbour knows' });
+        await agent.stop(definition, context);
+      },
+    },
+    {
       name: `${address} answers while the newest renewal names it, and not after its end`,
       run: async () => {
         const both = [address, '192.0.2.21'];
@@ -265,6 +304,8 @@ function watchfulStories(stage: NetworkStage): readonly Story[] {
         const { status, code } = await floatingIp.monitor(reports, context);
         deepEqual({ status, code }, { status: 190, code: 'GATEWAY_SILENT' });
         equal((await floatingIp.monitor(moves, context)).status, 1);
+        await floatingIp.start(reports, { ...context, isLeaseChecked: () => false });
+        equal((await floatingIp.monitor(moves, context)).status, 0, 'no probe before the check');
         await floatingIp.stop(reports, context);
         equal((await floatingIp.preflight(reports, context)).code, 'GATEWAY_SILENT');
         const nodad = neighbour.includes(':') ? ['nodad'] : [];

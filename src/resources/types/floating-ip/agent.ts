@@ -50,6 +50,8 @@ export type FloatingIpOptions = Pick<AgentTools, 'clock' | 'filter' | 'log'> & {
 
 type Running = {
   announcer: Announcer | null;
+  /** From the last start. A monitor's context does not have it. */
+  isLeaseChecked: () => boolean;
   /** The MAC address of another host that claims the address while this node serves it. */
   intruder: string | null;
   /** `prepare` or `suspend` has installed the rules. That saves `start` 20 ms on a slow machine. */
@@ -116,6 +118,10 @@ export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
     return (await probeDuplicate(through, address, { ...this.#options, timeoutMs })) !== null;
   };
 
+  announceAgain(): void {
+    for (const { announcer } of this.#running.values()) announcer?.announceAgain();
+  }
+
   readonly checkUnused = this.verb(async (action) => {
     const { address, 'duplicate-check': isWanted = true } = action.parameters;
     if (!isWanted) return OK;
@@ -149,8 +155,10 @@ export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
     if (!running.guarded) await filter.guard([address]);
     const through = await addAddress(device, address, LIFETIME_S);
     const untilMs = await this.#waitUntilLive(action);
+    running.isLeaseChecked = action.isLeaseChecked ?? (() => true);
     if (running.announcer === null) {
-      running.announcer = new Announcer({ ...this.#options, device, address });
+      const isLeaseChecked = () => running.isLeaseChecked();
+      running.announcer = new Announcer({ ...this.#options, device, address, isLeaseChecked });
       running.announcer.start();
     }
     running.announcer.announce(through, untilMs);
@@ -259,12 +267,12 @@ export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
     return holder ? failed('ADDRESS_TAKEN', `${holder} already has ${address}`) : OK;
   }
 
-  /** The probe names the floating address as its sender, so it runs only while the address is live. */
+  /** The probe names the floating address as its sender, so the gateway takes it for an announcement. */
   async #askGateway(action: AddressAction): Promise<Outcome> {
     const { gateway } = action.parameters;
     const { address, device } = await this.#placeOf(action);
-    const { clock, filter } = this.#options;
-    if (gateway === undefined || !(await filter.isLive(address))) return OK;
+    const { clock } = this.#options;
+    if (gateway === undefined || !(await this.#maySend(action))) return OK;
     const timeoutMs = Math.min(PROBE_TIMEOUT_MS, action.monitorTimeoutMs / 2);
     const names = { own: address, neighbour: gateway };
     const asking = { clock, timeoutMs, signal: action.signal };
@@ -281,7 +289,7 @@ export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
     try {
       const { address, device } = await this.#placeOf(action);
       const running = this.#stateOf(action);
-      if (!(await filter.isLive(address))) return;
+      if (!(await this.#maySend(action))) return;
       const asking = { clock, timeoutMs: PROBE_TIMEOUT_MS, signal };
       const intruder = await probeDuplicate(device, address, asking);
       if (intruder !== null) {
@@ -295,6 +303,12 @@ export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
       // `onWatch` reports a missing device.
       if (!signal.aborted) log(`duplicate probe: ${String(error)}`);
     }
+  }
+
+  /** Whether a frame that bypasses the packet filter may name the address, or its virtual MAC. */
+  async #maySend(action: AddressAction): Promise<boolean> {
+    const isLive = await this.#options.filter.isLive(action.parameters.address);
+    return isLive && (this.#running.get(keyOf(action))?.isLeaseChecked() ?? true);
   }
 
   /** Returns until when the address is live. */
@@ -333,7 +347,13 @@ export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
   }
 
   #stateOf(action: AddressAction): Running {
-    const fresh = { announcer: null, intruder: null, leaving: null, guarded: false };
+    const fresh = {
+      announcer: null,
+      intruder: null,
+      leaving: null,
+      guarded: false,
+      isLeaseChecked: () => false,
+    };
     return getOrInsert(this.#running, keyOf(action), () => fresh);
   }
 

@@ -6,7 +6,8 @@
  * guardian for long.
  *
  * The frames bypass the packet filter. So the announcer asks the filter before each one, and stays silent after a long
- * freeze.
+ * freeze. After a shorter one the filter is still open, although another node may serve the address. So the announcer
+ * also waits until the daemon has checked its lease.
  */
 import { type Clock, nextMoment, WITHDRAWN } from '../../../lib/clock.ts';
 import type { Millis } from '../../../lib/ids.ts';
@@ -20,6 +21,8 @@ export type AnnouncerOptions = {
   readonly address: string;
   readonly clock: Clock;
   readonly filter: Pick<PacketFilter, 'liveUntilMs'>;
+  /** See `ActionContext`. */
+  readonly isLeaseChecked: () => boolean;
   readonly log: (line: string) => void;
 };
 
@@ -31,11 +34,15 @@ export const LIFETIME_S = 60;
 const RENEW_MS: Millis = (LIFETIME_S * 1_000) / 3;
 /** After the burst, an announcement waits for a full second. So many addresses share one query of the filter. */
 const TOGETHER_MS: Millis = 1_000;
+/** The first and the longest pause while an announcement waits for the check of the lease. */
+const RETRY_AFTER_MS: Millis = 2;
+const RETRY_EVERY_MS: Millis = 250;
 
 export class Announcer {
   readonly #options: AnnouncerOptions;
   readonly #stopped = new AbortController();
   #burst = 0;
+  #retryMs = RETRY_AFTER_MS;
   #nextMs: Millis = Infinity;
   /** The last answer of `wayTo`. */
   #way = '';
@@ -70,6 +77,13 @@ export class Announcer {
     this.#burst = 0;
     this.#way = wayTo(through);
     this.#send(through, liveUntilMs);
+    this.#waiting.abort(WITHDRAWN);
+  }
+
+  /** Begins a new burst in the background. */
+  announceAgain(): void {
+    this.#burst = 0;
+    this.#nextMs = this.#options.clock.now();
     this.#waiting.abort(WITHDRAWN);
   }
 
@@ -109,8 +123,14 @@ export class Announcer {
   }
 
   #send(through: Link, liveUntilMs: Millis): void {
-    const { address, clock, log } = this.#options;
+    const { address, clock, isLeaseChecked, log } = this.#options;
     if (this.#stopped.signal.aborted) return;
+    if (!isLeaseChecked()) {
+      this.#nextMs = clock.now() + this.#retryMs;
+      this.#retryMs = Math.min(2 * this.#retryMs, RETRY_EVERY_MS);
+      return;
+    }
+    this.#retryMs = RETRY_AFTER_MS;
     try {
       if (clock.now() < liveUntilMs) announce(through, address);
     } catch (error) {
