@@ -34,6 +34,8 @@ export type Illness = {
   /** Applications answer neither clients nor probes, and only a kill ends them. */
   hangs: boolean;
   gatewayGone: boolean;
+  /** The packet filter refuses the guardian's renewals. */
+  filterFails: boolean;
   /** The name that it shares with another machine at the storage. */
   initiator: string | null;
   linkDown: boolean;
@@ -67,6 +69,7 @@ export function healthy(): Illness {
     stopShare: 0,
     hangs: false,
     gatewayGone: false,
+    filterFails: false,
     initiator: null,
     linkDown: false,
     isFull: false,

@@ -27,6 +27,7 @@ export type GuardianProcessOptions = {
   readonly daemon: FreezableClock;
   readonly publish: (evidence: GuardianEvidence) => void;
   readonly said: (line: string) => void;
+  readonly filterFails: () => boolean;
 };
 
 const PIPE_MS: Millis = 0.1;
@@ -159,6 +160,7 @@ export class GuardianProcess implements GuardianPort {
       filter: {
         open: async (addresses, untilMs) => {
           if (over.signal.aborted) return false;
+          if (this.#options.filterFails()) throw new Error('the transaction has failed');
           kernel.open(addresses, untilMs);
           return true;
         },

@@ -223,6 +223,7 @@ export class Machine {
       daemon: clock,
       publish: (evidence) => cluster.publish(this.name, evidence),
       said: (line) => cluster.score.note(this.name, `guardian: ${line}`),
+      filterFails: () => this.illness.filterFails,
     });
     const random = this.#random;
     const { compactEvery, keepsHistory, comebackMs = Infinity } = cluster.options;

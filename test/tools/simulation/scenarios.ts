@@ -272,6 +272,10 @@ const SCENARIOS = {
     powerFence: false,
     faults: ['start-stubborn', 'move', 'daemon-killed', 'machine-frozen', 'isolated'],
   },
+  'failing filters': {
+    ...patient,
+    faults: ['filter-fails', 'move', 'daemon-killed', 'machine-frozen', 'isolated'],
+  },
   answers: {
     ...small,
     asks: true,

@@ -1,0 +1,27 @@
+/** The guardian cannot renew the packet filter. The whole cluster runs on a virtual clock. */
+import { expect, it } from 'vitest';
+import { startChecked } from '../tools/simulation/expect-promises.ts';
+import { StoryCluster } from '../tools/simulation/story-cluster.ts';
+
+/** A renewal is due each second. Returns whether the owner's lease has lapsed. */
+async function lapsesAfterFailing(durationMs: number): Promise<boolean> {
+  const cluster = new StoryCluster({ nodes: 3, leaseMs: 6_000 });
+  startChecked(cluster);
+  await cluster.clock.advance(3_000);
+  const owner = cluster.machine('node1');
+  expect(cluster.serving()).toBe('node1');
+  owner.illness.filterFails = true;
+  await cluster.clock.advance(durationMs);
+  owner.illness.filterFails = false;
+  await cluster.clock.advance(7_000);
+  expect(cluster.serving(), cluster.story()).toBe('node1');
+  return Boolean(owner.driver.lapses.summary(owner.hostNow));
+}
+
+it('a failed renewal suspends no group', async () => {
+  expect(await lapsesAfterFailing(1_200)).toBe(false);
+});
+
+it('a packet filter that keeps failing suspends the group before its lease ends', async () => {
+  expect(await lapsesAfterFailing(3_500)).toBe(true);
+});
