@@ -11,6 +11,7 @@ import { PATH_CASES } from './paths.ts';
 import { RESERVATION_CASES } from './reservations.ts';
 import { SERVICE_CASES } from './services.ts';
 import { TAKEOVER_CASES } from './takeovers.ts';
+import { THAW_CASES } from './thaws.ts';
 import { TWO_SERVER_CASES } from './two-servers.ts';
 
 export const CASES: readonly Case[] = [
@@ -21,6 +22,7 @@ export const CASES: readonly Case[] = [
   ...KNOWN_BUGS,
   ...LAPSE_CASES,
   ...TAKEOVER_CASES,
+  ...THAW_CASES,
   ...RESERVATION_CASES,
   ...PATH_CASES,
   ...TWO_SERVER_CASES,

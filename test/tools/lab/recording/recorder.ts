@@ -70,6 +70,11 @@ export class Recorder {
     for (const disk of this.#disks) disk.close();
   }
 
+  /** The frames of the current round, so far. */
+  get heard(): Recording['heard'] {
+    return this.#watch.heard;
+  }
+
   /** Ordered by epoch. */
   get assignments(): readonly Assignment[] {
     return [...this.#assignments.values()].sort((a, b) => a.epoch - b.epoch);

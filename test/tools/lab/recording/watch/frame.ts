@@ -8,6 +8,8 @@ export type Speech = {
   readonly kind: 'arp' | 'ip';
   readonly address: string;
   readonly mac: string;
+  /** A gratuitous ARP, which no client has asked for. */
+  readonly isAnnouncement?: true;
 };
 
 /** What a frame says about the ownership of an address; undefined when it says nothing. */
@@ -23,8 +25,9 @@ export function speechOf(frame: Uint8Array): Speech | undefined {
   const reply = at.getUint16(20) === 2;
   const sender = dotted(frame, 28);
   const announcement = frame.length >= 42 && dotted(frame, 38) === sender; // RFC 5227 §3
+  if (announcement) return { kind: 'arp', address: sender, mac, isAnnouncement: true };
   // A plain request is a question; its sender address is a claim only in the eyes of sloppy hosts.
-  return reply || announcement ? { kind: 'arp', address: sender, mac } : undefined;
+  return reply ? { kind: 'arp', address: sender, mac } : undefined;
 }
 
 /** A broadcast "who has address? tell asker" (RFC 826), to which every machine that has it answers. */

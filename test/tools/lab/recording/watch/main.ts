@@ -36,7 +36,8 @@ const lastTold = new Map<string, Heard>();
 
 function tell(speech: Heard): void {
   const last = lastTold.get(speech.address);
-  if (last?.guest === speech.guest && speech.at - last.at < repeatAfterMs) return;
+  const isRepetition = last?.guest === speech.guest && speech.at - last.at < repeatAfterMs;
+  if (isRepetition && !speech.isAnnouncement) return;
   lastTold.set(speech.address, speech);
   process.stdout.write(`${JSON.stringify(speech)}\n`);
 }
