@@ -35,6 +35,7 @@ export const FIREWALLS: Needs = {
 };
 export const GFS2: Needs = { 'mkfs.gfs2': 'gfs2-utils' };
 export const IPTABLES: Needs = { iptables: 'iptables' };
+export const LOGIND: Needs = { '/usr/share/pam-configs/systemd': 'libpam-systemd' };
 export const MAIL_SERVER: Needs = { '/usr/sbin/smtpd': 'opensmtpd' };
 export const MARIADB: Needs = { 'mariadbd-safe': 'mariadb-server' };
 export const NGINX: Needs = { nginx: 'nginx' };
