@@ -2,17 +2,13 @@
  * Announces and probes addresses through packet sockets. The frames bypass the packet filter, so the caller must ask
  * the filter first.
  *
- * Closing a packet socket blocks for about 10 ms. So the sending socket stays open, and another thread closes those of
- * probes.
- *
- * Reference: packet(7); the frames are in `announcement-frames.ts`.
+ * The frames are in `announcement-frames.ts`.
  */
-import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import type { Bound } from '../deadline.ts';
-import { callInThreadPool, cLibrary, lastError } from '../native.ts';
 import { parseAddress } from './address.ts';
 import {
+  addressedTo,
   announcements,
   claimant,
   ETHERTYPE_ARP,
@@ -21,15 +17,11 @@ import {
   presence,
 } from './announcement-frames.ts';
 import { type Link, link, macBytes, macText } from './network.ts';
+import { close, open, received, sender, transmit } from './packet-socket.ts';
 
-const AF_PACKET = 17;
-const SOCK_RAW = 3;
-const SOCK_CLOEXEC = 0o2000000;
-const SOCK_NONBLOCK = 0o4000;
-const MSG_DONTWAIT = 0x40;
 const LOOK_EVERY_MS: Millis = 5;
-/** Frames looked at in one turn, so that a flood on the wire cannot hold the event loop. */
-const FRAMES_A_TURN = 64;
+/** One lost frame must not make a machine look dead. */
+const DIRECT_QUESTIONS = 3;
 
 /** With `unicast`, only a frame to the asking MAC address counts as an answer. */
 type Listening = Bound & { readonly unicast?: boolean };
@@ -94,6 +86,52 @@ export async function probeNeighbour(
   return (await askWire(device, options, [neighbour], own)).get(neighbour) ?? null;
 }
 
+/**
+ * Whether a running machine has the address. Silence takes `timeoutMs`, or up to four times that after a first answer.
+ *
+ * A switch with ARP suppression answers a broadcast from its table, also for a machine that is dead. But it forwards a
+ * question that is sent to that machine's MAC address (RFC 9161 §3.3). So only a second answer counts. A kernel
+ * answers both questions alike, whatever its IP firewall says.
+ *
+ * @throws HoldfastError as `probeDuplicate`
+ */
+export async function probeMachine(
+  device: string,
+  address: string,
+  { clock, timeoutMs, signal }: Bound,
+): Promise<boolean> {
+  const wanted = parseAddress(address);
+  const through = await link(device);
+  const mac = macBytes(through.mac);
+  const fd = open(through, wanted.family === 4 ? ETHERTYPE_ARP : ETHERTYPE_IPV6);
+  /** Returns the MAC address in each answer, as soon as there is one. */
+  const ask = async (question: Buffer): Promise<readonly Buffer[]> => {
+    transmit(fd, question, through);
+    const answers: Buffer[] = [];
+    const untilMs = clock.now() + timeoutMs;
+    while (answers.length === 0 && clock.now() < untilMs) {
+      await clock.after(LOOK_EVERY_MS, signal);
+      for (const frame of received(fd)) {
+        const claiming = claimant(frame, wanted);
+        if (claiming !== null && !claiming.equals(mac)) answers.push(Buffer.from(claiming));
+      }
+    }
+    return answers;
+  };
+  try {
+    const question = neighbourQuestion(mac, wanted);
+    const [holder, second] = await ask(question);
+    if (holder === undefined) return false;
+    if (second !== undefined) return true;
+    for (let asked = 0; asked < DIRECT_QUESTIONS; asked += 1) {
+      if ((await ask(addressedTo(holder, question))).length > 0) return true;
+    }
+    return false;
+  } finally {
+    close(fd);
+  }
+}
+
 /** Sends the questions, and reads frames until other hosts have claimed all addresses. */
 async function askWire(
   device: string,
@@ -127,63 +165,6 @@ async function askWire(
     }
     return holders;
   } finally {
-    void callInThreadPool('network', cLibrary().close, fd);
+    close(fd);
   }
-}
-
-let sending: number | null = null;
-
-/** A socket that hears nothing, for any device. */
-function sender(): number {
-  sending ??= packetSocket('any');
-  return sending;
-}
-
-function packetSocket(device: string): number {
-  const fd = cLibrary().socket(AF_PACKET, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-  if (fd < 0) throw refused('socket', device);
-  return fd;
-}
-
-/** A socket that hears this protocol on this device. */
-function open(through: Link, protocol: number): number {
-  const libc = cLibrary();
-  // Created deaf and made to listen by bind, or it would hear every device in between.
-  const fd = packetSocket(through.name);
-  const address = deviceAddress(through, protocol);
-  if (libc.bind(fd, address, address.length) < 0) {
-    const error = refused('bind', through.name);
-    libc.close(fd);
-    throw error;
-  }
-  return fd;
-}
-
-function transmit(fd: number, frame: Buffer, through: Link): void {
-  const address = deviceAddress(through, 0);
-  const { sendto } = cLibrary();
-  const sent = sendto(fd, frame, frame.length, MSG_DONTWAIT, address, address.length);
-  if (sent < 0) throw refused('sendto', through.name);
-}
-
-/** struct sockaddr_ll */
-function deviceAddress(through: Link, protocol: number): Buffer {
-  const address = Buffer.alloc(20);
-  address.writeUInt16LE(AF_PACKET, 0);
-  address.writeUInt16BE(protocol, 2);
-  address.writeInt32LE(through.index, 4);
-  return address;
-}
-
-function* received(fd: number): Generator<Buffer> {
-  const frame = Buffer.alloc(2048);
-  for (let i = 0; i < FRAMES_A_TURN; i += 1) {
-    const count = cLibrary().recv(fd, frame, frame.length, MSG_DONTWAIT);
-    if (count < 0) return;
-    yield frame.subarray(0, count);
-  }
-}
-
-function refused(call: string, device: string): HoldfastError {
-  return new HoldfastError('NETWORK_CHANGE_REFUSED', { call, device, reason: lastError() });
 }

@@ -10,7 +10,7 @@ import type { Address } from './address.ts';
 export const ETHERTYPE_ARP = 0x0806;
 export const ETHERTYPE_IPV6 = 0x86dd;
 
-const BROADCAST = Uint8Array.of(255, 255, 255, 255, 255, 255);
+export const BROADCAST: Uint8Array = Uint8Array.of(255, 255, 255, 255, 255, 255);
 const ARP_REQUEST = 1;
 const ARP_REPLY = 2;
 const ETHERTYPE_RARP = 0x8035;
@@ -21,7 +21,7 @@ const NEIGHBOUR_ADVERTISEMENT = 136;
 const OVERRIDE = 0x2000_0000;
 const SOURCE_LINK_LAYER_ADDRESS = 1;
 const TARGET_LINK_LAYER_ADDRESS = 2;
-const ETHERNET_HEADER = 14;
+export const ETHERNET_HEADER = 14;
 const IPV6_HEADER = 40;
 
 /** Frames that make neighbours send the address's packets to `mac` from now on. */
@@ -48,6 +48,11 @@ export function neighbourQuestion(mac: Uint8Array, target: Address, own?: Addres
   return arp({ operation: ARP_REQUEST, mac, sender, target: target.bytes });
 }
 
+/** The same frame for one machine only. */
+export function addressedTo(mac: Uint8Array, frame: Buffer): Buffer {
+  return Buffer.concat([mac, frame.subarray(mac.length)]);
+}
+
 /** The MAC address that speaks for `address` in this frame, or null when the frame is about others. */
 export function claimant(frame: Buffer, address: Address): Buffer | null {
   return address.family === 4 ? arpClaimant(frame, address) : ipv6Claimant(frame, address);
@@ -64,10 +69,25 @@ function ipv6Claimant(frame: Buffer, address: Address): Buffer | null {
   if (frame.length < icmp + 24 || frame.readUInt16BE(12) !== ETHERTYPE_IPV6) return null;
   if (frame[20] !== ICMPV6 || frame[icmp] !== NEIGHBOUR_ADVERTISEMENT) return null;
   const target = frame.subarray(icmp + 8, icmp + 24);
-  return target.equals(address.bytes) ? frame.subarray(6, 12) : null;
+  if (!target.equals(address.bytes)) return null;
+  // A switch that answers for a machine may send from its own MAC address.
+  return targetMacIn(frame.subarray(icmp + 24)) ?? frame.subarray(6, 12);
 }
 
-function ethernet(to: Uint8Array, from: Uint8Array, type: number, payload: Buffer): Buffer {
+/** An option has its type, and then its length in units of 8 bytes (RFC 4861 §4.6). */
+function targetMacIn(options: Buffer): Buffer | null {
+  for (let at = 0; at + 8 <= options.length; at += 8 * Math.max(1, options.readUInt8(at + 1))) {
+    if (options[at] === TARGET_LINK_LAYER_ADDRESS) return options.subarray(at + 2, at + 8);
+  }
+  return null;
+}
+
+export function ethernet(
+  to: Uint8Array,
+  from: Uint8Array,
+  type: number,
+  payload: Uint8Array,
+): Buffer {
   const header = Buffer.alloc(ETHERNET_HEADER);
   header.set(to, 0);
   header.set(from, 6);

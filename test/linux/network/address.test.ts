@@ -80,3 +80,10 @@ describe('the frames of an announcement', () => {
     expect(claimant(neighbourQuestion(MAC, address), address)).toBeNull();
   });
 });
+
+it('an advertisement that a switch sends for a machine names that machine', () => {
+  const address = parseAddress('2001:db8::9');
+  const [frame = Buffer.alloc(0)] = announcements(MAC, address);
+  frame.fill(0x0e, 6, 12);
+  expect(hex(claimant(frame, address) ?? Buffer.alloc(0))).toBe(hex(MAC));
+});

@@ -18,7 +18,7 @@ import { getOrInsert } from '../../../lib/map.ts';
 import { abortable } from '../../../linux/deadline.ts';
 import { KeyedMutex } from '../../../linux/keyed-mutex.ts';
 import { parseAddress } from '../../../linux/network/address.ts';
-import { probeDuplicate, probeNeighbour } from '../../../linux/network/announce.ts';
+import { probeDuplicate, probeMachine, probeNeighbour } from '../../../linux/network/announce.ts';
 import { watchLinks } from '../../../linux/network/link-events.ts';
 import {
   addAddress,
@@ -115,7 +115,7 @@ export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
     timeoutMs,
   ) => {
     const { address, through } = await this.#placeOf(this.action(definition, context));
-    return (await probeDuplicate(through, address, { ...this.#options, timeoutMs })) !== null;
+    return await probeMachine(through, address, { ...this.#options, timeoutMs });
   };
 
   announceAgain(): void {

@@ -1,0 +1,113 @@
+/**
+ * Sends and reads whole Ethernet frames. No call blocks, and no IP firewall sees the frames.
+ *
+ * Closing a packet socket blocks for about 10 ms. So the sending socket stays open, and another thread closes the
+ * others.
+ *
+ * Reference: packet(7).
+ */
+import { HoldfastError } from '../../lib/error.ts';
+import { callInThreadPool, cLibrary, lastError } from '../native.ts';
+import type { Link } from './network.ts';
+
+const AF_PACKET = 17;
+const SOCK_RAW = 3;
+const SOCK_CLOEXEC = 0o2000000;
+const SOCK_NONBLOCK = 0o4000;
+const MSG_DONTWAIT = 0x40;
+const SOL_SOCKET = 1;
+const SO_RCVBUFFORCE = 33;
+const LARGE_BUFFER_BYTES = 4 * 1024 * 1024;
+/** The frame is for another machine, or for a VLAN that this machine does not have. */
+const PACKET_OTHERHOST = 3;
+/** Frames looked at in one turn, so that a flood on the wire cannot hold the event loop. */
+const FRAMES_A_TURN = 64;
+
+type Device = Pick<Link, 'name' | 'index'>;
+
+let sending: number | null = null;
+
+/** A socket that hears nothing, for any device. */
+export function sender(): number {
+  sending ??= packetSocket('any');
+  return sending;
+}
+
+function packetSocket(device: string): number {
+  const fd = cLibrary().socket(AF_PACKET, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+  if (fd < 0) throw refused('socket', device);
+  return fd;
+}
+
+/** A socket that hears this protocol on this device. */
+export function open(through: Device, protocol: number): number {
+  const libc = cLibrary();
+  // Created deaf and made to listen by bind, or it would hear every device in between.
+  const fd = packetSocket(through.name);
+  const address = deviceAddress(through, protocol);
+  if (libc.bind(fd, address, address.length) < 0) {
+    const error = refused('bind', through.name);
+    libc.close(fd);
+    throw error;
+  }
+  return fd;
+}
+
+/** A socket that hears this protocol on all devices. Its buffer holds a second of frames from hundreds of them. */
+export function openOnAllDevices(protocol: number): number {
+  const fd = open({ name: 'any', index: 0 }, protocol);
+  const bytes = new Uint8Array(Int32Array.of(LARGE_BUFFER_BYTES).buffer);
+  cLibrary().setsockopt(fd, SOL_SOCKET, SO_RCVBUFFORCE, bytes, bytes.length);
+  return fd;
+}
+
+export function close(fd: number): void {
+  void callInThreadPool('network', cLibrary().close, fd);
+}
+
+/** @throws HoldfastError NETWORK_CHANGE_REFUSED */
+export function transmit(fd: number, frame: Buffer, through: Link): void {
+  const address = deviceAddress(through, 0);
+  const { sendto } = cLibrary();
+  const sent = sendto(fd, frame, frame.length, MSG_DONTWAIT, address, address.length);
+  if (sent < 0) throw refused('sendto', through.name);
+}
+
+/** struct sockaddr_ll */
+function deviceAddress(through: Device, protocol: number): Buffer {
+  const address = Buffer.alloc(20);
+  address.writeUInt16LE(AF_PACKET, 0);
+  address.writeUInt16BE(protocol, 2);
+  address.writeInt32LE(through.index, 4);
+  return address;
+}
+
+/** Each frame is valid until the next one. */
+export function* received(fd: number, most = FRAMES_A_TURN): Generator<Buffer> {
+  const frame = Buffer.alloc(2048);
+  for (let i = 0; i < most; i += 1) {
+    const count = cLibrary().recv(fd, frame, frame.length, MSG_DONTWAIT);
+    if (count < 0) return;
+    yield frame.subarray(0, count);
+  }
+}
+
+/** The same for `openOnAllDevices`: the frames for this machine, each with the index of its device. */
+export function* receivedOnAllDevices(
+  fd: number,
+  most: number,
+): Generator<{ readonly index: number; readonly frame: Buffer }> {
+  const frame = Buffer.alloc(2048);
+  const from = Buffer.alloc(20);
+  for (let i = 0; i < most; i += 1) {
+    const fromLength = new Uint8Array(Uint32Array.of(from.length).buffer);
+    const count = cLibrary().recvfrom(fd, frame, frame.length, MSG_DONTWAIT, from, fromLength);
+    if (count < 0) return;
+    if (from[10] !== PACKET_OTHERHOST)
+      yield { index: from.readInt32LE(4), frame: frame.subarray(0, count) };
+  }
+}
+
+function refused(call: string, device: string): HoldfastError {
+  return new HoldfastError('NETWORK_CHANGE_REFUSED', { call, device, reason: lastError() });
+}
