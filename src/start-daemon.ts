@@ -41,6 +41,7 @@ import { withDeadline } from './linux/deadline.ts';
 import { thisMachine } from './linux/host/machine.ts';
 import type { Supervisor } from './linux/host/sd-notify.ts';
 import type { Logger } from './linux/logger/logger.ts';
+import { HelloFrames } from './linux/network/hello-frames.ts';
 import { refuseLoopbackNames } from './linux/network/own-name.ts';
 import { cutLogs, sweepLogs } from './linux/process/program-log.ts';
 import { loadIdentity } from './mesh/identity.ts';
@@ -175,6 +176,7 @@ export async function startDaemon(options: DaemonOptions): Promise<RunningDaemon
     log,
     mesh,
     pings: new IcmpPings(),
+    hellos: new HelloFrames(),
     mtu,
     rollback: {
       peerId: identity.peerId,

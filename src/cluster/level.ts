@@ -20,6 +20,9 @@ export const FEATURE_LEVEL = 2;
 /** From this level on, the state has records of the services' data (`data-past.ts`). */
 export const DATA_LEVEL = 2;
 
+/** A daemon that announces this level asks for its peers on the clients' networks (`detector/reach.ts`). */
+export const HELLO_LEVEL = 2;
+
 const SINCE_LEVEL: Partial<Record<Command['kind'], number>> = {
   'record-data': DATA_LEVEL,
   'stamp-data': DATA_LEVEL,

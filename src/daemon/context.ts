@@ -117,6 +117,7 @@ export type NodeContext = {
     isCutOff: boolean;
     darknessOf(node: NodeId): Readonly<{ sinceMs: Millis; untilMs: Millis }> | null;
   }>;
+  readonly reach: { of(group: GroupId): { readonly reach?: number } };
   readonly ledger: Pick<
     LeaseLedger,
     'longestLeaseMs' | 'remainderMs' | 'remainderOfMs' | 'shortWaitOfMs'

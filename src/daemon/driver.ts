@@ -45,6 +45,7 @@ import { ExtensionExpiry } from './peers/extension-expiry.ts';
 import { HeartbeatSender } from './peers/heartbeat-sender.ts';
 import { Members, rankOf } from './peers/members.ts';
 import { PulseWatch } from './peers/pulse-watch.ts';
+import { ReachReport } from './peers/reach-report.ts';
 import { placeAfter, RollbackGuard, type StoredWatermarks } from './peers/rollback-guard.ts';
 import { TeardownEvidence } from './peers/teardown-evidence.ts';
 import { LocalVolumes } from './volumes/local-volumes.ts';
@@ -118,6 +119,7 @@ export class Driver implements NodeContext {
   readonly bootReport = new BootReport(this);
   readonly detection: Detection;
   readonly pulse = new PulseWatch(this);
+  readonly reach = new ReachReport();
   readonly darkPoll = new DarkPoll(this);
   readonly election = new EarlyElection(this);
   readonly heartbeats: HeartbeatSender;
@@ -241,6 +243,9 @@ export class Driver implements NodeContext {
         break;
       case 'marked':
         this.tell(event, this.pulse, this.heartbeats);
+        break;
+      case 'reach-changed':
+        this.tell(event, this.reach);
         break;
       case 'refusal':
         this.tell(event, this.members);

@@ -4,6 +4,7 @@
  */
 
 import type { Command } from '../cluster/command.ts';
+import type { Reach } from '../detector/client-network.ts';
 import type { DetectorEvent } from '../detector/detector.ts';
 import type { PulseEffect } from '../detector/pulse.ts';
 import type { GuardianEvidence } from '../lease/guardian/messages.ts';
@@ -127,6 +128,11 @@ export type NodeEvent =
       readonly accounts?: number;
       /** The names of this node at the group's storage, read after the check. */
       readonly initiators?: readonly string[];
+    }
+  /** This node's connection to the clients' networks of these groups. Null: the group has none here. */
+  | {
+      readonly kind: 'reach-changed';
+      readonly changes: readonly { readonly group: GroupId; readonly reach: Reach | null }[];
     }
   /** The guardian has taken a running group over from the guardian of an earlier daemon. */
   | ({ readonly kind: 'inherited'; readonly handover: Handover } & LeaseEnd)

@@ -16,6 +16,7 @@ import { probeAddresses } from './adapters/address-probe.ts';
 import { dataRecordsOf } from './adapters/data-records.ts';
 import { Executor } from './adapters/executor.ts';
 import { GuardianLink } from './adapters/guardian-link.ts';
+import { HelloRounds } from './adapters/hello-rounds.ts';
 import { LockCaller } from './adapters/lock-caller.ts';
 import { PingKeys } from './adapters/ping-keys.ts';
 import { PreflightProbe } from './adapters/preflight-probe.ts';
@@ -44,6 +45,7 @@ export class Runtime {
   readonly #signer: WatermarkSigner | undefined;
   readonly #pingKeys: PingKeys;
   readonly #pulse: PulseTimer | undefined;
+  readonly #hellos: HelloRounds | undefined;
   readonly #locks: LockCaller;
   readonly #executor: Executor;
   readonly #preflight: PreflightProbe;
@@ -77,6 +79,8 @@ export class Runtime {
     this.#signer = world.rollback && new WatermarkSigner({ ...ports, crash, ...world.rollback });
     this.#pingKeys = new PingKeys(world.secret);
     this.#pulse = world.pings && new PulseTimer(ports, world.pings, this.#pingKeys);
+    this.#hellos =
+      world.hellos && new HelloRounds({ ...ports, crash }, world.hellos, this.#pingKeys);
     this.#locks = new LockCaller({ ...ports, crash });
     this.#executor = new Executor(ports, this.watcher);
     this.#preflight = new PreflightProbe(ports, this.#executor);
@@ -102,12 +106,14 @@ export class Runtime {
     this.world.guardian.onExit(() => this.guardian.restarted());
     this.#reactor.start();
     this.#pulse?.start();
+    this.#hellos?.start();
     this.guardian.announceInherited(this.driver.config.node);
   }
 
   stop(): void {
     this.#reactor.stop();
     this.#pulse?.stop();
+    this.#hellos?.stop();
     this.#locks.stop();
     this.#preflight.stop();
     this.watcher.stop();

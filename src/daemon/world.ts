@@ -44,6 +44,19 @@ export type PingSocket = {
   close(): void;
 };
 
+/** Port: the clients' networks. Frames may be lost, repeated or forged. No call throws or waits. */
+export type HelloSocket = {
+  broadcast(device: string, payload: Uint8Array): void;
+  /** What has arrived on the devices of earlier broadcasts. A payload may be padded. */
+  receive(): readonly { readonly device: string; readonly payload: Uint8Array }[];
+  /**
+   * Watches these devices, and no others, for IP packets to their addresses. Returns the devices on which one has
+   * arrived since the last call.
+   */
+  watchClients(addresses: ReadonlyMap<string, readonly string[]>): readonly string[];
+  close(): void;
+};
+
 /** Port: keeps the watermarks of the peers through a restart. */
 export type WatermarkStore = {
   /** May write later, or fail without a word: the peers repeat their watermarks. */
@@ -73,6 +86,8 @@ export type World = {
   readonly mesh: Mesh;
   /** Missing: this world has no pulse. */
   readonly pings?: PingSocket;
+  /** Missing: the nodes of this world do not ask for each other on the clients' networks. */
+  readonly hellos?: HelloSocket;
   /** Only for `status`: the size of the packets that get lost on the way to a peer's address, while small ones pass. */
   readonly mtu?: { lostBytes(address: string): number | undefined };
   /** The store connects when it is first asked, and again after each failure. */

@@ -216,6 +216,8 @@ function isSame(one: Entry = {}, other: Entry = {}): boolean {
   return (
     one.preflight?.eligible === other.preflight?.eligible &&
     one.preflight?.code === other.preflight?.code &&
+    one.preflight?.reach === other.preflight?.reach &&
+    one.local?.reach === other.local?.reach &&
     one.local?.epoch === other.local?.epoch &&
     one.local?.state === other.local?.state &&
     one.local?.blockedBy === other.local?.blockedBy &&

@@ -7,6 +7,9 @@ export type LinkState = 'alive' | 'suspect' | 'dead';
 /** A digest of the uids and gids of the users that write to a group's file systems. */
 const accounts = counter.optional();
 
+/** A position in `REACHES` (`client-network.ts`). Missing: the sender has no result for the group, or runs 0.1.0. */
+const reach = counter.optional();
+
 const preflight = z.object({
   group: id,
   eligible: z.boolean(),
@@ -17,6 +20,7 @@ const preflight = z.object({
   /** How long ago the sender verified this. */
   ageMs: millis,
   accounts,
+  reach,
 });
 /** Whether a node could take a group now: it has verified the disks and holds none of the resources. */
 export type Preflight = Readonly<z.infer<typeof preflight>>;
@@ -31,6 +35,7 @@ export const localGroupSchema = z.object({
   /** What the group waits for (`planner/stall.ts`). Missing: nothing. */
   stalled: stallCauseSchema.optional(),
   accounts,
+  reach,
   /** This application cannot be brought down. The owner keeps its lease, or it must reset its machine. */
   blockedBy: name.optional(),
   /** Only for `status`. Missing: all resources are started (`daemon/owner/resource-report.ts`). */

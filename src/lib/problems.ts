@@ -405,7 +405,7 @@ export const PROBLEMS = {
   },
   OWNER_STALLED: {
     cause:
-      'the owner waits for its storage, gateway or link, and no other node has proven to be better',
+      'the owner waits for its storage, gateway, link or network, and no other node has proven to be better',
     remedy: 'check what it waits for; the group goes on by itself when that is back',
   },
   OWNER_STOPPING: {
@@ -1209,6 +1209,12 @@ export const PROBLEMS = {
     cause: 'the disk has no file system of the configured type',
     remedy: 'check the identity of the disk and the type in the definition',
     lasts: true,
+  },
+  CLIENT_NETWORK_SILENT: {
+    cause:
+      'the node reaches no other node on the network of a floating address, although it has a link',
+    remedy:
+      'check the VLANs of its switch port; the nodes exchange broadcasts of EtherType 0x88b5 there',
   },
   GATEWAY_SILENT: {
     cause: 'the gateway of a floating address does not answer',

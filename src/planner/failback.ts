@@ -1,7 +1,8 @@
 /**
  * A serving group stays where it is, unless its policy moves it: `only`, `never`, `with`, `apart` or `failback`.
  * A location preference overrides `preferred` for failback. A group never fails back to a node where it failed, or to
- * one in quarantine or with a warning.
+ * one in quarantine or with a warning. It waits until the node has reached a peer on the clients' network, if
+ * other nodes do.
  *
  * A group also leaves an owner that shares its initiator name with another member.
  */
@@ -9,6 +10,7 @@ import { clashFor } from '../cluster/initiators.ts';
 import { allowsNode, type DailyWindow, policyOf } from '../cluster/policy.ts';
 import { groupOf } from '../cluster/queries.ts';
 import type { GroupState } from '../cluster/state.ts';
+import { lagsBehind } from '../detector/reach.ts';
 import type { Millis, NodeId } from '../lib/ids.ts';
 import { type Decision, nothing, release, waiting } from './decision.ts';
 import { placingOrder, rivalsOf, whereabouts } from './neighbours.ts';
@@ -88,6 +90,7 @@ function failBack(input: PlannerInput, group: GroupState, owner: NodeId): Decisi
   const all = candidatesFor(input, group, { first: movedTo });
   const best = all
     .filter((one) => one.eligible && one.failures === 0 && !one.quarantined)
+    .filter(({ node }) => !lagsBehind(input.view, group.definition.group, node))
     .find(({ node }) => warningAbout(input.view, group, node) === null);
   if (best === undefined || movedTo === owner) return nothing;
   const better =

@@ -1,14 +1,14 @@
 /** The leader remembers here since when each group has been in its state. The planner only reads the result. */
 import { groupOf, lookup, membersInOrder, modeOf } from '../cluster/queries.ts';
 import type { ClusterState, GroupState } from '../cluster/state.ts';
-import type { StallCause } from '../detector/heartbeat.ts';
+import { reachOf, type Stalled, stallOf } from '../detector/reach.ts';
 import { localGroup, nodeView, preflightFor, type View } from '../detector/view.ts';
 import type { Epoch, GroupId, Millis, NodeId } from '../lib/ids.ts';
 import { groupsInFocus } from './planner-input.ts';
 
 /** One stall of an owner, without a break. All times are on this node's clock. */
 export type Stall = {
-  readonly cause: StallCause;
+  readonly cause: Stalled;
   readonly sinceMs: Millis;
   /** The nodes that are eligible: since when without a break, and when their newest check began. */
   readonly eligible: ReadonlyMap<NodeId, { readonly sinceMs: Millis; readonly checkedMs: Millis }>;
@@ -29,7 +29,7 @@ export type GroupAge = {
   readonly wellEpoch: Epoch;
   /** By node: the newest failed epoch after which the node was dead, ineligible or in standby. */
   readonly awayIn: Readonly<Record<NodeId, Epoch>>;
-  /** Missing: the owner reports no stall in the current epoch. */
+  /** Missing: the owner is not stalled in the current epoch. */
   readonly stall?: Stall | undefined;
 };
 
@@ -128,8 +128,9 @@ function stallAfter(
   now: Millis,
 ): Stall | undefined {
   const { group: name } = group.definition;
-  const local = group.owner === null ? null : localGroup(nodeView(view, group.owner), name);
-  const cause = local?.epoch === group.epoch ? local.stalled : undefined;
+  if (group.owner === null) return undefined;
+  const local = localGroup(nodeView(view, group.owner), name);
+  const cause = local?.epoch === group.epoch ? stallOf(view, name, group.owner) : undefined;
   if (cause === undefined) return undefined;
   const goesOn = before?.state.epoch === group.epoch && before.stall?.cause === cause;
   const earlier = goesOn ? before.stall : undefined;
@@ -138,6 +139,7 @@ function stallAfter(
     const told = seen.state === 'dead' ? null : preflightFor(seen, name);
     // A check from before the stall says nothing about it.
     if (told?.eligible !== true || now - told.ageMs < sinceMs) return [];
+    if (cause === 'network' && reachOf(view, name, seen.node) !== 'linked') return [];
     // A check may have waited for the end of a pause, so the node is eligible only since its answer.
     const span = {
       sinceMs: earlier?.eligible.get(seen.node)?.sinceMs ?? now,

@@ -12,6 +12,7 @@ import { allowsNode, policyOf } from '../cluster/policy.ts';
 import { homeOf, inMaintenance, memberOf, membersInOrder } from '../cluster/queries.ts';
 import type { ClusterState, GroupState, MemberState, TakeoverFailure } from '../cluster/state.ts';
 import { missingVolume } from '../cluster/volume-queries.ts';
+import { isInDoubt } from '../detector/reach.ts';
 import {
   isHeardBy,
   localGroup,
@@ -160,6 +161,7 @@ export function warningAbout(view: View, group: GroupState, node: NodeId): strin
   const name = group.definition.group;
   const told = preflightFor(nodeView(view, node), name);
   if (told?.eligible !== true) return null;
+  if (isInDoubt(view, name, node)) return 'CLIENT_NETWORK_SILENT';
   const owners = group.owner === null ? null : localGroup(nodeView(view, group.owner), name);
   const areKnown = told.accounts !== undefined && owners?.accounts !== undefined;
   return told.code ?? (areKnown && told.accounts !== owners.accounts ? 'USER_DIFFERS' : null);

@@ -1,5 +1,6 @@
 /**
- * The rule for an owner that is *stalled*: it waits for its storage, its gateway or its link. All nodes may too.
+ * The rule for an owner that is *stalled*: it waits for its storage, its gateway, its link or the clients' network.
+ * All nodes may too.
  *
  * The owner cannot tell its own trouble from that of all nodes, so it does nothing. The leader moves the group only
  * with evidence that a move helps: another node has been eligible for the whole `disk-timeout`, while the owner stayed
@@ -20,8 +21,8 @@ import type { Stall } from './group-ages.ts';
 import { type Candidate, candidatesFor, explain } from './placement.ts';
 import type { PlannerInput } from './planner-input.ts';
 
-/** A move for the gateway is an orderly one. It costs less, so it needs less evidence. */
-const GATEWAY_TIMEOUT_MS: Millis = 10_000;
+/** A move for the gateway or the clients' network is an orderly one. It costs less, so it needs less evidence. */
+const NETWORK_TIMEOUT_MS: Millis = 10_000;
 /** A copper link negotiates for two to four seconds. */
 const DEFAULT_LINK_GRACE_MS: Millis = 5_000;
 
@@ -41,7 +42,7 @@ export function planStalled(input: PlannerInput, group: GroupState, stall: Stall
   if (best === undefined || isBetterNear) return waitForStall(group, cause, candidates);
   const { node } = best;
   const has = cause === 'link' ? 'has had one' : 'has reached it';
-  const detail = `${group.owner} waits for its ${cause}, and ${node} ${has} for ${durationText(timeoutMs)}`;
+  const detail = `${troubleOf(group, cause)}, and ${node} ${has} for ${durationText(timeoutMs)}`;
   if (cause !== 'storage') return release(group, node, 'move', `the leader: ${detail}`);
   // The applications hang in their writes, so no orderly stop can end. The next owner fences them.
   const evidence = {
@@ -69,7 +70,12 @@ export function waitForStall(
     best?.eligible === true
       ? `the group moves if ${best.node} stays eligible for ${timeout} meanwhile`
       : `no move helps (${explain(others) || 'there is no other node'})`;
-  return waiting('OWNER_STALLED', `${group.owner} waits for its ${cause}; ${outlook}`);
+  return waiting('OWNER_STALLED', `${troubleOf(group, cause)}; ${outlook}`);
+}
+
+function troubleOf({ owner }: GroupState, cause: Stall['cause']): string {
+  if (cause === 'network') return `${owner} is cut off from the clients' network`;
+  return `${owner} waits for its ${cause}`;
 }
 
 /** The addresses of a group wait together, so the longest `link-grace` holds for all of them. */
@@ -80,5 +86,5 @@ export function linkGraceMs(resources: readonly ResourceDefinition[]): Millis {
 
 function timeoutOf({ definition }: GroupState, cause: Stall['cause']): Millis {
   if (cause === 'link') return linkGraceMs(definition.resources);
-  return cause === 'gateway' ? GATEWAY_TIMEOUT_MS : policyOf(definition).diskTimeoutMs;
+  return cause === 'storage' ? policyOf(definition).diskTimeoutMs : NETWORK_TIMEOUT_MS;
 }

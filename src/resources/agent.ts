@@ -94,6 +94,9 @@ export type Progress = {
   readonly detail?: string;
 };
 
+/** `device` is on the clients' network. For an address on a virtual MAC, that is the parent. */
+export type ClientPlace = { readonly device: string; readonly address: string };
+
 /** 0 ok, 1 generic, 2 args, 3 unimplemented, 4 permission, 5 not installed, 6 not configured, 7 not running. */
 export type OcfStatus = 0 | 1 | 2 | 3 | 4 | 5 | 6 | 7 | 8 | 9 | 190 | 191;
 
@@ -130,7 +133,7 @@ export type ResourceAgent = {
   initiators?(definition: ResourceDefinition): readonly string[];
   /** A hint that a takeover is near, so the agent may begin slow checks. It may come often and in vain. */
   expect?(definition: ResourceDefinition): void;
-  /** Addresses only: whether another machine answers for it within the timeout. May reject. */
+  /** Addresses only: whether another running machine answers for it. The timeout is for one question. May reject. */
   isAnswered?(
     definition: ResourceDefinition,
     context: Omit<ActionContext, 'signal'>,
@@ -138,6 +141,11 @@ export type ResourceAgent = {
   ): Promise<boolean>;
   /** Addresses only: announces all that this node serves again, because clients may have heard another machine. */
   announceAgain?(): void;
+  /** Addresses only: where clients reach it on this node, whether or not it runs here. May reject. */
+  clientPlace?(
+    definition: ResourceDefinition,
+    context: Omit<ActionContext, 'signal'>,
+  ): Promise<ClientPlace>;
   /** Addresses only, before `apply` stops a group: ADDRESS_TAKEN if any machine has it. Changes nothing. */
   checkUnused?(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;
   /** Does the work that is invisible outside, such as making a device that stays down. Needs no lease. */

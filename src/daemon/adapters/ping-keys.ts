@@ -70,6 +70,23 @@ export class PingKeys {
     return timingSafeEqual(packet.tag, tagOf(packet, packet.isEcho ? form.ownKey : form.peersKey));
   }
 
+  /** The tag of a hello to this daemon (`hello-format.ts`). Null: it has sent no key. */
+  helloTag(to: number, fields: string): Uint8Array | null {
+    const form = this.#formOf(to);
+    return form?.kind === 'tagged' ? hmac(`hello ${fields}`, form.ownKey) : null;
+  }
+
+  isAuthenticHello(from: number, fields: string, tag: Uint8Array): boolean {
+    const form = this.#formOf(from);
+    if (form?.kind !== 'tagged' || tag.length !== TAG_BYTES) return false;
+    return timingSafeEqual(tag, hmac(`hello ${fields}`, form.peersKey));
+  }
+
+  /** A daemon of 0.1.0 has none. */
+  hasKeyOf(incarnation: number): boolean {
+    return this.#formOf(incarnation)?.kind === 'tagged';
+  }
+
   #ownKeyFor(node: NodeId): string {
     return getOrInsert(this.#ownKeys, node, this.#newSecret);
   }
@@ -83,6 +100,9 @@ export class PingKeys {
 }
 
 function tagOf({ from, to, tick, link, mark }: Ping, key: string): Uint8Array {
-  const fields = `${from} ${to} ${tick} ${link} ${mark}`;
+  return hmac(`${from} ${to} ${tick} ${link} ${mark}`, key);
+}
+
+function hmac(fields: string, key: string): Uint8Array {
   return createHmac('sha256', key).update(fields).digest().subarray(0, TAG_BYTES);
 }

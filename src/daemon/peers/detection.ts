@@ -13,7 +13,15 @@ import { type Effect, log } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
 
 type Node = Context<
-  'config' | 'incarnation' | 'raft' | 'witness' | 'members' | 'groups' | 'preflight' | 'lapses'
+  | 'config'
+  | 'incarnation'
+  | 'raft'
+  | 'witness'
+  | 'members'
+  | 'groups'
+  | 'preflight'
+  | 'lapses'
+  | 'reach'
 >;
 
 /** A peer that has not heard a daemon by this age is probably down. */
@@ -107,7 +115,7 @@ export class Detection extends Part<keyof Node> {
   }
 
   groupStatus(now: Millis): GroupStatusSource {
-    const { groups, members, raft, preflight } = this.node;
+    const { groups, members, raft, preflight, reach } = this.node;
     const isOffering = groups.acceptsGroups && !members.isRemoved;
     const hindrance = raft.logProblem === 'DATA_DISK_FULL' ? raft.logProblem : null;
     const read = (only?: readonly GroupId[]): GroupStatus => ({
@@ -119,9 +127,12 @@ export class Detection extends Part<keyof Node> {
           ...(detail && hindrance === null && { detail }),
           ageMs: now - atMs,
           ...preflight.accountsOf(group),
+          ...reach.of(group),
         }),
       ),
-      groups: groups.states(only).map((one) => ({ ...one, ...preflight.accountsOf(one.group) })),
+      groups: groups
+        .states(only)
+        .map((one) => ({ ...one, ...preflight.accountsOf(one.group), ...reach.of(one.group) })),
     });
     return { revision: `${isOffering} ${hindrance}`, read };
   }

@@ -65,6 +65,7 @@ import { ExtensionExpiry } from '../peers/extension-expiry.ts';
 import { HeartbeatSender } from '../peers/heartbeat-sender.ts';
 import { Members } from '../peers/members.ts';
 import { PulseWatch } from '../peers/pulse-watch.ts';
+import { ReachReport } from '../peers/reach-report.ts';
 import { RollbackGuard } from '../peers/rollback-guard.ts';
 import { TeardownEvidence } from '../peers/teardown-evidence.ts';
 import { LocalVolumes } from '../volumes/local-volumes.ts';
@@ -82,6 +83,7 @@ const CLASSES: Readonly<Record<string, { readonly prototype: object }>> = {
   ...{ LocalGroups, OwnedGroup, GroupRun, Slots, NodeLease, LeaseHolder, Preflight },
   LapseRecord,
   MajorityWatch,
+  ReachReport,
   ...{ Kills, RepairBudget, Restart, RollbackGuard },
   ...{ WitnessLink, WitnessProxy, Engagement, Isolation, Deference, LeaderPlacement },
   ...{ LocalVolumes, Membership, MemberRun, BootReport, LateStops, Reannouncer },

@@ -120,7 +120,16 @@ const groupStatus = fields({
   locationPreference: state.locationPreferenceSchema.nullish().describe('set by a move'),
   disarmed: state.disarmedSchema.optional().describe('set by `holdfast disarm`'),
   extension: state.extensionSchema.optional().describe('a long lease, which rules out a failover'),
-  stalled: z.enum(['storage', 'gateway', 'link']).optional().describe('what its owner waits for'),
+  stalled: z
+    .enum(['storage', 'gateway', 'link', 'network'])
+    .optional()
+    .describe('what its owner waits for'),
+  mayBeUnreachable: z
+    .boolean()
+    .optional()
+    .describe(
+      "its owner has lost the other nodes on the clients' network, and the fault may be theirs",
+    ),
   unsafeRestart: text.optional().describe('why it would not start again, and so does not move'),
   pending: z.boolean().optional().describe('a new definition waits until the group has stopped'),
   pinned: z.boolean().optional().describe('`only` or `never` allows no node but the owner'),

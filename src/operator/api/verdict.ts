@@ -252,6 +252,10 @@ function groupDangers(status: GroupStatus, { members, volumes, mode: clusterMode
     const rests = `${group} is not served, and rests: ${status.why.slice(RESTS.length)}`;
     return [...danger(rests, 'problems GROUP_RESTS', 'critical'), ...unusual];
   }
+  if (!served && status.stalled === 'network') {
+    const text = `${group} is not served: ${owner} is cut off from the clients' network`;
+    return [...danger(text, why, 'critical'), ...unusual];
+  }
   if (!served) {
     const down = danger(`${group} is not served`, why, 'critical');
     const marks = isOnItsWay(status, members) && { isPlanned: true };
@@ -272,6 +276,9 @@ function groupDangers(status: GroupStatus, { members, volumes, mode: clusterMode
   }
   return [
     ...unusual,
+    ...(status.mayBeUnreachable
+      ? danger(`clients may not reach ${group} on ${owner}: CLIENT_NETWORK_SILENT`, why)
+      : []),
     ...(status.unsafeRestart
       ? danger(`${group} would not survive a restart or a failover`, why)
       : []),

@@ -105,6 +105,12 @@ function servedAnswer(status: ClusterStatus, own: History, group: GroupStatus): 
   if (group.unsafeRestart) return [served, `It does not move, because ${group.unsafeRestart}.`];
   const trouble = group.why === '' ? unwell(group)[0] : `It waits: ${group.why}.`;
   if (trouble !== undefined) return [served, trouble];
+  if (group.mayBeUnreachable)
+    return [
+      served,
+      `Clients may not reach it: ${group.owner} has lost the other nodes on the clients' network.`,
+      'The nodes cannot tell which of them is at fault, so the group stays.',
+    ];
   const assigned = own.find(({ event, epoch }) => event === 'assigned' && epoch === group.epoch);
   return [served, ...(assigned ? [arrival(assigned)] : []), outlook(status, group)];
 }
@@ -193,6 +199,7 @@ function groupRemedies(
   const bars = objections(group).flatMap(({ code }) =>
     group.served && WANTED.includes(code) ? [] : code,
   );
+  if (group.mayBeUnreachable || group.stalled === 'network') codes.unshift('CLIENT_NETWORK_SILENT');
   const remedies = [
     ...(codes.some((code) => OF_PROGRAMS.test(code))
       ? ["Read the application's output: `holdfast logs GROUP`."]

@@ -15,6 +15,7 @@ import type { NodeContext } from '../../daemon/context.ts';
 import { unpackResource } from '../../daemon/owner/resource-report.ts';
 import type { Runtime } from '../../daemon/runtime.ts';
 import type { LocalGroup, Preflight } from '../../detector/heartbeat.ts';
+import { isInDoubt } from '../../detector/reach.ts';
 import { nodeView, preflightFor, type View } from '../../detector/view.ts';
 import type { Epoch, GroupId, Interconnect, Millis, NodeId } from '../../lib/ids.ts';
 import { PROBLEMS } from '../../lib/problems.ts';
@@ -34,6 +35,7 @@ import {
   isUpTo,
   otherNodes,
   ownersReport,
+  ownersStall,
   type SeenGroups,
   whyNotServed,
 } from './why-not-served.ts';
@@ -249,6 +251,8 @@ function groupStatus(facts: GroupFacts, group: GroupState): GroupStatus {
   const verified = [...(mine ? [{ ...mine, node: driver.config.node }] : []), ...preflight];
   const volumes = volumesUsedBy(group.definition);
   const report = ownersReport(view, group);
+  const stalled = ownersStall(view, group);
+  const mayBeUnreachable = group.owner !== null && isInDoubt(view, name, group.owner);
   const { disarmed } = driver.replica.state;
   const extension = extensionOf(driver.replica.state, group);
   const isCovered = owned !== undefined && driver.lease.covers(owned.run.epoch, now);
@@ -293,7 +297,8 @@ function groupStatus(facts: GroupFacts, group: GroupState): GroupStatus {
     ...(group.pending && { pending: true }),
     ...(disarmed && { disarmed }),
     ...(extension && { extension }),
-    ...(report?.stalled && { stalled: report.stalled }),
+    ...(stalled && { stalled }),
+    ...(mayBeUnreachable && stalled === undefined && { mayBeUnreachable }),
     ...(unsafeRestart !== null && { unsafeRestart }),
     ...(isPinned(driver, group) && { pinned: true }),
     ...(volumes.length > 0 && { volumes }),

@@ -7,6 +7,7 @@ import type { GroupState } from '../../cluster/state.ts';
 import { runDefinition, runsUpTo } from '../../cluster/up-to.ts';
 import type { NodeContext } from '../../daemon/context.ts';
 import { isAnyStopping } from '../../daemon/owner/resource-report.ts';
+import { type Stalled, stallOf } from '../../detector/reach.ts';
 import { localGroup, nodeView, type View } from '../../detector/view.ts';
 import type { GroupId } from '../../lib/ids.ts';
 import { waitForLeaders } from '../../planner/constraints.ts';
@@ -35,7 +36,8 @@ export function whyNotServed(seen: SeenGroups, group: GroupState): string {
   if (
     isMaintained &&
     runsUpTo(group) === undefined &&
-    ownersReport(seen.view, group)?.state === 'serving'
+    ownersReport(seen.view, group)?.state === 'serving' &&
+    ownersStall(seen.view, group) !== 'network'
   )
     return '';
   const extended = isServed(seen, group)
@@ -46,8 +48,9 @@ export function whyNotServed(seen: SeenGroups, group: GroupState): string {
   const blocked = owner !== null && said !== null ? waitForBlock(owner, said) : null;
   const waits = blocked ?? extended ?? seen.waiting.get(group.definition.group);
   if (waits !== undefined) return `${waits.code}: ${waits.why}`;
-  if (said?.stalled !== undefined && phase !== 'releasing') {
-    const { code, why } = waitForStall(group, said.stalled, candidatesOf(seen, group));
+  const stalled = ownersStall(seen.view, group);
+  if (stalled !== undefined && phase !== 'releasing') {
+    const { code, why } = waitForStall(group, stalled, candidatesOf(seen, group));
     return `${code}: ${why}`;
   }
   if (phase === 'serving' && !isMaintained) {
@@ -120,7 +123,14 @@ export function ownersReport(view: View, { definition, owner, epoch }: GroupStat
   return said?.epoch === epoch ? said : null;
 }
 
+/** What the owner waits for in the current epoch. Undefined: nothing, or the owner is not alive. */
+export function ownersStall(view: View, group: GroupState): Stalled | undefined {
+  if (group.owner === null || ownersReport(view, group) === null) return undefined;
+  return stallOf(view, group.definition.group, group.owner);
+}
+
 export function isServed(seen: SeenGroups, group: GroupState): boolean {
+  if (ownersStall(seen.view, group) === 'network') return false;
   return runsUpTo(group) === undefined && isUp(seen, group);
 }
 

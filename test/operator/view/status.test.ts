@@ -93,12 +93,20 @@ it.each([{}, { detail: 'x'.repeat(LONGEST_DETAIL) }])(
     );
     const frame = encodeHeartbeat({
       ...{ from: group, incarnation: 1, sequence: 1, sentMs: 0, hears: [], lateMs: 0, level: 1 },
-      preflight: Array(100).fill({ group, eligible: false, code, ageMs: 0.5, accounts: 2 ** 31 }),
+      preflight: Array(100).fill({
+        group,
+        eligible: false,
+        code,
+        ageMs: 0.5,
+        accounts: 2 ** 31,
+        reach: 4,
+      }),
       groups: Array(100).fill({
         group,
         epoch: 2 ** 31,
         state: 'stopping',
         accounts: 2 ** 31,
+        reach: 4,
         ...report,
       }),
     });

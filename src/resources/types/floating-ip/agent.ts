@@ -122,6 +122,11 @@ export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
     for (const { announcer } of this.#running.values()) announcer?.announceAgain();
   }
 
+  readonly clientPlace: NonNullable<ResourceAgent['clientPlace']> = async (definition, context) => {
+    const { address, through } = await this.#placeOf(this.action(definition, context));
+    return { device: through, address };
+  };
+
   readonly checkUnused = this.verb(async (action) => {
     const { address, 'duplicate-check': isWanted = true } = action.parameters;
     if (!isWanted) return OK;

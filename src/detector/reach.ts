@@ -1,0 +1,52 @@
+/**
+ * Compares what the nodes report about a group's client networks (`client-network.ts`).
+ *
+ * A node is *cut off* if it reaches no peer there, while another node does. That other node then reaches a third one,
+ * so this takes three servers. If no node reaches a peer, the nodes cannot tell who is at fault. They only warn, and
+ * only if the nodes have reached each other before. So a switch that always isolates its ports causes no warning.
+ *
+ * A daemon of 0.1.0 reports nothing. It is never cut off, and it is no evidence against another node.
+ */
+import { FIRST_LEVEL, HELLO_LEVEL } from '../cluster/level.ts';
+import type { GroupId, NodeId } from '../lib/ids.ts';
+import { REACHES, type Reach } from './client-network.ts';
+import type { StallCause } from './heartbeat.ts';
+import { localGroup, nodeView, preflightFor, type View } from './view.ts';
+
+/** What an owner waits for. It reports all causes but `network`, which follows from the reports of all nodes. */
+export type Stalled = StallCause | 'network';
+
+/** Null: the node is not alive, or reports nothing. */
+export function reachOf(view: View, group: GroupId, node: NodeId): Reach | null {
+  const seen = nodeView(view, node);
+  if (seen?.state !== 'alive') return null;
+  const position = (localGroup(seen, group) ?? preflightFor(seen, group))?.reach;
+  return position === undefined ? null : (REACHES[position] ?? null);
+}
+
+export function isCutOff(view: View, group: GroupId, node: NodeId): boolean {
+  const reach = reachOf(view, group, node);
+  return (reach === 'lost' || reach === 'never-linked') && isAnyLinked(view, group);
+}
+
+/** Whether clients may be unable to reach the node. */
+export function isInDoubt(view: View, group: GroupId, node: NodeId): boolean {
+  const reach = reachOf(view, group, node);
+  return reach === 'lost' || reach === 'only-clients' || isCutOff(view, group, node);
+}
+
+/** Other nodes are linked, and this one is not, or not yet. A new daemon is eligible before it has sent a hello. */
+export function lagsBehind(view: View, group: GroupId, node: NodeId): boolean {
+  const sendsHellos = (nodeView(view, node)?.level ?? FIRST_LEVEL) >= HELLO_LEVEL;
+  return sendsHellos && reachOf(view, group, node) !== 'linked' && isAnyLinked(view, group);
+}
+
+/** Undefined: the owner waits for nothing. */
+export function stallOf(view: View, group: GroupId, owner: NodeId): Stalled | undefined {
+  const reported = localGroup(nodeView(view, owner), group)?.stalled;
+  return reported ?? (isCutOff(view, group, owner) ? 'network' : undefined);
+}
+
+function isAnyLinked(view: View, group: GroupId): boolean {
+  return Object.keys(view.nodes).some((node) => reachOf(view, group, node) === 'linked');
+}

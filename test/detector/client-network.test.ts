@@ -1,0 +1,70 @@
+/** What one node concludes from the hellos on one network. */
+import { expect, it } from 'vitest';
+import { ClientNetwork, SILENT_ROUNDS, worstOf } from '../../src/detector/client-network.ts';
+
+const PEER = { node: 'node2', incarnation: 7 };
+let peersRound = 0;
+
+function silence(network: ClientNetwork, rounds: number, running = [PEER]): ClientNetwork {
+  for (let round = 0; round < rounds; round += 1) network.beginRound(running);
+  return network;
+}
+
+function hello(network: ClientNetwork, hearsUs = true): ClientNetwork {
+  network.beginRound([PEER]);
+  network.helloArrived({ from: PEER.node, round: ++peersRound, hearsUs });
+  return network;
+}
+
+const linked = () => hello(silence(new ClientNetwork(), SILENT_ROUNDS));
+
+it('a silence counts only when it has lasted', () => {
+  const network = linked();
+  expect(silence(network, 2).reach).toBe('linked');
+  expect(silence(network, SILENT_ROUNDS - 3).reach).toBe('unsure');
+  expect(silence(network, 1).reach).toBe('lost');
+  expect(hello(network).reach).toBe('linked');
+});
+
+it('a node that has never heard a peer has lost none', () => {
+  const network = new ClientNetwork();
+  expect(silence(network, SILENT_ROUNDS).reach).toBe('unsure');
+  expect(silence(network, 1).reach).toBe('never-linked');
+});
+
+it('the silence of a daemon that does not run, or has only just started, proves nothing', () => {
+  expect(silence(linked(), 100, []).reach).toBe('unsure');
+  const restarted = [{ ...PEER, incarnation: 8 }];
+  const network = silence(linked(), SILENT_ROUNDS, restarted);
+  expect(network.reach).toBe('unsure');
+  expect(silence(network, 1, restarted).reach).toBe('lost');
+});
+
+it('a copy of a hello is no sign of life', () => {
+  const network = silence(linked(), SILENT_ROUNDS);
+  network.helloArrived({ from: PEER.node, round: peersRound, hearsUs: true });
+  expect(network.reach).toBe('lost');
+});
+
+it('a client that gets through clears the node, until hellos come again', () => {
+  const network = silence(linked(), SILENT_ROUNDS);
+  network.clientArrived();
+  expect([silence(network, 100).reach, network.wantsClients]).toEqual(['only-clients', false]);
+  expect(silence(hello(network), SILENT_ROUNDS).reach).toBe('lost');
+
+  const isolated = silence(new ClientNetwork(), 100);
+  isolated.clientArrived();
+  expect(isolated.reach).toBe('unsure');
+});
+
+it('a node that receives and cannot send is lost, although packets of clients arrive', () => {
+  const network = linked();
+  for (let round = 0; round < SILENT_ROUNDS; round += 1) hello(network, false).clientArrived();
+  expect(network.reach).toBe('lost');
+});
+
+it('a group is as reachable as the worst of its networks', () => {
+  expect(worstOf(['linked', 'lost', 'unsure'])).toBe('lost');
+  expect(worstOf(['linked', 'unsure'])).toBe('unsure');
+  expect(worstOf([])).toBeNull();
+});

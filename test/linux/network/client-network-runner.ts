@@ -1,0 +1,148 @@
+/**
+ * Plays one story of `client-network.programs.test.ts`, in a network namespace of its own. That namespace holds the
+ * switch, and the cards `near` and `far` of this process. The machines of `SwitchStage` are on the same switch.
+ */
+import { deepEqual, equal, ok } from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import { monotonicClock as clock } from '../../../src/linux/clock.ts';
+import { parseAddress } from '../../../src/linux/network/address.ts';
+import { probeDuplicate, probeMachine } from '../../../src/linux/network/announce.ts';
+import {
+  announcements,
+  BROADCAST,
+  ethernet,
+  neighbourQuestion,
+} from '../../../src/linux/network/announcement-frames.ts';
+import { HelloFrames } from '../../../src/linux/network/hello-frames.ts';
+import { link, macBytes } from '../../../src/linux/network/network.ts';
+import {
+  open,
+  received,
+  sender as sendingSocket,
+  transmit,
+} from '../../../src/linux/network/packet-socket.ts';
+import { must } from '../../resources/support/shell.ts';
+import { SwitchStage } from '../../resources/support/switch-stage.ts';
+import { until } from '../../tools/until.ts';
+
+const ADDRESSES = ['192.0.2.50', '2001:db8::50'];
+const MAC = '02:00:5e:00:00:50';
+const ip = (command: string) => must('ip', ...command.split(' '));
+const bridge = (command: string) => must('bridge', ...command.split(' '));
+const stage = await SwitchStage.build();
+
+/** The card has no address, and answers no ARP for the other devices of this namespace. */
+function addCard(name: string): void {
+  ip(`link add name ${name} type veth peer name to-${name}`);
+  writeFileSync(`/proc/sys/net/ipv4/conf/${name}/arp_ignore`, '1');
+  ip(`link set dev to-${name} master switch0 up`);
+  ip(`link set dev ${name} up`);
+}
+
+async function hellos(): Promise<void> {
+  const [sender, receiver] = [new HelloFrames(), new HelloFrames()];
+  let number = 0;
+  /** The devices on which a new hello from `from` arrives. A hello from `witness` shows that the wait is over. */
+  const arrivals = async (from: string, witness: string, listening: readonly string[]) => {
+    const [text, last] = [`hello ${++number}.`, `last ${number}.`];
+    const arrived: (readonly [string, string])[] = [];
+    await until(() => {
+      for (const device of listening) receiver.broadcast(device, Buffer.from('listening'));
+      sender.broadcast(from, Buffer.from(text));
+      sender.broadcast(witness, Buffer.from(last));
+      for (const { device, payload } of receiver.receive()) arrived.push([device, String(payload)]);
+      return arrived.filter(([, said]) => said.startsWith(last)).length >= 5;
+    });
+    return [...new Set(arrived.flatMap(([device, said]) => (said.startsWith(text) ? device : [])))];
+  };
+  addCard('third');
+  ip(`link add name virtual link far address ${MAC} up type macvlan mode bridge`);
+  deepEqual(await arrivals('near', 'third', ['far']), ['far'], 'beside a virtual MAC');
+
+  bridge('link set dev to-near isolated on');
+  bridge('link set dev to-far isolated on');
+  deepEqual(await arrivals('near', 'third', ['far']), [], 'between isolated ports');
+
+  ip('link del dev near');
+  deepEqual(await arrivals('near', 'third', ['far']), [], 'from a missing device');
+  addCard('near');
+  deepEqual(await arrivals('near', 'third', ['far']), ['far'], 'from a device that is new');
+
+  // The port is in the wrong VLAN, and passes the clients' VLAN with its tag.
+  const tagged = Buffer.concat([Buffer.from('000788b5', 'hex'), Buffer.from('tagged')]);
+  const near = await link('near');
+  const arrived: string[] = [];
+  await until(() => {
+    transmit(sendingSocket(), ethernet(BROADCAST, macBytes(near.mac), 0x8100, tagged), near);
+    sender.broadcast('near', Buffer.from('plain'));
+    arrived.push(...receiver.receive().map(({ payload }) => String(payload)));
+    return arrived.filter((said) => said === 'plain').length >= 5;
+  });
+  ok(!arrived.includes('tagged'), 'from another VLAN');
+  for (const socket of [sender, receiver]) socket.close();
+}
+
+async function clients(): Promise<void> {
+  const frames = new HelloFrames();
+  ip(`link add name virtual link near address ${MAC} up type macvlan mode bridge`);
+  ip('address add 192.0.2.50/24 dev virtual');
+  ip('address add 2001:db8::50/64 dev virtual nodad');
+  for (const address of ADDRESSES) {
+    const watch = (watched: string) => frames.watchClients(new Map([['near', [watched]]]));
+    await until(() => {
+      frames.broadcast('near', Buffer.from('hello'));
+      watch(address);
+      return stage.answersClient(address) && watch(address).includes('near');
+    });
+    ok(stage.answersClient(address));
+    deepEqual(watch(address.replace(/50$/, '51')), [], 'a packet for another address');
+  }
+  frames.close();
+}
+
+/** Plays a switch that answers each broadcast for `address` from its table. Returns its end. */
+async function answerFor(address: string): Promise<() => void> {
+  const far = await link('far');
+  const wanted = parseAddress(address);
+  const question = neighbourQuestion(macBytes((await link('near')).mac), wanted);
+  const [answer = Buffer.alloc(0)] = announcements(macBytes(MAC), wanted);
+  answer.set(macBytes(far.mac), 6);
+  const fd = open(far, question.readUInt16BE(12));
+  const timer = setInterval(() => {
+    for (const frame of received(fd)) if (frame.equals(question)) transmit(fd, answer, far);
+  }, 2).unref();
+  return () => clearInterval(timer);
+}
+
+/** What Linux' bridge does with `neigh_suppress` depends on the kernel. So this process answers in its place. */
+async function suppression(): Promise<void> {
+  const onOwner = (command: string) => stage.on('one', 'ip', ...command.split(' '));
+  const bound = { clock, timeoutMs: 300 };
+  onOwner(`link set dev wire address ${MAC}`);
+  onOwner('address add 192.0.2.50/24 dev wire');
+  onOwner('address add 2001:db8::50/64 dev wire nodad');
+  for (const address of ADDRESSES)
+    await until(() => probeMachine('near', address, bound), { what: `${address} answers` });
+
+  ip('link set dev to-one type bridge_slave bcast_flood off mcast_flood off');
+  for (const address of ADDRESSES) {
+    equal(await probeDuplicate('near', address, bound), null, 'no broadcast reaches the owner');
+    const stopAnswering = await answerFor(address);
+    equal(await probeMachine('near', address, bound), true, `${address} lives`);
+    onOwner(`address flush dev wire to ${address}`);
+    equal(await probeDuplicate('near', address, bound), MAC, `the switch answers for ${address}`);
+    equal(await probeMachine('near', address, bound), false, `${address} is dead`);
+    stopAnswering();
+  }
+}
+
+try {
+  for (const card of ['near', 'far']) addCard(card);
+  const stories: Record<string, () => Promise<void>> = { hellos, clients, suppression };
+  const story = stories[process.argv[2] ?? ''];
+  ok(story, 'the story exists');
+  await story();
+  console.log('passed');
+} finally {
+  await stage.destroy();
+}
