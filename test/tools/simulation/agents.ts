@@ -15,6 +15,7 @@ import { failed } from '../../../src/resources/outcome.ts';
 import { allowPause } from '../../../src/resources/pause-allowance.ts';
 import type { Act } from './checkers/lease.ts';
 import type { FreezableClock } from './freezable-clock.ts';
+import { CLIENT_DEVICE } from './hellos.ts';
 import type { Kernel } from './kernel.ts';
 import { type Ending, Ledger, type LedgerFile } from './ledger.ts';
 import type { Mount } from './mount.ts';
@@ -47,6 +48,10 @@ export type Illness = {
   board: 'works' | 'fails' | 'lies' | 'silent';
   /** No client reaches the machine, and its addresses have no link. */
   cardDead: boolean;
+  /** Its switch port lacks the clients' VLAN. The link stays up. */
+  vlanMissing: boolean;
+  /** On the clients' network, it reaches the clients and no other node. */
+  portIsolated: boolean;
   /** What befalls the ICMP packets that come to the machine. */
   pings: 'pass' | 'dropped' | 'requests-dropped' | 'echoes-dropped' | 'forged' | 'replayed';
   /** Of volumes. */
@@ -76,6 +81,8 @@ export function healthy(): Illness {
     serviceVersion: '15',
     board: 'works',
     cardDead: false,
+    vlanMissing: false,
+    portIsolated: false,
     pings: 'pass',
     mountFails: false,
     locksCut: false,
@@ -302,6 +309,10 @@ export class AddressAgent extends SimulatedAgent {
     const isAnswered = this.options.isAnswered(group);
     await this.options.clock.after(isAnswered ? 1 : timeoutMs);
     return isAnswered;
+  }
+
+  async clientPlace({ name }: ResourceDefinition, { group }: { group: string }) {
+    return { device: CLIENT_DEVICE, address: `${group}/${name}` };
   }
 
   /** On a volume, an eligible node reports `stopped`. That relies on this check of the real agent. */

@@ -58,7 +58,9 @@ export class Client {
       `${this.group}/ip`,
       answering.map((one) => ({ host: one.name, isExcused: one.mayAnswer(this.group) })),
     );
-    for (const machine of answering.filter(({ illness }) => !illness.cardDead)) {
+    for (const machine of answering) {
+      if (machine.illness.cardDead || machine.illness.vlanMissing) continue;
+      machine.daemon?.hellos.clientArrived();
       const { kernel } = machine;
       const epoch = kernel?.addresses.get(`${this.group}/ip`) ?? 0;
       this.#cluster.acted(machine, { what: 'answer', group: this.group, epoch });

@@ -300,6 +300,21 @@ export const silentStorage = (seed: number): readonly Strike[] => [
   ...(seed % 2 === 0 ? [strike(FIRST_MS, 'array-paused', 4_000, { amount: seed })] : []),
 ];
 
+/** The owner's port loses the clients' VLAN for good. In even seeds, all ports do at first. */
+export const missingVlans = (seed: number): readonly Strike[] => [
+  ...(seed % 2 === 0 ? [0, 1, 2] : []).map((host) =>
+    strike(8_000, 'vlan-missing', 12_000, { host }),
+  ),
+  strike(21_000 + 100 * (seed % 20), 'vlan-missing', FOR_GOOD_MS, { aim: 'owner' }),
+];
+
+/** The switch isolates the owner's port, and in even seeds all ports. Clients notice nothing. */
+export const isolatedPorts = (seed: number): readonly Strike[] => {
+  const atMs = 500 * (seed % 20);
+  if (seed % 2 === 1) return [strike(atMs, 'port-isolated', 40_000, { aim: 'owner' })];
+  return [0, 1, 2].map((host) => strike(atMs + 700 * host, 'port-isolated', 40_000, { host }));
+};
+
 export const hungApplications = (seed: number): readonly Strike[] => [
   strike(FIRST_MS + 100 * (seed % 20), 'applications-hang', FOR_GOOD_MS, { aim: 'owner' }),
 ];

@@ -7,6 +7,7 @@ import { assertDefined } from '../../../src/lib/assert.ts';
 import type { Millis } from '../../../src/lib/ids.ts';
 import type { Cluster } from './cluster.ts';
 import { claimTaken } from './faults/claims.ts';
+import { clientNetworkFaults } from './faults/client-network.ts';
 import { hiccupFaults, lastingFaults } from './faults/hiccups.ts';
 import { hostFaults } from './faults/hosts.ts';
 import { livingFaults } from './faults/living.ts';
@@ -60,6 +61,7 @@ export const DIRECTED_FAULTS: readonly Fault[] = [
   ...hastyFaults,
   ...serviceDataFaults,
   claimTaken,
+  ...clientNetworkFaults,
 ];
 
 export const FAULTS: readonly Fault[] = [

@@ -19,6 +19,23 @@ describe('trouble that lasts', () => {
   });
 });
 
+describe("the clients' network", () => {
+  it.each([1, 4])('moves the group off an owner without the VLAN, in seed %i', async (seed) => {
+    const { assignments } = await expectPromisesKept(scenarioScript('missing VLANs', seed));
+    expect(assignments).toBe(2);
+  });
+
+  it.each([1, 4, 17])('moves nothing behind isolated ports, in seed %i', async (seed) => {
+    await expectPromisesKept(scenarioScript('isolated ports', seed));
+  });
+
+  it('control: without hellos, the group stays on an owner without the VLAN', async () => {
+    const script = scenarioScript('missing VLANs', 1);
+    const setting = { ...script.setting, hellos: false };
+    expect(await rulesBrokenBy({ ...script, setting })).toEqual(['liveness']);
+  });
+});
+
 describe('control: a checker reports', () => {
   it('the move after a real fault, if the script calls it a hiccup', async () => {
     const script = { ...scenarioScript('silent storage', 1), harmless: true };

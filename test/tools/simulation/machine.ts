@@ -20,6 +20,7 @@ import { DarkExcuse } from './dark-excuse.ts';
 import { Excuse } from './excuse.ts';
 import { FreezableClock } from './freezable-clock.ts';
 import { GuardianProcess } from './guardian-process.ts';
+import { SimulatedHellos } from './hellos.ts';
 import { HostClock, SlowClock } from './host-clock.ts';
 import { Kernel } from './kernel.ts';
 import { DISK_ERROR, LogDisk } from './log-disk.ts';
@@ -35,6 +36,7 @@ export type Daemon = {
   readonly runtime: Runtime;
   readonly mesh: ObservedMesh;
   readonly pings: SimulatedPings;
+  readonly hellos: SimulatedHellos;
   readonly guardian: GuardianProcess;
 };
 
@@ -239,7 +241,9 @@ export class Machine {
     const driver = new Driver({ ...start, ...host, seed: random.below(2 ** 31) }, clock.now());
     const recorder = cluster.score.recorderOf(driver);
     const pings = new SimulatedPings(this);
+    const hellos = new SimulatedHellos(this);
     const runtime = new Runtime(driver, {
+      ...(cluster.options.hellos && { hellos }),
       ...(cluster.options.pulse && { pings }),
       ...worldOf({ machine: this, kernel, clock, mesh, guardian, random }),
       record: (step) => {
@@ -250,7 +254,7 @@ export class Machine {
     });
     if (cluster.sabotage.has('long-lease')) lengthenGrants(runtime);
     cluster.checkers.raft.attach(this.name, driver.raft.core);
-    this.#daemon = { clock, driver, runtime, mesh, pings, guardian };
+    this.#daemon = { clock, driver, runtime, mesh, pings, hellos, guardian };
     guardian.start((message) => runtime.guardian.receive(message));
     runtime.start();
     mesh.start();

@@ -16,8 +16,10 @@ import {
   hungApplications,
   inheritedKey,
   interruptedFences,
+  isolatedPorts,
   lateLinks,
   lonePauses,
+  missingVlans,
   oneMark,
   ownerMeets,
   pausedExtensions,
@@ -71,6 +73,8 @@ const SCENARIOS = {
   /** The times are the bounds for the move: `disk-timeout`, or two restarts in place, and the stops that hang. */
   'silent storage': { ...slow, safetyMs: 75_000, moves: true, strikes: silentStorage },
   'hung applications': { ...slow, safetyMs: 110_000, moves: true, strikes: hungApplications },
+  'missing VLANs': { ...slow, nodes: 3, safetyMs: 50_000, moves: true, strikes: missingVlans },
+  'isolated ports': { ...slow, nodes: 3, safetyMs: 55_000, strikes: isolatedPorts },
   'silent heirs': { ...directed, safetyMs: 10_000, moves: true, strikes: silentHeirs },
   /** The four states of a dark owner. The first two must cost far less than a lease. */
   'dark and off': { ...pulsed, safetyMs: 1_600, moves: true, strikes: ownerMeets('power-loss') },

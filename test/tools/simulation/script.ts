@@ -58,6 +58,8 @@ export type Setting = {
   readonly watermarks?: boolean;
   /** The daemons can ping each other's kernels; missing: they cannot. */
   readonly pulse?: boolean;
+  /** The daemons ask for each other on the clients' network; missing: they do not. */
+  readonly hellos?: boolean;
   /** Resources have the timeouts of production; missing: far shorter ones (`definitions.ts`). */
   readonly defaults?: boolean;
   /** The nodes keep as much history as in production; missing: only a few lines. */
@@ -176,7 +178,7 @@ function hiccupsOf(options: ScriptOptions): Script {
   const { comebackMs: _, ...plain } = setting;
   const { leaseMs } = DEFAULT_TIMEOUTS;
   return {
-    setting: { ...plain, leaseMs, pulse: true, defaults: true, thinkMs: 300 },
+    setting: { ...plain, leaseMs, pulse: true, hellos: true, defaults: true, thinkMs: 300 },
     strikes: hiccupStrikes(seededRandom(seed + 2 ** 29), safetyMs, {
       allowed: options.faults,
       hasPlainDisks: family === 'mixed',

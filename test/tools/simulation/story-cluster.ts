@@ -25,6 +25,7 @@ export type StoryOptions = {
   /** Default: 300. With a long lease, a virtual minute costs far less processor time. */
   readonly leaseMs?: number;
   readonly pulse?: boolean;
+  readonly hellos?: boolean;
   /** Entries between two snapshots. */
   readonly compactEvery?: number;
   /** Frames travel without the codec, which is cheaper (`trusting-codec.ts`). */
@@ -109,6 +110,7 @@ function settingOf(options: StoryOptions): Setting {
     spares,
     leaseMs,
     pulse,
+    hellos: options.hellos ?? false,
     groups: groups.map((one) => {
       const [volume] = volumesUsedBy(one);
       return { name: one.group, paths, target: {}, ...(volume && { volume }) };

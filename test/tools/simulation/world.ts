@@ -12,6 +12,7 @@ import type { LockPort } from '../../../src/volume/lock-port.ts';
 import { AddressAgent, type AgentOptions, ApplicationAgent, FilesystemAgent } from './agents.ts';
 import type { FreezableClock } from './freezable-clock.ts';
 import type { GuardianProcess } from './guardian-process.ts';
+import { isOnClientNetwork } from './hellos.ts';
 import type { Kernel } from './kernel.ts';
 import type { Machine } from './machine.ts';
 import { Mount } from './mount.ts';
@@ -101,7 +102,8 @@ function agentsOf({ machine, kernel, clock, random }: Parts): ReadonlyMap<string
     acts: (act) => cluster.acted(machine, act),
     shown: (group) => cluster.shown(group),
     isAnswered: (group) => {
-      const isLinked = ({ illness }: Machine) => !illness.cardDead && !illness.linkDown;
+      const isLinked = ({ illness }: Machine) =>
+        isOnClientNetwork(illness) && !illness.portIsolated;
       const others = cluster.answering(group).filter((one) => one !== machine);
       if (isLinked(machine) && others.some(isLinked)) return true;
       for (const { darkExcuse } of cluster.machines) darkExcuse.unanswered(group);
