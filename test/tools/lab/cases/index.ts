@@ -1,5 +1,6 @@
 /** All cases. Those that share a site follow each other. */
 import type { Case } from './case.ts';
+import { CLIENT_NETWORK_CASES } from './client-network.ts';
 import { CONTROLS } from './controls.ts';
 import { EACH_FAULT } from './each-fault.ts';
 import { HICCUP_CASES } from './hiccups.ts';
@@ -15,6 +16,7 @@ import { THAW_CASES } from './thaws.ts';
 import { TWO_SERVER_CASES } from './two-servers.ts';
 
 export const CASES: readonly Case[] = [
+  ...CLIENT_NETWORK_CASES,
   ...OWNER_CASES,
   ...EACH_FAULT,
   ...LONG_LEASE_CASES,

@@ -118,6 +118,14 @@ export const clientsCut: Fault = {
   inject: cutting(({ node }) => [{ guest: node.id, network: PUBLIC }]),
 };
 
+/** The same, as a mistake in the switch that no operator repairs. It takes three nodes to tell whose port it is. */
+export const missingVlan: Fault = {
+  ...clientsCut,
+  name: 'missing-vlan',
+  canStay: true,
+  fits: ({ nodes }) => nodes > 2,
+};
+
 /** "A short network fault kills no database" (src/README.md). */
 export const partition: Fault = {
   name: 'partition',

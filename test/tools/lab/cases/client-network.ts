@@ -1,0 +1,100 @@
+/** The switch on the clients' network loses a VLAN, isolates its ports, or answers in the name of a node. */
+import { setTimeout as pause } from 'node:timers/promises';
+import { powerLoss } from '../faults/machine.ts';
+import { missingVlan } from '../faults/network.ts';
+import { tapOf } from '../kernel/network.ts';
+import type { Round } from '../loop/round.ts';
+import type { Case } from './case.ts';
+import { NATIVE } from './sites.ts';
+import { answered, groupWhen, hiccup, servedElsewhere } from './steps.ts';
+
+const PUBLIC = 3;
+/** Longer than the way from a lost VLAN to the move. */
+const LONGER_THAN_A_MOVE_MS = 30_000;
+
+/** Switches a flag of the node's port on. The port is made anew when the node boots. */
+const portWith = (flag: string) =>
+  hiccup(`port-${flag}`, async ({ site, node }) => {
+    const set = (value: string) =>
+      site.lab.client.run(['bridge', 'link', 'set', 'dev', tapOf(node.id, PUBLIC), flag, value]);
+    await set('on');
+    // A node without power may have no port.
+    return () =>
+      set('off').catch((error: unknown) => {
+        if (!/Cannot find/.test(String(error))) throw error;
+      });
+  });
+
+async function loseVlan(round: Round): Promise<void> {
+  const { owner, standby, epoch } = round.roles();
+  await round.inject(missingVlan, owner);
+  const { why } = await groupWhen(
+    round,
+    standby,
+    'the group is not served',
+    ({ served }) => !served,
+  );
+  round.check('the reason names the network', /cut off from the clients' network/.test(why), why);
+  const next = await servedElsewhere(round, owner, epoch);
+  await groupWhen(round, next, `${owner.name} has a warning`, ({ preflight }) =>
+    preflight.some(({ node, code }) => node === owner.name && code === 'CLIENT_NETWORK_SILENT'),
+  );
+}
+
+/** The checkers `needless-harm` and `status` judge it. */
+async function isolatePorts(round: Round): Promise<void> {
+  const { owner } = round.roles();
+  for (const node of round.site.lab.nodes) await round.inject(portWith('isolated'), node);
+  await pause(LONGER_THAN_A_MOVE_MS);
+  await groupWhen(
+    round,
+    owner,
+    'it serves, with a warning',
+    (group) => group.served && group.mayBeUnreachable === true,
+  );
+}
+
+/** The switch answers from the neighbour table of the client, which has just talked to the owner. */
+async function dieBehindArpCache(round: Round): Promise<void> {
+  const { lab, all } = round.site;
+  const { owner, epoch } = round.roles();
+  const endSuppression = await round.inject(portWith('neigh_suppress'), owner);
+  await answered(round);
+  const entry = await lab.client.run(['ip', 'neighbour', 'show', round.group.address]);
+  round.check('the switch knows the address', entry.includes('lladdr'), entry);
+  await round.inject(powerLoss, owner);
+  const hasNewOwner = () => {
+    const { epoch: newest, at } = round.site.ownerOf(round.group);
+    return newest > epoch && round.group.clients.isAnsweredSince(at);
+  };
+  await round.until(
+    'the clients get answers within half a lease',
+    hasNewOwner,
+    all.timeouts.leaseMs / 2,
+  );
+  await servedElsewhere(round, owner, epoch);
+  await endSuppression();
+}
+
+const usual = { site: NATIVE, tier: 'long' } as const;
+
+export const CLIENT_NETWORK_CASES: readonly Case[] = [
+  {
+    ...usual,
+    name: 'missing-vlan',
+    about: "the owner's switch port loses the clients' VLAN, and the group moves",
+    play: loseVlan,
+  },
+  {
+    ...usual,
+    name: 'isolated-ports',
+    about: 'the switch keeps the nodes from each other, and nothing moves',
+    play: isolatePorts,
+  },
+  {
+    ...usual,
+    name: 'arp-cache',
+    about: 'the switch answers ARP for a dead owner, and the failover does not wait for the lease',
+    play: dieBehindArpCache,
+  },
+];
