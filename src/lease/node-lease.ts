@@ -8,17 +8,27 @@
  * a request at t, an epoch may be visible until t + L − W and is down by t + L. A grant counts only when the
  * guardian has acknowledged that deadline, because the guardian enforces it if this process hangs.
  *
- * An extension (`owner-extension.ts`) is a least end for the grants of later requests.
+ * This file holds the grant that counts, and decides when to ask. `open-renewals.ts` keeps the requests and grants
+ * that are under way, and `lease-length.ts` says whether an extension lengthens them.
  *
  * References: src/README.md, "Ownership and lease"; Gray and Cheriton, "Leases" (SOSP 1989).
  */
+import { assert, unreachable } from '../lib/assert.ts';
 import type { Epoch, LeaseSubject, Millis } from '../lib/ids.ts';
-import { keepNewest } from '../lib/map.ts';
+import { LeaseLength } from './lease-length.ts';
+import { type Grant, type LeaseEnd, OpenRenewals } from './open-renewals.ts';
+
+export type { LeaseEnd };
 
 /** The leader names L and W in each grant, because the owner's replica may lack a change of the timeouts. */
 export type LeaseTerms = { readonly leaseMs: Millis; readonly teardownMs: Millis };
-/** The soft and the hard expiry: silent after `serveUntilMs`, torn down by `downByMs`. */
-export type LeaseEnd = { readonly serveUntilMs: Millis; readonly downByMs: Millis };
+
+/** The oldest request that counts or may still count. Whatever has happened since then can void the lease. */
+export type OldestRequest =
+  | { readonly kind: 'none' }
+  /** An earlier daemon has made it, so it is older than anything that this daemon has seen. */
+  | { readonly kind: 'inherited' }
+  | { readonly kind: 'made'; readonly atMs: Millis };
 
 /** `refused`: the names of the subjects that it leaves out. */
 type Answer = { readonly requestId: number; readonly refused: readonly string[] };
@@ -55,51 +65,72 @@ export type LeaseEffect =
   /** `covers`, `isExtended` or `isSettled` may have changed for these. */
   | { readonly kind: 'lease-changed'; readonly subjects: readonly LeaseSubject[] };
 
-type Request = { readonly askedMs: Millis; readonly subjects: readonly LeaseSubject[] };
-type Grant = { readonly askedMs: Millis; readonly end: LeaseEnd; readonly epochs: Set<Epoch> };
+/** What the guardian has acknowledged. */
+type Held =
+  | { readonly kind: 'none' }
+  | (Grant & { readonly kind: 'granted' })
+  /** The deadlines that the guardian holds from an earlier daemon. */
+  | (Pick<Grant, 'end' | 'epochs'> & { readonly kind: 'inherited' });
 
-/** More requests than this are never under way; the oldest is worth least. */
-const MAX_REQUESTS = 16;
+type NextRequest =
+  | { readonly kind: 'at'; readonly atMs: Millis }
+  /** The lease was well at the last request, so the next one waits for an event such as `due`. */
+  | { readonly kind: 'when-due' };
+
+const NO_LEASE: Held = { kind: 'none' };
 /** In place of a request's id, for deadlines that the guardian has acknowledged before. */
 const REPEATED = 0;
 
 export class NodeLease {
-  /** The last grant that the guardian has acknowledged was extended. */
-  isExtended = false;
-  /** The guardian has acknowledged a grant that follows the last `extend`. */
-  isSettled = true;
-  /** The id of the first request after the last `extend`. */
-  settlingId = 1;
   /** The name of each epoch that runs here. */
   private readonly names = new Map<Epoch, string>();
-  /** Sent to the leader, by id. */
-  private readonly requests = new Map<number, Request>();
-  /** Sent to the guardian, by the id of the request. */
-  private readonly renewals = new Map<number, Grant>();
-  /** The newest grant that counts. Null: the node has no lease. */
-  private held: Grant | null = null;
-  private extendedToMs: Millis | null = null;
-  private lastRequestId = 0;
-  private nextRequestMs: Millis = 0;
+  private readonly renewals = new OpenRenewals();
+  private readonly length = new LeaseLength();
+  private held: Held = NO_LEASE;
+  private nextRequest: NextRequest = { kind: 'at', atMs: 0 };
   private readonly effects: LeaseEffect[] = [];
 
   /** Every step looks at the clock first, so an expiry is reported before the event's own effects. */
   step(event: LeaseEvent, now: Millis): readonly LeaseEffect[] {
-    if (now >= (this.held?.end.serveUntilMs ?? Infinity)) this.hold(null);
+    if (this.held.kind !== 'none' && now >= this.held.end.serveUntilMs) this.hold(NO_LEASE);
     this.take(event, now);
     return this.effects.splice(0);
   }
 
-  /** When `ask` or `deadline` can change something. */
+  /** When `ask` or `deadline` can change something. As for every part of a driver, Infinity asks for no timer. */
   get nextDeadlineMs(): Millis {
+    const { held, nextRequest } = this;
     if (!this.isWanted) return Infinity;
-    return Math.min(this.nextRequestMs, this.held?.end.serveUntilMs ?? Infinity);
+    const requestMs = nextRequest.kind === 'at' ? nextRequest.atMs : Infinity;
+    return held.kind === 'none' ? requestMs : Math.min(requestMs, held.end.serveUntilMs);
   }
 
-  /** When the oldest request was made that counts or may still count. Infinity: there is none. */
+  get oldestRequest(): OldestRequest {
+    if (this.held.kind === 'inherited') return { kind: 'inherited' };
+    const oldest = this.held.kind === 'granted' ? this.held : this.renewals.oldest;
+    return oldest === undefined ? { kind: 'none' } : { kind: 'made', atMs: oldest.askedMs };
+  }
+
+  /** `oldestRequest` as a time, for the pulse. */
   get askedMs(): Millis {
-    const all = [this.held ?? [], ...this.renewals.values(), ...this.requests.values()].flat();
-    return Math.min(...all.map(({ askedMs }) => askedMs));
+    const request = this.oldestRequest;
+    if (request.kind === 'made') return request.atMs;
+    return request.kind === 'none' ? Infinity : -Infinity;
+  }
+
+  /** The last grant that the guardian has acknowledged was extended. */
+  get isExtended(): boolean {
+    return this.length.isExtended;
+  }
+
+  /** The guardian has acknowledged a grant that follows the last `extend`. */
+  get isSettled(): boolean {
+    return this.length.isSettled;
+  }
+
+  /** The id of the first request after the last `extend`. */
+  get settlingId(): number {
+    return this.length.settlingId;
   }
 
   /** An epoch runs on this node. */
@@ -109,24 +140,24 @@ export class NodeLease {
 
   /** Whether the epoch may be seen now. Answers by the clock, whether or not `step` was called. */
   covers(epoch: Epoch, now: Millis): boolean {
-    return this.remainingMs(now) > 0 && this.held?.epochs.has(epoch) === true;
+    return this.remainingMs(now) > 0 && holds(this.held, epoch);
   }
 
   /** The time until the soft expiry; 0 without a lease. */
   remainingMs(now: Millis): Millis {
-    return Math.max(0, (this.held?.end.serveUntilMs ?? now) - now);
+    return this.held.kind === 'none' ? 0 : Math.max(0, this.held.end.serveUntilMs - now);
   }
 
   /** What a request has named. Empty if its answer no longer counts. */
   subjectsOf(requestId: number): readonly LeaseSubject[] {
-    return this.requests.get(requestId)?.subjects ?? [];
+    return this.renewals.requestOf(requestId)?.subjects ?? [];
   }
 
   private take(event: LeaseEvent, now: Millis): void {
     switch (event.kind) {
       case 'add':
         this.names.set(event.subject[1], event.subject[0]);
-        this.nextRequestMs = now;
+        this.askAt(now);
         break;
       case 'remove':
         this.names.delete(event.epoch);
@@ -137,10 +168,10 @@ export class NodeLease {
         this.inherit(event);
         break;
       case 'ask':
-        if (this.isWanted && now >= this.nextRequestMs) this.ask(now, event.againInMs);
+        if (this.isWanted && this.isRequestDue(now)) this.ask(now, event.againInMs);
         break;
       case 'due':
-        this.nextRequestMs = now;
+        this.askAt(now);
         break;
       case 'granted':
         this.granted(event, event.terms, now);
@@ -150,107 +181,121 @@ export class NodeLease {
         break;
       case 'frozen':
         // Only a grant that the guardian gets later ends the grace there. So only such a grant may thaw the group.
-        if (this.renewals.size > 0) this.nextRequestMs = now;
+        if (this.renewals.awaitsGuardian) this.askAt(now);
         this.uncover(event.epoch);
         break;
       case 'extend':
-        this.extendedToMs = event.downByMs;
-        this.isSettled = false;
-        this.settlingId = this.lastRequestId + 1;
+        this.length.change({
+          downByMs: event.downByMs,
+          nextRequestId: this.renewals.nextRequestId,
+        });
         this.askAnew(now);
         this.settleIfUnwanted();
-        this.changed(this.held?.epochs ?? []);
+        if (this.held.kind !== 'none') this.changed(this.held.epochs);
         break;
       case 'void':
         this.askAnew(now);
-        this.held = null;
+        this.held = NO_LEASE;
         this.changed(this.names.keys());
         break;
       case 'deadline':
         break;
+      default:
+        unreachable(event);
     }
+  }
+
+  private isRequestDue(now: Millis): boolean {
+    return this.nextRequest.kind === 'at' && now >= this.nextRequest.atMs;
+  }
+
+  private askAt(atMs: Millis): void {
+    this.nextRequest = { kind: 'at', atMs };
+  }
+
+  /** The answers to all earlier requests no longer count. */
+  private askAnew(now: Millis): void {
+    this.renewals.dropAll();
+    this.askAt(now);
   }
 
   private ask(now: Millis, againInMs: Millis): void {
+    const { held, renewals } = this;
     // Each renewal rebuilds a flushed packet filter. An extension lasts without grants, so it repeats its deadlines.
-    if (this.held !== null && this.isExtended && this.requests.size > 0) {
-      const [lastId, last] = [...this.renewals].at(-1) ?? [REPEATED, this.held];
-      this.renew(lastId, last);
+    if (held.kind !== 'none' && this.isExtended && renewals.awaitsLeader) {
+      const { newestGrant } = renewals;
+      this.renew(newestGrant?.requestId ?? REPEATED, newestGrant ?? held);
     }
-    const isWell = this.requests.size === 0 && this.held?.epochs.size === this.names.size;
-    const requestId = ++this.lastRequestId;
+    const coversAll = held.kind !== 'none' && held.epochs.size === this.names.size;
+    if (coversAll && !renewals.awaitsLeader) this.nextRequest = { kind: 'when-due' };
+    else this.askAt(now + againInMs);
     const subjects = this.named(this.names.keys());
-    keepNewest(this.requests.set(requestId, { askedMs: now, subjects }), MAX_REQUESTS);
-    this.nextRequestMs = isWell ? Infinity : now + againInMs;
-    this.effects.push({ kind: 'request', requestId, subjects });
+    this.effects.push({ kind: 'request', requestId: renewals.request(subjects, now), subjects });
   }
 
-  private askAnew(now: Millis): void {
-    this.requests.clear();
-    this.renewals.clear();
-    this.nextRequestMs = now;
-  }
-
+  /** The leader has answered. The grant goes to the guardian, and does not count yet. */
   private granted({ requestId, refused }: Answer, terms: LeaseTerms, now: Millis): void {
-    const request = this.requests.get(requestId);
+    const request = this.renewals.requestOf(requestId);
     if (request === undefined) return;
-    const asked = request.subjects.map(([, epoch]) => epoch);
-    const downByMs = Math.max(request.askedMs + terms.leaseMs, this.extendedToMs ?? -Infinity);
+    const { askedMs, subjects } = request;
+    const downByMs = this.length.downByMs({ requestId, ordinaryMs: askedMs + terms.leaseMs });
     const end = { serveUntilMs: downByMs - terms.teardownMs, downByMs };
-    const grant = { askedMs: request.askedMs, end, epochs: this.without(asked, refused) };
+    const asked = subjects.map(([, epoch]) => epoch);
+    const grant = { requestId, askedMs, end, epochs: this.without(asked, refused) };
     if (grant.epochs.size === 0 || end.serveUntilMs <= now) return;
-    // Grants count in the order of the requests, because an older one may lack an epoch that this one covers.
-    dropThrough(this.requests, requestId);
-    keepNewest(this.renewals.set(requestId, grant), MAX_REQUESTS);
+    this.renewals.grant(grant);
     this.renew(requestId, grant);
   }
 
-  private renew(requestId: number, { end, epochs }: Grant): void {
+  private renew(requestId: number, { end, epochs }: Pick<Grant, 'end' | 'epochs'>): void {
     this.effects.push({ kind: 'renew', requestId, ...end, subjects: this.named(epochs) });
   }
 
+  /** → granted: the guardian has answered. */
   private renewed({ requestId, refused }: Answer, now: Millis): void {
-    const grant = this.renewals.get(requestId);
-    dropThrough(this.renewals, requestId);
+    const grant = this.renewals.acknowledge(requestId);
     if (grant === undefined || grant.end.serveUntilMs <= now) return;
+    // Neither depends on the answer: `renewals` has dropped each grant that was overtaken, or is older than `extend`.
+    const isNewest = this.held.kind !== 'granted' || requestId > this.held.requestId;
+    assert(isNewest, 'an older grant replaces a newer one');
+    assert(requestId >= this.settlingId, 'a grant of the earlier length settles the lease');
     const epochs = this.without(grant.epochs, refused);
     if (!this.isSettled) this.changed(epochs);
-    this.isExtended = this.extendedToMs !== null;
-    this.isSettled = true;
-    this.hold({ ...grant, epochs });
+    this.length.settle();
+    this.hold({ ...grant, kind: 'granted', epochs });
     this.effects.push({ kind: 'lease-renewed', requestId, end: grant.end });
   }
 
-  /** The earliest of the inherited deadlines holds for all. */
+  /** → inherited, unless the lease ends earlier already. The earliest deadline holds for all epochs. */
   private inherit(event: Extract<LeaseEvent, { kind: 'inherit' }>): void {
     const { epoch, serveUntilMs, downByMs, isExtended } = event;
-    if (this.held === null || serveUntilMs < this.held.end.serveUntilMs) {
-      const epochs = this.held?.epochs ?? new Set();
-      this.held = { askedMs: -Infinity, end: { serveUntilMs, downByMs }, epochs };
-      this.extendedToMs = isExtended ? downByMs : null;
-      this.isExtended = isExtended;
+    const { held } = this;
+    const epochs = held.kind === 'none' ? new Set<Epoch>() : held.epochs;
+    epochs.add(epoch);
+    if (held.kind === 'none' || serveUntilMs < held.end.serveUntilMs) {
+      this.held = { kind: 'inherited', end: { serveUntilMs, downByMs }, epochs };
+      this.length.inherit(isExtended ? downByMs : null);
     }
-    this.held.epochs.add(epoch);
     this.changed([epoch]);
   }
 
-  private hold(grant: Grant | null): void {
-    const before = this.held?.epochs;
-    this.held = grant;
-    const differs = (epoch: Epoch) => !before?.has(epoch) !== !grant?.epochs.has(epoch);
+  private hold(held: Held): void {
+    const before = this.held;
+    this.held = held;
+    const differs = (epoch: Epoch) => holds(before, epoch) !== holds(held, epoch);
     this.changed([...this.names.keys()].filter(differs));
   }
 
   private uncover(epoch: Epoch): void {
-    for (const grant of [this.held, ...this.renewals.values()]) grant?.epochs.delete(epoch);
+    if (this.held.kind !== 'none') this.held.epochs.delete(epoch);
+    this.renewals.uncover(epoch);
   }
 
   /** A node without an epoch gets no grant, and has no deadline that a grant would have to change. */
   private settleIfUnwanted(): void {
     if (this.isWanted) return;
-    this.held = null;
-    this.isExtended = this.extendedToMs !== null;
-    this.isSettled = true;
+    this.held = NO_LEASE;
+    this.length.settle();
   }
 
   private changed(epochs: Iterable<Epoch>): void {
@@ -275,6 +320,6 @@ export class NodeLease {
   }
 }
 
-function dropThrough(byId: Map<number, unknown>, lastId: number): void {
-  for (const id of byId.keys()) if (id <= lastId) byId.delete(id);
+function holds(held: Held, epoch: Epoch): boolean {
+  return held.kind !== 'none' && held.epochs.has(epoch);
 }

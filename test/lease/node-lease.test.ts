@@ -82,9 +82,17 @@ describe('a request', () => {
   test('dates the lease until a later one has replaced it', () => {
     const holder = withTwo();
     holder.grant(3);
-    expect(holder.lease.askedMs).toBe(1_000);
+    expect(holder.lease.oldestRequest).toEqual({ kind: 'made', atMs: 1_000 });
     holder.acknowledge(3);
-    expect(holder.lease.askedMs).toBe(1_050);
+    expect(holder.lease.oldestRequest).toEqual({ kind: 'made', atMs: 1_050 });
+  });
+
+  test('dates the lease before its answer, and no longer after `void`', () => {
+    const holder = new Holder();
+    holder.ask();
+    expect(holder.lease.oldestRequest).toEqual({ kind: 'made', atMs: 1_000 });
+    holder.step({ kind: 'void' });
+    expect(holder.lease.oldestRequest).toEqual({ kind: 'none' });
   });
 
   test('is forgotten after sixteen later ones', () => {
@@ -235,4 +243,5 @@ test('the earliest inherited deadline holds for all inherited epochs', () => {
   });
   expect(holder.covered).toEqual(['web', 'db']);
   expect([holder.lease.remainingMs(1_000), holder.lease.isExtended]).toEqual([200, false]);
+  expect(holder.lease.oldestRequest).toEqual({ kind: 'inherited' });
 });

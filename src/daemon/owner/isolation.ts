@@ -24,7 +24,7 @@ export class Isolation extends Part<'config' | 'witness' | 'pulse' | 'lease'> {
   ): readonly Effect[] {
     switch (event.kind) {
       case 'alone':
-        if (event.reconnectedMs !== undefined && event.reconnectedMs <= this.node.lease.askedMs)
+        if (event.reconnectedMs !== undefined && !this.wasLeaseAskedBefore(event.reconnectedMs))
           return [];
         if (this.isAsking || !this.needsNoPeer) return this.isolated();
         this.isAsking = true;
@@ -38,6 +38,11 @@ export class Isolation extends Part<'config' | 'witness' | 'pulse' | 'lease'> {
       case 'deadline':
         return now < this.nextDeadlineMs ? [] : this.isolated();
     }
+  }
+
+  private wasLeaseAskedBefore(atMs: Millis): boolean {
+    const request = this.node.lease.oldestRequest;
+    return request.kind === 'inherited' || (request.kind === 'made' && request.atMs < atMs);
   }
 
   private get needsNoPeer(): boolean {

@@ -13,7 +13,9 @@ import { PeerClock } from '../../detector/peer-clock.ts';
 import { PeerWatch } from '../../detector/peer-watch.ts';
 import { LapseRecord } from '../../lease/lapse-record.ts';
 import { LeaseLedger } from '../../lease/lease-ledger.ts';
+import { LeaseLength } from '../../lease/lease-length.ts';
 import { NodeLease } from '../../lease/node-lease.ts';
+import { OpenRenewals } from '../../lease/open-renewals.ts';
 import { OwnerExtension } from '../../lease/owner-extension.ts';
 import { assert, assertDefined } from '../../lib/assert.ts';
 import { SeededRandom } from '../../lib/random.ts';
@@ -84,6 +86,8 @@ const CLASSES: Readonly<Record<string, { readonly prototype: object }>> = {
   LapseRecord,
   MajorityWatch,
   ReachReport,
+  LeaseLength,
+  OpenRenewals,
   ...{ Kills, RepairBudget, Restart, RollbackGuard },
   ...{ WitnessLink, WitnessProxy, Engagement, Isolation, Deference, LeaderPlacement },
   ...{ LocalVolumes, Membership, MemberRun, BootReport, LateStops, Reannouncer },

@@ -18,12 +18,25 @@ it.each([
   ['the last connection opened before that request', { reconnectedMs: 500 }, []],
 ])('when %s', (_, remaining, expected) => {
   const node = aNode({
-    lease: { askedMs: 500 },
+    lease: { oldestRequest: { kind: 'made', atMs: 500 } },
     witness: { isVoter: false },
     pulse: { servers: ['node1', 'node2', 'node3'] },
   });
   const effects = new Isolation(node).step({ kind: 'alone', ...remaining }, 1_000);
   expect(effects.map(({ kind }) => kind)).toEqual(expected);
+});
+
+it.each([
+  ['inherited', ['isolated']],
+  ['none', []],
+] as const)('when a connection is left and the oldest request is %s', (kind, expected) => {
+  const node = aNode({
+    lease: { oldestRequest: { kind } },
+    witness: { isVoter: false },
+    pulse: { servers: ['node1', 'node2', 'node3'] },
+  });
+  const effects = new Isolation(node).step({ kind: 'alone', reconnectedMs: 1 }, 1_000);
+  expect(effects.map((effect) => effect.kind)).toEqual(expected);
 });
 
 async function servingCluster() {
