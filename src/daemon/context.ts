@@ -46,6 +46,13 @@ export type Verdict = Check & {
   readonly detail?: string;
 };
 
+/** The last time in which the present daemon of a peer was dark. */
+export type Darkness =
+  | { readonly kind: 'never' }
+  | { readonly kind: 'dark'; readonly sinceMs: Millis }
+  /** A packet of the peer has come, or the peer's daemon has released this node from its promise. */
+  | { readonly kind: 'ended'; readonly sinceMs: Millis; readonly untilMs: Millis };
+
 export type Context<Name extends keyof NodeContext> = Pick<NodeContext, Name>;
 
 /** A part with its share of the context. */
@@ -115,7 +122,7 @@ export type NodeContext = {
     terms: string;
     promise: Pick<Heartbeat, 'pulse'>;
     isCutOff: boolean;
-    darknessOf(node: NodeId): Readonly<{ sinceMs: Millis; untilMs: Millis }> | null;
+    darknessOf(node: NodeId): Darkness;
   }>;
   readonly reach: { of(group: GroupId): { readonly reach?: number } };
   readonly ledger: Pick<

@@ -101,7 +101,7 @@ export const heartbeatSchema = z.object({
   groups: list(localGroupSchema),
   /** The newest watermark of each member, as the sender knows it. Most heartbeats have none. */
   watermarks: logWatermarksSchema.optional(),
-  /** The sender's promise to the daemons with these incarnations (`daemon/peers/pulse-watch.ts`). */
+  /** The sender's promise to the daemons with these incarnations (`daemon/peers/pulse-owner.ts`). */
   pulse: z.object({ terms: id, revision: counter, watches: list(counter) }).optional(),
   /** Only on the wire: the driver never sees it (`daemon/adapters/ping-keys.ts`). Missing: the sender runs 0.1.0. */
   pingKey: id.optional(),

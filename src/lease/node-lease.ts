@@ -111,13 +111,6 @@ export class NodeLease {
     return oldest === undefined ? { kind: 'none' } : { kind: 'made', atMs: oldest.askedMs };
   }
 
-  /** `oldestRequest` as a time, for the pulse. */
-  get askedMs(): Millis {
-    const request = this.oldestRequest;
-    if (request.kind === 'made') return request.atMs;
-    return request.kind === 'none' ? Infinity : -Infinity;
-  }
-
   /** The last grant that the guardian has acknowledged was extended. */
   get isExtended(): boolean {
     return this.length.isExtended;

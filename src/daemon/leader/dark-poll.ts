@@ -48,8 +48,7 @@ export class DarkPoll extends Part<
     const { config, incarnation, pulse, witness } = this.node;
     const dark = pulse.darknessOf(node);
     // A server that has led with the witness in the dark has kept its lease.
-    if (dark?.untilMs !== Infinity || (witness.isVoter && this.horizonMs >= dark.sinceMs))
-      return [];
+    if (dark.kind !== 'dark' || (witness.isVoter && this.horizonMs >= dark.sinceMs)) return [];
     const requestId = ++this.lastRequestId;
     const lastLoss = this.lastLossOf(node);
     this.polls.set(node, { requestId, askedMs: now, agreed: new Set(), lastLoss });
@@ -74,9 +73,10 @@ export class DarkPoll extends Part<
     const { detectionMs, heartbeatMs, leaseMs } = this.node.config.timeouts;
     const poll = this.polls.get(node);
     const dark = this.node.pulse.darknessOf(node);
-    if (poll === undefined || now < (dark?.untilMs ?? 0) + heartbeatMs / 2) return [];
+    if (poll === undefined || dark.kind === 'dark') return [];
+    if (now < (dark.kind === 'ended' ? dark.untilMs : 0) + heartbeatMs / 2) return [];
     this.polls.delete(node);
-    if (dark === null || poll.lastLoss === this.lastLossOf(node)) return [];
+    if (dark.kind === 'never' || poll.lastLoss === this.lastLossOf(node)) return [];
     const silentMs = Math.round(dark.untilMs - dark.sinceMs + detectionMs);
     const command = { kind: 'returned', node, silentMs } as const;
     return [report(command, now + leaseMs)];

@@ -66,6 +66,8 @@ import { Detection } from '../peers/detection.ts';
 import { ExtensionExpiry } from '../peers/extension-expiry.ts';
 import { HeartbeatSender } from '../peers/heartbeat-sender.ts';
 import { Members } from '../peers/members.ts';
+import { PulseOwner } from '../peers/pulse-owner.ts';
+import { PulseVoter } from '../peers/pulse-voter.ts';
 import { PulseWatch } from '../peers/pulse-watch.ts';
 import { ReachReport } from '../peers/reach-report.ts';
 import { RollbackGuard } from '../peers/rollback-guard.ts';
@@ -93,6 +95,8 @@ const CLASSES: Readonly<Record<string, { readonly prototype: object }>> = {
   ...{ LocalVolumes, Membership, MemberRun, BootReport, LateStops, Reannouncer },
   ...{ OwnerExtension, ExtensionExpiry, Focus },
   ...{ Settings, TimeoutsChanger, PulseWatch, DarkPoll, EarlyElection },
+  PulseOwner,
+  PulseVoter,
   Object,
 };
 const NAMES = new Map(Object.entries(CLASSES).map(([name, { prototype }]) => [prototype, name]));

@@ -1,16 +1,21 @@
 /** node1 leads three servers, and finds node3 dark at 100 ms. */
 import { expect, it } from 'vitest';
+import type { Darkness } from '../../../src/daemon/context.ts';
 import { DarkPoll } from '../../../src/daemon/leader/dark-poll.ts';
 import { heartbeat as heartbeatFrom } from '../../mesh/support/messages.ts';
 import { aNode, elect, messages, TIMEOUTS } from '../a-node.ts';
 
 const QUESTION = { incarnation: 7, requestId: 1, node: 'node3', terms: '100/3' };
+const NEVER: Darkness = { kind: 'never' };
 const DARK = { kind: 'dark', node: 'node3', silentMs: 100 } as const;
 
 function aPoll({ isVoter = false, horizonMs = 0 } = {}) {
-  const dark = { sinceMs: 100, untilMs: Infinity };
+  let darkness: Darkness = { kind: 'dark', sinceMs: 100 };
+  const endDarkness = (untilMs: number) => {
+    darkness = { kind: 'ended', sinceMs: 100, untilMs };
+  };
   const servers = ['node1', 'node2', 'node3'];
-  const darknessOf = (name: string) => (name === 'node3' ? dark : null);
+  const darknessOf = (name: string) => (name === 'node3' ? darkness : NEVER);
   const node = aNode({
     raft: { role: 'leader' },
     witness: { isVoter },
@@ -26,7 +31,7 @@ function aPoll({ isVoter = false, horizonMs = 0 } = {}) {
   };
   const hear = (now: number) =>
     poll.step({ kind: 'heartbeat', over: 'ic1', heartbeat: heartbeatFrom('node3', 1) }, now);
-  return { node, dark, poll, asked, agree, commit, hear };
+  return { node, endDarkness, poll, asked, agree, commit, hear };
 }
 
 it('two different voters prove that the grants before the question are void', () => {
@@ -53,8 +58,8 @@ it('a node with an extension keeps its lease', () => {
 });
 
 it('a poll ends with its term', () => {
-  const { node, dark, poll, agree } = aPoll();
-  dark.untilMs = 105;
+  const { node, endDarkness, poll, agree } = aPoll();
+  endDarkness(105);
   expect(poll.step(elect(node, 'node1'), 105)).toEqual([]);
   expect([agree('node1'), agree('node2')]).toEqual([[], []]);
 });
@@ -72,19 +77,19 @@ it('a server that may have led with the witness in the dark gets no poll', () =>
 });
 
 it.each([true, false])('a return is reported once, if the silence cost a group: %s', (hasCost) => {
-  const { dark, commit, hear } = aPoll();
+  const { endDarkness, commit, hear } = aPoll();
   if (hasCost) commit({ members: { node3: { losses: [4] } } });
   expect(hear(200)).toEqual([]);
-  dark.untilMs = 400;
+  endDarkness(400);
   const command = { kind: 'returned', node: 'node3', silentMs: 400 };
   expect([...hear(450), ...hear(500)]).toMatchObject(hasCost ? [{ command }] : []);
 });
 
 it('a return is reported half a heartbeat after the darkness, and the report is tried for a lease', () => {
-  const { dark, commit, hear } = aPoll();
+  const { endDarkness, commit, hear } = aPoll();
   commit({ members: { node3: { losses: [4] } } });
-  dark.untilMs = 400;
-  const dueMs = dark.untilMs + TIMEOUTS.heartbeatMs / 2;
+  endDarkness(400);
+  const dueMs = 400 + TIMEOUTS.heartbeatMs / 2;
   expect(hear(dueMs - 1)).toEqual([]);
   expect(hear(dueMs)).toMatchObject([{ deadlineMs: dueMs + TIMEOUTS.leaseMs }]);
 });
@@ -92,6 +97,6 @@ it('a return is reported half a heartbeat after the darkness, and the report is 
 it('a node that comes back with a new daemon is not reported as only paused', () => {
   const { node, commit, hear } = aPoll();
   commit({ members: { node3: { losses: [4] } } });
-  Object.assign(node.pulse, { darknessOf: () => null });
+  Object.assign(node.pulse, { darknessOf: () => NEVER });
   expect(hear(500)).toEqual([]);
 });

@@ -5,6 +5,7 @@ import type { Effect } from '../../../src/daemon/effects.ts';
 import { PulseWatch } from '../../../src/daemon/peers/pulse-watch.ts';
 import type { Heartbeat } from '../../../src/detector/heartbeat.ts';
 import type { PulseLevel } from '../../../src/detector/pulse.ts';
+import type { OldestRequest } from '../../../src/lease/node-lease.ts';
 import { member } from '../../cluster/a-cluster.ts';
 import { aNode, messages, TIMEOUTS } from '../a-node.ts';
 
@@ -12,13 +13,17 @@ const PROMISE = { terms: '100/3', revision: 0, watches: [7] };
 const FROM_2 = { from: 'node2', to: 'node1', requestId: 1 };
 const UNWATCH = { kind: 'unwatch-pulse', ...FROM_2, incarnation: 2 } as const;
 const NODE_2_CHANGED = { kind: 'node-changed', node: 'node2', proof: false } as const;
+const NEVER = { kind: 'never' };
 const YES = ['dark-poll-reply'];
 /** A daemon that runs has sent a heartbeat within this time. */
 const RECENT_MS = 2 * (TIMEOUTS.heartbeatMs + TIMEOUTS.detectionMs);
 
 /** One of six nodes. Each peer answers, and has given its promise. */
 class Watcher {
-  readonly lease = { askedMs: 900, isExtended: false };
+  readonly lease = {
+    oldestRequest: { kind: 'made', atMs: 900 } as OldestRequest,
+    isExtended: false,
+  };
   readonly groups = { isCaughtUp: true };
   readonly incarnations: Record<string, number> = {};
   readonly node: NodeContext;
@@ -119,7 +124,7 @@ describe('an owner', () => {
     const one = new Watcher();
     one.finds(2, 'lost');
     one.finds(2, 'answers');
-    one.lease.askedMs = askedMs;
+    one.lease.oldestRequest = { kind: 'made', atMs: askedMs };
     expect(one.finds(3, 'lost').includes('alone')).toBe(askedMs < one.now);
   });
 
@@ -240,7 +245,7 @@ describe('an owner', () => {
 
   it('counts no server that it never lost, even if it never asked for a lease', () => {
     const one = new Watcher();
-    one.lease.askedMs = -Infinity;
+    one.lease.oldestRequest = { kind: 'inherited' };
     expect(one.finds(2, 'lost')).not.toContain('alone');
   });
 
@@ -370,19 +375,19 @@ describe('a voter', () => {
 it('a node that was never heard is neither dark nor lost, whatever is said about it', () => {
   const one = new Watcher();
   expect([one.finds(9, 'dark'), one.released({ from: 'node9' })]).toEqual([[], []]);
-  expect(one.watch.darknessOf('node9')).toBeNull();
+  expect(one.watch.darknessOf('node9')).toEqual(NEVER);
 });
 
 it('the darkness of a peer lasts from the verdict to its next packet', () => {
   const one = new Watcher();
-  expect(one.watch.darknessOf('node2')).toBeNull();
+  expect(one.watch.darknessOf('node2')).toEqual(NEVER);
   one.finds(2, 'dark');
-  expect(one.watch.darknessOf('node2')).toEqual({ sinceMs: 1_000, untilMs: Infinity });
+  expect(one.watch.darknessOf('node2')).toEqual({ kind: 'dark', sinceMs: 1_000 });
   one.now = 1_200;
   one.finds(2, 'lost');
   one.now = 1_300;
   one.finds(2, 'answers');
-  expect(one.watch.darknessOf('node2')).toEqual({ sinceMs: 1_000, untilMs: 1_200 });
+  expect(one.watch.darknessOf('node2')).toEqual({ kind: 'ended', sinceMs: 1_000, untilMs: 1_200 });
 });
 
 describe('`status` misses the pulse of a peer that sends heartbeats', () => {
@@ -438,7 +443,7 @@ describe('a change of the members', () => {
     const one = new Watcher();
     one.finds(2, 'dark');
     one.votersBecome('node3', 'node4', 'node5');
-    expect([one.watch.darknessOf('node2'), one.poll(), one.beat(0)]).toEqual([null, [], []]);
+    expect([one.watch.darknessOf('node2'), one.poll(), one.beat(0)]).toEqual([NEVER, [], []]);
   });
 
   it('makes a peer that is pinged again neither trusted nor lost before its first answer', () => {

@@ -38,7 +38,7 @@ export const LAB_ONLY: readonly Mutant[] = [
     caughtBy: { file: onDebian13, test: 'Linux 6.12 crashes with the sabotage udev-mask' },
   },
   ...[
-    { file: 'src/daemon/peers/pulse-watch.ts', find: "[{ kind: 'alone' }]", replace: '[]' },
+    { file: 'src/daemon/peers/pulse-owner.ts', find: "[{ kind: 'alone' }]", replace: '[]' },
     // These two defences would hide the harm: the next owner hears the old one, and the old one meets the fence.
     {
       file: 'src/daemon/adapters/address-probe.ts',

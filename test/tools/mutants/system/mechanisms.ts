@@ -67,7 +67,7 @@ export const MECHANISMS: readonly SystemMutant[] = [
   },
   {
     name: 'owner-in-the-dark-answers-on',
-    file: 'src/daemon/peers/pulse-watch.ts',
+    file: 'src/daemon/peers/pulse-owner.ts',
     find: "[{ kind: 'alone' }]",
     replace: '[]',
     also: [NEVER_PROBED],

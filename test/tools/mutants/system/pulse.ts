@@ -3,7 +3,7 @@ import type { SystemMutant } from './system-mutant.ts';
 
 const pulse = 'src/detector/pulse.ts';
 const timer = 'src/daemon/adapters/pulse-timer.ts';
-const watch = 'src/daemon/peers/pulse-watch.ts';
+const owner = 'src/daemon/peers/pulse-owner.ts';
 
 export const PULSE: readonly SystemMutant[] = [
   {
@@ -35,9 +35,9 @@ export const PULSE: readonly SystemMutant[] = [
   },
   {
     name: 'thawed-owner-waits-for-more-marks',
-    file: watch,
-    find: 'this.servers.includes(event.node) && !this.isExempt ?',
-    replace: 'this.hasLostMajority(this.node.lease.askedMs) ?',
+    file: owner,
+    find: 'this.quorum.servers.includes(node) && !this.isExempt ?',
+    replace: 'this.hasLostMajority(this.node.lease.oldestRequest) ?',
     breaks: 'The short wait: the mark of one voter voids the lease',
     scenario: 'one mark',
     within: 4,
@@ -80,9 +80,9 @@ export const PULSE: readonly SystemMutant[] = [
   },
   {
     name: 'firewall-looks-like-a-death',
-    file: watch,
-    find: "if (!isWatched || level === 'answers') return [];",
-    replace: 'if (to !== level || isWatched) return [];',
+    file: owner,
+    find: "return [{ kind: 'send', message: { kind: 'unwatch-pulse', ...head } }];",
+    replace: 'return [];',
     breaks: 'Failure detection: daemons that reach each other go on without a pulse',
     scenario: 'slow is not dark',
     within: 3,

@@ -1,0 +1,159 @@
+/**
+ * The voter's side of the pulse: it finds owners dark, and tells the leader so.
+ *
+ * The answer "dark" lets the next owner skip the rest of a lease. So a voter gives it only while it holds the owner's
+ * promise to void that lease (`pulse-owner.ts`). It never answers "no": the leader then waits for the lease.
+ *
+ * Reference: src/README.md, "The short wait", rule 3.
+ */
+import type { DerivedTimeouts } from '../../cluster/timing.ts';
+import type { Heartbeat } from '../../detector/heartbeat.ts';
+import { assert, assertDefined } from '../../lib/assert.ts';
+import type { Millis, NodeId } from '../../lib/ids.ts';
+import { type Context, type Darkness, type NodeContext, Part } from '../context.ts';
+import type { Effect } from '../effects.ts';
+import type { NodeEvent, OfKind } from '../events.ts';
+
+type Node = Context<'config' | 'incarnation'>;
+type Quorum = Pick<NodeContext['pulse'], 'terms'>;
+type Poll = OfKind<NodeEvent, 'dark-poll'>;
+
+type OwnersPromise =
+  /** Its newest heartbeat has promised nothing, or its daemon has fallen silent while its kernel answered. */
+  | { readonly kind: 'none' }
+  | {
+      readonly kind: 'given';
+      readonly atMs: Millis;
+      readonly pulse: NonNullable<Heartbeat['pulse']>;
+    };
+
+/** One daemon of a peer. */
+type Owner = {
+  darkness: Darkness;
+  promise: OwnersPromise;
+  /** This node has released it from the promises before this revision. */
+  leastRevision: number;
+  /** The leader's newest question about it. The question waits here until the owner is dark. */
+  poll: Poll | null;
+  /** This node has answered "dark" since the owner's last echo. */
+  wasReported: boolean;
+};
+
+const NEVER_DARK: Darkness = { kind: 'never' };
+const NO_PROMISE: OwnersPromise = { kind: 'none' };
+
+/** A daemon that runs has sent a heartbeat within this time before its machine is dark. */
+export function recentMs({ heartbeatMs, detectionMs }: DerivedTimeouts): Millis {
+  return 2 * (heartbeatMs + detectionMs);
+}
+
+export class PulseVoter extends Part<keyof Node> {
+  private readonly quorum: Quorum;
+  private readonly owners = new Map<NodeId, Owner>();
+
+  constructor(node: Node, quorum: Quorum) {
+    super(node);
+    this.quorum = quorum;
+  }
+
+  darknessOf(node: NodeId): Darkness {
+    return this.owners.get(node)?.darkness ?? NEVER_DARK;
+  }
+
+  /** Nothing that was known about an earlier daemon of the peer holds for a new one. */
+  meet(node: NodeId): void {
+    this.owners.set(node, {
+      darkness: NEVER_DARK,
+      promise: NO_PROMISE,
+      leastRevision: 0,
+      poll: null,
+      wasReported: false,
+    });
+  }
+
+  forget(node: NodeId): void {
+    this.owners.delete(node);
+  }
+
+  /** → never */
+  stopPinging(node: NodeId): void {
+    this.ownerOf(node).darkness = NEVER_DARK;
+  }
+
+  /** Each newer heartbeat replaces the promise, or withdraws it. */
+  heard(node: NodeId, pulse: Heartbeat['pulse'], now: Millis): void {
+    this.ownerOf(node).promise = pulse ? { kind: 'given', atMs: now, pulse } : NO_PROMISE;
+  }
+
+  /** A daemon that hangs or has ended cannot keep its promise. */
+  daemonFellSilent(node: NodeId): void {
+    this.ownerOf(node).promise = NO_PROMISE;
+  }
+
+  echoed(node: NodeId): void {
+    this.ownerOf(node).wasReported = false;
+  }
+
+  /** → dark */
+  beginDarkness(node: NodeId, now: Millis): readonly Effect[] {
+    const owner = this.ownerOf(node);
+    owner.darkness = { kind: 'dark', sinceMs: now };
+    const silentMs = this.node.config.timeouts.detectionMs;
+    return [{ kind: 'dark', node, silentMs }, ...this.answer(owner)];
+  }
+
+  /** dark → ended */
+  endDarkness(node: NodeId, now: Millis): void {
+    const owner = this.ownerOf(node);
+    if (owner.darkness.kind !== 'dark') return;
+    owner.darkness = { kind: 'ended', sinceMs: owner.darkness.sinceMs, untilMs: now };
+  }
+
+  polled(poll: Poll): readonly Effect[] {
+    const owner = this.ownerOf(poll.node);
+    owner.poll = poll;
+    return this.answer(owner);
+  }
+
+  /**
+   * A release is never refused, not even to a daemon that this node does not know. The reply says whether this node
+   * has already relied on the promise. `isKnown`: the request comes from the daemon that this node has met last.
+   */
+  release(request: OfKind<NodeEvent, 'unwatch-pulse'>, isKnown: boolean): readonly Effect[] {
+    if (isKnown) {
+      const owner = this.ownerOf(request.from);
+      owner.leastRevision = Math.max(owner.leastRevision, request.requestId);
+    }
+    const wasReported = this.owners.get(request.from)?.wasReported ?? false;
+    const reply = { ...request, from: request.to, to: request.from, wasReported };
+    return [{ kind: 'send', message: { ...reply, kind: 'pulse-unwatched' } }];
+  }
+
+  /** Each question is judged once, at the first moment at which its owner is dark. */
+  private answer(owner: Owner): readonly Effect[] {
+    const { poll } = owner;
+    if (poll === null || owner.darkness.kind !== 'dark') return [];
+    owner.poll = null;
+    if (poll.terms !== this.quorum.terms || !this.holdsPromiseOf(owner)) return [];
+    owner.wasReported = true;
+    const reply = { ...poll, kind: 'dark-poll-reply', from: poll.to, to: poll.from } as const;
+    return [{ kind: 'send', message: reply }];
+  }
+
+  private holdsPromiseOf({ promise, darkness, leastRevision }: Owner): boolean {
+    assert(darkness.kind === 'dark', 'only the promise of a dark owner is judged');
+    if (promise.kind === 'none') return false;
+    const { config, incarnation } = this.node;
+    const { watches, revision, terms } = promise.pulse;
+    return (
+      watches.includes(incarnation) &&
+      revision >= leastRevision &&
+      terms === this.quorum.terms &&
+      promise.atMs >= darkness.sinceMs - recentMs(config.timeouts)
+    );
+  }
+
+  private ownerOf(node: NodeId): Owner {
+    return assertDefined(this.owners.get(node), 'a peer that the voter has met');
+  }
+}

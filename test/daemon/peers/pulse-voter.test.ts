@@ -1,0 +1,54 @@
+/** The states of node1 as a voter about node2. `pulse-watch.test.ts` has both roles together. */
+import { expect, it } from 'vitest';
+import { PulseVoter } from '../../../src/daemon/peers/pulse-voter.ts';
+import { aNode, messages } from '../a-node.ts';
+
+const PROMISE = { terms: '100/3', revision: 4, watches: [7] };
+const QUESTION = { incarnation: 3, requestId: 1, node: 'node2', terms: PROMISE.terms };
+const POLL = { kind: 'dark-poll', from: 'node3', to: 'node1', ...QUESTION } as const;
+const YES = { kind: 'dark-poll-reply', from: 'node1', to: 'node3', ...QUESTION };
+
+/** node2 has given its promise at 0 ms. */
+function aVoter(): PulseVoter {
+  const voter = new PulseVoter(aNode(), { terms: PROMISE.terms });
+  voter.meet('node2');
+  voter.heard('node2', PROMISE, 0);
+  return voter;
+}
+
+it('the newest question waits for the darkness, and is answered once', () => {
+  const voter = aVoter();
+  expect([voter.polled({ ...POLL, requestId: 0 }), voter.polled(POLL)]).toEqual([[], []]);
+  expect(messages(voter.beginDarkness('node2', 100))).toEqual([YES]);
+  voter.endDarkness('node2', 110);
+  expect(messages(voter.beginDarkness('node2', 210))).toEqual([]);
+});
+
+it('a darkness ends once', () => {
+  const voter = aVoter();
+  voter.endDarkness('node2', 50);
+  expect(voter.darknessOf('node2')).toEqual({ kind: 'never' });
+  voter.beginDarkness('node2', 100);
+  for (const now of [110, 120]) voter.endDarkness('node2', now);
+  expect(voter.darknessOf('node2')).toEqual({ kind: 'ended', sinceMs: 100, untilMs: 110 });
+});
+
+it.each([
+  [[4], [YES]],
+  [[5], []],
+  [[5, 4], []],
+])('releases up to the revisions %j leave the answers %j', (revisions, answers) => {
+  const voter = aVoter();
+  const head = { kind: 'unwatch-pulse', from: 'node2', to: 'node1', incarnation: 2 } as const;
+  for (const requestId of revisions) voter.release({ ...head, requestId }, true);
+  voter.beginDarkness('node2', 100);
+  expect(messages(voter.polled(POLL))).toEqual(answers);
+});
+
+it('a question about an earlier daemon is not answered for its successor', () => {
+  const voter = aVoter();
+  voter.polled(POLL);
+  voter.meet('node2');
+  voter.heard('node2', PROMISE, 50);
+  expect(messages(voter.beginDarkness('node2', 150))).toEqual([]);
+});
