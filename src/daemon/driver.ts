@@ -87,6 +87,7 @@ const TURN = {
     ...(['isolation', 'leaseHolder', 'groups', 'heartbeats', 'detection', 'raft'] as const),
     ...([
       'election',
+      'pulse',
       'extensions',
       'preflight',
       'leader',

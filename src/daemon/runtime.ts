@@ -160,7 +160,9 @@ export class Runtime {
     const { lease } = this.driver;
     if (!lease.covers(epoch, this.world.clock.now())) return false;
     const stallEndedMs = this.#pulse?.stallEndedMs ?? null;
-    return stallEndedMs === null || lease.isExtended || lease.askedMs >= stallEndedMs;
+    if (stallEndedMs === null || lease.isExtended) return true;
+    const { oldestRequest } = lease;
+    return oldestRequest.kind === 'made' && oldestRequest.atMs >= stallEndedMs;
   }
 
   #request(timeoutMs: Millis) {

@@ -36,7 +36,7 @@ type Watched =
   /** Its kernel has missed a ping. Earlier promises bind this node until the peer confirms `revision`. */
   | { readonly kind: 'withdrawn'; readonly revision: number };
 
-type Contact =
+export type Contact =
   | { readonly kind: 'never-lost' }
   | { readonly kind: 'lost' }
   /** The last loss ended at `atMs`. It still counts against a lease that was requested by then. */
@@ -92,6 +92,10 @@ export class PulseOwner extends Part<keyof Node> {
   /** The peer is watched, and this node has lost it. */
   hasLost(node: NodeId): boolean {
     return this.peers.get(node)?.contact.kind === 'lost';
+  }
+
+  contactWith(node: NodeId): Contact {
+    return this.peerOf(node).contact;
   }
 
   /** The peer's kernel does not answer, and this node goes on without it. */

@@ -4,6 +4,11 @@
  * The answer "dark" lets the next owner skip the rest of a lease. So a voter gives it only while it holds the owner's
  * promise to void that lease (`pulse-owner.ts`). It never answers "no": the leader then waits for the lease.
  *
+ * A voter that hears no majority has no opinion: when all interconnects are silent, every peer looks dark. When they
+ * come back, the leader's question can overtake the owner's first ping. So the voter holds its answer back until it
+ * has heard a majority for a detection time, and drops the answer if the darkness ends. That cannot weaken P4,
+ * because the network may delay or lose any answer too.
+ *
  * Reference: src/README.md, "The short wait", rule 3.
  */
 import type { DerivedTimeouts } from '../../cluster/timing.ts';
@@ -13,9 +18,12 @@ import type { Millis, NodeId } from '../../lib/ids.ts';
 import { type Context, type Darkness, type NodeContext, Part } from '../context.ts';
 import type { Effect } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
+import type { Contact } from './pulse-owner.ts';
 
-type Node = Context<'config' | 'incarnation'>;
-type Quorum = Pick<NodeContext['pulse'], 'terms'>;
+type Node = Context<'config' | 'incarnation' | 'witness'>;
+type Quorum = Pick<NodeContext['pulse'], 'servers' | 'terms'> & {
+  contactWith(node: NodeId): Contact;
+};
 type Poll = OfKind<NodeEvent, 'dark-poll'>;
 
 type OwnersPromise =
@@ -35,7 +43,9 @@ type Owner = {
   leastRevision: number;
   /** The leader's newest question about it. The question waits here until the owner is dark. */
   poll: Poll | null;
-  /** This node has answered "dark" since the owner's last echo. */
+  /** The question to which the answer is "dark", until that answer leaves. Only a dark owner has one. */
+  agreedTo: Poll | null;
+  /** This node has agreed since the owner's last echo, even if the answer has not left. */
   wasReported: boolean;
 };
 
@@ -48,6 +58,8 @@ export function recentMs({ heartbeatMs, detectionMs }: DerivedTimeouts): Millis 
 }
 
 export class PulseVoter extends Part<keyof Node> {
+  /** When `sendAnswers` can send an answer that it has held back. */
+  nextDeadlineMs: Millis = Infinity;
   private readonly quorum: Quorum;
   private readonly owners = new Map<NodeId, Owner>();
 
@@ -67,6 +79,7 @@ export class PulseVoter extends Part<keyof Node> {
       promise: NO_PROMISE,
       leastRevision: 0,
       poll: null,
+      agreedTo: null,
       wasReported: false,
     });
   }
@@ -77,7 +90,9 @@ export class PulseVoter extends Part<keyof Node> {
 
   /** → never */
   stopPinging(node: NodeId): void {
-    this.ownerOf(node).darkness = NEVER_DARK;
+    const owner = this.ownerOf(node);
+    owner.darkness = NEVER_DARK;
+    owner.agreedTo = null;
   }
 
   /** Each newer heartbeat replaces the promise, or withdraws it. */
@@ -98,8 +113,8 @@ export class PulseVoter extends Part<keyof Node> {
   beginDarkness(node: NodeId, now: Millis): readonly Effect[] {
     const owner = this.ownerOf(node);
     owner.darkness = { kind: 'dark', sinceMs: now };
-    const silentMs = this.node.config.timeouts.detectionMs;
-    return [{ kind: 'dark', node, silentMs }, ...this.answer(owner)];
+    this.judge(owner);
+    return [{ kind: 'dark', node, silentMs: this.node.config.timeouts.detectionMs }];
   }
 
   /** dark → ended */
@@ -107,12 +122,34 @@ export class PulseVoter extends Part<keyof Node> {
     const owner = this.ownerOf(node);
     if (owner.darkness.kind !== 'dark') return;
     owner.darkness = { kind: 'ended', sinceMs: owner.darkness.sinceMs, untilMs: now };
+    owner.agreedTo = null;
   }
 
-  polled(poll: Poll): readonly Effect[] {
+  polled(poll: Poll): void {
     const owner = this.ownerOf(poll.node);
     owner.poll = poll;
-    return this.answer(owner);
+    this.judge(owner);
+  }
+
+  /** Ends each step, because any event may have brought an answer or a majority. */
+  sendAnswers(now: Millis): readonly Effect[] {
+    this.nextDeadlineMs = Infinity;
+    const effects: Effect[] = [];
+    for (const owner of this.owners.values()) {
+      const poll = owner.agreedTo;
+      if (poll === null) continue;
+      assert(owner.darkness.kind === 'dark', 'an answer has outlasted the darkness');
+      const opinionMs = this.hasOpinionFromMs(now);
+      if (opinionMs === null) break;
+      if (now < opinionMs) {
+        this.nextDeadlineMs = opinionMs;
+        break;
+      }
+      owner.agreedTo = null;
+      const reply = { ...poll, kind: 'dark-poll-reply', from: poll.to, to: poll.from } as const;
+      effects.push({ kind: 'send', message: reply });
+    }
+    return effects;
   }
 
   /**
@@ -130,14 +167,32 @@ export class PulseVoter extends Part<keyof Node> {
   }
 
   /** Each question is judged once, at the first moment at which its owner is dark. */
-  private answer(owner: Owner): readonly Effect[] {
+  private judge(owner: Owner): void {
     const { poll } = owner;
-    if (poll === null || owner.darkness.kind !== 'dark') return [];
+    if (poll === null || owner.darkness.kind !== 'dark') return;
     owner.poll = null;
-    if (poll.terms !== this.quorum.terms || !this.holdsPromiseOf(owner)) return [];
+    if (poll.terms !== this.quorum.terms || !this.holdsPromiseOf(owner)) return;
     owner.wasReported = true;
-    const reply = { ...poll, kind: 'dark-poll-reply', from: poll.to, to: poll.from } as const;
-    return [{ kind: 'send', message: reply }];
+    owner.agreedTo = poll;
+  }
+
+  /**
+   * When this node will have heard a majority for a detection time. Null: it hears none now.
+   * One of two servers hears no node after a real power loss. Its majority is the witness, which Raft asks anyway.
+   */
+  private hasOpinionFromMs(now: Millis): Millis | null {
+    const { config, witness } = this.node;
+    const { servers } = this.quorum;
+    const othersNeeded = witness.isVoter ? 0 : Math.floor(servers.length / 2);
+    if (othersNeeded === 0) return now;
+    const heardEnoughMs = servers
+      .filter((node) => node !== config.node)
+      .flatMap((node) => {
+        const contact = this.quorum.contactWith(node);
+        if (contact.kind === 'lost') return [];
+        return contact.kind === 'regained' ? contact.atMs + config.timeouts.detectionMs : now;
+      });
+    return heardEnoughMs.sort((a, b) => a - b)[othersNeeded - 1] ?? null;
   }
 
   private holdsPromiseOf({ promise, darkness, leastRevision }: Owner): boolean {

@@ -18,12 +18,12 @@ import { serversAmong } from '../../raft/witness/voter.ts';
 import { type Darkness, Part } from '../context.ts';
 import type { Effect } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
-import { PulseOwner } from './pulse-owner.ts';
+import { type Contact, PulseOwner } from './pulse-owner.ts';
 import { PulseVoter, recentMs } from './pulse-voter.ts';
 
 type WatchEvent =
   | OfKind<NodeEvent, 'pulse' | 'heartbeat' | 'unwatch-pulse' | 'pulse-unwatched' | 'dark-poll'>
-  | OfKind<NodeEvent, 'marked'>
+  | OfKind<NodeEvent, 'marked' | 'deadline'>
   | OfKind<Effect, 'admit' | 'node-changed'>
   | OfKind<Effect, 'heartbeat-due'>;
 
@@ -54,6 +54,52 @@ export class PulseWatch extends Part<
   private readonly voter: PulseVoter = new PulseVoter(this.node, this);
 
   step(event: WatchEvent, now: Millis): readonly Effect[] {
+    return [...this.take(event, now), ...this.voter.sendAnswers(now)];
+  }
+
+  get nextDeadlineMs(): Millis {
+    return this.voter.nextDeadlineMs;
+  }
+
+  /** So many lost servers leave no majority of them. */
+  get tooMany(): number {
+    return Math.max(1, Math.ceil(this.servers.length / 2));
+  }
+
+  /** Two nodes can rely on each other's pulse only while they have the same terms. */
+  get terms(): string {
+    return `${this.node.config.timeouts.detectionMs}/${this.servers.length}`;
+  }
+
+  get promise(): Pick<Heartbeat, 'pulse'> {
+    return this.owner.promise;
+  }
+
+  get isCutOff(): boolean {
+    return this.owner.isCutOff;
+  }
+
+  darknessOf(node: NodeId): Darkness {
+    return this.voter.darknessOf(node);
+  }
+
+  /** For the voter. A daemon that has ended or hangs is no part of a majority, whatever its kernel does. */
+  contactWith(node: NodeId): Contact {
+    const isHeard = this.daemons.get(node)?.hearing.kind === 'heard';
+    return isHeard ? this.owner.contactWith(node) : { kind: 'lost' };
+  }
+
+  /** For `status`: the peers that send heartbeats, and whose kernels do not answer. */
+  missing(now: Millis): readonly NodeId[] {
+    const sinceMs = now - recentMs(this.node.config.timeouts);
+    return this.asked.flatMap(({ node }) => {
+      const daemon = this.daemons.get(node);
+      if (daemon?.hearing.kind !== 'heard' || !this.owner.lacksPulseOf(node)) return [];
+      return daemon.firstHeardMs < sinceMs && daemon.hearing.atMs > sinceMs ? node : [];
+    });
+  }
+
+  private take(event: WatchEvent, now: Millis): readonly Effect[] {
     switch (event.kind) {
       case 'admit':
         this.choosePeers();
@@ -79,42 +125,13 @@ export class PulseWatch extends Part<
       case 'unwatch-pulse':
         return this.voter.release(event, this.isPresent(event.from, event.incarnation));
       case 'dark-poll':
-        return this.daemons.has(event.node) ? this.polled(event) : [];
+        if (this.daemons.has(event.node)) this.polled(event);
+        return [];
+      case 'deadline':
+        return [];
       default:
         return unreachable(event);
     }
-  }
-
-  /** So many lost servers leave no majority of them. */
-  get tooMany(): number {
-    return Math.max(1, Math.ceil(this.servers.length / 2));
-  }
-
-  /** Two nodes can rely on each other's pulse only while they have the same terms. */
-  get terms(): string {
-    return `${this.node.config.timeouts.detectionMs}/${this.servers.length}`;
-  }
-
-  get promise(): Pick<Heartbeat, 'pulse'> {
-    return this.owner.promise;
-  }
-
-  get isCutOff(): boolean {
-    return this.owner.isCutOff;
-  }
-
-  darknessOf(node: NodeId): Darkness {
-    return this.voter.darknessOf(node);
-  }
-
-  /** For `status`: the peers that send heartbeats, and whose kernels do not answer. */
-  missing(now: Millis): readonly NodeId[] {
-    const sinceMs = now - recentMs(this.node.config.timeouts);
-    return this.asked.flatMap(({ node }) => {
-      const daemon = this.daemons.get(node);
-      if (daemon?.hearing.kind !== 'heard' || !this.owner.lacksPulseOf(node)) return [];
-      return daemon.firstHeardMs < sinceMs && daemon.hearing.atMs > sinceMs ? node : [];
-    });
   }
 
   private isPresent(node: NodeId, incarnation: number): boolean {
@@ -138,11 +155,11 @@ export class PulseWatch extends Part<
     return effects;
   }
 
-  private polled(poll: OfKind<NodeEvent, 'dark-poll'>): readonly Effect[] {
+  private polled(poll: OfKind<NodeEvent, 'dark-poll'>): void {
     // Each step that ends a loss also ends the darkness: `changeLevel`, `released`, `meet` and `choosePeers`.
     const isDark = this.voter.darknessOf(poll.node).kind === 'dark';
     assert(!isDark || this.owner.hasLost(poll.node), 'a dark peer is not lost');
-    return this.voter.polled(poll);
+    this.voter.polled(poll);
   }
 
   private hear({ from, incarnation, sequence, pulse }: Heartbeat, now: Millis): void {

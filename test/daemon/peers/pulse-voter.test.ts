@@ -10,7 +10,11 @@ const YES = { kind: 'dark-poll-reply', from: 'node1', to: 'node3', ...QUESTION }
 
 /** node2 has given its promise at 0 ms. */
 function aVoter(): PulseVoter {
-  const voter = new PulseVoter(aNode(), { terms: PROMISE.terms });
+  const voter = new PulseVoter(aNode({ witness: { isVoter: false } }), {
+    servers: ['node1', 'node2', 'node3'],
+    terms: PROMISE.terms,
+    contactWith: (node) => ({ kind: node === 'node2' ? 'lost' : 'never-lost' }),
+  });
   voter.meet('node2');
   voter.heard('node2', PROMISE, 0);
   return voter;
@@ -18,10 +22,13 @@ function aVoter(): PulseVoter {
 
 it('the newest question waits for the darkness, and is answered once', () => {
   const voter = aVoter();
-  expect([voter.polled({ ...POLL, requestId: 0 }), voter.polled(POLL)]).toEqual([[], []]);
-  expect(messages(voter.beginDarkness('node2', 100))).toEqual([YES]);
+  for (const requestId of [0, 1]) voter.polled({ ...POLL, requestId });
+  expect(voter.sendAnswers(50)).toEqual([]);
+  voter.beginDarkness('node2', 100);
+  expect(messages(voter.sendAnswers(100))).toEqual([YES]);
   voter.endDarkness('node2', 110);
-  expect(messages(voter.beginDarkness('node2', 210))).toEqual([]);
+  voter.beginDarkness('node2', 210);
+  expect(voter.sendAnswers(210)).toEqual([]);
 });
 
 it('a darkness ends once', () => {
@@ -42,7 +49,8 @@ it.each([
   const head = { kind: 'unwatch-pulse', from: 'node2', to: 'node1', incarnation: 2 } as const;
   for (const requestId of revisions) voter.release({ ...head, requestId }, true);
   voter.beginDarkness('node2', 100);
-  expect(messages(voter.polled(POLL))).toEqual(answers);
+  voter.polled(POLL);
+  expect(messages(voter.sendAnswers(100))).toEqual(answers);
 });
 
 it('a question about an earlier daemon is not answered for its successor', () => {
@@ -50,5 +58,6 @@ it('a question about an earlier daemon is not answered for its successor', () =>
   voter.polled(POLL);
   voter.meet('node2');
   voter.heard('node2', PROMISE, 50);
-  expect(messages(voter.beginDarkness('node2', 150))).toEqual([]);
+  voter.beginDarkness('node2', 150);
+  expect(voter.sendAnswers(150)).toEqual([]);
 });

@@ -330,6 +330,13 @@ describe('a voter', () => {
     expect(one.poll()).toEqual([]);
   });
 
+  it('agrees at once while another voter is only late', () => {
+    const one = new Watcher();
+    one.finds(3, 'late');
+    one.finds(2, 'dark');
+    expect(one.poll()).toEqual(YES);
+  });
+
   it('stops agreeing at the first echo of the owner', () => {
     const one = new Watcher();
     one.finds(2, 'dark');
@@ -369,6 +376,74 @@ describe('a voter', () => {
     expect(one.watch.step(UNWATCH, one.now)).toMatchObject([{ message: { wasReported: true } }]);
     one.finds(2, 'answers');
     expect(one.watch.step(UNWATCH, one.now)).toMatchObject([{ message: { wasReported: false } }]);
+  });
+});
+
+describe('a voter that has heard no majority', () => {
+  const FIVE = ['node1', 'node2', 'node3', 'node4', 'node5'];
+  const deadline = (one: Watcher, afterMs: number) => {
+    one.now += afterMs;
+    return one.step({ kind: 'deadline' });
+  };
+
+  /** node2 and these nodes are dark, and the leader's question has come. */
+  function askedInTheDark(one: Watcher, ...others: number[]): Watcher {
+    one.hear(2, { pulse: { ...PROMISE, terms: one.watch.terms } });
+    for (const n of [2, ...others]) one.finds(n, 'dark');
+    expect(one.poll(one.watch.terms)).toEqual([]);
+    return one;
+  }
+
+  it('has no opinion, however long the owner is dark', () => {
+    const one = askedInTheDark(new Watcher(), 3);
+    expect([one.watch.nextDeadlineMs, deadline(one, 5_000)]).toEqual([Infinity, []]);
+  });
+
+  it('agrees once, when it has heard a majority again for a detection time', () => {
+    const one = askedInTheDark(new Watcher(), 3);
+    expect(one.finds(3, 'answers')).toEqual(['peer-reached']);
+    expect(one.watch.nextDeadlineMs).toBe(one.now + TIMEOUTS.detectionMs);
+    const answers = [TIMEOUTS.detectionMs - 1, 1, 1].map((ms) => deadline(one, ms));
+    expect([answers, one.watch.nextDeadlineMs]).toEqual([[[], YES, []], Infinity]);
+  });
+
+  it.each<Case>([
+    ['a ping of the owner comes', (one) => one.finds(2, 'lost')],
+    ['the majority is lost again', (one) => one.finds(3, 'lost')],
+    ['it no longer pings the owner', (one) => one.votersBecome('node3', 'node4', 'node5')],
+  ])('does not agree if %s in that time', (_, happen) => {
+    const one = askedInTheDark(new Watcher(), 3);
+    one.finds(3, 'answers');
+    happen(one);
+    expect(deadline(one, TIMEOUTS.detectionMs)).toEqual([]);
+  });
+
+  it('among five servers counts from the return of the second other one', () => {
+    const one = askedInTheDark(new Watcher(FIVE), 3, 4, 5);
+    for (const n of [5, 4, 3]) {
+      one.now += 10;
+      one.finds(n, 'answers');
+    }
+    expect(one.watch.nextDeadlineMs).toBe(1_020 + TIMEOUTS.detectionMs);
+  });
+
+  it('does not count a server whose daemon has ended', () => {
+    const one = new Watcher();
+    one.step({ kind: 'node-changed', node: 'node3', state: 'dead', proof: true });
+    askedInTheDark(one);
+  });
+
+  it('tells the owner in a release that it has agreed, although the answer has not left', () => {
+    const one = askedInTheDark(new Watcher(), 3);
+    one.step(UNWATCH);
+    expect(messages(one.effects)).toMatchObject([{ wasReported: true }]);
+  });
+
+  it('agrees at once as one of two servers with a witness', () => {
+    const one = new Watcher(['node1', 'node2', 'witness:1:a']);
+    one.hear(2, { pulse: { ...PROMISE, terms: '100/2' } });
+    one.finds(2, 'dark');
+    expect(one.poll('100/2')).toEqual(YES);
   });
 });
 

@@ -17,6 +17,10 @@ export type StoryOptions = {
   readonly nodes: number;
   /** Machines that run only after `admit`. */
   readonly spares?: number;
+  /** The founders are two servers, and have a witness. */
+  readonly witness?: boolean;
+  /** For latencies and jitter. Default: 1. */
+  readonly seed?: number;
   /** Default: `g`, which prefers node1. */
   readonly groups?: readonly GroupDefinition[];
   readonly volumes?: readonly VolumeDefinition[];
@@ -105,7 +109,8 @@ function settingOf(options: StoryOptions): Setting {
   const names = Array.from({ length: nodes + spares }, (_, i) => `node${i + 1}`);
   const paths = ['a'];
   return {
-    seed: 1,
+    seed: options.seed ?? 1,
+    witness: options.witness ?? false,
     clockRates: names.map(() => 1),
     spares,
     leaseMs,

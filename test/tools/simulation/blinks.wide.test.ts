@@ -1,0 +1,79 @@
+/**
+ * All interconnects are silent for a moment, as when a switch stack stumbles. Every node then finds every other one
+ * dark, and no group may move for that. Reference: src/README.md, "The short wait".
+ */
+import { expect, it } from 'vitest';
+import { seededRandom } from '../../../src/lib/random.ts';
+import { groupNamed } from '../../daemon/a-group.ts';
+import { INTERCONNECTS } from './cluster.ts';
+import { startChecked } from './expect-promises.ts';
+import { StoryCluster } from './story-cluster.ts';
+
+const BLINKS = 5;
+
+/** Two nodes have a witness. node1 leads at first. */
+async function served(options: { nodes: number; seed: number; owner: string }) {
+  const { nodes, seed, owner } = options;
+  const groups = [groupNamed('g', [owner])];
+  const settings = { pulse: true, leaseMs: 6_000, trusting: true };
+  const cluster = new StoryCluster({ ...settings, nodes, seed, groups, witness: nodes === 2 });
+  startChecked(cluster);
+  await cluster.clock.advance(nodes === 2 ? 8_000 : 2_500);
+  expect(cluster.serving()).toBe(owner);
+  return cluster;
+}
+
+function cutOff(cluster: StoryCluster, node: string): void {
+  for (const over of INTERCONNECTS) cluster.cut(node, over, true);
+}
+
+async function blink(cluster: StoryCluster, forMs: number): Promise<void> {
+  for (const { name } of cluster.machines) cutOff(cluster, name);
+  await cluster.clock.advance(forMs);
+  cluster.healAll();
+}
+
+const assignments = ({ history }: StoryCluster) =>
+  history.filter(({ event }) => event === 'assigned');
+
+// The short blinks are the dangerous ones, because the leader's question survives them.
+const CASES = [
+  { nodes: 3, longestMs: 280, ownerLateMs: 0, seeds: 12 },
+  { nodes: 3, longestMs: 280, ownerLateMs: 50, seeds: 3 },
+  { nodes: 3, longestMs: 3_000, ownerLateMs: 0, seeds: 3 },
+  { nodes: 5, longestMs: 280, ownerLateMs: 0, seeds: 3 },
+  { nodes: 2, longestMs: 1_000, ownerLateMs: 0, seeds: 2 },
+].flatMap(({ seeds, ...rest }) =>
+  Array.from({ length: seeds }, (_, i) => ({ ...rest, seed: i + 1 })),
+);
+
+it.each(CASES)(
+  'blinks of up to $longestMs ms move no group: $nodes nodes, the owner $ownerLateMs ms late, seed $seed',
+  async ({ nodes, longestMs, ownerLateMs, seed }) => {
+    const owner = `node${1 + (seed % nodes)}`;
+    const cluster = await served({ nodes, seed, owner });
+    const random = seededRandom(seed);
+    for (let i = 0; i < BLINKS; i += 1) {
+      await cluster.clock.advance(random.below(1_000));
+      await blink(cluster, 60 + random.below(longestMs - 60));
+      if (ownerLateMs > 0) {
+        cutOff(cluster, owner);
+        await cluster.clock.advance(ownerLateMs);
+        cluster.healAll();
+      }
+      await cluster.clock.advance(1_500);
+      expect([assignments(cluster).length, cluster.serving()], cluster.story()).toEqual([1, owner]);
+    }
+  },
+);
+
+it.each([200, 1_000])(
+  'an owner that loses power in a blink of %i ms is replaced long before its lease ends',
+  async (forMs) => {
+    const cluster = await served({ nodes: 3, seed: 1, owner: 'node2' });
+    cluster.clock.schedule(50, () => cluster.machine('node2').powerOff());
+    await blink(cluster, forMs);
+    await cluster.clock.advance(1_000);
+    expect(['node1', 'node3'], cluster.story()).toContain(cluster.serving());
+  },
+);
