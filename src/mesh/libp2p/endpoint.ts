@@ -31,6 +31,12 @@ const PENDING_INBOUND = 256;
 /** One for each protocol: the streams live as long as their connection. */
 const STREAM_LIMITS = { maxInboundStreams: 1, maxOutboundStreams: 1 };
 
+/**
+ * A handshake that the peer's kernel has acknowledged sends nothing more, so it would miss a reset of that machine.
+ * The new kernel refuses a keepalive. The kernel of a busy daemon answers it, so such a daemon keeps its full time.
+ */
+const KEEP_ALIVE = { keepAlive: true, keepAliveInitialDelay: 1_000 };
+
 const protocolOf = (kind: StreamKind | 'join'): string => `/holdfast/${kind}/1`;
 
 export type Direction = 'inbound' | 'outbound';
@@ -127,7 +133,7 @@ export class Endpoint {
     const { identity, address, listens = true } = this.#options;
     const { handshakeTimeoutMs } = this;
     // Spread into net.connect by the transport, whose type names only some of its options.
-    const dialOpts = { noDelay: true, ...sourceAddress(address) };
+    const dialOpts = { noDelay: true, ...KEEP_ALIVE, ...sourceAddress(address) };
     return {
       privateKey: identity.privateKey,
       logger: silentLogger,
