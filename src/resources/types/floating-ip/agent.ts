@@ -73,6 +73,8 @@ export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
   protected readonly schema = floatingIpSchema;
   readonly #options: FloatingIpOptions;
   readonly #running = new Map<string, Running>();
+  /** The addresses that this process has ever prepared or started. A late start could still add one of them. */
+  readonly #handled = new Set<string>();
   /** The devices that were found for addresses that name none. */
   readonly #found = new Map<string, string>();
   /** Each probe reads all ARP frames of its device. So the served addresses of a device take turns. */
@@ -173,12 +175,16 @@ export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
   protected async onStop(action: AddressAction): Promise<Outcome> {
     const { filter } = this.#options;
     const { address } = action.parameters;
+    // A new daemon finds what the guardian has removed. Its first use of the packet filter may take seconds.
+    if (!this.#handled.has(address) && !(await hasAddress(address))) return OK;
     const known = this.#knownPlace(action);
     const silenced = this.#forget(action);
-    await filter.block([address]);
+    const [blocked] = await Promise.allSettled([filter.block([address]), silenced]);
     await silenced;
     const device = known?.device ?? (await deviceFor(address));
     if (device !== null) await deleteAddress(device, address);
+    // An address that is gone answers no client, so a packet filter that refuses need not reset the machine.
+    if (blocked.status === 'rejected' && (await hasAddress(address))) throw blocked.reason;
     return OK;
   }
 
@@ -352,6 +358,7 @@ export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
   }
 
   #stateOf(action: AddressAction): Running {
+    this.#handled.add(action.parameters.address);
     const fresh = {
       announcer: null,
       intruder: null,

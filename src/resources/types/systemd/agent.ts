@@ -272,7 +272,9 @@ export class SystemdAgent extends BaseAgent<typeof systemdSchema> {
 
   /** `systemctl stop` also succeeds if the unit crashed meanwhile, or left processes (KillMode=process). */
   async #proveStopped(action: UnitAction, clock: Clock, untilMs: Millis): Promise<Outcome> {
-    const state = await this.#systemctl.state(action);
+    // A busy systemd is no reason to fail a stop that it has finished. So it gets the rest of the time to stop.
+    const timeoutMs = Math.max(action.monitorTimeoutMs, untilMs - clock.now());
+    const state = await this.#systemctl.state(action, timeoutMs);
     if (!isDown(state) || ['timeout', 'signal', 'core-dump', 'oom-kill'].includes(state.result)) {
       return {
         ...OK,
