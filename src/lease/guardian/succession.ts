@@ -66,8 +66,8 @@ export async function offerGroups(
   await once(server, 'listening');
   listening();
   const untilMs = clock.now() + LONGEST_STAY_MS;
-  await untilUnregistered(guardian, clock, isOvertaken);
-  // `systemctl stop` removes the socket. A guardian that no successor can find would keep suspending its volumes.
+  // `systemctl stop` removes the socket. No successor can find this guardian then, so it waits for none.
+  await untilUnregistered(guardian, clock, () => isOvertaken() || !isOwnSocket(path));
   while (volumes?.registered.length && isOwnSocket(path) && clock.now() < untilMs)
     await clock.after(LOOK_EVERY_MS);
   await once(server.close(), 'close');

@@ -1,6 +1,6 @@
 /** Two guardians and a real socket. Whatever breaks, a group is guarded or torn down. */
 import { once } from 'node:events';
-import { statSync } from 'node:fs';
+import { rmSync, statSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
@@ -53,6 +53,15 @@ test('the next guardian gets the groups with a handover, and the old one tears t
   expect(next.guardian.groups).toMatchObject([kept]);
   expect(next.guardian.groups[0]?.staysUntilMs).toBeLessThan(clock.now() + 40_000);
   expect([old.proven, next.proven]).toEqual([['other'], []]);
+});
+
+test('a guardian whose socket is removed, as by `systemctl stop`, tears its groups down', async () => {
+  const { guardian, proven } = aGuardian();
+  await guardian.receive({ ...registered('kept'), handover: 'text' });
+  guardian.keepForNextDaemon();
+  const listening = () => rmSync(path);
+  await offerGroups(guardian, { path, clock, listening, found: nothing, isOvertaken: () => false });
+  await until(() => proven.includes('kept'));
 });
 
 test.each([
