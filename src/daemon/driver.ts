@@ -303,6 +303,9 @@ export class Driver implements NodeContext {
       case 'lock-request':
         this.tell(event, this.locks);
         break;
+      case 'guardian-state':
+        this.tell(event, this.preflight);
+        break;
       case 'preflight-checked':
         this.tell(event, this.extensions, this.preflight, this.lateStops);
         break;

@@ -137,5 +137,6 @@ export type NodeEvent =
   /** The guardian has taken a running group over from the guardian of an earlier daemon. */
   | ({ readonly kind: 'inherited'; readonly handover: Handover } & LeaseEnd)
   | OfKind<LeaseEvent, 'renewed'>
+  | { readonly kind: 'guardian-state'; readonly state: 'answering' | 'silent' }
   /** A guardian has published the secret of an epoch that it tore down. */
   | { readonly kind: 'evidence'; readonly evidence: GuardianEvidence };

@@ -16,6 +16,7 @@ import { probeAddresses } from './adapters/address-probe.ts';
 import { dataRecordsOf } from './adapters/data-records.ts';
 import { Executor } from './adapters/executor.ts';
 import { GuardianLink } from './adapters/guardian-link.ts';
+import { GuardianWatch } from './adapters/guardian-watch.ts';
 import { HelloRounds } from './adapters/hello-rounds.ts';
 import { LockCaller } from './adapters/lock-caller.ts';
 import { PingKeys } from './adapters/ping-keys.ts';
@@ -42,6 +43,7 @@ export class Runtime {
   readonly watcher: Watcher;
   readonly witness: WitnessCaller;
   readonly questions: Questions;
+  readonly #guardianWatch: GuardianWatch;
   readonly #signer: WatermarkSigner | undefined;
   readonly #pingKeys: PingKeys;
   readonly #pulse: PulseTimer | undefined;
@@ -70,8 +72,11 @@ export class Runtime {
       dataRecords: (context) => dataRecordsOf(log, context),
       isLeaseChecked: (epoch) => this.#isLeaseChecked(epoch),
     };
+    const leaseMs = () => driver.config.timeouts.leaseMs;
+    this.#guardianWatch = new GuardianWatch({ ...ports, leaseMs });
     this.guardian = new GuardianLink({
       ...ports,
+      heard: () => this.#guardianWatch.heard(),
       unfinishedWork: (group) => this.#executor.unfinishedWork(group),
     });
     this.watcher = new Watcher(ports);
@@ -106,6 +111,7 @@ export class Runtime {
     this.world.guardian.onExit(() => this.guardian.restarted());
     this.#reactor.start();
     this.#pulse?.start();
+    this.#guardianWatch.start();
     this.#hellos?.start();
     this.guardian.announceInherited(this.driver.config.node);
   }
@@ -113,6 +119,7 @@ export class Runtime {
   stop(): void {
     this.#reactor.stop();
     this.#pulse?.stop();
+    this.#guardianWatch.stop();
     this.#hellos?.stop();
     this.#locks.stop();
     this.#preflight.stop();

@@ -21,14 +21,27 @@ import type { GroupContext, News, Output } from './effects.ts';
 import type { NodeEvent } from './events.ts';
 import type { Roster, WitnessStore } from './witness/store.ts';
 
+/**
+ * What the kernel knows about the guardian.
+ * - `stopped`: by a signal or a debugger.
+ * - `starved`: it waits for a processor or for the disk, or it computes.
+ * - `gone`: it has ended or was killed, and its successor is not ready yet.
+ */
+export type GuardianCondition = 'asleep' | 'starved' | 'stopped' | 'gone';
+
 /** Port: the guardian process. If the process dies, the port starts a new one. */
 export type Guardian = {
   readonly volumes?: { endInherited(): void };
+  /** The timeout of the watchdog that it feeds. Missing: it feeds none. */
+  readonly watchdogMs?: Millis | undefined;
   start(handler: (message: FromGuardian) => void): Promise<void>;
   /** A message may be lost. It counts only when the guardian has acknowledged it. */
   send(message: ToGuardian): void;
   /** The handler runs when a new process has replaced a dead one. */
   onExit(handler: () => void): void;
+  condition(): GuardianCondition;
+  /** Ends the process without a teardown. */
+  kill(): void;
   stop(): Promise<void>;
 };
 

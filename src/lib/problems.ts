@@ -353,6 +353,15 @@ export const PROBLEMS = {
     cause: 'the leader is assigning the group to its next owner, so it renews no lease',
     remedy: 'nothing to do; the next owner serves it in a moment',
   },
+  RETRY_BACKS_OFF: {
+    cause:
+      'the group has just failed on each node that could take it, so the next try waits a moment',
+    remedy: 'nothing to do; the pause lasts 2 to 30 s',
+  },
+  FAILBACK_WAITS: {
+    cause: 'the preferred node has not been alive and eligible for a whole minute yet',
+    remedy: 'nothing to do; `holdfast move` moves the group at once',
+  },
   GROUP_RESTS: {
     cause: 'the group has failed on every eligible node, so the leader tries it only now and then',
     remedy:
@@ -402,6 +411,12 @@ export const PROBLEMS = {
   OWNER_NOT_RUNNING: {
     cause: 'the owner is alive, but does not report that it runs the group',
     remedy: 'nothing to do; the leader reassigns the group if this continues',
+  },
+  OWNER_WITHOUT_LEASE: {
+    cause:
+      'the owner is alive, but gets no lease: its guardian or its packet filter fails, or it does not hear the leader',
+    remedy:
+      'read the log of the owner; the leader takes the group away if that lasts and another node is eligible',
   },
   OWNER_STALLED: {
     cause:
@@ -1548,6 +1563,10 @@ export const PROBLEMS = {
   GUARDIAN_NOT_STARTED: {
     cause: 'the guardian process did not start, and the node cannot serve without it',
     remedy: 'read its output in the log; check memory and process limits, and the watchdog device',
+  },
+  GUARDIAN_SILENT: {
+    cause: 'the guardian of the node hangs or does not start, so the node could not renew a lease',
+    remedy: 'the daemon replaces a guardian that hangs; if this lasts, read the log of that node',
   },
   // volumes
   UNKNOWN_VOLUME: {

@@ -20,7 +20,8 @@ import { Gfs2 } from '../../linux/disk/gfs2.ts';
 import { suspendMount } from '../../linux/disk/gfs2-suspend.ts';
 import type { Logger } from '../../linux/logger/logger.ts';
 import { type LongLived, startLongLived } from '../../linux/process/long-lived.ts';
-import type { Guardian } from '../world.ts';
+import { isRunning, processStat, sendSignal } from '../../linux/process/process.ts';
+import type { Guardian, GuardianCondition } from '../world.ts';
 import { VolumeDeadlines } from './volume-deadlines.ts';
 
 export type GuardianClientOptions = GuardianArguments & {
@@ -36,13 +37,22 @@ const WORDS: readonly Answer['kind'][] = [
   'volume-registered',
   'ready',
   'staying',
+  'pong',
   'renewed',
   'torn-down',
 ];
 /** The guardian tears many groups down at once. It has no log to protect, so it needs fewer threads than the daemon. */
 const THREADS = { UV_THREADPOOL_SIZE: '32' };
 const READY_LIMIT_MS: Millis = 30_000;
-const RESTART_DELAY_MS: Millis = 200;
+/** The delay doubles after each start that fails. */
+const RESTART_DELAY = { firstMs: 200, longestMs: 5_000 } as const;
+/** By the state in `/proc/PID/stat`. In any other state, the process sleeps. */
+const CONDITIONS: Readonly<Record<string, GuardianCondition>> = {
+  R: 'starved',
+  D: 'starved',
+  T: 'stopped',
+  t: 'stopped',
+};
 /** The guardian goes on alone after this time, as with a slow stop command (`undo-steps.ts`). */
 const END_LIMIT_MS: Millis = 15_000;
 
@@ -52,6 +62,8 @@ export class GuardianClient implements Guardian {
   readonly #stopping = new AbortController();
   readonly #staying = Promise.withResolvers<void>();
   #process: LongLived | null = null;
+  /** `#process` has said `ready`, and has neither ended nor been killed since. */
+  #isReady = false;
   #handler: (message: FromGuardian) => void = () => undefined;
   #exit: () => void = () => undefined;
 
@@ -65,6 +77,22 @@ export class GuardianClient implements Guardian {
     });
   }
 
+  get watchdogMs(): Millis | undefined {
+    return this.#options.watchdog?.timeoutMs;
+  }
+
+  condition(): GuardianCondition {
+    const stat = this.#isReady && this.#process ? processStat(this.#process.mark.pid) : null;
+    return stat === null ? 'gone' : (CONDITIONS[stat.state] ?? 'asleep');
+  }
+
+  /** Its successor starts only when it has ended. So two guardians never change the packet filter at once. */
+  kill(): void {
+    this.#isReady = false;
+    const mark = this.#process?.mark;
+    if (mark !== undefined && isRunning(mark)) sendSignal(mark.pid, 'SIGKILL');
+  }
+
   onExit(handler: () => void): void {
     this.#exit = handler;
   }
@@ -72,7 +100,13 @@ export class GuardianClient implements Guardian {
   /** @throws HoldfastError GUARDIAN_NOT_STARTED */
   async start(handler: (message: FromGuardian) => void): Promise<void> {
     this.#handler = handler;
-    await this.#launch();
+    try {
+      await this.#launch();
+    } catch (error) {
+      // It may have inherited groups, which it must tear down.
+      this.#process?.pipes?.input.end();
+      throw error;
+    }
   }
 
   /** A lost message gets no acknowledgement, so it does not count. */
@@ -129,16 +163,15 @@ export class GuardianClient implements Guardian {
       work: () => Promise.race([ready.then(() => null), started.ended.then(() => 'gone')]),
       late: () => 'late',
     });
-    if (reason !== null) {
-      pipes.input.end();
-      throw new HoldfastError('GUARDIAN_NOT_STARTED', { reason });
-    }
+    if (reason !== null) throw new HoldfastError('GUARDIAN_NOT_STARTED', { reason });
+    this.#isReady = true;
     // Only now, because the caller repeats a failed launch itself.
     started.ended.then((ending) => this.#ended(started, ending));
   }
 
   #ended(process: LongLived, ending: { readonly status: number | null }): void {
     if (this.#stopping.signal.aborted || this.#process !== process) return;
+    this.#isReady = false;
     const { logger } = this.#options;
     logger.error('the guardian ended; this node renews no lease until a new one runs', ending);
     this.#relaunch().catch(() => undefined); // stopped while it waited
@@ -146,14 +179,18 @@ export class GuardianClient implements Guardian {
 
   async #relaunch(): Promise<void> {
     const { clock, logger } = this.#options;
+    let delayMs: Millis = RESTART_DELAY.firstMs;
     while (!this.#stopping.signal.aborted) {
-      await clock.after(RESTART_DELAY_MS, this.#stopping.signal);
+      await clock.after(delayMs, this.#stopping.signal);
       try {
         await this.#launch();
         this.#exit();
         return;
       } catch (error) {
         logger.error('the guardian does not start', { error: String(error) });
+        // One that hangs in its start may hold the watchdog, which the next one needs.
+        this.kill();
+        delayMs = Math.min(2 * delayMs, RESTART_DELAY.longestMs);
       }
     }
   }

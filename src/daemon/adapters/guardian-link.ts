@@ -26,6 +26,8 @@ type LinkPorts = Pick<Ports, 'agents' | 'secret' | 'post'> & {
   readonly guardian: Pick<Ports['guardian'], 'send'>;
   /** See `Executor.unfinishedWork`. */
   readonly unfinishedWork?: (group: GroupId) => Promise<unknown> | null;
+  /** Called for each message of the guardian. */
+  readonly heard?: () => void;
 };
 
 type Guarded = OfKind<GuardianOutput, 'guard'> & {
@@ -55,6 +57,8 @@ export class GuardianLink {
   readonly #guarded = new Map<GroupId, Guarded>();
   /** From the earlier guardian, until the group is adopted or down. */
   readonly #inherited = new Map<GroupId, Inherited>();
+  /** Inherited groups that are neither adopted nor down. The agents may not know their resources. */
+  readonly #unadopted = new Map<GroupId, { readonly list: RegisteredGroup; mustGo: boolean }>();
 
   constructor(ports: LinkPorts) {
     this.#ports = ports;
@@ -68,16 +72,19 @@ export class GuardianLink {
   }
 
   receive(message: FromGuardian): void {
-    const { post } = this.#ports;
+    const { post, heard } = this.#ports;
+    heard?.();
     switch (message.kind) {
       case 'ready':
         for (const registered of message.inherited ?? []) {
           // Another release may have written a format that this one cannot read.
           const written = writtenSchema.safeParse(parseJson(registered.handover ?? '')).data;
           this.#inherited.set(registered.group, { ...registered, written });
+          this.#unadopted.set(registered.group, { list: registered, mustGo: false });
         }
         break;
       case 'torn-down':
+        this.#unadopted.delete(message.group);
         post({ kind: 'torn-down', group: message.group, epoch: message.epoch });
         break;
       case 'renewed':
@@ -86,6 +93,7 @@ export class GuardianLink {
         post(message);
         break;
       case 'staying':
+      case 'pong':
         break;
     }
   }
@@ -96,7 +104,7 @@ export class GuardianLink {
       const handover = written?.handover;
       if (handover?.node === node)
         this.#ports.post({ kind: 'inherited', handover, serveUntilMs, downByMs });
-      else this.#ports.guardian.send({ kind: 'tear-down', group, epoch });
+      else this.#tearDown({ group, epoch });
     }
   }
 
@@ -115,14 +123,27 @@ export class GuardianLink {
     }
   }
 
-  /** A new guardian knows nothing, so it gets every list. */
+  /** A new guardian knows nothing, so it gets every list. It also repeats a teardown that only a guardian can do. */
   restarted(): void {
     for (const guarded of this.#guarded.values()) this.#sendList(guarded);
+    const { guardian } = this.#ports;
+    for (const { list, mustGo } of this.#unadopted.values()) {
+      if (!mustGo) continue;
+      const { handover: _, ...withoutHandover } = list;
+      guardian.send(withoutHandover);
+      guardian.send({ kind: 'tear-down', group: list.group, epoch: list.epoch });
+    }
+  }
+
+  #tearDown({ group, epoch }: Ownership): void {
+    const unadopted = this.#unadopted.get(group);
+    if (unadopted?.list.epoch === epoch) unadopted.mustGo = true;
+    this.#ports.guardian.send({ kind: 'tear-down', group, epoch });
   }
 
   #guard(output: OfKind<GuardianOutput, 'guard'>): void {
     const { group, epoch } = output.context;
-    if (this.#inherited.get(group)?.epoch !== epoch) this.#inherited.delete(group);
+    if (this.#inherited.get(group)?.epoch !== epoch) this.#forgetInherited(group);
     const inherited = this.#inherited.get(group);
     const { secret = this.#ports.secret(), handover = null } = inherited ?? {};
     const { publishTo } = inherited ?? output;
@@ -151,7 +172,7 @@ export class GuardianLink {
         this.#sendChangedList(guarded);
         return;
       case 'handover':
-        this.#inherited.delete(output.group);
+        this.#forgetInherited(output.group);
         guarded.handover = output.handover && this.#write(output.handover, guarded.context);
         this.#sendList(guarded);
         return;
@@ -160,7 +181,8 @@ export class GuardianLink {
         break;
       case 'tear-down':
         guarded.handover = null;
-        break;
+        this.#tearDown(output);
+        return;
       case 'unregister':
         this.#unregister(output);
         return;
@@ -175,6 +197,11 @@ export class GuardianLink {
     const work = unfinishedWork?.(output.group) ?? null;
     guardian.send(work === null ? output : { ...output, keepsBlocked: true });
     void work?.then(() => guardian.send(output));
+  }
+
+  #forgetInherited(group: GroupId): void {
+    this.#inherited.delete(group);
+    this.#unadopted.delete(group);
   }
 
   #sendList(guarded: Guarded): void {

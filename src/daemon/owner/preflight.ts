@@ -19,7 +19,7 @@ import type { NodeEvent, OfKind } from '../events.ts';
 import { isNewcomer } from '../peers/admission.ts';
 
 export type PreflightEvent =
-  | OfKind<NodeEvent, 'deadline' | 'preflight-checked'>
+  | OfKind<NodeEvent, 'deadline' | 'preflight-checked' | 'guardian-state'>
   | OfKind<Effect, 'applied' | 'node-changed' | 'pulse-late' | 'group-ended' | 'dark'>;
 
 /** A round with more groups is spread over the interval. */
@@ -41,6 +41,8 @@ export class Preflight extends Part<'config' | 'replica' | 'raft' | 'witness' | 
   private nextBatchMs: Millis = 0;
   /** A report of this node's initiator names is under way until then. */
   private reportsUntilMs: Millis = 0;
+  /** Without its guardian, this node would get no lease for any group. */
+  private guardian: 'answering' | 'silent' = 'answering';
 
   step(event: PreflightEvent, now: Millis): readonly Effect[] {
     const { config, replica } = this.node;
@@ -65,6 +67,9 @@ export class Preflight extends Part<'config' | 'replica' | 'raft' | 'witness' | 
         this.doubted.set(group, { ...verdict, untilMs: now + config.timeouts.silenceMs });
         return this.resolveDoubts(now);
       }
+      case 'guardian-state':
+        this.guardian = event.state;
+        return [...this.known.keys()].map((group) => ({ kind: 'report-changed', group }));
       case 'group-ended':
         return this.check(event.group, now);
       case 'applied':
@@ -84,7 +89,8 @@ export class Preflight extends Part<'config' | 'replica' | 'raft' | 'witness' | 
 
   /** `only`: leaves the other groups out. */
   verdicts(only?: readonly GroupId[]): readonly Verdict[] {
-    return valuesAt(this.known, only);
+    const verdicts = valuesAt(this.known, only);
+    return this.guardian === 'answering' ? verdicts : verdicts.map(withoutGuardian);
   }
 
   /** The field of a heartbeat, from the last check of the group. */
@@ -193,6 +199,11 @@ export class Preflight extends Part<'config' | 'replica' | 'raft' | 'witness' | 
   private expectStart(group: GroupId): Effect[] {
     return this.revisionToCheck(group) === null ? [] : [{ kind: 'expect-start', group }];
   }
+}
+
+function withoutGuardian(verdict: Verdict): Verdict {
+  const { detail: _, ...check } = verdict;
+  return verdict.eligible ? { ...check, eligible: false, code: 'GUARDIAN_SILENT' } : verdict;
 }
 
 /** What decides whether a node fits the data of the group's services. */

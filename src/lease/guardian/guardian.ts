@@ -120,6 +120,7 @@ export class Guardian {
       else if (message.kind === 'tear-down') this.tearDown(message);
       else if (message.kind === 'unregister') this.#unregister(message);
       else if (message.kind === 'silence') await this.#silence();
+      else if (message.kind === 'ping') this.#options.tell({ kind: 'pong' });
       else {
         if (message.kind === 'renew') await this.#renew(message);
         else this.#beginGrace(message);

@@ -45,7 +45,9 @@ export type ToGuardian =
   /** The group is silent and frozen. So it may stay until `downByMs`, unless a later `renew` covers it. */
   | (About<'frozen'> & { readonly downByMs: Millis })
   /** `keepsBlocked`: an action of the daemon may still add an address. A second `unregister` follows its end. */
-  | (About<'unregister'> & { readonly keepsBlocked?: true });
+  | (About<'unregister'> & { readonly keepsBlocked?: true })
+  /** The guardian answers when it has handled all earlier messages. */
+  | { readonly kind: 'ping' };
 
 export type RegisteredGroup = Extract<ToGuardian, { kind: 'register' }>;
 
@@ -71,6 +73,7 @@ export type FromGuardian =
     }
   /** The pipe has closed, and the guardian keeps groups for the next daemon. */
   | { readonly kind: 'staying' }
+  | { readonly kind: 'pong' }
   /** The daemon counts a grant only after this, and not for the groups in `refused`. */
   | {
       readonly kind: 'renewed';

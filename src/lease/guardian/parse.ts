@@ -77,6 +77,7 @@ const isMessage = oneOf<ToGuardian | RegisteredVolume>({
   'tear-down': { group: text, epoch: number },
   renew: { requestId: number, serveUntilMs: number, downByMs: number, subjects: list(subject) },
   silence: {},
+  ping: {},
   frozen: { group: text, epoch: number, downByMs: number },
   unregister: { group: text, epoch: number, keepsBlocked: optional((value) => value === true) },
 });

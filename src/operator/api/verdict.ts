@@ -219,8 +219,12 @@ function isOnItsWay({ phase, reason, owner }: GroupStatus, members: readonly Mem
 const FULL = 'FILESYSTEM_FULL';
 /** These keep a group off a node that has passed its preflight check, also after the owner's death. */
 const NO_ROOM: readonly (string | null)[] = ['APART_FROM_GROUP', 'CAPACITY_EXCEEDED'];
-/** These last until an operator changes the node, so they are a danger even while another standby is eligible. */
-const UNFIT: readonly (string | null)[] = ['SERVICE_VERSION_UNFIT', 'SERVICE_ACCOUNT_UNFIT'];
+/** These may last until an operator changes the node, so they are a danger even while another standby is eligible. */
+const UNFIT: readonly (string | null)[] = [
+  'SERVICE_VERSION_UNFIT',
+  'SERVICE_ACCOUNT_UNFIT',
+  'GUARDIAN_SILENT',
+];
 const RESTS = 'GROUP_RESTS: ';
 
 function groupDangers(status: GroupStatus, { members, volumes, mode: clusterMode }: Facts) {

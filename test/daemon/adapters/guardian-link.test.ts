@@ -107,3 +107,18 @@ it('the guardian learns the stop timeout of a command, and whether a fence makes
     { ...step, timeoutMs: 2_000, isFenced: true },
   ]);
 });
+
+it('a new guardian repeats the teardown of an inherited group, until one has finished it', () => {
+  const { link, sent } = aLink();
+  const old = { group: 'old', epoch: 3 };
+  const lists = { addresses: [], teardown: [], publishTo: [], secret: 'an old secret' };
+  const list = { kind: 'register', ...old, serveUntilMs: 1, downByMs: 2, ...lists } as const;
+  link.receive({ kind: 'ready', pid: 2, inherited: [list] });
+  link.announceInherited('node1');
+  expect(sent.splice(0)).toEqual([{ kind: 'tear-down', ...old }]);
+  link.restarted();
+  expect(sent.splice(0)).toEqual([list, { kind: 'tear-down', ...old }]);
+  link.receive({ kind: 'torn-down', ...old, failures: [] });
+  link.restarted();
+  expect(sent).toEqual([]);
+});

@@ -1,11 +1,11 @@
 /**
  * Production's guardian as a process of a simulated machine: told through a pipe that keeps its
  * order, with the machine's kernel to act on. It lives on when the daemon is stopped, tears down when
- * the daemon ends, stands still with its machine, and may be killed itself.
+ * the daemon ends, stands still with its machine, and may hang or be killed itself.
  */
 
 import { VolumeDeadlines } from '../../../src/daemon/adapters/volume-deadlines.ts';
-import type { Guardian as GuardianPort } from '../../../src/daemon/world.ts';
+import type { GuardianCondition, Guardian as GuardianPort } from '../../../src/daemon/world.ts';
 import { Guardian } from '../../../src/lease/guardian/guardian.ts';
 import { linger } from '../../../src/lease/guardian/linger.ts';
 import type {
@@ -37,6 +37,8 @@ const RELAUNCH_MS: Millis = 200;
 type Process = {
   readonly guardian: Guardian;
   readonly over: AbortController;
+  /** Stands still while the guardian hangs. */
+  readonly clock: FreezableClock;
   tail: Promise<void>;
 };
 
@@ -45,6 +47,8 @@ export class GuardianProcess implements GuardianPort {
   readonly #options: GuardianProcessOptions;
   #process: Process | null = null;
   #goneSinceMs: Millis = 0;
+  /** How the kernel shows the process while it hangs. */
+  #hangsAs: GuardianCondition = 'stopped';
   #handler: (message: FromGuardian) => void = () => undefined;
   #exit: () => void = () => undefined;
 
@@ -59,10 +63,25 @@ export class GuardianProcess implements GuardianPort {
   }
 
   get isRunning(): boolean {
-    return this.#process !== null;
+    return this.#process?.clock.stands === false;
   }
 
-  /** How long there has been none; 0 while there is one. */
+  condition(): GuardianCondition {
+    if (this.#process === null) return 'gone';
+    return this.isRunning ? 'asleep' : this.#hangsAs;
+  }
+
+  /** Returns what lets it continue. */
+  hang(condition: GuardianCondition): () => void {
+    const process = this.#process;
+    if (process === null || !this.isRunning) return () => undefined;
+    this.#hangsAs = condition;
+    this.#goneSinceMs = this.#options.daemon.now();
+    process.clock.freeze();
+    return () => process.clock.thaw();
+  }
+
+  /** How long none has run; 0 while one does. */
   get goneMs(): Millis {
     return this.isRunning ? 0 : this.#options.daemon.now() - this.#goneSinceMs;
   }
@@ -89,9 +108,10 @@ export class GuardianProcess implements GuardianPort {
   send(message: ToGuardian): void {
     const process = this.#process;
     if (process === null) return;
-    const { kernel } = this.#options;
+    // A guardian that continues finds all that waits in its pipe at once.
+    if (process.clock.stands) process.guardian.hear([message]);
     process.tail = process.tail
-      .then(() => new Promise<void>((arrive) => kernel.clock.alarm(PIPE_MS, arrive)))
+      .then(() => new Promise<void>((arrive) => process.clock.alarm(PIPE_MS, arrive)))
       // Killed: nobody reads any more.
       .then(() => {
         if (process.over.signal.aborted) return;
@@ -103,8 +123,8 @@ export class GuardianProcess implements GuardianPort {
   #sendVolume(message: RegisteredVolume): void {
     const { kernel, daemon } = this.#options;
     const process = this.#process;
-    kernel.clock.alarm(PIPE_MS, () => {
-      if (process === null || process.over.signal.aborted) return;
+    process?.clock.alarm(PIPE_MS, () => {
+      if (process.over.signal.aborted) return;
       kernel.volumeGuard?.register(message);
       daemon.run(() => this.volumes.acknowledged(message.requestId));
     });
@@ -119,6 +139,12 @@ export class GuardianProcess implements GuardianPort {
     const process = this.#process;
     this.#process = null;
     if (process === null) return;
+    // The service manager tears down for a guardian that hangs (`machine.ts`).
+    if (process.clock.stands) {
+      process.clock.end();
+      this.#options.kernel.volumeGuard?.release();
+      return;
+    }
     process.tail = process.tail
       .then(() => linger(process.guardian, this.#options.kernel.clock))
       .then(() => this.#stay(process.guardian) ?? process.guardian.tearDownAll())
@@ -133,9 +159,11 @@ export class GuardianProcess implements GuardianPort {
     process.over.abort();
     const { daemon, kernel } = this.#options;
     kernel.volumeGuard?.release();
-    this.#goneSinceMs = daemon.now();
+    if (process.clock.stands) process.clock.end();
+    else this.#goneSinceMs = daemon.now();
     daemon.after(relaunchMs).then(() => {
       this.#launch();
+      this.#handler({ kind: 'ready', pid: 0 });
       this.#exit();
     });
   }
@@ -154,13 +182,14 @@ export class GuardianProcess implements GuardianPort {
   #launch(): Guardian {
     const { clusterId, kernel, daemon, publish, said } = this.#options;
     const over = new AbortController();
+    const clock = kernel.clock.process();
     const guardian = new Guardian({
       clusterId,
-      clock: kernel.clock,
+      clock,
       filter: {
         open: async (addresses, untilMs) => {
           if (over.signal.aborted) return false;
-          if (this.#options.filterFails()) throw new Error('the transaction has failed');
+          if (this.#options.filterFails() && addresses.length > 0) throw new Error('the transaction has failed');
           kernel.open(addresses, untilMs);
           return true;
         },
@@ -173,13 +202,13 @@ export class GuardianProcess implements GuardianPort {
       },
       hasAddress: async (address) => kernel.addresses.has(address),
       undo: async (item) => {
-        await kernel.clock.after(UNDO_MS, over.signal);
+        await clock.after(UNDO_MS, over.signal);
         await this.#undo(item);
       },
       publish: async (evidence) => publish(evidence),
       tell: (message) => daemon.run(() => this.#handler(message)),
       log: said,
-      caughtUp: () => kernel.clock.after(2 * PIPE_MS, over.signal),
+      caughtUp: () => clock.after(2 * PIPE_MS, over.signal),
     });
     kernel.volumeGuard ??= new VolumeGuard({
       clock: kernel.clock,
@@ -189,7 +218,7 @@ export class GuardianProcess implements GuardianPort {
       log: said,
     });
     kernel.newestGuardian = guardian;
-    this.#process = { guardian, over, tail: Promise.resolve() };
+    this.#process = { guardian, over, clock, tail: Promise.resolve() };
     this.volumes.guardianReady(kernel.volumeGuard.registered);
     guardian.watch(over.signal).catch(() => undefined); // it ends with its process
     return guardian;

@@ -7,6 +7,7 @@
 import { Driver } from '../../../src/daemon/driver.ts';
 import { handLeadershipOver, leave } from '../../../src/daemon/leave.ts';
 import { Runtime } from '../../../src/daemon/runtime.ts';
+import type { GuardianCondition } from '../../../src/daemon/world.ts';
 import type { Heartbeat } from '../../../src/detector/heartbeat.ts';
 import type { GuardianEvidence } from '../../../src/lease/guardian/messages.ts';
 import { assertDefined } from '../../../src/lib/assert.ts';
@@ -319,6 +320,11 @@ export class Machine {
    */
   killGuardian(relaunchMs?: Millis): void {
     if (this.isAwake && this.slowMs === 0) this.#daemon?.guardian.kill(relaunchMs);
+  }
+
+  /** Returns what lets the guardian continue. Not on a slow host: see `killGuardian`. */
+  hangGuardian(condition: GuardianCondition): (() => void) | undefined {
+    return this.isAwake && this.slowMs === 0 ? this.#daemon?.guardian.hang(condition) : undefined;
   }
 
   /**

@@ -5,6 +5,7 @@
 
 import type { Fault } from '../faults.ts';
 import { extensionFaults } from './extensions.ts';
+import { guardianFaults } from './guardians.ts';
 import { memberFaults } from './members.ts';
 import { settingFaults } from './settings.ts';
 import { twinFaults } from './twins.ts';
@@ -16,4 +17,5 @@ export const livingFaults: readonly Fault[] = [
   ...extensionFaults,
   ...twinFaults,
   ...vanishingFaults,
+  ...guardianFaults,
 ];

@@ -41,7 +41,7 @@ function startTwin(machine: Machine, { clock, driver, runtime, mesh }: Daemon): 
     log: disk.open(clock),
     rollback: disk.rollbackOptions(peerId),
     agents: new Map(),
-    guardian: { ...idle, send: nothing, onExit: nothing },
+    guardian: { ...idle, send: nothing, onExit: nothing, condition: () => 'asleep', kill: nothing },
     mesh: {
       ...{ ...idle, admit: nothing, reset: nothing, sendControl: nothing },
       probe: async () => 'silent',
