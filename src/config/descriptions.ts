@@ -56,7 +56,8 @@ export const DESCRIPTIONS: Readonly<Record<string, string>> = {
   count: 'The limit for the time `within`.',
   within: 'How long a failure counts.',
   'wait-for-lease': 'The next owner always waits until the lease of a silent owner is over.',
-  failback: 'When the group returns to a more preferred node. Default: never.',
+  failback:
+    'When the group returns to a more preferred node, once that has been stable for a minute. Default: never.',
   with: 'The group runs only on the node that runs these groups.',
   only: 'The group runs on no other nodes.',
   'disk-timeout':

@@ -8,7 +8,7 @@ import type { ClusterState } from '../cluster/state.ts';
 import type { DerivedTimeouts } from '../cluster/timing.ts';
 import type { NodeConfig } from '../config/types.ts';
 import type { GroupStatus, GroupStatusSource } from '../detector/group-status.ts';
-import type { Heartbeat, LocalGroup } from '../detector/heartbeat.ts';
+import type { Heartbeat, LocalGroup, WaitTime } from '../detector/heartbeat.ts';
 import type { PulsePeer } from '../detector/pulse.ts';
 import type { View } from '../detector/view.ts';
 import type { LapseRecord } from '../lease/lapse-record.ts';
@@ -125,6 +125,7 @@ export type NodeContext = {
     darknessOf(node: NodeId): Darkness;
   }>;
   readonly reach: { of(group: GroupId): { readonly reach?: number } };
+  readonly leader: { waitTimes(now: Millis): readonly WaitTime[] };
   readonly ledger: Pick<
     LeaseLedger,
     'longestLeaseMs' | 'remainderMs' | 'remainderOfMs' | 'shortWaitOfMs'

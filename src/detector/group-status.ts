@@ -220,6 +220,7 @@ function isSame(one: Entry = {}, other: Entry = {}): boolean {
     one.local?.reach === other.local?.reach &&
     one.local?.epoch === other.local?.epoch &&
     one.local?.state === other.local?.state &&
+    one.local?.lacksLease === other.local?.lacksLease &&
     one.local?.blockedBy === other.local?.blockedBy &&
     one.local?.stalled === other.local?.stalled
   );

@@ -34,6 +34,8 @@ export const localGroupSchema = z.object({
   state: z.enum(['stopped', 'starting', 'serving', 'frozen', 'stopping', 'failed']),
   /** What the group waits for (`planner/stall.ts`). Missing: nothing. */
   stalled: stallCauseSchema.optional(),
+  /** No grant covers the epoch now (`planner/no-lease.ts`). Release 0.1.0 tells that only by `frozen`. */
+  lacksLease: z.literal(true).optional(),
   accounts,
   reach,
   /** This application cannot be brought down. The owner keeps its lease, or it must reset its machine. */
@@ -87,6 +89,16 @@ export const lapsesSchema = z.object({
 /** How often a node's lease has lapsed since its daemon started. All other fields describe the last lapse. */
 export type Lapses = Readonly<z.infer<typeof lapsesSchema>>;
 
+export const waitTimeSchema = z.object({
+  group: id,
+  code: id,
+  lastedMs: finite,
+  /** Until the leader's next step. Null: time alone changes nothing. */
+  leftMs: finite.nullable(),
+});
+/** How long the leader has waited with one code, and how long it will go on. */
+export type WaitTime = Readonly<z.infer<typeof waitTimeSchema>>;
+
 export const heartbeatSchema = z.object({
   from: id,
   /** Random at every start of a daemon. */
@@ -107,6 +119,8 @@ export const heartbeatSchema = z.object({
   pingKey: id.optional(),
   /** Only for `why`. Missing: there was none. */
   lapses: lapsesSchema.optional(),
+  /** Only for `why`, and only from the leader: the first few groups that wait. */
+  waits: list(waitTimeSchema).optional(),
   /** The code of the problem that the sender has with the witness. */
   witnessProblem: id.optional(),
   /** Which part of `preflight` and `groups` this is. Missing: both are complete. */

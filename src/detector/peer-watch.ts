@@ -119,6 +119,7 @@ export class PeerWatch {
       lateMs: this.newest?.lateMs ?? 0,
       ...(this.newest?.witnessProblem && { witnessProblem: this.newest.witnessProblem }),
       ...(this.newest?.lapses && { lapses: this.newest.lapses }),
+      ...(this.newest?.waits && { waits: this.newest.waits }),
       level: this.newest?.level,
     };
   }

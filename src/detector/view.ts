@@ -36,6 +36,8 @@ export type NodeView = {
   readonly witnessProblem?: string;
   /** As last reported, `silentMs` ago. */
   readonly lapses?: Lapses;
+  /** Of a leader, as last reported. */
+  readonly waits?: Heartbeat['waits'];
   /** The highest feature level that it knows; undefined: it was never heard. */
   readonly level?: number | undefined;
 };

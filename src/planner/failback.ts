@@ -16,6 +16,7 @@ import { type Decision, nothing, release, waiting } from './decision.ts';
 import { placingOrder, rivalsOf, whereabouts } from './neighbours.ts';
 import { candidatesFor, explain, preference, warningAbout } from './placement.ts';
 import { ageOf, groupsInFocus, type PlannerInput } from './planner-input.ts';
+import { steadyFromMs } from './steadiness.ts';
 
 const MINUTE_MS = 60_000;
 const DAY_MINUTES = 1_440;
@@ -88,16 +89,20 @@ function failBack(input: PlannerInput, group: GroupState, owner: NodeId): Decisi
   if (failback !== 'now' && !isWithin(failback, input.wallMs ?? null)) return nothing;
   const movedTo = group.locationPreference?.node ?? null;
   const all = candidatesFor(input, group, { first: movedTo });
-  const best = all
+  const isBetter = (node: NodeId) =>
+    movedTo === null ? preference(group, node) < preference(group, owner) : node === movedTo;
+  const { troubles } = ageOf(input, group.definition.group);
+  const better = all
     .filter((one) => one.eligible && one.failures === 0 && !one.quarantined)
     .filter(({ node }) => !lagsBehind(input.view, group.definition.group, node))
-    .find(({ node }) => warningAbout(input.view, group, node) === null);
+    .filter(({ node }) => isBetter(node) && warningAbout(input.view, group, node) === null)
+    .map(({ node }) => ({ node, fromMs: steadyFromMs(troubles, node, input) }));
+  const [best] = better;
   if (best === undefined || movedTo === owner) return nothing;
-  const better =
-    movedTo === null
-      ? preference(group, best.node) < preference(group, owner)
-      : best.node === movedTo;
-  return better ? release(group, best.node, 'move', 'failback') : nothing;
+  const steady = better.find(({ fromMs }) => fromMs <= input.now);
+  if (steady !== undefined) return release(group, steady.node, 'move', 'failback');
+  const why = `it goes back to ${best.node} when that node has been stable for a minute`;
+  return waiting('FAILBACK_WAITS', why, best.fromMs);
 }
 
 /** Minutes of the day, UTC; a window may run over midnight. */

@@ -9,6 +9,7 @@
  */
 import { groupOf, isInUse } from '../cluster/queries.ts';
 import type { ClusterState } from '../cluster/state.ts';
+import type { WaitTime } from '../detector/heartbeat.ts';
 import type { GroupId, Millis } from '../lib/ids.ts';
 import { withTiedGroups } from './neighbours.ts';
 import { frozenGroups, nextWholePlanMs, waitsForCommand } from './next-look.ts';
@@ -20,6 +21,8 @@ export class Focus {
   wholeAtMs: Millis = 0;
   /** The newest reason of each group that waits. */
   readonly waits = new Map<GroupId, Waiting>();
+  /** Since when each of them has waited with its code. */
+  private readonly sinceMs = new Map<GroupId, Millis>();
   /** The groups that have changed or are not at rest. */
   private readonly due = new Set<GroupId>();
   /** From the last whole plan. A new definition brings a whole plan, so the ties and the order still hold. */
@@ -44,9 +47,25 @@ export class Focus {
     return [...chosen].sort((a, b) => (places.get(a) ?? 0) - (places.get(b) ?? 0));
   }
 
+  /** Leaves out the waits that an operator has asked for. */
+  waitTimes(now: Millis): readonly WaitTime[] {
+    return [...this.waits.values()]
+      .filter((wait) => !waitsForCommand(wait))
+      .map(({ group, code, untilMs }) => ({
+        group,
+        code,
+        lastedMs: now - (this.sinceMs.get(group) ?? now),
+        leftMs: untilMs === null ? null : Math.max(0, untilMs - now),
+      }));
+  }
+
   /** Call after each plan. */
   planned(input: PlannerInput, output: PlannerOutput): void {
-    const { state, focus } = input;
+    const { state, focus, now } = input;
+    const dated = output.waiting.map(({ group, code }) => {
+      const goesOn = this.waits.get(group)?.code === code;
+      return [group, (goesOn ? this.sinceMs.get(group) : undefined) ?? now] as const;
+    });
     if (focus === undefined) {
       this.known = {
         state,
@@ -54,9 +73,11 @@ export class Focus {
       };
       this.wholeAtMs = nextWholePlanMs(input);
       this.waits.clear();
+      this.sinceMs.clear();
     }
     for (const group of focus ?? []) this.waits.delete(group);
     for (const wait of output.waiting) this.waits.set(wait.group, wait);
+    for (const [group, sinceMs] of dated) this.sinceMs.set(group, sinceMs);
     this.due.clear();
     this.touch(restless(input, output));
   }

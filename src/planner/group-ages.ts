@@ -1,15 +1,21 @@
 /** The leader remembers here since when each group has been in its state. The planner only reads the result. */
 import { groupOf, lookup, membersInOrder, modeOf } from '../cluster/queries.ts';
 import type { ClusterState, GroupState } from '../cluster/state.ts';
+import type { LocalGroup } from '../detector/heartbeat.ts';
 import { reachOf, type Stalled, stallOf } from '../detector/reach.ts';
 import { localGroup, nodeView, preflightFor, type View } from '../detector/view.ts';
 import type { Epoch, GroupId, Millis, NodeId } from '../lib/ids.ts';
 import { groupsInFocus } from './planner-input.ts';
+import { type Troubles, troublesAfter } from './steadiness.ts';
 
 /** One stall of an owner, without a break. All times are on this node's clock. */
 export type Stall = {
   readonly cause: Stalled;
   readonly sinceMs: Millis;
+  /** Of the owner's daemon that has reported it last. */
+  readonly incarnation: number | null;
+  /** False: a new daemon adopts the group, and has not said yet whether it is stalled too. */
+  readonly isReported: boolean;
   /** The nodes that are eligible: since when without a break, and when their newest check began. */
   readonly eligible: ReadonlyMap<NodeId, { readonly sinceMs: Millis; readonly checkedMs: Millis }>;
 };
@@ -31,6 +37,10 @@ export type GroupAge = {
   readonly awayIn: Readonly<Record<NodeId, Epoch>>;
   /** Missing: the owner is not stalled in the current epoch. */
   readonly stall?: Stall | undefined;
+  /** Since when the living owner has reported no lease for the current epoch. Missing: it does not report that. */
+  readonly noLeaseSinceMs?: Millis | undefined;
+  /** Missing: the group never fails back. */
+  readonly troubles?: Troubles | undefined;
 };
 
 export type GroupAgesAt = ReadonlyMap<GroupId, GroupAge>;
@@ -38,6 +48,8 @@ export type GroupAgesAt = ReadonlyMap<GroupId, GroupAge>;
 type Known = GroupAge & {
   readonly state: GroupState;
   readonly failedMs: ReadonlyMap<Epoch, Millis>;
+  /** As `stall`, but it outlasts a restart of the owner's daemon. */
+  readonly lastStall: Stall | undefined;
   /** Since when the current epoch serves; null: it does not. */
   readonly servingSinceMs: Millis | null;
 };
@@ -57,7 +69,9 @@ export class GroupAges {
       const name = group.definition.group;
       const before = this.known.get(name);
       const idleSinceMs = runsSomewhere(group, view) ? null : (before?.idleSinceMs ?? now);
-      const stall = stallAfter(before, group, view, now);
+      const lastStall = stallAfter(before, group, view, now);
+      const stall = lastStall?.isReported ? lastStall : undefined;
+      const noLeaseSinceMs = noLeaseSince(before, group, view, now);
       const isWanted = modeOf(state, group) !== 'standby';
       const wantedSinceMs = isWanted ? (before?.wantedSinceMs ?? now) : null;
       // `apply` makes a new group state exactly when something changed.
@@ -65,11 +79,20 @@ export class GroupAges {
         before?.state === group &&
         before.idleSinceMs === idleSinceMs &&
         before.wantedSinceMs === wantedSinceMs &&
-        before.stall === stall;
+        before.noLeaseSinceMs === noLeaseSinceMs &&
+        before.lastStall === lastStall;
       const age = isSame
         ? before
-        : { ...ageAfter(before, group, now), idleSinceMs, wantedSinceMs, stall };
-      this.known.set(name, withAbsences(age, state, view, now));
+        : {
+            ...ageAfter(before, group, now),
+            idleSinceMs,
+            wantedSinceMs,
+            stall,
+            lastStall,
+            noLeaseSinceMs,
+          };
+      const troubles = troublesAfter(before?.troubles, group, view, now);
+      this.known.set(name, withAbsences(troubles ? { ...age, troubles } : age, state, view, now));
     }
     return this.known;
   }
@@ -128,12 +151,17 @@ function stallAfter(
   now: Millis,
 ): Stall | undefined {
   const { group: name } = group.definition;
-  if (group.owner === null) return undefined;
-  const local = localGroup(nodeView(view, group.owner), name);
-  const cause = local?.epoch === group.epoch ? stallOf(view, name, group.owner) : undefined;
+  const owner = group.owner === null ? null : nodeView(view, group.owner);
+  if (owner === null) return undefined;
+  const local = localGroup(owner, name);
+  const reported = local?.epoch === group.epoch ? stallOf(view, name, owner.node) : undefined;
+  const last = before?.state.epoch === group.epoch ? before.lastStall : undefined;
+  const isAdopting = owner.incarnation !== last?.incarnation && local?.state !== 'serving';
+  const cause = reported ?? (isAdopting ? last?.cause : undefined);
   if (cause === undefined) return undefined;
-  const goesOn = before?.state.epoch === group.epoch && before.stall?.cause === cause;
-  const earlier = goesOn ? before.stall : undefined;
+  const earlier = last?.cause === cause ? last : undefined;
+  const isReported = reported !== undefined;
+  const incarnation = isReported ? owner.incarnation : (last?.incarnation ?? null);
   const sinceMs = earlier?.sinceMs ?? now;
   const eligible = Object.values(view.nodes).flatMap((seen) => {
     const told = seen.state === 'dead' ? null : preflightFor(seen, name);
@@ -147,7 +175,24 @@ function stallAfter(
     };
     return [[seen.node, span] as const];
   });
-  return { cause, sinceMs, eligible: new Map(eligible) };
+  return { cause, sinceMs, incarnation, isReported, eligible: new Map(eligible) };
+}
+
+function noLeaseSince(
+  before: Known | undefined,
+  { definition, owner, epoch }: GroupState,
+  view: View,
+  now: Millis,
+): Millis | undefined {
+  const seen = owner === null ? null : nodeView(view, owner);
+  const local = seen?.state === 'alive' ? localGroup(seen, definition.group) : null;
+  if (local?.epoch !== epoch || !waitsForLease(local)) return undefined;
+  return (before?.state.epoch === epoch ? before.noLeaseSinceMs : undefined) ?? now;
+}
+
+/** A group that stops needs no lease to make progress. */
+export function waitsForLease({ state, lacksLease }: LocalGroup): boolean {
+  return state === 'frozen' || (state === 'starting' && lacksLease === true);
 }
 
 /** Whether the owner reports the current epoch, or cannot be heard to deny it. */

@@ -9,6 +9,7 @@ import { endOf, preferredLocation, waitForLeaders } from './constraints.ts';
 import { assign, type Decision, noNode, nothing, release, waiting } from './decision.ts';
 import { goElsewhere } from './failback.ts';
 import { dependentsOf } from './neighbours.ts';
+import { planWithoutLease } from './no-lease.ts';
 import { candidatesFor, isQuarantined } from './placement.ts';
 import { ageOf, type PlannerInput } from './planner-input.ts';
 import { judgeOwner, type OwnerVerdict } from './recovery.ts';
@@ -40,11 +41,12 @@ export function planOwned(input: PlannerInput, group: GroupState, owner: NodeId)
     const why = `${owner} is stopping the group, because its daemon ends or a resource has failed`;
     return endStalledStop(input, group, owner) ?? waiting('OWNER_STOPPING', why);
   }
-  if (!mayMove) return nothing;
-  const decision = moveOff(input, group, owner);
-  return stall === undefined || decision.kind === 'propose'
-    ? decision
-    : planStalled(input, group, stall);
+  const decision = mayMove ? moveOff(input, group, owner) : nothing;
+  if (decision.kind === 'propose') return decision;
+  const withoutLease = planWithoutLease(input, group, owner);
+  if (withoutLease?.kind === 'propose' || stall === undefined || !mayMove)
+    return withoutLease ?? decision;
+  return planStalled(input, group, stall);
 }
 
 /**

@@ -30,7 +30,9 @@ export function planUnowned(input: PlannerInput, group: GroupState): Decision {
   const best = candidates[0];
   const graceMs = bootGraceMs(input, group, best);
   if (graceMs !== null) {
-    return waiting('BOOT_GRACE', `waiting for nodes to connect: ${explain(candidates)}`, graceMs);
+    const isAnyAway = candidates.some(({ code }) => code === 'NODE_DEAD');
+    const what = isAnyAway ? 'nodes to connect' : 'the nodes to check that they can run it';
+    return waiting('BOOT_GRACE', `waiting for ${what}: ${explain(candidates)}`, graceMs);
   }
   const mounting = waitForMount(input, group, candidates);
   if (mounting !== null) return mounting;

@@ -7,12 +7,14 @@
  * - The leader cannot see every cause. So it makes one more try after a time, which grows while the group fails.
  *
  * An epoch that has served for a minute was no failed try, and the count begins anew after it.
+ * Whatever gives a node another try, `back-off.ts` puts a pause before it.
  */
 import { OWNER_RESTARTED } from '../cluster/apply-ownership.ts';
 import { diskPasts } from '../cluster/disk-past.ts';
 import { lookup } from '../cluster/queries.ts';
-import type { GroupState } from '../cluster/state.ts';
-import type { Millis } from '../lib/ids.ts';
+import type { GroupState, TakeoverFailure } from '../cluster/state.ts';
+import type { Millis, NodeId } from '../lib/ids.ts';
+import { nextTryMs, waitForRetry } from './back-off.ts';
 import { remedyForData, type Wait, waiting } from './decision.ts';
 import type { Candidate } from './placement.ts';
 import { ageOf, type PlannerInput } from './planner-input.ts';
@@ -38,34 +40,70 @@ const EXCUSED: ReadonlySet<string> = new Set([
 const EXCUSES = 3;
 const LONGEST_DETAIL = 200;
 
-/** The node that gets the group next, or the rest. `best` is the first of `candidates`, and is eligible. */
+type DatedFailure = TakeoverFailure & { readonly sinceMs: Millis };
+
+/** The node that gets the group next, or the wait for that. `best` is the first of `candidates`, and is eligible. */
 export function nextTry(
   input: PlannerInput,
   group: GroupState,
   best: Candidate,
   candidates: readonly Candidate[],
 ): Candidate | Wait {
-  const rest = restOf(group, candidates);
-  if (rest === null) return best;
-  const { failuresSinceMs, wellEpoch, awayIn } = ageOf(input, group.definition.group);
+  const last = failureToRetry(group);
+  if (last === null) return best;
   const eligible = candidates.filter((one) => one.eligible);
-  // On NVMe, a crashed owner must leave the disk to another node. That node's takeover ends the cause.
-  const fenced = Math.min(...Object.values(diskPasts(group)).map((past) => past.fenced));
-  const recent = group.failures
-    .map((failure, at) => ({ ...failure, sinceMs: failuresSinceMs[at] ?? input.now }))
-    .filter(({ epoch, code }) => code !== 'LATE_WRITES_POSSIBLE' || epoch >= fenced)
-    .filter(({ epoch, code }) => epoch > wellEpoch && code !== OWNER_RESTARTED);
-  const untried = eligible.find(({ node }) => {
-    const own = recent.filter(
-      (one) => one.node === node && one.epoch > (lookup(awayIn, node) ?? 0),
-    );
-    return own.length < EXCUSES && own.every(({ code }) => EXCUSED.has(code));
+  const recent = recentFailures(input, group);
+  const untried =
+    last.code === OWNER_RESTARTED
+      ? [best]
+      : eligible.filter(({ node }) => hasAnotherTry(input, group, node, recent));
+  const rest = untried.length === 0 ? restOf(group, candidates) : null;
+  if (rest !== null) {
+    const first = recent.find((one) => eligible.some(({ node }) => node === one.node));
+    const lastMs = recent.at(-1)?.sinceMs ?? input.now;
+    const untilMs = lastMs + restMs(lastMs - (first?.sinceMs ?? lastMs));
+    if (input.now < untilMs) return { ...rest, untilMs };
+  }
+  const next = (untried.length === 0 ? [best] : untried).map((candidate) => {
+    return { candidate, fromMs: nextTryMs(input, group, candidate.node) ?? input.now };
   });
-  if (untried !== undefined) return untried;
-  const first = recent.find((one) => eligible.some(({ node }) => node === one.node));
-  const lastMs = recent.at(-1)?.sinceMs ?? input.now;
-  const untilMs = lastMs + restMs(lastMs - (first?.sinceMs ?? lastMs));
-  return input.now < untilMs ? { ...rest, untilMs } : best;
+  const ready = next.find(({ fromMs }) => fromMs <= input.now);
+  return ready?.candidate ?? waitForRetry(group, Math.min(...next.map(({ fromMs }) => fromMs)));
+}
+
+/** The failure that has ended the group's last epoch. Null: the next start is no retry. */
+function failureToRetry({ failures, epoch, releaseReason }: GroupState): TakeoverFailure | null {
+  const last = failures.at(-1);
+  if (last?.epoch !== epoch) return null;
+  // The group was told to go, so its failed stop says nothing about the next start.
+  return releaseReason === 'move' || releaseReason === 'restart' ? null : last;
+}
+
+function recentFailures(input: PlannerInput, group: GroupState): readonly DatedFailure[] {
+  const { failuresSinceMs, wellEpoch } = ageOf(input, group.definition.group);
+  return group.failures
+    .map((failure, at) => ({ ...failure, sinceMs: failuresSinceMs[at] ?? input.now }))
+    .filter(({ epoch, code }) => epoch > wellEpoch && code !== OWNER_RESTARTED);
+}
+
+function hasAnotherTry(
+  input: PlannerInput,
+  group: GroupState,
+  node: NodeId,
+  recent: readonly DatedFailure[],
+): boolean {
+  const awayInEpoch = lookup(ageOf(input, group.definition.group).awayIn, node) ?? 0;
+  const own = recent.filter((one) => one.node === node && one.epoch > awayInEpoch);
+  return own.length < EXCUSES && own.every((failure) => isExcused(group, failure));
+}
+
+/**
+ * On NVMe, a crashed owner must leave the disk to another node, and that node's takeover may end the cause. With two
+ * disks it may not: each node can get one disk and fail at the other, again and again.
+ */
+function isExcused(group: GroupState, { code, epoch }: TakeoverFailure): boolean {
+  if (code !== 'LATE_WRITES_POSSIBLE') return EXCUSED.has(code);
+  return Object.values(diskPasts(group)).every(({ fenced }) => fenced > epoch);
 }
 
 /**
@@ -73,11 +111,9 @@ export function nextTry(
  * Only the leader knows whether a node has another try.
  */
 export function restOf(group: GroupState, candidates: readonly Candidate[]): Wait | null {
-  const { definition, failures, epoch, releaseReason } = group;
-  const last = failures.at(-1);
-  if (last?.epoch !== epoch || last.code === OWNER_RESTARTED) return null;
-  // The group was told to go, so its failed stop says nothing about the next start.
-  if (releaseReason === 'move' || releaseReason === 'restart') return null;
+  const { definition } = group;
+  const last = failureToRetry(group);
+  if (last === null || last.code === OWNER_RESTARTED) return null;
   if (candidates.some((one) => one.eligible && one.failures === 0)) return null;
   const dataRemedy = remedyForData(group);
   // A refusal of data ends with how to convert them.

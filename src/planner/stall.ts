@@ -39,7 +39,16 @@ export function planStalled(input: PlannerInput, group: GroupState, stall: Stall
   const best = bestAfter(timeoutMs);
   // The nodes check at different moments. A better one must not lose because its next check is not due yet.
   const isBetterNear = bestAfter(timeoutMs - 1.5 * input.timeouts.preflightIntervalMs) !== best;
-  if (best === undefined || isBetterNear) return waitForStall(group, cause, candidates);
+  if (best === undefined || isBetterNear) {
+    const dueMs = candidates.flatMap(({ node, eligible }) => {
+      const span = spans.get(node);
+      return eligible && span !== undefined ? span.sinceMs + timeoutMs : [];
+    });
+    // After that time, the move waits only for a node's next check.
+    const firstMs = Math.min(...dueMs);
+    const untilMs = dueMs.length > 0 && firstMs > input.now ? firstMs : null;
+    return { ...waitForStall(group, cause, candidates), untilMs };
+  }
   const { node } = best;
   const has = cause === 'link' ? 'has had one' : 'has reached it';
   const detail = `${troubleOf(group, cause)}, and ${node} ${has} for ${durationText(timeoutMs)}`;

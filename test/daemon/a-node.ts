@@ -24,6 +24,7 @@ export function aNode(parts: Parts = {}): NodeContext & Changeable {
     ...parts,
     config: { node: 'node1', clusterId: 'lab', timeouts: TIMEOUTS, members: [], ...parts.config },
     detection: { stallsFor: () => ({}), ...parts.detection },
+    leader: { waitTimes: () => [], ...parts.leader },
     pulse: { isCutOff: false, promise: {}, ...parts.pulse },
     raft: { leader: null, term: 1, entriesAfter: () => [], ...parts.raft },
     replica: { state: emptyState, appliedIndex: 0, ...parts.replica },

@@ -2,6 +2,7 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { DEFAULT_POLICY } from '../../src/cluster/policy.ts';
 import { clusterStatus } from '../../src/operator/view/status.ts';
+import { STEADY_MS } from '../../src/planner/steadiness.ts';
 import { StoryCluster } from '../tools/simulation/story-cluster.ts';
 import { groupNamed } from './a-group.ts';
 
@@ -37,6 +38,7 @@ it('a node with a warning is named, and gets the group only when the warning is 
   cluster.machine('node1').powerOff();
   expect(await settled()).toEqual(['served on node3', named]);
   findings['node2'] = {};
+  await cluster.clock.advance(STEADY_MS);
   expect(await settled()).toEqual(['served on node2']);
 });
 

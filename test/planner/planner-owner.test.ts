@@ -128,7 +128,7 @@ describe('the owner lives', () => {
     expect(new Leader(serving, { n1: owner, n2: eligible, n3: eligible }).plan()).toEqual([]);
   });
 
-  test.each(['starting', 'serving', 'frozen'] as const)('%s: it is left alone', (state) => {
+  test.each(['starting', 'serving'] as const)('%s: it is left alone', (state) => {
     const leader = new Leader(takingOver, {
       n1: alive(runs(1, state)),
       n2: eligible,
@@ -136,6 +136,21 @@ describe('the owner lives', () => {
     });
     expect(leader.plan()).toEqual([]);
   });
+
+  test.each([{ state: 'frozen' }, { state: 'starting', lacksLease: true }] as const)(
+    '$state without a lease: it is left alone for a while, and then it has failed',
+    (local) => {
+      const owner = alive({ groups: [{ group: 'web', epoch: 1, ...local }] });
+      const leader = new Leader(takingOver, { n1: owner, n2: eligible, n3: eligible });
+      leader.now = leader.leaderSinceMs;
+      expect(leader.plan()).toEqual([]);
+      leader.now += 1_000;
+      expect(leader.plan()).toEqual(['web waits: OWNER_WITHOUT_LEASE for 5000']);
+      leader.now += 5_000;
+      const failure = { kind: 'takeover-failed', node: 'n1', code: 'OWNER_WITHOUT_LEASE' };
+      expect(leader.command()).toMatchObject(failure);
+    },
+  );
 
   test('and stops it by itself: it is waited for, and that is said', () => {
     const leader = new Leader(takingOver, {

@@ -10,6 +10,7 @@ import type { Applied } from '../../cluster/apply.ts';
 import { type Command, groupNamedBy } from '../../cluster/command.ts';
 import { groupCount } from '../../cluster/queries.ts';
 import { soonMs } from '../../cluster/timing.ts';
+import type { WaitTime } from '../../detector/heartbeat.ts';
 import type { Epoch, GroupId, Millis } from '../../lib/ids.ts';
 import type { Proposal } from '../../planner/bootstrap.ts';
 import { endsLeases } from '../../planner/decision.ts';
@@ -120,6 +121,11 @@ export class Leader extends Part<
   /** For `status`: what each group waits for. */
   get waiting(): PlannerOutput['waiting'] {
     return [...(this.term?.focus.waits.values() ?? [])];
+  }
+
+  /** For `why`, on every node. */
+  waitTimes(now: Millis): readonly WaitTime[] {
+    return this.term?.focus.waitTimes(now) ?? [];
   }
 
   /** For `status`: commands that the configuration asks for and the state refuses. */

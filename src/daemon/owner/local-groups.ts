@@ -136,11 +136,12 @@ export class LocalGroups extends Part<
 
   /** `only`: leaves the other groups out. */
   states(only?: readonly GroupId[]): readonly LocalGroup[] {
-    return valuesAt(this.running, only).map(({ run, resourceReport }) => ({
+    return valuesAt(this.running, only).map(({ run, resourceReport, lacksLease }) => ({
       group: run.group,
       epoch: run.epoch,
       state: stateOf(run),
       ...(run.blockedBy !== undefined && { blockedBy: run.blockedBy }),
+      ...(lacksLease && { lacksLease }),
       ...resourceReport,
     }));
   }
@@ -241,8 +242,8 @@ export class LocalGroups extends Part<
 }
 
 /** What the leader must learn at once. */
-function newsOf({ run, resourceReport }: OwnedGroup): string {
-  return `${stateOf(run)} ${resourceReport.stalled} ${run.blockedBy}`;
+function newsOf({ run, resourceReport, lacksLease }: OwnedGroup): string {
+  return `${stateOf(run)} ${resourceReport.stalled} ${run.blockedBy} ${lacksLease}`;
 }
 
 function stateOf({ phase, suspended }: GroupRun): LocalGroup['state'] {

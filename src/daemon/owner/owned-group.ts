@@ -211,6 +211,11 @@ export class OwnedGroup extends Part<keyof Node> {
     return this.restartWithinMs === null && this.nextDeadlineMs === Infinity && this.isCompletelyUp;
   }
 
+  /** The group waits for its first grant, or for one after a lapse. */
+  get lacksLease(): boolean {
+    return this.cover.kind !== 'covered' && this.cover.kind !== 'over';
+  }
+
   get isAdopting(): boolean {
     return this.adoption === 'running' || this.adoption === 'stopping';
   }

@@ -13,7 +13,7 @@ import { type Context, Part } from '../context.ts';
 import type { Effect } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
 
-type Node = Context<'config' | 'members' | 'detection' | 'pulse'>;
+type Node = Context<'config' | 'members' | 'detection' | 'pulse' | 'leader'>;
 
 type SenderEvent =
   | OfKind<NodeEvent, 'deadline' | 'beat' | 'link' | 'durable' | 'marked' | 'turn-ended'>
@@ -24,6 +24,8 @@ type SenderEvent =
 
 /** Jitter shortens the interval by up to an eighth. BFD allows a quarter (RFC 5880 §6.8.7). */
 const JITTER_DIVISOR = 8;
+/** Beyond these, only the leader can say how long a group has waited. */
+const MOST_WAITS = 16;
 
 export class HeartbeatSender extends Part<keyof Node> {
   nextDeadlineMs: Millis = 0;
@@ -65,7 +67,7 @@ export class HeartbeatSender extends Part<keyof Node> {
   }
 
   private send(event: SenderEvent, now: Millis): readonly Effect[] {
-    const { config, detection, members, pulse } = this.node;
+    const { config, detection, members, pulse, leader } = this.node;
     const report = { ...detection.signOfLife(now), ...pulse.promise, sequence: ++this.sequence };
     if (event.kind === 'link') {
       this.groupStatus.again();
@@ -76,7 +78,8 @@ export class HeartbeatSender extends Part<keyof Node> {
     const jitterMs = this.random.below(Math.max(1, Math.floor(heartbeatMs / JITTER_DIVISOR)));
     this.nextDeadlineMs = now + heartbeatMs - jitterMs;
     const piece = this.groupStatus.next(detection.groupStatus(now), config.timeouts, now);
-    const heartbeat = { ...report, ...piece };
+    const waits = leader.waitTimes(now).slice(0, MOST_WAITS);
+    const heartbeat = { ...report, ...piece, ...(waits.length > 0 && { waits }) };
     return [{ kind: 'send-heartbeat', to: members.peers, over: config.interconnects, heartbeat }];
   }
 

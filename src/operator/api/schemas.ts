@@ -15,7 +15,7 @@ import {
 import { groupDefinitionSchema } from '../../cluster/definition.ts';
 import * as state from '../../cluster/state.ts';
 import { timeoutsSchema } from '../../cluster/timing.ts';
-import { lapsesSchema } from '../../detector/heartbeat.ts';
+import { lapsesSchema, waitTimeSchema } from '../../detector/heartbeat.ts';
 import { PHASES } from '../../lib/phases.ts';
 import { counter, epoch, fields, name, table } from '../../lib/schema.ts';
 import { diskSchema, outputFields } from '../../mesh/question.ts';
@@ -129,6 +129,12 @@ const groupStatus = fields({
     .optional()
     .describe(
       "its owner has lost the other nodes on the clients' network, and the fault may be theirs",
+    ),
+  wait: waitTimeSchema
+    .omit({ group: true })
+    .optional()
+    .describe(
+      'how long the leader has waited, and the time until its next step; null: no deadline',
     ),
   unsafeRestart: text.optional().describe('why it would not start again, and so does not move'),
   pending: z.boolean().optional().describe('a new definition waits until the group has stopped'),

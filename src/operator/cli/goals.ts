@@ -10,6 +10,8 @@ export type Progress = {
 export type Goal = (status: ClusterStatus) => readonly Progress[];
 
 const FINAL = /^(GIVEN_UP|GROUP_RESTS|FAILOVERS_SPENT|STOP_BLOCKED)\b/;
+/** Each healthy start or move passes through these waits. Their codes would read as errors. */
+const USUAL_STEP = /^(BOOT_GRACE|OWNER_NOT_RUNNING|OWNER_STOPPING): /;
 
 /** The chosen groups are served, or stopped, as their modes demand. */
 export function groupsSettle(isChosen: (group: GroupStatus) => boolean): Goal {
@@ -122,7 +124,8 @@ function settles(status: ClusterStatus, group: GroupStatus): Progress {
   const starting = group.resources.filter(({ state }) => state === 'starting');
   const step =
     starting.length === 0 ? '' : `; starting ${starting.map((one) => one.resource).join(', ')}`;
-  return waits(group, `${name}: ${why || `${owner} is about to stop it`}${step}`);
+  const news = why.replace(USUAL_STEP, '') || `${owner} is about to stop it`;
+  return waits(group, `${name}: ${news}${step}`);
 }
 
 function isUp({ phase, served, upTo }: GroupStatus): boolean {

@@ -41,7 +41,7 @@ import { pauseAdvice } from './why-timeouts.ts';
 
 const NODE_EVENTS = ['member-admitted', 'member-removed', 'role', 'mode', 'rebooted'];
 /** The planner waits because of earlier failures. */
-const AFTER_FAILURES = ['GROUP_RESTS', 'GIVEN_UP', 'FAILOVERS_SPENT'];
+const AFTER_FAILURES = ['RETRY_BACKS_OFF', 'GROUP_RESTS', 'GIVEN_UP', 'FAILOVERS_SPENT'];
 /** An operator wants these objections, so they need no remedy while the group is served. */
 const WANTED = [
   'NODE_NOT_ALLOWED',
@@ -66,6 +66,7 @@ export function whyGroup(
   const failures = openFailures(own, group);
   const failing = status.quorate ? failuresOfOutage(own, group, failures) : [];
   const sentences = [
+    ...waitTimeOf(status, group).map(now),
     ...epochEvidence(status, history, group),
     ...failureEvidence(own, group, failures),
     ...[...new Set(failures.map(({ code }) => code))].flatMap(meaningOf),
@@ -86,6 +87,14 @@ export function whyGroup(
     : outageAnswer(status, group, failing);
   const remedies = groupRemedies(status, group, failures);
   return explanation({ kind: 'group', name, answer, remedies, sentences });
+}
+
+function waitTimeOf({ quorate }: ClusterStatus, { wait }: GroupStatus): readonly string[] {
+  if (wait === undefined || !quorate) return [];
+  const { code, lastedMs, leftMs } = wait;
+  const next =
+    leftMs === null ? 'has no deadline for that' : `takes its next step in ${durationText(leftMs)}`;
+  return [`The leader has waited for ${durationText(lastedMs)} (${code}), and ${next}.`];
 }
 
 const volumesOf = ({ volumes = [] }: ClusterStatus, group: GroupStatus) =>

@@ -37,6 +37,7 @@ import {
   ownersReport,
   ownersStall,
   type SeenGroups,
+  waitTimesOf,
   whyNotServed,
 } from './why-not-served.ts';
 import { whyNoVote, witnessStatus } from './witness-status.ts';
@@ -60,6 +61,7 @@ export function clusterStatus(runtime: Runtime, version: string): ClusterStatus 
     local,
     preflight,
     waiting,
+    waitTimes: byGroup(waitTimesOf(driver, view, now)),
     epochs: servedEpochs(state.history),
     retries: new Set(
       state.history.flatMap((one) => (reasonText(one) === 'retry' ? one.epoch : [])),
@@ -257,6 +259,7 @@ function groupStatus(facts: GroupFacts, group: GroupState): GroupStatus {
   const extension = extensionOf(driver.replica.state, group);
   const isCovered = owned !== undefined && driver.lease.covers(owned.run.epoch, now);
   const { upTo } = group;
+  const wait = facts.waitTimes.get(name);
   const unsafeRestart = whyRestartIsUnsafe(driver.replica.state, group);
   const running = group.owner === null ? [] : runDefinition(group).resources.map((one) => one.name);
   // An owner with a long lease needs no majority to know that it serves.
@@ -299,6 +302,7 @@ function groupStatus(facts: GroupFacts, group: GroupState): GroupStatus {
     ...(extension && { extension }),
     ...(stalled && { stalled }),
     ...(mayBeUnreachable && stalled === undefined && { mayBeUnreachable }),
+    ...(wait && { wait: { code: wait.code, lastedMs: wait.lastedMs, leftMs: wait.leftMs } }),
     ...(unsafeRestart !== null && { unsafeRestart }),
     ...(isPinned(driver, group) && { pinned: true }),
     ...(volumes.length > 0 && { volumes }),

@@ -7,13 +7,18 @@ import type { GroupState } from '../../cluster/state.ts';
 import { runDefinition, runsUpTo } from '../../cluster/up-to.ts';
 import type { NodeContext } from '../../daemon/context.ts';
 import { isAnyStopping } from '../../daemon/owner/resource-report.ts';
+import type { WaitTime } from '../../detector/heartbeat.ts';
 import { type Stalled, stallOf } from '../../detector/reach.ts';
 import { localGroup, nodeView, type View } from '../../detector/view.ts';
-import type { GroupId } from '../../lib/ids.ts';
+import type { GroupId, Millis } from '../../lib/ids.ts';
+import type { ProblemCode } from '../../lib/problems.ts';
+import { waitForRetry } from '../../planner/back-off.ts';
 import { waitForLeaders } from '../../planner/constraints.ts';
 import { noNode } from '../../planner/decision.ts';
 import { waitForExtension } from '../../planner/extension.ts';
+import { waitsForLease } from '../../planner/group-ages.ts';
 import { maintained } from '../../planner/maintenance.ts';
+import { waitForLease } from '../../planner/no-lease.ts';
 import { type Candidate, ranking } from '../../planner/placement.ts';
 import type { Waiting } from '../../planner/planner.ts';
 import { maxPreflightAgeMs } from '../../planner/planner-input.ts';
@@ -28,7 +33,23 @@ export type SeenGroups = {
   readonly view: View;
   /** Of the leader; empty on any other node. */
   readonly waiting: ReadonlyMap<GroupId, Waiting>;
+  /** From `waitTimesOf`. */
+  readonly waitTimes: ReadonlyMap<GroupId, WaitTime>;
 };
+
+/** The leader knows the times of its waits. A follower has them from the leader's last heartbeat. */
+export function waitTimesOf(driver: NodeContext, view: View, now: Millis): readonly WaitTime[] {
+  const { leader } = driver.raft;
+  if (leader === driver.config.node) return driver.leader.waitTimes(now);
+  const seen = leader === null ? null : nodeView(view, leader);
+  if (seen?.state !== 'alive') return [];
+  const agoMs = seen.silentMs ?? 0;
+  return (seen.waits ?? []).map(({ lastedMs, leftMs, ...wait }) => ({
+    ...wait,
+    lastedMs: lastedMs + agoMs,
+    leftMs: leftMs === null ? null : Math.max(0, leftMs - agoMs),
+  }));
+}
 
 export function whyNotServed(seen: SeenGroups, group: GroupState): string {
   const isMaintained = inMaintenance(seen.driver.replica.state, group);
@@ -53,6 +74,11 @@ export function whyNotServed(seen: SeenGroups, group: GroupState): string {
     const { code, why } = waitForStall(group, stalled, candidatesOf(seen, group));
     return `${code}: ${why}`;
   }
+  if (owner !== null && said !== null && leaderWaitsWith(seen, group, 'OWNER_WITHOUT_LEASE')) {
+    const others = candidatesOf(seen, group).filter(({ node }) => node !== owner);
+    const { code, why } = waitForLease(owner, others);
+    if (waitsForLease(said)) return `${code}: ${why}`;
+  }
   if (phase === 'serving' && !isMaintained) {
     if (isServed(seen, group)) return '';
     const more = `${progressOf(seen.view, group)}${lackOfHeir(seen, group)}`;
@@ -72,6 +98,10 @@ function lackOfHeir(seen: SeenGroups, group: GroupState): string {
   const candidates = candidatesOf(seen, group);
   const decision = candidates[0]?.eligible ? null : noNode(group, candidates);
   return decision?.kind === 'wait' ? `; ${decision.code}: ${decision.why}` : '';
+}
+
+function leaderWaitsWith(seen: SeenGroups, group: GroupState, code: ProblemCode): boolean {
+  return seen.waitTimes.get(group.definition.group)?.code === code;
 }
 
 function progressOf(view: View, group: GroupState): string {
@@ -110,6 +140,7 @@ function whyUnowned(seen: SeenGroups, group: GroupState): string | null {
   const candidates = candidatesOf(seen, group);
   const decision =
     waitForLeaders(state, group) ??
+    (leaderWaitsWith(seen, group, 'RETRY_BACKS_OFF') ? waitForRetry(group) : null) ??
     (candidates[0]?.eligible ? restOf(group, candidates) : noNode(group, candidates));
   if (decision === null) return null;
   const told = inMaintenance(state, group) ? maintained(state, group, decision) : decision;

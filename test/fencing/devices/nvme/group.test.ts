@@ -126,6 +126,25 @@ describe('the refusal of a crashed owner', () => {
     site.commit({ kind: 'takeover-failed', ...report, code: 'DISK_PATHS_LOST' });
     expect(planWithOnlyN1(site)).toContain('assign web@3 to n1');
   });
+
+  // With two disks, each node can get one of them and be refused at the other.
+  it('is excused only twice, however often another node takes the disk', async () => {
+    const site = new Site(LINUX);
+    await site.start(1);
+    const report = { group: 'web', detail: '' };
+    const plans = [];
+    for (let round = 0; round < 3; round += 1) {
+      site.commit({ ...assign('web', group(site.state).epoch, 'n1'), leaseRemainderMs: 0 });
+      const refused = { ...report, expectedEpoch: group(site.state).epoch, node: 'n1' };
+      site.commit({ kind: 'takeover-failed', ...refused, code: LATE });
+      site.commit({ ...assign('web', group(site.state).epoch, 'n2'), leaseRemainderMs: 0 });
+      const taken = { group: 'web', expectedEpoch: group(site.state).epoch, node: 'n2' };
+      site.commit({ kind: 'fenced', ...taken, disk: 'disk' });
+      site.commit({ kind: 'takeover-failed', ...report, ...taken, code: LATE });
+      plans.push(/assign|GROUP_RESTS/.exec(planWithOnlyN1(site))?.[0]);
+    }
+    expect(plans).toEqual(['assign', 'assign', 'GROUP_RESTS']);
+  });
 });
 
 describe('the operator’s word', () => {
