@@ -35,6 +35,20 @@ const ASSIGNED: HistoryEntry = {
   detail: '',
 };
 
+it('more epochs than one fault may cost', () => {
+  const { told, checkers } = bench();
+  const assign = (count: number, now: number) => {
+    for (let at = 0; at < count; at += 1) checkers.epochs.committed(ASSIGNED, { now, nodes: 3 });
+  };
+  assign(12, 0);
+  checkers.epochs.newCause();
+  assign(12, 1_000);
+  assign(12, 61_000);
+  expect(told).toEqual([]);
+  assign(1, 62_000);
+  expect(told).toEqual(['few epochs: node1: g has had 13 epochs in a minute, without a new fault']);
+});
+
 it('answers that the clients, the planner or the next failover refute', () => {
   const {
     told,

@@ -452,6 +452,7 @@ export class Cluster {
     this.history.push(...history);
     for (const line of history) {
       this.checkers.power.committed(line);
+      this.checkers.epochs.committed(line, { now: this.clock.now(), nodes: this.machines.length });
       this.checkers.serviceData.committed(line);
       this.checkers.harm.committed(line);
     }

@@ -25,6 +25,8 @@ const MUTANTS: readonly (readonly [string, RegExp, ScenarioName])[] = [
   ['probes-count-in-a-stall', /no needless (kill|restart)/, 'paused arrays'],
   ['restart-kills', /no needless kill/, 'slow restarts'],
   ['stall-is-not-told', /liveness/, 'silent storage'],
+  ['owner-without-lease-keeps-its-group', /liveness/, 'heirs without a lease'],
+  ['no-back-off', /few epochs/, 'failing starts'],
   ['claims-are-not-compared', /one group/, 'rival groups'],
   ['why-overlooks-a-standby', /why is true/, 'tempting answers'],
   ['restart-counts-as-served', /served is true/, 'tempting answers'],

@@ -325,6 +325,21 @@ export const silentHeirs = (): readonly Strike[] => [
   strike(FIRST_MS, 'power-loss', FOR_GOOD_MS, { aim: 'owner' }),
 ];
 
+/** The owner loses its power. node2, which comes next, has just lost the use of its guardian or its packet filter. */
+export const heirsWithoutLease = (seed: number): readonly Strike[] => [
+  strike(FIRST_MS, seed % 2 === 0 ? 'guardian-hung' : 'filter-refuses', FOR_GOOD_MS, {
+    host: 1,
+    amount: seed,
+  }),
+  strike(FIRST_MS, 'power-loss', FOR_GOOD_MS, { aim: 'owner' }),
+];
+
+/** The mount succeeds on no node. */
+export const failingStarts = (): readonly Strike[] => [
+  ...[0, 1, 2].map((host) => strike(FIRST_MS, 'start-fails', 12_000, { host })),
+  strike(2 * FIRST_MS, 'move', 1, { aim: 'owner' }),
+];
+
 /** The owner meets one fault for good. In odd seeds, another node leads. */
 export const ownerMeets =
   (fault: FaultName, atMs = 1_000) =>

@@ -147,11 +147,13 @@ class History {
     const words = `${machine.name} ${other.name} ${group} ${amount} for ${strike.forMs} ms`;
     cluster.score.note(name, words);
     this.#faults[name] = (this.#faults[name] ?? 0) + 1;
+    cluster.checkers.epochs.newCause();
     const end = begin(target);
     if (end === undefined) return;
     cluster.clock.schedule(strike.forMs, () => {
       if (this.#healed) return;
       cluster.score.note(name, `is over on ${machine.name}`);
+      cluster.checkers.epochs.newCause();
       end();
     });
   }

@@ -8,10 +8,12 @@ import {
   degradedProbes,
   equalPauses,
   failedFences,
+  failingStarts,
   flushedOwners,
   forgedMarks,
   forgetfulVoters,
   fullVoters,
+  heirsWithoutLease,
   hopelessStarts,
   hungApplications,
   inheritedKey,
@@ -76,6 +78,13 @@ const SCENARIOS = {
   'missing VLANs': { ...slow, nodes: 3, safetyMs: 50_000, moves: true, strikes: missingVlans },
   'isolated ports': { ...slow, nodes: 3, safetyMs: 55_000, strikes: isolatedPorts },
   'silent heirs': { ...directed, safetyMs: 10_000, moves: true, strikes: silentHeirs },
+  'heirs without a lease': {
+    ...directed,
+    safetyMs: 10_000,
+    moves: true,
+    strikes: heirsWithoutLease,
+  },
+  'failing starts': { ...directed, spares: 0, strikes: failingStarts },
   /** The four states of a dark owner. The first two must cost far less than a lease. */
   'dark and off': { ...pulsed, safetyMs: 1_600, moves: true, strikes: ownerMeets('power-loss') },
   'dark and cut': { ...pulsed, safetyMs: 1_600, moves: true, strikes: ownerMeets('isolated') },
@@ -135,6 +144,19 @@ const SCENARIOS = {
   guardians: {
     ...small,
     faults: ['guardian-killed', 'guardian-gone', 'daemon-killed', 'daemon-stopped', 'isolated'],
+  },
+  'hung guardians': {
+    ...patient,
+    comebackMs: 100,
+    faults: [
+      'guardian-hung',
+      'filter-refuses',
+      'daemon-killed',
+      'daemon-restarted',
+      'power-loss',
+      'isolated',
+      'move',
+    ],
   },
   /** Takeovers that meet each other, and commands that come late. */
   takeovers: {

@@ -3,8 +3,10 @@
  * something that the record does not show.
  */
 import { setTimeout as pause } from 'node:timers/promises';
+import { mostEpochsOfOneFault } from '../../epoch-bound.ts';
 import { STATUS_MAY_LAG_MS } from '../checkers/status.ts';
 import { DAEMON_PATTERN } from '../daemon-command.ts';
+import { move } from '../faults/operator.ts';
 import { applicationKill } from '../faults/process.ts';
 import { LEDGER_PORT, LEDGER_PROGRAM } from '../lab-config.ts';
 import type { Round } from '../loop/round.ts';
@@ -17,6 +19,7 @@ import { killUnsupervisedDaemon, loseMajority } from './owners.ts';
 import { WITH_MULTIPATHD } from './paths.ts';
 import { afterWrites, ON_A_STACK, ON_A_VOLUME } from './services.ts';
 import { GUESTS, NATIVE } from './sites.ts';
+import { servedAfter } from './steps.ts';
 import { freezeOwner, ON_NVME } from './takeovers.ts';
 
 /** A broken cluster may never recover. */
@@ -53,6 +56,14 @@ async function blockClients({ site }: Round): Promise<void> {
 async function removeProgram(round: Round): Promise<void> {
   await Promise.all(round.site.lab.nodes.map((node) => node.ok(`rm ${LEDGER_PROGRAM}`)));
   await schedule('application-kill owner')(round);
+}
+
+async function bounce(round: Round): Promise<void> {
+  for (let moves = 0; moves <= mostEpochsOfOneFault(round.site.lab.nodes.length); moves += 1) {
+    const { standby, epoch } = round.roles();
+    await round.inject(move, standby, { isSecret: true });
+    await servedAfter(round, epoch);
+  }
 }
 
 const LATE_WRITES = /^late-writes: \d+ writes/;
@@ -111,6 +122,11 @@ const OF_THE_CHECKERS = [
       play: (round) => round.inject(applicationKill, round.roles().owner, { isSecret: true }),
     },
     /^needless-harm: the application/,
+  ),
+  control(
+    'epochs',
+    { about: 'the group is moved in secret, again and again', site: NATIVE, play: bounce },
+    /^epochs: \S+ has had/,
   ),
   control(
     'leaks',

@@ -4,7 +4,6 @@ import { CLIENT_NETWORK_CASES } from './client-network.ts';
 import { CONTROLS } from './controls.ts';
 import { EACH_FAULT } from './each-fault.ts';
 import { HICCUP_CASES } from './hiccups.ts';
-import { KNOWN_BUGS } from './known-bugs.ts';
 import { LAPSE_CASES } from './lapses.ts';
 import { LONG_LEASE_CASES } from './long-leases.ts';
 import { OWNER_CASES } from './owners.ts';
@@ -14,6 +13,7 @@ import { SERVICE_CASES } from './services.ts';
 import { TAKEOVER_CASES } from './takeovers.ts';
 import { THAW_CASES } from './thaws.ts';
 import { TWO_SERVER_CASES } from './two-servers.ts';
+import { WAIT_CASES } from './waits.ts';
 
 export const CASES: readonly Case[] = [
   ...CLIENT_NETWORK_CASES,
@@ -21,7 +21,7 @@ export const CASES: readonly Case[] = [
   ...EACH_FAULT,
   ...LONG_LEASE_CASES,
   ...HICCUP_CASES,
-  ...KNOWN_BUGS,
+  ...WAIT_CASES,
   ...LAPSE_CASES,
   ...TAKEOVER_CASES,
   ...THAW_CASES,

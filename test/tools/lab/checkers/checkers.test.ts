@@ -50,12 +50,31 @@ it.each<[string, Change]>([
   ['crashes', { statuses: [] }],
   ['leaks', { last: { ...lookAt(1, 1), reservations: [] } }],
   ['leaks', { last: { ...lookAt(1, 1), guests: [{ ...viewOf(1, true), state: 'silent' }] } }],
+  ['epochs', { assignments: [] }],
   ['recovery', { recoveries: [] }],
   ['needless-harm', { assignments: [] }],
   ['needless-harm', { first: lookAt(2, 1) }],
   ['status', { statuses: [] }],
 ])('%s fails if it has heard nothing (%#)', (checker, change) => {
   expect(found(QUIET, change)).toContainEqual(expect.stringMatching(`^${checker}: deaf: `));
+});
+
+it('one fault may cost a group twelve epochs on three nodes, and no more', () => {
+  const withEpochs = (count: number, faults = FAILOVER.faults) => {
+    const later = Array.from({ length: count }, (_, at) => ({
+      epoch: at + 2,
+      node: 2,
+      at: 10_200,
+    }));
+    const assignments = [...QUIET.assignments, ...later.map((one) => ({ ...one, group: 'db' }))];
+    return found(FAILOVER, { assignments, faults }).filter((text) => text.startsWith('epochs'));
+  };
+  expect(withEpochs(12)).toEqual([]);
+  expect(withEpochs(13)).toEqual(only(/^epochs: db has had 13 new epochs/));
+  expect(withEpochs(13, [faultOf(1), faultOf(2)])).toEqual([]);
+  expect(withEpochs(13, [faultOf(1), faultOf(2, { reach: 'group', group: 'web' })])).toHaveLength(
+    1,
+  );
 });
 
 it.each([

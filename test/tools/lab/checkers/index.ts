@@ -2,6 +2,7 @@
 import type { Recording } from '../recording/record.ts';
 import type { Checker } from './checker.ts';
 import { crashes } from './crashes.ts';
+import { epochs } from './epochs.ts';
 import { lateWrites } from './late-writes.ts';
 import { leaks } from './leaks.ts';
 import { lostWrites } from './lost-writes.ts';
@@ -25,6 +26,7 @@ export const CHECKERS: readonly Checker[] = [
   lostWrites,
   ...RECORDING_CHECKERS,
   leaks,
+  epochs,
   recovery,
   needlessHarm,
   status,

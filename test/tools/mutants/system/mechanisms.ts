@@ -99,6 +99,24 @@ export const MECHANISMS: readonly SystemMutant[] = [
     within: 12,
   },
   {
+    name: 'owner-without-lease-keeps-its-group',
+    file: 'src/planner/no-lease.ts',
+    find: 'now < untilMs ||',
+    replace: 'now < Infinity ||',
+    breaks: 'Every wait ends: the leader takes a group from an owner that gets no lease',
+    scenario: 'heirs without a lease',
+    within: 2,
+  },
+  {
+    name: 'no-back-off',
+    file: 'src/planner/rest.ts',
+    find: 'if (last === null) return best;',
+    replace: 'if (last === null || best.eligible) return best;',
+    breaks: 'Every wait ends: every retry backs off',
+    scenario: 'failing starts',
+    within: 2,
+  },
+  {
     name: 'no-guardian',
     ...ARMED_FOR_AN_HOUR,
     also: [

@@ -2,6 +2,7 @@
 
 import { AnswerChecker } from './answers.ts';
 import { ClaimChecker } from './claims.ts';
+import { EpochChecker } from './epochs.ts';
 import { StrangerChecker } from './foreign-keys.ts';
 import { HarmChecker } from './harm.ts';
 import { HistoryChecker } from './history.ts';
@@ -39,6 +40,7 @@ export class Checkers {
   readonly power: PowerChecker;
   readonly serviceData: ServiceDataChecker;
   readonly claims: ClaimChecker;
+  readonly epochs: EpochChecker;
   readonly harm: HarmChecker;
   readonly answers: AnswerChecker;
 
@@ -60,6 +62,7 @@ export class Checkers {
     this.power = new PowerChecker(report);
     this.serviceData = new ServiceDataChecker(report);
     this.claims = new ClaimChecker(report);
+    this.epochs = new EpochChecker(report);
     this.harm = new HarmChecker(report);
     this.answers = new AnswerChecker(report, times);
   }
