@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { chaos, LIMIT } from '../result-of.ts';
 
 /** See `../cases/known-bugs.ts`. */
-const WITHOUT_KNOWN_BUGS = '--except guardian-hang,switch-outage';
+const WITHOUT_KNOWN_BUGS = '--except switch-outage';
 
 it.for([
   '--setup two-servers --workload redis,redis',
