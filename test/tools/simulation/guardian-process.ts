@@ -189,7 +189,8 @@ export class GuardianProcess implements GuardianPort {
       filter: {
         open: async (addresses, untilMs) => {
           if (over.signal.aborted) return false;
-          if (this.#options.filterFails() && addresses.length > 0) throw new Error('the transaction has failed');
+          if (this.#options.filterFails() && addresses.length > 0)
+            throw new Error('the transaction has failed');
           kernel.open(addresses, untilMs);
           return true;
         },

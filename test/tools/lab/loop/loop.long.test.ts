@@ -2,14 +2,11 @@
 import { expect, it } from 'vitest';
 import { chaos, LIMIT } from '../result-of.ts';
 
-/** See `../cases/known-bugs.ts`. */
-const WITHOUT_KNOWN_BUGS = '--except switch-outage';
-
 it.for([
   '--setup two-servers --workload redis,redis',
   '--setup two-disks --workload mariadb,nginx',
   '--workload samba,opensmtpd',
 ])('two minutes of faults find no violation: %s', LIMIT, async (site, { signal }) => {
-  const result = await chaos(`${site} --seed 1 --minutes 2 ${WITHOUT_KNOWN_BUGS}`, signal);
+  const result = await chaos(`${site} --seed 1 --minutes 2`, signal);
   expect(result).toMatchObject({ ok: true, findings: [] });
 });
