@@ -157,7 +157,7 @@ export type ResourceAgent = {
   /** Soft expiry: the resource falls silent or freezes. `resume` undoes that at once. */
   suspend(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;
   resume(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;
-  /** `suspend` and `resume` also work beside a `start` that is under way. Otherwise that start runs on without a lease. */
+  /** `suspend` and `resume` also work beside a `start` that is under way. Otherwise it runs on without a lease. */
   readonly suspendsStart?: boolean;
   /** Class `address` only: puts back what has vanished, while the group serves. Default: `start`. */
   repair?(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;

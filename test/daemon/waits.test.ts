@@ -80,7 +80,7 @@ describe('a guardian that hangs', () => {
 describe('an owner that gets no lease', () => {
   it('loses the group after two leases, and every node says how much time is left', async () => {
     await boot();
-    cluster.machine('node2').illness.filterRefuses = true;
+    cluster.machine('node2').illness.filterFails = true;
     cluster.machine('node1').powerOff();
     await cluster.clock.advance(5_000);
     for (const node of ['node2', 'node3']) {
@@ -105,14 +105,14 @@ describe('an owner that gets no lease', () => {
 
   it('keeps the group while no other node could take it, with a critical alert', async () => {
     await boot();
-    cluster.machine('node2').illness.filterRefuses = true;
+    cluster.machine('node2').illness.filterFails = true;
     cluster.machine('node3').killGuardian(600_000);
     cluster.machine('node1').powerOff();
     await cluster.clock.advance(30_000);
     expect(group().why).toMatch(/^OWNER_WITHOUT_LEASE: .* no move helps .*node3: GUARDIAN_SILENT/);
     expect(timeOfWait()).toMatch(/has no deadline/);
     expect(status().verdict.level).toBe('critical');
-    cluster.machine('node2').illness.filterRefuses = false;
+    cluster.machine('node2').illness.filterFails = false;
     await until(() => cluster.serving() === 'node2', 2_000);
   });
 });

@@ -2,8 +2,8 @@
  * The time of a group's starts and stops. It stands still while the group's storage is stalled, because a program that
  * waits for its disk is not late. So no timeout kills a program for a pause of the storage.
  *
- * A stall holds this clock for at most one longest pause, so each timeout still comes. `start-hold.ts` holds such a clock
- * in the same way, for a start that is frozen.
+ * A stall holds this clock for at most one longest pause, so each timeout still comes.
+ * `start-hold.ts` holds such a clock in the same way, for a start that is frozen.
  */
 import type { Clock } from '../../lib/clock.ts';
 import type { Millis } from '../../lib/ids.ts';

@@ -81,7 +81,7 @@ export type RunEffect =
       /** `suspend` only: see `ActionContext`. */
       readonly isDiskFenced?: true;
     }
-  /** Freezes the start that is under way, and its timeout, or lets both go on. The end of the start also ends a hold. */
+  /** Freezes the start that is under way, and its timeout, or lets both go on. A hold ends with its start. */
   | { readonly kind: 'hold-start'; readonly resource: string; readonly isHeld: boolean }
   | { readonly kind: 'watch'; readonly resource: string }
   | { readonly kind: 'unwatch'; readonly resource: string }

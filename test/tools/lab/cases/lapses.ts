@@ -1,4 +1,4 @@
-/** A lost lease silences, and only a successor kills (src/README.md). `needless-harm` judges that the process lives on. */
+/** A lost lease silences, and only a successor kills. `needless-harm` judges that the process lives on. */
 import { setTimeout as pause } from 'node:timers/promises';
 import { LONGEST_LAPSE_MS } from '../../../../src/daemon/owner/lapse-rule.ts';
 import type { Fault } from '../faults/fault.ts';
