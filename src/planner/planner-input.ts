@@ -26,6 +26,9 @@ export type PlannerTimeouts = Pick<
   readonly leaseMs?: Millis;
 };
 
+/** A time in which this node heard no majority of the voters. */
+export type MajorityOutage = { readonly lostMs: Millis; readonly regainedMs: Millis };
+
 export type PlannerInput = {
   readonly state: ClusterState;
   /** The plan looks only at these groups, and the view may leave the others out (`focus.ts`). Missing: all. */
@@ -51,8 +54,8 @@ export type PlannerInput = {
   readonly timeouts: PlannerTimeouts;
   /** How long the election took that made this node leader; null: unknown. */
   readonly electionMs: Millis | null;
-  /** When this node last began to hear a majority again. Null or missing: it has never lost it. */
-  readonly majorityRegainedMs?: Millis | null;
+  /** The last one. Null or missing: there was none. */
+  readonly majorityOutage?: MajorityOutage | null;
   /** From `GroupAges`. */
   readonly ages: GroupAgesAt;
   /** From `NodeAges`; missing: nothing was lost. */

@@ -4,7 +4,7 @@
  * - A proof of death counts at once, and so does a live owner's own report of a failure.
  *   Exception: the guardian has promised to wait for a new daemon while the lease lasts.
  * - A dark owner is gone when the voters agree, if its group allows the short wait. Otherwise its lease must run out.
- * - A majority that has just formed again gives the owner as long to return as a silence may usually last.
+ * - A majority that has just formed again gives the owner time to return.
  * - Silence counts only on all interconnects. If another node still hears the owner, its lease must run out first.
  *
  * A wrong "gone" interrupts service but never costs data: the next owner still fences and waits for the lease.
@@ -77,15 +77,20 @@ function judgeSilent(input: PlannerInput, group: GroupState, seen: NodeView): Ow
   return gone(input, seen, 'silence', `no heartbeat on any network, ${witnesses}`);
 }
 
-/** Null: the owner has had its time, or has been heard since the majority formed. */
+/**
+ * The longer an outage was, the further apart its links return: TCP backs off, and a switch brings up port after port.
+ * Null: the owner has had its time, or has been heard since the majority formed.
+ */
 function waitForReturn(
-  { majorityRegainedMs = null, now, timeouts }: PlannerInput,
+  { majorityOutage, now, timeouts }: PlannerInput,
   seen: NodeView,
 ): Wait | null {
-  if (majorityRegainedMs === null) return null;
-  const untilMs = majorityRegainedMs + timeouts.silenceMs + timeouts.heartbeatMs;
+  if (!majorityOutage) return null;
+  const { lostMs, regainedMs } = majorityOutage;
+  const untilMs =
+    regainedMs + timeouts.heartbeatMs + Math.min(regainedMs - lostMs, timeouts.silenceMs);
   const hasReturned =
-    seen.state !== 'alive' && now - (seen.silentMs ?? Infinity) > majorityRegainedMs;
+    seen.state !== 'alive' && seen.silentMs !== null && now - seen.silentMs > regainedMs;
   if (now >= untilMs || hasReturned) return null;
   const why = `the majority has just formed again, and ${seen.node} may be about to return`;
   return waiting('OWNER_MAY_RETURN', why, untilMs);

@@ -2,6 +2,7 @@
  * A leader's moment, told in few words: who lives, who is eligible, what was granted. The planner's answer
  * comes back as lines that read as a story.
  */
+
 import type { GroupDefinition, Member } from '../../src/cluster/definition.ts';
 import type { ClusterState } from '../../src/cluster/state.ts';
 import type { LocalGroup } from '../../src/detector/heartbeat.ts';
@@ -10,6 +11,7 @@ import { LeaseLedger } from '../../src/lease/lease-ledger.ts';
 import type { Millis, NodeId } from '../../src/lib/ids.ts';
 import { GroupAges } from '../../src/planner/group-ages.ts';
 import { type PlannerInput, type PlannerOutput, plan } from '../../src/planner/planner.ts';
+import type { MajorityOutage } from '../../src/planner/planner-input.ts';
 import { classOf } from '../../src/resources/manifests.ts';
 import { member } from '../cluster/a-cluster.ts';
 
@@ -45,7 +47,7 @@ export class Leader {
   now: Millis = 100_000;
   leaderSinceMs: Millis = 10_000;
   electionMs: Millis | null = null;
-  majorityRegainedMs: Millis | null = null;
+  majorityOutage: MajorityOutage | null = null;
   appliedOwnTerm = true;
   bootstrapMembers: readonly Member[] = [1, 2, 3].map(member);
   bootstrapGroups: readonly GroupDefinition[] = [];
@@ -104,7 +106,7 @@ export class Leader {
       inFlight: this.inFlight,
       timeouts: TIMEOUTS,
       electionMs: this.electionMs,
-      majorityRegainedMs: this.majorityRegainedMs,
+      majorityOutage: this.majorityOutage,
       ages: this.ages.observe(this.state, view, this.now),
     };
   }

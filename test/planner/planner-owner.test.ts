@@ -221,9 +221,10 @@ describe('the owner lives', () => {
 });
 
 describe('a majority that has formed again', () => {
-  const planAfter = (sinceMs: number, ofOwner: ReturnType<typeof dead>) => {
+  const planAfter = (sinceMs: number, ofOwner: ReturnType<typeof dead>, outageMs = 15_000) => {
     const leader = new Leader(servedByN2, { n1: eligible, n2: ofOwner, n3: eligible });
-    leader.majorityRegainedMs = leader.now - sinceMs;
+    const regainedMs = leader.now - sinceMs;
+    leader.majorityOutage = { lostMs: regainedMs - outageMs, regainedMs };
     return leader.plan();
   };
   const failover = [expect.stringMatching(/^assign web@1 to n1/)];
@@ -231,6 +232,10 @@ describe('a majority that has formed again', () => {
   test('counts the silence of the owner from its own beginning', () => {
     expect(planAfter(100, dead(15_000))).toEqual(['web waits: OWNER_MAY_RETURN for 150']);
     expect(planAfter(250, dead(15_000))).toEqual(failover);
+  });
+
+  test('waits less after a short outage', () => {
+    expect(planAfter(0, dead(300), 20)).toEqual(['web waits: OWNER_MAY_RETURN for 70']);
   });
 
   test('waits for a frozen owner that does not hear the leader yet', () => {

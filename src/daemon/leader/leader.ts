@@ -281,7 +281,7 @@ export class Leader extends Part<
       inFlight: new Set([...term.inFlight.keys(), ...failing]),
       timeouts: config.timeouts,
       electionMs: term.electionMs,
-      majorityRegainedMs: this.majority.regainedMs,
+      majorityOutage: this.majority.lastOutage,
       ages: term.groupAges.observe(state, view, now, focus),
       nodeAges: term.nodeAges.observe(state, now),
     };

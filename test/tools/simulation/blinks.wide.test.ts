@@ -68,12 +68,13 @@ it.each(CASES)(
 );
 
 it.each([200, 1_000])(
-  'an owner that loses power in a blink of %i ms is replaced long before its lease ends',
+  'an owner that loses power in a blink of %i ms is replaced when it has had its time to return',
   async (forMs) => {
     const cluster = await served({ nodes: 3, seed: 1, owner: 'node2' });
     cluster.clock.schedule(50, () => cluster.machine('node2').powerOff());
     await blink(cluster, forMs);
-    await cluster.clock.advance(1_000);
+    const returnsWithinMs = cluster.timeouts.heartbeatMs + forMs;
+    await cluster.clock.advance(returnsWithinMs + 1_000);
     expect(['node1', 'node3'], cluster.story()).toContain(cluster.serving());
   },
 );

@@ -31,8 +31,12 @@ function weather(cluster: Cluster, paths: readonly Path[], what: Weather): () =>
   };
 }
 
-/** No node reaches another one. The links of each node return at a moment of their own, within `spreadMs`. */
+/**
+ * No node reaches another one. The links of each node return at a moment of their own, within `spreadMs`, and
+ * never further apart than the outage was long.
+ */
 export function cutAll({ cluster, amount }: Target, spreadMs: Millis): () => void {
+  const beganMs = cluster.clock.now();
   const mends = cluster.machines.map((machine) =>
     cut(
       cluster,
@@ -42,8 +46,9 @@ export function cutAll({ cluster, amount }: Target, spreadMs: Millis): () => voi
     ),
   );
   return () => {
+    const withinMs = Math.min(spreadMs, 1 + cluster.clock.now() - beganMs);
     for (const [i, mend] of mends.entries())
-      cluster.clock.schedule((amount * 53 * (i + 1) ** 2) % spreadMs, mend);
+      cluster.clock.schedule((amount * 53 * (i + 1) ** 2) % withinMs, mend);
   };
 }
 
