@@ -377,7 +377,8 @@ export class AddressAgent extends SimulatedAgent {
   }
 
   protected look({ name }: ResourceDefinition, { group }: ActionContext): Outcome {
-    if (this.options.illness().cardDead) return NO_LINK;
+    const { cardDead, linkDown } = this.options.illness();
+    if (cardDead || linkDown) return NO_LINK;
     return this.options.kernel.addresses.has(`${group}/${name}`) ? OK : NOT_RUNNING;
   }
 
