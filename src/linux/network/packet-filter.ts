@@ -8,6 +8,8 @@
  * An operator may flush the rule set, or load a saved copy of these tables in place of them or on top of them. So each
  * list of open addresses has a random *stamp*. A renewal writes the list anew unless it finds that stamp and no other.
  *
+ * A guarded address may also be *suspended*. Then this machine's own programs cannot reach it on another machine.
+ *
  * The filter covers IP (also forwarded), ARP and IPv6 neighbour advertisements. It does not cover packet sockets:
  * their users ask `liveUntilMs` first. All state is in the kernel, so both daemon and guardian can call each method.
  *
@@ -29,7 +31,9 @@ import { type Nftables, nftables } from './nftables.ts';
  * - `bridge`: only the family bridge, for user-mode Linux. It guards only addresses on a bridge.
  */
 type FilterLayout = 'layers' | 'bridge';
-type Place = { readonly table: string; readonly layout: FilterLayout };
+/** `canReject`: the kernel has the statement `reject`, which is a module of its own. */
+type Abilities = { readonly layout: FilterLayout; readonly canReject: boolean };
+type Place = Abilities & { readonly table: string };
 
 export type PacketFilterOptions = {
   readonly clusterId: string;
@@ -38,7 +42,7 @@ export type PacketFilterOptions = {
   readonly nftables?: Nftables;
 };
 
-type AddressSet = 'guarded' | 'open';
+type AddressSet = 'guarded' | 'open' | 'suspended';
 type Lines = (place: Place, addresses: readonly Address[]) => readonly string[];
 /** `addresses` are joined by commas. */
 type List = { readonly addresses: string; readonly stamp: number };
@@ -57,13 +61,22 @@ const NO_LIST = 0;
 const LARGEST_STAMP = 0xffff_ffff;
 /** Release 0.1.0 has no stamps, and marks each of its lists with this element of the gate. */
 const OLD_MARK = '0xffff';
+/** Longer than any group stays suspended. It ends a suspension whose `forget` was lost with a guardian. */
+export const LONGEST_SUSPENSION_MS: Millis = 15 * 60_000;
+
+/** The best ones first. */
+const ABILITIES = [
+  { layout: 'layers', canReject: true },
+  { layout: 'layers', canReject: false },
+  { layout: 'bridge', canReject: false },
+] as const satisfies readonly Abilities[];
 
 export class PacketFilter {
   /** Name of the tables, one for each of the families inet and arp. */
   readonly table: string;
   readonly #clock: Clock;
   #engine: Nftables | undefined;
-  #layout: FilterLayout | null = null;
+  #abilities: Abilities | null = null;
   /** The list that this process has put into the set `open`. Null: the kernel may have another one. */
   #listed: List | null = null;
   /** What this process has opened or blocked and not forgotten, by `canonical` form. Each new list guards it again. */
@@ -81,7 +94,7 @@ export class PacketFilter {
   }
 
   /**
-   * From now on these addresses are silent unless live. Also mends the tables.
+   * From now on these addresses are silent unless live, and they are not suspended. Also mends the tables.
    *
    * @throws HoldfastError PACKET_FILTER_FAILED
    */
@@ -117,7 +130,7 @@ export class PacketFilter {
 
   /** Renews only the gate if the kernel still has this list. */
   async #write(addresses: readonly string[], timeoutMs: Millis): Promise<void> {
-    const place = { table: this.table, layout: await this.layout() };
+    const place = await this.#place();
     if (this.#listed?.addresses === addresses.join()) {
       const renewal = openingGate(place, this.#listed.stamp, timeoutMs);
       if ((await this.#nftables().apply(renewal.join('\n'))).ok) return;
@@ -150,13 +163,27 @@ export class PacketFilter {
    * @throws HoldfastError PACKET_FILTER_FAILED
    */
   async block(addresses: readonly string[]): Promise<void> {
+    await this.#silence(addresses, silencing);
+  }
+
+  /**
+   * Blocks the addresses, and refuses this machine's new connections to them until `guard` or `forget`. Otherwise the
+   * stop command of a group that has lost its lease would connect to the next owner, and stop the service there.
+   *
+   * @throws HoldfastError PACKET_FILTER_FAILED
+   */
+  async suspend(addresses: readonly string[]): Promise<void> {
+    await this.#silence(addresses, suspending);
+  }
+
+  async #silence(addresses: readonly string[], lines: Lines): Promise<void> {
     if (addresses.length === 0) return;
     this.#listed = null;
     this.#remember(addresses);
-    await this.#tend(addresses, silencing);
+    await this.#tend(addresses, lines);
   }
 
-  /** Neither guarded nor live any more: only for an address that this machine does not have. */
+  /** Neither guarded, live nor suspended any more: only for an address that this machine does not have. */
   async forget(addresses: readonly string[]): Promise<void> {
     if (addresses.length === 0) return;
     this.#listed = null;
@@ -185,18 +212,26 @@ export class PacketFilter {
   /** Takes both tables away with everything in them. */
   async remove(): Promise<void> {
     this.#guarded.clear();
-    await this.#perform(removal({ table: this.table, layout: await this.layout() }));
+    await this.#perform(removal(this.table, await this.layout()));
   }
 
-  /** Found out once: which families of nftables this kernel has. */
+  /** Which families of nftables this kernel has. */
   async layout(): Promise<FilterLayout> {
-    if (this.#layout !== null) return this.#layout;
-    for (const layout of ['layers', 'bridge'] as const) {
-      const { ok } = await this.#nftables().apply(probe({ table: this.table, layout }));
-      if (ok) this.#layout = layout;
-      if (ok) return layout;
+    return (await this.#place()).layout;
+  }
+
+  async #place(): Promise<Place> {
+    this.#abilities ??= await this.#findAbilities();
+    // If nothing works, the first use says why.
+    return { table: this.table, ...(this.#abilities ?? ABILITIES[0]) };
+  }
+
+  async #findAbilities(): Promise<Abilities | null> {
+    for (const abilities of ABILITIES) {
+      const { ok } = await this.#nftables().apply(probe({ table: this.table, ...abilities }));
+      if (ok) return abilities;
     }
-    return 'layers'; // none works, and the first use of it says why
+    return null;
   }
 
   /**
@@ -211,10 +246,10 @@ export class PacketFilter {
     }
     const done = this.#changes.run(this.table, async () => {
       if (this.#queued?.done === done) this.#queued = null;
-      const place = { table: this.table, layout: await this.layout() };
+      const place = await this.#place();
       const elements = lines(place, addresses).join('\n');
       const { ok } = await this.#nftables().apply(elements);
-      // Elements need their sets. These are missing at the first use, and after a flush.
+      // Elements need their sets. These are missing at the first use, after a flush, and in a table of 0.1.0.
       if (!ok) await this.#perform(`${installation(place)}\n${elements}`);
     });
     this.#queued = { lines, addresses, done };
@@ -282,6 +317,7 @@ const blocking = (place: Place, addresses: readonly Address[]) => [
 const installing: Lines = (place, addresses) => [
   installation(place),
   ...guarding(place, addresses),
+  ...removing(place, addresses, 'suspended'),
 ];
 
 const silencing: Lines = (place, addresses) => [
@@ -289,8 +325,16 @@ const silencing: Lines = (place, addresses) => [
   ...blocking(place, addresses),
 ];
 
+/** The removal restarts the timeout. */
+const suspending: Lines = (place, addresses) => [
+  ...silencing(place, addresses),
+  ...removing(place, addresses, 'suspended'),
+  ...elements(place, addresses, 'add', 'suspended'),
+];
+
 const forgetting: Lines = (place, addresses) => [
   ...blocking(place, addresses),
+  ...removing(place, addresses, 'suspended'),
   ...removing(place, addresses, 'guarded'),
 ];
 
@@ -324,12 +368,17 @@ function openingGate(
   ]);
 }
 
-/** Succeeds where the kernel has every family of the layout, and leaves nothing. */
-function probe({ table, layout }: Place): string {
-  return removal({ table: `${table}_probe`, layout });
+/** Succeeds where the kernel has these abilities, and leaves nothing. */
+function probe({ table, layout, canReject }: Place): string {
+  const name = `${table}_probe`;
+  const rejecting = `add table inet ${name}
+add chain inet ${name} probe
+add rule inet ${name} probe reject with tcp reset
+`;
+  return (canReject ? rejecting : '') + removal(name, layout);
 }
 
-function removal({ table, layout }: Place): string {
+function removal(table: string, layout: FilterLayout): string {
   return familiesOf(layout)
     .map((family) => `add table ${family} ${table}\ndelete table ${family} ${table}`)
     .join('\n');
@@ -342,12 +391,14 @@ function removal({ table, layout }: Place): string {
  * address is still (already) in the packet. An ARP request that comes from a guarded address is let
  * in: it is the announcement of the address's new owner.
  */
-function installation({ table, layout }: Place): string {
+function installation(place: Place): string {
+  const { table, layout } = place;
   const ip = mainFamily(layout);
   const arp = layout === 'layers' ? 'arp' : 'bridge';
   const frame = `
 ${sets(ip, table)}
 ${chains(ip, table, 'prerouting', 'postrouting')}
+${refusals(place)}
 add rule ${ip} ${table} arriving ip daddr @open4 meta protocol @gate accept
 add rule ${ip} ${table} arriving ip6 daddr @open6 meta protocol @gate accept
 add rule ${ip} ${table} leaving ip saddr @open4 meta protocol @gate accept
@@ -365,6 +416,33 @@ add rule ${arp} ${table} arriving arp daddr ip @guarded4 arp saddr ip != @guarde
 add rule ${arp} ${table} leaving arp saddr ip @guarded4 drop`.trim();
 }
 
+/**
+ * The rules for suspended addresses. They leave established TCP connections alone, because those must survive a short
+ * suspension, and the next owner would not accept their packets. A dropped datagram fails its `send` at once.
+ *
+ * The kernel sends its reset in the name of the address, so `leaving` must let that pass. The rules also ask for
+ * `guarded`, because a guardian of release 0.1.0 forgets an address only there.
+ */
+function refusals({ table, layout, canReject }: Place): string {
+  const where = `${mainFamily(layout)} ${table}`;
+  const refuse = canReject ? 'reject with tcp reset' : 'drop';
+  const rules = [4, 6].flatMap((version) => {
+    const ip = version === 4 ? 'ip' : 'ip6';
+    const isSuspended = `${ip} daddr @suspended${version} ${ip} daddr @guarded${version}`;
+    const reset = `leaving ${ip} saddr @suspended${version} oiftype loopback tcp flags rst accept`;
+    return [
+      `sending ${isSuspended} tcp flags & (syn | ack) == syn ${refuse}`,
+      `sending ${isSuspended} meta l4proto != tcp drop`,
+      ...(canReject ? [reset] : []),
+    ];
+  });
+  return [
+    `add chain ${where} sending { type filter hook output priority -300; policy accept; }`,
+    `flush chain ${where} sending`,
+    ...rules.map((rule) => `add rule ${where} ${rule}`),
+  ].join('\n');
+}
+
 function versionsIn(family: string): readonly number[] {
   return family === 'arp' ? [4] : [4, 6];
 }
@@ -377,6 +455,7 @@ function sets(family: string, table: string): string {
     ...versionsIn(family).flatMap((kind) => [
       `add set ${family} ${table} open${kind} { type ipv${kind}_addr; }`,
       `add set ${family} ${table} guarded${kind} { type ipv${kind}_addr; }`,
+      `add set ${family} ${table} suspended${kind} { type ipv${kind}_addr; timeout ${LONGEST_SUSPENSION_MS / 1_000}s; }`,
     ]),
   ].join('\n');
 }

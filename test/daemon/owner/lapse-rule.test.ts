@@ -1,7 +1,9 @@
 /** What an owner does with a group whose lease has lapsed. */
+
 import { describe, expect, it } from 'vitest';
 import { DEFAULT_POLICY } from '../../../src/cluster/policy.ts';
 import { LONGEST_LAPSE_MS, lapseRuleOf } from '../../../src/daemon/owner/lapse-rule.ts';
+import { LONGEST_SUSPENSION_MS } from '../../../src/linux/network/packet-filter.ts';
 import { definition, resource } from '../../cluster/a-cluster.ts';
 import { ofKind, TIMEOUTS } from '../a-node.ts';
 import { newOwner, type Owner, servingOwner, WEB } from './an-owner.ts';
@@ -167,4 +169,8 @@ describe('a start that a lapse meets', () => {
     owner.wait(W);
     expect([owner.phase, holdsOf(owner)]).toEqual(['killing', []]);
   });
+});
+
+it('the packet filter keeps local programs from the successor for the longest lapse', () => {
+  expect(LONGEST_SUSPENSION_MS).toBeGreaterThan(LONGEST_LAPSE_MS);
 });

@@ -217,6 +217,7 @@ it('the rules see a floating address before and after any address translation', 
   expect([...chains].map((chain) => chain.slice(1).join(' '))).toEqual([
     'inet prerouting -300',
     'inet postrouting 300',
+    'inet output -300',
     'arp input -300',
     'arp output -300',
   ]);

@@ -54,7 +54,7 @@ type Running = {
   isLeaseChecked: () => boolean;
   /** The MAC address of another host that claims the address while this node serves it. */
   intruder: string | null;
-  /** `prepare` or `suspend` has installed the rules. That saves `start` 20 ms on a slow machine. */
+  /** `prepare` has installed the rules, and no `suspend` has followed. That saves `start` 20 ms on a slow machine. */
   guarded: boolean;
   /** The removal that `suspend` has begun. It never rejects. */
   leaving: Promise<void> | null;
@@ -197,8 +197,8 @@ export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
       .then(() => deleteAddress(device, address))
       .catch((error: unknown) => log(`${address} stays on ${device}: ${String(error)}`));
     running.announcer = null;
-    await filter.block([address]);
-    running.guarded = true;
+    running.guarded = false;
+    await filter.suspend([address]);
     return OK;
   }
 

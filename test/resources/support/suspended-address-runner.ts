@@ -1,0 +1,132 @@
+/** Runs the scenarios of `suspended-address.programs.test.ts`. The neighbour of `NetworkStage` is the next owner. */
+import { deepEqual, equal, rejects } from 'node:assert/strict';
+import { createSocket } from 'node:dgram';
+import { once } from 'node:events';
+import { type AddressInfo, connect, createServer } from 'node:net';
+import { promisify } from 'node:util';
+import { monotonicClock as clock } from '../../../src/linux/clock.ts';
+import { type Nftables, nftables } from '../../../src/linux/network/nftables.ts';
+import { PacketFilter } from '../../../src/linux/network/packet-filter.ts';
+import { FloatingIpAgent } from '../../../src/resources/types/floating-ip/agent.ts';
+import { reporting } from '../../tools/contract/report-line.ts';
+import { until } from '../../tools/until.ts';
+import type { Story } from '../stories/addresses.ts';
+import { contextOf, resource } from './definitions.ts';
+import { NetworkStage, PUBLIC } from './network-stage.ts';
+import { must } from './shell.ts';
+
+const stage = await NetworkStage.build();
+const context = contextOf();
+const kernel = nftables();
+
+/** A node's agent and guardian. The kernel refuses each script for which `refuses` is true. */
+function aNode(address: string, refuses = (_script: string) => false) {
+  const isV6 = address.includes(':');
+  const prefixed = `${address}/${isV6 ? 64 : 24}`;
+  const apply: Nftables['apply'] = async (script) =>
+    refuses(script) ? { ok: false, output: '', error: 'refused' } : await kernel.apply(script);
+  const aFilter = () =>
+    new PacketFilter({ clusterId: 'suspended', clock, nftables: { name: 'library', apply } });
+  const guardian = aFilter();
+  const agent = new FloatingIpAgent({ clock, filter: aFilter(), log: () => {} });
+  const definition = resource('floating-ip', { address: prefixed, device: PUBLIC });
+  const act = async (verb: 'prepare' | 'start' | 'suspend' | 'resume' | 'stop') => {
+    if (verb === 'start' || verb === 'resume') await guardian.open([address], clock.now() + 60_000);
+    equal((await agent[verb](definition, context)).code, null, verb);
+  };
+  const isHere = () => must('ip', 'address').includes(prefixed);
+  const moveAway = async () => {
+    await until(() => !isHere(), { what: 'the address has left' });
+    stage.outside('ip', 'address', 'add', prefixed, 'dev', 'wire0', ...(isV6 ? ['nodad'] : []));
+  };
+  return { guardian, act, isHere, moveAway };
+}
+
+/** The neighbour accepts each connection that reaches it. So a refusal is the packet filter's. */
+const reachesSuccessor = (address: string) => stage.sourceTowards(address);
+const isRefused = (address: string) => rejects(reachesSuccessor(address), { code: 'ECONNREFUSED' });
+
+async function sendDatagram(address: string): Promise<void> {
+  const socket = createSocket(address.includes(':') ? 'udp6' : 'udp4');
+  const send = promisify<string, number, string>(socket.send.bind(socket));
+  await send('stop', 7, address).finally(() => socket.close());
+}
+
+function storiesOf(network: string): readonly Story[] {
+  const story = (number: number, name: string, run: (address: string) => Promise<void>) => ({
+    name: `${network}${number}: ${name}`,
+    run: () => run(`${network}${number}`),
+  });
+  return [
+    story(
+      20,
+      'the old owner reaches the successor only when its group is down',
+      async (address) => {
+        const { guardian, act, moveAway } = aNode(address);
+        await act('start');
+        await act('suspend');
+        await moveAway();
+        await isRefused(address);
+        await rejects(sendDatagram(address), { code: 'EPERM' });
+        await guardian.open([`${network}99`], clock.now() + 60_000);
+        await guardian.block([address]);
+        await act('stop');
+        await isRefused(address);
+        await guardian.forget([address]);
+        await reachesSuccessor(address);
+        await sendDatagram(address);
+      },
+    ),
+    story(21, 'a node that prepares the address reaches its owner', async (address) => {
+      const { act, moveAway } = aNode(address);
+      await act('suspend');
+      await moveAway();
+      await act('prepare');
+      await reachesSuccessor(address);
+    }),
+    story(22, 'a local connection survives, and new ones work after it', async (address) => {
+      const { act } = aNode(address);
+      await act('start');
+      const server = createServer((socket) => socket.pipe(socket)).listen(0, '::');
+      await once(server, 'listening');
+      const { port } = server.address() as AddressInfo;
+      const client = connect({ host: address, port, localAddress: `${network}2` });
+      await once(client, 'connect');
+      await act('suspend');
+      const echo = once(client, 'data');
+      client.write('still there');
+      await act('resume');
+      deepEqual((await echo).map(String), ['still there']);
+      await once(connect(port, address), 'connect');
+      await act('stop');
+    }),
+    story(23, 'a table of 0.1.0 gets the new rules while it serves', async (address) => {
+      const { guardian, act, moveAway } = aNode(address);
+      await act('start');
+      const table = `inet ${guardian.table}`;
+      must('nft', `flush chain ${table} leaving; flush chain ${table} sending`);
+      must('nft', `delete chain ${table} sending`);
+      must('nft', `delete set ${table} suspended4; delete set ${table} suspended6`);
+      await act('suspend');
+      equal(await guardian.isLive(address), false);
+      await moveAway();
+      await isRefused(address);
+      // All that the guardian of 0.1.0 does to forget an address.
+      must('nft', `delete element ${table} guarded${address.includes(':') ? 6 : 4} { ${address} }`);
+      await reachesSuccessor(address);
+    }),
+    story(24, 'a kernel without `reject` still serves, and drops', async (address) => {
+      const { act, moveAway } = aNode(address, (script) => script.includes('reject'));
+      await act('start');
+      equal(stage.answers(address), true);
+      await act('suspend');
+      await moveAway();
+      await rejects(sendDatagram(address), { code: 'EPERM' });
+    }),
+  ];
+}
+
+const report = reporting();
+for (const { name, run } of ['192.0.2.', '2001:db8::'].flatMap(storiesOf)) await report(name, run);
+await stage.destroy();
+process.exit(0);
