@@ -39,7 +39,8 @@ function aNode(address: string, refuses = (_script: string) => false) {
     await until(() => !isHere(), { what: 'the address has left' });
     stage.outside('ip', 'address', 'add', prefixed, 'dev', 'wire0', ...(isV6 ? ['nodad'] : []));
   };
-  return { guardian, act, isHere, moveAway };
+  const suspend = () => agent.suspend(definition, context);
+  return { guardian, act, suspend, isHere, moveAway };
 }
 
 /** The neighbour accepts each connection that reaches it. So a refusal is the packet filter's. */
@@ -122,6 +123,27 @@ function storiesOf(network: string): readonly Story[] {
       await act('suspend');
       await moveAway();
       await rejects(sendDatagram(address), { code: 'EPERM' });
+    }),
+    story(
+      25,
+      'a failing packet filter fails no suspension of an address that is gone',
+      async (address) => {
+        let fails = false;
+        const { act, isHere } = aNode(address, () => fails);
+        await act('start');
+        fails = true;
+        await act('suspend');
+        equal(isHere(), false);
+        fails = false;
+        await act('resume');
+        equal(stage.answers(address), true);
+        await act('stop');
+      },
+    ),
+    story(26, 'it fails the suspension of an address that stays', async (address) => {
+      const { suspend } = aNode(address, () => true);
+      must('ip', 'address', 'add', address, 'dev', 'lo');
+      equal((await suspend()).code, 'PACKET_FILTER_FAILED');
     }),
   ];
 }

@@ -35,7 +35,7 @@ export type Illness = {
   /** Applications answer neither clients nor probes, and only a kill ends them. */
   hangs: boolean;
   gatewayGone: boolean;
-  /** The packet filter refuses the guardian's renewals. */
+  /** The packet filter refuses each change, of the guardian and of the daemon. */
   filterFails: boolean;
   /** The name that it shares with another machine at the storage. */
   initiator: string | null;
@@ -116,12 +116,14 @@ export type AgentOptions = {
 };
 
 const STOP_MS = 2;
+const REMOVAL_MS = 20;
 const FREEZE_TIMEOUT_MS = 500;
 const STUBBORN_MS = 9_000;
 const FOREVER_MS = 3_600_000;
 /** How often a probe that waits for the storage looks again. */
 const WAIT_MS = 100;
 const NO_LINK = failed('LINK_DOWN', 'the card has no link');
+const NO_FILTER = failed('PACKET_FILTER_FAILED', 'the transaction has failed');
 const NO_GATEWAY = failed('GATEWAY_SILENT', 'the gateway is gone');
 const REFUSED = failed('APPLICATION_NOT_ANSWERING', 'the probe is refused');
 const FULL: Outcome = { status: 190, code: 'FILESYSTEM_FULL', detail: 'no block is free' };
@@ -351,13 +353,16 @@ export class AddressAgent extends SimulatedAgent {
     return await this.up(definition, context);
   }
 
+  /** If the packet filter refuses, the real agent waits until the address has left its device. */
   override async suspend(definition: ResourceDefinition, context: ActionContext) {
-    await this.options.clock.after(1, context.signal);
+    const { clock, illness } = this.options;
+    await clock.after(illness().filterFails ? REMOVAL_MS : 1, context.signal);
     return await this.down(definition, context);
   }
 
   override async resume(definition: ResourceDefinition, context: ActionContext) {
     await this.options.clock.after(1, context.signal);
+    if (this.options.illness().filterFails) return NO_FILTER;
     return await this.up(definition, context);
   }
 

@@ -189,15 +189,16 @@ export class GuardianProcess implements GuardianPort {
       filter: {
         open: async (addresses, untilMs) => {
           if (over.signal.aborted) return false;
-          if (this.#options.filterFails() && addresses.length > 0)
-            throw new Error('the transaction has failed');
+          this.#transact(addresses);
           kernel.open(addresses, untilMs);
           return true;
         },
         block: async (addresses) => {
+          this.#transact(addresses);
           for (const address of addresses) kernel.block(address);
         },
         forget: async (addresses) => {
+          this.#transact(addresses);
           for (const address of addresses) kernel.forget(address);
         },
       },
@@ -225,11 +226,18 @@ export class GuardianProcess implements GuardianPort {
     return guardian;
   }
 
+  /** The packet filter makes no transaction for an empty list. */
+  #transact(addresses: readonly string[]): void {
+    if (this.#options.filterFails() && addresses.length > 0)
+      throw new Error('the transaction has failed');
+  }
+
   async #undo(item: Teardown): Promise<void> {
     const { kernel } = this.#options;
     if (item.kind === 'block-address') {
-      kernel.block(item.address);
       kernel.addresses.delete(item.address);
+      this.#transact([item.address]);
+      kernel.block(item.address);
     } else if (item.kind === 'kill-cgroup') {
       kernel.kill(item.path);
       if (kernel.applications.get(item.path)?.isAlive) throw new Error('it waits in the kernel');

@@ -188,7 +188,10 @@ export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
     return OK;
   }
 
-  /** It does not wait for the removal. The kernel's network lock can be busy, and a late answer costs the grace. */
+  /**
+   * It waits for the removal only if the packet filter refuses. The kernel's network lock can be busy, and a late answer
+   * costs the grace.
+   */
   protected override async onSuspend(action: AddressAction): Promise<Outcome> {
     const { filter, log } = this.#options;
     const { address, device } = await this.#placeOf(action);
@@ -198,7 +201,14 @@ export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
       .catch((error: unknown) => log(`${address} stays on ${device}: ${String(error)}`));
     running.announcer = null;
     running.guarded = false;
-    await filter.suspend([address]);
+    try {
+      await filter.suspend([address]);
+    } catch (error) {
+      // A failed suspension kills the group, and an address that is gone answers no client.
+      await running.leaving;
+      if (await hasAddress(address)) throw error;
+      log(`${address} is removed, but not blocked: ${String(error)}`);
+    }
     return OK;
   }
 
