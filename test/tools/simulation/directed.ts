@@ -327,7 +327,7 @@ export const silentHeirs = (): readonly Strike[] => [
 
 /** The owner loses its power. node2, which comes next, has just lost the use of its guardian or its packet filter. */
 export const heirsWithoutLease = (seed: number): readonly Strike[] => [
-  strike(FIRST_MS, seed % 2 === 0 ? 'guardian-hung' : 'filter-refuses', FOR_GOOD_MS, {
+  strike(FIRST_MS, seed % 2 === 0 ? 'guardian-hung' : 'filter-fails', FOR_GOOD_MS, {
     host: 1,
     amount: seed,
   }),

@@ -15,7 +15,7 @@ import { networkFaults } from './faults/networks.ts';
 import { hastyFaults, operatorFaults } from './faults/operators.ts';
 import { powerFaults } from './faults/power.ts';
 import { pulseFaults, stalledStreams } from './faults/pulse.ts';
-import { failingFilter, resourceFaults, stubbornStart } from './faults/resources.ts';
+import { resourceFaults, stubbornStart } from './faults/resources.ts';
 import { serviceDataFaults } from './faults/service-data.ts';
 import { quirkFaults, storageFaults } from './faults/storage.ts';
 import { volumeFaults } from './faults/volumes.ts';
@@ -56,7 +56,6 @@ export const MIXED_FAULTS: readonly Fault[] = [
 export const DIRECTED_FAULTS: readonly Fault[] = [
   ...quirkFaults,
   stubbornStart,
-  failingFilter,
   stalledStreams,
   ...hastyFaults,
   ...serviceDataFaults,

@@ -150,7 +150,7 @@ const SCENARIOS = {
     comebackMs: 100,
     faults: [
       'guardian-hung',
-      'filter-refuses',
+      'filter-fails',
       'daemon-killed',
       'daemon-restarted',
       'power-loss',

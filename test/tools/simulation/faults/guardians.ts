@@ -13,8 +13,9 @@ export const guardianFaults: readonly Fault[] = [
     begin: ({ machine, amount }) =>
       machine.hangGuardian(CONDITIONS[amount % CONDITIONS.length] ?? 'stopped'),
   },
+  // The kernel refuses each transaction of the packet filter, as when it is short of memory.
   {
-    name: 'filter-refuses',
+    name: 'filter-fails',
     rate: 2,
     longestMs: 12_000,
     begin: ({ machine }) => ill(machine, { filterFails: true }, { filterFails: false }),

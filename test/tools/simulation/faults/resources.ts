@@ -29,14 +29,6 @@ export const stubbornStart: Fault = {
     ill(machine, { stubbornStart: named(amount) }, { stubbornStart: null }),
 };
 
-/** The kernel refuses the transactions that renew the packet filter, as when it is short of memory. */
-export const failingFilter: Fault = {
-  name: 'filter-fails',
-  rate: 3,
-  longestMs: 2_000,
-  begin: ({ machine }) => ill(machine, { filterFails: true }, { filterFails: false }),
-};
-
 export const resourceFaults: readonly Fault[] = [
   {
     name: 'start-slow',
