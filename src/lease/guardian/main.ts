@@ -226,6 +226,7 @@ async function main({ clusterId, watchdog: wanted, socketPath }: GuardianArgumen
     kind: 'ready',
     ...(volumes.registered.length > 0 && { volumes: volumes.registered }),
     pid: process.pid,
+    answersPings: true,
     inherited: guardian.groups,
   });
   // Loads the packet filter's library now, so that the first takeover does not wait for it.

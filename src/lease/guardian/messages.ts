@@ -68,6 +68,8 @@ export type FromGuardian =
   | {
       readonly kind: 'ready';
       readonly pid: number;
+      /** Missing: a guardian of release 0.1.0, which takes a `ping` for a garbled pipe and tears everything down. */
+      readonly answersPings?: true;
       readonly inherited?: readonly RegisteredGroup[];
       readonly volumes?: readonly RegisteredVolume[];
     }
