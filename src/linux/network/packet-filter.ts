@@ -419,9 +419,10 @@ add rule ${arp} ${table} leaving arp saddr ip @guarded4 drop`.trim();
 /**
  * The rules for suspended addresses. They leave established TCP connections alone, because those must survive a short
  * suspension, and the next owner would not accept their packets. A dropped datagram fails its `send` at once.
+ * ICMP passes, because it stops no service, and the next owner needs this machine's neighbour advertisements.
  *
- * The kernel sends its reset in the name of the address, so `leaving` must let that pass. The rules also ask for
- * `guarded`, because a guardian of release 0.1.0 forgets an address only there.
+ * The kernel sends its reset in the name of the address, so the other chains must let that pass. The rules also ask
+ * for `guarded`, because a guardian of release 0.1.0 forgets an address only there.
  */
 function refusals({ table, layout, canReject }: Place): string {
   const where = `${mainFamily(layout)} ${table}`;
@@ -429,11 +430,15 @@ function refusals({ table, layout, canReject }: Place): string {
   const rules = [4, 6].flatMap((version) => {
     const ip = version === 4 ? 'ip' : 'ip6';
     const isSuspended = `${ip} daddr @suspended${version} ${ip} daddr @guarded${version}`;
-    const reset = `leaving ${ip} saddr @suspended${version} oiftype loopback tcp flags rst accept`;
+    const isReset = `${ip} saddr @suspended${version} tcp flags rst`;
+    const resets = [
+      `leaving ${isReset} oiftype loopback accept`,
+      `arriving ${isReset} iiftype loopback accept`,
+    ];
     return [
       `sending ${isSuspended} tcp flags & (syn | ack) == syn ${refuse}`,
-      `sending ${isSuspended} meta l4proto != tcp drop`,
-      ...(canReject ? [reset] : []),
+      `sending ${isSuspended} meta l4proto != { tcp, icmp, ipv6-icmp } drop`,
+      ...(canReject ? resets : []),
     ];
   });
   return [
@@ -448,6 +453,7 @@ function versionsIn(family: string): readonly number[] {
 }
 
 function sets(family: string, table: string): string {
+  const timeout = `${LONGEST_SUSPENSION_MS / 1_000}s`;
   return [
     `add table ${family} ${table}`,
     `add set ${family} ${table} gate { type ether_type; flags timeout; }`,
@@ -455,7 +461,7 @@ function sets(family: string, table: string): string {
     ...versionsIn(family).flatMap((kind) => [
       `add set ${family} ${table} open${kind} { type ipv${kind}_addr; }`,
       `add set ${family} ${table} guarded${kind} { type ipv${kind}_addr; }`,
-      `add set ${family} ${table} suspended${kind} { type ipv${kind}_addr; timeout ${LONGEST_SUSPENSION_MS / 1_000}s; }`,
+      `add set ${family} ${table} suspended${kind} { type ipv${kind}_addr; timeout ${timeout}; }`,
     ]),
   ].join('\n');
 }

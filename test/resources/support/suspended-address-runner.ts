@@ -34,7 +34,8 @@ function aNode(address: string, refuses = (_script: string) => false) {
     if (verb === 'start' || verb === 'resume') await guardian.open([address], clock.now() + 60_000);
     equal((await agent[verb](definition, context)).code, null, verb);
   };
-  const isHere = () => must('ip', 'address').includes(prefixed);
+  // The kernel removes the route later than the address.
+  const isHere = () => must('ip', 'route', 'get', address).startsWith('local');
   const moveAway = async () => {
     await until(() => !isHere(), { what: 'the address has left' });
     stage.outside('ip', 'address', 'add', prefixed, 'dev', 'wire0', ...(isV6 ? ['nodad'] : []));
@@ -105,7 +106,12 @@ function storiesOf(network: string): readonly Story[] {
       const { guardian, act, moveAway } = aNode(address);
       await act('start');
       const table = `inet ${guardian.table}`;
-      must('nft', `flush chain ${table} leaving; flush chain ${table} sending`);
+      must(
+        'nft',
+        ['arriving', 'leaving', 'sending']
+          .map((chain) => `flush chain ${table} ${chain};`)
+          .join(''),
+      );
       must('nft', `delete chain ${table} sending`);
       must('nft', `delete set ${table} suspended4; delete set ${table} suspended6`);
       await act('suspend');
@@ -144,6 +150,11 @@ function storiesOf(network: string): readonly Story[] {
       const { suspend } = aNode(address, () => true);
       must('ip', 'address', 'add', address, 'dev', 'lo');
       equal((await suspend()).code, 'PACKET_FILTER_FAILED');
+    }),
+    story(27, 'a connection is refused before the address has left, too', async (address) => {
+      must('ip', 'address', 'add', address, 'dev', 'lo');
+      await aNode(address).guardian.suspend([address]);
+      await isRefused(address);
     }),
   ];
 }

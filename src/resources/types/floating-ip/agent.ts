@@ -189,8 +189,8 @@ export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
   }
 
   /**
-   * It waits for the removal only if the packet filter refuses. The kernel's network lock can be busy, and a late answer
-   * costs the grace.
+   * It waits for the removal only if the packet filter refuses. The kernel's network lock can be busy, and a late
+   * answer costs the grace.
    */
   protected override async onSuspend(action: AddressAction): Promise<Outcome> {
     const { filter, log } = this.#options;
