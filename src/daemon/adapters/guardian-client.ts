@@ -64,7 +64,7 @@ export class GuardianClient implements Guardian {
   #process: LongLived | null = null;
   /** `#process` has said `ready`, and has neither ended nor been killed since. */
   #isReady = false;
-  /** `#process` has said so in its `ready`. After a rollback of the package, a new process may be of an older release. */
+  /** `#process` has said so in its `ready`. After a rollback of the package, a new process may be older. */
   #answersPings = false;
   #handler: (message: FromGuardian) => void = () => undefined;
   #exit: () => void = () => undefined;

@@ -10,7 +10,8 @@ import { processStat } from '../../../src/linux/process/process.ts';
 import { scratch } from '../../tools/scratch.ts';
 import { until } from '../../tools/until.ts';
 
-const SCRIPT = `echo '{"kind":"ready","answersPings":true,"pid":'$$'}'; while read line; do echo '{"kind":"pong"}'; done`;
+const SCRIPT = `echo '{"kind":"ready","answersPings":true,"pid":'$$'}'
+  while read line; do echo '{"kind":"pong"}'; done`;
 const logger = { warn: vi.fn(), error: vi.fn() } as unknown as Logger;
 const LIMIT = { limitMs: 20_000, intervalMs: 10 };
 
