@@ -60,13 +60,20 @@ export type PingSocket = {
 /** Port: the clients' networks. Frames may be lost, repeated or forged. No call throws or waits. */
 export type HelloSocket = {
   broadcast(device: string, payload: Uint8Array): void;
-  /** What has arrived on the devices of earlier broadcasts. A payload may be padded. */
-  receive(): readonly { readonly device: string; readonly payload: Uint8Array }[];
+  /** Some of what has arrived on the devices of earlier broadcasts: a millisecond's work. A payload may be padded. */
+  receive(): {
+    readonly hellos: readonly { readonly device: string; readonly payload: Uint8Array }[];
+    readonly hasMore: boolean;
+  };
+  /** Whether a hello may have found the buffer full since the last call. */
+  hasDropped(): boolean;
   /**
    * Watches these devices, and no others, for IP packets to their addresses. Returns the devices on which one has
-   * arrived since the last call.
+   * arrived since the last call, and those on which a flood of other packets may have hidden one.
    */
-  watchClients(addresses: ReadonlyMap<string, readonly string[]>): readonly string[];
+  watchClients(
+    addresses: ReadonlyMap<string, readonly string[]>,
+  ): ReadonlyMap<string, 'client' | 'flood'>;
   close(): void;
 };
 

@@ -2,10 +2,11 @@
  * Judges this node's connection to one network of the clients. A switch port can lose its VLAN and keep its link.
  *
  * In each *round*, every daemon broadcasts a *hello* there, which says whose hellos it hears. Two nodes are *linked*
- * while each hears the other. Silence alone proves little, so it counts only under three conditions:
+ * while each hears the other. Silence alone proves little, so it counts only under four conditions:
  *
  * - It lasts. Rounds are counted instead of time, so a pause of this daemon is no silence.
  * - A peer's daemon is running, as its heartbeats on the interconnects show.
+ * - This daemon has seen every frame. Any client can hide the hellos in a flood.
  * - No client gets through. A switch may keep the nodes from each other and still let clients reach them.
  *
  * This file blames no node. `reach.ts` compares the results of all nodes.
@@ -56,6 +57,7 @@ export class ClientNetwork {
   readonly #linkedInRound = new Map<NodeId, number>();
   /** A packet for a floating address has arrived since the last hello. */
   #hasClients = false;
+  #missedFramesInRound: number | null = null;
 
   beginRound(running: readonly RunningPeer[]): void {
     this.#round += 1;
@@ -80,6 +82,11 @@ export class ClientNetwork {
     if (this.wantsClients) this.#hasClients = true;
   }
 
+  /** Frames have arrived that this daemon could not look at. They may have been hellos, or packets of clients. */
+  framesMissed(): void {
+    this.#missedFramesInRound = this.#round;
+  }
+
   /** Whether a client's packet would be news. A node that hears hellos already knows that frames arrive. */
   get wantsClients(): boolean {
     const peers = [...this.#peers.keys()];
@@ -94,6 +101,7 @@ export class ClientNetwork {
     const linked = [...this.#linkedInRound.values()];
     if (linked.some((round) => this.#isWithin(FRESH_ROUNDS, round))) return 'linked';
     if (linked.some((round) => this.#isWithin(SILENT_ROUNDS, round))) return 'unsure';
+    if (this.#isWithin(SILENT_ROUNDS, this.#missedFramesInRound)) return 'unsure';
     const missed = [...this.#peers].filter(
       ([, { sinceRound }]) => !this.#isWithin(SILENT_ROUNDS, sinceRound),
     );

@@ -168,6 +168,13 @@ it('an owner that clients still reach keeps its group, although only the others 
 });
 
 describe('nothing moves and nothing warns', () => {
+  it('while a flood hides the hellos and the clients from the owner', async () => {
+    create();
+    await start();
+    strike(['node1'], { isFlooded: true });
+    expect(await staysOnNode1()).toEqual(['served']);
+  });
+
   it.each([
     ['all ports', ALL],
     ["the owner's port", ['node1']],

@@ -40,6 +40,13 @@ it('the silence of a daemon that does not run, or has only just started, proves 
   expect(silence(network, 1, restarted).reach).toBe('lost');
 });
 
+it('a silence in which frames were missed proves nothing', () => {
+  const network = silence(linked(), SILENT_ROUNDS - 1);
+  network.framesMissed();
+  expect(silence(network, SILENT_ROUNDS - 1).reach).toBe('unsure');
+  expect(silence(network, 1).reach).toBe('lost');
+});
+
 it('a copy of a hello is no sign of life', () => {
   const network = silence(linked(), SILENT_ROUNDS);
   network.helloArrived({ from: PEER.node, round: peersRound, hearsUs: true });

@@ -28,6 +28,9 @@ const SEARCH_AGAIN_MS: Millis = 5_000;
 /** A search takes a break after this many groups, so that it does not hold the event loop. */
 const SEARCHED_AT_ONCE = 25;
 const BREAK_MS: Millis = 10;
+/** A round reads the socket at most this often, with a pause between two reads. That bounds the cost of a flood. */
+const MOST_READS = 64;
+const READ_AGAIN_MS: Millis = 2;
 
 export class HelloRounds {
   readonly #ports: RoundPorts;
@@ -98,11 +101,11 @@ export class HelloRounds {
     for (;;) {
       await this.#ports.clock.after(ROUND_MS, signal);
       signal.throwIfAborted();
-      this.#playRound();
+      await this.#playRound();
     }
   }
 
-  #playRound(): void {
+  async #playRound(): Promise<void> {
     const circle = this.#circle();
     this.#round += 1;
     const devices = new Set([...this.#places.values()].flat().map(({ device }) => device));
@@ -110,17 +113,33 @@ export class HelloRounds {
       Array.from(devices, (device) => [device, this.#networks.get(device) ?? new ClientNetwork()]),
     );
     for (const network of this.#networks.values()) network.beginRound(circle.peers);
-    for (const { device, payload } of this.#socket.receive()) {
-      const hello = decodeHello(circle, payload);
-      if (hello !== null) this.#networks.get(device)?.helloArrived(hello);
+    const hasReadAll = await this.#readHellos(circle);
+    this.#stopped.signal.throwIfAborted();
+    if (this.#socket.hasDropped() || !hasReadAll)
+      for (const network of this.#networks.values()) network.framesMissed();
+    for (const [device, sighting] of this.#socket.watchClients(this.#addressesToWatch())) {
+      if (sighting === 'client') this.#networks.get(device)?.clientArrived();
+      else this.#networks.get(device)?.framesMissed();
     }
-    for (const device of this.#socket.watchClients(this.#addressesToWatch()))
-      this.#networks.get(device)?.clientArrived();
     for (const [device, network] of this.#networks) {
       const hello = encodeHello(circle, this.#round, ({ node }) => network.hears(node));
       this.#socket.broadcast(device, hello);
     }
     this.#tellChanges();
+  }
+
+  /** Returns whether it has read all that were waiting. */
+  async #readHellos(circle: Circle): Promise<boolean> {
+    for (let reads = 0; reads < MOST_READS; reads += 1) {
+      const { hellos, hasMore } = this.#socket.receive();
+      for (const { device, payload } of hellos) {
+        const hello = decodeHello(circle, payload);
+        if (hello !== null) this.#networks.get(device)?.helloArrived(hello);
+      }
+      if (!hasMore) return true;
+      await this.#ports.clock.after(READ_AGAIN_MS, this.#stopped.signal);
+    }
+    return false;
   }
 
   /** This daemon, and the running peers that send hellos. */

@@ -7,7 +7,8 @@
  * Reference: packet(7).
  */
 import { HoldfastError } from '../../lib/error.ts';
-import { callInThreadPool, cLibrary, lastError } from '../native.ts';
+import { callInThreadPool, cLibrary, lastError, nativeModule } from '../native.ts';
+import { bytesOf, type FrameFilter } from './frame-filters.ts';
 import type { Link } from './network.ts';
 
 const AF_PACKET = 17;
@@ -16,12 +17,16 @@ const SOCK_CLOEXEC = 0o2000000;
 const SOCK_NONBLOCK = 0o4000;
 const MSG_DONTWAIT = 0x40;
 const SOL_SOCKET = 1;
+const SO_ATTACH_FILTER = 26;
 const SO_RCVBUFFORCE = 33;
+const SOL_PACKET = 263;
+const PACKET_STATISTICS = 6;
+const FPROG_BYTES = 16;
 const LARGE_BUFFER_BYTES = 4 * 1024 * 1024;
 /** The frame is for another machine, or for a VLAN that this machine does not have. */
 const PACKET_OTHERHOST = 3;
 /** Frames looked at in one turn, so that a flood on the wire cannot hold the event loop. */
-const FRAMES_A_TURN = 64;
+export const FRAMES_A_TURN = 64;
 
 type Device = Pick<Link, 'name' | 'index'>;
 
@@ -40,10 +45,11 @@ function packetSocket(device: string): number {
 }
 
 /** A socket that hears this protocol on this device. */
-export function open(through: Device, protocol: number): number {
+export function open(through: Device, protocol: number, filter?: FrameFilter): number {
   const libc = cLibrary();
   // Created deaf and made to listen by bind, or it would hear every device in between.
   const fd = packetSocket(through.name);
+  if (filter !== undefined) attach(fd, filter);
   const address = deviceAddress(through, protocol);
   if (libc.bind(fd, address, address.length) < 0) {
     const error = refused('bind', through.name);
@@ -53,9 +59,27 @@ export function open(through: Device, protocol: number): number {
   return fd;
 }
 
+/** If the kernel refuses, the socket only gets more frames. */
+function attach(fd: number, filter: FrameFilter): void {
+  // struct sock_fprog, and behind it the instructions. So they live as long as the call.
+  const program = Buffer.concat([Buffer.alloc(FPROG_BYTES), bytesOf(filter)]);
+  program.writeUInt16LE(filter.length, 0);
+  program.writeBigUInt64LE(nativeModule().address(program) + BigInt(FPROG_BYTES), 8);
+  cLibrary().setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, program, FPROG_BYTES);
+}
+
+/** Whether a frame has found the socket's buffer full since the last call. */
+export function hasDropped(fd: number): boolean {
+  // struct tpacket_stats: the frames, and the dropped ones.
+  const counts = Buffer.alloc(8);
+  const length = new Uint8Array(Uint32Array.of(counts.length).buffer);
+  cLibrary().getsockopt(fd, SOL_PACKET, PACKET_STATISTICS, counts, length);
+  return counts.readUInt32LE(4) > 0;
+}
+
 /** A socket that hears this protocol on all devices. Its buffer holds a second of frames from hundreds of them. */
-export function openOnAllDevices(protocol: number): number {
-  const fd = open({ name: 'any', index: 0 }, protocol);
+export function openOnAllDevices(protocol: number, filter: FrameFilter): number {
+  const fd = open({ name: 'any', index: 0 }, protocol, filter);
   const bytes = new Uint8Array(Int32Array.of(LARGE_BUFFER_BYTES).buffer);
   cLibrary().setsockopt(fd, SOL_SOCKET, SO_RCVBUFFORCE, bytes, bytes.length);
   return fd;
@@ -83,28 +107,27 @@ function deviceAddress(through: Device, protocol: number): Buffer {
 }
 
 /** Each frame is valid until the next one. */
-export function* received(fd: number, most = FRAMES_A_TURN): Generator<Buffer> {
+export function* received(fd: number): Generator<Buffer> {
   const frame = Buffer.alloc(2048);
-  for (let i = 0; i < most; i += 1) {
+  for (let i = 0; i < FRAMES_A_TURN; i += 1) {
     const count = cLibrary().recv(fd, frame, frame.length, MSG_DONTWAIT);
     if (count < 0) return;
     yield frame.subarray(0, count);
   }
 }
 
-/** The same for `openOnAllDevices`: the frames for this machine, each with the index of its device. */
+/** The same for `openOnAllDevices`: each frame with the index of its device. */
 export function* receivedOnAllDevices(
   fd: number,
-  most: number,
-): Generator<{ readonly index: number; readonly frame: Buffer }> {
+): Generator<{ readonly index: number; readonly isForUs: boolean; readonly frame: Buffer }> {
   const frame = Buffer.alloc(2048);
   const from = Buffer.alloc(20);
-  for (let i = 0; i < most; i += 1) {
+  for (let i = 0; i < FRAMES_A_TURN; i += 1) {
     const fromLength = new Uint8Array(Uint32Array.of(from.length).buffer);
     const count = cLibrary().recvfrom(fd, frame, frame.length, MSG_DONTWAIT, from, fromLength);
     if (count < 0) return;
-    if (from[10] !== PACKET_OTHERHOST)
-      yield { index: from.readInt32LE(4), frame: frame.subarray(0, count) };
+    const isForUs = from[10] !== PACKET_OTHERHOST;
+    yield { index: from.readInt32LE(4), isForUs, frame: frame.subarray(0, count) };
   }
 }
 

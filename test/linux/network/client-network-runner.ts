@@ -50,7 +50,8 @@ async function hellos(): Promise<void> {
       for (const device of listening) receiver.broadcast(device, Buffer.from('listening'));
       sender.broadcast(from, Buffer.from(text));
       sender.broadcast(witness, Buffer.from(last));
-      for (const { device, payload } of receiver.receive()) arrived.push([device, String(payload)]);
+      for (const { device, payload } of receiver.receive().hellos)
+        arrived.push([device, String(payload)]);
       return arrived.filter(([, said]) => said.startsWith(last)).length >= 5;
     });
     return [...new Set(arrived.flatMap(([device, said]) => (said.startsWith(text) ? device : [])))];
@@ -75,7 +76,7 @@ async function hellos(): Promise<void> {
   await until(() => {
     transmit(sendingSocket(), ethernet(BROADCAST, macBytes(near.mac), 0x8100, tagged), near);
     sender.broadcast('near', Buffer.from('plain'));
-    arrived.push(...receiver.receive().map(({ payload }) => String(payload)));
+    arrived.push(...receiver.receive().hellos.map(({ payload }) => String(payload)));
     return arrived.filter((said) => said === 'plain').length >= 5;
   });
   ok(!arrived.includes('tagged'), 'from another VLAN');
@@ -92,11 +93,54 @@ async function clients(): Promise<void> {
     await until(() => {
       frames.broadcast('near', Buffer.from('hello'));
       watch(address);
-      return stage.answersClient(address) && watch(address).includes('near');
+      return stage.answersClient(address) && watch(address).get('near') === 'client';
     });
+    const other = address.replace(/50$/, '51');
+    watch(other);
     ok(stage.answersClient(address));
-    deepEqual(watch(address.replace(/50$/, '51')), [], 'a packet for another address');
+    deepEqual(watch(other), new Map(), 'a packet for another address');
   }
+  frames.close();
+}
+
+/** A client floods `near`. Its frames leave from the switch's port, because the bridge may check IP headers. */
+async function floods(): Promise<void> {
+  const frames = new HelloFrames();
+  const [near, port] = [await link('near'), await link('to-near')];
+  const send = (count: number, to: Uint8Array, type: number, payload: Buffer) => {
+    const frame = ethernet(to, macBytes(MAC), type, payload);
+    for (let sent = 0; sent < count; sent += 1) transmit(sendingSocket(), frame, port);
+  };
+  const arrived: string[] = [];
+  const awaitHello = (text: string) =>
+    until(() => {
+      frames.broadcast('near', Buffer.from('listening'));
+      send(1, BROADCAST, 0x88b5, Buffer.from(text));
+      arrived.push(...frames.receive().hellos.map(({ payload }) => String(payload)));
+      return arrived.includes(text);
+    });
+  await awaitHello('before');
+  send(20_000, macBytes(near.mac), 0x88b5, Buffer.from('junk'));
+  await awaitHello('after');
+  deepEqual([arrived.includes('junk'), frames.hasDropped()], [false, false], 'for one node');
+
+  const watch = () => frames.watchClients(new Map([['near', ['192.0.2.50', '192.0.2.52']]]));
+  const sendPackets = (count: number, lastByte: number) => {
+    const packet = Buffer.concat([Buffer.alloc(16), Buffer.of(192, 0, 2, lastByte)]);
+    send(count, macBytes(near.mac), 0x0800, packet);
+  };
+  watch();
+  for (const lastByte of [49, 53]) sendPackets(2_000, lastByte);
+  sendPackets(1, 52);
+  equal(await until(() => watch().get('near')), 'client', 'among packets for other addresses');
+  sendPackets(2_000, 51);
+  sendPackets(1, 52);
+  equal(await until(() => watch().get('near')), 'flood', 'among packets that pass the filter');
+
+  send(20_000, BROADCAST, 0x88b5, Buffer.from('junk'));
+  await until(() => frames.hasDropped(), { what: 'the loss of broadcasts is noticed' });
+  const { hellos, hasMore } = frames.receive();
+  ok(hasMore && hellos.length <= 64, 'one call reads only a few');
   frames.close();
 }
 
@@ -138,7 +182,7 @@ async function suppression(): Promise<void> {
 
 try {
   for (const card of ['near', 'far']) addCard(card);
-  const stories: Record<string, () => Promise<void>> = { hellos, clients, suppression };
+  const stories: Record<string, () => Promise<void>> = { hellos, clients, floods, suppression };
   const story = stories[process.argv[2] ?? ''];
   ok(story, 'the story exists');
   await story();

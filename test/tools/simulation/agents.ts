@@ -52,6 +52,8 @@ export type Illness = {
   vlanMissing: boolean;
   /** On the clients' network, it reaches the clients and no other node. */
   portIsolated: boolean;
+  /** Junk fills the daemon's buffers on the clients' network. Clients still reach the machine. */
+  isFlooded: boolean;
   /** What befalls the ICMP packets that come to the machine. */
   pings: 'pass' | 'dropped' | 'requests-dropped' | 'echoes-dropped' | 'forged' | 'replayed';
   /** Of volumes. */
@@ -83,6 +85,7 @@ export function healthy(): Illness {
     cardDead: false,
     vlanMissing: false,
     portIsolated: false,
+    isFlooded: false,
     pings: 'pass',
     mountFails: false,
     locksCut: false,

@@ -23,7 +23,7 @@ export class SimulatedHellos implements HelloSocket {
     const from = this.#machine;
     for (const to of from.cluster.machines) {
       const socket = to.daemon?.hellos;
-      if (to === from || socket === undefined || to.isFrozen) continue;
+      if (to === from || socket === undefined || to.isFrozen || to.illness.isFlooded) continue;
       const passes = [from, to].every(
         ({ illness }) => isOnClientNetwork(illness) && !illness.portIsolated,
       );
@@ -32,17 +32,22 @@ export class SimulatedHellos implements HelloSocket {
   }
 
   receive(): ReturnType<HelloSocket['receive']> {
-    return this.#waiting.splice(0).map((payload) => ({ device: CLIENT_DEVICE, payload }));
+    const hellos = this.#waiting.splice(0).map((payload) => ({ device: CLIENT_DEVICE, payload }));
+    return { hellos, hasMore: false };
+  }
+
+  hasDropped(): boolean {
+    return this.#machine.illness.isFlooded;
   }
 
   clientArrived(): void {
-    this.#hasClientPacket = true;
+    if (!this.#machine.illness.isFlooded) this.#hasClientPacket = true;
   }
 
-  watchClients(addresses: ReadonlyMap<string, readonly string[]>): readonly string[] {
+  watchClients(addresses: ReadonlyMap<string, readonly string[]>): ReadonlyMap<string, 'client'> {
     const reached = this.#hasClientPacket ? [...addresses.keys()] : [];
     this.#hasClientPacket = false;
-    return reached;
+    return new Map(reached.map((device) => [device, 'client']));
   }
 
   close(): void {}

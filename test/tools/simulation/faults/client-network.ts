@@ -16,4 +16,10 @@ export const clientNetworkFaults: readonly Fault[] = [
     longestMs: 60_000,
     begin: ({ machine }) => ill(machine, { portIsolated: true }, { portIsolated: false }),
   },
+  {
+    name: 'hellos-flooded',
+    rate: 1,
+    longestMs: 60_000,
+    begin: ({ machine }) => ill(machine, { isFlooded: true }, { isFlooded: false }),
+  },
 ];
