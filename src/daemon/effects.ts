@@ -134,7 +134,7 @@ export type GuardianOutput =
       readonly publishTo: readonly string[];
     }
   | OfKind<LeaseEffect, 'renew'>
-  | OfKind<ToGuardian, 'silence' | 'frozen' | 'unregister'>
+  | OfKind<ToGuardian, 'silence' | 'frozen' | 'thawed' | 'unregister'>
   /** An action may have made something new that the guardian must undo. */
   | (Ownership & { readonly kind: 'update-teardown' })
   /** Whether the next daemon may adopt the group. Null: the death of this daemon ends the group. */

@@ -240,6 +240,7 @@ export class Runtime {
       case 'renew':
       case 'silence':
       case 'frozen':
+      case 'thawed':
       case 'update-teardown':
       case 'handover':
       case 'tear-down':

@@ -173,7 +173,7 @@ export class NodeLease {
         this.renewed(event, now);
         break;
       case 'frozen':
-        // Only a grant that the guardian gets later ends the grace there. So only such a grant may thaw the group.
+        // The guardian blocks the addresses now, and only a grant that it gets later opens them. No other may thaw the group.
         if (this.renewals.awaitsGuardian) this.askAt(now);
         this.uncover(event.epoch);
         break;

@@ -34,6 +34,8 @@ type Guarded = OfKind<GuardianOutput, 'guard'> & {
   readonly secret: string;
   /** The last deadlines that were sent, for a new guardian. */
   end: LeaseEnd;
+  /** The grace that only `thawed` ends, for a new guardian. */
+  grace: Pick<RegisteredGroup, 'graceEndMs'>;
   /** The list that the guardian has, as JSON. Null: it has none. */
   sentTeardown: string | null;
   /** `writtenSchema` as JSON. */
@@ -149,7 +151,7 @@ export class GuardianLink {
     const { publishTo } = inherited ?? output;
     const { serveUntilMs, downByMs } = inherited ?? UNLEASED;
     const end = { serveUntilMs, downByMs };
-    const guarded = { ...output, publishTo, secret, handover, end, sentTeardown: null };
+    const guarded = { ...output, publishTo, secret, handover, end, grace: {}, sentTeardown: null };
     this.#guarded.set(group, guarded);
     this.#sendList(guarded);
     this.#ports.post({ kind: 'guarded', group, epoch, secretHash: hashOfSecret(secret) });
@@ -177,7 +179,12 @@ export class GuardianLink {
         this.#sendList(guarded);
         return;
       case 'frozen':
-        guarded.end = { serveUntilMs: 0, downByMs: output.downByMs };
+        guarded.end = { ...guarded.end, serveUntilMs: 0 };
+        if (output.awaitsThaw) guarded.grace = { graceEndMs: output.downByMs };
+        else guarded.end = { ...guarded.end, downByMs: output.downByMs };
+        break;
+      case 'thawed':
+        guarded.grace = {};
         break;
       case 'tear-down':
         guarded.handover = null;
@@ -210,7 +217,7 @@ export class GuardianLink {
   }
 
   #sendChangedList(guarded: Guarded): void {
-    const { end, secret, publishTo, handover, context } = guarded;
+    const { end, grace, secret, publishTo, handover, context } = guarded;
     const { group, epoch } = context;
     const teardown = this.#inherited.get(group)?.teardown ?? this.#teardown(context);
     const text = JSON.stringify(teardown);
@@ -218,7 +225,7 @@ export class GuardianLink {
     guarded.sentTeardown = text;
     const addresses = teardown.flatMap((one) => (one.kind === 'block-address' ? one.address : []));
     const list = { addresses, teardown, secret, publishTo, ...(handover !== null && { handover }) };
-    this.#ports.guardian.send({ kind: 'register', group, epoch, ...end, ...list });
+    this.#ports.guardian.send({ kind: 'register', group, epoch, ...end, ...grace, ...list });
   }
 
   #teardown(context: GroupContext): readonly Teardown[] {

@@ -328,6 +328,7 @@ export class OwnedGroup extends Part<keyof Node> {
       this.lapse(now);
       return;
     }
+    this.endGrace();
     this.cover = { kind: 'covered' };
     if (before === 'lapsed') this.effects.push(log('warn', `the lease of ${group} is valid again`));
     this.stepRun({ kind: 'lease', state: before === 'lapsed' ? 'resume' : 'serve' }, now);
@@ -448,7 +449,15 @@ export class OwnedGroup extends Part<keyof Node> {
     if (this.cover.kind !== 'lapsed' || this.cover.hasGrace) return;
     this.cover = { ...this.cover, hasGrace: true };
     const downByMs = this.hardMs + this.node.config.timeouts.teardownMs;
-    this.effects.push({ kind: 'frozen', ...this.ownership, downByMs });
+    const awaits = this.cover.rule.isDiskFenced && ({ awaitsThaw: true } as const);
+    this.effects.push({ kind: 'frozen', ...this.ownership, downByMs, ...awaits });
+  }
+
+  /** The guardian must know this before a resource resumes. The renewal itself has ended the grace of any other group. */
+  private endGrace(): void {
+    const { cover } = this;
+    if (cover.kind === 'lapsed' && cover.hasGrace && cover.rule.isDiskFenced)
+      this.effects.push({ kind: 'thawed', ...this.ownership });
   }
 }
 

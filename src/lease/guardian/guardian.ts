@@ -106,6 +106,8 @@ export class Guardian {
     for (const message of messages) {
       if (message.kind !== 'renew' && message.kind !== 'frozen') continue;
       for (const [group, epoch] of subjectsOf(message)) {
+        const before = this.#heard.get(group);
+        if (before?.epoch === epoch && outlasts(before.message, message)) continue;
         this.#heard.set(group, { epoch, message });
       }
     }
@@ -119,6 +121,7 @@ export class Guardian {
       if (message.kind === 'register') this.#register(message);
       else if (message.kind === 'tear-down') this.tearDown(message);
       else if (message.kind === 'unregister') this.#unregister(message);
+      else if (message.kind === 'thawed') this.#endGrace(message);
       else if (message.kind === 'silence') await this.#silence();
       else if (message.kind === 'ping') this.#options.tell({ kind: 'pong' });
       else {
@@ -138,7 +141,7 @@ export class Guardian {
     const { serveUntilMs, downByMs } = this.#held(group, epoch) ?? message;
     this.#registered.set(group, { ...message, serveUntilMs, downByMs });
     this.#remember(message);
-    this.#wakeWatchBy(downByMs);
+    this.#wakeWatchBy(this.#nextDueMs());
   }
 
   /** Wakes `watch` only if it would sleep past this deadline. */
@@ -196,14 +199,23 @@ export class Guardian {
     await filter.block(addresses).catch((error: unknown) => log(`silence: ${String(error)}`));
   }
 
-  #beginGrace({ group, epoch, downByMs }: Frozen): void {
+  #beginGrace({ group, epoch, downByMs, awaitsThaw }: Frozen): void {
     const registration = this.#held(group, epoch);
     if (registration === undefined) return;
-    this.#registered.set(group, { ...registration, serveUntilMs: 0, downByMs });
+    const grace = awaitsThaw ? { graceEndMs: downByMs } : { downByMs };
+    this.#registered.set(group, { ...registration, serveUntilMs: 0, ...grace });
     // A renewal that was in the pipe may have opened the addresses after the daemon had blocked them.
     this.#inBackground(`silence of ${group}`, () =>
       this.#options.filter.block(registration.addresses),
     );
+  }
+
+  #endGrace({ group, epoch }: Pick<Registration, 'group' | 'epoch'>): void {
+    const registration = this.#held(group, epoch);
+    if (registration === undefined) return;
+    const { graceEndMs: _, ...withoutGrace } = registration;
+    this.#registered.set(group, withoutGrace);
+    this.#wakeWatchBy(withoutGrace.downByMs);
   }
 
   #held(group: GroupId, epoch: Epoch): Registration | undefined {
@@ -272,14 +284,14 @@ export class Guardian {
   /** Describes a group that still does harm `graceMs` after its deadline and its time to stop. Null: none. */
   trouble(graceMs: Millis): string | null {
     const now = this.#options.clock.now();
-    const isLate = ({ downByMs }: Pick<Registration, 'downByMs'>) => downByMs + graceMs < now;
+    const isLate = (deadlineMs: Millis) => deadlineMs + graceMs < now;
     const words = ({ group, epoch }: Registration | Overdue, what: string) =>
       `group ${group} epoch ${epoch} had to be down: ${what}`;
     for (const one of this.#overdue.values()) {
-      const late = [...one.left].filter(([, ms]) => isLate({ downByMs: one.downByMs + ms }));
+      const late = [...one.left].filter(([, ms]) => isLate(one.downByMs + ms));
       if (late.length > 0) return words(one, late.map(([{ kind }]) => kind).join(', '));
     }
-    const late = this.groups.find(isLate);
+    const late = this.groups.find((registration) => isLate(deadlineOf(registration)));
     return late === undefined ? null : words(late, 'it is not down yet');
   }
 
@@ -306,7 +318,9 @@ export class Guardian {
     return Math.min(...this.groups.map((registration) => this.#dueMs(registration)));
   }
 
-  #dueMs({ group, epoch, downByMs, staysUntilMs }: Registration): Millis {
+  #dueMs(registration: Registration): Millis {
+    const { group, epoch, staysUntilMs } = registration;
+    const downByMs = deadlineOf(registration);
     if (staysUntilMs !== undefined) return Math.min(staysUntilMs, downByMs);
     const next = this.#heard.get(group);
     return next?.epoch === epoch ? Math.max(downByMs, next.message.downByMs) : downByMs;
@@ -314,7 +328,8 @@ export class Guardian {
 
   #tearDown(registration: Registration): void {
     this.#end(registration);
-    const { group, epoch, downByMs } = registration;
+    const { group, epoch } = registration;
+    const downByMs = deadlineOf(registration);
     const left = new Map(registration.teardown.filter(isVital).map((item) => [item, timeOf(item)]));
     this.#overdue.set(`${group}/${epoch}`, { group, epoch, downByMs, left });
     const done = this.#undoAll(registration, left)
@@ -388,6 +403,15 @@ export class Guardian {
     const proof = { kind: 'torn-down', clusterId, group, epoch, secret } as const;
     this.#inBackground(`proof of ${group}`, () => publish(proof, publishTo));
   }
+}
+
+function deadlineOf({ graceEndMs, downByMs }: Registration): Millis {
+  return graceEndMs ?? downByMs;
+}
+
+/** Whether the deadline of the earlier message still counts after the later one. */
+function outlasts(earlier: Renew | Frozen, later: Renew | Frozen): boolean {
+  return earlier.kind === 'frozen' && earlier.awaitsThaw === true && later.kind === 'renew';
 }
 
 function subjectsOf(message: Renew | Frozen): readonly LeaseSubject[] {

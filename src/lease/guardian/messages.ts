@@ -26,6 +26,8 @@ export type ToGuardian =
       readonly handover?: string;
       /** When that wait ends. Only a guardian sets it, and the next daemon's `register` clears it. */
       readonly staysUntilMs?: Millis;
+      /** The end of a grace that `awaitsThaw`. While it is set, it counts in place of `downByMs`. */
+      readonly graceEndMs?: Millis;
     })
   /** Runs the teardown now. */
   | About<'tear-down'>
@@ -42,8 +44,13 @@ export type ToGuardian =
     }
   /** The node's lease is void. No address passes until the next `renew`, and no group waits for another daemon. */
   | { readonly kind: 'silence' }
-  /** The group is silent and frozen. So it may stay until `downByMs`, unless a later `renew` covers it. */
-  | (About<'frozen'> & { readonly downByMs: Millis })
+  /**
+   * The group is silent and frozen. So it may stay until `downByMs`, unless a later `renew` covers it.
+   * `awaitsThaw`: only `thawed` ends this grace, because the daemon may never count that renewal.
+   */
+  | (About<'frozen'> & { readonly downByMs: Millis; readonly awaitsThaw?: true })
+  /** The daemon resumes the group next. So the deadline of its newest renewal counts again. */
+  | About<'thawed'>
   /** `keepsBlocked`: an action of the daemon may still add an address. A second `unregister` follows its end. */
   | (About<'unregister'> & { readonly keepsBlocked?: true })
   /** The guardian answers when it has handled all earlier messages. */

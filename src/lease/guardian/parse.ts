@@ -16,6 +16,7 @@ const text: Check = (value) => typeof value === 'string';
 const number: Check = Number.isFinite;
 const orNull = (check: Check) => (value: unknown) => value === null || check(value);
 const optional = (check: Check) => (value: unknown) => value === undefined || check(value);
+const flag = optional((value) => value === true);
 const list = (check: Check) => (value: unknown) => Array.isArray(value) && value.every(check);
 const command: Check = (value) => Array.isArray(value) && value.length > 0 && value.every(text);
 /** A signal to the process group 0 would kill the guardian; one to the group 1 would kill every process. */
@@ -73,13 +74,15 @@ const isMessage = oneOf<ToGuardian | RegisteredVolume>({
     publishTo: list(text),
     handover: optional(text),
     staysUntilMs: optional(number),
+    graceEndMs: optional(number),
   },
   'tear-down': { group: text, epoch: number },
   renew: { requestId: number, serveUntilMs: number, downByMs: number, subjects: list(subject) },
   silence: {},
   ping: {},
-  frozen: { group: text, epoch: number, downByMs: number },
-  unregister: { group: text, epoch: number, keepsBlocked: optional((value) => value === true) },
+  frozen: { group: text, epoch: number, downByMs: number, awaitsThaw: flag },
+  thawed: { group: text, epoch: number },
+  unregister: { group: text, epoch: number, keepsBlocked: flag },
 });
 
 /** Returns null if the line is not a message. */

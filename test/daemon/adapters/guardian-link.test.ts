@@ -90,6 +90,18 @@ it('a new guardian gets for each group its last grant, or its grace', () => {
   ]);
 });
 
+it('a new guardian gets a grace that awaits the thaw, whatever was renewed since', () => {
+  const { link, renew, sent } = aLink('db');
+  link.perform({ kind: 'frozen', group: 'db', epoch: 5, downByMs: 3_000, awaitsThaw: true });
+  renew(560, 'db');
+  link.restarted();
+  expect(sent.at(-1)).toMatchObject({ kind: 'register', downByMs: 560, graceEndMs: 3_000 });
+  link.perform({ kind: 'thawed', group: 'db', epoch: 5 });
+  link.restarted();
+  expect(sent.slice(-2)).toMatchObject([{ kind: 'thawed' }, { kind: 'register', downByMs: 560 }]);
+  expect(sent.at(-1)).not.toHaveProperty('graceEndMs');
+});
+
 it('the guardian learns the stop timeout of a command, and whether a fence makes its resource harmless', () => {
   const step = { kind: 'run-command', argv: ['stop'], environment: [] };
   const agent = { teardown: () => [step] } as unknown as ResourceAgent;

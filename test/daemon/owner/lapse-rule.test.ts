@@ -98,6 +98,19 @@ it('only the freeze of a group that its disk fences need not be confirmed', () =
   expect(flags).toEqual([true, undefined]);
 });
 
+it.each([
+  ['that its disk fences', servingOwner, true, ['thawed', 'act']],
+  ['with wait-for-lease', () => waitingForLease(servingOwner()), undefined, ['act']],
+])('the end of the grace of a group %s', (_, anOwner, awaitsThaw, expected) => {
+  const owner = anOwner();
+  owner.wait(SOFT_MS);
+  owner.finish();
+  expect(ofKind(owner.effects, 'frozen').at(0)?.awaitsThaw).toBe(awaitsThaw);
+  owner.forget().acknowledge();
+  const kinds = owner.effects.map(({ kind }) => kind);
+  expect(kinds.filter((kind) => kind === 'thawed' || kind === 'act')).toEqual(expected);
+});
+
 describe('a stop without a lease', () => {
   it('begins only when the address is silent, and needs no majority', () => {
     const owner = servingOwner();

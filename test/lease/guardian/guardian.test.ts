@@ -191,6 +191,40 @@ describe('the guardian', () => {
       expect(stage.guardian.groups[0]?.downByMs).toBe(1_650);
     });
 
+    describe('and a grace that awaits the thaw', () => {
+      const db = { group: 'db', epoch: 7 };
+      const frozen = { kind: 'frozen', ...db, downByMs: 9_000, awaitsThaw: true } as const;
+      /** Any message makes the guardian look at its deadlines. */
+      const isUpAt = async (stage: Stage, nowMs: number) => {
+        stage.nowMs = nowMs;
+        await stage.guardian.receive({ kind: 'ping' });
+        return stage.guardian.groups.length > 0;
+      };
+
+      it('opens the address, and leaves the grace to guardian and watchdog', async () => {
+        const stage = await registeredStage();
+        await stage.guardian.receive(frozen, renewal(['db', 7]));
+        expect(stage.done).toContain('open 192.0.2.9 until 1600');
+        expect([await isUpAt(stage, 8_999), stage.guardian.trouble(0)]).toEqual([true, null]);
+        expect(await isUpAt(stage, 9_000)).toBe(false);
+      });
+
+      it('sets the deadline that counts after the thaw', async () => {
+        const stage = await registeredStage();
+        await stage.guardian.receive(frozen, renewal(['db', 7]), { kind: 'thawed', ...db });
+        expect([await isUpAt(stage, 1_649), await isUpAt(stage, 1_650)]).toEqual([true, false]);
+      });
+
+      it('does not hide the grace if both have waited in the pipe', async () => {
+        const stage = await registeredStage();
+        stage.nowMs = 5_000;
+        const together = [frozen, renewal(['db', 7])];
+        stage.guardian.hear(together);
+        await stage.guardian.receive(...together);
+        expect(await isUpAt(stage, 8_999)).toBe(true);
+      });
+    });
+
     it('covers a group without an address although the packet filter fails', async () => {
       const stage = await two();
       await stage.register({ group: 'web', epoch: 8, addresses: [] });
