@@ -412,3 +412,8 @@ export function temptingAnswers(): readonly Strike[] {
     strike(3_500, 'isolated', 1_400, { aim: 'owner' }),
   ];
 }
+
+/** The second outage is longer than the lease that the owner's guardian has got between the two. */
+export const flappingBlackouts = (seed: number): readonly Strike[] => [
+  strike(3_000, 'blackout-flaps', 25_000, { aim: 'owner', amount: (seed * 97) % 500 }),
+];

@@ -44,6 +44,8 @@ type Process = {
 
 export class GuardianProcess implements GuardianPort {
   readonly volumes: VolumeDeadlines;
+  /** Called once, just before the next renewal goes into the pipe. */
+  beforeNextRenewal: (() => void) | null = null;
   readonly #options: GuardianProcessOptions;
   #process: Process | null = null;
   #goneSinceMs: Millis = 0;
@@ -108,6 +110,10 @@ export class GuardianProcess implements GuardianPort {
   send(message: ToGuardian): void {
     const process = this.#process;
     if (process === null) return;
+    if (message.kind === 'renew') {
+      this.beforeNextRenewal?.();
+      this.beforeNextRenewal = null;
+    }
     // A guardian that continues finds all that waits in its pipe at once.
     if (process.clock.stands) process.guardian.hear([message]);
     process.tail = process.tail

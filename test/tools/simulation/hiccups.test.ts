@@ -16,6 +16,10 @@ describe('hiccups', () => {
   it('do no harm if the array pauses for longer than the probes allow', async () => {
     await expectPromisesKept(scenarioScript('paused arrays', 1));
   });
+
+  it('do no harm if the links return in a blackout for one grant only', async () => {
+    await expectPromisesKept(scenarioScript('flapping blackouts', 1));
+  });
 });
 
 it.each([

@@ -9,6 +9,7 @@ import {
   equalPauses,
   failedFences,
   failingStarts,
+  flappingBlackouts,
   flushedOwners,
   forgedMarks,
   forgetfulVoters,
@@ -71,6 +72,7 @@ const SCENARIOS = {
   'paused owners': { ...slow, faults: ['storage-paused'] },
   'missed probes': { ...slow, safetyMs: 60_000, faults: ['probes-missed'] },
   'degraded probes': { ...slow, safetyMs: 65_000, strikes: degradedProbes },
+  'flapping blackouts': { ...slow, nodes: 3, safetyMs: 40_000, strikes: flappingBlackouts },
   'slow restarts': { ...slow, safetyMs: 30_000, strikes: slowRestarts },
   /** The times are the bounds for the move: `disk-timeout`, or two restarts in place, and the stops that hang. */
   'silent storage': { ...slow, safetyMs: 75_000, moves: true, strikes: silentStorage },

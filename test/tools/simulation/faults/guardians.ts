@@ -1,5 +1,7 @@
 /** A guardian that is there, and still acknowledges no lease. */
+import type { Millis } from '../../../../src/lib/ids.ts';
 import type { Fault } from '../faults.ts';
+import { cutAll } from './networks.ts';
 import { ill } from './resources.ts';
 
 /** How the kernel shows a guardian that hangs. The daemon has another patience with each. */
@@ -21,3 +23,32 @@ export const guardianFaults: readonly Fault[] = [
     begin: ({ machine }) => ill(machine, { filterFails: true }, { filterFails: false }),
   },
 ];
+
+/** Longer than the default lease. */
+const FIRST_OUTAGE_MS: Millis = 8_000;
+const LEAST_LAG_MS: Millis = 150;
+
+/** In a blackout, the links return until this machine has a grant. They are gone again when its guardian answers. */
+export const flappingBlackout: Fault = {
+  name: 'blackout-flaps',
+  rate: 1,
+  longestMs: 60_000,
+  begin: (target) => {
+    const { cluster, machine, amount } = target;
+    const mends = [cutAll(target, 1)];
+    const mend = () => mends.pop()?.();
+    const guardian = machine.daemon?.guardian;
+    cluster.clock.schedule(FIRST_OUTAGE_MS, () => {
+      if (guardian === undefined || mends.length === 0) return;
+      mend();
+      guardian.beforeNextRenewal = () => {
+        mends.push(cutAll(target, 1));
+        cluster.clock.schedule(LEAST_LAG_MS + amount, guardian.hang('starved'));
+      };
+    });
+    return () => {
+      if (guardian !== undefined) guardian.beforeNextRenewal = null;
+      mend();
+    };
+  },
+};
