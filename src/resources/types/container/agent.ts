@@ -59,6 +59,8 @@ export class ContainerAgent extends BaseAgent<typeof containerSchema> {
   readonly #supplies = new Map<string, ImageSupply>();
   /** The control groups of the containers that have started, until they are sealed. */
   readonly #open = new Set<string>();
+  /** The control groups that a start under way has opened. They may still be empty, and have no client yet. */
+  readonly #opening = new Set<string>();
 
   constructor(options: Options) {
     super();
@@ -98,6 +100,7 @@ export class ContainerAgent extends BaseAgent<typeof containerSchema> {
       await this.#remove(action);
       return failed('CONTAINER_ESCAPED', `its probe succeeded, but no process runs in ${cgroup}`);
     } finally {
+      this.#opening.delete(cgroup);
       await rm(variablesFile, { force: true });
     }
   }
@@ -136,8 +139,10 @@ export class ContainerAgent extends BaseAgent<typeof containerSchema> {
   }
 
   protected override async onResume(action: ContainerAction): Promise<Outcome> {
-    if (this.#clients.runs(action) || this.#lives(action))
-      await thawCgroup(placeOf(action).cgroup, this.#bound(action));
+    const { cgroup } = placeOf(action);
+    const isOpening = this.#opening.has(cgroup) && isPopulated(cgroup) !== null;
+    if (isOpening || this.#clients.runs(action) || this.#lives(action))
+      await thawCgroup(cgroup, this.#bound(action));
     return await this.#clients.resume(this.#client(action), action);
   }
 
@@ -191,6 +196,7 @@ export class ContainerAgent extends BaseAgent<typeof containerSchema> {
     });
     action.signal.throwIfAborted();
     createCgroup(place.cgroup);
+    this.#opening.add(place.cgroup);
     await thawCgroup(place.cgroup, this.#bound(action));
   }
 
@@ -201,8 +207,10 @@ export class ContainerAgent extends BaseAgent<typeof containerSchema> {
   }
 
   #seal(action: ContainerAction): Promise<void> {
-    this.#open.delete(placeOf(action).cgroup);
-    return sealCgroup(placeOf(action).cgroup, this.#bound(action, action.stopTimeoutMs));
+    const { cgroup } = placeOf(action);
+    this.#open.delete(cgroup);
+    this.#opening.delete(cgroup);
+    return sealCgroup(cgroup, this.#bound(action, action.stopTimeoutMs));
   }
 
   #bound({ signal }: ContainerAction, timeoutMs = FREEZE_TIMEOUT_MS): Bound {

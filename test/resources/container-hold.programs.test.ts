@@ -1,0 +1,47 @@
+/** A lapse of the lease during the start of a container. The engine is a stand-in that starts no container. */
+import { rmdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { monotonicClock as clock } from '../../src/linux/clock.ts';
+import { textOf } from '../../src/linux/disk/kernel-files.ts';
+import { ContainerAgent } from '../../src/resources/types/container/agent.ts';
+import { placeOf } from '../../src/resources/types/container/place.ts';
+import { requireKernel } from '../linux/support/kernel.ts';
+import { scratch } from '../tools/scratch.ts';
+import { until } from '../tools/until.ts';
+import { contextOf, resource } from './support/definitions.ts';
+
+await requireKernel('control groups v2');
+
+it('a renewal thaws the empty control group of a start, and no sealed one', async () => {
+  const directory = scratch('holdfast-container-hold-');
+  const begun = join(directory, 'begun');
+  writeFileSync(join(directory, 'ctr'), '#!/bin/sh\necho ok\n', { mode: 0o755 });
+  vi.stubEnv('PATH', `${directory}:${process.env['PATH']}`);
+  const recover = ['sh', '-c', `echo yes > ${begun}; exec sleep 600`];
+  const definition = resource('container', { engine: 'containerd', image: 'app:1', recover });
+  const agent = new ContainerAgent({ clock, logDirectory: directory, log: () => {} });
+  const context = contextOf({ isDiskFenced: true });
+  const { cgroup } = placeOf({ ...context, ...definition });
+  const interrupt = new AbortController();
+  const starting = agent.start(definition, { ...context, signal: interrupt.signal });
+  const kill = async () => {
+    interrupt.abort();
+    await Promise.allSettled([starting]);
+    await agent.kill(definition, context);
+  };
+  onTestFinished(async () => {
+    await kill();
+    rmdirSync(cgroup);
+    vi.unstubAllEnvs();
+  });
+  const frozenAfter = async (verb: 'suspend' | 'resume') => {
+    expect(await agent[verb](definition, context)).toMatchObject({ status: 0 });
+    return textOf(join(cgroup, 'cgroup.freeze')).trim();
+  };
+
+  await until(() => textOf(begun) !== '', { what: 'the recovery has begun' });
+  expect([await frozenAfter('suspend'), await frozenAfter('resume')]).toEqual(['1', '0']);
+  await kill();
+  expect(await frozenAfter('resume')).toBe('1');
+});
