@@ -9,6 +9,7 @@
  * - Stop: dependents first, each with its own timeout. A resource is killed only if its stop fails (`kills.ts`).
  * - Suspend, at soft expiry: addresses fall silent and applications freeze. A renewal undoes it, addresses first.
  *   If the disk fences the group, a start freezes too, and a stop goes on behind the silent addresses.
+ *   When the whole group stops, the applications that a stopping one needs run too.
  * - Kill, when the lease or the storage is lost: addresses and applications first, then mounts, then disks.
  *
  * It repairs a broken resource in place, as often as the group allows. Then it stops, and gives the group back.
@@ -87,7 +88,8 @@ export class GroupRun {
 
   /** No client can reach the group, and no application runs that P5 forbids. */
   get silent(): boolean {
-    return this.isPatient && this.followsLease ? this.slots.areAtRest : this.slots.silent;
+    if (!this.isPatient || !this.followsLease) return this.slots.silent;
+    return this.slots.areAtRest({ isGroupStopping: this.phase === 'stopping' });
   }
 
   /** The application that cannot be brought down, and keeps the group on this node. */
@@ -172,7 +174,8 @@ export class GroupRun {
     }
     succeed(slot, verb, end);
     if (verb === 'start') this.started(slot, end);
-    if (verb === 'repair' || verb === 'resume') this.watch(slot);
+    // Without its addresses, an application would fail its probe.
+    if ((verb === 'repair' || verb === 'resume') && !this.suspended) this.watch(slot);
   }
 
   private actionFailed(slot: Slot, verb: ActionVerb, end: ActionEnd): void {
@@ -395,6 +398,8 @@ export class GroupRun {
       const verb = this.slots.nextEnding(slot, { afterFailure, mayThaw });
       if (verb !== null) this.act(slot, verb);
     }
+    if (!mayThaw || this.phase !== 'stopping') return;
+    for (const slot of this.slots.frozenButNeeded) this.act(slot, 'resume');
   }
 
   /** Addresses, then applications, then mounts; a later rank waits until the earlier one is down. */

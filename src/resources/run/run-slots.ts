@@ -253,10 +253,21 @@ export class Slots {
     return this.all.every((slot) => slot.class !== 'address' || SILENT.includes(slot.state));
   }
 
-  /** As `silent`, but an application may also be frozen in its start, or stop gracefully. */
-  get areAtRest(): boolean {
-    const rests = ({ state, hold }: Slot) =>
-      SILENT.includes(state) || hold === 'held' || state === 'stopping';
+  /** The frozen applications that a stopping application needs, directly or through others. */
+  get frozenButNeeded(): readonly Slot[] {
+    const is = (state: RunResourceState) => (slot: Slot) =>
+      slot.class === 'application' && slot.state === state;
+    return this.all
+      .filter(is('suspended'))
+      .filter((slot) => this.withDependents(slot).some(is('stopping')));
+  }
+
+  /** As `silent`, but an application may also be frozen in its start, stop gracefully, or run for its group's stop. */
+  areAtRest({ isGroupStopping }: { readonly isGroupStopping: boolean }): boolean {
+    const allowed: readonly RunResourceState[] = isGroupStopping
+      ? [...SILENT, 'stopping', 'resuming', 'started']
+      : [...SILENT, 'stopping'];
+    const rests = ({ state, hold }: Slot) => allowed.includes(state) || hold === 'held';
     return (
       this.areAddressesSilent &&
       this.all.every((slot) => slot.class !== 'application' || rests(slot))

@@ -332,16 +332,23 @@ export class Cluster {
 
   acted(machine: Machine, act: Act): void {
     const { name, hostNow: now, isExcused, slowMs } = machine;
-    const isOfProcess = act.what === 'append' || act.what === 'acknowledge';
+    const isOfProcess = ['append', 'acknowledge', 'resume-application'].includes(act.what);
     if (isOfProcess && this.#stopsUnseen(machine, act.group)) return;
     this.checkers.lease.act(name, act, { now, isExcused, slowMs });
   }
 
-  /** P5: an application that its own disk fences may stop gracefully without a lease, behind a blocked address. */
-  #stopsUnseen({ kernel }: Machine, group: string): boolean {
+  /**
+   * P5: applications that their own disk fences may stop gracefully without a lease, behind a blocked address. One that
+   * was not told to stop may run only while its whole group stops, and after another one was told.
+   */
+  #stopsUnseen({ kernel, daemon }: Machine, group: string): boolean {
     const setting = this.options.groups.find(({ name }) => name === group);
     const isDiskFenced = setting?.volume === undefined && !setting?.policy?.waitsForLease;
-    const isStopping = kernel?.applications.get(`${group}/app`)?.isStopping === true;
+    const told = [...(kernel?.applications ?? [])].flatMap(([key, { isStopping }]) =>
+      key.startsWith(`${group}/`) ? [isStopping] : [],
+    );
+    const isGroupStopping = daemon?.driver.groups.owned(group)?.run.phase === 'stopping';
+    const isStopping = told.includes(true) && (isGroupStopping || !told.includes(false));
     return isDiskFenced && isStopping && kernel?.answers(`${group}/ip`) === false;
   }
 

@@ -1,6 +1,6 @@
 /**
  * P5: a node that has been without a majority for a lease answers for no address, and its applications do not run,
- * except to stop gracefully.
+ * except while their group stops gracefully.
  *
  * The journal tells when a node had no majority for certain. Two running daemons count as connected if frames can pass
  * in both directions, also through a third one. A server that may reach the witness counts as having a majority.

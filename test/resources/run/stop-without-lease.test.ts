@@ -1,0 +1,59 @@
+/** The graceful stop of a group that its own disk fences, while its lease has lapsed. */
+import { expect, it } from 'vitest';
+import type { GroupRun } from '../../../src/resources/run/group-run.ts';
+import {
+  acts,
+  done,
+  play,
+  playUntil,
+  RESOURCES,
+  resource,
+  serving,
+  states,
+  watching,
+} from './a-run.ts';
+
+/** `web` needs `ledger` through `cache`. */
+const SHOP = [
+  ...RESOURCES,
+  resource('cache', 'application', ['ledger']),
+  resource('web', 'application', ['cache']),
+];
+
+const lapse = (run: GroupRun, isDiskFenced = true) =>
+  run.step({ kind: 'lease', state: 'suspend', isDiskFenced }, 0);
+const stop = (run: GroupRun) => run.step({ kind: 'stop' }, 0);
+
+it('thaws what the stopping application needs, watches none of it, and keeps the grace', () => {
+  const run = serving(SHOP);
+  play(run, lapse(run));
+  const effects = playUntil(run, stop(run), 'stop web');
+  expect(acts(effects)).toEqual(['stop web', 'resume ledger', 'resume cache']);
+  expect([watching(effects), states(run)['ip']]).toEqual([['unwatch web'], 'suspended']);
+  expect(run.silent).toBe(true);
+  const rest = acts(play(run, done(run, 'stop', 'web')));
+  expect([rest.slice(0, 2), run.phase]).toEqual([['stop cache', 'stop ledger'], 'down']);
+});
+
+it('thaws them again after a lapse during the stop, but only behind silent addresses', () => {
+  const run = serving(SHOP);
+  stop(run);
+  playUntil(run, lapse(run), 'suspend ip');
+  expect(states(run)).toMatchObject({ ledger: 'suspended', cache: 'suspended' });
+  expect(run.silent).toBe(false);
+  expect(acts(done(run, 'suspend', 'ip'))).toEqual(['resume ledger', 'resume cache']);
+  expect(run.silent).toBe(true);
+});
+
+it('thaws nothing that a group without the fence of a disk needs', () => {
+  const run = serving(SHOP);
+  stop(run);
+  expect(acts(play(run, lapse(run, false))).filter((act) => act.startsWith('resume'))).toEqual([]);
+});
+
+it('thaws nothing for a restart in place', () => {
+  const run = serving(SHOP);
+  run.step({ kind: 'broken', resource: 'web', code: 'NOT_RUNNING', detail: '' }, 0);
+  play(run, lapse(run));
+  expect(states(run)).toMatchObject({ web: 'stopping', ledger: 'suspended', cache: 'suspended' });
+});
