@@ -63,6 +63,8 @@ export type ActionContext = {
    * start is frozen. So its times mean nothing on another clock. Missing: the action gets no such time.
    */
   readonly storageClock?: Clock | undefined;
+  /** `start` only: it is frozen now and its addresses are gone, so a probe would tell nothing. */
+  readonly isHeld?: (() => boolean) | undefined;
 };
 
 /** Port: the committed records of the data of this group's services, by the name of the resource. */
@@ -157,8 +159,11 @@ export type ResourceAgent = {
   /** Soft expiry: the resource falls silent or freezes. `resume` undoes that at once. */
   suspend(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;
   resume(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;
-  /** `suspend` and `resume` also work beside a `start` that is under way. Otherwise it runs on without a lease. */
-  readonly suspendsStart?: boolean;
+  /**
+   * Whether `suspend` and `resume` work now, beside the `start` that is under way. Otherwise that start runs on without
+   * a lease, and so does its timeout.
+   */
+  suspendsStart?(definition: ResourceDefinition, context: Omit<ActionContext, 'signal'>): boolean;
   /** Class `address` only: puts back what has vanished, while the group serves. Default: `start`. */
   repair?(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;
   monitor(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;

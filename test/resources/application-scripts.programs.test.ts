@@ -161,6 +161,20 @@ describe('an application with commands of its own', () => {
     expect(isAlive(Number(read('pid')[0]))).toBe(false);
   });
 
+  it.each([
+    ['fails', 'false'],
+    ['is missing', 'holdfast-no-such-program'],
+  ])('gets its stop signal and its time if its stop command %s', async (_, stop) => {
+    // It needs longer than the last chance that follows a stop command which has used up the timeout.
+    const script = `trap 'sleep 2.5 && echo stopped > story; exit' TERM; touch ready; while :; do sleep .05; done`;
+    const readiness = ['command', 'test', '-e', 'ready'];
+    const definition = app({ command: ['sh', '-c', script], stop: [stop], readiness });
+    await agent.start(definition, told({}));
+    const { status, byForce } = await agent.stop(definition, told({}));
+    expect([status, byForce]).toEqual([0, undefined]);
+    expect(read('story')).toEqual(['stopped']);
+  });
+
   it('whose start command fails did not start', async () => {
     const definition = background({ start: ['sh', '-c', 'exit 9'] });
     const outcome = await agent.start(definition, told({}));

@@ -89,7 +89,7 @@ describe("an operator's probe", () => {
       ...bound,
       clock: { now: () => nowMs, after: async () => {} },
       untilMs: 60_000,
-      startTimeoutMs: 10_000,
+      action: { startTimeoutMs: 10_000 },
       leastPauseMs: 0,
       ended: async () => null,
     });

@@ -37,6 +37,11 @@ it.each([
       readiness,
     },
   ],
+  [
+    'application',
+    'a late fork, and a signal',
+    { command: sh(`sleep .4; (trap '${STOP}; exit' TERM; ${START}; ${IDLE}) &`), readiness },
+  ],
   ['steps', 'a command', { start: sh(START), stop: sh(STOP) }],
 ] as const)('%s with %s for its stop starts and stops in order', async (type, _how, parameters) => {
   const directory = aDirectory();
@@ -44,6 +49,16 @@ it.each([
   await play(
     new Agent({ clock, logDirectory: directory }),
     resource(type, { ...parameters, directory }),
+    directory,
+  );
+});
+
+it('an application with a late pid file starts and stops in order', async () => {
+  const directory = aDirectory();
+  const command = sh(`trap '${STOP}; exit' TERM; ${START}; echo $$ > pid; ${IDLE}`);
+  await play(
+    new ApplicationAgent({ clock, logDirectory: directory }),
+    resource('application', { command, 'pid-file': join(directory, 'pid'), directory }),
     directory,
   );
 });

@@ -219,6 +219,7 @@ export class Executor {
           ...attempt.context,
           signal,
           storageClock,
+          isHeld: () => attempt.hold?.isFrozen === true,
           isDiskFenced: attempt.isDiskFenced,
           progress: this.#progress(attempt, renew),
           powerTargets: () => this.#powerTargets(attempt.context),
@@ -232,21 +233,22 @@ export class Executor {
   }
 
   #holdOf({ definition, context, abort }: Attempt): StartHold {
-    const { clock } = this.#ports;
+    const { clock, agents } = this.#ports;
     const call = (verb: 'suspend' | 'resume') =>
       callAgent(this.#ports, {
         type: definition.type,
         timeoutMs: HOLD_TIMEOUT_MS,
         outer: abort.signal,
         work: async (agent, signal) =>
-          agent.suspendsStart && !signal.aborted
-            ? await agent[verb](definition, { ...context, isDiskFenced: true, signal })
-            : OK,
+          signal.aborted
+            ? OK
+            : await agent[verb](definition, { ...context, isDiskFenced: true, signal }),
         late: failed('ACTION_TIMED_OUT', `${verb} took longer than ${HOLD_TIMEOUT_MS} ms`),
       });
     return new StartHold({
       clock,
       startClock: this.#watcher.storageClock(context) ?? clock,
+      canFreeze: () => agents.get(definition.type)?.suspendsStart?.(definition, context) === true,
       call,
       failed: ({ detail }) => abort.abort(new HoldfastError('ACTION_INTERRUPTED', { detail })),
     });

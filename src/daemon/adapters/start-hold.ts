@@ -1,6 +1,6 @@
 /**
  * Freezes the start of an application while the lease has lapsed, so that a short outage does not end a long recovery.
- * The timeout of the start stands still meanwhile.
+ * The timeout of the start stands still meanwhile. A start that its agent cannot freeze gets no such time.
  *
  * A start may launch a process at any moment, also into a new control group. So the freeze is repeated.
  */
@@ -16,6 +16,8 @@ export type StartHoldOptions = {
   readonly clock: Clock;
   /** The clock of the start without a hold. */
   readonly startClock: Clock;
+  /** It may become true in the course of the start. */
+  readonly canFreeze: () => boolean;
   readonly call: (verb: 'suspend' | 'resume') => Promise<Outcome>;
   /** The start could not be frozen or thawed, and must end. */
   readonly failed: (outcome: Outcome) => void;
@@ -35,9 +37,14 @@ export class StartHold {
     this.clock = new StorageClock(options.startClock, LONGEST_LAPSE_MS);
   }
 
+  /** The start is frozen, or will be in a moment. */
+  get isFrozen(): boolean {
+    return this.#isHeld && this.#options.canFreeze();
+  }
+
   set(isHeld: boolean): void {
     this.#isHeld = isHeld;
-    this.clock.note('lease', isHeld);
+    this.clock.note('lease', this.isFrozen);
     if (isHeld && !this.#isOver) this.#following ??= this.#follow();
   }
 
@@ -50,6 +57,7 @@ export class StartHold {
   async #follow(): Promise<void> {
     do {
       while (this.#isHeld && !this.#isOver) {
+        this.clock.note('lease', this.isFrozen);
         await this.#call('suspend');
         await this.#options.clock.after(FREEZE_EVERY_MS);
       }
@@ -59,6 +67,7 @@ export class StartHold {
   }
 
   async #call(verb: 'suspend' | 'resume'): Promise<void> {
+    if (!this.#options.canFreeze()) return;
     const outcome = await this.#options.call(verb);
     if (outcome.status === 0) return;
     this.#isOver = true;

@@ -19,11 +19,11 @@ import {
 import { type Ending, requireProgram } from '../../linux/process/launch.ts';
 import { adoptLongLived, type LongLived, startLongLived } from '../../linux/process/long-lived.ts';
 import {
+  groupMembers,
   isRunning,
   killGroup,
   type ProcessMark,
   sendSignal,
-  signalGroup,
 } from '../../linux/process/process.ts';
 import { prepareLog, tailOf } from '../../linux/process/program-log.ts';
 import { commandEnvironment } from '../../linux/process/run.ts';
@@ -61,8 +61,8 @@ export class ApplicationRun {
   stopping = false;
   isBackground = false;
   suspended = false;
-  /** A program that ends with status 0 before this time, and leaves processes, has gone into the background. */
-  forksUntilMs: Millis = -Infinity;
+  /** A program that ends with status 0 while this holds, and leaves processes, has gone into the background. */
+  isTimeToFork: () => boolean = () => false;
   spawnedMs: Millis | null = null;
   /** Why the output is discarded; null if it goes to the log. */
   logProblem: string | null = null;
@@ -157,8 +157,8 @@ export class ApplicationRun {
     this.spawnedMs = this.surroundings.clock.now();
     void process.ended.then((ending) => {
       if (this.#main !== process) return;
-      const { cgroup, clock } = this.surroundings;
-      const mayFork = ending.status === 0 && !this.stopping && clock.now() < this.forksUntilMs;
+      const { cgroup } = this.surroundings;
+      const mayFork = ending.status === 0 && !this.stopping && this.isTimeToFork();
       if (mayFork && cgroup !== null && isPopulated(cgroup) === true) this.adopt(null);
       else this.#ending = ending;
     });
@@ -237,11 +237,15 @@ export class ApplicationRun {
     else killed.catch(() => undefined); // it never began, or waits for its disk in the kernel
   }
 
-  /** Signals each process once. The process group finds a child that has left the control group. */
+  /**
+   * Signals each process once. The process group finds a child that has left the control group. The list comes before
+   * the first signal, because a handler may start a child that must not get it.
+   */
   signal(name: NodeJS.Signals): void {
     const { cgroup } = this.surroundings;
+    const inGroups = this.marks.flatMap((mark) => groupMembers(mark).map(({ pid }) => pid));
     const told = cgroup === null ? [] : signalCgroup(cgroup, name);
-    for (const mark of this.marks) signalGroup(mark, name, told);
+    for (const pid of new Set(inGroups)) if (!told.includes(pid)) sendSignal(pid, name);
   }
 
   /** Signals only the main process, which then ends its children in its own order. */

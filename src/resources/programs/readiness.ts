@@ -20,7 +20,7 @@ import { connectError } from '../../linux/network/endpoint.ts';
 import { type Completion, run } from '../../linux/process/run.ts';
 import { withoutRights } from '../../linux/process/user.ts';
 import type { Variables } from '../../linux/process/variables.ts';
-import { OK, type Outcome } from '../agent.ts';
+import { type ActionContext, OK, type Outcome } from '../agent.ts';
 import { failed } from '../outcome.ts';
 import { parseEndpoint } from '../values.ts';
 import { DEGRADED } from '../verdict.ts';
@@ -44,7 +44,9 @@ export type ProbeOptions = {
 type StartOptions = Omit<ProbeOptions, 'timeoutMs'> & {
   readonly clock: Clock;
   readonly untilMs: Millis;
-  readonly startTimeoutMs: Millis;
+  readonly action: Pick<ActionContext, 'storageClock' | 'isHeld'> & {
+    readonly startTimeoutMs: Millis;
+  };
   readonly leastPauseMs: Millis;
   /** Gets each answer that is not "ready". */
   readonly heard?: (answer: Outcome) => void;
@@ -55,6 +57,7 @@ type StartOptions = Omit<ProbeOptions, 'timeoutMs'> & {
 const FIRST_TIMEOUT_MS: Millis = 2_000;
 /** A longer pause could miss the progress of a start. */
 const LONGEST_PAUSE_MS: Millis = 1_000;
+const WHILE_HELD_EVERY_MS: Millis = 50;
 /** sysexits(3) */
 const EX_TEMPFAIL = 75;
 /** A shell and setpriv end with these if they cannot execute a program. */
@@ -102,20 +105,26 @@ export async function ask(probe: Probe, options: ProbeOptions): Promise<Outcome>
   return await askPrograms(async (call) => judgeExit(await call(probe.slice(1))), options);
 }
 
-/** Repeats the probe until the application answers. Returns null then, or else why the start has failed. */
+/**
+ * Repeats the probe until the application answers. Returns null then, or else why the start has failed.
+ * While the start is held, no probe begins, and no answer counts.
+ */
 export async function untilReady(probe: Probe, options: StartOptions): Promise<Outcome | null> {
   const { clock, untilMs, leastPauseMs, signal } = options;
-  const sinceMs = clock.now();
+  const { startTimeoutMs, storageClock: startClock = clock, isHeld } = options.action;
+  const sinceMs = startClock.now();
   let timeoutMs = FIRST_TIMEOUT_MS;
   let lastRanMs = sinceMs;
   for (;;) {
+    while (isHeld?.()) await clock.after(WHILE_HELD_EVERY_MS, signal);
     const ended = await options.ended();
     if (ended !== null) return ended;
     const { status, code, detail } = await ask(probe, { ...options, timeoutMs });
+    if (isHeld?.()) continue;
     if (code !== 'PROBE_CANNOT_RUN') {
       if (status === 0 || DEGRADED.has(status)) return null;
-      lastRanMs = clock.now();
-    } else if (clock.now() - lastRanMs >= options.startTimeoutMs * UNPROBED_SHARE) return null;
+      lastRanMs = startClock.now();
+    } else if (startClock.now() - lastRanMs >= startTimeoutMs * UNPROBED_SHARE) return null;
     signal.throwIfAborted();
     options.heard?.({ status, code, detail });
     const leftMs = untilMs - clock.now();
@@ -124,7 +133,7 @@ export async function untilReady(probe: Probe, options: StartOptions): Promise<O
     if (code === 'MONITOR_TIMED_OUT') {
       timeoutMs = Math.max(timeoutMs, Math.min(2 * timeoutMs, leftMs));
     }
-    const pauseMs = pauseBeforeAskingMs(leastPauseMs, clock.now() - sinceMs);
+    const pauseMs = pauseBeforeAskingMs(leastPauseMs, startClock.now() - sinceMs);
     await clock.after(Math.min(pauseMs, LONGEST_PAUSE_MS), signal);
   }
 }

@@ -47,7 +47,7 @@ const AFTER_STOP_TIMEOUT_MS: Millis = 2_000;
 
 export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
   protected readonly schema = serviceSchema;
-  readonly suspendsStart = true;
+  readonly suspendsStart = () => true;
   readonly #service: Service;
   readonly #applications: ApplicationAgent;
   readonly #clock: Clock;

@@ -224,7 +224,7 @@ describe('a start that is held', () => {
   /** Its start takes 100 ms of the start's own clock. */
   async function heldStart(change: Partial<ResourceAgent> = {}) {
     const bench = anExecutor((clock) => ({
-      suspendsStart: true,
+      suspendsStart: () => true,
       start: async (_, { storageClock = clock, signal }) => {
         await storageClock.after(100, signal);
         return OK;
@@ -264,8 +264,30 @@ describe('a start that is held', () => {
     expect(ends).toMatchObject([['start', { ok: false }]]);
   });
 
-  it('keeps only its time if its agent cannot freeze a start', async () => {
-    const { did, ends } = await heldStart({ suspendsStart: false });
-    expect([did, ends]).toEqual([[], []]);
+  it('gets no more time if its agent cannot freeze a start', async () => {
+    const { did, ends } = await heldStart({
+      suspendsStart: () => false,
+      start: () => new Promise(() => {}),
+    });
+    expect([did, ends]).toMatchObject([[], [['start', { code: 'ACTION_TIMED_OUT' }]]]);
+  });
+
+  it('is frozen, and told so, from the moment at which its agent can do that', async () => {
+    let canFreeze = false;
+    let isHeld = () => false;
+    const { clock, did, ends, executor, perform } = anExecutor(() => ({
+      suspendsStart: () => canFreeze,
+      start: (_, context) => {
+        isHeld = context.isHeld ?? isHeld;
+        return new Promise(() => {});
+      },
+    }));
+    perform('start');
+    executor.holdStart({ kind: 'hold-start', group: 'g', resource: 'it', isHeld: true });
+    await clock.advance(10);
+    expect([did, isHeld()]).toEqual([[], false]);
+    canFreeze = true;
+    await clock.advance(120_000);
+    expect([new Set(did), isHeld(), ends]).toEqual([new Set(['suspend']), true, []]);
   });
 });

@@ -155,6 +155,17 @@ export async function otherHands(stage: Stage): Promise<void> {
     rmSync(file('slow'));
     deepEqual([await stopping, story()], [OK, 'start stop']);
   });
+  await clause('a start can be frozen while it waits for its probe, and only then', async () => {
+    writeFileSync(file('cold'), '');
+    const starting = agent.start(db, context);
+    equal(agent.suspendsStart(db, context), false);
+    await until(() => agent.suspendsStart(db, context), { what: 'the start job has ended' });
+    deepEqual(await agent.suspend(db, context), OK);
+    match(textOf(`/sys/fs/cgroup${show('ControlGroup')}/cgroup.events`), /frozen 1/);
+    deepEqual(await agent.resume(db, context), OK);
+    rmSync(file('cold'));
+    deepEqual([(await starting).status, agent.suspendsStart(db, context)], [0, false]);
+  });
   await clause('a oneshot unit does not run again until the renewal', async () => {
     const once = resource('systemd', { unit: 'once' });
     equal((await agent.start(once, context)).status, 0);

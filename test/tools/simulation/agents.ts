@@ -397,7 +397,7 @@ export class AddressAgent extends SimulatedAgent {
 }
 
 export class ApplicationAgent extends SimulatedAgent {
-  readonly suspendsStart = true;
+  readonly suspendsStart = () => true;
 
   teardown({ name }: ResourceDefinition, { group }: ActionContext): readonly Teardown[] {
     return [{ kind: 'kill-cgroup', path: `${group}/${name}` }];

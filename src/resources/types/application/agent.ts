@@ -17,7 +17,7 @@ import type { Variables } from '../../../linux/process/variables.ts';
 import type { Teardown } from '../../../linux/teardown.ts';
 import { OK, type Outcome } from '../../agent.ts';
 import { type Action, BaseAgent, type Changed, keyOf } from '../../base-agent.ts';
-import { FROZEN, failed, notRunning } from '../../outcome.ts';
+import { FROZEN, failed, notRunning, outcomeOfError } from '../../outcome.ts';
 import type { ApplicationRun } from '../../programs/application-run.ts';
 import { BusySpells, isTrouble } from '../../programs/busy-spells.ts';
 import { readEnvironmentFile } from '../../programs/environment-file.ts';
@@ -61,7 +61,7 @@ type ApplicationAction = Action<typeof applicationSchema> & OwnLogic;
 
 export class ApplicationAgent extends BaseAgent<typeof applicationSchema> {
   protected readonly schema = applicationSchema;
-  readonly suspendsStart = true;
+  readonly suspendsStart = () => true;
   readonly #options: ProcessHomeOptions;
   readonly #homes: ProcessHomes;
   readonly #running = new Map<string, ApplicationRun>();
@@ -128,7 +128,7 @@ export class ApplicationAgent extends BaseAgent<typeof applicationSchema> {
     const outcome =
       (await this.#begin(run, action, untilMs)) ?? (await started(run, action, untilMs, heard));
     if (outcome.status !== 0 || pidFile === null) return outcome;
-    if (await followPidFile(pidFile, run, action.startTimeoutMs / 2, action.signal)) return outcome;
+    if (await followPidFile(pidFile, run, action.startTimeoutMs / 2, action)) return outcome;
     return run.isAlive() ? failed('PID_FILE_INVALID', pidFile.path) : await ended(run);
   }
 
@@ -165,8 +165,7 @@ export class ApplicationAgent extends BaseAgent<typeof applicationSchema> {
     // A program cannot obey while it is frozen, or stopped by a signal.
     if (run.suspended) await run.thaw(signal);
     run.signal('SIGCONT');
-    const refusal =
-      stop === null || !run.isAlive() ? null : await run.command(stop, stopTimeoutMs, action);
+    const refusal = stop === null || !run.isAlive() ? null : await askToStop(run, stop, action);
     const send = action.parameters['pid-file'] === undefined ? 'signal' : 'signalMain';
     if (stop === null || refusal !== null) run[send](stopSignal as NodeJS.Signals);
     const leastMs = refusal === null ? 0 : WIND_UP_MS * LAST_CHANCE;
@@ -277,7 +276,7 @@ export class ApplicationAgent extends BaseAgent<typeof applicationSchema> {
   /** Null when it was started, else why not. */
   async #begin(
     run: ApplicationRun,
-    { parameters, signal, startTimeoutMs, setUp }: ApplicationAction,
+    { parameters, signal, startTimeoutMs, storageClock, setUp }: ApplicationAction,
     untilMs: Millis,
   ): Promise<Outcome | null> {
     const { recover, command, prestart, start = [] } = parameters;
@@ -292,7 +291,9 @@ export class ApplicationAgent extends BaseAgent<typeof applicationSchema> {
       if (refusal === null && run.isAlive()) return null;
       return { ...notRunning(refusal ?? NO_PROCESS), code: 'APPLICATION_EXITED' };
     }
-    run.forksUntilMs = this.#options.clock.now() + startTimeoutMs;
+    const startClock = storageClock ?? this.#options.clock;
+    const forksUntilMs = startClock.now() + startTimeoutMs;
+    run.isTimeToFork = () => startClock.now() < forksUntilMs;
     if (prestart) {
       if (!run.waits) await run.prestart(command, signal);
       run.begin();
@@ -316,16 +317,17 @@ export class ApplicationAgent extends BaseAgent<typeof applicationSchema> {
 
 async function started(
   run: ApplicationRun,
-  { parameters, signal, probe, startTimeoutMs }: ApplicationAction,
+  action: ApplicationAction,
   untilMs: Millis,
   heard: Start['heard'],
 ): Promise<Outcome> {
+  const { parameters, signal, probe } = action;
   const { surroundings, logProblem, spawnedMs } = run;
   const ifEnded = async () => ((await run.lives()) ? null : await ended(run));
   const options = {
     ...surroundings,
     untilMs,
-    startTimeoutMs,
+    action,
     leastPauseMs: ASK_EVERY_MS,
     signal,
     heard,
@@ -334,6 +336,18 @@ async function started(
   const failure = (await untilReady(parameters.readiness ?? probe, options)) ?? (await ifEnded());
   const detail = logProblem === null ? '' : `its output is lost: ${logProblem}`;
   return failure ?? { ...OK, detail, ...(spawnedMs === null ? {} : { spawnedMs }) };
+}
+
+/** Null if the stop command has succeeded, else why not. If it cannot be launched, the stop signal must still follow. */
+async function askToStop(
+  run: ApplicationRun,
+  stop: readonly string[],
+  action: ApplicationAction,
+): Promise<string | null> {
+  return await run.command(stop, action.stopTimeoutMs, action).catch((error: unknown) => {
+    action.signal.throwIfAborted();
+    return outcomeOfError(error).detail;
+  });
 }
 
 async function wordsOf(run: ApplicationRun, { parameters }: ApplicationAction): Promise<string> {

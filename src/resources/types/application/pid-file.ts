@@ -11,6 +11,7 @@ import { constants, open, realpath, stat } from '../../../linux/files.ts';
 import { trustedPath } from '../../../linux/host/trusted-path.ts';
 import { isMember } from '../../../linux/process/cgroup.ts';
 import { markOf, type ProcessMark } from '../../../linux/process/process.ts';
+import type { ActionContext } from '../../agent.ts';
 import type { ApplicationRun } from '../../programs/application-run.ts';
 
 const LOOK_EVERY_MS: Millis = 10;
@@ -28,11 +29,12 @@ export async function followPidFile(
   file: PidFile,
   run: ApplicationRun,
   timeoutMs: Millis,
-  signal: AbortSignal,
+  { signal, storageClock }: Pick<ActionContext, 'signal' | 'storageClock'>,
 ): Promise<boolean> {
   const { clock, cgroup } = run.surroundings;
-  const untilMs = clock.now() + timeoutMs;
-  while (cgroup !== null && clock.now() < untilMs && (await run.lives())) {
+  const startClock = storageClock ?? clock;
+  const untilMs = startClock.now() + timeoutMs;
+  while (cgroup !== null && startClock.now() < untilMs && (await run.lives())) {
     const mark = await namedProcess(file, cgroup);
     if (mark !== null) {
       if (mark.pid !== run.mainMark?.pid) run.adopt(mark);

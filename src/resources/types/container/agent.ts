@@ -53,7 +53,7 @@ const PASSED_ON = ['environment-file', 'recover', 'readiness', 'monitor', 'progr
 
 export class ContainerAgent extends BaseAgent<typeof containerSchema> {
   protected readonly schema = containerSchema;
-  readonly suspendsStart = true;
+  readonly suspendsStart = () => true;
   readonly #options: Options;
   readonly #clients: ApplicationAgent;
   readonly #supplies = new Map<string, ImageSupply>();

@@ -43,7 +43,7 @@ type OcfAction = Action<typeof ocfSchema>;
 
 export class OcfAgent extends BaseAgent<typeof ocfSchema> {
   protected readonly schema = ocfSchema;
-  readonly suspendsStart = true;
+  readonly suspendsStart = () => true;
   readonly #options: OcfOptions;
   readonly #homes: ProcessHomes;
   readonly #programs = new Map<string, OcfProgram>();

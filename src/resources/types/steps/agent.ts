@@ -39,7 +39,7 @@ const boot = (): string => textOf('/proc/sys/kernel/random/boot_id').trim();
 
 export class StepsAgent extends BaseAgent<typeof stepsSchema> {
   protected readonly schema = stepsSchema;
-  readonly suspendsStart = true;
+  readonly suspendsStart = () => true;
   readonly #options: ProcessHomeOptions;
   readonly #homes: ProcessHomes;
   readonly #runs = new Map<string, ApplicationRun>();

@@ -6,11 +6,15 @@
  *
  * A unit that runs without the drop-in is *stray*: it has started without the group's disks and addresses.
  *
+ * A start can be frozen only after systemd's start job has ended. Until then, systemd may launch more commands into
+ * the control group, may keep the time itself, and would skip the job if starts were barred.
+ *
  * The agent learns of an exit at once, from the unit's control group and from D-Bus.
  *
  * Reference: systemctl(1), systemd.unit(5), systemd.service(5), systemd.kill(5).
  */
 import { dirname, join } from 'node:path';
+import type { ResourceDefinition } from '../../../cluster/definition.ts';
 import type { Clock } from '../../../lib/clock.ts';
 import { HoldfastError } from '../../../lib/error.ts';
 import type { Millis } from '../../../lib/ids.ts';
@@ -26,7 +30,7 @@ import {
 } from '../../../linux/process/cgroup.ts';
 import { run } from '../../../linux/process/run.ts';
 import type { Teardown } from '../../../linux/teardown.ts';
-import { OK, type Outcome } from '../../agent.ts';
+import { type ActionContext, OK, type Outcome } from '../../agent.ts';
 import { BaseAgent, type Changed } from '../../base-agent.ts';
 import { FROZEN, failed } from '../../outcome.ts';
 import { BusySpells, isTrouble } from '../../programs/busy-spells.ts';
@@ -77,6 +81,8 @@ export class SystemdAgent extends BaseAgent<typeof systemdSchema> {
   readonly #cgroups = new Map<string, string>();
   /** For each unit, the last invocation that has answered its probe. */
   readonly #answered = new Map<string, string>();
+  /** The units whose start waits only for their readiness probe. */
+  readonly #awaitingProbe = new Set<string>();
   readonly #strayStops = new Map<string, Promise<Outcome>>();
   readonly #spells = new BusySpells();
 
@@ -91,6 +97,10 @@ export class SystemdAgent extends BaseAgent<typeof systemdSchema> {
   }
 
   readonly stopStray = this.verb((action) => this.#stopStray(action));
+
+  suspendsStart(definition: ResourceDefinition, context: Omit<ActionContext, 'signal'>): boolean {
+    return this.#awaitingProbe.has(unitOf(this.action(definition, context)));
+  }
 
   protected async onPreflight(action: UnitAction): Promise<Outcome> {
     const state = await this.#systemctl.state(action);
@@ -135,18 +145,19 @@ export class SystemdAgent extends BaseAgent<typeof systemdSchema> {
     this.#remember(unit, cgroupOf(begun));
     this.#answered.set(unit, begun.invocation);
     const spawnedMs = this.#clock.now();
+    this.#awaitingProbe.add(unit);
     const failure = await untilReady(action.parameters.readiness, {
       clock: this.#clock,
       untilMs,
       heard,
-      startTimeoutMs: action.startTimeoutMs,
+      action,
       leastPauseMs: ASK_EVERY_MS,
       signal: action.signal,
       ended: async () => {
         const state = await this.#systemctl.state(action, LONGEST_START_MS);
         return isDown(state) || hasEnded(state) ? ended(state) : null;
       },
-    });
+    }).finally(() => this.#awaitingProbe.delete(unit));
     return failure ?? { ...OK, spawnedMs };
   }
 

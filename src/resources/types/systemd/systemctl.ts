@@ -75,7 +75,7 @@ export class Systemctl {
 }
 
 /** The unit's whole name. */
-export function unitOf(action: UnitAction): string {
+export function unitOf(action: Pick<UnitAction, 'parameters'>): string {
   const { unit } = action.parameters;
   return /\.(service|socket|target|timer|path|(auto)?mount|swap|slice|scope)$/.test(unit)
     ? unit
