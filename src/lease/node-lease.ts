@@ -173,7 +173,7 @@ export class NodeLease {
         this.renewed(event, now);
         break;
       case 'frozen':
-        // The guardian blocks the addresses now, and only a grant that it gets later opens them. No other may thaw the group.
+        // The guardian blocks the addresses now. Only a grant that it gets later opens them, and may thaw the group.
         if (this.renewals.awaitsGuardian) this.askAt(now);
         this.uncover(event.epoch);
         break;

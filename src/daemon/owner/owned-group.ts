@@ -453,7 +453,7 @@ export class OwnedGroup extends Part<keyof Node> {
     this.effects.push({ kind: 'frozen', ...this.ownership, downByMs, ...awaits });
   }
 
-  /** The guardian must know this before a resource resumes. The renewal itself has ended the grace of any other group. */
+  /** The guardian must know this before a resource resumes. A short grace has ended with the renewal itself. */
   private endGrace(): void {
     const { cover } = this;
     if (cover.kind === 'lapsed' && cover.hasGrace && cover.rule.isDiskFenced)

@@ -338,7 +338,7 @@ async function started(
   return failure ?? { ...OK, detail, ...(spawnedMs === null ? {} : { spawnedMs }) };
 }
 
-/** Null if the stop command has succeeded, else why not. If it cannot be launched, the stop signal must still follow. */
+/** Null if the stop command has succeeded, else why not. One that cannot be launched has failed like any other. */
 async function askToStop(
   run: ApplicationRun,
   stop: readonly string[],
