@@ -315,6 +315,11 @@ export const isolatedPorts = (seed: number): readonly Strike[] => {
   return [0, 1, 2].map((host) => strike(atMs + 700 * host, 'port-isolated', 40_000, { host }));
 };
 
+/** A stranger's frames displace the hellos that the owner gets. */
+export const floodedOwners = (seed: number): readonly Strike[] => [
+  strike(500 * (seed % 20), 'hellos-flooded', 40_000, { aim: 'owner' }),
+];
+
 export const hungApplications = (seed: number): readonly Strike[] => [
   strike(FIRST_MS + 100 * (seed % 20), 'applications-hang', FOR_GOOD_MS, { aim: 'owner' }),
 ];

@@ -29,6 +29,11 @@ describe("the clients' network", () => {
     await expectPromisesKept(scenarioScript('isolated ports', seed));
   });
 
+  it('moves nothing under a flood of frames', async () => {
+    const { assignments } = await expectPromisesKept(scenarioScript('flooded owners', 1));
+    expect(assignments).toBe(1);
+  });
+
   it('control: without hellos, the group stays on an owner without the VLAN', async () => {
     const script = scenarioScript('missing VLANs', 1);
     const setting = { ...script.setting, hellos: false };

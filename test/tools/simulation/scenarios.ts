@@ -10,6 +10,7 @@ import {
   failedFences,
   failingStarts,
   flappingBlackouts,
+  floodedOwners,
   flushedOwners,
   forgedMarks,
   forgetfulVoters,
@@ -79,6 +80,7 @@ const SCENARIOS = {
   'hung applications': { ...slow, safetyMs: 110_000, moves: true, strikes: hungApplications },
   'missing VLANs': { ...slow, nodes: 3, safetyMs: 50_000, moves: true, strikes: missingVlans },
   'isolated ports': { ...slow, nodes: 3, safetyMs: 55_000, strikes: isolatedPorts },
+  'flooded owners': { ...slow, nodes: 3, safetyMs: 55_000, strikes: floodedOwners },
   'silent heirs': { ...directed, safetyMs: 10_000, moves: true, strikes: silentHeirs },
   'heirs without a lease': {
     ...directed,
