@@ -6,6 +6,7 @@ it.for([
   '--setup two-servers --workload redis,redis',
   '--setup two-disks --workload mariadb,nginx',
   '--workload samba,opensmtpd',
+  '--workload pgbench --hiccup-pairs',
 ])('two minutes of faults find no violation: %s', LIMIT, async (site, { signal }) => {
   const result = await chaos(`${site} --seed 1 --minutes 2`, signal);
   expect(result).toMatchObject({ ok: true, findings: [] });

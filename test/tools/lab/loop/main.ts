@@ -19,7 +19,7 @@ import { labKinds } from '../open-lab.ts';
 import { SETUPS } from '../setups/index.ts';
 import { WORKLOADS } from '../workloads/index.ts';
 import { Tally } from './run.ts';
-import { checkSchedule, drawSchedule, parseSchedule } from './schedule.ts';
+import { checkSchedule, drawHiccupPair, drawSchedule, parseSchedule } from './schedule.ts';
 import { type Result, type Search, search } from './search.ts';
 import { groupNames, labOf, type SiteChoice, timeoutsOf } from './site.ts';
 
@@ -34,6 +34,7 @@ const USAGE = `usage: npm run chaos -- [OPTION…]
   --rounds N           or after this many
   --faults NAME,…      draw only these
   --except NAME,…      draw all but these
+  --hiccup-pairs       draw only two overlapping hiccups in each round, which must cost nothing
   --schedule TEXT      draw nothing, and play this: 'power-loss owner for 5000; at assigned freeze it stays'
   --case NAME,…        play these fixed cases, each on its own set-up
   --lab native|kernel  default: the first that set-up and workloads allow
@@ -54,6 +55,7 @@ const OPTIONS = {
   rounds: text,
   faults: text,
   except: text,
+  'hiccup-pairs': flag,
   schedule: text,
   case: text,
   lab: text,
@@ -141,7 +143,8 @@ function searchOf(values: Values, command: string): Search {
     timeouts: deriveTimeouts(timeoutsOf(choice)),
   };
   const fixed = values.schedule === undefined ? undefined : parseSchedule(values.schedule, FAULTS);
-  const scheduleOf = (round: number) => fixed ?? drawSchedule(Number(values.seed), round, table);
+  const draw = values['hiccup-pairs'] ? drawHiccupPair : drawSchedule;
+  const scheduleOf = (round: number) => fixed ?? draw(Number(values.seed), round, table);
   checkSchedule(scheduleOf(1), table);
   const [rounds, minutes] = [positive(values, 'rounds'), positive(values, 'minutes')];
   const ofSite = ['setup', 'workload', 'lab', 'system', 'detection', 'lease', 'sabotage'] as const;

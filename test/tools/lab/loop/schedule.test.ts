@@ -1,7 +1,14 @@
 import { describe, expect, it } from 'vitest';
 import { DEFAULT_TIMEOUTS, deriveTimeouts } from '../../../../src/cluster/timing.ts';
 import { FAULTS } from '../faults/index.ts';
-import { checkSchedule, drawSchedule, parseSchedule, type Step, scheduleText } from './schedule.ts';
+import {
+  checkSchedule,
+  drawHiccupPair,
+  drawSchedule,
+  parseSchedule,
+  type Step,
+  scheduleText,
+} from './schedule.ts';
 
 const timeouts = deriveTimeouts(DEFAULT_TIMEOUTS);
 const table = { faults: FAULTS, groups: ['db', 'cache'], nodes: 3, timeouts };
@@ -54,6 +61,20 @@ describe('a drawn schedule', () => {
     );
     expect(new Set(withStaying.map(({ length }) => length))).toEqual(new Set([1]));
   });
+});
+
+it('a pair of hiccups overlaps, and ends before either of them is severe', () => {
+  const pairs = Array.from({ length: 400 }, (_, round) => drawHiccupPair(1, round + 1, table));
+  for (const [first, second] of pairs) {
+    expect(second.fault).not.toBe(first.fault);
+    expect(second.afterMs).toBeLessThanOrEqual(Number(first.lasts));
+    for (const { fault, afterMs, lasts } of [first, second])
+      expect(afterMs + Number(lasts)).toBeLessThan(fault.bearableMs?.(timeouts) ?? 0);
+  }
+  expect(pairs.map((pair) => pair.map(({ fault }) => fault.name))).toContainEqual([
+    'storage-pause',
+    'partition',
+  ]);
 });
 
 it.each([

@@ -104,10 +104,31 @@ const DURATION_MS = { least: 200, most: 20_000 };
  * then excuse every failover. So there are four kinds of round, each as likely as the others.
  */
 export function drawSchedule(seed: number, round: number, table: Table): Schedule {
-  const random = seededRandom(seededRandom(seed).below(2 ** 30) + round);
+  const random = randomOf(seed, round);
   const draw = pick(random, [anyFaults, onlyHiccups, oneFaultStays, standbyIsIll]);
   return draw(random, table) ?? anyFaults(random, table);
 }
+
+/**
+ * Two different hiccups, of which the second begins during the first. Together they are still a hiccup, so no kill
+ * and no failover has an excuse.
+ * @throws LabError USAGE if the table has no two such faults
+ */
+export function drawHiccupPair(seed: number, round: number, table: Table): readonly [Step, Step] {
+  const random = randomOf(seed, round);
+  const drawHiccup = (faults: readonly Fault[]) =>
+    asHiccup(random, table, drawStep(random, { ...table, faults }, undefined));
+  const faults = table.faults.filter(
+    ({ bearableMs, isBearableOnlyAlone }) => bearableMs !== undefined && !isBearableOnlyAlone,
+  );
+  const first = drawHiccup(faults);
+  const second = drawHiccup(faults.filter((fault) => fault !== first.fault));
+  const roomMs = longestHiccupMs(second.fault, table) - second.lasts;
+  return [first, { ...second, afterMs: random.below(1 + Math.min(first.lasts, roomMs)) }];
+}
+
+const randomOf = (seed: number, round: number): Random =>
+  seededRandom(seededRandom(seed).below(2 ** 30) + round);
 
 function anyFaults(random: Random, table: Table, most = MOST_STEPS): Schedule {
   const steps: Step[] = [];
@@ -120,12 +141,17 @@ function anyFaults(random: Random, table: Table, most = MOST_STEPS): Schedule {
 function onlyHiccups(random: Random, table: Table): Schedule | null {
   const faults = table.faults.filter(({ bearableMs }) => bearableMs !== undefined);
   if (faults.length === 0) return null;
-  return anyFaults(random, { ...table, faults }, 2).map((step) => {
-    // The rest of the time is left for the fault to begin and to end.
-    const mostMs = Math.min(DURATION_MS.most, 0.8 * (step.fault.bearableMs?.(table.timeouts) ?? 0));
-    return step.fault.isInstant ? step : { ...step, lasts: between(random, mostMs / 5, mostMs) };
-  });
+  return anyFaults(random, { ...table, faults }, 2).map((step) => asHiccup(random, table, step));
 }
+
+function asHiccup(random: Random, table: Table, step: Step): Step & { readonly lasts: number } {
+  const mostMs = longestHiccupMs(step.fault, table);
+  return { ...step, lasts: step.fault.isInstant ? 0 : between(random, mostMs / 5, mostMs) };
+}
+
+/** The rest of the bearable time is left for the fault to begin and to end. */
+const longestHiccupMs = ({ bearableMs }: Fault, { timeouts }: Table): number =>
+  Math.min(DURATION_MS.most, Math.round(0.8 * (bearableMs?.(timeouts) ?? 0)));
 
 function oneFaultStays(random: Random, table: Table): Schedule {
   // Of two servers, the survivor may lack the newest decisions after a second fault (docs/limits.md, "Two servers").

@@ -2,9 +2,11 @@
  * The clients of one service. They write without end, and remember what was acknowledged. Some give up on a write soon
  * and connect again, so they find a new owner. One is patient, so it would also get the late answer of an old owner.
  */
+import { once } from 'node:events';
 import { setTimeout as pause } from 'node:timers/promises';
 import { messageOf } from '../../../../src/lib/error.ts';
 import { lastLook } from '../../until.ts';
+import type { ClientProcess } from '../kernel/client.ts';
 import type { Machine } from '../lab.ts';
 import type { Audit, Write } from '../recording/record.ts';
 import { RECEIPT, receiptOf, type Service, type Session, type Workload } from './workload.ts';
@@ -17,6 +19,7 @@ const IMPATIENT = {
   native: { limitMs: 1_500, reconnectMs: 200 },
   kernel: { limitMs: 8_000, reconnectMs: 500 },
 } satisfies Record<string, Temper>;
+const LOAD_RUN_MS = 15_000;
 const DELIVERY = { limitMs: 60_000, intervalMs: 500 };
 
 export class Clients {
@@ -30,6 +33,7 @@ export class Clients {
   /** A receipt that is found lost is removed, so that only one round reports it. */
   readonly #acknowledged = new Set<string>();
   readonly #sessions = new Set<Session>();
+  #load: ClientProcess | undefined;
   #sent = 0;
   #isOver = false;
 
@@ -42,11 +46,14 @@ export class Clients {
   start(): void {
     for (const temper of [IMPATIENT[this.#service.lab.kind], PATIENT])
       void this.#keepWriting(temper);
+    const load = this.#workload.load?.(this.#service);
+    if (load !== undefined) void this.#keepBusy(load);
   }
 
   stop(): void {
     this.#isOver = true;
     for (const session of this.#sessions) session.close();
+    this.#load?.kill('SIGKILL');
   }
 
   /** Whether a write that began after `at` was acknowledged. */
@@ -89,6 +96,20 @@ export class Clients {
       session.close();
       this.#sessions.delete(session);
       await pause(temper.reconnectMs);
+    }
+  }
+
+  /** After a failover, a run may wait for a dead connection. So none lasts for long. */
+  async #keepBusy(argv: readonly string[]): Promise<void> {
+    while (!this.#isOver) {
+      this.#load = this.#service.lab.client.spawn(argv);
+      const run = this.#load;
+      run.stdout.resume();
+      run.stderr.resume();
+      const limit = setTimeout(() => run.kill('SIGKILL'), LOAD_RUN_MS);
+      await once(run, 'exit');
+      clearTimeout(limit);
+      await pause(run.killed ? 0 : PATIENT.reconnectMs);
     }
   }
 

@@ -1,7 +1,7 @@
 /**
  * The databases, with their own command-line clients. Now and then a client also makes the server rewrite its files.
  */
-import { MARIADB, POSTGRESQL, REDIS } from '../../sandbox/needs.ts';
+import { MARIADB, POSTGRESQL, POSTGRESQL_BIN, REDIS } from '../../sandbox/needs.ts';
 import { localPsql, PSQL } from '../psql.ts';
 import { fromRecipe } from './recipe.ts';
 import { dialogueSession } from './sessions.ts';
@@ -19,12 +19,15 @@ const CHECK_BOOKS = `do $$ begin
     from receipts), 'the books do not balance';
   end $$`;
 
+const loginOf = ({ address }: Pick<Place, 'address'>) =>
+  `host=${address} user=postgres password=lab`;
+
 /** The arguments of a psql that reaches the group from the clients' network. */
-export const psqlOf = ({ address }: Pick<Place, 'address'>): readonly string[] => [
+export const psqlOf = (place: Pick<Place, 'address'>): readonly string[] => [
   PSQL,
   '-XAtq',
   '--set=ON_ERROR_STOP=1',
-  `host=${address} user=postgres password=lab`,
+  loginOf(place),
 ];
 
 export const postgresql: Workload = {
@@ -47,6 +50,30 @@ export const postgresql: Workload = {
       [...psqlOf(service), '-c', CHECK_BOOKS, '-c', 'select word from receipts'],
       READ_LIMIT_MS,
     ),
+};
+
+const PGBENCH = `${POSTGRESQL_BIN}/pgbench`;
+const PGBENCH_CLIENTS = 4;
+
+/** PostgreSQL whose processes wait for the disk most of the time. The log is bounded only because a LUN is small. */
+export const pgbench: Workload = {
+  ...postgresql,
+  name: 'pgbench',
+  admit: (place) => `${postgresql.admit?.(place)}
+    ${localPsql(place.group)} -c "alter system set max_wal_size = '256MB'" -c 'select pg_reload_conf()'
+    ${PGBENCH} --initialize --quiet --scale=${PGBENCH_CLIENTS} '${loginOf(place)}'`,
+  load: (service) => [
+    PGBENCH,
+    '--no-vacuum',
+    `--client=${PGBENCH_CLIENTS}`,
+    '--time=3600',
+    loginOf(service),
+  ],
+  async read(service, owner) {
+    const check = `do $$ begin assert exists (select from pgbench_history), 'pgbench has not written'; end $$`;
+    await service.lab.client.run([...psqlOf(service), '-c', check], READ_LIMIT_MS);
+    return await postgresql.read(service, owner);
+  },
 };
 
 const mariadbOf = ({ address }: Place) => [

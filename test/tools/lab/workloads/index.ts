@@ -1,5 +1,5 @@
 /** All workloads. A new one is one entry. */
-import { mariadb, postgresql, redis } from './databases.ts';
+import { mariadb, pgbench, postgresql, redis } from './databases.ts';
 import { container, nfs, nginx, opensmtpd, samba } from './file-services.ts';
 import { ledger } from './ledger.ts';
 import type { Workload } from './workload.ts';
@@ -16,4 +16,4 @@ export const SERVICES: readonly Workload[] = [
   container,
 ];
 
-export const WORKLOADS: readonly Workload[] = [...SERVICES, ledger];
+export const WORKLOADS: readonly Workload[] = [...SERVICES, pgbench, ledger];

@@ -58,6 +58,8 @@ export type Workload = {
   readonly thinkMs: number;
   /** `limitMs` bounds one write. */
   connect(service: Service, limitMs: number): Session;
+  /** A program on the clients' network that only keeps the service busy. It is started again whenever it ends. */
+  load?(service: Service): readonly string[];
   /** Returns a text that has all stored receipts. Rejects if the data contradict themselves. */
   read(service: Service, owner: Machine): Promise<string>;
   /** The service stores a write where `read` finds it only some time after the acknowledgement. */
