@@ -125,7 +125,7 @@ export type NodeContext = {
     darknessOf(node: NodeId): Darkness;
   }>;
   readonly reach: { of(group: GroupId): { readonly reach?: number } };
-  readonly leader: { waitTimes(now: Millis): readonly WaitTime[] };
+  readonly leader: { readonly knowsOfStall: boolean; waitTimes(now: Millis): readonly WaitTime[] };
   readonly ledger: Pick<
     LeaseLedger,
     'longestLeaseMs' | 'remainderMs' | 'remainderOfMs' | 'shortWaitOfMs'

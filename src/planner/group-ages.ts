@@ -2,23 +2,11 @@
 import { groupOf, lookup, membersInOrder, modeOf } from '../cluster/queries.ts';
 import type { ClusterState, GroupState } from '../cluster/state.ts';
 import type { LocalGroup } from '../detector/heartbeat.ts';
-import { reachOf, type Stalled, stallOf } from '../detector/reach.ts';
 import { localGroup, nodeView, preflightFor, type View } from '../detector/view.ts';
 import type { Epoch, GroupId, Millis, NodeId } from '../lib/ids.ts';
 import { groupsInFocus } from './planner-input.ts';
+import { type Stall, StallAges } from './stall-ages.ts';
 import { type Troubles, troublesAfter } from './steadiness.ts';
-
-/** One stall of an owner, without a break. All times are on this node's clock. */
-export type Stall = {
-  readonly cause: Stalled;
-  readonly sinceMs: Millis;
-  /** Of the owner's daemon that has reported it last. */
-  readonly incarnation: number | null;
-  /** False: a new daemon adopts the group, and has not said yet whether it is stalled too. */
-  readonly isReported: boolean;
-  /** The nodes that are eligible: since when without a break, and when their newest check began. */
-  readonly eligible: ReadonlyMap<NodeId, { readonly sinceMs: Millis; readonly checkedMs: Millis }>;
-};
 
 export type GroupAge = {
   /** When the group's committed state was first seen as it is now, on this node's clock. */
@@ -48,8 +36,6 @@ export type GroupAgesAt = ReadonlyMap<GroupId, GroupAge>;
 type Known = GroupAge & {
   readonly state: GroupState;
   readonly failedMs: ReadonlyMap<Epoch, Millis>;
-  /** As `stall`, but it outlasts a restart of the owner's daemon. */
-  readonly lastStall: Stall | undefined;
   /** Since when the current epoch serves; null: it does not. */
   readonly servingSinceMs: Millis | null;
 };
@@ -60,16 +46,23 @@ const REMAINS_MS: Millis = 5_000;
 
 export class GroupAges {
   private readonly known = new Map<GroupId, Known>();
+  private readonly stalls: StallAges;
+
+  /** `stalls` may know of the time before this leader's election. */
+  constructor(stalls = new StallAges()) {
+    this.stalls = stalls;
+  }
 
   /** Call before every plan, with its `focus`. The result changes with the next call. */
   observe(state: ClusterState, view: View, now: Millis, focus?: readonly GroupId[]): GroupAgesAt {
     for (const name of focus ?? this.known.keys())
       if (groupOf(state, name) === null) this.known.delete(name);
+    this.stalls.forgetRemoved(state);
     for (const group of groupsInFocus({ state, focus })) {
       const name = group.definition.group;
       const before = this.known.get(name);
       const idleSinceMs = runsSomewhere(group, view) ? null : (before?.idleSinceMs ?? now);
-      const lastStall = stallAfter(before, group, view, now);
+      const lastStall = this.stalls.observe(group, view, now);
       const stall = lastStall?.isReported ? lastStall : undefined;
       const noLeaseSinceMs = noLeaseSince(before, group, view, now);
       const isWanted = modeOf(state, group) !== 'standby';
@@ -80,7 +73,7 @@ export class GroupAges {
         before.idleSinceMs === idleSinceMs &&
         before.wantedSinceMs === wantedSinceMs &&
         before.noLeaseSinceMs === noLeaseSinceMs &&
-        before.lastStall === lastStall;
+        before.stall === stall;
       const age = isSame
         ? before
         : {
@@ -88,7 +81,6 @@ export class GroupAges {
             idleSinceMs,
             wantedSinceMs,
             stall,
-            lastStall,
             noLeaseSinceMs,
           };
       const troubles = troublesAfter(before?.troubles, group, view, now);
@@ -142,40 +134,6 @@ function withAbsences(age: Known, state: ClusterState, view: View, now: Millis):
     return isThere || lookup(awayIn, node) === epoch ? [] : [[node, epoch] as const];
   });
   return away.length === 0 ? age : { ...age, awayIn: { ...awayIn, ...Object.fromEntries(away) } };
-}
-
-function stallAfter(
-  before: Known | undefined,
-  group: GroupState,
-  view: View,
-  now: Millis,
-): Stall | undefined {
-  const { group: name } = group.definition;
-  const owner = group.owner === null ? null : nodeView(view, group.owner);
-  if (owner === null) return undefined;
-  const local = localGroup(owner, name);
-  const reported = local?.epoch === group.epoch ? stallOf(view, name, owner.node) : undefined;
-  const last = before?.state.epoch === group.epoch ? before.lastStall : undefined;
-  const isAdopting = owner.incarnation !== last?.incarnation && local?.state !== 'serving';
-  const cause = reported ?? (isAdopting ? last?.cause : undefined);
-  if (cause === undefined) return undefined;
-  const earlier = last?.cause === cause ? last : undefined;
-  const isReported = reported !== undefined;
-  const incarnation = isReported ? owner.incarnation : (last?.incarnation ?? null);
-  const sinceMs = earlier?.sinceMs ?? now;
-  const eligible = Object.values(view.nodes).flatMap((seen) => {
-    const told = seen.state === 'dead' ? null : preflightFor(seen, name);
-    // A check from before the stall says nothing about it.
-    if (told?.eligible !== true || now - told.ageMs < sinceMs) return [];
-    if (cause === 'network' && reachOf(view, name, seen.node) !== 'linked') return [];
-    // A check may have waited for the end of a pause, so the node is eligible only since its answer.
-    const span = {
-      sinceMs: earlier?.eligible.get(seen.node)?.sinceMs ?? now,
-      checkedMs: now - told.ageMs,
-    };
-    return [[seen.node, span] as const];
-  });
-  return { cause, sinceMs, incarnation, isReported, eligible: new Map(eligible) };
 }
 
 function noLeaseSince(

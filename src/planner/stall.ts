@@ -6,7 +6,7 @@
  * with evidence that a move helps: another node has been eligible for the whole `disk-timeout`, while the owner stayed
  * stalled. So nothing moves if a standby recovers from a common pause some seconds before the owner.
  *
- * `group-ages.ts` keeps the times, and a new leader begins to count again.
+ * `stall-ages.ts` keeps the times, on every node.
  *
  * Reference: src/README.md, "Slow is not dead".
  */
@@ -17,9 +17,9 @@ import { durationText } from '../lib/duration.ts';
 import type { Millis } from '../lib/ids.ts';
 import { preferredLocation, waitForLeaders } from './constraints.ts';
 import { assign, type Decision, release, type Wait, waiting } from './decision.ts';
-import type { Stall } from './group-ages.ts';
 import { type Candidate, candidatesFor, explain } from './placement.ts';
 import type { PlannerInput } from './planner-input.ts';
+import type { Stall } from './stall-ages.ts';
 
 /** A move for the gateway or the clients' network is an orderly one. It costs less, so it needs less evidence. */
 const NETWORK_TIMEOUT_MS: Millis = 10_000;

@@ -5,6 +5,8 @@
  * A transfer makes the leases wait for a few writes on both servers. So it begins only at the moment when both have
  * written the newest entry quickly. After a slow write, the leadership stays until the next write.
  *
+ * It also stays while an owner is stalled, because that owner's daemon may be too new to know since when.
+ *
  * Without a witness, a leader makes way only for a member that it has never heard. That member may have been away
  * while this leader joined. It then refuses the leader's key, and only another leader can send it the log.
  */
@@ -26,19 +28,24 @@ const MAX_ATTEMPTS = 3;
 const LOOK_EVERY_MS: Millis = 15_000;
 
 export class LeaderPlacement extends Part<
-  'config' | 'bootId' | 'replica' | 'raft' | 'witness' | 'detection'
+  'config' | 'bootId' | 'replica' | 'raft' | 'witness' | 'detection' | 'leader'
 > {
   /** The end of the log. `sinceMs` is null once a quorum of servers and `wanted` have it. */
   private newest: { readonly index: number; sinceMs: Millis | null } | null = null;
   private attempts = 0;
+  /** A stall has held a transfer back. */
+  private isPostponed = false;
   /** `to` hears more members. It is `wanted` from its second look until its next write. */
   private look: { atMs: Millis; to?: NodeId | undefined; wanted?: NodeId } | null = null;
 
   step(_: OfKind<NodeEvent, 'turn-ended'>, now: Millis): readonly Effect[] {
     if (this.node.raft.role === 'leader')
-      return this.attempts < MAX_ATTEMPTS ? [...this.handOver(now), ...this.reachAll(now)] : [];
+      return this.attempts < MAX_ATTEMPTS
+        ? [...this.handOver(now), ...this.afterStall(), ...this.reachAll(now)]
+        : [];
     this.newest = this.look = null;
     this.attempts = 0;
+    this.isPostponed = false;
     return [];
   }
 
@@ -58,6 +65,8 @@ export class LeaderPlacement extends Part<
     const ownsMore = (server: NodeId) => leadsBetter(replica.state, { server, leader });
     const to = witness.isVoter ? serversAmong(status.configuration.voters).find(ownsMore) : wanted;
     if (to === undefined) return [];
+    this.isPostponed = witness.isVoter && this.node.leader.knowsOfStall;
+    if (this.isPostponed) return [];
     this.attempts += 1;
     const who = witness.isVoter ? 'the owner of most groups' : 'a voter that reaches more members';
     return [
@@ -66,16 +75,26 @@ export class LeaderPlacement extends Part<
     ];
   }
 
+  private afterStall(): readonly Effect[] {
+    if (!this.isPostponed || this.node.leader.knowsOfStall) return [];
+    this.isPostponed = false;
+    return [this.writeToMeasure()];
+  }
+
   /** An idle cluster has no write to measure. So the leader repeats the report of its boot, which changes nothing. */
+  private writeToMeasure(): Effect {
+    return report({ kind: 'booted', node: this.node.config.node, bootId: this.node.bootId });
+  }
+
   private reachAll(now: Millis): readonly Effect[] {
-    const { config, bootId, raft, witness, detection } = this.node;
+    const { raft, witness, detection } = this.node;
     this.look ??= { atMs: now };
     if (witness.isVoter || now < this.look.atMs + LOOK_EVERY_MS) return [];
     const view = detection.view(now, []);
     const to = raft.membership().configuration.voters.find((voter) => hearsMore(view, voter));
     const isConfirmed = to !== undefined && to === this.look.to;
     this.look = { atMs: now, to, ...(isConfirmed && { wanted: to }) };
-    return isConfirmed ? [report({ kind: 'booted', node: config.node, bootId })] : [];
+    return isConfirmed ? [this.writeToMeasure()] : [];
   }
 }
 

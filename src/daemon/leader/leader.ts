@@ -19,6 +19,7 @@ import { GroupAges } from '../../planner/group-ages.ts';
 import { nextLookMs } from '../../planner/next-look.ts';
 import { NodeAges } from '../../planner/node-ages.ts';
 import { type PlannerInput, type PlannerOutput, plan } from '../../planner/planner.ts';
+import { StallAges } from '../../planner/stall-ages.ts';
 import { classOf } from '../../resources/manifests.ts';
 import { planVolumes, type VolumePlan } from '../../volume/plan.ts';
 import { Part } from '../context.ts';
@@ -78,13 +79,18 @@ export class Leader extends Part<
   private electionBeganMs: Millis | null = null;
   /** It outlasts terms, because a majority that forms again usually elects. */
   private readonly majority = new MajorityWatch();
+  /** It outlasts terms too. */
+  private readonly stalls = new StallAges();
 
   step(event: LeaderEvent, now: Millis): readonly Effect[] {
     if (event.kind === 'leadership') this.followRole(event, now);
     if (event.kind === 'wake' && event.groups === undefined)
       this.majority.observe(this.hearsMajority, now);
     const { term } = this;
-    if (term === null) return [];
+    if (term === null) {
+      this.followStalls(event, now);
+      return [];
+    }
     switch (event.kind) {
       case 'leadership':
         wake(term);
@@ -138,6 +144,20 @@ export class Leader extends Part<
     return this.term?.membership.waiting ?? [];
   }
 
+  /** An owner is stalled, or was until its daemon began to restart. */
+  get knowsOfStall(): boolean {
+    return this.stalls.groups.length > 0;
+  }
+
+  /** A group with news may have begun to stall. Only the stalled groups cost work at other times. */
+  private followStalls(event: LeaderEvent, now: Millis): void {
+    if (event.kind !== 'wake' && event.kind !== 'deadline') return;
+    const groups = (event.kind === 'wake' && event.groups) || this.stalls.groups;
+    if (groups.length === 0) return;
+    const { replica, detection } = this.node;
+    this.stalls.follow(replica.state, groups, detection.view(now, groups), now);
+  }
+
   private get hearsMajority(): boolean {
     const { raft, detection, witness, config } = this.node;
     const { voters } = raft.membership().configuration;
@@ -156,7 +176,7 @@ export class Leader extends Part<
         sinceMs: now,
         electionMs: this.electionBeganMs === null ? null : now - this.electionBeganMs,
         focus: new Focus(),
-        groupAges: new GroupAges(),
+        groupAges: new GroupAges(this.stalls),
         nodeAges: new NodeAges(),
         membership: new MembershipReconciler(this.node),
         inFlight: new Map(),

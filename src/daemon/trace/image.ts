@@ -22,6 +22,7 @@ import { SeededRandom } from '../../lib/random.ts';
 import { Focus } from '../../planner/focus.ts';
 import { GroupAges } from '../../planner/group-ages.ts';
 import { NodeAges } from '../../planner/node-ages.ts';
+import { StallAges } from '../../planner/stall-ages.ts';
 import { CatchUp } from '../../planner/voters/catch-up.ts';
 import { ConfigurationHistory } from '../../raft/configuration.ts';
 import { RaftCore } from '../../raft/core.ts';
@@ -84,6 +85,7 @@ const CLASSES: Readonly<Record<string, { readonly prototype: object }>> = {
   ...{ Members, TeardownEvidence, HeartbeatSender, GroupStatusSender, GroupStatusReceiver },
   ...{ Detection, FailureDetector, PeerWatch, LinkWatch, PeerClock, ClockCheck },
   ...{ Leader, LeaseGranter, LeaseLedger, MembershipReconciler, CatchUp, GroupAges, NodeAges },
+  StallAges,
   ...{ LocalGroups, OwnedGroup, GroupRun, Slots, NodeLease, LeaseHolder, Preflight },
   LapseRecord,
   MajorityWatch,

@@ -27,6 +27,7 @@ function transfers(
     followers: [n2, { node: 'n3', matchIndex: log.lastIndex }],
   });
   const placement = new LeaderPlacement({
+    leader: { knowsOfStall: false },
     config: { timeouts: deriveTimeouts(DEFAULT_TIMEOUTS) },
     raft: { role: 'leader', status, membership: status },
     witness: { isVoter: false },
