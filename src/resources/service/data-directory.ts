@@ -104,14 +104,14 @@ export async function prepareData(options: DataOptions): Promise<void> {
 export async function auditData(options: DataOptions): Promise<void> {
   const { site, setup } = options;
   const { own, inspection, storage, verdict, finding } = await judgeNextStart(options);
-  await addSyncOption(inspection.syncMounts, setup);
+  const refusals = await addSyncOption(inspection.syncMounts, setup);
   if (verdict.kind === 'unsafe') throw verdict.error;
   if (await isStampDue(site, setup)) await renewStamp(options, own);
   await noteFileOwners(options, inspection);
   await inspection.audit?.();
   const onlyRead = inspection.places.filter((place) => !isWritten(place));
   await checkPlaces(onlyRead, storage, setup);
-  requireSyncOption(inspection.syncMounts);
+  requireSyncOption(inspection.syncMounts, refusals);
   if (verdict.kind === 'unknown' && finding !== null)
     throw setupFailure(`${finding}; that cannot be checked again: ${verdict.reason}`);
 }

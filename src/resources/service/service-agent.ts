@@ -131,8 +131,10 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
       work: (signal) => outcomeOf(() => this.#afterStop({ ...action, signal }, wasGraceful)),
       late: () => ({ ...OK, detail: 'the disk is slow' }),
     });
-    if (detail === '' || !wasGraceful) return stopped;
-    return { ...stopped, detail: `its data are not sealed: ${detail}` };
+    if (detail === '') return stopped;
+    const trouble = wasGraceful ? 'its data are not sealed' : 'its clean-up has failed';
+    const details = [stopped.detail, `${trouble}: ${detail}`].filter((text) => text !== '');
+    return { ...stopped, detail: details.join('; ') };
   }
 
   protected override onKill(action: ServiceAction): Promise<Outcome> {

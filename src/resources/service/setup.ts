@@ -21,10 +21,16 @@ export const randomPassword = (): string => randomBytes(16).toString('hex');
 /** The suffix of a file or directory that is not complete yet. */
 export const DRAFT = '.holdfast-draft';
 
-/** Writes standard input to the new file $0 with mode $1. After a power loss, the file is whole or missing. */
-const ADD_FILE = `set -eC; draft=$0${DRAFT}; umask 077
-rm -f "$draft"; cat > "$draft"; chmod "$1" "$draft"; sync "$draft"
-mv -nT "$draft" "$0"; sync "$(dirname "$0")"`;
+/**
+ * Defines the shell function `write_whole PATH MODE [OPTION OF mv]`, which writes its standard input to a file.
+ * After a power loss, the file is whole or as it was before. It also fails where the shell ignores `set -e`.
+ */
+export const WRITE_WHOLE = `write_whole() (
+  set -C; draft=$1${DRAFT}; umask 077
+  rm -f "$draft" && cat > "$draft" && chmod "$2" "$draft" && sync "$draft" &&
+    mv -T $3 "$draft" "$1" && sync "$(dirname "$1")"
+)`;
+const ADD_FILE = `${WRITE_WHOLE}; write_whole "$0" "$1" --no-clobber`;
 
 /** As PostgreSQL and nginx print them. With them, each check would commit the same fault as a new finding. */
 const TIME_AND_PID = /^\d{4}\D\d\d\D\d\d [\d:.]+ (?:\S+ \[\d+\] )?|\b\d+#\d+: /gm;

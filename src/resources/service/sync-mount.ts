@@ -12,28 +12,39 @@ import { type Setup, unsuitable } from './setup.ts';
 /** A volume is left to its own definition, because its options must be the same on all nodes. */
 const REMOUNTABLE = ['ext3', 'ext4', 'xfs'];
 
+/** Why each remount has failed, by directory. */
+type Refusals = ReadonlyMap<string, string>;
+
 /** Works while the server runs. A failed remount must not prevent a start, so `requireSyncOption` reports it. */
-export async function addSyncOption(filesystems: readonly Mount[], setup: Setup): Promise<void> {
+export async function addSyncOption(
+  filesystems: readonly Mount[],
+  setup: Setup,
+): Promise<Refusals> {
+  const refusals = new Map<string, string>();
   for (const { type, superOptions, directory } of filesystems) {
     if (!REMOUNTABLE.includes(type) || superOptions.includes('sync')) continue;
     try {
       await setup.asRoot.run('mount', '--options-source=mtab', '-o', 'remount,sync', directory);
     } catch (error) {
       if (!(error instanceof HoldfastError)) throw error;
+      refusals.set(directory, String(error.context['detail'] ?? error.message));
     }
   }
+  return refusals;
 }
 
 /** @throws HoldfastError SERVICE_DATA_UNSUITABLE */
-export function requireSyncOption(filesystems: readonly Mount[]): void {
+export function requireSyncOption(filesystems: readonly Mount[], refusals: Refusals): void {
   refuseBtrfs(filesystems);
   for (const { type, directory } of filesystems) {
     // After a remount, XFS syncs only the content of files. It shows `wsync` if it was mounted with `sync`.
     const proof = type === 'xfs' ? 'wsync' : 'sync';
     if (!REMOUNTABLE.includes(type) || mountAt(directory)?.superOptions.includes(proof)) continue;
+    const refusal = refusals.get(directory);
     throw unsuitable(
       `add the mount option sync to ${directory}, and apply the group's file; ` +
-        'until then, a power loss can undo acknowledged changes',
+        'until then, a power loss can undo acknowledged changes' +
+        (refusal === undefined ? '' : `; the remount has failed: ${refusal}`),
     );
   }
 }

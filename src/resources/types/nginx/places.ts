@@ -14,18 +14,21 @@ const PREFIX = '/usr/share/nginx';
 /** A directory that takes uploads, and the directory in which nginx receives them. */
 export type Uploads = { readonly root: string; readonly temporary: string };
 
-export function placesIn(dump: string): readonly Place[] {
-  return rootsOf(parse(dump), {}).map(({ root, takesUploads }) => ({
-    path: root,
-    origin: 'a `root` or `alias`',
-    use: takesUploads ? 'written' : 'read',
-  }));
-}
-
-export function uploadsIn(dump: string): readonly Uploads[] {
-  return rootsOf(parse(dump), {}).flatMap(({ root, takesUploads, temporary = '' }) =>
-    takesUploads ? { root, temporary: resolve(PREFIX, temporary) } : [],
-  );
+export function directoriesIn(dump: string): {
+  readonly places: readonly Place[];
+  readonly uploads: readonly Uploads[];
+} {
+  const roots = rootsOf(parse(dump), {});
+  return {
+    places: roots.map(({ root, takesUploads }) => ({
+      path: root,
+      origin: 'a `root` or `alias`',
+      use: takesUploads ? 'written' : 'read',
+    })),
+    uploads: roots.flatMap(({ root, takesUploads, temporary = '' }) =>
+      takesUploads ? { root, temporary: resolve(PREFIX, temporary) } : [],
+    ),
+  };
 }
 
 function parse(dump: string): Block {

@@ -5,7 +5,7 @@ import { requireProtectedIncludes } from '../../service/includes.ts';
 import { essentials, requireSettings } from '../../service/places.ts';
 import type { Service, Site } from '../../service/port.ts';
 import { type Setup, unsuitable } from '../../service/setup.ts';
-import { includesIn, placesIn, uploadsIn } from './places.ts';
+import { directoriesIn, includesIn } from './places.ts';
 import { probe } from './probe.ts';
 import { incomingOf, mountIncoming, reportUnprotected, unmountIncoming } from './uploads.ts';
 
@@ -53,8 +53,9 @@ export const service: Service = {
       setup,
     );
     const dump = await setup.output('nginx', '-T', '-c', `${run}/nginx.conf`);
+    const { places, uploads } = directoriesIn(dump);
     return {
-      places: [...essentials(directory, 'www', 'www/uploads', 'passwords'), ...placesIn(dump)],
+      places: [...essentials(directory, 'www', 'www/uploads', 'passwords'), ...places],
       async prepareLaunch() {
         const user = await workerUser(setup);
         await setup.giveTo(`root:${user}`, `${directory}/passwords`);
@@ -65,7 +66,7 @@ export const service: Service = {
         // An older Holdfast may have started this server.
         await mountIncoming(site, setup);
         const own = { root: `${directory}/www/uploads`, temporary: incomingOf(site) };
-        await reportUnprotected([own, ...uploadsIn(dump)], setup);
+        await reportUnprotected([own, ...uploads], setup);
       },
     };
   },

@@ -5,14 +5,11 @@
  */
 import { resolve } from 'node:path';
 import type { Site } from '../../service/port.ts';
-import { DRAFT, type Setup } from '../../service/setup.ts';
+import { type Setup, WRITE_WHOLE } from '../../service/setup.ts';
 import type { RedisFiles } from './files.ts';
 
 /** Makes $2 a durable copy of $1. */
-const REPLACE = `replace() {
-  umask 077
-  cat "$1" > "$2${DRAFT}" && sync "$1" "$2${DRAFT}" && mv -T "$2${DRAFT}" "$2" && sync "$(dirname "$2")"
-}`;
+const REPLACE = `${WRITE_WHOLE}; replace() { sync "$1" && write_whole "$2" 600 < "$1"; }`;
 /** `ACL SAVE` can replace the file $0 only in a directory that Redis may change. $1 is the copy. */
 const IF_REPLACEABLE = `${REPLACE}; [ -f "$0" ] && [ -w "$(dirname "$0")" ] || exit 0`;
 
