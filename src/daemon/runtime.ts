@@ -8,6 +8,7 @@
 import type { Applied } from '../cluster/apply.ts';
 import type { Command } from '../cluster/command.ts';
 import { soonMs } from '../cluster/timing.ts';
+import { MOST_WAITS, type OwnerWait } from '../detector/heartbeat.ts';
 import type { Epoch, Millis } from '../lib/ids.ts';
 import { withDeadline } from '../linux/deadline.ts';
 import type { MeshEvent } from '../mesh/mesh.ts';
@@ -19,6 +20,7 @@ import { GuardianLink } from './adapters/guardian-link.ts';
 import { GuardianWatch } from './adapters/guardian-watch.ts';
 import { HelloRounds } from './adapters/hello-rounds.ts';
 import { LockCaller } from './adapters/lock-caller.ts';
+import { longestWaits } from './adapters/owner-waits.ts';
 import { PingKeys } from './adapters/ping-keys.ts';
 import { PreflightProbe } from './adapters/preflight-probe.ts';
 import { PulseTimer } from './adapters/pulse-timer.ts';
@@ -302,8 +304,16 @@ export class Runtime {
     }
   }
 
+  /** What each group that runs here waits for. */
+  ownerWaits(): readonly OwnerWait[] {
+    const oldLeases = this.driver.groups.waitsForOldLeases(this.world.clock.now());
+    return longestWaits(this.#executor.waits(), oldLeases);
+  }
+
   #sendHeartbeat(output: OfKind<Output, 'send-heartbeat'>): void {
-    const heartbeat = this.#signer?.signed(output) ?? output.heartbeat;
+    const signed = this.#signer?.signed(output) ?? output.heartbeat;
+    const ownerWaits = this.ownerWaits().slice(0, MOST_WAITS);
+    const heartbeat = ownerWaits.length === 0 ? signed : { ...signed, ownerWaits };
     for (const to of output.to) {
       const withKey = this.#pingKeys.withKey(heartbeat, to);
       for (const over of output.over) this.world.mesh.sendHeartbeat(to, over, withKey);

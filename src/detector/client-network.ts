@@ -14,13 +14,21 @@
 import type { NodeId } from '../lib/ids.ts';
 
 /** A heartbeat carries positions in this list. So add new values at the end. */
-export const REACHES = ['linked', 'unsure', 'never-linked', 'lost', 'only-clients'] as const;
+export const REACHES = [
+  'linked',
+  'unsure',
+  'never-linked',
+  'lost',
+  'only-clients',
+  'flooded',
+] as const;
 /**
  * - `linked`: this node and a peer hear each other.
  * - `unsure`: it is not linked, but that proves nothing.
  * - `never-linked`: neither a peer nor a client reaches it.
  * - `lost`: the same, and it was linked before.
  * - `only-clients`: it was linked before, and now only clients reach it.
+ * - `flooded`: it would be one of the last three, but it has missed frames. That proves nothing either.
  */
 export type Reach = (typeof REACHES)[number];
 
@@ -101,13 +109,14 @@ export class ClientNetwork {
     const linked = [...this.#linkedInRound.values()];
     if (linked.some((round) => this.#isWithin(FRESH_ROUNDS, round))) return 'linked';
     if (linked.some((round) => this.#isWithin(SILENT_ROUNDS, round))) return 'unsure';
-    if (this.#isWithin(SILENT_ROUNDS, this.#missedFramesInRound)) return 'unsure';
     const missed = [...this.#peers].filter(
       ([, { sinceRound }]) => !this.#isWithin(SILENT_ROUNDS, sinceRound),
     );
     if (missed.length === 0) return 'unsure';
     const wasLinked = missed.some(([node]) => this.#linkedInRound.has(node));
-    if (this.#hasClients) return wasLinked ? 'only-clients' : 'unsure';
+    if (this.#hasClients && !wasLinked) return 'unsure';
+    if (this.#isWithin(SILENT_ROUNDS, this.#missedFramesInRound)) return 'flooded';
+    if (this.#hasClients) return 'only-clients';
     return wasLinked ? 'lost' : 'never-linked';
   }
 
@@ -116,7 +125,14 @@ export class ClientNetwork {
   }
 }
 
-const WORST_FIRST: readonly Reach[] = ['lost', 'never-linked', 'only-clients', 'unsure', 'linked'];
+const WORST_FIRST: readonly Reach[] = [
+  'lost',
+  'never-linked',
+  'only-clients',
+  'flooded',
+  'unsure',
+  'linked',
+];
 
 /** A group is as reachable as the worst of its networks. Null: it has none. */
 export function worstOf(reaches: readonly Reach[]): Reach | null {

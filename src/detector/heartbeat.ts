@@ -99,6 +99,21 @@ export const waitTimeSchema = z.object({
 /** How long the leader has waited with one code, and how long it will go on. */
 export type WaitTime = Readonly<z.infer<typeof waitTimeSchema>>;
 
+export const ownerWaitSchema = z.object({
+  group: id,
+  epoch,
+  /** Missing: the owner waits for the end of the previous owner's lease. */
+  action: z.object({ verb: id, resource: name }).optional(),
+  lastedMs: finite,
+  /** Until the wait ends at the latest. Progress of the action renews it. Null: it has no deadline. */
+  leftMs: finite.nullable(),
+});
+/** How long an owner has waited for one step of a start or a stop, and how long it will go on. */
+export type OwnerWait = Readonly<z.infer<typeof ownerWaitSchema>>;
+
+/** A heartbeat carries this many waits of each kind. Of further groups, only the node that waits has the times. */
+export const MOST_WAITS = 16;
+
 export const heartbeatSchema = z.object({
   from: id,
   /** Random at every start of a daemon. */
@@ -121,6 +136,8 @@ export const heartbeatSchema = z.object({
   lapses: lapsesSchema.optional(),
   /** Only for `why`, and only from the leader: the first few groups that wait. */
   waits: list(waitTimeSchema).optional(),
+  /** Only for `why`: the first few groups that wait on the sender (`daemon/adapters/owner-waits.ts`). */
+  ownerWaits: list(ownerWaitSchema).optional(),
   /** The code of the problem that the sender has with the witness. */
   witnessProblem: id.optional(),
   /** Which part of `preflight` and `groups` this is. Missing: both are complete. */

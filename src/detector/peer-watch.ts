@@ -120,6 +120,7 @@ export class PeerWatch {
       ...(this.newest?.witnessProblem && { witnessProblem: this.newest.witnessProblem }),
       ...(this.newest?.lapses && { lapses: this.newest.lapses }),
       ...(this.newest?.waits && { waits: this.newest.waits }),
+      ...(this.newest?.ownerWaits && { ownerWaits: this.newest.ownerWaits }),
       level: this.newest?.level,
     };
   }

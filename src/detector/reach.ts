@@ -35,6 +35,13 @@ export function isInDoubt(view: View, group: GroupId, node: NodeId): boolean {
   return reach === 'lost' || reach === 'only-clients' || isCutOff(view, group, node);
 }
 
+/** A flood hides the peers from these nodes, so a missing VLAN would go unnoticed. It counts against no node. */
+export function floodedNodes(view: View, group: GroupId): readonly NodeId[] {
+  return Object.keys(view.nodes)
+    .filter((node) => reachOf(view, group, node) === 'flooded')
+    .sort();
+}
+
 /** Other nodes are linked, and this one is not, or not yet. A new daemon is eligible before it has sent a hello. */
 export function lagsBehind(view: View, group: GroupId, node: NodeId): boolean {
   const sendsHellos = (nodeView(view, node)?.level ?? FIRST_LEVEL) >= HELLO_LEVEL;

@@ -38,6 +38,8 @@ export type NodeView = {
   readonly lapses?: Lapses;
   /** Of a leader, as last reported. */
   readonly waits?: Heartbeat['waits'];
+  /** As last reported. */
+  readonly ownerWaits?: Heartbeat['ownerWaits'];
   /** The highest feature level that it knows; undefined: it was never heard. */
   readonly level?: number | undefined;
 };

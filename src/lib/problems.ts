@@ -1225,6 +1225,12 @@ export const PROBLEMS = {
     remedy: 'check the identity of the disk and the type in the definition',
     lasts: true,
   },
+  CLIENT_NETWORK_FLOODED: {
+    cause:
+      'the node cannot read all frames on the network of a floating address, and would not notice a missing VLAN',
+    remedy:
+      'find their sender with `tcpdump -e ether proto 0x88b5`, or limit broadcasts on the switch',
+  },
   CLIENT_NETWORK_SILENT: {
     cause:
       'the node reaches no other node on the network of a floating address, although it has a link',

@@ -172,7 +172,12 @@ describe('nothing moves and nothing warns', () => {
     create();
     await start();
     strike(['node1'], { isFlooded: true });
-    expect(await staysOnNode1()).toEqual(['served']);
+    await staysOnNode1();
+    expect(dangers()).toContain(
+      "node1 cannot check the clients' network of g: CLIENT_NETWORK_FLOODED",
+    );
+    strike(['node1'], { isFlooded: false });
+    await until(() => status().verdict.line === 'served', 5_000);
   });
 
   it.each([

@@ -4,17 +4,18 @@ import { assertDefined } from '../../src/lib/assert.ts';
 import { whyGroup } from '../../src/operator/explain/why.ts';
 import { clusterStatus } from '../../src/operator/view/status.ts';
 import { startChecked } from '../tools/simulation/expect-promises.ts';
-import { StoryCluster } from '../tools/simulation/story-cluster.ts';
+import { StoryCluster, type StoryOptions } from '../tools/simulation/story-cluster.ts';
 import { groupNamed } from './a-group.ts';
 
 const NODES = ['node1', 'node2', 'node3'];
 let cluster: StoryCluster;
 
-async function boot(): Promise<void> {
-  const groups = [groupNamed('g', NODES)];
-  cluster = new StoryCluster({ nodes: 3, leaseMs: 6_000, pulse: true, trusting: true, groups });
+async function boot(options: Partial<StoryOptions> = {}): Promise<void> {
+  const groups = [groupNamed('g', NODES.slice(0, options.nodes))];
+  const usual = { nodes: 3, leaseMs: 6_000, pulse: true, trusting: true, groups };
+  cluster = new StoryCluster({ ...usual, ...options });
   startChecked(cluster);
-  await until(() => cluster.serving() === 'node1' && status().verdict.level === 'ok');
+  await until(() => cluster.serving() === 'node1' && status('node2').verdict.level === 'ok');
 }
 
 const status = (node = 'node3') => clusterStatus(cluster.machine(node).runtime, '1');
@@ -117,13 +118,82 @@ describe('an owner that gets no lease', () => {
   });
 });
 
-it('a restart of an owner without its storage does not begin `disk-timeout` anew', async () => {
+describe('every node says how long the owner has waited, and how much time is left,', () => {
+  const usual = groupNamed('g', NODES);
+  const timeouts = { startTimeoutMs: 30_000, stopTimeoutMs: 20_000 };
+  const groups = [{ ...usual, resources: usual.resources.map((one) => ({ ...one, ...timeouts })) }];
+  const expectEverywhere = (sentence: RegExp) => {
+    for (const node of ['node2', 'node3']) expect(timeOfWait(node)).toMatch(sentence);
+  };
+
+  it('for a start', async () => {
+    await boot({ groups });
+    cluster.machine('node2').illness.hangStart = 'app';
+    cluster.machine('node1').powerOff();
+    await until(() => group('node2').ownerWait?.action?.resource === 'app');
+    await cluster.clock.advance(9_500);
+    expectEverywhere(
+      /^node2 has waited 10\.\d s for the start of app, and waits at most 19\.\d s more unless the start makes/,
+    );
+    await until(() => cluster.serving() === 'node3', 25_000);
+    expect(timeOfWait()).toBeUndefined();
+  });
+
+  it('for a stop', async () => {
+    await boot({ groups });
+    cluster.machine('node1').illness.hangStop = 'app';
+    cluster.machine('node1').runtime.post({ kind: 'leave' });
+    await cluster.clock.advance(5_500);
+    expectEverywhere(
+      /^node1 has waited 5\.\d s for the stop of app, and waits at most 14\.\d s more\.$/,
+    );
+  });
+});
+
+describe('a restart of an owner without its storage does not begin `disk-timeout` anew', () => {
+  async function restartInStall(): Promise<void> {
+    cluster.san.pause('node1');
+    await until(() => group('node2').stalled === 'storage');
+    await cluster.clock.advance(20_000);
+    void cluster.machine('node1').restartDaemon(500);
+    await until(() => owners().includes('node2'), 18_000);
+  }
+
+  it.each(['node3', 'node1'])('if %s leads', async (leader) => {
+    await boot();
+    cluster.leader()?.runtime.post({ kind: 'transfer', to: leader, timeoutMs: 1_000 });
+    await until(() => cluster.leader()?.name === leader);
+    await restartInStall();
+  });
+
+  it('with two servers, where the owner leads', async () => {
+    await boot({ nodes: 2, witness: true });
+    await until(() => cluster.leader()?.name === 'node1');
+    await restartInStall();
+  });
+
+  it('and of two servers, the owner leads again when its storage is back in time', async () => {
+    await boot({ nodes: 2, witness: true });
+    await until(() => cluster.leader()?.name === 'node1');
+    const resume = cluster.san.pause('node1');
+    await until(() => group('node2').stalled === 'storage');
+    void cluster.machine('node1').restartDaemon(500);
+    await cluster.clock.advance(12_000);
+    expect(cluster.leader()?.name).toBe('node2');
+    resume();
+    await until(() => cluster.leader()?.name === 'node1', 5_000);
+    expect(owners()).toEqual(['node1']);
+  });
+});
+
+it('a follower that was cut off from a stalled owner does not trust its old count', async () => {
   await boot();
-  cluster.leader()?.runtime.post({ kind: 'transfer', to: 'node3', timeoutMs: 1_000 });
-  await until(() => cluster.leader()?.name === 'node3');
-  cluster.san.pause('node1');
-  await until(() => group().stalled === 'storage');
-  await cluster.clock.advance(20_000);
-  void cluster.machine('node1').restartDaemon(500);
-  await until(() => owners().includes('node2'), 18_000);
+  const resume = cluster.san.pause('node1');
+  await until(() => group('node2').stalled === 'storage');
+  await cluster.clock.advance(3_000);
+  const knowsOfStall = () => cluster.machine('node3').driver.leader.knowsOfStall;
+  expect(knowsOfStall()).toBe(true);
+  for (const over of cluster.configOf('node3').interconnects) cluster.cut('node3', over, true);
+  await until(() => !knowsOfStall(), 6_000);
+  resume();
 });

@@ -43,8 +43,16 @@ it('the silence of a daemon that does not run, or has only just started, proves 
 it('a silence in which frames were missed proves nothing', () => {
   const network = silence(linked(), SILENT_ROUNDS - 1);
   network.framesMissed();
-  expect(silence(network, SILENT_ROUNDS - 1).reach).toBe('unsure');
+  expect(silence(network, SILENT_ROUNDS - 1).reach).toBe('flooded');
   expect(silence(network, 1).reach).toBe('lost');
+});
+
+it('missed frames are no news while hellos arrive, or while no peer runs', () => {
+  const network = linked();
+  network.framesMissed();
+  expect([network.reach, silence(network, SILENT_ROUNDS - 1).reach]).toEqual(['linked', 'unsure']);
+  silence(network, 1, []).framesMissed();
+  expect(network.reach).toBe('unsure');
 });
 
 it('a copy of a hello is no sign of life', () => {

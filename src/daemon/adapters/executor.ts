@@ -9,7 +9,9 @@
 import { isDeepStrictEqual } from 'node:util';
 import { powerTargets } from '../../cluster/power-duty.ts';
 import { groupOf, memberOf } from '../../cluster/queries.ts';
+import type { OwnerWait } from '../../detector/heartbeat.ts';
 import { isHeardBy } from '../../detector/view.ts';
+import type { Clock } from '../../lib/clock.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { GroupId, Millis, NodeId } from '../../lib/ids.ts';
 import { withDeadline } from '../../linux/deadline.ts';
@@ -48,6 +50,9 @@ type Attempt = Action & {
   isAbandoned: boolean;
   /** Only the start of an application has one. */
   hold?: StartHold;
+  readonly askedMs: Millis;
+  /** The end of its timeout, on the clock that measures it. Missing: the agent has not been called yet. */
+  deadline?: { readonly clock: Clock; readonly atMs: Millis };
 };
 
 const INTERRUPTS: Partial<Record<ActionVerb, readonly ActionVerb[]>> = {
@@ -89,6 +94,7 @@ export class Executor {
       abort: new AbortController(),
       ended,
       isAbandoned: false,
+      askedMs: this.#ports.clock.now(),
     };
     if (verb === 'start' && classOf(definition) === 'application' && !action.inherited)
       attempt.hold = this.#holdOf(attempt);
@@ -107,6 +113,24 @@ export class Executor {
   /** A start that has just ended needs no hold: the run suspends its resource. */
   holdStart({ group, resource, isHeld }: OfKind<Output, 'hold-start'>): void {
     this.#attempts.get(`${group}/${resource}`)?.hold?.set(isHeld);
+  }
+
+  /** The actions that are under way. The waits for a link and for free space have no deadline on this node. */
+  waits(): readonly OwnerWait[] {
+    const now = this.#ports.clock.now();
+    return Array.from(this.#attempts.values(), (attempt) => {
+      const { verb, definition, context, askedMs, deadline } = attempt;
+      const leftMs = deadline
+        ? deadline.atMs - deadline.clock.now()
+        : askedMs + attempt.timeoutMs - now;
+      return {
+        group: context.group,
+        epoch: context.epoch,
+        action: { verb, resource: definition.name },
+        lastedMs: now - askedMs,
+        leftMs: verb === 'repair' || attempt.awaitsRoom ? null : Math.max(0, leftMs),
+      };
+    });
   }
 
   /** An action of this group is still making or ending something, so a new start would fail. */
@@ -151,7 +175,7 @@ export class Executor {
 
   async #run(attempt: Attempt, before: Attempt | undefined): Promise<ActionEnd> {
     const { clock } = this.#ports;
-    const askedMs = clock.now();
+    const { askedMs } = attempt;
     if (before !== undefined) {
       await withDeadline<void>({
         clock,
@@ -209,7 +233,12 @@ export class Executor {
       verb === 'stop' || (verb === 'start' && !isStorage(definition) && !attempt.inherited);
     const storageClock =
       attempt.hold?.clock ?? (mayWait ? this.#watcher.storageClock(attempt.context) : undefined);
-    const ports = { agents: this.#ports.agents, clock: storageClock ?? this.#ports.clock };
+    const clock = storageClock ?? this.#ports.clock;
+    const ports = { agents: this.#ports.agents, clock };
+    const noteDeadline = (withinMs: Millis): void => {
+      attempt.deadline = { clock, atMs: clock.now() + withinMs };
+    };
+    noteDeadline(timeoutMs);
     return callAgent(ports, {
       type: definition.type,
       timeoutMs,
@@ -221,7 +250,10 @@ export class Executor {
           storageClock,
           isHeld: () => attempt.hold?.isFrozen === true,
           isDiskFenced: attempt.isDiskFenced,
-          progress: this.#progress(attempt, renew),
+          progress: this.#progress(attempt, (withinMs) => {
+            noteDeadline(withinMs);
+            renew(withinMs);
+          }),
           powerTargets: () => this.#powerTargets(attempt.context),
           dataRecords: this.#ports.dataRecords?.(attempt.context),
           isCutOff: () => this.#isCutOff(),

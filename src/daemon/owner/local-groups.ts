@@ -12,7 +12,7 @@ import { powerDutyOf } from '../../cluster/power-duty.ts';
 import { groupOf, unmanagedIn } from '../../cluster/queries.ts';
 import { firstState, type GroupState } from '../../cluster/state.ts';
 import { runDefinition } from '../../cluster/up-to.ts';
-import { type LocalGroup, runsIn } from '../../detector/heartbeat.ts';
+import { type LocalGroup, type OwnerWait, runsIn } from '../../detector/heartbeat.ts';
 import type { Epoch, GroupId, Millis } from '../../lib/ids.ts';
 import { valuesAt } from '../../lib/map.ts';
 import type { GroupRun } from '../../resources/run/group-run.ts';
@@ -144,6 +144,10 @@ export class LocalGroups extends Part<
       ...(lacksLease && { lacksLease }),
       ...resourceReport,
     }));
+  }
+
+  waitsForOldLeases(now: Millis): readonly OwnerWait[] {
+    return [...this.busy.values()].flatMap((owned) => owned.waitForOldLease(now) ?? []);
   }
 
   get nextDeadlineMs(): Millis {

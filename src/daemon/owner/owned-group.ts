@@ -25,6 +25,7 @@ import { leftBehind } from '../../cluster/predecessor.ts';
 import { groupOf } from '../../cluster/queries.ts';
 import type { GroupState } from '../../cluster/state.ts';
 import { volumeDirectoriesOf } from '../../cluster/volume-queries.ts';
+import type { OwnerWait } from '../../detector/heartbeat.ts';
 import { assert, assertDefined } from '../../lib/assert.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { killTimeoutMs } from '../../planner/stop-budget.ts';
@@ -79,6 +80,7 @@ export class OwnedGroup extends Part<keyof Node> {
   private readonly effects: Effect[] = [];
   /** The end of the short wait. Null: this epoch waits for the earlier leases. */
   private readonly shortWaitEndMs: Millis | null;
+  private readonly assignedMs: Millis;
   private probesLeft = 0;
   private cover: Cover = { kind: 'waiting' };
   private heldReport: { readonly command: Command; readonly untilMs: Millis } | null = null;
@@ -111,6 +113,7 @@ export class OwnedGroup extends Part<keyof Node> {
       ...(inherited ? { clean: group.foundClean } : leftBehind(group)),
       ...(!inherited && { newAddresses: newAddressesOf(group) }),
     };
+    this.assignedMs = now;
     this.shortWaitEndMs = group.shortWaitMs === undefined ? null : now + group.shortWaitMs;
     const { definition, epoch, reason, previousOwner, foundClean, unmanaged } = group;
     this.state = { definition, epoch, reason, previousOwner, foundClean, unmanaged };
@@ -182,6 +185,7 @@ export class OwnedGroup extends Part<keyof Node> {
       }
       case 'action-done':
         if (event.verb === 'start' && event.end.ok) this.measureStart(event.resource, event.end);
+        if (event.verb === 'stop' && event.end.ok) this.logRemark(event.resource, event.end);
         this.effects.push({ kind: 'update-teardown', ...this.ownership });
         this.stepRun(event, now);
         break;
@@ -214,6 +218,13 @@ export class OwnedGroup extends Part<keyof Node> {
   /** The group waits for its first grant, or for one after a lapse. */
   get lacksLease(): boolean {
     return this.cover.kind !== 'covered' && this.cover.kind !== 'over';
+  }
+
+  /** Null: no lease of an earlier owner holds the start back. */
+  waitForOldLease(now: Millis): OwnerWait | null {
+    if (this.run.phase !== 'starting' || this.run.mayBeSeen) return null;
+    const leftMs = Math.max(0, this.run.nextDeadlineMs - now);
+    return { ...this.ownership, lastedMs: now - this.assignedMs, leftMs };
   }
 
   get isAdopting(): boolean {
@@ -365,6 +376,13 @@ export class OwnedGroup extends Part<keyof Node> {
     this.neededMs.set(resource, neededMs);
     const detail = `${resource}: START_TIMEOUT_SHORT ${timeThatSuffices(neededMs)}`;
     this.effects.push({ kind: 'local', ...this.ownership, state: 'degraded', detail });
+  }
+
+  /** A stop that has succeeded may still have left something undone. */
+  private logRemark(resource: string, { code, detail }: ActionEnd): void {
+    if (code !== null || detail === '') return;
+    const facts = { ...this.ownership, resource, detail };
+    this.effects.push(log('warn', 'a resource has stopped, but not without trouble', facts));
   }
 
   private updateReport(): void {

@@ -7,6 +7,7 @@
  */
 import { soonMs } from '../../cluster/timing.ts';
 import { GroupStatusSender } from '../../detector/group-status.ts';
+import { MOST_WAITS } from '../../detector/heartbeat.ts';
 import type { Millis } from '../../lib/ids.ts';
 import type { Random } from '../../lib/random.ts';
 import { type Context, Part } from '../context.ts';
@@ -24,8 +25,6 @@ type SenderEvent =
 
 /** Jitter shortens the interval by up to an eighth. BFD allows a quarter (RFC 5880 §6.8.7). */
 const JITTER_DIVISOR = 8;
-/** Beyond these, only the leader can say how long a group has waited. */
-const MOST_WAITS = 16;
 
 export class HeartbeatSender extends Part<keyof Node> {
   nextDeadlineMs: Millis = 0;

@@ -15,7 +15,7 @@ import {
 import { groupDefinitionSchema } from '../../cluster/definition.ts';
 import * as state from '../../cluster/state.ts';
 import { timeoutsSchema } from '../../cluster/timing.ts';
-import { lapsesSchema, waitTimeSchema } from '../../detector/heartbeat.ts';
+import { lapsesSchema, ownerWaitSchema, waitTimeSchema } from '../../detector/heartbeat.ts';
 import { PHASES } from '../../lib/phases.ts';
 import { counter, epoch, fields, name, table } from '../../lib/schema.ts';
 import { diskSchema, outputFields } from '../../mesh/question.ts';
@@ -130,12 +130,21 @@ const groupStatus = fields({
     .describe(
       "its owner has lost the other nodes on the clients' network, and the fault may be theirs",
     ),
+  flooded: z
+    .array(name)
+    .readonly()
+    .optional()
+    .describe("the nodes on which a flood of frames defeats the check of the clients' network"),
   wait: waitTimeSchema
     .omit({ group: true })
     .optional()
     .describe(
       'how long the leader has waited, and the time until its next step; null: no deadline',
     ),
+  ownerWait: ownerWaitSchema
+    .omit({ group: true, epoch: true })
+    .optional()
+    .describe("the same for its owner; without `action`, it waits for the previous owner's lease"),
   unsafeRestart: text.optional().describe('why it would not start again, and so does not move'),
   pending: z.boolean().optional().describe('a new definition waits until the group has stopped'),
   pinned: z.boolean().optional().describe('`only` or `never` allows no node but the owner'),

@@ -216,6 +216,7 @@ function isOnItsWay({ phase, reason, owner }: GroupStatus, members: readonly Mem
   return isAlive && (starts || phase === 'releasing');
 }
 
+const FLOODED = 'CLIENT_NETWORK_FLOODED';
 const FULL = 'FILESYSTEM_FULL';
 /** These keep a group off a node that has passed its preflight check, also after the owner's death. */
 const NO_ROOM: readonly (string | null)[] = ['APART_FROM_GROUP', 'CAPACITY_EXCEEDED'];
@@ -282,6 +283,12 @@ function groupDangers(status: GroupStatus, { members, volumes, mode: clusterMode
     ...unusual,
     ...(status.mayBeUnreachable
       ? danger(`clients may not reach ${group} on ${owner}: CLIENT_NETWORK_SILENT`, why)
+      : []),
+    ...(status.flooded
+      ? danger(
+          `${status.flooded.join(', ')} cannot check the clients' network of ${group}: ${FLOODED}`,
+          `problems ${FLOODED}`,
+        )
       : []),
     ...(status.unsafeRestart
       ? danger(`${group} would not survive a restart or a failover`, why)

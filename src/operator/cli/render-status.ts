@@ -22,6 +22,7 @@ import {
   waitText,
   witnessText,
 } from '../explain/entry.ts';
+import { waitSentences } from '../explain/wait-times.ts';
 import { renderStaleness } from './command.ts';
 import { type Cell, renderTable } from './table.ts';
 import { type Lines, paint, type Style, type Terminal, wrapped } from './terminal.ts';
@@ -188,6 +189,7 @@ function detail(terminal: Terminal, status: GroupStatus): Lines {
   const isBehind = local.state !== 'stopped' && local.epoch !== epoch;
   const notes = [
     ...(why === '' ? [] : [`${served ? 'waits' : 'not served'}: ${why}`]),
+    ...waitSentences(status),
     ...(isBehind ? [`epoch ${local.epoch} is still ${local.state} on this node`] : []),
     ...preflight.flatMap(({ node, eligible, code, detail = '' }) =>
       eligible && code === null

@@ -37,6 +37,7 @@ import {
   quoted,
   remediesIn,
 } from './explanation.ts';
+import { waitSentences } from './wait-times.ts';
 import { pauseAdvice } from './why-timeouts.ts';
 
 const NODE_EVENTS = ['member-admitted', 'member-removed', 'role', 'mode', 'rebooted'];
@@ -66,7 +67,7 @@ export function whyGroup(
   const failures = openFailures(own, group);
   const failing = status.quorate ? failuresOfOutage(own, group, failures) : [];
   const sentences = [
-    ...waitTimeOf(status, group).map(now),
+    ...waitSentences(group).map(now),
     ...epochEvidence(status, history, group),
     ...failureEvidence(own, group, failures),
     ...[...new Set(failures.map(({ code }) => code))].flatMap(meaningOf),
@@ -87,14 +88,6 @@ export function whyGroup(
     : outageAnswer(status, group, failing);
   const remedies = groupRemedies(status, group, failures);
   return explanation({ kind: 'group', name, answer, remedies, sentences });
-}
-
-function waitTimeOf({ quorate }: ClusterStatus, { wait }: GroupStatus): readonly string[] {
-  if (wait === undefined || !quorate) return [];
-  const { code, lastedMs, leftMs } = wait;
-  const next =
-    leftMs === null ? 'has no deadline for that' : `takes its next step in ${durationText(leftMs)}`;
-  return [`The leader has waited for ${durationText(lastedMs)} (${code}), and ${next}.`];
 }
 
 const volumesOf = ({ volumes = [] }: ClusterStatus, group: GroupStatus) =>

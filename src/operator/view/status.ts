@@ -14,8 +14,8 @@ import { missingVolume, volumesUsedBy } from '../../cluster/volume-queries.ts';
 import type { NodeContext } from '../../daemon/context.ts';
 import { unpackResource } from '../../daemon/owner/resource-report.ts';
 import type { Runtime } from '../../daemon/runtime.ts';
-import type { LocalGroup, Preflight } from '../../detector/heartbeat.ts';
-import { isInDoubt } from '../../detector/reach.ts';
+import type { LocalGroup, OwnerWait, Preflight } from '../../detector/heartbeat.ts';
+import { floodedNodes, isInDoubt } from '../../detector/reach.ts';
 import { nodeView, preflightFor, type View } from '../../detector/view.ts';
 import type { Epoch, GroupId, Interconnect, Millis, NodeId } from '../../lib/ids.ts';
 import { PROBLEMS } from '../../lib/problems.ts';
@@ -36,6 +36,7 @@ import {
   otherNodes,
   ownersReport,
   ownersStall,
+  ownerWaitOf,
   type SeenGroups,
   waitTimesOf,
   whyNotServed,
@@ -62,6 +63,7 @@ export function clusterStatus(runtime: Runtime, version: string): ClusterStatus 
     preflight,
     waiting,
     waitTimes: byGroup(waitTimesOf(driver, view, now)),
+    ownWaits: byGroup(runtime.ownerWaits()),
     epochs: servedEpochs(state.history),
     retries: new Set(
       state.history.flatMap((one) => (reasonText(one) === 'retry' ? one.epoch : [])),
@@ -224,6 +226,7 @@ type GroupFacts = SeenGroups & {
   readonly noQuorum: string;
   readonly epochs: ReadonlyMap<Epoch, boolean>;
   readonly retries: ReadonlySet<Epoch>;
+  readonly ownWaits: ReadonlyMap<GroupId, OwnerWait>;
   readonly local: ReadonlyMap<GroupId, LocalGroup>;
   readonly preflight: ReadonlyMap<GroupId, Pick<Preflight, 'eligible' | 'code' | 'detail'>>;
 };
@@ -255,11 +258,13 @@ function groupStatus(facts: GroupFacts, group: GroupState): GroupStatus {
   const report = ownersReport(view, group);
   const stalled = ownersStall(view, group);
   const mayBeUnreachable = group.owner !== null && isInDoubt(view, name, group.owner);
+  const flooded = floodedNodes(view, name);
   const { disarmed } = driver.replica.state;
   const extension = extensionOf(driver.replica.state, group);
   const isCovered = owned !== undefined && driver.lease.covers(owned.run.epoch, now);
   const { upTo } = group;
-  const wait = facts.waitTimes.get(name);
+  const wait = facts.noQuorum === '' ? facts.waitTimes.get(name) : undefined;
+  const ownerWait = ownerWaitOf(view, facts.ownWaits, group);
   const unsafeRestart = whyRestartIsUnsafe(driver.replica.state, group);
   const running = group.owner === null ? [] : runDefinition(group).resources.map((one) => one.name);
   // An owner with a long lease needs no majority to know that it serves.
@@ -302,7 +307,9 @@ function groupStatus(facts: GroupFacts, group: GroupState): GroupStatus {
     ...(extension && { extension }),
     ...(stalled && { stalled }),
     ...(mayBeUnreachable && stalled === undefined && { mayBeUnreachable }),
+    ...(flooded.length > 0 && { flooded }),
     ...(wait && { wait: { code: wait.code, lastedMs: wait.lastedMs, leftMs: wait.leftMs } }),
+    ...(ownerWait && { ownerWait }),
     ...(unsafeRestart !== null && { unsafeRestart }),
     ...(isPinned(driver, group) && { pinned: true }),
     ...(volumes.length > 0 && { volumes }),

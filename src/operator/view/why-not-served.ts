@@ -7,9 +7,9 @@ import type { GroupState } from '../../cluster/state.ts';
 import { runDefinition, runsUpTo } from '../../cluster/up-to.ts';
 import type { NodeContext } from '../../daemon/context.ts';
 import { isAnyStopping } from '../../daemon/owner/resource-report.ts';
-import type { WaitTime } from '../../detector/heartbeat.ts';
+import type { OwnerWait, WaitTime } from '../../detector/heartbeat.ts';
 import { type Stalled, stallOf } from '../../detector/reach.ts';
-import { localGroup, nodeView, type View } from '../../detector/view.ts';
+import { localGroup, type NodeView, nodeView, type View } from '../../detector/view.ts';
 import type { GroupId, Millis } from '../../lib/ids.ts';
 import type { ProblemCode } from '../../lib/problems.ts';
 import { waitForRetry } from '../../planner/back-off.ts';
@@ -43,12 +43,29 @@ export function waitTimesOf(driver: NodeContext, view: View, now: Millis): reado
   if (leader === driver.config.node) return driver.leader.waitTimes(now);
   const seen = leader === null ? null : nodeView(view, leader);
   if (seen?.state !== 'alive') return [];
-  const agoMs = seen.silentMs ?? 0;
-  return (seen.waits ?? []).map(({ lastedMs, leftMs, ...wait }) => ({
-    ...wait,
-    lastedMs: lastedMs + agoMs,
-    leftMs: leftMs === null ? null : Math.max(0, leftMs - agoMs),
-  }));
+  return (seen.waits ?? []).map((wait) => aged(wait, seen));
+}
+
+/** What the owner waits for in the current epoch. `own`: the waits of this node, by group. */
+export function ownerWaitOf(
+  view: View,
+  own: ReadonlyMap<GroupId, OwnerWait>,
+  { definition: { group }, owner, epoch }: GroupState,
+): Omit<OwnerWait, 'group' | 'epoch'> | undefined {
+  const seen = owner === null ? null : nodeView(view, owner);
+  if (seen?.state !== 'alive') return undefined;
+  const reported =
+    owner === view.self ? own.get(group) : seen.ownerWaits?.find((wait) => wait.group === group);
+  if (reported?.epoch !== epoch) return undefined;
+  const { action, lastedMs, leftMs } = aged(reported, seen);
+  return { ...(action && { action }), lastedMs, leftMs };
+}
+
+/** Adds the time since the heartbeat that has reported the wait. */
+function aged<Wait extends WaitTime | OwnerWait>(wait: Wait, { silentMs }: NodeView): Wait {
+  const agoMs = silentMs ?? 0;
+  const leftMs = wait.leftMs === null ? null : Math.max(0, wait.leftMs - agoMs);
+  return { ...wait, lastedMs: wait.lastedMs + agoMs, leftMs };
 }
 
 export function whyNotServed(seen: SeenGroups, group: GroupState): string {

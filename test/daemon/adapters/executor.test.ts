@@ -291,3 +291,22 @@ describe('a start that is held', () => {
     expect([new Set(did), isHeld(), ends]).toEqual([new Set(['suspend']), true, []]);
   });
 });
+
+it('progress renews the time that an action has left, and not the time that it has lasted', async () => {
+  const { clock, executor, perform } = anExecutor((time) => ({
+    async start(_, { progress, signal }) {
+      await time.after(600, signal);
+      progress?.({ withinMs: 5_000 });
+      await time.after(2_000, signal);
+      return OK;
+    },
+  }));
+  const action = { verb: 'start', resource: 'it' };
+  perform('start');
+  await clock.advance(400);
+  expect(executor.waits()).toEqual([{ group: 'g', epoch: 5, action, lastedMs: 400, leftMs: 600 }]);
+  await clock.advance(1_200);
+  expect(executor.waits()).toMatchObject([{ lastedMs: 1_600, leftMs: 4_000 }]);
+  await clock.advance(1_200);
+  expect(executor.waits()).toEqual([]);
+});

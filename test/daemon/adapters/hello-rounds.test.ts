@@ -59,7 +59,7 @@ it.each<[string, Partial<HelloSocket>]>([
   ['a full buffer', { hasDropped: () => true }],
   ["a flood among the clients' packets", { watchClients: () => new Map([['eth0', 'flood']]) }],
 ])('the same silence proves nothing with %s', async (_, socket) => {
-  expect((await listenTo(socket)).reach).toBe('unsure');
+  expect((await listenTo(socket)).reach).toBe('flooded');
 });
 
 it('a flood gets one read in a turn of the event loop, and a bounded number in a round', async () => {

@@ -1,5 +1,7 @@
 /** One ownership between run, lease and guardian: what the guardian is told, and when. */
+
 import { expect, it } from 'vitest';
+import { waitSentences } from '../../../src/operator/explain/wait-times.ts';
 import { assign, founded } from '../../cluster/a-cluster.ts';
 import { ofKind, TIMEOUTS } from '../a-node.ts';
 import { newOwner, Owner, servingOwner, WEB } from './an-owner.ts';
@@ -81,3 +83,31 @@ it.each([[[false]], [[true, false, false, false]]])(
     expect(ofKind(owner.effects, 'probe-addresses')).toHaveLength(answers.length);
   },
 );
+
+it("a new owner says how long it has waited for the previous owner's lease, and how much is left", () => {
+  const owner = new Owner(founded);
+  owner.step({ kind: 'caught-up' });
+  owner.commit(assign('web', 0, 'n3'));
+  owner.commit(assign('web', 1, 'n1', { leaseRemainderMs: 5_000 }));
+  owner.wait(2_000);
+  const waits = owner.groups.waitsForOldLeases(owner.now);
+  expect(waits).toEqual([{ group: 'web', epoch: 2, lastedMs: 2_000, leftMs: 3_000 }]);
+  expect(waitSentences({ owner: 'n1', ownerWait: waits[0] })).toEqual([
+    "n1 has waited 2.0 s for the end of the previous owner's lease, and waits at most 3.0 s more.",
+  ]);
+  owner.wait(3_000);
+  expect(owner.groups.waitsForOldLeases(owner.now)).toEqual([]);
+});
+
+it('the log has the trouble of a stop that has succeeded', () => {
+  const owner = new Owner(founded);
+  owner.step({ kind: 'caught-up' });
+  owner.commit(assign('web', 0, 'n1'));
+  const resource = owner.groups.owned('web')?.run.resources()[0]?.name ?? '';
+  const linesAfter = (detail: string) => {
+    const end = { ok: true, code: null, detail, startedMs: 0, endedMs: 0, spawnedMs: null };
+    return ofKind(owner.step({ kind: 'action-done', ...WEB, resource, verb: 'stop', end }), 'log');
+  };
+  expect(linesAfter('')).toEqual([]);
+  expect(JSON.stringify(linesAfter('its data are not sealed'))).toContain('are not sealed');
+});
