@@ -29,6 +29,17 @@ async function blinkDuringPause(round: Round): Promise<void> {
   await round.inject(partition, owner, { lasts: 300 });
 }
 
+/** The end of a blink can look like the death of the owner. That race is rare, so the blink is repeated. */
+async function blinkOften(round: Round): Promise<void> {
+  for (let blinks = 0; blinks < 30; blinks += 1) {
+    const reconnect = await round.inject(bearable(partition), round.roles().owner);
+    await pause(300);
+    await reconnect();
+    await answered(round);
+    await pause(1_500);
+  }
+}
+
 /** As a UPS does it: each daemon gets SIGTERM, and the power goes when all have ended. */
 async function shutDownAll(round: Round): Promise<void> {
   const { lab, recorder } = round.site;
@@ -57,6 +68,12 @@ async function cutDuringStart(round: Round): Promise<void> {
   await pause(14_000);
   round.check('the start stands still', (await ticks()) === frozenAt);
   await reconnect();
+  await groupWhen(
+    round,
+    round.roles().standby,
+    'the owner waits for the start, and for how much longer',
+    ({ ownerWait }) => ownerWait?.action?.verb === 'start' && (ownerWait.leftMs ?? 0) > 0,
+  );
   await groupWhen(round, owner, 'the group is served', ({ served }) => served);
   await answered(round);
   round.check(
@@ -120,6 +137,12 @@ export const LAPSE_CASES: readonly Case[] = [
     name: 'blink',
     about: 'the interconnects blink while the storage pauses',
     play: blinkDuringPause,
+  },
+  {
+    ...usual,
+    name: 'many-blinks',
+    about: 'all interconnects are silent for 0.3 s, again and again',
+    play: blinkOften,
   },
   {
     name: 'shutdown-all',

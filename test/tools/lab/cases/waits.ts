@@ -1,12 +1,31 @@
 /** Every wait ends (src/README.md): guardians that hang, owners without a lease, retries, and nodes that come back. */
 import { setTimeout as pause } from 'node:timers/promises';
+import { DEFAULT_POLICY } from '../../../../src/cluster/policy.ts';
+import { assertDefined } from '../../../../src/lib/assert.ts';
+import { STEADY_MS } from '../../../../src/planner/steadiness.ts';
 import { GUARDIAN_PATTERN } from '../daemon-command.ts';
+import type { Fault } from '../faults/fault.ts';
 import { powerLoss } from '../faults/machine.ts';
+import { restart } from '../faults/operator.ts';
 import { daemonHang, guardianHang } from '../faults/process.ts';
+import { storageCut } from '../faults/storage.ts';
 import type { Round } from '../loop/round.ts';
+import { sentenceOf } from '../recording/log-tail.ts';
+import { twoServers } from '../setups/plain.ts';
+import { ledger } from '../workloads/ledger.ts';
 import { type Case, schedule } from './case.ts';
 import { WITH_POSTGRESQL } from './hiccups.ts';
-import { answered, groupWhen, said, servedElsewhere, severe, statusWhen } from './steps.ts';
+import { NATIVE } from './sites.ts';
+import {
+  answered,
+  groupWhen,
+  hiccup,
+  said,
+  servedAfter,
+  servedElsewhere,
+  severe,
+  statusWhen,
+} from './steps.ts';
 
 /** The peers have dropped their links by then, and dial again. systemd's watchdog has not struck yet. */
 const IN_A_HANDSHAKE_MS = 6_500;
@@ -49,6 +68,37 @@ async function leaveOwnerWithoutGuardian(round: Round): Promise<void> {
   await servedElsewhere(round, owner, epoch);
 }
 
+/**
+ * Gives the set `stamp` of the packet filter another type, so that the kernel refuses each renewal. No rule uses that
+ * set, so the filter itself stays as it is. Holdfast makes the set anew when it is gone.
+ */
+const breakFilter: Fault['inject'] = async ({ node }) => {
+  const table = /^table (\w+ holdfast_\w+)$/m.exec(await node.ok('nft list tables'))?.[1];
+  const set = `set ${assertDefined(table, "Holdfast's table")} stamp`;
+  await node.ok(`nft 'delete ${set}; add ${set} { type ether_addr; }'`);
+  return () => node.ok(`nft delete ${set}`);
+};
+
+async function failOneRenewal(round: Round): Promise<void> {
+  const { owner } = round.roles();
+  const { log } = round.site.recorder;
+  const isStillOpen = await round.group.clients.holdConnection();
+  const repair = await round.inject(hiccup('filter-fails', breakFilter), owner);
+  await round.until('a renewal fails', () =>
+    log.some((entry) => /a renewal has failed/.test(sentenceOf(entry))),
+  );
+  await repair();
+  await pause(round.site.all.timeouts.leaseMs);
+  round.check('the lease does not lapse', !log.some(({ event }) => /has lapsed$/.test(event)));
+  round.check('a client keeps its connection', await isStillOpen());
+}
+
+async function failAllRenewals(round: Round): Promise<void> {
+  const { owner, epoch } = round.roles();
+  await round.inject(severe('filter-fails', breakFilter), owner);
+  await servedElsewhere(round, owner, epoch);
+}
+
 /** The peer ids decide who dials. One of the two standbys is dialled by the other. */
 async function resetInAHandshake(round: Round): Promise<void> {
   const { standby, other } = round.roles();
@@ -68,6 +118,57 @@ async function resetInAHandshake(round: Round): Promise<void> {
     await answered(round);
   }
 }
+
+/** Two thirds of `disk-timeout` have passed at the restart, so a count that began anew would be far too late. */
+async function restartWithoutDisk(round: Round): Promise<void> {
+  const { diskTimeoutMs } = DEFAULT_POLICY;
+  const { owner, standby, epoch } = round.roles();
+  await round.inject(storageCut, owner);
+  await groupWhen(round, standby, 'the owner is stalled', ({ stalled }) => stalled === 'storage');
+  await pause((2 * diskTimeoutMs) / 3);
+  await round.inject(restart, owner, { lasts: 0 });
+  await round.until(
+    'the group moves within less than a new `disk-timeout`',
+    () => round.roles().epoch > epoch,
+    diskTimeoutMs,
+  );
+  await servedElsewhere(round, owner, epoch);
+}
+
+/** The preferred node fails again while the leader waits for it to be stable. */
+async function flapPreferredNode(round: Round): Promise<void> {
+  const { owner: preferred, epoch } = round.roles();
+  // The failback is a late effect of this fault, on another node.
+  const crash = severe('preferred-node-crashes', powerLoss.inject);
+  const boot = await round.inject(crash, preferred);
+  const standIn = await servedElsewhere(round, preferred, epoch);
+  const standInsEpoch = round.roles().epoch;
+  await boot();
+  await groupWhen(
+    round,
+    standIn,
+    'a failback waits',
+    ({ wait }) => wait?.code === 'FAILBACK_WAITS',
+  );
+  await pause(STEADY_MS / 2);
+  const bootAgain = await round.inject(crash, preferred);
+  const crashedAt = Date.now();
+  await bootAgain();
+  const next = await servedAfter(round, standInsEpoch);
+  const waitedMs = round.site.ownerOf(round.group).at - crashedAt;
+  round.check('the group goes back to the preferred node', next === preferred, next.name);
+  round.check('that node has been stable for a minute', waitedMs >= STEADY_MS, `${waitedMs} ms`);
+}
+
+const FAILS_BACK: Case['site'] = {
+  ...NATIVE,
+  workloads: [
+    {
+      ...ledger,
+      define: async (place) => ({ ...(await ledger.define(place)), keys: { failback: 'now' } }),
+    },
+  ],
+};
 
 const onPostgresql = { site: WITH_POSTGRESQL, tier: 'long' } as const;
 
@@ -105,5 +206,44 @@ export const WAIT_CASES: readonly Case[] = [
     about: 'a node hangs and is reset while its peers wait in a handshake',
     ...onPostgresql,
     play: resetInAHandshake,
+  },
+  {
+    name: 'restart-without-disk',
+    about: 'the daemon of an owner without its storage restarts, and `disk-timeout` runs on',
+    ...onPostgresql,
+    play: restartWithoutDisk,
+  },
+  {
+    name: 'stop-during-restart',
+    about:
+      "`systemctl stop` meets the restart of an owner's daemon, and another node takes the group",
+    ...onPostgresql,
+    play: schedule('restart owner; at daemon-ends stop it stays'),
+  },
+  {
+    name: 'failed-transaction',
+    about: 'the packet filter refuses one renewal, and no client notices',
+    ...onPostgresql,
+    play: failOneRenewal,
+  },
+  {
+    name: 'failing-filter',
+    about: 'the packet filter refuses every renewal, and another node takes the group',
+    ...onPostgresql,
+    play: failAllRenewals,
+  },
+  {
+    name: 'two-servers-restart-without-disk',
+    about: 'as restart-without-disk, where the owner is also the leader',
+    site: { ...NATIVE, setup: twoServers },
+    tier: 'long',
+    play: restartWithoutDisk,
+  },
+  {
+    name: 'failback-waits',
+    about: 'a group fails back only when the preferred node has been stable for a minute',
+    site: FAILS_BACK,
+    tier: 'long',
+    play: flapPreferredNode,
   },
 ];
