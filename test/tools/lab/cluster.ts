@@ -12,7 +12,7 @@ import { daemonCommand, daemonFiles, emptyDaemonCommand, statusCommand } from '.
 import type { Journal } from './journal.ts';
 import { until } from './kernel/index.ts';
 import type { Lab, Machine } from './lab.ts';
-import { systemctl, type UnitOptions } from './systemd-unit.ts';
+import { type JobOptions, systemctl, type UnitOptions } from './systemd-unit.ts';
 
 export type ClusterOptions = {
   /** The text of each node's configuration file; nodes count from 1. */
@@ -45,26 +45,26 @@ export class ClusterNode {
   }
 
   /** Writes the configuration and starts the daemon; resolves when its process runs. */
-  async start(): Promise<void> {
+  async start(job: JobOptions = {}): Promise<void> {
     writeFileSync(join(this.guest.share, 'holdfast.yaml'), this.#options.config(this.id));
     const { config, socket } = daemonFiles;
     await this.guest.ok(
       `mkdir -p ${dirname(config)} ${dirname(socket)}
        cp /lab/holdfast.yaml ${config} && chmod 600 ${config}`,
     );
-    await this.#launch('start');
+    await this.#launch('start', job);
   }
 
   /** Replaces the daemon as a package upgrade does. Its groups keep running. */
-  async restart(): Promise<void> {
-    await this.#launch('restart');
+  async restart(job: JobOptions = {}): Promise<void> {
+    await this.#launch('restart', job);
   }
 
   /** Stops the daemon gracefully, with its groups. */
-  async stop(): Promise<void> {
+  async stop(job: JobOptions = {}): Promise<void> {
     const { unit } = this.#options;
     if (unit === undefined) await this.daemon.stop();
-    else if (!(await systemctl(this.guest, 'stop', unit))) return;
+    else if (!(await systemctl(this.guest, 'stop', unit, job))) return;
     this.#journal.note({ kind: 'daemon-stopped', node: this.id });
   }
 
@@ -73,10 +73,10 @@ export class ClusterNode {
     return this.#options.unit !== undefined;
   }
 
-  async #launch(verb: 'start' | 'restart'): Promise<void> {
+  async #launch(verb: 'start' | 'restart', job: JobOptions): Promise<void> {
     const { unit, command = daemonCommand } = this.#options;
     this.#journal.note({ kind: 'daemon-started', node: this.id });
-    if (unit !== undefined) return void (await systemctl(this.guest, verb, unit));
+    if (unit !== undefined) return void (await systemctl(this.guest, verb, unit, job));
     if (verb === 'restart') await this.daemon.makeWay();
     this.#startedAt = this.daemon.log.length;
     await this.daemon.start(command);

@@ -34,9 +34,9 @@ export function bundledProgram(mutant?: string): Promise<string> {
   return program;
 }
 
-/** The shell command `holdfast ARGUMENTS` on a node. */
-export async function holdfastCommand(argv: string): Promise<string> {
-  return `node ${await bundledProgram()} ${argv}`;
+/** The shell command `holdfast ARGUMENTS` on a node. The caller may append arguments. */
+export async function holdfastCommand(argv = ''): Promise<string> {
+  return `node ${await bundledProgram()} ${argv}`.trimEnd();
 }
 
 /** Puts a file with these groups on a node, and returns the shell command that applies it there. */

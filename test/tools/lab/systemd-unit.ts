@@ -19,20 +19,27 @@ export type UnitOptions = {
   readonly environment: Readonly<Record<string, string>>;
 };
 
+export type JobOptions = {
+  /** Another command or a kill may meet the job. The checkers then judge whether the daemon is back afterwards. */
+  readonly mayCollide?: true;
+};
+
 /**
  * Runs `systemctl VERB holdfast`, and resolves when the job has ended. The first call after a boot starts systemd.
- * Returns false if the job was canceled or has failed, as when another command or a kill meets it. The checkers judge
- * whether the daemon is back afterwards.
+ * Returns false if a job that may collide was canceled or has failed.
+ *
+ * @throws LabError GUEST_COMMAND_FAILED for any other failure
  */
 export async function systemctl(
   node: Machine,
   verb: 'start' | 'stop' | 'restart',
   options: UnitOptions,
+  { mayCollide }: JobOptions,
 ): Promise<boolean> {
   const script = `[ -d ${UNITS} ] || { ${startSystemd(options)}\n}
     systemctl ${verb} holdfast`;
   const { status, output } = await node.exec(script, LIMIT_MS);
-  if (status === 0 || JOB_UNDONE.test(output)) return status === 0;
+  if (status === 0 || (mayCollide && JOB_UNDONE.test(output))) return status === 0;
   throw new LabError(
     'GUEST_COMMAND_FAILED',
     `${node.name}: systemctl ${verb}: status ${status}: ${output}`,

@@ -11,7 +11,7 @@ import { provide } from '../sandbox/packages.ts';
 import { FailoverLab } from './failover-lab.ts';
 import { GROUP } from './lab-config.ts';
 import { openLab } from './open-lab.ts';
-import { bundledProgram } from './program.ts';
+import { holdfastCommand } from './program.ts';
 
 const LIMIT_MS = 90_000;
 const say = (line: string) => void process.stderr.write(`${line}\n`);
@@ -27,7 +27,7 @@ it('an operator sets a volume up, adds a journal and checks it', { timeout: 600_
     groups: [{ name: GROUP, resources: [] }],
     clients: false,
   });
-  const holdfast = `node ${await bundledProgram()}`;
+  const holdfast = await holdfastCommand();
   const type = async (command: string, id = 1) => {
     const output = await lab.guest(id).ok(command, LIMIT_MS);
     say(`node${id}# ${command}\n${output}`);

@@ -18,8 +18,6 @@ export type Case = {
   play(round: Round): Promise<unknown>;
   /** A negative control passes if each of these matches a violation, which is written as "checker: text". */
   readonly isControlOf?: readonly RegExp[];
-  /** The case passes if this matches a violation, and if there is no other violation. */
-  readonly knownBug?: RegExp;
   /** A case that cannot recover need not wait for the usual time. */
   readonly recoveryLimitMs?: number;
 };

@@ -2,13 +2,12 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { powerLoss } from '../faults/machine.ts';
 import { missingVlan } from '../faults/network.ts';
-import { tapOf } from '../kernel/network.ts';
+import { PUBLIC, tapOf } from '../kernel/network.ts';
 import type { Round } from '../loop/round.ts';
 import type { Case } from './case.ts';
 import { NATIVE } from './sites.ts';
 import { answered, groupWhen, hiccup, servedElsewhere } from './steps.ts';
 
-const PUBLIC = 3;
 /** Longer than the way from a lost VLAN to the move. */
 const LONGER_THAN_A_MOVE_MS = 30_000;
 

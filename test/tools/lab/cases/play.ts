@@ -30,8 +30,7 @@ export class CasePlayer {
       tally: this.#tally,
       say: this.#say,
       // A case in which nothing is found has passed, also beside a stall.
-      mayRepeat: ({ suspicions }) =>
-        suspicions.length > 0 && !(chosen.isControlOf || chosen.knownBug),
+      mayRepeat: ({ suspicions }) => suspicions.length > 0 && chosen.isControlOf === undefined,
     });
     const findings = failuresOf(chosen, played).map((failure) => `${name}: ${failure}`);
     const pages =
@@ -56,19 +55,11 @@ export class CasePlayer {
 }
 
 /** A suspicion counts like a violation here, because it has lasted through the repeats. */
-function failuresOf(
-  { isControlOf, knownBug }: Case,
-  { violations, suspicions }: Played,
-): readonly string[] {
+function failuresOf({ isControlOf }: Case, { violations, suspicions }: Played): readonly string[] {
   const reported = [...violations, ...suspicions].map(violationText);
   const missing = (pattern: RegExp) =>
     reported.some((text) => pattern.test(text)) ? [] : [`no violation matches ${pattern}`];
-  if (isControlOf !== undefined) return isControlOf.flatMap(missing);
-  if (knownBug === undefined) return reported;
-  return [
-    ...missing(knownBug),
-    ...violations.map(violationText).filter((text) => !knownBug.test(text)),
-  ];
+  return isControlOf === undefined ? reported : isControlOf.flatMap(missing);
 }
 
 export async function playCases(

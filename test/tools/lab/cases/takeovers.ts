@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { allowStart, awaitsOperator } from '../allow-start.ts';
+import { mayWatchdogStrike } from '../checkers/crashes.ts';
 import { DAEMON_PATTERN } from '../daemon-command.ts';
 import { freeze } from '../faults/machine.ts';
 import { move } from '../faults/operator.ts';
@@ -13,7 +14,7 @@ import { sentenceOf } from '../recording/log-tail.ts';
 import { nvme } from '../setups/plain.ts';
 import { type Case, schedule } from './case.ts';
 import { GUESTS, GUESTS_WITH_TWO_DISKS } from './sites.ts';
-import { holderOfDisk, isRefused, said, servedAfter, servedElsewhere } from './steps.ts';
+import { holderOfDisk, isRefused, letsGo, said, servedAfter, servedElsewhere } from './steps.ts';
 
 const HOUR_MS = 3_600_000;
 /** A takeover needs about this long. */
@@ -25,14 +26,19 @@ export async function freezeOwner(
   whileFrozen?: (owner: Machine) => unknown,
 ): Promise<void> {
   const { owner, epoch } = round.roles();
+  const frozenAt = Date.now();
   const thaw = await round.inject(freeze, owner);
   await servedElsewhere(round, owner, epoch);
   await whileFrozen?.(owner);
   await thaw();
+  const { cluster, timeouts } = round.site.all;
+  const mayBeReplaced =
+    cluster.node(owner.id).isSupervised && mayWatchdogStrike(Date.now() - frozenAt, timeouts);
   // Before it has torn anything down.
   await isRefused(round, owner);
   // After a long freeze, systemd's watchdog replaces the daemon before it says anything. `leaks` judges both ways.
-  await said(round, owner, /^(group \S+ is (killing|stopping) here|starting)$/);
+  if (mayBeReplaced) await said(round, owner, /^(group \S+ is (killing|stopping) here|starting)$/);
+  else await letsGo(round, owner);
 }
 
 /** Nobody gives the disk back during a move, so the first owner is refused all the same. */

@@ -8,7 +8,7 @@ import { witnessLoss } from '../faults/storage.ts';
 import type { Lab, Machine } from '../lab.ts';
 import type { Round } from '../loop/round.ts';
 import type { SiteChoice } from '../loop/site.ts';
-import { bundledProgram, runnerCommand } from '../program.ts';
+import { holdfastCommand, runnerCommand } from '../program.ts';
 import { twoServers } from '../setups/plain.ts';
 import type { Case } from './case.ts';
 import { GUESTS } from './sites.ts';
@@ -29,7 +29,7 @@ async function testDisks(lab: Lab, witness: string): Promise<void> {
     2 * SWAPS,
     'the swaps of two machines add up',
   );
-  const verify = `node ${await bundledProgram()} disk verify --witness`;
+  const verify = await holdfastCommand('disk verify --witness');
   await first.ok(`${verify} ${witness}`, LIMIT_MS);
   const { output } = await first.exec(
     `mkfs.ext4 -qF /dev/lab/lun0 && ${verify} /dev/lab/lun0`,

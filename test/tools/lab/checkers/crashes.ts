@@ -61,7 +61,13 @@ function bringsNewDaemon(entry: JournalEntry, record: Recording): boolean {
   const standsStill =
     entry.kind === 'frozen' || (entry.kind === 'hung' && entry.process === 'daemon');
   const { fromAt, untilAt } = periodOf(entry, record);
-  return (
-    standsStill && untilAt - fromAt >= Math.max(WATCHDOG_MAY_STRIKE_MS, record.timeouts.leaseMs)
-  );
+  return standsStill && mayWatchdogStrike(untilAt - fromAt, record.timeouts);
+}
+
+/** Whether systemd may replace a daemon that has stood still for this long. */
+export function mayWatchdogStrike(
+  stillMs: number,
+  { leaseMs }: { readonly leaseMs: number },
+): boolean {
+  return stillMs >= Math.max(WATCHDOG_MAY_STRIKE_MS, leaseMs);
 }

@@ -1,11 +1,12 @@
 /** When a former owner may still answer. Each excuse is an exception to P4 in docs/limits.md, "The promises". */
+
 import type { JournalEntry } from '../journal.ts';
+import { PUBLIC } from '../kernel/network.ts';
 import type { Recording } from '../recording/record.ts';
 import { overlap, type Period, periodOf, stalledMs } from './checker.ts';
 
 /** "A machine that was frozen beyond its lease may also answer, for at most 50 ms." */
 const BEYOND_THE_LEASE_MS = 50;
-const PUBLIC = 3;
 
 /** When a node's addresses may answer, and when its applications may run. */
 export type Excuses = Readonly<Record<'answers' | 'runs', readonly Period[]>>;

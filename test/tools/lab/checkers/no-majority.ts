@@ -5,6 +5,7 @@
  * The journal tells when a node had no majority for certain. Two running daemons count as connected if frames can pass
  * in both directions, also through a third one. A server that may reach the witness counts as having a majority.
  */
+import { LONGEST_STAY_MS } from '../../../../src/lease/guardian/messages.ts';
 import type { JournalEntry } from '../journal.ts';
 import { isReplayed } from '../recording/log-tail.ts';
 import type { Recording } from '../recording/record.ts';
@@ -14,8 +15,6 @@ import { clockOffsets } from './late-writes.ts';
 
 /** The journal notes a cut just before the switch makes it, and timers are not exact. */
 const MARGIN_MS = 1_000;
-/** The long lease of a restart lasts at most this long. */
-const LONGEST_RESTART_MS = 35_000;
 const INTERCONNECTS = [1, 2];
 const AWAY: readonly JournalEntry['kind'][] = ['off', 'frozen', 'witness-lost'];
 /** Both kinds of witness are on the storage host. */
@@ -79,7 +78,7 @@ function longLeases({ log, journal, timeouts, toAt }: Recording, node: number): 
   ];
   return beginnings.map(({ at, isRestart }) => {
     const endedAt = ends.find((end) => end.at >= at)?.at ?? toAt;
-    const overAt = isRestart ? Math.min(endedAt, at + LONGEST_RESTART_MS) : endedAt;
+    const overAt = isRestart ? Math.min(endedAt, at + LONGEST_STAY_MS) : endedAt;
     // An ordinary lease may follow it.
     return { fromAt: at, untilAt: overAt + timeouts.leaseMs + MARGIN_MS };
   });

@@ -2,6 +2,7 @@
  * P4: only one node answers an address. Once the owner of an epoch was heard on the public network, no owner of an
  * older epoch is heard again, and neither is a node that has no epoch.
  */
+import { PUBLIC } from '../kernel/network.ts';
 import {
   assignmentsOf,
   type Recording,
@@ -16,7 +17,6 @@ import { excusesOf } from './excuses.ts';
 const LOG_DELAY_MS = 1_000;
 /** The watch asks for each address many times in this time. */
 const HEARD_WITHIN_MS = 2_000;
-const PUBLIC = 3;
 
 /** A scripted scenario has no record of its clients' writes. */
 type WithWrites = Recording & Partial<Pick<RoundRecord, 'writes'>>;

@@ -1,6 +1,6 @@
 /** Faults of cables and switches. Frames vanish, and nobody is told. */
 import { setTimeout as pause } from 'node:timers/promises';
-import { type Cut, type NetworkNumber, networks } from '../kernel/network.ts';
+import { type Cut, type NetworkNumber, networks, PUBLIC } from '../kernel/network.ts';
 import {
   ALWAYS,
   awaitedLater,
@@ -11,7 +11,6 @@ import {
 } from './fault.ts';
 
 const INTERCONNECTS = [1, 2] as const;
-const PUBLIC = 3;
 /** The SAN, because both kinds of witness are on the storage host. */
 const TO_THE_WITNESS = 0;
 

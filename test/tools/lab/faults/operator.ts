@@ -13,6 +13,7 @@ import {
 } from './fault.ts';
 
 const UNDO_LIMIT_MS = 300_000;
+const AMID_FAULTS = { mayCollide: true } as const;
 
 type Request = { readonly path: string; readonly body: object };
 
@@ -115,7 +116,9 @@ export const restart: Fault = {
   leadsTo: ['daemon-ends', ...IN_A_RESTART],
   async inject({ site, node }) {
     if (site.power.isAway(node)) return null;
-    return awaitedLater(site.power.whileOn(node, () => site.all.cluster.node(node.id).restart()));
+    return awaitedLater(
+      site.power.whileOn(node, () => site.all.cluster.node(node.id).restart(AMID_FAULTS)),
+    );
   },
 };
 
@@ -143,10 +146,10 @@ export const stop: Fault = {
   async inject({ site, node }) {
     if (site.power.isAway(node)) return null;
     const member = site.all.cluster.node(node.id);
-    const stopped = awaitedLater(site.power.whileOn(node, () => member.stop()));
+    const stopped = awaitedLater(site.power.whileOn(node, () => member.stop(AMID_FAULTS)));
     return site.power.inThisBoot(node, async () => {
       await stopped();
-      await member.start();
+      await member.start(AMID_FAULTS);
     });
   },
 };

@@ -13,6 +13,8 @@ import { run } from './host.ts';
 
 export type NetworkNumber = 0 | 1 | 2 | 3;
 export const networks: readonly NetworkNumber[] = [0, 1, 2, 3];
+/** The network of the clients and of the floating addresses. */
+export const PUBLIC = 3;
 export const networkNames = ['san', 'interconnect-1', 'interconnect-2', 'public'] as const;
 
 /** What is cut: one guest's cable (both ways, or one way), or the way between two guests only. */

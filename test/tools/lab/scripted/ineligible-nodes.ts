@@ -8,7 +8,7 @@ import { daemonFiles } from '../daemon-command.ts';
 import { extraSession } from '../extra-session.ts';
 import { FailoverLab } from '../failover-lab.ts';
 import { GROUP } from '../lab-config.ts';
-import { bundledProgram } from '../program.ts';
+import { holdfastCommand } from '../program.ts';
 import type { Scenario, ScenarioContext, ScenarioReport } from '../scenario.ts';
 
 const NO_AUTOACTIVATION =
@@ -55,7 +55,7 @@ async function run({ lab, report, record }: ScenarioContext): Promise<ScenarioRe
 
   await untilCode(3, 'DISK_USED_AT_BOOT');
   const { output } = await third.exec(
-    `node ${await bundledProgram()} doctor --json --config ${daemonFiles.config}`,
+    await holdfastCommand(`doctor --json --config ${daemonFiles.config}`),
   );
   for (const words of ['/etc/fstab:1 uses UUID=', 'vgchange --setautoactivation n shop']) {
     report.check(

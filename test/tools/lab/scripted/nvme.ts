@@ -8,7 +8,7 @@ import { FAILOVER_LIMIT_MS, FailoverLab } from '../failover-lab.ts';
 import { type Cut, guestAddress, repositoryRoot, until } from '../kernel/index.ts';
 import { connect, disconnect, nvmeParameters } from '../kernel/nvme.ts';
 import type { Lab, Machine } from '../lab.ts';
-import { applyCommand, bundledProgram, runnerCommand } from '../program.ts';
+import { applyCommand, holdfastCommand, runnerCommand } from '../program.ts';
 import type { Report, Scenario } from '../scenario.ts';
 import { staleWrite } from '../stale-write.ts';
 import { type Act, noteOutage, USUAL_GROUP, verdict } from './story.ts';
@@ -51,12 +51,11 @@ async function contract(lab: Lab, report: Report): Promise<void> {
 }
 
 async function verify(lab: Lab, report: Report): Promise<void> {
-  const holdfast = `node ${await bundledProgram()}`;
   const wire = `node ${repositoryRoot}/test/fencing/wire.ts`;
   const toNode2 = `${wire} connect ${guestAddress(2, 2)} 7799`;
   const commands = {
-    far: `${wire} listen 7799 ${holdfast} disk attend ${nvmeParameters(0).identity}`,
-    near: `${holdfast} --json disk verify ${DISK} --scratch --with-command '${toNode2}'`,
+    far: `${wire} listen 7799 ${await holdfastCommand(`disk attend ${nvmeParameters(0).identity}`)}`,
+    near: await holdfastCommand(`--json disk verify ${DISK} --scratch --with-command '${toNode2}'`),
   };
   const { output } = await onTwoNodes(lab, commands);
   const { findings = [] }: { findings?: Finding[] } = JSON.parse(

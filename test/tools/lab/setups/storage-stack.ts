@@ -6,7 +6,7 @@ import { randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { daemonFiles } from '../daemon-command.ts';
-import { bundledProgram } from '../program.ts';
+import { holdfastCommand } from '../program.ts';
 import { AREA_AT } from '../recording/stamp.ts';
 import { FORMAT_LIMIT_MS, type Setup } from './setup.ts';
 
@@ -65,7 +65,7 @@ export const storageStack: Setup = {
     );
     await first.ok(
       `set -e; export DM_DISABLE_UDEV=1
-       node ${await bundledProgram()} disk prepare -f /lab/stack.yaml --yes --force
+       ${await holdfastCommand('disk prepare -f /lab/stack.yaml --yes --force')}
        for l in 0 1; do
          lvcreate -an -Zn -l3 -n stamps$l shop $(readlink /dev/lab/lun$l):${FIRST_EXTENT}-${FIRST_EXTENT + 2}
        done`,
