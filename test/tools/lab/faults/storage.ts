@@ -27,6 +27,7 @@ export const storageCut: Fault = {
 
 async function failPaths(site: Site, node: Machine): Promise<Heal | null> {
   if (site.power.isAway(node)) return null;
+  site.hasHadIoErrors = true;
   await site.power.whileOn(node, () => site.lab.setPaths(node.id, 'failing'));
   return site.power.inThisBoot(node, () => site.lab.setPaths(node.id, 'working'));
 }

@@ -1,7 +1,7 @@
 /** When a cluster has recovered. Each function lists what still speaks against that. */
 import { deriveTimeouts } from '../../../../src/cluster/timing.ts';
 import type { ClusterStatus } from '../../../../src/operator/api/operator.ts';
-import { wordOf } from '../recording/recorder.ts';
+import { needsFsck, wordOf } from '../recording/recorder.ts';
 import type { Site, SiteGroup } from './site.ts';
 
 /**
@@ -69,6 +69,9 @@ function troublesIn(status: ClusterStatus, site: Site): readonly string[] {
         ...(wordOf(group) === 'served'
           ? []
           : [`${name} is ${wordOf(group)}: ${group.why || JSON.stringify(group.resources)}`]),
+        ...(group.resources.some(needsFsck) && !site.hasHadIoErrors
+          ? [`the file system of ${name} has errors, although no path has failed`]
+          : []),
         ...(isBehind ? [`${node} lacks the newest epoch of ${name}`] : []),
         ...(group.extension === undefined ? [] : [`${name} has a long lease`]),
         ...(group.pending ? [`${name} waits for a new definition`] : []),

@@ -74,6 +74,8 @@ export class Site {
   readonly groups: readonly SiteGroup[];
   readonly recorder: Recorder;
   readonly stalls: StallMeter;
+  /** The kernel may record such an error in a file system, which then asks for a check in all later rounds. */
+  hasHadIoErrors = false;
   #edition = 0;
 
   private constructor(

@@ -185,8 +185,13 @@ export class Recorder {
   }
 }
 
+type Resource = GroupStatus['resources'][number];
+
 export function wordOf({ served, stalled, resources }: GroupStatus): StatusSample['says'] {
   if (!served) return 'not-served';
-  const isWell = stalled === undefined && resources.every(({ state }) => state === 'started');
-  return isWell ? 'served' : 'troubled';
+  const works = (resource: Resource) => resource.state === 'started' || needsFsck(resource);
+  return stalled === undefined && resources.every(works) ? 'served' : 'troubled';
 }
+
+/** ext4 remembers an error until `e2fsck` has run. That says nothing about the service at this moment. */
+export const needsFsck = ({ code }: Resource): boolean => code === 'FILESYSTEM_HAS_ERRORS';

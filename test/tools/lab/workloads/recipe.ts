@@ -1,6 +1,6 @@
 /** A shipped service runs with the file that `holdfast recipe` prints. So the loop also tests the recipes. */
 import { parse } from 'yaml';
-import { bundledProgram } from '../program.ts';
+import { holdfastCommand } from '../program.ts';
 import type { Place, Resource, ServiceGroup } from './workload.ts';
 
 const LIMIT_MS = 120_000;
@@ -11,7 +11,7 @@ export async function fromRecipe(name: string, place: Place, options = ''): Prom
   const site = `--group ${group} --disk ${(await lab.diskParameters(0))['identity']} --address ${address}/24`;
   // The trial of a virtual MAC needs a known neighbour.
   const command = `busybox ping -c 1 10.99.3.12 >/dev/null
-    node ${await bundledProgram()} recipe ${name} ${site} ${options}`;
+    ${await holdfastCommand()} recipe ${name} ${site} ${options}`;
   const [{ name: _, resources, ...keys }] = parse(await lab.guest(1).ok(command, LIMIT_MS)).groups;
   const [, filesystem, ...rest] = resources as readonly Resource[];
   return {
