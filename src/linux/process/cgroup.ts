@@ -92,13 +92,31 @@ export async function sealCgroup(path: string, bound: Bound): Promise<void> {
   await killMembers(path, bound);
 }
 
+/**
+ * A kill hits only the members of that moment. systemd may at once remove the emptied group of a unit that restarts,
+ * and make a new one at the same path. So each look that finds a process kills again.
+ */
 async function killMembers(path: string, bound: Bound): Promise<void> {
-  attempt(path, 'kill', () => writeFileSync(join(path, 'cgroup.kill'), '1'));
-  const empty = await pollUntil(bound, () => (eventOf(path, 'populated') ?? 0) === 0);
-  if (!empty) {
-    const left = readFileSync(join(path, 'cgroup.procs'), 'utf8').trim().split('\n');
-    throw new HoldfastError('PROCESS_NOT_KILLED', { path, left });
-  }
+  const killAndLook = () => {
+    writeUnlessGone(path, 'kill', '1');
+    return isPopulated(path) !== true;
+  };
+  if (await pollUntil(bound, killAndLook)) return;
+  const left = textOf(join(path, 'cgroup.procs')).trim().split('\n');
+  throw new HoldfastError('PROCESS_NOT_KILLED', { path, left });
+}
+
+/** ENODEV: the group was removed after the file had been opened. A kernel may also lack the file. */
+function writeUnlessGone(path: string, what: 'kill' | 'freeze', text: string): void {
+  const write = () => writeFileSync(join(path, `cgroup.${what}`), text, { flag: 'r+' });
+  attempt(path, what, () => {
+    try {
+      write();
+    } catch (error) {
+      if (!['ENOENT', 'ENODEV'].includes(Object(error).code)) throw error;
+      if (isPopulated(path) === true) write();
+    }
+  });
 }
 
 /** Signals the current members of the group, and returns their pids. */
