@@ -134,11 +134,16 @@ export type GuardianOutput =
       readonly publishTo: readonly string[];
     }
   | OfKind<LeaseEffect, 'renew'>
-  | OfKind<ToGuardian, 'silence' | 'frozen' | 'thawed' | 'unregister'>
+  | OfKind<ToGuardian, 'silence' | 'freeze' | 'frozen' | 'thawed' | 'unregister'>
   /** An action may have made something new that the guardian must undo. */
   | (Ownership & { readonly kind: 'update-teardown' })
   /** Whether the next daemon may adopt the group. Null: the death of this daemon ends the group. */
-  | (Ownership & { readonly kind: 'handover'; readonly handover: Handover | null })
+  | (Ownership & {
+      readonly kind: 'handover';
+      readonly handover: Handover | null;
+      /** At the end of the lease, the guardian freezes the group and does not tear it down. */
+      readonly freezes?: true;
+    })
   /** An adoption has failed. Only the guardian knows all that must be undone. */
   | OfKind<ToGuardian, 'tear-down'>;
 

@@ -73,7 +73,12 @@ export type OwnershipEvent = Ownership &
         readonly isStalled?: true;
       }
     /** The guardian holds a secret with this hash. The secret itself never reaches the driver. */
-    | { readonly kind: 'guarded'; readonly secretHash: string }
+    | {
+        readonly kind: 'guarded';
+        readonly secretHash: string;
+        /** The agents can tell the guardian how to freeze each application. */
+        readonly canFreeze?: true;
+      }
     | { readonly kind: 'addresses-probed'; readonly isAnswered: boolean }
     | { readonly kind: 'torn-down' }
   );
@@ -135,7 +140,12 @@ export type NodeEvent =
       readonly changes: readonly { readonly group: GroupId; readonly reach: Reach | null }[];
     }
   /** The guardian has taken a running group over from the guardian of an earlier daemon. */
-  | ({ readonly kind: 'inherited'; readonly handover: Handover } & LeaseEnd)
+  | (LeaseEnd & {
+      readonly kind: 'inherited';
+      readonly handover: Handover;
+      /** The guardian can freeze the group. It may have done so already, if `serveUntilMs` has passed. */
+      readonly canFreeze?: true;
+    })
   | OfKind<LeaseEvent, 'renewed'>
   | { readonly kind: 'guardian-state'; readonly state: 'answering' | 'silent' }
   /** A guardian has published the secret of an epoch that it tore down. */

@@ -241,6 +241,7 @@ export class Runtime {
       case 'guard':
       case 'renew':
       case 'silence':
+      case 'freeze':
       case 'frozen':
       case 'thawed':
       case 'update-teardown':

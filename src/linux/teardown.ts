@@ -18,6 +18,10 @@ type Step =
   | { readonly kind: 'kill-cgroup'; readonly path: string }
   /** Also leaves the group frozen, because a container engine may still put a process into it. */
   | { readonly kind: 'seal-cgroup'; readonly path: string }
+  /** Asks the kernel to freeze the group. This and the next step are only for a freeze, never for a teardown. */
+  | { readonly kind: 'freeze-cgroup'; readonly path: string }
+  /** Makes an empty file, which keeps systemd from starting a unit. */
+  | { readonly kind: 'bar-starts'; readonly path: string }
   /** `startTicks` is field 22 of /proc/PID/stat: a reused pid is never killed. */
   | {
       readonly kind: 'kill-process-group';

@@ -6,7 +6,7 @@ import type { Bound } from './deadline.ts';
 import { Gfs2 } from './disk/gfs2.ts';
 import { suspendMount } from './disk/gfs2-suspend.ts';
 import { removeMapsLazily } from './disk/maps.ts';
-import { rm, rmdir } from './files.ts';
+import { rm, rmdir, writeFile } from './files.ts';
 import { trustedPath } from './host/trusted-path.ts';
 import { mountAt } from './mounts.ts';
 import { deleteAddress, deleteLink } from './network/network.ts';
@@ -14,7 +14,7 @@ import type { PacketFilter } from './network/packet-filter.ts';
 import { deleteRoute } from './network/routes.ts';
 import { deleteRule } from './network/rules.ts';
 import { askSegment } from './network/segment-client.ts';
-import { killCgroup, sealCgroup } from './process/cgroup.ts';
+import { askToFreeze, killCgroup, sealCgroup } from './process/cgroup.ts';
 import { killGroup } from './process/process.ts';
 import { run } from './process/run.ts';
 import { variablesIn } from './process/variables.ts';
@@ -41,6 +41,10 @@ export async function undo(item: Teardown, options: UndoOptions): Promise<void> 
       return await killCgroup(item.path, options);
     case 'seal-cgroup':
       return await sealCgroup(item.path, options);
+    case 'freeze-cgroup':
+      return askToFreeze(item.path);
+    case 'bar-starts':
+      return await writeFile(item.path, '');
     case 'kill-process-group':
       return await killGroup(item, options);
     case 'unmount-lazily':

@@ -182,6 +182,14 @@ export type ResourceAgent = {
    * clients must notice nothing. Default: `monitor`, then `start` (`adopt.ts`).
    */
   adopt?(definition: ResourceDefinition, context: ActionContext, note: unknown): Promise<Outcome>;
+  /**
+   * Applications only: how the guardian freezes the running resource if the daemon cannot. Then `adopt` must succeed
+   * while the resource is frozen, and `resume` must thaw it. Missing or null: the guardian tears the group down instead.
+   */
+  freezeSteps?(
+    definition: ResourceDefinition,
+    context: Omit<ActionContext, 'signal'>,
+  ): readonly Teardown[] | null;
   /** What the guardian must undo when the daemon cannot: plain data, in the order to do it. */
   teardown(
     definition: ResourceDefinition,

@@ -8,9 +8,10 @@
  */
 import { z } from 'zod';
 import type { ResourceClass, ResourceDefinition } from '../../cluster/definition.ts';
+import { isPowerFence } from '../../cluster/power-duty.ts';
 import { hashOfSecret } from '../../cluster/teardown-hash.ts';
 import { needsFencedStorage } from '../../cluster/up-to.ts';
-import type { FromGuardian, RegisteredGroup } from '../../lease/guardian/messages.ts';
+import type { Freeze, FromGuardian, RegisteredGroup } from '../../lease/guardian/messages.ts';
 import type { LeaseEnd } from '../../lease/node-lease.ts';
 import type { GroupId, NodeId } from '../../lib/ids.ts';
 import { parseJson } from '../../lib/json.ts';
@@ -20,6 +21,7 @@ import { classOf } from '../../resources/manifests.ts';
 import type { GroupContext, GuardianOutput } from '../effects.ts';
 import type { OfKind, Ownership } from '../events.ts';
 import { type Handover, handoverSchema } from '../owner/handover.ts';
+import { LONGEST_LAPSE_MS } from '../owner/lapse-rule.ts';
 import type { Ports } from '../world.ts';
 
 type LinkPorts = Pick<Ports, 'agents' | 'secret' | 'post'> & {
@@ -40,6 +42,8 @@ type Guarded = OfKind<GuardianOutput, 'guard'> & {
   sentTeardown: string | null;
   /** `writtenSchema` as JSON. */
   handover: string | null;
+  /** Whether the guardian freezes the group at the end of its lease. An inherited group has its own `freeze`. */
+  freezes: boolean;
 };
 
 /** `notes`: from the agent of each resource. */
@@ -48,6 +52,9 @@ const writtenSchema = z.object({
   notes: z.record(z.string(), z.unknown()),
 });
 type Inherited = RegisteredGroup & { readonly written: z.infer<typeof writtenSchema> | undefined };
+
+/** `mustGo`, `mustFreeze`: the guardian was told so, and a new one must be told again. */
+type Unadopted = { readonly list: RegisteredGroup; mustGo?: boolean; mustFreeze?: boolean };
 
 /** What clients can see goes first. */
 const TEARDOWN_ORDER: readonly ResourceClass[] = ['address', 'application', 'mount', 'disk'];
@@ -60,7 +67,7 @@ export class GuardianLink {
   /** From the earlier guardian, until the group is adopted or down. */
   readonly #inherited = new Map<GroupId, Inherited>();
   /** Inherited groups that are neither adopted nor down. The agents may not know their resources. */
-  readonly #unadopted = new Map<GroupId, { readonly list: RegisteredGroup; mustGo: boolean }>();
+  readonly #unadopted = new Map<GroupId, Unadopted>();
 
   constructor(ports: LinkPorts) {
     this.#ports = ports;
@@ -82,7 +89,7 @@ export class GuardianLink {
           // Another release may have written a format that this one cannot read.
           const written = writtenSchema.safeParse(parseJson(registered.handover ?? '')).data;
           this.#inherited.set(registered.group, { ...registered, written });
-          this.#unadopted.set(registered.group, { list: registered, mustGo: false });
+          this.#unadopted.set(registered.group, { list: registered });
         }
         break;
       case 'torn-down':
@@ -102,10 +109,14 @@ export class GuardianLink {
 
   /** Tells the driver of each group that it can adopt. The guardian tears the other ones down. */
   announceInherited(node: NodeId): void {
-    for (const { group, epoch, serveUntilMs, downByMs, written } of [...this.#inherited.values()]) {
+    for (const inherited of [...this.#inherited.values()]) {
+      const { group, epoch, downByMs, graceEndMs, freeze, written } = inherited;
       const handover = written?.handover;
+      // A renewal may have reached a frozen group, and its daemon has ended before the thaw.
+      const serveUntilMs = graceEndMs === undefined ? inherited.serveUntilMs : 0;
+      const can = freeze !== undefined && ({ canFreeze: true } as const);
       if (handover?.node === node)
-        this.#ports.post({ kind: 'inherited', handover, serveUntilMs, downByMs });
+        this.#ports.post({ kind: 'inherited', handover, serveUntilMs, downByMs, ...can });
       else this.#tearDown({ group, epoch });
     }
   }
@@ -125,16 +136,25 @@ export class GuardianLink {
     }
   }
 
-  /** A new guardian knows nothing, so it gets every list. It also repeats a teardown that only a guardian can do. */
+  /** A new guardian knows nothing, so it gets every list. It also repeats what only a guardian can do. */
   restarted(): void {
     for (const guarded of this.#guarded.values()) this.#sendList(guarded);
     const { guardian } = this.#ports;
-    for (const { list, mustGo } of this.#unadopted.values()) {
+    for (const { list, mustGo, mustFreeze } of this.#unadopted.values()) {
+      if (mustFreeze && !mustGo) this.#freezeAgain(list);
       if (!mustGo) continue;
       const { handover: _, ...withoutHandover } = list;
       guardian.send(withoutHandover);
       guardian.send({ kind: 'tear-down', group: list.group, epoch: list.epoch });
     }
+  }
+
+  #freezeAgain({ group, epoch }: Ownership): void {
+    const { guardian } = this.#ports;
+    const downByMs = this.#find({ group, epoch })?.grace.graceEndMs;
+    guardian.send({ kind: 'freeze', group, epoch });
+    if (downByMs !== undefined)
+      guardian.send({ kind: 'frozen', group, epoch, downByMs, awaitsThaw: true });
   }
 
   #tearDown({ group, epoch }: Ownership): void {
@@ -151,10 +171,12 @@ export class GuardianLink {
     const { publishTo } = inherited ?? output;
     const { serveUntilMs, downByMs } = inherited ?? UNLEASED;
     const end = { serveUntilMs, downByMs };
-    const guarded = { ...output, publishTo, secret, handover, end, grace: {}, sentTeardown: null };
+    const fresh = { grace: {}, sentTeardown: null, freezes: false };
+    const guarded = { ...output, publishTo, secret, handover, end, ...fresh };
     this.#guarded.set(group, guarded);
     this.#sendList(guarded);
-    this.#ports.post({ kind: 'guarded', group, epoch, secretHash: hashOfSecret(secret) });
+    const can = this.#canFreeze(output.context) && ({ canFreeze: true } as const);
+    this.#ports.post({ kind: 'guarded', group, epoch, secretHash: hashOfSecret(secret), ...can });
   }
 
   /** Volumes are left out, because their port passes the deadline on (`volume-deadlines.ts`). */
@@ -176,8 +198,12 @@ export class GuardianLink {
       case 'handover':
         this.#forgetInherited(output.group);
         guarded.handover = output.handover && this.#write(output.handover, guarded.context);
+        guarded.freezes = output.freezes === true;
         this.#sendList(guarded);
         return;
+      case 'freeze':
+        this.#noteFreeze(output.group, true);
+        break;
       case 'frozen':
         guarded.end = { ...guarded.end, serveUntilMs: 0 };
         if (output.awaitsThaw) guarded.grace = { graceEndMs: output.downByMs };
@@ -185,6 +211,10 @@ export class GuardianLink {
         break;
       case 'thawed':
         guarded.grace = {};
+        if (!this.#noteFreeze(output.group, false)) break;
+        // Until the adoption is complete, a further daemon could not tell what is still frozen.
+        guarded.handover = null;
+        this.#sendList(guarded);
         break;
       case 'tear-down':
         guarded.handover = null;
@@ -195,6 +225,13 @@ export class GuardianLink {
         return;
     }
     this.#ports.guardian.send(output);
+  }
+
+  /** False: the group is adopted, or was never inherited. */
+  #noteFreeze(group: GroupId, mustFreeze: boolean): boolean {
+    const unadopted = this.#unadopted.get(group);
+    if (unadopted !== undefined) unadopted.mustFreeze = mustFreeze;
+    return unadopted !== undefined;
   }
 
   /** A start that has ignored its timeout may add its address when another node serves it. So the block must last. */
@@ -225,7 +262,24 @@ export class GuardianLink {
     guarded.sentTeardown = text;
     const addresses = teardown.flatMap((one) => (one.kind === 'block-address' ? one.address : []));
     const list = { addresses, teardown, secret, publishTo, ...(handover !== null && { handover }) };
-    this.#ports.guardian.send({ kind: 'register', group, epoch, ...end, ...grace, ...list });
+    const freeze = guarded.freezes ? this.#freeze(context) : this.#inherited.get(group)?.freeze;
+    const lapse = { ...grace, ...(freeze !== undefined && { freeze }) };
+    this.#ports.guardian.send({ kind: 'register', group, epoch, ...end, ...lapse, ...list });
+  }
+
+  /** The proof of a teardown spares this machine a power fence, which would cost its other groups too. */
+  #canFreeze({ resources }: GroupContext): boolean {
+    const hasSteps = ({ type }: ResourceDefinition) =>
+      this.#ports.agents.get(type)?.freezeSteps !== undefined;
+    return !resources.some(isPowerFence) && resources.filter(isApplication).every(hasSteps);
+  }
+
+  #freeze(context: GroupContext): Freeze | undefined {
+    const lists = context.resources
+      .filter(isApplication)
+      .map((one) => this.#ports.agents.get(one.type)?.freezeSteps?.(one, context) ?? null);
+    if (lists.includes(null)) return undefined;
+    return { steps: lists.flatMap((steps) => steps ?? []), forMs: LONGEST_LAPSE_MS };
   }
 
   #teardown(context: GroupContext): readonly Teardown[] {
@@ -263,4 +317,8 @@ export class GuardianLink {
     const guarded = this.#guarded.get(group);
     return guarded?.context.epoch === epoch ? guarded : undefined;
   }
+}
+
+function isApplication(resource: ResourceDefinition): boolean {
+  return classOf(resource) === 'application';
 }

@@ -2,15 +2,22 @@
  * An inherited group runs through an ordinary start, in which each resource is adopted instead of started. Until that
  * is complete, the agents cannot freeze or stop all that runs. So any trouble fails the adoption, and the guardian
  * tears the group down. An orderly stop waits.
+ *
+ * A lapse is no such trouble if the guardian can freeze the group. The adoption then waits for a grant. After that,
+ * it starts the addresses anew, and resumes each application that it has adopted.
  */
 
 import { classOf } from '../../resources/manifests.ts';
 import type { RunEvent, RunResource } from '../../resources/run/run-types.ts';
 
+/** What the guardian does to the inherited group at a lapse. `frozen`: it has done so at least once. */
+export type InheritedFreeze = 'impossible' | 'possible' | 'frozen';
+
 /** Returns the event that the run may get, or why the adoption has failed. */
 export function judgeAdoption(
   event: RunEvent,
   resources: readonly RunResource[],
+  freeze: InheritedFreeze,
 ): RunEvent | { readonly kind: 'failed'; readonly why: string } {
   switch (event.kind) {
     case 'stop':
@@ -18,13 +25,17 @@ export function judgeAdoption(
     case 'action-done': {
       const { resource, end } = event;
       const ok = end.ok || resources.some((one) => one.name === resource && mayBeDown(one));
-      if (ok) return { ...event, end: { ...end, ok } };
+      const isFrozen =
+        freeze === 'frozen' && resources.some((one) => one.name === resource && isApplication(one));
+      if (ok) return { ...event, end: { ...end, ok, ...(isFrozen && { isFrozen }) } };
       return { kind: 'failed', why: `${resource}: ${end.code ?? 'NOT_RUNNING'} ${end.detail}` };
     }
     case 'broken':
       return { kind: 'failed', why: `${event.resource}: ${event.code} ${event.detail}` };
-    case 'lease':
-      return event.state === 'serve' ? event : { kind: 'failed', why: 'the lease ran out' };
+    case 'lease': {
+      const goesOn = event.state === 'serve' || (event.state !== 'lost' && freeze === 'frozen');
+      return goesOn ? event : { kind: 'failed', why: 'the lease ran out' };
+    }
     case 'superseded':
       return { kind: 'failed', why: 'its epoch is over' };
     default:
@@ -33,6 +44,10 @@ export function judgeAdoption(
 }
 
 /** An operator may have stopped an application that is in maintenance. */
-function mayBeDown({ unmanaged, type }: RunResource): boolean {
-  return unmanaged && classOf({ type }) === 'application';
+function mayBeDown(resource: RunResource): boolean {
+  return resource.unmanaged && isApplication(resource);
+}
+
+function isApplication({ type }: RunResource): boolean {
+  return classOf({ type }) === 'application';
 }

@@ -31,12 +31,17 @@ import type { Millis } from '../../lib/ids.ts';
 import { killTimeoutMs } from '../../planner/stop-budget.ts';
 import { classOf } from '../../resources/manifests.ts';
 import { GroupRun } from '../../resources/run/group-run.ts';
-import type { ActionEnd, RunEffect, RunEvent } from '../../resources/run/run-types.ts';
+import type {
+  ActionEnd,
+  RunEffect,
+  RunEvent,
+  RunResourceState,
+} from '../../resources/run/run-types.ts';
 import { timeThatSuffices, withTimeToStart } from '../../resources/run/start-time.ts';
 import { type Context, Part } from '../context.ts';
 import { type Effect, type GroupContext, log, report } from '../effects.ts';
 import type { NodeEvent, OfKind, Ownership, OwnershipEvent } from '../events.ts';
-import { judgeAdoption } from './adoption.ts';
+import { type InheritedFreeze, judgeAdoption } from './adoption.ts';
 import { comesBackInTime, type Handover } from './handover.ts';
 import { type LapseRule, lapseRuleOf } from './lapse-rule.ts';
 import { type Health, type ResourceReport, reportOn } from './resource-report.ts';
@@ -64,6 +69,7 @@ type Cover =
 const QUICK_RESTART_MS: Millis = 200;
 /** One lost frame must not end the wait for an owner that has just answered. */
 const PROBES_AFTER_AN_ANSWER = 3;
+const UP_OR_SUSPENDED: readonly RunResourceState[] = ['started', 'suspending', 'suspended'];
 
 export class OwnedGroup extends Part<keyof Node> {
   readonly run: GroupRun;
@@ -90,6 +96,9 @@ export class OwnedGroup extends Part<keyof Node> {
   private handover: Handover | null = null;
   /** `stopping`: an orderly stop waits for the end of the adoption. Null: none, or it has succeeded. */
   private adoption: 'running' | 'stopping' | 'failed' | null = null;
+  private inheritedFreeze: InheritedFreeze = 'impossible';
+  /** Whether the agents can tell the guardian how to freeze the group, and whether the guardian was told to. */
+  private guardianFreeze: 'impossible' | 'unwanted' | 'wanted' = 'impossible';
   private restartWithinMs: Millis | null = null;
   /** The daemon may end now: the guardian keeps the group long enough for the next one. */
   isReadyForRestart = false;
@@ -171,7 +180,8 @@ export class OwnedGroup extends Part<keyof Node> {
         this.stepRun(event, now);
         break;
       case 'guarded': {
-        const { secretHash } = event;
+        const { secretHash, canFreeze } = event;
+        if (canFreeze) this.guardianFreeze = 'unwanted';
         const awaits = this.awaitsDaemon && ({ awaitsDaemon: true } as const);
         return [report({ kind: 'teardown-hash', ...this.guard, secretHash, ...awaits })];
       }
@@ -198,6 +208,7 @@ export class OwnedGroup extends Part<keyof Node> {
         this.stepRun(event, now);
     }
     if (this.adoption === null && this.run.phase !== 'down') this.updateHandover(now);
+    if (this.isAdopting) this.isReadyForRestart = this.staysFrozenInRestart(now);
     return this.effects.splice(0);
   }
 
@@ -239,12 +250,29 @@ export class OwnedGroup extends Part<keyof Node> {
   private get hardMs(): Millis {
     if (this.cover.kind !== 'lapsed') return Infinity;
     const { sinceMs, rule, hasGrace } = this.cover;
-    return sinceMs + (hasGrace ? rule.renewedWithinMs : rule.silentWithinMs);
+    // What is not adopted cannot stop gracefully, so its stop does not wait long for the lease.
+    const mayWait = hasGrace && this.adoption !== 'stopping';
+    return sinceMs + (mayWait ? rule.renewedWithinMs : rule.silentWithinMs);
   }
 
   private get isCompletelyUp(): boolean {
     const { run } = this;
     return run.phase === 'serving' && run.resources().every(({ state }) => state === 'started');
+  }
+
+  /** The group was completely up, and nothing but a lapse has changed that. */
+  private get isOnlySuspended(): boolean {
+    const { run, cover } = this;
+    if (cover.kind !== 'lapsed' || run.phase !== 'serving' || run.isRepairing) return false;
+    return run.resources().every(({ state }) => UP_OR_SUSPENDED.includes(state));
+  }
+
+  /** A policy can change within an epoch, so each use looks the rule up. */
+  private get lapseRule(): LapseRule {
+    if (this.cover.kind === 'lapsed') return this.cover.rule;
+    const { replica, config } = this.node;
+    const { definition } = groupOf(replica.state, this.ownership.group) ?? this.state;
+    return lapseRuleOf(this.context.resources, policyOf(definition), config.timeouts);
   }
 
   private get unmanaged(): string[] {
@@ -266,14 +294,15 @@ export class OwnedGroup extends Part<keyof Node> {
     this.stepRun({ kind: 'begin', adopts: true }, now);
     this.stepRun({ kind: 'unmanaged', resources: state.unmanaged }, now);
     const inherited = { epoch: state.epoch, serveUntilMs, downByMs, isExtended };
-    if (now >= serveUntilMs) this.lose(now);
+    if (event.canFreeze) this.inheritedFreeze = 'possible';
+    if (now >= serveUntilMs) this.lapse(now);
     else this.effects.push({ kind: 'lease', event: { kind: 'inherit', ...inherited } });
   }
 
   /** Returns the event that the run gets in place of this one. */
   private duringAdoption(event: RunEvent): RunEvent {
     if (event.kind === 'stop') this.adoption = 'stopping';
-    const judged = judgeAdoption(event, this.run.resources());
+    const judged = judgeAdoption(event, this.run.resources(), this.inheritedFreeze);
     return judged.kind === 'failed' ? this.failAdoption(judged.why) : judged;
   }
 
@@ -281,6 +310,7 @@ export class OwnedGroup extends Part<keyof Node> {
     const { group } = this.ownership;
     const failure = { code: OWNER_RESTARTED, detail: `the new daemon could not adopt it: ${why}` };
     this.adoption = 'failed';
+    this.isReadyForRestart = false;
     this.effects.push(
       { kind: 'tear-down', ...this.ownership },
       log('warn', 'the group needs a new start', { group, ...failure }),
@@ -299,16 +329,30 @@ export class OwnedGroup extends Part<keyof Node> {
     if (mustStop) this.stepRun({ kind: 'stop' }, now);
   }
 
-  /** The next daemon may adopt a group that is completely up, if the lease leaves it time to come. */
+  /** After a short lapse, a restart may still get its extension. Without that, the leader would move the group. */
+  private staysFrozenInRestart(now: Millis): boolean {
+    const { cover, restartWithinMs, node } = this;
+    if (restartWithinMs === null || cover.kind !== 'lapsed' || !cover.hasGrace) return false;
+    return now >= cover.sinceMs + node.config.timeouts.leaseMs;
+  }
+
+  /**
+   * The next daemon may adopt a group that is completely up, if the lease leaves it time to come.
+   * A group that the guardian can keep frozen leaves it much more time.
+   */
   private updateHandover(now: Millis): void {
     const { awaitsDaemon, handover: before, restartWithinMs } = this;
     const { lease } = this.node;
     const isExtended = lease.isExtended && this.cover.kind === 'covered';
-    const isAdoptable =
+    const freezes = this.guardianFreeze !== 'impossible' && this.lapseRule.isDiskFenced;
+    const staysFrozen = freezes && this.isOnlySuspended;
+    const servesOn =
       (isExtended || (awaitsDaemon && comesBackInTime(this.node))) && this.isCompletelyUp;
     const hasTime = restartWithinMs !== null && lease.remainingMs(now) > restartWithinMs / 2;
-    this.isReadyForRestart = isAdoptable && isExtended && lease.isSettled && hasTime;
-    if (!isAdoptable) {
+    this.isReadyForRestart = staysFrozen
+      ? this.staysFrozenInRestart(now)
+      : servesOn && isExtended && lease.isSettled && hasTime;
+    if (!servesOn && !staysFrozen) {
       this.handover = null;
       // The guardian must know this before an action changes a resource.
       if (before !== null)
@@ -316,8 +360,10 @@ export class OwnedGroup extends Part<keyof Node> {
       return;
     }
     const { unmanaged } = this;
-    if (before?.isExtended === isExtended && before.state.unmanaged.join() === unmanaged.join())
-      return;
+    const isSame =
+      before?.isExtended === isExtended && before.state.unmanaged.join() === unmanaged.join();
+    if (isSame && freezes === (this.guardianFreeze === 'wanted')) return;
+    if (this.guardianFreeze !== 'impossible') this.guardianFreeze = freezes ? 'wanted' : 'unwanted';
     const { node, nodeNumber, volumeDirectories } = this.context;
     this.handover = {
       node,
@@ -327,7 +373,8 @@ export class OwnedGroup extends Part<keyof Node> {
       awaitsDaemon,
       isExtended,
     };
-    this.effects.push({ kind: 'handover', ...this.ownership, handover: this.handover });
+    const { handover, ownership } = this;
+    this.effects.push({ kind: 'handover', ...ownership, handover, ...(freezes && { freezes }) });
   }
 
   /** waiting | lapsed -> covered, or covered -> lapsed. If a pause delays the soft step, the hard one waits too. */
@@ -345,14 +392,15 @@ export class OwnedGroup extends Part<keyof Node> {
     this.stepRun({ kind: 'lease', state: before === 'lapsed' ? 'resume' : 'serve' }, now);
   }
 
-  /** covered -> lapsed. A policy can change within an epoch, so each lapse looks its rule up. */
+  /** covered -> lapsed, or waiting -> lapsed for a group that is inherited without a lease. */
   private lapse(now: Millis): void {
-    const { replica, config } = this.node;
-    const { group } = this.ownership;
-    const { definition } = groupOf(replica.state, group) ?? this.state;
-    const rule = lapseRuleOf(this.context.resources, policyOf(definition), config.timeouts);
+    const rule = this.lapseRule;
     this.cover = { kind: 'lapsed', sinceMs: now, rule, hasGrace: false };
-    this.effects.push(log('warn', `the lease of ${group} has lapsed`));
+    this.effects.push(log('warn', `the lease of ${this.ownership.group} has lapsed`));
+    if (this.isAdopting && this.inheritedFreeze !== 'impossible') {
+      this.inheritedFreeze = rule.isDiskFenced ? 'frozen' : 'impossible';
+      if (rule.isDiskFenced) this.effects.push({ kind: 'freeze', ...this.ownership });
+    }
     this.stepRun({ kind: 'lease', state: 'suspend', isDiskFenced: rule.isDiskFenced }, now);
   }
 
@@ -402,7 +450,10 @@ export class OwnedGroup extends Part<keyof Node> {
         if (effect.kind === 'watch') this.health.delete(effect.resource);
         const definition = context.resources.find(({ name }) => name === effect.resource);
         const subject = { definition: assertDefined(definition, 'resource'), context };
-        if (this.adoption !== null && effect.kind === 'act' && effect.verb === 'start') {
+        const isRemoved =
+          this.inheritedFreeze === 'frozen' && classOf(subject.definition) === 'address';
+        const adopts = this.adoption !== null && !isRemoved;
+        if (adopts && effect.kind === 'act' && effect.verb === 'start') {
           effects.push({ kind: 'adopt', timeoutMs: effect.timeoutMs, ...subject });
         } else effects.push({ ...effect, ...subject });
         break;
@@ -466,8 +517,9 @@ export class OwnedGroup extends Part<keyof Node> {
   private beginGrace(): void {
     if (this.cover.kind !== 'lapsed' || this.cover.hasGrace) return;
     this.cover = { ...this.cover, hasGrace: true };
-    const downByMs = this.hardMs + this.node.config.timeouts.teardownMs;
-    const awaits = this.cover.rule.isDiskFenced && ({ awaitsThaw: true } as const);
+    const { sinceMs, rule } = this.cover;
+    const downByMs = sinceMs + rule.renewedWithinMs + this.node.config.timeouts.teardownMs;
+    const awaits = rule.isDiskFenced && ({ awaitsThaw: true } as const);
     this.effects.push({ kind: 'frozen', ...this.ownership, downByMs, ...awaits });
   }
 

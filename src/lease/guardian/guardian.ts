@@ -3,10 +3,13 @@
  * tells the guardian how to undo it, and by when. When that deadline passes, the guardian undoes everything and
  * publishes the group's secret. The secret proves to the cluster that the group is down.
  *
- * Four rules keep acknowledgements and proofs true:
+ * A group with a `freeze` is only silenced and frozen at that deadline, and undone at the end of its grace.
+ *
+ * Five rules keep acknowledgements and proofs true:
  * - The guardian renews the packet filter before it acknowledges.
  * - A renewal moves only the deadline of the epochs that it names.
  * - It never registers an epoch that has ended.
+ * - It renews no group that it has frozen, until the daemon has suspended that group too.
  * - It publishes the secret only when every address and every process is down.
  *
  * Reference: src/README.md, "Ownership and lease".
@@ -18,13 +21,14 @@ import type { PacketFilter } from '../../linux/network/packet-filter.ts';
 import type { Teardown } from '../../linux/teardown.ts';
 import type { LeftOverGroup } from './left-over.ts';
 import {
+  type Freeze,
   type FromGuardian,
   type GuardianEvidence,
   LONGEST_STAY_MS,
   type RegisteredGroup as Registration,
   type ToGuardian,
 } from './messages.ts';
-import { isVital, timeOf, undoEssential, undoRest } from './undo-steps.ts';
+import { isVital, silences, timeOf, undoEssential, undoRest } from './undo-steps.ts';
 
 type Renew = Extract<ToGuardian, { kind: 'renew' }>;
 type Frozen = Extract<ToGuardian, { kind: 'frozen' }>;
@@ -39,7 +43,7 @@ type Overdue = Pick<Registration, 'group' | 'epoch' | 'downByMs'> & {
 export type GuardianOptions = {
   readonly clusterId: string;
   readonly clock: Clock;
-  readonly filter: Pick<PacketFilter, 'open' | 'block' | 'forget'>;
+  readonly filter: Pick<PacketFilter, 'open' | 'block' | 'suspend' | 'forget'>;
   /** Whether this machine has the address, on any device. */
   readonly hasAddress: (address: string) => Promise<boolean>;
   /** Rejects when the step failed; bounded by the implementation. */
@@ -64,6 +68,10 @@ export class Guardian {
   readonly #heard = new Map<GroupId, { epoch: Epoch; message: Renew | Frozen }>();
   /** The newest epoch of each group that was torn down or unregistered, and its addresses that are still blocked. */
   readonly #ended = new Map<GroupId, Pick<Registration, 'epoch' | 'addresses'>>();
+  /** The groups whose freeze is under way. Their deadline has passed, and their grace has not begun. */
+  readonly #freezing = new Set<GroupId>();
+  /** The groups that this guardian has frozen, until the daemon says `frozen`. Only then would it thaw them. */
+  readonly #frozenAlone = new Set<GroupId>();
   readonly #tearing = new Map<GroupId, Promise<void>>();
   /** Work that no group waits for, but that must finish before this process ends. */
   readonly #background = new Set<Promise<void>>();
@@ -89,7 +97,7 @@ export class Guardian {
     signal.addEventListener('abort', end, { once: true });
     while (!signal.aborted) {
       if (this.#nextDueMs() <= this.#options.clock.now()) await this.#options.caughtUp?.();
-      this.#tearDownOverdue();
+      this.#expireOverdue();
       const delayMs = Math.max(0, Math.min(this.#nextDueMs() - this.#options.clock.now(), 60_000));
       this.#abort = new AbortController();
       this.#wakesAtMs = this.#options.clock.now() + delayMs;
@@ -117,9 +125,11 @@ export class Guardian {
   async receive(...messages: readonly ToGuardian[]): Promise<void> {
     for (const message of messages) {
       // A late renewal must not save a group that is overdue.
-      this.#tearDownOverdue();
+      this.#expireOverdue();
       if (message.kind === 'register') this.#register(message);
       else if (message.kind === 'tear-down') this.tearDown(message);
+      else if (message.kind === 'freeze')
+        this.#freezeOrTearDown(this.#held(message.group, message.epoch));
       else if (message.kind === 'unregister') this.#unregister(message);
       else if (message.kind === 'thawed') this.#endGrace(message);
       else if (message.kind === 'silence') await this.#silence();
@@ -138,8 +148,11 @@ export class Guardian {
   #register(message: Registration): void {
     const { group, epoch } = message;
     if (this.#objection(group, epoch) !== null) return;
-    const { serveUntilMs, downByMs } = this.#held(group, epoch) ?? message;
-    this.#registered.set(group, { ...message, serveUntilMs, downByMs });
+    const held = this.#held(group, epoch);
+    if (held === undefined) this.#frozenAlone.delete(group);
+    const { serveUntilMs, downByMs, graceEndMs } = held ?? message;
+    const grace = graceEndMs !== undefined && { graceEndMs };
+    this.#registered.set(group, { ...message, serveUntilMs, downByMs, ...grace });
     this.#remember(message);
     this.#wakeWatchBy(this.#nextDueMs());
   }
@@ -155,7 +168,10 @@ export class Guardian {
     const isKnown = ([group]: LeaseSubject) =>
       this.#registered.has(group) || this.#ended.has(group);
     if (downByMs <= clock.now() || !subjects.every(isKnown)) return;
-    const addresses = subjects.flatMap((subject) => this.#held(...subject)?.addresses ?? []);
+    const frozen = subjects.map(([group]) => group).filter((group) => this.#isFrozenAlone(group));
+    const addresses = subjects
+      .filter(([group]) => !frozen.includes(group))
+      .flatMap((subject) => this.#held(...subject)?.addresses ?? []);
     const failure = await filter.open(addresses, serveUntilMs).then(
       () => null,
       (error: unknown) => `packet filter: ${String(error)}`,
@@ -170,6 +186,8 @@ export class Guardian {
       const registration = this.#held(group, epoch);
       if (registration === undefined)
         reasons.set(group, this.#objection(group, epoch) ?? 'it is not registered');
+      else if (frozen.includes(group) || this.#isFrozenAlone(group))
+        reasons.set(group, 'the guardian has frozen it');
       else if (failure !== null && registration.addresses.length > 0) reasons.set(group, failure);
       else this.#registered.set(group, { ...registration, serveUntilMs, downByMs });
     }
@@ -202,8 +220,10 @@ export class Guardian {
   #beginGrace({ group, epoch, downByMs, awaitsThaw }: Frozen): void {
     const registration = this.#held(group, epoch);
     if (registration === undefined) return;
-    const grace = awaitsThaw ? { graceEndMs: downByMs } : { downByMs };
-    this.#registered.set(group, { ...registration, serveUntilMs: 0, ...grace });
+    this.#frozenAlone.delete(group);
+    const { graceEndMs: _, ...withoutGrace } = registration;
+    const short = { ...withoutGrace, serveUntilMs: 0, downByMs };
+    this.#registered.set(group, awaitsThaw ? withGrace(registration, downByMs) : short);
     // A renewal that was in the pipe may have opened the addresses after the daemon had blocked them.
     this.#inBackground(`silence of ${group}`, () =>
       this.#options.filter.block(registration.addresses),
@@ -213,9 +233,48 @@ export class Guardian {
   #endGrace({ group, epoch }: Pick<Registration, 'group' | 'epoch'>): void {
     const registration = this.#held(group, epoch);
     if (registration === undefined) return;
+    // This guardian has acknowledged no renewal since its freeze, which may still hit what the daemon resumes.
+    if (this.#isFrozenAlone(group)) {
+      this.#tearDown(registration);
+      return;
+    }
     const { graceEndMs: _, ...withoutGrace } = registration;
     this.#registered.set(group, withoutGrace);
     this.#wakeWatchBy(withoutGrace.downByMs);
+  }
+
+  #isFrozenAlone(group: GroupId): boolean {
+    return this.#freezing.has(group) || this.#frozenAlone.has(group);
+  }
+
+  #freezeOrTearDown(registration: Registration | undefined): void {
+    if (registration === undefined || this.#freezing.has(registration.group)) return;
+    const { group, freeze } = registration;
+    if (freeze === undefined) {
+      this.#tearDown(registration);
+      return;
+    }
+    this.#freezing.add(group);
+    this.#frozenAlone.add(group);
+    this.#inBackground(`freeze of ${group}`, () => this.#freeze(registration, freeze));
+  }
+
+  /** The grace begins only when each step has succeeded. Until then, the old deadline counts for the watchdog. */
+  async #freeze({ group, epoch, teardown, addresses }: Registration, { steps, forMs }: Freeze) {
+    const { clock, filter, log, undo } = this.#options;
+    log(`freezing ${group} epoch ${epoch}`);
+    const undone = [...teardown.filter(silences), ...steps].map(undo);
+    const isFrozen = await Promise.all([...undone, filter.suspend(addresses)]).then(
+      () => true,
+      (error: unknown) => void log(`${group} cannot be frozen: ${String(error)}`),
+    );
+    this.#freezing.delete(group);
+    const registration = this.#held(group, epoch);
+    if (registration !== undefined && isFrozen) {
+      const { staysUntilMs: _, ...frozen } = withGrace(registration, clock.now() + forMs);
+      this.#registered.set(group, frozen);
+    } else this.tearDown({ group, epoch });
+    this.#wakeWatchBy(this.#nextDueMs());
   }
 
   #held(group: GroupId, epoch: Epoch): Registration | undefined {
@@ -242,7 +301,7 @@ export class Guardian {
   }
 
   /**
-   * After the end of the daemon. A group with a handover stays while it may serve, and the others are torn down.
+   * After the end of the daemon. A group with a handover stays while it may serve or is frozen. The others are torn down.
    * False: no group has a handover, and nothing was done.
    */
   keepForNextDaemon(): boolean {
@@ -308,10 +367,15 @@ export class Guardian {
     }
   }
 
-  #tearDownOverdue(): void {
+  #expireOverdue(): void {
     const now = this.#options.clock.now();
-    for (const registration of [...this.#registered.values()])
-      if (this.#dueMs(registration) <= now) this.#tearDown(registration);
+    for (const registration of this.groups) {
+      if (this.#dueMs(registration) > now) continue;
+      // While a long lease lasts, only the proof of a teardown lets another node take the group.
+      const { serveUntilMs, graceEndMs = Infinity } = registration;
+      if (serveUntilMs <= now && now < graceEndMs) this.#freezeOrTearDown(registration);
+      else this.#tearDown(registration);
+    }
   }
 
   #nextDueMs(): Millis {
@@ -320,6 +384,7 @@ export class Guardian {
 
   #dueMs(registration: Registration): Millis {
     const { group, epoch, staysUntilMs } = registration;
+    if (this.#freezing.has(group)) return Infinity;
     const downByMs = deadlineOf(registration);
     if (staysUntilMs !== undefined) return Math.min(staysUntilMs, downByMs);
     const next = this.#heard.get(group);
@@ -407,6 +472,12 @@ export class Guardian {
 
 function deadlineOf({ graceEndMs, downByMs }: Registration): Millis {
   return graceEndMs ?? downByMs;
+}
+
+/** A grace never grows, so daemons that crash again and again do not prolong it. */
+function withGrace(registration: Registration, endMs: Millis): Registration {
+  const graceEndMs = Math.min(registration.graceEndMs ?? Infinity, endMs);
+  return { ...registration, serveUntilMs: 0, graceEndMs };
 }
 
 /** Whether the deadline of the earlier message still counts after the later one. */

@@ -8,6 +8,9 @@ import type { Teardown } from '../../linux/teardown.ts';
 /** A message about one epoch of one group. */
 type About<Kind> = { readonly kind: Kind; readonly group: GroupId; readonly epoch: Epoch };
 
+/** `steps` freeze the applications. The teardown list says how to silence the addresses. `forMs` is the grace. */
+export type Freeze = { readonly steps: readonly Teardown[]; readonly forMs: Millis };
+
 export type ToGuardian =
   /**
    * Sets the teardown list of a group. The guardian runs it when `downByMs` passes or the pipe closes.
@@ -28,7 +31,11 @@ export type ToGuardian =
       readonly staysUntilMs?: Millis;
       /** The end of a grace that `awaitsThaw`. While it is set, it counts in place of `downByMs`. */
       readonly graceEndMs?: Millis;
+      /** Set: at the end of its lease, the group is frozen and not torn down. Release 0.1.0 ignores this. */
+      readonly freeze?: Freeze;
     })
+  /** Freezes the group now, because the daemon's agents have not adopted all of it. */
+  | About<'freeze'>
   /** Runs the teardown now. */
   | About<'tear-down'>
   /**
@@ -67,7 +74,7 @@ export type RegisteredVolume = {
 };
 export type VolumeRegistered = { readonly kind: 'volume-registered'; readonly requestId: number };
 
-/** No group waits longer for a daemon: the kernel may drop a floating address after 40 s without one. */
+/** No group serves longer without a daemon: the kernel may drop a floating address after 40 s without one. */
 export const LONGEST_STAY_MS: Millis = 35_000;
 
 export type FromGuardian =

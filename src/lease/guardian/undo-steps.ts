@@ -34,6 +34,10 @@ const rankOf = ({ kind }: Teardown) =>
 /** The steps whose failure calls for a reset. */
 export const isVital = (item: Teardown) => isEssential(item) && item.isFenced !== true;
 
+/** The steps of a teardown after which no client reaches the group, and that a `start` of its addresses undoes. */
+export const silences = ({ kind }: Teardown) =>
+  kind === 'delete-address' || kind === 'block-address' || kind === 'withdraw-port';
+
 /** How long a step may take by its own right. */
 export const timeOf = (item: Teardown): Millis =>
   item.kind === 'run-command' ? (item.timeoutMs ?? 0) : 0;

@@ -49,6 +49,11 @@ export async function freezeCgroup(path: string, bound: FreezeBound): Promise<vo
   else await setFrozen(path, true, bound);
 }
 
+/** Only asks for the freeze (see `FreezeBound`). A group that is gone is a success. @throws HoldfastError CGROUP_FAILED */
+export function askToFreeze(path: string): void {
+  writeUnlessGone(path, 'freeze', '1');
+}
+
 export const thawCgroup = (path: string, bound: Bound) => setFrozen(path, false, bound);
 
 /**

@@ -48,7 +48,7 @@ export class ProcessHomes {
   }
 
   /** The control group, if this daemon has made it. */
-  made(action: Action): string | null {
+  made(action: Pick<Action, 'group' | 'name'>): string | null {
     return this.#made.get(keyOf(action)) ?? null;
   }
 

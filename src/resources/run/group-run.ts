@@ -219,7 +219,8 @@ export class GroupRun {
     // The lease went while the start was under way: what became visible goes silent at once.
     if (this.suspended && this.followsLease && isVisible(slot)) this.act(slot, 'suspend');
     // The start may have ended before its release arrived.
-    else if (slot.hold !== 'never') Object.assign(slot, { state: 'suspended', hold: 'never' });
+    else if (slot.hold !== 'never' || end.isFrozen)
+      Object.assign(slot, { state: 'suspended', hold: 'never' });
   }
 
   private broken(

@@ -33,6 +33,8 @@ export type ActionEnd = {
   readonly quietMs?: Millis;
   /** `stop` only: it ended by force, and not in order. */
   readonly byForce?: boolean;
+  /** An adoption only: the application may be frozen, so it needs a `resume`. */
+  readonly isFrozen?: true;
 };
 
 export type RunEvent =

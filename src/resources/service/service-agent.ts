@@ -7,7 +7,7 @@ import { abortable, withDeadline } from '../../linux/deadline.ts';
 import { isWithin } from '../../linux/mounts.ts';
 import { isInstalled } from '../../linux/process/run.ts';
 import { asServiceUser } from '../../linux/process/user.ts';
-import { OK, type Outcome } from '../agent.ts';
+import { OK, type Outcome, type ResourceAgent } from '../agent.ts';
 import { type Action, BaseAgent, type Changed, keyOf } from '../base-agent.ts';
 import { MANIFESTS } from '../manifests.ts';
 import { FROZEN, noProgram, outcomeOf } from '../outcome.ts';
@@ -68,6 +68,9 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
   protected override onPrepare = this.#passOn('prepare');
   protected override onSuspend = this.#passOn('suspend');
   protected override onResume = this.#passOn('resume');
+
+  readonly freezeSteps: NonNullable<ResourceAgent['freezeSteps']> = (definition, context) =>
+    this.#applications.freezeSteps(...this.#asApplication(this.action(definition, context)));
 
   protected async onPreflight(action: ServiceAction): Promise<Outcome> {
     const outcome = await this.#applications.preflight(...this.#asApplication(action));

@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import type { Command } from '../../../src/cluster/command.ts';
 import { type ClusterState, emptyState } from '../../../src/cluster/state.ts';
 import { handoverSchema } from '../../../src/daemon/owner/handover.ts';
+import { LONGEST_LAPSE_MS } from '../../../src/daemon/owner/lapse-rule.ts';
 import { applyAll, assign, serving, takingOver } from '../../cluster/a-cluster.ts';
 import { ofKind, TIMEOUTS } from '../a-node.ts';
 import { extend, Owner, servingOwner, WEB } from './an-owner.ts';
@@ -17,7 +18,7 @@ const MAINTENANCE = {
 } as const;
 
 /** The earlier daemon restarts, and then applies `commands`. The new daemon begins with an empty replica. */
-function aRestart({ commands = [] as Command[], takesMs = 2_000 } = {}) {
+function aRestart({ commands = [] as Command[], takesMs = 2_000, canFreeze = false } = {}) {
   const earlier = servingOwner();
   earlier.step({ kind: 'restart', withinMs: 10_000 });
   const downByMs = extend(earlier);
@@ -26,7 +27,7 @@ function aRestart({ commands = [] as Command[], takesMs = 2_000 } = {}) {
   const handover = handoverSchema.parse(JSON.parse(JSON.stringify(earlier.handover)));
   const owner = new Owner(emptyState);
   owner.now = earlier.now + takesMs;
-  owner.step({ kind: 'inherited', handover, ...ends });
+  owner.step({ kind: 'inherited', handover, ...ends, ...(canFreeze && { canFreeze }) });
   const catchUp = (state: ClusterState = earlier.node.replica.state) => {
     owner.node.replica.state = state;
     owner.step({ kind: 'caught-up' });
@@ -147,6 +148,61 @@ describe('the guardian tears the group down, and the daemon gives it back, if', 
     const { owner } = aRestart({ commands: [MAINTENANCE] });
     owner.finish('data');
     expectFailure(owner, 'data: NOT_RUNNING');
+  });
+});
+
+describe('a group that the guardian can freeze', () => {
+  const tooLate = () => aRestart({ takesMs: 60_000, canFreeze: true });
+  const toGuardian = ({ effects }: Owner) =>
+    effects
+      .map(({ kind }) => kind)
+      .filter((kind) => ['freeze', 'frozen', 'thawed', 'tear-down'].includes(kind));
+
+  it('waits for a grant, then starts its address and resumes its application', () => {
+    const { owner } = tooLate();
+    owner.finish();
+    owner.wait(300_000);
+    expect([adopted(owner), ofKind(owner.effects, 'act')]).toEqual([['disk', 'data'], []]);
+    expect(toGuardian(owner)).toEqual(['freeze', 'frozen']);
+    owner.forget().acknowledge();
+    owner.finish();
+    expect([owner.asked('start'), adopted(owner), owner.asked('resume')]).toEqual([
+      ['ip'],
+      ['app'],
+      ['app'],
+    ]);
+    expect([toGuardian(owner), owner.phase]).toEqual([['thawed'], 'serving']);
+  });
+
+  it('is frozen by the guardian if the lease lapses during the adoption', () => {
+    const { owner, ends } = aRestart({ canFreeze: true });
+    owner.hold('disk');
+    owner.finish();
+    owner.wait(ends.serveUntilMs - owner.now);
+    owner.release('disk');
+    owner.finish();
+    expect([toGuardian(owner), adopted(owner)]).toEqual([
+      ['freeze', 'frozen'],
+      ['disk', 'ip', 'data'],
+    ]);
+    owner.wait(TIMEOUTS.heartbeatMs);
+    owner.acknowledge();
+    owner.finish();
+    expect([owner.asked('resume'), owner.phase]).toEqual([['ip', 'app'], 'serving']);
+  });
+
+  it.each<[string, (restart: ReturnType<typeof aRestart>) => unknown]>([
+    ['a newer epoch', ({ catchUp }) => catchUp(applyAll(serving, assign('web', 1, 'n2')))],
+    ['a disk that is lost', ({ owner }) => owner.finish('disk')],
+    ['ten minutes', ({ owner }) => owner.wait(LONGEST_LAPSE_MS)],
+    [
+      'a stop that gets no lease',
+      ({ owner }) => [owner.step({ kind: 'leave' }), owner.wait(TIMEOUTS.leaseMs)],
+    ],
+  ])('is torn down after %s', (_, strike) => {
+    const restart = tooLate();
+    strike(restart);
+    expect(toGuardian(restart.owner)).toEqual(['freeze', 'frozen', 'tear-down']);
   });
 });
 

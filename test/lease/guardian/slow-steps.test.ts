@@ -30,7 +30,7 @@ async function tearingDown(
   const open = async () => true;
   const guardian = new Guardian({
     ...{ clusterId: 'c', clock, tell: () => {}, log: () => {}, hasAddress: async () => false },
-    filter: { open, block: nothing, forget: nothing },
+    filter: { open, block: nothing, suspend: nothing, forget: nothing },
     publish: async () => void done.push('publish'),
     undo: async (item) => {
       const name = item.kind === 'run-command' ? item.argv.join() : 'process';

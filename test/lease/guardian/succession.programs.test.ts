@@ -21,6 +21,7 @@ function aGuardian() {
   const guardian = new Guardian({
     ...{ clusterId: 'c', clock, undo: nothing, tell: nothing, log: nothing },
     filter: {
+      suspend: async () => {},
       open: async () => true,
       block: nothing,
       forget: nothing,

@@ -399,6 +399,10 @@ export class AddressAgent extends SimulatedAgent {
 export class ApplicationAgent extends SimulatedAgent {
   readonly suspendsStart = () => true;
 
+  freezeSteps({ name }: ResourceDefinition, { group }: ActionContext): readonly Teardown[] {
+    return [{ kind: 'freeze-cgroup', path: `${group}/${name}` }];
+  }
+
   teardown({ name }: ResourceDefinition, { group }: ActionContext): readonly Teardown[] {
     return [{ kind: 'kill-cgroup', path: `${group}/${name}` }];
   }

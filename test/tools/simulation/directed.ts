@@ -422,3 +422,8 @@ export function temptingAnswers(): readonly Strike[] {
 export const flappingBlackouts = (seed: number): readonly Strike[] => [
   strike(3_000, 'blackout-flaps', 25_000, { aim: 'owner', amount: (seed * 97) % 500 }),
 ];
+
+/** The owner's daemon hangs, crashes or restarts in the first eight seconds of a blackout. */
+export const daemonlessBlackouts = (seed: number): readonly Strike[] => [
+  strike(3_000, 'blackout-without-daemon', 25_000, { aim: 'owner', amount: (seed * 97) % 800 }),
+];

@@ -8,7 +8,7 @@ import type { Millis } from '../../../src/lib/ids.ts';
 import type { Cluster } from './cluster.ts';
 import { claimTaken } from './faults/claims.ts';
 import { clientNetworkFaults } from './faults/client-network.ts';
-import { flappingBlackout } from './faults/guardians.ts';
+import { daemonlessBlackout, flappingBlackout } from './faults/guardians.ts';
 import { hiccupFaults, lastingFaults } from './faults/hiccups.ts';
 import { hostFaults } from './faults/hosts.ts';
 import { livingFaults } from './faults/living.ts';
@@ -63,6 +63,7 @@ export const DIRECTED_FAULTS: readonly Fault[] = [
   claimTaken,
   ...clientNetworkFaults,
   flappingBlackout,
+  daemonlessBlackout,
 ];
 
 export const FAULTS: readonly Fault[] = [

@@ -189,6 +189,10 @@ export class GuardianProcess implements GuardianPort {
     const { clusterId, kernel, daemon, publish, said } = this.#options;
     const over = new AbortController();
     const clock = kernel.clock.process();
+    const block = async (addresses: readonly string[]) => {
+      this.#transact(addresses);
+      for (const address of addresses) kernel.block(address);
+    };
     const guardian = new Guardian({
       clusterId,
       clock,
@@ -199,10 +203,8 @@ export class GuardianProcess implements GuardianPort {
           kernel.open(addresses, untilMs);
           return true;
         },
-        block: async (addresses) => {
-          this.#transact(addresses);
-          for (const address of addresses) kernel.block(address);
-        },
+        block,
+        suspend: block,
         forget: async (addresses) => {
           this.#transact(addresses);
           for (const address of addresses) kernel.forget(address);
@@ -247,6 +249,7 @@ export class GuardianProcess implements GuardianPort {
     } else if (item.kind === 'kill-cgroup') {
       kernel.kill(item.path);
       if (kernel.applications.get(item.path)?.isAlive) throw new Error('it waits in the kernel');
-    } else if (item.kind === 'unmount-lazily') await kernel.detach(item.path);
+    } else if (item.kind === 'freeze-cgroup') kernel.applications.get(item.path)?.freeze();
+    else if (item.kind === 'unmount-lazily') await kernel.detach(item.path);
   }
 }

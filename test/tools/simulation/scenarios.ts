@@ -2,6 +2,7 @@
 
 import {
   cutFromLeader,
+  daemonlessBlackouts,
   darkOwners,
   deadCards,
   deceivedOwners,
@@ -74,6 +75,13 @@ const SCENARIOS = {
   'missed probes': { ...slow, safetyMs: 60_000, faults: ['probes-missed'] },
   'degraded probes': { ...slow, safetyMs: 65_000, strikes: degradedProbes },
   'flapping blackouts': { ...slow, nodes: 3, safetyMs: 40_000, strikes: flappingBlackouts },
+  'daemonless blackouts': {
+    ...slow,
+    nodes: 3,
+    comebackMs: 100,
+    safetyMs: 40_000,
+    strikes: daemonlessBlackouts,
+  },
   'slow restarts': { ...slow, safetyMs: 30_000, strikes: slowRestarts },
   /** The times are the bounds for the move: `disk-timeout`, or two restarts in place, and the stops that hang. */
   'silent storage': { ...slow, safetyMs: 75_000, moves: true, strikes: silentStorage },

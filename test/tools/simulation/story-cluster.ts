@@ -28,6 +28,8 @@ export type StoryOptions = {
   readonly definedLater?: boolean;
   /** Default: 300. With a long lease, a virtual minute costs far less processor time. */
   readonly leaseMs?: number;
+  /** How long the next daemon needs after a crash. Default: none comes in time. */
+  readonly comebackMs?: number;
   readonly pulse?: boolean;
   readonly hellos?: boolean;
   /** Entries between two snapshots. */
@@ -114,6 +116,7 @@ function settingOf(options: StoryOptions): Setting {
     clockRates: names.map(() => 1),
     spares,
     leaseMs,
+    ...(options.comebackMs !== undefined && { comebackMs: options.comebackMs }),
     pulse,
     hellos: options.hellos ?? false,
     groups: groups.map((one) => {

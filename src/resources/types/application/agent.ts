@@ -15,7 +15,7 @@ import { hideValues } from '../../../lib/secrets.ts';
 import { watchUntilEmpty } from '../../../linux/process/cgroup.ts';
 import type { Variables } from '../../../linux/process/variables.ts';
 import type { Teardown } from '../../../linux/teardown.ts';
-import { OK, type Outcome } from '../../agent.ts';
+import { OK, type Outcome, type ResourceAgent } from '../../agent.ts';
 import { type Action, BaseAgent, type Changed, keyOf } from '../../base-agent.ts';
 import { FROZEN, failed, notRunning, outcomeOfError } from '../../outcome.ts';
 import type { ApplicationRun } from '../../programs/application-run.ts';
@@ -83,6 +83,11 @@ export class ApplicationAgent extends BaseAgent<typeof applicationSchema> {
   variables(action: Action): Variables {
     return failoverEnvironment(this.#withRestart(action));
   }
+
+  readonly freezeSteps: NonNullable<ResourceAgent['freezeSteps']> = (definition, context) => {
+    const path = this.#homes.made(this.action(definition, context));
+    return path === null ? null : [{ kind: 'freeze-cgroup', path }];
+  };
 
   protected async onPreflight(action: ApplicationAction): Promise<Outcome> {
     const key = keyOf(action);

@@ -30,7 +30,7 @@ import { sendSignal } from '../../../linux/process/process.ts';
 import { run } from '../../../linux/process/run.ts';
 import { variablesIn } from '../../../linux/process/variables.ts';
 import type { Teardown } from '../../../linux/teardown.ts';
-import type { Outcome } from '../../agent.ts';
+import type { Outcome, ResourceAgent } from '../../agent.ts';
 import { type Action, BaseAgent, type Changed } from '../../base-agent.ts';
 import { failed } from '../../outcome.ts';
 import { reused } from '../../parameters.ts';
@@ -67,6 +67,12 @@ export class ContainerAgent extends BaseAgent<typeof containerSchema> {
     this.#options = options;
     this.#clients = new ApplicationAgent(options);
   }
+
+  readonly freezeSteps: NonNullable<ResourceAgent['freezeSteps']> = (definition, context) => {
+    const action = this.action(definition, context);
+    const ofClient = this.#clients.freezeSteps(this.#client(action), action);
+    return ofClient && [{ kind: 'freeze-cgroup', path: placeOf(action).cgroup }, ...ofClient];
+  };
 
   protected async onPreflight(action: ContainerAction): Promise<Outcome> {
     const { cgroup } = placeOf(action);

@@ -30,7 +30,7 @@ import {
 } from '../../../linux/process/cgroup.ts';
 import { run } from '../../../linux/process/run.ts';
 import type { Teardown } from '../../../linux/teardown.ts';
-import { type ActionContext, OK, type Outcome } from '../../agent.ts';
+import { type ActionContext, OK, type Outcome, type ResourceAgent } from '../../agent.ts';
 import { BaseAgent, type Changed } from '../../base-agent.ts';
 import { FROZEN, failed } from '../../outcome.ts';
 import { BusySpells, isTrouble } from '../../programs/busy-spells.ts';
@@ -101,6 +101,15 @@ export class SystemdAgent extends BaseAgent<typeof systemdSchema> {
   suspendsStart(definition: ResourceDefinition, context: Omit<ActionContext, 'signal'>): boolean {
     return this.#awaitingProbe.has(unitOf(this.action(definition, context)));
   }
+
+  readonly freezeSteps: NonNullable<ResourceAgent['freezeSteps']> = (definition, context) => {
+    const unit = unitOf(this.action(definition, context));
+    const path = this.#cgroups.get(unit);
+    return [
+      { kind: 'bar-starts', path: this.#dropIns.frozenMark(unit) },
+      ...(path === undefined ? [] : [{ kind: 'freeze-cgroup', path } as const]),
+    ];
+  };
 
   protected async onPreflight(action: UnitAction): Promise<Outcome> {
     const state = await this.#systemctl.state(action);
@@ -209,6 +218,8 @@ export class SystemdAgent extends BaseAgent<typeof systemdSchema> {
     if (cgroup === null && !isUp(state)) return ended(state);
     this.#remember(unitOf(action), cgroup);
     if (isUp(state)) this.#answered.set(unitOf(action), state.invocation);
+    // A frozen unit would not answer its probe.
+    if (isUp(state) && this.#dropIns.areStartsBarred(unitOf(action))) return OK;
     return await this.onMonitor(action);
   }
 

@@ -6,6 +6,7 @@
  *
  * Reference: systemd.unit(5), systemd.service(5), syncfs(2).
  */
+import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { withNeeds } from '../../../cluster/up-to.ts';
 import { STORAGE_PAUSE_MS } from '../../../lib/storage-pause.ts';
@@ -38,7 +39,7 @@ export class DropIns {
   /** Returns whether the text has changed. Then systemd needs a reload. */
   async write(action: UnitAction, state: UnitState): Promise<boolean> {
     const unit = unitOf(action);
-    const wanted = dropInText(action, state, this.#frozenMark(unit));
+    const wanted = dropInText(action, state, this.frozenMark(unit));
     await this.allowStarts(unit);
     if ((await this.#read(unit)) === wanted) return false;
     await mkdir(dirname(this.pathOf(unit)), { recursive: true });
@@ -53,11 +54,15 @@ export class DropIns {
 
   /** Holds at once, without a reload. */
   async barStarts(unit: string): Promise<void> {
-    await writeFile(this.#frozenMark(unit), '');
+    await writeFile(this.frozenMark(unit), '');
+  }
+
+  areStartsBarred(unit: string): boolean {
+    return existsSync(this.frozenMark(unit));
   }
 
   async allowStarts(unit: string): Promise<void> {
-    await rm(this.#frozenMark(unit), { force: true });
+    await rm(this.frozenMark(unit), { force: true });
   }
 
   #read(unit: string): Promise<string | null> {
@@ -67,7 +72,7 @@ export class DropIns {
     });
   }
 
-  #frozenMark(unit: string): string {
+  frozenMark(unit: string): string {
     return join(this.#directory, `.${unit}.frozen`);
   }
 }

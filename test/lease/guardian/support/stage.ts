@@ -47,6 +47,7 @@ export class Stage {
         return true;
       },
       block: async (addresses) => void this.done.push(`block ${addresses.join()}`),
+      suspend: async (addresses) => void this.done.push(`suspend ${addresses.join()}`),
       forget: async (addresses) => {
         this.forgotten.push(...addresses);
       },

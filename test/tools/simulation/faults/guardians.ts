@@ -28,6 +28,32 @@ export const guardianFaults: readonly Fault[] = [
 const FIRST_OUTAGE_MS: Millis = 8_000;
 const LEAST_LAG_MS: Millis = 150;
 
+/** In a blackout, the daemon hangs, crashes or restarts. `amount` says which, and how long after the cut. */
+export const daemonlessBlackout: Fault = {
+  name: 'blackout-without-daemon',
+  rate: 1,
+  longestMs: 60_000,
+  begin: (target) => {
+    const { cluster, machine, amount } = target;
+    const mend = cutAll(target, 1);
+    const strikes = [
+      () => machine.stopDaemon(),
+      () => machine.killDaemon(),
+      () => void machine.restartDaemon(amount),
+    ];
+    let isOver = false;
+    cluster.clock.schedule(10 * amount, () => {
+      if (!isOver) strikes[amount % strikes.length]?.();
+    });
+    return () => {
+      isOver = true;
+      machine.continueDaemon();
+      machine.start();
+      mend();
+    };
+  },
+};
+
 /** In a blackout, the links return until this machine has a grant. They are gone again when its guardian answers. */
 export const flappingBlackout: Fault = {
   name: 'blackout-flaps',
