@@ -192,7 +192,7 @@ export type Output =
       readonly isDiskFenced?: true;
     })
   | {
-      readonly kind: 'hold-start';
+      readonly kind: 'hold-action';
       readonly group: GroupId;
       readonly resource: string;
       readonly isHeld: boolean;

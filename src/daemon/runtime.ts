@@ -253,8 +253,8 @@ export class Runtime {
       case 'act':
         this.#executor.perform(output);
         break;
-      case 'hold-start':
-        this.#executor.holdStart(output);
+      case 'hold-action':
+        this.#executor.holdAction(output);
         break;
       case 'adopt': {
         const note = this.guardian.noteOf(output.context.group, output.definition.name);

@@ -28,11 +28,13 @@ import type { ActionEnd, ActionVerb } from '../../resources/run/run-types.ts';
 import { isStorage } from '../../resources/verdict.ts';
 import type { GroupContext, Output } from '../effects.ts';
 import type { OfKind } from '../events.ts';
+import { LONGEST_LAPSE_MS } from '../owner/lapse-rule.ts';
 import { LONGEST_DETAIL } from '../owner/resource-report.ts';
 import type { Ports } from '../world.ts';
 import { callAgent, failed } from './call-agent.ts';
 import { blamedOn, waitForRoom, whatIsFull } from './room.ts';
 import { StartHold } from './start-hold.ts';
+import { StorageClock } from './storage-clock.ts';
 import type { Watcher } from './watcher.ts';
 
 /** With `inherited`, a `start` adopts the resource. */
@@ -53,6 +55,8 @@ type Attempt = Action & {
   readonly askedMs: Millis;
   /** The end of its timeout, on the clock that measures it. Missing: the agent has not been called yet. */
   deadline?: { readonly clock: Clock; readonly atMs: Millis };
+  /** Only the stop of an application on storage has one. It stands still while that stop is held. */
+  stopClock?: StorageClock;
 };
 
 const INTERRUPTS: Partial<Record<ActionVerb, readonly ActionVerb[]>> = {
@@ -98,6 +102,9 @@ export class Executor {
     };
     if (verb === 'start' && classOf(definition) === 'application' && !action.inherited)
       attempt.hold = this.#holdOf(attempt);
+    const isApplicationStop = verb === 'stop' && classOf(definition) === 'application';
+    const storageClock = isApplicationStop ? this.#watcher.storageClock(action.context) : undefined;
+    if (storageClock) attempt.stopClock = new StorageClock(storageClock, LONGEST_LAPSE_MS);
     this.#attempts.set(key, attempt);
     this.#leftBehind.delete(key);
     void this.#run(attempt, before).then((end) => {
@@ -111,8 +118,10 @@ export class Executor {
   }
 
   /** A start that has just ended needs no hold: the run suspends its resource. */
-  holdStart({ group, resource, isHeld }: OfKind<Output, 'hold-start'>): void {
-    this.#attempts.get(`${group}/${resource}`)?.hold?.set(isHeld);
+  holdAction({ group, resource, isHeld }: OfKind<Output, 'hold-action'>): void {
+    const attempt = this.#attempts.get(`${group}/${resource}`);
+    attempt?.hold?.set(isHeld);
+    attempt?.stopClock?.note('lease', isHeld);
   }
 
   /** The actions that are under way. The waits for a link and for free space have no deadline on this node. */
@@ -232,7 +241,9 @@ export class Executor {
     const mayWait =
       verb === 'stop' || (verb === 'start' && !isStorage(definition) && !attempt.inherited);
     const storageClock =
-      attempt.hold?.clock ?? (mayWait ? this.#watcher.storageClock(attempt.context) : undefined);
+      attempt.hold?.clock ??
+      attempt.stopClock ??
+      (mayWait ? this.#watcher.storageClock(attempt.context) : undefined);
     const clock = storageClock ?? this.#ports.clock;
     const ports = { agents: this.#ports.agents, clock };
     const noteDeadline = (withinMs: Millis): void => {

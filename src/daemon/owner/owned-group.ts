@@ -458,7 +458,7 @@ export class OwnedGroup extends Part<keyof Node> {
         } else effects.push({ ...effect, ...subject });
         break;
       }
-      case 'hold-start':
+      case 'hold-action':
         effects.push({ ...effect, group: ownership.group });
         break;
       case 'unwatch':

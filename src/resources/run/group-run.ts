@@ -9,7 +9,7 @@
  * - Stop: dependents first, each with its own timeout. A resource is killed only if its stop fails (`kills.ts`).
  * - Suspend, at soft expiry: addresses fall silent and applications freeze. A renewal undoes it, addresses first.
  *   If the disk fences the group, a start freezes too, and a stop goes on behind the silent addresses.
- *   When the whole group stops, the applications that a stopping one needs run too.
+ *   When the whole group stops, the applications that a stopping one needs run too. A restart in place thaws nothing.
  * - Kill, when the lease or the storage is lost: addresses and applications first, then mounts, then disks.
  *
  * It repairs a broken resource in place, as often as the group allows. Then it stops, and gives the group back.
@@ -314,21 +314,21 @@ export class GroupRun {
     for (const slot of this.slots.lossOrder().filter(isVisible)) {
       if (['started', 'resuming', 'repairing'].includes(slot.state)) this.act(slot, 'suspend');
       const isStarting = slot.class === 'application' && slot.state === 'starting';
-      if (isStarting && this.isPatient) this.holdStart(slot, true);
+      if (isStarting && this.isPatient) this.holdAction(slot, true);
     }
   }
 
-  private holdStart(slot: Slot, isHeld: boolean): void {
+  private holdAction(slot: Slot, isHeld: boolean): void {
     if ((slot.hold === 'held') === isHeld) return;
     slot.hold = isHeld ? 'held' : 'released';
-    this.effects.push({ kind: 'hold-start', resource: slot.definition.name, isHeld });
+    this.effects.push({ kind: 'hold-action', resource: slot.definition.name, isHeld });
   }
 
   /** A running suspension finishes first. Otherwise a flapping lease would queue up resumptions. */
   private resumeWhatMay(): void {
     for (const slot of this.slots.all) {
       if (slot.state === 'suspended' && this.slots.hasItsAddresses(slot)) this.act(slot, 'resume');
-      if (slot.hold === 'held' && this.slots.hasItsAddresses(slot)) this.holdStart(slot, false);
+      if (slot.hold === 'held' && this.slots.hasItsAddresses(slot)) this.holdAction(slot, false);
     }
   }
 
@@ -393,13 +393,18 @@ export class GroupRun {
   }
 
   private stopWhatMay(slots: readonly Slot[]): void {
-    const mayThaw = this.isPatient && this.slots.areAddressesSilent;
+    const isGroupStopping = this.phase === 'stopping';
+    const mayThaw = this.isPatient && isGroupStopping && this.slots.areAddressesSilent;
     for (const slot of slots) {
       const afterFailure = slot.owed === 'stop' || this.ending !== null;
       const verb = this.slots.nextEnding(slot, { afterFailure, mayThaw });
       if (verb !== null) this.act(slot, verb);
+      // A restart cannot end without a lease anyway. So its stop waits for the thaw, and is not killed for that.
+      const waits = !isGroupStopping && this.isPatient && this.slots.stopsAboveAFreeze(slot);
+      if (waits) this.holdAction(slot, true);
+      else if (isGroupStopping && slot.state === 'stopping') this.holdAction(slot, false);
     }
-    if (!mayThaw || this.phase !== 'stopping') return;
+    if (!mayThaw) return;
     for (const slot of this.slots.frozenButNeeded) this.act(slot, 'resume');
   }
 

@@ -27,7 +27,7 @@ export type Slot = {
   unmanaged: boolean;
   /** It has failed on a full file system, so its next `prepare` waits for room. */
   awaitsRoom: boolean;
-  /** Of the start that is under way. `held`: it is frozen until the lease returns. */
+  /** Of the start or stop that is under way. `held`: it waits for the lease, and a start is frozen. */
   hold: 'never' | 'held' | 'released';
   /** The action that a repair in place still owes this resource. */
   owed: 'repair' | 'stop' | null;
@@ -262,6 +262,14 @@ export class Slots {
       .filter((slot) => this.withDependents(slot).some(is('stopping')));
   }
 
+  /** The stop of this application is under way, and may wait for another one that is frozen. */
+  stopsAboveAFreeze(slot: Slot): boolean {
+    if (slot.class !== 'application' || slot.state !== 'stopping') return false;
+    const isFrozen = ({ class: kind, state }: Slot) =>
+      kind === 'application' && (state === 'suspending' || state === 'suspended');
+    return this.all.filter(isFrozen).some((need) => this.withDependents(need).includes(slot));
+  }
+
   /** As `silent`, but an application may also be frozen in its start, stop gracefully, or run for its group's stop. */
   areAtRest({ isGroupStopping }: { readonly isGroupStopping: boolean }): boolean {
     const allowed: readonly RunResourceState[] = isGroupStopping
@@ -294,6 +302,7 @@ export function succeed(slot: Slot, verb: ActionVerb, { byForce = false }: Actio
   if (slot.state !== 'stopped') return;
   slot.prepared = !needsPreparation(slot.class);
   slot.owed = null;
+  slot.hold = 'never';
   slot.failures = 0;
   slot.unclean ||= byForce;
 }

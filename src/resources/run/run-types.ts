@@ -83,8 +83,11 @@ export type RunEffect =
       /** `suspend` only: see `ActionContext`. */
       readonly isDiskFenced?: true;
     }
-  /** Freezes the start that is under way, and its timeout, or lets both go on. A hold ends with its start. */
-  | { readonly kind: 'hold-start'; readonly resource: string; readonly isHeld: boolean }
+  /**
+   * Stops the timeout of the start or stop that is under way, or lets it go on. A start is frozen too.
+   * A hold ends with its action.
+   */
+  | { readonly kind: 'hold-action'; readonly resource: string; readonly isHeld: boolean }
   | { readonly kind: 'watch'; readonly resource: string }
   | { readonly kind: 'unwatch'; readonly resource: string }
   | { readonly kind: 'propose'; readonly command: Command }

@@ -9,7 +9,10 @@ import { aNode } from '../a-node.ts';
 
 const never = new AbortController().signal;
 
-function anExecutor(change: (clock: VirtualClock, done: string[]) => Partial<ResourceAgent>) {
+function anExecutor(
+  change: (clock: VirtualClock, done: string[]) => Partial<ResourceAgent>,
+  hasStorage = false,
+) {
   const clock = new VirtualClock();
   const did: string[] = [];
   const ends: (readonly [ActionVerb, ActionEnd])[] = [];
@@ -39,7 +42,7 @@ function anExecutor(change: (clock: VirtualClock, done: string[]) => Partial<Res
       }),
       post: (event) => event.kind === 'action-done' && ends.push([event.verb, event.end]),
     },
-    { storageClock: () => undefined },
+    { storageClock: () => (hasStorage ? clock : undefined) },
   );
   const perform = (verb: ActionVerb, epoch = 5): void => executor.perform(action(verb, epoch));
   return { clock, did, ends, executor, perform };
@@ -232,7 +235,7 @@ describe('a start that is held', () => {
       ...change,
     }));
     const hold = (isHeld: boolean) =>
-      bench.executor.holdStart({ kind: 'hold-start', group: 'g', resource: 'it', isHeld });
+      bench.executor.holdAction({ kind: 'hold-action', group: 'g', resource: 'it', isHeld });
     bench.perform('start');
     await bench.clock.advance(10);
     hold(true);
@@ -283,7 +286,7 @@ describe('a start that is held', () => {
       },
     }));
     perform('start');
-    executor.holdStart({ kind: 'hold-start', group: 'g', resource: 'it', isHeld: true });
+    executor.holdAction({ kind: 'hold-action', group: 'g', resource: 'it', isHeld: true });
     await clock.advance(10);
     expect([did, isHeld()]).toEqual([[], false]);
     canFreeze = true;
@@ -309,4 +312,18 @@ it('progress renews the time that an action has left, and not the time that it h
   expect(executor.waits()).toMatchObject([{ lastedMs: 1_600, leftMs: 4_000 }]);
   await clock.advance(1_200);
   expect(executor.waits()).toEqual([]);
+});
+
+it('the timeout of a stop stands still while the stop is held, and nothing is frozen', async () => {
+  const hanging = () => ({ suspendsStart: () => true, stop: () => new Promise<never>(() => {}) });
+  const { clock, did, ends, executor, perform } = anExecutor(hanging, true);
+  const hold = (isHeld: boolean) =>
+    executor.holdAction({ kind: 'hold-action', group: 'g', resource: 'it', isHeld });
+  perform('stop');
+  hold(true);
+  await clock.advance(120_000);
+  expect([did, ends]).toEqual([[], []]);
+  hold(false);
+  await clock.advance(5_000);
+  expect(ends).toMatchObject([['stop', { code: 'ACTION_TIMED_OUT' }]]);
 });

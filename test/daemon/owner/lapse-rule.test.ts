@@ -28,7 +28,7 @@ function startingOwner(): Owner {
   return owner;
 }
 
-const holdsOf = ({ effects }: Owner) => ofKind(effects, 'hold-start').map(({ isHeld }) => isHeld);
+const holdsOf = ({ effects }: Owner) => ofKind(effects, 'hold-action').map(({ isHeld }) => isHeld);
 
 it.each([
   ['each application needs its disk', [], true],

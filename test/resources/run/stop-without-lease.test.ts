@@ -1,6 +1,7 @@
 /** The graceful stop of a group that its own disk fences, while its lease has lapsed. */
 import { expect, it } from 'vitest';
 import type { GroupRun } from '../../../src/resources/run/group-run.ts';
+import type { RunEffect } from '../../../src/resources/run/run-types.ts';
 import {
   acts,
   done,
@@ -56,4 +57,41 @@ it('thaws nothing for a restart in place', () => {
   run.step({ kind: 'broken', resource: 'web', code: 'NOT_RUNNING', detail: '' }, 0);
   play(run, lapse(run));
   expect(states(run)).toMatchObject({ web: 'stopping', ledger: 'suspended', cache: 'suspended' });
+});
+
+const holds = (effects: readonly RunEffect[]) =>
+  effects.flatMap((effect) =>
+    effect.kind === 'hold-action' ? [[effect.resource, effect.isHeld]] : [],
+  );
+
+/** `cache` has failed, so `web` stops first. Then the lease lapses. */
+function lapsedRestart() {
+  const run = serving(SHOP);
+  run.step({ kind: 'broken', resource: 'cache', code: 'NOT_RUNNING', detail: '' }, 0);
+  expect(holds(play(run, lapse(run)))).toEqual([['web', true]]);
+  return run;
+}
+const renew = (run: GroupRun) => run.step({ kind: 'lease', state: 'resume' }, 0);
+
+it.each([
+  ['the lease returns', renew],
+  ['the whole group stops', stop],
+])('the stop of a restart has no timeout until %s, which thaws what it needs', (_, next) => {
+  const run = lapsedRestart();
+  const effects = play(run, next(run));
+  expect(holds(effects)).toEqual([['web', false]]);
+  expect(acts(effects)).toContain('resume ledger');
+});
+
+it('a restart in place begins no further stop without a lease', () => {
+  const run = lapsedRestart();
+  expect([acts(done(run, 'stop', 'web')), run.silent]).toEqual([[], true]);
+  expect(acts(play(run, renew(run)))).toContain('stop cache');
+  expect(run.phase).toBe('serving');
+});
+
+it('the stop of a restart keeps its timeout if it needs no frozen application', () => {
+  const run = serving(SHOP.slice(0, -2));
+  run.step({ kind: 'broken', resource: 'ledger', code: 'NOT_RUNNING', detail: '' }, 0);
+  expect(holds(play(run, lapse(run)))).toEqual([]);
 });
