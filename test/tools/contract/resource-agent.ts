@@ -6,6 +6,7 @@
  * Reference: OCF Resource Agent API 1.1, "actions".
  */
 import { deepEqual, equal, notEqual } from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
 import type { ResourceDefinition } from '../../../src/cluster/definition.ts';
 import type { Teardown } from '../../../src/linux/teardown.ts';
 import { adopt } from '../../../src/resources/adopt.ts';
@@ -170,6 +171,23 @@ export const RESOURCE_AGENT_CONTRACT: readonly Clause[] = [
       // Not `stop`: the earlier agent still lives here, and may keep a mount busy.
       await succeeds(later, 'kill');
       await isRunning(later, false);
+      await reset(lab);
+    },
+  },
+  {
+    name: 'if the guardian can freeze it, a later daemon adopts and resumes it',
+    run: async (lab) => {
+      await succeeds(lab, 'prepare', 'start');
+      const steps = lab.agent.freezeSteps?.(lab.definition, lab.context) ?? null;
+      if (steps === null) return;
+      for (const step of steps) await lab.undo(step);
+      const { later, outcome } = await restart(lab);
+      equal(outcome.status, 0, `adopt: ${outcome.code} ${outcome.detail}`);
+      await succeeds(later, 'resume');
+      await isRunning(later, true);
+      for (const { path } of steps.filter((step) => step.kind === 'freeze-cgroup'))
+        equal(readFileSync(`${path}/cgroup.freeze`, 'utf8'), '0\n');
+      await succeeds(later, 'kill');
       await reset(lab);
     },
   },

@@ -40,6 +40,11 @@ export async function otherHands(stage: Stage): Promise<void> {
   unit('db', [`ExecStart=/bin/sh ${file('script')}`, 'ExecReload=/bin/true', 'KillMode=mixed']);
   unit('shop', ['ExecStart=/bin/sleep 600', '[Unit]', 'Requires=db.service']);
   unit('mall', ['ExecStart=/bin/sleep 600', '[Unit]', 'Wants=shop.service']);
+  writeFileSync(
+    file('late'),
+    `while [ -e ${file('cold')} ]; do sleep .02; done; systemd-notify --ready; exec sleep 600`,
+  );
+  unit('late', ['Type=notify', 'NotifyAccess=all', `ExecStart=/bin/sh ${file('late')}`]);
   unit('once', [
     'Type=oneshot',
     'RemainAfterExit=yes',
@@ -155,16 +160,43 @@ export async function otherHands(stage: Stage): Promise<void> {
     rmSync(file('slow'));
     deepEqual([await stopping, story()], [OK, 'start stop']);
   });
-  await clause('a start can be frozen while it waits for its probe, and only then', async () => {
+  await clause('a start can be frozen while it waits for its probe', async () => {
     writeFileSync(file('cold'), '');
     const starting = agent.start(db, context);
     equal(agent.suspendsStart(db, context), false);
-    await until(() => agent.suspendsStart(db, context), { what: 'the start job has ended' });
+    await until(() => agent.suspendsStart(db, context), { what: 'the unit runs' });
     deepEqual(await agent.suspend(db, context), OK);
     match(textOf(`/sys/fs/cgroup${show('ControlGroup')}/cgroup.events`), /frozen 1/);
     deepEqual(await agent.resume(db, context), OK);
     rmSync(file('cold'));
     deepEqual([(await starting).status, agent.suspendsStart(db, context)], [0, false]);
+  });
+  await clause('a start job is frozen, and systemd does not time it out meanwhile', async () => {
+    const late = resource('systemd', { unit: 'late' }, { startTimeoutMs: 4_000 });
+    writeFileSync(file('cold'), '');
+    const starting = agent.start(late, context);
+    await until(() => agent.suspendsStart(late, context), { what: 'ExecStart runs' });
+    for (const untilMs = clock.now() + 2 * late.startTimeoutMs; clock.now() < untilMs; ) {
+      deepEqual(await agent.suspend(late, context), OK);
+      rmSync(file('cold'), { force: true });
+      await clock.after(50);
+    }
+    equal(systemctl('show', '--value', '--property=SubState', 'late'), 'start');
+    deepEqual(await agent.resume(late, context), OK);
+    equal((await starting).status, 0);
+    await agent.kill(late, context);
+  });
+  await owned('a later daemon adopts and thaws a unit that the guardian has frozen', async () => {
+    for (const step of agent.freezeSteps(db, context) ?? []) await stage.undo(step);
+    const events = () => textOf(`/sys/fs/cgroup${show('ControlGroup')}/cgroup.events`);
+    await until(() => events().includes('frozen 1'), { what: 'the unit is frozen' });
+    writeFileSync(file('cold'), '');
+    const later = stage.newAgent();
+    deepEqual(await later.adopt(db, context, agent.note(db, context)), OK);
+    deepEqual(await later.resume(db, context), OK);
+    match(events(), /frozen 0/);
+    systemctl('restart', 'db');
+    await tells('start stop start');
   });
   await clause('a oneshot unit does not run again until the renewal', async () => {
     const once = resource('systemd', { unit: 'once' });

@@ -6,8 +6,8 @@
  *
  * A unit that runs without the drop-in is *stray*: it has started without the group's disks and addresses.
  *
- * A start can be frozen only after systemd's start job has ended. Until then, systemd may launch more commands into
- * the control group, may keep the time itself, and would skip the job if starts were barred.
+ * A start can be frozen once the agent has seen that `ExecStart=` runs. Before that, systemd launches one command after
+ * another into the control group, and would skip the job if starts were barred.
  *
  * The agent learns of an exit at once, from the unit's control group and from D-Bus.
  *
@@ -69,6 +69,11 @@ const PART = 0.9;
 /** Cancels a restart that is under way, and kills what it has started. Arguments: the unit, then systemctl. */
 const CANCEL_AND_KILL = '"$@" stop --no-block "$0" && { "$@" kill --signal=SIGKILL "$0"; true; }';
 
+/** How far the start of a unit has come. In `timed`, systemd keeps the time, and takes requests in the name of `pid`. */
+type StartStage =
+  | { readonly kind: 'preparing' | 'freezable' }
+  | { readonly kind: 'timed'; readonly pid: string; askedMs: Millis };
+
 export class SystemdAgent extends BaseAgent<typeof systemdSchema> {
   protected readonly schema = systemdSchema;
   readonly #clock: Clock;
@@ -81,8 +86,8 @@ export class SystemdAgent extends BaseAgent<typeof systemdSchema> {
   readonly #cgroups = new Map<string, string>();
   /** For each unit, the last invocation that has answered its probe. */
   readonly #answered = new Map<string, string>();
-  /** The units whose start waits only for their readiness probe. */
-  readonly #awaitingProbe = new Set<string>();
+  /** The starts that are under way. */
+  readonly #starts = new Map<string, StartStage>();
   readonly #strayStops = new Map<string, Promise<Outcome>>();
   readonly #spells = new BusySpells();
 
@@ -99,7 +104,8 @@ export class SystemdAgent extends BaseAgent<typeof systemdSchema> {
   readonly stopStray = this.verb((action) => this.#stopStray(action));
 
   suspendsStart(definition: ResourceDefinition, context: Omit<ActionContext, 'signal'>): boolean {
-    return this.#awaitingProbe.has(unitOf(this.action(definition, context)));
+    const stage = this.#starts.get(unitOf(this.action(definition, context)));
+    return stage !== undefined && stage.kind !== 'preparing';
   }
 
   readonly freezeSteps: NonNullable<ResourceAgent['freezeSteps']> = (definition, context) => {
@@ -134,12 +140,13 @@ export class SystemdAgent extends BaseAgent<typeof systemdSchema> {
     this.#spells.forget(action);
     if (await this.#dropIns.write(action, state))
       await this.#systemctl.ask(['daemon-reload'], action, action.startTimeoutMs);
+    this.#starts.set(unitOf(action), { kind: 'preparing' });
     return await whileProgressing({
       clock: this.#clock,
       action,
       work: ({ signal, heard }) => this.#start({ ...action, signal }, heard),
       look: (start) => this.#lookForProgress(action, start),
-    });
+    }).finally(() => this.#starts.delete(unitOf(action)));
   }
 
   /** Only the start's own timeout ends a wait for systemd, which answers nothing during a reload. */
@@ -154,7 +161,7 @@ export class SystemdAgent extends BaseAgent<typeof systemdSchema> {
     this.#remember(unit, cgroupOf(begun));
     this.#answered.set(unit, begun.invocation);
     const spawnedMs = this.#clock.now();
-    this.#awaitingProbe.add(unit);
+    if (this.#starts.has(unit)) this.#starts.set(unit, { kind: 'freezable' });
     const failure = await untilReady(action.parameters.readiness, {
       clock: this.#clock,
       untilMs,
@@ -166,22 +173,53 @@ export class SystemdAgent extends BaseAgent<typeof systemdSchema> {
         const state = await this.#systemctl.state(action, LONGEST_START_MS);
         return isDown(state) || hasEnded(state) ? ended(state) : null;
       },
-    }).finally(() => this.#awaitingProbe.delete(unit));
+    });
     return failure ?? { ...OK, spawnedMs };
   }
 
   async #lookForProgress(action: UnitAction, { report, wait }: Start): Promise<void> {
     const state = await this.#systemctl.state(action);
     const isTimedBySystemd = mayAskForTime(action, state) && state.active === 'activating';
+    this.#noteStage(action, state);
     if (isTimedBySystemd) wait('systemd waits for the unit');
     const news = [
       report('words', await this.#ownWords(action, state)),
       report('status', state.status),
     ];
     if (!isTimedBySystemd || !news.includes(true) || state.pid === '0') return;
-    // systemd does not count these words as progress. So the agent asks for more time in the name of the unit.
+    // systemd does not count these words as progress.
+    await this.#askForTime(action, state.pid);
+  }
+
+  /** preparing -> freezable | timed */
+  #noteStage(action: UnitAction, state: UnitState): void {
+    const { sub, pid } = state;
+    const unit = unitOf(action);
+    if (this.#starts.get(unit)?.kind !== 'preparing' || !['start', 'start-post'].includes(sub))
+      return;
+    const cgroup = cgroupOf(state);
+    const isTimed = mayAskForTime(action, state);
+    if (cgroup === null || (isTimed && pid === '0')) return;
+    this.#remember(unit, cgroup);
+    this.#starts.set(unit, isTimed ? { kind: 'timed', pid, askedMs: 0 } : { kind: 'freezable' });
+  }
+
+  /** systemd does not know of the freeze, and would end the start. The daemon repeats the freeze, and so this too. */
+  #keepStartAlive(action: UnitAction): void {
+    const stage = this.#starts.get(unitOf(action));
+    const now = this.#clock.now();
+    if (stage?.kind !== 'timed' || now < stage.askedMs + action.startTimeoutMs / 4) return;
+    stage.askedMs = now;
+    // The request outlives this freeze. If it fails, the start ends with START_TIMED_OUT.
+    this.#askForTime({ ...action, signal: new AbortController().signal }, stage.pid).catch(
+      () => {},
+    );
+  }
+
+  /** Asks systemd in the name of the unit for one more start timeout. */
+  async #askForTime(action: UnitAction, pid: string): Promise<void> {
     const more = `EXTEND_TIMEOUT_USEC=${Math.ceil(action.startTimeoutMs * 1_000)}`;
-    await run(['systemd-notify', `--pid=${state.pid}`, more], {
+    await run(['systemd-notify', `--pid=${pid}`, more], {
       signal: action.signal,
       timeoutMs: action.monitorTimeoutMs,
       environment: { NOTIFY_SOCKET: join(dirname(this.#runtime), 'notify') },
@@ -320,6 +358,7 @@ export class SystemdAgent extends BaseAgent<typeof systemdSchema> {
   /** Freezes the control group directly, because asking systemd could take too long. */
   protected override async onSuspend(action: UnitAction): Promise<Outcome> {
     const cgroup = this.#cgroups.get(unitOf(action));
+    this.#keepStartAlive(action);
     await this.#changeCgroup(action, freezeCgroup);
     // A restart makes a new control group, which is not frozen. So no start may follow.
     await this.#dropIns.barStarts(unitOf(action));
