@@ -4,9 +4,12 @@
  * On SIGHUP or SIGUSR1 it opens its log file again.
  * An error of the configuration is reported before anything runs.
  */
+import { existsSync } from 'node:fs';
 import { flushCompileCache } from 'node:module';
 import { type ConfigOverrides, loadConfig } from './config/load.ts';
 import type { NodeConfig } from './config/types.ts';
+import { EndRequest } from './daemon/end-request.ts';
+import { successionPathOf } from './lease/guardian/argv.ts';
 import { HoldfastError } from './lib/error.ts';
 import { monotonicClock } from './linux/clock.ts';
 import { groupId } from './linux/host/accounts.ts';
@@ -26,7 +29,6 @@ import type { Receiver } from './operator/notify/outbox.ts';
 import { receiverOf } from './operator/notify/receivers.ts';
 import type { AccessRules } from './operator/server/access.ts';
 import type { OperatorView } from './operator/view/operator-view.ts';
-import type { RunningDaemon } from './start-daemon.ts';
 
 /**
  * A new daemon is busy with handshakes, the log and V8's compilers. At a high priority it would take two
@@ -59,6 +61,7 @@ export async function main(options: RunOptions, overrides: ConfigOverrides): Pro
     identity: { node: config.node, cluster: config.clusterId },
   });
   onLogRotation(() => void logger.reopen());
+  const ending = listenForEnd(config, logger);
   logger.info('protection from a lack of memory', { ...avoidOutOfMemoryKill(DAEMON_OOM_SCORE) });
   for (const warning of warnings) logger.warn('check the configuration', { warning });
   const logFatal = (event: string, error: unknown): Promise<void> => {
@@ -81,25 +84,6 @@ export async function main(options: RunOptions, overrides: ConfigOverrides): Pro
   const version = releaseVersion();
   const access = accessRules(config);
   const receivers = (config.notifications ?? []).map(receiverOf);
-  let running: RunningDaemon | null = null;
-  let ending = false;
-  // Installed before the start: systemd may send a signal as soon as the daemon reports that it is ready.
-  const end = (signal: NodeJS.Signals): void => {
-    if (ending) return;
-    ending = true;
-    logger.info('asked to end', { signal });
-    if (running !== null) {
-      if (signal === 'SIGUSR2') running.restart().then(() => exitAtOnce(EXIT_RESTART), crash);
-      else running.stop().then(() => exitAtOnce(0), crash);
-      return;
-    }
-    // The daemon serves nothing yet, so the signal's default action ends it.
-    process.off(signal, end);
-    process.kill(process.pid, signal);
-  };
-  process.on('SIGTERM', end);
-  process.on('SIGINT', end);
-  process.on('SIGUSR2', end);
   const daemon = await startDaemon({
     config,
     logger,
@@ -137,13 +121,28 @@ export async function main(options: RunOptions, overrides: ConfigOverrides): Pro
     await logFatal('the daemon does not start', error);
     throw error;
   });
-  running = daemon;
+  ending.started((signal) => {
+    if (signal === 'SIGUSR2') daemon.restart().then(() => exitAtOnce(EXIT_RESTART), crash);
+    else daemon.stop().then(() => exitAtOnce(0), crash);
+  });
   logger.info('code locked in memory', { ...lockFileMaps() });
   monotonicClock.alarm(SETTLE_MS, () => {
     trimMalloc();
     // A volume may have made the daemon real-time already.
     logger.info('scheduling', { ...(isRealTime() ? enterRealTime() : comeFirst(DAEMON_NICE)) });
   });
+}
+
+/** Call it before the slow imports, because `systemctl stop` may come at any moment of a restart. */
+function listenForEnd({ socketPath }: NodeConfig, logger: Logger): EndRequest {
+  const ending = new EndRequest({
+    mayInherit: existsSync(successionPathOf(socketPath)),
+    asked: (signal) => logger.info('asked to end', { signal }),
+    die: (signal) => process.removeAllListeners(signal).kill(process.pid, signal),
+  });
+  for (const signal of ['SIGTERM', 'SIGINT', 'SIGUSR2'] as const)
+    process.on(signal, () => ending.ask(signal));
+  return ending;
 }
 
 function notifierOf(

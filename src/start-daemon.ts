@@ -34,6 +34,7 @@ import { longestLeaseMs, SystemdWatchdog } from './daemon/systemd-watchdog.ts';
 import { Recorder } from './daemon/trace/recorder.ts';
 import { TraceRing } from './daemon/trace/trace-file.ts';
 import type { World } from './daemon/world.ts';
+import { successionPathOf } from './lease/guardian/argv.ts';
 import { HoldfastError } from './lib/error.ts';
 import type { Millis } from './lib/ids.ts';
 import { monotonicClock as clock, wallMs } from './linux/clock.ts';
@@ -160,7 +161,7 @@ export async function startDaemon(options: DaemonOptions): Promise<RunningDaemon
     logger,
     clusterId,
     watchdog: config.watchdog,
-    socketPath: `${config.socketPath}.next`,
+    socketPath: successionPathOf(config.socketPath),
   });
   const mtu = new MtuWatch({
     clock,

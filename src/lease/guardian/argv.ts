@@ -38,3 +38,8 @@ export function parseGuardianArguments(words: readonly string[]): GuardianArgume
   const timeoutMs = Number(timeout);
   return timeoutMs > 0 ? { clusterId, watchdog: { device, timeoutMs } } : null;
 }
+
+/** Where a guardian offers its groups to the next one (`succession.ts`). */
+export function successionPathOf(operatorSocket: string): string {
+  return `${operatorSocket}.next`;
+}
