@@ -20,6 +20,10 @@ describe('hiccups', () => {
   it('do no harm if the links return in a blackout for one grant only', async () => {
     await expectPromisesKept(scenarioScript('flapping blackouts', 1));
   });
+
+  it('do no harm if the daemon hangs in a blackout', async () => {
+    await expectPromisesKept(scenarioScript('daemonless blackouts', 9));
+  });
 });
 
 it.each([

@@ -178,7 +178,15 @@ function hiccupsOf(options: ScriptOptions): Script {
   const { comebackMs: _, ...plain } = setting;
   const { leaseMs } = DEFAULT_TIMEOUTS;
   return {
-    setting: { ...plain, leaseMs, pulse: true, hellos: true, defaults: true, thinkMs: 300 },
+    setting: {
+      ...plain,
+      ...comebackOf(options),
+      leaseMs,
+      pulse: true,
+      hellos: true,
+      defaults: true,
+      thinkMs: 300,
+    },
     strikes: hiccupStrikes(seededRandom(seed + 2 ** 29), safetyMs, {
       allowed: options.faults,
       hasPlainDisks: family === 'mixed',

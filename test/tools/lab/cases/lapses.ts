@@ -4,15 +4,15 @@ import { LONGEST_LAPSE_MS } from '../../../../src/daemon/owner/lapse-rule.ts';
 import type { Fault } from '../faults/fault.ts';
 import { blackout } from '../faults/machine.ts';
 import { partition, switchOutage } from '../faults/network.ts';
-import { stop } from '../faults/operator.ts';
-import { applicationKill } from '../faults/process.ts';
+import { restart, stop } from '../faults/operator.ts';
+import { applicationKill, daemonHang, daemonKill } from '../faults/process.ts';
 import { storagePause } from '../faults/storage.ts';
 import type { Round } from '../loop/round.ts';
 import { ledger } from '../workloads/ledger.ts';
 import type { Case } from './case.ts';
 import { WITH_POSTGRESQL } from './hiccups.ts';
 import { NATIVE } from './sites.ts';
-import { answered, groupWhen, said } from './steps.ts';
+import { answered, groupWhen, hiccup, said, servedElsewhere } from './steps.ts';
 
 /** A drawn round may have groups with the stricter rule, so the fault itself promises less. */
 const bearable = (fault: Fault): Fault => ({ ...fault, bearableMs: () => LONGEST_LAPSE_MS });
@@ -82,6 +82,37 @@ async function cutDuringStart(round: Round): Promise<void> {
   );
 }
 
+/** Without a majority, the owner's daemon is replaced. The next one must adopt the frozen group. */
+const replacedInBlackout =
+  (fault: Fault): Case['play'] =>
+  async (round) => {
+    const { owner, epoch } = round.roles();
+    const strike = () => round.inject(hiccup(fault.name, fault.inject), owner);
+    // A daemon that hangs first cannot freeze the group, so the guardian must. systemd's watchdog then replaces it.
+    const early = fault === daemonHang ? await strike() : null;
+    const reconnect = await round.inject(bearable(partition), owner);
+    if (early === null) await said(round, owner, /has lapsed$/);
+    const heal = early ?? (await strike());
+    await said(round, owner, /^running$/);
+    await pause(8_000);
+    await reconnect();
+    await heal();
+    await said(round, owner, /was adopted/);
+    await answered(round);
+    round.check('the group keeps its epoch', round.roles().epoch === epoch);
+  };
+
+async function stopDuringRestart(round: Round): Promise<void> {
+  const { owner, epoch } = round.roles();
+  await round.inject(restart, owner);
+  await said(round, owner, /^protection from a lack of memory$/);
+  const start = await round.inject(stop, owner);
+  await servedElsewhere(round, owner, epoch);
+  const stops = await owner.ok('cat /lab/stops');
+  round.check('the application has finished its stop', stops.includes('clean'), stops);
+  await start();
+}
+
 const START_TICKS = 50;
 /** Only a start that finds /lab/ticks is slow. */
 const SLOW = {
@@ -143,6 +174,31 @@ export const LAPSE_CASES: readonly Case[] = [
     name: 'many-blinks',
     about: 'all interconnects are silent for 0.3 s, again and again',
     play: blinkOften,
+  },
+  {
+    ...usual,
+    name: 'blackout-crash',
+    about: "the owner's daemon crashes while no node has a majority",
+    play: replacedInBlackout(daemonKill),
+  },
+  {
+    ...usual,
+    name: 'blackout-hang',
+    about: "the owner's daemon hangs, and then no node has a majority",
+    play: replacedInBlackout(daemonHang),
+  },
+  {
+    ...usual,
+    name: 'blackout-restart',
+    about: "the owner's daemon restarts while no node has a majority",
+    play: replacedInBlackout(restart),
+  },
+  {
+    name: 'stop-during-restart',
+    about: '`systemctl stop` meets a new daemon that has not adopted the group yet',
+    site: WITH_SLOW_LEDGER,
+    tier: 'long',
+    play: stopDuringRestart,
   },
   {
     name: 'shutdown-all',

@@ -35,6 +35,8 @@ export const daemonlessBlackout: Fault = {
   longestMs: 60_000,
   begin: (target) => {
     const { cluster, machine, amount } = target;
+    // With a witness, the other server takes over. A group on a volume is killed by its stricter rule.
+    if (cluster.options.witness || cluster.options.volumes?.length) return undefined;
     const mend = cutAll(target, 1);
     const strikes = [
       () => machine.stopDaemon(),
