@@ -4,7 +4,6 @@
  * On SIGHUP or SIGUSR1 it opens its log file again.
  * An error of the configuration is reported before anything runs.
  */
-import { existsSync } from 'node:fs';
 import { flushCompileCache } from 'node:module';
 import { type ConfigOverrides, loadConfig } from './config/load.ts';
 import type { NodeConfig } from './config/types.ts';
@@ -12,6 +11,7 @@ import { EndRequest } from './daemon/end-request.ts';
 import { successionPathOf } from './lease/guardian/argv.ts';
 import { HoldfastError } from './lib/error.ts';
 import { monotonicClock } from './linux/clock.ts';
+import { stat } from './linux/files.ts';
 import { groupId } from './linux/host/accounts.ts';
 import { exitAtOnce } from './linux/host/exit.ts';
 import { lockFileMaps } from './linux/host/locked-maps.ts';
@@ -61,7 +61,7 @@ export async function main(options: RunOptions, overrides: ConfigOverrides): Pro
     identity: { node: config.node, cluster: config.clusterId },
   });
   onLogRotation(() => void logger.reopen());
-  const ending = listenForEnd(config, logger);
+  const ending = await listenForEnd(config, logger);
   logger.info('protection from a lack of memory', { ...avoidOutOfMemoryKill(DAEMON_OOM_SCORE) });
   for (const warning of warnings) logger.warn('check the configuration', { warning });
   const logFatal = (event: string, error: unknown): Promise<void> => {
@@ -134,9 +134,10 @@ export async function main(options: RunOptions, overrides: ConfigOverrides): Pro
 }
 
 /** Call it before the slow imports, because `systemctl stop` may come at any moment of a restart. */
-function listenForEnd({ socketPath }: NodeConfig, logger: Logger): EndRequest {
+async function listenForEnd({ socketPath }: NodeConfig, logger: Logger): Promise<EndRequest> {
+  const offer = await stat(successionPathOf(socketPath)).catch(() => null);
   const ending = new EndRequest({
-    mayInherit: existsSync(successionPathOf(socketPath)),
+    mayInherit: offer !== null,
     asked: (signal) => logger.info('asked to end', { signal }),
     die: (signal) => process.removeAllListeners(signal).kill(process.pid, signal),
   });

@@ -184,7 +184,7 @@ export type ResourceAgent = {
   adopt?(definition: ResourceDefinition, context: ActionContext, note: unknown): Promise<Outcome>;
   /**
    * Applications only: how the guardian freezes the running resource if the daemon cannot. Then `adopt` must succeed
-   * while the resource is frozen, and `resume` must thaw it. Missing or null: the guardian tears the group down instead.
+   * while the resource is frozen, and `resume` must thaw it. Missing or null: the guardian tears the group down.
    */
   freezeSteps?(
     definition: ResourceDefinition,

@@ -301,8 +301,8 @@ export class Guardian {
   }
 
   /**
-   * After the end of the daemon. A group with a handover stays while it may serve or is frozen. The others are torn down.
-   * False: no group has a handover, and nothing was done.
+   * After the end of the daemon. A group with a handover stays while it may serve or is frozen. The others are torn
+   * down. False: no group has a handover, and nothing was done.
    */
   keepForNextDaemon(): boolean {
     if (this.groups.every(({ handover }) => handover === undefined)) return false;

@@ -114,6 +114,12 @@ export function isAbandoned(path: string): boolean {
   return found?.isStaying === true && !isRunning(found.guardian);
 }
 
+/** A guardian waits for the next daemon. */
+export function isStaying(path: string): boolean {
+  const found = read(path);
+  return found?.isStaying === true && isRunning(found.guardian);
+}
+
 /** null where there is no such file: no guardian was ever registered. */
 function read(path: string): LeftOver | null {
   try {

@@ -32,7 +32,7 @@ import { undo } from '../../linux/undo.ts';
 import { type GuardianArguments, parseGuardianArguments } from './argv.ts';
 import { feedWatchdog } from './feeder.ts';
 import { Guardian } from './guardian.ts';
-import { isAbandoned, LeftOverFile, leftOverPath, undoLeftOver } from './left-over.ts';
+import { isAbandoned, isStaying, LeftOverFile, leftOverPath, undoLeftOver } from './left-over.ts';
 import { linger } from './linger.ts';
 import type { FromGuardian, RegisteredVolume, ToGuardian, VolumeRegistered } from './messages.ts';
 import { parseMessage } from './parse.ts';
@@ -247,7 +247,8 @@ async function undoFile(path: string): Promise<number> {
     undoing(new PacketFilter({ clusterId, clock, nftables: engine }))(item);
   try {
     const whole = await undoLeftOver({ path, clock, log, undo: undoItem });
-    await clearRemains(engine);
+    // The packet filter looks unused while a group is frozen, but it keeps that group's addresses suspended.
+    if (!isStaying(path)) await clearRemains(engine);
     return whole ? 0 : EXIT_SOFTWARE;
   } catch (error) {
     log(`${path}: ${String(error)}`);

@@ -49,7 +49,7 @@ export async function freezeCgroup(path: string, bound: FreezeBound): Promise<vo
   else await setFrozen(path, true, bound);
 }
 
-/** Only asks for the freeze (see `FreezeBound`). A group that is gone is a success. @throws HoldfastError CGROUP_FAILED */
+/** Does not wait (see `FreezeBound`). A group that is gone is a success. @throws HoldfastError CGROUP_FAILED */
 export function askToFreeze(path: string): void {
   writeUnlessGone(path, 'freeze', '1');
 }
@@ -81,6 +81,8 @@ async function setFrozen(path: string, frozen: boolean, bound: Bound): Promise<v
 export async function killCgroup(path: string, bound: Bound): Promise<void> {
   if (eventOf(path, 'populated') === null) return;
   await killMembers(path, bound);
+  // The group may outlive this call. A stop command of systemd, or the next start, must be able to run in it.
+  writeUnlessGone(path, 'freeze', '0');
   // systemd removes the group of a unit. It may miss that a group has emptied if the group is gone already.
   if (path.endsWith('.service')) return;
   try {

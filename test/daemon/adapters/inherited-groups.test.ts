@@ -26,6 +26,7 @@ function aDaemon(pid: number, secret: string, inherited: readonly RegisteredGrou
   const agent: Partial<ResourceAgent> = {
     teardown: () => [{ kind: 'kill-process-group', pid, startTicks: 1 }],
     note: () => ({ pid }),
+    freezeSteps: () => [{ kind: 'freeze-cgroup', path: secret }],
   };
   const link = new GuardianLink({
     agents: new Map([['application', agent as ResourceAgent]]),
@@ -94,4 +95,50 @@ it('a restarted guardian gets no handover for a group whose adoption has failed'
   link.perform({ kind: 'tear-down', ...WEB });
   link.restarted();
   expect(lastRegister().handover).toBeUndefined();
+});
+
+const FREEZE = { steps: [{ kind: 'freeze-cgroup', path: 'old' }], forMs: 600_000 } as const;
+
+it('the guardian knows how to freeze a group only while its handover says so', () => {
+  const { link, guard, lastRegister } = aDaemon(4711, 'old');
+  guard(1);
+  link.perform({ kind: 'handover', ...WEB, handover: HANDOVER, freezes: true });
+  expect(lastRegister().freeze).toEqual(FREEZE);
+  link.perform({ kind: 'handover', ...WEB, handover: null });
+  expect(lastRegister().freeze).toBeUndefined();
+});
+
+it.each([
+  ['application', true],
+  ['ocf', false],
+  ['power-fence', false],
+])('whether the guardian can freeze a group with a further %s: %s', (type, expected) => {
+  const { link, events } = aDaemon(4711, 'old');
+  const context = contextOf(aNode(), group(serving));
+  const further = context.resources.slice(-1).map((one) => ({ ...one, name: 'more', type }));
+  const resources = [...context.resources, ...further];
+  link.perform({ kind: 'guard', context: { ...context, resources }, publishTo: [] });
+  expect(events.map((event) => 'canFreeze' in event)).toEqual([expected]);
+});
+
+it('a group in its grace is inherited without a lease, even if a renewal has reached it', () => {
+  const { link, events } = aNewDaemon({ freeze: FREEZE, graceEndMs: 600_000 });
+  link.announceInherited('n1');
+  expect(events).toMatchObject([{ serveUntilMs: 0, canFreeze: true }]);
+});
+
+it('a new guardian repeats the freeze of an inherited group, until that group thaws', () => {
+  const { link, sent, guard, lastRegister } = aNewDaemon({ freeze: FREEZE });
+  const afterRestart = () => {
+    sent.length = 0;
+    link.restarted();
+    return sent.map(({ kind }) => kind);
+  };
+  guard(1);
+  link.perform({ kind: 'freeze', ...WEB });
+  link.perform({ kind: 'frozen', ...WEB, downByMs: 600_000, awaitsThaw: true });
+  expect(afterRestart()).toEqual(['register', 'freeze', 'frozen']);
+  link.perform({ kind: 'thawed', ...WEB });
+  expect(afterRestart()).toEqual(['register']);
+  expect([lastRegister().freeze, lastRegister().handover]).toEqual([FREEZE, undefined]);
 });

@@ -69,7 +69,7 @@ const PART = 0.9;
 /** Cancels a restart that is under way, and kills what it has started. Arguments: the unit, then systemctl. */
 const CANCEL_AND_KILL = '"$@" stop --no-block "$0" && { "$@" kill --signal=SIGKILL "$0"; true; }';
 
-/** How far the start of a unit has come. In `timed`, systemd keeps the time, and takes requests in the name of `pid`. */
+/** How far a start has come. In `timed`, systemd keeps the time, and takes requests in the name of `pid`. */
 type StartStage =
   | { readonly kind: 'preparing' | 'freezable' }
   | { readonly kind: 'timed'; readonly pid: string; askedMs: Millis };
@@ -257,7 +257,7 @@ export class SystemdAgent extends BaseAgent<typeof systemdSchema> {
     this.#remember(unitOf(action), cgroup);
     if (isUp(state)) this.#answered.set(unitOf(action), state.invocation);
     // A frozen unit would not answer its probe.
-    if (isUp(state) && this.#dropIns.areStartsBarred(unitOf(action))) return OK;
+    if (isUp(state) && (await this.#dropIns.areStartsBarred(unitOf(action)))) return OK;
     return await this.onMonitor(action);
   }
 

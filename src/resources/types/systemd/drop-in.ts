@@ -6,7 +6,6 @@
  *
  * Reference: systemd.unit(5), systemd.service(5), syncfs(2).
  */
-import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { withNeeds } from '../../../cluster/up-to.ts';
 import { STORAGE_PAUSE_MS } from '../../../lib/storage-pause.ts';
@@ -57,8 +56,8 @@ export class DropIns {
     await writeFile(this.frozenMark(unit), '');
   }
 
-  areStartsBarred(unit: string): boolean {
-    return existsSync(this.frozenMark(unit));
+  async areStartsBarred(unit: string): Promise<boolean> {
+    return (await textOrNull(this.frozenMark(unit))) !== null;
   }
 
   async allowStarts(unit: string): Promise<void> {
@@ -66,10 +65,7 @@ export class DropIns {
   }
 
   #read(unit: string): Promise<string | null> {
-    return readFile(this.pathOf(unit), 'utf8').catch((error: NodeJS.ErrnoException) => {
-      if (error.code !== 'ENOENT') throw error;
-      return null;
-    });
+    return textOrNull(this.pathOf(unit));
   }
 
   frozenMark(unit: string): string {
@@ -113,6 +109,13 @@ function directoriesBelow({ needs, resources }: UnitAction): readonly string[] {
   return withNeeds(resources, needs)
     .filter(({ type }) => type === 'filesystem')
     .map(({ parameters }) => String(parameters['directory']));
+}
+
+function textOrNull(path: string): Promise<string | null> {
+  return readFile(path, 'utf8').catch((error: NodeJS.ErrnoException) => {
+    if (error.code !== 'ENOENT') throw error;
+    return null;
+  });
 }
 
 function quoted(word: string): string {
