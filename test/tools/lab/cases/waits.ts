@@ -214,7 +214,7 @@ export const WAIT_CASES: readonly Case[] = [
     play: restartWithoutDisk,
   },
   {
-    name: 'stop-during-restart',
+    name: 'stop-meets-restart',
     about:
       "`systemctl stop` meets the restart of an owner's daemon, and another node takes the group",
     ...onPostgresql,
