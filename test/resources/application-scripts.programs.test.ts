@@ -175,6 +175,20 @@ describe('an application with commands of its own', () => {
     expect(read('story')).toEqual(['stopped']);
   });
 
+  it('launches its program only when its start is no longer held', async () => {
+    let looks = 0;
+    const isHeld = () => {
+      looks += 1;
+      if (looks === 3) writeFileSync(path('address'), '');
+      return looks < 3;
+    };
+    const definition = app({
+      command: ['sh', '-c', 'test -e address && touch ready && exec sleep 100'],
+      readiness: ['command', 'test', '-e', 'ready'],
+    });
+    expect((await agent.start(definition, told({ isHeld }))).status).toBe(0);
+  });
+
   it('whose start command fails did not start', async () => {
     const definition = background({ start: ['sh', '-c', 'exit 9'] });
     const outcome = await agent.start(definition, told({}));

@@ -105,6 +105,14 @@ export async function ask(probe: Probe, options: ProbeOptions): Promise<Outcome>
   return await askPrograms(async (call) => judgeExit(await call(probe.slice(1))), options);
 }
 
+/** Waits while a start is held. The addresses of its group are back afterwards. */
+export async function untilReleased(
+  clock: Clock,
+  { isHeld, signal }: Pick<ActionContext, 'isHeld' | 'signal'>,
+): Promise<void> {
+  while (isHeld?.()) await clock.after(WHILE_HELD_EVERY_MS, signal);
+}
+
 /**
  * Repeats the probe until the application answers. Returns null then, or else why the start has failed.
  * While the start is held, no probe begins, and no answer counts.
@@ -116,7 +124,7 @@ export async function untilReady(probe: Probe, options: StartOptions): Promise<O
   let timeoutMs = FIRST_TIMEOUT_MS;
   let lastRanMs = sinceMs;
   for (;;) {
-    while (isHeld?.()) await clock.after(WHILE_HELD_EVERY_MS, signal);
+    await untilReleased(clock, { isHeld, signal });
     const ended = await options.ended();
     if (ended !== null) return ended;
     const { status, code, detail } = await ask(probe, { ...options, timeoutMs });

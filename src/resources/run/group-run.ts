@@ -15,7 +15,8 @@
  * It repairs a broken resource in place, as often as the group allows. Then it stops, and gives the group back.
  * - An address is put back, and no application is touched.
  * - An application stops and starts again, with all that needs it. On a full file system it waits for room, at no cost.
- * - So does a mount that has vanished. Its applications have lost their storage, so they are killed.
+ *   A start that fails after a lapse has frozen it is repeated at no cost too.
+ * - A mount that has vanished stops and starts again. Its applications have lost their storage, so they are killed.
  *
  * Each resource waits for one answer at a time and ignores late ones. The driver performs the effects.
  */
@@ -189,6 +190,8 @@ export class GroupRun {
       this.giveUp(code, what);
       return;
     }
+    // A lapse takes the addresses away, perhaps just when the application binds to one. That is not its fault.
+    const hasMetLapse = verb === 'start' && slot.hold !== 'never';
     slot.state = 'failed';
     slot.hold = 'never';
     slot.code = code;
@@ -198,6 +201,8 @@ export class GroupRun {
     const isStorageLost = verb === 'start' && (slot.class === 'disk' || slot.proof !== 'given');
     if (isStorageLost || verb === 'suspend') this.kill(code, what);
     else if (this.runs && lacksRoom(slot, code)) this.restart(slot, code, end.detail);
+    else if (this.runs && hasMetLapse && this.slots.mayRestart(slot))
+      this.beginRestart(slot, code, end.detail);
     else if (verb === 'stop' && this.runs && isVisible(slot)) this.say(`${code}: ${what}`);
     else this.giveUp(code, what);
     if (verb !== 'kill') return;
@@ -288,7 +293,11 @@ export class GroupRun {
       return;
     }
     slot.awaitsRoom = isFull;
-    this.enter('starting', `restart of ${what}`);
+    this.beginRestart(slot, code, detail);
+  }
+
+  private beginRestart(slot: Slot, code: string, detail: string): void {
+    this.enter('starting', `restart of ${slot.definition.name}: ${detail}`);
     this.report(repairOf(slot, code, detail));
     // It may have ended because a write failed, or because the disk was taken away. What the page cache then holds
     // was never written, and a new process would serve it as durable (P3).
@@ -297,7 +306,7 @@ export class GroupRun {
       this.timings.delete(one.definition.name);
       if (one.state !== 'stopped') one.owed = 'stop';
       // During a stop, an application would acknowledge what it writes into the bare directory (P3).
-      if (isStorage && isVisible(one)) one.forced = true;
+      if (!isVisible(slot) && isVisible(one)) one.forced = true;
     }
   }
 

@@ -4,9 +4,11 @@ import type { GroupRun } from '../../../src/resources/run/group-run.ts';
 import type { RunEffect } from '../../../src/resources/run/run-types.ts';
 import {
   acts,
+  begin,
   done,
   play,
   playUntil,
+  proposed,
   RESOURCES,
   resource,
   serving,
@@ -94,4 +96,30 @@ it('the stop of a restart keeps its timeout if it needs no frozen application', 
   const run = serving(SHOP.slice(0, -2));
   run.step({ kind: 'broken', resource: 'ledger', code: 'NOT_RUNNING', detail: '' }, 0);
   expect(holds(play(run, lapse(run)))).toEqual([]);
+});
+
+function lapsedStart() {
+  const { run, effects } = begin();
+  play(run, effects);
+  playUntil(run, run.step({ kind: 'lease', state: 'serve' }, 0), 'start ledger');
+  play(run, lapse(run));
+  return run;
+}
+
+it.each([
+  ['before', true],
+  ['after', false],
+])('a start that has met a lapse and fails %s the renewal is repeated', (_, failsFirst) => {
+  const run = lapsedStart();
+  const fail = () => done(run, 'start', 'ledger', 0, false);
+  const steps = failsFirst ? [fail, () => renew(run)] : [() => renew(run), fail];
+  const all = steps.flatMap((step) => play(run, step()));
+  expect([run.phase, proposed(all)]).toEqual(['serving', ['repair', 'serving']]);
+});
+
+it('the repeated start has no such excuse', () => {
+  const run = lapsedStart();
+  play(run, renew(run));
+  playUntil(run, done(run, 'start', 'ledger', 0, false), 'start ledger');
+  expect(proposed(play(run, done(run, 'start', 'ledger', 0, false)))).toContain('takeover-failed');
 });

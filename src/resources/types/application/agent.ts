@@ -24,7 +24,7 @@ import { readEnvironmentFile } from '../../programs/environment-file.ts';
 import { failoverEnvironment } from '../../programs/failover-environment.ts';
 import { OUTPUT_BYTES, ownWords, tellsOfRecovery } from '../../programs/own-words.ts';
 import { type ProcessHomeOptions, ProcessHomes } from '../../programs/process-home.ts';
-import { ask, type Probe, untilReady } from '../../programs/readiness.ts';
+import { ask, type Probe, untilReady, untilReleased } from '../../programs/readiness.ts';
 import {
   LONGEST_START_MS,
   type Start,
@@ -281,7 +281,7 @@ export class ApplicationAgent extends BaseAgent<typeof applicationSchema> {
   /** Null when it was started, else why not. */
   async #begin(
     run: ApplicationRun,
-    { parameters, signal, startTimeoutMs, storageClock, setUp }: ApplicationAction,
+    { parameters, signal, startTimeoutMs, storageClock, setUp, isHeld }: ApplicationAction,
     untilMs: Millis,
   ): Promise<Outcome | null> {
     const { recover, command, prestart, start = [] } = parameters;
@@ -291,6 +291,8 @@ export class ApplicationAgent extends BaseAgent<typeof applicationSchema> {
       const refusal = await run.command(recover, leftMs(), { signal });
       if (refusal !== null) return failed('RECOVERY_FAILED', refusal);
     }
+    // A new process would run for a moment before it is frozen, and could not bind to its address then.
+    await untilReleased(this.#options.clock, { isHeld, signal });
     if (command === undefined) {
       const refusal = await run.launchBackground(start, leftMs(), signal);
       if (refusal === null && run.isAlive()) return null;
