@@ -21,6 +21,7 @@ export const REACHES = [
   'lost',
   'only-clients',
   'flooded',
+  'was-linked',
 ] as const;
 /**
  * - `linked`: this node and a peer hear each other.
@@ -29,6 +30,7 @@ export const REACHES = [
  * - `lost`: the same, and it was linked before.
  * - `only-clients`: it was linked before, and now only clients reach it.
  * - `flooded`: it would be one of the last three, but it has missed frames. That proves nothing either.
+ * - `was-linked`: it was linked a moment ago, or until its last partner's daemon ended. So its port probably works.
  */
 export type Reach = (typeof REACHES)[number];
 
@@ -63,6 +65,8 @@ export class ClientNetwork {
   #peers = new Map<NodeId, Peer>();
   /** The last round in which each node was linked with this one. It outlives the daemons of that node. */
   readonly #linkedInRound = new Map<NodeId, number>();
+  /** The last round of the newest link that has ended with the partner's daemon. */
+  #outlivedRound: number | null = null;
   /** A packet for a floating address has arrived since the last hello. */
   #hasClients = false;
   #missedFramesInRound: number | null = null;
@@ -74,7 +78,13 @@ export class ClientNetwork {
       if (known?.incarnation === incarnation) return [node, known];
       return [node, { incarnation, sinceRound: this.#round, newestHello: 0, heardInRound: null }];
     });
+    const before = this.#peers;
     this.#peers = new Map(peers);
+    for (const [node, peer] of before) {
+      const round = this.#linkedInRound.get(node) ?? null;
+      if (round !== null && this.#peers.get(node) !== peer && this.#isWithin(SILENT_ROUNDS, round))
+        this.#outlivedRound = Math.max(round, this.#outlivedRound ?? round);
+    }
   }
 
   helloArrived({ from, round, hearsUs }: Hello): void {
@@ -108,16 +118,24 @@ export class ClientNetwork {
   get reach(): Reach {
     const linked = [...this.#linkedInRound.values()];
     if (linked.some((round) => this.#isWithin(FRESH_ROUNDS, round))) return 'linked';
-    if (linked.some((round) => this.#isWithin(SILENT_ROUNDS, round))) return 'unsure';
+    if (linked.some((round) => this.#isWithin(SILENT_ROUNDS, round))) return 'was-linked';
     const missed = [...this.#peers].filter(
       ([, { sinceRound }]) => !this.#isWithin(SILENT_ROUNDS, sinceRound),
     );
+    const lostLinks = missed.flatMap(([node]) => this.#linkedInRound.get(node) ?? []);
+    if (this.#hasOutlived(lostLinks)) return 'was-linked';
     if (missed.length === 0) return 'unsure';
-    const wasLinked = missed.some(([node]) => this.#linkedInRound.has(node));
+    const wasLinked = lostLinks.length > 0;
     if (this.#hasClients && !wasLinked) return 'unsure';
     if (this.#isWithin(SILENT_ROUNDS, this.#missedFramesInRound)) return 'flooded';
     if (this.#hasClients) return 'only-clients';
     return wasLinked ? 'lost' : 'never-linked';
+  }
+
+  /** Whether a link went on after all these rounds, and ended only with the partner's daemon. */
+  #hasOutlived(rounds: readonly number[]): boolean {
+    const outlived = this.#outlivedRound;
+    return outlived !== null && rounds.every((round) => round + FRESH_ROUNDS < outlived);
   }
 
   #isWithin(rounds: number, round: number | null): boolean {
@@ -131,6 +149,7 @@ const WORST_FIRST: readonly Reach[] = [
   'only-clients',
   'flooded',
   'unsure',
+  'was-linked',
   'linked',
 ];
 

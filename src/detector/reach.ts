@@ -26,13 +26,17 @@ export function reachOf(view: View, group: GroupId, node: NodeId): Reach | null 
 
 export function isCutOff(view: View, group: GroupId, node: NodeId): boolean {
   const reach = reachOf(view, group, node);
-  return (reach === 'lost' || reach === 'never-linked') && isAnyLinked(view, group);
+  return (reach === 'lost' || reach === 'never-linked') && isAny(view, group, ['linked']);
 }
 
-/** Whether clients may be unable to reach the node. */
+/**
+ * Whether clients may be unable to reach the node. When an owner fails, the healthy standby may lose its only partner.
+ * It must still rank above a standby that was never linked.
+ */
 export function isInDoubt(view: View, group: GroupId, node: NodeId): boolean {
   const reach = reachOf(view, group, node);
-  return reach === 'lost' || reach === 'only-clients' || isCutOff(view, group, node);
+  if (reach === 'never-linked') return isAny(view, group, ['linked', 'was-linked']);
+  return reach === 'lost' || reach === 'only-clients';
 }
 
 /** A flood hides the peers from these nodes, so a missing VLAN would go unnoticed. It counts against no node. */
@@ -45,7 +49,7 @@ export function floodedNodes(view: View, group: GroupId): readonly NodeId[] {
 /** Other nodes are linked, and this one is not, or not yet. A new daemon is eligible before it has sent a hello. */
 export function lagsBehind(view: View, group: GroupId, node: NodeId): boolean {
   const sendsHellos = (nodeView(view, node)?.level ?? FIRST_LEVEL) >= HELLO_LEVEL;
-  return sendsHellos && reachOf(view, group, node) !== 'linked' && isAnyLinked(view, group);
+  return sendsHellos && reachOf(view, group, node) !== 'linked' && isAny(view, group, ['linked']);
 }
 
 /** Undefined: the owner waits for nothing. */
@@ -54,6 +58,6 @@ export function stallOf(view: View, group: GroupId, owner: NodeId): Stalled | un
   return reported ?? (isCutOff(view, group, owner) ? 'network' : undefined);
 }
 
-function isAnyLinked(view: View, group: GroupId): boolean {
-  return Object.keys(view.nodes).some((node) => reachOf(view, group, node) === 'linked');
+function isAny(view: View, group: GroupId, reaches: readonly (Reach | null)[]): boolean {
+  return Object.keys(view.nodes).some((node) => reaches.includes(reachOf(view, group, node)));
 }

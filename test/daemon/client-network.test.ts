@@ -53,6 +53,23 @@ async function staysOnNode1(): Promise<readonly string[]> {
   return [...lines];
 }
 
+it.each([
+  ['never had', 0],
+  ['has lost', 20_000],
+])('a slow failover avoids a standby that %s the VLAN', async (_, hadForMs) => {
+  create(3, [{ ...GROUP, policy: { ...DEFAULT_POLICY, waitsForLease: true } }]);
+  strike(['node2'], { vlanMissing: hadForMs === 0 });
+  await start();
+  await cluster.clock.advance(hadForMs);
+  strike(['node2'], { vlanMissing: true });
+  await cluster.clock.advance(20_000);
+  cluster.machine('node1').powerOff();
+  await until(() => cluster.serving() === 'node3');
+  await cluster.clock.advance(LONG_MS);
+  expect(state().groups['g']?.epoch).toBe(2);
+  expect(dangers()).toContain('g may not work on node2: CLIENT_NETWORK_SILENT');
+});
+
 describe('an owner without the VLAN', () => {
   it('is named by every node, loses its group, and gets it back only with the VLAN', async () => {
     create(3, [FAILS_BACK]);

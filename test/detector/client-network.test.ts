@@ -21,7 +21,7 @@ const linked = () => hello(silence(new ClientNetwork(), SILENT_ROUNDS));
 it('a silence counts only when it has lasted', () => {
   const network = linked();
   expect(silence(network, 2).reach).toBe('linked');
-  expect(silence(network, SILENT_ROUNDS - 3).reach).toBe('unsure');
+  expect(silence(network, SILENT_ROUNDS - 3).reach).toBe('was-linked');
   expect(silence(network, 1).reach).toBe('lost');
   expect(hello(network).reach).toBe('linked');
 });
@@ -33,11 +33,20 @@ it('a node that has never heard a peer has lost none', () => {
 });
 
 it('the silence of a daemon that does not run, or has only just started, proves nothing', () => {
-  expect(silence(linked(), 100, []).reach).toBe('unsure');
+  expect(silence(linked(), 100, []).reach).toBe('was-linked');
   const restarted = [{ ...PEER, incarnation: 8 }];
   const network = silence(linked(), SILENT_ROUNDS, restarted);
-  expect(network.reach).toBe('unsure');
+  expect(network.reach).toBe('was-linked');
   expect(silence(network, 1, restarted).reach).toBe('lost');
+});
+
+it.each([
+  ['ends with its daemon', 0, 'was-linked'],
+  ['ended long before its daemon', SILENT_ROUNDS, 'never-linked'],
+])('beside a peer that was never heard, a link that %s', (_, roundsBefore, reach) => {
+  const unheard = { node: 'node3', incarnation: 1 };
+  const network = silence(linked(), roundsBefore, [PEER, unheard]);
+  expect(silence(network, 100, [unheard]).reach).toBe(reach);
 });
 
 it('a silence in which frames were missed proves nothing', () => {
@@ -50,7 +59,10 @@ it('a silence in which frames were missed proves nothing', () => {
 it('missed frames are no news while hellos arrive, or while no peer runs', () => {
   const network = linked();
   network.framesMissed();
-  expect([network.reach, silence(network, SILENT_ROUNDS - 1).reach]).toEqual(['linked', 'unsure']);
+  expect([network.reach, silence(network, SILENT_ROUNDS - 1).reach]).toEqual([
+    'linked',
+    'was-linked',
+  ]);
   silence(network, 1, []).framesMissed();
   expect(network.reach).toBe('unsure');
 });

@@ -2,6 +2,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { powerLoss } from '../faults/machine.ts';
 import { missingVlan } from '../faults/network.ts';
+import { daemonHang } from '../faults/process.ts';
 import { PUBLIC, tapOf } from '../kernel/network.ts';
 import type { Round } from '../loop/round.ts';
 import type { Case } from './case.ts';
@@ -23,6 +24,20 @@ const portWith = (flag: string) =>
         if (!/Cannot find/.test(String(error))) throw error;
       });
   });
+
+/** The hang ends the owner's hellos long before the failover is decided. */
+async function failOverBesideStandbyWithoutVlan(round: Round): Promise<void> {
+  const { owner, standby, other, epoch } = round.roles();
+  await round.inject(missingVlan, standby);
+  await groupWhen(round, other, `${standby.name} has a warning`, ({ preflight }) =>
+    preflight.some(({ node, code }) => node === standby.name && code === 'CLIENT_NETWORK_SILENT'),
+  );
+  await round.inject(daemonHang, owner);
+  await pause(3_500);
+  await round.inject(powerLoss, owner);
+  const next = await servedElsewhere(round, owner, epoch);
+  round.check('the node with the VLAN has the group', next === other);
+}
 
 async function loseVlan(round: Round): Promise<void> {
   const { owner, standby, epoch } = round.roles();
@@ -89,6 +104,12 @@ export const CLIENT_NETWORK_CASES: readonly Case[] = [
     name: 'isolated-ports',
     about: 'the switch keeps the nodes from each other, and nothing moves',
     play: isolatePorts,
+  },
+  {
+    ...usual,
+    name: 'standby-without-vlan',
+    about: "a standby lacks the clients' VLAN, and a slow failover chooses the other one",
+    play: failOverBesideStandbyWithoutVlan,
   },
   {
     ...usual,
