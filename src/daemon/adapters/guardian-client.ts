@@ -20,7 +20,7 @@ import { Gfs2 } from '../../linux/disk/gfs2.ts';
 import { suspendMount } from '../../linux/disk/gfs2-suspend.ts';
 import type { Logger } from '../../linux/logger/logger.ts';
 import { type LongLived, startLongLived } from '../../linux/process/long-lived.ts';
-import { isRunning, processStat, sendSignal } from '../../linux/process/process.ts';
+import { processStat, signalIfRunning } from '../../linux/process/process.ts';
 import type { Guardian, GuardianCondition } from '../world.ts';
 import { VolumeDeadlines } from './volume-deadlines.ts';
 
@@ -91,8 +91,7 @@ export class GuardianClient implements Guardian {
   /** Its successor starts only when it has ended. So two guardians never change the packet filter at once. */
   kill(): void {
     this.#isReady = false;
-    const mark = this.#process?.mark;
-    if (mark !== undefined && isRunning(mark)) sendSignal(mark.pid, 'SIGKILL');
+    if (this.#process !== null) signalIfRunning(this.#process.mark, 'SIGKILL');
   }
 
   onExit(handler: () => void): void {
@@ -132,6 +131,7 @@ export class GuardianClient implements Guardian {
     const running = this.#process;
     if (running === null) return;
     running.pipes?.input.end();
+    signalIfRunning(running.mark, 'SIGCONT');
     const { clock, logger } = this.#options;
     await withDeadline<unknown>({
       clock,

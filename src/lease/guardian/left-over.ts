@@ -8,7 +8,12 @@ import { join } from 'node:path';
 import { assertDefined } from '../../lib/assert.ts';
 import type { Clock } from '../../lib/clock.ts';
 import type { Millis } from '../../lib/ids.ts';
-import { isRunning, type ProcessMark, processStat } from '../../linux/process/process.ts';
+import {
+  isRunning,
+  type ProcessMark,
+  processStat,
+  signalIfRunning,
+} from '../../linux/process/process.ts';
 import type { Teardown } from '../../linux/teardown.ts';
 import type { RegisteredGroup } from './messages.ts';
 import { undoEssential, undoRest } from './undo-steps.ts';
@@ -24,6 +29,8 @@ export type LeftOver = {
   readonly volumes?: readonly string[];
   /** The guardian keeps the groups for the next daemon. */
   readonly isStaying?: boolean;
+  /** The guardian has not noticed the end of its daemon. A guardian of release 0.1.0 does not say. */
+  readonly hasDaemon?: boolean;
 };
 
 /** Returns null if the service has no runtime directory. */
@@ -47,7 +54,7 @@ export class LeftOverFile {
   constructor(path: string | null, clusterId: string, log: (line: string) => void) {
     const guardian = { pid: process.pid, startTicks: processStat(process.pid)?.startTicks ?? 0 };
     this.#path = path;
-    this.#content = { clusterId, guardian, groups: [] };
+    this.#content = { clusterId, guardian, groups: [], hasDaemon: true };
     this.#log = log;
   }
 
@@ -86,8 +93,10 @@ export async function undoLeftOver(options: UndoLeftOverOptions): Promise<boolea
   if (first === null) return true;
   const fate = await waitForEnd(first.guardian, options);
   if (fate === 'stays') return true;
+  const { clusterId, groups, volumes = [], hasDaemon } = read(path) ?? first;
   if (fate === 'hangs') log('the guardian does not end, so its groups are torn down');
-  const { clusterId, groups, volumes = [] } = read(path) ?? first;
+  // If it continued later, its teardown would hit a newer epoch. One that is merely slow must still stop its watchdog.
+  if (fate === 'hangs' && hasDaemon === true) signalIfRunning(first.guardian, 'SIGKILL');
   let whole = true;
   const attempt = (name: string, item: Teardown) =>
     undo(clusterId, item).catch((error: unknown) => {
@@ -120,6 +129,12 @@ export function isStaying(path: string): boolean {
   return found?.isStaying === true && isRunning(found.guardian);
 }
 
+/** A guardian that was stopped during its wait could not hand its groups over. */
+export function continueEarlierGuardian(path: string): void {
+  const found = read(path);
+  if (found !== null) signalIfRunning(found.guardian, 'SIGCONT');
+}
+
 /** null where there is no such file: no guardian was ever registered. */
 function read(path: string): LeftOver | null {
   try {
@@ -135,6 +150,8 @@ async function waitForEnd(mark: ProcessMark, { clock, path }: UndoLeftOverOption
   while (isRunning(mark)) {
     if (read(path)?.isStaying === true) return 'stays';
     if (clock.now() >= untilMs) return 'hangs';
+    // No daemon is left that could replace a stopped guardian.
+    signalIfRunning(mark, 'SIGCONT');
     await clock.after(LOOK_EVERY_MS);
   }
   return 'ended';

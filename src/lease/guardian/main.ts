@@ -32,7 +32,14 @@ import { undo } from '../../linux/undo.ts';
 import { type GuardianArguments, parseGuardianArguments } from './argv.ts';
 import { feedWatchdog } from './feeder.ts';
 import { Guardian } from './guardian.ts';
-import { isAbandoned, isStaying, LeftOverFile, leftOverPath, undoLeftOver } from './left-over.ts';
+import {
+  continueEarlierGuardian,
+  isAbandoned,
+  isStaying,
+  LeftOverFile,
+  leftOverPath,
+  undoLeftOver,
+} from './left-over.ts';
 import { linger } from './linger.ts';
 import type { FromGuardian, RegisteredVolume, ToGuardian, VolumeRegistered } from './messages.ts';
 import { parseMessage } from './parse.ts';
@@ -161,6 +168,7 @@ async function main({ clusterId, watchdog: wanted, socketPath }: GuardianArgumen
   flushCompileCache();
   const filter = new PacketFilter({ clusterId, clock, nftables: nftables() });
   const path = leftOverPath(process.env);
+  if (path !== null) continueEarlierGuardian(path);
   if (path !== null && isAbandoned(path)) await undoFile(path);
   const file = new LeftOverFile(path, clusterId, log);
   const guardian = new Guardian({
@@ -232,6 +240,7 @@ async function main({ clusterId, watchdog: wanted, socketPath }: GuardianArgumen
   // Loads the packet filter's library now, so that the first takeover does not wait for it.
   filter.layout().catch(() => {}); // The first `renew` reports the error.
   const closed = async () => {
+    file.update({ hasDaemon: false });
     await linger(guardian, clock);
     if (socketPath !== undefined) await stay(guardian, volumes, socketPath, file);
     await end(0, 'the pipe was closed');

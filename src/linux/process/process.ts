@@ -132,3 +132,8 @@ export function sendSignal(pid: number, signal: NodeJS.Signals): void {
     // It ended between the look and the signal; a refusal shows as a member that stays.
   }
 }
+
+/** Never hits another process that has got the same id. */
+export function signalIfRunning(mark: ProcessMark, signal: NodeJS.Signals): void {
+  if (isRunning(mark)) sendSignal(mark.pid, signal);
+}

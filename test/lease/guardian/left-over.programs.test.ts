@@ -9,11 +9,14 @@ import { guardianArgv } from '../../../src/lease/guardian/argv.ts';
 import {
   type LeftOver,
   leftOverPath,
+  undoLeftOver,
   writeLeftOver,
 } from '../../../src/lease/guardian/left-over.ts';
 import type { LongLived } from '../../../src/linux/process/long-lived.ts';
+import { signalIfRunning } from '../../../src/linux/process/process.ts';
 import { isAlive } from '../../linux/support/alive.ts';
 import { scratch } from '../../tools/scratch.ts';
+import { VirtualClock } from '../../tools/simulation/virtual-clock.ts';
 import { until } from '../../tools/until.ts';
 import { destroy, GuardianProcess, killing, startVictim } from './support/guardian-process.ts';
 
@@ -81,6 +84,29 @@ it('is left to a guardian that is still at work', async () => {
   expect(isAlive(guardian.pid)).toBe(false);
   expect(isAlive(victim.mark.pid)).toBe(false);
   expect({ status, words }).toEqual({ status: 0, words: '' });
+});
+
+it('is left to a guardian that was stopped, which continues', async () => {
+  guardian.grant({ teardown: [killing(victim)] });
+  await guardian.registered(1);
+  process.kill(guardian.pid, 'SIGSTOP');
+  guardian.closePipe();
+  expect(await undone()).toEqual({ status: 0, words: '' });
+  expect([isAlive(guardian.pid), isAlive(victim.mark.pid)]).toEqual([false, false]);
+});
+
+it.each([
+  [true, false],
+  [false, true],
+])('a guardian that does not end, with hasDaemon %s, lives on: %s', async (hasDaemon, livesOn) => {
+  writeLeftOver(path, { clusterId: 'c', guardian: victim.mark, groups: [], hasDaemon });
+  const clock = new VirtualClock();
+  const done = undoLeftOver({ path, clock, log: () => {}, undo: async () => {} });
+  await clock.advance(21_000);
+  await done;
+  // A process that was killed before does not end by this signal.
+  signalIfRunning(victim.mark, 'SIGTERM');
+  expect((await victim.ended).signal).toBe(livesOn ? 'SIGTERM' : 'SIGKILL');
 });
 
 it('stays, and is said, while something cannot be undone', async () => {

@@ -7,7 +7,7 @@ import { GUARDIAN_PATTERN } from '../daemon-command.ts';
 import type { Fault } from '../faults/fault.ts';
 import { powerLoss } from '../faults/machine.ts';
 import { restart } from '../faults/operator.ts';
-import { daemonHang, guardianHang } from '../faults/process.ts';
+import { daemonHang, daemonKill, guardianHang } from '../faults/process.ts';
 import { storageCut } from '../faults/storage.ts';
 import type { Round } from '../loop/round.ts';
 import { sentenceOf } from '../recording/log-tail.ts';
@@ -42,6 +42,19 @@ async function hangOwnersGuardian(round: Round): Promise<void> {
   await answered(round);
   round.check('the group keeps its epoch', round.roles().epoch === epoch);
   round.check('a client keeps its connection', await isStillOpen());
+}
+
+/** A guardian that stayed stopped would tear down a later epoch when it continues. */
+async function crashBesideHungGuardian(round: Round): Promise<void> {
+  const { owner } = round.roles();
+  await round.inject(guardianHang, owner);
+  const from = round.site.recorder.log.length;
+  await round.inject(daemonKill, owner);
+  await said(round, owner, /^running$/, from);
+  await round.until('one guardian is left', async () => {
+    const pids = await owner.ok(`pgrep -f '${GUARDIAN_PATTERN}'`);
+    return pids.trim().split('\n').length === 1;
+  });
 }
 
 /** Each new guardian is stopped before it is ready. */
@@ -188,6 +201,12 @@ export const WAIT_CASES: readonly Case[] = [
     about: 'the guardian of the owner hangs for good, and no client notices',
     ...onPostgresql,
     play: hangOwnersGuardian,
+  },
+  {
+    name: 'hung-guardian-without-daemon',
+    about: "the owner's guardian hangs, and its daemon crashes before it has noticed that",
+    ...onPostgresql,
+    play: crashBesideHungGuardian,
   },
   {
     name: 'no-guardian-starts',
