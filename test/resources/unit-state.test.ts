@@ -28,6 +28,7 @@ it('a unit checks the lease and the file systems that it needs before each start
     'ConditionPathExists=!/run/mark',
     'ExecStartPre=+sync -f "/srv/$$a 5%%"',
   ]);
+  expect(text).toContain('\nWatchdogSec=0\n');
 });
 
 it('systemd leaves a unit with storage the time of a pause for its stop', () => {

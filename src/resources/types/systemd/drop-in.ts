@@ -87,6 +87,8 @@ export function dropInText(action: UnitAction, state: UnitState, frozenMark: str
     // The restart never comes, so only the cluster restarts the unit. But its state tells a clean exit from a stop.
     `Restart=${state.type === 'oneshot' ? 'no' : 'on-success'}`,
     'RestartSec=infinity',
+    // systemd would kill a healthy unit that a lapse has frozen, or that waits for its storage.
+    'WatchdogSec=0',
     // syncfs fails after a lost write that no earlier syncfs has reported.
     ...directoriesBelow(action).map((directory) => `ExecStartPre=+sync -f ${quoted(directory)}`),
     `TimeoutStartSec=${mayAskForTime(action, state) ? `${Math.ceil(action.startTimeoutMs)}ms` : 'infinity'}`,
