@@ -12,7 +12,12 @@ export type DeadlineOptions<T> = {
   readonly work: (signal: AbortSignal, renew: (timeoutMs: Millis) => void) => Promise<T>;
   /** Gives the answer when the time is over. It may throw. */
   readonly late: () => T;
+  /** If this process has stood still across the deadline, so has the work. It then gets its time once more. */
+  readonly forgivesStall?: boolean | undefined;
 };
+
+/** A timer that is this late shows a stall. */
+const STALL_MS: Millis = 250;
 
 export async function withDeadline<T>(options: DeadlineOptions<T>): Promise<T> {
   const { clock, timeoutMs, outer, work, late } = options;
@@ -28,8 +33,11 @@ export async function withDeadline<T>(options: DeadlineOptions<T>): Promise<T> {
         resolve(Promise.resolve().then(late));
         inner.abort(new HoldfastError('ACTION_TIMED_OUT', { timeoutMs: Math.round(timeoutMs) }));
       };
-      const wait = (ms: Millis): void => {
-        clock.after(Math.max(0, ms), timer.signal).then(timeUp, () => {}); // withdrawn
+      const wait = (ms: Millis, forgivesStall = options.forgivesStall): void => {
+        const stalledFromMs = forgivesStall ? clock.now() + ms + STALL_MS : null;
+        const due = () =>
+          stalledFromMs !== null && clock.now() >= stalledFromMs ? wait(ms, false) : timeUp();
+        clock.after(Math.max(0, ms), timer.signal).then(due, () => {}); // withdrawn
       };
       const renew = (ms: Millis): void => {
         if (timer.signal.aborted || inner.signal.aborted) return;

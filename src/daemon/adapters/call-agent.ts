@@ -17,11 +17,13 @@ type Call = {
   ) => Promise<Outcome>;
   /** The outcome of a timeout. Default: MONITOR_TIMED_OUT. */
   readonly late?: Outcome;
+  /** See `withDeadline`. */
+  readonly forgivesStall?: boolean;
 };
 
 export async function callAgent(
   { clock, agents }: Pick<Ports, 'agents'> & { readonly clock: Clock },
-  { type, timeoutMs, outer, work, late }: Call,
+  { type, timeoutMs, outer, work, late, forgivesStall }: Call,
 ): Promise<Outcome> {
   const agent = agents.get(type);
   if (agent === undefined) return failed('UNKNOWN_RESOURCE_TYPE', type);
@@ -30,6 +32,7 @@ export async function callAgent(
       clock,
       timeoutMs,
       outer,
+      forgivesStall,
       work: (signal, renew) => work(agent, signal, renew),
       late: () => late ?? failed('MONITOR_TIMED_OUT', `no answer within ${timeoutMs} ms`),
     });

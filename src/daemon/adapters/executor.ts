@@ -254,6 +254,7 @@ export class Executor {
       type: definition.type,
       timeoutMs,
       outer: abort.signal,
+      forgivesStall: makes(verb),
       work: (agent, signal, renew) =>
         this.#work(agent, attempt, {
           ...attempt.context,
