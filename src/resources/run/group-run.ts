@@ -303,7 +303,6 @@ export class GroupRun {
     // was never written, and a new process would serve it as durable (P3).
     for (const one of this.slots.storage) if (isInUse(one)) one.proof = 'due';
     for (const one of this.slots.withDependents(slot)) {
-      this.timings.delete(one.definition.name);
       if (one.state !== 'stopped') one.owed = 'stop';
       // During a stop, an application would acknowledge what it writes into the bare directory (P3).
       if (!isVisible(slot) && isVisible(one)) one.forced = true;

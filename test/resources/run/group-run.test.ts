@@ -348,9 +348,12 @@ describe('ending', () => {
 
 describe('an application that dies', () => {
   // What was said before may still be on its way, and be overtaken.
-  it('is reported with all phases of the epoch when it serves again', () => {
+  it.each([
+    ['ledger', 'EXITED'],
+    ['data', 'NOT_RUNNING'],
+  ])('is reported with all phases of the epoch when %s is back', (resource, code) => {
     const run = serving();
-    const broken = { kind: 'broken', resource: 'ledger', code: 'EXITED', detail: '' } as const;
+    const broken = { kind: 'broken', resource, code, detail: '' } as const;
     const all = play(run, run.step(broken, 10), 10);
     const command = all.flatMap((e) => (e.kind === 'propose' ? [e.command] : [])).at(-1);
     const timings = command?.kind === 'serving' ? command.timings : [];
