@@ -14,6 +14,8 @@ const twins = new WeakMap<Machine, Runtime[]>();
 /** No cluster can recognise a loss that the reachable peers never heard of. Any peer may be the only one. */
 function isKnownToAll(machine: Machine): boolean {
   const { cluster, peerId, log } = machine;
+  // The new machine of a replaced member has heard of nothing.
+  if (cluster.isReplacing) return false;
   const old = placeAfter(log.backup);
   const peers = cluster.machines.filter((one) => one !== machine && cluster.isAdmitted(one.name));
   return peers.every(
