@@ -81,14 +81,14 @@ test.each([
   expect(proven).toEqual(tornDown);
 });
 
-async function aProcess(): Promise<GuardianProcess> {
-  const started = await GuardianProcess.start({ socketPath: path });
+async function aProcess(environment = {}): Promise<GuardianProcess> {
+  const started = await GuardianProcess.start({ socketPath: path, environment });
   onTestFinished(() => started.destroy());
   return started;
 }
 
-async function aProcessWithAHandover(): Promise<GuardianProcess> {
-  const old = await aProcess();
+async function aProcessWithAHandover(environment = {}): Promise<GuardianProcess> {
+  const old = await aProcess(environment);
   old.grant({ handover: 'text' });
   await old.registered(1);
   return old;
@@ -102,6 +102,16 @@ test('a guardian that offers its group in time keeps it for the next one', async
   await old.ended;
   expect(next.heard).toMatchObject([{ kind: 'ready', inherited: [{ group: 'db' }] }]);
   expect(old.errors).not.toContain('tearing down');
+});
+
+test('a guardian that was stopped during its wait is continued, and hands its group over', async () => {
+  const environment = { RUNTIME_DIRECTORY: directory };
+  const old = await aProcessWithAHandover(environment);
+  old.closePipe();
+  await until(() => old.has({ kind: 'staying' }), { what: 'the old guardian stays' });
+  process.kill(old.pid, 'SIGSTOP');
+  const next = await aProcess(environment);
+  expect(next.heard).toMatchObject([{ kind: 'ready', inherited: [{ group: 'db' }] }]);
 });
 
 test('a guardian that the next one has overtaken tears its group down', async () => {
