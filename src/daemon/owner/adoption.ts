@@ -31,6 +31,8 @@ export function judgeAdoption(
       return { kind: 'failed', why: `${resource}: ${end.code ?? 'NOT_RUNNING'} ${end.detail}` };
     }
     case 'broken':
+      // After an outage, the clients' link may return later than the interconnects.
+      if (freeze === 'frozen' && event.code === 'LINK_DOWN') return event;
       return { kind: 'failed', why: `${event.resource}: ${event.code} ${event.detail}` };
     case 'lease': {
       const goesOn = event.state === 'serve' || (event.state !== 'lost' && freeze === 'frozen');

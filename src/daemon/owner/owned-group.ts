@@ -260,10 +260,10 @@ export class OwnedGroup extends Part<keyof Node> {
     return run.phase === 'serving' && run.resources().every(({ state }) => state === 'started');
   }
 
-  /** The group was completely up, and nothing but a lapse has changed that. */
+  /** The group was completely up, and a lapse has suspended it. A switch that reboots also begins a repair. */
   private get isOnlySuspended(): boolean {
     const { run, cover } = this;
-    if (cover.kind !== 'lapsed' || run.phase !== 'serving' || run.isRepairing) return false;
+    if (cover.kind !== 'lapsed' || run.phase !== 'serving') return false;
     return run.resources().every(({ state }) => UP_OR_SUSPENDED.includes(state));
   }
 

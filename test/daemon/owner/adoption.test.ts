@@ -174,6 +174,40 @@ describe('a group that the guardian can freeze', () => {
     expect([toGuardian(owner), owner.phase]).toEqual([['thawed'], 'serving']);
   });
 
+  const LINK_DOWN = {
+    kind: 'broken',
+    group: 'web',
+    epoch: 1,
+    resource: 'ip',
+    code: 'LINK_DOWN',
+    detail: '',
+  } as const;
+
+  it('waits for a link that returns after the lease', () => {
+    const { owner } = tooLate();
+    owner.finish();
+    owner.acknowledge();
+    owner.finishOne();
+    expect(owner.phase).toBe('starting');
+    owner.forget().step(LINK_DOWN);
+    owner.finish();
+    expect([owner.asked('repair'), toGuardian(owner), owner.phase]).toEqual([
+      ['ip'],
+      [],
+      'serving',
+    ]);
+  });
+
+  it('has a handover during a lapse, although its link went down first', () => {
+    const owner = servingOwner();
+    owner.step({ kind: 'guarded', group: 'web', epoch: 1, secretHash: 'hash', canFreeze: true });
+    owner.step(LINK_DOWN);
+    expect(owner.handover).toBeFalsy();
+    owner.wait(TIMEOUTS.leaseMs);
+    owner.finish();
+    expect(owner.handover).toMatchObject({ state: { epoch: 1 } });
+  });
+
   it('is frozen by the guardian if the lease lapses during the adoption', () => {
     const { owner, ends } = aRestart({ canFreeze: true });
     owner.hold('disk');

@@ -7,6 +7,7 @@ import { partition, switchOutage } from '../faults/network.ts';
 import { restart, stop } from '../faults/operator.ts';
 import { applicationKill, daemonHang, daemonKill } from '../faults/process.ts';
 import { storagePause } from '../faults/storage.ts';
+import { PUBLIC, tapOf } from '../kernel/network.ts';
 import type { Round } from '../loop/round.ts';
 import { ledger } from '../workloads/ledger.ts';
 import type { Case } from './case.ts';
@@ -82,15 +83,34 @@ async function cutDuringStart(round: Round): Promise<void> {
   );
 }
 
+/** A switch that reboots takes the carrier away too. The clients' ports return last. */
+const switchWithoutPower: Fault = {
+  ...switchOutage,
+  async inject(target) {
+    const { client, nodes } = target.site.lab;
+    const setPorts = (state: 'down' | 'up') =>
+      Promise.all(
+        nodes.map(({ id }) => client.run(['ip', 'link', 'set', tapOf(id, PUBLIC), state])),
+      );
+    await setPorts('down');
+    const reconnect = await switchOutage.inject(target);
+    return async () => {
+      await reconnect?.();
+      await pause(3_000);
+      await setPorts('up');
+    };
+  },
+};
+
 /** Without a majority, the owner's daemon is replaced. The next one must adopt the frozen group. */
 const replacedInBlackout =
-  (fault: Fault): Case['play'] =>
+  (fault: Fault, cut = partition): Case['play'] =>
   async (round) => {
     const { owner, epoch } = round.roles();
     const strike = () => round.inject(hiccup(fault.name, fault.inject), owner);
     // A daemon that hangs first cannot freeze the group, so the guardian must. systemd's watchdog then replaces it.
     const early = fault === daemonHang ? await strike() : null;
-    const reconnect = await round.inject(bearable(partition), owner);
+    const reconnect = await round.inject(bearable(cut), owner);
     if (early === null) await said(round, owner, /has lapsed$/);
     const heal = early ?? (await strike());
     await said(round, owner, /^running$/);
@@ -180,6 +200,12 @@ export const LAPSE_CASES: readonly Case[] = [
     name: 'blackout-crash',
     about: "the owner's daemon crashes while no node has a majority",
     play: replacedInBlackout(daemonKill),
+  },
+  {
+    ...usual,
+    name: 'switch-reboot-crash',
+    about: "the owner's daemon crashes while a switch reboots, and its links have no carrier",
+    play: replacedInBlackout(daemonKill, switchWithoutPower),
   },
   {
     ...usual,
