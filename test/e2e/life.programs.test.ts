@@ -13,7 +13,7 @@ import type {
   Timeline,
 } from '../../src/operator/api/operator.ts';
 import { EXIT } from '../../src/operator/cli/exit-codes.ts';
-import { isAlive } from '../linux/support/alive.ts';
+import { isAlive, isFrozen } from '../linux/support/alive.ts';
 import { ask } from '../operator/server/unix-client.ts';
 import { type EmbeddedCluster, HOLDFAST, PATIENCE_MS } from '../tools/demo/embedded-cluster.ts';
 import { BRISK_TIMEOUTS, GROUP, NODES } from '../tools/demo/embedded-config.ts';
@@ -263,18 +263,19 @@ describe('SIGTERM', () => {
 describe('without a majority', () => {
   let left = '';
   let epoch = 0;
+  let application = 0;
 
   test('nothing is served, and the node that is left says why and that it is stale', async () => {
     const owner = await cluster.served();
     left = owner.node;
     epoch = owner.epoch;
-    const application = await another('it', () => applicationOf(cluster, left), null);
+    application = await another('it', () => applicationOf(cluster, left), null);
     for (const node of NODES) if (node !== left) cluster.powerOff(node);
-    await until(() => !isAlive(application), {
-      what: 'the application ends',
+    await until(async () => isFrozen(application) && (await cluster.addressHolder()) === 'nobody', {
+      what: 'the application is frozen, and its address is silent',
       limitMs: PATIENCE_MS,
     });
-    expect(await cluster.addressHolder()).toBe('nobody');
+    await cluster.seen(left, 'no majority', ({ quorate, leader }) => !quorate && leader === null);
     const { stale, data } = await json<ClusterStatus>(left, 'status');
     expect(stale).toBe(true);
     expect(data).toMatchObject({ quorate: false, leader: null });
@@ -297,11 +298,13 @@ describe('without a majority', () => {
     expect(status).toBe(EXIT.tryAgain);
   });
 
-  test('one node comes back, and the group is served', async () => {
+  test('one node comes back, and the same process serves again', async () => {
     const [second = '', third = ''] = NODES.filter((node) => node !== left);
     cluster.startDaemon(second);
-    const again = await cluster.served({ after: epoch });
-    expect([left, second]).toContain(again.node);
+    await until(() => !isFrozen(application), { what: 'the thaw', limitMs: PATIENCE_MS });
+    await answered();
+    expect(await cluster.served()).toEqual({ node: left, epoch });
+    expect(applicationOf(cluster, left)).toBe(application);
     cluster.startDaemon(third);
     await cluster.rejoined(third);
     await answered();

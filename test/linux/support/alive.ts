@@ -1,7 +1,17 @@
 /** Whether a process runs. A zombie does not. */
+import { existsSync, readFileSync } from 'node:fs';
+import { mountedHierarchy } from '../../../src/linux/process/cgroup.ts';
 import { processStat } from '../../../src/linux/process/process.ts';
 
 export function isAlive(pid: number): boolean {
   const stat = processStat(pid);
   return stat !== null && stat.state !== 'Z';
+}
+
+/** A signal has stopped the process, or its control group is frozen. */
+export function isFrozen(pid: number): boolean {
+  const [, cgroup = ''] = /^0::(.*)$/m.exec(readFileSync(`/proc/${pid}/cgroup`, 'utf8')) ?? [];
+  const events = `${mountedHierarchy()}${cgroup}/cgroup.events`;
+  const hasFrozenCgroup = existsSync(events) && readFileSync(events, 'utf8').includes('frozen 1');
+  return hasFrozenCgroup || processStat(pid)?.state === 'T';
 }
