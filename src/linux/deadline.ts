@@ -12,12 +12,12 @@ export type DeadlineOptions<T> = {
   readonly work: (signal: AbortSignal, renew: (timeoutMs: Millis) => void) => Promise<T>;
   /** Gives the answer when the time is over. It may throw. */
   readonly late: () => T;
-  /** If this process has stood still across the deadline, so has the work. It then gets its time once more. */
+  /**
+   * While this process stands still, so does the work. So the time runs in two halves, one after the other,
+   * and a stall of any length leaves the work one of them.
+   */
   readonly forgivesStall?: boolean | undefined;
 };
-
-/** A timer that is this late shows a stall. */
-const STALL_MS: Millis = 250;
 
 export async function withDeadline<T>(options: DeadlineOptions<T>): Promise<T> {
   const { clock, timeoutMs, outer, work, late } = options;
@@ -33,11 +33,11 @@ export async function withDeadline<T>(options: DeadlineOptions<T>): Promise<T> {
         resolve(Promise.resolve().then(late));
         inner.abort(new HoldfastError('ACTION_TIMED_OUT', { timeoutMs: Math.round(timeoutMs) }));
       };
-      const wait = (ms: Millis, forgivesStall = options.forgivesStall): void => {
-        const stalledFromMs = forgivesStall ? clock.now() + ms + STALL_MS : null;
-        const due = () =>
-          stalledFromMs !== null && clock.now() >= stalledFromMs ? wait(ms, false) : timeUp();
-        clock.after(Math.max(0, ms), timer.signal).then(due, () => {}); // withdrawn
+      const wait = (ms: Millis): void => {
+        const { signal } = timer;
+        const after = (partMs: Millis) => clock.after(Math.max(0, partMs), signal);
+        const over = options.forgivesStall ? after(ms / 2).then(() => after(ms / 2)) : after(ms);
+        over.then(timeUp, () => {}); // withdrawn
       };
       const renew = (ms: Millis): void => {
         if (timer.signal.aborted || inner.signal.aborted) return;

@@ -29,25 +29,17 @@ it('an abort from outside reaches the work', async () => {
 });
 
 it.each([
-  ['is late gives the time once more', 1_000, true, 2],
-  ['is on time ends the wait', 0, true, 1],
-  ['is late ends the wait of work that forgives no stall', 1_000, false, 1],
-])('a timer that %s', async (_, lateMs, forgivesStall, expectedTimers) => {
-  let [now, timers] = [0, 0];
-  const stalling = {
-    ...clock,
-    now: () => now,
-    after: async (ms: number) => {
-      timers += 1;
-      now += ms + lateMs;
-    },
-  };
-  const answer = await withDeadline({
-    clock: stalling,
-    timeoutMs: 5_000,
-    forgivesStall,
-    work,
-    late,
-  });
-  expect([answer, timers]).toEqual(['late', expectedTimers]);
-});
+  [true, 2_500],
+  [false, 0],
+])(
+  'after a long stall, work with forgivesStall %s has %i ms left',
+  async (forgivesStall, leftMs) => {
+    const stallEndsMs = 20_000;
+    let now = 0;
+    const after = async (ms: number) => {
+      now = Math.max(now + ms, stallEndsMs);
+    };
+    await withDeadline({ clock: { ...clock, after }, timeoutMs: 5_000, forgivesStall, work, late });
+    expect(now - stallEndsMs).toBe(leftMs);
+  },
+);
