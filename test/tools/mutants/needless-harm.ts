@@ -86,7 +86,7 @@ export const NEEDLESS_HARM: readonly Mutant[] = [
   {
     name: 'restart-kills',
     file: 'src/resources/run/group-run.ts',
-    find: 'if (isStorage && isVisible(one)) one.forced = true;',
+    find: 'if (!isVisible(slot) && isVisible(one)) one.forced = true;',
     replace: 'if (isVisible(one)) one.forced = true;',
     breaks: 'A restart in place is an orderly stop and a start.',
     caughtBy: {

@@ -68,8 +68,8 @@ export const EXTENSIONS: readonly SystemMutant[] = [
   {
     name: 'inherited-lease-begins-anew',
     file: 'src/daemon/adapters/guardian-link.ts',
-    find: 'handover, serveUntilMs, downByMs }',
-    replace: 'handover, serveUntilMs: serveUntilMs + 800, downByMs: downByMs + 800 }',
+    find: 'handover, serveUntilMs, downByMs,',
+    replace: 'handover, serveUntilMs: serveUntilMs + 800, downByMs: downByMs + 800,',
     breaks: 'Restart and disarm: an inherited group keeps its deadlines',
     ...silenced,
   },

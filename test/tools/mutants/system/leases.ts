@@ -97,7 +97,7 @@ export const LEASES: readonly SystemMutant[] = [
   {
     name: 'grace-for-what-is-not-silent',
     file: owned,
-    find: 'hasGrace ? rule.renewedWithinMs : rule.silentWithinMs',
+    find: 'mayWait ? rule.renewedWithinMs : rule.silentWithinMs',
     replace: 'rule.renewedWithinMs',
     breaks: 'Ownership and lease: what is not silent when its lease ends is brought down',
     scenario: 'a-start-that-outlives-its-lease-without-a-guardian.json',
