@@ -9,7 +9,8 @@ import { Ledger } from '../ledger/ledger.ts';
 import { LedgerServer } from '../ledger/ledger-server.ts';
 import { BlockStore } from './block-store.ts';
 
-const DISK_TIMEOUT_MS = 5_000;
+/** A write to a real disk has no timer that a freeze could run out. So this one outlasts every freeze. */
+const DISK_TIMEOUT_MS = 20 * 60_000;
 
 function fail(status: number, text: string): never {
   process.stderr.write(`ledger: ${text}\n`);
