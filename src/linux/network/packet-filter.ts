@@ -64,6 +64,9 @@ const OLD_MARK = '0xffff';
 /** Longer than any group stays suspended. It ends a suspension whose `forget` was lost with a guardian. */
 export const LONGEST_SUSPENSION_MS: Millis = 15 * 60_000;
 
+/** Numbers, because nftables looks names up in /etc/protocols, which a small system lacks. */
+const TCP_AND_ICMP = '{ 6, 1, 58 }';
+
 /** The best ones first. */
 const ABILITIES = [
   { layout: 'layers', canReject: true },
@@ -437,7 +440,7 @@ function refusals({ table, layout, canReject }: Place): string {
     ];
     return [
       `sending ${isSuspended} tcp flags & (syn | ack) == syn ${refuse}`,
-      `sending ${isSuspended} meta l4proto != { tcp, icmp, ipv6-icmp } drop`,
+      `sending ${isSuspended} meta l4proto != ${TCP_AND_ICMP} drop`,
       ...(canReject ? resets : []),
     ];
   });
