@@ -13,7 +13,7 @@ export type DeadlineOptions<T> = {
   /** Gives the answer when the time is over. It may throw. */
   readonly late: () => T;
   /**
-   * While this process stands still, so does the work. So the time runs in two halves, one after the other,
+   * A stall of this process also stalls the work. So the time runs in two halves, one after the other,
    * and a stall of any length leaves the work one of them.
    */
   readonly forgivesStall?: boolean | undefined;

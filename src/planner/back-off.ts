@@ -17,7 +17,9 @@ const PAUSE = { firstMs: 2_000, longestMs: 30_000 } as const;
 export function nextTryMs(input: PlannerInput, group: GroupState, node: NodeId): Millis | null {
   const { failuresSinceMs, wellEpoch } = ageOf(input, group.definition.group);
   // A new daemon gives its groups back, and has had its pause. Only a daemon that keeps ending counts as failing.
-  const givenBack = group.failures.find((one) => one.node === node && one.code === OWNER_RESTARTED);
+  const givenBack = group.failures.find(
+    (failure) => failure.node === node && failure.code === OWNER_RESTARTED,
+  );
   const failedMs = group.failures.flatMap((failure, at) => {
     const counts = failure.node === node && failure.epoch > wellEpoch && failure !== givenBack;
     return counts ? (failuresSinceMs[at] ?? input.now) : [];

@@ -59,7 +59,7 @@ export function nextTry(
       : eligible.filter(({ node }) => hasAnotherTry(input, group, node, recent));
   const rest = untried.length === 0 ? restOf(group, candidates) : null;
   if (rest !== null) {
-    const first = recent.find((one) => eligible.some(({ node }) => node === one.node));
+    const first = recent.find((failure) => eligible.some(({ node }) => node === failure.node));
     const lastMs = recent.at(-1)?.sinceMs ?? input.now;
     const untilMs = lastMs + restMs(lastMs - (first?.sinceMs ?? lastMs));
     if (input.now < untilMs) return { ...rest, untilMs };
@@ -93,7 +93,7 @@ function hasAnotherTry(
   recent: readonly DatedFailure[],
 ): boolean {
   const awayInEpoch = lookup(ageOf(input, group.definition.group).awayIn, node) ?? 0;
-  const own = recent.filter((one) => one.node === node && one.epoch > awayInEpoch);
+  const own = recent.filter((failure) => failure.node === node && failure.epoch > awayInEpoch);
   return own.length < EXCUSES && own.every((failure) => isExcused(group, failure));
 }
 

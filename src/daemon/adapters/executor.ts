@@ -55,7 +55,7 @@ type Attempt = Action & {
   readonly askedMs: Millis;
   /** The end of its timeout, on the clock that measures it. Missing: the agent has not been called yet. */
   deadline?: { readonly clock: Clock; readonly atMs: Millis };
-  /** Only the stop of an application on storage has one. It stands still while that stop is held. */
+  /** Only the stop of an application on storage has one. It is paused while that stop is held. */
   stopClock?: StorageClock;
 };
 

@@ -277,7 +277,10 @@ export class GuardianLink {
   #freeze(context: GroupContext): Freeze | undefined {
     const lists = context.resources
       .filter(isApplication)
-      .map((one) => this.#ports.agents.get(one.type)?.freezeSteps?.(one, context) ?? null);
+      .map(
+        (resource) =>
+          this.#ports.agents.get(resource.type)?.freezeSteps?.(resource, context) ?? null,
+      );
     if (lists.includes(null)) return undefined;
     return { steps: lists.flatMap((steps) => steps ?? []), forMs: LONGEST_LAPSE_MS };
   }

@@ -26,7 +26,8 @@ export function judgeAdoption(
       const { resource, end } = event;
       const ok = end.ok || resources.some((one) => one.name === resource && mayBeDown(one));
       const isFrozen =
-        freeze === 'frozen' && resources.some((one) => one.name === resource && isApplication(one));
+        freeze === 'frozen' &&
+        resources.some((known) => known.name === resource && isApplication(known));
       if (ok) return { ...event, end: { ...end, ok, ...(isFrozen && { isFrozen }) } };
       return { kind: 'failed', why: `${resource}: ${end.code ?? 'NOT_RUNNING'} ${end.detail}` };
     }

@@ -130,9 +130,11 @@ export class Detection extends Part<keyof Node> {
           ...reach.of(group),
         }),
       ),
-      groups: groups
-        .states(only)
-        .map((one) => ({ ...one, ...preflight.accountsOf(one.group), ...reach.of(one.group) })),
+      groups: groups.states(only).map((local) => ({
+        ...local,
+        ...preflight.accountsOf(local.group),
+        ...reach.of(local.group),
+      })),
     });
     return { revision: `${isOffering} ${hindrance}`, read };
   }
