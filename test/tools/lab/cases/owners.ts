@@ -21,10 +21,14 @@ import {
   viewWhen,
 } from './steps.ts';
 
+/**
+ * Reads the request to freeze. The kernel withholds its confirmation while a process waits for the disk or is dying,
+ * but neither of them returns to its own code. A kill withdraws the request only when the group is empty.
+ */
 async function checkFrozenOrGone(round: Round, owner: Machine): Promise<void> {
-  const running =
-    await owner.ok(`for events in $(find /sys/fs/cgroup -path '*@ledger/cgroup.events'); do
-    grep -qsE 'populated 0|frozen 1' $events || [ ! -e $events ] || echo $events; done`);
+  const running = await owner.ok(`for cgroup in $(find /sys/fs/cgroup -type d -name '*@ledger'); do
+    if grep -qs 0 $cgroup/cgroup.freeze && grep -qs 'populated 1' $cgroup/cgroup.events; then echo $cgroup; fi
+  done`);
   round.check('its applications are frozen or gone', running === '', running);
 }
 
