@@ -1,5 +1,5 @@
 /**
- * Sends one rtnetlink request and reads its answer. That takes 30 µs, and running `ip` takes milliseconds. Messages
+ * Sends one netlink request and reads its answer. That takes 30 µs, and running `ip` takes milliseconds. Messages
  * have native byte order and are aligned to four bytes.
  *
  * Reference: netlink(7), rtnetlink(7), linux/netlink.h.
@@ -47,6 +47,10 @@ export type NetlinkAnswer = {
   readonly isInterrupted: boolean;
 };
 
+type Ending = Omit<NetlinkAnswer, 'messages'>;
+/** Gets the body of each message of an answer. The body is valid only during the call. */
+type Reader = (body: Buffer) => 'more' | 'enough';
+
 /**
  * Runs on another thread. The kernel serializes all such requests, and heartbeats must not wait for its lock.
  * It reads an interrupted list again.
@@ -62,15 +66,33 @@ export async function ask(request: NetlinkRequest): Promise<NetlinkAnswer> {
 }
 
 async function askOnce(request: NetlinkRequest): Promise<NetlinkAnswer> {
-  const fd = open();
+  const fd = openNetlink(NETLINK_ROUTE);
+  const messages: Buffer[] = [];
   try {
-    const message = encode(request);
-    const sent = await callInThreadPool('network', cLibrary().send, fd, message, message.length, 0);
-    check(sent, 'send', getSystemErrorName);
-    return await receive(fd, (request.flags & NLM_F_DUMP) === NLM_F_DUMP);
+    const end = await askOn(fd, request, (body) => {
+      messages.push(Buffer.from(body));
+      return 'more';
+    });
+    return { ...end, messages };
   } finally {
     cLibrary().close(fd);
   }
+}
+
+/**
+ * One request on a socket of `openNetlink`. After `enough`, the socket is of no further use.
+ *
+ * @throws HoldfastError NETWORK_CHANGE_REFUSED
+ */
+export async function askOn(
+  fd: number,
+  request: NetlinkRequest,
+  take: Reader = () => 'more',
+): Promise<Ending> {
+  const message = encode(request);
+  const sent = await callInThreadPool('network', cLibrary().send, fd, message, message.length, 0);
+  check(sent, 'send', getSystemErrorName);
+  return await receive(fd, (request.flags & NLM_F_DUMP) === NLM_F_DUMP, take);
 }
 
 /** One attribute, padded to four bytes. */
@@ -105,9 +127,10 @@ export function attributes(body: Buffer, from: number): ReadonlyMap<number, Buff
   return found;
 }
 
-function open(): number {
+/** @throws HoldfastError NETWORK_CHANGE_REFUSED */
+export function openNetlink(protocol: number): number {
   const libc = cLibrary();
-  const fd = libc.socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_ROUTE);
+  const fd = libc.socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, protocol);
   check(fd, 'socket', lastError);
   const timeout = Buffer.alloc(16);
   timeout.writeBigInt64LE(BigInt(ANSWER_TIMEOUT_S));
@@ -128,11 +151,10 @@ function encode({ type, flags, body }: NetlinkRequest): Buffer {
 /** For all answers but lists. They are read and copied without a wait in between. */
 let commonChunk: Buffer | null = null;
 
-async function receive(fd: number, isList: boolean): Promise<NetlinkAnswer> {
+async function receive(fd: number, isList: boolean, take: Reader): Promise<Ending> {
   const { recv } = cLibrary();
   commonChunk ??= Buffer.allocUnsafeSlow(ANSWER_BYTES);
   const chunk = isList ? Buffer.allocUnsafeSlow(ANSWER_BYTES) : commonChunk;
-  const messages: Buffer[] = [];
   let isInterrupted = false;
   for (let round = 0; round < MOST_ANSWERS; round += 1) {
     // A short answer is there already. The kernel looks up each part of a list when that part is read.
@@ -146,10 +168,8 @@ async function receive(fd: number, isList: boolean): Promise<NetlinkAnswer> {
       if (length < HEADER) break;
       const body = chunk.subarray(at + HEADER, at + length);
       isInterrupted ||= (chunk.readUInt16LE(at + 6) & NLM_F_DUMP_INTR) !== 0;
-      if (type === NLMSG_DONE) return { refusal: null, messages, isInterrupted };
-      if (type === NLMSG_ERROR)
-        return { refusal: refusal(body.readInt32LE(0)), messages, isInterrupted };
-      messages.push(Buffer.from(body));
+      if (type === NLMSG_ERROR) return { refusal: refusal(body.readInt32LE(0)), isInterrupted };
+      if (type === NLMSG_DONE || take(body) === 'enough') return { refusal: null, isInterrupted };
       at += (length + 3) & ~3;
     }
   }

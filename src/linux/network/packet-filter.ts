@@ -90,8 +90,7 @@ export class PacketFilter {
   readonly #liveAddresses = new SharedQuery(() => this.#readLiveAddresses());
 
   constructor(options: PacketFilterOptions) {
-    const digest = Buffer.from(sha256(Buffer.from(options.clusterId)));
-    this.table = `holdfast_${digest.toString('hex', 0, 4)}`;
+    this.table = tableOf(options.clusterId);
     this.#clock = options.clock;
     this.#engine = options.nftables;
   }
@@ -268,6 +267,11 @@ export class PacketFilter {
     this.#engine ??= nftables();
     return this.#engine;
   }
+}
+
+/** The name of a cluster's tables. It ends with eight hex digits. */
+export function tableOf(clusterId: string): string {
+  return `holdfast_${Buffer.from(sha256(Buffer.from(clusterId))).toString('hex', 0, 4)}`;
 }
 
 /** Family whose table holds the sets that are asked whether an address is live. */

@@ -11,8 +11,8 @@ import type { Nftables } from '../network/nftables.ts';
 
 /** See `virtualMacDevice`. */
 const DEVICE = /^\s*(hf[0-9a-f]{10}):/gm;
-/** See `PacketFilter`. */
-const TABLE = /^table (\w+ holdfast_[0-9a-f]{8})$/gm;
+/** See `PacketFilter` and `KernelClients`. */
+const TABLE = /^table (\w+ holdfast_[0-9a-f]{8}(?:_clients)?)$/gm;
 
 export async function clearRemains(nftables: Nftables): Promise<void> {
   for (const [, name = ''] of readFileSync('/proc/self/net/dev', 'utf8').matchAll(DEVICE)) {

@@ -1,0 +1,153 @@
+/**
+ * The nftables rules that hold new connections back. A SYN that comes from the clients' network to a *held* address
+ * goes to the packet log, and not to TCP. So the client gets no refusal, and waits.
+ *
+ * - A hold has a timeout in the kernel, so it ends even if this process hangs.
+ * - It comes after the machine's firewall. A replay enters by the loopback device, which firewalls trust. So only a
+ *   SYN that the firewall has admitted may be replayed.
+ * - Clients send to this machine for a moment after the address has left it. Those SYNs are logged too, but no firewall
+ *   has seen them.
+ * - It has a table of its own. No failure here can touch the rules that enforce the lease (`packet-filter.ts`).
+ *
+ * Reference: nft(8), "SETS", "LOG STATEMENT" and "NOTRACK STATEMENT".
+ */
+import type { Clock } from '../../lib/clock.ts';
+import { HoldfastError } from '../../lib/error.ts';
+import type { Millis } from '../../lib/ids.ts';
+import { SharedQuery } from '../shared-query.ts';
+import type { Address } from './address.ts';
+import { type Nftables, nftables } from './nftables.ts';
+
+/** The rules know the packets of Holdfast by their socket's priority. A mark could change their route. */
+export const PRIORITIES = { tickle: 0x4846_0001, replay: 0x4846_0002 } as const;
+
+export type HoldFilterOptions = {
+  readonly table: string;
+  readonly logGroup: number;
+  readonly clock: Clock;
+  /** Default: the library, or the command where there is none. */
+  readonly nftables?: Nftables | undefined;
+};
+
+/** The packets for `address` that arrive on one of `devices`. */
+export type Entrance = { readonly address: Address; readonly devices: readonly string[] };
+
+type Rules =
+  | { readonly kind: 'unknown' | 'installed' }
+  | { readonly kind: 'refused'; readonly error: HoldfastError; readonly atMs: Millis };
+
+/** A failed transaction can block for long, so a kernel that lacks a module is seldom asked again. */
+const TRY_AGAIN_MS: Millis = 600_000;
+/** nft has no way to write these in a name. */
+const UNQUOTABLE = /["*\\]/;
+
+export class HoldFilter {
+  readonly #options: HoldFilterOptions;
+  #engine: Nftables | undefined;
+  #rules: Rules = { kind: 'unknown' };
+  /** The lines of the next transaction, in the order of the calls. */
+  readonly #lines: string[] = [];
+  readonly #transactions = new SharedQuery(() => this.#write(this.#lines.splice(0)));
+
+  constructor(options: HoldFilterOptions) {
+    this.#options = options;
+    this.#engine = options.nftables;
+  }
+
+  /**
+   * Makes sure that the rules are there. The first call also ends the holds of an earlier process.
+   *
+   * @throws HoldfastError PACKET_FILTER_FAILED, as all methods
+   */
+  install(): Promise<void> {
+    return this.#transactions.ask();
+  }
+
+  hold(entrance: Entrance, forMs: Millis): Promise<void> {
+    // An element that is there would keep its old timeout.
+    this.#remove(entrance);
+    this.#change('add', entrance, ` timeout ${Math.ceil(forMs)}ms`);
+    return this.#transactions.ask();
+  }
+
+  release(entrance: Entrance): Promise<void> {
+    this.#remove(entrance);
+    return this.#transactions.ask();
+  }
+
+  /** The first line makes the second one succeed whether or not the element was there. */
+  #remove(entrance: Entrance): void {
+    this.#change('add', entrance);
+    this.#change('delete', entrance);
+  }
+
+  #change(verb: 'add' | 'delete', { address, devices }: Entrance, timeout = ''): void {
+    const set = `inet ${this.#options.table} held${address.family}`;
+    for (const device of devices.filter((name) => !UNQUOTABLE.test(name)))
+      this.#lines.push(`${verb} element ${set} { "${device}" . ${address.text}${timeout} }`);
+  }
+
+  async #write(lines: readonly string[]): Promise<void> {
+    const { clock, table } = this.#options;
+    const before = this.#rules;
+    if (before.kind === 'refused' && clock.now() < before.atMs + TRY_AGAIN_MS) throw before.error;
+    this.#engine ??= nftables();
+    // A firewall reload may have removed the table. Asking is quick, and a failed transaction is not.
+    const isThere =
+      before.kind === 'installed' &&
+      (await this.#engine.apply(`list chain inet ${table} holding`)).ok;
+    const script = isThere ? lines : [installation(this.#options), ...lines];
+    if (script.length === 0) return;
+    const answer = await this.#engine.apply(script.join('\n'));
+    if (answer.ok) {
+      this.#rules = { kind: 'installed' };
+      return;
+    }
+    const context = { table, error: answer.error.trim().slice(0, 300) };
+    const error = new HoldfastError('PACKET_FILTER_FAILED', context);
+    this.#rules = isThere ? { kind: 'unknown' } : { kind: 'refused', error, atMs: clock.now() };
+    throw error;
+  }
+}
+
+/**
+ * - `holding` comes after the filter chains of the usual firewalls. A program on this machine is never held.
+ * - `straying` comes before the lease's rules, which drop the packet.
+ * - `tickling` keeps tickles out of connection tracking. The entry of an unanswered one would have the wrong direction,
+ *   and would make the firewall drop a new connection from that port for minutes.
+ * - `replaying` comes after address translation. A replayed SYN must not go on to a container without passing the
+ *   firewall's rules for forwarding, and it must not look like that of a local program. Its client repeats it instead.
+ */
+function installation({ table, logGroup }: HoldFilterOptions): string {
+  const where = `inet ${table}`;
+  const chain = (name: string, hook: string, rules: readonly string[]) => [
+    `add chain ${where} ${name} { type filter hook ${hook}; policy accept; }`,
+    `flush chain ${where} ${name}`,
+    ...rules.map((rule) => `add rule ${where} ${name} ${rule}`),
+  ];
+  const has = (priority: number) =>
+    `meta priority ${(priority >>> 16).toString(16)}:${(priority & 0xffff).toString(16)}`;
+  const isSyn = 'tcp flags & (fin | syn | rst | ack) == syn iiftype != loopback';
+  const forHeldSyns = (rest: string) => [
+    `${isSyn} iifname . ip daddr @held4 ${rest}`,
+    `${isSyn} iifname . ip6 daddr @held6 ${rest}`,
+  ];
+  return [
+    `add table ${where}`,
+    ...[4, 6].flatMap((family) => [
+      `add set ${where} held${family} { type ifname . ipv${family}_addr; flags timeout; }`,
+      `flush set ${where} held${family}`,
+    ]),
+    ...chain('holding', 'input priority 200', forHeldSyns(`log group ${logGroup} drop`)),
+    ...chain(
+      'straying',
+      'prerouting priority -310',
+      forHeldSyns(`fib daddr type != local log group ${logGroup}`),
+    ),
+    ...chain('tickling', 'output priority -300', [`${has(PRIORITIES.tickle)} notrack`]),
+    ...chain('replaying', 'postrouting priority 300', [
+      `${has(PRIORITIES.replay)} oiftype != loopback drop`,
+      `${has(PRIORITIES.replay)} fib saddr type local drop`,
+    ]),
+  ].join('\n');
+}
