@@ -43,6 +43,7 @@ import { thisMachine } from './linux/host/machine.ts';
 import type { Supervisor } from './linux/host/sd-notify.ts';
 import type { Logger } from './linux/logger/logger.ts';
 import { HelloFrames } from './linux/network/hello-frames.ts';
+import { KernelClients } from './linux/network/kernel-clients.ts';
 import { refuseLoopbackNames } from './linux/network/own-name.ts';
 import { cutLogs, sweepLogs } from './linux/process/program-log.ts';
 import { loadIdentity } from './mesh/identity.ts';
@@ -178,6 +179,7 @@ export async function startDaemon(options: DaemonOptions): Promise<RunningDaemon
     mesh,
     pings: new IcmpPings(),
     hellos: new HelloFrames(),
+    clientTcp: new KernelClients({ clusterId, clock }),
     mtu,
     rollback: {
       peerId: identity.peerId,

@@ -23,6 +23,9 @@ export const DATA_LEVEL = 2;
 /** A daemon that announces this level asks for its peers on the clients' networks (`detector/reach.ts`). */
 export const HELLO_LEVEL = 2;
 
+/** From this level on, the nodes tell each other about the clients of their addresses (`daemon/clients/`). */
+export const CLIENTS_LEVEL = 2;
+
 const SINCE_LEVEL: Partial<Record<Command['kind'], number>> = {
   'record-data': DATA_LEVEL,
   'stamp-data': DATA_LEVEL,
@@ -33,6 +36,8 @@ const SINCE_LEVEL: Partial<Record<Command['kind'], number>> = {
 /** The level that a release must know to apply the command. */
 export function levelNeeded(command: Command): number {
   if (command.kind === 'define-group' && command.definition.resources.some(replacesProbe)) return 2;
+  if (command.kind === 'define-group' && command.definition.resources.some(setsHold))
+    return CLIENTS_LEVEL;
   if (command.kind !== 'set-level') return SINCE_LEVEL[command.kind] ?? FIRST_LEVEL;
   return Math.max(FIRST_LEVEL, Math.min(command.level, FEATURE_LEVEL));
 }
@@ -42,6 +47,10 @@ const FIRST_SERVICES = ['postgresql', 'mariadb', 'redis', 'nginx', 'samba', 'ope
 
 function replacesProbe({ type, parameters }: ResourceDefinition): boolean {
   return FIRST_SERVICES.includes(type) && ('readiness' in parameters || 'monitor' in parameters);
+}
+
+function setsHold({ type, parameters }: ResourceDefinition): boolean {
+  return type === 'floating-ip' && 'hold-clients' in parameters;
 }
 
 /** Whether the command must wait until the level has been raised. */

@@ -11,9 +11,12 @@ import { soonMs } from '../cluster/timing.ts';
 import { MOST_WAITS, type OwnerWait } from '../detector/heartbeat.ts';
 import type { Epoch, Millis } from '../lib/ids.ts';
 import { withDeadline } from '../linux/deadline.ts';
+import type { ControlMessage } from '../mesh/control.ts';
 import type { MeshEvent } from '../mesh/mesh.ts';
 import { volumeAgent } from '../resources/types/volume/agent.ts';
 import { probeAddresses } from './adapters/address-probe.ts';
+import { ClientHolds } from './adapters/client-holds.ts';
+import { ConnectionResets } from './adapters/connection-resets.ts';
 import { dataRecordsOf } from './adapters/data-records.ts';
 import { Executor } from './adapters/executor.ts';
 import { GuardianLink } from './adapters/guardian-link.ts';
@@ -30,7 +33,7 @@ import { Watcher } from './adapters/watcher.ts';
 import { WatermarkSigner } from './adapters/watermark-signer.ts';
 import { WitnessCaller } from './adapters/witness-caller.ts';
 import type { Driver } from './driver.ts';
-import type { Output } from './effects.ts';
+import type { GroupContext, Output } from './effects.ts';
 import type { NodeEvent, OfKind } from './events.ts';
 import { Reactor } from './reactor.ts';
 import type { Ports, World } from './world.ts';
@@ -50,6 +53,8 @@ export class Runtime {
   readonly #pingKeys: PingKeys;
   readonly #pulse: PulseTimer | undefined;
   readonly #hellos: HelloRounds | undefined;
+  readonly #resets: ConnectionResets | undefined;
+  readonly #holds: ClientHolds | undefined;
   readonly #locks: LockCaller;
   readonly #executor: Executor;
   readonly #preflight: PreflightProbe;
@@ -89,7 +94,17 @@ export class Runtime {
     this.#hellos =
       world.hellos && new HelloRounds({ ...ports, crash }, world.hellos, this.#pingKeys);
     this.#locks = new LockCaller({ ...ports, crash });
-    this.#executor = new Executor(ports, this.watcher);
+    this.#resets = world.clientTcp && new ConnectionResets({ ...ports, crash }, world.clientTcp);
+    const knownIn = (context: GroupContext) => this.#resets?.knownIn(context) ?? [];
+    this.#holds = world.clientTcp && new ClientHolds({ ...ports, knownIn }, world.clientTcp);
+    this.#executor = new Executor(
+      {
+        ...ports,
+        beforeAction: (action) => this.#holds?.beforeAction(action) ?? null,
+        afterSuccess: (action) => this.#resets?.afterAction(action),
+      },
+      this.watcher,
+    );
     this.#preflight = new PreflightProbe(ports, this.#executor);
     this.witness = new WitnessCaller(ports);
     this.questions = new Questions(ports);
@@ -115,6 +130,7 @@ export class Runtime {
     this.#pulse?.start();
     this.#guardianWatch.start();
     this.#hellos?.start();
+    this.#resets?.start();
     this.guardian.announceInherited(this.driver.config.node);
   }
 
@@ -123,6 +139,8 @@ export class Runtime {
     this.#pulse?.stop();
     this.#guardianWatch.stop();
     this.#hellos?.stop();
+    this.#resets?.stop();
+    this.#holds?.stop();
     this.#locks.stop();
     this.#preflight.stop();
     this.watcher.stop();
@@ -300,6 +318,10 @@ export class Runtime {
       case 'wake-at':
         this.#reactor.wakeAt(output.atMs);
         break;
+      case 'local':
+        this.#holds?.groupChanged(output);
+        this.world.observe(output);
+        break;
       default:
         this.world.observe(output);
     }
@@ -354,9 +376,25 @@ export class Runtime {
       const heartbeat = this.#pingKeys.takeKey(event.heartbeat);
       this.post({ ...event, heartbeat: this.#signer?.verified(heartbeat) ?? heartbeat });
     } else if (event.kind === 'raft') this.post({ kind: 'message', message: event.message });
-    else if (event.kind !== 'control') this.post(event);
-    else if (event.message.kind === 'question' || event.message.kind === 'question-reply')
-      void this.questions.receive(event.message);
-    else this.post(event.message);
+    else if (event.kind === 'control') this.#receive(event.message);
+    else this.post(event);
+  }
+
+  #receive(message: ControlMessage): void {
+    switch (message.kind) {
+      case 'question':
+      case 'question-reply':
+        void this.questions.receive(message);
+        break;
+      case 'connections':
+      case 'connections-stored':
+        this.#resets?.receive(message);
+        break;
+      case 'held-syns':
+        this.#holds?.receive(message);
+        break;
+      default:
+        this.post(message);
+    }
   }
 }

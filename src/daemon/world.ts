@@ -9,6 +9,7 @@ import type { FromGuardian, ToGuardian } from '../lease/guardian/messages.ts';
 import type { AlarmClock } from '../lib/clock.ts';
 import type { Epoch, Millis } from '../lib/ids.ts';
 import type { Logger } from '../linux/logger/logger.ts';
+import type { HoldOrder } from '../linux/network/kernel-clients.ts';
 import type { Mesh, Signer } from '../mesh/mesh.ts';
 import type { Question, Reply } from '../mesh/question.ts';
 import type { LogStore } from '../raft/log-store.ts';
@@ -77,6 +78,27 @@ export type HelloSocket = {
   close(): void;
 };
 
+/**
+ * Port: the TCP clients of floating addresses. A connection is a word that only this port reads, and a SYN is a
+ * client's first packet. Each call may reject.
+ */
+export type ClientTcp = {
+  /** Does the slow part of the first `hold` in advance. */
+  prepare(): Promise<void>;
+  /** By address: its connections on this machine. The list ends after `most` of them. */
+  list(addresses: readonly string[], most: number): Promise<ReadonlyMap<string, readonly string[]>>;
+  /** Makes each client of `address` find out whether its connection still exists. It ignores other addresses. */
+  tickle(address: string, connections: readonly string[]): Promise<void>;
+  /** SYNs get no answer, until `release` or for at most `forMs`. That goes on if the address leaves this machine. */
+  hold(address: string, order: HoldOrder): Promise<void>;
+  /** The SYNs that have come since the last call. The hold goes on. */
+  takeHeld(address: string): Promise<readonly Uint8Array[]>;
+  /** Ends the hold, and returns the rest of its SYNs. */
+  release(address: string): Promise<readonly Uint8Array[]>;
+  /** The kernel takes these SYNs as if they came now. It ignores packets that are no SYN to `address`. */
+  replay(address: string, syns: readonly Uint8Array[]): Promise<void>;
+};
+
 /** Port: keeps the watermarks of the peers through a restart. */
 export type WatermarkStore = {
   /** May write later, or fail without a word: the peers repeat their watermarks. */
@@ -108,6 +130,8 @@ export type World = {
   readonly pings?: PingSocket;
   /** Missing: the nodes of this world do not ask for each other on the clients' networks. */
   readonly hellos?: HelloSocket;
+  /** Missing: the nodes of this world neither reset nor hold the connections of clients. */
+  readonly clientTcp?: ClientTcp;
   /** Only for `status`: the size of the packets that get lost on the way to a peer's address, while small ones pass. */
   readonly mtu?: { lostBytes(address: string): number | undefined };
   /** The store connects when it is first asked, and again after each failure. */

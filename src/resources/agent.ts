@@ -97,7 +97,12 @@ export type Progress = {
 };
 
 /** `device` is on the clients' network. For an address on a virtual MAC, that is the parent. */
-export type ClientPlace = { readonly device: string; readonly address: string };
+export type ClientPlace = {
+  readonly device: string;
+  readonly address: string;
+  /** The device of that virtual MAC. */
+  readonly virtualDevice?: string;
+};
 
 /** 0 ok, 1 generic, 2 args, 3 unimplemented, 4 permission, 5 not installed, 6 not configured, 7 not running. */
 export type OcfStatus = 0 | 1 | 2 | 3 | 4 | 5 | 6 | 7 | 8 | 9 | 190 | 191;

@@ -112,6 +112,14 @@ describe('the feature level', () => {
     expect([needed('nginx'), needed('application')]).toEqual([2, 1]);
   });
 
+  test('must be 2 for `hold-clients`', () => {
+    const needed = (parameters: Record<string, false>) =>
+      levelNeeded(
+        define({ ...web, resources: [{ ...resource('ip', 'floating-ip'), parameters }] }, 1),
+      );
+    expect([needed({ 'hold-clients': false }), needed({})]).toEqual([2, 1]);
+  });
+
   test('must have risen before a command of that level is applied', () => {
     const older = { ...founded, level: 0 };
     expect(refusal(older, define(web, 1))).toBe('FEATURE_LEVEL_LOW');

@@ -15,7 +15,7 @@ const PURE: readonly string[] = [
   'src/operator/what-if/',
   'src/fencing/protocol/',
   'src/resources/run/',
-  ...['driver.ts', 'consensus/', 'peers/', 'leader/', 'owner/', 'volumes/'].map(
+  ...['driver.ts', 'clients/', 'consensus/', 'peers/', 'leader/', 'owner/', 'volumes/'].map(
     (part) => `src/daemon/${part}`,
   ),
 ];

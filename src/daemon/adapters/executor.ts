@@ -14,7 +14,7 @@ import { isHeardBy } from '../../detector/view.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { GroupId, Millis, NodeId } from '../../lib/ids.ts';
-import { withDeadline } from '../../linux/deadline.ts';
+import { abortable, withDeadline } from '../../linux/deadline.ts';
 import { adoptWithRetries } from '../../resources/adopt.ts';
 import {
   type ActionContext,
@@ -41,7 +41,11 @@ import type { Watcher } from './watcher.ts';
 export type Action = OfKind<Output, 'act'> & { readonly inherited?: { readonly note: unknown } };
 
 type ExecutorPorts = Pick<Ports, 'clock' | 'agents' | 'node' | 'post'> &
-  Partial<Pick<Ports, 'dataRecords' | 'isLeaseChecked'>>;
+  Partial<Pick<Ports, 'dataRecords' | 'isLeaseChecked'>> & {
+    /** Work that must come first, and is quick. It never rejects. An adoption has none. */
+    readonly beforeAction?: (action: Action) => Promise<unknown> | null;
+    readonly afterSuccess?: (action: Action) => void;
+  };
 
 type Attempt = Action & {
   /** `group/resource` */
@@ -112,6 +116,7 @@ export class Executor {
         this.#attempts.delete(key);
         if (verb === 'kill' && !end.ok) this.#leftBehind.set(key, attempt);
       }
+      if (end.ok) this.#ports.afterSuccess?.(action);
       this.#ports.post({ kind: 'action-done', group, epoch, resource: definition.name, verb, end });
       ended.resolve();
     });
@@ -184,7 +189,10 @@ export class Executor {
 
   async #run(attempt: Attempt, before: Attempt | undefined): Promise<ActionEnd> {
     const { clock } = this.#ports;
-    const { askedMs } = attempt;
+    const prelude = attempt.inherited ? null : this.#ports.beforeAction?.(attempt);
+    // An interrupted action must not keep a kill waiting. The wait costs the action none of its time.
+    if (prelude) await abortable(prelude, attempt.abort.signal).catch(() => {});
+    const askedMs = clock.now();
     if (before !== undefined) {
       await withDeadline<void>({
         clock,

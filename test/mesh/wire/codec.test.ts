@@ -53,6 +53,9 @@ const CONTROL_KINDS: Readonly<Record<ControlMessage['kind'], true>> = {
   'propose-refused': true,
   question: true,
   'question-reply': true,
+  connections: true,
+  'connections-stored': true,
+  'held-syns': true,
   read: true,
   'read-reply': true,
 };

@@ -125,8 +125,8 @@ export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
   }
 
   readonly clientPlace: NonNullable<ResourceAgent['clientPlace']> = async (definition, context) => {
-    const { address, through } = await this.#placeOf(this.action(definition, context));
-    return { device: through, address };
+    const { address, device, through } = await this.#placeOf(this.action(definition, context));
+    return { device: through, address, ...(device !== through && { virtualDevice: device }) };
   };
 
   readonly checkUnused = this.verb(async (action) => {

@@ -1,5 +1,6 @@
 /** The type `floating-ip`. */
 import { z } from 'zod';
+import type { Millis } from '../../../lib/ids.ts';
 import { type Manifest, seconds } from '../../manifest.ts';
 import {
   cidr,
@@ -9,6 +10,7 @@ import {
   name,
   oneFamily,
   oneOfDevices,
+  parseDuration,
   parsed,
   parseEndpoint,
 } from '../../values.ts';
@@ -21,6 +23,20 @@ const port = parsed(
   { type: 'integer' },
 );
 
+export const DEFAULT_HOLD_MS: Millis = 10_000;
+/** By then, the usual clients have given up. */
+const LONGEST_HOLD_MS: Millis = 120_000;
+
+const hold = parsed(
+  (value) => {
+    if (value === false) return value;
+    const holdMs = parseDuration(value);
+    return holdMs !== null && holdMs <= LONGEST_HOLD_MS ? holdMs : null;
+  },
+  'false, or a duration of at most 2min',
+  { type: ['string', 'number', 'boolean'] },
+);
+
 export const floatingIpSchema = z
   .strictObject({
     address: cidr,
@@ -30,6 +46,7 @@ export const floatingIpSchema = z
     'gateway-loss': z.enum(['report', 'move']).optional(),
     'link-grace': duration.optional(),
     'duplicate-check': z.boolean().optional(),
+    'hold-clients': hold.optional(),
     ports: z.array(port).optional(),
   })
   .superRefine((given, context) => {
@@ -52,6 +69,8 @@ export const manifest: Manifest = {
     ports:
       'Each node checks that these TCP ports are free and open. Default: those of a service or probe.',
     'duplicate-check': 'Refuses a new address if another machine answers for it. Default: true.',
+    'hold-clients':
+      'How long new clients wait while the group starts or stops, before they are refused. Default: 10s.',
     'gateway-loss':
       'With move, the group goes to a node that has reached the gateway for 10 s. Default: report.',
   },

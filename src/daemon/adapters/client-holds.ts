@@ -1,0 +1,199 @@
+/**
+ * Makes a client wait that connects while its group starts or stops, and lets it in when the group serves.
+ *
+ * `clients/hold-rule.ts` says when a hold begins. It ends in one of three ways:
+ * - The group serves. This kernel gets the held SYNs, and those that the earlier owner has relayed.
+ * - The group is down. The SYNs go to the other nodes, because one of them is the next owner. Clients send to this
+ *   machine until they hear that owner, so the hold lingers, and relays those SYNs too.
+ * - Its time is over. If the address is still here, this kernel gets the SYNs, and probably refuses them.
+ *
+ * A client repeats its SYN by itself, so a failure here costs it only time.
+ */
+import type { ResourceDefinition } from '../../cluster/definition.ts';
+import { WITHDRAWN } from '../../lib/clock.ts';
+import type { Epoch, Millis } from '../../lib/ids.ts';
+import { getOrInsert } from '../../lib/map.ts';
+import { withDeadline } from '../../linux/deadline.ts';
+import { type ClientMessage, MOST_RELAYED_SYNS } from '../../mesh/control.ts';
+import { addressesToHold, addressOf, holdMsOf, isStarted } from '../clients/hold-rule.ts';
+import type { GroupContext, News, Output } from '../effects.ts';
+import type { OfKind } from '../events.ts';
+import type { ClientTcp, Ports } from '../world.ts';
+import { possibleHeirs, runOf, Warnings } from './client-errands.ts';
+
+type HoldPorts = Pick<Ports, 'clock' | 'node' | 'agents' | 'mesh' | 'logger'> & {
+  readonly knownIn: (context: GroupContext) => readonly string[];
+};
+type Syns = readonly Uint8Array[];
+type Ending = 'serving' | 'down' | 'time-over';
+
+type Hold = {
+  readonly context: GroupContext;
+  readonly definition: ResourceDefinition;
+  readonly address: string;
+  /** Resolves when the kernel holds, or has refused. */
+  readonly begun: Promise<void>;
+  /** The first ending counts. */
+  readonly ending: PromiseWithResolvers<Ending>;
+  /** How many more SYNs it may send to the other nodes. */
+  relaysLeft: number;
+};
+
+/** An action waits at most this long for its hold. */
+export const BEGIN_WITHIN_MS: Millis = 100;
+/** A client repeats its SYN after a second. So a move that takes longer gains little from a relay. */
+const LINGER_MS: Millis = 1_000;
+const RELAY_EVERY_MS: Millis = 20;
+/** The client of an older SYN has repeated it, or has given up. */
+const RELAYED_KEPT_MS: Millis = 10_000;
+
+export class ClientHolds {
+  readonly #ports: HoldPorts;
+  readonly #tcp: ClientTcp;
+  readonly #warnings: Warnings;
+  readonly #stopped = new AbortController();
+  /** By epoch and resource. An ended hold stays until its start or stop is over, so that it does not begin again. */
+  readonly #holds = new Map<Epoch, Map<string, Hold>>();
+  /** By address: the hold that the kernel has. A newer one takes the place of an older one, and its SYNs. */
+  readonly #inKernel = new Map<string, Hold>();
+  /** By address: what earlier owners have held. */
+  readonly #relayed = new Map<string, { readonly syns: Syns; readonly cancel: () => void }>();
+
+  constructor(ports: HoldPorts, tcp: ClientTcp) {
+    this.#ports = ports;
+    this.#tcp = tcp;
+    this.#warnings = new Warnings(ports);
+  }
+
+  /** The kernel ends the holds by itself. */
+  stop(): void {
+    this.#stopped.abort(WITHDRAWN);
+    for (const { ending } of this.#inKernel.values()) ending.resolve('down');
+    for (const { cancel } of this.#relayed.values()) cancel();
+  }
+
+  /** Resolves when the action may begin, and never rejects. Null: it may begin at once. */
+  beforeAction(action: OfKind<Output, 'act'>): Promise<unknown> | null {
+    const { clock, node } = this.#ports;
+    const { context } = action;
+    const run = runOf(node, context);
+    const addresses = run === undefined ? [] : addressesToHold(action, run);
+    if (addresses.length === 0) return null;
+    const holds = getOrInsert(this.#holds, context.epoch, () => new Map<string, Hold>());
+    const begun = addresses.map(
+      (address) => getOrInsert(holds, address.name, () => this.#begin(context, address)).begun,
+    );
+    const work = () => Promise.all(begun);
+    return withDeadline<unknown>({ clock, timeoutMs: BEGIN_WITHIN_MS, work, late: () => {} });
+  }
+
+  groupChanged({ epoch, state }: OfKind<News, 'local'>): void {
+    if (state !== 'serving' && state !== 'down') return;
+    for (const { ending } of this.#holds.get(epoch)?.values() ?? []) ending.resolve(state);
+    this.#holds.delete(epoch);
+  }
+
+  receive({ group, address, syns }: OfKind<ClientMessage, 'held-syns'>): void {
+    const { clock, node } = this.#ports;
+    if (node.groups.owned(group)?.run.phase === 'serving') {
+      void this.#attempt(this.#tcp.replay(address, syns));
+      return;
+    }
+    const all = [...this.#takeRelayed(address), ...syns].slice(-MOST_RELAYED_SYNS);
+    const cancel = clock.alarm(RELAYED_KEPT_MS, () => this.#relayed.delete(address));
+    this.#relayed.set(address, { syns: all, cancel });
+  }
+
+  #begin(context: GroupContext, definition: ResourceDefinition): Hold {
+    const hold: Hold = {
+      context,
+      definition,
+      address: addressOf(definition),
+      begun: this.#attempt(this.#holdInKernel(context, definition)),
+      ending: Promise.withResolvers(),
+      relaysLeft: MOST_RELAYED_SYNS,
+    };
+    this.#inKernel.set(hold.address, hold);
+    void this.#attempt(this.#follow(hold));
+    return hold;
+  }
+
+  async #holdInKernel(context: GroupContext, definition: ResourceDefinition): Promise<void> {
+    const { agents, knownIn } = this.#ports;
+    const place = await agents.get(definition.type)?.clientPlace?.(definition, context);
+    if (place === undefined) return;
+    const { device, virtualDevice } = place;
+    await this.#tcp.hold(addressOf(definition), {
+      devices: virtualDevice === undefined ? [device] : [device, virtualDevice],
+      forMs: holdMsOf(definition),
+      known: () => knownIn(context),
+    });
+  }
+
+  /** Leads a hold to its end. */
+  async #follow(hold: Hold): Promise<void> {
+    const { clock, node, logger } = this.#ports;
+    const { context, definition, address } = hold;
+    const facts = { group: context.group, epoch: context.epoch, address };
+    const cancel = clock.alarm(holdMsOf(definition), () => hold.ending.resolve('time-over'));
+    const ending = await hold.ending.promise.finally(cancel);
+    if (ending === 'time-over') logger.info('`hold-clients` is over', facts);
+    await hold.begun;
+    if (ending === 'down') await this.#attempt(this.#linger(hold));
+    if (this.#inKernel.get(address) !== hold || this.#stopped.signal.aborted) return;
+    this.#inKernel.delete(address);
+    const held = await this.#tcp.release(address);
+    const run = runOf(node, context);
+    if (run === undefined || !isStarted(run, definition)) return this.#relay(hold, held);
+    const syns = [...this.#takeRelayed(address), ...held];
+    if (syns.length === 0) return;
+    await this.#tcp.replay(address, syns);
+    logger.info('the held clients are let in', { ...facts, clients: syns.length });
+  }
+
+  /** It ends early if the group comes back to this node, whose clients must not wait for an old hold. */
+  async #linger(hold: Hold): Promise<void> {
+    const { clock, node } = this.#ports;
+    const untilMs = clock.now() + LINGER_MS;
+    const mayLinger = () =>
+      this.#inKernel.get(hold.address) === hold &&
+      node.groups.owned(hold.context.group) === undefined;
+    while (mayLinger() && hold.relaysLeft > 0 && clock.now() < untilMs) {
+      this.#relay(hold, await this.#tcp.takeHeld(hold.address));
+      await clock.after(RELAY_EVERY_MS, this.#stopped.signal);
+    }
+  }
+
+  #relay(hold: Hold, held: Syns): void {
+    const { node, mesh } = this.#ports;
+    const syns = held.slice(0, hold.relaysLeft);
+    if (syns.length === 0 || this.#stopped.signal.aborted) return;
+    hold.relaysLeft -= syns.length;
+    const from = node.config.node;
+    const header = {
+      kind: 'held-syns',
+      from,
+      incarnation: node.incarnation,
+      requestId: 0,
+    } as const;
+    for (const { node: to } of possibleHeirs(node)) {
+      const message = { ...header, to, group: hold.context.group, address: hold.address, syns };
+      if (to === from) this.receive(message);
+      else mesh.sendControl(message);
+    }
+  }
+
+  #takeRelayed(address: string): Syns {
+    const { syns = [], cancel } = this.#relayed.get(address) ?? {};
+    cancel?.();
+    this.#relayed.delete(address);
+    return syns;
+  }
+
+  #attempt(work: Promise<void>): Promise<void> {
+    return work.catch((error: unknown) => {
+      if (this.#stopped.signal.aborted) return;
+      this.#warnings.warn('clients that connect during a takeover may be refused or late', error);
+    });
+  }
+}

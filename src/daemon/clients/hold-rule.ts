@@ -1,0 +1,44 @@
+/**
+ * Says before which actions an address must hold its new clients, and for how long.
+ *
+ * An address usually comes before the applications and goes after them. In both gaps, the kernel or the application
+ * would refuse a client that the group serves a moment later. A restart in place holds no client, because the group's
+ * other applications may still serve.
+ */
+import type { ResourceDefinition } from '../../cluster/definition.ts';
+import type { Millis } from '../../lib/ids.ts';
+import { classOf } from '../../resources/manifests.ts';
+import type { GroupRun } from '../../resources/run/group-run.ts';
+import { DEFAULT_HOLD_MS } from '../../resources/types/floating-ip/manifest.ts';
+import type { Output } from '../effects.ts';
+import type { OfKind } from '../events.ts';
+
+type Run = Pick<GroupRun, 'phase' | 'resources'>;
+
+export const isFloatingIp = ({ type }: ResourceDefinition): boolean => type === 'floating-ip';
+export const addressOf = ({ parameters }: ResourceDefinition): string =>
+  String(parameters['address']);
+const isApplication = (resource: ResourceDefinition) => classOf(resource) === 'application';
+
+export function addressesToHold(
+  { verb, definition, context }: OfKind<Output, 'act'>,
+  run: Run,
+): readonly ResourceDefinition[] {
+  if (!context.resources.some(isApplication)) return [];
+  const wanted = context.resources.filter((one) => isFloatingIp(one) && holdMsOf(one) > 0);
+  if (verb === 'start' && run.phase === 'starting')
+    return wanted.filter(({ name }) => name === definition.name);
+  if (verb === 'stop' && run.phase === 'stopping' && isApplication(definition))
+    return wanted.filter((address) => isStarted(run, address));
+  return [];
+}
+
+/** 0: the address holds no client. */
+export function holdMsOf({ parameters }: ResourceDefinition): Millis {
+  const given = parameters['hold-clients'] ?? DEFAULT_HOLD_MS;
+  return given === false ? 0 : Number(given);
+}
+
+export function isStarted(run: Run, { name }: Pick<ResourceDefinition, 'name'>): boolean {
+  return run.resources().some((resource) => resource.name === name && resource.state === 'started');
+}

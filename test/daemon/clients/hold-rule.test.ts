@@ -1,0 +1,76 @@
+import { expect, it } from 'vitest';
+import type { ResourceDefinition } from '../../../src/cluster/definition.ts';
+import { addressesToHold } from '../../../src/daemon/clients/hold-rule.ts';
+import type { GroupContext } from '../../../src/daemon/effects.ts';
+import { assertDefined } from '../../../src/lib/assert.ts';
+import type {
+  ActionVerb,
+  RunPhase,
+  RunResourceState,
+} from '../../../src/resources/run/run-types.ts';
+import { floatingIpSchema } from '../../../src/resources/types/floating-ip/manifest.ts';
+import { groupNamed } from '../a-group.ts';
+
+const USUAL = groupNamed('g', []).resources;
+const SECOND = { ...assertDefined(USUAL[2], 'the address'), name: 'second' };
+
+/** `action` is such as `start ip`. */
+function held(
+  action: string,
+  phase: RunPhase,
+  {
+    resources = [...USUAL, SECOND],
+    states = {},
+  }: {
+    readonly resources?: readonly ResourceDefinition[];
+    readonly states?: Readonly<Record<string, RunResourceState>>;
+  } = {},
+): readonly string[] {
+  const [verb, name] = action.split(' ') as [ActionVerb, string];
+  const definition = assertDefined(
+    resources.find((resource) => resource.name === name),
+    name,
+  );
+  const context = { resources } as GroupContext;
+  const slots = resources.map(({ name, type }) => {
+    return { name, type, state: states[name] ?? 'started', code: null, unmanaged: false };
+  });
+  return addressesToHold(
+    { kind: 'act', verb, definition, context, timeoutMs: 1 },
+    { phase, resources: () => slots },
+  ).map((address) => address.name);
+}
+
+it('an address holds before its own start, and all hold before the stop of an application', () => {
+  expect(held('start ip', 'starting')).toEqual(['ip']);
+  expect(held('stop app', 'stopping')).toEqual(['ip', 'second']);
+});
+
+it.each<[string, RunPhase]>([
+  ['prepare ip', 'starting'],
+  ['start app', 'starting'],
+  ['stop app', 'starting'],
+  ['repair ip', 'serving'],
+  ['resume ip', 'serving'],
+  ['stop data', 'stopping'],
+  ['stop ip', 'stopping'],
+  ['kill app', 'stopping'],
+  ['kill app', 'killing'],
+])('no hold begins before `%s` in the phase %s', (action, phase) => {
+  expect(held(action, phase)).toEqual([]);
+});
+
+it('an address that is away holds nothing, nor does one without an application', () => {
+  expect(held('stop app', 'stopping', { states: { ip: 'suspended' } })).toEqual(['second']);
+  expect(held('start second', 'starting', { resources: [SECOND] })).toEqual([]);
+});
+
+it('`hold-clients` is false, or a duration of at most two minutes', () => {
+  const read = (given: unknown) => {
+    const result = floatingIpSchema.safeParse({ address: '192.0.2.9/24', 'hold-clients': given });
+    return result.success ? result.data['hold-clients'] : result.error.issues[0]?.message;
+  };
+  expect([false, '2min', 500].map(read)).toEqual([false, 120_000, 500]);
+  for (const given of [true, '0s', '121s', 'soon', null])
+    expect(read(given)).toBe('expected false, or a duration of at most 2min');
+});
