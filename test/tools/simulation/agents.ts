@@ -54,6 +54,8 @@ export type Illness = {
   portIsolated: boolean;
   /** Junk fills the daemon's buffers on the clients' network. Clients still reach the machine. */
   isFlooded: boolean;
+  /** What the kernel does when the daemon wants to list, tickle or hold clients. */
+  clientTcp: 'works' | 'fails' | 'hangs';
   /** What befalls the ICMP packets that come to the machine. */
   pings: 'pass' | 'dropped' | 'requests-dropped' | 'echoes-dropped' | 'forged' | 'replayed';
   /** Of volumes. */
@@ -86,6 +88,7 @@ export function healthy(): Illness {
     vlanMissing: false,
     portIsolated: false,
     isFlooded: false,
+    clientTcp: 'works',
     pings: 'pass',
     mountFails: false,
     locksCut: false,

@@ -49,6 +49,21 @@ it('more epochs than one fault may cost', () => {
   expect(told).toEqual(['few epochs: node1: g has had 13 epochs in a minute, without a new fault']);
 });
 
+it('a client that is refused, or that waits for an earlier owner', () => {
+  const { told, checkers } = bench();
+  const client = { group: 'g', openedMs: 0, reachableMs: 1_000, succeededMs: 2_000 };
+  checkers.clients.waits(client, 3_000);
+  checkers.clients.waits({ ...client, reachableMs: 999 }, 9_000);
+  checkers.clients.waits({ ...client, succeededMs: null }, 9_000);
+  expect(told).toEqual([]);
+  checkers.clients.waits(client, 3_001);
+  checkers.clients.refused('g', 'node2');
+  expect(told).toEqual([
+    'no hung client: world: a client of g waits for an earlier owner',
+    'no refused client: node2: it has refused a client of g',
+  ]);
+});
+
 it('answers that the clients, the planner or the next failover refute', () => {
   const {
     told,

@@ -34,6 +34,7 @@ import { San } from './san.ts';
 import { Score } from './score.ts';
 import type { Setting } from './script.ts';
 import type { SimulatedData } from './service-agent.ts';
+import { SimulatedTcp } from './tcp.ts';
 import { VirtualClock } from './virtual-clock.ts';
 import { SimulatedVolumes } from './volume/port.ts';
 import { Volume } from './volume/volume.ts';
@@ -72,6 +73,7 @@ export class Cluster {
   readonly luns: readonly Lun[];
   readonly volumes: readonly Volume[];
   readonly clients: readonly Client[];
+  readonly tcp = new SimulatedTcp(this);
   /** By group: the data in the directory of its service. Missing: there are none. */
   readonly serviceData = new Map<string, SimulatedData>();
   /** By group: the data that a fault has taken out of that directory. */
@@ -135,10 +137,12 @@ export class Cluster {
     for (const { name } of this.founders) this.#admitted.add(name);
     for (const machine of this.machines) machine.powerOn();
     for (const client of this.clients) client.start();
+    this.tcp.start();
   }
 
   end(): void {
     for (const client of this.clients) client.stop();
+    this.tcp.stop();
     for (const machine of this.machines) machine.end();
   }
 

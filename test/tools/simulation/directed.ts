@@ -320,6 +320,22 @@ export const floodedOwners = (seed: number): readonly Strike[] => [
   strike(500 * (seed % 20), 'hellos-flooded', 40_000, { aim: 'owner' }),
 ];
 
+/** The owner fails or gives its group away. In some seeds, the daemon of its heir is only three seconds old. */
+export const waitingClients = (seed: number): readonly Strike[] => {
+  const faults = ['power-loss', 'move', 'daemon-killed', 'isolated', 'machine-frozen'];
+  const fault = faults[seed % faults.length] ?? 'move';
+  return [
+    ...(seed % 2 === 0 ? [strike(FIRST_MS, 'daemon-killed', 200, { host: 1 })] : []),
+    strike(3_500 + 37 * (seed % 11), fault, FOR_GOOD_MS, { aim: 'owner' }),
+  ];
+};
+
+/** No node can list, tickle or hold a client. Then the owner loses its power, or gives its group away. */
+export const helplessNodes = (seed: number): readonly Strike[] => [
+  ...[0, 1, 2].map((host) => strike(0, 'client-tcp-fails', FOR_GOOD_MS, { host, amount: seed })),
+  strike(1_000, seed % 4 < 2 ? 'power-loss' : 'move', FOR_GOOD_MS, { aim: 'owner' }),
+];
+
 export const hungApplications = (seed: number): readonly Strike[] => [
   strike(FIRST_MS + 100 * (seed % 20), 'applications-hang', FOR_GOOD_MS, { aim: 'owner' }),
 ];

@@ -17,6 +17,7 @@ import {
   forgetfulVoters,
   fullVoters,
   heirsWithoutLease,
+  helplessNodes,
   hopelessStarts,
   hungApplications,
   inheritedKey,
@@ -46,14 +47,16 @@ import {
   unawareExtensions,
   unheardOwners,
   unnoticedWork,
+  waitingClients,
 } from './directed.ts';
-import { type Script, type ScriptOptions, type Strike, scriptOf } from './script.ts';
+import { type Script, type ScriptOptions, type Setting, type Strike, scriptOf } from './script.ts';
 import { VOLUME_STRIKES } from './volume/directed.ts';
 
 /** `strikes`: instead of those that are drawn. */
 type Scenario = Omit<ScriptOptions, 'seed'> & {
   readonly strikes?: (seed: number) => readonly Strike[];
-} & Partial<Pick<Script, 'maintained' | 'unnoticed' | 'moves' | 'asks' | 'quorum'>>;
+} & Pick<Setting, 'tcp'> &
+  Partial<Pick<Script, 'maintained' | 'unnoticed' | 'moves' | 'asks' | 'quorum'>>;
 
 const small = { nodes: 3, groups: 2, safetyMs: 15_000 } as const;
 const patient = { ...small, leaseMs: 1_200 } as const;
@@ -89,6 +92,31 @@ const SCENARIOS = {
   'missing VLANs': { ...slow, nodes: 3, safetyMs: 50_000, moves: true, strikes: missingVlans },
   'isolated ports': { ...slow, nodes: 3, safetyMs: 55_000, strikes: isolatedPorts },
   'flooded owners': { ...slow, nodes: 3, safetyMs: 55_000, strikes: floodedOwners },
+  'waiting clients': { ...pulsed, spares: 0, tcp: 'judged', strikes: waitingClients },
+  /** The takeover has no more time than in `dark and off`. */
+  'helpless nodes': {
+    ...pulsed,
+    tcp: 'unjudged',
+    safetyMs: 1_600,
+    moves: true,
+    strikes: helplessNodes,
+  },
+  'clients in bad weather': {
+    ...patient,
+    tcp: 'unjudged',
+    faults: [
+      'client-tcp-fails',
+      'move',
+      'power-loss',
+      'daemon-killed',
+      'daemon-restarted',
+      'daemon-stopped',
+      'isolated',
+      'bad-weather',
+      'start-fails',
+      'application-dies',
+    ],
+  },
   'silent heirs': { ...directed, safetyMs: 10_000, moves: true, strikes: silentHeirs },
   'heirs without a lease': {
     ...directed,
@@ -384,6 +412,7 @@ export function scenarioScript(name: ScenarioName, seed: number): Script {
     unnoticed = false,
     moves,
     asks,
+    tcp,
     ...drawn
   }: Scenario = SCENARIOS[name];
   const whole = scriptOf({ ...(strikes && { pulse: false }), ...drawn, seed });
@@ -393,6 +422,7 @@ export function scenarioScript(name: ScenarioName, seed: number): Script {
     maintained,
     unnoticed,
     ...(asks && { asks }),
+    ...(tcp && { setting: { ...whole.setting, tcp } }),
     ...(moves && { moves, harmless: false }),
   };
   return strikes === undefined ? script : { ...script, strikes: strikes(seed) };

@@ -60,6 +60,8 @@ export type Setting = {
   readonly pulse?: boolean;
   /** The daemons ask for each other on the clients' network; missing: they do not. */
   readonly hellos?: boolean;
+  /** The daemons reset and hold connections (`tcp.ts`). `by hand`: only a test connects. Missing: they do not. */
+  readonly tcp?: 'judged' | 'unjudged' | 'by hand';
   /** Resources have the timeouts of production; missing: far shorter ones (`definitions.ts`). */
   readonly defaults?: boolean;
   /** The nodes keep as much history as in production; missing: only a few lines. */

@@ -32,6 +32,7 @@ export type StoryOptions = {
   readonly comebackMs?: number;
   readonly pulse?: boolean;
   readonly hellos?: boolean;
+  readonly tcp?: 'by hand';
   /** Entries between two snapshots. */
   readonly compactEvery?: number;
   /** Frames travel without the codec, which is cheaper (`trusting-codec.ts`). */
@@ -119,6 +120,7 @@ function settingOf(options: StoryOptions): Setting {
     ...(options.comebackMs !== undefined && { comebackMs: options.comebackMs }),
     pulse,
     hellos: options.hellos ?? false,
+    ...(options.tcp && { tcp: options.tcp }),
     groups: groups.map((one) => {
       const [volume] = volumesUsedBy(one);
       return { name: one.group, paths, target: {}, ...(volume && { volume }) };

@@ -53,6 +53,7 @@ export function worldOf(parts: Parts): Omit<World, 'record' | 'crash'> {
       : {}),
     openVolumes: async (notify) => cluster.openVolumes(parts, notify),
     openLocks: async () => lockPortOf(parts),
+    ...(cluster.options.tcp && { clientTcp: cluster.tcp.portOf(machine, parts.kernel, clock) }),
     agents: agentsOf(parts),
     guardian,
     logger: { debug: quiet, info: say, warn: say, error: say, flush: () => Promise.resolve() },
@@ -96,7 +97,10 @@ function agentsOf({ machine, kernel, clock, random }: Parts): ReadonlyMap<string
       return shared ? new GroupFile(shared, group, epoch) : kernel.mounts.get(group);
     },
     isStoragePaused: () => san.isPaused(name),
-    ended: (...what) => cluster.checkers.harm.applicationEnded(name, ...what),
+    ended: (group, ...how) => {
+      cluster.tcp.applicationEnded(machine, group);
+      cluster.checkers.harm.applicationEnded(name, group, ...how);
+    },
     mounted: (group, mount) => cluster.mounted(machine, group, mount),
     read: (group, mount, records) => cluster.wasRead(group, mount, records),
     acts: (act) => cluster.acted(machine, act),

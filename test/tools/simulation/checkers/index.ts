@@ -2,6 +2,7 @@
 
 import { AnswerChecker } from './answers.ts';
 import { ClaimChecker } from './claims.ts';
+import { ClientChecker } from './clients.ts';
 import { EpochChecker } from './epochs.ts';
 import { StrangerChecker } from './foreign-keys.ts';
 import { HarmChecker } from './harm.ts';
@@ -40,6 +41,7 @@ export class Checkers {
   readonly power: PowerChecker;
   readonly serviceData: ServiceDataChecker;
   readonly claims: ClaimChecker;
+  readonly clients: ClientChecker;
   readonly epochs: EpochChecker;
   readonly harm: HarmChecker;
   readonly answers: AnswerChecker;
@@ -62,6 +64,7 @@ export class Checkers {
     this.power = new PowerChecker(report);
     this.serviceData = new ServiceDataChecker(report);
     this.claims = new ClaimChecker(report);
+    this.clients = new ClientChecker(report);
     this.epochs = new EpochChecker(report);
     this.harm = new HarmChecker(report);
     this.answers = new AnswerChecker(report, times);

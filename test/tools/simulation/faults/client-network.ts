@@ -1,4 +1,4 @@
-/** Faults of the switch on the clients' network. No link goes down. */
+/** Faults on the clients' network: of its switch, and of the kernel's help for clients. No link goes down. */
 import type { Fault } from '../faults.ts';
 import { ill } from './resources.ts';
 
@@ -21,5 +21,12 @@ export const clientNetworkFaults: readonly Fault[] = [
     rate: 1,
     longestMs: 60_000,
     begin: ({ machine }) => ill(machine, { isFlooded: true }, { isFlooded: false }),
+  },
+  {
+    name: 'client-tcp-fails',
+    rate: 2,
+    longestMs: 5_000,
+    begin: ({ machine, amount }) =>
+      ill(machine, { clientTcp: amount % 2 === 0 ? 'fails' : 'hangs' }, { clientTcp: 'works' }),
   },
 ];
