@@ -37,6 +37,22 @@ export const LAB_ONLY: readonly Mutant[] = [
     breaks: 'udev lets no withdrawal end on Linux 6.12',
     caughtBy: { file: onDebian13, test: 'Linux 6.12 crashes with the sabotage udev-mask' },
   },
+  {
+    name: 'no-tickle',
+    file: 'src/linux/network/kernel-clients.ts',
+    find: 'if (own.length === 0) return;',
+    replace: 'if (own.length >= 0) return;',
+    breaks: 'the next owner resets the connections of a dead one',
+    caughtBy: { file: 'test/tools/lab/cases/cases.machines.test.ts', test: 'control-hung-clients' },
+  },
+  {
+    name: 'no-hold',
+    file: 'src/daemon/clients/hold-rule.ts',
+    find: 'holdMsOf(one) > 0',
+    replace: 'holdMsOf(one) < 0',
+    breaks: 'a client that connects during a takeover is not refused',
+    caughtBy: { file: 'test/tools/lab/cases/cases.long.test.ts', test: 'control-early-clients' },
+  },
   ...[
     { file: 'src/daemon/peers/pulse-owner.ts', find: "[{ kind: 'alone' }]", replace: '[]' },
     // These two defences would hide the harm: the next owner hears the old one, and the old one meets the fence.

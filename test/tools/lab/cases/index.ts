@@ -11,6 +11,7 @@ import { PATH_CASES } from './paths.ts';
 import { RESERVATION_CASES } from './reservations.ts';
 import { SERVICE_CASES } from './services.ts';
 import { TAKEOVER_CASES } from './takeovers.ts';
+import { TCP_CLIENT_CASES } from './tcp-clients.ts';
 import { THAW_CASES } from './thaws.ts';
 import { TWO_SERVER_CASES } from './two-servers.ts';
 import { WAIT_CASES } from './waits.ts';
@@ -29,5 +30,6 @@ export const CASES: readonly Case[] = [
   ...PATH_CASES,
   ...TWO_SERVER_CASES,
   ...SERVICE_CASES,
+  ...TCP_CLIENT_CASES,
   ...CONTROLS,
 ];

@@ -3,6 +3,7 @@ import type { Recording } from '../recording/record.ts';
 import type { Checker } from './checker.ts';
 import { crashes } from './crashes.ts';
 import { epochs } from './epochs.ts';
+import { hungClients } from './hung-clients.ts';
 import { lateWrites } from './late-writes.ts';
 import { leaks } from './leaks.ts';
 import { lostWrites } from './lost-writes.ts';
@@ -30,6 +31,7 @@ export const CHECKERS: readonly Checker[] = [
   recovery,
   needlessHarm,
   status,
+  hungClients,
 ];
 
 export type Violation = { readonly checker: string; readonly text: string };

@@ -101,6 +101,7 @@ export const QUIET: RoundRecord = {
   stalls: [],
   faults: [],
   writes: ticks(0, END_AT).map((at) => ({ group: 'db', sentAt: at - 1, answeredAt: at })),
+  waits: [{ group: 'db', connectedAt: 0, endedAt: null }],
   audits: [{ group: 'db', lost: [], phantoms: [], problem: null }],
   recoveries: [{ when: 'after all faults have ended', waitedMs: 0, troubles: [] }],
   first: lookAt(1, 1),

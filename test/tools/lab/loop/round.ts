@@ -225,6 +225,7 @@ export async function playRound(
   options: RoundOptions,
 ): Promise<Outcome> {
   const round = new Round(site, options);
+  const waiting = await Promise.all(site.groups.map(({ clients }) => clients.waitSilently()));
   const first = await lookAtAll(site);
   await play(round).catch((error: unknown) => round.findings.timing.push(messageOf(error)));
   const recoveries = await round.recover();
@@ -236,6 +237,7 @@ export async function playRound(
   const record = {
     ...(await takeRecord(site)),
     faults: round.faults,
+    waits: waiting.flatMap((end) => end()),
     audits,
     recoveries,
     first,

@@ -100,6 +100,13 @@ export type Write = {
   readonly answeredAt: number;
 };
 
+/** A client that sends nothing. `connectedAt` null: it got no connection. `endedAt` null: it still waits. */
+export type Wait = {
+  readonly group: string;
+  readonly connectedAt: number | null;
+  readonly endedAt: number | null;
+};
+
 /** The data of a service after the round, compared with what its clients know. */
 export type Audit = {
   readonly group: string;
@@ -121,6 +128,7 @@ export type Recovery = {
 export type RoundRecord = Recording & {
   readonly faults: readonly InjectedFault[];
   readonly writes: readonly Write[];
+  readonly waits: readonly Wait[];
   readonly audits: readonly Audit[];
   readonly recoveries: readonly Recovery[];
   /** The machines before the first fault. */

@@ -8,7 +8,8 @@ import { messageOf } from '../../../../src/lib/error.ts';
 import { lastLook } from '../../until.ts';
 import type { ClientProcess } from '../kernel/client.ts';
 import type { Machine } from '../lab.ts';
-import type { Audit, Write } from '../recording/record.ts';
+import type { Audit, Wait, Write } from '../recording/record.ts';
+import { waitSilently } from './silent-client.ts';
 import { RECEIPT, receiptOf, type Service, type Session, type Workload } from './workload.ts';
 
 type Temper = { readonly limitMs: number; readonly reconnectMs: number };
@@ -80,6 +81,14 @@ export class Clients {
     } catch (error) {
       return { group, lost: [], phantoms: [], problem: messageOf(error) };
     }
+  }
+
+  /** Adds a client that sends nothing, if the service bears one. The result ends it. */
+  async waitSilently(): Promise<() => readonly Wait[]> {
+    const { silentPort: port } = this.#workload;
+    if (port === undefined) return () => [];
+    const end = await waitSilently(this.#service.lab, { ...this.#service, port });
+    return () => [end()];
   }
 
   /** Opens one more connection. The result tells whether a write still succeeds on it. */

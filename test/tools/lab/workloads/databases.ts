@@ -33,6 +33,7 @@ export const psqlOf = (place: Pick<Place, 'address'>): readonly string[] => [
 export const postgresql: Workload = {
   name: 'postgresql',
   needs: POSTGRESQL,
+  silentPort: 5432,
   program: ({ directory }) => `^[^ ]*/postgres -D ${directory}/`,
   define: (place) => fromRecipe('postgresql', place),
   admit: ({ group }) => `${localPsql(group)} -c "alter user postgres password 'lab'; ${BOOKS}"`,
@@ -84,6 +85,7 @@ const mariadbOf = ({ address }: Place) => [
 export const mariadb: Workload = {
   name: 'mariadb',
   needs: MARIADB,
+  silentPort: 3306,
   program: ({ directory }) => `^[^ ]*mariadbd .*${directory}/`,
   define: (place) => fromRecipe('mariadb', place),
   admit: ({ group }) => `mariadb -S /run/holdfast.${group}/mariadb/socket -e "create database lab;
@@ -115,6 +117,7 @@ const redisOf = ({ address, secret }: Service) => [
 export const redis: Workload = {
   name: 'redis',
   needs: REDIS,
+  silentPort: 6379,
   program: ({ address }) => `^[^ ]*redis-server ${address}:`,
   define: (place) => fromRecipe('redis', place),
   admit: ({ directory }) => `sed -n 's/^requirepass //p' ${directory}/data/redis.conf`,

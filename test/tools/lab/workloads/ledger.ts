@@ -15,6 +15,7 @@ export const ledger: Workload = {
     ],
   }),
   thinkMs: 10,
+  silentPort: LEDGER_PORT,
   connect: ({ lab, address }, limitMs) =>
     dialogueSession(
       lab,

@@ -56,6 +56,8 @@ export type Workload = {
   admit?(place: Place): string;
   /** A pause after each write. A client that starts a program for each write needs more of the host. */
   readonly thinkMs: number;
+  /** The TCP port, if the service leaves a client alone for a while that sends nothing, and can stop beside it. */
+  readonly silentPort?: number;
   /** `limitMs` bounds one write. */
   connect(service: Service, limitMs: number): Session;
   /** A program on the clients' network that only keeps the service busy. It is started again whenever it ends. */

@@ -1,0 +1,146 @@
+/** Clients that wait for an owner that dies, and clients that connect while a group changes its owner. */
+import { setTimeout as pause } from 'node:timers/promises';
+import { SilentClients } from '../../../linux/network/routed-stage.ts';
+import type { Fault } from '../faults/fault.ts';
+import { powerLoss } from '../faults/machine.ts';
+import { move } from '../faults/operator.ts';
+import { LEDGER_PORT } from '../lab-config.ts';
+import type { Round } from '../loop/round.ts';
+import type { SiteChoice } from '../loop/site.ts';
+import { ledger } from '../workloads/ledger.ts';
+import type { Resource } from '../workloads/workload.ts';
+import type { Case } from './case.ts';
+import { NATIVE } from './sites.ts';
+import { servedElsewhere } from './steps.ts';
+
+const MANY = 10_000;
+const CROWD_PORT = 7999;
+const CONNECT_EVERY_MS = 50;
+/** Longer than the checker `hung-clients` allows. */
+const WATCHED_MS = 3_000;
+
+function startingSlowly(resource: Resource): Resource {
+  if (resource.type !== 'application') return resource;
+  const command = ['sh', '-c', 'sleep 2; exec "$@"', 'sh', ...(resource['command'] as string[])];
+  return { ...resource, command };
+}
+
+/** The address is there two seconds before the ledger listens. */
+const SLOW_START: SiteChoice = {
+  ...NATIVE,
+  workloads: [
+    {
+      ...ledger,
+      define: async (place) => ({
+        resources: (await ledger.define(place)).resources.map(startingSlowly),
+      }),
+    },
+  ],
+};
+
+const clientsOf = ({ site }: Round) => new SilentClients('ip', 'netns', 'exec', site.lab.namespace);
+
+/** The checker `hung-clients` judges it. */
+async function leaveClientWaiting(round: Round): Promise<void> {
+  const { owner, epoch } = round.roles();
+  await round.inject(powerLoss, owner);
+  await servedElsewhere(round, owner, epoch);
+  await pause(WATCHED_MS);
+}
+
+/** The crowd has a server of its own at the group's address, which ends with the owner's power. */
+async function leaveCrowdWaiting(round: Round): Promise<void> {
+  const { owner, epoch } = round.roles();
+  const host = round.group.address;
+  const server = `require("net").createServer().listen(${CROWD_PORT}, "${host}", ${MANY})`;
+  await owner.ok(`echo ${MANY} > /proc/sys/net/core/somaxconn
+    ${process.execPath} -e '${server}' < /dev/null > /dev/null 2>&1 &
+    until grep -q ':${CROWD_PORT.toString(16).toUpperCase()} 00000000:0000' /proc/net/tcp; do sleep 0.1; done`);
+  using clients = clientsOf(round);
+  // In portions, so that the laboratory's nodes get their share of the processors.
+  for (let count = 100; count <= MANY; count += 100) {
+    await clients.ask({ kind: 'connect', host, port: CROWD_PORT, count: 100 });
+    await clients.reach({ open: count });
+    await pause(CONNECT_EVERY_MS);
+  }
+  await pause(1_000);
+  await round.inject(powerLoss, owner);
+  await servedElsewhere(round, owner, epoch);
+  await pause(1_000);
+  const states = await clients.states();
+  round.check('all clients are reset', states['ECONNRESET'] === MANY, JSON.stringify(states));
+}
+
+const connectDuring = (fault: Fault) => async (round: Round) => {
+  const { owner, epoch } = round.roles();
+  using clients = clientsOf(round);
+  let isOver = false;
+  const served = round
+    .inject(fault, owner)
+    .then(() => servedElsewhere(round, owner, epoch))
+    .finally(() => (isOver = true));
+  const keepConnecting = async () => {
+    for (; !isOver; await pause(CONNECT_EVERY_MS))
+      await clients.ask({
+        kind: 'connect',
+        host: round.group.address,
+        port: LEDGER_PORT,
+        count: 1,
+      });
+  };
+  await Promise.all([served, keepConnecting()]);
+  const states = await round.until('no client still connects', async () => {
+    const now = await clients.states();
+    return now['connecting'] === undefined && now;
+  });
+  const { open = 0, closed: _, ECONNRESET: __, ...failed } = states;
+  round.check('no client is refused', Object.keys(failed).length === 0, JSON.stringify(states));
+  round.check('the early clients are served', open >= 10, JSON.stringify(states));
+};
+
+export const TCP_CLIENT_CASES: readonly Case[] = [
+  {
+    name: 'waiting-client',
+    about: 'the owner loses its power, and the next one resets a client that waits for it',
+    site: NATIVE,
+    tier: 'long',
+    play: leaveClientWaiting,
+  },
+  {
+    name: 'waiting-crowd',
+    about: 'the same with ten thousand clients',
+    site: NATIVE,
+    tier: 'long',
+    play: leaveCrowdWaiting,
+  },
+  {
+    name: 'early-clients-move',
+    about: 'clients connect all through a move, and none is refused',
+    site: SLOW_START,
+    tier: 'long',
+    play: connectDuring(move),
+  },
+  {
+    name: 'early-clients-failover',
+    about: 'clients connect all through a failover, and none is refused',
+    site: SLOW_START,
+    tier: 'long',
+    play: connectDuring(powerLoss),
+  },
+  {
+    name: 'control-hung-clients',
+    about: 'without tickles, a client waits for a dead owner',
+    site: { ...NATIVE, sabotage: 'tickle' },
+    tier: 'machines',
+    play: leaveClientWaiting,
+    isControlOf: [/^hung-clients: .* still waited/],
+  },
+  {
+    name: 'control-early-clients',
+    about: 'without the hold, the next owner refuses clients',
+    site: { ...SLOW_START, sabotage: 'hold' },
+    tier: 'long',
+    play: connectDuring(move),
+    isControlOf: [/^case: .* no client is refused/],
+  },
+];
