@@ -5,7 +5,8 @@
  * pages over newer data. The proof has three parts:
  * - The kernel grants an exclusive claim on every path. The claim lasts until the takeover has dropped stale pages.
  * - No loop device or upper layer lies on the disk.
- * - No process had the disk open for writing at the last scan, at most half a second ago.
+ * - No process had the disk open for writing at the last scan. That scan is at most half a second old, or the kernel
+ *   has reported no open since it began (`linux/disk/writer-watch.ts`).
  *
  * It does not unmount or kill anything. Reference: src/README.md, "Fencing".
  */
@@ -21,6 +22,11 @@ import {
 } from '../linux/disk/block-device.ts';
 import { describeHolders, mountsEverywhere } from '../linux/disk/device-users.ts';
 import { rawWriters } from '../linux/disk/raw-writers.ts';
+import type { WriterWatch } from '../linux/disk/writer-watch.ts';
+
+type WriterSearch = Pick<WriterWatch, 'writersOf'>;
+
+const BY_SCAN: WriterSearch = { writersOf: rawWriters };
 
 export type NotIdle = {
   readonly code: 'DISK_MOUNTED' | 'DISK_HAS_HOLDERS' | 'DISK_IN_USE';
@@ -50,6 +56,7 @@ export class IdleProof {
 /** `disks` lists every path, or is null for an emulated disk. @throws HoldfastError DISK_PATHS_LOST */
 export async function proveIdle(
   disks: readonly BlockDevice[] | null,
+  search: WriterSearch = BY_SCAN,
 ): Promise<Result<IdleProof, NotIdle>> {
   const claims: ExclusiveClaim[] = [];
   const refuse = async (problem: NotIdle) => {
@@ -61,7 +68,7 @@ export async function proveIdle(
       const held = await claim(disk);
       if (held === null) return await refuse(await whoClaimed(disk));
       claims.push(held);
-      const problem = await whoUses(disk);
+      const problem = await whoUses(disk, search);
       if (problem !== null) return await refuse(problem);
     } catch (error) {
       await new IdleProof(claims).release();
@@ -107,14 +114,18 @@ async function whoClaimed(disk: BlockDevice): Promise<NotIdle> {
 }
 
 /** Finds the users that an exclusive claim does not keep out. Only the `map` may use its paths. */
-async function whoUses(disk: BlockDevice, map?: BlockDevice): Promise<NotIdle | null> {
+async function whoUses(
+  disk: BlockDevice,
+  search: WriterSearch,
+  map?: BlockDevice,
+): Promise<NotIdle | null> {
   const device = disk.path;
   const holders = (await holdersOf(disk)).filter((holder) => holder !== map?.name);
   if (holders.length > 0) return { code: 'DISK_HAS_HOLDERS', device, users: holders };
-  const writers = await rawWriters(disk);
+  const writers = await search.writersOf(disk);
   if (writers.length > 0) return { code: 'DISK_IN_USE', device, users: writers };
   for (const path of (await multipathMembers(disk)) ?? []) {
-    const problem = await whoUses(await findBlockDevice(path), disk);
+    const problem = await whoUses(await findBlockDevice(path), search, disk);
     if (problem !== null) return problem;
   }
   return null;

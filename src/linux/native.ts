@@ -118,6 +118,11 @@ function bind() {
     close: call('int close(int fd)'),
     exit: call('void _exit(int status)'),
     syncfs: call('int syncfs(int fd)'),
+    fanotifyInit: call('int fanotify_init(uint flags, uint eventFlags)'),
+    fanotifyMark: call('int fanotify_mark(int fd, uint flags, uint64_t mask, int from, str path)'),
+    nameToHandleAt: call(
+      'int name_to_handle_at(int from, str path, _Inout_ void *handle, _Out_ void *mountId, int flags)',
+    ),
     mlock2: call('int mlock2(uintptr_t from, size_t length, uint flags)'),
     mount: call('int mount(str source, str target, str type, unsigned long flags, str data)'),
     umount2: call('int umount2(str target, int flags)'),

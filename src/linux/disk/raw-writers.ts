@@ -2,8 +2,8 @@
  * Finds processes that have a block device open for writing without a claim, such as `dd`. The kernel keeps no such
  * list, so this file scans every open file in `/proc`. The scan yields to the event loop every few milliseconds.
  *
- * A writer can also appear just after a scan, so a recent scan is as good as a new one. One scan serves all disks and
- * starts before the takeover. A second scan confirms each writer that was found. Reference: proc(5).
+ * A writer can also appear just after a scan, so a recent scan is as good as a new one, and one scan serves all disks.
+ * A second scan confirms each writer that was found. `writer-watch.ts` avoids most scans. Reference: proc(5).
  */
 import { constants, statSync } from 'node:fs';
 import type { Millis } from '../../lib/ids.ts';
@@ -15,49 +15,57 @@ import { linkOf, namesIn, quietly } from './kernel-files.ts';
 /** By device number: `pid (command)`. */
 type Writers = ReadonlyMap<number, readonly string[]>;
 
+/** A disk and its partitions: their nodes in `/dev`, and their device numbers. */
+export type DiskNodes = { readonly paths: readonly string[]; readonly numbers: readonly number[] };
+
+/** `beganMs`: when the scan began that has found these writers. */
+type Finding = { readonly writers: readonly string[]; readonly beganMs: Millis };
+
 const GOOD_FOR_MS: Millis = 500;
 
 /** Shares one scan between callers that ask at about the same time. */
-export class WriterLooks {
-  readonly #lookAtAll: () => Promise<Writers>;
+export class WriterScans {
+  readonly #scanAll: () => Promise<Writers>;
   readonly #now: () => Millis;
-  #newest: { readonly beganMs: Millis; readonly writers: Promise<Writers> } | null = null;
+  #newest: { readonly beganMs: Millis; readonly all: Promise<Writers> } | null = null;
 
-  constructor(lookAtAll: () => Promise<Writers>, now: () => Millis) {
-    this.#lookAtAll = lookAtAll;
+  constructor(scanAll: () => Promise<Writers>, now: () => Millis) {
+    this.#scanAll = scanAll;
     this.#now = now;
   }
 
   /** Who has one of these devices open for writing. */
-  async usersOf(numbers: readonly number[]): Promise<readonly string[]> {
-    const users = (writers: Writers) => numbers.flatMap((number) => writers.get(number) ?? []);
-    const isIdle = users(await this.look(GOOD_FOR_MS)).length === 0;
-    return isIdle ? [] : [...new Set(users(await this.look(0)))];
+  async find(numbers: readonly number[]): Promise<Finding> {
+    const recent = await this.#findWithin(GOOD_FOR_MS, numbers);
+    return recent.writers.length === 0 ? recent : await this.#findWithin(0, numbers);
   }
 
-  look(maxAgeMs: Millis): Promise<Writers> {
+  async #findWithin(maxAgeMs: Millis, numbers: readonly number[]): Promise<Finding> {
     const now = this.#now();
     if (this.#newest === null || now - this.#newest.beganMs >= maxAgeMs) {
-      this.#newest = { beganMs: now, writers: this.#lookAtAll() };
+      this.#newest = { beganMs: now, all: this.#scanAll() };
     }
-    return this.#newest.writers;
+    const { beganMs } = this.#newest;
+    const all = await this.#newest.all;
+    return { writers: [...new Set(numbers.flatMap((number) => all.get(number) ?? []))], beganMs };
   }
 }
 
-const looks = new WriterLooks(lookAtAll, () => performance.now());
+export const writerScans = new WriterScans(scanAll, () => performance.now());
 
 /** Processes that have the disk or a partition open for writing: `pid (command)`. */
-export async function rawWriters({ name, rdev }: BlockDevice): Promise<readonly string[]> {
-  const numbers = partitions(name).flatMap((each) => blockDeviceAt(`/dev/${each}`) ?? []);
-  return await looks.usersOf([rdev, ...numbers]);
+export async function rawWriters(disk: BlockDevice): Promise<readonly string[]> {
+  return (await writerScans.find(nodesOf(disk).numbers)).writers;
 }
 
-/** Starts the scan that a coming takeover will need. */
-export function lookAheadForWriters(): void {
-  void looks.look(GOOD_FOR_MS);
+export function nodesOf({ path, name, rdev }: BlockDevice): DiskNodes {
+  // Without udev, a map has a node in /dev/mapper beside the kernel's own.
+  const usual = [name, ...partitions(name)].map((each) => `/dev/${each}`);
+  const paths = [...new Set([path, ...usual])].filter((each) => blockDeviceAt(each) !== null);
+  return { paths, numbers: [rdev, ...paths.flatMap((each) => blockDeviceAt(each) ?? [])] };
 }
 
-async function lookAtAll(): Promise<Writers> {
+async function scanAll(): Promise<Writers> {
   const found = new Map<number, string[]>();
   const slices = new Slices();
   for (const pid of processes()) {

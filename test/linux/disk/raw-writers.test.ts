@@ -1,40 +1,41 @@
 import { expect, test } from 'vitest';
-import { WriterLooks } from '../../../src/linux/disk/raw-writers.ts';
+import { WriterScans } from '../../../src/linux/disk/raw-writers.ts';
 
 const DISK = 8;
 const OTHER = 9;
 
-function looks() {
-  const world = { nowMs: 0, writers: new Map<number, readonly string[]>(), looked: 0 };
-  const look = async () => {
-    world.looked += 1;
+function machine() {
+  const world = { nowMs: 0, writers: new Map<number, readonly string[]>(), scans: 0 };
+  const scanAll = async () => {
+    world.scans += 1;
     return new Map(world.writers);
   };
-  return { world, looks: new WriterLooks(look, () => world.nowMs) };
+  const scans = new WriterScans(scanAll, () => world.nowMs);
+  return { world, writersOf: async (number: number) => (await scans.find([number])).writers };
 }
 
-test('one look serves all disks, also when it was made ahead', async () => {
-  const { world, looks: shared } = looks();
-  void shared.look(500);
+test('one recent scan serves all disks', async () => {
+  const { world, writersOf } = machine();
+  void writersOf(DISK);
   world.nowMs = 499;
-  expect(await Promise.all([shared.usersOf([DISK]), shared.usersOf([OTHER])])).toEqual([[], []]);
-  expect(world.looked).toBe(1);
+  expect(await Promise.all([writersOf(DISK), writersOf(OTHER)])).toEqual([[], []]);
+  expect(world.scans).toBe(1);
 });
 
-test('after half a second it is worth nothing: who came since is seen', async () => {
-  const { world, looks: shared } = looks();
-  expect(await shared.usersOf([DISK])).toEqual([]);
+test('after half a second, a new scan finds a writer that has come since', async () => {
+  const { world, writersOf } = machine();
+  expect(await writersOf(DISK)).toEqual([]);
   world.writers.set(DISK, ['7 (dd)']);
   world.nowMs = 500;
-  expect(await shared.usersOf([DISK])).toEqual(['7 (dd)']);
+  expect(await writersOf(DISK)).toEqual(['7 (dd)']);
 });
 
-test('who was found ahead is looked for again: he may have gone', async () => {
-  const { world, looks: shared } = looks();
+test('a writer in an earlier scan needs a second one, because it may have gone', async () => {
+  const { world, writersOf } = machine();
   world.writers.set(DISK, ['7 (dd)']);
-  void shared.look(500);
+  await writersOf(OTHER);
   world.writers.clear();
   world.nowMs = 1;
-  expect(await shared.usersOf([DISK])).toEqual([]);
-  expect(world.looked).toBe(2);
+  expect(await writersOf(DISK)).toEqual([]);
+  expect(world.scans).toBe(2);
 });

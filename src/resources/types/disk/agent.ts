@@ -38,7 +38,7 @@ import type { Epoch, Millis } from '../../../lib/ids.ts';
 import type { Result } from '../../../lib/result.ts';
 import { monotonicClock } from '../../../linux/clock.ts';
 import { initiatorNames } from '../../../linux/disk/initiator-names.ts';
-import { lookAheadForWriters } from '../../../linux/disk/raw-writers.ts';
+import { WriterWatch } from '../../../linux/disk/writer-watch.ts';
 import { KeyedMutex } from '../../../linux/keyed-mutex.ts';
 import { SingleFlight } from '../../../linux/single-flight.ts';
 import type { ActionContext, Outcome, ResourceAgent } from '../../agent.ts';
@@ -91,7 +91,6 @@ export function createDiskAgent(options: DiskAgentOptions): ResourceAgent {
   return {
     preflight: (definition, context) => agent.preflight(definition, context),
     initiators: (definition) => (isRealDisk(definition) ? initiatorNames() : []),
-    expect: (definition) => agent.expect(definition),
     prepare: (definition, context) =>
       agent.throughPause(definition, context, () => agent.validate(definition, context)),
     start: (definition, context) =>
@@ -123,6 +122,8 @@ class DiskAgent {
   readonly #taken = new Map<string, Taken>();
   /** From the last preflight check, so that a takeover need not ask again. */
   readonly #capable = new WeakMap<OpenDevice, { atMs: Millis; capabilities: FenceCapabilities }>();
+  /** From the preflight checks since the last ownership, so that a takeover need not scan for raw writers. */
+  readonly #writerWatches = new WeakMap<OpenDevice, WriterWatch>();
   /** Preflight checks under way: a start ends them, since clients wait for it. */
   readonly #preflightChecks = new Map<string, AbortController>();
 
@@ -155,11 +156,6 @@ class DiskAgent {
       await device.identity(context.signal);
       return OK;
     });
-  }
-
-  /** An emulated disk has no users that the kernel knows. */
-  expect(definition: ResourceDefinition): void {
-    if (isRealDisk(definition) && this.#options.proveIdle === undefined) lookAheadForWriters();
   }
 
   async preflight(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
@@ -288,8 +284,10 @@ class DiskAgent {
   }
 
   forget(definition: ResourceDefinition, context: ActionContext): Outcome {
-    const gate = this.#taken.get(nameOf(definition, context))?.device.gate;
-    void gate?.open({ isIdle: false }).catch(ignoreOperatingError);
+    const device = this.#taken.get(nameOf(definition, context))?.device;
+    void device?.gate?.open({ isIdle: false }).catch(ignoreOperatingError);
+    // Only a new scan finds every process that this ownership has left (P2).
+    if (device !== undefined) this.#writerWatches.delete(device);
     this.#taken.delete(nameOf(definition, context));
     return OK;
   }
@@ -349,7 +347,9 @@ class DiskAgent {
 
   async #proveIdle(device: OpenDevice): Promise<Result<IdleProof, NotIdle>> {
     const { proveIdle: prove } = this.#options;
-    return await (prove === undefined ? proveIdle(device.blockDevices) : prove(device));
+    const watch = this.#writerWatches.get(device) ?? new WriterWatch();
+    this.#writerWatches.set(device, watch);
+    return await (prove?.(device) ?? proveIdle(device.blockDevices, watch));
   }
 
   #takenNow(definition: ResourceDefinition, context: ActionContext): Taken | null {

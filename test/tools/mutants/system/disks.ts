@@ -111,7 +111,7 @@ export const DISKS: readonly SystemMutant[] = [
   {
     name: 'registers-beside-a-lost-mount',
     file: agent,
-    find: '    return await (prove === undefined ? proveIdle(device.blockDevices) : prove(device));',
+    find: '    return await (prove?.(device) ?? proveIdle(device.blockDevices, watch));',
     replace:
       '    const proof = await prove?.(device);\n    return proof?.ok === true ? proof : await proveIdle(null);',
     breaks: 'Fencing: a node that holds something registers nothing',
