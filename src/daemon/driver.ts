@@ -409,11 +409,11 @@ export class Driver implements NodeContext {
         this.tell({ kind: 'wake' }, this.leader);
         break;
       case 'node-changed':
-        this.tell(effect, this.preflight, this.pulse, this.election, this.reannouncer);
+        this.tell(effect, this.pulse, this.election, this.reannouncer);
         this.tell({ kind: 'wake' }, this.leader);
         break;
       case 'pulse-late':
-        this.tell(effect, this.preflight, this.witness);
+        this.tell(effect, this.witness);
         break;
       case 'dark':
         this.tell(effect, this.detection, this.darkPoll, this.preflight);

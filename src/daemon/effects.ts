@@ -205,8 +205,6 @@ export type Output =
   /** Another machine may have drawn the clients of this node's addresses to itself. */
   | { readonly kind: 'announce-addresses' }
   | { readonly kind: 'check-preflight'; readonly group: GroupId }
-  /** The group may have to start here soon. Its agents may look ahead. */
-  | { readonly kind: 'expect-start'; readonly group: GroupId }
   | { readonly kind: 'volume-call'; readonly mount: Mount; readonly call: VolumeCall }
   /** Suspends the mounts that still rely on the lease of an earlier daemon. */
   | { readonly kind: 'suspend-inherited-volumes' }

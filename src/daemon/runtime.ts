@@ -294,9 +294,6 @@ export class Runtime {
       case 'check-preflight':
         void this.#preflight.check(output.group);
         break;
-      case 'expect-start':
-        this.#preflight.expect(output.group);
-        break;
       case 'volume-call':
         void this.#volumes.perform(output);
         break;

@@ -138,8 +138,6 @@ export type ResourceAgent = {
   stopStray?(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;
   /** Disks only: the names under which the storage knows this node now, sorted. */
   initiators?(definition: ResourceDefinition): readonly string[];
-  /** A hint that a takeover is near, so the agent may begin slow checks. It may come often and in vain. */
-  expect?(definition: ResourceDefinition): void;
   /** Addresses only: whether another running machine answers for it. The timeout is for one question. May reject. */
   isAnswered?(
     definition: ResourceDefinition,

@@ -61,12 +61,6 @@ export class PreflightProbe {
     });
   }
 
-  expect(group: GroupId): void {
-    for (const resource of this.#context(group)?.resources ?? []) {
-      this.#ports.agents.get(resource.type)?.expect?.(resource);
-    }
-  }
-
   stop(): void {
     this.#stop.abort(WITHDRAWN);
   }

@@ -20,7 +20,7 @@ import { isNewcomer } from '../peers/admission.ts';
 
 export type PreflightEvent =
   | OfKind<NodeEvent, 'deadline' | 'preflight-checked' | 'guardian-state'>
-  | OfKind<Effect, 'applied' | 'node-changed' | 'pulse-late' | 'group-ended' | 'dark'>;
+  | OfKind<Effect, 'applied' | 'group-ended' | 'dark'>;
 
 /** A round with more groups is spread over the interval. */
 export const CHECKED_AT_ONCE = 50;
@@ -78,12 +78,6 @@ export class Preflight extends Part<'config' | 'replica' | 'raft' | 'witness' | 
         // A leader needs a new verdict before it goes on with the witness (`deference.ts`).
         if (this.node.witness.isVoter && this.node.raft.role === 'leader') this.nextBatchMs = now;
         return [];
-      case 'pulse-late':
-      case 'node-changed':
-        if (event.kind === 'node-changed' && event.state !== 'suspect') return [];
-        return Object.entries(replica.state.groups).flatMap(([name, { owner }]) =>
-          owner === event.node ? this.expectStart(name) : [],
-        );
     }
   }
 
@@ -129,12 +123,7 @@ export class Preflight extends Part<'config' | 'replica' | 'raft' | 'witness' | 
       const group = groupOf(after, name);
       const isRedefined = group?.revision !== groupOf(before, name)?.revision;
       const expectsOtherData = !isEqual(dataToFit(group), dataToFit(groupOf(before, name)));
-      const mayComeHere =
-        group?.phase === 'releasing' && [null, this.node.config.node].includes(group.releaseTo);
-      return [
-        ...(isRedefined || isReported || expectsOtherData ? this.check(name, now) : []),
-        ...(mayComeHere ? this.expectStart(name) : []),
-      ];
+      return isRedefined || isReported || expectsOtherData ? this.check(name, now) : [];
     });
   }
 
@@ -194,10 +183,6 @@ export class Preflight extends Part<'config' | 'replica' | 'raft' | 'witness' | 
     return known && allowsNode(policyOf(known.definition), this.node.config.node)
       ? known.revision
       : null;
-  }
-
-  private expectStart(group: GroupId): Effect[] {
-    return this.revisionToCheck(group) === null ? [] : [{ kind: 'expect-start', group }];
   }
 }
 

@@ -1,4 +1,4 @@
-/** When a standby checks a group, and when its agents may look ahead. */
+/** When a standby checks a group. */
 import { expect, it } from 'vitest';
 import { emptyState, firstState, type GroupState } from '../../../src/cluster/state.ts';
 import type { OwnedGroup } from '../../../src/daemon/owner/owned-group.ts';
@@ -18,15 +18,9 @@ const stateOf = (changes: Partial<GroupState> = {}) => ({
   groups: { g: { ...SERVED, ...changes } },
 });
 const RELEASED = applied({ before: stateOf(), after: stateOf({ phase: 'releasing' }) });
-const EXPECTED = [{ kind: 'expect-start', group: 'g' }];
 const CHECK = [{ kind: 'check-preflight', group: 'g' }];
 
 const checked = (code: string | null) => ({ kind: 'preflight-checked', group: 'g', code }) as const;
-
-function suspect(node: string) {
-  const evidence = { kind: 'boot', observer: 'node1', perInterconnectMs: {}, detail: '' } as const;
-  return { kind: 'node-changed', node, state: 'suspect', proof: false, evidence } as const;
-}
 
 /** Its first check is under way. */
 function aStandby() {
@@ -36,17 +30,10 @@ function aStandby() {
   return { node, preflight, codes: () => preflight.verdicts().map(({ code }) => code) };
 }
 
-it('the agents look ahead when the owner is silent or lets go, and not for another node', () => {
-  const { preflight } = aStandby();
-  expect(preflight.step(suspect('node3'), 1)).toEqual([]);
-  expect(preflight.step(suspect('node2'), 1)).toEqual(EXPECTED);
-  expect(preflight.step(RELEASED, 1)).toEqual(EXPECTED);
-});
-
-it('a group that runs here is neither checked nor expected', () => {
+it('a group that runs here is not checked', () => {
   const groups = { owned: () => ({}) as OwnedGroup };
   const preflight = new Preflight(aNode({ replica: { state: stateOf() }, groups }));
-  const events = [{ kind: 'deadline' } as const, suspect('node2'), RELEASED];
+  const events = [{ kind: 'deadline' } as const, RELEASED];
   expect(events.flatMap((event) => preflight.step(event, 0))).toEqual([]);
 });
 
