@@ -297,6 +297,7 @@ export class Driver implements NodeContext {
       case 'action-done':
       case 'broken':
       case 'health':
+      case 'flushed':
       case 'progress':
         this.tell(event, this.groups);
         break;

@@ -201,6 +201,13 @@ export type Output =
   | (OnResource & { readonly kind: 'adopt'; readonly timeoutMs: Millis })
   | (OnResource & { readonly kind: 'watch' })
   | { readonly kind: 'unwatch'; readonly group: GroupId; readonly resource: string }
+  /** Before a planned stop. It is answered by `flushed`, unless a `cancel-flush` follows. */
+  | {
+      readonly kind: 'flush';
+      readonly context: GroupContext;
+      readonly resources: readonly ResourceDefinition[];
+    }
+  | { readonly kind: 'cancel-flush'; readonly group: GroupId }
   | { readonly kind: 'probe-addresses'; readonly context: GroupContext; readonly timeoutMs: Millis }
   /** Another machine may have drawn the clients of this node's addresses to itself. */
   | { readonly kind: 'announce-addresses' }

@@ -71,7 +71,11 @@ export type OwnershipEvent = Ownership &
         readonly detail: string;
         /** It waits for something that all nodes share (`resources/verdict.ts`). */
         readonly isStalled?: true;
+        /** Its probe has failed, but not often enough yet. */
+        readonly isSuspect?: true;
       }
+    /** `detail` names the resources that have failed to flush, or is empty. */
+    | { readonly kind: 'flushed'; readonly detail: string }
     /** The guardian holds a secret with this hash. The secret itself never reaches the driver. */
     | {
         readonly kind: 'guarded';

@@ -19,6 +19,7 @@ import { ClientHolds } from './adapters/client-holds.ts';
 import { ConnectionResets } from './adapters/connection-resets.ts';
 import { dataRecordsOf } from './adapters/data-records.ts';
 import { Executor } from './adapters/executor.ts';
+import { Flusher } from './adapters/flusher.ts';
 import { GuardianLink } from './adapters/guardian-link.ts';
 import { GuardianWatch } from './adapters/guardian-watch.ts';
 import { HelloRounds } from './adapters/hello-rounds.ts';
@@ -57,6 +58,7 @@ export class Runtime {
   readonly #holds: ClientHolds | undefined;
   readonly #locks: LockCaller;
   readonly #executor: Executor;
+  readonly #flusher: Flusher;
   readonly #preflight: PreflightProbe;
   readonly #volumes: VolumeCaller;
   readonly #reactor: Reactor;
@@ -105,6 +107,7 @@ export class Runtime {
       },
       this.watcher,
     );
+    this.#flusher = new Flusher(ports);
     this.#preflight = new PreflightProbe(ports, this.#executor);
     this.witness = new WitnessCaller(ports);
     this.questions = new Questions(ports);
@@ -143,6 +146,7 @@ export class Runtime {
     this.#holds?.stop();
     this.#locks.stop();
     this.#preflight.stop();
+    this.#flusher.stop();
     this.watcher.stop();
     this.#volumes.stop();
     this.witness.use(null);
@@ -284,6 +288,12 @@ export class Runtime {
         break;
       case 'unwatch':
         this.watcher.unwatch(output.group, output.resource);
+        break;
+      case 'flush':
+        void this.#flusher.flush(output);
+        break;
+      case 'cancel-flush':
+        this.#flusher.cancel(output.group);
         break;
       case 'probe-addresses':
         void probeAddresses({ ...this.world, post: (event) => this.post(event) }, output);

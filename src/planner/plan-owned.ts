@@ -57,7 +57,10 @@ export function planReleasing(input: PlannerInput, group: GroupState, owner: Nod
   const verdict = judgeOwner(input, group, owner);
   if (verdict.kind === 'gone') return failOver(input, group, owner, verdict);
   if (verdict.kind === 'wait' && verdict.code === 'STOP_BLOCKED') return verdict;
-  const why = `${owner} has not stopped the group yet`;
+  const isFlushing = verdict.kind === 'fine' && stateAt(input, group, owner) === 'serving';
+  const why = isFlushing
+    ? `${owner} still serves the group, and flushes its data before the stop`
+    : `${owner} has not stopped the group yet`;
   if (verdict.kind === 'wait') return waiting('OWNER_STOPPING', why, verdict.untilMs);
   const { now, self: observer, leaderSinceMs, timeouts } = input;
   const askedMs = Math.max(ageOf(input, group.definition.group).changedMs, leaderSinceMs);

@@ -1,5 +1,5 @@
 /**
- * The longest time that an owner needs to bring a group down: for each resource a stop, then its kills (`kills.ts`).
+ * The longest time that an owner needs to bring a group down: a flush, and for each resource a stop and its kills.
  * By then a working owner has stopped each resource, left it to fencing, reported a block, or reset its machine.
  * A pause of the storage does not lengthen this time. A stop that waits for its disk uses up the time of the kills.
  */
@@ -16,8 +16,17 @@ export function killTimeoutMs(leaseMs: Millis): Millis {
   return Math.max(Math.ceil(leaseMs / MAX_KILLS), SHORTEST_KILL_MS);
 }
 
+const LONGEST_FLUSH_MS = 30_000;
+
+/** A flush does the work of a stop in advance, so it gets no more time than the slowest stop. */
+export function flushTimeoutMs(resources: GroupDefinition['resources']): Millis {
+  const stopsMs = resources.map(({ stopTimeoutMs }) => stopTimeoutMs);
+  return Math.min(LONGEST_FLUSH_MS, Math.max(0, ...stopsMs));
+}
+
 export function stopBudgetMs({ resources }: GroupDefinition, leaseMs: Millis): Millis {
   const killsMs = MAX_KILLS * killTimeoutMs(leaseMs);
   // The time of one more round of kills covers the wind-up of a stop, and the way of the report.
-  return resources.reduce((sum, { stopTimeoutMs }) => sum + 2 * stopTimeoutMs + killsMs, killsMs);
+  const onceMs = flushTimeoutMs(resources) + killsMs;
+  return resources.reduce((sum, { stopTimeoutMs }) => sum + 2 * stopTimeoutMs + killsMs, onceMs);
 }

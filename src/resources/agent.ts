@@ -156,6 +156,12 @@ export type ResourceAgent = {
   /** Does the work that is invisible outside, such as making a device that stays down. Needs no lease. */
   prepare(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;
   start(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;
+  /**
+   * Applications and mounts only, before a planned stop: writes cached data to the disk while clients are still served.
+   * It may be called a few times in a row. The stop follows whatever it answers, and does not wait for it after the
+   * signal has aborted.
+   */
+  flush?(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;
   stop(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;
   /** As fast and as hard as possible; used when the lease or the storage is lost, or a stop failed. */
   kill(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;

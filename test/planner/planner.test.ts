@@ -189,7 +189,7 @@ describe('a move', () => {
       n3: eligible,
     });
     leader.now = leader.leaderSinceMs + 1_000;
-    expect(leader.plan()).toEqual(['web waits: OWNER_STOPPING for 69000']);
+    expect(leader.plan()).toEqual(['web waits: OWNER_STOPPING for 74000']);
   });
 
   test('an owner that should have stopped long ago is not waited for (pain 11: waited for for ever)', () => {
@@ -198,7 +198,7 @@ describe('a move', () => {
       n2: alive(runs(1, 'stopping')),
       n3: eligible,
     });
-    leader.now = leader.leaderSinceMs + 70_000;
+    leader.now = leader.leaderSinceMs + 75_000;
     expect(leader.plan()).toEqual(['assign web@1 to n3: move, reported']);
     const alone = new Leader(moving, { n2: alive(runs(1, 'stopping')) });
     expect(alone.plan()).toEqual(['web waits: OWNER_STOP_OVERDUE']);

@@ -22,6 +22,7 @@ export function createAgent({ log }) {
     },
     prepare: well,
     async start({ parameters }) { on.add(parameters.name); log('on'); return OK; },
+    async flush({ parameters }) { log('flush ' + parameters.name); return OK; },
     stop: off, kill: off, suspend: well, resume: well,
     async monitor({ parameters }) {
       return on.has(parameters.name) ? OK : { status: 7, code: null, detail: 'off' };
@@ -52,6 +53,12 @@ describe('a module', () => {
     };
     await reset(lab);
     await clause.run(lab);
+  });
+
+  it('may have a flush', async () => {
+    await agent.start(on('switch'), context);
+    expect(await agent.flush(on('switch'), context)).toMatchObject({ status: 0 });
+    expect(lines).toContain('flush lamp');
   });
 
   it('may tell the log, and what the guardian must undo is data as everywhere', () => {

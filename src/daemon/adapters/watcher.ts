@@ -204,7 +204,8 @@ export class Watcher {
     const code = after === null ? null : String(after.code ?? after.status);
     const detail = after === null ? resource : `${resource}: ${code} ${after.detail}`;
     const stall = isStalled && { isStalled };
-    this.#ports.post({ kind: 'health', group, epoch, resource, code, detail, ...stall });
+    const doubt = judgement.failures > 0 && ({ isSuspect: true } as const);
+    this.#ports.post({ kind: 'health', group, epoch, resource, code, detail, ...stall, ...doubt });
   }
 
   #reportBroken(

@@ -11,6 +11,8 @@
  * - Soft: it falls silent. A later grant for the same epoch undoes that.
  * - Hard: its resources go down. `lapse-rule.ts` says when, and a group that is silent in time gets much longer.
  *
+ * Before a planned stop, a healthy group flushes its data while it still serves (`adapters/flusher.ts`).
+ *
  * For a restart, the group leaves a `handover.ts`. The next daemon follows `adoption.ts`.
  *
  * Reference: src/README.md, "Ownership and lease" and "Restart and disarm".
@@ -28,7 +30,7 @@ import { volumeDirectoriesOf } from '../../cluster/volume-queries.ts';
 import type { OwnerWait } from '../../detector/heartbeat.ts';
 import { assert, assertDefined } from '../../lib/assert.ts';
 import type { Millis } from '../../lib/ids.ts';
-import { killTimeoutMs } from '../../planner/stop-budget.ts';
+import { flushTimeoutMs, killTimeoutMs } from '../../planner/stop-budget.ts';
 import { classOf } from '../../resources/manifests.ts';
 import { GroupRun } from '../../resources/run/group-run.ts';
 import type {
@@ -90,6 +92,8 @@ export class OwnedGroup extends Part<keyof Node> {
   private probesLeft = 0;
   private cover: Cover = { kind: 'waiting' };
   private heldReport: { readonly command: Command; readonly untilMs: Millis } | null = null;
+  /** A planned stop waits for the flush until then. Null: no flush runs. */
+  private flushUntilMs: Millis | null = null;
   private readonly state: Handover['state'];
   private awaitsDaemon: boolean;
   /** What the guardian was told last. */
@@ -169,8 +173,14 @@ export class OwnedGroup extends Part<keyof Node> {
       case 'restart':
         this.restartWithinMs = event.withinMs;
         break;
+      case 'stop':
+        this.beginPlannedStop(now);
+        break;
       case 'leave':
-        if (!this.isReadyForRestart) this.stepRun({ kind: 'stop' }, now);
+        if (!this.isReadyForRestart) this.beginPlannedStop(now);
+        break;
+      case 'flushed':
+        if (this.flushUntilMs !== null) this.stopAfterFlush(event.detail, now);
         break;
       case 'torn-down':
         this.lose(now);
@@ -189,9 +199,9 @@ export class OwnedGroup extends Part<keyof Node> {
         const { resource, code, detail } = event;
         this.health.set(resource, event);
         this.updateReport();
-        return [
-          { kind: 'local', ...this.ownership, state: code === null ? 'well' : 'degraded', detail },
-        ];
+        const state = code === null ? 'well' : 'degraded';
+        this.effects.push({ kind: 'local', ...this.ownership, state, detail });
+        break;
       }
       case 'action-done':
         if (event.verb === 'start' && event.end.ok) this.measureStart(event.resource, event.end);
@@ -207,13 +217,15 @@ export class OwnedGroup extends Part<keyof Node> {
       default:
         this.stepRun(event, now);
     }
+    this.limitFlush(now);
     if (this.adoption === null && this.run.phase !== 'down') this.updateHandover(now);
     if (this.isAdopting) this.isReadyForRestart = this.staysFrozenInRestart(now);
     return this.effects.splice(0);
   }
 
   get nextDeadlineMs(): Millis {
-    return Math.min(this.run.nextDeadlineMs, this.hardMs, this.heldReport?.untilMs ?? Infinity);
+    const ownMs = Math.min(this.heldReport?.untilMs ?? Infinity, this.flushUntilMs ?? Infinity);
+    return Math.min(this.run.nextDeadlineMs, this.hardMs, ownMs);
   }
 
   /** Whether a `deadline` can change anything. A restart names no deadline of its own. */
@@ -277,6 +289,42 @@ export class OwnedGroup extends Part<keyof Node> {
 
   private get unmanaged(): string[] {
     return this.run.resources().flatMap(({ name, unmanaged }) => (unmanaged ? [name] : []));
+  }
+
+  /** A flush only pays while clients are served. Otherwise it would prolong their outage. */
+  private get isWorthFlushing(): boolean {
+    const isAiling = this.health.values().some((one) => one.isStalled || one.isSuspect);
+    return this.isCompletelyUp && this.adoption === null && !isAiling;
+  }
+
+  private beginPlannedStop(now: Millis): void {
+    if (this.flushUntilMs !== null) return;
+    if (!this.isWorthFlushing) {
+      this.stepRun({ kind: 'stop' }, now);
+      return;
+    }
+    const { context, unmanaged } = this;
+    const resources = context.resources.filter(({ name }) => !unmanaged.includes(name));
+    this.flushUntilMs = now + flushTimeoutMs(context.resources);
+    this.effects.push({ kind: 'flush', context, resources });
+  }
+
+  /** Follows each event, because the run must first learn of the trouble that ends a flush. */
+  private limitFlush(now: Millis): void {
+    if (this.flushUntilMs === null) return;
+    const isLate = now >= this.flushUntilMs;
+    if (!isLate && this.isWorthFlushing) return;
+    this.effects.push({ kind: 'cancel-flush', group: this.ownership.group });
+    this.stopAfterFlush(isLate ? 'it takes too long' : 'the group is no longer well', now);
+  }
+
+  /** `detail` says why the flush is incomplete, or is empty. */
+  private stopAfterFlush(detail: string, now: Millis): void {
+    this.flushUntilMs = null;
+    const facts = { group: this.ownership.group, detail };
+    if (detail !== '')
+      this.effects.push(log('warn', 'the flush before the stop is incomplete', facts));
+    this.stepRun({ kind: 'stop' }, now);
   }
 
   /** A dark owner whose daemon stands still does not fall silent. Its kernel then answers for the address. */
@@ -346,8 +394,8 @@ export class OwnedGroup extends Part<keyof Node> {
     const isExtended = lease.isExtended && this.cover.kind === 'covered';
     const freezes = this.guardianFreeze !== 'impossible' && this.lapseRule.isDiskFenced;
     const staysFrozen = freezes && this.isOnlySuspended;
-    const servesOn =
-      (isExtended || (awaitsDaemon && comesBackInTime(this.node))) && this.isCompletelyUp;
+    const staysUp = this.isCompletelyUp && this.flushUntilMs === null;
+    const servesOn = (isExtended || (awaitsDaemon && comesBackInTime(this.node))) && staysUp;
     const hasTime = restartWithinMs !== null && lease.remainingMs(now) > restartWithinMs / 2;
     this.isReadyForRestart = staysFrozen
       ? this.staysFrozenInRestart(now)

@@ -32,6 +32,7 @@ export type Health = {
   readonly code: string | null;
   readonly detail?: string;
   readonly isStalled?: true;
+  readonly isSuspect?: true;
 };
 
 /**

@@ -106,6 +106,8 @@ export type Service = {
   configure(site: Site, setup: Setup): Promise<void>;
   /** Reads the settings, and asks where the data are. The monitor also calls it while the server runs. */
   inspect(site: Site, setup: Setup): Promise<Inspection>;
+  /** Before a planned stop: makes the running server write what its shutdown would have to write. */
+  flush?(site: Site, setup: Setup): Promise<void>;
   /** Removes what a start has left outside the server's processes. Each stop calls it after they have ended. */
   cleanUp?(site: Site): Promise<void>;
   /** Make it with `probeOf` of `probe.ts`. */

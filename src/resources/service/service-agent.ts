@@ -119,6 +119,11 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
     return { ...finding, status: 190, detail };
   }
 
+  readonly flush = this.verb(async (action) => {
+    await this.#service.flush?.(siteOf(action), await this.#setupOutsideStart(action));
+    return OK;
+  });
+
   protected async onStop(action: ServiceAction): Promise<Outcome> {
     this.#audits.end(keyOf(action));
     const [definition, context] = this.#asApplication(action);

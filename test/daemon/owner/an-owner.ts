@@ -30,6 +30,8 @@ const INNER = ['lease', 'frozen', 'lease-changed', 'predecessors', 'superseded']
 export class Owner {
   now = 1_000;
   isNewToPeers = false;
+  /** Otherwise the test ends a flush itself. */
+  flushesAtOnce = true;
   readonly node;
   readonly groups: LocalGroups;
   /** All effects since the last `forget`. */
@@ -61,6 +63,13 @@ export class Owner {
   step(event: GroupsEvent | LeaseHolderEvent): readonly Effect[] {
     const { length } = this.effects;
     this.#deliver(event);
+    for (const { context } of ofKind(
+      this.flushesAtOnce ? this.effects.slice(length) : [],
+      'flush',
+    )) {
+      const flushed = { kind: 'flushed', group: context.group, epoch: context.epoch, detail: '' };
+      this.#deliver(flushed);
+    }
     this.#deliver(TURN_ENDED);
     return this.effects.slice(length);
   }

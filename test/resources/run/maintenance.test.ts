@@ -197,7 +197,7 @@ describe('a stop that hangs (pain 11: a stop that times out powers the node off)
     expect(bench.run.phase).toBe('down');
     // Here one thing after the other, in the product what may go together goes together.
     expect(bench.now - began).toBeLessThanOrEqual(stopBudgetMs(definition('web'), 50));
-    expect(stopBudgetMs(definition('web'), 50)).toBe(4 * 2 * 5_000 + 5 * 3 * 2_000);
+    expect(stopBudgetMs(definition('web'), 50)).toBe(5_000 + 4 * 2 * 5_000 + 5 * 3 * 2_000);
   });
 
   test('a slow machine with a long lease has that lease for its three kills', () => {

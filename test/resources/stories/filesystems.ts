@@ -118,6 +118,21 @@ export function filesystemStories(disks: DiskStage): readonly Story[] {
       },
     },
     {
+      name: 'a flush writes cached data, and the stop still reports a write that it has lost',
+      run: async () => {
+        const disk = disks.scarce('flush');
+        const definition = on(disk.device, { fstype: 'ext4' });
+        equal((await filesystem.start(definition, context)).status, 0);
+        equal((await filesystem.flush(definition, context)).status, 0);
+        const file = join(String(definition.parameters['directory']), 'ledger');
+        disk.fill();
+        writeFileSync(file, 'paid and paid'.repeat(100_000));
+        equal((await filesystem.flush(definition, context)).code, 'WRITES_LOST');
+        disk.empty();
+        equal((await filesystem.stop(definition, context)).code, 'WRITES_LOST');
+      },
+    },
+    {
       name: 'a write that was lost is not forgotten: not started again, but mounted anew it is well',
       run: async () => {
         const disk = disks.scarce('lost');

@@ -30,6 +30,8 @@ export type Illness = {
   /** Its start takes long, and ignores its signal. */
   stubbornStart: string | null;
   hangStop: string | null;
+  /** The flush of an application before a planned stop. One that hangs ignores its signal. */
+  flush: 'works' | 'fails' | 'hangs';
   /** The orderly stop of an application takes this share of its `stop-timeout`. */
   stopShare: number;
   /** Applications answer neither clients nor probes, and only a kill ends them. */
@@ -75,6 +77,7 @@ export function healthy(): Illness {
     hangStart: null,
     stubbornStart: null,
     hangStop: null,
+    flush: 'works',
     stopShare: 0,
     hangs: false,
     gatewayGone: false,
@@ -408,6 +411,14 @@ export class ApplicationAgent extends SimulatedAgent {
 
   teardown({ name }: ResourceDefinition, { group }: ActionContext): readonly Teardown[] {
     return [{ kind: 'kill-cgroup', path: `${group}/${name}` }];
+  }
+
+  async flush(_definition: ResourceDefinition, { signal }: ActionContext): Promise<Outcome> {
+    const { clock, illness, isStoragePaused } = this.options;
+    const { flush, hangs } = illness();
+    await clock.after(hangs || flush === 'hangs' ? FOREVER_MS : STOP_MS);
+    while (isStoragePaused()) await clock.after(WAIT_MS, signal);
+    return flush === 'fails' ? failed('SERVICE_SETUP_FAILED', 'fate says no') : OK;
   }
 
   override async stop(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {

@@ -234,6 +234,11 @@ const SCENARIOS = {
     thinkMs: 15,
     faults: ['standby', 'move', 'machine-frozen', 'stop-hangs', 'late-writes'],
   },
+  'failing flushes': {
+    ...small,
+    groups: 1,
+    faults: ['flush-fails', 'move', 'standby', 'application-dies', 'isolated', 'power-loss'],
+  },
   starts: {
     ...patient,
     faults: ['start-slow', 'start-fails', 'isolated', 'daemon-stopped'],

@@ -145,6 +145,13 @@ export class FilesystemAgent extends BaseAgent<typeof filesystemSchema> {
     return await this.onMonitor(action);
   }
 
+  /** The stop reports a lost write, because `MountWrites` remembers it. */
+  readonly flush = this.verb(async ({ parameters: { directory }, signal }) => {
+    const writes = this.#writes.get(directory);
+    if (writes === undefined || (await abortable(writes.allArrived(), signal))) return OK;
+    return failed('WRITES_LOST', `${directory} has data that did not reach its disk`);
+  });
+
   protected async onStop(action: FilesystemAction): Promise<Outcome> {
     const { directory } = action.parameters;
     const mounted = this.#mounted.get(directory);

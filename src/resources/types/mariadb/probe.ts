@@ -3,9 +3,8 @@ import { OK } from '../../agent.ts';
 import { degraded, refuses } from '../../programs/readiness.ts';
 import { as } from '../../service/port.ts';
 import { probeOf } from '../../service/probe.ts';
+import { client } from './client.ts';
 
-/** mariadb-install-db creates the account mysql@localhost, which the system user of that name may use. */
-const CLIENT = ['mariadb', '--no-defaults', '--local-infile=0', '-N', '-umysql'];
 const QUERY =
   "show variables like 'skip_networking'; select count(*) from mysql.innodb_table_stats";
 const NO_NETWORK = 'no client can connect over TCP; remove skip-networking from my.cnf';
@@ -13,9 +12,8 @@ const NO_NETWORK = 'no client can connect over TCP; remove skip-networking from 
 const SERVER_ERROR = /ERROR [134]\d{3}\b.*/s;
 
 export const probe = probeOf({
-  async query({ run }, call) {
-    const client = as('mysql', ...CLIENT, `-S${run}/socket`, '-e', QUERY);
-    const { status, stdout, stderr } = await call(client);
+  async query(site, call) {
+    const { status, stdout, stderr } = await call(as('mysql', ...client(site, QUERY)));
     if (status === 0) return stdout.includes('ON') ? degraded(NO_NETWORK) : OK;
     const [message] = SERVER_ERROR.exec(stderr) ?? [];
     return message ? degraded(message) : refuses(stderr || `mariadb ended with status ${status}`);

@@ -3,6 +3,7 @@ import { HoldfastError } from '../../../lib/error.ts';
 import { compareVersions, versionOf } from '../../service/installation.ts';
 import type { Service, Site } from '../../service/port.ts';
 import { type Setup, unsuitable } from '../../service/setup.ts';
+import { client } from './client.ts';
 import { places } from './places.ts';
 import { probe } from './probe.ts';
 
@@ -100,6 +101,10 @@ export const service: Service = {
   configure: prepareLocalDirectories,
 
   inspect: async (site, setup) => ({ places: await places(site, setup) }),
+
+  // A release without this variable refuses the command, and its shutdown then writes all pages.
+  flush: (site, setup) => setup.run(...client(site, 'set global innodb_log_checkpoint_now = on')),
+
   probe,
 };
 

@@ -65,6 +65,12 @@ export class ModuleAgent implements ResourceAgent {
   readonly resume = this.#forward('resume');
   readonly monitor = this.#forward('monitor');
 
+  flush(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
+    return outcomeOf(async () =>
+      this.#loaded.get(nameOf(definition))?.flush?.(ownView(definition), context),
+    );
+  }
+
   note(definition: ResourceDefinition, context: Omit<ActionContext, 'signal'>): unknown {
     return this.#loaded.get(nameOf(definition))?.note?.(ownView(definition), context);
   }

@@ -96,6 +96,8 @@ export const service: Service = {
     audit: () => checkpointTablespaces(site, setup),
   }),
 
+  flush: (site, setup) => setup.run(...psql(site, 'checkpoint')),
+
   probe,
 };
 

@@ -67,6 +67,13 @@ export const resourceFaults: readonly Fault[] = [
     begin: ({ machine, amount }) => ill(machine, { hangStop: named(amount) }, { hangStop: null }),
   },
   {
+    name: 'flush-fails',
+    rate: 2,
+    longestMs: 4_000,
+    begin: ({ machine, amount }) =>
+      ill(machine, { flush: amount % 2 === 0 ? 'hangs' : 'fails' }, { flush: 'works' }),
+  },
+  {
     name: 'monitor-lies',
     rate: 1,
     longestMs: 2_000,

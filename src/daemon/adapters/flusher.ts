@@ -1,0 +1,79 @@
+/**
+ * Lets a group write its cached data to the disk while it still serves, so that its stop has little left to write.
+ *
+ * The applications go first, because they write into the file systems. Clients keep writing meanwhile. So a slow round
+ * is followed by another one, which is quicker because it only covers the time of the last one.
+ *
+ * A flush runs beside the executor and its monitors. Nothing depends on its success, and `owner/owned-group.ts` ends it
+ * when it takes too long.
+ */
+import type { ResourceClass, ResourceDefinition } from '../../cluster/definition.ts';
+import { WITHDRAWN } from '../../lib/clock.ts';
+import { messageOf } from '../../lib/error.ts';
+import type { GroupId, Millis } from '../../lib/ids.ts';
+import { type ActionContext, OK } from '../../resources/agent.ts';
+import { classOf } from '../../resources/manifests.ts';
+import type { Output } from '../effects.ts';
+import type { OfKind } from '../events.ts';
+import type { Ports } from '../world.ts';
+import { failed } from './call-agent.ts';
+
+type FlusherPorts = Pick<Ports, 'clock' | 'agents' | 'post'>;
+
+const ORDER: readonly ResourceClass[] = ['application', 'mount'];
+const MOST_ROUNDS = 3;
+/** After a round this quick, another one would save the stop nothing. */
+const QUICK_ROUND_MS: Millis = 200;
+
+export class Flusher {
+  readonly #ports: FlusherPorts;
+  readonly #running = new Map<GroupId, AbortController>();
+
+  constructor(ports: FlusherPorts) {
+    this.#ports = ports;
+  }
+
+  /** Ends with a `flushed` event, unless it is cancelled. */
+  async flush({ context, resources }: OfKind<Output, 'flush'>): Promise<void> {
+    const { clock, post } = this.#ports;
+    const { group, epoch } = context;
+    const abort = new AbortController();
+    this.#running.set(group, abort);
+    const failures = new Map<ResourceDefinition, string>();
+    for (let round = 0; round < MOST_ROUNDS; round += 1) {
+      const beganMs = clock.now();
+      for (const kind of ORDER) {
+        const due = resources.filter((one) => classOf(one) === kind && !failures.has(one));
+        await Promise.all(
+          due.map(async (resource) => {
+            const failure = await this.#flushOne(resource, { ...context, signal: abort.signal });
+            if (failure !== null) failures.set(resource, failure);
+          }),
+        );
+        if (abort.signal.aborted) return;
+      }
+      if (clock.now() - beganMs <= QUICK_ROUND_MS) break;
+    }
+    this.#running.delete(group);
+    post({ kind: 'flushed', group, epoch, detail: [...failures.values()].join('; ') });
+  }
+
+  cancel(group: GroupId): void {
+    this.#running.get(group)?.abort(WITHDRAWN);
+    this.#running.delete(group);
+  }
+
+  stop(): void {
+    for (const group of this.#running.keys()) this.cancel(group);
+  }
+
+  /** Null if it has succeeded, or if the agent has no such step. */
+  async #flushOne(resource: ResourceDefinition, context: ActionContext): Promise<string | null> {
+    const agent = this.#ports.agents.get(resource.type);
+    const flush = async () => (await agent?.flush?.(resource, context)) ?? OK;
+    const { status, detail } = await flush().catch((error: unknown) =>
+      failed('INTERNAL', messageOf(error)),
+    );
+    return status === 0 ? null : `${resource.name}: ${detail}`;
+  }
+}

@@ -1,0 +1,157 @@
+/** The flush before a planned stop, in a whole cluster on a virtual clock. */
+import { describe, expect, it } from 'vitest';
+import { leave } from '../../src/daemon/leave.ts';
+import { assertDefined } from '../../src/lib/assert.ts';
+import { clusterStatus } from '../../src/operator/view/status.ts';
+import { type ActionContext, OK, type Outcome } from '../../src/resources/agent.ts';
+import { startChecked } from '../tools/simulation/expect-promises.ts';
+import { StoryCluster } from '../tools/simulation/story-cluster.ts';
+import { groupNamed } from './a-group.ts';
+
+const STOP_TIMEOUT_MS = 20_000;
+/** A move of the simulated group takes far less. */
+const QUICK_MS = 1_000;
+const REFUSED: Outcome = { status: 1, code: 'SERVICE_SETUP_FAILED', detail: 'it says no' };
+
+type Flush = (cluster: StoryCluster, context: ActionContext) => Promise<Outcome>;
+
+const hangs: Flush = () => new Promise(() => {});
+const takes =
+  (...roundsMs: number[]): Flush =>
+  ({ clock }, { signal }) =>
+    clock.after(roundsMs.shift() ?? 1, signal).then(() => OK);
+
+/** node1 serves `g`. `calls` has each flush of its application and file system, and the stop of the application. */
+async function serving(flushOfApplication: Flush) {
+  const group = groupNamed('g', ['node1', 'node2']);
+  const resources = group.resources.map((one) => ({ ...one, stopTimeoutMs: STOP_TIMEOUT_MS }));
+  const groups = [{ ...group, resources }];
+  const cluster = new StoryCluster({ nodes: 3, leaseMs: 6_000, trusting: true, groups });
+  startChecked(cluster);
+  const owner = cluster.machine('node1');
+  const observer = cluster.machine('node3').runtime;
+  const status = () => assertDefined(clusterStatus(observer, '1').groups[0], 'the group');
+  const within = async (limitMs: number, holds: () => boolean) =>
+    expect(await cluster.clock.until(holds, limitMs), cluster.story()).toBe(true);
+  await within(30_000, () => clusterStatus(observer, '1').verdict.line === 'served');
+  await within(30_000, () => status().candidates.every(({ code }) => code === null));
+
+  const calls: string[] = [];
+  const signals: AbortSignal[] = [];
+  const agentOf = (type: string) => assertDefined(owner.runtime.world.agents.get(type), type);
+  const application = agentOf('application');
+  const stop = application.stop.bind(application);
+  application.stop = (...call) => {
+    calls.push('stop app');
+    return stop(...call);
+  };
+  application.flush = (_, context) => {
+    calls.push('flush app');
+    signals.push(context.signal);
+    return flushOfApplication(cluster, context);
+  };
+  agentOf('filesystem').flush = async () => {
+    calls.push('flush data');
+    return OK;
+  };
+  const order = { group: 'g', expectedEpoch: 1, to: 'node2', reason: 'move', by: 'test' } as const;
+  return {
+    cluster,
+    owner,
+    observer,
+    calls,
+    signals,
+    status,
+    within,
+    move: () => void observer.submit({ kind: 'release', ...order }, 1_000),
+    arrivesWithin: (limitMs: number) => within(limitMs, () => cluster.serving() === 'node2'),
+    stops: () => observer.driver.replica.state.history.filter(({ event }) => event === 'stopped'),
+  };
+}
+
+describe('a planned stop', () => {
+  const NODE1 = { kind: 'node', node: 'node1' } as const;
+  const ONE_ROUND = ['flush app', 'flush data'];
+
+  it.each(['move', 'standby of the node', 'end of the daemon'] as const)(
+    'flushes the application and then the file system first: %s',
+    async (cause) => {
+      const { calls, move, owner, observer, within, stops } = await serving(takes(1));
+      const standby = { kind: 'set-mode', subject: NODE1, mode: 'standby', by: 'test' } as const;
+      if (cause === 'move') move();
+      else if (cause === 'end of the daemon') void leave(owner.runtime, null);
+      else void observer.submit(standby, 1_000);
+      await within(QUICK_MS, () => stops().length > 0);
+      expect(calls).toEqual([...ONE_ROUND, 'stop app']);
+    },
+  );
+
+  it('serves clients during a slow flush, says so, and repeats it until it is quick', async () => {
+    const { cluster, calls, move, status, arrivesWithin } = await serving(takes(8_000, 10));
+    move();
+    await cluster.clock.advance(7_000);
+    expect(cluster.serving()).toBe('node1');
+    expect(status()).toMatchObject({ phase: 'releasing', served: true });
+    const leader = assertDefined(cluster.leader(), 'a leader').runtime;
+    expect(clusterStatus(leader, '1').groups[0]?.why).toContain('flushes its data');
+    await arrivesWithin(1_000 + QUICK_MS);
+    expect(calls).toEqual([...ONE_ROUND, ...ONE_ROUND, 'stop app']);
+  });
+
+  it('ends after three rounds, if clients write as fast as it flushes', async () => {
+    const { calls, move, arrivesWithin } = await serving(takes(...Array(9).fill(1_000)));
+    move();
+    await arrivesWithin(3_000 + QUICK_MS);
+    expect(calls.filter((call) => call === 'flush app')).toHaveLength(3);
+  });
+
+  it.each<[string, Flush]>([
+    ['fails', async () => REFUSED],
+    ['throws', () => Promise.reject(new Error('a fault in a module'))],
+  ])('goes on at once if the flush %s', async (_, flush) => {
+    const { calls, move, arrivesWithin, stops, status } = await serving(flush);
+    move();
+    await arrivesWithin(QUICK_MS);
+    expect(calls).toEqual([...ONE_ROUND, 'stop app']);
+    expect(stops()).toMatchObject([{ clean: true }]);
+    expect(status().failures).toEqual([]);
+  });
+
+  it('goes on after the longest stop timeout if the flush hangs', async () => {
+    const { cluster, move, arrivesWithin, stops, signals } = await serving(hangs);
+    move();
+    await cluster.clock.advance(STOP_TIMEOUT_MS - QUICK_MS);
+    expect(cluster.serving()).toBe('node1');
+    await arrivesWithin(2 * QUICK_MS);
+    expect(signals).toMatchObject([{ aborted: true }]);
+    expect(stops()).toMatchObject([{ clean: true }]);
+  });
+
+  it('does not wait for the flush of an application that dies meanwhile', async () => {
+    const { owner, calls, move, within, arrivesWithin } = await serving(hangs);
+    move();
+    await within(QUICK_MS, () => calls.length > 0);
+    owner.kernel?.kill('g/app');
+    await arrivesWithin(QUICK_MS);
+  });
+
+  it('does not flush an application that fails its probe', async () => {
+    const { owner, calls, move, within, status, arrivesWithin } = await serving(hangs);
+    owner.illness = { ...owner.illness, lyingMonitor: { resource: 'app', says: 'ill' } };
+    await within(QUICK_MS, () => owner.runtime.watcher.degraded('g', 'app') !== null);
+    move();
+    await arrivesWithin(QUICK_MS);
+    expect(calls).toEqual(['stop app']);
+    expect(status().failures).toEqual([]);
+  });
+
+  it('leaves a resource in maintenance alone', async () => {
+    const { observer, calls, owner, within, stops } = await serving(takes(1));
+    const subject = { kind: 'resource', group: 'g', resource: 'app' } as const;
+    void observer.submit({ kind: 'set-mode', subject, mode: 'maintenance', by: 'test' }, 1_000);
+    await within(QUICK_MS, () => owner.driver.replica.state.groups['g']?.unmanaged.length === 1);
+    void leave(owner.runtime, null);
+    await within(QUICK_MS, () => stops().length > 0);
+    expect(calls).toEqual(['flush data', 'stop app']);
+  });
+});
