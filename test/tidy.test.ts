@@ -248,6 +248,7 @@ const FOR_PEOPLE: readonly string[] = [
   ),
   ...['operator/cli/ask.ts', 'operator/cli/help.ts'],
   ...['operator/cli/doctor/doctor.ts', 'planner/timeline.ts'],
+  'operator/view/failover-estimate.ts',
   ...['cluster/history.ts', 'cluster/state.ts', 'daemon/consensus/replica.ts', 'daemon/effects.ts'],
   ...['observe', 'operator-view', 'status', 'volume-status', 'why-not-served'].map(
     (one) => `operator/view/${one}.ts`,

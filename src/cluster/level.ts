@@ -26,6 +26,9 @@ export const HELLO_LEVEL = 2;
 /** From this level on, the nodes tell each other about the clients of their addresses (`daemon/clients/`). */
 export const CLIENTS_LEVEL = 2;
 
+/** From this level on, a timeline has the phase `recover`, and a database may have a `recovery-time`. */
+export const RECOVERY_LEVEL = 2;
+
 const SINCE_LEVEL: Partial<Record<Command['kind'], number>> = {
   'record-data': DATA_LEVEL,
   'stamp-data': DATA_LEVEL,
@@ -38,6 +41,7 @@ export function levelNeeded(command: Command): number {
   if (command.kind === 'define-group' && command.definition.resources.some(replacesProbe)) return 2;
   if (command.kind === 'define-group' && command.definition.resources.some(setsHold))
     return CLIENTS_LEVEL;
+  if (namesRecovery(command)) return RECOVERY_LEVEL;
   if (command.kind !== 'set-level') return SINCE_LEVEL[command.kind] ?? FIRST_LEVEL;
   return Math.max(FIRST_LEVEL, Math.min(command.level, FEATURE_LEVEL));
 }
@@ -51,6 +55,17 @@ function replacesProbe({ type, parameters }: ResourceDefinition): boolean {
 
 function setsHold({ type, parameters }: ResourceDefinition): boolean {
   return type === 'floating-ip' && 'hold-clients' in parameters;
+}
+
+function namesRecovery(command: Command): boolean {
+  if ('timings' in command) return command.timings.some(({ phase }) => phase === 'recover');
+  if (command.kind !== 'define-group') return false;
+  const { policy, resources } = command.definition;
+  return policy?.budgetsMs.recover !== undefined || resources.some(hasRecoveryTarget);
+}
+
+function hasRecoveryTarget({ parameters }: ResourceDefinition): boolean {
+  return 'recovery-time' in parameters || 'recovery-rate' in parameters;
 }
 
 /** Whether the command must wait until the level has been raised. */

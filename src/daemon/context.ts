@@ -123,6 +123,7 @@ export type NodeContext = {
     promise: Pick<Heartbeat, 'pulse'>;
     isCutOff: boolean;
     darknessOf(node: NodeId): Darkness;
+    answers(node: NodeId): boolean;
   }>;
   readonly reach: { of(group: GroupId): { readonly reach?: number } };
   readonly leader: { readonly knowsOfStall: boolean; waitTimes(now: Millis): readonly WaitTime[] };
@@ -136,6 +137,7 @@ export type NodeContext = {
     isCaughtUp: boolean;
     acceptsGroups: boolean;
     runsAny: boolean;
+    keepsAny: boolean;
     isAdopting: boolean;
     isLeaving: boolean;
     idle: boolean;

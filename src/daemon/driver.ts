@@ -298,6 +298,7 @@ export class Driver implements NodeContext {
       case 'broken':
       case 'health':
       case 'flushed':
+      case 'recovery-estimate':
       case 'progress':
         this.tell(event, this.groups);
         break;

@@ -74,6 +74,12 @@ export type OwnershipEvent = Ownership &
         /** Its probe has failed, but not often enough yet. */
         readonly isSuspect?: true;
       }
+    /** How long the application would recover if it crashed now. Null: that is no longer known. */
+    | {
+        readonly kind: 'recovery-estimate';
+        readonly resource: string;
+        readonly recoveryMs: Millis | null;
+      }
     /** `detail` names the resources that have failed to flush, or is empty. */
     | { readonly kind: 'flushed'; readonly detail: string }
     /** The guardian holds a secret with this hash. The secret itself never reaches the driver. */

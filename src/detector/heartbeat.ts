@@ -40,6 +40,8 @@ export const localGroupSchema = z.object({
   reach,
   /** This application cannot be brought down. The owner keeps its lease, or it must reset its machine. */
   blockedBy: name.optional(),
+  /** Only for `status`: how long its databases would recover after a crash now. Missing: unknown. */
+  recoveryMs: millis.optional(),
   /** Only for `status`. Missing: all resources are started (`daemon/owner/resource-report.ts`). */
   resources: z
     .object({

@@ -36,6 +36,9 @@ export class LinkWatch {
   /** When a connection was closed that we had not asked to be reset; null: heard since then, or never. */
   private closedMs: Millis | null = null;
 
+  /** When the peer closed the connection of this link while it was alive; null: heard since then, or never. */
+  hungUpMs: Millis | null = null;
+
   constructor(options: LinkOptions, now: Millis) {
     this.options = options;
     this.sinceMs = now;
@@ -72,6 +75,7 @@ export class LinkWatch {
     this.resetAsked = false;
     this.probes = 0;
     this.closedMs = null;
+    this.hungUpMs = null;
     return true;
   }
 
@@ -90,7 +94,9 @@ export class LinkWatch {
   closed(now: Millis): void {
     if (this.connected && !this.resetAsked) this.closedMs = now;
     this.connected = false;
-    if (this.state === 'alive') this.suspect(now);
+    if (this.state !== 'alive') return;
+    this.hungUpMs = now;
+    this.suspect(now);
   }
 
   /** suspect -> dead: the host is there and the daemon is not. */

@@ -113,6 +113,7 @@ export class PeerWatch {
       incarnation: this.incarnation,
       links,
       silentMs: this.silentMs(now),
+      ...this.ending(now),
       heardByOthers,
       hears: this.newest?.hears,
       ...this.groups.words(now, only),
@@ -123,6 +124,12 @@ export class PeerWatch {
       ...(this.newest?.ownerWaits && { ownerWaits: this.newest.ownerWaits }),
       level: this.newest?.level,
     };
+  }
+
+  private ending(now: Millis): Pick<NodeView, 'endedAgoMs'> {
+    if (!this.proofOfDeath) return {};
+    const hangUpsMs = [...this.links.values()].flatMap(({ hungUpMs }) => hungUpMs ?? []);
+    return hangUpsMs.length === 0 ? {} : { endedAgoMs: now - Math.max(...hangUpsMs) };
   }
 
   private begin(incarnation: number): void {

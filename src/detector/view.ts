@@ -25,6 +25,8 @@ export type NodeView = {
   readonly links: Readonly<Record<Interconnect, LinkView>>;
   /** Since the last sign of life on any interconnect; null: never heard. */
   readonly silentMs: Millis | null;
+  /** With `proofOfDeath`: since its last living connection closed. Missing: it had fallen silent before that. */
+  readonly endedAgoMs?: Millis;
   /** A node that we hear says that it hears this one. */
   readonly heardByOthers: boolean;
   /** Whom it hears on which interconnect, as last reported. Missing: it was never heard. */

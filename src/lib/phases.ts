@@ -12,6 +12,7 @@ export const PHASES = [
   'mount',
   'address',
   'application',
+  'recover',
   'serve',
 ] as const;
 

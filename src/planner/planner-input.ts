@@ -40,6 +40,8 @@ export type PlannerInput = {
   readonly view: View;
   readonly ledger: Pick<LeaseLedger, 'remainderMs' | 'shortWaitOfMs'>;
   readonly classOf: (resource: ResourceDefinition) => ResourceClass;
+  /** Whether the node's kernel answers the pulse now. Only the timeline uses it. Missing: none does. */
+  readonly answersPings?: (node: NodeId) => boolean;
   readonly leaderSinceMs: Millis;
   /** Until an entry of this term is applied, the state may lack what earlier leaders committed. */
   readonly appliedOwnTerm: boolean;

@@ -23,7 +23,7 @@ import { lostVolume } from './volumes.ts';
 
 export type OwnerVerdict =
   | { readonly kind: 'fine' }
-  /** `silentMs`: since its last sign of life; null when it lives, or was never heard. */
+  /** `silentMs`: since it has failed its clients, as far as the leader knows; null: it may have served until now. */
   | { readonly kind: 'gone'; readonly evidence: Evidence; readonly silentMs: Millis | null }
   | Wait;
 
@@ -34,7 +34,8 @@ export function judgeOwner(input: PlannerInput, group: GroupState, owner: NodeId
   if (seen === null) return waiting('OWNER_SUSPECT', `${owner} is not watched yet`);
   if (seen.state === 'alive') return judgeLiving(input, group, seen);
   const hasCrashed = seen.proofOfDeath || seen.isStarting === true;
-  if (hasCrashed && unfinishedEpoch(group, group.epoch)?.awaitsDaemon === true) {
+  const isKeptByGuardian = unfinishedEpoch(group, group.epoch)?.awaitsDaemon === true;
+  if (hasCrashed && isKeptByGuardian) {
     // The group still serves. Its guardian's proof of a teardown ends this wait.
     const leaseMs = input.ledger.remainderMs(group, input.now);
     const why = `the guardian on ${owner} waits for a new daemon`;
@@ -42,7 +43,10 @@ export function judgeOwner(input: PlannerInput, group: GroupState, owner: NodeId
   }
   if (seen.proofOfDeath) {
     const words = 'connections closed and new ones refused on every interconnect';
-    return gone(input, seen, 'proof-of-death', words);
+    // The last heartbeat may be much older than the crash.
+    const downMs = Math.min(seen.endedAgoMs ?? Infinity, seen.silentMs ?? Infinity);
+    const silentMs = isKeptByGuardian || downMs === Infinity ? null : downMs;
+    return gone(evidenceAbout(input, seen, 'proof-of-death', words), silentMs);
   }
   if (seen.state === 'suspect') {
     return waiting('OWNER_SUSPECT', `${owner} is silent for ${millis(seen.silentMs)}`);
@@ -60,8 +64,10 @@ function judgeSilent(input: PlannerInput, group: GroupState, seen: NodeView): Ow
   }
   const returning = waitForReturn(input, seen);
   if (returning !== null) return returning;
-  if (shortWait(input, group) !== null)
-    return gone(input, seen, 'silence', 'its kernel answers on no network, and the voters agree');
+  if (shortWait(input, group) !== null) {
+    const words = 'its kernel answers on no network, and the voters agree';
+    return gone(evidenceAbout(input, seen, 'silence', words), seen.silentMs);
+  }
   const leaseMs = ledger.remainderMs(group, now);
   if (seen.isDark && leaseMs > 0) {
     const words = `${seen.node} does not answer; its lease may last ${millis(leaseMs)}`;
@@ -74,7 +80,10 @@ function judgeSilent(input: PlannerInput, group: GroupState, seen: NodeView): Ow
   const witnesses = seen.heardByOthers
     ? 'though another node gets one; its lease has run out'
     : 'and no other node gets one either';
-  return gone(input, seen, 'silence', `no heartbeat on any network, ${witnesses}`);
+  const words = `no heartbeat on any network, ${witnesses}`;
+  // A machine that runs serves to the end of its lease, even if its daemon hangs.
+  const hasServed = !seen.isDark && (seen.heardByOthers || input.answersPings?.(seen.node));
+  return gone(evidenceAbout(input, seen, 'silence', words), hasServed ? null : seen.silentMs);
 }
 
 /**
@@ -101,11 +110,10 @@ function judgeLiving(input: PlannerInput, group: GroupState, seen: NodeView): Ow
   const { now, leaderSinceMs } = input;
   const name = group.definition.group;
   const lost = lostVolume(input.state, group, seen.node);
-  if (lost !== undefined)
-    return gone(input, seen, 'reported', `${seen.node} has lost volume ${lost}`);
+  if (lost !== undefined) return reported(input, seen, `${seen.node} has lost volume ${lost}`);
   const local = localGroup(seen, name);
   if (local?.epoch === group.epoch && local.state === 'failed') {
-    return gone(input, seen, 'reported', `${seen.node} reports that the group failed`);
+    return reported(input, seen, `${seen.node} reports that the group failed`);
   }
   const blocked = local?.epoch === group.epoch ? waitForBlock(seen.node, local) : null;
   if (blocked !== null) return blocked;
@@ -114,7 +122,7 @@ function judgeLiving(input: PlannerInput, group: GroupState, seen: NodeView): Ow
     const isCutOff = local.state === 'frozen' && !isHeardBy(input.view, seen);
     if (!isCutOff || input.ledger.remainderMs(group, now) > 0) return FINE;
     const words = `${seen.node} is frozen without a lease and does not hear ${input.self}`;
-    return waitForReturn(input, seen) ?? gone(input, seen, 'reported', words);
+    return waitForReturn(input, seen) ?? reported(input, seen, words);
   }
   const { changedMs, idleSinceMs } = ageOf(input, name);
   const sinceMs = Math.max(changedMs, leaderSinceMs, idleSinceMs ?? now);
@@ -127,7 +135,7 @@ function judgeLiving(input: PlannerInput, group: GroupState, seen: NodeView): Ow
     );
   }
   const words = `${seen.node} is alive (incarnation ${seen.incarnation}) but does not run the group`;
-  return gone(input, seen, 'reported', `${words} in epoch ${group.epoch}`);
+  return reported(input, seen, `${words} in epoch ${group.epoch}`);
 }
 
 /** To take a blocked group away would reset its owner, with all other groups there. Null: it is not blocked. */
@@ -150,14 +158,12 @@ function timeoutMs(input: PlannerInput, group: GroupState, stopping: boolean): M
   return stopping ? toAppear + toStop : toAppear;
 }
 
-function gone(
-  input: PlannerInput,
-  seen: NodeView,
-  kind: Evidence['kind'],
-  detail: string,
-): OwnerVerdict {
-  const silentMs = kind === 'reported' ? null : seen.silentMs;
-  return { kind: 'gone', evidence: evidenceAbout(input, seen, kind, detail), silentMs };
+function gone(evidence: Evidence, silentMs: Millis | null): OwnerVerdict {
+  return { kind: 'gone', evidence, silentMs };
+}
+
+function reported(input: PlannerInput, seen: NodeView, detail: string): OwnerVerdict {
+  return gone(evidenceAbout(input, seen, 'reported', detail), null);
 }
 
 export function evidenceAbout(

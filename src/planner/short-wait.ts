@@ -14,14 +14,22 @@ export function shortWait(
   { ledger, now, classOf }: PlannerInput,
   group: GroupState,
 ): { readonly shortWaitMs: Millis } | null {
-  const { group: name, resources } = group.definition;
+  const { group: name } = group.definition;
   const shortWaitMs = ledger.shortWaitOfMs(name, group.unfinished, now);
   if (shortWaitMs >= ledger.remainderMs(group, now)) return null;
+  return allowsShortWait(group.definition, classOf) ? { shortWaitMs } : null;
+}
+
+export function allowsShortWait(
+  definition: GroupState['definition'],
+  classOf: PlannerInput['classOf'],
+): boolean {
+  const { resources } = definition;
   const isFenced = resources.every(
     (one) =>
       classOf(one) !== 'application' ||
       needsFencedStorage(one, resources) ||
       withNeeds(resources, one.needs).some(isPowerFence),
   );
-  return isFenced && !policyOf(group.definition).waitsForLease ? { shortWaitMs } : null;
+  return isFenced && !policyOf(definition).waitsForLease;
 }

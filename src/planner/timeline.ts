@@ -104,6 +104,11 @@ export function waitedMs(timings: readonly PhaseTiming[]): Millis {
   });
 }
 
+/** The rest of the total: the time in which at least one of these phases ran. */
+export function workedMs(timings: readonly PhaseTiming[]): Millis {
+  return totalMs(timings) - waitedMs(timings);
+}
+
 function onEachClock(
   timings: readonly PhaseTiming[],
   measure: (ofClock: readonly PhaseTiming[]) => Millis,

@@ -116,6 +116,10 @@ export type Outcome = {
   readonly spawnedMs?: Millis;
   /** `start` only: the longest time without progress. Default: the whole start. */
   readonly quietMs?: Millis;
+  /** `start` only: the application has recovered from a crash, between `spawnedMs` and its answer. */
+  readonly hasRecovered?: true;
+  /** `monitor` only: how long the application would recover if it crashed now. Missing: unknown. */
+  readonly recoveryMs?: Millis;
   /** `stop` only: it is down, but a process was killed, and its data may be half-written. */
   readonly byForce?: boolean;
   /** The user or program that this node lacks. */

@@ -51,8 +51,13 @@ export type Manifest = Form & {
    * Default: true, except for the class `application`.
    */
   readonly provesStop?: boolean;
-  /** Set for the types of `service/`. Some programs lose acknowledged data without the mount option `sync`. */
-  readonly service?: { readonly needsSyncMount: boolean };
+  /** Set for the types of `service/`. */
+  readonly service?: {
+    /** Some programs lose acknowledged data without the mount option `sync`. */
+    readonly needsSyncMount: boolean;
+    /** For a database: the default of `recovery-rate`. */
+    readonly recoveryRate?: number;
+  };
   /** Loads the agent's code, which only a daemon needs. Null: the runtime makes this agent. */
   readonly createAgent: ((tools: AgentTools) => Promise<ResourceAgent>) | null;
 };

@@ -226,6 +226,7 @@ export class Executor {
       spawnedMs,
       byForce,
       ...(quietMs !== undefined && { quietMs }),
+      ...(outcome.hasRecovered && { hasRecovered: true }),
     };
   }
 

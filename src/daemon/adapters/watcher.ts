@@ -45,6 +45,8 @@ type Watch = OfKind<Output, 'watch'> & {
   stalledUntilMs: Millis;
   /** The last complaint of the monitor. Null: the resource is well. */
   degraded: Outcome | null;
+  /** The last estimate that the monitor gave. */
+  recoveryMs: Millis | null;
   /** All storage of a group shares one. Null: the resource is no storage. */
   readonly storageClock: StorageClock | null;
 };
@@ -78,6 +80,7 @@ export class Watcher {
       wellMs: this.#ports.clock.now(),
       stalledUntilMs: -Infinity,
       degraded: null,
+      recoveryMs: null,
       storageClock: isStorage(definition)
         ? (this.#storageOf(context)[0]?.storageClock ?? new StorageClock(this.#ports.clock))
         : null,
@@ -133,6 +136,7 @@ export class Watcher {
         outer: stop.signal,
         work: (agent, signal) => agent.monitor(definition, { ...context, dataRecords, signal }),
       });
+      this.#reportRecovery(watch, outcome);
       await this.#judge(watch, outcome, askedMs);
       for (const tell of waiting.splice(0, askers)) tell();
     }
@@ -206,6 +210,15 @@ export class Watcher {
     const stall = isStalled && { isStalled };
     const doubt = judgement.failures > 0 && ({ isSuspect: true } as const);
     this.#ports.post({ kind: 'health', group, epoch, resource, code, detail, ...stall, ...doubt });
+  }
+
+  #reportRecovery(watch: Watch, { recoveryMs: estimate }: Outcome): void {
+    const recoveryMs = estimate ?? null;
+    if (watch.stop.signal.aborted || recoveryMs === watch.recoveryMs) return;
+    watch.recoveryMs = recoveryMs;
+    const { group, epoch } = watch.context;
+    const resource = watch.definition.name;
+    this.#ports.post({ kind: 'recovery-estimate', group, epoch, resource, recoveryMs });
   }
 
   #reportBroken(

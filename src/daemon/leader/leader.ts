@@ -72,7 +72,7 @@ const REST_PER_GROUP_MS = 0.2;
 const SAVED_RESTS = 4;
 
 export class Leader extends Part<
-  'config' | 'incarnation' | 'replica' | 'raft' | 'witness' | 'detection' | 'ledger'
+  'config' | 'incarnation' | 'replica' | 'raft' | 'witness' | 'detection' | 'ledger' | 'pulse'
 > {
   /** Null while this node does not lead. */
   private term: Term | null = null;
@@ -298,6 +298,7 @@ export class Leader extends Part<
       bootstrapVolumes: config.volumes,
       bootstrapGroups: config.groups,
       classOf,
+      answersPings: (node) => this.node.pulse.answers(node),
       inFlight: new Set([...term.inFlight.keys(), ...failing]),
       timeouts: config.timeouts,
       electionMs: term.electionMs,

@@ -147,8 +147,8 @@ export class LeaseHolder extends Part<
     const { lease, restartWithinMs } = this;
     const { leaseMs } = config.timeouts;
     // A node that only mounts volumes keeps its short lease, so that its death holds no locks for hours.
-    const disarmed = groups.runsAny ? replica.state.disarmed : undefined;
-    const isInUse = groups.runsAny || volumes.mountsAny;
+    const disarmed = groups.keepsAny ? replica.state.disarmed : undefined;
+    const isInUse = groups.keepsAny || volumes.mountsAny;
     const { isExtended } = lease;
     const facts = {
       committed: extensionOfNode(replica.state, config.node),

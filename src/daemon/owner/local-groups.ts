@@ -121,6 +121,11 @@ export class LocalGroups extends Part<
     return this.running.values().some(({ run }) => run.runs);
   }
 
+  /** As `runsAny`, but a group does not count while it flushes for its stop. */
+  get keepsAny(): boolean {
+    return this.running.values().some(({ staysUp }) => staysUp);
+  }
+
   get isAdopting(): boolean {
     return this.busy.values().some((owned) => owned.isAdopting);
   }

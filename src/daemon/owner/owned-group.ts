@@ -20,6 +20,7 @@
 
 import { OWNER_RESTARTED } from '../../cluster/apply-ownership.ts';
 import type { Command } from '../../cluster/command.ts';
+import { RECOVERY_LEVEL } from '../../cluster/level.ts';
 import { newAddressesOf } from '../../cluster/new-addresses.ts';
 import { resolveGroup } from '../../cluster/parameters.ts';
 import { policyOf } from '../../cluster/policy.ts';
@@ -46,7 +47,7 @@ import type { NodeEvent, OfKind, Ownership, OwnershipEvent } from '../events.ts'
 import { type InheritedFreeze, judgeAdoption } from './adoption.ts';
 import { comesBackInTime, type Handover } from './handover.ts';
 import { type LapseRule, lapseRuleOf } from './lapse-rule.ts';
-import { type Health, type ResourceReport, reportOn } from './resource-report.ts';
+import { type Health, type ResourceReport, recoveryOf, reportOn } from './resource-report.ts';
 
 type Node = Context<'config' | 'incarnation' | 'comebackMs' | 'bootId' | 'replica' | 'lease'>;
 
@@ -79,6 +80,8 @@ export class OwnedGroup extends Part<keyof Node> {
   resourceReport: ResourceReport = {};
   /** The last answer of each resource's monitor. */
   private readonly health = new Map<string, Health>();
+  /** By resource: its monitor's last estimate of a crash recovery. */
+  private readonly recoveriesMs = new Map<string, Millis>();
   /** The configured start timeouts that this epoch has raised, by resource. */
   private readonly raised = new Map<string, Millis>();
   /** How long a start needed that would have failed with its configured timeout. */
@@ -203,11 +206,16 @@ export class OwnedGroup extends Part<keyof Node> {
         this.effects.push({ kind: 'local', ...this.ownership, state, detail });
         break;
       }
+      case 'recovery-estimate':
+        if (event.recoveryMs === null) this.recoveriesMs.delete(event.resource);
+        else this.recoveriesMs.set(event.resource, event.recoveryMs);
+        this.updateReport();
+        break;
       case 'action-done':
         if (event.verb === 'start' && event.end.ok) this.measureStart(event.resource, event.end);
         if (event.verb === 'stop' && event.end.ok) this.logRemark(event.resource, event.end);
         this.effects.push({ kind: 'update-teardown', ...this.ownership });
-        this.stepRun(event, now);
+        this.stepRun({ ...event, end: this.reportable(event.end) }, now);
         break;
       case 'unmanaged': {
         if (this.unmanaged.sort().join() !== event.resources.toSorted().join())
@@ -248,6 +256,11 @@ export class OwnedGroup extends Part<keyof Node> {
     if (this.run.phase !== 'starting' || this.run.mayBeSeen) return null;
     const leftMs = Math.max(0, this.run.nextDeadlineMs - now);
     return { ...this.ownership, lastedMs: now - this.assignedMs, leftMs };
+  }
+
+  /** The group starts or serves, and no stop is due. */
+  get staysUp(): boolean {
+    return this.run.runs && this.flushUntilMs === null;
   }
 
   get isAdopting(): boolean {
@@ -394,8 +407,8 @@ export class OwnedGroup extends Part<keyof Node> {
     const isExtended = lease.isExtended && this.cover.kind === 'covered';
     const freezes = this.guardianFreeze !== 'impossible' && this.lapseRule.isDiskFenced;
     const staysFrozen = freezes && this.isOnlySuspended;
-    const staysUp = this.isCompletelyUp && this.flushUntilMs === null;
-    const servesOn = (isExtended || (awaitsDaemon && comesBackInTime(this.node))) && staysUp;
+    const isWhole = this.isCompletelyUp && this.staysUp;
+    const servesOn = (isExtended || (awaitsDaemon && comesBackInTime(this.node))) && isWhole;
     const hasTime = restartWithinMs !== null && lease.remainingMs(now) > restartWithinMs / 2;
     this.isReadyForRestart = staysFrozen
       ? this.staysFrozenInRestart(now)
@@ -466,6 +479,11 @@ export class OwnedGroup extends Part<keyof Node> {
     this.updateReport();
   }
 
+  /** Release 0.1.0 cannot read the phase `recover`. Until all members can, that time counts as `serve`. */
+  private reportable(end: ActionEnd): ActionEnd {
+    return this.node.replica.state.level >= RECOVERY_LEVEL ? end : { ...end, hasRecovered: false };
+  }
+
   private measureStart(resource: string, { startedMs, endedMs, quietMs }: ActionEnd): void {
     const neededMs = quietMs ?? endedMs - startedMs;
     if (neededMs <= (this.raised.get(resource) ?? Infinity)) return;
@@ -486,7 +504,10 @@ export class OwnedGroup extends Part<keyof Node> {
     const resources = this.context.resources.map(({ name }) =>
       assertDefined(byName.get(name), name),
     );
-    this.resourceReport = reportOn(resources, this.health, this.neededMs);
+    this.resourceReport = {
+      ...reportOn(resources, this.health, this.neededMs),
+      ...recoveryOf(resources, this.recoveriesMs),
+    };
   }
 
   private followRun(effect: RunEffect, now: Millis): void {
@@ -495,7 +516,7 @@ export class OwnedGroup extends Part<keyof Node> {
       case 'act':
       case 'watch': {
         // A new watch begins without a complaint.
-        if (effect.kind === 'watch') this.health.delete(effect.resource);
+        if (effect.kind === 'watch') this.forgetMonitor(effect.resource);
         const definition = context.resources.find(({ name }) => name === effect.resource);
         const subject = { definition: assertDefined(definition, 'resource'), context };
         const isRemoved =
@@ -510,7 +531,7 @@ export class OwnedGroup extends Part<keyof Node> {
         effects.push({ ...effect, group: ownership.group });
         break;
       case 'unwatch':
-        this.health.delete(effect.resource);
+        this.forgetMonitor(effect.resource);
         effects.push({ ...effect, group: ownership.group });
         break;
       case 'propose':
@@ -527,6 +548,11 @@ export class OwnedGroup extends Part<keyof Node> {
         if (effect.verb === 'begin') this.beginLease();
         else this.endLease();
     }
+  }
+
+  private forgetMonitor(resource: string): void {
+    this.health.delete(resource);
+    this.recoveriesMs.delete(resource);
   }
 
   private propose(command: Command, now: Millis): void {

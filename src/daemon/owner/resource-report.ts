@@ -1,7 +1,7 @@
 /**
  * Packs the states of a group's resources for the owner's heartbeat, so that every node can show them. A healthy
- * group adds no byte. The leader's planner reads only `stalled`. Other changes wait for the next round of
- * `group-status.ts`.
+ * group adds no byte, but for the estimate of a database. The leader's planner reads only `stalled`. Other changes wait
+ * for the next round of `group-status.ts`.
  */
 
 import type { LocalGroup } from '../../detector/heartbeat.ts';
@@ -25,7 +25,7 @@ type Condition = { readonly state: string; readonly code: string | null; readonl
 /** `warning` says how full a file system is, or why an application is degraded. */
 type Reported = Condition & { readonly warning?: string | undefined };
 
-export type ResourceReport = Pick<LocalGroup, 'resources' | 'stalled'>;
+export type ResourceReport = Pick<LocalGroup, 'resources' | 'stalled' | 'recoveryMs'>;
 
 /** The last answer of a monitor. `code` is null if the resource is well. */
 export type Health = {
@@ -59,6 +59,18 @@ export function reportOn(
   const cause = stalled.some(isStorage) ? 'storage' : lacksLink ? 'link' : 'gateway';
   const waits = lacksLink || stalled.length > 0;
   return { ...packResources(conditions), ...(waits && { stalled: cause }) };
+}
+
+/** The estimates go by resource. They add up, because the applications of a group usually start one after another. */
+export function recoveryOf(
+  resources: readonly unknown[],
+  estimatesMs: ReadonlyMap<string, Millis>,
+): ResourceReport {
+  // The states of a very large group leave no room for it.
+  if (estimatesMs.size === 0 || resources.length > MAX.states / 2) return {};
+  const recoveryMs = estimatesMs.values().reduce((sum, ms) => sum + ms, 0);
+  // A peer refuses the whole heartbeat if this is no such number, and a module may answer anything.
+  return recoveryMs >= 0 && Number.isFinite(recoveryMs) ? { recoveryMs } : {};
 }
 
 /** No monitor watches a disk yet while it starts. Its agent has words for the operator only while it waits. */

@@ -98,6 +98,10 @@ export class PulseOwner extends Part<keyof Node> {
     return this.peerOf(node).contact;
   }
 
+  answers(node: NodeId): boolean {
+    return this.peerOf(node).level === 'answers';
+  }
+
   /** The peer's kernel does not answer, and this node goes on without it. */
   lacksPulseOf(node: NodeId): boolean {
     const { watch, level } = this.peerOf(node);

@@ -83,6 +83,11 @@ export class PulseWatch extends Part<
     return this.voter.darknessOf(node);
   }
 
+  /** The peer's kernel answers now, whatever its daemon does. */
+  answers(node: NodeId): boolean {
+    return this.daemons.has(node) && this.owner.answers(node);
+  }
+
   /** For the voter. A daemon that has ended or hangs is no part of a majority, whatever its kernel does. */
   contactWith(node: NodeId): Contact {
     const isHeard = this.daemons.get(node)?.hearing.kind === 'heard';

@@ -93,6 +93,14 @@ const resources = list(
 const missing = text.optional().describe('the user or program that the node lacks');
 const hadServed = z.boolean().optional().describe('missing: the history no longer shows it');
 
+const failoverEstimate = fields({
+  totalMs: millis,
+  waitMs: millis.describe('until the old owner counts as dead and silent'),
+  takeoverMs: millis.nullable().describe('as the last move or failover took; null: none is known'),
+  recoveryMs: millis.describe('for the log that its databases would replay'),
+});
+export type FailoverEstimate = z.infer<typeof failoverEstimate>;
+
 const groupStatus = fields({
   group: name,
   mode: modeSchema,
@@ -145,6 +153,9 @@ const groupStatus = fields({
     .omit({ group: true, epoch: true })
     .optional()
     .describe("the same for its owner; without `action`, it waits for the previous owner's lease"),
+  failoverEstimate: failoverEstimate
+    .optional()
+    .describe('the outage if its owner lost its power now; only for a group with a database'),
   unsafeRestart: text.optional().describe('why it would not start again, and so does not move'),
   pending: z.boolean().optional().describe('a new definition waits until the group has stopped'),
   pinned: z.boolean().optional().describe('`only` or `never` allows no node but the owner'),

@@ -14,6 +14,7 @@ import type {
 } from '../api/operator.ts';
 import { conditionText, mtuMismatches } from '../api/verdict.ts';
 import {
+  estimateText,
   failureText,
   inParentheses,
   linkTroubles,
@@ -197,6 +198,7 @@ function detail(terminal: Terminal, status: GroupStatus): Lines {
         : `${node} ${eligible ? 'may fail with' : 'cannot take'} it: ${code ?? 'unknown'}${inParentheses(detail)}`,
     ),
     ...failureLines(status),
+    ...(status.failoverEstimate ? [estimateText(status.failoverEstimate)] : []),
   ];
   const indented = { ...bounded(terminal), width: bounded(terminal).width - 2 };
   return [

@@ -4,6 +4,7 @@ import type { HistoryEntry } from '../../cluster/state.ts';
 import { durationText } from '../../lib/duration.ts';
 import type { Epoch, Millis } from '../../lib/ids.ts';
 import type {
+  FailoverEstimate,
   GroupStatus,
   MemberStatus,
   MountStatus,
@@ -235,6 +236,12 @@ function evidenceText({ evidence }: HistoryEntry): string {
 
 export function phasesText(timings: HistoryEntry['timings']): string {
   return timings.map(({ phase, durationMs }) => `${phase} ${durationText(durationMs)}`).join(', ');
+}
+
+export function estimateText({ totalMs, takeoverMs, recoveryMs }: FailoverEstimate): string {
+  const recovery = `with ${durationText(recoveryMs)} of crash recovery`;
+  const unknown = takeoverMs === null ? ', plus the start, which no move has measured lately' : '';
+  return `a failover now would take about ${durationText(totalMs)}, ${recovery}${unknown}`;
 }
 
 export const inParentheses = (text: string): string => (text === '' ? '' : ` (${text})`);

@@ -164,13 +164,21 @@ function showGroups(gauge: Gauges, { groups }: ClusterStatus): void {
   const epoch = gauge('group_epoch', 'Ownership epoch of the group', 'group');
   const leaseHelp = 'What is left of the lease of a group that this node serves';
   const lease = gauge('lease_remaining_seconds', leaseHelp, 'group');
+  const outageHelp = 'Estimated outage if the owner of a group with a database lost its power now';
+  const outage = gauge('failover_estimate_seconds', outageHelp, 'group');
+  const recoveryHelp = 'The part of that estimate in which the databases replay their logs';
+  const recovery = gauge('recovery_estimate_seconds', recoveryHelp, 'group');
   const roomHelp = '1 for a shared file system that is `filling` (90 % or more) or `full`';
   const short = gauge('filesystem_short_of_room', roomHelp, 'group', 'name', 'state');
-  for (const { group, local, resources, ...status } of groups) {
+  for (const { group, local, resources, failoverEstimate, ...status } of groups) {
     for (const phase of GROUP_PHASES) phases.set({ group, phase }, Number(phase === status.phase));
     epoch.set({ group }, status.epoch);
     if (status.owner !== null) owner.set({ group, node: status.owner }, 1);
     if (local.leaseRemainingMs !== null) lease.set({ group }, local.leaseRemainingMs / 1000);
+    if (failoverEstimate !== undefined) {
+      outage.set({ group }, failoverEstimate.totalMs / 1000);
+      recovery.set({ group }, failoverEstimate.recoveryMs / 1000);
+    }
     for (const { resource: name, type, code } of resources) {
       const state = /^FILESYSTEM_(FILLING|FULL)$/.exec(code ?? '')?.[1]?.toLowerCase();
       if (type === 'filesystem' && state !== undefined) short.set({ group, name, state }, 1);

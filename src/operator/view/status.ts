@@ -8,7 +8,7 @@ import type { Member } from '../../cluster/definition.ts';
 import { clashFor, clashOf } from '../../cluster/initiators.ts';
 import { allowsNode, policyOf } from '../../cluster/policy.ts';
 import { extensionOf } from '../../cluster/queries.ts';
-import type { GroupState } from '../../cluster/state.ts';
+import type { GroupState, HistoryEntry } from '../../cluster/state.ts';
 import { runDefinition, runsUpTo } from '../../cluster/up-to.ts';
 import { missingVolume, volumesUsedBy } from '../../cluster/volume-queries.ts';
 import type { NodeContext } from '../../daemon/context.ts';
@@ -29,6 +29,7 @@ import { parseCidr } from '../../resources/values.ts';
 import type { ClusterStatus, GroupStatus, LinkStatus, MemberStatus } from '../api/operator.ts';
 import { verdictOf } from '../api/verdict.ts';
 import { reasonText, servedEpochs } from '../explain/entry.ts';
+import { failoverEstimate, lastTakeovers } from './failover-estimate.ts';
 import { volumeStatuses } from './volume-status.ts';
 import {
   isServed,
@@ -65,6 +66,8 @@ export function clusterStatus(runtime: Runtime, version: string): ClusterStatus 
     waitTimes: byGroup(waitTimesOf(driver, view, now)),
     ownWaits: byGroup(runtime.ownerWaits()),
     epochs: servedEpochs(state.history),
+    takeovers: lastTakeovers(state.history),
+    noPulse: driver.pulse.missing(now),
     retries: new Set(
       state.history.flatMap((one) => (reasonText(one) === 'retry' ? one.epoch : [])),
     ),
@@ -83,7 +86,7 @@ export function clusterStatus(runtime: Runtime, version: string): ClusterStatus 
     logProblem: driver.raft.logProblem,
     listenProblems: [...(runtime.world.mesh.listenProblems?.() ?? [])],
     timeouts: state.timing?.wanted,
-    noPulse: driver.pulse.missing(now),
+    noPulse: facts.noPulse,
     mode: state.mode,
     members: driver.members.all.map((member) =>
       memberStatus(runtime, { view, raft, version }, member),
@@ -225,6 +228,8 @@ type GroupFacts = SeenGroups & {
   readonly watcher: Runtime['watcher'];
   readonly noQuorum: string;
   readonly epochs: ReadonlyMap<Epoch, boolean>;
+  readonly takeovers: ReadonlyMap<GroupId, HistoryEntry>;
+  readonly noPulse: readonly NodeId[];
   readonly retries: ReadonlySet<Epoch>;
   readonly ownWaits: ReadonlyMap<GroupId, OwnerWait>;
   readonly local: ReadonlyMap<GroupId, LocalGroup>;
@@ -240,6 +245,18 @@ function isPinned({ members }: NodeContext, { definition, owner }: GroupState): 
   const policy = policyOf(definition);
   if (owner === null || members.all.length < 2 || policy.only.length > 1) return false;
   return members.all.every(({ node }) => allowsNode(policy, node) === (node === owner));
+}
+
+function estimateOf(facts: GroupFacts, group: GroupState): Pick<GroupStatus, 'failoverEstimate'> {
+  const { driver, view, takeovers, noPulse } = facts;
+  const { state, recoveryMs } = ownersReport(view, group) ?? {};
+  if (state !== 'serving' || recoveryMs === undefined) return {};
+  const { node: self, timeouts } = driver.config;
+  const hasPulse = !noPulse.some((node) => node === group.owner || self === group.owner);
+  const lastTakeover = takeovers.get(group.definition.group);
+  return {
+    failoverEstimate: failoverEstimate(group, { recoveryMs, lastTakeover, hasPulse, timeouts }),
+  };
 }
 
 function groupStatus(facts: GroupFacts, group: GroupState): GroupStatus {
@@ -310,6 +327,7 @@ function groupStatus(facts: GroupFacts, group: GroupState): GroupStatus {
     ...(flooded.length > 0 && { flooded }),
     ...(wait && { wait: { code: wait.code, lastedMs: wait.lastedMs, leftMs: wait.leftMs } }),
     ...(ownerWait && { ownerWait }),
+    ...estimateOf(facts, group),
     ...(unsafeRestart !== null && { unsafeRestart }),
     ...(isPinned(driver, group) && { pinned: true }),
     ...(volumes.length > 0 && { volumes }),

@@ -2,6 +2,7 @@
 import { constants } from 'node:os';
 import { z } from 'zod';
 import type { Parameter } from '../../cluster/definition.ts';
+import { writtenDuration } from '../../lib/duration.ts';
 import { assignments, variablesIn } from '../../linux/process/variables.ts';
 import { endpoint, word, words } from '../values.ts';
 
@@ -48,6 +49,7 @@ export const agentParameters = z
 
 /** Turns a committed parameter back into its form in a file, so that one schema checks both. */
 export function asWritten(key: string, value: Parameter): unknown {
+  if (key === 'recovery-time' && typeof value === 'number') return writtenDuration(value);
   if (typeof value !== 'object') return value;
   if (key === 'environment' || key === 'parameters') return variablesIn(value);
   if (key !== 'readiness' && key !== 'monitor') return value;

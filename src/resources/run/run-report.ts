@@ -36,11 +36,11 @@ export function repairOf(slot: Slot, code: string, words: string): Report {
   return { kind: 'repair', resource: slot.definition.name, action, code, detail };
 }
 
-/** The phases that one start is worth; an application has two, since it runs before it answers. */
+/** The phases that one start is worth; an application has more, since it runs and may recover before it answers. */
 export function timingsOf(
   { node, incarnation }: Reporter,
   kind: ResourceClass,
-  { startedMs, endedMs, spawnedMs }: ActionEnd,
+  { startedMs, endedMs, spawnedMs, hasRecovered }: ActionEnd,
 ): readonly PhaseTiming[] {
   const timing = (phase: Phase, fromMs: Millis, toMs: Millis): PhaseTiming => ({
     phase,
@@ -51,5 +51,7 @@ export function timingsOf(
   });
   if (kind !== 'application') return [timing(kind === 'disk' ? 'fence' : kind, startedMs, endedMs)];
   const ranMs = spawnedMs ?? endedMs;
-  return [timing('application', startedMs, ranMs), timing('serve', ranMs, endedMs)];
+  const launch = timing('application', startedMs, ranMs);
+  if (!hasRecovered) return [launch, timing('serve', ranMs, endedMs)];
+  return [launch, timing('recover', ranMs, endedMs), timing('serve', endedMs, endedMs)];
 }

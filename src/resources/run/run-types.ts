@@ -31,6 +31,8 @@ export type ActionEnd = {
   readonly spawnedMs: Millis | null;
   /** `start` only: the longest time without progress. Default: the whole start. */
   readonly quietMs?: Millis;
+  /** `start` only: the application has recovered from a crash. */
+  readonly hasRecovered?: boolean;
   /** `stop` only: it ended by force, and not in order. */
   readonly byForce?: boolean;
   /** An adoption only: the application may be frozen, so it needs a `resume`. */

@@ -4,11 +4,12 @@ import { z } from 'zod';
 import type { Manifest } from '../manifest.ts';
 import { probe } from '../programs/values.ts';
 import { matching } from '../stack/values.ts';
+import { duration } from '../values.ts';
 import type { Service } from './port.ts';
 
 const port = z.int().min(1).max(65_535);
 
-export const serviceSchema = z.strictObject({
+const commonSchema = z.strictObject({
   directory: matching(
     /^\/[\w/.@+-]+$/,
     'an absolute path of letters, digits and _ . @ + -',
@@ -18,6 +19,12 @@ export const serviceSchema = z.strictObject({
   monitor: probe.optional(),
 });
 
+/** All parameters that a service can have. Only a database has the last two. */
+export const serviceSchema = commonSchema.extend({
+  'recovery-time': duration.exactOptional(),
+  'recovery-rate': z.number().min(1, 'expected at least 1 MiB per second').exactOptional(),
+});
+
 type Options = Pick<Manifest, 'summary' | 'timeouts'> & {
   readonly port: number;
   /** What lies in the directory. */
@@ -25,19 +32,20 @@ type Options = Pick<Manifest, 'summary' | 'timeouts'> & {
   /** A directory that the program dictates. */
   readonly directory?: string;
   readonly needsSyncMount?: true;
+  /** For a database: the MiB of its log that a slow machine recovers in a second (`recovery.ts`). */
+  readonly recoveryRate?: number;
   readonly load: () => Promise<{ readonly service: Service }>;
 };
 
 export function serviceManifest(options: Options): Manifest {
-  const { summary, timeouts, directory, needsSyncMount = false } = options;
+  const { summary, timeouts, directory, needsSyncMount = false, recoveryRate } = options;
+  const schema: typeof commonSchema = recoveryRate === undefined ? commonSchema : serviceSchema;
   return {
     summary,
     class: 'application',
     claims: [{ parameter: 'directory', kind: 'directory' }],
-    schema: serviceSchema.extend({
-      directory: directory
-        ? z.literal(directory).default(directory)
-        : serviceSchema.shape.directory,
+    schema: schema.extend({
+      directory: directory ? z.literal(directory).default(directory) : commonSchema.shape.directory,
       port: port.default(options.port),
     }),
     timeouts,
@@ -46,8 +54,13 @@ export function serviceManifest(options: Options): Manifest {
       port: `The TCP port on the floating addresses. Default: ${options.port}.`,
       readiness: 'Replaces the built-in probe. A command does not run as root.',
       monitor: 'Replaces the health check after the start. A command does not run as root.',
+      ...(recoveryRate && {
+        'recovery-time':
+          'Limits a crash recovery to about this time, which costs throughput. Default: no limit.',
+        'recovery-rate': `The MiB of log that a crash recovery replays in a second. Default: ${recoveryRate}.`,
+      }),
     },
-    service: { needsSyncMount },
+    service: { needsSyncMount, ...(recoveryRate && { recoveryRate }) },
     provesStop: true,
     createAgent: async (tools) => {
       const { ServiceAgent } = await import('./service-agent.ts');

@@ -106,6 +106,13 @@ export type Service = {
   configure(site: Site, setup: Setup): Promise<void>;
   /** Reads the settings, and asks where the data are. The monitor also calls it while the server runs. */
   inspect(site: Site, setup: Setup): Promise<Inspection>;
+  /**
+   * More arguments of the server's command, from its data and settings. It changes nothing. The arguments must keep the
+   * log that a recovery replays below `logLimitBytes`, which is Infinity without a `recovery-time`.
+   */
+  launchOptions?(site: Site, setup: Setup, logLimitBytes: number): Promise<readonly string[]>;
+  /** A command that prints how many bytes of log the running server would replay after a crash now. */
+  pendingLogQuery?(site: Site): readonly string[];
   /** Before a planned stop: makes the running server write what its shutdown would have to write. */
   flush?(site: Site, setup: Setup): Promise<void>;
   /** Removes what a start has left outside the server's processes. Each stop calls it after they have ended. */

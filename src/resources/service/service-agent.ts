@@ -34,6 +34,7 @@ import {
 import { serviceSchema } from './manifest.ts';
 import type { Service, Site } from './port.ts';
 import { givenProbes } from './probe.ts';
+import { logLimitBytes, recoveryMs } from './recovery.ts';
 import { Setup } from './setup.ts';
 import { type StampOptions, sealData } from './stamp.ts';
 
@@ -93,10 +94,12 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
     );
     const fit = await this.#judgeNode(action, installed);
     if (fit.status !== 0) return fit;
-    const setUp: OwnLogic['setUp'] = (command, signal) =>
-      prepareData(
-        this.#dataOptions({ ...action, signal }, new Setup(command, signal, prefix), installed),
-      );
+    const setUp: OwnLogic['setUp'] = async (command, signal) => {
+      const setup = new Setup(command, signal, prefix);
+      await prepareData(this.#dataOptions({ ...action, signal }, setup, installed));
+      const options = this.#service.launchOptions?.(siteOf(action), setup, logLimitBytes(action));
+      return (await options) ?? [];
+    };
     const [definition, context] = this.#asApplication(action);
     const starting = { ...context, setUp };
     return await this.#applications.start(definition, starting);
@@ -110,10 +113,13 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
     if (!isAnswering) return health;
     const finding = await this.#audits.finding(
       keyOf(action),
-      (signal) => outcomeOf(() => this.#audit({ ...action, signal })),
+      async (signal) => ({
+        ...(await outcomeOf(() => this.#audit({ ...action, signal }))),
+        ...(await this.#estimateRecovery({ ...action, signal })),
+      }),
       { timeoutMs: untilMs - this.#clock.now(), signal: action.signal },
     );
-    if (finding.status === 0) return health;
+    if (finding.status === 0) return { ...finding, ...health };
     const detail =
       health.status === 0 ? finding.detail : `${finding.detail}; also: ${health.detail}`;
     return { ...finding, status: 190, detail };
@@ -160,6 +166,18 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
       return OK;
     });
     return fit.status === 0 ? checked : fit;
+  }
+
+  /** A server that refuses the question only has no estimate, because the probe judges its health. */
+  async #estimateRecovery(action: ServiceAction): Promise<Pick<Outcome, 'recoveryMs'>> {
+    const query = this.#service.pendingLogQuery?.(siteOf(action));
+    if (query === undefined) return {};
+    const { status, detail: printed } = await outcomeOf(async () => {
+      const setup = await this.#setupOutsideStart(action);
+      return { ...OK, detail: await setup.output(...query) };
+    });
+    const isNumber = status === 0 && /^\d{1,15}$/.test(printed);
+    return isNumber ? { recoveryMs: recoveryMs(action, Number(printed)) } : {};
   }
 
   async #afterStop(action: ServiceAction, wasGraceful: boolean): Promise<Outcome> {

@@ -1,6 +1,6 @@
 /** One ownership between run, lease and guardian: what the guardian is told, and when. */
-
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
+import { levelNeeded } from '../../../src/cluster/level.ts';
 import { waitSentences } from '../../../src/operator/explain/wait-times.ts';
 import { assign, founded } from '../../cluster/a-cluster.ts';
 import { ofKind, TIMEOUTS } from '../a-node.ts';
@@ -110,4 +110,70 @@ it('the log has the trouble of a stop that has succeeded', () => {
   };
   expect(linesAfter('')).toEqual([]);
   expect(JSON.stringify(linesAfter('its data are not sealed'))).toContain('are not sealed');
+});
+
+describe('during the flush before a planned stop', () => {
+  function flushing(owner = servingOwner()): Owner {
+    const order = { group: 'web', expectedEpoch: 1, to: null, reason: 'move', by: 'test' } as const;
+    owner.flushesAtOnce = false;
+    owner.forget().commit({ kind: 'release', ...order });
+    expect(ofKind(owner.effects, 'flush')).toHaveLength(1);
+    expect(owner.phase).toBe('serving');
+    return owner;
+  }
+
+  it('a lapse of the lease silences the group, and ends the flush', () => {
+    const owner = flushing();
+    owner.wait(SOFT_MS);
+    expect(owner.asked('suspend')).toEqual(['ip', 'app']);
+    expect(owner.effects).toContainEqual({ kind: 'cancel-flush', group: 'web' });
+    expect(owner.phase).toBe('stopping');
+  });
+
+  it('a stall of the storage ends the flush, and a warning does not', () => {
+    const owner = flushing();
+    const health = { kind: 'health', ...WEB, resource: 'data', detail: '' } as const;
+    owner.step({ ...health, code: 'FILESYSTEM_FILLING' });
+    expect(owner.phase).toBe('serving');
+    owner.step({ ...health, code: 'FILESYSTEM_HUNG', isStalled: true });
+    expect(owner.phase).toBe('stopping');
+  });
+
+  it('a newer epoch kills the group, and no graceful stop begins', () => {
+    const owner = flushing();
+    owner.step({ kind: 'superseded', ...WEB });
+    owner.step({ kind: 'flushed', ...WEB, detail: '' });
+    expect([owner.phase, owner.asked('stop')]).toEqual(['killing', []]);
+  });
+
+  it('a restart of the daemon asks for no long lease', () => {
+    const owner = flushing();
+    owner.step({ kind: 'restart', withinMs: 10_000 });
+    expect(owner.submitted).toEqual([]);
+  });
+
+  it('the next daemon may not adopt the group', () => {
+    const owner = servingOwner(0);
+    expect(owner.handover).toBeTruthy();
+    expect(flushing(owner).handover).toBeNull();
+  });
+});
+
+it.each([
+  { level: 1, phases: ['application', 'serve'] },
+  { level: 2, phases: ['application', 'recover', 'serve'] },
+])('at feature level $level, a recovery is reported as $phases', ({ level, phases }) => {
+  const owner = new Owner({ ...founded, level });
+  owner.step({ kind: 'caught-up' });
+  owner.commit(assign('web', 0, 'n1'));
+  owner.acknowledge();
+  while (!owner.asked('start').includes('app')) owner.finishOne();
+  const times = { startedMs: 0, spawnedMs: 100, endedMs: 900 };
+  const end = { ok: true, code: null, detail: '', hasRecovered: true, ...times };
+  owner.step({ kind: 'action-done', ...WEB, resource: 'app', verb: 'start', end });
+  const serving = owner.submitted.find((command) => command.kind === 'serving');
+  const timings = serving?.timings.slice(-phases.length) ?? [];
+  expect(timings.map(({ phase }) => phase)).toEqual(phases);
+  expect(timings[1]?.durationMs).toBe(800);
+  expect(serving && levelNeeded(serving)).toBe(level);
 });

@@ -64,7 +64,9 @@ describe('the picture', () => {
   });
 
   it('names all phases in words, and has title and description for those who do not see it', () => {
-    const svg = timelineSvg(TIMELINE);
+    const recovery = { phase: 'recover', node: 'node2', incarnation: 1 } as const;
+    const timings = [...TIMELINE.timings, { ...recovery, startedMs: 610, durationMs: 0 }];
+    const svg = timelineSvg({ ...TIMELINE, timings });
     for (const phase of PHASES) expect(svg).toContain(`>${phase}<`);
     expect(svg).toContain('role="img"');
     expect(svg).toMatch(/<title id="chart-title">ledger {2}epoch 6/);

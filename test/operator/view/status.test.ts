@@ -1,6 +1,10 @@
 /** What a status says, and what it costs the driver's loop. */
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { LONGEST_DETAIL, packResources } from '../../../src/daemon/owner/resource-report.ts';
+import {
+  LONGEST_DETAIL,
+  packResources,
+  recoveryOf,
+} from '../../../src/daemon/owner/resource-report.ts';
 import { encodeHeartbeat, MAX_HEARTBEAT_BYTES } from '../../../src/mesh/wire/codec.ts';
 import { clusterStatus } from '../../../src/operator/view/status.ts';
 import { groupNamed } from '../../daemon/a-group.ts';
@@ -84,13 +88,13 @@ it('a node that does not own the group follows its resources and the dangers', a
   expect(status().groups[0]?.resources[0]?.state).toBe('unknown');
 });
 
-it.each([{}, { detail: 'x'.repeat(LONGEST_DETAIL) }])(
+it.each([64, 4_096].flatMap((count) => [{ count }, { count, detail: 'x'.repeat(LONGEST_DETAIL) }]))(
   'a heartbeat holds a hundred groups whose resources have all failed (%#)',
-  (note) => {
+  ({ count, ...note }) => {
     const [group, code] = ['g'.repeat(64), 'C'.repeat(40)];
-    const report = packResources(
-      Array(4_096).fill({ state: 'failed', code: code.repeat(9), ...note }),
-    );
+    const resources = Array(count).fill({ state: 'failed', code: code.repeat(9), ...note });
+    const estimate = recoveryOf(resources, new Map([['app', 2 ** 31]]));
+    const report = { ...packResources(resources), ...estimate };
     const frame = encodeHeartbeat({
       ...{ from: group, incarnation: 1, sequence: 1, sentMs: 0, hears: [], lateMs: 0, level: 1 },
       preflight: Array(100).fill({

@@ -1,5 +1,6 @@
 /** One line for each group. An open group also shows its resources, its measured times and its log. */
 import type { GroupStatus } from '../../api/operator.ts';
+import { estimateText } from '../../explain/entry.ts';
 import { buttonsFor, type Child, h, mark, quiet, type Tone } from './dom.ts';
 import type { Facts } from './facts.ts';
 import { refusalOfMove, refusalOfOrders } from './offers.ts';
@@ -115,7 +116,13 @@ function insideView(facts: Facts, status: GroupStatus, epoch: string) {
       h('p', {}, quiet(spares.join(' '))),
       h('div', { class: 'buttons' }, ...buttons),
     ),
-    part('Measured times', ...failoverView(timelines.data.filter(isOwn), epoch)),
+    part(
+      'Measured times',
+      ...failoverView(timelines.data.filter(isOwn), epoch),
+      status.failoverEstimate
+        ? h('p', {}, quiet(`Estimate: ${estimateText(status.failoverEstimate)}.`))
+        : '',
+    ),
     part('Log', historyView(history.data.filter(isOwn), group)),
   );
 }

@@ -86,6 +86,7 @@ export const KINDS: Readonly<Record<Bar['phase'], 'lost' | 'taken' | 'up'>> = {
   mount: 'up',
   address: 'up',
   application: 'up',
+  recover: 'up',
   serve: 'up',
 };
 

@@ -53,7 +53,8 @@ export type Command = (argv: readonly string[]) => Promise<string | null>;
 
 /** A service adds this to the context. The parameters `readiness` and `monitor` replace its probe. */
 export type OwnLogic = {
-  readonly setUp?: (command: Command, signal: AbortSignal) => Promise<void>;
+  /** Resolves with more arguments for `command`. */
+  readonly setUp?: (command: Command, signal: AbortSignal) => Promise<readonly string[]>;
   readonly probe?: Probe;
 };
 
@@ -273,6 +274,7 @@ export class ApplicationAgent extends BaseAgent<typeof applicationSchema> {
       throw new HoldfastError('CGROUP_FAILED', { what });
     }
     const run = await this.#homes.newRun(action, this.variables(action));
+    run.followsCrash = this.#withRestart(action).clean === false;
     this.#running.set(key, run);
     this.#past.set(key, { epoch: action.epoch, orderly: false });
     return run;
@@ -286,7 +288,7 @@ export class ApplicationAgent extends BaseAgent<typeof applicationSchema> {
   ): Promise<Outcome | null> {
     const { recover, command, prestart, start = [] } = parameters;
     const leftMs = () => Math.max(1, untilMs - this.#options.clock.now());
-    await setUp?.((argv) => run.command(argv, leftMs(), { signal }), signal);
+    const options = await setUp?.((argv) => run.command(argv, leftMs(), { signal }), signal);
     if (recover !== undefined) {
       const refusal = await run.command(recover, leftMs(), { signal });
       if (refusal !== null) return failed('RECOVERY_FAILED', refusal);
@@ -304,7 +306,7 @@ export class ApplicationAgent extends BaseAgent<typeof applicationSchema> {
     if (prestart) {
       if (!run.waits) await run.prestart(command, signal);
       run.begin();
-    } else await run.supervise(command, signal);
+    } else await run.supervise([...command, ...(options ?? [])], signal);
     return null;
   }
 
@@ -331,18 +333,23 @@ async function started(
   const { parameters, signal, probe } = action;
   const { surroundings, logProblem, spawnedMs } = run;
   const ifEnded = async () => ((await run.lives()) ? null : await ended(run));
+  let recovers = tellsOfRecovery(parameters.progress);
   const options = {
     ...surroundings,
     untilMs,
     action,
     leastPauseMs: ASK_EVERY_MS,
     signal,
-    heard,
+    heard: (answer: Outcome) => {
+      recovers ||= answer.code === 'APPLICATION_STARTING';
+      heard(answer);
+    },
     ended: ifEnded,
   };
   const failure = (await untilReady(parameters.readiness ?? probe, options)) ?? (await ifEnded());
   const detail = logProblem === null ? '' : `its output is lost: ${logProblem}`;
-  return failure ?? { ...OK, detail, ...(spawnedMs === null ? {} : { spawnedMs }) };
+  const recovery = recovers && run.followsCrash && ({ hasRecovered: true } as const);
+  return failure ?? { ...OK, detail, ...(spawnedMs === null ? {} : { spawnedMs }), ...recovery };
 }
 
 /** Null if the stop command has succeeded, else why not. One that cannot be launched has failed like any other. */

@@ -6,6 +6,7 @@ export const manifest = serviceManifest({
   summary: 'A MariaDB database.',
   holds: 'the database and `my.cnf`',
   port: 3306,
+  recoveryRate: 8,
   // MariaDB syncs its rows, but not all files that define a table. A power loss after ALTER TABLE would break it.
   needsSyncMount: true,
   timeouts: seconds({ start: 300, stop: 900, interval: 10, monitor: 20 }),

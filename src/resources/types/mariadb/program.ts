@@ -2,8 +2,10 @@
 import { HoldfastError } from '../../../lib/error.ts';
 import { compareVersions, versionOf } from '../../service/installation.ts';
 import type { Service, Site } from '../../service/port.ts';
+import { MIB } from '../../service/recovery.ts';
 import { type Setup, unsuitable } from '../../service/setup.ts';
 import { client } from './client.ts';
+import { bytesOf, optionsOf } from './options.ts';
 import { places } from './places.ts';
 import { probe } from './probe.ts';
 
@@ -20,6 +22,12 @@ const CONTROL_FILES = ['ibdata1', 'ib_logfile0', 'aria_log_control'];
 /** These files name the version that has created or last upgraded the data. */
 const UPGRADE_INFO = 'mariadb_upgrade_info';
 const OLD_UPGRADE_INFO = 'mysql_upgrade_info';
+
+/** MariaDB's default and its minimum for `innodb-log-file-size`. */
+const USUAL_LOG = '96M';
+const LEAST_LOG_MIB = 4;
+const PENDING_LOG = `select variable_value from information_schema.global_status
+  where variable_name = 'INNODB_CHECKPOINT_AGE'`;
 
 export const service: Service = {
   user: 'mysql',
@@ -101,6 +109,17 @@ export const service: Service = {
   configure: prepareLocalDirectories,
 
   inspect: async (site, setup) => ({ places: await places(site, setup) }),
+
+  /** A recovery replays at most the whole log file. The user's own size is never raised. */
+  async launchOptions({ directory }, setup, logLimitBytes) {
+    if (logLimitBytes === Infinity) return [];
+    const options = await optionsOf(`${directory}/my.cnf`, setup);
+    const ownBytes = bytesOf(options('innodb-log-file-size') ?? USUAL_LOG);
+    const boundMib = Math.max(LEAST_LOG_MIB, Math.floor(logLimitBytes / MIB));
+    return boundMib * MIB < ownBytes ? [`--innodb-log-file-size=${boundMib}M`] : [];
+  },
+
+  pendingLogQuery: (site) => client(site, PENDING_LOG),
 
   // A release without this variable refuses the command, and its shutdown then writes all pages.
   flush: (site, setup) => setup.run(...client(site, 'set global innodb_log_checkpoint_now = on')),

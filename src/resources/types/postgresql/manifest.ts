@@ -6,6 +6,7 @@ export const manifest = serviceManifest({
   summary: 'A PostgreSQL database.',
   holds: 'the database and `postgresql.conf`',
   port: 5432,
+  recoveryRate: 16,
   timeouts: seconds({ start: 300, stop: 300, interval: 10, monitor: 20 }),
   load: () => import('./program.ts'),
 });

@@ -5,6 +5,7 @@ import { includedFrom } from '../../service/includes.ts';
 import { essentials, filesIn } from '../../service/places.ts';
 import type { Place, Site } from '../../service/port.ts';
 import type { Setup } from '../../service/setup.ts';
+import { settingOf } from './psql.ts';
 import { dataVersion } from './versions.ts';
 
 /** Links to certificates, logs and temporary files may lead anywhere. */
@@ -92,11 +93,6 @@ async function includesIn(paths: readonly string[], setup: Setup): Promise<reado
     const path = quoted ?? bare;
     return read(isAbsolute(path) ? path : `${dirname(file)}/${path}`, `an include in ${file}`);
   });
-}
-
-/** Asks the server's own parser, which follows includes. It changes nothing, and works beside a running server. */
-function settingOf(name: string, { directory, run }: Site, setup: Setup): Promise<string> {
-  return setup.output(`${run}+bin/postgres`, '-C', name, '-D', directory);
 }
 
 /** `data_directory` overrides `-D`, and Debian's postgresql.conf sets it to the node's local database. */

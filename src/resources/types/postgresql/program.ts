@@ -3,19 +3,15 @@ import { HoldfastError } from '../../../lib/error.ts';
 import type { Service, Site } from '../../service/port.ts';
 import type { RestartVerdict } from '../../service/restart-finding.ts';
 import { type Setup, setupFailure, unsuitable } from '../../service/setup.ts';
+import { launchOptions } from './launch-options.ts';
 import { places } from './places.ts';
 import { probe } from './probe.ts';
 import { psql } from './psql.ts';
 import { dataVersion, installations, programsOf } from './versions.ts';
 
 const DURABLE = ['--fsync=on', '--full-page-writes=on'];
-/**
- * Runs the server with the user's `synchronous_commit`, but at least with `local`. A fixed `on` would weaken
- * `remote_apply`, and would make commits wait for a standby that a user of `local` no longer has.
- */
-const WITH_DURABLE_COMMITS = `level=$("$0" -C synchronous_commit "$@") || exit
-if [ "$level" = off ]; then level=local; fi
-exec "$0" "$@" --synchronous-commit="$level"`;
+const PENDING_LOG = `select pg_wal_lsn_diff(pg_current_wal_lsn(), redo_lsn)
+  from pg_control_checkpoint() where not pg_is_in_recovery()`;
 const NEW_DATABASE = ['--no-sync', '--locale=C.UTF-8', '--data-checksums'];
 const LOGINS = ['--auth-local=peer', '--auth-host=scram-sha-256'];
 
@@ -30,9 +26,6 @@ export const service: Service = {
 
   application: ({ directory, run, ips, port }) => ({
     command: [
-      'sh',
-      '-c',
-      WITH_DURABLE_COMMITS,
       `${run}+bin/postgres`,
       '-D',
       directory,
@@ -96,6 +89,8 @@ export const service: Service = {
     audit: () => checkpointTablespaces(site, setup),
   }),
 
+  launchOptions,
+  pendingLogQuery: (site) => psql(site, PENDING_LOG),
   flush: (site, setup) => setup.run(...psql(site, 'checkpoint')),
 
   probe,

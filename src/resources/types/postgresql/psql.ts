@@ -1,5 +1,6 @@
-/** The command with which Holdfast asks the running server, as its superuser. */
+/** How Holdfast asks PostgreSQL: the running server as its superuser, and the program about its settings. */
 import type { Site } from '../../service/port.ts';
+import type { Setup } from '../../service/setup.ts';
 
 /** These settings override those of the database `postgres`, whose owner need not be a superuser. */
 const SETTINGS = [
@@ -13,4 +14,9 @@ const CONNECTION = `options='${SETTINGS.map((setting) => `-c ${setting}`).join('
 
 export function psql({ run, port }: Site, sql: string): readonly string[] {
   return [`${run}+bin/psql`, '-XAtw', '-h', run, `-p${port}`, '-d', CONNECTION, '-c', sql];
+}
+
+/** Asks the server's own parser, which follows includes. It changes nothing, and works beside a running server. */
+export function settingOf(name: string, { directory, run }: Site, setup: Setup): Promise<string> {
+  return setup.output(`${run}+bin/postgres`, '-C', name, '-D', directory);
 }

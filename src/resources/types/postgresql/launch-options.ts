@@ -1,0 +1,64 @@
+/** The options of the server that depend on its data and settings. They override `postgresql.conf`. */
+import type { Site } from '../../service/port.ts';
+import { MIB } from '../../service/recovery.ts';
+import { type Setup, setupFailure } from '../../service/setup.ts';
+import { settingOf } from './psql.ts';
+import { dataVersion } from './versions.ts';
+
+const FIRST_WITH_SYNCFS = 14;
+/** With a smaller `max_wal_size`, the server refuses to start. */
+const LEAST_SEGMENTS = 2;
+
+export async function launchOptions(
+  site: Site,
+  setup: Setup,
+  logLimitBytes: number,
+): Promise<readonly string[]> {
+  const options = await Promise.all([
+    durableCommits(site, setup),
+    syncMethod(site, setup),
+    logLimitBytes === Infinity ? [] : boundedLog(site, setup, logLimitBytes),
+  ]);
+  return options.flat();
+}
+
+/**
+ * The user's `synchronous_commit`, but at least `local`. A fixed `on` would weaken `remote_apply`, and would make
+ * commits wait for a standby that a user of `local` no longer has.
+ */
+async function durableCommits(site: Site, setup: Setup): Promise<readonly string[]> {
+  const level = await settingOf('synchronous_commit', site, setup);
+  return [`--synchronous-commit=${level === 'off' ? 'local' : level}`];
+}
+
+/** By default, a recovery opens and syncs each file of the database before it replays anything. */
+async function syncMethod(site: Site, setup: Setup): Promise<readonly string[]> {
+  const hasSyncfs = Number(await dataVersion(site, setup)) >= FIRST_WITH_SYNCFS;
+  return hasSyncfs ? ['--recovery-init-sync-method=syncfs'] : [];
+}
+
+/**
+ * PostgreSQL times its checkpoints so that a recovery replays at most `max_wal_size`. The user's own value is never
+ * raised, because the disk may have no room for more.
+ */
+async function boundedLog(
+  site: Site,
+  setup: Setup,
+  limitBytes: number,
+): Promise<readonly string[]> {
+  const [ownMib, segmentBytes] = await Promise.all([
+    settingOf('max_wal_size', site, setup),
+    segmentSize(site, setup),
+  ]);
+  const boundMib = Math.floor(Math.max(limitBytes, LEAST_SEGMENTS * segmentBytes) / MIB);
+  if (boundMib >= Number(ownMib)) return [];
+  // The warning would advise a larger value at each checkpoint.
+  return [`--max-wal-size=${boundMib}MB`, '--checkpoint-warning=0'];
+}
+
+async function segmentSize({ directory, run }: Site, setup: Setup): Promise<number> {
+  const control = await setup.output('env', 'LC_ALL=C', `${run}+bin/pg_controldata`, directory);
+  const bytes = /^Bytes per WAL segment: +(\d+)$/m.exec(control)?.[1];
+  if (bytes === undefined) throw setupFailure('pg_controldata names no size of a WAL segment');
+  return Number(bytes);
+}
