@@ -6,6 +6,7 @@ import { EACH_FAULT } from './each-fault.ts';
 import { HICCUP_CASES } from './hiccups.ts';
 import { LAPSE_CASES } from './lapses.ts';
 import { LONG_LEASE_CASES } from './long-leases.ts';
+import { OUTAGE_CASES } from './outages.ts';
 import { OWNER_CASES } from './owners.ts';
 import { PATH_CASES } from './paths.ts';
 import { RESERVATION_CASES } from './reservations.ts';
@@ -23,6 +24,7 @@ export const CASES: readonly Case[] = [
   ...LONG_LEASE_CASES,
   ...HICCUP_CASES,
   ...WAIT_CASES,
+  ...OUTAGE_CASES,
   ...LAPSE_CASES,
   ...TAKEOVER_CASES,
   ...THAW_CASES,

@@ -1,0 +1,142 @@
+/** What keeps an outage short: the flush before a move, the bounded recovery, and a fence that waits for no scan. */
+import { setTimeout as pause } from 'node:timers/promises';
+import type { Timeline } from '../../../../src/operator/api/operator.ts';
+import { Background } from '../background.ts';
+import { powerLoss } from '../faults/machine.ts';
+import { move } from '../faults/operator.ts';
+import type { Machine } from '../lab.ts';
+import type { Round } from '../loop/round.ts';
+import type { Case } from './case.ts';
+import { WITH_POSTGRESQL } from './hiccups.ts';
+import { afterWrites } from './services.ts';
+import { answered, groupWhen, hiccup, said, servedElsewhere } from './steps.ts';
+
+/** A scan of so many files takes many times as long as a fence. */
+const OPEN_FILES = { processes: 100, each: 900 };
+const LONGEST_FENCE_MS = 300;
+/** Three checks of a standby. Its first two may scan. */
+const UNTIL_SCANNED_MS = 6_000;
+
+const outputOf = ({ group }: Round) => `/var/lib/holdfast/output/${group.name}/postgresql.log`;
+
+async function lastTimeline(round: Round, node: Machine): Promise<Timeline> {
+  return await round.until(`${node.name} has the timeline of its takeover`, async () => {
+    const last = (await round.site.all.timelines(node.id)).at(-1);
+    return last?.to === node.name && last.phasesMs.serve !== undefined && last;
+  });
+}
+
+async function moveUnderLoad(round: Round): Promise<void> {
+  const { owner, standby, epoch } = round.roles();
+  await afterWrites(round, 100);
+  await owner.ok(`: > ${outputOf(round)}`);
+  await round.inject(move, standby);
+  await servedElsewhere(round, owner, epoch);
+  const output = await owner.ok(`cat ${outputOf(round)}`);
+  const flushesFirst = /checkpoint starting: immediate force wait.*fast shutdown/s.test(output);
+  round.check('a checkpoint comes before the shutdown', flushesFirst, flushesFirst ? '' : output);
+  const { phasesMs } = await lastTimeline(round, standby);
+  round.check('a move needs no recovery', phasesMs.recover === undefined);
+}
+
+/** Commits go on without the checkpointer, but CHECKPOINT waits for it. */
+const checkpointerHang = hiccup('checkpointer-hang', async ({ node }) => {
+  const pid = (await node.ok("pgrep -f '^postgres: checkpointer'")).trim();
+  await node.ok(`kill -STOP ${pid}`);
+  return () => node.exec(`kill -CONT ${pid}`);
+});
+
+async function moveWithHungFlush(round: Round): Promise<void> {
+  const { owner, standby, epoch } = round.roles();
+  await round.inject(checkpointerHang, owner);
+  await round.inject(move, standby);
+  await groupWhen(round, standby, 'the group is to move', ({ phase }) => phase === 'releasing');
+  await answered(round);
+  round.check('the owner serves during its flush', round.roles().epoch === epoch);
+  const why = await said(round, owner, /^the flush before the stop is incomplete/);
+  round.check('the owner says why it stops all the same', why === 'it takes too long', why);
+  // The stop lets each stopped process continue.
+  await servedElsewhere(round, owner, epoch);
+}
+
+async function recoverUnderLoad(round: Round): Promise<void> {
+  const { owner, standby, epoch } = round.roles();
+  await afterWrites(round, 100);
+  await groupWhen(round, standby, 'it has an estimate', (group) => 'failoverEstimate' in group);
+  await round.inject(powerLoss, owner);
+  const { phasesMs } = await lastTimeline(round, await servedElsewhere(round, owner, epoch));
+  round.check('the timeline shows the recovery', (phasesMs.recover ?? 0) > 0);
+}
+
+const rawWriter = hiccup('raw-writer', async ({ node }) => {
+  const writer = new Background(node, 'raw-writer');
+  await writer.start('sleep 600 3<>/dev/lab/lun0');
+  return () => writer.kill();
+});
+
+async function openDiskOnStandby(round: Round): Promise<void> {
+  const { owner, standby } = round.roles();
+  const verdictIs = (code: string | null) =>
+    groupWhen(round, owner, `the check of ${standby.name} gives ${code}`, ({ preflight }) =>
+      preflight.some((check) => check.node === standby.name && check.code === code),
+    );
+  await pause(UNTIL_SCANNED_MS);
+  const close = await round.inject(rawWriter, standby);
+  await verdictIs('DISK_IN_USE');
+  await close();
+  await verdictIs(null);
+}
+
+const manyOpenFiles = hiccup('many-open-files', async ({ node }) => {
+  const { processes, each } = OPEN_FILES;
+  const holders = new Background(node, 'open-files');
+  await holders.start(`bash -c 'for i in $(seq ${each}); do exec {fd}</etc/passwd; done
+    trap "kill \\$(jobs -p); exit" TERM
+    for i in $(seq ${processes}); do sleep 600 & done; wait'`);
+  return () => holders.stop();
+});
+
+async function failOverToBusyStandby(round: Round): Promise<void> {
+  const { owner, standby, other, epoch } = round.roles();
+  for (const node of [standby, other]) await round.inject(manyOpenFiles, node);
+  await pause(UNTIL_SCANNED_MS);
+  await round.inject(powerLoss, owner);
+  const { phasesMs } = await lastTimeline(round, await servedElsewhere(round, owner, epoch));
+  const { fence: fenceMs = Infinity } = phasesMs;
+  if (fenceMs > LONGEST_FENCE_MS) round.findings.timing.push(`the fence took ${fenceMs} ms`);
+}
+
+const onPostgresql = { site: WITH_POSTGRESQL, tier: 'long' } as const;
+
+export const OUTAGE_CASES: readonly Case[] = [
+  {
+    name: 'move-flushes',
+    about: 'PostgreSQL makes a checkpoint before a move, while it still serves',
+    ...onPostgresql,
+    play: moveUnderLoad,
+  },
+  {
+    name: 'flush-hangs',
+    about: 'the checkpoint before a move hangs, and the move goes on',
+    ...onPostgresql,
+    play: moveWithHungFlush,
+  },
+  {
+    name: 'recovery-figures',
+    about: 'status estimates a crash recovery, and the timeline shows it',
+    ...onPostgresql,
+    play: recoverUnderLoad,
+  },
+  {
+    name: 'raw-writer-on-standby',
+    about: 'a process opens the disk of a standby that has stopped scanning',
+    ...onPostgresql,
+    play: openDiskOnStandby,
+  },
+  {
+    name: 'busy-standby',
+    about: 'the fence does not wait for the many open files of the next owner',
+    ...onPostgresql,
+    play: failOverToBusyStandby,
+  },
+];
