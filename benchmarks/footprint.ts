@@ -6,18 +6,15 @@
  * `memoryMb` is the sum of the resident memory (`VmRSS`) of daemon and guardian.
  */
 import { readFileSync } from 'node:fs';
-import { setTimeout as pause } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { DEFAULT_TIMEOUTS } from '../src/cluster/timing.ts';
 import type { ClusterStatus } from '../src/operator/api/operator.ts';
-import { DAEMON_PATTERN, GUARDIAN_PATTERN } from '../test/tools/lab/daemon-command.ts';
 import { FailoverLab } from '../test/tools/lab/failover-lab.ts';
 import { until } from '../test/tools/lab/kernel/index.ts';
-import type { Machine } from '../test/tools/lab/lab.ts';
 import { addressGroups } from '../test/tools/lab/lab-config.ts';
 import { openLab } from '../test/tools/lab/open-lab.ts';
-import { TICK_MS } from './clock-tick.ts';
-import { type MemoryParts, memoryParts } from './memory.ts';
+import type { MemoryParts } from './memory.ts';
+import { idleCost, type Memory, occupiedBy, rssOf } from './node-cost.ts';
 import { keepResults } from './results.ts';
 
 const { values } = parseArgs({
@@ -35,21 +32,7 @@ const say = (line: string): void => void process.stderr.write(`${line}\n`);
 /** `--members ''` measures none. */
 const numbers = (text: string): number[] => text.split(',').filter(Boolean).map(Number);
 
-type Cost = { readonly ticks: number; readonly packets: number };
-type Memory = { readonly daemon: MemoryParts; readonly guardian: MemoryParts };
-
 const rounded = (value: number): number => Math.round(value * 10) / 10;
-const rssOf = ({ daemon, guardian }: Memory): number => daemon.rss + guardian.rss;
-/** An estimate: the guardian uses hardly a page of Node or of a library that the daemon does not use. */
-const occupiedBy = ({ daemon, guardian }: Memory): number =>
-  daemon.rss + guardian.v8Heap + guardian.otherPrivate;
-
-async function memoryOf(machine: Machine): Promise<Memory> {
-  const of = async (pattern: string): Promise<MemoryParts> =>
-    memoryParts(await machine.ok(`cat /proc/$(pgrep -of '${pattern}')/smaps`));
-  return { daemon: await of(DAEMON_PATTERN), guardian: await of(GUARDIAN_PATTERN) };
-}
-
 const PARTS = [
   ['nodeBinary', "Node's binary (shared)"],
   ['libraries', 'libraries (shared)'],
@@ -70,24 +53,6 @@ function sayMemory({ daemon, guardian }: Memory): void {
     );
   }
   row('shared pages only once', ['', '', occupiedBy({ daemon, guardian }).toFixed(1)]);
-}
-
-/** Of the daemon and its guardian. */
-async function cost(machine: Machine): Promise<Cost> {
-  const text = await machine.ok(
-    `for p in $(pgrep -f '${DAEMON_PATTERN}|${GUARDIAN_PATTERN}'); do
-       set -- $(sed 's/.*) //' /proc/$p/stat); echo "ticks $(( \${12} + \${13} ))"
-     done
-     for d in eth1 eth2; do
-       echo "packets $(cat /sys/class/net/$d/statistics/tx_packets)"
-     done`,
-  );
-  const sum = (name: string): number =>
-    [...text.matchAll(new RegExp(`^${name} (\\d+)$`, 'gm'))].reduce(
-      (all, [, n]) => all + Number(n),
-      0,
-    );
-  return { ticks: sum('ticks'), packets: sum('packets') };
 }
 
 function servedBy(status: ClusterStatus | undefined, not: string | null): number {
@@ -124,18 +89,7 @@ async function measure(members: number, groups: number): Promise<object> {
         () => `${served} of ${groups}`,
       );
     await wait(null, 'all groups are served');
-    await pause(2_000);
-    const seconds = Number(values.seconds);
-    const before = await Promise.all(lab.nodes.map(cost));
-    await pause(seconds * 1_000);
-    const after = await Promise.all(lab.nodes.map(cost));
-    const each = after.map((now, i) => ({
-      cpuPercent: (100 * (now.ticks - (before[i]?.ticks ?? 0)) * TICK_MS) / (1_000 * seconds),
-      packetsPerSecond: (now.packets - (before[i]?.packets ?? 0)) / seconds,
-    }));
-    const most = (name: keyof (typeof each)[number]): number =>
-      rounded(Math.max(...each.map((one) => one[name])));
-    const memories = await Promise.all(lab.nodes.map(memoryOf));
+    const { memories, ...most } = await idleCost(lab.nodes, Number(values.seconds));
     const memory = memories.reduce((a, b) => (rssOf(a) >= rssOf(b) ? a : b));
     const inMb = (parts: MemoryParts): object =>
       Object.fromEntries(PARTS.map(([part]) => [part, rounded(parts[part])]));
@@ -147,12 +101,12 @@ async function measure(members: number, groups: number): Promise<object> {
       members,
       groups,
       ...(values.empty && { empty: true }),
-      cpuPercent: most('cpuPercent'),
+      cpuPercent: most.cpuPercent,
       memoryMb: rounded(rssOf(memory)),
       occupiedMb: rounded(occupiedBy(memory)),
       daemonMb: inMb(memory.daemon),
       guardianMb: inMb(memory.guardian),
-      packetsPerSecond: most('packetsPerSecond'),
+      packetsPerSecond: most.packetsPerSecond,
       failoverMs: Math.round(performance.now() - began),
       load: readFileSync('/proc/loadavg', 'utf8').trim(),
     };

@@ -10,6 +10,7 @@ const BENCHMARKS: Readonly<Record<string, string>> = {
   mesh: 'what a heartbeat, a frame and a reset cost between two processes',
   raft: 'what a commit costs: cluster, floor, etcd: [--json] [--rounds N] [--kills N]',
   failover: 'how long clients wait, fault by fault, in a laboratory: --help',
+  clients: 'what the clients of PostgreSQL, MariaDB and Redis have of a fault: --help',
   steady: 'false alarms of a busy machine: [--minutes N] [--detection D] [--lab native|kernel]',
   living:
     'what clients feel of upgrades, new addresses and new timeouts: [--minutes N] [--detection D]',
@@ -17,11 +18,14 @@ const BENCHMARKS: Readonly<Record<string, string>> = {
     'what an idle node costs: [--members 3,5,9] [--groups 1,10,100,1000] [--empty] [--seconds N] [--limit S]',
   groups: 'how calm a cluster of many groups is: [--groups 10,1000] [--detection D] [--seconds N]',
   volume: 'how long clients wait for a group on its own disk, and on a volume: [--runs N]',
-  peers: 'Pacemaker and keepalived in the same laboratory: [--runs N]',
+  moves: 'whether the memory of a daemon levels off: [--moves N]',
+  peers:
+    'Pacemaker, keepalived and Patroni in the same laboratory: [--runs N] [--peer P] [--tuning T]',
 };
 
 /** Those that have a folder. */
 const FILES: Readonly<Record<string, string>> = {
+  clients: 'clients/main.ts',
   failover: 'failover/main.ts',
   peers: 'peers/main.ts',
   steady: 'steady/main.ts',

@@ -1,5 +1,6 @@
 /** What can happen to an owner, and how it is made good. */
 import { setTimeout as pause } from 'node:timers/promises';
+import { assertDefined } from '../../src/lib/assert.ts';
 import { DAEMON_PATTERN, GUARDIAN_PATTERN } from '../../test/tools/lab/daemon-command.ts';
 import type { FailoverLab, Owner } from '../../test/tools/lab/failover-lab.ts';
 import type { NetworkNumber } from '../../test/tools/lab/kernel/network.ts';
@@ -135,3 +136,10 @@ export const FAULTS: readonly Fault[] = [
     repair: (all, { id }) => all.cluster.node(id).daemon.signal('CONT'),
   },
 ];
+
+export function faultNamed(name: string): Fault {
+  return assertDefined(
+    FAULTS.find((fault) => fault.name === name),
+    `the fault ${name}`,
+  );
+}

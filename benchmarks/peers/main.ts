@@ -4,24 +4,29 @@
  * same client and the same small application. `disk` is Pacemaker with what Holdfast does: the disk is taken
  * away with `fence_scsi`, and the file system mounted. The others have no disk to take over; `fenced` is
  * Pacemaker with a power switch that answers at once.
+ *
+ * The tuning `postgresql` has a loaded database in place of the small application: see `postgresql.ts`.
  */
 import { execFileSync } from 'node:child_process';
-import { copyFileSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { DEFAULT_TIMEOUTS } from '../../src/cluster/timing.ts';
-import { assertDefined } from '../../src/lib/assert.ts';
 import { until } from '../../test/tools/lab/kernel/index.ts';
 import type { Lab } from '../../test/tools/lab/lab.ts';
 import { FLOATING_IP, LEDGER_PORT } from '../../test/tools/lab/lab-config.ts';
 import { isLabKind, openLab } from '../../test/tools/lab/open-lab.ts';
 import { provide } from '../../test/tools/sandbox/packages.ts';
+import { LOAD_OPTIONS, loadFrom } from '../clients/options.ts';
+import type { Run } from '../clients/summary.ts';
 import { longestSilenceMs } from '../failover/answers.ts';
 import { Campaign } from '../failover/campaign.ts';
-import { FAULTS } from '../failover/faults.ts';
+import { faultNamed } from '../failover/faults.ts';
 import { Prober } from '../failover/prober.ts';
 import { spread } from '../quantile.ts';
 import { keepResults } from '../results.ts';
+import { loadedPowerLoss } from './postgresql.ts';
+import { runScript } from './scripts.ts';
 
 const PROGRAMS = {
   keepalived: 'keepalived',
@@ -29,20 +34,22 @@ const PROGRAMS = {
   crm_mon: 'pacemaker-cli-utils',
   fence_scsi: 'fence-agents sg3-utils',
 };
+const PATRONI = { patroni: 'patroni python3-etcd', etcd: 'etcd-server' };
 /** `tuned`: as far as documentation allows (Corosync's times, VRRP's interval). */
 const PEERS = {
-  holdfast: ['default'],
+  holdfast: ['default', 'postgresql'],
   keepalived: ['default', 'tuned'],
-  pacemaker: ['default', 'tuned', 'fenced', 'disk', 'disk-tuned'],
+  pacemaker: ['default', 'tuned', 'fenced', 'disk', 'disk-tuned', 'postgresql'],
+  patroni: ['postgresql'],
 } as const;
-const here = import.meta.dirname;
-const failover = join(here, '../failover');
+const failover = join(import.meta.dirname, '../failover');
 
 const { values } = parseArgs({
   options: {
     runs: { type: 'string', default: '5' },
     peer: { type: 'string' },
     tuning: { type: 'string' },
+    ...LOAD_OPTIONS,
     lab: { type: 'string', default: 'native' },
     json: { type: 'boolean', default: false },
   },
@@ -50,6 +57,7 @@ const { values } = parseArgs({
 const kind = values.lab;
 if (!isLabKind(kind)) throw new RangeError('--lab native or kernel');
 const laboratory = kind;
+const pgbench = loadFrom(values);
 const say = (line: string): void => void process.stderr.write(`${line}\n`);
 
 function loadAverage(): string {
@@ -57,11 +65,7 @@ function loadAverage(): string {
 }
 
 async function startOn(lab: Lab, id: number, peer: string, tuning: string): Promise<void> {
-  const machine = lab.guest(id);
-  for (const name of ['node.sh', 'resources.sh']) {
-    copyFileSync(join(here, name), join(machine.share, name));
-  }
-  await machine.ok(`sh /lab/node.sh ${peer} ${tuning} ${id}`);
+  await runScript(lab.guest(id), 'node.sh', `${peer} ${tuning} ${id}`);
 }
 
 async function measure(peer: string, tuning: string, runs: number): Promise<object> {
@@ -77,7 +81,7 @@ async function measure(peer: string, tuning: string, runs: number): Promise<obje
     const format = 'mkfs.ext4 -q -F -J size=4 /dev/lab/lun0 && blockdev --flushbufs /dev/lab/lun0';
     if (tuning.startsWith('disk')) await lab.guest(1).ok(format);
     await Promise.all(lab.nodes.map(({ id }) => startOn(lab, id, peer, tuning)));
-    if (peer === 'pacemaker') await lab.guest(1).ok(`sh /lab/resources.sh ${tuning}`, 120_000);
+    if (peer === 'pacemaker') await runScript(lab.guest(1), 'resources.sh', tuning);
     const prober = new Prober(lab, program, FLOATING_IP, LEDGER_PORT);
     const before = loadAverage();
     const outages: number[] = [];
@@ -119,7 +123,7 @@ async function holdfast(runs: number): Promise<object> {
       ...{ lab, say, timeouts: DEFAULT_TIMEOUTS, startMs: 20, prestart: false },
       ...{ slowMs: Infinity, end: never, now: never },
     });
-    const fault = assertDefined(FAULTS[0], 'power-loss');
+    const fault = faultNamed('power-loss');
     const seen = await campaign.run(fault, runs).finally(() => campaign.stop());
     const outages = seen.runs.map(({ outageMs }) => outageMs);
     load.after = loadAverage();
@@ -130,11 +134,35 @@ async function holdfast(runs: number): Promise<object> {
   }
 }
 
+async function postgresql(peer: string, runs: number): Promise<object> {
+  if (peer === 'patroni') provide(PATRONI, say);
+  const before = loadAverage();
+  const seen: Run[] = [];
+  while (seen.length < runs) {
+    seen.push(await loadedPowerLoss(peer, pgbench, say));
+    say(`${peer} postgresql ${seen.length}/${runs}: ${seen.at(-1)?.outageMs} ms`);
+  }
+  const outages = seen.map(({ outageMs }) => outageMs);
+  return {
+    peer,
+    tuning: 'postgresql',
+    fault: 'power-loss',
+    runs,
+    outageMs: spread(outages),
+    outages,
+    lost: seen.map(({ lost }) => lost),
+    transactionsPerSecond: seen.map(({ transactionsPerSecond }) => transactionsPerSecond),
+    pgbench,
+    load: { before, after: loadAverage() },
+  };
+}
+
 /**
  * Timeouts that are too short for a laboratory form no cluster there: said in the table, and the next one is measured.
  */
 async function entry(peer: string, tuning: string, runs: number): Promise<object> {
   try {
+    if (tuning === 'postgresql') return await postgresql(peer, runs);
     return await (peer === 'holdfast' ? holdfast(runs) : measure(peer, tuning, runs));
   } catch (error) {
     const [failed = ''] = String(error).split('\n');
@@ -148,6 +176,7 @@ const table: object[] = [];
 for (const [peer, tunings] of Object.entries(PEERS)) {
   if (values.peer !== undefined && !values.peer.split(',').includes(peer)) continue;
   for (const tuning of tunings) {
+    if (tuning === 'postgresql' && laboratory !== 'native') continue;
     if (values.tuning !== undefined && !values.tuning.split(',').includes(tuning)) continue;
     table.push(await entry(peer, tuning, Number(values.runs)));
   }

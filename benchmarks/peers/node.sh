@@ -1,7 +1,7 @@
 # node.sh WHAT TUNING NODE, in a node: starts a peer of Holdfast with an address and the small application.
 set -e
 what=$1 tuning=$2 me=$3 ip=10.99.3.100
-case $tuning in disk*) data=/srv/data ;; *) data=/run/peer ;; esac
+case $tuning in disk* | postgresql) data=/srv/data ;; *) data=/run/peer ;; esac
 mkdir -p $data
 cat > /run/application <<END
 #!/bin/sh
@@ -33,7 +33,7 @@ END
   keepalived --use-file=/run/keepalived.conf --pid=/run/k.pid --vrrp_pid=/run/kv.pid --dont-fork --log-console >/lab/peer.log 2>&1 &
   ;;
 pacemaker)
-  case $tuning in default | disk) times= ;; *) times="token: 150
+  case $tuning in default | disk | postgresql) times= ;; *) times="token: 150
   token_retransmits_before_loss_const: 3
   consensus: 180
   join: 30" ;; esac

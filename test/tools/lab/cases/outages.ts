@@ -6,13 +6,14 @@ import { powerLoss } from '../faults/machine.ts';
 import { move } from '../faults/operator.ts';
 import type { Machine } from '../lab.ts';
 import type { Round } from '../loop/round.ts';
+import { holdOpenFiles } from '../open-files.ts';
 import type { Case } from './case.ts';
 import { WITH_POSTGRESQL } from './hiccups.ts';
 import { afterWrites } from './services.ts';
 import { answered, groupWhen, hiccup, said, servedElsewhere } from './steps.ts';
 
 /** A scan of so many files takes many times as long as a fence. */
-const OPEN_FILES = { processes: 100, each: 900 };
+const OPEN_FILES = 90_000;
 const LONGEST_FENCE_MS = 300;
 /** Three checks of a standby. Its first two may scan. */
 const UNTIL_SCANNED_MS = 6_000;
@@ -88,11 +89,7 @@ async function openDiskOnStandby(round: Round): Promise<void> {
 }
 
 const manyOpenFiles = hiccup('many-open-files', async ({ node }) => {
-  const { processes, each } = OPEN_FILES;
-  const holders = new Background(node, 'open-files');
-  await holders.start(`bash -c 'for i in $(seq ${each}); do exec {fd}</etc/passwd; done
-    trap "kill \\$(jobs -p); exit" TERM
-    for i in $(seq ${processes}); do sleep 600 & done; wait'`);
+  const holders = await holdOpenFiles(node, OPEN_FILES);
   return () => holders.stop();
 });
 

@@ -298,7 +298,7 @@ function monitorMsOf({ type }: Resource): number {
 }
 
 /** Returns the secret of the clients. */
-async function startGroup(
+export async function startGroup(
   all: FailoverLab,
   definition: Definition,
   workload: Workload,

@@ -19,7 +19,7 @@ const CHECK_BOOKS = `do $$ begin
     from receipts), 'the books do not balance';
   end $$`;
 
-const loginOf = ({ address }: Pick<Place, 'address'>) =>
+export const loginOf = ({ address }: Pick<Place, 'address'>) =>
   `host=${address} user=postgres password=lab`;
 
 /** The arguments of a psql that reaches the group from the clients' network. */
@@ -77,7 +77,7 @@ export const pgbench: Workload = {
   },
 };
 
-const mariadbOf = ({ address }: Place) => [
+export const mariadbOf = ({ address }: Pick<Place, 'address'>) => [
   ...['mariadb', '--no-defaults', '--skip-column-names', '--unbuffered', '--skip-reconnect'],
   ...[`--host=${address}`, '--user=lab', '--password=lab', 'lab'],
 ];
@@ -105,7 +105,7 @@ export const mariadb: Workload = {
     ),
 };
 
-const redisOf = ({ address, secret }: Service) => [
+export const redisOf = ({ address, secret }: Pick<Service, 'address' | 'secret'>) => [
   'redis-cli',
   '--no-auth-warning',
   '-h',

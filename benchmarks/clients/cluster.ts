@@ -1,0 +1,96 @@
+/** Three nodes of Holdfast that run one service with the file of `holdfast recipe`. */
+import { DEFAULT_TIMEOUTS } from '../../src/cluster/timing.ts';
+import { assertDefined } from '../../src/lib/assert.ts';
+import { FailoverLab } from '../../test/tools/lab/failover-lab.ts';
+import type { Lab } from '../../test/tools/lab/lab.ts';
+import { FLOATING_IP, GROUP, MOUNT_POINT } from '../../test/tools/lab/lab-config.ts';
+import { startGroup } from '../../test/tools/lab/loop/site.ts';
+import { openLab } from '../../test/tools/lab/open-lab.ts';
+import type { Resource } from '../../test/tools/lab/workloads/workload.ts';
+import { COMPILER } from '../../test/tools/sandbox/needs.ts';
+import { faultNamed } from '../failover/faults.ts';
+import type { Scenario } from './scenarios.ts';
+import type { Login, Service } from './services.ts';
+import type { Run } from './summary.ts';
+import { buildClients, LONG_COMMAND_MS, runTrial, type Trial } from './trial.ts';
+
+export type Cluster = Pick<Trial, 'service' | 'program' | 'login'> & {
+  readonly all: FailoverLab;
+  /** Null: the service has no target. */
+  readonly recoveryTime: string | null;
+};
+
+/** Enough for pgbench's tables, and for the log that PostgreSQL's defaults allow. */
+const LUN_MB = 4_096;
+
+export function openServiceLab(service: Service, luns: number, say: (line: string) => void) {
+  const needs = { ...COMPILER, ...service.workload.needs, ...service.library.needs };
+  return openLab('native', { nodes: 3, luns, lunSizeMb: LUN_MB, needs, say });
+}
+
+/** With the journal that `holdfast disk format` gives a disk of this size. */
+export function formatCommand(lun: number): string {
+  const device = `/dev/lab/lun${lun}`;
+  return `mkfs.ext4 -qF -m0 -J size=16 -E lazy_itable_init=0 ${device} && blockdev --flushbufs ${device}`;
+}
+
+/** `recoveryTime` is a duration, `none`, or `recipe` for the one that the recipe prints. */
+export async function startCluster(
+  lab: Lab,
+  service: Service,
+  recoveryTime: string,
+): Promise<Cluster> {
+  const { workload } = service;
+  const program = await buildClients(service, lab.directory);
+  const all = await FailoverLab.start({
+    lab,
+    groups: [],
+    timeouts: DEFAULT_TIMEOUTS,
+    clients: false,
+    bundled: true,
+    say: () => {},
+  });
+  await all.whole();
+  const place = { lab, group: GROUP, index: 0, address: FLOATING_IP, directory: MOUNT_POINT };
+  const recipe = await workload.define(place);
+  await lab.guest(1).ok(formatCommand(0), LONG_COMMAND_MS);
+  const resources: readonly Resource[] = [
+    { name: 'lun', type: 'disk', ...(await lab.diskParameters(0)) },
+    { type: 'filesystem', disk: 'lun', directory: MOUNT_POINT, options: recipe.mountOptions ?? [] },
+    ...recipe.resources.map((resource) => withTarget(resource, recoveryTime)),
+  ];
+  const printed = await startGroup(
+    all,
+    { name: GROUP, ...recipe.keys, resources },
+    workload,
+    place,
+  );
+  const login: Login = { address: FLOATING_IP, secret: service.secret ?? printed };
+  const target = assertDefined(resources.at(-1), 'the service')['recovery-time'];
+  return { all, service, program, login, recoveryTime: target === undefined ? null : `${target}` };
+}
+
+function withTarget(resource: Resource, recoveryTime: string): Resource {
+  const { 'recovery-time': printed, ...rest } = resource;
+  if (printed === undefined || recoveryTime === 'recipe') return resource;
+  return recoveryTime === 'none' ? rest : { ...rest, 'recovery-time': recoveryTime };
+}
+
+/** Begins with a whole cluster, and gives the old owner its power back at the end. */
+export async function runFault(
+  { all, service, program, login }: Cluster,
+  name: Scenario['fault'],
+  how: Pick<Trial, 'clients' | 'options' | 'load'>,
+): Promise<Run> {
+  const fault = faultNamed(name);
+  await all.whole();
+  await all.cluster.settled();
+  const owner = await all.served();
+  const inject = () => fault.inject(all, owner);
+  const run = await runTrial({ client: all.lab.client, service, program, login, inject, ...how });
+  const next = await all.served({ not: owner.id, after: owner.epoch });
+  const timeline = (await all.timelines(next.id)).find(({ epoch }) => epoch === next.epoch);
+  await fault.repair(all, owner);
+  const phases = Object.entries(timeline?.phasesMs ?? {});
+  return { ...run, phasesMs: Object.fromEntries(phases.map(([key, ms]) => [key, Math.round(ms)])) };
+}

@@ -1,0 +1,73 @@
+/**
+ * `npm run bench -- moves`: whether the memory of a daemon levels off. The toy of `bench failover` moves again and again.
+ * After each tenth of the moves, the benchmark notes the private memory and the open files of the busiest node.
+ */
+import { parseArgs } from 'node:util';
+import { DEFAULT_TIMEOUTS } from '../src/cluster/timing.ts';
+import { DAEMON_PATTERN } from '../test/tools/lab/daemon-command.ts';
+import type { Machine } from '../test/tools/lab/lab.ts';
+import { openLab } from '../test/tools/lab/open-lab.ts';
+import { Campaign } from './failover/campaign.ts';
+import { faultNamed } from './failover/faults.ts';
+import { memoryOf } from './node-cost.ts';
+
+const SAMPLES = 10;
+
+const { values } = parseArgs({
+  options: { moves: { type: 'string', default: '2000' }, json: { type: 'boolean' } },
+});
+const moves = Number(values.moves);
+const say = (line: string): void => void process.stderr.write(`${line}\n`);
+if (!(moves > 0 && moves % SAMPLES === 0)) {
+  say(`USAGE: --moves needs a positive multiple of ${SAMPLES}, and not "${values.moves}"`);
+  process.exit(2);
+}
+
+async function costOf(node: Machine) {
+  const { daemon, guardian } = await memoryOf(node);
+  return {
+    v8HeapMb: Math.round(daemon.v8Heap),
+    otherPrivateMb: Math.round(daemon.otherPrivate),
+    guardianPrivateMb: Math.round(guardian.v8Heap + guardian.otherPrivate),
+    openFiles: Number(await node.ok(`ls /proc/$(pgrep -of '${DAEMON_PATTERN}')/fd | wc -l`)),
+  };
+}
+
+async function sample(nodes: readonly Machine[], done: number): Promise<object> {
+  const costs = await Promise.all(nodes.map(costOf));
+  const most = costs.reduce((a, b) =>
+    a.v8HeapMb + a.otherPrivateMb >= b.v8HeapMb + b.otherPrivateMb ? a : b,
+  );
+  const line = { moves: done, ...most };
+  say(JSON.stringify(line));
+  return line;
+}
+
+const lab = await openLab('native', { nodes: 3, luns: 1, say });
+try {
+  const never = new AbortController().signal;
+  const campaign = await Campaign.start({
+    lab,
+    say,
+    timeouts: DEFAULT_TIMEOUTS,
+    startMs: 20,
+    prestart: false,
+    slowMs: Infinity,
+    end: never,
+    now: never,
+  });
+  const { all } = campaign;
+  campaign.stop();
+  await all.whole();
+  await all.cluster.settled();
+  const samples = [await sample(lab.nodes, 0)];
+  let owner = await all.served();
+  for (let done = 1; done <= moves; done += 1) {
+    await faultNamed('move').inject(all, owner);
+    owner = await all.served({ not: owner.id, after: owner.epoch });
+    if (done % (moves / SAMPLES) === 0) samples.push(await sample(lab.nodes, done));
+  }
+  console.log(JSON.stringify({ lab: 'native', moves, samples }));
+} finally {
+  await lab.down();
+}
