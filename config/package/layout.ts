@@ -17,11 +17,11 @@ import {
 import { dirname, join, resolve } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { SMALL_NODE } from '../../src/daemon/witness/network/argv.ts';
-import { NO_DEBUGGER } from '../../src/linux/host/signals.ts';
 import { completionScript } from '../../src/operator/cli/completion.ts';
 import { createProgram } from '../../src/operator/cli/program.ts';
 import { bundle, root } from './bundle.ts';
 import { debianChangelog } from './changelog.ts';
+import { launcher } from './launcher.ts';
 import { manualPages } from './manual.ts';
 import { checkNode, type Native } from './native.ts';
 
@@ -29,6 +29,8 @@ const LIBRARY = 'usr/lib/holdfast';
 const UNITS = 'usr/lib/systemd/system';
 const SHARED = 'usr/share/holdfast';
 const DOCUMENTATION = 'usr/share/doc/holdfast';
+/** The daemon's unit creates it. */
+const COMPILE_CACHE = '/var/cache/holdfast';
 
 export type PackageOptions = {
   readonly version: string;
@@ -49,7 +51,8 @@ export async function layOut(
   const at = (...parts: readonly string[]): string => join(stage, ...parts);
   await bundle({ version, native, outDirectory: at(LIBRARY) });
   copyNode(native, at(LIBRARY), at(DOCUMENTATION));
-  for (const name of ['holdfast', 'guardian']) write(at(LIBRARY, name), launcher(name));
+  write(at(LIBRARY, 'holdfast'), launcher('holdfast', { cache: COMPILE_CACHE }));
+  write(at(LIBRARY, 'guardian'), launcher('guardian'));
   mkdirSync(at('usr/bin'));
   symlinkSync('../lib/holdfast/holdfast', at('usr/bin/holdfast'));
 
@@ -87,7 +90,7 @@ export async function layOutWitness(stage: string, version: string, native: Nati
   const documentation = join(stage, `${DOCUMENTATION}-witness`);
   await bundle({ version, native, outDirectory: library, onlyWitness: true });
   copyNode(native, library, documentation);
-  write(join(library, 'witness'), launcher('witness', SMALL_NODE));
+  write(join(library, 'witness'), launcher('witness', { options: SMALL_NODE }));
   mkdirSync(join(stage, 'usr/bin'));
   symlinkSync('../lib/holdfast-witness/witness', join(stage, 'usr/bin/holdfast-witness'));
   const unit = 'holdfast-witness.service';
@@ -127,15 +130,4 @@ export function copy(from: string, to: string): void {
 function write(path: string, text: string): void {
   mkdirSync(dirname(path), { recursive: true });
   writeFileSync(path, path.endsWith('.gz') ? gzipSync(text, { level: 9 }) : text);
-}
-
-/** Finds its files beside itself, wherever the package was unpacked to. */
-function launcher(name: string, options: readonly string[] = []): string {
-  const here = 'here=$(dirname "$(readlink -f "$0")")';
-  return [
-    '#!/bin/sh',
-    here,
-    ['exec "$here/node"', NO_DEBUGGER, ...options, `"$here/${name}.js" "$@"`].join(' '),
-    '',
-  ].join('\n');
 }
