@@ -19,7 +19,7 @@ export const monotonicClock: AlarmClock = {
       if (leftMs > 0) timer = setTimeout(wait, Math.min(Math.ceil(leftMs), LONGEST_TIMER_MS));
       else ring();
     };
-    timer = setTimeout(wait, Math.min(Math.max(0, Math.floor(delayMs)), LONGEST_TIMER_MS));
+    timer = setTimeout(wait, Math.min(Math.max(0, Math.ceil(delayMs)), LONGEST_TIMER_MS));
     return () => clearTimeout(timer);
   },
 

@@ -198,6 +198,28 @@ it.each(SLOW)('slow paths beside one that answers cost one wait together (%s)', 
   watching.abort();
 });
 
+it('the watch defends the disk only while the monitor does not', async () => {
+  const storage = new Storage('a');
+  await storage.call('start');
+  let commands = 0;
+  storage.beforeCommand = () => {
+    commands += 1;
+  };
+  await storage.call('monitor');
+  const ofOneDefence = commands;
+  expect(ofOneDefence).toBeGreaterThan(0);
+  const watching = new AbortController();
+  storage.agent.watch(DISK, contextOf({ signal: watching.signal }), () => {});
+  for (let look = 0; look < 5; look += 1) {
+    await storage.clock.advance(1_700);
+    await storage.call('monitor');
+  }
+  expect(commands).toBe(6 * ofOneDefence);
+  await storage.clock.advance(4_500);
+  expect(commands).toBe(8 * ofOneDefence);
+  watching.abort();
+});
+
 it('paths that have failed are reported at once, but only if none may still answer', async () => {
   const storage = new Storage('a', 'b');
   await storage.call('start');

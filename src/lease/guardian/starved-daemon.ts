@@ -22,6 +22,8 @@ export type StarvedDaemonOptions = {
 };
 
 const LOOK_EVERY_MS: Millis = 250;
+/** Nothing can be done for an ordinary daemon, so the guardian only checks that it still is one. */
+const ORDINARY_LOOK_EVERY_MS: Millis = 2_000;
 const STARVED_AFTER_MS: Millis = 1_000;
 /** The kernel takes 0.95 s off the debt in each second. */
 const PAID_BACK = 0.95;
@@ -40,10 +42,12 @@ export class StarvedDaemon {
   }
 
   async watch(signal: AbortSignal): Promise<void> {
-    const { clock } = this.#options;
+    const { clock, isRealTime } = this.#options;
     while (!signal.aborted) {
-      const dueMs = clock.now() + LOOK_EVERY_MS;
-      await clock.after(LOOK_EVERY_MS, signal).catch(() => {}); // Aborted.
+      const isOrdinary = this.#backAtMs === Infinity && !isRealTime();
+      const pauseMs = isOrdinary ? ORDINARY_LOOK_EVERY_MS : LOOK_EVERY_MS;
+      const dueMs = clock.now() + pauseMs;
+      await clock.after(pauseMs, signal).catch(() => {}); // Aborted.
       this.#look(clock.now(), clock.now() - dueMs);
     }
   }

@@ -4,7 +4,6 @@
  *
  * The frames are in `announcement-frames.ts`.
  */
-import type { Millis } from '../../lib/ids.ts';
 import type { Bound } from '../deadline.ts';
 import { parseAddress } from './address.ts';
 import {
@@ -16,10 +15,10 @@ import {
   neighbourQuestion,
   presence,
 } from './announcement-frames.ts';
+import { LOOK_EVERY_MS, listen } from './listen.ts';
 import { type Link, link, macBytes, macText } from './network.ts';
 import { close, open, received, sender, transmit } from './packet-socket.ts';
 
-const LOOK_EVERY_MS: Millis = 5;
 /** One lost frame must not make a machine look dead. */
 const DIRECT_QUESTIONS = 3;
 
@@ -150,10 +149,8 @@ async function askWire(
     for (const wanted of unanswered.values()) {
       transmit(fd, neighbourQuestion(mac, wanted, asker), through);
     }
-    const untilMs = options.clock.now() + options.timeoutMs;
-    while (unanswered.size > 0 && options.clock.now() < untilMs) {
-      await options.clock.after(LOOK_EVERY_MS, options.signal);
-      for (const frame of received(fd)) {
+    for await (const frames of listen(() => received(fd), options)) {
+      for (const frame of frames) {
         if (options.unicast && !frame.subarray(0, 6).equals(mac)) continue;
         for (const [address, wanted] of unanswered) {
           const claiming = claimant(frame, wanted);
@@ -162,6 +159,7 @@ async function askWire(
           unanswered.delete(address);
         }
       }
+      if (unanswered.size === 0) break;
     }
     return holders;
   } finally {

@@ -63,3 +63,19 @@ describe('a daemon that wants to run and is not let', () => {
     expect(await watch(times(40, STARVES), false)).toEqual([]);
   });
 });
+
+it('an ordinary daemon is looked at rarely, until it becomes real-time', async () => {
+  const end = new AbortController();
+  const pausesMs: number[] = [];
+  const after = async (delayMs: number) => {
+    if (pausesMs.push(delayMs) === 4) end.abort();
+  };
+  await new StarvedDaemon({
+    clock: { now: () => 0, after },
+    progress: () => null,
+    isRealTime: () => pausesMs.length >= 2,
+    setRealTime: () => true,
+    log: () => {},
+  }).watch(end.signal);
+  expect(pausesMs).toEqual([2_000, 2_000, LOOK_MS, LOOK_MS]);
+});

@@ -120,6 +120,8 @@ class DiskAgent {
   readonly #defences = new SingleFlight<DiskVerdict>();
   readonly #open = new Map<string, OpenDevice>();
   readonly #taken = new Map<string, Taken>();
+  /** When the last defence began. */
+  readonly #defendedMs = new WeakMap<Taken, Millis>();
   /** From the last preflight check, so that a takeover need not ask again. */
   readonly #capable = new WeakMap<OpenDevice, { atMs: Millis; capabilities: FenceCapabilities }>();
   /** From the preflight checks since the last ownership, so that a takeover need not scan for raw writers. */
@@ -303,17 +305,25 @@ class DiskAgent {
     });
   }
 
-  /** Runs the defence every `monitorIntervalMs`. Reports a lost disk once and then ends. */
+  /**
+   * Runs the defence when none has begun for `monitorIntervalMs`. Usually the monitor has run one by then, but its
+   * read may hang. Reports a lost disk once and then ends.
+   */
   async watch(
     definition: ResourceDefinition,
     context: ActionContext,
     changed: (outcome: Outcome) => void,
   ): Promise<void> {
     const { signal } = context;
+    let pauseMs = definition.monitorIntervalMs;
     while (!signal.aborted) {
-      await this.#clock.after(definition.monitorIntervalMs, signal).catch(() => {}); // The abort is seen below.
+      await this.#clock.after(pauseMs, signal).catch(() => {}); // The abort is seen below.
       const taken = this.#takenNow(definition, context);
       if (signal.aborted || taken === null) return;
+      const defendedMs = this.#defendedMs.get(taken) ?? -Infinity;
+      pauseMs = defendedMs + definition.monitorIntervalMs - this.#clock.now();
+      if (pauseMs > 0) continue;
+      pauseMs = definition.monitorIntervalMs;
       const limit = { ...definition, signal, clock: this.#clock };
       const outcome = await checked(limit, (bound) => this.#defend(taken, bound));
       const lost = outcome.code === 'DISK_FENCED' || outcome.code === 'DISK_REGISTRATION_LOST';
@@ -325,6 +335,7 @@ class DiskAgent {
 
   async #defend(taken: Taken, bound: Pick<Defend, 'signal' | 'pathTimeoutMs'>): Promise<Outcome> {
     const { device, held } = taken;
+    this.#defendedMs.set(taken, this.#clock.now());
     const defend = () => this.#fence.defend({ device, held, ...bound });
     return verdictOutcome(
       await this.#defences.ask(`${held.identity} ${held.key}`, defend),
