@@ -1,6 +1,6 @@
 /**
- * `npm run bench -- moves`: whether the memory of a daemon levels off. The toy of `bench failover` moves again and again.
- * After each tenth of the moves, the benchmark notes the private memory and the open files of the busiest node.
+ * `npm run bench -- moves`: whether the memory of a daemon levels off. The toy of `bench failover` moves many times.
+ * After each tenth of the moves, the benchmark notes the private memory and the open files of the largest daemon.
  */
 import { parseArgs } from 'node:util';
 import { DEFAULT_TIMEOUTS } from '../src/cluster/timing.ts';

@@ -36,7 +36,7 @@ export type Trial = {
 };
 
 export const LONG_COMMAND_MS = 900_000;
-/** The connections get this age before the fault, and up to a second more, so that no timer is always in step with it. */
+/** The age of the connections at the fault. Up to a second is added, so that no timer is always in step with it. */
 const LEAST_AGE_MS = 2_000;
 const RECOVERY_LIMIT_MS = 300_000;
 /** How long a client that hangs or is slow to come back is watched, after the service is ready. */

@@ -95,7 +95,7 @@ const mountCommand = (lun: number): string =>
 async function untilTrue(lab: Lab, login: Login, sql: string, what: string): Promise<void> {
   let answer = '';
   const isTrue = async () => {
-    // The first process of a node reaps its orphans only when it gets a command. `pg_ctl` waits for that.
+    // The first process of a node reaps its orphans only when it gets a command.
     await Promise.all(lab.nodes.map((node) => node.exec('true')));
     answer = await lab.client.run(psql(login, sql)).catch(String);
     return answer.trim() === 't';

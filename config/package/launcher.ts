@@ -1,4 +1,4 @@
-/** The shell script that starts a bundled program. It finds its files beside itself, wherever the package was unpacked to. */
+/** The shell script that starts a bundled program. It finds its files beside itself, wherever they were unpacked. */
 import { NO_DEBUGGER } from '../../src/linux/host/signals.ts';
 
 export type LauncherOptions = {
