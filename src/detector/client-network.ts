@@ -41,6 +41,8 @@ const FRESH_ROUNDS = 3;
  * linked for as long again. This number is larger, so that neither of two servers appears to be the better one.
  */
 export const SILENT_ROUNDS = 8;
+/** A client's packet shows for this many rounds that the port works. The port may lose its VLAN afterwards. */
+export const CLIENT_ROUNDS = 30;
 
 /** The daemon of a peer whose heartbeats arrive. */
 export type RunningPeer = { readonly node: NodeId; readonly incarnation: number };
@@ -67,8 +69,8 @@ export class ClientNetwork {
   readonly #linkedInRound = new Map<NodeId, number>();
   /** The last round of the newest link that has ended with the partner's daemon. */
   #outlivedRound: number | null = null;
-  /** A packet for a floating address has arrived since the last hello. */
-  #hasClients = false;
+  /** When a packet for a floating address was last seen. A hello makes that needless, and clears it. */
+  #clientInRound: number | null = null;
   #missedFramesInRound: number | null = null;
 
   beginRound(running: readonly RunningPeer[]): void {
@@ -93,11 +95,11 @@ export class ClientNetwork {
     peer.newestHello = round;
     peer.heardInRound = this.#round;
     if (hearsUs) this.#linkedInRound.set(from, this.#round);
-    this.#hasClients = false;
+    this.#clientInRound = null;
   }
 
   clientArrived(): void {
-    if (this.wantsClients) this.#hasClients = true;
+    if (this.wantsClients) this.#clientInRound = this.#round;
   }
 
   /** Frames have arrived that this daemon could not look at. They may have been hellos, or packets of clients. */
@@ -108,7 +110,8 @@ export class ClientNetwork {
   /** Whether a client's packet would be news. A node that hears hellos already knows that frames arrive. */
   get wantsClients(): boolean {
     const peers = [...this.#peers.keys()];
-    return !this.#hasClients && peers.length > 0 && !peers.some((node) => this.hears(node));
+    const hasJustSeenOne = this.#isWithin(FRESH_ROUNDS, this.#clientInRound);
+    return !hasJustSeenOne && peers.length > 0 && !peers.some((node) => this.hears(node));
   }
 
   hears(node: NodeId): boolean {
@@ -126,9 +129,10 @@ export class ClientNetwork {
     if (this.#hasOutlived(lostLinks)) return 'was-linked';
     if (missed.length === 0) return 'unsure';
     const wasLinked = lostLinks.length > 0;
-    if (this.#hasClients && !wasLinked) return 'unsure';
+    const hasClients = this.#isWithin(CLIENT_ROUNDS, this.#clientInRound);
+    if (hasClients && !wasLinked) return 'unsure';
     if (this.#isWithin(SILENT_ROUNDS, this.#missedFramesInRound)) return 'flooded';
-    if (this.#hasClients) return 'only-clients';
+    if (hasClients) return 'only-clients';
     return wasLinked ? 'lost' : 'never-linked';
   }
 

@@ -1,6 +1,11 @@
 /** What one node concludes from the hellos on one network. */
 import { expect, it } from 'vitest';
-import { ClientNetwork, SILENT_ROUNDS, worstOf } from '../../src/detector/client-network.ts';
+import {
+  CLIENT_ROUNDS,
+  ClientNetwork,
+  SILENT_ROUNDS,
+  worstOf,
+} from '../../src/detector/client-network.ts';
 
 const PEER = { node: 'node2', incarnation: 7 };
 let peersRound = 0;
@@ -76,12 +81,21 @@ it('a copy of a hello is no sign of life', () => {
 it('a client that gets through clears the node, until hellos come again', () => {
   const network = silence(linked(), SILENT_ROUNDS);
   network.clientArrived();
-  expect([silence(network, 100).reach, network.wantsClients]).toEqual(['only-clients', false]);
+  expect([network.reach, network.wantsClients]).toEqual(['only-clients', false]);
   expect(silence(hello(network), SILENT_ROUNDS).reach).toBe('lost');
 
   const isolated = silence(new ClientNetwork(), 100);
   isolated.clientArrived();
   expect(isolated.reach).toBe('unsure');
+});
+
+it('a node that only clients reach is lost when they stop, as after the loss of its VLAN', () => {
+  const network = silence(linked(), SILENT_ROUNDS);
+  for (let packet = 0; packet < 10; packet += 1) {
+    network.clientArrived();
+    expect(silence(network, CLIENT_ROUNDS - 1).reach).toBe('only-clients');
+  }
+  expect(silence(network, 1).reach).toBe('lost');
 });
 
 it('a node that receives and cannot send is lost, although packets of clients arrive', () => {

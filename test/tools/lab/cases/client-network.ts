@@ -12,15 +12,15 @@ import { answered, groupWhen, hiccup, servedElsewhere } from './steps.ts';
 /** Longer than the way from a lost VLAN to the move. */
 const LONGER_THAN_A_MOVE_MS = 30_000;
 
-/** Switches a flag of the node's port on. The port is made anew when the node boots. */
-const portWith = (flag: string) =>
+/** Changes a flag of the node's port. The port is made anew when the node boots. */
+const portWith = (flag: string, wanted: 'on' | 'off' = 'on') =>
   hiccup(`port-${flag}`, async ({ site, node }) => {
     const set = (value: string) =>
       site.lab.client.run(['bridge', 'link', 'set', 'dev', tapOf(node.id, PUBLIC), flag, value]);
-    await set('on');
+    await set(wanted);
     // A node without power may have no port.
     return () =>
-      set('off').catch((error: unknown) => {
+      set(wanted === 'on' ? 'off' : 'on').catch((error: unknown) => {
         if (!/Cannot find/.test(String(error))) throw error;
       });
   });
@@ -53,6 +53,17 @@ async function loseVlan(round: Round): Promise<void> {
   await groupWhen(round, next, `${owner.name} has a warning`, ({ preflight }) =>
     preflight.some(({ node, code }) => node === owner.name && code === 'CLIENT_NETWORK_SILENT'),
   );
+}
+
+/** The hellos are broadcasts. The client knows the owner's MAC address, and needs none. */
+async function loseVlanAfterPeers(round: Round): Promise<void> {
+  const { owner, epoch } = round.roles();
+  await round.inject(portWith('bcast_flood', 'off'), owner);
+  await pause(2 * LONGER_THAN_A_MOVE_MS);
+  round.check('the group stays while clients reach it', round.roles().epoch === epoch);
+  await round.inject(missingVlan, owner);
+  await pause(LONGER_THAN_A_MOVE_MS);
+  await servedElsewhere(round, owner, epoch);
 }
 
 /** The checkers `needless-harm` and `status` judge it. */
@@ -98,6 +109,12 @@ export const CLIENT_NETWORK_CASES: readonly Case[] = [
     name: 'missing-vlan',
     about: "the owner's switch port loses the clients' VLAN, and the group moves",
     play: loseVlan,
+  },
+  {
+    ...usual,
+    name: 'vlan-after-peers',
+    about: 'only clients reach the owner, then its port loses their VLAN too, and the group moves',
+    play: loseVlanAfterPeers,
   },
   {
     ...usual,
