@@ -95,6 +95,8 @@ export class Watch {
   readonly heard: Heard[] = [];
   readonly ready: Promise<void>;
   readonly #process: ClientProcess;
+  /** `heard` is complete up to this time of the wall clock. */
+  #readUpTo = 0;
 
   constructor(lab: Lab, ...addresses: readonly string[]) {
     const ready = Promise.withResolvers<void>();
@@ -109,8 +111,15 @@ export class Watch {
     this.ready.catch(() => {});
     collect(child, (line) => {
       if ('watching' in line) ready.resolve();
+      else if ('readUpTo' in line) this.#readUpTo = Number(line['readUpTo']);
       else this.heard.push(line as unknown as Heard);
     });
+  }
+
+  /** Waits until `heard` has the frames that arrived before this call. */
+  async catchUp(): Promise<void> {
+    const now = Date.now();
+    await until(() => this.#readUpTo >= now, { what: 'the watch has read all frames' });
   }
 
   stop(): void {

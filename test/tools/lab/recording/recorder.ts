@@ -104,6 +104,7 @@ export class Recorder {
     if (this.#failure !== undefined) throw this.#failure;
     const { lab, timeouts, hasWitness } = this.#all;
     const takeovers = await this.#takeovers();
+    await this.#watch.catchUp();
     const [fromAt, toAt] = [this.#fromAt, Date.now()];
     const recording = {
       fromAt,

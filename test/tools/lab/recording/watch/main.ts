@@ -2,7 +2,8 @@
  * `node main.ts ADDRESS…`, run in the laboratory's namespace: says, a JSON line each, whenever a
  * guest was heard to speak for one of the addresses, with the kernel's time and the port of the
  * switch. It also asks "who has it?" by broadcast every 25 ms, since a machine that is not asked
- * does not show. It leaves out most frames of a guest that keeps speaking. Ends with its standard input.
+ * does not show. It leaves out most frames of a guest that keeps speaking. It says when it has read all frames,
+ * because a burst of them makes it lag. Ends with its standard input.
  */
 
 import { readFileSync } from 'node:fs';
@@ -52,9 +53,13 @@ const questions = addresses.map((address) =>
 const socket = new PacketSocket();
 const heard = new HeardSpeech(ports, bridge, addresses);
 setInterval(() => {
+  const readUpTo = Date.now();
   for (let i = 0; i < frameLimit; i += 1) {
     const arrival = socket.read();
-    if (arrival === undefined) return;
+    if (arrival === undefined) {
+      process.stdout.write(`${JSON.stringify({ readUpTo })}\n`);
+      return;
+    }
     if (!knownInterfaces.has(arrival.interfaceIndex)) learnInterface(arrival.interfaceIndex);
     const speech = heard.observe(arrival);
     if (speech !== undefined) tell(speech);
