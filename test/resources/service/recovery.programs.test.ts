@@ -70,6 +70,21 @@ describe.each([
   });
 });
 
+it('mariadb ends its flush while clients keep writing', async () => {
+  const { act, admit, shell, agent, definition, context } = await prepareService('mariadb');
+  await act('start');
+  await admit();
+  await shell(`${MARIADB} shop -e 'create table counter (n int)'`);
+  const writers = [1, 2, 3, 4].map(() =>
+    shell(`${MARIADB} shop --delimiter=// -e 'loop insert counter values (1); end loop' || true`),
+  );
+  const rows = async () => Number(await shell(`${MARIADB} shop -e 'select count(*) from counter'`));
+  await expect.poll(rows, { timeout: 30_000 }).toBeGreaterThan(100);
+  expect(await agent.flush(definition, context)).toMatchObject({ status: 0 });
+  expect(await act('stop')).toMatchObject({ status: 0, detail: '' });
+  await Promise.all(writers);
+});
+
 describe('postgresql', () => {
   const show = (name: string) => `${PSQL} -c 'show ${name}'`;
 

@@ -4,7 +4,7 @@ import { compareVersions, versionOf } from '../../service/installation.ts';
 import type { Service, Site } from '../../service/port.ts';
 import { MIB } from '../../service/recovery.ts';
 import { type Setup, unsuitable } from '../../service/setup.ts';
-import { client } from './client.ts';
+import { flush, pendingLogQuery } from './checkpoint.ts';
 import { bytesOf, optionsOf } from './options.ts';
 import { places } from './places.ts';
 import { probe } from './probe.ts';
@@ -26,8 +26,6 @@ const OLD_UPGRADE_INFO = 'mysql_upgrade_info';
 /** MariaDB's default and its minimum for `innodb-log-file-size`. */
 const USUAL_LOG = '96M';
 const LEAST_LOG_MIB = 4;
-const PENDING_LOG = `select variable_value from information_schema.global_status
-  where variable_name = 'INNODB_CHECKPOINT_AGE'`;
 
 export const service: Service = {
   user: 'mysql',
@@ -119,10 +117,8 @@ export const service: Service = {
     return boundMib * MIB < ownBytes ? [`--innodb-log-file-size=${boundMib}M`] : [];
   },
 
-  pendingLogQuery: (site) => client(site, PENDING_LOG),
-
-  // A release without this variable refuses the command, and its shutdown then writes all pages.
-  flush: (site, setup) => setup.run(...client(site, 'set global innodb_log_checkpoint_now = on')),
+  pendingLogQuery,
+  flush,
 
   probe,
 };
