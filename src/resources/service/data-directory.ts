@@ -59,12 +59,15 @@ type Directory = {
 };
 
 /**
- * Runs before the server is launched.
+ * Runs before the server is launched, and returns the arguments that `Service.launchOptions` adds to its command.
  *
  * @throws HoldfastError SERVICE_DATA_MISSING or SERVICE_DATA_DIFFERENT, with the directory unchanged; the other codes
  *   that begin with SERVICE_; PATH_NOT_TRUSTED
  */
-export async function prepareData(options: DataOptions): Promise<void> {
+export async function prepareData(
+  options: DataOptions,
+  logLimitBytes: number,
+): Promise<readonly string[]> {
   const { service, site, setup, expected, installed } = options;
   const directory = await examine(options);
   const decision = decideOrRefuse(site, expected, directory.found);
@@ -80,6 +83,9 @@ export async function prepareData(options: DataOptions): Promise<void> {
   if (decision === 'adopt') await giveCopiesToUser(service, directory);
   if (decision !== 'serve') await service.adopt?.(site, setup);
   await service.configure(site, setup);
+  const launchOptions = service.launchOptions?.(site, setup, logLimitBytes);
+  // Clients wait, so this runs beside the other steps. Their errors say more, and come first.
+  launchOptions?.catch(() => {});
   const inspection = await inspect(options, directory.storage);
   // An operator may have copied the data here a moment ago.
   if (decision !== 'serve') await setup.asRoot.run('sync', '-f', ...options.mountPoints);
@@ -93,6 +99,7 @@ export async function prepareData(options: DataOptions): Promise<void> {
     if (record !== null && committedSeal(expected)) await options.commit(record);
   });
   options.judgeRestart(null);
+  return (await launchOptions) ?? [];
 }
 
 /**
@@ -110,7 +117,7 @@ export async function auditData(options: DataOptions): Promise<void> {
   await noteFileOwners(options, inspection);
   await inspection.audit?.();
   const onlyRead = inspection.places.filter((place) => !isWritten(place));
-  await checkPlaces(onlyRead, storage, setup);
+  await checkPlaces([...((await inspection.readPlaces?.()) ?? []), ...onlyRead], storage, setup);
   requireSyncOption(inspection.syncMounts, refusals);
   if (verdict.kind === 'unknown' && finding !== null)
     throw setupFailure(`${finding}; that cannot be checked again: ${verdict.reason}`);

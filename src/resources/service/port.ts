@@ -59,6 +59,8 @@ export type Brought = {
 export type Inspection = {
   /** Where the data are. */
   readonly places: readonly Place[];
+  /** More places with the use `read`, if finding them would delay a start. Only the monitor asks. */
+  readPlaces?(): Promise<readonly Place[]>;
   /** The last step of a start, after all checks have passed. It also clears away what a crash has left. */
   prepareLaunch?(installed: Versions): Promise<void>;
   /** The monitor calls it if the places are in order. It finds the faults that they do not show. Default: safe. */

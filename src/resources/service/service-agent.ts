@@ -94,11 +94,10 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
     );
     const fit = await this.#judgeNode(action, installed);
     if (fit.status !== 0) return fit;
-    const setUp: OwnLogic['setUp'] = async (command, signal) => {
+    const setUp: OwnLogic['setUp'] = (command, signal) => {
       const setup = new Setup(command, signal, prefix);
-      await prepareData(this.#dataOptions({ ...action, signal }, setup, installed));
-      const options = this.#service.launchOptions?.(siteOf(action), setup, logLimitBytes(action));
-      return (await options) ?? [];
+      const options = this.#dataOptions({ ...action, signal }, setup, installed);
+      return prepareData(options, logLimitBytes(action));
     };
     const [definition, context] = this.#asApplication(action);
     const starting = { ...context, setUp };

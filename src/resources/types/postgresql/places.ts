@@ -22,10 +22,14 @@ const CATALOG_VERSION_OFFSET = 12;
 
 export async function places(site: Site, setup: Setup): Promise<readonly Place[]> {
   const { directory } = site;
-  const [links, restored, settings] = await Promise.all([
+  const [links, restored, included] = await Promise.all([
     filesIn(directory, setup, '-type', 'l'),
     setup.read('cut', '-d', ' ', '-f2-', `${directory}/tablespace_map`),
-    settingsFiles(site, setup),
+    includedFrom(
+      `${directory}/postgresql.conf`,
+      (paths) => includesIn(paths, setup),
+      DEEPEST_INCLUDE,
+    ),
     requireOwnDirectory(site, setup),
   ]);
   const linked = links
@@ -42,7 +46,7 @@ export async function places(site: Site, setup: Setup): Promise<readonly Place[]
     ...linked,
     ...(await tablesIn(tablespaces, site, setup)),
     ...essentials(directory, 'base', 'global/pg_control'),
-    ...settings,
+    ...included,
     ...links.filter((name) => name.endsWith('.conf')).map((name) => read(`${directory}/${name}`)),
   ];
 }
@@ -70,21 +74,10 @@ async function tablesIn(
 }
 
 /** TLS files are left out, because it is normal that each node has its own. */
-async function settingsFiles(site: Site, setup: Setup): Promise<readonly Place[]> {
-  const [logins, userMaps, included] = await Promise.all([
-    settingOf('hba_file', site, setup),
-    settingOf('ident_file', site, setup),
-    includedFrom(
-      `${site.directory}/postgresql.conf`,
-      (paths) => includesIn(paths, setup),
-      DEEPEST_INCLUDE,
-    ),
-  ]);
-  return [
-    read(logins, 'the setting hba_file'),
-    read(userMaps, 'the setting ident_file'),
-    ...included,
-  ];
+export function loginFiles(site: Site, setup: Setup): Promise<readonly Place[]> {
+  const placeOf = async (setting: string) =>
+    read(await settingOf(setting, site, setup), `the setting ${setting}`);
+  return Promise.all(['hba_file', 'ident_file'].map(placeOf));
 }
 
 async function includesIn(paths: readonly string[], setup: Setup): Promise<readonly Place[]> {

@@ -4,7 +4,7 @@ import type { Service, Site } from '../../service/port.ts';
 import type { RestartVerdict } from '../../service/restart-finding.ts';
 import { type Setup, setupFailure, unsuitable } from '../../service/setup.ts';
 import { launchOptions } from './launch-options.ts';
-import { places } from './places.ts';
+import { loginFiles, places } from './places.ts';
 import { probe } from './probe.ts';
 import { psql } from './psql.ts';
 import { dataVersion, installations, programsOf } from './versions.ts';
@@ -84,6 +84,7 @@ export const service: Service = {
 
   inspect: async (site, setup) => ({
     places: await places(site, setup),
+    readPlaces: () => loginFiles(site, setup),
     prepareLaunch: () => removeStaleLocks(site, setup),
     checkRestart: () => checkLogins(site, setup),
     audit: () => checkpointTablespaces(site, setup),
