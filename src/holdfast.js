@@ -38,6 +38,8 @@ const DAEMON_OPTIONS = [
   '--single-threaded-gc',
   // A small young generation keeps the pauses of the garbage collector short.
   '--max-semi-space-size=4',
+  // By default the heap grows to four times its live objects. With many groups, that is hundreds of MB of garbage.
+  '--heap-growing-percent=50',
   ...EAGER,
 ];
 /** To choose other options, start Node with `--no-flush-bytecode` and those options. */
