@@ -15,7 +15,7 @@ import type { Epoch, Millis } from '../../lib/ids.ts';
 import { getOrInsert } from '../../lib/map.ts';
 import { withDeadline } from '../../linux/deadline.ts';
 import { type ClientMessage, MOST_RELAYED_SYNS } from '../../mesh/control.ts';
-import { addressesToHold, addressOf, holdMsOf, isStarted } from '../clients/hold-rule.ts';
+import { addressesToHold, addressOf, holdMsOf, isStarted, leadMsOf } from '../clients/hold-rule.ts';
 import type { GroupContext, News, Output } from '../effects.ts';
 import type { OfKind } from '../events.ts';
 import type { ClientTcp, Ports } from '../world.ts';
@@ -31,6 +31,7 @@ type Hold = {
   readonly context: GroupContext;
   readonly definition: ResourceDefinition;
   readonly address: string;
+  readonly askedMs: Millis;
   /** Resolves when the kernel holds, or has refused. */
   readonly begun: Promise<void>;
   /** The first ending counts. */
@@ -80,11 +81,19 @@ export class ClientHolds {
     const addresses = run === undefined ? [] : addressesToHold(action, run);
     if (addresses.length === 0) return null;
     const holds = getOrInsert(this.#holds, context.epoch, () => new Map<string, Hold>());
-    const begun = addresses.map(
-      (address) => getOrInsert(holds, address.name, () => this.#begin(context, address)).begun,
+    const needed = addresses.map((address) =>
+      getOrInsert(holds, address.name, () => this.#begin(context, address)),
     );
-    const work = () => Promise.all(begun);
-    return withDeadline<unknown>({ clock, timeoutMs: BEGIN_WITHIN_MS, work, late: () => {} });
+    const work = () => Promise.all(needed.map(({ begun }) => begun));
+    const begun = withDeadline<unknown>({
+      clock,
+      timeoutMs: BEGIN_WITHIN_MS,
+      work,
+      late: () => {},
+    });
+    const leadMs =
+      Math.max(...needed.map(({ askedMs }) => askedMs)) + leadMsOf(action) - clock.now();
+    return leadMs > 0 ? begun.then(() => clock.after(leadMs)) : begun;
   }
 
   groupChanged({ epoch, state }: OfKind<News, 'local'>): void {
@@ -109,6 +118,7 @@ export class ClientHolds {
       context,
       definition,
       address: addressOf(definition),
+      askedMs: this.#ports.clock.now(),
       begun: this.#attempt(this.#holdInKernel(context, definition)),
       ending: Promise.withResolvers(),
       relaysLeft: MOST_RELAYED_SYNS,

@@ -7,11 +7,14 @@
  */
 import type { ResourceDefinition } from '../../cluster/definition.ts';
 import type { Millis } from '../../lib/ids.ts';
-import { classOf } from '../../resources/manifests.ts';
+import { classOf, MANIFESTS } from '../../resources/manifests.ts';
 import type { GroupRun } from '../../resources/run/group-run.ts';
 import { DEFAULT_HOLD_MS } from '../../resources/types/floating-ip/manifest.ts';
 import type { Output } from '../effects.ts';
 import type { OfKind } from '../events.ts';
+
+/** A login takes several round trips, and a busy server needs a while to check a password. */
+export const LOGIN_MS: Millis = 150;
 
 type Run = Pick<GroupRun, 'phase' | 'resources'>;
 
@@ -31,6 +34,14 @@ export function addressesToHold(
   if (verb === 'stop' && run.phase === 'stopping' && isApplication(definition))
     return wanted.filter((address) => isStarted(run, address));
   return [];
+}
+
+/** How long the hold must have lasted before the action. A service would fail the logins that are under way. */
+export function leadMsOf({
+  verb,
+  definition,
+}: Pick<OfKind<Output, 'act'>, 'verb' | 'definition'>): Millis {
+  return verb === 'stop' && MANIFESTS.get(definition.type)?.service !== undefined ? LOGIN_MS : 0;
 }
 
 /** 0: the address holds no client. */

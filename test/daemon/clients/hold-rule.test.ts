@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { ResourceDefinition } from '../../../src/cluster/definition.ts';
-import { addressesToHold } from '../../../src/daemon/clients/hold-rule.ts';
+import { addressesToHold, LOGIN_MS, leadMsOf } from '../../../src/daemon/clients/hold-rule.ts';
 import type { GroupContext } from '../../../src/daemon/effects.ts';
 import { assertDefined } from '../../../src/lib/assert.ts';
 import type {
@@ -73,4 +73,11 @@ it('`hold-clients` is false, or a duration of at most two minutes', () => {
   expect([false, '2min', 500].map(read)).toEqual([false, 120_000, 500]);
   for (const given of [true, '0s', '121s', 'soon', null])
     expect(read(given)).toBe('expected false, or a duration of at most 2min');
+});
+
+it('only the stop of a service waits for the logins that began before the hold', () => {
+  const leadMs = (verb: ActionVerb, type: string) =>
+    leadMsOf({ verb, definition: { ...SECOND, type } });
+  expect(leadMs('stop', 'postgresql')).toBe(LOGIN_MS);
+  expect([leadMs('stop', 'application'), leadMs('start', 'floating-ip')]).toEqual([0, 0]);
 });
