@@ -18,30 +18,30 @@ describe.each([
     type: 'postgresql',
     twoMib: `${PSQL} -c "create table filler as select repeat('x', 200) from generate_series(1, 10000)"`,
     logMib: `${PSQL} -c "select setting from pg_settings where name = 'max_wal_size'"`,
-    ownLimit: 'echo max_wal_size = 40MB >> $data/postgresql.conf',
-    sizesMib: { usual: 1_024, threeSeconds: 48, least: 32, own: 40 },
+    ownLimit: 'echo max_wal_size = 160MB >> $data/postgresql.conf',
+    leastMib: 32,
     refuseLogin: `sed -i '1i local all all reject' $data/pg_hba.conf; ${PSQL} -c 'select pg_reload_conf()'`,
   },
   {
     type: 'mariadb',
     twoMib: `${MARIADB} shop -e "create table filler as select repeat('x', 200) x from seq_1_to_10000"`,
     logMib: `${MARIADB} -e 'select @@innodb_log_file_size div 1048576'`,
-    ownLimit: 'echo innodb_log_file_size = 10M >> $data/my.cnf',
-    sizesMib: { usual: 96, threeSeconds: 24, least: 4, own: 10 },
+    ownLimit: 'echo innodb_log_file_size = 160M >> $data/my.cnf',
+    leastMib: 96,
     refuseLogin: `${MARIADB} -e 'drop user mysql@localhost'`,
   },
-])('$type', ({ type, twoMib, logMib, ownLimit, sizesMib, refuseLogin }) => {
+])('$type', ({ type, twoMib, logMib, ownLimit, leastMib, refuseLogin }) => {
   it('gets a log that fits `recovery-time`, and never a larger one than its own', async () => {
     const service = await stoppedService(type);
     const sizeWith = async (more: Record<string, number>) => {
       await restart(service, more);
       return Number(await service.shell(logMib));
     };
-    expect(await sizeWith({})).toBe(sizesMib.usual);
-    expect(await sizeWith({ 'recovery-time': 3_000 })).toBe(sizesMib.threeSeconds);
-    expect(await sizeWith({ 'recovery-time': 1 })).toBe(sizesMib.least);
     await service.shell(ownLimit);
-    expect(await sizeWith({ 'recovery-time': 3_000 })).toBe(sizesMib.own);
+    expect(await sizeWith({})).toBe(160);
+    expect(await sizeWith({ 'recovery-time': 3_000, 'recovery-rate': 40 })).toBe(120);
+    expect(await sizeWith({ 'recovery-time': 1 })).toBe(leastMib);
+    expect(await sizeWith({ 'recovery-time': 60_000 })).toBe(160);
     expect(await service.read()).toEqual(['first']);
   });
 
@@ -60,7 +60,8 @@ describe.each([
   });
 
   it('reports a recovery only after a crash, and keeps its data when the target shrinks its log', async () => {
-    const { act, write, read, definition } = await stoppedService(type);
+    const { act, write, read, shell, definition } = await stoppedService(type);
+    await shell(ownLimit);
     expect(await act('start')).not.toHaveProperty('hasRecovered');
     await write('second');
     await act('kill');

@@ -23,9 +23,11 @@ const CONTROL_FILES = ['ibdata1', 'ib_logfile0', 'aria_log_control'];
 const UPGRADE_INFO = 'mariadb_upgrade_info';
 const OLD_UPGRADE_INFO = 'mysql_upgrade_info';
 
-/** MariaDB's default and its minimum for `innodb-log-file-size`. */
-const USUAL_LOG = '96M';
-const LEAST_LOG_MIB = 4;
+/**
+ * MariaDB's default for `innodb-log-file-size`, and the least that Holdfast sets. Many writers can overrun a smaller
+ * log, and InnoDB cannot recover from a crash in that moment.
+ */
+const USUAL_LOG_MIB = 96;
 
 export const service: Service = {
   user: 'mysql',
@@ -112,8 +114,8 @@ export const service: Service = {
   async launchOptions({ directory }, setup, logLimitBytes) {
     if (logLimitBytes === Infinity) return [];
     const options = await optionsOf(`${directory}/my.cnf`, setup);
-    const ownBytes = bytesOf(options('innodb-log-file-size') ?? USUAL_LOG);
-    const boundMib = Math.max(LEAST_LOG_MIB, Math.floor(logLimitBytes / MIB));
+    const ownBytes = bytesOf(options('innodb-log-file-size') ?? `${USUAL_LOG_MIB}M`);
+    const boundMib = Math.max(USUAL_LOG_MIB, Math.floor(logLimitBytes / MIB));
     return boundMib * MIB < ownBytes ? [`--innodb-log-file-size=${boundMib}M`] : [];
   },
 
