@@ -42,7 +42,7 @@ const FRESH_ROUNDS = 3;
  */
 export const SILENT_ROUNDS = 8;
 /** A client's packet shows for this many rounds that the port works. The port may lose its VLAN afterwards. */
-export const CLIENT_ROUNDS = 30;
+export const CLIENT_ROUNDS = 15;
 
 /** The daemon of a peer whose heartbeats arrive. */
 export type RunningPeer = { readonly node: NodeId; readonly incarnation: number };

@@ -1,5 +1,6 @@
 /** The switch on the clients' network loses a VLAN, isolates its ports, or answers in the name of a node. */
 import { setTimeout as pause } from 'node:timers/promises';
+import { CLIENT_ROUNDS } from '../../../../src/detector/client-network.ts';
 import { powerLoss } from '../faults/machine.ts';
 import { missingVlan } from '../faults/network.ts';
 import { daemonHang } from '../faults/process.ts';
@@ -59,10 +60,9 @@ async function loseVlan(round: Round): Promise<void> {
 async function loseVlanAfterPeers(round: Round): Promise<void> {
   const { owner, epoch } = round.roles();
   await round.inject(portWith('bcast_flood', 'off'), owner);
-  await pause(2 * LONGER_THAN_A_MOVE_MS);
+  await pause(LONGER_THAN_A_MOVE_MS + CLIENT_ROUNDS * 1_000);
   round.check('the group stays while clients reach it', round.roles().epoch === epoch);
   await round.inject(missingVlan, owner);
-  await pause(LONGER_THAN_A_MOVE_MS);
   await servedElsewhere(round, owner, epoch);
 }
 
