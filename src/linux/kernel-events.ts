@@ -3,10 +3,9 @@ import { constants } from 'node:fs';
 import { HoldfastError } from '../lib/error.ts';
 import { abortable, type Bound, withDeadline } from './deadline.ts';
 import { cLibrary, lastError, nativeModule } from './native.ts';
+import { SOCK_CLOEXEC, SOCK_DGRAM } from './socket-constants.ts';
 
 const AF_NETLINK = 16;
-const SOCK_DGRAM = 2;
-const SOCK_CLOEXEC = 0x8_0000;
 
 const TOPICS = {
   /** NETLINK_KOBJECT_UEVENT, without udev's copies. */

@@ -6,6 +6,7 @@
 import type { Socket } from 'node:net';
 import { HoldfastError } from '../../lib/error.ts';
 import { cLibrary, lastError } from '../native.ts';
+import { SOL_SOCKET } from '../socket-constants.ts';
 
 export type PeerCredentials = {
   readonly pid: number;
@@ -14,7 +15,6 @@ export type PeerCredentials = {
   readonly groups: readonly number[];
 };
 
-const SOL_SOCKET = 1;
 const SO_PEERCRED = 17;
 const SO_PEERGROUPS = 59;
 /** NGROUPS_MAX. */

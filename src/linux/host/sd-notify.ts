@@ -5,10 +5,9 @@
  */
 import type { Millis } from '../../lib/ids.ts';
 import { cLibrary, lastError } from '../native.ts';
+import { SOCK_CLOEXEC, SOCK_DGRAM } from '../socket-constants.ts';
 
 const AF_UNIX = 1;
-const SOCK_DGRAM = 2;
-const SOCK_CLOEXEC = 0o2_000_000;
 const MSG_DONTWAIT = 0x40;
 const MSG_NOSIGNAL = 0x4000;
 /** `sun_path` of struct sockaddr_un. */

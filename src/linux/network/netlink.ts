@@ -7,12 +7,10 @@
 import { getSystemErrorName } from 'node:util';
 import { HoldfastError } from '../../lib/error.ts';
 import { callInThreadPool, cLibrary, lastError } from '../native.ts';
+import { SOCK_CLOEXEC, SOCK_RAW, SOL_SOCKET } from '../socket-constants.ts';
 
 const AF_NETLINK = 16;
 const NETLINK_ROUTE = 0;
-const SOCK_RAW = 3;
-const SOCK_CLOEXEC = 0o2000000;
-const SOL_SOCKET = 1;
 const SO_RCVTIMEO = 20;
 const HEADER = 16;
 const NLMSG_ERROR = 2;

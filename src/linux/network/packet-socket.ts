@@ -8,15 +8,13 @@
  */
 import { HoldfastError } from '../../lib/error.ts';
 import { callInThreadPool, cLibrary, lastError, nativeModule } from '../native.ts';
+import { SOCK_CLOEXEC, SOCK_RAW, SOL_SOCKET } from '../socket-constants.ts';
 import { bytesOf, type FrameFilter } from './frame-filters.ts';
 import type { Link } from './network.ts';
 
 const AF_PACKET = 17;
-const SOCK_RAW = 3;
-const SOCK_CLOEXEC = 0o2000000;
 const SOCK_NONBLOCK = 0o4000;
 const MSG_DONTWAIT = 0x40;
-const SOL_SOCKET = 1;
 const SO_ATTACH_FILTER = 26;
 const SO_RCVBUFFORCE = 33;
 const SOL_PACKET = 263;
