@@ -59,8 +59,12 @@ if (!bundled && /[\\/]node_modules[\\/]/.test(here)) {
 } else if (major >= LEAST_NODE && needsOptions) {
   restartWith(process.execPath, ...process.execArgv, ...DAEMON_OPTIONS);
 } else if (major >= LEAST_NODE) {
+  const endSignal = firstEndSignal();
   const { runCommandLine } = await import('./operator/cli/main.ts');
-  await runCommandLine(process.argv.slice(2), () => import('./main.ts'));
+  await runCommandLine(process.argv.slice(2), async () => {
+    const { main } = await import('./main.ts');
+    return { main: (options, overrides) => main(options, overrides, endSignal) };
+  });
 } else {
   const node = fileURLToPath(new URL('../node_modules/node/bin/node', import.meta.url));
   if (existsSync(node)) restartWith(node);
@@ -70,6 +74,19 @@ if (!bundled && /[\\/]node_modules[\\/]/.test(here)) {
       'run `npm install` beside package.json, which brings the right one, or install a newer Node',
     );
   }
+}
+
+/**
+ * Keeps a signal for the daemon until that knows whether groups wait for it (`daemon/end-request.ts`). The same signal
+ * a second time ends a start that hangs before then. Never call this before `execve`, which would lose the signal.
+ *
+ * @returns {Promise<import('./daemon/end-request.ts').EndSignal>}
+ */
+function firstEndSignal() {
+  return new Promise((resolve) => {
+    if (!isDaemon) return;
+    for (const signal of ['SIGTERM', 'SIGINT', 'SIGUSR2']) process.once(signal, resolve);
+  });
 }
 
 /**

@@ -7,7 +7,7 @@
 import { flushCompileCache } from 'node:module';
 import { type ConfigOverrides, loadConfig } from './config/load.ts';
 import type { NodeConfig } from './config/types.ts';
-import { EndRequest } from './daemon/end-request.ts';
+import { EndRequest, type EndSignal } from './daemon/end-request.ts';
 import { successionPathOf } from './lease/guardian/argv.ts';
 import { HoldfastError } from './lib/error.ts';
 import { monotonicClock } from './linux/clock.ts';
@@ -41,9 +41,14 @@ const EXIT_RESTART = 75;
 
 /**
  * Resolves when the daemon runs. It checks the configuration before it loads the rest of the program.
+ * `endSignal` is the first signal to end since the launcher began.
  * @throws HoldfastError for everything an operator can mend.
  */
-export async function main(options: RunOptions, overrides: ConfigOverrides): Promise<void> {
+export async function main(
+  options: RunOptions,
+  overrides: ConfigOverrides,
+  endSignal: Promise<EndSignal>,
+): Promise<void> {
   shareMallocArenas();
   shareNameLookups(monotonicClock);
   // One small buffer keeps its whole slab alive. With Node's slabs of 64 KB, heartbeats hold several MB.
@@ -62,6 +67,7 @@ export async function main(options: RunOptions, overrides: ConfigOverrides): Pro
   });
   onLogRotation(() => void logger.reopen());
   const ending = await listenForEnd(config, logger);
+  void endSignal.then((signal) => ending.ask(signal));
   logger.info('protection from a lack of memory', { ...avoidOutOfMemoryKill(DAEMON_OOM_SCORE) });
   for (const warning of warnings) logger.warn('check the configuration', { warning });
   const logFatal = (event: string, error: unknown): Promise<void> => {
