@@ -13,6 +13,7 @@ import { groupOf, unmanagedIn } from '../../cluster/queries.ts';
 import { firstState, type GroupState } from '../../cluster/state.ts';
 import { runDefinition } from '../../cluster/up-to.ts';
 import { type LocalGroup, type OwnerWait, runsIn } from '../../detector/heartbeat.ts';
+import { GIVE_BACK_DETAILS } from '../../lib/give-back.ts';
 import type { Epoch, GroupId, Millis } from '../../lib/ids.ts';
 import { valuesAt } from '../../lib/map.ts';
 import type { GroupRun } from '../../resources/run/group-run.ts';
@@ -181,7 +182,7 @@ export class LocalGroups extends Part<
     const { groups, lastEpoch } = this.node.replica.state;
     this.lastEpochAtStart = lastEpoch;
     const isNewBoot = hasRebooted(this.node.replica.state, { node, bootId: this.node.bootId });
-    const detail = isNewBoot ? 'the machine has rebooted' : 'the daemon has restarted';
+    const detail = GIVE_BACK_DETAILS[isNewBoot ? 'reboot' : 'restart'];
     const why = { code: 'OWNER_RESTARTED', detail };
     return Object.entries(groups)
       .filter(

@@ -2,6 +2,7 @@
 
 import type { HistoryEntry } from '../../cluster/state.ts';
 import { durationText } from '../../lib/duration.ts';
+import { isGiveBack } from '../../lib/give-back.ts';
 import type { Epoch, Millis } from '../../lib/ids.ts';
 import type {
   FailoverEstimate,
@@ -69,6 +70,7 @@ export function entryText(entry: HistoryEntry): string {
     case 'repair':
       return `${who} ${REPAIR_WORDS[entry.repair?.action ?? 'restart']} ${entry.repair?.resource}${more}`;
     case 'takeover-failed':
+      if (isGiveBack(entry)) return `${who} no longer ran the group, and gave it back${more}`;
       return `the group failed on ${who}${more}`;
     case 'mode':
       return `${node ?? entry.group ?? 'the cluster'} was set to ${detail}`;

@@ -5,6 +5,7 @@
 
 import type { HistoryEntry } from '../../cluster/state.ts';
 import { SEVERITIES } from '../../config/types.ts';
+import { isGiveBack } from '../../lib/give-back.ts';
 import type { Millis, NodeId } from '../../lib/ids.ts';
 import type { ClusterStatus, Danger } from '../api/operator.ts';
 import { entryText, subjectText } from '../explain/entry.ts';
@@ -74,7 +75,7 @@ export function notificationOf(
     id: `${cluster}/${index}`,
     cluster,
     from,
-    severity: failedOver ? 'warning' : usual,
+    severity: failedOver || isGiveBack(entry) ? 'warning' : usual,
     topic: [event, group ?? volume ?? '', node ?? ''].join('/'),
     text: `${cluster}: ${subject}${entryText(entry)}`,
     group,

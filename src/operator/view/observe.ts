@@ -3,6 +3,7 @@
 import type { HistoryEntry } from '../../cluster/state.ts';
 import type { News } from '../../daemon/effects.ts';
 import { problem } from '../../lib/error.ts';
+import { isGiveBack } from '../../lib/give-back.ts';
 import type { Logger, LogLevel } from '../../linux/logger/logger.ts';
 import type { ClusterEvent } from '../api/operator.ts';
 import { entryText, inParentheses, subjectText } from '../explain/entry.ts';
@@ -67,10 +68,11 @@ export function observe(news: News, metrics: Metrics, logger: Logger): void {
   }
 }
 
-function levelOf({ event, reason }: HistoryEntry): LogLevel {
+function levelOf(entry: HistoryEntry): LogLevel {
+  const { event, reason } = entry;
   if (['repair', 'volume-expelled', 'volume-retried', 'volume-degraded'].includes(event))
     return 'warn';
-  if (event === 'takeover-failed') return 'error';
+  if (event === 'takeover-failed') return isGiveBack(entry) ? 'warn' : 'error';
   return event === 'recovered' || (event === 'assigned' && reason === 'failover') ? 'warn' : 'info';
 }
 

@@ -1,0 +1,15 @@
+/**
+ * A new daemon gives back each group that the log still shows on its node, and that no longer runs there. The log
+ * stores that as a failed takeover, but nothing has failed in this daemon. When all nodes shut down together, no
+ * majority is left to commit the stop, so even a graceful stop ends like this.
+ */
+export const GIVE_BACK_DETAILS = {
+  reboot: 'the machine has rebooted',
+  restart: 'the daemon has restarted',
+} as const;
+
+/** Tells such an entry of the history from a real failure. An adoption that fails has the same code, but kills. */
+export function isGiveBack({ event, detail }: Record<'event' | 'detail', string>): boolean {
+  const details = Object.values(GIVE_BACK_DETAILS).map((why) => `OWNER_RESTARTED: ${why}`);
+  return event === 'takeover-failed' && details.includes(detail);
+}
