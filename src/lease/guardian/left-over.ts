@@ -135,6 +135,15 @@ export function continueEarlierGuardian(path: string): void {
   if (found !== null) signalIfRunning(found.guardian, 'SIGCONT');
 }
 
+/** Kills a waiting guardian, so that `undoLeftOver` ends its groups. False: no guardian waits. */
+export function killStayingGuardian(path: string): boolean {
+  const found = read(path);
+  if (found?.isStaying !== true) return false;
+  signalIfRunning(found.guardian, 'SIGKILL');
+  writeLeftOver(path, { ...found, isStaying: false });
+  return true;
+}
+
 /** null where there is no such file: no guardian was ever registered. */
 function read(path: string): LeftOver | null {
   try {

@@ -36,6 +36,7 @@ import {
   continueEarlierGuardian,
   isAbandoned,
   isStaying,
+  killStayingGuardian,
   LeftOverFile,
   leftOverPath,
   undoLeftOver,
@@ -188,8 +189,13 @@ async function main({ clusterId, watchdog: wanted, socketPath }: GuardianArgumen
   const watching = guardian.watch(over.signal);
   // The earlier guardian lets go of the watchdog only after this.
   if (socketPath !== undefined) {
-    await inheritGroups(guardian, socketPath, log, volumes);
+    const earlier = await inheritGroups(guardian, socketPath, log, volumes);
     markAsNewest(socketPath, log);
+    // No process would end its groups. And if it continued later, its teardown would hit a newer epoch.
+    if (earlier === 'hangs' && path !== null && killStayingGuardian(path)) {
+      logToKernel('the earlier guardian hangs, so it is killed and its groups are torn down');
+      await undoFile(path);
+    }
   }
   const watchdog =
     wanted === undefined

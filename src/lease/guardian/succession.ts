@@ -103,15 +103,18 @@ function markOf(path: string): string {
   return `${path}.newest`;
 }
 
-/** Takes over the groups of a guardian that waits at `path`, if there is one. */
+/** Takes over the groups of a guardian that waits at `path`, if there is one. `hangs`: that one did not answer. */
 export async function inheritGroups(
   guardian: Guardian,
   path: string,
   log: (line: string) => void,
   volumes?: VolumeGuard,
-): Promise<void> {
-  if (!isOwnSocket(path)) return;
-  const socket = connect(path);
+): Promise<'done' | 'hangs'> {
+  if (!isOwnSocket(path)) return 'done';
+  let hangs = false;
+  const socket = connect(path).once('timeout', () => {
+    hangs = true;
+  });
   const lines = linesOf(socket)[Symbol.asyncIterator]();
   let confirmed: readonly string[] = [];
   try {
@@ -128,6 +131,7 @@ export async function inheritGroups(
   socket.destroy();
   for (const registration of guardian.groups)
     if (!confirmed.includes(registration.group)) guardian.tearDown(registration);
+  return hangs ? 'hangs' : 'done';
 }
 
 /** Another user's socket could name any command as a step of a teardown. */

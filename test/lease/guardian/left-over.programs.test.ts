@@ -1,9 +1,9 @@
 /** What a guardian leaves when it is killed together with its daemon, and who takes it down then. */
 
-import { spawn } from 'node:child_process';
+import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
-import { isDeepStrictEqual } from 'node:util';
+import { isDeepStrictEqual, promisify } from 'node:util';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { guardianArgv } from '../../../src/lease/guardian/argv.ts';
 import {
@@ -15,6 +15,7 @@ import {
 import type { LongLived } from '../../../src/linux/process/long-lived.ts';
 import { signalIfRunning } from '../../../src/linux/process/process.ts';
 import { isAlive } from '../../linux/support/alive.ts';
+import { requireKernel } from '../../linux/support/kernel.ts';
 import { scratch } from '../../tools/scratch.ts';
 import { VirtualClock } from '../../tools/simulation/virtual-clock.ts';
 import { until } from '../../tools/until.ts';
@@ -146,4 +147,16 @@ it('leaves a staying guardian alone; if that one is killed, the next guardian en
   expect(isAlive(victim.mark.pid)).toBe(true);
   guardian = await GuardianProcess.start({ environment: { RUNTIME_DIRECTORY: directory } });
   await until(() => !isAlive(victim.mark.pid), { what: 'the application has ended' });
+});
+
+it.each([
+  ['stays while a guardian keeps a frozen group', true],
+  ['goes when the guardian has ended', false],
+])('a packet filter with a suspended address %s', async (_, isRunning) => {
+  await requireKernel('namespaces', 'nf_tables');
+  writeLeftOver(path, { clusterId: 'c', guardian: victim.mark, groups: [], isStaying: true });
+  if (!isRunning) await destroy(victim);
+  const program = `${import.meta.dirname}/support/undo-beside-a-table.ts`;
+  const { stdout } = await promisify(execFile)('unshare', ['-n', process.execPath, program, path]);
+  expect(stdout.includes('holdfast_')).toBe(isRunning);
 });

@@ -5,12 +5,14 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { Guardian } from '../../../src/lease/guardian/guardian.ts';
+import { writeLeftOver } from '../../../src/lease/guardian/left-over.ts';
 import type { RegisteredGroup } from '../../../src/lease/guardian/messages.ts';
 import { inheritGroups, offerGroups } from '../../../src/lease/guardian/succession.ts';
 import { monotonicClock as clock } from '../../../src/linux/clock.ts';
-import { suiteScratch } from '../../tools/scratch.ts';
+import { isAlive } from '../../linux/support/alive.ts';
+import { scratch, suiteScratch } from '../../tools/scratch.ts';
 import { until } from '../../tools/until.ts';
-import { GuardianProcess } from './support/guardian-process.ts';
+import { destroy, GuardianProcess, killing, startVictim } from './support/guardian-process.ts';
 
 const directory = suiteScratch('holdfast-succession-');
 const path = join(directory, 'next');
@@ -112,6 +114,30 @@ test('a guardian that was stopped during its wait is continued, and hands its gr
   process.kill(old.pid, 'SIGSTOP');
   const next = await aProcess(environment);
   expect(next.heard).toMatchObject([{ kind: 'ready', inherited: [{ group: 'db' }] }]);
+});
+
+test.each([
+  ['hangs is killed, and its group is torn down', false, false],
+  ['sends an unknown message keeps its group', true, true],
+])('a waiting guardian that %s', async (_, answers, livesOn) => {
+  const [old, application] = [await startVictim(), await startVictim()];
+  onTestFinished(async () => void (await Promise.all([old, application].map(destroy))));
+  const server = createServer((socket) => {
+    socket.resume();
+    if (answers) socket.end('{"kind":"later"}\n\n');
+  });
+  rmSync(path, { force: true });
+  await once(server.listen(path), 'listening');
+  onTestFinished(() => void server.close());
+  const runtime = scratch('holdfast-hung-guardian-');
+  writeLeftOver(join(runtime, 'left-over.json'), {
+    clusterId: 'c',
+    guardian: old.mark,
+    groups: [{ group: 'db', epoch: 7, teardown: [killing(application)] }],
+    isStaying: true,
+  });
+  await aProcess({ RUNTIME_DIRECTORY: runtime });
+  expect([isAlive(old.mark.pid), isAlive(application.mark.pid)]).toEqual([livesOn, livesOn]);
 });
 
 test('a guardian that the next one has overtaken tears its group down', async () => {
