@@ -292,6 +292,7 @@ export class Driver implements NodeContext {
         break;
       case 'inherited':
       case 'guarded':
+      case 'unfreezable':
       case 'addresses-probed':
       case 'torn-down':
       case 'action-done':

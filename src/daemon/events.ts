@@ -89,6 +89,8 @@ export type OwnershipEvent = Ownership &
         /** The agents can tell the guardian how to freeze each application. */
         readonly canFreeze?: true;
       }
+    /** During a lapse, an agent has had no steps for the guardian's freeze after all. */
+    | { readonly kind: 'unfreezable' }
     | { readonly kind: 'addresses-probed'; readonly isAnswered: boolean }
     | { readonly kind: 'torn-down' }
   );

@@ -19,7 +19,12 @@ type Step =
   /** Also leaves the group frozen, because a container engine may still put a process into it. */
   | { readonly kind: 'seal-cgroup'; readonly path: string }
   /** Asks the kernel to freeze the group. This and the next step are only for a freeze, never for a teardown. */
-  | { readonly kind: 'freeze-cgroup'; readonly path: string }
+  | {
+      readonly kind: 'freeze-cgroup';
+      readonly path: string;
+      /** The step fails if the group is empty: the resource then is something that no freeze silences. */
+      readonly needsProcess?: true;
+    }
   /** Makes an empty file, which keeps systemd from starting a unit. */
   | { readonly kind: 'bar-starts'; readonly path: string }
   /** `startTicks` is field 22 of /proc/PID/stat: a reused pid is never killed. */

@@ -14,7 +14,7 @@ import type { PacketFilter } from './network/packet-filter.ts';
 import { deleteRoute } from './network/routes.ts';
 import { deleteRule } from './network/rules.ts';
 import { askSegment } from './network/segment-client.ts';
-import { askToFreeze, killCgroup, sealCgroup } from './process/cgroup.ts';
+import { askToFreeze, isPopulated, killCgroup, sealCgroup } from './process/cgroup.ts';
 import { killGroup } from './process/process.ts';
 import { run } from './process/run.ts';
 import { variablesIn } from './process/variables.ts';
@@ -42,7 +42,7 @@ export async function undo(item: Teardown, options: UndoOptions): Promise<void> 
     case 'seal-cgroup':
       return await sealCgroup(item.path, options);
     case 'freeze-cgroup':
-      return askToFreeze(item.path);
+      return freeze(item);
     case 'bar-starts':
       return await writeFile(item.path, '');
     case 'kill-process-group':
@@ -94,6 +94,12 @@ export async function unmountLazily(path: string, options: Bound): Promise<void>
 export async function removeDropIn(path: string): Promise<void> {
   await rm(path, { force: true });
   await rmdir(dirname(path)).catch(() => {}); // Not empty, or gone.
+}
+
+function freeze({ path, needsProcess }: Extract<Teardown, { kind: 'freeze-cgroup' }>): void {
+  if (needsProcess && isPopulated(path) !== true)
+    throw new HoldfastError('CGROUP_FAILED', { path, what: 'freeze', reason: 'it has no process' });
+  askToFreeze(path);
 }
 
 async function runCommand(

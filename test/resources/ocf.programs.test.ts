@@ -27,6 +27,7 @@ import { provide } from '../tools/sandbox/packages.ts';
 import { suiteScratch } from '../tools/scratch.ts';
 import { until } from '../tools/until.ts';
 import { contextOf, resource } from './support/definitions.ts';
+import { processLab } from './support/process-lab.ts';
 
 const calm = new AbortController().signal;
 const HEARTBEAT = '/usr/lib/ocf/resource.d/heartbeat';
@@ -129,6 +130,29 @@ describe('an OCF agent', () => {
     };
     await reset(lab);
     await clause.run(lab);
+  });
+
+  it('can be frozen by the guardian only while it runs a process', async () => {
+    const definition = define();
+    await agent.start(definition, context);
+    const [step = expect.fail('no step')] = agent.freezeSteps(definition, context) ?? [];
+    process.kill(Number(readFileSync(`${state}.pid`, 'utf8')), 'SIGKILL');
+    await until(() => agent.freezeSteps(definition, context) === null);
+    const guardian = processLab(agent, () => agent, definition);
+    await expect(guardian.undo(step)).rejects.toMatchObject({ code: 'CGROUP_FAILED' });
+  });
+
+  it('is adopted without its monitor while the guardian has frozen it', async () => {
+    const definition = define();
+    await agent.start(definition, context);
+    const guardian = processLab(agent, () => agent, definition);
+    for (const step of agent.freezeSteps(definition, context) ?? []) await guardian.undo(step);
+    writeFileSync(`${state}.monitor`, '1');
+    const later = new OcfAgent({ clock, logDirectory: root, places: { root, agentsDirectory } });
+    const adopt = () => later.adopt(definition, context, agent.note(definition, context));
+    expect(await adopt()).toMatchObject({ status: 0 });
+    await later.resume(definition, context);
+    expect(await adopt()).toMatchObject({ status: 1 });
   });
 
   it('fails its stop, and the kill after it, while its monitor finds it running', async () => {

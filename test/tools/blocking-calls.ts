@@ -43,7 +43,7 @@ export const EXCEPTIONS: Readonly<Record<string, Readonly<Record<string, number>
     'linux/disk/superblock.ts': 1,
     'linux/disk/write-cache.ts': 4,
     'linux/mapped-file.ts': 4,
-    'linux/process/cgroup.ts': 10,
+    'linux/process/cgroup.ts': 11,
     'linux/process/process.ts': 1,
     'linux/undo.ts': 1,
   },

@@ -208,6 +208,9 @@ export class GuardianLink {
         guarded.end = { ...guarded.end, serveUntilMs: 0 };
         if (output.awaitsThaw) guarded.grace = { graceEndMs: output.downByMs };
         else guarded.end = { ...guarded.end, downByMs: output.downByMs };
+        // A restart would leave the group to a guardian that kills it, although it can stop gracefully.
+        if (guarded.freezes && this.#freeze(guarded.context) === undefined)
+          this.#ports.post({ kind: 'unfreezable', group: output.group, epoch: output.epoch });
         break;
       case 'thawed':
         guarded.grace = {};

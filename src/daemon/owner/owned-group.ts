@@ -198,6 +198,9 @@ export class OwnedGroup extends Part<keyof Node> {
         const awaits = this.awaitsDaemon && ({ awaitsDaemon: true } as const);
         return [report({ kind: 'teardown-hash', ...this.guard, secretHash, ...awaits })];
       }
+      case 'unfreezable':
+        this.guardianFreeze = 'impossible';
+        break;
       case 'health': {
         const { resource, code, detail } = event;
         this.health.set(resource, event);
@@ -292,6 +295,13 @@ export class OwnedGroup extends Part<keyof Node> {
     return run.resources().every(({ state }) => UP_OR_SUSPENDED.includes(state));
   }
 
+  /** The group was completely up, and only its addresses are being put back. */
+  private get isOnlyRepairing(): boolean {
+    const { run } = this;
+    if (!run.isRepairing || run.phase !== 'serving' || !this.staysUp) return false;
+    return run.resources().every(({ state }) => state === 'started' || state === 'repairing');
+  }
+
   /** A policy can change within an epoch, so each use looks the rule up. */
   private get lapseRule(): LapseRule {
     if (this.cover.kind === 'lapsed') return this.cover.rule;
@@ -349,14 +359,14 @@ export class OwnedGroup extends Part<keyof Node> {
 
   private inherit(event: OfKind<NodeEvent, 'inherited'>, now: Millis): void {
     const { serveUntilMs, downByMs } = event;
-    const { state, awaitsDaemon, isExtended } = event.handover;
+    const { state, awaitsDaemon, isExtended, isRepairing } = event.handover;
     this.adoption = 'running';
     this.awaitsDaemon = awaitsDaemon;
     this.stepRun({ kind: 'begin', adopts: true }, now);
     this.stepRun({ kind: 'unmanaged', resources: state.unmanaged }, now);
     const inherited = { epoch: state.epoch, serveUntilMs, downByMs, isExtended };
     if (event.canFreeze) this.inheritedFreeze = 'possible';
-    if (now >= serveUntilMs) this.lapse(now);
+    if (now >= serveUntilMs || isRepairing) this.lapse(now);
     else this.effects.push({ kind: 'lease', event: { kind: 'inherit', ...inherited } });
   }
 
@@ -407,7 +417,9 @@ export class OwnedGroup extends Part<keyof Node> {
     const isExtended = lease.isExtended && this.cover.kind === 'covered';
     const freezes = this.guardianFreeze !== 'impossible' && this.lapseRule.isDiskFenced;
     const staysFrozen = freezes && this.isOnlySuspended;
-    const isWhole = this.isCompletelyUp && this.staysUp;
+    // The next daemon takes a repair for a lapse, and a lapse would cost the group its extension.
+    const isRepairing = freezes && !isExtended && this.isOnlyRepairing;
+    const isWhole = (this.isCompletelyUp && this.staysUp) || isRepairing;
     const servesOn = (isExtended || (awaitsDaemon && comesBackInTime(this.node))) && isWhole;
     const hasTime = restartWithinMs !== null && lease.remainingMs(now) > restartWithinMs / 2;
     this.isReadyForRestart = staysFrozen
@@ -422,7 +434,9 @@ export class OwnedGroup extends Part<keyof Node> {
     }
     const { unmanaged } = this;
     const isSame =
-      before?.isExtended === isExtended && before.state.unmanaged.join() === unmanaged.join();
+      before?.isExtended === isExtended &&
+      (before.isRepairing === true) === isRepairing &&
+      before.state.unmanaged.join() === unmanaged.join();
     if (isSame && freezes === (this.guardianFreeze === 'wanted')) return;
     if (this.guardianFreeze !== 'impossible') this.guardianFreeze = freezes ? 'wanted' : 'unwanted';
     const { node, nodeNumber, volumeDirectories } = this.context;
@@ -433,6 +447,7 @@ export class OwnedGroup extends Part<keyof Node> {
       state: { ...this.state, unmanaged },
       awaitsDaemon,
       isExtended,
+      ...(isRepairing && { isRepairing }),
     };
     const { handover, ownership } = this;
     this.effects.push({ kind: 'handover', ...ownership, handover, ...(freezes && { freezes }) });

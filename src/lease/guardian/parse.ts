@@ -52,7 +52,7 @@ const teardown = oneOf<Teardown>({
   'delete-rule': { from: text, to: text, mark: number, table: number, priority: number },
   'kill-cgroup': { path: text },
   'seal-cgroup': { path: text },
-  'freeze-cgroup': { path: text },
+  'freeze-cgroup': { path: text, needsProcess: flag },
   'bar-starts': { path: text },
   'kill-process-group': { pid, startTicks: number },
   'unmount-lazily': { path: text },

@@ -54,6 +54,11 @@ export function askToFreeze(path: string): void {
   writeUnlessGone(path, 'freeze', '1');
 }
 
+/** Whether a freeze is requested, by whatever process. A group that is gone is not frozen. */
+export function isAskedToFreeze(path: string): boolean {
+  return textOf(join(path, 'cgroup.freeze')).trim() === '1';
+}
+
 export const thawCgroup = (path: string, bound: Bound) => setFrozen(path, false, bound);
 
 /**

@@ -7,7 +7,13 @@
  */
 import { join } from 'node:path';
 import type { Clock } from '../../lib/clock.ts';
-import { cgroupBase, createCgroup, isPopulated, killCgroup } from '../../linux/process/cgroup.ts';
+import {
+  cgroupBase,
+  createCgroup,
+  isAskedToFreeze,
+  isPopulated,
+  killCgroup,
+} from '../../linux/process/cgroup.ts';
 import { boundLog } from '../../linux/process/program-log.ts';
 import { asUser, withoutRights } from '../../linux/process/user.ts';
 import { type Variables, variablesIn } from '../../linux/process/variables.ts';
@@ -50,6 +56,12 @@ export class ProcessHomes {
   /** The control group, if this daemon has made it. */
   made(action: Pick<Action, 'group' | 'name'>): string | null {
     return this.#made.get(keyOf(action)) ?? null;
+  }
+
+  /** Whether the control group that this daemon has made is frozen. The guardian may have frozen it. */
+  isFrozen(action: Pick<Action, 'group' | 'name'>): boolean {
+    const path = this.made(action);
+    return path !== null && isAskedToFreeze(path);
   }
 
   /** The control group if a process still runs in it, else null. */

@@ -42,7 +42,7 @@ function aDaemon(pid: number, secret: string, inherited: readonly RegisteredGrou
   };
   const lastRegister = () =>
     sent.findLast((one) => one.kind === 'register') ?? expect.fail('no register');
-  return { link, sent, events, guard, lastRegister };
+  return { agent, link, sent, events, guard, lastRegister };
 }
 
 function leftWithTheGuardian(): RegisteredGroup {
@@ -119,6 +119,15 @@ it.each([
   const resources = [...context.resources, ...further];
   link.perform({ kind: 'guard', context: { ...context, resources }, publishTo: [] });
   expect(events.map((event) => 'canFreeze' in event)).toEqual([expected]);
+});
+
+it.each([true, false])('a lapse tells the driver if the freeze is gone: %s', (isGone) => {
+  const { agent, link, guard, events } = aDaemon(4711, 'old');
+  guard(1);
+  link.perform({ kind: 'handover', ...WEB, handover: HANDOVER, freezes: true });
+  if (isGone) agent.freezeSteps = () => null;
+  link.perform({ kind: 'frozen', ...WEB, downByMs: 600_000, awaitsThaw: true });
+  expect(events.slice(1)).toEqual(isGone ? [{ kind: 'unfreezable', ...WEB }] : []);
 });
 
 it('a group in its grace is inherited without a lease, even if a renewal has reached it', () => {

@@ -208,6 +208,51 @@ describe('a group that the guardian can freeze', () => {
     expect(owner.handover).toMatchObject({ state: { epoch: 1 } });
   });
 
+  /** It has promised a quick successor, and waits for the link of its address. */
+  function aRepairingOwner(canFreeze = true): Owner {
+    const owner = servingOwner(0);
+    owner.step({ kind: 'guarded', ...WEB, secretHash: 'hash', ...(canFreeze && { canFreeze }) });
+    owner.step(LINK_DOWN);
+    return owner;
+  }
+
+  it('keeps its handover and its freeze while it repairs an address', () => {
+    const owner = aRepairingOwner();
+    expect(ofKind(owner.effects, 'handover').at(-1)).toMatchObject({
+      handover: { isRepairing: true },
+      freezes: true,
+    });
+    owner.finish();
+    expect(owner.handover).toMatchObject({ state: { epoch: 1 } });
+    expect(owner.handover).not.toHaveProperty('isRepairing');
+    expect(aRepairingOwner(false).handover).toBeNull();
+  });
+
+  it('is frozen and gets its address anew if its daemon ends during that repair', () => {
+    const handover = handoverSchema.parse(aRepairingOwner().handover);
+    const owner = new Owner(emptyState);
+    const ends = { serveUntilMs: owner.now + 4_000, downByMs: owner.now + 4_400 };
+    owner.step({ kind: 'inherited', handover, ...ends, canFreeze: true });
+    owner.finish();
+    owner.acknowledge();
+    owner.finish();
+    expect(toGuardian(owner)).toEqual(['freeze', 'frozen', 'thawed']);
+    expect([owner.asked('start'), owner.asked('resume')]).toEqual([['ip'], ['app']]);
+    expect(owner.phase).toBe('serving');
+  });
+
+  it('is not left to a restart during a lapse if an agent has no freeze after all', () => {
+    const owner = servingOwner();
+    owner.step({ kind: 'guarded', ...WEB, secretHash: 'hash', canFreeze: true });
+    owner.wait(TIMEOUTS.leaseMs);
+    owner.finish();
+    owner.step({ kind: 'restart', withinMs: 10_000 });
+    owner.wait(TIMEOUTS.leaseMs);
+    expect(owner.groups.idle).toBe(true);
+    owner.step({ kind: 'unfreezable', ...WEB });
+    expect([owner.groups.idle, owner.handover]).toEqual([false, null]);
+  });
+
   it('is frozen by the guardian if the lease lapses during the adoption', () => {
     const { owner, ends } = aRestart({ canFreeze: true });
     owner.hold('disk');

@@ -41,6 +41,8 @@ type ExportAction = Action<typeof nfsExportSchema>;
 
 export class NfsExportAgent extends BaseAgent<typeof nfsExportSchema> {
   protected readonly schema = nfsExportSchema;
+  /** As at a soft expiry, the silent address is enough. */
+  readonly freezeSteps = () => [];
   readonly #clock: Clock;
   readonly #exportfs: string;
   readonly #places: NfsServerPlaces;

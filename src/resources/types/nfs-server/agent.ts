@@ -59,6 +59,8 @@ echo 0 > ${NFSD}/threads && read left < ${NFSD}/threads && [ "$left" = 0 ] && ex
 
 export class NfsServerAgent extends BaseAgent<typeof nfsServerSchema> {
   protected readonly schema = nfsServerSchema;
+  /** As at a soft expiry, the silent address is enough. */
+  readonly freezeSteps = () => [];
   readonly #clock: Clock;
   readonly #applications: ResourceAgent;
   readonly #log: (line: string) => void;

@@ -14,7 +14,7 @@ import { getOrInsert } from '../../../lib/map.ts';
 import { isPopulated } from '../../../linux/process/cgroup.ts';
 import { assignments, type Variables, variablesIn } from '../../../linux/process/variables.ts';
 import type { Teardown } from '../../../linux/teardown.ts';
-import { OK, type Outcome } from '../../agent.ts';
+import { OK, type Outcome, type ResourceAgent } from '../../agent.ts';
 import { type Action, BaseAgent, keyOf } from '../../base-agent.ts';
 import { FROZEN, failed, notRunning, stillRuns } from '../../outcome.ts';
 import { misconfigured } from '../../parameters.ts';
@@ -58,6 +58,13 @@ export class OcfAgent extends BaseAgent<typeof ocfSchema> {
     this.#homes = new ProcessHomes(options);
   }
 
+  /** Only for an agent that runs a process. Any other one may hold an address, which only its `stop` removes. */
+  readonly freezeSteps: NonNullable<ResourceAgent['freezeSteps']> = (definition, context) => {
+    const path = this.#homes.made(this.action(definition, context));
+    if (path === null || isPopulated(path) !== true) return null;
+    return [{ kind: 'freeze-cgroup', path, needsProcess: true }];
+  };
+
   /** A resource that runs on a node that does not own it makes the node ineligible. */
   protected async onPreflight(action: OcfAction): Promise<Outcome> {
     const key = keyOf(action);
@@ -95,6 +102,8 @@ export class OcfAgent extends BaseAgent<typeof ocfSchema> {
   protected override async onAdopt(action: OcfAction, cgroup: unknown): Promise<Outcome> {
     await this.onPrepare(action);
     if (cgroup !== this.#homes.made(action)) return notRunning('it has another control group');
+    // A frozen process would fail the monitor, which judges it after the thaw.
+    if (this.#homes.isFrozen(action)) return OK;
     return await this.onMonitor(action);
   }
 
@@ -142,7 +151,9 @@ export class OcfAgent extends BaseAgent<typeof ocfSchema> {
   }
 
   protected override async onResume(action: OcfAction): Promise<Outcome> {
-    if (this.#suspended.delete(keyOf(action))) await this.#run(action, {}).thaw(action.signal);
+    const wasSuspended = this.#suspended.delete(keyOf(action));
+    if (wasSuspended || this.#homes.isFrozen(action))
+      await this.#run(action, {}).thaw(action.signal);
     return OK;
   }
 
