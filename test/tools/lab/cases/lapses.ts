@@ -1,6 +1,7 @@
 /** A lost lease silences, and only a successor kills. `needless-harm` judges that the process lives on. */
 import { setTimeout as pause } from 'node:timers/promises';
 import { LONGEST_LAPSE_MS } from '../../../../src/daemon/owner/lapse-rule.ts';
+import { DAEMON_PATTERN } from '../daemon-command.ts';
 import type { Fault } from '../faults/fault.ts';
 import { blackout } from '../faults/machine.ts';
 import { partition, switchOutage } from '../faults/network.ts';
@@ -9,10 +10,12 @@ import { applicationKill, daemonHang, daemonKill } from '../faults/process.ts';
 import { storagePause } from '../faults/storage.ts';
 import { PUBLIC, tapOf } from '../kernel/network.ts';
 import type { Round } from '../loop/round.ts';
+import type { Site } from '../loop/site.ts';
+import { nfs } from '../workloads/file-services.ts';
 import { ledger } from '../workloads/ledger.ts';
 import type { Case } from './case.ts';
 import { WITH_POSTGRESQL } from './hiccups.ts';
-import { NATIVE } from './sites.ts';
+import { GUESTS, NATIVE } from './sites.ts';
 import { answered, groupWhen, hiccup, said, servedElsewhere } from './steps.ts';
 
 /** A drawn round may have groups with the stricter rule, so the fault itself promises less. */
@@ -83,21 +86,22 @@ async function cutDuringStart(round: Round): Promise<void> {
   );
 }
 
+function setClientPorts({ lab: { client, nodes } }: Site, state: 'down' | 'up') {
+  return Promise.all(
+    nodes.map(({ id }) => client.run(['ip', 'link', 'set', tapOf(id, PUBLIC), state])),
+  );
+}
+
 /** A switch that reboots takes the carrier away too. The clients' ports return last. */
 const switchWithoutPower: Fault = {
   ...switchOutage,
   async inject(target) {
-    const { client, nodes } = target.site.lab;
-    const setPorts = (state: 'down' | 'up') =>
-      Promise.all(
-        nodes.map(({ id }) => client.run(['ip', 'link', 'set', tapOf(id, PUBLIC), state])),
-      );
-    await setPorts('down');
+    await setClientPorts(target.site, 'down');
     const reconnect = await switchOutage.inject(target);
     return async () => {
       await reconnect?.();
       await pause(3_000);
-      await setPorts('up');
+      await setClientPorts(target.site, 'up');
     };
   },
 };
@@ -122,16 +126,62 @@ const replacedInBlackout =
     round.check('the group keeps its epoch', round.roles().epoch === epoch);
   };
 
-async function stopDuringRestart(round: Round): Promise<void> {
+/** The clients' switch is gone, and the lease lasts. The daemon crashes while it waits for the link. */
+async function crashDuringRepair(round: Round): Promise<void> {
   const { owner, epoch } = round.roles();
+  const clientsSwitch = hiccup('clients-switch', async ({ site }) => {
+    await setClientPorts(site, 'down');
+    return async () => void (await setClientPorts(site, 'up'));
+  });
+  const reconnect = await round.inject({ ...clientsSwitch, reach: 'cluster' }, owner);
+  await round.until('the repair has begun', () =>
+    round.site.recorder.log.some(
+      ({ node, facts }) => node === owner.id && /^LINK_DOWN, repair/.test(String(facts['detail'])),
+    ),
+  );
+  await round.inject(hiccup(daemonKill.name, daemonKill.inject), owner);
+  await said(round, owner, /^running$/);
+  await reconnect();
+  await said(round, owner, /was adopted/);
+  await answered(round);
+  round.check('the group keeps its epoch', round.roles().epoch === epoch);
+}
+
+async function restartUntilConfigured(round: Round): Promise<void> {
+  const { owner } = round.roles();
   await round.inject(restart, owner);
   await said(round, owner, /^protection from a lack of memory$/);
-  const start = await round.inject(stop, owner);
-  await servedElsewhere(round, owner, epoch);
-  const stops = await owner.ok('cat /lab/stops');
-  round.check('the application has finished its stop', stops.includes('clean'), stops);
-  await start();
 }
+
+/**
+ * Holds the new daemon until systemd sends SIGTERM and SIGCONT. The mask of caught signals shows how far it is: the
+ * launcher catches SIGUSR2 (0x800) at once, and the daemon catches SIGHUP (0x1) when it has read its configuration.
+ */
+async function restartUntilLaunched(round: Round): Promise<void> {
+  const { owner } = round.roles();
+  const old = (await owner.ok('systemctl show --property=MainPID --value holdfast')).trim();
+  await round.inject(restart, owner);
+  const caught = await owner.ok(
+    `until pid=$(pgrep -n -f '${DAEMON_PATTERN}') && [ $pid != ${old} ] &&
+       grep -sq '^SigCgt:.*[89a-f]..$' /proc/$pid/status; do :; done
+     kill -STOP $pid; grep ^SigCgt: /proc/$pid/status`,
+    60_000,
+  );
+  round.check('it has not read its configuration', /[02468ace]$/.test(caught.trim()), caught);
+}
+
+const stopAfter =
+  (beginRestart: (round: Round) => Promise<void>): Case['play'] =>
+  async (round) => {
+    const { owner, epoch } = round.roles();
+    await owner.ok(': > /lab/stops');
+    await beginRestart(round);
+    const start = await round.inject(stop, owner);
+    await servedElsewhere(round, owner, epoch);
+    const stops = await owner.ok('cat /lab/stops');
+    round.check('the application has finished its stop', stops.includes('clean'), stops);
+    await start();
+  };
 
 const START_TICKS = 50;
 /** Only a start that finds /lab/ticks is slow. */
@@ -157,6 +207,42 @@ const WITH_SLOW_LEDGER: Case['site'] = {
           resource.type === 'application' ? { ...resource, ...SLOW } : resource,
         );
         return { ...group, resources };
+      },
+    },
+  ],
+};
+
+/** Its monitor fails while its process is frozen, as that of a real server does. */
+const INSTALL_WORKER_AGENT = `mkdir -p /etc/holdfast/agents
+cat > /etc/holdfast/agents/worker <<'END'
+#!/bin/sh
+pid=$(cat /run/worker.pid 2>/dev/null)
+case $1 in
+  meta-data) echo '<resource-agent name="worker"><version>1.1</version><parameters/><actions/></resource-agent>';;
+  start) setsid sleep 86400 </dev/null >/dev/null 2>&1 & echo $! > /run/worker.pid;;
+  stop) rm -f /run/worker.pid; [ -z "$pid" ] || kill $pid 2>/dev/null;;
+  monitor) [ -n "$pid" ] && kill -0 $pid || exit 7
+    if grep -sqx 1 /sys/fs/cgroup$(sed -n 's/^0:://p' /proc/$pid/cgroup)/cgroup.freeze; then exit 1; fi;;
+  validate-all) ;;
+  *) exit 3;;
+esac
+exit 0
+END
+chmod 755 /etc/holdfast/agents/worker`;
+
+const WITH_OCF_AND_STEPS: Case['site'] = {
+  ...NATIVE,
+  workloads: [
+    {
+      ...ledger,
+      afterBoot: INSTALL_WORKER_AGENT,
+      async define(place) {
+        const group = await ledger.define(place);
+        const more = [
+          { name: 'worker', type: 'ocf', agent: 'worker' },
+          { name: 'steps', type: 'steps', start: ['true'], stop: ['true'] },
+        ];
+        return { ...group, resources: [...group.resources, ...more] };
       },
     },
   ],
@@ -220,11 +306,38 @@ export const LAPSE_CASES: readonly Case[] = [
     play: replacedInBlackout(restart),
   },
   {
+    ...usual,
+    name: 'repair-crash',
+    about: "the owner's daemon crashes while it waits for the link of its address",
+    play: crashDuringRepair,
+  },
+  {
+    name: 'blackout-crash-ocf',
+    about: 'the daemon of a group with an OCF agent and steps crashes while no node has a majority',
+    site: WITH_OCF_AND_STEPS,
+    tier: 'long',
+    play: replacedInBlackout(daemonKill),
+  },
+  {
+    name: 'blackout-crash-nfs',
+    about: 'the daemon of an NFS server crashes while no node has a majority',
+    site: { ...GUESTS, workloads: [nfs] },
+    tier: 'long',
+    play: replacedInBlackout(daemonKill),
+  },
+  {
     name: 'stop-during-restart',
     about: '`systemctl stop` meets a new daemon that has not adopted the group yet',
     site: WITH_SLOW_LEDGER,
     tier: 'long',
-    play: stopDuringRestart,
+    play: stopAfter(restartUntilConfigured),
+  },
+  {
+    name: 'stop-during-launch',
+    about: '`systemctl stop` meets a new daemon that has not read its configuration yet',
+    site: WITH_SLOW_LEDGER,
+    tier: 'long',
+    play: stopAfter(restartUntilLaunched),
   },
   {
     name: 'shutdown-all',
