@@ -5,7 +5,6 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { Parameter } from '../../src/cluster/definition.ts';
 import { monotonicClock as clock } from '../../src/linux/clock.ts';
 import { StepsAgent } from '../../src/resources/types/steps/agent.ts';
-import { requireKernel } from '../linux/support/kernel.ts';
 import { RESOURCE_AGENT_CONTRACT } from '../tools/contract/resource-agent.ts';
 import { scratch } from '../tools/scratch.ts';
 import { contextOf, resource } from './support/definitions.ts';
@@ -34,29 +33,6 @@ afterEach(() => agent.kill(steps(), context));
 
 describe('steps', () => {
   it.each(RESOURCE_AGENT_CONTRACT)('$name', ({ run }) => run(processLab(agent, newAgent, steps())));
-
-  async function frozenByTheGuardian(definition = steps()): Promise<void> {
-    await requireKernel('control groups v2');
-    await agent.start(definition, context);
-    const guardian = processLab(agent, newAgent, definition);
-    for (const step of agent.freezeSteps(definition, context) ?? expect.fail('no steps'))
-      await guardian.undo(step);
-  }
-
-  it('are adopted without their probe after a freeze by the guardian, and stop later', async () => {
-    const definition = steps({ monitor: ['command', 'false'] });
-    await frozenByTheGuardian(definition);
-    const later = newAgent();
-    expect(await later.adopt(definition, context, undefined)).toMatchObject({ status: 0 });
-    expect(await later.stop(definition, context)).toMatchObject({ status: 0 });
-    expect(story()).toEqual(['start 7', 'stop 7']);
-  });
-
-  it('are undone after that freeze by a daemon that has not adopted them', async () => {
-    await frozenByTheGuardian();
-    expect(await newAgent().kill(steps(), context)).toMatchObject({ status: 0 });
-    expect(story()).toEqual(['start 7', 'stop 7']);
-  });
 
   it('count as started after status 0, and the stop command undoes them once', async () => {
     for (const verb of ['start', 'start', 'monitor', 'stop', 'kill'] as const) {

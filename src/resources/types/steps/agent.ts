@@ -12,7 +12,7 @@ import { textOf } from '../../../linux/disk/kernel-files.ts';
 import { mkdir, readlink, rename, rm, symlink } from '../../../linux/files.ts';
 import { assignments } from '../../../linux/process/variables.ts';
 import type { Teardown } from '../../../linux/teardown.ts';
-import { OK, type Outcome, type ResourceAgent } from '../../agent.ts';
+import { OK, type Outcome } from '../../agent.ts';
 import { type Action, BaseAgent, keyOf } from '../../base-agent.ts';
 import { FROZEN, failed, notRunning, outcomeOf } from '../../outcome.ts';
 import type { ApplicationRun } from '../../programs/application-run.ts';
@@ -51,11 +51,6 @@ export class StepsAgent extends BaseAgent<typeof stepsSchema> {
     this.#homes = new ProcessHomes(options);
   }
 
-  readonly freezeSteps: NonNullable<ResourceAgent['freezeSteps']> = (definition, context) => {
-    const path = this.#homes.made(this.action(definition, context));
-    return path === null ? null : [{ kind: 'freeze-cgroup', path }];
-  };
-
   protected async onPreflight(action: StepsAction): Promise<Outcome> {
     await readEnvironmentFile(action);
     return (await this.#stage(action)) === null
@@ -81,14 +76,6 @@ export class StepsAgent extends BaseAgent<typeof stepsSchema> {
     return OK;
   }
 
-  /** The probe may need what the guardian has frozen, so it is asked only after the thaw. */
-  protected override async onAdopt(action: StepsAction): Promise<Outcome> {
-    await this.#open(action);
-    const stage = await this.#stage(action);
-    const isStarted = stage === 'done' || stage === 'doubted';
-    return isStarted && this.#homes.isFrozen(action) ? OK : await this.onMonitor(action);
-  }
-
   protected async onStop(action: StepsAction): Promise<Outcome> {
     await this.onResume(action);
     const stage = await this.#stage(action);
@@ -103,8 +90,6 @@ export class StepsAgent extends BaseAgent<typeof stepsSchema> {
   /** A process that a command has left behind must not run again, so it dies before the stop command runs. */
   protected override async onKill(action: StepsAction): Promise<Outcome> {
     await this.#runs.get(keyOf(action))?.end(action.stopTimeoutMs, action.signal);
-    // Without an adoption there is no run, and the stop command would wait in a frozen control group.
-    await this.#homes.clear(action);
     return await this.onStop(action);
   }
 
@@ -114,7 +99,7 @@ export class StepsAgent extends BaseAgent<typeof stepsSchema> {
   }
 
   protected override async onResume(action: StepsAction): Promise<Outcome> {
-    if (this.#runs.get(keyOf(action))?.suspended || this.#homes.isFrozen(action))
+    if (this.#runs.get(keyOf(action))?.suspended)
       await (await this.#open(action)).thaw(action.signal);
     return OK;
   }

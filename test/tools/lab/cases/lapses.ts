@@ -230,7 +230,7 @@ exit 0
 END
 chmod 755 /etc/holdfast/agents/worker`;
 
-const WITH_OCF_AND_STEPS: Case['site'] = {
+const WITH_OCF: Case['site'] = {
   ...NATIVE,
   workloads: [
     {
@@ -238,11 +238,8 @@ const WITH_OCF_AND_STEPS: Case['site'] = {
       afterBoot: INSTALL_WORKER_AGENT,
       async define(place) {
         const group = await ledger.define(place);
-        const more = [
-          { name: 'worker', type: 'ocf', agent: 'worker' },
-          { name: 'steps', type: 'steps', start: ['true'], stop: ['true'] },
-        ];
-        return { ...group, resources: [...group.resources, ...more] };
+        const worker = { name: 'worker', type: 'ocf', agent: 'worker' };
+        return { ...group, resources: [...group.resources, worker] };
       },
     },
   ],
@@ -313,8 +310,8 @@ export const LAPSE_CASES: readonly Case[] = [
   },
   {
     name: 'blackout-crash-ocf',
-    about: 'the daemon of a group with an OCF agent and steps crashes while no node has a majority',
-    site: WITH_OCF_AND_STEPS,
+    about: 'the daemon of a group with an OCF agent crashes while no node has a majority',
+    site: WITH_OCF,
     tier: 'long',
     play: replacedInBlackout(daemonKill),
   },
