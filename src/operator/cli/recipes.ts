@@ -42,13 +42,6 @@ export type Recipe = {
   };
 };
 
-const database = (type: string, directory: string): readonly string[] => [
-  `- type: ${type}`,
-  `  directory: ${directory}`,
-  '  # Limits the crash recovery in a failover. A longer time, or none, allows more writes per second.',
-  '  recovery-time: 3s',
-];
-
 export const RECIPES: ReadonlyMap<string, Recipe> = new Map(
   Object.entries<Recipe>({
     postgresql: {
@@ -59,7 +52,12 @@ export const RECIPES: ReadonlyMap<string, Recipe> = new Map(
           `The first start creates the database. Its settings are in ${data}. Set a password on the owner:`,
           `  su - postgres -c "psql -h ${run} -c '\\password'"`,
         ],
-        afterAddress: database('postgresql', data),
+        afterAddress: [
+          '- type: postgresql',
+          `  directory: ${data}`,
+          '  # Limits the crash recovery in a failover. A longer time, or none, allows more writes per second.',
+          '  recovery-time: 3s',
+        ],
       }),
     },
     mariadb: {
@@ -71,7 +69,7 @@ export const RECIPES: ReadonlyMap<string, Recipe> = new Map(
           'Use InnoDB tables: MyISAM does not survive a crash. Create users as root on the owner:',
           `  mariadb -S ${run}/socket`,
         ],
-        afterAddress: database('mariadb', data),
+        afterAddress: ['- type: mariadb', `  directory: ${data}`],
       }),
     },
     redis: {

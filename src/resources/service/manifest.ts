@@ -19,7 +19,7 @@ const commonSchema = z.strictObject({
   monitor: probe.optional(),
 });
 
-/** All parameters that a service can have. Only a database has the last two. */
+/** All parameters that a service can have. Only a database may have the last two. */
 export const serviceSchema = commonSchema.extend({
   'recovery-time': duration.exactOptional(),
   'recovery-rate': z.number().min(1, 'expected at least 1 MiB per second').exactOptional(),
@@ -34,12 +34,24 @@ type Options = Pick<Manifest, 'summary' | 'timeouts'> & {
   readonly needsSyncMount?: true;
   /** For a database: the MiB of its log that a slow machine recovers in a second (`recovery.ts`). */
   readonly recoveryRate?: number;
+  /** The database stays safe with a small log, so it takes `recovery-time`. */
+  readonly hasRecoveryTime?: true;
   readonly load: () => Promise<{ readonly service: Service }>;
 };
 
 export function serviceManifest(options: Options): Manifest {
-  const { summary, timeouts, directory, needsSyncMount = false, recoveryRate } = options;
-  const schema: typeof commonSchema = recoveryRate === undefined ? commonSchema : serviceSchema;
+  const {
+    summary,
+    timeouts,
+    directory,
+    needsSyncMount = false,
+    recoveryRate,
+    hasRecoveryTime,
+  } = options;
+  const ofDatabase = hasRecoveryTime
+    ? serviceSchema
+    : serviceSchema.omit({ 'recovery-time': true });
+  const schema: typeof commonSchema = recoveryRate === undefined ? commonSchema : ofDatabase;
   return {
     summary,
     class: 'application',
@@ -54,9 +66,11 @@ export function serviceManifest(options: Options): Manifest {
       port: `The TCP port on the floating addresses. Default: ${options.port}.`,
       readiness: 'Replaces the built-in probe. A command does not run as root.',
       monitor: 'Replaces the health check after the start. A command does not run as root.',
-      ...(recoveryRate && {
+      ...(hasRecoveryTime && {
         'recovery-time':
           'Limits a crash recovery to about this time, which costs throughput. Default: no limit.',
+      }),
+      ...(recoveryRate && {
         'recovery-rate': `The MiB of log that a crash recovery replays in a second. Default: ${recoveryRate}.`,
       }),
     },

@@ -17,34 +17,14 @@ describe.each([
   {
     type: 'postgresql',
     twoMib: `${PSQL} -c "create table filler as select repeat('x', 200) from generate_series(1, 10000)"`,
-    logMib: `${PSQL} -c "select setting from pg_settings where name = 'max_wal_size'"`,
-    ownLimit: 'echo max_wal_size = 160MB >> $data/postgresql.conf',
-    leastMib: 32,
     refuseLogin: `sed -i '1i local all all reject' $data/pg_hba.conf; ${PSQL} -c 'select pg_reload_conf()'`,
   },
   {
     type: 'mariadb',
     twoMib: `${MARIADB} shop -e "create table filler as select repeat('x', 200) x from seq_1_to_10000"`,
-    logMib: `${MARIADB} -e 'select @@innodb_log_file_size div 1048576'`,
-    ownLimit: 'echo innodb_log_file_size = 160M >> $data/my.cnf',
-    leastMib: 96,
     refuseLogin: `${MARIADB} -e 'drop user mysql@localhost'`,
   },
-])('$type', ({ type, twoMib, logMib, ownLimit, leastMib, refuseLogin }) => {
-  it('gets a log that fits `recovery-time`, and never a larger one than its own', async () => {
-    const service = await stoppedService(type);
-    const sizeWith = async (more: Record<string, number>) => {
-      await restart(service, more);
-      return Number(await service.shell(logMib));
-    };
-    await service.shell(ownLimit);
-    expect(await sizeWith({})).toBe(160);
-    expect(await sizeWith({ 'recovery-time': 3_000, 'recovery-rate': 40 })).toBe(120);
-    expect(await sizeWith({ 'recovery-time': 1 })).toBe(leastMib);
-    expect(await sizeWith({ 'recovery-time': 60_000 })).toBe(160);
-    expect(await service.read()).toEqual(['first']);
-  });
-
+])('$type', ({ type, twoMib, refuseLogin }) => {
   it('estimates its recovery, which a flush shortens, unless it refuses the login', async () => {
     const service = await prepareService(type, { parameters: { 'recovery-rate': 1 } });
     const { act, shell, agent, definition, context } = service;
@@ -59,14 +39,12 @@ describe.each([
     expect(await agent.flush(definition, context)).toMatchObject({ status: 1 });
   });
 
-  it('reports a recovery only after a crash, and keeps its data when the target shrinks its log', async () => {
-    const { act, write, read, shell, definition } = await stoppedService(type);
-    await shell(ownLimit);
+  it('reports a recovery only after a crash', async () => {
+    const { act, write, read } = await stoppedService(type);
     expect(await act('start')).not.toHaveProperty('hasRecovered');
     await write('second');
     await act('kill');
-    const parameters = { ...definition.parameters, 'recovery-time': 1_000 };
-    expect(await act('start', { parameters })).toMatchObject({ status: 0, hasRecovered: true });
+    expect(await act('start')).toMatchObject({ status: 0, hasRecovered: true });
     expect(await read()).toEqual(['first', 'second']);
   });
 });
@@ -88,6 +66,20 @@ it('mariadb ends its flush while clients keep writing', async () => {
 
 describe('postgresql', () => {
   const show = (name: string) => `${PSQL} -c 'show ${name}'`;
+
+  it('gets a log that fits `recovery-time`, and never a larger one than its own', async () => {
+    const service = await stoppedService('postgresql');
+    const sizeWith = async (more: Record<string, number>) => {
+      await restart(service, more);
+      return (await service.shell(show('max_wal_size'))).trim();
+    };
+    expect(await sizeWith({})).toBe('1GB');
+    expect(await sizeWith({ 'recovery-time': 3_000 })).toBe('48MB');
+    expect(await sizeWith({ 'recovery-time': 1 })).toBe('32MB');
+    await service.shell('echo max_wal_size = 40MB >> $data/postgresql.conf');
+    expect(await sizeWith({ 'recovery-time': 3_000 })).toBe('40MB');
+    expect(await service.read()).toEqual(['first']);
+  });
 
   it('syncs its file system at once in a recovery, and not each file', async () => {
     const { act, shell } = await stoppedService('postgresql');

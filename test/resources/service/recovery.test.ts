@@ -5,7 +5,6 @@ import { checkGroupsFile } from '../../../src/config/groups-file.ts';
 import { writtenGroup } from '../../../src/config/written.ts';
 import { assertDefined } from '../../../src/lib/assert.ts';
 import { logLimitBytes, MIB, recoveryMs } from '../../../src/resources/service/recovery.ts';
-import { bytesOf } from '../../../src/resources/types/mariadb/options.ts';
 
 const read = (service: string, ofGroup = '') =>
   checkGroupsFile(
@@ -37,6 +36,7 @@ it('without a target the log has no limit, and the estimate uses the rate of the
 
 it.each([
   ['type: redis, recovery-time: 3s', 'unknown key `recovery-time`'],
+  ['type: mariadb, recovery-time: 3s', 'unknown key `recovery-time`'],
   ['type: postgresql, recovery-time: soon', 'a duration above zero'],
   ['type: mariadb, recovery-rate: 0', 'at least 1'],
 ])('a file with %s is refused', (service, words) => {
@@ -44,7 +44,7 @@ it.each([
 });
 
 it('`show` prints the target as it was written', () => {
-  const { resources } = writtenGroup(groupOf('type: mariadb, recovery-time: 3s'));
+  const { resources } = writtenGroup(groupOf('type: postgresql, recovery-time: 3s'));
   expect(resources.at(-1)).toMatchObject({ 'recovery-time': '3s' });
 });
 
@@ -58,9 +58,4 @@ it.each([
   expect(levelNeeded({ kind: 'define-group', definition, expectedRevision: 0, by: '' })).toBe(
     level,
   );
-});
-
-it("MariaDB's sizes have units", () => {
-  const sizes = ['4096', '8k', '96M', '2G ', 'large'];
-  expect(sizes.map(bytesOf)).toEqual([4_096, 8_192, 96 * MIB, 2_048 * MIB, Number.NaN]);
 });

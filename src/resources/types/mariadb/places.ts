@@ -1,10 +1,10 @@
 /** Where MariaDB keeps its data: in the places that its options name, behind links, and in remote tablespaces. */
 import { isAbsolute } from 'node:path';
+import { HoldfastError } from '../../../lib/error.ts';
 import { includedFrom } from '../../service/includes.ts';
 import { essentials, filesIn } from '../../service/places.ts';
 import type { Place, Site } from '../../service/port.ts';
 import type { Setup } from '../../service/setup.ts';
-import { optionsOf } from './options.ts';
 
 /** The command line overrides `datadir`, and the names of the binary log and the relay log. */
 const PATH_OPTIONS = [
@@ -19,6 +19,8 @@ const PATH_OPTIONS = [
   'rocksdb-datadir',
   'rocksdb-wal-dir',
 ];
+/** These are options themselves, and not the beginning of a longer name. */
+const WHOLE_OPTIONS = ['relay-log', 'file-key-management'];
 /** Links to settings, certificates and logs do not prevent a start, wherever they lead. */
 const NO_DATA = /\.(cnf|d|pem|crt|key|sock|pid|log|err)$/;
 const SETTINGS = /\.(cnf|d)$/;
@@ -28,11 +30,16 @@ const FIND_INCLUDES = 'for path; do grep -sh "^\\s*!include" "$path" "$path"/*.c
 const DEEPEST_INCLUDE = 10;
 
 export async function places({ directory }: Site, setup: Setup): Promise<readonly Place[]> {
-  const [valueFor, pointers, included] = await Promise.all([
+  const [options, pointers, included] = await Promise.all([
     optionsOf(`${directory}/my.cnf`, setup),
     filesIn(directory, setup, '-type', 'l', '-o', '-name', '*.isl'),
     includedFrom(`${directory}/my.cnf`, (paths) => includesIn(paths, setup), DEEPEST_INCLUDE),
   ]);
+  // MariaDB also takes the beginning of an option's name, unless that is an option itself. The last value wins.
+  const valueFor = (option: string) =>
+    options.findLast(
+      ({ name }) => !WHOLE_OPTIONS.includes(name) && name.includes('-') && option.startsWith(name),
+    )?.value;
   const configured = PATH_OPTIONS.flatMap((option): Place[] => {
     const value = valueFor(option);
     if (!value) return [];
@@ -82,6 +89,18 @@ async function includesIn(paths: readonly string[], setup: Setup): Promise<reado
 /** Unlike `resolve`, this leaves `..` to the kernel, because the directory may be a link. */
 const within = (directory: string, path: string) =>
   isAbsolute(path) ? path : `${directory}/${path}`;
+
+/** Asks the server's own parser, which follows includes and knows its option groups. */
+async function optionsOf(file: string, setup: Setup) {
+  if (!(await setup.exists(file))) {
+    throw new HoldfastError('SERVICE_DATA_MISSING', { detail: `${file} is missing` });
+  }
+  const printed = await setup.output('mariadbd', `--defaults-file=${file}`, '--print-defaults');
+  return printed.split(/\s--/).flatMap((option) => {
+    const [, name, value = ''] = /^(?:loose[-_])?([\w-]+)=(.*)$/.exec(option) ?? [];
+    return name === undefined ? [] : [{ name: name.replaceAll('_', '-').toLowerCase(), value }];
+  });
+}
 
 /** `CREATE TABLE … DATA DIRECTORY` leaves a file that holds the path of the table. */
 async function remoteTablespaces(directory: string, setup: Setup): Promise<readonly Place[]> {

@@ -2,10 +2,8 @@
 import { HoldfastError } from '../../../lib/error.ts';
 import { compareVersions, versionOf } from '../../service/installation.ts';
 import type { Service, Site } from '../../service/port.ts';
-import { MIB } from '../../service/recovery.ts';
 import { type Setup, unsuitable } from '../../service/setup.ts';
 import { flush, pendingLogQuery } from './checkpoint.ts';
-import { bytesOf, optionsOf } from './options.ts';
 import { places } from './places.ts';
 import { probe } from './probe.ts';
 
@@ -22,12 +20,6 @@ const CONTROL_FILES = ['ibdata1', 'ib_logfile0', 'aria_log_control'];
 /** These files name the version that has created or last upgraded the data. */
 const UPGRADE_INFO = 'mariadb_upgrade_info';
 const OLD_UPGRADE_INFO = 'mysql_upgrade_info';
-
-/**
- * MariaDB's default for `innodb-log-file-size`, and the least that Holdfast sets. Many writers can overrun a smaller
- * log, and InnoDB cannot recover from a crash in that moment.
- */
-const USUAL_LOG_MIB = 96;
 
 export const service: Service = {
   user: 'mysql',
@@ -110,15 +102,7 @@ export const service: Service = {
 
   inspect: async (site, setup) => ({ places: await places(site, setup) }),
 
-  /** A recovery replays at most the whole log file. The user's own size is never raised. */
-  async launchOptions({ directory }, setup, logLimitBytes) {
-    if (logLimitBytes === Infinity) return [];
-    const options = await optionsOf(`${directory}/my.cnf`, setup);
-    const ownBytes = bytesOf(options('innodb-log-file-size') ?? `${USUAL_LOG_MIB}M`);
-    const boundMib = Math.max(USUAL_LOG_MIB, Math.floor(logLimitBytes / MIB));
-    return boundMib * MIB < ownBytes ? [`--innodb-log-file-size=${boundMib}M`] : [];
-  },
-
+  // No `recovery-time`: many writers can overrun a smaller log, and InnoDB cannot recover from a crash in that moment.
   pendingLogQuery,
   flush,
 

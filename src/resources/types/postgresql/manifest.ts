@@ -7,6 +7,7 @@ export const manifest = serviceManifest({
   holds: 'the database and `postgresql.conf`',
   port: 5432,
   recoveryRate: 16,
+  hasRecoveryTime: true,
   timeouts: seconds({ start: 300, stop: 300, interval: 10, monitor: 20 }),
   load: () => import('./program.ts'),
 });
