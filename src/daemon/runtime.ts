@@ -34,7 +34,7 @@ import { Watcher } from './adapters/watcher.ts';
 import { WatermarkSigner } from './adapters/watermark-signer.ts';
 import { WitnessCaller } from './adapters/witness-caller.ts';
 import type { Driver } from './driver.ts';
-import type { GroupContext, Output } from './effects.ts';
+import type { Output } from './effects.ts';
 import type { NodeEvent, OfKind } from './events.ts';
 import { Reactor } from './reactor.ts';
 import type { Ports, World } from './world.ts';
@@ -97,8 +97,7 @@ export class Runtime {
       world.hellos && new HelloRounds({ ...ports, crash }, world.hellos, this.#pingKeys);
     this.#locks = new LockCaller({ ...ports, crash });
     this.#resets = world.clientTcp && new ConnectionResets({ ...ports, crash }, world.clientTcp);
-    const knownIn = (context: GroupContext) => this.#resets?.knownIn(context) ?? [];
-    this.#holds = world.clientTcp && new ClientHolds({ ...ports, knownIn }, world.clientTcp);
+    this.#holds = world.clientTcp && new ClientHolds(ports, world.clientTcp);
     this.#executor = new Executor(
       {
         ...ports,

@@ -89,11 +89,9 @@ export type ClientTcp = {
   list(addresses: readonly string[], most: number): Promise<ReadonlyMap<string, readonly string[]>>;
   /** Makes each client of `address` find out whether its connection still exists. It ignores other addresses. */
   tickle(address: string, connections: readonly string[]): Promise<void>;
-  /** SYNs get no answer, until `release` or for at most `forMs`. That goes on if the address leaves this machine. */
+  /** SYNs get no answer, until `release` or for at most `forMs`. Only those that the firewall admits are kept. */
   hold(address: string, order: HoldOrder): Promise<void>;
-  /** The SYNs that have come since the last call. The hold goes on. */
-  takeHeld(address: string): Promise<readonly Uint8Array[]>;
-  /** Ends the hold, and returns the rest of its SYNs. */
+  /** Ends the hold, and returns its SYNs. */
   release(address: string): Promise<readonly Uint8Array[]>;
   /** The kernel takes these SYNs as if they came now. It ignores packets that are no SYN to `address`. */
   replay(address: string, syns: readonly Uint8Array[]): Promise<void>;

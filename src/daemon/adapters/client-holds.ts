@@ -3,8 +3,7 @@
  *
  * `clients/hold-rule.ts` says when a hold begins. It ends in one of three ways:
  * - The group serves. This kernel gets the held SYNs, and those that the earlier owner has relayed.
- * - The group is down. The SYNs go to the other nodes, because one of them is the next owner. Clients send to this
- *   machine until they hear that owner, so the hold lingers, and relays those SYNs too.
+ * - The group is down. The SYNs go to the other nodes, because one of them is the next owner.
  * - Its time is over. If the address is still here, this kernel gets the SYNs, and probably refuses them.
  *
  * A client repeats its SYN by itself, so a failure here costs it only time.
@@ -21,9 +20,7 @@ import type { OfKind } from '../events.ts';
 import type { ClientTcp, Ports } from '../world.ts';
 import { possibleHeirs, runOf, Warnings } from './client-errands.ts';
 
-type HoldPorts = Pick<Ports, 'clock' | 'node' | 'agents' | 'mesh' | 'logger'> & {
-  readonly knownIn: (context: GroupContext) => readonly string[];
-};
+type HoldPorts = Pick<Ports, 'clock' | 'node' | 'agents' | 'mesh' | 'logger'>;
 type Syns = readonly Uint8Array[];
 type Ending = 'serving' | 'down' | 'time-over';
 
@@ -36,15 +33,10 @@ type Hold = {
   readonly begun: Promise<void>;
   /** The first ending counts. */
   readonly ending: PromiseWithResolvers<Ending>;
-  /** How many more SYNs it may send to the other nodes. */
-  relaysLeft: number;
 };
 
 /** An action waits at most this long for its hold. */
 export const BEGIN_WITHIN_MS: Millis = 100;
-/** A client repeats its SYN after a second. So a move that takes longer gains little from a relay. */
-const LINGER_MS: Millis = 1_000;
-const RELAY_EVERY_MS: Millis = 20;
 /** The client of an older SYN has repeated it, or has given up. */
 const RELAYED_KEPT_MS: Millis = 10_000;
 
@@ -121,7 +113,6 @@ export class ClientHolds {
       askedMs: this.#ports.clock.now(),
       begun: this.#attempt(this.#holdInKernel(context, definition)),
       ending: Promise.withResolvers(),
-      relaysLeft: MOST_RELAYED_SYNS,
     };
     this.#inKernel.set(hold.address, hold);
     void this.#attempt(this.#follow(hold));
@@ -129,14 +120,13 @@ export class ClientHolds {
   }
 
   async #holdInKernel(context: GroupContext, definition: ResourceDefinition): Promise<void> {
-    const { agents, knownIn } = this.#ports;
+    const { agents } = this.#ports;
     const place = await agents.get(definition.type)?.clientPlace?.(definition, context);
     if (place === undefined) return;
     const { device, virtualDevice } = place;
     await this.#tcp.hold(addressOf(definition), {
       devices: virtualDevice === undefined ? [device] : [device, virtualDevice],
       forMs: holdMsOf(definition),
-      known: () => knownIn(context),
     });
   }
 
@@ -149,7 +139,6 @@ export class ClientHolds {
     const ending = await hold.ending.promise.finally(cancel);
     if (ending === 'time-over') logger.info('`hold-clients` is over', facts);
     await hold.begun;
-    if (ending === 'down') await this.#attempt(this.#linger(hold));
     if (this.#inKernel.get(address) !== hold || this.#stopped.signal.aborted) return;
     this.#inKernel.delete(address);
     const held = await this.#tcp.release(address);
@@ -161,24 +150,10 @@ export class ClientHolds {
     logger.info('the held clients are let in', { ...facts, clients: syns.length });
   }
 
-  /** It ends early if the group comes back to this node, whose clients must not wait for an old hold. */
-  async #linger(hold: Hold): Promise<void> {
-    const { clock, node } = this.#ports;
-    const untilMs = clock.now() + LINGER_MS;
-    const mayLinger = () =>
-      this.#inKernel.get(hold.address) === hold &&
-      node.groups.owned(hold.context.group) === undefined;
-    while (mayLinger() && hold.relaysLeft > 0 && clock.now() < untilMs) {
-      this.#relay(hold, await this.#tcp.takeHeld(hold.address));
-      await clock.after(RELAY_EVERY_MS, this.#stopped.signal);
-    }
-  }
-
   #relay(hold: Hold, held: Syns): void {
     const { node, mesh } = this.#ports;
-    const syns = held.slice(0, hold.relaysLeft);
+    const syns = held.slice(0, MOST_RELAYED_SYNS);
     if (syns.length === 0 || this.#stopped.signal.aborted) return;
-    hold.relaysLeft -= syns.length;
     const from = node.config.node;
     const header = {
       kind: 'held-syns',

@@ -66,11 +66,6 @@ export class ConnectionResets {
     this.#inBackground(this.#tickle(context, addressOf(definition)));
   }
 
-  /** The connections that the group has had up to this epoch, as far as this node knows. */
-  knownIn({ group, epoch }: GroupContext): readonly string[] {
-    return this.#lists.before(group, epoch + 1);
-  }
-
   receive(message: ListMessage): void {
     if (message.kind === 'connections') this.#send(this.#lists.store(message));
     else this.#publish(message);

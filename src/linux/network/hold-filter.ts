@@ -5,8 +5,6 @@
  * - A hold has a timeout in the kernel, so it ends even if this process hangs.
  * - It comes after the machine's firewall. A replay enters by the loopback device, which firewalls trust. So only a
  *   SYN that the firewall has admitted may be replayed.
- * - Clients send to this machine for a moment after the address has left it. Those SYNs are logged too, but no firewall
- *   has seen them.
  * - It has a table of its own. No failure here can touch the rules that enforce the lease (`packet-filter.ts`).
  *
  * Reference: nft(8), "SETS", "LOG STATEMENT" and "NOTRACK STATEMENT".
@@ -112,7 +110,6 @@ export class HoldFilter {
 
 /**
  * - `holding` comes after the filter chains of the usual firewalls. A program on this machine is never held.
- * - `straying` comes before the lease's rules, which drop the packet.
  * - `tickling` keeps tickles out of connection tracking. The entry of an unanswered one would have the wrong direction,
  *   and would make the firewall drop a new connection from that port for minutes.
  * - `replaying` comes after address translation. A replayed SYN must not go on to a container without passing the
@@ -139,11 +136,6 @@ function installation({ table, logGroup }: HoldFilterOptions): string {
       `flush set ${where} held${family}`,
     ]),
     ...chain('holding', 'input priority 200', forHeldSyns(`log group ${logGroup} drop`)),
-    ...chain(
-      'straying',
-      'prerouting priority -310',
-      forHeldSyns(`fib daddr type != local log group ${logGroup}`),
-    ),
     ...chain('tickling', 'output priority -300', [`${has(PRIORITIES.tickle)} notrack`]),
     ...chain('replaying', 'postrouting priority 300', [
       `${has(PRIORITIES.replay)} oiftype != loopback drop`,

@@ -20,7 +20,7 @@ import { type Entrance, HoldFilter, PRIORITIES } from './hold-filter.ts';
 import { uint32 } from './netlink.ts';
 import type { Nftables } from './nftables.ts';
 import { tableOf } from './packet-filter.ts';
-import { type LoggedPacket, PacketLog } from './packet-log.ts';
+import { PacketLog } from './packet-log.ts';
 import {
   addressesIn,
   type Connection,
@@ -31,7 +31,6 @@ import {
   synPacket,
   TICKLES,
   tickleOf,
-  withoutClientPort,
 } from './tcp-packets.ts';
 
 export type KernelClientsOptions = {
@@ -44,17 +43,12 @@ export type HoldOrder = {
   /** SYNs that arrive on another device are not held. */
   readonly devices: readonly string[];
   readonly forMs: Millis;
-  /** Connections that the address has had. It is called at most once. */
-  readonly known: () => readonly Connection[];
 };
 
-type Hold = Entrance &
-  Pick<HoldOrder, 'known'> & {
-    /** The newest packet of each connection, oldest first. */
-    readonly syns: Map<Connection, Buffer>;
-    /** The connections that a firewall has admitted, each `withoutClientPort`. Null: no SYN has come yet. */
-    admitted: Set<string> | null;
-  };
+type Hold = Entrance & {
+  /** The newest packet of each connection, oldest first. */
+  readonly syns: Map<Connection, Buffer>;
+};
 
 const RAW_NONBLOCK_CLOEXEC = 3 | 0o4000 | 0o2000000;
 const IPPROTO_RAW = 255;
@@ -111,19 +105,11 @@ export class KernelClients {
     }
   }
 
-  async hold(text: string, { devices, forMs, known }: HoldOrder): Promise<void> {
+  async hold(text: string, { devices, forMs }: HoldOrder): Promise<void> {
     const address = parseAddress(text);
-    const hold: Hold = { address, devices, known, syns: new Map(), admitted: null };
+    const hold: Hold = { address, devices, syns: new Map() };
     this.#holds.set(keyOf(address.bytes), hold);
     await Promise.all([this.#filter.hold(hold, forMs), this.#openLog()]);
-  }
-
-  async takeHeld(text: string): Promise<readonly Uint8Array[]> {
-    await this.#readLog();
-    const syns = this.#holds.get(keyOf(parseAddress(text).bytes))?.syns;
-    const taken = [...(syns?.values() ?? [])];
-    syns?.clear();
-    return taken;
   }
 
   async release(text: string): Promise<readonly Uint8Array[]> {
@@ -171,16 +157,11 @@ export class KernelClients {
     }
   }
 
-  /** A SYN that no firewall has seen counts only if one has admitted the same client to the same port before. */
-  #keep({ bytes, isAtInput }: LoggedPacket): void {
+  #keep(bytes: Buffer): void {
     const syn = readSyn(bytes);
     const hold = syn && this.#holds.get(keyOf(syn.server.address));
     if (!syn || !hold) return;
-    const connection = connectionOf(syn.server, syn.client);
-    hold.admitted ??= new Set(hold.known().map(withoutClientPort));
-    if (!isAtInput && !hold.admitted.has(withoutClientPort(connection))) return;
-    if (hold.admitted.size < MOST_HELD) hold.admitted.add(withoutClientPort(connection));
-    hold.syns.set(connection, bytes);
+    hold.syns.set(connectionOf(syn.server, syn.client), bytes);
     keepNewest(hold.syns, MOST_HELD);
   }
 

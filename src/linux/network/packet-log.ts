@@ -13,8 +13,7 @@ const [NFULNL_MSG_PACKET, NFULNL_MSG_CONFIG] = [0x400, 0x401];
 const [NFULA_CFG_CMD, NFULA_CFG_MODE, NFULA_CFG_QTHRESH] = [1, 2, 5];
 const NFULNL_CFG_CMD_BIND = 1;
 const NFULNL_COPY_PACKET = 2;
-const [NFULA_PACKET_HDR, NFULA_PAYLOAD] = [1, 9];
-const NF_INET_LOCAL_IN = 1;
+const NFULA_PAYLOAD = 9;
 const [SOL_SOCKET, SO_RCVBUFFORCE] = [1, 33];
 const [SOL_NETLINK, NETLINK_NO_ENOBUFS] = [270, 5];
 const MSG_DONTWAIT = 0x40;
@@ -23,9 +22,6 @@ const HEADER_BYTES = 20;
 /** The longest headers of IPv4 and TCP. */
 const COPIED_BYTES = 120;
 const BUFFER_BYTES = 8 * 1024 * 1024;
-
-/** The beginning of an IP packet. `isAtInput`: its rule is in a chain of the hook `input`. */
-export type LoggedPacket = { readonly bytes: Buffer; readonly isAtInput: boolean };
 
 export class PacketLog {
   readonly #fd: number;
@@ -58,16 +54,15 @@ export class PacketLog {
     }
   }
 
-  /** Up to `most` packets. It does not wait. */
-  read(most: number): readonly LoggedPacket[] {
-    const packets: LoggedPacket[] = [];
+  /** The beginnings of up to `most` IP packets. It does not wait. */
+  read(most: number): readonly Buffer[] {
+    const packets: Buffer[] = [];
     for (let reads = 0; reads < most; reads += 1) {
       const length = cLibrary().recv(this.#fd, this.#message, this.#message.length, MSG_DONTWAIT);
       if (length < HEADER_BYTES) break;
       if (this.#message.readUInt16LE(4) !== NFULNL_MSG_PACKET) continue;
       const fields = attributes(this.#message.subarray(0, length), HEADER_BYTES);
-      const isAtInput = fields.get(NFULA_PACKET_HDR)?.[2] === NF_INET_LOCAL_IN;
-      packets.push({ bytes: Buffer.from(fields.get(NFULA_PAYLOAD) ?? []), isAtInput });
+      packets.push(Buffer.from(fields.get(NFULA_PAYLOAD) ?? []));
     }
     return packets;
   }

@@ -41,11 +41,6 @@ export function connectionOf(server: End, client: End): Connection {
   return hex(server) + hex(client);
 }
 
-/** What a firewall's rule usually asks for: the connection without the client's port. */
-export function withoutClientPort(connection: Connection): string {
-  return connection.slice(0, -4);
-}
-
 /** In hex. */
 export function addressesIn(connection: Connection): Readonly<Record<'server' | 'client', string>> {
   const half = connection.length / 2;

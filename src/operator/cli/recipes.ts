@@ -69,7 +69,6 @@ export const RECIPES: ReadonlyMap<string, Recipe> = new Map(
           'Use InnoDB tables: MyISAM does not survive a crash. Create users as root on the owner:',
           `  mariadb -S ${run}/socket`,
         ],
-        afterAddress: ['- type: mariadb', `  directory: ${data}`],
       }),
     },
     redis: {

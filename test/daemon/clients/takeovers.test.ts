@@ -241,17 +241,6 @@ describe('a client that connects during a move', () => {
     ]);
   });
 
-  it('is served by the next owner if it comes while no node has the address', async () => {
-    await start();
-    afflict('node2', { startDelayMs: 300 });
-    move('node2');
-    await until(() => stateOn('node2', 'ip') === 'starting');
-    const clients = connect();
-    await until(() => runOn('node2')?.phase === 'serving');
-    await cluster.clock.advance(5);
-    expect(clients.map(({ server }) => server?.machine.name)).toEqual(['node2']);
-  });
-
   it('is served at once if the group comes back to the same node', async () => {
     await start();
     const clients = await connectWhileStopping(1, 'node1');

@@ -22,7 +22,7 @@ import { RoutedStage } from './routed-stage.ts';
 
 const MANY = 10_000;
 const LONG_MS = 120_000;
-const HOLD: HoldOrder = { devices: [PUBLIC], forMs: LONG_MS, known: () => [] };
+const HOLD: HoldOrder = { devices: [PUBLIC], forMs: LONG_MS };
 const clusterId = 'clients';
 const stage = await RoutedStage.build();
 const { clients } = stage;
@@ -296,27 +296,13 @@ const HOLDS: Scenarios = {
     deepEqual(await clients.states(), { connecting: 1 });
   },
 
-  async 'after the address has left, a SYN is kept only if its client was admitted before'(it) {
-    const known = await it.serve();
-    const [heldPort, strangePort] = [it.port + 1_000, it.port + 2_000];
+  async 'a SYN that comes after the address has left is not kept, because no firewall has seen it'(
+    it,
+  ) {
+    await it.serve();
     stage.setRouterRules(NO_SECOND_SYN);
-    await it.hold({ known: () => known });
-    await it.connect(1, heldPort);
-    equal((await tcp.takeHeld(it.address)).length, 1);
-    await it.withoutAddress(async () => {
-      await new PacketFilter({ clusterId, clock }).block([it.host]);
-      for (const port of [it.port, heldPort, strangePort]) await it.connect(1, port);
-      await new PacketFilter({ clusterId, clock }).forget([it.host]);
-    });
-    equal(await it.letIn(), 2);
-    await clients.reach({ open: 2, ECONNREFUSED: 1, connecting: 2 });
-  },
-
-  async 'a known client that the firewall now drops is not let in while the address is here'(it) {
-    const known = await it.serve();
-    nft(hostFirewall(1));
-    await it.hold({ known: () => known });
-    await it.connect();
+    await it.hold();
+    await it.withoutAddress(() => it.connect());
     equal(await it.letIn(), 0);
   },
 

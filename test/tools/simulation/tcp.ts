@@ -69,9 +69,7 @@ export class SimulatedTcp {
     const sendSyn = (): void => {
       if (client.state !== 'connecting' || this.#isStopped) return;
       const machine = this.#cluster.answering(group).find((one) => this.#isReached(one, group));
-      // While no machine has the address, the SYN goes to the one that had it last.
-      const receivers = machine === undefined ? this.#cluster.machines : [machine];
-      const [hold] = receivers.flatMap((one) => this.#holdOn(one, group) ?? []);
+      const hold = machine && this.#holdOn(machine, group);
       if (hold !== undefined) hold.syns.add(id);
       else if (machine !== undefined) this.#answerSyn(client, machine);
       if (repeats) this.#cluster.clock.schedule(SYN_AGAIN_MS, sendSyn);
@@ -103,13 +101,6 @@ export class SimulatedTcp {
       if (!this.#isReached(machine, group)) return [];
       return ids.flatMap((id) => this.#clients.get(id) ?? []).filter((one) => one.group === group);
     };
-    const takeHeld = async (address: string) => {
-      await call();
-      const { syns } = holds.get(this.#groupAt(address)) ?? {};
-      const taken = Array.from(syns ?? [], (id) => Buffer.from(id, 'hex'));
-      syns?.clear();
-      return taken;
-    };
     return {
       prepare: call,
       list: async (addresses, most) => {
@@ -127,11 +118,11 @@ export class SimulatedTcp {
         await call();
         holds.set(this.#groupAt(address), { untilMs: clock.now() + forMs, syns: new Set() });
       },
-      takeHeld,
       release: async (address) => {
-        const syns = await takeHeld(address);
+        await call();
+        const { syns = [] } = holds.get(this.#groupAt(address)) ?? {};
         holds.delete(this.#groupAt(address));
-        return syns;
+        return Array.from(syns, (id) => Buffer.from(id, 'hex'));
       },
       replay: async (address, syns) => {
         await call();
