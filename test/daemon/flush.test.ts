@@ -1,5 +1,6 @@
 /** The flush before a planned stop, in a whole cluster on a virtual clock. */
 import { describe, expect, it } from 'vitest';
+import { policyOf } from '../../src/cluster/policy.ts';
 import { leave } from '../../src/daemon/leave.ts';
 import { assertDefined } from '../../src/lib/assert.ts';
 import { clusterStatus } from '../../src/operator/view/status.ts';
@@ -22,10 +23,10 @@ const takes =
     clock.after(roundsMs.shift() ?? 1, signal).then(() => OK);
 
 /** node1 serves `g`. `calls` has each flush of its application and file system, and the stop of the application. */
-async function serving(flushOfApplication: Flush) {
+async function serving(flushOfApplication: Flush, { waitsForLease = false } = {}) {
   const group = groupNamed('g', ['node1', 'node2']);
   const resources = group.resources.map((one) => ({ ...one, stopTimeoutMs: STOP_TIMEOUT_MS }));
-  const groups = [{ ...group, resources }];
+  const groups = [{ ...group, resources, policy: { ...policyOf(group), waitsForLease } }];
   const cluster = new StoryCluster({ nodes: 3, leaseMs: 6_000, trusting: true, groups });
   startChecked(cluster);
   const owner = cluster.machine('node1');
@@ -143,6 +144,13 @@ describe('a planned stop', () => {
     await arrivesWithin(QUICK_MS);
     expect(calls).toEqual(['stop app']);
     expect(status().failures).toEqual([]);
+  });
+
+  it('begins at once at the end of the daemon, if the group could not stop without a majority', async () => {
+    const { calls, owner, within, stops } = await serving(hangs, { waitsForLease: true });
+    void leave(owner.runtime, null);
+    await within(QUICK_MS, () => stops().length > 0);
+    expect(calls).toEqual(['stop app']);
   });
 
   it('leaves a resource in maintenance alone', async () => {

@@ -31,9 +31,8 @@ export function addressesToHold(
   const wanted = context.resources.filter((one) => isFloatingIp(one) && holdMsOf(one) > 0);
   if (verb === 'start' && run.phase === 'starting')
     return wanted.filter(({ name }) => name === definition.name);
-  if (verb === 'stop' && run.phase === 'stopping' && isApplication(definition))
-    return wanted.filter((address) => isStarted(run, address));
-  return [];
+  // An address that is away may be back before the stop is over.
+  return verb === 'stop' && run.phase === 'stopping' && isApplication(definition) ? wanted : [];
 }
 
 /** How long the hold must have lasted before the action. A service would fail the logins that are under way. */

@@ -180,7 +180,10 @@ export class OwnedGroup extends Part<keyof Node> {
         this.beginPlannedStop(now);
         break;
       case 'leave':
-        if (!this.isReadyForRestart) this.beginPlannedStop(now);
+        if (this.isReadyForRestart) break;
+        // All nodes may be shutting down. Other groups could not begin their stop once the majority is gone.
+        if (this.lapseRule.isDiskFenced) this.beginPlannedStop(now);
+        else this.stopAtOnce(now);
         break;
       case 'flushed':
         if (this.flushUntilMs !== null) this.stopAfterFlush(event.detail, now);
@@ -330,6 +333,12 @@ export class OwnedGroup extends Part<keyof Node> {
     const resources = context.resources.filter(({ name }) => !unmanaged.includes(name));
     this.flushUntilMs = now + flushTimeoutMs(context.resources);
     this.effects.push({ kind: 'flush', context, resources });
+  }
+
+  private stopAtOnce(now: Millis): void {
+    if (this.flushUntilMs !== null)
+      this.effects.push({ kind: 'cancel-flush', group: this.ownership.group });
+    this.stopAfterFlush('', now);
   }
 
   /** Follows each event, because the run must first learn of the trouble that ends a flush. */

@@ -60,8 +60,11 @@ it.each<[string, RunPhase]>([
   expect(held(action, phase)).toEqual([]);
 });
 
-it('an address that is away holds nothing, nor does one without an application', () => {
-  expect(held('stop app', 'stopping', { states: { ip: 'suspended' } })).toEqual(['second']);
+it('a suspended address holds too, because the lease may return during the stop', () => {
+  expect(held('stop app', 'stopping', { states: { ip: 'suspended' } })).toEqual(['ip', 'second']);
+});
+
+it('an address without an application holds nothing', () => {
   expect(held('start second', 'starting', { resources: [SECOND] })).toEqual([]);
 });
 
