@@ -145,8 +145,9 @@ const TICKLES: Scenarios = {
 
   async 'a tickle passes a firewall that follows sequence numbers'(it) {
     stage.setRouterRules(`${STRICT_ROUTER} ${chain('prerouting', 'ct state invalid counter')}`);
-    await resetsAll(it);
-    ok(/packets [1-9]/.test(stage.onRouter('nft list ruleset')), 'the plain ACK was invalid');
+    // Linux tolerates some wrong numbers, depending on those that the connection has drawn.
+    await resetsAll(it, 40);
+    ok(/packets [1-9]/.test(stage.onRouter('nft list ruleset')), 'a plain ACK was invalid');
   },
 
   async 'a tickle passes address translation'(it) {
