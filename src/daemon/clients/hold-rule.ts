@@ -29,8 +29,11 @@ export function addressesToHold(
 ): readonly ResourceDefinition[] {
   if (!context.resources.some(isApplication)) return [];
   const wanted = context.resources.filter((one) => isFloatingIp(one) && holdMsOf(one) > 0);
+  // An address on a virtual MAC is there in advance, and answers as soon as that MAC has started.
   if (verb === 'start' && run.phase === 'starting')
-    return wanted.filter(({ name }) => name === definition.name);
+    return wanted.filter(({ name, parameters }) =>
+      [name, parameters['on']].includes(definition.name),
+    );
   // An address that is away may be back before the stop is over.
   return verb === 'stop' && run.phase === 'stopping' && isApplication(definition) ? wanted : [];
 }

@@ -46,6 +46,12 @@ it('an address holds before its own start, and all hold before the stop of an ap
   expect(held('stop app', 'stopping')).toEqual(['ip', 'second']);
 });
 
+it('an address on a virtual MAC holds before that MAC starts', () => {
+  const mac = { ...SECOND, name: 'mac', type: 'virtual-mac' };
+  const resources = [...USUAL, mac, { ...SECOND, parameters: { on: 'mac' } }];
+  expect(held('start mac', 'starting', { resources })).toEqual(['second']);
+});
+
 it.each<[string, RunPhase]>([
   ['prepare ip', 'starting'],
   ['start app', 'starting'],
