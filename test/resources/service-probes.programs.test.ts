@@ -39,7 +39,7 @@ describe.each(Object.entries(SERVICE_FIXTURES))(
       const { act, probed, home, definition } = await runProbed(type, fixture.service);
       writeFileSync(`${home}/calls`, '');
       probed.prefix = ['sh', '-c', `echo "$@" >> ${home}/calls; exec "$@"`, 'sh'];
-      expect(await act('monitor')).toEqual({ status: 0, code: null, detail: '' });
+      expect(await act('monitor')).toMatchObject({ status: 0, code: null, detail: '' });
       const calls = readFileSync(`${home}/calls`, 'utf8').split('\n').filter(Boolean);
       expect(calls.filter((call) => !/^(setpriv --reuid=(?!root)|head )/.test(call))).toEqual([]);
 

@@ -2,6 +2,7 @@
 import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, vi } from 'vitest';
+import { FEATURE_LEVEL } from '../../../src/cluster/level.ts';
 import { changesFor, tryChanges } from '../../../src/cluster/wanted.ts';
 import { checkGroupsFile } from '../../../src/config/groups-file.ts';
 import { assertDefined } from '../../../src/lib/assert.ts';
@@ -110,7 +111,7 @@ describe('defined groups', () => {
   function define(text: string) {
     const { wanted, faults } = checkGroupsFile('f', text, ['node1', 'node2', 'node3']);
     if (wanted === null) throw new Error(JSON.stringify(faults));
-    const empty = { ...here.daemon.planSnapshot.state, groups: {} };
+    const empty = { ...here.daemon.planSnapshot.state, groups: {}, level: FEATURE_LEVEL };
     const { state } = tryChanges(empty, changesFor(empty, { ...wanted, prune: false }, 'ada'));
     here.daemon.planSnapshot = { ...here.daemon.planSnapshot, state };
     return wanted.groups;
