@@ -43,7 +43,9 @@ export class Flusher {
     for (let round = 0; round < MOST_ROUNDS; round += 1) {
       const beganMs = clock.now();
       for (const kind of ORDER) {
-        const due = resources.filter((one) => classOf(one) === kind && !failures.has(one));
+        const due = resources.filter(
+          (resource) => classOf(resource) === kind && !failures.has(resource),
+        );
         await Promise.all(
           due.map(async (resource) => {
             const failure = await this.#flushOne(resource, { ...context, signal: abort.signal });

@@ -98,11 +98,19 @@ export class GuardianClient implements Guardian {
     this.#exit = handler;
   }
 
-  /** @throws HoldfastError GUARDIAN_NOT_STARTED */
+  /**
+   * A guardian that is killed during its start is replaced once, because that says nothing against the next one.
+   *
+   * @throws HoldfastError GUARDIAN_NOT_STARTED
+   */
   async start(handler: (message: FromGuardian) => void): Promise<void> {
     this.#handler = handler;
     try {
-      await this.#launch();
+      await this.#launch().catch((error: unknown) => {
+        if (!(error instanceof HoldfastError) || error.context['reason'] !== 'killed') throw error;
+        this.#options.logger.warn('the guardian was killed during its start');
+        return this.#launch();
+      });
     } catch (error) {
       // It may have inherited groups, which it must tear down.
       this.#process?.pipes?.input.end();
@@ -166,10 +174,11 @@ export class GuardianClient implements Guardian {
         resolve();
       });
     });
+    const ended = started.ended.then(({ signal }) => (signal === 'SIGKILL' ? 'killed' : 'gone'));
     const reason = await withDeadline({
       clock,
       timeoutMs: READY_LIMIT_MS,
-      work: () => Promise.race([ready.then(() => null), started.ended.then(() => 'gone')]),
+      work: () => Promise.race([ready.then(() => null), ended]),
       late: () => 'late',
     });
     if (reason !== null) throw new HoldfastError('GUARDIAN_NOT_STARTED', { reason });

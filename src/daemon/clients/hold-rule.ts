@@ -28,7 +28,9 @@ export function addressesToHold(
   run: Run,
 ): readonly ResourceDefinition[] {
   if (!context.resources.some(isApplication)) return [];
-  const wanted = context.resources.filter((one) => isFloatingIp(one) && holdMsOf(one) > 0);
+  const wanted = context.resources.filter(
+    (resource) => isFloatingIp(resource) && holdMsOf(resource) > 0,
+  );
   // An address on a virtual MAC is there in advance, and answers as soon as that MAC has started.
   if (verb === 'start' && run.phase === 'starting')
     return wanted.filter(({ name, parameters }) =>

@@ -319,7 +319,9 @@ export class OwnedGroup extends Part<keyof Node> {
 
   /** A flush only pays while clients are served. Otherwise it would prolong their outage. */
   private get isWorthFlushing(): boolean {
-    const isAiling = this.health.values().some((one) => one.isStalled || one.isSuspect);
+    const isAiling = this.health
+      .values()
+      .some(({ isStalled, isSuspect }) => isStalled || isSuspect);
     return this.isCompletelyUp && this.adoption === null && !isAiling;
   }
 

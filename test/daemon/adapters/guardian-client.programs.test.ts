@@ -62,3 +62,23 @@ it('a guardian of 0.1.0 gets no ping, not even while it starts, and does not cou
   }, LIMIT);
   expect(replaced).toHaveBeenCalledOnce();
 });
+
+it.each([
+  ['is killed once is replaced', '[ -e "$0" ] || { : > "$0"; kill -KILL $$; }', 'started'],
+  ['is killed each time fails the start', 'kill -KILL $$', 'killed'],
+  ['exits by itself fails the start', '[ -e "$0" ] || { : > "$0"; exit 1; }', 'gone'],
+])('a starting guardian that %s', async (_, trouble, expected) => {
+  const argv = [
+    '/bin/sh',
+    '-c',
+    `${trouble}; ${SCRIPT}`,
+    join(scratch('holdfast-start-'), 'tried'),
+  ];
+  const client = new GuardianClient({ clusterId: 'lab', clock: monotonicClock, logger, argv });
+  onTestFinished(() => client.stop());
+  const result = await client.start(vi.fn()).then(
+    () => 'started',
+    (error) => error.context.reason,
+  );
+  expect(result).toBe(expected);
+});
