@@ -25,7 +25,7 @@ export const handoverSchema = z.object({
   awaitsDaemon: z.boolean(),
   /** The deadlines that the guardian holds may come from an extension. */
   isExtended: z.boolean(),
-  /** An address is being put back. The next daemon has the group frozen, and starts the addresses anew. */
+  /** An address is being repaired. The next daemon has the group frozen, and starts the addresses anew. */
   isRepairing: z.literal(true).optional(),
 });
 export type Handover = z.infer<typeof handoverSchema>;

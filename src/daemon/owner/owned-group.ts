@@ -298,7 +298,7 @@ export class OwnedGroup extends Part<keyof Node> {
     return run.resources().every(({ state }) => UP_OR_SUSPENDED.includes(state));
   }
 
-  /** The group was completely up, and only its addresses are being put back. */
+  /** The group was completely up, and only its addresses are being repaired. */
   private get isOnlyRepairing(): boolean {
     const { run } = this;
     if (!run.isRepairing || run.phase !== 'serving' || !this.staysUp) return false;

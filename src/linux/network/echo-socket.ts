@@ -3,12 +3,14 @@
  *
  * Reference: raw(7), socket(7); RFC 792; RFC 4443 §4.
  */
+
 import { cLibrary, nativeModule } from '../native.ts';
+import { SOL_SOCKET } from '../socket-constants.ts';
 import { type Address, familyNumber, socketAddress } from './address.ts';
 import { checksum } from './announcement-frames.ts';
 
 const RAW_NONBLOCK_CLOEXEC = 3 | 0o4000 | 0o2000000;
-const [SOL_SOCKET, SO_ATTACH_FILTER, SO_SNDBUFFORCE, SO_RCVBUFFORCE] = [1, 26, 32, 33];
+const [SO_ATTACH_FILTER, SO_SNDBUFFORCE, SO_RCVBUFFORCE] = [26, 32, 33];
 /** Requests to a dead neighbour wait in this buffer for seconds. They must leave room for the others. */
 const SEND_BUFFER_BYTES = 8 * 1024 * 1024;
 /** It fills while this process stands still. */

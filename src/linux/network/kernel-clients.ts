@@ -7,6 +7,7 @@
  *
  * Reference: raw(7).
  */
+
 import { randomInt } from 'node:crypto';
 import type { Clock } from '../../lib/clock.ts';
 import { HoldfastError } from '../../lib/error.ts';
@@ -14,6 +15,7 @@ import type { Millis } from '../../lib/ids.ts';
 import { keepNewest } from '../../lib/map.ts';
 import { KeyedMutex } from '../keyed-mutex.ts';
 import { cLibrary, lastError } from '../native.ts';
+import { SOL_SOCKET } from '../socket-constants.ts';
 import { type Address, familyNumber, parseAddress, socketAddress } from './address.ts';
 import { ConnectionList } from './connection-list.ts';
 import { type Entrance, HoldFilter, PRIORITIES } from './hold-filter.ts';
@@ -52,7 +54,7 @@ type Hold = Entrance & {
 
 const RAW_NONBLOCK_CLOEXEC = 3 | 0o4000 | 0o2000000;
 const IPPROTO_RAW = 255;
-const [SOL_SOCKET, SO_PRIORITY, SO_SNDBUFFORCE] = [1, 12, 32];
+const [SO_PRIORITY, SO_SNDBUFFORCE] = [12, 32];
 /** Packets to a dead neighbour wait in this buffer for seconds. They must leave room for the others. */
 const SEND_BUFFER_BYTES = 8 * 1024 * 1024;
 /** A few milliseconds of work. */

@@ -4,8 +4,10 @@
  *
  * Reference: nft(8), "LOG STATEMENT"; linux/netfilter/nfnetlink_log.h.
  */
+
 import { HoldfastError } from '../../lib/error.ts';
 import { callInThreadPool, cLibrary } from '../native.ts';
+import { SOL_SOCKET } from '../socket-constants.ts';
 import { askOn, attribute, attributes, openNetlink, uint32 } from './netlink.ts';
 
 const NETLINK_NETFILTER = 12;
@@ -14,7 +16,7 @@ const [NFULA_CFG_CMD, NFULA_CFG_MODE, NFULA_CFG_QTHRESH] = [1, 2, 5];
 const NFULNL_CFG_CMD_BIND = 1;
 const NFULNL_COPY_PACKET = 2;
 const NFULA_PAYLOAD = 9;
-const [SOL_SOCKET, SO_RCVBUFFORCE] = [1, 33];
+const SO_RCVBUFFORCE = 33;
 const [SOL_NETLINK, NETLINK_NO_ENOBUFS] = [270, 5];
 const MSG_DONTWAIT = 0x40;
 /** struct nlmsghdr and struct nfgenmsg */
