@@ -45,23 +45,46 @@ export function writeLeftOver(path: string, leftOver: LeftOver): void {
   renameSync(`${path}.new`, path);
 }
 
-/** The file of this process. A failed write is only logged: the guardian itself does not need the file. */
+/**
+ * The file of this process. A failed write is only logged: the guardian itself does not need the file.
+ *
+ * A guardian that replaces a dead one knows no group until the daemon has sent the lists again. If the daemon hangs
+ * or dies before that, only the file still knows what runs. So it keeps the predecessor's lists for that time.
+ */
 export class LeftOverFile {
   #path: string | null;
   #content: LeftOver;
+  /** The groups of a dead predecessor that the daemon has not registered with this guardian. */
+  #unclaimed: readonly LeftOverGroup[];
   readonly #log: (line: string) => void;
 
   constructor(path: string | null, clusterId: string, log: (line: string) => void) {
     const guardian = { pid: process.pid, startTicks: processStat(process.pid)?.startTicks ?? 0 };
     this.#path = path;
-    this.#content = { clusterId, guardian, groups: [], hasDaemon: true };
     this.#log = log;
+    const { groups = [], volumes = [] } = this.#readDeadPredecessor() ?? {};
+    this.#unclaimed = groups;
+    this.#content = { clusterId, guardian, groups: [], volumes, hasDaemon: true };
+  }
+
+  get hasUnclaimed(): boolean {
+    return this.#unclaimed.length > 0;
+  }
+
+  /** The daemon has sent all its lists. Any other group of the predecessor has stopped meanwhile. */
+  dropUnclaimed(): void {
+    if (!this.hasUnclaimed) return;
+    this.#unclaimed = [];
+    this.update({});
   }
 
   update(change: Partial<LeftOver>): void {
     this.#content = { ...this.#content, ...change };
+    const own = new Set(this.#content.groups.map(({ group }) => group));
+    this.#unclaimed = this.#unclaimed.filter(({ group }) => !own.has(group));
+    const groups = [...this.#unclaimed, ...this.#content.groups];
     try {
-      if (this.#path !== null) writeLeftOver(this.#path, this.#content);
+      if (this.#path !== null) writeLeftOver(this.#path, { ...this.#content, groups });
     } catch (error) {
       this.#log(`${this.#path}: ${String(error)}`);
     }
@@ -70,6 +93,16 @@ export class LeftOverFile {
   /** The next guardian writes the file from now on. */
   leave(): void {
     this.#path = null;
+  }
+
+  #readDeadPredecessor(): LeftOver | null {
+    try {
+      const found = this.#path === null ? null : read(this.#path);
+      return found === null || isRunning(found.guardian) ? null : found;
+    } catch (error) {
+      this.#log(`${this.#path}: ${String(error)}`);
+      return null;
+    }
   }
 }
 

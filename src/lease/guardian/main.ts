@@ -81,7 +81,7 @@ function protectProcess(): void {
   if (!allowed) log(`cannot raise its priority: ${reason}`);
 }
 
-async function listen(guardian: Guardian, volumes: VolumeGuard): Promise<void> {
+async function listen(guardian: Guardian, volumes: VolumeGuard, file: LeftOverFile): Promise<void> {
   for await (const together of linesTogether(process.stdin, LONGEST_LINE)) {
     const all = together.map(parseOrThrow);
     for (const message of all.filter((one) => one.kind === 'register-volume')) {
@@ -91,6 +91,8 @@ async function listen(guardian: Guardian, volumes: VolumeGuard): Promise<void> {
     const messages = all.filter((one) => one.kind !== 'register-volume');
     guardian.hear(messages);
     await guardian.receive(...messages);
+    // The daemon sends a new guardian every list before the first ping.
+    if (messages.some(({ kind }) => kind === 'ping')) file.dropUnclaimed();
   }
 }
 
@@ -248,10 +250,12 @@ async function main({ clusterId, watchdog: wanted, socketPath }: GuardianArgumen
   const closed = async () => {
     file.update({ hasDaemon: false });
     await linger(guardian, clock);
-    if (socketPath !== undefined) await stay(guardian, volumes, socketPath, file);
+    // `--undo` ends the groups that only the file knows, but it leaves the file of a staying guardian alone.
+    if (socketPath !== undefined && !file.hasUnclaimed)
+      await stay(guardian, volumes, socketPath, file);
     await end(0, 'the pipe was closed');
   };
-  await listen(guardian, volumes).then(closed, crash);
+  await listen(guardian, volumes, file).then(closed, crash);
   await watching;
 }
 

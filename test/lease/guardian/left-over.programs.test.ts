@@ -4,7 +4,7 @@ import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { isDeepStrictEqual, promisify } from 'node:util';
-import { afterEach, beforeEach, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { guardianArgv } from '../../../src/lease/guardian/argv.ts';
 import {
   type LeftOver,
@@ -74,6 +74,34 @@ it('is taken down when the guardian was killed as well', async () => {
   expect(status).toBe(0);
   await until(() => !isAlive(victim.mark.pid), { what: 'the victim is down' });
   expect(existsSync(path)).toBe(false);
+});
+
+describe('of a guardian that was killed and replaced', () => {
+  beforeEach(async () => {
+    guardian.grant({ teardown: [killing(victim)] });
+    await guardian.registered(1);
+    await guardian.destroy();
+    guardian = await GuardianProcess.start({ environment: { RUNTIME_DIRECTORY: directory } });
+  });
+
+  it('is taken down if the daemon ends before it has registered the group again', async () => {
+    guardian.closePipe();
+    await guardian.ended;
+    expect((await undone()).words).toContain('left over of db epoch 7: kill-process-group');
+    await until(() => !isAlive(victim.mark.pid), { what: 'the victim is down' });
+  });
+
+  it('gives way to the list that the daemon sends again', async () => {
+    guardian.grant({ teardown: [] });
+    await guardian.registered(1);
+    expect(groups()).toEqual([{ group: 'db', epoch: 7, teardown: [] }]);
+  });
+
+  it('is dropped at the first ping if the daemon has not named the group', async () => {
+    guardian.send({ kind: 'ping' });
+    await until(() => isDeepStrictEqual(groups(), []), { what: 'the list is dropped' });
+    expect(isAlive(victim.mark.pid)).toBe(true);
+  });
 });
 
 it('is left to a guardian that is still at work', async () => {

@@ -209,6 +209,13 @@ export const WAIT_CASES: readonly Case[] = [
     play: crashBesideHungGuardian,
   },
   {
+    name: 'hung-daemon-beside-new-guardian',
+    about: "the owner's daemon hangs for good before it has told a new guardian its groups",
+    ...onPostgresql,
+    play: schedule('guardian-kill owner; after 300 daemon-hang it stays'),
+    recoveryLimitMs: 60_000,
+  },
+  {
     name: 'no-guardian-starts',
     about: 'the owner gets no new guardian, and so no lease; another node takes the group',
     ...onPostgresql,
