@@ -3,11 +3,10 @@
  * After each tenth of the moves, the benchmark notes the private memory and the open files of the largest daemon.
  */
 import { parseArgs } from 'node:util';
-import { DEFAULT_TIMEOUTS } from '../src/cluster/timing.ts';
 import { DAEMON_PATTERN } from '../test/tools/lab/daemon-command.ts';
 import type { Machine } from '../test/tools/lab/lab.ts';
 import { openLab } from '../test/tools/lab/open-lab.ts';
-import { Campaign } from './failover/campaign.ts';
+import { Campaign, TOY } from './failover/campaign.ts';
 import { faultNamed } from './failover/faults.ts';
 import { memoryOf } from './node-cost.ts';
 
@@ -45,17 +44,7 @@ async function sample(nodes: readonly Machine[], done: number): Promise<object> 
 
 const lab = await openLab('native', { nodes: 3, luns: 1, say });
 try {
-  const never = new AbortController().signal;
-  const campaign = await Campaign.start({
-    lab,
-    say,
-    timeouts: DEFAULT_TIMEOUTS,
-    startMs: 20,
-    prestart: false,
-    slowMs: Infinity,
-    end: never,
-    now: never,
-  });
+  const campaign = await Campaign.start({ ...TOY, lab, say });
   const { all } = campaign;
   campaign.stop();
   await all.whole();

@@ -1,10 +1,9 @@
 /** The yardstick: the application of `bench failover`, which starts in 20 ms, with its client that never waits. */
 import { setTimeout as pause } from 'node:timers/promises';
-import { DEFAULT_TIMEOUTS } from '../../src/cluster/timing.ts';
 import type { Machine } from '../../test/tools/lab/lab.ts';
 import { holdOpenFiles } from '../../test/tools/lab/open-files.ts';
 import { openLab } from '../../test/tools/lab/open-lab.ts';
-import { Campaign } from '../failover/campaign.ts';
+import { Campaign, TOY } from '../failover/campaign.ts';
 import { type Fault, faultNamed } from '../failover/faults.ts';
 import type { ToyRuns } from './summary.ts';
 
@@ -29,21 +28,11 @@ async function openFilesOn(nodes: readonly Machine[]): Promise<void> {
 }
 
 export async function measureToy(runs: number, say: (line: string) => void): Promise<ToyRuns> {
-  const never = new AbortController().signal;
   const lab = await openLab('native', { nodes: 3, luns: 1, say });
   const outagesMs: Record<string, readonly number[]> = {};
   let campaign: Campaign | undefined;
   try {
-    campaign = await Campaign.start({
-      lab,
-      timeouts: DEFAULT_TIMEOUTS,
-      startMs: 20,
-      prestart: false,
-      slowMs: Infinity,
-      end: never,
-      now: never,
-      say: (line) => say(`toy: ${line}`),
-    });
+    campaign = await Campaign.start({ ...TOY, lab, say: (line) => say(`toy: ${line}`) });
     for (const fault of [powerLoss, faultNamed('move'), besideOpenFiles]) {
       if (fault === besideOpenFiles) await openFilesOn(lab.nodes);
       const seen = await campaign.run(fault, runs);

@@ -4,7 +4,7 @@
  */
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import type { Timeouts } from '../../src/cluster/timing.ts';
+import { DEFAULT_TIMEOUTS, type Timeouts } from '../../src/cluster/timing.ts';
 import type { Timeline } from '../../src/operator/api/operator.ts';
 import {
   FailoverLab,
@@ -47,6 +47,18 @@ export type CampaignOptions = {
   /** Nor is one that is under way waited for. */
   readonly now: AbortSignal;
   readonly say: (line: string) => void;
+};
+
+const NEVER = new AbortController().signal;
+
+/** The toy that other benchmarks compare with: it starts in 20 ms, and its campaign has no time limit. */
+export const TOY: Omit<CampaignOptions, 'lab' | 'say'> = {
+  timeouts: DEFAULT_TIMEOUTS,
+  startMs: 20,
+  prestart: false,
+  slowMs: Infinity,
+  end: NEVER,
+  now: NEVER,
 };
 
 /** Between two runs nothing is wrong: a client that waits for longer has found something. */
