@@ -75,10 +75,10 @@ class KernelStage implements Stage {
   }
 
   async writeOfOldOwner(node: string): Promise<Finding> {
-    const { status, output } = await staleWrite(this.#lab.guest(idOf(node)));
-    // Linux reports a reservation conflict as EBADE.
-    const cause = output.split(': ').at(-1)?.replace('Invalid exchange', 'reservation conflict');
-    return { ok: status > 0, words: `the disk refuses a write of ${node}: ${cause}` };
+    const { verdict, output } = await staleWrite(this.#lab.guest(idOf(node)));
+    const ok = verdict === 'reservation-conflict';
+    const cause = ok ? 'reservation conflict' : output;
+    return { ok, words: `the disk refuses a write of ${node}: ${cause}` };
   }
 
   async letGo(node: string): Promise<Finding> {

@@ -42,10 +42,10 @@ async function logSecondPathInAnew(round: Round): Promise<void> {
   const paths = pathsOf(round.roles().owner);
   await paths.takeOutSecond();
   await paths.logInSecond();
-  const { status, output } = await staleWrite(paths.guest, paths.second);
+  const { verdict, output } = await staleWrite(paths.guest, paths.second);
   round.check(
     'the target refuses the new path, or it is registered by now',
-    status === 0 || /Invalid exchange|busy/.test(output),
+    verdict !== 'unanswered',
     output,
   );
   await round.until(`${paths.second} is in the map`, async () => (await paths.inMap()) === 2);

@@ -112,10 +112,10 @@ export async function letsGo(round: Round, node: Machine, because = /./): Promis
 }
 
 export async function isRefused(round: Round, node: Machine, device?: string): Promise<void> {
-  const { status, output } = await staleWrite(node, device);
+  const { verdict, output } = await staleWrite(node, device);
   round.check(
     `the disk refuses a write of ${node.name}`,
-    status > 0 && /error writing/.test(output),
+    verdict === 'reservation-conflict',
     output,
   );
 }

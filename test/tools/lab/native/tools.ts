@@ -11,6 +11,7 @@ import { LabError } from '../kernel/lab-error.ts';
 const NEEDS = {
   ...COMPILER,
   tgtd: 'tgt',
+  sg_raw: 'sg3-utils',
   '/usr/include/iscsi/iscsi.h': 'libiscsi-dev',
   '/usr/include/fuse3/fuse.h': 'libfuse3-dev fuse3',
   'pkg-config': 'pkg-config',

@@ -142,10 +142,10 @@ const paths: Act = async (all, report) => {
   report.say(`the owner’s device has vanished, and ${next.node} serves`);
   for (const network of [1, 0] as const) {
     await reconnect(lab.guest(owner.id), { network });
-    const { output } = await staleWrite(lab.guest(owner.id));
+    const { verdict, output } = await staleWrite(lab.guest(owner.id));
     report.check(
       `path ${network} refuses the old owner`,
-      output.includes('Invalid exchange'),
+      verdict === 'reservation-conflict',
       output,
     );
   }
