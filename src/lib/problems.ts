@@ -21,7 +21,8 @@ export const PROBLEMS = {
   },
   NO_QUORUM: {
     cause: 'this node cannot reach a majority of the voters',
-    remedy: 'bring back members or interconnects; the cluster serves only with a majority',
+    remedy:
+      'bring back members or interconnects; to prevent split-brain, the cluster serves only while it has quorum',
   },
   TOO_MANY_UNCOMMITTED: {
     cause: 'the leader has too many uncommitted proposals',
@@ -53,19 +54,20 @@ export const PROBLEMS = {
   },
   DASHBOARD_LINK: {
     cause: 'the dashboard link is missing or already used',
-    remedy: 'open the full link that `holdfast dashboard` printed; restart it for another browser',
+    remedy:
+      'open the full link that `holdfast dashboard` printed; restart the command to get a link for another browser',
   },
   DASHBOARD_ORIGIN: {
     cause: 'another web page sent the request, or the host name is wrong',
-    remedy: 'open the dashboard at its own address; a proxy must keep the header Host',
+    remedy: 'open the dashboard at its own address; a reverse proxy must preserve the Host header',
   },
   DASHBOARD_SETTINGS: {
-    cause: 'dashboard.yaml is missing, wrong, or open to other users',
+    cause: 'dashboard.yaml is missing, invalid, or accessible to other users',
     remedy:
       'create it with `holdfast dashboard account`; keep mode 0600; check it with `holdfast dashboard info`',
   },
   DASHBOARD_CERTIFICATE: {
-    cause: 'the dashboard cannot read or make its TLS certificate',
+    cause: 'the dashboard cannot read or create its TLS certificate',
     remedy:
       'run as root and install openssl, or name a matching certificate and key under `tls:` in dashboard.yaml',
   },
@@ -82,7 +84,7 @@ export const PROBLEMS = {
     remedy: 'ask an administrator to grant it with `holdfast dashboard account`',
   },
   TOO_MANY_REQUESTS: {
-    cause: 'the dashboard got too many wrong passwords or too many orders',
+    cause: 'the dashboard has received too many wrong passwords or too many commands',
     remedy: 'wait five minutes, or use the command line on a node',
   },
   NOTIFICATION_FAILED: {
@@ -94,7 +96,8 @@ export const PROBLEMS = {
     remedy: 'correct the address or the token in `notifications:`',
   },
   NOTIFICATION_GIVEN_UP: {
-    cause: 'too many notifications wait for a receiver that does not answer',
+    cause:
+      'notifications were dropped, because too many are queued for a receiver that does not respond',
     remedy: 'bring the receiver back; `holdfast history` shows the events that it missed',
   },
   SECRET_FILE_EXPOSED: {
@@ -139,7 +142,7 @@ export const PROBLEMS = {
   },
   NO_CLUSTER: {
     cause: 'the cluster has not been created yet',
-    remedy: 'wait until a majority of the members runs; the first leader creates the cluster',
+    remedy: 'wait until a majority of the members is running; the first leader creates the cluster',
   },
   MEMBER_EXISTS: {
     cause: 'another member already has this name, peer id or address',
@@ -168,16 +171,17 @@ export const PROBLEMS = {
   WITNESS_UNREACHABLE: {
     cause: 'the witness does not answer this node',
     remedy:
-      'check its disk or its process, and the way there; until then, keep both servers running',
+      "check the witness's disk or process, and the path to it; until it is back, keep both servers running",
   },
   WITNESS_AHEAD: {
-    cause: 'the other server went on with the witness, and this node lacks its newest decisions',
+    cause:
+      "the other server continued with the witness's vote, and this node is missing its latest log entries",
     remedy:
       'bring back the other server or an interconnect; if it is lost for good, use `holdfast recover`',
   },
   WITNESS_RECORD_LOST: {
-    cause: 'the record of the witness was erased, forged, replaced or put back to an older copy',
-    remedy: 'run both servers, and they write a new record; keep the witness out of snapshots',
+    cause: "the witness's record was erased, forged, replaced or rolled back to an older copy",
+    remedy: 'start both servers, which then write a new record; exclude the witness from snapshots',
   },
   WITNESS_FOREIGN: {
     cause: 'the witness holds other data, or the record of another cluster',
@@ -188,8 +192,8 @@ export const PROBLEMS = {
     remedy: 'check both identities; give the witness a LUN of its own, of 1 MiB or more',
   },
   WITNESS_UNSUPPORTED: {
-    cause: 'the disk does not carry out COMPARE AND WRITE correctly, so it cannot be a witness',
-    remedy: 'turn that command on at the storage (often called ATS), or use a network witness',
+    cause: 'the disk does not implement COMPARE AND WRITE correctly, so it cannot be a witness',
+    remedy: 'enable that command on the storage (often called ATS), or use a network witness',
   },
   WITNESS_REFUSED: {
     cause: 'the network witness refuses this node, or does not have the key in its address',
@@ -206,8 +210,9 @@ export const PROBLEMS = {
     remedy: 'check that the port is free and the directory writable; `--help` lists the options',
   },
   CATCHING_UP: {
-    cause: 'the member cannot vote until it has the whole log',
-    remedy: 'wait; check the log disk and the interconnects of that member if this continues',
+    cause: 'the member cannot vote until it has caught up with the replicated log',
+    remedy:
+      "wait; if this persists, check that member's interconnects and the disk of its data directory",
   },
   NODE_LEAVING: {
     cause: 'the node is leaving the cluster',
@@ -256,7 +261,7 @@ export const PROBLEMS = {
     remedy: 'stop the group (mode standby), repeat the command, and set it online again',
   },
   EPOCH_UNFINISHED: {
-    cause: 'there is no proof that a former owner has stopped, and its lease may still run',
+    cause: 'there is no proof that a former owner has stopped, and its lease may still be valid',
     remedy: 'bring that node back so that it reports the stop, or set the group online once',
   },
   NOT_OWNER: {
@@ -265,15 +270,16 @@ export const PROBLEMS = {
   },
   WRONG_PHASE: {
     cause: 'the current phase of the group does not allow this command',
-    remedy: 'wait until the group is served or stopped, and repeat the command',
+    remedy: 'wait until the group is running or stopped, and repeat the command',
   },
   EVIDENCE_REFUSED: {
-    cause: 'the secret does not match the teardown hash of this epoch, so it proves no teardown',
+    cause:
+      'the secret does not match the teardown hash of this epoch, so it does not prove that the group stopped',
     remedy: 'look for a guardian of another cluster or of an older daemon; nothing was done',
   },
   IN_MAINTENANCE: {
     cause: 'the cluster, the group or the node is in maintenance, so the group stays on its node',
-    remedy: 'set it online when the work is done; other nodes may then take the group',
+    remedy: 'set it online when the maintenance is done; failover is then enabled again',
   },
   CORRUPT_ENTRY: {
     cause: 'this version cannot read an entry of the log',
@@ -284,8 +290,9 @@ export const PROBLEMS = {
     remedy: 'run the same version on all nodes; if they already do, replace this data directory',
   },
   FEATURE_LEVEL_LOW: {
-    cause: 'a member may run a release that does not know this command or key yet',
-    remedy: 'upgrade every member; the leader raises the level when all report the new release',
+    cause: 'a member may still run an older release that does not support this command or key',
+    remedy:
+      'upgrade every member; the leader raises the feature level once all of them run the new release',
   },
   UNKNOWN_RESOURCE: {
     cause: 'the group has no resource of this name',
@@ -293,24 +300,25 @@ export const PROBLEMS = {
   },
   // failure detection and failover
   APART_FROM_GROUP: {
-    cause: 'the node runs a group that must not share a node with this one',
+    cause: 'the node runs a group that must not share a node with this group (anti-affinity)',
     remedy: 'bring another node back, or change `apart:` of the groups',
   },
   BAD_SCENARIO: {
-    cause: 'the command does not understand the condition after --if',
+    cause: 'the condition after --if is not recognized',
     remedy: 'use one of the conditions that the message lists',
   },
   BUDGET_EXCEEDED: {
-    cause: 'the group is served, but a phase of its failover exceeded its budget',
-    remedy: 'read the phases in `holdfast timeline GROUP`; correct the cause, or the budget',
+    cause: 'the group is running, but a phase of its failover took longer than its time budget',
+    remedy:
+      'find the slow phase with `holdfast timeline GROUP`, then fix the cause or raise the budget',
   },
   CAPACITY_EXCEEDED: {
-    cause: 'the node has no room left for the group',
+    cause: 'the node does not have enough free capacity for the group',
     remedy: 'move other groups away, or correct `uses:` of the group or the capacity of the node',
   },
   FAILOVERS_SPENT: {
     cause:
-      'the group has failed as often as its policy allows, so the cluster stops trying for now',
+      'the group has reached the failover limit of its policy, so the cluster has stopped retrying for now',
     remedy: 'fix the cause and run `holdfast cleanup GROUP`, or wait until failures expire',
   },
   GIVEN_UP: {
@@ -319,8 +327,8 @@ export const PROBLEMS = {
       'correct the definition with `holdfast apply`, or fix the node and run `holdfast cleanup GROUP`',
   },
   NOT_WITH_GROUP: {
-    cause: 'the group must run with another group, which is not on this node',
-    remedy: 'move the other group; this one follows',
+    cause: 'the group must be colocated with another group, which is not on this node',
+    remedy: 'move the other group; this group then follows it automatically',
   },
   OWNER_STOP_OVERDUE: {
     cause: 'the owner has not reported the stop of the group, and even a forced stop is overdue',
@@ -337,7 +345,7 @@ export const PROBLEMS = {
   },
   INTERCONNECT_SILENT: {
     cause:
-      'the new addresses are committed, but these members do not answer there; later changes were not made',
+      'the new addresses are committed, but these members are unreachable there; later changes were not made',
     remedy:
       'give the machines these addresses and open the port, or correct the file; then apply it again',
   },
@@ -350,35 +358,39 @@ export const PROBLEMS = {
     remedy: 'read in `holdfast status` what the other group waits for',
   },
   ASSIGN_PENDING: {
-    cause: 'the leader is assigning the group to its next owner, so it renews no lease',
-    remedy: 'nothing to do; the next owner serves it in a moment',
+    cause: 'the leader is assigning the group to a new owner, so it no longer renews the old lease',
+    remedy: 'nothing to do; the new owner will start the group shortly',
   },
   RETRY_BACKS_OFF: {
     cause:
-      'the group has just failed on each node that could take it, so the next try waits a moment',
-    remedy: 'nothing to do; the pause lasts 2 to 30 s',
+      'the group has just failed on every node that could run it, so the leader backs off before it retries',
+    remedy: 'nothing to do; the backoff lasts 2 to 30 s',
   },
   FAILBACK_WAITS: {
-    cause: 'the preferred node has not been alive and eligible for a whole minute yet',
-    remedy: 'nothing to do; `holdfast move` moves the group at once',
+    cause:
+      'failback is delayed until the preferred node has been up and eligible for a full minute',
+    remedy: 'nothing to do; `holdfast move` switches the group over immediately',
   },
   GROUP_RESTS: {
-    cause: 'the group has failed on every eligible node, so the leader tries it only now and then',
+    cause:
+      'the group has failed on every eligible node, so the leader backs off and retries at long intervals',
     remedy:
       'read `holdfast logs GROUP`, fix the cause, and run `holdfast cleanup GROUP`; ' +
       'to reach its files, run `holdfast maintenance --group GROUP --up-to RESOURCE`',
   },
   NODE_BUSY: {
-    cause: 'the node has just received many groups, and gets the rest in batches',
+    cause:
+      'the node has just been assigned many groups, and receives the remaining ones in batches',
     remedy: 'nothing to do; the next batch follows within a moment',
   },
   BOOT_GRACE: {
-    cause: 'the cluster or the group is new, so the leader waits for nodes before it places it',
-    remedy: 'nothing to do; the wait is short and bounded',
+    cause:
+      'the cluster or the group is new, so the leader waits for more nodes before it chooses an owner',
+    remedy: 'nothing to do; this grace period is short and ends automatically',
   },
   DOES_NOT_HEAR_LEADER: {
-    cause: 'the leader hears the node, but the node does not hear the leader',
-    remedy: 'check cables, switches and packet filters between the two nodes for one-way loss',
+    cause: "the leader receives the node's heartbeats, but the node does not receive the leader's",
+    remedy: 'check cables, switches and firewalls between the two nodes for one-way packet loss',
   },
   PREFLIGHT_UNKNOWN: {
     cause: 'the node has not reported whether it can run the group',
@@ -386,14 +398,14 @@ export const PROBLEMS = {
   },
   PREFLIGHT_STALE: {
     cause: 'the node has not checked recently that it can run the group',
-    remedy: 'read the log of that node; a hanging disk delays the check',
+    remedy: 'check the log of that node; a hung disk delays this preflight check',
   },
   NO_ELIGIBLE_NODE: {
     cause: 'no online node can run the group now',
     remedy: 'read the reason for each node in `holdfast status`; the leader retries automatically',
   },
   NODE_DEAD: {
-    cause: 'the node is silent on every interconnect',
+    cause: 'the node is unreachable on every interconnect (heartbeat network)',
     remedy: 'check the power, the daemon and the interconnects of the node',
   },
   NODE_STANDBY: {
@@ -405,8 +417,9 @@ export const PROBLEMS = {
     remedy: 'set it online again when it may be served',
   },
   OWNER_HEARD_BY_OTHERS: {
-    cause: 'the leader does not hear the owner, but another node does, and its lease may be valid',
-    remedy: 'nothing to do; the leader reassigns the group once the lease has run out',
+    cause:
+      "the leader cannot reach the owner, but another node can, so the owner's lease may still be valid",
+    remedy: 'nothing to do; the leader reassigns the group once the lease has expired',
   },
   OWNER_NOT_RUNNING: {
     cause: 'the owner is alive, but does not report that it runs the group',
@@ -414,26 +427,28 @@ export const PROBLEMS = {
   },
   OWNER_WITHOUT_LEASE: {
     cause:
-      'the owner is alive, but gets no lease: its guardian or its packet filter fails, or it does not hear the leader',
+      'the owner is up, but cannot renew its lease: its guardian or packet filter fails, or it cannot hear the leader',
     remedy:
-      'read the log of the owner; the leader takes the group away if that lasts and another node is eligible',
+      "check the owner's log; if this persists and another node is eligible, the group fails over",
   },
   OWNER_STALLED: {
     cause:
-      'the owner waits for its storage, gateway, link or network, and no other node has proven to be better',
-    remedy: 'check what it waits for; the group goes on by itself when that is back',
+      'the owner is waiting for its storage, gateway, link or network, and no other node is known to do better',
+    remedy:
+      'check what the owner is waiting for; the group resumes automatically when that is back',
   },
   OWNER_STOPPING: {
     cause: 'the owner was asked to stop the group and has not finished yet',
     remedy: 'wait; check the resources of the group on that node if it takes long',
   },
   OWNER_MAY_RETURN: {
-    cause: 'the nodes had lost their majority, and the owner may still have the group, frozen',
+    cause:
+      'the cluster has just regained quorum, and the owner may still hold the group with its processes frozen',
     remedy:
       'nothing to do; if the owner does not return within a few seconds, the group fails over',
   },
   OWNER_SUSPECT: {
-    cause: 'the owner is silent, but not yet long enough for a failover',
+    cause: 'the owner has missed heartbeats, but not yet for long enough to trigger a failover',
     remedy: 'nothing to do; the leader decides within the detection time',
   },
   // fencing
@@ -457,25 +472,25 @@ export const PROBLEMS = {
   },
   FENCED_NODE_CAN_WRITE: {
     cause:
-      'the key of a fenced node survives its preempt and lets it write; `holdfast doctor` shows the key',
+      'a fenced node can still write, because the storage kept its preempted key; `holdfast doctor` shows the key',
     remedy:
-      'switch that node off; moving a group removes the key; test the storage with `holdfast disk verify`',
+      'power that node off; moving a group removes the key; test the storage with `holdfast disk verify`',
   },
   TAKEOVER_ROUNDS_EXHAUSTED: {
     cause: 'the reservation of the disk kept changing while this node tried to take it',
     remedy: 'check `holdfast history` for two competing nodes; the leader reassigns the group',
   },
   TAKEOVER_TIMED_OUT: {
-    cause: 'the storage did not answer all commands of the takeover within the deadline',
+    cause: 'the storage did not complete the reservation commands of the takeover in time',
     remedy: 'check the storage network; raise the start timeout of the disk for slow storage',
   },
   RESERVATIONS_UNSUPPORTED: {
-    cause: 'the disk refuses a command of SCSI-3 persistent reservations',
+    cause: 'the disk rejects a SCSI-3 persistent reservation command',
     remedy: 'enable persistent reservations on the storage, or choose another disk',
   },
   RESERVATION_KEYS_FULL: {
     cause:
-      'the storage has no room for another reservation key (INSUFFICIENT REGISTRATION RESOURCES)',
+      'the storage cannot register any more reservation keys (INSUFFICIENT REGISTRATION RESOURCES)',
     remedy:
       'remove unused keys or raise the limit; a takeover needs one key per path of the old and the new owner',
   },
@@ -504,7 +519,7 @@ export const PROBLEMS = {
     cause:
       'fstab, crypttab, a unit, a udev rule or LVM would touch a shared disk when this node boots',
     remedy:
-      'run `holdfast doctor` on that node, and change what it names; the node is eligible 30 s later',
+      'run `holdfast doctor` on that node and fix what it reports; the node becomes eligible 30 s later',
   },
   INITIATOR_CLASH: {
     cause:
@@ -515,7 +530,7 @@ export const PROBLEMS = {
   },
   LATE_WRITES_POSSIBLE: {
     cause:
-      'a write of an earlier owner may still land, and the disk has no reset that would end it',
+      'a write of an earlier owner may still be in flight, and the disk supports no reset that would abort it',
     remedy:
       'let another node take the group; if none can, reboot or switch off its earlier owners, ' +
       'wait two minutes, and run `holdfast cleanup GROUP --accept-late-writes`',
@@ -529,7 +544,8 @@ export const PROBLEMS = {
     remedy: 'enable APTPL on the storage, or accept the risk with `volatile-reservations: true`',
   },
   DISK_FENCED: {
-    cause: 'another node took this disk, so this node may no longer use it',
+    cause:
+      "this node was fenced: another node has taken over the disk, which now rejects this node's writes",
     remedy: 'nothing to do; the new owner serves the group',
   },
   DISK_REGISTRATION_LOST: {
@@ -541,17 +557,19 @@ export const PROBLEMS = {
     remedy: 'check the storage network and the storage; `lsscsi` and the kernel log name the path',
   },
   DISK_PATH_LOST: {
-    cause: 'one of several paths to the disk does not answer, or cannot be put back into its map',
+    cause:
+      'one of several paths to the disk is not responding, or cannot be reinstated in its multipath map',
     remedy: 'check the storage network; `dmsetup status` or `nvme list-subsys` shows the path',
   },
   DISK_SLOW: {
-    cause: 'the disk does not answer in time, and no path has failed for certain',
-    remedy: 'check the storage and its network; a group moves only to a node that reaches the disk',
+    cause: 'the disk is responding too slowly, although no path has definitely failed',
+    remedy:
+      'check the storage and its network; the group fails over only if another node can reach the disk',
   },
   DISK_NOT_FOUND: {
     cause: 'the node has no disk with this identity',
     remedy:
-      'check the login to the storage; `holdfast disk list` shows the disks that each node sees',
+      "check the node's iSCSI, FC or NVMe login to the storage; `holdfast disk list` shows what each node sees",
   },
   DISK_IDENTITY_MISMATCH: {
     cause: 'the device is not the disk that the group names',
@@ -572,11 +590,13 @@ export const PROBLEMS = {
   },
   DISK_MOUNTED: {
     cause: 'a file system of this disk is mounted on a node that does not own it',
-    remedy: 'unmount it; while it is mounted this node cannot take the group',
+    remedy: 'unmount the file system; while it is mounted, this node cannot take over the group',
   },
   DISK_IN_USE: {
-    cause: 'a writer, swap or an exclusive opener uses the disk on this node',
-    remedy: 'stop it (`lsof DEVICE` names it); until then this node cannot take the group',
+    cause:
+      'the disk is in use on this node: it is open for writing, open exclusively, or used as swap',
+    remedy:
+      'find the process with `lsof DEVICE` and stop it; until then this node cannot take over the group',
   },
   DISK_HAS_HOLDERS: {
     cause: 'LVM, LUKS, multipath, RAID or a loop device uses the disk on this node',
@@ -592,7 +612,7 @@ export const PROBLEMS = {
     remedy: 'stop it first: `holdfast standby --group GROUP`, or `--volume VOLUME`',
   },
   RELEASE_INCOMPLETE: {
-    cause: 'keys came back during the release, so a machine still uses the disk',
+    cause: 'reservation keys reappeared during the release, so a machine is still using the disk',
     remedy: 'stop the daemons that use this disk, then release it again',
   },
   DISK_NOT_EMPTY: {
@@ -600,7 +620,7 @@ export const PROBLEMS = {
     remedy: 'check the output of `wipefs DEVICE`; add `--force` if you do not need the data',
   },
   DISK_RESERVED: {
-    cause: 'the disk has reservation keys: a cluster uses it or used it',
+    cause: 'the disk has reservation keys, so a cluster is using it or has used it',
     remedy: 'release it first: `holdfast disk release DEVICE`',
   },
   FORMAT_FAILED: {
@@ -608,7 +628,8 @@ export const PROBLEMS = {
     remedy: 'read its output; the disk has no usable file system now',
   },
   DISK_NOT_RESTORED: {
-    cause: 'the verification changed blocks of the disk and could not put the old data back',
+    cause:
+      'the verification overwrote blocks of the disk and could not restore their original data',
     remedy: 'treat the disk as damaged, and restore its data from a backup',
   },
   VERIFICATION_ENDED: {
@@ -622,7 +643,7 @@ export const PROBLEMS = {
   },
   DISK_FRAME_GARBLED: {
     cause: 'this version cannot read a message to or from an emulated disk',
-    remedy: 'start all processes of the demonstration from the same release',
+    remedy: 'start all processes of the demo from the same release',
   },
   // mesh
   IDENTITY_UNREADABLE: {
@@ -634,7 +655,7 @@ export const PROBLEMS = {
     remedy: 'correct the data directory; for a new member, run `holdfast identity` first',
   },
   IDENTITY_EXPOSED: {
-    cause: 'other users of this machine can read the identity key and could act as this node',
+    cause: 'other users of this machine can read the identity key and could impersonate this node',
     remedy: 'give it mode 0600; replace the key and the member entry if it may have been copied',
   },
   IDENTITY_MISMATCH: {
@@ -650,16 +671,18 @@ export const PROBLEMS = {
     remedy: 'stop the other process (`ss -lntup` names it) or choose another port',
   },
   ADDRESS_NOT_LOCAL: {
-    cause: 'the address to listen on belongs to no network device of this machine',
-    remedy: 'bring the device up (`ip address`) or correct the address in the configuration',
+    cause: 'the listen address is not configured on any network interface of this machine',
+    remedy:
+      'bring the interface up (check with `ip address`), or correct the address in the configuration',
   },
   NAME_IS_LOOPBACK: {
-    cause: "this node's name leads to its loopback device, where no other machine reaches it",
+    cause:
+      "this node's host name resolves to a loopback address, which other machines cannot reach",
     remedy: "write the node's IP address instead of its name, or correct the name in /etc/hosts",
   },
   LISTEN_FAILED: {
     cause: 'the operating system does not let this node listen on its address',
-    remedy: 'read the reason; ports below 1024 need a capability',
+    remedy: 'see the reason in the message; ports below 1024 need CAP_NET_BIND_SERVICE',
   },
   NOT_A_MEMBER: {
     cause: 'a peer that is not a member tried to connect over an interconnect',
@@ -711,7 +734,7 @@ export const PROBLEMS = {
     remedy: 'make a new invitation; check `holdfast members` if you did not expect that join',
   },
   INVITATION_EXPIRED: {
-    cause: 'the invitation has expired by the clock of the leader',
+    cause: "the invitation has expired according to the leader's clock",
     remedy:
       'make a new invitation on a member, and join with it in time; check the clocks of the nodes',
   },
@@ -740,11 +763,11 @@ export const PROBLEMS = {
     remedy: 'look for mixed releases or bad memory; the nodes reconnect automatically',
   },
   FRAME_TOO_LARGE: {
-    cause: 'the mesh did not send a message because it is too large',
+    cause: 'a message to another node was not sent because it is too large',
     remedy: 'lower the limits on appends and snapshot chunks',
   },
   SENDER_FORGED: {
-    cause: 'a member sent a message in the name of another one',
+    cause: 'a member sent a message that claims to come from another member',
     remedy: 'find out what runs on that node; this node has closed the connection',
   },
   // storage
@@ -754,14 +777,15 @@ export const PROBLEMS = {
   },
   DATA_DIRECTORY_UNUSABLE: {
     cause: 'the data directory cannot be created, read or written',
-    remedy: 'check the path, its permissions and the space on its disk',
+    remedy: 'check the path, its permissions and the free space on its disk',
   },
   DATA_DIRECTORY_USED: {
-    cause: 'the data directory holds the log of a node that ran before',
+    cause: 'the data directory already contains the log of another node or an earlier installation',
     remedy: 'use an empty directory; a joining node starts with a new key and no log',
   },
   DATABASE_CORRUPT: {
-    cause: 'the stored log, term or vote is damaged, so this node cannot take part safely',
+    cause:
+      'the stored Raft log, term or vote is corrupt, so this node cannot safely rejoin the cluster',
     remedy:
       'run `holdfast invite --replace NAME` on a member, and `holdfast join --replace NAME` here',
   },
@@ -778,30 +802,34 @@ export const PROBLEMS = {
     remedy: 'start that release or a newer one; a downgrade is not possible',
   },
   DATA_OUTDATED: {
-    cause: 'the node has lost writes: its disk was put back, or a copy of it has run elsewhere',
+    cause:
+      'the node has lost writes: its disk was rolled back to a snapshot, or a clone of it has run elsewhere',
     remedy:
       'use `holdfast invite --replace NAME` and `join --replace NAME --start`; without a majority, `holdfast recover`',
   },
   DUPLICATE_NODE: {
-    cause: 'two daemons use the key of one member, and the one that came later is refused',
-    remedy: 'stop the copy and delete its data directory; a new machine needs holdfast join',
+    cause:
+      "two daemons use the same member's identity key, as after cloning a VM; the second one is rejected",
+    remedy: 'stop the clone and delete its data directory; add a new machine with `holdfast join`',
   },
   COMMAND_TOO_LARGE: {
-    cause: 'the command is larger than the 1 MiB that a log entry may have',
+    cause: 'the command exceeds the limit of 1 MiB for a log entry',
     remedy: 'make the definition of the group smaller, and keep long texts in files on the nodes',
   },
   DATA_DISK_FILLING: {
-    cause: 'the disk of the data directory is 80 % full; the node works as usual',
+    cause: 'the file system of the data directory is 80 % full; the node still works normally',
     remedy: 'free some space, or give the data directory a file system of its own',
   },
   DATA_DISK_LOW: {
-    cause: 'the disk of the data directory is almost full: 95 %, or only its reserve is left',
+    cause:
+      'the file system of the data directory is almost full: 95 % is used, or only the reserve is left',
     remedy:
-      'free a tenth of it, at least 64 MiB; when the disk is full, this node stops voting and leading',
+      'free 10 % of it, and at least 64 MiB; if the disk fills up, this node stops voting and leading',
   },
   DATA_DISK_FULL: {
     cause: 'the data directory is full: this node still serves, but does not vote or lead',
-    remedy: 'free at least 64 MiB and the node recovers; do not restart its daemon before that',
+    remedy:
+      'free at least 64 MiB, and the node recovers automatically; do not restart its daemon before that',
   },
   LOG_WRITE_FAILED: {
     cause: 'a write to the log failed, so the log accepts no further writes',
@@ -814,27 +842,29 @@ export const PROBLEMS = {
     lasts: true,
   },
   COMMAND_OUT_OF_REACH: {
-    cause: 'a program is missing, and its directory is on a file server or not mounted',
-    remedy: 'mount the directory or correct the path; the cluster tries again',
+    cause:
+      'a program was not found, and its directory is on a network file system or is not mounted',
+    remedy: 'mount the directory or correct the path; the cluster retries automatically',
   },
   COMMAND_NOT_STARTED: {
     cause: 'the operating system refused to start a program',
-    remedy: 'look for exhausted processes, memory or file descriptors on this node',
+    remedy: 'check whether this node has run out of processes, memory or file descriptors',
   },
   COMMAND_OUTPUT_TOO_LARGE: {
-    cause: 'a program printed too much output, so the daemon does not trust its answer',
+    cause: 'a program printed too much output, so the daemon does not trust its result',
     remedy: 'run the command by hand and see what it prints',
   },
   COMMAND_TIMED_OUT: {
-    cause: 'a program did not end within its deadline and was killed',
-    remedy: 'check whether its device or server hangs; raise the timeout if it is only slow',
+    cause: 'a program did not finish within its timeout and was killed',
+    remedy: 'check for a hung device or server; if the program is just slow, raise the timeout',
   },
   NATIVE_CALLS_UNAVAILABLE: {
     cause: 'the daemon cannot load a shared library that it needs',
     remedy: 'install the library that the message names',
   },
   ADDRESS_UNGUARDED: {
-    cause: 'this kernel has no nftables family that sees the packets of the floating address',
+    cause:
+      'this kernel lacks the nftables families that Holdfast needs to filter the floating address',
     remedy: 'use a kernel with the inet and arp families, or put the address on a bridge',
   },
   PACKET_FILTER_FAILED: {
@@ -842,13 +872,13 @@ export const PROBLEMS = {
     remedy: 'check that nftables is installed and that the kernel has its families inet and arp',
   },
   NETWORK_CHANGE_REFUSED: {
-    cause: 'the kernel refused a change of a network device or an address',
+    cause: 'the kernel refused to change a network interface or an address',
     remedy: 'read the reason in the message; the daemon needs CAP_NET_ADMIN and CAP_NET_RAW',
   },
   DEVICE_NOT_FOUND: {
     cause:
-      'the node lacks the named network device, or has no device in the network of a floating address',
-    remedy: 'correct the `device` or the `address`, or set the device up on that node',
+      'the node lacks the named network interface, or has no interface in the subnet of a floating address',
+    remedy: 'correct `device` or `address`, or configure the interface on that node',
   },
   DEVICE_UNREADABLE: {
     cause: 'a block device is missing or cannot be read',
@@ -864,12 +894,14 @@ export const PROBLEMS = {
     remedy: 'check that both have the same version; keep the log and report the problem',
   },
   PROCESS_NOT_KILLED: {
-    cause: 'a process was killed but did not end, most likely because it waits in the kernel',
-    remedy: 'see what device it waits for; the process ends when that wait ends',
+    cause:
+      'a process was killed but did not exit, most likely because it is in uninterruptible sleep (state D)',
+    remedy:
+      'find out which device the process is waiting for; it exits when that I/O completes or fails',
   },
   CGROUP_FAILED: {
-    cause: 'the control group of an application cannot be used',
-    remedy: 'check that a version 2 hierarchy is mounted and writable for the daemon',
+    cause: 'the cgroup of an application cannot be used',
+    remedy: 'check that cgroup v2 is mounted and that the daemon can write to it',
   },
   UNDO_FAILED: {
     cause: 'a teardown command failed, so the node may still hold the resource',
@@ -882,11 +914,12 @@ export const PROBLEMS = {
   },
   USER_DIFFERS: {
     cause:
-      "an application's user has another uid or gid than on the owner, so it may not own its files",
-    remedy: 'compare `id USER` on the nodes, and give the user the same numbers everywhere',
+      "the application's user has a different uid or gid than on the owner, so it may lose access to its files",
+    remedy: 'compare `id USER` on the nodes, and give the user the same uid and gid everywhere',
   },
   USER_OUT_OF_REACH: {
-    cause: 'this node does not know the user, but its user directory (LDAP, SSSD, NIS) may',
+    cause:
+      'this node cannot resolve the user, possibly because its directory service (LDAP, SSSD, NIS) is down',
     remedy: 'check the directory server with `getent passwd USER`, or correct the definition',
   },
   UNMOUNT_FAILED: {
@@ -895,7 +928,7 @@ export const PROBLEMS = {
   },
   SEGMENT_UNREACHABLE: {
     cause: 'the emulated network segment does not answer on its socket',
-    remedy: 'start the segment of the demonstration first',
+    remedy: "start the demo's network segment first",
   },
   // config
   CONFIG_NOT_FOUND: {
@@ -903,7 +936,7 @@ export const PROBLEMS = {
     remedy: 'name an existing, readable file with --config; config/three-nodes.yaml is an example',
   },
   IMPORT_NOT_WRITTEN: {
-    cause: 'the file of groups cannot be created; the import never overwrites a file',
+    cause: 'the groups file cannot be created; the import never overwrites a file',
     remedy: 'name a new file in a writable directory with --output',
   },
   IMPORT_UNREADABLE: {
@@ -931,8 +964,8 @@ export const PROBLEMS = {
     remedy: 'check path, permissions and free space, then repeat the command with the same token',
   },
   CONFIG_UNWISE: {
-    cause: 'the configuration is valid but weaker than it looks',
-    remedy: 'change it if that is not what you want',
+    cause: 'the configuration is valid, but gives less protection than you may expect',
+    remedy: 'review the setting, and change it unless you chose it deliberately',
   },
   DUPLICATE_NAME: {
     cause: 'two entries of the configuration have the same name, number or identity',
@@ -972,11 +1005,12 @@ export const PROBLEMS = {
     remedy: 'name one of the members with --node or `node:`, or add it to `members:`',
   },
   TOO_FEW_INTERCONNECTS: {
-    cause: 'the cluster has fewer than two interconnects, so one cable would split it',
+    cause:
+      'the cluster has fewer than two interconnects, so a single cable failure would partition it',
     remedy: 'define a second interconnect, on another network',
   },
   TOO_MANY_GROUPS: {
-    cause: 'the work for so many groups would delay the heartbeats too much',
+    cause: 'this many groups would create enough work to delay the heartbeats',
     remedy: 'delete groups first, or use a second cluster',
   },
   TIMEOUTS_INVALID: {
@@ -984,20 +1018,23 @@ export const PROBLEMS = {
     remedy: 'change that value; `lease` must be at least three times `detection`',
   },
   MTU_MISMATCH: {
-    cause: 'a device on the way has a smaller MTU than this node, and drops large packets silently',
-    remedy: 'set one MTU on all cards and switch ports of that network; `ip link` shows it',
+    cause:
+      'a device on the network path has a smaller MTU than this node, and silently drops large packets',
+    remedy:
+      'set the same MTU on all NICs and switch ports of that network; `ip link` shows the MTU',
   },
   NO_PULSE: {
-    cause: 'pings between the nodes get no answer, so a failover takes a whole lease',
+    cause:
+      'the pings between the nodes (the pulse) get no reply, so a failover has to wait until the lease expires',
     remedy: 'allow ICMP echo on the interconnects, and give each daemon CAP_NET_RAW',
   },
   // operator
   BAD_REQUEST: {
     cause: 'the request is invalid',
-    remedy: 'compare it with the description at /v1/openapi.json; nothing was done',
+    remedy: 'compare the request with the API description at /v1/openapi.json; nothing was done',
   },
   UNKNOWN_ROUTE: {
-    cause: 'the interface has no such path',
+    cause: 'the API has no such path',
     remedy: 'see /v1/openapi.json for the list of paths',
   },
   METHOD_NOT_ALLOWED: {
@@ -1017,20 +1054,21 @@ export const PROBLEMS = {
     remedy: 'check `holdfast status`: the command may still take effect',
   },
   WAIT_TIMED_OUT: {
-    cause: 'the cluster has accepted the order, and has not finished it yet',
+    cause: 'the cluster has accepted the command, but has not finished it yet',
     remedy: 'follow it with `holdfast watch --status`; next time, give a longer --timeout',
   },
   RESULT_NOT_REACHED: {
-    cause: 'the cluster has accepted the order, but a group or volume did not follow it',
+    cause:
+      'the cluster has accepted the command, but a group or volume did not reach the requested state',
     remedy:
-      'read `holdfast why NAME` and `holdfast logs GROUP`, and fix the cause; the order stays in force',
+      'read `holdfast why NAME` and `holdfast logs GROUP`, and fix the cause; the command stays in effect',
   },
   JOURNAL_UNREADABLE: {
     cause: "the daemon cannot read the output of a unit from systemd's journal",
     remedy: 'run `journalctl -u UNIT` on that node',
   },
   NODE_UNANSWERED: {
-    cause: 'the node that has the answer is down, cut off or busy',
+    cause: 'the node that has this information is down, unreachable or busy',
     remedy: 'check `holdfast status`, or run the command on that node',
   },
   TOO_MANY_WATCHERS: {
@@ -1056,19 +1094,20 @@ export const PROBLEMS = {
   },
   DAEMON_UNREACHABLE: {
     cause: 'no daemon answers on the operator socket',
-    remedy: 'check that the daemon of this node runs, and that --socket names its socket',
+    remedy: 'check that the daemon is running on this node, and that --socket points to its socket',
   },
   BAD_ANSWER: {
-    cause: 'the answer on the socket did not come from a daemon of this version',
+    cause: 'the response on the socket did not come from a daemon of this version',
     remedy: 'check --socket, and that command and daemon have the same version',
   },
   // resources
   ADDRESS_DUPLICATE: {
-    cause: 'another machine answers for a floating address',
-    remedy: 'find the machine by the MAC address in the message and take the address from it',
+    cause: 'another machine answers for a floating address (an IP address conflict)',
+    remedy: 'find that machine by the MAC address in the message, and remove the address from it',
   },
   ADDRESS_TAKEN: {
-    cause: 'another machine already has a new floating address, so Holdfast did not use it',
+    cause:
+      'the new floating address is already in use on another machine, so Holdfast did not bring it up',
     remedy:
       'correct the address; or remove it from the machine with that MAC address, and run `holdfast cleanup`',
     // A later try would take the address while the other machine reboots.
@@ -1076,11 +1115,12 @@ export const PROBLEMS = {
   },
   ADDRESS_NOT_LIVE: {
     cause: 'the guardian did not open the packet filter for a floating address in time',
-    remedy: 'read in the log why the guardian did not acknowledge the lease',
+    remedy:
+      "check the node's log to see why the guardian (the process that enforces leases) did not confirm the lease",
   },
   APPLICATION_DEGRADED: {
-    cause: 'an application answers, but is degraded or does not let its probe in',
-    remedy: 'read its output in the message; the group keeps running',
+    cause: 'an application responds, but is degraded or rejects its health probe',
+    remedy: "check the probe's output in the message; the group keeps running",
   },
   PROBE_CANNOT_RUN: {
     cause:
@@ -1088,12 +1128,12 @@ export const PROBLEMS = {
     remedy: "check the probe's program and user, and the node's limits; the group keeps running",
   },
   APPLICATION_EXITED: {
-    cause: 'the process of an application ended by itself',
+    cause: "the application's process exited unexpectedly",
     remedy: 'read the log file of the application; the message names it',
   },
   APPLICATION_STARTING: {
-    cause: 'the probe of an application says that it is starting or busy (exit status 75)',
-    remedy: 'wait; Holdfast leaves the application alone while it makes progress',
+    cause: "the application's probe reports that it is still starting or busy (exit status 75)",
+    remedy: 'wait; Holdfast does not restart the application as long as it makes progress',
   },
   START_TIMED_OUT: {
     cause: 'an application was not ready and showed no progress within its `start-timeout`',
@@ -1103,31 +1143,36 @@ export const PROBLEMS = {
   START_TIMEOUT_SHORT: {
     cause: 'the application started only because Holdfast gave it more than its `start-timeout`',
     remedy:
-      'raise `start-timeout` to the figure in `holdfast status`, or the next failover is slow again',
+      'raise `start-timeout` to the value that `holdfast status` suggests, or the next failover will be slow again',
   },
   APPLICATION_NOT_ANSWERING: {
-    cause: 'the process of an application runs but its readiness probe fails',
-    remedy: 'find out what the application waits for; raise its timeout if it is only slow',
+    cause: "the application's process is running, but its readiness probe fails",
+    remedy:
+      'find out what the application is waiting for; if it is healthy but slow, raise its timeout',
   },
   FILESYSTEM_BUSY: {
     cause: 'the device or the directory of a file system is already in use on this node',
-    remedy: 'unmount what the message names; a node that holds the disk may not take it',
+    remedy:
+      'unmount what the message names; a node cannot take over a disk that it still has in use',
   },
   FILESYSTEM_FILLING: {
     cause: 'a shared file system has used 90 % or more of its blocks or its inodes',
     remedy: 'delete files on the owner, or enlarge the file system; compare `df -h` and `df -i`',
   },
   FILESYSTEM_FULL: {
-    cause: 'a shared file system is full, and no move helps, because every node sees the same disk',
-    remedy: 'delete files on the owner; an application that has failed then starts by itself',
+    cause:
+      'a shared file system is full; a failover would not help, because every node sees the same disk',
+    remedy:
+      'delete files on the owner; an application that has failed is then restarted automatically',
   },
   FILESYSTEM_GONE: {
     cause: 'Linux 6.13 removed ReiserFS, so current kernels cannot replay its journal',
-    remedy: 'mount the disk with an older kernel, copy the data, and make ext4 or XFS on the disk',
+    remedy:
+      'mount the disk with an older kernel, copy the data off, and reformat the disk with ext4 or XFS',
     lasts: true,
   },
   FILESYSTEM_UNWRITABLE: {
-    cause: 'the file system answers with an error, or the write probe could not write a small file',
+    cause: 'the file system returns I/O errors, or the write probe could not write a small file',
     remedy: 'look for disk errors in the kernel log; this is expected on a fenced node',
   },
   PARTITION_CHANGED: {
@@ -1158,7 +1203,7 @@ export const PROBLEMS = {
   LUKS_KEY_WRONG: {
     cause: 'the key of this node does not open the encrypted device',
     remedy:
-      'give this node the right key, or add its key with `cryptsetup luksAddKey`; a line end counts',
+      'install the right key, or add this one with `cryptsetup luksAddKey`; a trailing newline is part of the key',
   },
   LUKS_KEY_MISSING: {
     cause: 'the key command failed, or the keyring lacks the key',
@@ -1175,25 +1220,27 @@ export const PROBLEMS = {
   },
   MAPPING_BUSY: {
     cause: 'a partition, logical volume or encrypted device is in use after its group stopped',
-    remedy: 'end the user that the message or `fuser` names, or make it a resource of the group',
+    remedy:
+      'stop the process that the message or `fuser` names, or make it a resource of the group',
   },
   MAPPING_LEFT_OVER: {
     cause: 'this node still maps a partition or encrypted device from an earlier ownership',
     remedy:
-      'find it with `lsblk`, end its users, and run `dmsetup remove NAME`; or reboot the node',
+      'find the mapping with `lsblk`, stop what uses it, and run `dmsetup remove NAME`; or reboot the node',
   },
   PREPARE_FAILED: {
-    cause: 'a program failed to make a layer, so the disks are only partly prepared',
+    cause: 'a program failed to create a storage layer, so the disks are only partly prepared',
     remedy: 'correct what the message names, and repeat the command with `--force`',
   },
   FILESYSTEM_UUID_MISMATCH: {
-    cause: 'the device holds another file system than the one that the definition names',
+    cause: 'the file system on the device has a different UUID from the one in the definition',
     remedy:
       'compare `disk`, `volume` and `uuid` with the output of `blkid`, and correct the wrong one',
     lasts: true,
   },
   FILESYSTEM_UUID_IN_USE: {
-    cause: 'a copy of the file system is mounted on this node, and the kernel refuses a second one',
+    cause:
+      'a copy of the file system with the same UUID is mounted on this node, so the kernel refuses the mount',
     remedy:
       'find it with `findmnt -o TARGET,UUID` and unmount it; mount XFS snapshots with `-o nouuid`',
   },
@@ -1208,16 +1255,16 @@ export const PROBLEMS = {
     remedy: "the owner's log names the other mount; unmount it, or move its group to another node",
   },
   FILESYSTEM_HAS_ERRORS: {
-    cause: 'the kernel has met errors in an ext3 or ext4, and no check has run since',
+    cause: 'the kernel has found errors in an ext3 or ext4 file system, and fsck has not run since',
     remedy:
       'run `holdfast standby --group GROUP`, then `e2fsck -f DEVICE` on the last owner; its log names the device',
   },
   FILESYSTEM_HUNG: {
-    cause: 'a file system did not answer its monitor in time',
+    cause: 'a file system did not respond to its monitor in time',
     remedy: 'check the disk and the paths to it',
   },
   FILESYSTEM_READ_ONLY: {
-    cause: 'the kernel has stopped writing to a file system',
+    cause: 'the kernel has made a file system read-only or has shut it down',
     remedy: 'look for disk errors in the kernel log; this is expected on a fenced node',
   },
   FILESYSTEM_TYPE_MISMATCH: {
@@ -1226,43 +1273,44 @@ export const PROBLEMS = {
     lasts: true,
   },
   CLIENT_NETWORK_FLOODED: {
-    cause:
-      'the node cannot read all frames on the network of a floating address, and would not notice a missing VLAN',
+    cause: 'the client network is flooded with frames, so the node would not notice a missing VLAN',
     remedy:
-      'find their sender with `tcpdump -e ether proto 0x88b5`, or limit broadcasts on the switch',
+      'find the sender with `tcpdump -e ether proto 0x88b5`, or limit broadcasts on the switch',
   },
   CLIENT_NETWORK_SILENT: {
     cause:
-      'the node reaches no other node on the network of a floating address, although it has a link',
+      'the link is up, but the node cannot reach any other node on the network of a floating address',
     remedy:
-      'check the VLANs of its switch port; the nodes exchange broadcasts of EtherType 0x88b5 there',
+      "check the VLANs of the node's switch port; it must pass broadcasts of EtherType 0x88b5",
   },
   GATEWAY_SILENT: {
     cause: 'the gateway of a floating address does not answer',
-    remedy: 'check gateway, cable and switch; until it answers, this node cannot take the group',
+    remedy:
+      'check the gateway, the cable and the switch; until the gateway responds, this node cannot take the group',
   },
   FIREWALL_CLOSED: {
-    cause: "the node's firewall admits no client to a port of a floating address",
+    cause: "the node's firewall blocks all clients from a port of a floating address",
     remedy: 'open the port on that node; `holdfast doctor` there names the port and the chain',
   },
   FIREWALL_OMITS_MAC: {
-    cause: "the node's firewall admits clients on the parent device, but not on the virtual MAC",
+    cause:
+      "the node's firewall allows clients on the parent interface, but not on the virtual MAC interface",
     remedy:
       'repeat the parent rule with `iifname "hf*"` (nftables), or for the interface `hf+` (iptables, ufw, firewalld)',
   },
   FIREWALL_REVERSE_PATH: {
     cause:
-      "the node's firewall drops a virtual MAC's packets, because the answers leave by its parent",
+      "the firewall's reverse path filter drops packets to a virtual MAC, because replies leave by its parent",
     remedy:
       'set `IPv6_rpfilter=no` in /etc/firewalld/firewalld.conf and reload, or exempt `hf*` from your `fib` rule',
   },
   IPV6_DISABLED: {
-    cause: 'IPv6 is switched off on the device of a floating IPv6 address',
+    cause: 'IPv6 is disabled on the network interface of a floating IPv6 address',
     remedy: 'run `sysctl net.ipv6.conf.DEVICE.disable_ipv6=0`, and correct /etc/sysctl.d',
   },
   LINK_DOWN: {
-    cause: 'the network device of an address or of a virtual MAC address has no carrier',
-    remedy: 'check cable, switch and the state of the device',
+    cause: 'the network interface of a floating address or a virtual MAC has no carrier',
+    remedy: 'check the cable, the switch port and the state of the NIC',
   },
   WRITE_CACHE_HIDDEN: {
     cause: 'the disk keeps writes in a volatile cache, and the kernel was told not to flush it',
@@ -1278,8 +1326,9 @@ export const PROBLEMS = {
     remedy: 'read the reason in the message and in the kernel log',
   },
   RESOURCE_BUSY: {
-    cause: 'the resource is alive, and says that it recovers or is overloaded',
-    remedy: 'wait, or lower its load; Holdfast leaves it alone while it makes progress',
+    cause: 'the resource is running, but reports that it is recovering or overloaded',
+    remedy:
+      'wait, or reduce its load; Holdfast does not restart the resource as long as it makes progress',
   },
   RESOURCE_HELD: {
     cause: 'this node still holds part of a resource that it does not own',
@@ -1299,7 +1348,7 @@ export const PROBLEMS = {
     remedy: 'read the reason in the message; resources.md in the manual says what it must export',
   },
   NFS_SERVER_DOWN: {
-    cause: 'the NFS server of this node does not run, so nothing can be exported here',
+    cause: 'the NFS server is not running on this node, so nothing can be exported here',
     remedy: 'add an `nfs-server` resource to the group, or enable nfs-server.service on every node',
   },
   NFS_SERVER_FAILED: {
@@ -1314,24 +1363,25 @@ export const PROBLEMS = {
       'on nodes, mount with NFSv4 or `nolock`; keep NFS groups `apart`',
   },
   STOP_BLOCKED: {
-    cause: 'an application outlives its stop and its kills, and no fenced disk makes it harmless',
+    cause:
+      'an application survived both its stop command and SIGKILL, and there is no fenced disk to contain it',
     remedy:
-      'end it on its owner, or correct its `stop`; Holdfast tries again. If that daemon ends, it resets its machine',
+      'kill it on the owner, or correct its `stop`; Holdfast retries. If that daemon exits, it resets its machine',
   },
   STOP_FAILED: {
     cause: 'the agent of a resource could not stop it',
-    remedy: 'end the resource by hand on that node, and correct the `stop` of its agent',
+    remedy: 'stop the resource by hand on that node, and correct the `stop` action of its agent',
   },
   OCF_FAILED: {
     cause: 'an OCF agent reported a failure (status 1, 9 or a non-standard status)',
-    remedy: 'read its reason in the message, and the log file of the resource',
+    remedy: "see the agent's error message and the log file of the resource",
   },
   OCF_ARGUMENTS: {
     cause: 'an OCF agent cannot use its parameters on this node (status 2)',
-    remedy: 'read its reason in the message; the same parameters may be right on another node',
+    remedy: "see the agent's error message; the same parameters may be valid on another node",
   },
   OCF_UNIMPLEMENTED: {
-    cause: 'an OCF agent does not offer an action that is needed (status 3)',
+    cause: 'an OCF agent does not implement a required action (status 3)',
     remedy: 'see its meta-data; another agent, or a newer version of it, may offer the action',
     lasts: true,
   },
@@ -1345,15 +1395,15 @@ export const PROBLEMS = {
   },
   OCF_NOT_CONFIGURED: {
     cause: 'an OCF agent cannot be used with its parameters on any node (status 6)',
-    remedy: 'correct the definition; the message carries the reason of the agent',
+    remedy: "correct the definition; the agent's error message says what is wrong",
   },
   OCF_DEGRADED: {
-    cause: 'an OCF agent says that its resource runs, but is degraded (status 190 or 191)',
-    remedy: 'read its reason in the message; the group keeps running',
+    cause: 'an OCF agent reports that its resource is running, but degraded (status 190 or 191)',
+    remedy: "see the agent's error message; the group keeps running",
   },
   OCF_AGENT_MISSING: {
     cause: 'this node has no executable OCF agent of this name',
-    remedy: 'install the package resource-agents, or put the agent into /etc/holdfast/agents',
+    remedy: 'install the resource-agents package, or put the agent into /etc/holdfast/agents',
   },
   OCF_META_DATA_GARBLED: {
     cause: 'the meta-data of an OCF agent does not follow the standard',
@@ -1366,54 +1416,61 @@ export const PROBLEMS = {
   },
   AGENT_NOT_TRUSTED: {
     cause: 'the agent would run as root, but other users can write to it or to its directory',
-    remedy: 'make root the owner and the only writer of both',
+    remedy:
+      'make root the owner of the agent and of its directory, and remove write access for other users',
     lasts: true,
   },
   PID_FILE_INVALID: {
-    cause: 'the application has not written the number of one of its processes into its PID file',
-    remedy: 'correct `pid-file`, or remove it: Holdfast then follows the control group',
+    cause: "the application's PID file does not contain the PID of one of its processes",
+    remedy:
+      'correct `pid-file`, or remove that key so that Holdfast tracks the application by its cgroup',
   },
   STEP_FAILED: {
     cause: 'the start or stop command of a `steps` resource failed',
     remedy: 'read its output in the log file of the resource',
   },
   CONTAINER_ENGINE_DOWN: {
-    cause: 'the container engine of this node does not answer',
-    remedy: 'start it; try `podman info`, `docker info` or `ctr version` as root on that node',
+    cause: 'the container engine on this node is not responding',
+    remedy:
+      'start the engine; test it with `podman info`, `docker info` or `ctr version` as root on that node',
   },
   CONTAINER_DETACHED: {
-    cause: "the engine's client has ended, as in a restart of the engine, but the container runs",
-    remedy: 'wait: Holdfast stops the container in order and starts it again, to get its output',
+    cause:
+      "the container is running, but the engine's client has exited, for example in an engine restart",
+    remedy:
+      'wait: Holdfast gracefully restarts the container so that it can capture its output again',
   },
   CONTAINER_ESCAPED: {
-    cause: 'the engine ran a container outside its control group, where the lease cannot stop it',
-    remedy: 'use an engine that runs as root on this machine, with control groups of version 2',
+    cause:
+      'the engine ran a container outside its cgroup, so Holdfast could not stop it when the lease expires',
+    remedy: 'use an engine that runs as root on this machine and uses cgroup v2',
   },
   IMAGE_MISSING: {
     cause: 'this node does not have the image of a container yet',
     remedy: "wait for the pull, or load the image by hand; the node's log says why a pull failed",
   },
   SERVICE_DATA_MISSING: {
-    cause: 'the data of the service are missing, and Holdfast creates data only once',
+    cause: "the service's data is missing, and Holdfast initializes a data directory only once",
     remedy:
       'bring the data back and run `holdfast cleanup GROUP`, or start over with `holdfast data accept GROUP --empty`',
     lasts: true,
   },
   SERVICE_DATA_DIFFERENT: {
-    cause: 'the directory holds other data than the service has served',
+    cause: 'the directory contains a different data set from the one that the service last ran on',
     remedy:
       'check the disk and `directory`; after a restore or an upgrade, run `holdfast data accept GROUP`',
     lasts: true,
   },
   SERVICE_DATA_UNSUITABLE: {
     cause: 'the service cannot safely use the data in its directory',
-    remedy: 'convert them as the message and docs/migrate.md say, and run `holdfast cleanup GROUP`',
+    remedy:
+      'convert the data as the message and docs/migrate.md describe, and run `holdfast cleanup GROUP`',
     lasts: true,
   },
   SERVICE_DATA_LOCAL: {
-    cause: 'data of the service would not move with the group',
+    cause: "some of the service's data is on a local disk and would not move with the group",
     remedy:
-      'move them to a file system of the group, correct the setting or link, and run `holdfast cleanup GROUP`',
+      'move the data to a file system of the group, correct the setting or link, and run `holdfast cleanup GROUP`',
     lasts: true,
   },
   RESTART_UNSAFE: {
@@ -1423,7 +1480,7 @@ export const PROBLEMS = {
       'fix what `holdfast why GROUP` names; `holdfast standby --group GROUP` stops the group anyway',
   },
   SERVICE_RUNNING: {
-    cause: 'the service is running, and only a stopped service can get other data',
+    cause: 'the service is running, and its data can be replaced only while it is stopped',
     remedy:
       'stop it with `holdfast maintenance --group GROUP --up-to FILESYSTEM`, change the data, and try again',
   },
@@ -1432,24 +1489,24 @@ export const PROBLEMS = {
     remedy: 'read the message, and check the settings of the service and the owners of its files',
   },
   SERVICE_VERSION_UNFIT: {
-    cause: 'this node lacks the major version that the data of the service need',
+    cause: "this node lacks the major version that the service's data requires",
     remedy:
       'install that version; to upgrade the data, stop the service and run `holdfast data accept GROUP`',
   },
   SERVICE_ACCOUNT_UNFIT: {
     cause:
-      'an account that owns files of the service is missing on this node, or has another uid or gid',
+      'an account that owns files of the service is missing on this node, or has a different uid or gid',
     remedy:
-      'give the account the same numbers on all nodes, with `usermod -u` and `groupmod -g`; see docs/service-data.md',
+      'give the account the same uid and gid on all nodes (`usermod -u`, `groupmod -g`); see docs/service-data.md',
   },
   RECOVERY_FAILED: {
     cause: 'the recovery command of an application failed, so the application does not start',
     remedy: 'read its output in the log file of the application',
   },
   SYSTEMD_SILENT: {
-    cause: 'systemd does not answer a question about a unit',
+    cause: 'systemd does not respond to a query about a unit',
     remedy:
-      'run `systemctl status`; Holdfast leaves a unit alone while it runs and passes its probe',
+      'run `systemctl status`; Holdfast does not restart a unit that is running and passes its probe',
   },
   UNIT_ENABLED: {
     cause: 'systemd would start the unit at boot, even on a node that does not own the group',
@@ -1466,16 +1523,17 @@ export const PROBLEMS = {
   },
   UNIT_STRAY: {
     cause: 'a unit of the group was started on a node that does not own the group',
-    remedy: 'wait until Holdfast has stopped it; in maintenance, run `systemctl stop` there',
+    remedy:
+      'wait until Holdfast has stopped the unit; during maintenance, run `systemctl stop` on that node',
   },
   // observability
   LOG_UNWRITABLE: {
     cause: 'the file for the log or the trace cannot be written',
-    remedy: 'check the path, its permissions and the space on its disk',
+    remedy: 'check the path, its permissions and the free space on its disk',
   },
   TRACE_UNREADABLE: {
-    cause: 'the file of the trace cannot be read',
-    remedy: 'give the folder `trace` of a data directory, and use the release that wrote it',
+    cause: 'the trace file cannot be read',
+    remedy: 'name the `trace` folder of a data directory, and use the release that wrote it',
   },
   // node
   NOT_SET_UP: {
@@ -1483,7 +1541,7 @@ export const PROBLEMS = {
     remedy: 'run `init` as root on the first machine, and `join` on the others',
   },
   NAME_INVALID: {
-    cause: 'a cluster, a node or an interconnect cannot have this name',
+    cause: 'this is not a valid name for a cluster, a node or an interconnect',
     remedy: 'choose a name such as shop, node1 or lan-a',
   },
   BACKUP_UNWRITABLE: {
@@ -1491,7 +1549,7 @@ export const PROBLEMS = {
     remedy: 'name a new file or an older backup, in a directory that you may write to',
   },
   REBOOT_UNDER_WAY: {
-    cause: 'the node takes no groups until its reboot has ended',
+    cause: 'the node is being rebooted, and takes no groups until the reboot has finished',
     remedy: 'wait for the reboot, or run `holdfast reboot NODE --cancel`',
   },
   REBOOT_FAILED: {
@@ -1508,12 +1566,12 @@ export const PROBLEMS = {
     remedy: 'use an unchanged file from `holdfast backup`, and the same release or a newer one',
   },
   RESTORE_NOT_FORCED: {
-    cause: 'a restore gives up all old nodes, so it needs confirmation',
+    cause: 'a restore abandons all old nodes, so it needs confirmation',
     remedy: 'make sure that no old node can come back; then repeat the command with `--force`',
   },
   RESTORE_NODE_RUNS: {
-    cause: 'a program answers at the address of an old node, so the cluster may not be lost',
-    remedy: 'use `holdfast recover` on that node, or switch it off for good',
+    cause: 'something responds at the address of an old node, so the old cluster may still exist',
+    remedy: 'use `holdfast recover` on that node, or power it off permanently',
   },
   RECOVER_NOT_FORCED: {
     cause: 'recovery discards changes that only the lost members had, so it needs confirmation',
@@ -1528,37 +1586,41 @@ export const PROBLEMS = {
     remedy: 'nothing to do; `holdfast history` shows the reason',
   },
   ACTION_TIMED_OUT: {
-    cause: 'an action of a resource took longer than its timeout',
-    remedy: 'check the resource; raise its start or stop timeout if it needs the time',
+    cause: 'a start or stop action of a resource did not finish within its timeout',
+    remedy: 'check the resource; if it is healthy but slow, raise its start or stop timeout',
   },
   MONITOR_TIMED_OUT: {
-    cause: 'a resource did not answer its monitor in time',
-    remedy: 'check the resource; raise its monitor timeout if it needs the time',
+    cause: 'the monitor (health check) of a resource timed out',
+    remedy: 'check the resource; if it is healthy but slow, raise its monitor timeout',
   },
   LEASE_EXTENDED: {
     cause:
-      'the owner has a long lease for a restart or a disarm, so no other node may take the group',
-    remedy: 'wait for its end; if you are sure that the machine is off, run `holdfast arm --force`',
+      "the owner's lease was extended for a restart or a disarm, so no other node may take over the group",
+    remedy:
+      'wait until the lease expires; if you are sure that the machine is powered off, run `holdfast arm --force`',
   },
   DISARM_UNCONFIRMED: {
     cause: 'the owners of these groups have no long lease yet, so the groups still need a majority',
     remedy: 'cut no cable; wait until they are served, check the clocks, and repeat the command',
   },
   OWNER_RESTARTING: {
-    cause: 'the daemon of the owner has crashed; the group runs on, and a new daemon may adopt it',
-    remedy: 'nothing to do; if no daemon comes before the lease ends, another node takes the group',
+    cause:
+      "the owner's daemon has crashed; the group keeps running, and a restarted daemon can adopt it",
+    remedy:
+      'nothing to do; if the daemon is not back before the lease expires, the group fails over',
   },
   OWNER_RESTARTED: {
     cause: 'the machine or the daemon of the owner restarted, and no longer runs the group',
     remedy: 'nothing to do; the leader assigns the group again in a new epoch',
   },
   POWER_FENCE_FAILED: {
-    cause: 'no fence device confirms that a machine that may still run the group is off',
+    cause:
+      'power fencing (STONITH) failed: no fence device confirms that the former owner is powered off',
     remedy:
-      'start that node again; or switch it off yourself, then run `holdfast arm --force --group GROUP`',
+      'start that node again; or power it off yourself, then run `holdfast arm --force --group GROUP`',
   },
   WATCHDOG_BUSY: {
-    cause: 'another process feeds the watchdog of this machine',
+    cause: 'another process is already using the watchdog device of this machine',
     remedy: 'stop it (systemd, the watchdog daemon, sbd), or name another device in `watchdog:`',
   },
   WATCHDOG_FAILED: {
@@ -1567,12 +1629,15 @@ export const PROBLEMS = {
       'load its driver (without hardware: `modprobe softdog nowayout=0`), or remove `watchdog:`',
   },
   GUARDIAN_NOT_STARTED: {
-    cause: 'the guardian process did not start, and the node cannot serve without it',
+    cause:
+      'the guardian (the process that enforces leases) did not start, and the node cannot serve without it',
     remedy: 'read its output in the log; check memory and process limits, and the watchdog device',
   },
   GUARDIAN_SILENT: {
-    cause: 'the guardian of the node hangs or does not start, so the node could not renew a lease',
-    remedy: 'the daemon replaces a guardian that hangs; if this lasts, read the log of that node',
+    cause:
+      'the guardian (the process that enforces leases) hangs or does not start, so the node cannot renew a lease',
+    remedy:
+      'the daemon replaces a hung guardian automatically; if this persists, check the log of that node',
   },
   // volumes
   UNKNOWN_VOLUME: {
@@ -1612,7 +1677,8 @@ export const PROBLEMS = {
     remedy: 'wait for a member to fence it; if the volume has no member left, reboot one node',
   },
   VOLUME_EXPELLED: {
-    cause: 'the other members went on without this node, and its kernel still holds the old mount',
+    cause:
+      'the other members have expelled this node from the volume, and its kernel still holds the old mount',
     remedy: 'wait or reboot the node; with `on-expulsion: reset` it resets itself',
   },
   VOLUME_LEFT_OVER: {
@@ -1644,15 +1710,15 @@ export const PROBLEMS = {
   },
   VOLUME_MOUNT_BROKEN: {
     cause: 'the mount of the volume has failed or is gone',
-    remedy: 'read the log of the kernel; unmount a volume only with `holdfast standby`',
+    remedy: 'check the kernel log; unmount a volume only with `holdfast standby`',
   },
   LOCK_MANAGER_REFUSED: {
-    cause: 'the lock manager of the kernel has refused a setting',
+    cause: "the kernel's distributed lock manager (DLM) has rejected a setting",
     remedy: 'remove dlm_controld; reboot the node if its address, number or cluster has changed',
   },
   VOLUME_TIMEOUT: {
     cause: 'the disk of the volume or the kernel did not answer in time',
-    remedy: 'check the paths to the disk, and read the log of the kernel',
+    remedy: 'check the paths to the disk, and the kernel log',
   },
   VOLUME_LOCKS_BLOCKED: {
     cause: 'a member answers heartbeats but no lock requests, so programs on the volume may hang',

@@ -82,7 +82,7 @@ describe('an owner without the VLAN', () => {
         text: "g is not served: node1 is cut off from the clients' network",
       });
       expect(why(node)).toContain('the group moves if node2 stays eligible for 10.0 s');
-      expect(why(node)).toContain('VLANs of its switch port');
+      expect(why(node)).toContain("VLANs of the node's switch port");
     }
     await until(() => cluster.serving() === 'node2');
     await cluster.clock.advance(LONG_MS);

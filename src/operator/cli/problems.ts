@@ -58,7 +58,7 @@ const HEAD = `# Every code, what it means, and what to do
 
 The command line, the API and the log use the same codes. \`holdfast problems CODE\` explains one of them.
 
-Some problems do not pass by themselves. After one of the following,
+Some problems need an administrator. After a start has failed with one of the following codes,
 ${LASTS}:
 ${LASTING}.
 

@@ -72,7 +72,7 @@ try {
     await cluster.seen(leader, 'lan-b is named', (status) => named(status) === 'lan-b');
     for (const words of [['status'], ['why', spare], ['doctor']]) {
       const { stdout } = await on(cluster, leader, ...words);
-      match(stdout.replace(/\s+/g, ' '), /MTU_MISMATCH.*set one MTU/i);
+      match(stdout.replace(/\s+/g, ' '), /MTU_MISMATCH.*set the same MTU/i);
     }
   });
 

@@ -36,7 +36,7 @@ describe('status', () => {
       ...member,
       links: member.links.slice(0, 1).map((link) => ({ ...link, lostBytes: 9000 })),
     }));
-    const words = /loses packets of 9000 bytes to .*MTU_MISMATCH.*set one MTU/;
+    const words = /loses packets of 9000 bytes to .*MTU_MISMATCH.*set the same MTU/;
     expect(renderStatus(plain, answer({ ...QUORATE, members })).join(' ')).toMatch(words);
     expect(JSON.stringify(checkMtu(members))).toMatch(words);
     expect(checkMtu(QUORATE.members)).toEqual([]);
@@ -152,7 +152,7 @@ node3 (here)  alive  online  outgoing -> out   3    0.1.0    -
     const full = { ...QUORATE, logStalled: true, logProblem: 'DATA_DISK_FULL' } as const;
     const text = renderStatus(plain, answer(full)).join('\n');
     expect(text).toContain('node3 reports DATA_DISK_FULL -> holdfast problems DATA_DISK_FULL');
-    expect(text).toContain('to do: free at least 64 MiB and the node recovers');
+    expect(text).toContain('to do: free at least 64 MiB, and the node recovers');
     expect(text).not.toContain('does not answer');
   });
 

@@ -258,7 +258,7 @@ const WRONG: readonly [string, Description, ProblemCode, string][] = [
     'a wrong key from a command',
     withKey({ 'key-command': ['echo', 'hunter2'] }),
     'LUKS_KEY_WRONG',
-    'line end',
+    'trailing newline',
   ],
   ['a readable key', withKey({ 'key-file': '/run/exposed' }), 'SECRET_FILE_EXPOSED', '0644.*chmod'],
   [
