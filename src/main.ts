@@ -68,7 +68,7 @@ export async function main(
   onLogRotation(() => void logger.reopen());
   const ending = await listenForEnd(config, logger);
   void endSignal.then((signal) => ending.ask(signal));
-  logger.info('protection from a lack of memory', { ...avoidOutOfMemoryKill(DAEMON_OOM_SCORE) });
+  logger.info('protection from the OOM killer', { ...avoidOutOfMemoryKill(DAEMON_OOM_SCORE) });
   for (const warning of warnings) logger.warn('check the configuration', { warning });
   const logFatal = (event: string, error: unknown): Promise<void> => {
     const detail = error instanceof Error ? (error.stack ?? error.message) : String(error);
@@ -170,7 +170,7 @@ function notifierOf(
         text,
         error: String(error),
       }),
-    broken: (error) => logger.error('dangers cannot be notified', { error: String(error) }),
+    broken: (error) => logger.error('failed to send alerts', { error: String(error) }),
   });
 }
 

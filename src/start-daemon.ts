@@ -242,7 +242,7 @@ export async function startDaemon(options: DaemonOptions): Promise<RunningDaemon
     // The first deadline applies the log, so the mesh starts with the committed addresses.
     { name: 'replica', start: () => runtime.post({ kind: 'deadline' }) },
     {
-      name: 'room for the log',
+      name: 'free space for the log',
       start: () =>
         log.keepReserve({
           changed: (problem) => runtime.post({ kind: 'log-problem', problem }),

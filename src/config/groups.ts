@@ -49,7 +49,7 @@ export function readGroups(
     const definitions = resources.map(({ definition }) => definition);
     const group = { group: read.name, resources: definitions, preferred: read.preferred };
     if (isUnfenced(group)) {
-      const detail = `group ${name} has no disk, so no storage can shut out a frozen node`;
+      const detail = `group ${name} has no disk, so the storage cannot fence a frozen node`;
       source.warn(path, detail, 'add a `power-fence`, or accept it');
     }
     const definition = policy === null ? group : { ...group, policy };

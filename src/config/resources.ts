@@ -130,7 +130,7 @@ function withReferences(source: Source, path: Path, given: Raw, type: Form, earl
     else if (key !== 'on') {
       const remedy = `list a ${[allowed].flat()[0]} before it`;
       // Otherwise a faulty resource may be the one that is meant.
-      if (isSound) source.error('UNKNOWN_DEPENDENCY', path, 'it has nothing to lie on', remedy);
+      if (isSound) source.error('UNKNOWN_DEPENDENCY', path, 'it has no underlying disk', remedy);
       return null;
     }
   }

@@ -50,7 +50,7 @@ function checkPlace(
     uses.use('DUPLICATE_ADDRESS', 'partition', `${number} of ${below.name}`, at('number'));
   } else if (below.type !== 'volume-group' || type === 'volume-group') {
     uses.use('DUPLICATE_ADDRESS', 'disk', below.name, at(reference));
-    const detail = `${below.name} is no volume group, and is used as a whole`;
+    const detail = `${below.name} is not a volume group, and is used as a whole`;
     if (volume !== undefined) refuse('volume', detail, 'remove `volume`');
     else if (size !== undefined) refuse('size', detail, 'remove `size`');
   } else if (volume === undefined) {

@@ -73,7 +73,11 @@ export class OwnerExtension {
         if (!lease.isSettled) return null;
         this.state = committed === null ? { kind: 'none' } : { kind: 'ended', id: committed.id };
         return (
-          committed && { kind: 'end-extension', id: committed.id, detail: 'it needs it no more' }
+          committed && {
+            kind: 'end-extension',
+            id: committed.id,
+            detail: 'it no longer needs the lease',
+          }
         );
       case 'ended':
         if (committed?.id !== state.id) this.state = { kind: 'none' };

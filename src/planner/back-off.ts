@@ -32,6 +32,6 @@ export function nextTryMs(input: PlannerInput, group: GroupState, node: NodeId):
 /** `untilMs`: only the leader knows it. */
 export function waitForRetry({ failures }: GroupState, untilMs: Millis | null = null): Wait {
   const last = failures.at(-1);
-  const why = `it has failed on ${last?.node} with ${last?.code}, and the next try follows after a pause`;
+  const why = `it has failed on ${last?.node} with ${last?.code}, and the leader backs off before it retries`;
   return waiting('RETRY_BACKS_OFF', why, untilMs);
 }

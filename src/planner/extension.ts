@@ -16,7 +16,7 @@ export function waitForExtension(state: ClusterState, group: GroupState): Wait |
   if (extension.purpose === 'restart') {
     return waiting(
       'LEASE_EXTENDED',
-      `the daemon on ${holder} restarts, or has failed in that; its long lease rules out a failover`,
+      `the daemon on ${holder} is restarting, or has failed to restart; its long lease rules out a failover`,
     );
   }
   const remedy = `if that machine is off, run \`holdfast arm --force --group ${group.definition.group}\``;

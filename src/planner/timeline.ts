@@ -64,7 +64,7 @@ function recovery(expelled: HistoryEntry, later: readonly HistoryEntry[]): Timel
   const timings = [expelled, fenced, running].flatMap((line) => line?.timings ?? []);
   const words = [
     evidence?.detail,
-    first('volume-retried') && 'the recovery was begun again',
+    first('volume-retried') && 'the recovery was restarted',
     !running && 'not recovered yet',
   ];
   return {

@@ -118,7 +118,7 @@ describe('one mistake gives one message', () => {
 
 it('a group without a disk gets a warning, until it has a power-fence', () => {
   expect(said(checkGroupsFile('f', `groups:\n${WEB}`, null))).toEqual([
-    'group web | group web has no disk, so no storage can shut out a frozen node | add a `power-fence`, or accept it',
+    'group web | group web has no disk, so the storage cannot fence a frozen node | add a `power-fence`, or accept it',
   ]);
   const power = '{ name: p, type: power-fence, devices: [{ node: a, program: /x }] }';
   expect(said(checkGroupsFile('f', `groups:\n${WEB}      - ${power}`, null))).toEqual([]);

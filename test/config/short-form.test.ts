@@ -49,7 +49,7 @@ describe('the list is the order', () => {
     [[disk, app('a'), mount], 'warning', 'a starts before filesystem'],
     [[app('a'), power, app('b')], 'warning', 'a starts before power-fence'],
     [[app('a', { needs: ['disk'] }), disk], 'error', 'a needs disk, which does not come before it'],
-    [[mount, disk], 'error', 'it has nothing to lie on'],
+    [[mount, disk], 'error', 'it has no underlying disk'],
     [[disk, { ...disk, identity: 'naa.2' }], 'error', 'the group has a second disk'],
     [[disk, ip, database, mount], 'error', '/srv/db/data would not move'],
     [[disk, mount, database, ip], 'error', 'postgresql has no address to listen on'],

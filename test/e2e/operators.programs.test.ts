@@ -90,7 +90,7 @@ test('Prometheus has a port of its own, and a daemon that finds it in use serves
   const text = await (await fetch(`http://${metrics}/metrics`)).text();
   expect(text).toMatch(/^holdfast_quorate 1$/m);
   const refused = NODES.filter((node) =>
-    /"code":"PORT_IN_USE".*"metrics are not served"/.test(cluster.logOf(node)),
+    /"code":"PORT_IN_USE".*"failed to serve metrics"/.test(cluster.logOf(node)),
   );
   expect(refused, cluster.logs()).toHaveLength(2);
   expect(cluster.running.toSorted()).toEqual(NODES);

@@ -74,8 +74,7 @@ test.each(['SIGHUP', 'SIGUSR1'] as const)(
   async (signal) => {
     renameSync(logFile(), `${logFile()}.1`);
     daemon.kill(signal);
-    const isOpen = () =>
-      existsSync(logFile()) && /opened again/.test(readFileSync(logFile(), 'utf8'));
+    const isOpen = () => existsSync(logFile()) && /reopened/.test(readFileSync(logFile(), 'utf8'));
     await until(isOpen, { what: 'a new log file', limitMs: PATIENCE_MS });
     const before = signs();
     await heard('a sign of life', () => signs() > before);

@@ -28,7 +28,7 @@ it('a daemon that is proven dead during its restart keeps its group until the ex
   const leader = aLeader(restarting, dead(12, { proofOfDeath: true }));
   expect(leader.plan()).toEqual(['web waits: LEASE_EXTENDED']);
   expect(leader.last?.refused).toEqual([]);
-  expect(leader.last?.waiting[0]?.why).toContain('the daemon on n1 restarts');
+  expect(leader.last?.waiting[0]?.why).toContain('the daemon on n1 is restarting');
   const end = { kind: 'end-extension', node: 'n1', id: 'x', detail: '' } as const;
   leader.state = applyAll(restarting, end);
   expect(leader.plan()).toEqual(['assign web@1 to n2: failover, proof-of-death']);

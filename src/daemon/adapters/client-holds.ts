@@ -147,7 +147,7 @@ export class ClientHolds {
     const syns = [...this.#takeRelayed(address), ...held];
     if (syns.length === 0) return;
     await this.#tcp.replay(address, syns);
-    logger.info('the held clients are let in', { ...facts, clients: syns.length });
+    logger.info('the held client connections were released', { ...facts, clients: syns.length });
   }
 
   #relay(hold: Hold, held: Syns): void {

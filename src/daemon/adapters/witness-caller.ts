@@ -82,7 +82,7 @@ export class WitnessCaller {
 
   async #perform(command: WitnessCommand, signal: AbortSignal): Promise<WitnessAnswer> {
     const store = await this.#store;
-    if (store === undefined) return failed('this node has no way to a witness');
+    if (store === undefined) return failed('this node has no path to a witness');
     if (command.kind === 'read')
       return { kind: 'read', record: parseRecord(await store.read(signal)) };
     const texts = { expected: recordText(command.expected), next: recordText(command.next) };

@@ -49,7 +49,10 @@ const MAX_BACKLOG = 65_536;
 const MAX_COMMAND_BYTES = 1024 * 1024;
 const MAX_SEEN = 4_096;
 const MAX_DETAIL = 1_000;
-const TOO_MANY: Objection = { code: 'TOO_MANY_UNCOMMITTED', detail: 'too many commands wait' };
+const TOO_MANY: Objection = {
+  code: 'TOO_MANY_UNCOMMITTED',
+  detail: 'too many commands are queued',
+};
 
 export class Proposals extends Part<'config' | 'incarnation' | 'replica' | 'raft' | 'detection'> {
   /** This node's commands, by `keyOf` their request. */

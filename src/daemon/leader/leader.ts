@@ -229,7 +229,7 @@ export class Leader extends Part<
     const warnings = output.refused
       .filter(({ key, code }) => !known.has(`${key} ${code}`))
       .map((refused) =>
-        log('warn', 'the cluster refuses a part of the configuration file', refused),
+        log('warn', 'the cluster rejected a part of the configuration file', refused),
       );
     const expired = expiredInvitations(input.state, wallMs).filter(
       ({ key }) => !term.inFlight.has(key),

@@ -349,7 +349,7 @@ export class OwnedGroup extends Part<keyof Node> {
     const isLate = now >= this.flushUntilMs;
     if (!isLate && this.isWorthFlushing) return;
     this.effects.push({ kind: 'cancel-flush', group: this.ownership.group });
-    this.stopAfterFlush(isLate ? 'it takes too long' : 'the group is no longer well', now);
+    this.stopAfterFlush(isLate ? 'it takes too long' : 'the group is no longer healthy', now);
   }
 
   /** `detail` says why the flush is incomplete, or is empty. */
@@ -522,7 +522,7 @@ export class OwnedGroup extends Part<keyof Node> {
   private logRemark(resource: string, { code, detail }: ActionEnd): void {
     if (code !== null || detail === '') return;
     const facts = { ...this.ownership, resource, detail };
-    this.effects.push(log('warn', 'a resource has stopped, but not without trouble', facts));
+    this.effects.push(log('warn', 'a resource stopped with errors', facts));
   }
 
   private updateReport(): void {

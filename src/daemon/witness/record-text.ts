@@ -25,5 +25,5 @@ export function parseRecord(text: string): WitnessRecord | null {
   if (text === '') return null;
   const read = conform(recordSchema, parseJson(text), 'record');
   if (read.ok && recordText(read.value) === text) return read.value;
-  throw new HoldfastError('WITNESS_FOREIGN', { detail: 'it holds a text that is no record' });
+  throw new HoldfastError('WITNESS_FOREIGN', { detail: 'its content is not a witness record' });
 }

@@ -127,7 +127,7 @@ export async function undoLeftOver(options: UndoLeftOverOptions): Promise<boolea
   const fate = await waitForEnd(first.guardian, options);
   if (fate === 'stays') return true;
   const { clusterId, groups, volumes = [], hasDaemon } = read(path) ?? first;
-  if (fate === 'hangs') log('the guardian does not end, so its groups are torn down');
+  if (fate === 'hangs') log('the guardian does not exit, so its groups are torn down');
   // If it continued later, its teardown would hit a newer epoch. One that is merely slow must still stop its watchdog.
   if (fate === 'hangs' && hasDaemon === true) signalIfRunning(first.guardian, 'SIGKILL');
   let whole = true;

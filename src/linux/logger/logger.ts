@@ -98,9 +98,9 @@ export function createLogger(options: LoggerOptions): RotatingLogger {
         const next = new LineWriter(await promisify(open)(file, 'a', FILE_MODE));
         void destination.end();
         destination = next;
-        write('info', 'the log file was opened again', undefined);
+        write('info', 'the log file was reopened', undefined);
       } catch (error) {
-        write('error', 'the log file cannot be opened again', { code: 'LOG_UNWRITABLE', error });
+        write('error', 'failed to reopen the log file', { code: 'LOG_UNWRITABLE', error });
       }
     },
     flush: () =>

@@ -53,7 +53,7 @@ export function prepareLog(path: string, clock: Clock): Promise<LogState> {
     const [{ size }, { bavail, bsize }] = await look().catch(() => create().then(look));
     const isFull = bavail * bsize < LEAST_FREE_BYTES;
     return isFull
-      ? unwritable(`${dirname(path)} has no room left`)
+      ? unwritable(`${dirname(path)} has no free space left`)
       : { problem: null, bytes: size };
   };
   return withDeadline({

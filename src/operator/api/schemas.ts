@@ -187,7 +187,7 @@ const volumeStatus = fields({
   mode: modeSchema,
   phase: z.enum(['unmounted', 'stopping', 'recovering', 'running']),
   generation: counter,
-  retries: counter.describe('how often the current recovery was begun again'),
+  retries: counter.describe('how often the current recovery was restarted'),
   served: z.boolean().describe('it is mounted, and no writer waits for a lost member'),
   why: text.describe('why it is not served, or what its generation waits for; or empty'),
   nodes: list(mountStatus),

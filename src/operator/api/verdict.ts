@@ -254,7 +254,7 @@ function groupDangers(status: GroupStatus, { members, volumes, mode: clusterMode
     return [...danger(text, `problems ${FULL}`, 'critical'), ...unusual];
   }
   if (!served && status.why.startsWith(RESTS)) {
-    const rests = `${group} is not served, and rests: ${status.why.slice(RESTS.length)}`;
+    const rests = `${group} is not served, and is backing off: ${status.why.slice(RESTS.length)}`;
     return [...danger(rests, 'problems GROUP_RESTS', 'critical'), ...unusual];
   }
   if (!served && status.stalled === 'network') {

@@ -100,7 +100,7 @@ function renderList(
     ...renderTable(terminal, ['TRANSLATED', 'AGENT', 'TYPE', 'GROUP'], rows),
     ...renderNotes(
       terminal,
-      'Resources without an equal:',
+      'Resources without an equivalent:',
       listed.map((one) => ({ ...one, id: `${one.id} (${one.agent})` })),
     ),
     ...renderNotes(terminal, 'Constraints and settings that are not in the file:', notes),

@@ -95,7 +95,7 @@ async function answer(
 function checkAddress(text: string): string {
   if (cidr.safeParse(text).success) return word(text);
   throw usage(
-    `${text} is no floating address; expected one with its prefix, such as 192.0.2.10/24`,
+    `${text} is not a floating address; expected one with its prefix, such as 192.0.2.10/24`,
   );
 }
 

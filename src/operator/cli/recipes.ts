@@ -97,7 +97,7 @@ export const RECIPES: ReadonlyMap<string, Recipe> = new Map(
         install: 'apt install samba smbclient && systemctl disable --now smbd nmbd',
         notes: [
           `The shares are in ${data}/shares.conf. Clients must open their files again after a failover.`,
-          'A user needs the same number on every node, and the group `users`. Then run on the owner:',
+          'A user needs the same uid on every node, and the group `users`. Then run on the owner:',
           `  smbpasswd -c ${run}/smb.conf -a NAME`,
         ],
       }),
@@ -129,7 +129,7 @@ export const RECIPES: ReadonlyMap<string, Recipe> = new Map(
         install: 'apt install opensmtpd && systemctl disable --now opensmtpd',
         notes: [
           `After the first start, enter your domains in ${directory}/settings/rules.conf.`,
-          'A recipient needs the same user number on every node. The server relays no mail.',
+          'A recipient needs the same uid on every node. The server relays no mail.',
         ],
         ofGroup: '\n    wait-for-lease: true # The disk cannot stop an old owner from sending.',
         afterAddress: ['- { type: opensmtpd }'],

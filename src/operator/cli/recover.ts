@@ -116,7 +116,7 @@ function renderWarning(terminal: Terminal, { node, state, lastIndex }: Survey): 
     `- ${names} are removed: each can come back only as a new node, with a new invitation.`,
     ...(Object.values(state.groups).some(({ definition }) => hasPowerFence(definition))
       ? [
-          `- A \`power-fence\` will switch ${names} off. If a board has no power, or a machine has`,
+          `- A \`power-fence\` will switch ${names} off. If a BMC has no power, or a machine has`,
           '  a new use, run `holdfast arm --force` before you set the cluster online.',
         ]
       : []),

@@ -46,7 +46,7 @@ export function eventText(event: WatchedEvent): string {
     }
     case 'log-problem':
       return event.problem === null
-        ? 'here: the disk of the log has room again'
+        ? 'here: the data directory has free space again'
         : `here: ${event.problem}: ${PROBLEMS[event.problem].cause}`;
     case 'witness':
       return `here: the witness ${event.problem === null ? 'answers again' : `fails: ${event.problem.code}`}`;

@@ -70,7 +70,7 @@ export async function report(
       ...missing.map((one) => `missing: ${one}`),
       `Wrote ${file}. Run this on the other nodes too.`,
       'It holds names and addresses, but no keys and no values of parameters.',
-      "Logs and history can quote a failed program's last words. Read them before you send it.",
+      "Logs and history can quote a failed program's error output. Read them before you send it.",
     ]);
   } catch (cause) {
     return unwritten(cause);

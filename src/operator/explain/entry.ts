@@ -126,7 +126,7 @@ export function entryText(entry: HistoryEntry): string {
     case 'volume-degraded':
       return `the mount on ${who} is degraded${more}`;
     case 'volume-well':
-      return `the mount on ${who} is well again`;
+      return `the mount on ${who} is healthy again`;
     case 'volume-fenced':
       return `${who} locked ${detail} out of the disk`;
     case 'volume-started':

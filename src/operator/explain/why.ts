@@ -73,7 +73,7 @@ export function whyGroup(
     ...[...new Set(failures.map(({ code }) => code))].flatMap(meaningOf),
     ...(failing.length > 0 ? afterFailures(group) : []),
     ...volumesOf(status, group).map(({ volume, served, why }) =>
-      now(`Its data lie on volume ${volume}${served ? '' : `, which is not served: ${why}`}.`),
+      now(`Its data is on volume ${volume}${served ? '' : `, which is not served: ${why}`}.`),
     ),
     ...unwell(group)
       .slice(group.why === '' && !group.unsafeRestart ? 1 : 0)
@@ -137,7 +137,8 @@ function outlook(status: ClusterStatus, group: GroupStatus): string {
     ...status.members.filter(({ node }) => node === owner),
   ].map(({ mode }) => mode);
   if (modes.includes('maintenance')) return `Maintenance keeps it there while ${owner} runs.`;
-  if (modes.includes('standby') || group.phase === 'releasing') return `It shall leave ${owner}.`;
+  if (modes.includes('standby') || group.phase === 'releasing')
+    return `It is due to move away from ${owner}.`;
   const eligible = candidates.flatMap(({ node, code }) => (code === null ? node : []));
   const clean = eligible.filter((node) => !failures.some((one) => one.node === node));
   if (clean.length > 0) {
@@ -215,7 +216,7 @@ function groupRemedies(
 }
 
 const cleanup = ({ group }: GroupStatus): string =>
-  `When the cause is mended, forget the failures: \`holdfast cleanup ${group}\`.`;
+  `When the cause is fixed, clear the failure count: \`holdfast cleanup ${group}\`.`;
 
 /** A lapse suspends the node's groups and may move none, so the history does not show it. */
 function lapsesOf({ members }: ClusterStatus, node: string | null): readonly Sentence[] {

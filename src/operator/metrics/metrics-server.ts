@@ -113,7 +113,7 @@ export class MetricsServer {
     const { host, port, logger, retryMs = RETRY_MS } = this.#options;
     const code = listenProblem(error.code);
     if (this.#trouble !== code) {
-      logger.error('metrics are not served', { code, host, port, reason: error.message, retryMs });
+      logger.error('failed to serve metrics', { code, host, port, reason: error.message, retryMs });
     }
     this.#trouble = code;
     this.#openAfter(retryMs);
@@ -178,7 +178,7 @@ export class MetricsServer {
     const current = text()
       .then((metrics) => answer('200 OK', metrics, `content-type: ${EXPOSITION_TYPE}`))
       .catch((error: unknown) => {
-        logger.error('metrics cannot be read', { error: String(error) });
+        logger.error('failed to collect metrics', { error: String(error) });
         return UNAVAILABLE;
       });
     this.#metrics = { answer: current, atMs };

@@ -76,7 +76,7 @@ function newsCounter(registry: Registry): (news: News) => void {
   });
   const repairs = new Counter({
     name: 'holdfast_repairs_total',
-    help: 'How often an owner began to restart, remount or put back a resource of the group',
+    help: 'How often an owner began to restart, remount or repair a resource of the group',
     labelNames: ['group', 'action'],
     registers,
   });
@@ -143,7 +143,7 @@ function showNode(gauge: Gauges, status: ClusterStatus, appliedIndex: number): v
       for (const state of LINK_STATES)
         link.set({ node, interconnect, state }, Number(state === now));
   }
-  const dangerHelp = '1 for each subject that `holdfast status` shows in danger';
+  const dangerHelp = '1 for each subject that `holdfast status` shows an alert for';
   const danger = gauge('danger', dangerHelp, 'level', 'kind', 'name', 'planned');
   for (const { level, kind, name, isPlanned = false } of status.verdict.dangers)
     danger.set({ level, kind, name, planned: String(isPlanned) }, 1);
@@ -190,7 +190,7 @@ function showVolumes(gauge: Gauges, { volumes = [] }: ClusterStatus): void {
   const each: Gauges = (name, help, ...more) => gauge(`volume_${name}`, help, 'volume', ...more);
   const served = each('served', '1 while the volume is usable; missing in standby');
   const generation = each('generation', 'Grows with each change of the members');
-  const retries = each('recovery_retries', 'How often the current recovery was begun again');
+  const retries = each('recovery_retries', 'How often the current recovery was restarted');
   const mounted = each(
     'mounted',
     '1 if the node has mounted the volume, 0 if it should have',

@@ -65,7 +65,7 @@ export class Layout {
         : 'It would make groups or resources wait for each other. Put them into one order.';
     }
     if (one === other)
-      return 'It parts resources that other constraints keep together. Decide which rule holds.';
+      return 'It separates resources that other constraints keep together. Decide which rule holds.';
     getOrInsert(this.apart, one, () => new Set()).add(other);
     return undefined;
   }

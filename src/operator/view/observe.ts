@@ -13,10 +13,10 @@ export function observe(news: News, metrics: Metrics, logger: Logger): void {
   metrics.count(news);
   switch (news.kind) {
     case 'log-problem':
-      if (news.problem === null) logger.info('the disk of the log has room again');
+      if (news.problem === null) logger.info('the data directory has free space again');
       else if (news.problem === 'DATA_DISK_FILLING')
-        logger.warn('the disk of the log fills up', problem(news.problem));
-      else logger.error('the disk of the log is short of space', problem(news.problem));
+        logger.warn('the data directory is filling up', problem(news.problem));
+      else logger.error('the data directory is low on free space', problem(news.problem));
       break;
     case 'leadership': {
       const { leader, term } = news;

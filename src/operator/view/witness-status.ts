@@ -27,9 +27,9 @@ function problemOfPeer({ raft }: NodeContext, view: View): WitnessStatus['proble
 export function whyNoVote({ witness, config }: NodeContext, now: Millis): string | null {
   const leader = witness.activeLeader ?? config.node;
   if (leader !== config.node)
-    return `${leader} goes on with the witness, and this node does not hear it`;
+    return `${leader} continues with the witness's vote, and this node cannot reach it`;
   if (witness.isAhead) return `WITNESS_AHEAD: ${PROBLEMS.WITNESS_AHEAD.cause}`;
   return witness.defers(now)
-    ? 'this node can serve no group, so it waits some seconds for the other server to go on with the witness'
+    ? 'this node can serve no group, so it waits a few seconds for the other server to continue with the witness'
     : null;
 }

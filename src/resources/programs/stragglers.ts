@@ -8,7 +8,7 @@ import { OK, type Outcome } from '../agent.ts';
 
 export const STRAGGLERS_KILLED: Outcome = {
   ...OK,
-  detail: 'it left processes that did not obey SIGTERM; they were killed',
+  detail: 'it left processes that did not exit on SIGTERM; they were killed',
   byForce: true,
 };
 

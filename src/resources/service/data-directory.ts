@@ -255,7 +255,7 @@ async function ownMark(options: DataOptions, found: FoundData): Promise<Mark> {
   const { service, site, setup, installed } = options;
   await mark(site, setup);
   const own = await readMark(service, site, setup);
-  if (own === null) throw setupFailure(`${site.directory}/${MARKER} is no regular file`);
+  if (own === null) throw setupFailure(`${site.directory}/${MARKER} is not a regular file`);
   const version = (await service.dataVersion?.(site, setup)) ?? installed.versions[0] ?? '';
   await options.commit({ identity: own.identity, version, accounts: installed.accounts });
   return own;

@@ -252,7 +252,7 @@ export class KernelVolumes implements VolumePort {
       this.#stalled = (await stalledHosts()).map(socketAddress);
     } catch (error) {
       this.#stalled = [];
-      if (isFirst) logger.warn('the lock traffic cannot be watched', { detail: String(error) });
+      if (isFirst) logger.warn('the lock traffic cannot be monitored', { detail: String(error) });
     }
   }
 
@@ -269,11 +269,12 @@ export class KernelVolumes implements VolumePort {
       }
       if (this.#family === 0 || isDeepStrictEqual(detours, this.#detours)) return;
       if (Object.keys(detours).length > 0)
-        logger.warn('the locks take another interconnect', detours);
-      else if (this.#detours !== null) logger.info('the locks need no detour any more', {});
+        logger.warn('the lock traffic was rerouted over another interconnect', detours);
+      else if (this.#detours !== null)
+        logger.info('the lock traffic is back on its own interconnect', {});
       this.#detours = detours;
       await setDetours(this.#family, detours).catch((error: unknown) =>
-        logger.warn('the locks cannot take another interconnect', { detail: String(error) }),
+        logger.warn('the lock traffic cannot be rerouted', { detail: String(error) }),
       );
     });
   }

@@ -77,7 +77,7 @@ describe('the dashboard', () => {
 
   test('shows who is there, over which interconnects, how far away, and who serves', async () => {
     expect(page.url()).not.toContain('token');
-    await page.getByText('Nothing is in danger.').waitFor();
+    await page.getByText('There are no alerts.').waitFor();
     expect(await text('#nodes')).toContain('leader');
     for (const node of NODES) await page.locator(`th[data-node=${node}]`).waitFor();
     await page
@@ -142,7 +142,7 @@ describe('the dashboard', () => {
     );
     await page.locator('.chart th', { hasText: /^serve$/ }).waitFor();
     await page.locator('.inside li', { hasText: 'failover' }).first().waitFor();
-    await page.getByRole('heading', { name: `Danger: ${owner} is dead` }).waitFor();
+    await page.getByRole('heading', { name: `Alert: ${owner} is dead` }).waitFor();
     await page.locator('.line', { hasText: /since \w+ +\d+ \d\d:/ }).waitFor();
     await page.locator('[data-action=move]:enabled').waitFor();
     expect(await page.locator('.chart tr:not(:has(.bar))').count()).toBe(0);

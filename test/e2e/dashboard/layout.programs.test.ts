@@ -59,8 +59,8 @@ describe('the dashboard on a bad day', () => {
   test('answers in order, and shows what is cut', async () => {
     const headings = await page.getByRole('heading', { level: 2 }).allTextContents();
     expect(headings.slice(0, 4)).toEqual([
-      'Danger: node1 is dead',
-      'Dangers',
+      'Alert: node1 is dead',
+      'Alerts',
       'Last event',
       'Groups',
     ]);

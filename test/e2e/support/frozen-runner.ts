@@ -108,7 +108,7 @@ try {
     must('fsfreeze', '--unfreeze', frozen);
     // The lines arrive in several writes.
     const isWritten = () =>
-      log().includes('the log file was opened again') && log().includes('SIGKILL');
+      log().includes('the log file was reopened') && log().includes('SIGKILL');
     await until(isWritten, { what: 'the log goes on', limitMs: PATIENCE_MS });
     match(log().slice(logBefore.length), /SIGKILL/);
   });

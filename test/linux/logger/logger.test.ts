@@ -48,7 +48,7 @@ describe('createLogger', () => {
     log.info('earlier');
     await log.reopen();
     expect(await linesOf(`${file}.1`)).toMatchObject([{ event: 'earlier' }]);
-    expect(await linesOf(file)).toMatchObject([{ event: 'the log file was opened again' }]);
+    expect(await linesOf(file)).toMatchObject([{ event: 'the log file was reopened' }]);
   });
 
   it('the old file goes on if no new one can be opened, and says so', async () => {

@@ -173,7 +173,7 @@ it('an expulsion and a restarted recovery are told everywhere', async () => {
   expect(await ask('why', 'web')).toContain('locked node3 out of the disk of volume shared');
   expect(await ask('why', 'node3')).toContain('node3 was expelled from shared');
   expect(await ask('timeline', 'shared')).toMatch(
-    /recovery without node3 1\d.*begun again.*detect.*fence.*mount/,
+    /recovery without node3 1\d.*restarted.*detect.*fence.*mount/,
   );
   expect(await ask('history', '--volume', 'shared')).not.toContain('web');
   expect(await daemon.metrics()).toContain(

@@ -18,10 +18,10 @@ describe('the heading', () => {
   it.each<[string, Partial<ClusterStatus>]>([
     ['Everything is served', { members }],
     ['No groups', { members, groups: [] }],
-    ['Danger: node1 is dead', {}],
-    ['Danger: no other node can take ledger', { members, groups: [{ ...ledger, preflight: [] }] }],
+    ['Alert: node1 is dead', {}],
+    ['Alert: no other node can take ledger', { members, groups: [{ ...ledger, preflight: [] }] }],
     [
-      'Danger: ledger waits for its storage',
+      'Alert: ledger waits for its storage',
       { groups: [parked, { ...ledger, stalled: 'storage' }] },
     ],
     ['Not served: ledger', { groups: [{ ...ledger, served: false }] }],

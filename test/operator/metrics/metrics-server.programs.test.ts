@@ -183,7 +183,10 @@ it('a port in use is logged once, and taken when it is free', async () => {
   expect(lines[0]).toMatchObject({ facts: { code: 'PORT_IN_USE', host: HOST, port } });
   other.close();
   await until(() => lines.length > 1);
-  expect(lines.map(({ event }) => event)).toEqual(['metrics are not served', 'metrics are served']);
+  expect(lines.map(({ event }) => event)).toEqual([
+    'failed to serve metrics',
+    'metrics are served',
+  ]);
   expect(await ask(port, line('GET', '/metrics'))).toContain(TEXT);
 });
 

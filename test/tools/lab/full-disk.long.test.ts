@@ -62,7 +62,9 @@ it('a full disk moves nothing, and a group that fails everywhere rests until it 
   await owner.ok(
     `echo nonsense here >> ${settings}; kill -INT $(head -n 1 ${DIRECTORY}/data/postmaster.pid)`,
   );
-  const resting = await told(/is not served, and rests: it has failed on every eligible node/);
+  const resting = await told(
+    /is not served, and is backing off: it has failed on every eligible node/,
+  );
   // The first owner has a second try if it had served for a minute.
   expect(resting?.epoch).toBeLessThanOrEqual(epoch + 3);
   const order = /`holdfast (maintenance [^`]+)`/.exec(resting?.why ?? '')?.[1] ?? '';

@@ -71,7 +71,8 @@ describe('a group that fails everywhere for a reason that may pass', () => {
         {
           level: 'critical',
           text:
-            'g is not served, and rests: it has failed on every eligible node, last on node3 with MOUNT_FAILED ' +
+            'g is not served, and is backing off: ' +
+            'it has failed on every eligible node, last on node3 with MOUNT_FAILED ' +
             '(start of app: fate says no); to repair it: `holdfast maintenance --group g --up-to data`; ' +
             'to try again: `holdfast cleanup g`',
         },

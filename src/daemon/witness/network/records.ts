@@ -85,7 +85,7 @@ export class Records {
   async #admit(path: string, { members: { keys } }: Request): Promise<Reply> {
     const count = readdirSync(this.#directory).filter((name) => name.endsWith('.json')).length;
     if (count >= this.#maxClusters)
-      return { refused: 'it takes no further cluster (--max-clusters)' };
+      return { refused: 'it accepts no more clusters (--max-clusters)' };
     await store(path, { members: { index: ADMITTED, keys }, text: '' });
     return admitted(keys);
   }

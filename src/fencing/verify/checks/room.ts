@@ -56,7 +56,7 @@ function judge(room: Room | null): Judgement {
   const { keys, full } = room;
   if (full && keys < 2) {
     const means = 'a successor cannot register beside the owner: no group may use this disk';
-    return judged('unsuitable', 'a second key is refused for lack of room', means);
+    return judged('unsuitable', 'the storage has no space for a second key', means);
   }
   const paths = Math.floor(keys / 2);
   const enough = `enough for nodes with ${paths === 1 ? 'one path' : `${paths} paths`} each`;

@@ -164,7 +164,7 @@ export function checkErrors(all: Readonly<ReturnType<typeof errorFacts>>): Findi
     .filter(({ errors }) => errors > 0)
     .map(({ group, resource, device, errors }) =>
       warning(
-        `${group}/${resource}: the kernel has met ${counted(errors, 'error')} since the last check`,
+        `${group}/${resource}: the kernel has found ${counted(errors, 'error')} since the last check`,
         `run \`holdfast standby --group ${group}\`, and then \`e2fsck -f ${device}\` on this node`,
       ),
     );

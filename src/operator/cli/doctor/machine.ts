@@ -79,7 +79,7 @@ const SCHED_RR = 2;
 export function checkScheduling(facts: SchedulingFacts): Findings {
   const { failure } = findingsOf('scheduling');
   if (facts.runtimeUs !== 0 || !facts.hasVolume) return [checkClass(facts)];
-  const text = 'the kernel gives real-time processes no time (sched_rt_runtime_us is 0)';
+  const text = 'the kernel gives real-time processes no CPU time (sched_rt_runtime_us is 0)';
   return [failure(text, 'sysctl kernel.sched_rt_runtime_us=950000'), checkClass(facts)];
 }
 
@@ -125,14 +125,14 @@ export function checkWatchdog({ devices, serviceMs, unguarded }: WatchdogFacts):
   const service =
     serviceMs === null
       ? warning('systemd does not restart a hung daemon', 'run it as a service with WatchdogSec=')
-      : good(`systemd ends a daemon that is silent for ${serviceMs} ms`);
+      : good(`systemd restarts a daemon that hangs for ${serviceMs} ms`);
   const hard = devices.filter((identity) => !/software|softdog/i.test(identity));
   if (hard.length > 0) return [good(`the machine has a watchdog: ${hard.join(', ')}`), service];
   const soft = 'the only watchdog is in the kernel itself (softdog): it hangs when the kernel does';
   const text = devices.length > 0 ? soft : 'the machine has no watchdog';
   const advice = 'enable a hardware watchdog (iTCO, IPMI, i6300esb) and `RuntimeWatchdogSec=`';
   if (unguarded.length === 0) return [warning(text, advice), service];
-  const more = `No disk or power-fence can shut out a frozen owner of ${unguarded.join(', ')}`;
+  const more = `No disk or power-fence can fence a frozen owner of ${unguarded.join(', ')}`;
   return [failure(`${text}. ${more}`, advice), service];
 }
 

@@ -215,7 +215,7 @@ function pair(a: InterconnectFacts, b: InterconnectFacts): Finding {
   }
   const slot = shared(a.slots, b.slots);
   if (slot !== undefined) {
-    return warning(`${names} are two ports of one card (${slot})`, APART);
+    return warning(`${names} are two ports of one NIC (${slot})`, APART);
   }
   const both = shared(a.switches, b.switches);
   if (both !== undefined) return failure(`${names} end at one switch (${both})`, TWO_SWITCHES);
@@ -226,7 +226,7 @@ function pair(a: InterconnectFacts, b: InterconnectFacts): Finding {
   return good(`${names} use separate devices, subnets and switches`);
 }
 
-const APART = 'use a separate card and cable for each interconnect';
+const APART = 'use a separate NIC and cable for each interconnect';
 const TWO_SWITCHES = 'connect them to two switches with separate power';
 
 function shared(a: readonly string[], b: readonly string[]): string | undefined {

@@ -59,7 +59,7 @@ async function differing(needs: Needs, others: Groups[number]['preflight'], host
     async (one) => `${one} is ${await host.ids(one)}`,
   );
   const nodes = others.map(({ node }) => node).join(', ');
-  const text = `a user of ${needs.group} has other numbers on ${nodes} than on the owner`;
+  const text = `a user of ${needs.group} has a different uid or gid on ${nodes} than on the owner`;
   const here = (await Promise.all(users)).join(', ');
   return warning(`${text}; here ${here}`, PROBLEMS.USER_DIFFERS.remedy);
 }

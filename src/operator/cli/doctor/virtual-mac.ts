@@ -47,7 +47,7 @@ export function checkVirtualMac(device: string, trial: Trial, isUsed = false): F
       return good(`a virtual MAC works on ${device}: ${trial.partner} has answered one`);
     case 'dropped':
       return (isUsed ? failure : warning)(
-        `a virtual MAC does not work on ${device}: ${trial.partner} answers only the card's own address`,
+        `a virtual MAC does not work on ${device}: ${trial.partner} answers only the NIC's own address`,
         'give each floating-ip a `device` instead of `on`, or let the hypervisor or switch pass other MAC addresses',
       );
     case 'unknown':

@@ -26,7 +26,7 @@ export async function act(
     case 'cleanup':
       return confirmOrder({
         title: `Clean up ${group}`,
-        consequence: `The cluster forgets the failures of ${group}, and tries to start it again.`,
+        consequence: `The cluster clears the failure count of ${group}, and tries to start it again.`,
         verb: 'Try again',
         run: (reason) => order(`/v1/groups/${group}/cleanup`, {}, reason),
       });
@@ -72,7 +72,7 @@ const CONSEQUENCES = {
   },
   volume: {
     standby:
-      'is unmounted on all nodes. Its groups stop, and other programs that use it are ended.',
+      'is unmounted on all nodes. Its groups stop, and other programs that use it are killed.',
     online: 'is mounted again, and its groups start.',
   },
   group: {

@@ -66,7 +66,7 @@ export function nodesView(
   });
   const more =
     disks.length > MOST_DISKS
-      ? ` It shows the disks of ${MOST_DISKS} of ${disks.length} groups, cut ones first.`
+      ? ` It shows the disks of ${MOST_DISKS} of ${disks.length} groups, unreachable disks first.`
       : '';
   return [
     ...tables,
@@ -83,17 +83,17 @@ export function nodesView(
 function legend(joints: readonly Joint[], self: string): HTMLElement {
   const meanings = {
     here: `This page comes from ${self}.`,
-    ms: `The time of a round trip from ${self}.`,
-    alive: `${self} hears the node on this network.`,
+    ms: `The round-trip time from ${self}.`,
+    alive: `${self} can reach the node on this network.`,
     suspect: 'The heartbeats of the node are late.',
-    silent: `${self} hears the node on no network.`,
-    cut: 'The node lives, but this connection is down.',
-    alone: `${self} hears no other node on this network.`,
+    silent: `${self} cannot reach the node on any network.`,
+    cut: 'The node is up, but this connection is down.',
+    alone: `${self} cannot reach any other node on this network.`,
     refused: `${self} refuses to connect to the node.`,
     'holds it': 'The node has reserved the disk.',
     ready: 'The node reaches the disk.',
     unusable: 'The node cannot use the disk.',
-    expelled: 'The cluster has shut the node out of the volume.',
+    expelled: 'The cluster has fenced the node from the volume.',
     unknown: `${self} has no report about this.`,
   };
   const items = Object.entries(meanings).flatMap(([word, meaning]) => {

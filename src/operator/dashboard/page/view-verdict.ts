@@ -21,7 +21,7 @@ export function headline(facts: Facts | null, trouble: Error | null): Headline {
   const alive = members.filter(({ state }) => state === 'alive').length;
   const { length } = verdict.dangers;
   const parts = [
-    ...(length === 0 ? [] : [length === 1 ? '1 danger' : `${length} dangers`]),
+    ...(length === 0 ? [] : [length === 1 ? '1 alert' : `${length} alerts`]),
     `${groups.filter(({ served }) => served).length} of ${groups.length} groups served`,
     ...(volumes.length === 0
       ? []
@@ -41,7 +41,7 @@ export function headline(facts: Facts | null, trouble: Error | null): Headline {
 
 export function dangersView({ status }: Facts): Child {
   const { dangers } = status.data.verdict;
-  if (dangers.length === 0) return h('p', {}, mark('good', 'Nothing is in danger.'));
+  if (dangers.length === 0) return h('p', {}, mark('good', 'There are no alerts.'));
   const items = dangers.slice(0, MOST_DANGERS).map((danger) => {
     const { level, text, command } = danger;
     return h(

@@ -16,7 +16,7 @@ export function headingText(status: ClusterStatus, seesAll: boolean): string {
   );
   const [worst] = verdict.dangers;
   if (worst !== undefined && quorate && !isOutage)
-    return `Danger: ${worst.text.replace(/^(redundancy lost|no redundancy): /, '')}`;
+    return `Alert: ${worst.text.replace(/^(redundancy lost|no redundancy): /, '')}`;
   if (verdict.served === 'served')
     return seesAll ? 'Everything is served' : 'Your groups are served';
   return verdict.served.replace(/^./, (first) => first.toUpperCase());

@@ -189,7 +189,7 @@ export class ApplicationAgent extends BaseAgent<typeof applicationSchema> {
     await run.end(WIND_UP_MS * (1 - LAST_CHANCE), signal);
     this.#running.delete(key);
     this.#past.set(key, { epoch: action.epoch, orderly: obeyed });
-    const killed = obeyed ? [] : [`did not obey ${stopSignal} and was killed`];
+    const killed = obeyed ? [] : [`did not exit on ${stopSignal} and was killed`];
     return {
       ...OK,
       detail: [refusal ?? [], ...killed].flat().join('; '),

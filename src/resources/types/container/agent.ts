@@ -77,7 +77,7 @@ export class ContainerAgent extends BaseAgent<typeof containerSchema> {
   protected async onPreflight(action: ContainerAction): Promise<Outcome> {
     const { cgroup } = placeOf(action);
     if (textOf(`${dirname(cgroup)}/cgroup.stat`) === '') {
-      return failed('CGROUP_FAILED', 'a container needs control groups of version 2');
+      return failed('CGROUP_FAILED', 'a container needs cgroup v2');
     }
     const inhabited = isPopulated(cgroup) === true;
     const outcome = await this.#clients.preflight(this.#client(action), action);

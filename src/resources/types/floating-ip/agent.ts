@@ -390,7 +390,7 @@ export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
 async function look({ address, device, through }: Place): Promise<Outcome> {
   const state = await addressState(device, address);
   if (state === 'absent') return notRunning(`${address} is not on ${device}`);
-  if (state === 'ahead') return notRunning(`${address} stands before the node's own address`);
+  if (state === 'ahead') return notRunning(`${address} comes before the node's own address`);
   if (state === 'duplicate') return failed('ADDRESS_DUPLICATE', `${address} on ${device}`);
   const found = await findLink(device);
   // The address is prepared, but not reachable yet.

@@ -140,7 +140,7 @@ export class PowerFenceAgent extends BaseAgent<typeof committedPowerSchema> {
     for (const reason of outcome.reasons) this.#log(`power of ${target}: ${reason}`);
     const isSpared = action.powerTargets?.()?.includes(target) === false;
     const detail = isSpared
-      ? `${target} is no target any more`
+      ? `${target} is no longer a target`
       : outcome.down
         ? `${target} is off, by level ${outcome.level}`
         : `${target} is not known to be off: ${outcome.reasons.at(-1) ?? ''}`;

@@ -20,7 +20,7 @@ export function volumeAgent(memberships: Memberships): ResourceAgent {
   const isMember = async ({ parameters }: ResourceDefinition): Promise<Outcome> => {
     const volume = String(parameters['volume']);
     return memberships.hasLost(volume)
-      ? failed('VOLUME_NOT_MOUNTED', `this node is no member of volume ${volume}`)
+      ? failed('VOLUME_NOT_MOUNTED', `this node is not a member of volume ${volume}`)
       : OK;
   };
   const answers = async ({ parameters }: ResourceDefinition): Promise<Outcome> => {

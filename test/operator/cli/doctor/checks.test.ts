@@ -136,7 +136,7 @@ describe('interconnects', () => {
     ],
     ['two VLANs of one port', [a, { ...b, cards: ['eth0'] }], /^failure: .* share the port eth0/],
     ['one subnet', [a, { ...b, subnet: a.subnet }], /^failure: .* in one subnet, 10.1.0.0\/24/],
-    ['one card', [a, { ...b, slots: a.slots }], /^warning: .* two ports of one card/],
+    ['one card', [a, { ...b, slots: a.slots }], /^warning: .* two ports of one NIC/],
     ['one switch', [a, { ...b, switches: ['sw1'] }], /^failure: .* end at one switch/],
     ['no LLDP', [a, { ...b, switches: [] }], /^unknown: .* their switches are not known/],
     ['no carrier', [a, { ...b, carrier: false }], /^failure: lan-b: eth1 has no carrier/],
@@ -162,7 +162,7 @@ describe('scheduling', () => {
     [{ hasVolume: true }, /^failure: the daemon has no real-time priority/],
     [{ daemon: { policy: 1, nice: 0 } }, /^failure: the daemon runs in SCHED_FIFO/],
     [{ daemon: null }, /^unknown: no daemon/],
-    [{ ...member, runtimeUs: 0 }, /^failure: the kernel gives real-time processes no time/],
+    [{ ...member, runtimeUs: 0 }, /^failure: the kernel gives real-time processes no CPU time/],
   ])('%j', (change, expected) => found(checkScheduling({ ...sound, ...change }), expected));
 });
 

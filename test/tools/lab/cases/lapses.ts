@@ -150,7 +150,7 @@ async function crashDuringRepair(round: Round): Promise<void> {
 async function restartUntilConfigured(round: Round): Promise<void> {
   const { owner } = round.roles();
   await round.inject(restart, owner);
-  await said(round, owner, /^protection from a lack of memory$/);
+  await said(round, owner, /^protection from the OOM killer$/);
 }
 
 /**
