@@ -1,6 +1,6 @@
 /**
  * Holds the house rules that a compiler does not know: imports go down the layers, pure modules stay
- * pure, lines stay short, every module has a short page that names only existing files.
+ * pure, lines stay short, every module has a page that names only existing files.
  * Each rule has a negative control: a made-up file that breaks it must be reported.
  */
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
@@ -160,17 +160,13 @@ function referenceProblems({ path, text }: Source): string[] {
     : [];
 }
 
-const MAX_PAGE_LINES = 80;
 const MAX_README_LINES = 150;
 
-/** `src/README.md` is the design, not the page of a module. */
 function pageLengthProblems({ path, text }: Source): string[] {
   const lines = text.trimEnd().split('\n').length;
   if (path === 'README.md' && lines > MAX_README_LINES)
     return [`${path}: ${lines} lines, but at most ${MAX_README_LINES} (the manual is in docs/)`];
-  return /^src\/.+\/README\.md$/.test(path) && lines > MAX_PAGE_LINES
-    ? [`${path}: ${lines} lines, but a module page has at most ${MAX_PAGE_LINES}`]
-    : [];
+  return [];
 }
 
 /** Matches no pattern (`*.test.ts`), absolute path or URL. */
@@ -381,7 +377,6 @@ describe('each rule reports a file that breaks it', () => {
       { path: 'test/x.ts', text: `/** ${'design'.toUpperCase()} §7 */` },
       /refer to a section/,
     ],
-    ['a long module page', { path: 'src/raft/README.md', text: 'x\n'.repeat(81) }, /81 lines/],
     ['a long front page', { path: 'README.md', text: 'x\n'.repeat(151) }, /151 lines/],
     [
       'a link to a heading that another page lacks',
