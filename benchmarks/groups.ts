@@ -129,7 +129,7 @@ async function measure(cluster: EmbeddedCluster, groups: number): Promise<object
   await phase('status and plan', async () => {
     for (const endMs = performance.now() + phaseMs; performance.now() < endMs; ) {
       await dataFrom(cluster, leader, 'status');
-      await dataFrom(cluster, leader, 'plan', '--if', `${leader} dies`);
+      await dataFrom(cluster, leader, 'cluster', 'plan', '--if', `${leader} dies`);
     }
   });
   await phase('loss of the leader', async () => {

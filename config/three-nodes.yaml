@@ -26,7 +26,7 @@ timeouts:
 #   level: info                          # debug, info, warn, error
 #   file: /var/log/holdfast.log          # one JSON object a line; without it: readable lines on stderr
 #                                        # after a rotation: `systemctl reload holdfast`, or SIGHUP
-#   trace: /var/lib/holdfast/trace  # for `holdfast replay`: a ring of about 64 MiB; or `off`
+#   trace: /var/lib/holdfast/trace  # for `holdfast debug replay`: a ring of about 64 MiB; or `off`
 
 # The last resort: the watchdog resets the machine if the guardian cannot stop a group in time.
 # Without a hardware watchdog, run `modprobe softdog nowayout=0`. No other program (systemd, sbd) may use the device.
@@ -57,7 +57,7 @@ timeouts:
 # Use at least two networks that do not fail together. The cluster works as long as one is left.
 interconnects: [lan-a, lan-b]
 
-# Use an odd number of members. `holdfast identity --data-directory D` makes a node's key and prints its peer id.
+# Use an odd number of members. `holdfast member identity --data-directory D` makes a node's key and prints its peer id.
 # `number` (1 to 65535) identifies the node in reservation keys. Never reuse it for another node.
 members:
   - name: node1
@@ -96,7 +96,7 @@ groups:
     # after: []                              # starts when these are served, is stopped before them
     # uses: {}                               # such as `memory: 4`; `holdfast apply` sets a node's `capacity`
     # priority: 0                            # a higher priority is placed first when capacity is short
-    # budgets: {}                            # serve: 30s, total: 1min; `holdfast drill` checks them
+    # budgets: {}                            # serve: 30s, total: 1min; `holdfast group drill` checks them
 
     # A resource starts after those before it, and stops before them. Storage and network start together.
     # A name defaults to the type.

@@ -1,6 +1,7 @@
 /** Makes the manual pages from the command line's own help and from the problem codes. Reference: man(7). */
 import type { Command } from 'commander';
 import { PROBLEMS } from '../../src/lib/problems.ts';
+import { ENVIRONMENT, EXIT_STATUSES } from '../../src/operator/cli/help.ts';
 
 type Page = readonly [path: string, text: string];
 type Sections = Readonly<Record<string, readonly string[]>>;
@@ -35,6 +36,8 @@ function commandPages(command: Command, name: string, version: string): readonly
       .visibleOptions(command)
       .map((one) => item(one.flags, help.optionDescription(one))),
     NOTES: longHelp(command).map(paragraph),
+    'EXIT STATUS': isTop ? EXIT_STATUSES.split('\n').map(paragraph) : [],
+    ENVIRONMENT: isTop ? ENVIRONMENT.split('\n').map(paragraph) : [],
     FILES: isTop ? Object.entries(FILES).map(([path, words]) => item(path, words)) : [],
     'SEE ALSO': [isTop ? '.BR holdfast\\-problems (7)' : '.BR holdfast (1)'],
   });

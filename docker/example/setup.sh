@@ -7,7 +7,7 @@ file=/etc/holdfast/cluster.yaml
 
 members=
 for n in 1 2 3; do
-  peer=$(holdfast identity --data-directory "/data/node$n")
+  peer=$(holdfast member identity --data-directory "/data/node$n")
   chown -R holdfast: "/data/node$n"
   members="$members
   - name: node$n

@@ -5,8 +5,8 @@
  * fence. That entry ends the earlier duties, and begins the one for its own epoch. So an owner that fails or dies
  * before it is no target, and the next owner inherits its duties.
  *
- * A duty also ends with `stopped`, and when an operator vouches that the machine is off (`holdfast arm --force`).
- * It does not end with a lease: the fence exists for machines that ignore their lease.
+ * A duty also ends with `stopped`, and when an operator vouches that the machine is off (`holdfast member confirm-off
+ * NODE`). It does not end with a lease: the fence exists for machines that ignore their lease.
  */
 import type { Epoch, NodeId } from '../lib/ids.ts';
 import type { GroupDefinition, ResourceDefinition } from './definition.ts';

@@ -90,7 +90,7 @@ function checkNodes(source: Source, path: Path, group: GroupDefinition, { nodes,
     });
   }
   if (source.faults.length === mark && policy.never.length > 0 && owners?.length === 0) {
-    const remedy = 'allow a node; `holdfast standby --group` stops a group';
+    const remedy = 'allow a node; `holdfast stop` stops a group';
     source.error('CONFIG_INVALID', [...path, 'never'], 'no node may run the group', remedy);
   }
 }

@@ -49,7 +49,7 @@ export function joinedFileText(joined: NewNode, old = '{}'): string {
 
 /** Keeps the settings of the file `old`, such as watchdog and notifications. */
 export function restoredFileText(old: string, restored: NewNode): string {
-  return fileText('# Written by `holdfast restore`.\n', restored, settingsIn(old));
+  return fileText('# Written by `holdfast cluster restore`.\n', restored, settingsIn(old));
 }
 
 function settingsIn(text: string): object {

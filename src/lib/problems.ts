@@ -162,7 +162,8 @@ export const PROBLEMS = {
   },
   MEMBER_NOT_LEAVING: {
     cause: 'the cluster removes only a member that was told to leave',
-    remedy: 'run `holdfast leave NODE`; the cluster removes the node once it holds no group',
+    remedy:
+      'run `holdfast member remove NODE`; the cluster removes the node once it holds no group',
   },
   WOULD_LOSE_QUORUM: {
     cause: 'after this change, the reachable voters would not be a majority',
@@ -177,7 +178,7 @@ export const PROBLEMS = {
     cause:
       "the other server continued with the witness's vote, and this node is missing its latest log entries",
     remedy:
-      'bring back the other server or an interconnect; if it is lost for good, use `holdfast recover`',
+      'bring back the other server or an interconnect; if it is lost for good, use `holdfast cluster recover`',
   },
   WITNESS_RECORD_LOST: {
     cause: "the witness's record was erased, forged, replaced or rolled back to an older copy",
@@ -216,7 +217,7 @@ export const PROBLEMS = {
   },
   NODE_LEAVING: {
     cause: 'the node is leaving the cluster',
-    remedy: 'nothing to do; `holdfast promote NODE` cancels this while the node is a member',
+    remedy: 'nothing to do; `holdfast member promote NODE` cancels this while the node is a member',
   },
   REMOVED: {
     cause: 'this node was removed from the cluster, and the members reject its messages',
@@ -258,7 +259,7 @@ export const PROBLEMS = {
   },
   GROUP_OWNED: {
     cause: 'a node owns the group, so its resources cannot be changed or deleted now',
-    remedy: 'stop the group (mode standby), repeat the command, and set it online again',
+    remedy: 'run `holdfast stop GROUP`, and then repeat the command',
   },
   EPOCH_UNFINISHED: {
     cause: 'there is no proof that a former owner has stopped, and its lease may still be valid',
@@ -414,7 +415,7 @@ export const PROBLEMS = {
   },
   GROUP_STANDBY: {
     cause: 'the group or the whole cluster is in standby, so it is stopped on purpose',
-    remedy: 'set it online again when it may be served',
+    remedy: 'run `holdfast start GROUP`, or `holdfast online --cluster` for the whole cluster',
   },
   OWNER_HEARD_BY_OTHERS: {
     cause:
@@ -460,7 +461,7 @@ export const PROBLEMS = {
   STATE_ROLLED_BACK: {
     cause: 'the disk has a newer epoch than the cluster has ever committed',
     remedy:
-      'if a newer cluster runs, erase these nodes and join it; if not, run `holdfast recover` with the disk attached',
+      'if a newer cluster runs, erase these nodes and join it; else attach the disk and run `holdfast cluster recover`',
   },
   TAKEOVER_SUPERSEDED: {
     cause: 'the disk has the key of a newer owner, so this node must not take it',
@@ -526,7 +527,7 @@ export const PROBLEMS = {
       'a member shares an initiator name, NQN or host identifier with a present or former one, and cannot fence it',
     remedy:
       'change /etc/iscsi/initiatorname.iscsi or /etc/nvme/host* on one and log in again; ' +
-      'or, if the other is removed and off for good, or is this same machine, run `holdfast inherit NODE`',
+      'or, if the other is removed and off for good, or is this same machine, run `holdfast member inherit NODE`',
   },
   LATE_WRITES_POSSIBLE: {
     cause:
@@ -609,7 +610,7 @@ export const PROBLEMS = {
   },
   RELEASE_OWNED: {
     cause: 'a group or a volume of this cluster uses the disk',
-    remedy: 'stop it first: `holdfast standby --group GROUP`, or `--volume VOLUME`',
+    remedy: 'stop it first: `holdfast stop GROUP`, or `holdfast standby --volume VOLUME`',
   },
   RELEASE_INCOMPLETE: {
     cause: 'reservation keys reappeared during the release, so a machine is still using the disk',
@@ -652,7 +653,7 @@ export const PROBLEMS = {
   },
   IDENTITY_MISSING: {
     cause: 'the data directory has no identity key, so this node cannot prove that it is a member',
-    remedy: 'correct the data directory; for a new member, run `holdfast identity` first',
+    remedy: 'correct the data directory; for a new member, run `holdfast member identity` first',
   },
   IDENTITY_EXPOSED: {
     cause: 'other users of this machine can read the identity key and could impersonate this node',
@@ -805,7 +806,7 @@ export const PROBLEMS = {
     cause:
       'the node has lost writes: its disk was rolled back to a snapshot, or a clone of it has run elsewhere',
     remedy:
-      'use `holdfast invite --replace NAME` and `join --replace NAME --start`; without a majority, `holdfast recover`',
+      'use `holdfast invite --replace NAME`, then `join --replace NAME`; without a majority, `holdfast cluster recover`',
   },
   DUPLICATE_NODE: {
     cause:
@@ -1057,6 +1058,18 @@ export const PROBLEMS = {
     cause: 'the cluster has accepted the command, but has not finished it yet',
     remedy: 'follow it with `holdfast watch --status`; next time, give a longer --timeout',
   },
+  COMMAND_OVERTAKEN: {
+    cause: 'the cluster accepted the command, but a later command has undone it',
+    remedy: '`holdfast history` shows who gave the later command; repeat yours if it still applies',
+  },
+  NOT_CONFIRMED: {
+    cause: 'the command needs your confirmation, so it has changed nothing',
+    remedy: 'answer `yes` on a terminal, or repeat the command with --yes',
+  },
+  NODE_STILL_RUNNING: {
+    cause: 'the cluster can still reach this node, so its machine is not powered off',
+    remedy: 'check the name; a node that is running needs no confirmation',
+  },
   RESULT_NOT_REACHED: {
     cause:
       'the cluster has accepted the command, but a group or volume did not reach the requested state',
@@ -1257,7 +1270,7 @@ export const PROBLEMS = {
   FILESYSTEM_HAS_ERRORS: {
     cause: 'the kernel has found errors in an ext3 or ext4 file system, and fsck has not run since',
     remedy:
-      'run `holdfast standby --group GROUP`, then `e2fsck -f DEVICE` on the last owner; its log names the device',
+      'run `holdfast stop GROUP`, then `e2fsck -f DEVICE` on the last owner; its log names the device',
   },
   FILESYSTEM_HUNG: {
     cause: 'a file system did not respond to its monitor in time',
@@ -1476,8 +1489,7 @@ export const PROBLEMS = {
   RESTART_UNSAFE: {
     cause:
       'the group still runs, but would stay down or lose data after a stop, so it does not move',
-    remedy:
-      'fix what `holdfast why GROUP` names; `holdfast standby --group GROUP` stops the group anyway',
+    remedy: 'fix what `holdfast why GROUP` names; `holdfast stop GROUP` stops the group anyway',
   },
   SERVICE_RUNNING: {
     cause: 'the service is running, and its data can be replaced only while it is stopped',
@@ -1563,7 +1575,8 @@ export const PROBLEMS = {
   },
   BACKUP_UNREADABLE: {
     cause: 'the file is missing or damaged, or is not a backup that this release reads',
-    remedy: 'use an unchanged file from `holdfast backup`, and the same release or a newer one',
+    remedy:
+      'use an unchanged file from `holdfast cluster backup`, and the same release or a newer one',
   },
   RESTORE_NOT_FORCED: {
     cause: 'a restore abandons all old nodes, so it needs confirmation',

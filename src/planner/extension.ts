@@ -19,13 +19,13 @@ export function waitForExtension(state: ClusterState, group: GroupState): Wait |
       `the daemon on ${holder} is restarting, or has failed to restart; its long lease rules out a failover`,
     );
   }
-  const remedy = `if that machine is off, run \`holdfast arm --force --group ${group.definition.group}\``;
+  const remedy = `if that machine is off, run \`holdfast member confirm-off ${holder}\``;
   return waiting('LEASE_EXTENDED', `${holder} was disarmed and may still serve; ${remedy}`);
 }
 
 /**
- * The nodes whose extension `arm --force` ends. `group`: only the node that holds it. A node that is heard is not off.
- * It may be the group's next owner, and serve other groups under its long lease.
+ * The nodes whose extension the API's `arm` with `force` ends. `group`: only the node that holds it. A node that is
+ * heard is not off. It may be the group's next owner, and serve other groups under its long lease.
  */
 export function vouchedFor(
   state: ClusterState,

@@ -173,7 +173,7 @@ export const userName = textLike(/^[a-z_][a-z0-9_.-]{0,31}$|^\d{1,10}$/i, 'the n
 /** Ed25519 keys fit into their peer id: identity multihash, base58btc, 52 characters. */
 export const peerId = textLike(
   /^12D3KooW[1-9A-HJ-NP-Za-km-z]{44}$/,
-  'an Ed25519 peer id as `holdfast identity` prints it (12D3KooW…)',
+  'an Ed25519 peer id as `holdfast member identity` prints it (12D3KooW…)',
 );
 
 /** Either a network device of the node or a virtual-mac resource of the group, not both. */

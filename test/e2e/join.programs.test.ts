@@ -276,7 +276,7 @@ describe('a member that was removed while it was off', () => {
   test('is told so when it comes back, serves nothing, and is not let in', async () => {
     await cluster.whole(...NODES, 'node4');
     cluster.powerOff('node4');
-    const left = await on(cluster, 'node1', 'leave', 'node4');
+    const left = await on(cluster, 'node1', 'member', 'remove', 'node4');
     expect(left.status, left.stderr).toBe(EXIT.ok);
     await cluster.whole(...NODES);
     cluster.startDaemon('node4');

@@ -74,7 +74,7 @@ test('a demoted voter follows, asks a majority through the leader, and is promot
     expect(roles.map((member) => member.node)).toEqual([node]);
   }
   expect((await on(asked, 'members')).stdout).toMatch(new RegExp(`${node}.*learner`));
-  const promoted = await on(asked, 'promote', node);
+  const promoted = await on(asked, 'member', 'promote', node);
   expect(promoted).toMatchObject({ status: EXIT.ok, stderr: '' });
   expect(promoted.stdout).toBe(
     `${node} will vote (was learner); \`holdfast members\` and \`holdfast watch\` show the progress\n`,
@@ -94,13 +94,13 @@ test('a request that would leave no majority is refused in words, and nothing is
     },
     { what: `${lost} is seen dead`, limitMs: PATIENCE_MS, intervalMs: 50 },
   );
-  const refused = await on(asked, 'leave', owner, '--json');
+  const refused = await on(asked, 'member', 'remove', owner, '--json');
   expect(refused.status).toBe(EXIT.refused);
   expect(problemIn(refused.stdout)).toMatchObject({
     code: 'WOULD_LOSE_QUORUM',
     context: { detail: expect.stringContaining('1 of the 2 remaining voters are alive') },
   });
-  expect(problemIn((await on(asked, 'leave', 'nobody', '--json')).stdout).code).toBe(
+  expect(problemIn((await on(asked, 'member', 'remove', 'nobody', '--json')).stdout).code).toBe(
     'UNKNOWN_NODE',
   );
   cluster.startDaemon(lost);
@@ -129,7 +129,9 @@ test('the owner leaves: its group is served elsewhere, and it says that it was r
   );
   const current = await on(owner, 'status', '--current');
   expect(current.status).toBe(EXIT.stale);
-  expect(problemIn((await on(owner, 'promote', owner, '--json')).stdout).code).toBe('NO_QUORUM');
+  expect(problemIn((await on(owner, 'member', 'promote', owner, '--json')).stdout).code).toBe(
+    'NO_QUORUM',
+  );
 });
 
 test('whoever left stays away, also when it is started anew', async () => {

@@ -286,7 +286,7 @@ describe('groups as they are to be', () => {
   test('what would happen is asked of what was kept, and the cluster notices nothing', async () => {
     const before = await calmOf(cluster);
     const kept = join(cluster.directory, 'status.json');
-    expect((await on(bystander, 'plan', '--save', kept)).status).toBe(EXIT.ok);
+    expect((await on(bystander, 'cluster', 'plan', '--save', kept)).status).toBe(EXIT.ok);
     const words = ['plan', '--from', kept, '--if', `${before.owner} dies`];
     // No daemon is asked: there is none at this socket.
     const nowhere = ['--socket', join(cluster.directory, 'nobody.sock')];
@@ -302,7 +302,7 @@ describe('groups as they are to be', () => {
   test('a drill is held against the budget, leaves no preference, and goes back', async () => {
     const before = await calmOf(cluster);
     const target = NODES.find((node) => node !== before.owner) ?? '';
-    const { status, stdout } = await on(target, 'drill', GROUP, target, '--back');
+    const { status, stdout } = await on(target, 'group', 'drill', GROUP, target, '--back');
     expect(status, stdout).toBe(EXIT.ok);
     expect(stdout.match(/within its budgets/g)).toHaveLength(2);
     const { owner: after, epoch } = await calmOf(cluster);
@@ -317,7 +317,7 @@ describe('groups as they are to be', () => {
     expect((await cluster.served({ after: before.epoch })).node).toBe(target);
     ({ owner } = await calmOf(cluster));
     expect((await cluster.group(owner))?.locationPreference).toMatchObject({ node: target });
-    expect((await on(bystander, 'unmove', GROUP)).status).toBe(EXIT.ok);
+    expect((await on(bystander, 'group', 'unmove', GROUP)).status).toBe(EXIT.ok);
     const gone = async () =>
       ((await cluster.group(owner))?.locationPreference ?? null) === null || undefined;
     await until(gone, { what: 'no preference any more', limitMs: PATIENCE_MS, intervalMs: 50 });

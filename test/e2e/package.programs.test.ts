@@ -113,7 +113,7 @@ test('it has the manual with all that it names, and man pages', () => {
   ];
   expect(named.filter((path) => !existsSync(share(path)))).toEqual([]);
   expect(unzipped('doc/holdfast/changelog.gz')).toContain(`holdfast (${packageVersion()})`);
-  expect(unzipped('man/man1/holdfast.1.gz')).toContain('Exit status');
+  expect(unzipped('man/man1/holdfast.1.gz')).toContain('EXIT STATUS');
   expect(unzipped('man/man1/holdfast-disk-verify.1.gz')).toContain('\\-\\-scratch');
   expect(unzipped('man/man7/holdfast-problems.7.gz')).toContain('NO_QUORUM');
 });

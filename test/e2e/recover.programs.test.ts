@@ -43,7 +43,7 @@ beforeAll(async () => {
 afterAll(() => cluster.down());
 
 const recover = (...words: readonly string[]) =>
-  holdfast(cluster, ['recover', ...cluster.which('node3'), ...words]);
+  holdfast(cluster, ['cluster', 'recover', ...cluster.which('node3'), ...words]);
 
 test('while the daemon runs nothing can be recovered, and nothing is said to be', async () => {
   const refused = await recover('--force', '--json');

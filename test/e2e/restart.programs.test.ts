@@ -80,7 +80,7 @@ test.each(['SIGUSR2', 'SIGKILL'] as const)(
 );
 
 test('a disarmed group runs on without a majority, even through a restart', async () => {
-  expect(await on(owner, 'disarm', '--for', '10min')).toMatchObject({ status: EXIT.ok });
+  expect(await on(owner, 'cluster', 'disarm', '--for', '10min')).toMatchObject({ status: EXIT.ok });
   const others = NODES.filter((node) => node !== owner).map((node) => cluster.pidOf(node));
   signalAll(others, 'SIGSTOP');
   await waitUntil(
@@ -94,7 +94,7 @@ test('a disarmed group runs on without a majority, even through a restart', asyn
   signalAll(others, 'SIGCONT');
   await calmOf(cluster);
   expect((await cluster.status(owner))?.verdict.level).toBe('critical');
-  expect(await on(owner, 'arm')).toMatchObject({ status: EXIT.ok });
+  expect(await on(owner, 'cluster', 'arm')).toMatchObject({ status: EXIT.ok });
   await expectNothingMoved();
 });
 

@@ -74,10 +74,18 @@ async function servedBy(machine: string, node: string): Promise<number> {
 }
 
 test('a backup is private, and cannot be restored beside the running cluster', async () => {
-  const saved = await on(cluster, 'node2', 'backup', file, '--config', cluster.fileOf('node2'));
+  const saved = await on(
+    cluster,
+    'node2',
+    'cluster',
+    'backup',
+    file,
+    '--config',
+    cluster.fileOf('node2'),
+  );
   expect(saved.status, saved.stderr).toBe(0);
   expect(statSync(file).mode & 0o777).toBe(0o600);
-  const refused = await onNew('node4', ['restore', file, '--force', '--json']);
+  const refused = await onNew('node4', ['cluster', 'restore', file, '--force', '--json']);
   expect(problemIn(refused.stdout).code).toBe('RESTORE_NODE_RUNS');
 });
 
@@ -89,14 +97,22 @@ test('the group moves after the backup, and all nodes are lost', async () => {
 });
 
 test('without --force, the restore explains itself and writes nothing', async () => {
-  const { stdout, stderr } = await onNew('node4', ['restore', file]);
+  const { stdout, stderr } = await onNew('node4', ['cluster', 'restore', file]);
   expect(stdout).toContain('OFF FOR GOOD');
   expect(stderr).toContain('RESTORE_NOT_FORCED');
   expect([cluster.config.dataOf('node4'), cluster.fileOf('node4')].filter(existsSync)).toEqual([]);
 });
 
 test('the restored cluster admits the old names, and does not touch the disk yet', async () => {
-  const done = await onNew('node4', ['restore', file, '--node', 'node1', '--start', '--force']);
+  const done = await onNew('node4', [
+    'cluster',
+    'restore',
+    file,
+    '--node',
+    'node1',
+    '--start',
+    '--force',
+  ]);
   expect(done.status, done.stderr).toBe(0);
   restoredEpoch = Number(/continue after (\d+)/.exec(done.stdout)?.[1]);
   expect(restoredEpoch).toBeGreaterThanOrEqual(lostEpoch + EPOCH_MARGIN);
@@ -133,7 +149,7 @@ test('a majority of the old nodes comes back, and leaves the disk alone', async 
 });
 
 test('a second restore from the same file begins above the first', async () => {
-  const { stdout } = await onNew('node6', ['restore', file, '--force', '--json']);
+  const { stdout } = await onNew('node6', ['cluster', 'restore', file, '--force', '--json']);
   expect(JSON.parse(stdout).lastEpoch).toBeGreaterThan(restoredEpoch + EPOCH_MARGIN);
   expect(JSON.parse(stdout)).toMatchObject({ node: 'node2', unread: [] });
 });

@@ -37,7 +37,7 @@ it('a daemon that is proven dead during its restart keeps its group until the ex
 it('the leader reports a disarmed owner that is dead, and names the remedy', () => {
   const leader = aLeader(disarmed, dead());
   expect(leader.plan()).toEqual(['owner-silent', 'web waits: LEASE_EXTENDED']);
-  expect(leader.last?.waiting[0]?.why).toMatch(/^n1 was disarmed.*holdfast arm --force/);
+  expect(leader.last?.waiting[0]?.why).toMatch(/^n1 was disarmed.*holdfast member confirm-off n1/);
 });
 
 it('the leader reports the silence once, and takes it back when the owner returns', () => {
@@ -58,7 +58,7 @@ it('the leader arms an expired disarm without force, because its wall clock may 
   ]);
 });
 
-it('`arm --force` ends no extension of a node that is heard, or that does not hold the named group', () => {
+it('an `arm` with `force` ends no extension of a node that is heard, or that does not hold the named group', () => {
   const state = applyAll(disarmed, { ...EXTEND, node: 'n3', purpose: 'disarm' });
   const nodes = (n1: Seen, group: string | null) =>
     vouchedFor(state, new Leader(state, { n1, n2: alive(), n3: dead() }).input().view, group);

@@ -1,5 +1,5 @@
 /**
- * `holdfast recover`: makes one survivor a cluster of its own when the majority is lost for good. It works
+ * `holdfast cluster recover`: makes one survivor a cluster of its own when the majority is lost for good. It works
  * on the survivor's store while no daemon runs.
  *
  * One batch appends two entries in a new term: a configuration with the survivor as the only voter, and a
@@ -76,7 +76,9 @@ export async function recover(
   });
 }
 
-/** For `holdfast restore`: creates a log that begins with a snapshot of `state`. This node is its only voter. */
+/**
+ * For `holdfast cluster restore`: creates a log that begins with a snapshot of `state`. This node is its only voter.
+ */
 export async function createLog(
   { dataDirectory, clusterId, node }: Record<'dataDirectory' | 'clusterId' | 'node', string>,
   state: ClusterState,

@@ -69,7 +69,7 @@ export class WatermarkFile {
   }
 }
 
-/** For `holdfast recover`, whose operator accepts the loss of writes. */
+/** For `holdfast cluster recover`, whose operator accepts the loss of writes. */
 export async function acceptOutdated(directory: string): Promise<void> {
   await rm(join(directory, OUTDATED), { force: true });
 }

@@ -21,11 +21,18 @@ export type Daemon = {
   timelines(options: { readonly group: GroupId | null }): Answered<readonly answers.Timeline[]>;
   history(options: { readonly limit: number }): Answered<readonly HistoryEntry[]>;
   move(request: requests.MoveRequest, by: string): Answered<answers.MoveAnswer>;
+  /** These three resolve when the command is committed. `start` also clears the failures of a group that is down. */
+  startGroup(group: GroupId, by: string): Answered<null>;
+  stopGroup(group: GroupId, by: string): Answered<null>;
+  restartGroup(group: GroupId, by: string): Answered<answers.RestartAnswer>;
+  /** Stops the group first, and resolves when it is deleted. */
+  deleteGroup(group: GroupId, by: string): Answered<null>;
   unmove(group: GroupId, by: string): Answered<null>;
   setMode(subject: requests.ModeSubject, mode: Mode, by: string): Answered<null>;
   /** Both resolve when every owner has confirmed the change. */
   disarm(request: requests.DisarmRequest, by: string): Answered<null>;
   arm(request: requests.ArmRequest, by: string): Answered<null>;
+  confirmOff(nodes: readonly string[], by: string): Answered<answers.ConfirmOffAnswer>;
   reboot(node: string, by: string): Answered<null>;
   cancelReboot(node: string, by: string): Answered<null>;
   cleanup(subject: CommandOf<'forget-failures'>['subject'], by: string): Answered<null>;
@@ -38,7 +45,7 @@ export type Daemon = {
   invite(request: requests.InviteRequest, by: string): Answered<answers.InviteAnswer>;
   invitations(): Answered<readonly answers.InvitationStatus[]>;
   revokeInvitation(peerId: string, by: string): Answered<null>;
-  /** The input of `holdfast plan`. The client computes the plan, which would block the daemon's loop. */
+  /** The input of `holdfast cluster plan`. The client computes the plan, which would block the daemon's loop. */
   snapshot(): Answered<ClusterSnapshot>;
   apply(request: requests.ApplyRequest, by: string): Answered<answers.ApplyAnswer>;
   rollback(request: requests.RollbackRequest, by: string): Answered<answers.ApplyAnswer>;

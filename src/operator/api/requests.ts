@@ -92,9 +92,13 @@ export const armBody = z.strictObject({
     .nullable()
     .default(null)
     .describe('with `force`: vouches only for the owner of this group, and ends no disarm'),
-  force: flag('do not wait for the owners; you vouch that a silent one is off'),
+  force: flag('deprecated, use /v1/confirm-off: confirms that all unreachable owners are off'),
 });
 export type ArmRequest = z.infer<typeof armBody>;
+
+export const confirmOffBody = z.strictObject({
+  nodes: z.array(z.string().min(1).max(128)).min(1).max(64).describe('the machines that are off'),
+});
 
 export const inviteBody = z.strictObject({
   node: name.nullable().default(null).describe('the name that the new node must have; null: any'),

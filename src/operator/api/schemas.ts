@@ -126,7 +126,7 @@ const groupStatus = fields({
     'the members but the owner, as the planner ranks them; `code` says why one cannot take the group',
   ),
   locationPreference: state.locationPreferenceSchema.nullish().describe('set by a move'),
-  disarmed: state.disarmedSchema.optional().describe('set by `holdfast disarm`'),
+  disarmed: state.disarmedSchema.optional().describe('set by `holdfast cluster disarm`'),
   extension: state.extensionSchema.optional().describe('a long lease, which rules out a failover'),
   stalled: z
     .enum(['storage', 'gateway', 'link', 'network'])
@@ -310,6 +310,17 @@ export type OutputPiece = z.infer<typeof outputPiece>;
 const moveAnswer = fields({ group: name, from: name.nullable(), to: name.nullable() });
 export type MoveAnswer = z.infer<typeof moveAnswer>;
 
+const restartAnswer = fields({
+  epoch: epoch.describe('the restart is complete when the group is served in a later epoch'),
+});
+export type RestartAnswer = z.infer<typeof restartAnswer>;
+
+const confirmOffAnswer = fields({
+  leases: list(name).describe('the nodes whose extended lease has ended'),
+  groups: list(name).describe('the groups that no longer wait for a power fence'),
+});
+export type ConfirmOffAnswer = z.infer<typeof confirmOffAnswer>;
+
 const roleAnswer = fields({ node: name, from: roleSchema, to: roleSchema });
 export type RoleAnswer = z.infer<typeof roleAnswer>;
 
@@ -369,6 +380,8 @@ export const SCHEMAS = {
   NodeDisks: nodeDisks,
   OutputPiece: outputPiece,
   MoveAnswer: moveAnswer,
+  RestartAnswer: restartAnswer,
+  ConfirmOffAnswer: confirmOffAnswer,
   RoleAnswer: roleAnswer,
   InvitationStatus: state.invitationSchema,
   InviteAnswer: inviteAnswer,

@@ -79,7 +79,7 @@ function disarmDangers(groups: readonly GroupStatus[]): Danger[] {
   if (untilMs === undefined) return [];
   const until = `${new Date(untilMs).toISOString().slice(11, 19)} UTC`;
   const text = `disarmed until ${until}: no failover for ${namesOf(groups)}`;
-  return about('cluster', '')(text, 'arm', 'critical');
+  return about('cluster', '')(text, 'cluster arm', 'critical');
 }
 
 function about(kind: Danger['kind'], name: string) {
@@ -232,14 +232,18 @@ function groupDangers(status: GroupStatus, { members, volumes, mode: clusterMode
   const { group, mode, served, owner, preflight, resources, unmanaged = [] } = status;
   const danger = about('group', group);
   const [why, online] = [`why ${group}`, `online --group ${group}`];
-  const unusual = mode === 'online' ? [] : danger(`${group} is in ${mode}`, online);
+  const unusual = {
+    online: [],
+    standby: danger(`${group} is stopped`, `start ${group}`),
+    maintenance: danger(`${group} is in maintenance`, online),
+  }[mode];
   if (mode === 'standby' || clusterMode === 'standby') return unusual;
   if (volumes?.some((one) => one.mode === 'standby' && status.volumes?.includes(one.volume)))
     return unusual;
   if (status.upTo !== undefined && !served) {
     const { resource, isUp } = status.upTo;
     const text = `${group} is in maintenance, ${isUp ? '' : 'and not yet '}up to ${resource}`;
-    return isUp ? danger(`${text} on ${owner}`, online) : danger(text, why);
+    return isUp ? danger(`${text} on ${owner}`, `start ${group}`) : danger(text, why);
   }
   if (!served && status.extension?.isSilent === true) {
     return danger(

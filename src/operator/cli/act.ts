@@ -4,7 +4,13 @@ import type { MemberRole, Mode } from '../../cluster/command.ts';
 import { policyOf } from '../../cluster/policy.ts';
 import { groupOf } from '../../cluster/queries.ts';
 import { durationText } from '../../lib/duration.ts';
-import type { GroupStatus, ModeSubject, MoveAnswer, RoleAnswer } from '../api/operator.ts';
+import type {
+  ConfirmOffAnswer,
+  GroupStatus,
+  ModeSubject,
+  MoveAnswer,
+  RoleAnswer,
+} from '../api/operator.ts';
 import { awaitResult, STEADY_MS, type WaitOptions } from './await-result.ts';
 import { type CommandContext, printResult, stateOf, usage } from './command.ts';
 import type { ExitCode } from './exit-codes.ts';
@@ -15,7 +21,10 @@ import {
   groupsSettle,
   nodeEmpties,
   nodeReturns,
+  whileNodeIs,
 } from './goals.ts';
+import { stop } from './group-verbs.ts';
+import { movedText } from './moved.ts';
 
 export async function move(
   context: CommandContext,
@@ -32,7 +41,9 @@ export async function move(
     : [`${group} moves${source} to ${to ?? 'another node'}; \`holdfast watch\` shows the progress`];
   if (locationPreferenceMs > 0) {
     const time = durationText(locationPreferenceMs);
-    lines.push(`${group} prefers that node for ${time}; \`holdfast unmove ${group}\` ends that`);
+    lines.push(
+      `${group} prefers that node for ${time}; \`holdfast group unmove ${group}\` ends that`,
+    );
   }
   return printResult(context, answer, lines);
 }
@@ -57,7 +68,7 @@ export async function disarm(
   const answer = await context.client.post('/v1/disarm', { forMs });
   return printResult(context, answer, [
     `every group is disarmed for ${durationText(forMs)}: it runs on without a majority`,
-    'if its owner dies, no other node takes over; `holdfast arm` ends the disarm early',
+    'if its owner dies, no other node takes over; `holdfast cluster arm` ends the disarm early',
   ]);
 }
 
@@ -65,12 +76,22 @@ export async function arm(
   context: CommandContext,
   { group, force }: { readonly group?: string; readonly force?: boolean },
 ): Promise<ExitCode> {
-  const answer = await context.client.post('/v1/arm', { group, force });
-  return printResult(context, answer, [
-    group === undefined
-      ? 'every group is armed: it fails over again'
-      : `${group} no longer waits for the machine that ran it`,
-  ]);
+  // The old form named no machine, so it cannot be translated.
+  if (force === true || group !== undefined)
+    throw usage(movedText('arm --force', 'member confirm-off NODE'));
+  const answer = await context.client.post('/v1/arm', {});
+  return printResult(context, answer, ['every group is armed: it fails over again']);
+}
+
+export async function confirmOff(context: CommandContext, nodes: string[]): Promise<ExitCode> {
+  const answer = await context.client.post<ConfirmOffAnswer>('/v1/confirm-off', { nodes });
+  const { leases, groups } = answer.data;
+  const lines = [
+    ...leases.map((node) => `the extended lease of ${node} has ended, so its groups may fail over`),
+    ...groups.map((group) => `${group} no longer waits for its power fence`),
+  ];
+  const nothing = `nothing has changed: the cluster is not waiting for ${nodes.join(', ')}`;
+  return printResult(context, answer, lines.length > 0 ? lines : [nothing]);
 }
 
 export async function cleanup(
@@ -110,7 +131,7 @@ export async function acceptData(
   return printResult(context, answer, [
     `${resource ?? group} adopts the data that it finds${empty ? ', or creates empty data' : ''}`,
     ...results,
-    ...(isKeptDown ? [`when the data are in place, run \`holdfast online --group ${group}\``] : []),
+    ...(isKeptDown ? [`when the data are in place, run \`holdfast start ${group}\``] : []),
   ]);
 }
 
@@ -157,6 +178,14 @@ export async function setMode(
 ): Promise<ExitCode> {
   const { group, volume, resource, upTo } = options;
   const subject = subjectOf(node, options);
+  if (subject.kind === 'group' && mode === 'standby') {
+    context.notice(movedText('standby --group GROUP', 'stop GROUP'));
+    return await stop(context, subject.group, options);
+  }
+  if (subject.kind === 'group' && mode === 'online') {
+    const isStopped = groupOf(await stateOf(context), subject.group)?.mode === 'standby';
+    if (isStopped) context.notice(movedText('online --group GROUP', 'start GROUP'));
+  }
   // Plain maintenance starts and stops nothing.
   const waits = options.wait && (mode !== 'maintenance' || upTo !== undefined);
   const goal = waits ? await goalOf(context, subject, mode) : null;
@@ -168,7 +197,7 @@ export async function setMode(
       `${group} is in maintenance, and is not served`,
       ...results,
       'if its owner is lost, another node brings up the same part',
-      `\`holdfast online --group ${group}\` stops this part, and starts the whole group`,
+      `\`holdfast start ${group}\` stops this part, and starts the whole group`,
     ]);
   }
   const part = resource === undefined ? '' : `${resource} of `;
@@ -191,18 +220,15 @@ async function goalOf(context: CommandContext, subject: ModeSubject, mode: Mode)
   const { data } = await context.client.get<readonly GroupStatus[]>('/v1/groups');
   const names = (isChosen: (one: GroupStatus) => boolean) =>
     data.filter(isChosen).map(({ group }) => group);
-  if (mode === 'standby')
-    return nodeEmpties(
-      node,
-      names(({ owner }) => owner === node),
-    );
+  const owned = names(({ owner }) => owner === node);
+  if (mode === 'standby') return whileNodeIs(node, mode, nodeEmpties(node, owned));
   const waitsForNode = ({ owner, mode, preflight }: GroupStatus) =>
     owner === null &&
     mode === 'online' &&
     preflight.some(
       (one) => one.node === node && (one.eligible || one.code === 'VOLUME_NOT_MOUNTED'),
     );
-  return nodeReturns(node, names(waitsForNode));
+  return whileNodeIs(node, mode, nodeReturns(node, names(waitsForNode)));
 }
 
 /** @throws {HoldfastError} USAGE unless exactly one of node, group, volume and cluster is named */
@@ -236,7 +262,7 @@ function maintenanceWarning({ group, resource }: ModeOptions, name: string): rea
   return [
     `Holdfast does not monitor, stop or move ${stopped} until you run \`holdfast online\``,
     `a lost node or a stop of its daemon stops ${stopped}; then an eligible node starts everything again,`,
-    'even resources that you stopped by hand. To keep a group down: `holdfast standby --group GROUP`',
-    'use that standby for fsck or a resize, because a failover would take the disk in the middle of it',
+    'even resources that you stopped by hand. To keep a group down: `holdfast stop GROUP`',
+    'use that stop for fsck or a resize, because a failover would take the disk in the middle of it',
   ];
 }

@@ -21,7 +21,7 @@ const IDLE = { leastMs: 15_000, leases: 2.5 };
 
 /**
  * Returns one line for each group and volume of the goal, and none with `--no-wait`.
- * @throws {HoldfastError} RESULT_NOT_REACHED or WAIT_TIMED_OUT, with the cause
+ * @throws {HoldfastError} RESULT_NOT_REACHED, COMMAND_OVERTAKEN or WAIT_TIMED_OUT, with the cause
  */
 export async function awaitResult(
   context: CommandContext,
@@ -36,6 +36,8 @@ export async function awaitResult(
   const look = async (): Promise<Lines | null> => {
     const { data: status } = await statusOf(context);
     const all = goal(status);
+    const undone = all.find(({ state }) => state === 'overtaken');
+    if (undone !== undefined) throw new HoldfastError('COMMAND_OVERTAKEN', { detail: undone.text });
     const open = all.filter(({ state }) => state !== 'reached');
     const results = open.length === 0 ? all.map(({ text }) => text) : null;
     if (results !== null && since.situation === '') return results; // The order had nothing to start.

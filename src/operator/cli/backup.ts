@@ -1,5 +1,6 @@
 /**
- * `holdfast backup` writes the replicated state and this node's configuration to one JSON file, for `restore.ts`.
+ * `holdfast cluster backup` writes the replicated state and this node's configuration to one JSON file, for
+ * `restore.ts`.
  *
  * The file holds the parameters of all resources, so it may hold passwords. It holds no node's key and no vote: a
  * copy of those could vote twice in one term (Raft §5.1).
@@ -17,7 +18,7 @@ import { syncPath } from '../../daemon/log/open-database.ts';
 import { HoldfastError, messageOf } from '../../lib/error.ts';
 import { type CommandContext, printResult, snapshotOf } from './command.ts';
 
-const FORMAT = 'holdfast backup 1';
+const FORMAT = 'holdfast cluster backup 1';
 
 const backupSchema = z.object({
   takenAt: z.string(),
@@ -50,7 +51,7 @@ export async function backup(context: CommandContext, file: string, options: { c
     ...(volumes.length > 0 ? [`Volumes: ${volumes.join(', ')}.`] : []),
     'The file may hold passwords. Keep it in a safe place outside the cluster.',
     'It holds no data of the shared disks. Back those up separately.',
-    `If all nodes are lost, run on a new machine: holdfast restore ${file}`,
+    `If all nodes are lost, run on a new machine: holdfast cluster restore ${file}`,
   ]);
 }
 

@@ -25,6 +25,7 @@ export function contextOf({ socket, json = false, because, color }: GlobalOption
     print: (lines: Lines): void =>
       void stdout.write(lines.map((line) => `${harmless(line)}\n`).join('')),
     printJson: (value: unknown): void => void stdout.write(`${JSON.stringify(value)}\n`),
+    notice: (line: string): void => void stderr.write(`note: ${line}\n`),
     /** Writes to stderr, unless the line repeats the previous one or `--json` is set. */
     progress(line: string): void {
       if (!json && line !== lastProgress) stderr.write(`${harmless(line)}\n`);

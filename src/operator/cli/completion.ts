@@ -68,7 +68,8 @@ export function completionScript(program: Command, shell: Shell): string {
 
 function entriesOf(command: Command, before: readonly string[]): readonly Entry[] {
   const words = [...before, command.name()];
-  if (command.commands.length > 0) return command.commands.flatMap((one) => entriesOf(one, words));
+  if (command.commands.length > 0)
+    return command.commands.flatMap((verb) => entriesOf(verb, words));
   const argument = command.registeredArguments[0]?.name() ?? '';
   return [
     {

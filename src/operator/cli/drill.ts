@@ -1,4 +1,4 @@
-/** `holdfast drill` moves a group, waits until it is served again, and checks each phase against its budget. */
+/** `holdfast group drill` moves a group, waits until it is served again, and checks each phase against its budget. */
 
 import type { GroupPolicy } from '../../cluster/policy.ts';
 import { HoldfastError } from '../../lib/error.ts';

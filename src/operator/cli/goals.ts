@@ -1,10 +1,11 @@
 /** Says how far each group and volume has followed an order. `await-result.ts` waits for these goals. */
+import type { Mode } from '../../cluster/command.ts';
 import type { ClusterStatus, GroupStatus, VolumeStatus } from '../api/operator.ts';
 
 export type Progress = {
   readonly name: string;
-  /** `failed`: the cluster says that it has stopped trying. */
-  readonly state: 'reached' | 'waiting' | 'failed';
+  /** `failed`: the cluster says that it has stopped trying. `overtaken`: a later command has undone this one. */
+  readonly state: 'reached' | 'waiting' | 'failed' | 'overtaken';
   readonly text: string;
 };
 export type Goal = (status: ClusterStatus) => readonly Progress[];
@@ -16,6 +17,56 @@ const USUAL_STEP = /^(BOOT_GRACE|OWNER_NOT_RUNNING|OWNER_STOPPING): /;
 /** The chosen groups are served, or stopped, as their modes demand. */
 export function groupsSettle(isChosen: (group: GroupStatus) => boolean): Goal {
   return (status) => status.groups.filter(isChosen).map((group) => settles(status, group));
+}
+
+/** The group is up. It has failed to start if another command has stopped it meanwhile. */
+export function groupStarts(name: string): Goal {
+  return goalOfGroup(name, (status, group) =>
+    isInStandby(status, group)
+      ? overtaken(name, `another command has stopped ${name}`)
+      : settles(status, group),
+  );
+}
+
+export function groupStops(name: string): Goal {
+  return goalOfGroup(name, (status, group) =>
+    isInStandby(status, group)
+      ? settles(status, group)
+      : overtaken(name, `another command has started ${name} again`),
+  );
+}
+
+/** The group is up in a later epoch than the one that the restart has ended. */
+export function groupRestarts(name: string, endedEpoch: number): Goal {
+  return (status) =>
+    groupStarts(name)(status).map((progress) => {
+      const isOld = status.groups.some(({ group, epoch }) => group === name && epoch <= endedEpoch);
+      if (progress.state !== 'reached' || !isOld) return progress;
+      return { name, state: 'waiting', text: `${name} has not restarted yet` };
+    });
+}
+
+/** The goal holds only while the node has the mode that the command has set. */
+export function whileNodeIs(node: string, wanted: Mode, goal: Goal): Goal {
+  return (status) => {
+    const mode = status.members.find((member) => member.node === node)?.mode ?? wanted;
+    if (mode === wanted) return goal(status);
+    return [overtaken(node, `another command has set the mode of ${node} to ${mode}`)];
+  };
+}
+
+function goalOfGroup(
+  name: string,
+  judge: (status: ClusterStatus, group: GroupStatus) => Progress,
+): Goal {
+  return (status) => {
+    const found = status.groups.find(({ group }) => group === name);
+    return [found ? judge(status, found) : overtaken(name, `another command has deleted ${name}`)];
+  };
+}
+
+function overtaken(name: string, text: string): Progress {
+  return { name, state: 'overtaken', text };
 }
 
 /** The groups have stopped, and the cluster has forgotten them. */
@@ -61,7 +112,7 @@ export function nodeEmpties(node: string, had: readonly string[]): Goal {
       return waits(group, `${name} is still on ${node}: ${why || 'no other node has taken it'}`);
     return reached(
       name,
-      `${name} stays, because it may run only there; \`holdfast standby --group ${name}\` stops it`,
+      `${name} stays, because it may run only there; \`holdfast stop ${name}\` stops it`,
     );
   };
   return (status) => {

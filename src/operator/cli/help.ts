@@ -2,29 +2,66 @@
 import type { Command } from 'commander';
 import { EXIT_WORDS } from './exit-codes.ts';
 
-export const LONG_HELP: Readonly<Record<string, string>> = {
-  run: `The daemon runs until SIGTERM or SIGINT. It hands its groups over before it exits.
-A flag overrides the environment (see \`holdfast --help\`), and the environment overrides the file.
+export const EXIT_STATUSES = Object.entries(EXIT_WORDS)
+  .map(([code, meaning]) => `  ${code.padEnd(4)}${meaning}`)
+  .join('\n');
 
-  holdfast run --config /etc/holdfast/holdfast.yaml --node node1`,
-  init: `Writes the key and the configuration of the first node. It needs at least two addresses.
-An IP address without a port gets port 7400.
-On a terminal it asks for missing values. Add nodes with --invite, or later with \`holdfast invite\`.
+export const ENVIRONMENT = `  HOLDFAST_SOCKET          the daemon's socket, if --socket is not given
+  HOLDFAST_NODE            this node's name, for run, cluster recover and config check
+  HOLDFAST_DATA_DIRECTORY  overrides data-directory: in the file
+  HOLDFAST_LOG_LEVEL       overrides log: level: in the file
+  HOLDFAST_LOG_FORMAT      text or json, if --log-format is not given
+  NO_COLOR                 disables colours`;
+
+export const LONG_HELP: Readonly<Record<string, string>> = {
+  run: `The daemon runs until it gets SIGTERM or SIGINT, and moves its groups to other nodes before it
+exits. An option overrides the environment, and the environment overrides the file.
+
+  holdfast run --config /etc/holdfast/holdfast.yaml --node node1
+
+Environment:
+${ENVIRONMENT}`,
+  init: `Writes the key and the configuration file of the first node. Give it at least two addresses, each on
+its own interconnect (a network between the nodes). The default port is 7400. On a terminal, the
+command asks for missing values. Add nodes with --invite, or later with \`holdfast invite\`.
 
   holdfast init --cluster shop --node node1 --start --invite node2 node3 \\
     --address lan-a=10.1.0.1:7400 --address lan-b=10.2.0.1:7400`,
-  'config check': `Prints each fault with line, column, cause and remedy. It reads only the file, so it runs anywhere.
-The exit status is 5 if the file has an error, and 0 if it has only warnings.`,
-  status: `Without --current, this node answers at once from its own state. The answer begins with STALE if
-the node cannot reach a majority. If a group is not served, run \`holdfast why GROUP\`.`,
-  why: `The answer comes first, then what to do, then the evidence in the order of time. A number such as
-#1036 names the history entry that proves a sentence. "now" marks an observation of this node.
+  'config check': `Prints each error with its line, column, cause and remedy. The command reads only the file, so it
+needs no daemon. The exit status is 5 if the file has an error, and 0 if it has only warnings.`,
+  status: `Without --current, this node answers immediately from its own copy of the cluster state. The output
+begins with STALE if the node has no quorum. If a group is not served, run \`holdfast why GROUP\`.`,
+  why: `Prints the answer first, then what you can do, then the evidence in chronological order. A number
+such as #1036 refers to an entry of \`holdfast history\`, and "now" marks what this node observes.
 
   holdfast why ledger
   holdfast why node2
   holdfast why witness
   holdfast why timeouts`,
-  apply: `The file may have any of these keys. Anything that it does not name stays as it is.
+  start: `Starts a group that \`holdfast stop\` has stopped, or ends its maintenance. If the group is down
+because it has failed, the command clears its failures and tries again.
+The command waits until the group is served, and prints the cause if the start fails.
+
+  holdfast start ledger`,
+  stop: `Stops all resources of the group: the application, the addresses and the mounts. No node starts the
+group again, not even after a reboot, until you run \`holdfast start\`.
+The command waits until the group has stopped.
+
+  holdfast stop ledger --because 'fsck'`,
+  restart: `Stops the group gracefully and starts it again, on the same node if possible. Clients are
+interrupted meanwhile. The command waits until the group is served again.
+
+The cluster carries the restart out by itself. The group also comes back if you press Ctrl-C, or if
+a node fails in the middle. The command refuses if Holdfast knows that the service would not start
+again, for example because of a syntax error in its configuration.
+
+  holdfast restart ledger`,
+  delete: `Stops the group gracefully, and removes its definition from the cluster. The command asks before it
+does anything; in a script, pass --yes. It never touches the data on the disks.
+\`holdfast apply --rollback GROUP\` brings a recently deleted group back.
+
+  holdfast delete ledger`,
+  apply: `The file may have any of these keys. Anything that the file does not mention stays as it is.
 
   groups: […]                      as \`holdfast show\` prints them
   volumes: […]                     see /usr/share/doc/holdfast/docs/volumes.md
@@ -34,162 +71,174 @@ the node cannot reach a majority. If a group is not served, run \`holdfast why G
   interconnects: [lan-a, lan-c]    the whole list; a new one needs an address of each member
   addresses: {node2: {lan-a: "10.1.0.22:7400"}}
 
-Give a machine its new address first, and take the old one away afterwards.
-The command waits until the groups of the file are served. If one fails, its definition stays.`,
-  show: `Leaves out timeouts and policy that have their default values. To change a group:
+To change a node's address, add the new address to the machine first, and remove the old one last.
+The command waits until the groups in the file are served. If a group fails to start, its new
+definition stays in place; --rollback restores the previous one.`,
+  show: `Timeouts and policy settings with their default values are left out. To edit a group:
 
   holdfast show db > db.yaml && editor db.yaml && holdfast apply -f db.yaml`,
-  recipe: `The file has a disk, a file system, a floating address and the service.
-On a terminal the command asks for missing values.
+  recipe: `The group has a disk, a file system, a floating IP address and the service. Without a name, the
+command lists the recipes. On a terminal, it asks for missing values.
 
   holdfast recipe redis --disk naa.6001405… --address 192.0.2.10/24 > redis.yaml`,
-  import: `Reads cib.xml, or the output of \`pcs cluster cib\` or \`crm configure show\`; - means stdin.
-It lists what has no equal, and what to use instead. It never overwrites a file.
+  'group import': `Reads cib.xml, or the output of \`pcs cluster cib\` or \`crm configure show\`; - means stdin.
+It lists the settings that have no equivalent in Holdfast, and what to use instead.
+It never overwrites a file.
 
   pcs cluster cib > cib.xml
-  holdfast import cib.xml --device eth0
-  crm_simulate --simulate -x cib.xml --node-fail node1 | holdfast import cib.xml --compare -`,
-  doctor: `Checks quorum, versions, clocks, scheduling, watchdog, interconnects, ports and the data
-directory. It asks the daemon for the groups, and checks their disks and journals.
-A group that is not served is a failure. One row names the good checks; --json has their details.
-For a volume, it also checks the kernel modules and the port of the locks.
-To try a virtual MAC, it sends a few frames from a second MAC address. A switch with port security
-may then shut the port down. It changes nothing else. The exit status is 1 if a check fails.`,
-  timeline: `The chart never compares the clocks of two nodes. The first phase on another node begins where the
-previous phase ended. For a volume, it shows the recovery after an expulsion.
+  holdfast group import cib.xml --device eth0`,
+  doctor: `Checks quorum, versions, clocks, scheduling, the watchdog, the interconnects, ports and the data
+directory. It also checks the disks and journals of each group, and for a volume the kernel modules
+and the port of the lock manager. A group that is not served counts as a failure. The checks that
+pass share one row; --json has their details. The exit status is 1 if a check fails.
+
+To test a virtual MAC, the command sends a few frames from a second MAC address. A switch with port
+security may then shut the port down. The command changes nothing else.`,
+  timeline: `Draws one bar for each phase of a failover. The clocks of two nodes are never compared: the first
+phase on another node is drawn where the previous phase ended. For a volume, the chart shows the
+recovery after a node was expelled.
 
   holdfast timeline ledger --last 3
   holdfast timeline --svg failover.svg`,
-  history: `Every node keeps the same newest 512 entries. An order is recorded with the operator's name, the uid
-and the reason from --because.
+  history: `Every node keeps the same 512 most recent entries. Each command is recorded with the operator's name
+and uid, and with the reason from --because.
 
   holdfast history --group ledger --limit 20`,
-  watch: `With --after you can resume on any node. Each entry of the history comes exactly once.`,
-  plan: `The events for --if:
+  watch: `With --after, you can resume on any node. Each entry of the history is printed exactly once.`,
+  'cluster plan': `The events for --if:
   "NODE dies"          "NODE returns"       "NODE standby"
   "group GROUP stops"  "group GROUP fails"  "GROUP moves to NODE"
   "the witness dies"   "the witness returns"
   "volume VOLUME stops"                     "NODE loses volume VOLUME"`,
-  move: `Clients are interrupted during the move. If you name no node, the cluster chooses one.
-The cluster refuses the move if no node can take the group.
-The command waits until the group is served there, and fails if it ends up elsewhere.
+  move: `A planned switchover: the group stops gracefully and starts on the other node, so clients are
+interrupted briefly. If you name no node, the cluster chooses one. The move is refused if no node
+can take the group. The command waits until the group is served there, and fails if it ends up on
+another node. \`holdfast group unmove\` clears the preference for that node early.
 
   holdfast move ledger node2 --because 'new firmware on node1'`,
-  standby: `A node in standby hands its groups over and takes no new ones. A group in standby is stopped.
-The command waits until other nodes serve its groups. \`holdfast online\` brings it back.
-A group that may run on no other node stays, and the command names it.
-The node also unmounts its volumes. A volume in standby stops its groups, and is unmounted.
+  standby: `A node in standby moves its groups to other nodes, unmounts its volumes, and takes no new groups.
+The command waits until the groups are served elsewhere. A group that may run on no other node
+stays, and the command names it. \`holdfast online\` ends the standby.
+A volume in standby is unmounted everywhere, and its groups stop. To stop one group, use
+\`holdfast stop\`.
 
-  holdfast standby node1 --because 'new memory'
-  holdfast standby --group ledger`,
+  holdfast standby node1 --because 'new memory'`,
   online: `Ends a standby or a maintenance, and waits until the groups are served.
-Earlier failures still count: \`holdfast cleanup\` forgets them.`,
+Earlier failures still count; \`holdfast cleanup\` clears them.`,
   'data accept': `A service starts only on the data that it has served before. Use this command after a restore,
 an upgrade to a new major version, or a change of the files' owner. It deletes nothing.
 Name the resource if the group has several services. The service must not be running.
-The command also forgets the group's failures, and waits until an online group is served.
+The command also clears the group's failures, and waits until an online group is served.
 
   holdfast data accept shop --because 'restored from the backup of Monday'
   holdfast data accept shop redis --empty`,
-  inherit: `The storage cannot tell two machines with one initiator name apart, so neither can fence the other.
-Use this only if the removed machine can never run again, or if it is this same machine.`,
-  logs: `Only admins may read the output, because a program may print a password.
-After a failover, the cause is on the former owner:
+  'member inherit': `The storage cannot distinguish two machines with the same initiator name, so neither can fence the
+other. Use this command only if the removed machine can never run again, or if the node is that
+same machine.`,
+  'member confirm-off': `The cluster waits for an unreachable machine in two cases: the machine holds an extended lease
+because of a disarm or a restart of its daemon, or a power-fence cannot switch it off. Like
+\`pcs stonith confirm\`, this command ends both waits. Other nodes stay disarmed.
+
+Make sure that the machine really is powered off. If it is still running, two nodes may answer on
+one IP address (split-brain). A shared disk stays protected by its reservation in either case.
+
+  holdfast member confirm-off node2 --because 'pulled both power cords'`,
+  logs: `Only administrators may read the output, because a program may print a password.
+To find the cause of a failover, read the output on the previous owner:
 
   holdfast logs db --node node1`,
-  'disk list': `USED BY knows only this cluster: a disk with "-" may still hold data, or the system.
-"?" means unknown: no daemon runs, you are no admin, or a definition names no identity.`,
+  'disk list': `The column USED BY covers only this cluster: a disk with "-" may still hold data, or the operating
+system. "?" means unknown, because no daemon is running, you are not an administrator, or a
+definition does not name its disk by identity.`,
   maintenance: `Holdfast does not monitor, stop or move the groups, even if they fail. A resource that you stop by
-hand stays down. \`holdfast online\` ends this.
+hand stays down. \`holdfast online\` ends the maintenance.
 
-If the owner dies, is cut off or stops its daemon, the group fails over as usual. That also starts
-the resources that you stopped by hand. So:
-  to rule out a failover from a silent node:  holdfast disarm
-  to keep a group down in any case:           holdfast standby --group ledger
+If the owner dies, is cut off or stops its daemon, the group still fails over. The failover also
+starts the resources that you stopped by hand. To prevent that:
+  no failover from an unreachable node:   holdfast cluster disarm
+  keep a group down in every case:        holdfast stop ledger
 
-To delete a file or repair a database, bring up only a part of the group. A running group stops in
-order first. \`holdfast online\` unmounts and starts the whole group, so leave the mount before.
+To delete a file or repair a database, bring up only a part of the group. A running group stops
+gracefully first. \`holdfast start\` later unmounts the file system and starts the whole group, so
+leave the mount point before you run it.
 
   holdfast maintenance --group ledger --up-to filesystem`,
-  disarm: `Use it before work on the interconnects. The command returns when each owner has a long lease.
-The disk stays reserved. If an owner dies meanwhile, Holdfast reports that, but starts no failover.
+  'cluster disarm': `Use this before work on the network between the nodes. Each owner gets an extended lease, so its
+groups keep running without quorum, and their disks stay reserved. If an owner dies meanwhile,
+Holdfast raises an alert but starts no failover; see \`holdfast member confirm-off\`.
 
-  holdfast disarm --for 30min --because 'new switch'`,
-  arm: `A silent owner keeps its long lease. Use --force only if its machine is off: otherwise two nodes may
-answer one address. The disk is safe in both cases. With --force you also vouch for the machines
-that a power-fence could not switch off. With --group you vouch only for that group's machine,
-and the other nodes stay disarmed.`,
-  reboot: `One node reboots at a time, and only if the others keep a majority. If a node does not come back,
-the others wait. The reboot goes on when you end this command; --cancel ends it.
-All nodes may run this line in the same minute of the night:
+  holdfast cluster disarm --for 30min --because 'new switch'`,
+  'cluster arm': `An unreachable owner cannot learn of this command, so it keeps its extended lease. If its machine
+is powered off, run \`holdfast member confirm-off NODE\`.`,
+  reboot: `Nodes reboot one at a time, and only if the others keep quorum. If a node does not come back, the
+others wait. The reboot continues if you interrupt this command; use --cancel to cancel it.
+It is safe to run this line from cron on all nodes at the same time:
 
   test ! -e /run/reboot-required || holdfast reboot NODE --no-wait`,
-  witness: `A witness votes while exactly two servers vote. It is a small blank disk that both servers see,
-or a process on a third machine. One process serves many clusters.
+  witness: `A witness is the third vote while the cluster has exactly two voting nodes. It is either a small
+blank disk that both nodes see, or a process on a third machine, which can serve many clusters.
 
   holdfast witness use disk:naa.6001405a1b2c3d4e
   holdfast witness --listen 7401          on the third machine
-  holdfast witness use 192.0.2.9:7401     on a server; asks for the secret`,
-  leave: `The member gives up its groups, then its vote, and is then removed.
-Only \`holdfast invite --replace\` gives its name and number to another machine.`,
+  holdfast witness use 192.0.2.9:7401     on a node; asks for the secret`,
+  'member remove': `The node gives up its groups, then its vote, and is then removed. Its name and number stay
+reserved: only \`holdfast invite --replace\` gives them to another machine.`,
   invite: `The token is shown only once. Keep it secret: the first machine that uses it becomes a member.
 
   holdfast invite --node node4 --expires 15min`,
-  join: `Asks for the token, or reads it from a pipe. Then it asks the members to admit this machine, and
-writes the configuration. Never pass a token as an argument: all users of a machine can read those.
-On a terminal it also asks for missing addresses.
+  join: `Asks for a token from \`holdfast invite\`, or reads it from a pipe. Then it asks the cluster to admit
+this machine, and writes the configuration file. On a terminal, it also asks for missing addresses.
+Never pass a token as an argument, because every user of the machine can read arguments.
 
-With --replace, the old member leaves first. If this machine was that member, stop its daemon:
-the command then sets the old key and log aside, and keeps the settings of the old file.
-A machine with a former member's initiator name gets no disk before \`holdfast inherit NODE\`.
+With --replace, the old member is removed first. If this machine was that member, stop its daemon:
+the command then sets the old key and log aside, and keeps the settings of the old file. A machine
+with a former member's initiator name gets no disk until you run \`holdfast member inherit NODE\`.
 
   holdfast join --start --address lan-a=10.1.0.4:7400 --address lan-b=10.2.0.4:7400
   ssh node1 holdfast invite --node node4 | holdfast join --start --address …`,
-  backup: `Run it as root on any node, and again after each change. It replaces an older
-backup, and needs a majority. The file has mode 0600, and may hold passwords.
-It holds no key of a node, no data of the disks, and no file that a group names.
+  'cluster backup': `Run this as root on any node, and again after each change. It needs quorum, and replaces an older
+backup. The file has mode 0600, because it may contain passwords. It does not contain the nodes'
+keys, the data on the shared disks, or the files that a group refers to.
 
-  holdfast backup /root/shop.backup`,
-  restore: `Run it on one new machine that sees the shared disks. --node names the old member
-that this machine replaces (default: the node that wrote the backup). The node
-keeps its old addresses, unless you give --address. With --start, the command
-invites the other members. Give each machine its old name.
+  holdfast cluster backup /root/shop.backup`,
+  'cluster restore': `Run this on one new machine that sees the shared disks. --node names the old member that this
+machine replaces (default: the node that wrote the backup). The node keeps its old addresses unless
+you give --address. With --start, the command also invites the other members. Give each machine its
+old name.
 
-Do not release the disks. The restored cluster takes them from the old nodes.
+Do not release the disks: the restored cluster takes them over from the old nodes.
 Without --force, the command changes nothing.
 
-  holdfast restore shop.backup --node node1 --start --force
+  holdfast cluster restore shop.backup --node node1 --start --force
   holdfast online --cluster      when the other nodes have joined`,
-  recover: `Use this only if the majority is lost for good. Log entries that only the lost nodes had are gone.
-Never start a lost node again with its old data. Attach the shared disks first: the epochs go on
-beyond their keys. If a disk was missing, run it again. Without --force, it changes nothing.`,
-  dashboard: `For yourself, now. The first browser that opens the link gets your rights:
-  holdfast dashboard --port 8080    # from afar: ssh -L 8080:127.0.0.1:8080 NODE
+  'cluster recover': `Use this only if most nodes are lost for good. Changes that only the lost nodes knew of are gone.
+Never start a lost node again with its old data directory. Attach the shared disks first, because
+the command reads their reservation keys to choose higher ones; if a disk was missing, run it
+again. Without --force, the command changes nothing.`,
+  dashboard: `For your own use. The first browser that opens the link gets your permissions:
+  holdfast dashboard --port 8080    # remotely: ssh -L 8080:127.0.0.1:8080 NODE
 For a team, on port 7443. The settings are in /etc/holdfast/dashboard.yaml:
   holdfast dashboard account ada --look '*' --move db
   systemctl enable --now holdfast-dashboard`,
-  problems: `  holdfast problems NO_QUORUM`,
+  problems: `  holdfast problems NO_QUORUM
+
+Exit status of all commands:
+${EXIT_STATUSES}`,
   completion: `  bash: holdfast completion bash > /etc/bash_completion.d/holdfast
   zsh:  source <(holdfast completion zsh)      in ~/.zshrc, after compinit
   fish: holdfast completion fish > ~/.config/fish/completions/holdfast.fish`,
 };
 
-const ENVIRONMENT = `Environment:
-  HOLDFAST_SOCKET          the daemon's socket, if --socket is not given
-  HOLDFAST_NODE            which member this is, for run, recover and config check
-  HOLDFAST_DATA_DIRECTORY  overrides data-directory: in the file
-  HOLDFAST_LOG_LEVEL       overrides log: level: in the file
-  HOLDFAST_LOG_FORMAT      text or json, if --log-format is not given
-  NO_COLOR                 print no colours`;
+const MAIN_HELP = `To edit a group:  holdfast show db > db.yaml; editor db.yaml; holdfast apply -f db.yaml
+\`holdfast problems --help\` lists the exit statuses, and \`holdfast run --help\` the environment.`;
 
 export function addLongHelp(program: Command): void {
-  const statuses = Object.entries(EXIT_WORDS).map(([code, words]) => `  ${code.padEnd(4)}${words}`);
-  program.addHelpText('after', `\nExit status:\n${statuses.join('\n')}\n\n${ENVIRONMENT}`);
+  program.addHelpText('after', `\n${MAIN_HELP}`);
   for (const command of program.commands) addText(command, command.name());
 }
 
 function addText(command: Command, name: string): void {
   const text = LONG_HELP[name];
   if (text !== undefined) command.addHelpText('after', `\n${text}`);
-  for (const one of command.commands) addText(one, `${name} ${one.name()}`);
+  for (const verb of command.commands) addText(verb, `${name} ${verb.name()}`);
 }

@@ -1,4 +1,4 @@
-/** `holdfast import` translates a Pacemaker cluster. It needs no daemon, and changes neither cluster. */
+/** `holdfast group import` translates a Pacemaker cluster. It needs no daemon, and changes neither cluster. */
 import { createReadStream } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { HoldfastError, messageOf } from '../../lib/error.ts';

@@ -92,7 +92,7 @@ export async function join(
 function unfinished(error: unknown, node: string, token: string): unknown {
   if (!(error instanceof HoldfastError)) return error;
   const { faults: _, ...context } = error.context;
-  const admitted = `${node} is a member already; to give it up: \`holdfast leave ${node}\` on another node`;
+  const admitted = `${node} is a member already; to give it up: \`holdfast member remove ${node}\` on another node`;
   return new HoldfastError(error.code, { ...context, admitted, token }, { cause: error });
 }
 

@@ -26,6 +26,6 @@ export function duration(text: string): number {
 /** Adds the options of `await-result.ts`. */
 export function waiting(command: Command): Command {
   return command
-    .option('--no-wait', 'return as soon as the cluster has accepted the order')
+    .option('--no-wait', 'return as soon as the cluster has accepted the command')
     .addOption(durationOption('--timeout', 'how long to wait', '5min'));
 }

@@ -1,4 +1,4 @@
-/** `holdfast plan` shows what the cluster would do after some events, and why. It changes nothing. */
+/** `holdfast cluster plan` shows what the cluster would do after some events, and why. It changes nothing. */
 import { readFile, writeFile } from 'node:fs/promises';
 import { z } from 'zod';
 import { decodeState, encodeState } from '../../cluster/codec.ts';
@@ -25,7 +25,7 @@ export async function plan(context: CommandContext, options: PlanOptions): Promi
   if (save !== undefined) {
     // It holds the definitions of the groups, which other users of this machine may not read.
     await writeFile(save, `${JSON.stringify(snapshot)}\n`, { mode: 0o600 });
-    const line = `saved; use it with \`holdfast plan --from ${save} --if "NODE dies"\``;
+    const line = `saved; use it with \`holdfast cluster plan --from ${save} --if "NODE dies"\``;
     return printResult(context, { ok: true, file: save }, [line]);
   }
   const result = whatIf(snapshot.data, texts);

@@ -11,6 +11,7 @@ import { type CommandContext, contextOf } from './command.ts';
 import type { ExitCode } from './exit-codes.ts';
 import { addLongHelp } from './help.ts';
 import type { LoadDaemon } from './local.ts';
+import { addMovedCommands } from './moved.ts';
 import { collect, count, duration, durationOption, integer, waiting } from './option-values.ts';
 import { SERVICE_FILE, USUAL_DIRECTORY } from './systemd-unit.ts';
 
@@ -24,14 +25,18 @@ type Act = <Name extends string>(
 
 const questions = () => import('./ask.ts');
 const orders = () => import('./act.ts');
+const verbs = () => import('./group-verbs.ts');
 const local = () => import('./local.ts');
 
 const CONFIG = ['--config <file>', 'the configuration file'] as const;
-const NODE = ['--node <name>', 'which member this is, if one file serves all nodes'] as const;
+const NODE = [
+  '--node <name>',
+  "this node's name, if all nodes share one configuration file",
+] as const;
 const DATA = ['--data-directory <path>', "the directory for this node's key and log"] as const;
 const PUBLIC = [
   '--public <device>',
-  'try whether a virtual MAC works on this network device',
+  'test whether a virtual MAC works on this network interface',
 ] as const;
 const DEVICE = ['<device>', '/dev/…, an identity (naa.6001405…), or emulated:SOCKET#LUN'] as const;
 
@@ -42,12 +47,13 @@ export function createProgram(
   daemon: LoadDaemon,
 ): Command {
   const program = new Command('holdfast')
-    .description('A high-availability failover cluster for disks, addresses and applications')
+    .description('An active/passive failover cluster for disks, IP addresses and applications')
     .version(version)
-    .option('--socket <path>', "the daemon's socket (default: /run/holdfast/holdfast.sock)")
+    .option('--socket <path>', 'default: /run/holdfast/holdfast.sock')
     .option('--json', 'print one line of JSON')
-    .option('--because <words>', 'record this reason in the history, with your name')
-    .option('--no-color', 'print no colours')
+    .option('--because <reason>', 'record this reason in the history, with your name')
+    .option('--no-color', 'disable colours')
+    .configureHelp({ subcommandTerm: usageWithoutOptions })
     .showHelpAfterError('(see `holdfast --help`)')
     .exitOverride();
   const act: Act = (load, name, ...first) => {
@@ -56,16 +62,15 @@ export function createProgram(
       ended(await action(contextOf(program.opts()), ...([...first, ...args] as never[])));
     };
   };
-  addQuestions(program.commandsGroup('Look at the cluster:'), act);
-  addGroups(program.commandsGroup('Define and move groups:'), act);
+  addQuestions(program.commandsGroup('Inspect the cluster:'), act);
+  addGroupVerbs(program.commandsGroup('Manage failover groups:'), act);
+  addDefinitions(program, act);
   addRecipe(program, act);
-  addModes(program.commandsGroup('Set modes:'), act);
-  addMembership(program.commandsGroup('Add and remove nodes:'), act);
-  addWitness(command(program, 'witness', 'run or choose the third voter for two servers'), act);
-  addRecovery(program.commandsGroup('Prepare for a disaster, and recover:'), act);
-  addLocal(program.commandsGroup('Work on this machine:'), act, daemon);
-  addDisk(command(program, 'disk', 'list the disks; test, release or format an unused one'), act);
+  addModes(program.commandsGroup('Maintain nodes:'), act);
+  addSetUp(program.commandsGroup('Set up a cluster:'), act, daemon);
+  addNouns(program.commandsGroup('More commands (see `holdfast NOUN --help`):'), act);
   addHelp(program.commandsGroup('Get help:'), act);
+  addMovedCommands(program);
   addLongHelp(program);
   return program;
 }
@@ -74,42 +79,60 @@ function command(parent: Command, usage: string, description: string): Command {
   return parent.command(usage).description(description);
 }
 
+/** Nearly every command has options. Leaving the word out makes each row of the help fit on one line. */
+function usageWithoutOptions(subcommand: Command): string {
+  const operands = subcommand.registeredArguments.map((argument) => {
+    const name = argument.name() + (argument.variadic ? '...' : '');
+    return argument.required ? `<${name}>` : `[${name}]`;
+  });
+  return [subcommand.name(), ...operands].join(' ');
+}
+
+/** Rare commands stand below a noun. The main help lists only their names. */
+function addNouns(program: Command, act: Act): void {
+  const nouns = [
+    ['group', 'Rare tasks for failover groups', addGroupTasks],
+    ['member', 'Change the role of a node, or remove it', addMember],
+    ['cluster', 'Tasks for the whole cluster, and disaster recovery', addCluster],
+    ['disk', 'List, test and prepare the shared disks', addDisk],
+    ['data', 'Accept restored, upgraded or new data for a service', addData],
+    ['witness', 'Run or choose the tie-breaker of a two-node cluster', addWitness],
+    ['config', 'Check a configuration file', addConfig],
+    ['debug', 'Collect and replay the evidence of an incident', addDebug],
+  ] as const;
+  for (const [name, description, addVerbs] of nouns) {
+    const noun = command(program, name, description);
+    addVerbs(noun, act);
+    noun.summary(noun.commands.map((verb) => verb.name()).join(', '));
+  }
+}
+
 function addQuestions(program: Command, act: Act): void {
   const overviews = [
-    ['status', 'show whether all is served, and what is in danger'],
-    ['members', 'show the members, their versions and their interconnects'],
-    ['groups', 'show owner, epoch and phase of each failover group'],
-    ['volumes', 'show which nodes have mounted each volume'],
+    ['status', 'show the health of the cluster, and its alerts'],
+    ['members', 'list the nodes, their versions and network links'],
+    ['groups', 'list the failover groups, and where they run'],
+    ['volumes', 'list the shared volumes (experimental)'],
   ] as const;
   for (const [name, description] of overviews) {
     command(program, name, description)
       .option('--current', 'ask a majority first; exit with status 4 if none answers')
       .action(act(questions, name));
   }
-  command(
-    program,
-    'why <subject>',
-    'explain the state of a group, a volume or a node, or the `timeouts`',
-  ).action(act(questions, 'why'));
-  command(
-    program,
-    'logs <group>',
-    "show the output of a group's programs, from the node that ran it last",
-  )
+  command(program, 'why <subject>', 'explain the state of a group, volume or node').action(
+    act(questions, 'why'),
+  );
+  command(program, 'logs <group>', "show the output of a group's programs")
     .option('-f, --follow', 'keep printing, also after the group has moved')
     .option('-n, --lines <count>', 'the newest lines of each resource, within 16 KiB', count, 50)
-    .option('--node <node>', 'the output on this node')
+    .option('--node <node>', 'read from this node (default: the one that ran the group last)')
     .option('--resource <resource>', 'only this resource')
     .action(act(() => import('./logs.ts'), 'logs'));
-  command(
-    program,
-    'timeline [group-or-volume]',
-    'draw the phases of the newest failovers as bar charts',
-  )
+  command(program, 'timeline [group-or-volume]', 'chart how long the last failover took')
     .option('--last <count>', 'the number of failovers', count, 1)
     .option('--svg <file>', 'write the newest chart to an SVG file; - means stdout')
     .action(act(questions, 'timeline'));
-  command(program, 'history', 'show the newest entries of the replicated history')
+  command(program, 'history', 'show recent failovers, changes and commands')
     .option('--limit <count>', 'the number of entries', count, 50)
     .option('--group <group>', 'only entries about this group')
     .option('--volume <volume>', 'only entries about this volume')
@@ -119,12 +142,12 @@ function addQuestions(program: Command, act: Act): void {
     .option('--after <index>', 'begin with the history entries after this log index', count)
     .option('--status', 'redraw the whole status instead')
     .action(act(() => import('./watch.ts'), 'watch'));
-  addDashboard(command(program, 'dashboard', 'show the cluster in a browser'), act);
-  command(program, 'plan', 'show what the cluster would do, without doing it')
-    .option('--if <event>', 'assume this event, such as "node2 dies"; can be repeated', collect)
-    .option('--save <file>', "save the cluster's state for --from")
-    .option('--from <file>', 'plan from a saved state, without a daemon')
-    .action(act(() => import('./plan.ts'), 'plan'));
+  addDashboard(command(program, 'dashboard', 'show the cluster in a web browser'), act);
+  command(program, 'doctor', 'check that this machine is ready for a failover')
+    .option('--config <file>', `this node's file (default: ${SERVICE_FILE})`)
+    .option(...NODE)
+    .option(...PUBLIC)
+    .action(act(() => import('./doctor/doctor.ts'), 'doctor'));
 }
 
 function addDashboard(dashboard: Command, act: Act): void {
@@ -147,21 +170,50 @@ function addDashboard(dashboard: Command, act: Act): void {
     .argument('<name>')
     .option(...NODE)
     .option('--look <group...>', "may see these groups; '*' means all")
-    .option('--move <group...>', "may also move, stop and start them; with '*' also take nodes out")
+    .option(
+      '--move <group...>',
+      "may also move, stop and start them; with '*' also put nodes in standby",
+    )
     .option('--define <group...>', 'may also edit them, and so run commands as root on every node')
     .option('--new-password', 'replace the password with a random one')
     .option('--password-stdin', 'read your own password from stdin')
     .option('--remove', 'remove the account, and end its sessions');
 }
 
-function addGroups(program: Command, act: Act): void {
-  command(
-    program,
-    'show [group-or-volume]',
-    'print one group or volume, or all, as YAML that `apply` takes',
-  ).action(act(() => import('./show.ts'), 'show'));
+function addGroupVerbs(program: Command, act: Act): void {
+  waiting(program.command('start <group>'))
+    .description('start a stopped or failed group')
+    .action(act(verbs, 'start'));
+  waiting(program.command('stop <group>'))
+    .description('stop a group gracefully, and keep it stopped')
+    .action(act(verbs, 'stop'));
+  waiting(program.command('restart <group>'))
+    .description('restart a group gracefully')
+    .action(act(verbs, 'restart'));
+  waiting(program.command('move <group> [node]'))
+    .description('switch a group over to another node')
+    .addOption(
+      durationOption('--for', 'how long the group prefers that node; 0s: not at all', '8h'),
+    )
+    .action(act(orders, 'move'));
+  waiting(program.command('cleanup [group]'))
+    .description("clear a group's failures, so that it is retried")
+    .option('--node <node>', "instead, clear this node's count of crashes, and end its quarantine")
+    .addOption(
+      new Option(
+        '--accept-late-writes',
+        'confirm that no write of an earlier owner can still reach the disk',
+      ).conflicts('node'),
+    )
+    .action(act(orders, 'cleanup'));
+}
+
+function addDefinitions(program: Command, act: Act): void {
+  command(program, 'show [group-or-volume]', 'print definitions as YAML, for editing').action(
+    act(() => import('./show.ts'), 'show'),
+  );
   waiting(program.command('apply'))
-    .description('change groups, volumes, timeouts, interconnects or addresses from a file')
+    .description('create or edit groups and settings from a file')
     .option('-f, --file <file>', 'a YAML file with the keys below')
     .option(
       '--prune',
@@ -170,56 +222,47 @@ function addGroups(program: Command, act: Act): void {
     .option('--rollback <group>', "instead of a file: restore the group's previous definition")
     .option('--revision <number>', 'with --rollback: restore this revision', Number)
     .option('--dry-run', 'only show the changes')
-    .option('--yes', 'allow changes that stop a running group')
+    .option('--yes', 'allow changes that interrupt a running service')
     .option('--cut-off', "allow a change of a member's last working interconnect")
     .action(act(() => import('./apply.ts'), 'apply'));
-  command(program, 'import <file...>', "translate a Pacemaker cluster's configuration into groups")
-    .option('-o, --output <file>', 'the file to write', 'groups.yaml')
-    .option('--device <name>', 'the network device for addresses that name none')
-    .option('--compare <file>', 'only compare the placement with this output of crm_simulate')
-    .option('--count', 'only count what can be translated; takes many files')
-    .action(act(() => import('./import.ts'), 'importCluster'));
-  waiting(program.command('move <group> [node]'))
-    .description('stop a group cleanly and start it on another node')
-    .addOption(durationOption('--for', 'how long it prefers that node; 0s: not at all', '8h'))
-    .action(act(orders, 'move'));
-  command(program, 'unmove <group>', 'clear the location preference that a move has set').action(
+  command(program, 'delete <group>', 'stop and delete a group; its data are kept')
+    .option('-y, --yes', 'do not ask for confirmation')
+    .addOption(durationOption('--timeout', 'how long to wait for the stop', '5min'))
+    .action(act(verbs, 'deleteGroup'));
+}
+
+function addGroupTasks(group: Command, act: Act): void {
+  command(group, 'unmove <group>', 'clear the location preference that a move has set').action(
     act(orders, 'unmove'),
   );
-  waiting(program.command('cleanup [group]'))
-    .description('forget the failures of a group, so that each node may try it again')
-    .option('--node <node>', 'instead, forget how often this node has died')
-    .addOption(
-      new Option(
-        '--accept-late-writes',
-        'vouch that no write of an earlier owner can still land',
-      ).conflicts('node'),
-    )
-    .action(act(orders, 'cleanup'));
-  const data = command(program, 'data', 'accept restored, upgraded or new data for a service');
-  waiting(data.command('accept <group> [resource]'))
-    .description('let a service adopt the data that its next start finds')
-    .option('--empty', 'if it finds none, let it create empty data')
-    .action(act(orders, 'acceptData'));
-  command(program, 'drill <group> [node]', 'move a group and check the time against its budgets')
+  command(group, 'drill <group> [node]', 'test a switchover against the time budgets of a group')
     .option('--within <duration>', "the total budget, instead of the group's own", duration)
     .option('--back', 'move the group back afterwards')
     .addOption(durationOption('--timeout', 'how long to wait', '5min'))
     .action(act(() => import('./drill.ts'), 'drill'));
+  command(group, 'import <file...>', "translate a Pacemaker cluster's configuration into groups")
+    .option('-o, --output <file>', 'the file to write', 'groups.yaml')
+    .option('--device <name>', 'the network interface for addresses that name none')
+    .option('--compare <file>', 'only compare the placement with this output of crm_simulate')
+    .option('--count', 'only count what can be translated; takes many files')
+    .action(act(() => import('./import.ts'), 'importCluster'));
+}
+
+function addData(data: Command, act: Act): void {
+  waiting(data.command('accept <group> [resource]'))
+    .description('let a service adopt the data that it finds at its next start')
+    .option('--empty', 'if the service finds no data, let it create an empty data directory')
+    .action(act(orders, 'acceptData'));
 }
 
 function addRecipe(program: Command, act: Act): void {
   const engines = ['podman', 'docker', 'containerd'];
-  command(
-    program,
-    'recipe [name]',
-    'print the file of a group for a common service; or list the recipes',
-  )
+  command(program, 'recipe [name]', 'print a ready-made group for a common service')
     .option('--disk <identity>', 'the shared disk, such as naa.6001405…')
     .option('--address <ip/prefix>', "a free address in the clients' network")
-    .option('--device <device>', "the nodes' device (default: the one in that network)")
-    .option('--virtual-mac', 'move a MAC address too (default: if a trial on --device succeeds)')
-    .option('--no-virtual-mac', 'put the address on the device itself, and send no trial')
+    .option('--device <device>', 'the network interface (default: the one in that network)')
+    .option('--virtual-mac', 'move a MAC address too (default: if a test on --device succeeds)')
+    .option('--no-virtual-mac', 'put the address on the interface itself, and skip that test')
     .option('--group <name>', "the name of the group (default: the recipe's name)")
     .option('--directory <path>', 'the mount point (default: /srv/GROUP)')
     .option('--image <image>', 'container: its image')
@@ -235,57 +278,51 @@ function addModes(program: Command, act: Act): void {
   const mode = (name: string, description: string): Command =>
     waiting(program.command(`${name} [node]`))
       .description(description)
-      .option('--group <group>', 'a group instead of a node')
-      .option('--cluster', 'the whole cluster')
+      .option('--cluster', 'the whole cluster instead of a node')
       .action(act(orders, 'setMode', name));
+  const group = ['--group <group>', 'a group in maintenance, instead of a node'] as const;
   const resource = ['--resource <resource>', 'only this resource of the group'] as const;
   const volume = ['--volume <volume>', 'a volume instead of a node'] as const;
-  mode('standby', 'take a node out: move its groups away; or stop a group or volume').option(
-    ...volume,
-  );
-  command(program, 'reboot <node>', 'move the groups away, reboot the node and bring it back')
-    .option('--cancel', 'cancel the reboot, and give the node its former mode')
+  mode('standby', "move a node's groups away, and give it no new ones")
+    .option(...volume)
+    .addOption(new Option('--group <group>', 'now `holdfast stop`').hideHelp());
+  mode('maintenance', 'keep groups running, without monitoring or moves')
+    .option('--group <group>', 'a group instead of a node')
+    .option(...resource)
+    .option('--up-to <resource>', 'run only this resource of the group, and what it depends on');
+  mode('online', 'end a standby or a maintenance')
+    .option(...group)
+    .option(...volume)
+    .option(...resource);
+  command(program, 'reboot <node>', "move a node's groups away, and reboot it")
+    .option('--cancel', 'cancel the reboot, and return the node to its previous mode')
     .option('--no-wait', 'only queue the reboot')
     .addOption(durationOption('--timeout', 'how long to wait', '30min'))
     .action(act(() => import('./reboot.ts'), 'reboot'));
-  mode('online', 'return a node, group or volume to normal service')
-    .option(...volume)
-    .option(...resource);
-  mode('maintenance', 'keep groups running, but do not monitor or move them')
-    .option(...resource)
-    .option('--up-to <resource>', 'run only this resource of the group, and what it needs');
-  command(
-    program,
-    'disarm',
-    'keep groups running while the nodes cannot hear each other; no failover',
-  )
-    .addOption(durationOption('--for', 'how long, from 10s to 12h', '30min'))
-    .action(act(orders, 'disarm'));
-  command(program, 'arm', 'end a disarm early')
-    .option('--group <group>', 'with --force: vouch only for the machine that ran this group')
-    .option('--force', 'do not wait for a silent owner; its machine must be off')
-    .action(act(orders, 'arm'));
 }
 
-function addMembership(program: Command, act: Act): void {
+function addSetUp(program: Command, act: Act, daemon: LoadDaemon): void {
   withNewNodeOptions(program.command('init'))
-    .description('create a cluster with this machine as its first node')
+    .description('create a cluster, with this machine as first node')
     .option('--cluster <name>', 'the name of the cluster')
     .option(
       '--detection <duration>',
-      'a silent machine is dead after this time (default: 100ms, or 1s on a virtual machine)',
+      'how long a machine may be unreachable before it counts as dead (default: 100ms, or 1s on a virtual machine)',
       duration,
     )
     .option(
       '--lease <duration>',
-      'how long an owner serves without a renewal (default: 6s)',
+      'how long a node keeps serving if it cannot renew its lease (default: 6s)',
       duration,
     )
-    .option('--witness <address>', 'the third voter for two servers: disk:IDENTITY or HOST:PORT')
+    .option(
+      '--witness <address>',
+      'the tie-breaker of a two-node cluster: disk:IDENTITY or HOST:PORT',
+    )
     .option('--invite <node...>', 'with --start: print a join command and a token for each node')
     .option(...PUBLIC)
     .action(act(() => import('./init.ts'), 'init'));
-  command(program, 'invite', 'make a token that lets one new node join')
+  command(program, 'invite', 'create a token that lets one new node join')
     .option('--node <name>', 'the name that the new node must have')
     .addOption(
       new Option('--replace <node>', 'the new machine takes the place of this member').conflicts(
@@ -298,7 +335,7 @@ function addMembership(program: Command, act: Act): void {
     .option('--revoke <invitation>', 'revoke an invitation, by the id that --list shows')
     .action(act(() => import('./invite.ts'), 'invite'));
   withNewNodeOptions(program.command('join'))
-    .description('add this machine to a cluster, with a token from `invite`')
+    .description('add this machine to a cluster, with such a token')
     .addOption(
       new Option('--replace <node>', 'take the name, number and place of this member').conflicts(
         'node',
@@ -307,28 +344,51 @@ function addMembership(program: Command, act: Act): void {
     // `join` itself refuses a token in the arguments, and says how to revoke it.
     .allowExcessArguments()
     .action(act(() => import('./join.ts'), 'join'));
+  command(program, 'run', "run this node's daemon in the foreground")
+    .requiredOption(...CONFIG)
+    .option(...NODE)
+    .option(...DATA)
+    .option('--log-file <path>', 'write the log to this file instead of stderr')
+    .addOption(
+      new Option('--log-format <format>', 'default: text on stderr, json in a file')
+        .choices(['text', 'json'])
+        .env('HOLDFAST_LOG_FORMAT'),
+    )
+    .option('--trace <directory>', 'keep the trace there, and not in the data directory; or: off')
+    .action(async (options) => (await local()).run(contextOf(program.opts()), options, daemon));
+}
+
+function addMember(member: Command, act: Act): void {
+  const roles = [
+    ['promote', 'voter', 'make a node a voter, once it has caught up with the log'],
+    ['demote', 'learner', 'make a node a learner, which does not vote'],
+    ['remove', 'leaving', "move a node's groups away, then remove the node from the cluster"],
+  ] as const;
+  for (const [name, role, description] of roles) {
+    command(member, `${name} <node>`, description)
+      .option('--force', 'go ahead even if the remaining voters would have no quorum')
+      .action(act(orders, 'setRole', role));
+  }
   command(
-    program,
+    member,
+    'confirm-off <node...>',
+    'confirm that a machine is powered off, so that its groups may fail over',
+  ).action(act(orders, 'confirmOff'));
+  command(
+    member,
     'inherit <node>',
     'let a node use the initiator name of a removed machine that is off for good',
   ).action(act(orders, 'inherit'));
-  const roles = [
-    ['leave', 'leaving', "move a member's groups away, then remove the member"],
-    ['promote', 'voter', 'make a member a voter, once it has the whole log'],
-    ['demote', 'learner', 'make a member a learner, which does not vote'],
-  ] as const;
-  for (const [name, role, description] of roles) {
-    command(program, `${name} <node>`, description)
-      .option('--force', 'accept it even if no majority of the remaining voters is reachable')
-      .action(act(orders, 'setRole', role));
-  }
+  command(member, 'identity', "print this node's peer id; create its key if there is none")
+    .requiredOption(...DATA)
+    .action(act(local, 'identity'));
 }
 
 function addWitness(witness: Command, act: Act): void {
   const load = () => import('./witness.ts');
   const serve = witness
     .command('serve', { isDefault: true })
-    .description('be a network witness (the default)')
+    .description('run a network witness (the default)')
     .action(act(load, 'serve'));
   for (const [name, [value, meaning, usual]] of Object.entries(WITNESS_OPTIONS)) {
     serve.option(`--${name} ${value}`, meaning, usual);
@@ -338,18 +398,30 @@ function addWitness(witness: Command, act: Act): void {
     'use <address>',
     "make disk:IDENTITY or HOST:PORT this cluster's witness",
   ).action(act(load, 'use'));
-  command(witness, 'remove', "take this cluster's witness away").action(act(load, 'remove'));
+  command(witness, 'remove', "remove this cluster's witness").action(act(load, 'remove'));
 }
 
-function addRecovery(program: Command, act: Act): void {
-  command(program, 'backup <file>', 'save members, groups and settings in one file')
+function addCluster(cluster: Command, act: Act): void {
+  command(cluster, 'plan', 'show what the cluster would do, without doing it')
+    .option('--if <event>', 'assume this event, such as "node2 dies"; can be repeated', collect)
+    .option('--save <file>', "save the cluster's state for --from")
+    .option('--from <file>', 'plan from a saved state, without a daemon')
+    .action(act(() => import('./plan.ts'), 'plan'));
+  command(cluster, 'disarm', 'suspend failover, and keep groups running without quorum')
+    .addOption(durationOption('--for', 'how long, from 10s to 12h', '30min'))
+    .action(act(orders, 'disarm'));
+  command(cluster, 'arm', 'end a disarm early, so that groups fail over again')
+    .addOption(new Option('--force', 'now `holdfast member confirm-off`').hideHelp())
+    .addOption(new Option('--group <group>', 'now `holdfast member confirm-off`').hideHelp())
+    .action(act(orders, 'arm'));
+  command(cluster, 'backup <file>', 'save members, groups and settings in one file')
     .option(...CONFIG, SERVICE_FILE)
     .action(act(() => import('./backup.ts'), 'backup'));
-  withNewNodeOptions(program.command('restore <file>'))
-    .description('set a cluster up again from a backup, after all nodes are lost')
+  withNewNodeOptions(cluster.command('restore <file>'))
+    .description('rebuild the cluster from a backup, after all nodes are lost')
     .option('--force', 'really restore; first make sure that no old node can come back')
     .action(act(() => import('./restore.ts'), 'restore'));
-  command(program, 'recover', 'restart from one survivor after the majority is lost for good')
+  command(cluster, 'recover', 'restart from one surviving node, after quorum is lost for good')
     .requiredOption(...CONFIG)
     .option(...NODE)
     .option(...DATA)
@@ -367,40 +439,22 @@ function withNewNodeOptions(plain: Command): Command {
     .option('--start', `write ${SERVICE_FILE}, and start the systemd service`);
 }
 
-function addLocal(program: Command, act: Act, daemon: LoadDaemon): void {
-  command(program, 'run', 'run the daemon of this node in the foreground')
-    .requiredOption(...CONFIG)
-    .option(...NODE)
-    .option(...DATA)
-    .option('--log-file <path>', 'write the log to this file instead of stderr')
-    .addOption(
-      new Option('--log-format <format>', 'default: text on stderr, json in a file')
-        .choices(['text', 'json'])
-        .env('HOLDFAST_LOG_FORMAT'),
-    )
-    .option('--trace <directory>', 'keep the trace there, and not in the data directory; or: off')
-    .action(async (options) => (await local()).run(contextOf(program.opts()), options, daemon));
-  command(program, 'doctor', 'check everything that a failover needs on this machine')
-    .option('--config <file>', `this node's file (default: ${SERVICE_FILE})`)
-    .option(...NODE)
-    .option(...PUBLIC)
-    .action(act(() => import('./doctor/doctor.ts'), 'doctor'));
-  command(program, 'report [file]', 'pack logs, trace, state and history for a person who helps')
+function addDebug(debug: Command, act: Act): void {
+  command(debug, 'report [file]', 'pack logs, trace, state and history into a support archive')
     .option(...CONFIG, SERVICE_FILE)
     .option(...NODE)
     .action(act(() => import('./report.ts'), 'report'));
-  command(program, 'identity', "print this node's peer id; create its key if there is none")
-    .requiredOption(...DATA)
-    .action(act(local, 'identity'));
-  command(program, 'replay', 'play a trace again, and show the first effect that differs')
+  command(debug, 'replay', "replay a daemon's trace, and show the first decision that differs")
     .argument('<trace>', 'a directory such as /var/lib/holdfast/trace, or one of its files')
     .option('--list', 'print the events and their effects')
     .option('--all', 'print heartbeats and other routine events too')
     .option('--node <name>', 'replay only this node')
     .option('--from <ms>', 'print from this time on', Number)
     .action(act(() => import('./replay.ts'), 'replay'));
-  const config = command(program, 'config', 'check a configuration file');
-  command(config, 'check <file>', 'list the mistakes in the file of a node, or in a file of groups')
+}
+
+function addConfig(config: Command, act: Act): void {
+  command(config, 'check <file>', "check a node's configuration file, or a file of groups")
     .option('--node <name>', 'check the file for this member')
     .action(act(local, 'checkFile'));
   command(config, 'schema', 'print the JSON Schema of the file, for editors').action(
@@ -439,7 +493,7 @@ function addDisk(disk: Command, act: Act): void {
     .argument(...DEVICE)
     .option('--force', 'remove the keys; first make sure that no former owner can come back')
     .action(act(() => import('./disk-upkeep.ts'), 'releaseDisk'));
-  command(disk, 'format', 'make a file system with a small journal on an unused disk')
+  command(disk, 'format', 'create a file system with a small journal on an unused disk')
     .argument('<device>', '/dev/…, or an identity')
     .addOption(
       new Option('--type <type>', 'file system').choices(['ext4', 'xfs', 'gfs2']).default('ext4'),
@@ -454,9 +508,9 @@ function addDisk(disk: Command, act: Act): void {
     .option('--label <label>', 'the label of the file system, at most 12 characters')
     .option('--force', 'format the disk even if it holds data')
     .action(act(() => import('./disk-upkeep.ts'), 'formatDisk'));
-  command(disk, 'prepare [group]', 'make the partitions, volumes, LUKS and file systems of a group')
+  command(disk, 'prepare [group]', "create a group's partitions, LVM, LUKS and file systems")
     .requiredOption('-f, --file <file>', 'the file that defines the group, as for `apply`')
-    .option('--yes', 'make them; without this, only show the plan')
+    .option('--yes', 'create them; without this option, only show the plan')
     .option('--force', 'overwrite disks that hold data')
     .option('--node <name>', 'this node, for `per-node` values (default: the host name)')
     .action(act(() => import('./disk-prepare.ts'), 'prepareDisks'));
@@ -466,14 +520,12 @@ function addHelp(program: Command, act: Act): void {
   program
     .helpCommand('help [command]', 'show the help of a command')
     .command('problems [code]')
-    .description('explain a problem code, or all of them')
+    .description('explain an error code, or list all of them')
     .option('--markdown', 'print a Markdown table')
     .action(act(() => import('./problems.ts'), 'problems'));
-  command(
-    program,
-    'completion <shell>',
-    'print the completion script for bash, zsh or fish',
-  ).action(act(() => import('./completion.ts'), 'completion', program));
+  command(program, 'completion <shell>', 'print tab completion for bash, zsh or fish').action(
+    act(() => import('./completion.ts'), 'completion', program),
+  );
   program
     .command('complete-names <kind>', { hidden: true })
     .action(act(() => import('./completion.ts'), 'completeNames'));

@@ -1,6 +1,6 @@
 /**
- * `holdfast recover` makes one survivor a cluster of its own, after the majority is lost for good. It works on the
- * data directory while the daemon is stopped. Without `--force` it only says what would be lost.
+ * `holdfast cluster recover` makes one survivor a cluster of its own, after the majority is lost for good. It works on
+ * the data directory while the daemon is stopped. Without `--force` it only says what would be lost.
  */
 
 import { join } from 'node:path';
@@ -95,7 +95,7 @@ function renderSurvey(terminal: Terminal, found: Survey): Lines {
       ? ['  no groups']
       : renderTable(terminal, ['  GROUP', 'PHASE', 'OWNER', 'EPOCH'], groups)),
     'of several survivors, recover the one whose log ends at the greatest term, then index: run',
-    '`holdfast recover --show` on each of them',
+    '`holdfast cluster recover --show` on each of them',
   ];
 }
 

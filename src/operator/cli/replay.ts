@@ -1,5 +1,5 @@
 /**
- * `holdfast replay TRACE` plays a trace again, and shows the first effect that differs from the recorded
+ * `holdfast debug replay TRACE` plays a trace again, and shows the first effect that differs from the recorded
  * one. With `--list` it also prints the steps. It needs no daemon.
  */
 

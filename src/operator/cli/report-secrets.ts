@@ -1,4 +1,4 @@
-/** Keeps secrets out of `holdfast report`: first where they are defined, then where a message quotes them. */
+/** Keeps secrets out of `holdfast debug report`: first where they are defined, then where a message quotes them. */
 import { isParameter } from '../../config/resources.ts';
 import { isMap, pick } from '../../config/shape.ts';
 import { formsOf, HIDDEN, hideWords } from '../../lib/secrets.ts';

@@ -1,5 +1,5 @@
 /**
- * `holdfast report` packs what this node knows about an incident into one archive. It works without a daemon and
+ * `holdfast debug report` packs what this node knows about an incident into one archive. It works without a daemon and
  * without a majority: the archive then says which parts are missing.
  *
  * The archive holds no key, no log of Raft and no output file of an application. `report-secrets.ts` cleans each text.

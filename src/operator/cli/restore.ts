@@ -1,6 +1,6 @@
 /**
- * `holdfast restore` makes this machine the first node of a lost cluster, from a backup. The other machines then
- * join. It only reads the shared disks. `cluster/restored.ts` says why the old nodes can do no harm to them.
+ * `holdfast cluster restore` makes this machine the first node of a lost cluster, from a backup. The other machines
+ * then join. It only reads the shared disks. `cluster/restored.ts` says why the old nodes can do no harm to them.
  */
 
 import { lookup, membersInOrder } from '../../cluster/queries.ts';
@@ -102,9 +102,9 @@ function renderPlan({ takenAt, state }: Backup, node: string, unread: readonly s
     '  but an old majority would serve the groups without a disk a second time.',
     '  A `power-fence` does not switch them off. Restore on one machine only.',
     '- A machine with the initiator name of an old one gets no disk. Give it a new',
-    '  name. If the old one can never run again, `holdfast inherit NODE` also helps.',
+    '  name. If the old one can never run again, `holdfast member inherit NODE` also helps.',
     '- Single resources that were under maintenance are watched again.',
-    '- Changes after the backup are lost. If a node survives, use `holdfast recover`.',
+    '- Changes after the backup are lost. If a node survives, use `holdfast cluster recover`.',
     ...renderUnread(unread),
     ...renderWitness(state),
     ...limited.map(({ member, capacity }) => {

@@ -61,7 +61,7 @@ export function explainMissingDaemon(
   return new HoldfastError('NOT_SET_UP', {
     'create one': 'holdfast init --start',
     'join one': 'holdfast join --start',
-    'restore one': 'holdfast restore FILE --start',
+    'restore one': 'holdfast cluster restore FILE --start',
   });
 }
 

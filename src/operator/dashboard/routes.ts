@@ -51,7 +51,11 @@ const ROUTES: Readonly<Record<string, Route>> = {
   // A program may print a password, so `look` is not enough.
   'GET /v1/groups/NAME/output': ['move', output],
   'POST /v1/groups/NAME/move': ['move', move],
-  'POST /v1/groups/NAME/cleanup': ['move', cleanup],
+  'POST /v1/groups/NAME/cleanup': ['move', forward('cleanup')],
+  'POST /v1/groups/NAME/start': ['move', forward('start')],
+  'POST /v1/groups/NAME/stop': ['move', forward('stop')],
+  'POST /v1/groups/NAME/restart': ['move', forward('restart')],
+  'POST /v1/groups/NAME/delete': ['define', forward('delete')],
   'POST /v1/mode': [null, setMode],
   'GET /v1/groups/NAME/definition': ['define', definition],
   'POST /v1/groups/NAME/definition': ['define', define],
@@ -143,8 +147,9 @@ function move({ daemon, name, body, author }: Asked) {
   return daemon.post(`/v1/groups/${name}/move`, checked(moveBody, body, 'body'), author);
 }
 
-function cleanup({ daemon, name, author }: Asked) {
-  return daemon.post(`/v1/groups/${name}/cleanup`, {}, author);
+/** For a command that has no arguments but the group. */
+function forward(verb: string) {
+  return ({ daemon, name, author }: Asked) => daemon.post(`/v1/groups/${name}/${verb}`, {}, author);
 }
 
 function setMode({ daemon, user, body, author }: Asked) {

@@ -68,7 +68,7 @@ function readStatus(text: string): Status {
   return { online, running };
 }
 
-/** Builds a cluster of the online nodes in memory, and asks what `holdfast plan` asks. */
+/** Builds a cluster of the online nodes in memory, and asks what `holdfast cluster plan` asks. */
 function plannedOwners(
   { wanted }: Imported,
   nodes: readonly string[],

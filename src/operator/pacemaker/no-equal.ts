@@ -75,7 +75,7 @@ export function adviceFor(primitive: Primitive): string | null {
 /** Settings of a translated primitive that the file does not carry. */
 export function notesFor({ id, meta, operations, hasRules }: Primitive): readonly Note[] {
   const stopped =
-    'Pacemaker keeps it stopped, but `apply` starts it. Delete it, or use `holdfast standby --group`.';
+    'Pacemaker keeps it stopped, but `apply` starts it. Delete it, or use `holdfast stop`.';
   const all = [
     /^stopped$/i.test(meta['target-role'] ?? '') && stopped,
     (isFalse(meta['is-managed']) || isTrue(meta['maintenance'])) &&

@@ -22,7 +22,7 @@ export function hasHiddenValues({ resources }: Pick<GroupDefinition, 'resources'
 /** A replacer for JSON.stringify. */
 function withoutValues(this: { readonly type?: unknown }, key: string, value: unknown): unknown {
   if (key !== 'parameters' || typeof value !== 'object' || value === null) return value;
-  // The only parameter of a `volume` is a name, and `holdfast plan` needs it.
+  // The only parameter of a `volume` is a name, and `holdfast cluster plan` needs it.
   if (Array.isArray(value) || this.type === 'volume') return value;
   return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, hidden(name, one)]));
 }

@@ -93,6 +93,26 @@ export const ROUTES: readonly Route[] = [
       return { ...answer, data: data.slice(-Number(limit)) };
     },
   }),
+  route('POST', '/v1/groups/{group}/start', {
+    summary: 'Starts a stopped or failed group',
+    data: 'Nothing',
+    run: (daemon, { name, by }) => daemon.startGroup(name, by),
+  }),
+  route('POST', '/v1/groups/{group}/stop', {
+    summary: 'Stops a group gracefully, and keeps it stopped',
+    data: 'Nothing',
+    run: (daemon, { name, by }) => daemon.stopGroup(name, by),
+  }),
+  route('POST', '/v1/groups/{group}/restart', {
+    summary: 'Restarts a group gracefully, on the same node if possible',
+    data: 'RestartAnswer',
+    run: (daemon, { name, by }) => daemon.restartGroup(name, by),
+  }),
+  route('POST', '/v1/groups/{group}/delete', {
+    summary: 'Stops a group and deletes its definition. The data on its disks are not touched',
+    data: 'Nothing',
+    run: (daemon, { name, by }) => daemon.deleteGroup(name, by),
+  }),
   route('POST', '/v1/groups/{group}/move', {
     summary: 'Stops a group cleanly and starts it on another node',
     data: 'MoveAnswer',
@@ -164,7 +184,7 @@ export const ROUTES: readonly Route[] = [
     run: (daemon, { body, by }) => daemon.setMode(body.subject, body.mode, by),
   }),
   route('GET', '/v1/plan/snapshot', {
-    summary: 'The input from which `holdfast plan` computes what would happen',
+    summary: 'The input from which `holdfast cluster plan` computes what would happen',
     data: 'ClusterSnapshot',
     run: (daemon) => daemon.snapshot(),
   }),
@@ -206,6 +226,12 @@ export const ROUTES: readonly Route[] = [
     data: 'Nothing',
     body: requests.armBody,
     run: (daemon, { body, by }) => daemon.arm(body, by),
+  }),
+  route('POST', '/v1/confirm-off', {
+    summary: 'Confirms that machines are powered off, so that their groups may fail over',
+    data: 'ConfirmOffAnswer',
+    body: requests.confirmOffBody,
+    run: (daemon, { body, by }) => daemon.confirmOff(body.nodes, by),
   }),
   route('POST', '/v1/members/{node}/reboot', {
     summary: 'Queues a reboot: the node hands its groups over, reboots and comes back',

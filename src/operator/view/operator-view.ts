@@ -33,7 +33,9 @@ import { parseAddress } from '../../mesh/address.ts';
 import type { Question } from '../../mesh/question.ts';
 import { type JoinToken, oneTimeKey } from '../../mesh/wire/join-token.ts';
 import { overruns } from '../../planner/budget.ts';
+import { confirmOff } from '../../planner/confirm-off.ts';
 import { vouchedFor } from '../../planner/extension.ts';
+import { canRestart, canStart, canStop } from '../../planner/group-verbs.ts';
 import { withTiedGroups } from '../../planner/neighbours.ts';
 import { canMove } from '../../planner/planner.ts';
 import { maxPreflightAgeMs } from '../../planner/planner-input.ts';
@@ -65,6 +67,8 @@ const CONFIRM_LIMIT_MS = 5_000;
 const COMMAND_LIMIT_MS = 10_000;
 /** A group must stop before it is deleted. If it takes longer, the operator repeats the command. */
 const STOP_LIMIT_MS = 12_000;
+const UNCONFIRMED =
+  'the command is not confirmed, but it may still take effect when quorum returns; see `holdfast history` then';
 /** Each change is checked against all groups. Heartbeats get their turn after this many. */
 export const TRIED_AT_ONCE = 32;
 /** Each batch waits for a leader that is busy with the groups of the last one. */
@@ -151,6 +155,37 @@ export class OperatorView implements Daemon {
     return this.#answer({ group, from, to });
   };
 
+  readonly startGroup: Daemon['startGroup'] = async (group, by) => {
+    const may = canStart(await this.#currentState(), group);
+    if (!may.ok) throw refusal(may.error, { group });
+    const { owner, failures } = may.value;
+    if (owner === null && failures.length > 0) await this.cleanup({ kind: 'group', group }, by);
+    return await this.setMode({ kind: 'group', group }, 'online', by);
+  };
+
+  readonly stopGroup: Daemon['stopGroup'] = async (group, by) => {
+    const may = canStop(await this.#currentState(), group);
+    if (!may.ok) throw refusal(may.error, { group });
+    return await this.setMode({ kind: 'group', group }, 'standby', by);
+  };
+
+  readonly restartGroup: Daemon['restartGroup'] = async (group, by) => {
+    const may = canRestart(await this.#currentState(), group);
+    if (!may.ok) throw refusal(may.error, { group });
+    const { epoch } = may.value;
+    const guard = { group, expectedEpoch: epoch };
+    await this.#order({ kind: 'release', ...guard, to: null, reason: 'restart', by }, { group });
+    return this.#answer({ epoch });
+  };
+
+  readonly deleteGroup: Daemon['deleteGroup'] = async (group, by) => {
+    const may = canStop(await this.#currentState(), group);
+    if (!may.ok) throw refusal(may.error, { group });
+    const wanted = { groups: [], gone: [group], capacities: {}, prune: false };
+    await this.apply({ ...wanted, dryRun: false, yes: true }, by);
+    return this.#answer(null);
+  };
+
   readonly unmove: Daemon['unmove'] = (group, by) =>
     this.#order({ kind: 'clear-location-preference', group, by });
 
@@ -196,6 +231,14 @@ export class OperatorView implements Daemon {
     );
   };
 
+  readonly confirmOff: Daemon['confirmOff'] = async (machines, by) => {
+    const vouched = confirmOff(await this.#currentState(), this.#view(), machines);
+    if (!vouched.ok) throw refusal(vouched.error, {});
+    const { nodes, groups } = vouched.value;
+    if (nodes.length + groups.length > 0) await this.#order({ kind: 'vouch', nodes, groups, by });
+    return this.#answer({ leases: nodes, groups });
+  };
+
   readonly reboot: Daemon['reboot'] = (node, by) =>
     this.#order({ kind: 'reboot', node, step: 'queued', bootId: '', detail: `by ${by}` });
 
@@ -229,7 +272,8 @@ export class OperatorView implements Daemon {
 
   readonly setRole: Daemon['setRole'] = async ({ node, role, force }, by) => {
     const isCurrent = await this.#runtime.confirmRead(READ_LIMIT_MS);
-    if (!isCurrent) throw new HoldfastError('NO_QUORUM', { command: 'set-role' });
+    if (!isCurrent)
+      throw new HoldfastError('NO_QUORUM', { detail: 'the command has changed nothing' });
     const may = canSetRole(this.#state, aliveIn(this.#view()), node, role);
     if (!may.ok && !(force && may.error.code === 'WOULD_LOSE_QUORUM'))
       throw refusal(may.error, { node });
@@ -334,6 +378,12 @@ export class OperatorView implements Daemon {
     return this.#runtime.driver.replica.state;
   }
 
+  /** The state, with everything that was committed before this call. @throws {HoldfastError} NO_QUORUM */
+  async #currentState(): Promise<ClusterState> {
+    if (await this.#runtime.confirmRead(COMMAND_LIMIT_MS / 2)) return this.#state;
+    throw new HoldfastError('NO_QUORUM', { detail: 'the command has changed nothing' });
+  }
+
   /** What a replacement of this member inherits. */
   #placeOf(node: string, asked: InviteRequest['role']) {
     const former = lastHolderOf(this.#state, node);
@@ -372,7 +422,7 @@ export class OperatorView implements Daemon {
     // An older leader would drop the fields that it does not know, and commit the rest.
     if (isTooNew(this.#state, command)) throw new HoldfastError('FEATURE_LEVEL_LOW');
     const outcome = await this.#runtime.submit(command, COMMAND_LIMIT_MS);
-    if (outcome === null) throw new HoldfastError('NO_QUORUM', { command: command.kind });
+    if (outcome === null) throw new HoldfastError('NO_QUORUM', { ...about, detail: UNCONFIRMED });
     if (!outcome.ok) throw refusal(outcome, about);
     return this.#answer(null);
   }
@@ -433,7 +483,7 @@ export class OperatorView implements Daemon {
       return known === null || (known.owner === null && known.unfinished.length === 0);
     };
     if (await this.#runtime.until(isDown, STOP_LIMIT_MS)) return;
-    const detail = `${group} is in standby, but its stop is not confirmed yet; repeat the command`;
+    const detail = `${group} is stopping, but the stop is not confirmed yet; repeat the command`;
     throw new HoldfastError('GROUP_OWNED', { group, detail });
   }
 }

@@ -1,4 +1,4 @@
-/** The command `holdfast replay`. */
+/** The command `holdfast debug replay`. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
@@ -20,11 +20,11 @@ describe('an incident with passwords, a snapshot and a crash', () => {
   });
 
   it('is listed without its heartbeats, unless they are asked for', async () => {
-    const { code, stdout } = await holdfast(['replay', file, '--list']);
+    const { code, stdout } = await holdfast(['debug', 'replay', file, '--list']);
     expect(stdout).toMatch(/node1 broken group=g epoch=1/);
     expect(stdout).toMatch('effects are the same as recorded');
     expect(code).toBe(0);
-    const all = await holdfast(['replay', file, '--all', '--node', 'node2']);
+    const all = await holdfast(['debug', 'replay', file, '--all', '--node', 'node2']);
     const heartbeats = (text: string) => text.split('node2 heartbeat').length;
     expect(heartbeats(all.stdout)).toBeGreaterThan(5 * heartbeats(stdout));
     expect(all.stdout).not.toMatch('node1 broken');
@@ -35,7 +35,7 @@ describe('an incident with passwords, a snapshot and a crash', () => {
       NODE_OPTIONS: `--import ${HOOK}`,
       HOLDFAST_MUTANT: 'renewal-without-the-guardian',
     };
-    const { code, stdout } = await holdfast(['replay', file], mutant);
+    const { code, stdout } = await holdfast(['debug', 'replay', file], mutant);
     expect(stdout).toMatch(
       /differs after \d+ events(.*\n){12,}Effect \d of the last event differs/,
     );
@@ -49,7 +49,7 @@ describe('an incident with passwords, a snapshot and a crash', () => {
       join(directory, '00000002-20260101T000100Z.ndjson.gz'),
       gzipSync(lines.join('\n')),
     );
-    const { code, stdout, stderr } = await holdfast(['replay', directory]);
+    const { code, stdout, stderr } = await holdfast(['debug', 'replay', directory]);
     expect(stdout).toMatch('effects are the same as recorded');
     expect(stderr).toMatch(/TRACE_UNREADABLE[\s\S]*00000001-/);
     expect(code).toBe(1);

@@ -157,7 +157,7 @@ test('a fourth machine joins with a token and nothing else, and can own the grou
 });
 
 test('a member leaves for good: what it ran goes elsewhere first', async () => {
-  const left = await cluster.holdfast('node1', 'leave', 'node4');
+  const left = await cluster.holdfast('node1', 'member', 'remove', 'node4');
   expect(left.status, left.output).toBe(EXIT.ok);
   const status = await cluster.seen('node1', 'node4 is no member', ({ members }) =>
     members.every(({ node }) => node !== 'node4'),

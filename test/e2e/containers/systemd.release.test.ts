@@ -147,7 +147,7 @@ test.each([
   'systemctl restart holdfast',
   'dpkg --install /root/holdfast.deb',
   // The long lease gives the next daemon enough time, even on a busy machine.
-  'holdfast disarm && systemctl kill --kill-who=main --signal=KILL holdfast',
+  'holdfast cluster disarm && systemctl kill --kill-who=main --signal=KILL holdfast',
 ])('after `%s`, a new daemon and a new guardian keep the same processes', async (command) => {
   const adoptions = () => inside("journalctl -u holdfast | grep -c 'was adopted' || true");
   const [before, adopted] = [leftOver(), adoptions()];
@@ -156,7 +156,7 @@ test.each([
     'the group is adopted',
     () => adoptions() !== adopted && property('SubState') === 'running',
   );
-  inside('holdfast arm');
+  inside('holdfast cluster arm');
   expect(leftOver().guardian).not.toEqual(before.guardian);
   // The list names the epoch, and the application by its pid and its start time.
   expect(leftOver().groups).toEqual(before.groups);

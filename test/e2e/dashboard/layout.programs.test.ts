@@ -117,7 +117,7 @@ describe('the dashboard on a bad day', () => {
     await page.getByRole('button', { name: 'Why NO_QUORUM' }).click();
     await page.getByRole('dialog', { name: 'Why NO_QUORUM' }).getByText('What to do').waitFor();
     await page.keyboard.press('Escape');
-    const name = /^(Move|Standby|Online|Edit) /;
+    const name = /^(Move|Standby|Online|Start|Stop|Restart|Edit|Delete) /;
     expect(await page.getByRole('button', { name, disabled: false }).count()).toBe(0);
   });
 
@@ -148,7 +148,7 @@ describe('the dashboard on a bad day', () => {
     the.daemon.clusterStatus = { ...INQUORATE, groups, members: [...INQUORATE.members, ...more] };
     await page.locator('#verdict.bad', { hasText: 'cannot reach a majority' }).waitFor();
     await page
-      .getByRole('button', { name: /^(Move|Standby|Edit|Output) / })
+      .getByRole('button', { name: /^(Move|Standby|Stop|Restart|Edit|Delete|Output) / })
       .first()
       .waitFor({ state: 'detached' });
     expect(await page.locator('#nodes').textContent()).toContain('refused: WRONG_CLUSTER');

@@ -6,6 +6,9 @@ import {
   allSettles,
   type Goal,
   groupMoves,
+  groupRestarts,
+  groupStarts,
+  groupStops,
   groupsVanish,
   nodeEmpties,
 } from '../../../src/operator/cli/goals.ts';
@@ -30,6 +33,22 @@ function wait(change: Change, untilMs = Infinity, goal: Goal = allSettles()) {
 it('a slow start is awaited, and each step is printed once', async () => {
   const { result, progress } = wait(starting, 50_000);
   expect([await result, progress]).toEqual([SERVED, ['ledger: it recovers']]);
+});
+
+it('a restart is not complete while the old epoch still serves', async () => {
+  const { result, progress } = wait({ epoch: 1 }, 1_000, groupRestarts('ledger', 1));
+  expect([await result, progress]).toEqual([SERVED, ['ledger has not restarted yet']]);
+});
+
+it.each<[string, Change, Goal]>([
+  ['stopped ledger', { mode: 'standby' }, groupStarts('ledger')],
+  ['started ledger again', {}, groupStops('ledger')],
+  ['deleted ledger', { group: 'other' }, groupRestarts('ledger', 1)],
+])('a wait ends with an error if another command has %s', async (what, change, goal) => {
+  await expect(wait(change, Infinity, goal).result).rejects.toMatchObject({
+    code: 'COMMAND_OVERTAKEN',
+    context: { detail: `another command has ${what}` },
+  });
 });
 
 it.each<[string, Change, number]>([

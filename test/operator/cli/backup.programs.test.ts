@@ -1,4 +1,7 @@
-/** The file of `holdfast backup`, and the state that `restore` makes of it. `e2e/restore.programs.test.ts` has more. */
+/**
+ * The file of `holdfast cluster backup`, and the state that `restore` makes of it. `e2e/restore.programs.test.ts` has
+ * more.
+ */
 import { hash } from 'node:crypto';
 import { chmodSync, existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -133,15 +133,15 @@ describe('a command', () => {
       ['setMode', { kind: 'cluster' }, 'online'],
     ],
     [
-      ['leave', 'node1'],
+      ['member', 'remove', 'node1'],
       ['setRole', { node: 'node1', role: 'leaving', force: false }],
     ],
     [
-      ['promote', 'node1', '--force'],
+      ['member', 'promote', 'node1', '--force'],
       ['setRole', { node: 'node1', role: 'voter', force: true }],
     ],
     [
-      ['demote', 'node1'],
+      ['member', 'demote', 'node1'],
       ['setRole', { node: 'node1', role: 'learner', force: false }],
     ],
     [
@@ -366,8 +366,8 @@ describe('run', () => {
 describe('identity', () => {
   it('makes the key once and prints the same peer id ever after', async () => {
     const data = join(here.directory, 'data');
-    const first = await holdfast(['identity', '--data-directory', data]);
-    const again = await holdfast(['identity', '--data-directory', data, '--json']);
+    const first = await holdfast(['member', 'identity', '--data-directory', data]);
+    const again = await holdfast(['member', 'identity', '--data-directory', data, '--json']);
     expect(first).toMatchObject({ code: 0, stderr: '' });
     expect(first.stdout).toMatch(/^12D3KooW\w{44}\n$/);
     expect(JSON.parse(again.stdout)).toEqual({ peerId: first.stdout.trim() });

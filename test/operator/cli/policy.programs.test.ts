@@ -8,6 +8,7 @@ import { checkGroupsFile } from '../../../src/config/groups-file.ts';
 import { assertDefined } from '../../../src/lib/assert.ts';
 import { nodeFile } from '../../../src/operator/cli/doctor/doctor.ts';
 import { exitCodeOf } from '../../../src/operator/cli/exit-codes.ts';
+import { MOVED } from '../../../src/operator/cli/moved.ts';
 import { createProgram } from '../../../src/operator/cli/program.ts';
 import { writerFor } from '../../../src/operator/server/disclosure.ts';
 import { VALID } from '../../config/fixture.ts';
@@ -55,7 +56,7 @@ const file = (name: string, text: string): string => {
 
 describe('plan', () => {
   it('says what would happen and why; the daemon only says what it knows', async () => {
-    const { code, stdout } = await ask('plan', '--if', 'n1 dies');
+    const { code, stdout } = await ask('cluster', 'plan', '--if', 'n1 dies');
     expect(code).toBe(0);
     expect(stdout).toContain('1. web goes from n1 to n2, as failover\n   because: ');
     expect(stdout).toContain('   n3: eligible');
@@ -64,21 +65,29 @@ describe('plan', () => {
   });
 
   it('of what is not understood is a matter of usage', async () => {
-    const { code, stderr } = await ask('plan', '--if', 'the roof burns');
+    const { code, stderr } = await ask('cluster', 'plan', '--if', 'the roof burns');
     expect(code).toBe(2);
     expect(stderr).toContain('BAD_SCENARIO');
   });
 
   it('answers without a daemon from what was kept', async () => {
     const kept = join(here.directory, 'status.json');
-    expect((await ask('plan', '--save', kept)).code).toBe(0);
+    expect((await ask('cluster', 'plan', '--save', kept)).code).toBe(0);
     expect(statSync(kept).mode & 0o777).toBe(0o600);
     await here.stop();
-    const { code, stdout } = await ask('plan', '--from', kept, '--if', 'n1 dies', '--json');
+    const { code, stdout } = await ask(
+      'cluster',
+      'plan',
+      '--from',
+      kept,
+      '--if',
+      'n1 dies',
+      '--json',
+    );
     expect(code).toBe(0);
     expect(JSON.parse(stdout)).toMatchObject({ data: { owners: { web: 'n2' } } });
     writeFileSync(kept, readFileSync(kept, 'utf8').replace('"usedNames"', '"usedNumbs"'));
-    expect((await ask('plan', '--from', kept)).code).toBe(5);
+    expect((await ask('cluster', 'plan', '--from', kept)).code).toBe(5);
   });
 });
 
@@ -271,13 +280,13 @@ describe('apply', () => {
 });
 
 it('unmove says where the group stays, and which preference is gone', async () => {
-  expect((await ask('unmove', 'web')).stdout).toBe('web has no preference from a move.\n');
+  expect((await ask('group', 'unmove', 'web')).stdout).toBe('web has no preference from a move.\n');
   const snapshot = structuredClone(here.daemon.planSnapshot);
   Object.assign(snapshot.state.groups['web'] ?? {}, {
     locationPreference: { node: 'n1', expiresAtMs: 1, by: 'ada' },
   });
   here.daemon.planSnapshot = snapshot;
-  expect((await ask('unmove', 'web')).stdout).toBe(
+  expect((await ask('group', 'unmove', 'web')).stdout).toBe(
     'web stays on n1. The preference for n1 is removed.\n',
   );
   expect(here.daemon.asked.at(-1)?.slice(0, 2)).toEqual(['unmove', 'web']);
@@ -289,15 +298,60 @@ it.each([
   ['cleanup --node node1', 'cleanup', { kind: 'node', node: 'node1' }],
   ['data accept ledger', 'acceptData', { group: 'ledger', resource: null, empty: false }],
   ['data accept ledger db --empty', 'acceptData', { group: 'ledger', resource: 'db', empty: true }],
-  ['inherit node1', 'inherit', 'node1'],
+  ['member inherit node1', 'inherit', 'node1'],
+  ['member confirm-off node1 node2', 'confirmOff', ['node1', 'node2']],
+  ['start ledger --no-wait', 'startGroup', 'ledger'],
+  ['stop ledger --no-wait', 'stopGroup', 'ledger'],
+  ['restart ledger --no-wait', 'restartGroup', 'ledger'],
   ['reboot node1 --cancel', 'cancelReboot', 'node1'],
 ])('%s gives its own order', async (words, ...order) => {
   expect((await ask(...words.split(' '))).code).toBe(0);
   expect(here.daemon.asked[0]?.slice(0, 2)).toEqual(order);
 });
 
+describe('a command of release 0.1.0', () => {
+  it.each([
+    ['inherit node1', 'member inherit', 'inherit'],
+    ['leave node1 --force', 'member remove', 'setRole'],
+    ['disarm --for 1min', 'cluster disarm', 'disarm'],
+    ['standby --group ledger --no-wait', 'stop GROUP', 'stopGroup'],
+  ])('%s says that it is now %s, and still works', async (before, now, asked) => {
+    const { code, stderr } = await ask(...before.split(' '));
+    expect(stderr).toContain(`is now \`holdfast ${now}\``);
+    expect([code, verbs()]).toEqual([0, [asked]]);
+  });
+
+  it.each(Object.entries(MOVED))('%s leads to the help of %j', async (before, now) => {
+    expect((await ask(before, '--help')).stdout).toContain(`Usage: holdfast ${now.join(' ')}`);
+  });
+
+  it('arm --force names no machine, so it only says where it went', async () => {
+    const { code, stderr } = await ask('arm', '--force', '--group', 'ledger');
+    expect(stderr).toContain('holdfast member confirm-off NODE');
+    expect([code, verbs()]).toEqual([2, []]);
+  });
+});
+
+it('delete changes nothing without a confirmation', async () => {
+  const { code, stderr } = await ask('delete', 'web');
+  expect(stderr).toMatch(/NOT_CONFIRMED.*stops web on n1.*not touched/);
+  expect([code, verbs()]).toEqual([1, ['snapshot']]);
+});
+
 describe('standby', () => {
+  const inStandby = (node: string) =>
+    QUORATE.members.map((member) =>
+      member.node === node ? { ...member, mode: 'standby' as const } : member,
+    );
+
+  it('says so if a later command has set the node online again', async () => {
+    const { code, stdout, stderr } = await ask('standby', 'node2');
+    expect(stderr).toMatch(/COMMAND_OVERTAKEN.*mode of node2 to online/);
+    expect([code, stdout]).toEqual([1, '']);
+  });
+
   it('waits until the node owns nothing', async () => {
+    here.daemon.clusterStatus = { ...QUORATE, members: inStandby('node3') };
     const { code, stdout } = await ask('standby', 'node3');
     expect(code).toBe(0);
     expect(stdout).toContain('node3 is in standby; `holdfast online node3`');
@@ -305,7 +359,7 @@ describe('standby', () => {
 
   it('does not wait for a pinned group, and names it', async () => {
     const groups = QUORATE.groups.map((one) => ({ ...one, pinned: true }));
-    here.daemon.clusterStatus = { ...QUORATE, groups };
+    here.daemon.clusterStatus = { ...QUORATE, groups, members: inStandby('node2') };
     const { code, stdout } = await ask('standby', 'node2');
     expect(code).toBe(0);
     expect(stdout).toMatch(/^node2 is in standby;.*\nledger stays/);
@@ -314,6 +368,7 @@ describe('standby', () => {
   it('says what the node still owns when it takes too long', async () => {
     here.daemon.clusterStatus = {
       ...QUORATE,
+      members: inStandby('node2'),
       groups: QUORATE.groups.map((one) => ({ ...one, why: 'NO_ELIGIBLE_NODE: node3: in standby' })),
     };
     const { code, stderr } = await ask('standby', 'node2', '--timeout', '500ms');
@@ -329,7 +384,7 @@ describe('standby', () => {
 
 describe('drill', () => {
   it('that is never served ends with its limit', async () => {
-    const { code, stderr } = await ask('drill', 'ledger', 'node1', '--timeout', '500ms');
+    const { code, stderr } = await ask('group', 'drill', 'ledger', 'node1', '--timeout', '500ms');
     expect(code).toBe(6);
     expect(stderr).toMatch(/^ledger: \w+ on node/);
     expect(here.daemon.asked).toContainEqual([
@@ -341,7 +396,7 @@ describe('drill', () => {
 
   it('holds the failover against the budget', async () => {
     here.daemon.servesAfterMove = true;
-    const slow = await ask('drill', 'ledger', '--within', '1ms');
+    const slow = await ask('group', 'drill', 'ledger', '--within', '1ms');
     expect(slow.code).toBe(1);
     expect(slow.stdout).toContain('its budget is 1 ms');
     expect(slow.stderr).toContain('BUDGET_EXCEEDED');

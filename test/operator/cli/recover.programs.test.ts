@@ -26,5 +26,5 @@ it.each([
   await expect(recover(context, { config, node, dataDirectory })).rejects.toThrow(
     'RECOVER_NOT_FORCED',
   );
-  expect(said.join().includes('holdfast arm --force')).toBe(warns);
+  expect(said.join().includes('holdfast member confirm-off NODE')).toBe(warns);
 });

@@ -58,7 +58,7 @@ describe('the table of codes', () => {
 
 describe('exit statuses', () => {
   it('stand in the help, each of them', async () => {
-    const { stdout } = await holdfast(['--help']);
+    const { stdout } = await holdfast(['problems', '--help']);
     for (const status of Object.values(EXIT)) {
       expect(stdout).toContain(`  ${String(status).padEnd(4)}${EXIT_WORDS[status]}`);
     }
@@ -124,8 +124,10 @@ describe('completion', () => {
       ['standby', 'node'],
       ['node1', 'node2'],
     ],
-    [['standby', '--gr'], ['--group']],
-    [['standby', '--group', ''], ['ledger']],
+    [['maintenance', '--gr'], ['--group']],
+    [['restart', 'le'], ['ledger']],
+    [['member', 'pro'], ['promote']],
+    [['maintenance', '--group', ''], ['ledger']],
     [['timeline', '--sv'], ['--svg']],
     [['nonsense', 'x'], ['']],
   ])('bash offers for %j', (words, wanted) => {

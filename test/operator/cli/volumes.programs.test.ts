@@ -131,14 +131,14 @@ it('a healthy volume is shown, predicted and restored', async () => {
   expect(await ask('show', 'shared')).toContain('directory: /srv/shared');
   expect(await ask('complete-names', 'definitions')).toBe('web shared ');
   for (const event of ['node3 dies', 'node3 loses volume shared']) {
-    expect(await ask('plan', '--if', event)).toMatch(
+    expect(await ask('cluster', 'plan', '--if', event)).toMatch(
       /1\. node3 is expelled.*volume shared: node1, node2 web: node2/,
     );
   }
-  expect(await ask('plan', '--if', 'node3 standby')).toMatch(
+  expect(await ask('cluster', 'plan', '--if', 'node3 standby')).toMatch(
     /web is stopped.*node3 unmounts.*shared: node1, node2 web: node2/,
   );
-  expect(await ask('plan', '--if', 'volume shared stops')).toContain(
+  expect(await ask('cluster', 'plan', '--if', 'volume shared stops')).toContain(
     'shared: nowhere web: nowhere',
   );
 
@@ -160,7 +160,9 @@ it('an expulsion and a restarted recovery are told everywhere', async () => {
   expect(await ask('why', 'shared')).toContain('open TCP port 21064');
   expect(await daemon.metrics()).toContain('holdfast_volume_served{volume="shared"} 0');
   await settled(2, 'node2');
-  expect(await ask('plan', '--if', 'node3 returns')).toContain('node3 mounts volume shared');
+  expect(await ask('cluster', 'plan', '--if', 'node3 returns')).toContain(
+    'node3 mounts volume shared',
+  );
 
   for (const over of INTERCONNECTS) cluster.cut('node3', over, false);
   await cluster.clock.until(() => false, 3_000);

@@ -66,10 +66,10 @@ describe('a shop with a database and a web server', () => {
   test('the command writes a private file, and never overwrites it', async () => {
     const directory = scratch('holdfast-import-');
     const file = join(directory, 'groups.yaml');
-    const first = await holdfast(['import', '-', '-o', file], {}, read('shop.xml'));
+    const first = await holdfast(['group', 'import', '-', '-o', file], {}, read('shop.xml'));
     expect(first.stdout).toContain('has 8 of 9 resources in 4 groups');
     expect(statSync(file).mode & 0o777).toBe(0o600);
-    const second = await holdfast(['import', '-', '-o', file], {}, 'node a');
+    const second = await holdfast(['group', 'import', '-', '-o', file], {}, 'node a');
     expect(second.stderr).toContain('IMPORT_NOT_WRITTEN');
     expect(readFileSync(file, 'utf8')).toBe(shop.text);
   });

@@ -215,6 +215,31 @@ export class FakeDaemon implements Daemon {
     return this.#answer(null);
   }
 
+  startGroup(group: string, by: string): Promise<Answer<null>> {
+    this.asked.push(['startGroup', group, by]);
+    return this.#answer(null);
+  }
+
+  stopGroup(group: string, by: string): Promise<Answer<null>> {
+    this.asked.push(['stopGroup', group, by]);
+    return this.#answer(null);
+  }
+
+  restartGroup(group: string, by: string): ReturnType<Daemon['restartGroup']> {
+    this.asked.push(['restartGroup', group, by]);
+    return this.#answer({ epoch: 1 });
+  }
+
+  deleteGroup(group: string, by: string): Promise<Answer<null>> {
+    this.asked.push(['deleteGroup', group, by]);
+    return this.#answer(null);
+  }
+
+  confirmOff(nodes: readonly string[], by: string): ReturnType<Daemon['confirmOff']> {
+    this.asked.push(['confirmOff', nodes, by]);
+    return this.#answer({ leases: nodes, groups: [] });
+  }
+
   unmove(group: string, by: string): Promise<Answer<null>> {
     this.asked.push(['unmove', group, by]);
     return this.#answer(null);

@@ -25,6 +25,7 @@ const BODIES: Readonly<Record<string, unknown>> = {
   '/v1/groups/{group}/move': { to: 'node1' },
   '/v1/members/{node}/role': { role: 'leaving' },
   '/v1/groups/{group}/output': { node: 'node1', resource: 'server' },
+  '/v1/confirm-off': { nodes: ['node1'] },
   '/v1/witness': { address: null },
   '/v1/disarm': { forMs: 60_000 },
   '/v1/mode': { subject: { kind: 'cluster' }, mode: 'standby' },

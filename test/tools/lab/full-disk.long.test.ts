@@ -71,7 +71,7 @@ it('a full disk moves nothing, and a group that fails everywhere rests until it 
   const [, repairer] = /is up to \S+ on node(\d)/.exec(await holdfast(order)) ?? [];
   expect(await told(/is in maintenance, up to/)).toMatchObject({ served: false });
   await lab.guest(Number(repairer)).ok(`sed -i /^nonsense/d ${settings}`);
-  await holdfast(`online --no-wait --group ${GROUP}`);
+  await holdfast(`start --no-wait ${GROUP}`);
   expect(await told(/^served$/)).toMatchObject({ owner: `node${repairer}` });
   expect(await lab.guest(Number(repairer)).ok(`${PSQL} -c 'table kept'`, LIMIT_MS)).toContain('42');
 }, 450_000);

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Lab } from './lab.ts';
 
-/** Returns a new directory with one folder for each node. `holdfast replay` takes the whole directory. */
+/** Returns a new directory with one folder for each node. `holdfast debug replay` takes the whole directory. */
 export function keepTraces(lab: Lab, label: string): string {
   const directory = mkdtempSync(join(tmpdir(), `holdfast-${label}-`));
   for (const { name, share } of lab.nodes) {

@@ -45,7 +45,7 @@ async function runOnce(scenario: Scenario, run: number, options: Options): Promi
   const keepTrace = (): string | null => {
     if (lab === undefined) return null;
     const directory = keepTraces(lab, scenario.name);
-    report.say(`to play it again: holdfast replay ${directory}`);
+    report.say(`to play it again: holdfast debug replay ${directory}`);
     return directory;
   };
   try {

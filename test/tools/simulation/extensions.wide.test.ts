@@ -6,6 +6,7 @@ import { clusterStatus } from '../../../src/operator/view/status.ts';
 import { AFTER_THAW_MS } from './checkers/visible.ts';
 import { Cluster } from './cluster.ts';
 import { startChecked } from './expect-promises.ts';
+import { operatorOn } from './faults/group-verbs.ts';
 import { ask } from './faults/operators.ts';
 import { faultNamed } from './faults.ts';
 import type { Machine } from './machine.ts';
@@ -76,19 +77,20 @@ it('a shorter disarm replaces a longer one, and its end interrupts nothing', asy
   expect(cluster.clients[0]?.missedMs).toBeLessThan(beganMs);
 });
 
-it('a disarmed owner that dies is reported, and only `arm --force` replaces it', async () => {
+it('a disarmed owner that dies is reported, and only `member confirm-off NODE` replaces it', async () => {
   await disarm(60_000);
   owner.powerOff();
   await pass(1_000);
   expect(state().history.at(-1)).toMatchObject({ event: 'owner-silent', node: 'node1' });
   const { verdict, groups } = clusterStatus(daemonOf(other).runtime, '1');
   expect(verdict.level).toBe('critical');
-  expect(groups[0]?.why).toContain('holdfast arm --force --group g');
+  expect(groups[0]?.why).toContain('holdfast member confirm-off node');
   ask(other, { kind: 'arm', by: 'test' });
   await pass(1_000);
   expect(group().epoch).toBe(1);
-  ask(other, { kind: 'vouch', nodes: ['node1'], groups: ['g'], by: 'test' });
+  const confirmed = operatorOn(other)?.confirmOff(['node1'], 'test');
   await expectFailoverWithin(500);
+  expect((await confirmed)?.data).toEqual({ leases: ['node1'], groups: [] });
 });
 
 it('new daemons wait only for the rest of a disarm, and the cut-off owner is silent by then', async () => {

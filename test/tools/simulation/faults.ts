@@ -8,6 +8,7 @@ import type { Millis } from '../../../src/lib/ids.ts';
 import type { Cluster } from './cluster.ts';
 import { claimTaken } from './faults/claims.ts';
 import { clientNetworkFaults } from './faults/client-network.ts';
+import { groupVerbFaults } from './faults/group-verbs.ts';
 import { daemonlessBlackout, flappingBlackout } from './faults/guardians.ts';
 import { hiccupFaults, lastingFaults } from './faults/hiccups.ts';
 import { hostFaults } from './faults/hosts.ts';
@@ -59,6 +60,7 @@ export const DIRECTED_FAULTS: readonly Fault[] = [
   stubbornStart,
   stalledStreams,
   ...hastyFaults,
+  ...groupVerbFaults,
   ...serviceDataFaults,
   claimTaken,
   ...clientNetworkFaults,

@@ -24,7 +24,7 @@ const USAGE = `usage: npm run sim -- [options]
                 living: a storm while operators work on the cluster; witness: a storm on two servers;
                 volume: a storm on volumes that all nodes write; hiccups: only trouble that passes by itself
   --faults LIST only these (names with commas); --faults list prints them
-  --trace FILE  writes the last history for holdfast replay
+  --trace FILE  writes the last history for holdfast debug replay
   --script FILE a script that was kept
   --nodes N, --groups N, --safety-ms MS   instead of what the seed draws
   --out FILE    appends a line of JSON for each 20 seeds (--piece N); --sum FILE adds such lines up

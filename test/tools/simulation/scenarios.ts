@@ -234,6 +234,10 @@ const SCENARIOS = {
     thinkMs: 15,
     faults: ['standby', 'move', 'machine-frozen', 'stop-hangs', 'late-writes'],
   },
+  'group verbs': {
+    ...small,
+    faults: ['group-restarted', 'group-stopped', 'move', 'power-loss', 'daemon-killed', 'isolated'],
+  },
   'failing flushes': {
     ...small,
     groups: 1,

@@ -21,7 +21,7 @@ const KEPT = 1_500;
 const WIDTH = 44;
 
 export class Score {
-  /** Lines for `holdfast replay`, and for those who compare whole histories. */
+  /** Lines for `holdfast debug replay`, and for those who compare whole histories. */
   trace: ((line: string) => void) | null = null;
   readonly #clock: VirtualClock;
   #lines: Line[] = [];

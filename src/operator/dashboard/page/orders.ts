@@ -33,6 +33,16 @@ export async function act(
     case 'standby':
     case 'online':
       return setMode(kind, name, action);
+    case 'start':
+    case 'stop':
+    case 'restart':
+    case 'delete':
+      return confirmOrder({
+        title: `${GROUP_VERBS[action].label} ${group}`,
+        consequence: `${group} ${GROUP_VERBS[action].consequence}`,
+        verb: `${GROUP_VERBS[action].label} it`,
+        run: (reason) => order(`/v1/groups/${group}/${action}`, {}, reason),
+      });
     case 'output':
       return await output(status.data, group);
     case 'edit':
@@ -64,6 +74,22 @@ function move(status: ClusterStatus, name: string): void {
     run: (reason) => order(`/v1/groups/${name}/move`, { to: select.value || null }, reason),
   });
 }
+
+const GROUP_VERBS = {
+  start: { label: 'Start', consequence: 'starts on the best eligible node.' },
+  stop: {
+    label: 'Stop',
+    consequence: 'stops gracefully. Clients get no answer until you start it.',
+  },
+  restart: {
+    label: 'Restart',
+    consequence: 'stops gracefully and starts again. Clients are interrupted meanwhile.',
+  },
+  delete: {
+    label: 'Delete',
+    consequence: 'stops, and its definition is deleted. The data on its disks are not touched.',
+  },
+};
 
 const CONSEQUENCES = {
   node: {

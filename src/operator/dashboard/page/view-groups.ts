@@ -16,6 +16,11 @@ const TONES: Readonly<Record<string, Tone>> = {
   unknown: 'unknown',
 };
 
+const BACK_TO_SERVICE = {
+  standby: { action: 'start', label: 'Start' },
+  maintenance: { action: 'online', label: 'Online' },
+};
+
 /** The order never depends on the state, so no button moves away under the pointer. */
 export function groupsView(facts: Facts, opened: ReadonlyMap<string, string>): readonly Child[] {
   const { groups } = facts.status.data;
@@ -30,13 +35,13 @@ export function groupsView(facts: Facts, opened: ReadonlyMap<string, string>): r
     const refusal = refusalOfOrders(facts.status.data);
     const next =
       mode !== 'online'
-        ? button('online', 'Online', refusal)
+        ? button(BACK_TO_SERVICE[mode].action, BACK_TO_SERVICE[mode].label, refusal)
         : owner === null && status.failures.length > 0
           ? button('cleanup', 'Clean up', refusal)
           : button('move', 'Move', refusalOfMove(facts.status.data, status));
     const notes = [
       sinceText(status, facts.history.data),
-      mode === 'online' ? why : `in ${mode}${reach}`,
+      { online: why, standby: 'stopped', maintenance: `in maintenance${reach}` }[mode],
     ];
     return foldedLine(group, {
       state: served ? mark('good', `served by ${owner}`) : down,
@@ -102,10 +107,13 @@ function insideView(facts: Facts, status: GroupStatus, epoch: string) {
   });
   const refusal = refusalOfOrders(facts.status.data);
   const button = buttonsFor('group', group);
+  const mayInterrupt = may(user, 'move', group) && mode === 'online';
   const buttons = [
     may(user, 'move', group) ? button('output', 'Output') : '',
-    may(user, 'move', group) && mode === 'online' ? button('standby', 'Standby', refusal) : '',
+    mayInterrupt && status.owner !== null ? button('restart', 'Restart', refusal) : '',
+    mayInterrupt ? button('stop', 'Stop', refusal) : '',
     may(user, 'define', group) ? button('edit', 'Edit', refusal) : '',
+    may(user, 'define', group) ? button('delete', 'Delete', refusal) : '',
   ];
   return h(
     'div',

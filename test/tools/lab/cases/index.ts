@@ -3,6 +3,7 @@ import type { Case } from './case.ts';
 import { CLIENT_NETWORK_CASES } from './client-network.ts';
 import { CONTROLS } from './controls.ts';
 import { EACH_FAULT } from './each-fault.ts';
+import { GROUP_VERB_CASES } from './group-verbs.ts';
 import { HICCUP_CASES } from './hiccups.ts';
 import { LAPSE_CASES } from './lapses.ts';
 import { LONG_LEASE_CASES } from './long-leases.ts';
@@ -20,6 +21,7 @@ import { WAIT_CASES } from './waits.ts';
 export const CASES: readonly Case[] = [
   ...CLIENT_NETWORK_CASES,
   ...OWNER_CASES,
+  ...GROUP_VERB_CASES,
   ...EACH_FAULT,
   ...LONG_LEASE_CASES,
   ...HICCUP_CASES,

@@ -91,7 +91,7 @@ export async function killUnsupervisedDaemon(round: Round): Promise<void> {
 async function replayTraces(round: Round): Promise<void> {
   const trace = keepTraces(round.site.lab, 'replay');
   try {
-    const same = await holdfast(['replay', trace, '--list']);
+    const same = await holdfast(['debug', 'replay', trace, '--list']);
     const isSame = /Replayed \d{3,} events\. All \d+ effects are the same/.test(same.stdout);
     round.check(
       'they replay without a difference',
@@ -103,7 +103,7 @@ async function replayTraces(round: Round): Promise<void> {
       NODE_OPTIONS: `--import ${HOOK}`,
       HOLDFAST_MUTANT: 'guardian-told-a-later-deadline',
     };
-    const changed = await holdfast(['replay', trace], mutant);
+    const changed = await holdfast(['debug', 'replay', trace], mutant);
     round.check(
       'a changed rule is found',
       /recorded: renew .*\n *replayed: renew /.test(changed.stdout) && changed.code === 1,

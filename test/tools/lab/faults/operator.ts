@@ -66,6 +66,29 @@ export const move: Fault = {
   },
 };
 
+export const groupRestart: Fault = {
+  name: 'group-restart',
+  reach: 'group',
+  weight: 2,
+  isInstant: true,
+  leadsTo: IN_A_MOVE,
+  inject: async ({ site, group }) => awaitedLater(site.command(`groups/${group.name}/restart`, {})),
+};
+
+export const groupStop: Fault = {
+  name: 'group-stop',
+  reach: 'group',
+  holdsRecoveryBack: true,
+  leadsTo: ['stopping'],
+  inject: async ({ site, group: { name } }) =>
+    withUndo(
+      site,
+      { path: `groups/${name}/stop`, body: {} },
+      { path: `groups/${name}/start`, body: {} },
+      ({ groups }) => groups.some(({ group, mode }) => group === name && mode === 'online'),
+    ),
+};
+
 export const standby: Fault = {
   name: 'standby',
   reach: 'node',

@@ -120,9 +120,9 @@ async function rebootOwner({ lab, report }: ScenarioContext, installer: Installe
   report.check('`holdfast reboot` brings the owner back', said.includes('is back'), said);
   await installer.checkOrder(`after the reboot of ${owner.name}`);
   const { missing } = JSON.parse(
-    await owner.ok('holdfast report --json /lab/report.tar.gz', LIMIT_MS),
+    await owner.ok('holdfast debug report --json /lab/report.tar.gz', LIMIT_MS),
   );
-  report.check('`holdfast report` finds all its parts', missing.length === 0, `${missing}`);
+  report.check('`holdfast debug report` finds all its parts', missing.length === 0, `${missing}`);
 }
 
 async function changePackages(

@@ -65,7 +65,7 @@ async function story(context: ScenarioContext, installer: Installer): Promise<vo
   await installer.standIn(lab.guest(4), lab.guest(3));
   await installer.follow('Replace a dead server');
   await installer.voting(THREE_NODES);
-  await lab.guest(1).ok('holdfast drill db node3', LIMIT_MS);
+  await lab.guest(1).ok('holdfast group drill db node3', LIMIT_MS);
   await installer.checkOrder('on the new server');
 
   await installer.follow('Back up');
@@ -80,7 +80,8 @@ async function story(context: ScenarioContext, installer: Installer): Promise<vo
   await installer.until('each machine with an old name is refused the disk', ({ members }) =>
     members.every(({ clash }) => clash),
   );
-  for (const node of THREE_NODES) await lab.guest(1).ok(`holdfast inherit ${node}`, LIMIT_MS);
+  for (const node of THREE_NODES)
+    await lab.guest(1).ok(`holdfast member inherit ${node}`, LIMIT_MS);
   for (const command of restore.slice(-1)) await installer.type(command);
   await installer.checkOrder('in the restored cluster');
 }

@@ -135,7 +135,7 @@ it('a base backup that was copied over the data is served only after it is accep
   await sql(2, "insert into words values ('later')");
   await stage.ok(2, 'holdfast maintenance --group shop --up-to filesystem');
   await stage.ok(2, 'cp -a /tmp/backup/. /srv/shop/data');
-  await expectRefused(2, 'holdfast online --group shop', 'outdated copy');
+  await expectRefused(2, 'holdfast start shop', 'outdated copy');
   await stage.ok(2, 'holdfast data accept shop');
   const { owner } = await stage.served('shop');
   expect(await sql(Number(owner?.at(-1)), 'table words')).toContain('first');

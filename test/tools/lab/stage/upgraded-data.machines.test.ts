@@ -158,12 +158,12 @@ test.concurrent.each(SERVICES)(
     const upToMount = `holdfast maintenance --group ${group} --up-to filesystem`;
     const data = `/srv/${group}/data`;
     await stage.ok(2, `${upToMount} && mv ${data} ${data}.old`);
-    const refusal = await refusalOf(`holdfast online --group ${group}`);
+    const refusal = await refusalOf(`holdfast start ${group}`);
     expect(refusal).toContain('SERVICE_DATA_MISSING');
     expect(refusal).toContain(data);
     expect(refusal).toContain(`holdfast data accept ${group} --empty`);
     await stage.ok(2, `${upToMount} && test ! -e ${data} && mv ${data}.old ${data}`);
-    await stage.ok(2, `holdfast online --group ${group}`);
+    await stage.ok(2, `holdfast start ${group}`);
     expect(await stage.client(count())).toBe(String(acknowledged));
   },
 );

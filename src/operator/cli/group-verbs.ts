@@ -1,0 +1,92 @@
+/** `holdfast start`, `stop`, `restart` and `delete`. Each sends its command, and waits for the result. */
+
+import { groupOf } from '../../cluster/queries.ts';
+import { HoldfastError } from '../../lib/error.ts';
+import { dependentsOf } from '../../planner/neighbours.ts';
+import type { RestartAnswer } from '../api/operator.ts';
+import { ask } from './answers.ts';
+import { awaitResult, type WaitOptions } from './await-result.ts';
+import { type CommandContext, printResult, stateOf } from './command.ts';
+import type { ExitCode } from './exit-codes.ts';
+import { groupRestarts, groupStarts, groupStops } from './goals.ts';
+import type { Lines } from './terminal.ts';
+
+const pathOf = (group: string, verb: string) => `/v1/groups/${encodeURIComponent(group)}/${verb}`;
+
+/** Without results, the command has not waited. */
+function orAccepted(results: Lines, group: string, verb: string): Lines {
+  if (results.length > 0) return results;
+  return [`${group} will ${verb}; \`holdfast status\` shows the result`];
+}
+
+export async function start(
+  context: CommandContext,
+  group: string,
+  options: WaitOptions,
+): Promise<ExitCode> {
+  const answer = await context.client.post(pathOf(group, 'start'), {});
+  const results = await awaitResult(context, options, groupStarts(group));
+  return printResult(context, answer, orAccepted(results, group, 'start'));
+}
+
+export async function stop(
+  context: CommandContext,
+  group: string,
+  options: WaitOptions,
+): Promise<ExitCode> {
+  const answer = await context.client.post(pathOf(group, 'stop'), {});
+  const results = await awaitResult(context, options, groupStops(group), 0);
+  return printResult(context, answer, [
+    ...orAccepted(results, group, 'stop'),
+    `it stays stopped, also after a reboot, until you run \`holdfast start ${group}\``,
+  ]);
+}
+
+export async function restart(
+  context: CommandContext,
+  group: string,
+  options: WaitOptions,
+): Promise<ExitCode> {
+  const answer = await context.client.post<RestartAnswer>(pathOf(group, 'restart'), {});
+  const results = await awaitResult(context, options, groupRestarts(group, answer.data.epoch));
+  return printResult(context, answer, orAccepted(results, group, 'restart'));
+}
+
+/** @throws {HoldfastError} NOT_CONFIRMED, before anything is changed */
+export async function deleteGroup(
+  context: CommandContext,
+  group: string,
+  { yes = false, timeout }: { readonly yes?: boolean; readonly timeout: number },
+): Promise<ExitCode> {
+  const state = await stateOf(context);
+  const known = groupOf(state, group);
+  if (known === null) throw new HoldfastError('UNKNOWN_GROUP', { group });
+  if (!yes) {
+    const dependents = dependentsOf(state, group).map(({ definition }) => definition.group);
+    await confirm(group, [
+      known.owner === null
+        ? `This deletes the definition of ${group}.`
+        : `This stops ${group} on ${known.owner}, and deletes its definition.`,
+      ...(dependents.length > 0 ? [`These groups depend on it: ${dependents.join(', ')}.`] : []),
+      'The data on its disks are not touched.',
+    ]);
+  }
+  // A graceful stop may take longer than one request to the daemon may last.
+  await context.client.post(pathOf(group, 'stop'), {});
+  await awaitResult(context, { wait: true, timeout }, groupStops(group), 0);
+  const answer = await context.client.post(pathOf(group, 'delete'), {});
+  return printResult(context, answer, [
+    `${group} is deleted; the data on its disks are not touched`,
+    `\`holdfast apply --rollback ${group}\` brings the group back`,
+  ]);
+}
+
+async function confirm(group: string, consequences: Lines): Promise<void> {
+  const detail = consequences.join(' ');
+  if (process.stdin.isTTY !== true) throw new HoldfastError('NOT_CONFIRMED', { detail });
+  process.stderr.write(`${detail}\n`);
+  const isConfirmed = await ask(`Delete ${group}? (yes/no)`, 'no', (answer) =>
+    /^y(es)?$/i.test(answer),
+  );
+  if (!isConfirmed) throw new HoldfastError('NOT_CONFIRMED', { group });
+}
