@@ -1584,7 +1584,7 @@ export const PROBLEMS = {
   },
   RESTORE_NODE_RUNS: {
     cause: 'something responds at the address of an old node, so the old cluster may still exist',
-    remedy: 'use `holdfast recover` on that node, or power it off permanently',
+    remedy: 'use `holdfast cluster recover` on that node, or power it off permanently',
   },
   RECOVER_NOT_FORCED: {
     cause: 'recovery discards changes that only the lost members had, so it needs confirmation',
@@ -1610,7 +1610,7 @@ export const PROBLEMS = {
     cause:
       "the owner's lease was extended for a restart or a disarm, so no other node may take over the group",
     remedy:
-      'wait until the lease expires; if you are sure that the machine is powered off, run `holdfast arm --force`',
+      'wait until the lease expires; if you are sure that the machine is powered off, run `holdfast member confirm-off NODE`',
   },
   DISARM_UNCONFIRMED: {
     cause: 'the owners of these groups have no long lease yet, so the groups still need a majority',
@@ -1630,7 +1630,7 @@ export const PROBLEMS = {
     cause:
       'power fencing (STONITH) failed: no fence device confirms that the former owner is powered off',
     remedy:
-      'start that node again; or power it off yourself, then run `holdfast arm --force --group GROUP`',
+      'start that node again; or power it off yourself, then run `holdfast member confirm-off NODE`',
   },
   WATCHDOG_BUSY: {
     cause: 'another process is already using the watchdog device of this machine',

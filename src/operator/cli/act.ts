@@ -12,7 +12,7 @@ import type {
   RoleAnswer,
 } from '../api/operator.ts';
 import { awaitResult, STEADY_MS, type WaitOptions } from './await-result.ts';
-import { type CommandContext, printResult, stateOf, usage } from './command.ts';
+import { type CommandContext, groupStatusOf, printResult, stateOf, usage } from './command.ts';
 import type { ExitCode } from './exit-codes.ts';
 import {
   allSettles,
@@ -183,7 +183,7 @@ export async function setMode(
     return await stop(context, subject.group, options);
   }
   if (subject.kind === 'group' && mode === 'online') {
-    const isStopped = groupOf(await stateOf(context), subject.group)?.mode === 'standby';
+    const isStopped = (await groupStatusOf(context, subject.group)).mode === 'standby';
     if (isStopped) context.notice(movedText('online --group GROUP', 'start GROUP'));
   }
   // Plain maintenance starts and stops nothing.

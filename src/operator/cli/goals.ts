@@ -12,7 +12,10 @@ export type Goal = (status: ClusterStatus) => readonly Progress[];
 
 const FINAL = /^(GIVEN_UP|GROUP_RESTS|FAILOVERS_SPENT|STOP_BLOCKED)\b/;
 /** Each healthy start or move passes through these waits. Their codes would read as errors. */
-const USUAL_STEP = /^(BOOT_GRACE|OWNER_NOT_RUNNING|OWNER_STOPPING): /;
+const USUAL_STEP =
+  /^(BOOT_GRACE|OWNER_NOT_RUNNING|OWNER_STOPPING|PREFLIGHT_UNKNOWN|GROUP_STANDBY): /;
+/** While a node has not yet checked a new group, the planner lists that as the node's objection. */
+const NOT_CHECKED = /: [^:]+: PREFLIGHT_UNKNOWN.*$/;
 
 /** The chosen groups are served, or stopped, as their modes demand. */
 export function groupsSettle(isChosen: (group: GroupStatus) => boolean): Goal {
@@ -75,7 +78,7 @@ export function groupsVanish(names: readonly string[]): Goal {
     names.map((name) => {
       const left = groups.find(({ group }) => group === name);
       if (left === undefined) return reached(name, `${name} is deleted`);
-      return waits(left, `${name} has not stopped${left.why && `: ${left.why}`}`);
+      return waits(left, `${name} is stopping${left.why && `: ${withoutUsualCode(left.why)}`}`);
     });
 }
 
@@ -109,7 +112,10 @@ export function nodeEmpties(node: string, had: readonly string[]): Goal {
         text: `${name} stays on ${node}: RESTART_UNSAFE: ${unsafeRestart}`,
       };
     if (!pinned)
-      return waits(group, `${name} is still on ${node}: ${why || 'no other node has taken it'}`);
+      return waits(
+        group,
+        `${name} is still on ${node}: ${withoutUsualCode(why) || 'waiting for another node to take it'}`,
+      );
     return reached(
       name,
       `${name} stays, because it may run only there; \`holdfast stop ${name}\` stops it`,
@@ -165,7 +171,8 @@ function settles(status: ClusterStatus, group: GroupStatus): Progress {
   const { group: name, owner, upTo, why, pending } = group;
   if (isInStandby(status, group)) {
     if (owner === null) return reached(name, `${name} is stopped`);
-    return waits(group, `${name} has not stopped on ${owner}${why && `: ${why}`}`);
+    const isUsual = !/^[A-Z_]+: /.test(why) || USUAL_STEP.test(why);
+    return waits(group, `${name} is stopping on ${owner}${isUsual ? '' : `: ${why}`}`);
   }
   if (isUp(group) && !pending)
     return reached(name, `${name} is ${upTo ? `up to ${upTo.resource}` : 'served'} on ${owner}`);
@@ -175,8 +182,12 @@ function settles(status: ClusterStatus, group: GroupStatus): Progress {
   const starting = group.resources.filter(({ state }) => state === 'starting');
   const step =
     starting.length === 0 ? '' : `; starting ${starting.map((one) => one.resource).join(', ')}`;
-  const news = why.replace(USUAL_STEP, '') || `${owner} is about to stop it`;
+  const news = withoutUsualCode(why) || `${owner} is about to stop it`;
   return waits(group, `${name}: ${news}${step}`);
+}
+
+function withoutUsualCode(why: string): string {
+  return USUAL_STEP.test(why) ? why.replace(USUAL_STEP, '').replace(NOT_CHECKED, '') : why;
 }
 
 function isUp({ phase, served, upTo }: GroupStatus): boolean {

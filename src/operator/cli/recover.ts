@@ -117,7 +117,7 @@ function renderWarning(terminal: Terminal, { node, state, lastIndex }: Survey): 
     ...(Object.values(state.groups).some(({ definition }) => hasPowerFence(definition))
       ? [
           `- A \`power-fence\` will switch ${names} off. If a BMC has no power, or a machine has`,
-          '  a new use, run `holdfast arm --force` before you set the cluster online.',
+          '  a new use, run `holdfast member confirm-off NODE` before you set the cluster online.',
         ]
       : []),
     ...always,

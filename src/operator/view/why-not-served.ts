@@ -105,8 +105,9 @@ export function whyNotServed(seen: SeenGroups, group: GroupState): string {
   const last = failure === undefined ? '' : `; last failure on ${failure.node}: ${failure.code}`;
   if (phase === 'taking-over')
     return `${owner} is taking the group over${progressOf(seen.view, group)}${last}${lackOfHeir(seen, group)}`;
-  if (phase === 'releasing') return `${owner} is handing the group over`;
-  return whyUnowned(seen, group) ?? `${owner ?? 'no node'} owns the group${last}`;
+  if (phase === 'releasing')
+    return `${owner} is ${group.releaseReason === 'move' ? 'handing the group over' : 'stopping the group'}`;
+  return whyUnowned(seen, group) ?? `the leader is choosing a node for it${last}`;
 }
 
 /** Only the leader has the planner's answer. But any node can tell that a dead owner has no eligible successor. */

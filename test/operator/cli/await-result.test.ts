@@ -67,7 +67,7 @@ it.each<[string, Change, Goal]>([
   ['no user pg', { ...down('GIVEN_UP: x'), failures }, allSettles()],
   ['DISK_NOT_FOUND', down('NO_ELIGIBLE_NODE: node2: DISK_NOT_FOUND'), allSettles()],
   ['about to stop', { pending: true }, allSettles()],
-  ['has not stopped', { mode: 'standby' }, allSettles()],
+  ['is stopping on node2', { mode: 'standby' }, allSettles()],
   ['and not on node3', { failures }, groupMoves('ledger', 'node1', 'node3')],
   ['and not on another node', {}, groupMoves('ledger', 'node2', null)],
   ['still on node2', {}, nodeEmpties('node2', [])],

@@ -145,7 +145,7 @@ describe('a command', () => {
       ['setRole', { node: 'node1', role: 'learner', force: false }],
     ],
     [
-      ['standby', 'node1'],
+      ['standby', 'node1', '--no-wait'],
       ['setMode', { kind: 'node', node: 'node1' }, 'standby'],
     ],
     [

@@ -275,7 +275,10 @@ describe('joining', () => {
     const words = ['--node', 'n4', ...own, '--config', join(etc, 'holdfast.yaml')];
     const failed = problemOf(await joining(...words));
     expect(failed.code).toBe('CONFIG_UNWRITABLE');
-    expect(failed.context).toMatchObject({ token, admitted: expect.stringContaining('leave n4') });
+    expect(failed.context).toMatchObject({
+      token,
+      admitted: expect.stringContaining('member remove n4'),
+    });
     await member.stop();
     rmSync(etc);
     const again = await answering(() => undefined);

@@ -165,7 +165,7 @@ export function checkErrors(all: Readonly<ReturnType<typeof errorFacts>>): Findi
     .map(({ group, resource, device, errors }) =>
       warning(
         `${group}/${resource}: the kernel has found ${counted(errors, 'error')} since the last check`,
-        `run \`holdfast standby --group ${group}\`, and then \`e2fsck -f ${device}\` on this node`,
+        `run \`holdfast stop ${group}\`, and then \`e2fsck -f ${device}\` on this node`,
       ),
     );
 }
