@@ -806,7 +806,7 @@ export const PROBLEMS = {
     cause:
       'the node has lost writes: its disk was rolled back to a snapshot, or a clone of it has run elsewhere',
     remedy:
-      'use `holdfast invite --replace NAME`, then `join --replace NAME`; without a majority, `holdfast cluster recover`',
+      'use `holdfast invite --replace NAME`, then `join --replace NAME`; without quorum, `holdfast cluster recover`',
   },
   DUPLICATE_NODE: {
     cause:
@@ -1610,7 +1610,7 @@ export const PROBLEMS = {
     cause:
       "the owner's lease was extended for a restart or a disarm, so no other node may take over the group",
     remedy:
-      'wait until the lease expires; if you are sure that the machine is powered off, run `holdfast member confirm-off NODE`',
+      'wait until the lease expires; if the machine really is powered off, run `holdfast member confirm-off NODE`',
   },
   DISARM_UNCONFIRMED: {
     cause: 'the owners of these groups have no long lease yet, so the groups still need a majority',

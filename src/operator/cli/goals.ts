@@ -114,7 +114,7 @@ export function nodeEmpties(node: string, had: readonly string[]): Goal {
     if (!pinned)
       return waits(
         group,
-        `${name} is still on ${node}: ${withoutUsualCode(why) || 'waiting for another node to take it'}`,
+        `${name} is still on ${node}: ${withoutUsualCode(why) || 'no node has taken it yet'}`,
       );
     return reached(
       name,

@@ -104,6 +104,6 @@ it.each([
 
 it('a deleted group is awaited until it has stopped', async () => {
   const blocked = wait({ why: 'STOP_BLOCKED: x' }, Infinity, groupsVanish(['ledger']));
-  await expect(blocked.result).rejects.toThrow('ledger has not stopped');
+  await expect(blocked.result).rejects.toThrow('ledger is stopping');
   expect(await wait({}, 0, groupsVanish(['web'])).result).toEqual(['web is deleted']);
 });
