@@ -1144,6 +1144,10 @@ export const PROBLEMS = {
     cause: "the application's process exited unexpectedly",
     remedy: 'read the log file of the application; the message names it',
   },
+  APPLICATION_STOPPED: {
+    cause: 'a service was shut down or restarted with its own tools, such as `pg_ctl`',
+    remedy: 'Holdfast starts it again on the same node; to keep it down, stop its group',
+  },
   APPLICATION_STARTING: {
     cause: "the application's probe reports that it is still starting or busy (exit status 75)",
     remedy: 'wait; Holdfast does not restart the application as long as it makes progress',

@@ -98,13 +98,15 @@ test('a disarmed group runs on without a majority, even through a restart', asyn
   await expectNothingMoved();
 });
 
-test('an application that dies between two daemons starts anew, and no record is lost', async () => {
+test('an application that dies between two daemons is restarted in place, and no record is lost', async () => {
   await end('SIGUSR2');
   signalAll(application, 'SIGKILL');
   cluster.startDaemon(owner);
-  await cluster.served({ after: epoch });
+  await waitUntil('another application runs', () =>
+    applications().some((pid) => !application.includes(pid)),
+  );
   await load.waitForAcknowledged(10, PATIENCE_MS);
   await load.stop();
   expect(await load.verify()).toMatchObject({ ok: true, lost: 0, phantom: 0 });
-  expect(cluster.logOf(owner)).toContain('could not adopt');
+  expect(await calmOf(cluster)).toMatchObject({ owner, epoch });
 });

@@ -3,6 +3,9 @@
  * is complete, the agents cannot freeze or stop all that runs. So any trouble fails the adoption, and the guardian
  * tears the group down. An orderly stop waits.
  *
+ * An application that has only ended is no such trouble, because its agent knows its control group. It is restarted
+ * in place once the adoption is complete.
+ *
  * A lapse is no such trouble if the guardian can freeze the group. The adoption then waits for a grant. After that,
  * it starts the addresses anew, and resumes each application that it has adopted.
  */
@@ -12,6 +15,13 @@ import type { RunEvent, RunResource } from '../../resources/run/run-types.ts';
 
 /** What the guardian does to the inherited group at a lapse. `frozen`: it has done so at least once. */
 export type InheritedFreeze = 'impossible' | 'possible' | 'frozen';
+
+const EXITS: readonly (string | null)[] = ['APPLICATION_EXITED', 'APPLICATION_STOPPED'];
+
+/** The run may get this event only after the adoption. */
+export function isPostponed(event: RunEvent): boolean {
+  return event.kind === 'broken' && EXITS.includes(event.code);
+}
 
 /** Returns the event that the run may get, or why the adoption has failed. */
 export function judgeAdoption(
@@ -24,7 +34,10 @@ export function judgeAdoption(
       return { kind: 'deadline' };
     case 'action-done': {
       const { resource, end } = event;
-      const ok = end.ok || resources.some((one) => one.name === resource && mayBeDown(one));
+      const ok =
+        end.ok ||
+        end.code === 'APPLICATION_EXITED' ||
+        resources.some((one) => one.name === resource && mayBeDown(one));
       const isFrozen =
         freeze === 'frozen' &&
         resources.some((known) => known.name === resource && isApplication(known));

@@ -44,7 +44,7 @@ import { timeThatSuffices, withTimeToStart } from '../../resources/run/start-tim
 import { type Context, Part } from '../context.ts';
 import { type Effect, type GroupContext, log, report } from '../effects.ts';
 import type { NodeEvent, OfKind, Ownership, OwnershipEvent } from '../events.ts';
-import { type InheritedFreeze, judgeAdoption } from './adoption.ts';
+import { type InheritedFreeze, isPostponed, judgeAdoption } from './adoption.ts';
 import { comesBackInTime, type Handover } from './handover.ts';
 import { type LapseRule, lapseRuleOf } from './lapse-rule.ts';
 import { type Health, type ResourceReport, recoveryOf, reportOn } from './resource-report.ts';
@@ -103,6 +103,7 @@ export class OwnedGroup extends Part<keyof Node> {
   private handover: Handover | null = null;
   /** `stopping`: an orderly stop waits for the end of the adoption. Null: none, or it has succeeded. */
   private adoption: 'running' | 'stopping' | 'failed' | null = null;
+  private readonly afterAdoption: RunEvent[] = [];
   private inheritedFreeze: InheritedFreeze = 'impossible';
   /** Whether the agents can tell the guardian how to freeze the group, and whether the guardian was told to. */
   private guardianFreeze: 'impossible' | 'unwanted' | 'wanted' = 'impossible';
@@ -384,6 +385,10 @@ export class OwnedGroup extends Part<keyof Node> {
   /** Returns the event that the run gets in place of this one. */
   private duringAdoption(event: RunEvent): RunEvent {
     if (event.kind === 'stop') this.adoption = 'stopping';
+    if (isPostponed(event)) {
+      this.afterAdoption.push(event);
+      return { kind: 'deadline' };
+    }
     const judged = judgeAdoption(event, this.run.resources(), this.inheritedFreeze);
     return judged.kind === 'failed' ? this.failAdoption(judged.why) : judged;
   }
@@ -408,6 +413,7 @@ export class OwnedGroup extends Part<keyof Node> {
       { kind: 'handover', ...this.ownership, handover: null },
       log('info', 'the group was adopted from the earlier daemon', this.ownership),
     );
+    for (const event of this.afterAdoption.splice(0)) this.stepRun(event, now);
     if (mustStop) this.stepRun({ kind: 'stop' }, now);
   }
 

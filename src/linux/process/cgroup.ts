@@ -10,8 +10,9 @@ import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { type Bound, pollUntil } from '../deadline.ts';
 import { textOf } from '../disk/kernel-files.ts';
+import { writeFile } from '../files.ts';
 import { mounts } from '../mounts.ts';
-import { sendSignal } from './process.ts';
+import { isRunning, type ProcessMark, sendSignal } from './process.ts';
 import { run } from './run.ts';
 
 /** Where a hierarchy is mounted when the machine has none. */
@@ -136,6 +137,15 @@ export function signalCgroup(path: string, signal: NodeJS.Signals): readonly num
   const pids = members(path);
   for (const pid of pids) sendSignal(pid, signal);
   return pids;
+}
+
+/** Moves a process into the group. One that has ended is a success. @throws HoldfastError CGROUP_FAILED */
+export async function moveToCgroup(path: string, mark: ProcessMark): Promise<void> {
+  if (!isRunning(mark)) return;
+  await writeFile(join(path, 'cgroup.procs'), `${mark.pid}`, { flag: 'r+' }).catch((cause) => {
+    if (isRunning(mark))
+      throw new HoldfastError('CGROUP_FAILED', { path, what: 'move' }, { cause });
+  });
 }
 
 /** Whether the process has entered the group: it does so by itself, a moment after it was started. */

@@ -61,6 +61,8 @@ export class ApplicationRun {
   stopping = false;
   isBackground = false;
   suspended = false;
+  /** An operator has started it, and not Holdfast. */
+  isForeign = false;
   /** The run before this one, on any node, has not ended in order. */
   followsCrash = false;
   /** A program that ends with status 0 while this holds, and leaves processes, has gone into the background. */

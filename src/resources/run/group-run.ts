@@ -187,7 +187,8 @@ export class GroupRun {
     if (code === OWNER_RESTARTED && slot.proof !== 'given') {
       slot.state = 'started';
       this.watch(slot);
-      this.giveUp(code, what);
+      if (this.runs && this.slots.mayRestart(slot)) this.remount(slot, what);
+      else this.giveUp(code, what);
       return;
     }
     // A lapse takes the addresses away, perhaps just when the application binds to one. That is not its fault.
@@ -209,6 +210,15 @@ export class GroupRun {
     const words = this.kills.failed(slot, this.now);
     if (words !== null) this.say(`${words}: ${end.detail}`);
     if (this.kills.dangers.includes(slot)) this.reset(slot, end.detail);
+  }
+
+  /** The unmount drops whatever the page cache holds, so the new mount needs no proof of the old one. */
+  private remount(slot: Slot, why: string): void {
+    this.say(why);
+    slot.proof = 'due';
+    for (const user of this.slots.withDependents(slot)) {
+      if (user.state !== 'stopped') user.owed = 'stop';
+    }
   }
 
   private started(slot: Slot, end: ActionEnd): void {
@@ -287,7 +297,9 @@ export class GroupRun {
     const mayHelp = !isStorage || (code === 'NOT_RUNNING' && this.phase === 'serving');
     const isPossible = mayHelp && this.leaseValid && this.slots.mayRestart(slot);
     const isFull = lacksRoom(slot, code);
-    if (!isPossible || (!isFull && !this.budget.takeRestart())) {
+    const isFree =
+      isFull || (code === 'APPLICATION_STOPPED' && this.budget.takeRestartByHand(this.now));
+    if (!isPossible || (!isFree && !this.budget.takeRestart())) {
       if (isStorage) this.kill(code, what);
       else this.giveUp(code, what);
       return;

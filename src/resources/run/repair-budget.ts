@@ -5,6 +5,9 @@
  * The window of the restarts counts only time in which the group has served. A hang may take minutes to notice and
  * to end, and an application that always hangs here must still leave.
  *
+ * A service that an operator has shut down with its own tools has not failed. Those restarts have a larger budget of
+ * their own, so that a service that keeps ending like that still leaves.
+ *
  * One restart of the network removes an address, takes the link down and removes the address again. So a few repairs
  * in quick succession count as one incident.
  */
@@ -14,6 +17,7 @@ import type { RunOptions } from './run-types.ts';
 const INCIDENT = { lastsMs: 5_000, mostRepairs: 5 } as const;
 /** One incident after the other stays below this. */
 const FIGHT = { incidents: 20, windowMs: 60_000 } as const;
+const BY_HAND = { count: 10, windowMs: 60_000 } as const;
 
 type Incident = { readonly sinceMs: Millis; repairs: number };
 
@@ -24,6 +28,8 @@ export class RepairBudget {
   private servesSinceMs: Millis = Infinity;
   /** The value of `servedMs` at each restart. */
   private restartedMs: Millis[] = [];
+  /** When each restart after a shutdown by hand began. */
+  private byHandMs: Millis[] = [];
   private incidents: Incident[] = [];
 
   constructor(allowed: RunOptions['restarts']) {
@@ -45,6 +51,14 @@ export class RepairBudget {
     this.restartedMs = this.restartedMs.filter((at) => servedMs - at < allowed.windowMs);
     if (this.restartedMs.length >= allowed.count) return false;
     this.restartedMs.push(servedMs);
+    return true;
+  }
+
+  /** False: this restart counts like one after a crash. */
+  takeRestartByHand(now: Millis): boolean {
+    this.byHandMs = this.byHandMs.filter((at) => now - at < BY_HAND.windowMs);
+    if (this.byHandMs.length >= BY_HAND.count) return false;
+    this.byHandMs.push(now);
     return true;
   }
 

@@ -98,6 +98,16 @@ export type Service = {
   programs(): Promise<readonly string[]>;
   /** The parameters of its `application`. */
   application(site: Site): Readonly<Record<string, Parameter> & { command: readonly string[] }>;
+  /**
+   * A file in `site.run` that begins with the server's process id, and that only a crash leaves behind. It tells how a
+   * server has ended that is no child of the daemon.
+   */
+  pidFile?(site: Site): string;
+  /**
+   * For a server that works in its data directory (`outside-servers.ts`): the name of its processes, and that of the
+   * tool with which operators restart it.
+   */
+  readonly byHand?: { readonly server: string; readonly tool?: string };
   /** Fills the empty directory `draft` with new data. */
   create(draft: string, site: Site, setup: Setup): Promise<void>;
   /** Refuses content that the server would ignore or harm, and says how to convert it. Changes nothing. */

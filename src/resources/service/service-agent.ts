@@ -14,7 +14,10 @@ import { FROZEN, noProgram, outcomeOf } from '../outcome.ts';
 import { misconfigured, reused } from '../parameters.ts';
 import { mountsOf } from '../prerequisites/survey.ts';
 import type { ProcessHomeOptions } from '../programs/process-home.ts';
+import { untilReleased } from '../programs/readiness.ts';
+import { WIND_UP_MS } from '../programs/start-progress.ts';
 import { ApplicationAgent, type OwnLogic } from '../types/application/agent.ts';
+import { pidIn } from '../types/application/pid-file.ts';
 import { parseCidr } from '../values.ts';
 import { DEGRADED } from '../verdict.ts';
 import { Audits } from './audits.ts';
@@ -32,6 +35,7 @@ import {
   readInstallation,
 } from './installation.ts';
 import { serviceSchema } from './manifest.ts';
+import { OutsideServers, type Subject, TOOL_WAIT_MS } from './outside-servers.ts';
 import type { Service, Site } from './port.ts';
 import { givenProbes } from './probe.ts';
 import { logLimitBytes, recoveryMs } from './recovery.ts';
@@ -45,6 +49,8 @@ type Resource = Omit<ServiceAction, 'signal'>;
 const MONITOR_SHARE = 0.8;
 /** A stop waits no longer for its clean-up and its seal. Without a seal, the next start only checks less. */
 const AFTER_STOP_TIMEOUT_MS: Millis = 2_000;
+/** An operator's tool may cross a start or a stop again and again, as in a loop of a script. */
+const MOST_TRIES = 5;
 
 export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
   protected readonly schema = serviceSchema;
@@ -54,6 +60,7 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
   readonly #clock: Clock;
   readonly #installation: RecentInstallation;
   readonly #audits: Audits;
+  readonly #outside: OutsideServers;
   /** The arguments that switch to the service's user, as last looked up. */
   #userPrefix: readonly string[] | null = null;
 
@@ -64,10 +71,10 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
     this.#clock = options.clock;
     this.#installation = new RecentInstallation(service, options.clock);
     this.#audits = new Audits(options.clock);
+    this.#outside = new OutsideServers(this.#applications, service, options.clock);
   }
 
   protected override onPrepare = this.#passOn('prepare');
-  protected override onSuspend = this.#passOn('suspend');
   protected override onResume = this.#passOn('resume');
 
   readonly freezeSteps: NonNullable<ResourceAgent['freezeSteps']> = (definition, context) =>
@@ -99,9 +106,52 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
       const options = this.#dataOptions({ ...action, signal }, setup, installed);
       return prepareData(options, logLimitBytes(action));
     };
+    const subject = this.#subjectOf(action);
+    this.#outside.endSearch(subject);
+    const outcome = await this.#startOwnServer(action, setUp);
+    if (outcome.status === 0) this.#outside.beginSearch(subject);
+    return outcome;
+  }
+
+  /** A start that an operator's tool has crossed says nothing about this node, so it is repeated. */
+  async #startOwnServer(action: ServiceAction, setUp: OwnLogic['setUp']): Promise<Outcome> {
+    const subject = this.#subjectOf(action);
     const [definition, context] = this.#asApplication(action);
-    const starting = { ...context, setUp };
-    return await this.#applications.start(definition, starting);
+    // A server that fails to start removes its PID file too, so only the status counts.
+    const isGracefulExit: OwnLogic['isGracefulExit'] = async ({ status }) => status === 0;
+    const starting = { ...context, setUp, isGracefulExit };
+    await this.#outside.takeIn(subject);
+    let isCrossed = this.#applications.runsForeign(action);
+    for (let tries = 1; ; tries += 1) {
+      if (isCrossed) {
+        await untilReleased(this.#clock, action);
+        await this.#stopForeignServers(action);
+      }
+      const outcome = await this.#applications.start(definition, starting);
+      if (outcome.status === 0 || tries === MOST_TRIES) return outcome;
+      isCrossed = (await this.#outside.takeIn(subject)) || outcome.code === 'APPLICATION_STOPPED';
+      if (!isCrossed) return outcome;
+    }
+  }
+
+  /** Stops gracefully what operators have started. Null: there was no such server. */
+  async #stopForeignServers(action: ServiceAction): Promise<Outcome | null> {
+    const subject = this.#subjectOf(action);
+    let stopped: Outcome | null = null;
+    for (let tries = 0; tries < MOST_TRIES && (stopped?.status ?? 0) === 0; tries += 1) {
+      action.progress?.({ withinMs: TOOL_WAIT_MS + WIND_UP_MS });
+      await this.#outside.takeInAfterTool(subject);
+      if (!this.#applications.runsForeign(action)) break;
+      await untilReleased(this.#clock, action);
+      stopped = await this.#applications.stop(...this.#asApplication(action));
+    }
+    return stopped;
+  }
+
+  protected override async onSuspend(action: ServiceAction): Promise<Outcome> {
+    if (!this.#applications.runs(action) && this.#outside.isSearching(this.#subjectOf(action)))
+      await this.#outside.takeIn(this.#subjectOf(action));
+    return await this.#applications.suspend(...this.#asApplication(action));
   }
 
   /** Trouble with the data of a running server is only a warning, because a restart would be refused. */
@@ -131,11 +181,17 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
 
   protected async onStop(action: ServiceAction): Promise<Outcome> {
     this.#audits.end(keyOf(action));
-    const [definition, context] = this.#asApplication(action);
-    const wasRunning = this.#applications.runs(action);
-    const stopped = await this.#applications.stop(definition, context);
+    this.#outside.endSearch(this.#subjectOf(action));
+    const stop = () => this.#applications.stop(...this.#asApplication(action));
+    const isOwnRunning = this.#applications.runs(action) && !this.#applications.runsForeign(action);
+    const own = isOwnRunning ? await stop() : null;
+    if (own !== null && own.status !== 0) return own;
+    // Also after the stop of its own server: a `pg_ctl restart` may have waited for just that.
+    const foreign = await this.#stopForeignServers(action);
+    const stopped = foreign ?? own ?? (await stop());
     if (stopped.status !== 0) return stopped;
-    const wasGraceful = wasRunning && !stopped.byForce;
+    // The operator may start another server, which would break the seal.
+    const wasGraceful = stopped === own && !stopped.byForce;
     action.progress?.({ withinMs: 2 * AFTER_STOP_TIMEOUT_MS });
     const { detail } = await withDeadline({
       clock: this.#clock,
@@ -150,9 +206,15 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
     return { ...stopped, detail: details.join('; ') };
   }
 
-  protected override onKill(action: ServiceAction): Promise<Outcome> {
+  protected override async onKill(action: ServiceAction): Promise<Outcome> {
     this.#audits.end(keyOf(action));
-    return this.#applications.kill(...this.#asApplication(action));
+    const subject = this.#subjectOf(action);
+    this.#outside.endSearch(subject);
+    const kill = () => this.#applications.kill(...this.#asApplication(action));
+    const killed = await kill();
+    if (killed.status !== 0) return killed;
+    await this.#outside.takeIn(subject);
+    return await kill();
   }
 
   async #audit(action: ServiceAction): Promise<Outcome> {
@@ -237,8 +299,11 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
     return this.#applications.note(...this.#asApplication(action));
   }
 
-  protected override onAdopt(action: ServiceAction, note: unknown): Promise<Outcome> {
-    return this.#applications.adopt(...this.#asApplication(action), note);
+  protected override async onAdopt(action: ServiceAction, note: unknown): Promise<Outcome> {
+    const outcome = await this.#applications.adopt(...this.#asApplication(action), note);
+    if (outcome.status === 0 || outcome.code === 'APPLICATION_EXITED')
+      this.#outside.beginSearch(this.#subjectOf(action));
+    return outcome;
   }
 
   protected override onWatch(action: ServiceAction, changed: Changed): void {
@@ -249,15 +314,26 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
     return this.#applications.teardown(...this.#asApplication(action));
   }
 
-  #passOn(verb: 'prepare' | 'suspend' | 'resume') {
+  #passOn(verb: 'prepare' | 'resume') {
     return (action: ServiceAction) => this.#applications[verb](...this.#asApplication(action));
+  }
+
+  #subjectOf(action: ServiceAction): Subject {
+    const [application] = this.#asApplication(action);
+    const site = siteOf(action);
+    return { application, directory: site.directory, pidFile: this.#service.pidFile?.(site) };
   }
 
   #asApplication<Context extends Resource>(action: Context) {
     const site = siteOf(action);
-    const { application, probe } = this.#service;
+    const { application, probe, pidFile } = this.#service;
     const logic: OwnLogic = {
       probe: (bound) => probe(site, bound),
+      async isGracefulExit({ status, signal }, pid) {
+        const isStatusKnown = status !== null || signal !== null;
+        if (isStatusKnown || pidFile === undefined) return status === 0;
+        return (await pidIn(pidFile(site))) !== pid;
+      },
     };
     const probes = givenProbes(action.parameters, this.#service);
     const own = application(site);

@@ -291,6 +291,22 @@ it('an application that an operator has stopped in maintenance does not fail the
   expect([owner.phase, ofKind(owner.effects, 'act')]).toEqual(['serving', []]);
 });
 
+it.each(['APPLICATION_EXITED', 'APPLICATION_STOPPED'])(
+  'an application that ends during the adoption is restarted in place after it: %s',
+  (code) => {
+    const { owner } = aRestart();
+    owner.step({ kind: 'broken', ...WEB, resource: 'app', code, detail: '' });
+    expect(owner.asked('stop')).toEqual([]);
+    owner.finish();
+    expect([owner.asked('stop'), owner.phase]).toEqual([['app'], 'serving']);
+    expect(owner.asked('start')).toContain('app');
+    expect([ofKind(owner.effects, 'tear-down'), submitted(owner, 'takeover-failed')]).toEqual([
+      [],
+      [],
+    ]);
+  },
+);
+
 it('an orderly stop waits until each resource is adopted', () => {
   const { owner } = aRestart();
   owner.step({ kind: 'leave' });

@@ -33,6 +33,19 @@ const failsThrice = (run: GroupRun, name: string) =>
   [1, 2, 3].flatMap(() => done(run, 'kill', name, 0, false));
 
 describe('a restart in place', () => {
+  it('after a shutdown by hand leaves the restarts for crashes, but not for ever', () => {
+    const { run, effects } = begin(0, RESOURCES, 1);
+    play(run, [...effects, ...run.step({ kind: 'lease', state: 'serve' }, 0)]);
+    const phaseAfter = (code: string) => {
+      play(run, breaks(run, 'ledger', code));
+      return run.phase;
+    };
+    for (let times = 0; times < 10; times += 1)
+      expect(phaseAfter('APPLICATION_STOPPED')).toBe('serving');
+    expect(phaseAfter('APPLICATION_EXITED')).toBe('serving');
+    expect(phaseAfter('APPLICATION_STOPPED')).toBe('down');
+  });
+
   it('stops the dependents first, each with its own timeout', () => {
     const run = serving(WITH_WEB);
     const all = play(run, breaks(run, 'ledger'));
@@ -153,16 +166,41 @@ describe('a group that is given back', () => {
     expect(acts(play(run, done(run, 'start', 'web', 0, false)))).toEqual(['stop web', ...IN_ORDER]);
   });
 
-  it.each([
-    ['OWNER_RESTARTED', ['stop mail', 'stop ledger']],
-    ['WRITES_LOST', ['kill mac', 'kill ip', 'kill ledger', 'kill mail']],
-  ])('kills a healthy application only if the proof finds a loss: %s', (code, expected) => {
+  function afterFailedProof(code: string) {
     const run = serving([resource('mail', 'application', ['data']), ...RESOURCES]);
     playUntil(run, breaks(run, 'ledger'), 'start data');
     const end = { ok: false, code, detail: '', startedMs: 0, endedMs: 0, spawnedMs: null };
-    const first = run.step({ kind: 'action-done', resource: 'data', verb: 'start', end }, 0);
-    expect(acts(first).toSorted()).toEqual(expected.toSorted());
-    expect(commands(play(run, first))).toMatchObject([{ clean: false }, { code }]);
+    return {
+      run,
+      first: run.step({ kind: 'action-done', resource: 'data', verb: 'start', end }, 0),
+    };
+  }
+
+  it('kills a healthy application only if the proof finds a loss', () => {
+    const { run, first } = afterFailedProof('WRITES_LOST');
+    expect(acts(first).toSorted()).toEqual(['kill ip', 'kill ledger', 'kill mac', 'kill mail']);
+    expect(commands(play(run, first))).toMatchObject([{ clean: false }, { code: 'WRITES_LOST' }]);
+  });
+
+  it('replaces an adopted mount, which cannot give its proof, and keeps the group', () => {
+    const { run, first } = afterFailedProof('OWNER_RESTARTED');
+    const all = play(run, first);
+    expect(acts(all).filter((act) => /^(stop|start|kill) (mail|data|lun)/.test(act))).toEqual([
+      'stop mail',
+      'stop data',
+      'start data',
+      'start mail',
+    ]);
+    expect(acts(all).indexOf('start ledger')).toBeGreaterThan(acts(all).indexOf('start data'));
+    expect([run.phase, ...proposed(all)]).toEqual(['serving', 'serving']);
+  });
+
+  it('gives the group up if the adopted mount cannot be unmounted', () => {
+    const { run, first } = afterFailedProof('OWNER_RESTARTED');
+    playUntil(run, first, 'stop data');
+    const all = play(run, done(run, 'stop', 'data', 0, false));
+    expect(acts(all).filter((act) => act.startsWith('start'))).toEqual([]);
+    expect(proposed(all)).toContain('takeover-failed');
   });
 
   it('kills the storage below a mount that has not stopped', () => {

@@ -9,13 +9,16 @@
  * Reference: setsid(2), cgroup-v2.rst.
  */
 import { z } from 'zod';
+import type { ResourceDefinition } from '../../../cluster/definition.ts';
 import { HoldfastError } from '../../../lib/error.ts';
 import type { Epoch, Millis } from '../../../lib/ids.ts';
 import { hideValues } from '../../../lib/secrets.ts';
-import { watchUntilEmpty } from '../../../linux/process/cgroup.ts';
+import { isMember, moveToCgroup, watchUntilEmpty } from '../../../linux/process/cgroup.ts';
+import type { Ending } from '../../../linux/process/launch.ts';
+import { isRunning, type ProcessMark } from '../../../linux/process/process.ts';
 import type { Variables } from '../../../linux/process/variables.ts';
 import type { Teardown } from '../../../linux/teardown.ts';
-import { OK, type Outcome, type ResourceAgent } from '../../agent.ts';
+import { type ActionContext, OK, type Outcome, type ResourceAgent } from '../../agent.ts';
 import { type Action, BaseAgent, type Changed, keyOf } from '../../base-agent.ts';
 import { FROZEN, failed, notRunning, outcomeOfError } from '../../outcome.ts';
 import type { ApplicationRun } from '../../programs/application-run.ts';
@@ -56,6 +59,8 @@ export type OwnLogic = {
   /** Resolves with more arguments for `command`. */
   readonly setUp?: (command: Command, signal: AbortSignal) => Promise<readonly string[]>;
   readonly probe?: Probe;
+  /** Whether the main process was shut down, and has not crashed. The status is known only for a child. Default: no. */
+  readonly isGracefulExit?: (ending: Ending, pid: number) => Promise<boolean>;
 };
 
 type ApplicationAction = Action<typeof applicationSchema> & OwnLogic;
@@ -78,6 +83,42 @@ export class ApplicationAgent extends BaseAgent<typeof applicationSchema> {
   /** Whether the application runs under this daemon. Asks no probe. */
   runs(action: Action): boolean {
     return this.#running.get(keyOf(action))?.isAlive() === true;
+  }
+
+  /** Whether the application that runs is one that `takeIn` has got. */
+  runsForeign(action: Action): boolean {
+    return this.runs(action) && this.#running.get(keyOf(action))?.isForeign === true;
+  }
+
+  /** Resolves when the present main process has ended, or at once if there is none. */
+  async untilEnded(action: Action): Promise<void> {
+    await this.#running.get(keyOf(action))?.ended;
+  }
+
+  /**
+   * Moves processes that another program has started into the control group. Unless the application runs,
+   * `mainPid` becomes its main process, or else the first one that was outside. Returns whether anything has changed.
+   *
+   * @throws HoldfastError CGROUP_FAILED
+   */
+  async takeIn(
+    resource: ResourceDefinition & ActionContext,
+    processes: readonly ProcessMark[],
+    mainPid: number | null,
+  ): Promise<boolean> {
+    const action = this.action(resource, resource);
+    const cgroup = await this.#homes.make(action);
+    if (cgroup === null) return false;
+    const outside = processes.filter((mark) => isRunning(mark) && !isMember(cgroup, mark.pid));
+    for (const mark of outside) await moveToCgroup(cgroup, mark);
+    // An earlier daemon may have moved it already.
+    const main = processes.find(({ pid }) => pid === mainPid) ?? outside[0];
+    if (main === undefined || this.runs(action)) return outside.length > 0;
+    const run = await this.#register(action);
+    run.adopt({ pid: main.pid, startTicks: main.startTicks });
+    run.isForeign = true;
+    run.suspended = this.#homes.isFrozen(action);
+    return true;
   }
 
   /** The HOLDFAST_ variables of the next start. */
@@ -135,7 +176,7 @@ export class ApplicationAgent extends BaseAgent<typeof applicationSchema> {
       (await this.#begin(run, action, untilMs)) ?? (await started(run, action, untilMs, heard));
     if (outcome.status !== 0 || pidFile === null) return outcome;
     if (await followPidFile(pidFile, run, action.startTimeoutMs / 2, action)) return outcome;
-    return run.isAlive() ? failed('PID_FILE_INVALID', pidFile.path) : await ended(run);
+    return run.isAlive() ? failed('PID_FILE_INVALID', pidFile.path) : await ended(run, action);
   }
 
   protected override onNote(action: ApplicationAction): unknown {
@@ -148,7 +189,8 @@ export class ApplicationAgent extends BaseAgent<typeof applicationSchema> {
     if (mark === undefined) return notRunning('the earlier daemon has not started it');
     const run = await this.#register(action);
     run.adopt(mark);
-    if (!run.isAlive()) return notRunning('it ended while the daemon restarted');
+    if (!run.isAlive())
+      return { ...notRunning('it ended while the daemon restarted'), code: 'APPLICATION_EXITED' };
     // A daemon in another control group could not freeze it.
     const { cgroup } = run.surroundings;
     return (await this.#homes.inhabited(action)) === cgroup
@@ -209,7 +251,9 @@ export class ApplicationAgent extends BaseAgent<typeof applicationSchema> {
 
   protected override async onSuspend(action: ApplicationAction): Promise<Outcome> {
     const run = this.#running.get(keyOf(action));
-    if (run?.hasProcesses === true) await run.freeze(action);
+    // A process may still be taken into the empty control group.
+    if (run?.hasProcesses === true || (run?.hasEnded === true && run.hasCgroup))
+      await run.freeze(action);
     return OK;
   }
 
@@ -226,7 +270,8 @@ export class ApplicationAgent extends BaseAgent<typeof applicationSchema> {
     const run = this.#running.get(key);
     if (run === undefined) return notRunning('not started by this daemon');
     this.#homes.boundLog(action);
-    if (!(await run.lives())) return await ended(run);
+    if (!(await run.lives())) return await ended(run, action);
+    if (run.isForeign) return stoppedByHand('it was restarted outside Holdfast');
     if (run.suspended) return FROZEN;
     const { monitor, readiness } = action.parameters;
     const timeoutMs = action.monitorTimeoutMs * PART;
@@ -244,7 +289,7 @@ export class ApplicationAgent extends BaseAgent<typeof applicationSchema> {
     const run = this.#running.get(keyOf(action));
     if (run === undefined) return;
     const tell = async () => {
-      if (!run.stopping && !action.signal.aborted) changed(await ended(run));
+      if (!run.stopping && !action.signal.aborted) changed(await ended(run, action));
     };
     const { cgroup } = run.surroundings;
     void run.ended.then(async () => {
@@ -332,7 +377,7 @@ async function started(
 ): Promise<Outcome> {
   const { parameters, signal, probe } = action;
   const { surroundings, logProblem, spawnedMs } = run;
-  const ifEnded = async () => ((await run.lives()) ? null : await ended(run));
+  const ifEnded = async () => ((await run.lives()) ? null : await ended(run, action));
   let recovers = tellsOfRecovery(parameters.progress);
   const options = {
     ...surroundings,
@@ -371,11 +416,17 @@ async function wordsOf(run: ApplicationRun, { parameters }: ApplicationAction): 
   return hideValues(await ownWords(parameters.progress, { cgroup, output }), environment);
 }
 
+function stoppedByHand(detail: string): Outcome {
+  return { ...notRunning(detail), code: 'APPLICATION_STOPPED' };
+}
+
 /** Describes an exit. The status may arrive a moment after the process is gone. */
-async function ended(run: ApplicationRun): Promise<Outcome> {
+async function ended(run: ApplicationRun, { isGracefulExit }: OwnLogic): Promise<Outcome> {
   const code = 'APPLICATION_EXITED';
   const ending = run.isBackground ? null : await run.ended;
   if (ending === null) return { ...notRunning('none of its processes runs'), code };
+  if (await isGracefulExit?.(ending, run.mainMark?.pid ?? 0))
+    return stoppedByHand('it was shut down outside Holdfast');
   const how = ending.signal ?? `status ${ending.status ?? 'unknown'}`;
   return { ...notRunning(`the process ended with ${how}${await run.lastLine()}`), code };
 }

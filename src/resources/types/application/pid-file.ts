@@ -51,8 +51,13 @@ async function namedProcess(
 ): Promise<ProcessMark | null> {
   const changed = await changeOf(path);
   if (changed === null || changed === changedBefore) return null;
-  const pid = Number.parseInt(await firstBytes(path).catch(() => ''), 10);
+  const pid = await pidIn(path);
   return isMember(cgroup, pid) ? markOf(pid) : null;
+}
+
+/** NaN if the file is missing, or does not begin with a number. */
+export async function pidIn(path: string): Promise<number> {
+  return Number.parseInt(await firstBytes(path).catch(() => ''), 10);
 }
 
 /** The program's user can replace the file by a link or a pipe at any moment. */

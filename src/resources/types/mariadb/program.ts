@@ -48,6 +48,9 @@ export const service: Service = {
     progress: 'mariadb',
   }),
 
+  pidFile: ({ run }) => `${run}/pid`,
+  byHand: { server: 'mariadbd' },
+
   /**
    * The system tables take about 20,000 small writes, and the mount option `sync` would wait for each of them. So they
    * are made on the local disk, and then copied. InnoDB's large files go straight into the draft.

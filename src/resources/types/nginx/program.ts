@@ -21,6 +21,8 @@ export const service: Service = {
     'stop-signal': 'SIGQUIT',
   }),
 
+  pidFile: ({ run }) => `${run}/pid`,
+
   create: (draft, _site, setup) => setup.run('install', '-d', `${draft}/www`),
 
   async vet({ directory }, _setup, { has }) {

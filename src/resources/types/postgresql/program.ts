@@ -42,6 +42,9 @@ export const service: Service = {
     progress: 'postgresql',
   }),
 
+  pidFile: socketLockOf,
+  byHand: { server: 'postgres', tool: 'pg_ctl' },
+
   /** The system identifier that initdb has chosen is the first field of the control file. */
   async identifier({ directory }, setup) {
     const control = `${directory}/global/pg_control`;
@@ -142,11 +145,18 @@ async function checkpointTablespaces(site: Site, setup: Setup): Promise<void> {
 }
 
 /** The lock file of a dead node may name an unrelated process of this node. */
-async function removeStaleLocks({ directory, run, port }: Site, setup: Setup): Promise<void> {
+async function removeStaleLocks(site: Site, setup: Setup): Promise<void> {
+  const { directory } = site;
   const lock = `${directory}/postmaster.pid`;
+  // A lock file that appears from now on belongs to a server that an operator has just started.
+  if ((await setup.metadata(lock)) === null) return await setup.run('rm', '-f', socketLockOf(site));
   // A server for a single user writes its number with a minus.
   const pid = Math.abs(Number(await setup.read('head', '-n1', lock)));
   // Only root can look into every process.
   if (await setup.asRoot.succeeds('test', directory, '-ef', `/proc/${pid}/cwd`)) return;
-  await setup.run('rm', '-f', lock, `${run}/.s.PGSQL.${port}.lock`);
+  await setup.run('rm', '-f', lock, socketLockOf(site));
+}
+
+function socketLockOf({ run, port }: Site): string {
+  return `${run}/.s.PGSQL.${port}.lock`;
 }

@@ -65,6 +65,9 @@ export const service: Service = {
     ],
   }),
 
+  pidFile: ({ run }) => `${run}/pid`,
+  byHand: { server: 'redis-server' },
+
   async controlFiles(site, setup) {
     const files = await filesOf(site, setup);
     return [`${site.directory}/${files.manifest}`, await currentLog(site, files, setup)];

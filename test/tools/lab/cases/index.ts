@@ -8,6 +8,7 @@ import { HICCUP_CASES } from './hiccups.ts';
 import { LAPSE_CASES } from './lapses.ts';
 import { LONG_LEASE_CASES } from './long-leases.ts';
 import { OUTAGE_CASES } from './outages.ts';
+import { OWN_TOOL_CASES } from './own-tools.ts';
 import { OWNER_CASES } from './owners.ts';
 import { PATH_CASES } from './paths.ts';
 import { RESERVATION_CASES } from './reservations.ts';
@@ -34,6 +35,7 @@ export const CASES: readonly Case[] = [
   ...PATH_CASES,
   ...TWO_SERVER_CASES,
   ...SERVICE_CASES,
+  ...OWN_TOOL_CASES,
   ...TCP_CLIENT_CASES,
   ...CONTROLS,
 ];

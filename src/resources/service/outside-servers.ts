@@ -1,0 +1,123 @@
+/**
+ * Finds a server that an operator has started on a service's data, as `pg_ctl restart` does. It runs outside the
+ * resource's control group, so no freeze, stop or guardian would reach it.
+ *
+ * Such a server is *taken in*: its processes move into the control group, and it becomes the resource's application.
+ * But it has passed no check of the data, and it has the operator's options and terminal. So the monitor reports it,
+ * and the restart in place stops it gracefully and starts Holdfast's own.
+ *
+ * The search runs only while the resource's own server is down. It goes on in maintenance, when no monitor asks.
+ */
+import type { ResourceDefinition } from '../../cluster/definition.ts';
+import { type Clock, WITHDRAWN } from '../../lib/clock.ts';
+import type { Millis } from '../../lib/ids.ts';
+import { realpath } from '../../linux/files.ts';
+import { KeyedMutex } from '../../linux/keyed-mutex.ts';
+import { findProcesses } from '../../linux/process/find.ts';
+import type { ActionContext } from '../agent.ts';
+import { keyOf } from '../base-agent.ts';
+import type { ApplicationAgent } from '../types/application/agent.ts';
+import { pidIn } from '../types/application/pid-file.ts';
+import type { Service } from './port.ts';
+
+const LOOK_EVERY_MS: Millis = 100;
+/** The tool may belong to another instance of the program, so its end is not awaited for longer. */
+export const TOOL_WAIT_MS: Millis = 5_000;
+/** A server may fork while its processes are moved. Once it is inside, its children are too. */
+const MOST_PASSES = 5;
+
+/** The resource as an application, the directory of its data, and `Service.pidFile`. */
+export type Subject = {
+  readonly application: ResourceDefinition & ActionContext;
+  readonly directory: string;
+  readonly pidFile: string | undefined;
+};
+
+export class OutsideServers {
+  readonly #applications: ApplicationAgent;
+  readonly #programs: Service['byHand'];
+  readonly #clock: Clock;
+  readonly #turns = new KeyedMutex();
+  readonly #searches = new Map<string, AbortController>();
+  /** Each directory without links, as /proc names it. */
+  readonly #realPaths = new Map<string, string>();
+
+  constructor(applications: ApplicationAgent, { byHand }: Service, clock: Clock) {
+    this.#applications = applications;
+    this.#programs = byHand;
+    this.#clock = clock;
+  }
+
+  /** Takes in each server that appears from now on, until `endSearch`. */
+  beginSearch(subject: Subject): void {
+    if (this.#programs === undefined) return;
+    this.endSearch(subject);
+    const search = new AbortController();
+    this.#searches.set(keyOf(subject.application), search);
+    const { signal } = search;
+    // Only the abort ends it.
+    this.#search({ ...subject, application: { ...subject.application, signal } }).catch(() => {});
+  }
+
+  endSearch({ application }: Subject): void {
+    this.#searches.get(keyOf(application))?.abort(WITHDRAWN);
+    this.#searches.delete(keyOf(application));
+  }
+
+  isSearching({ application }: Subject): boolean {
+    return this.#searches.has(keyOf(application));
+  }
+
+  /** Looks once. Returns whether a server was taken in. @throws HoldfastError CGROUP_FAILED */
+  async takeIn(subject: Subject): Promise<boolean> {
+    return (await this.#look(subject)).hasTakenIn;
+  }
+
+  /**
+   * Like `takeIn`, but first lets the operator's tool finish. Otherwise Holdfast would race with the server that the
+   * tool is about to start, or would stop that server before the tool has reported its success.
+   */
+  async takeInAfterTool(subject: Subject): Promise<void> {
+    const untilMs = this.#clock.now() + TOOL_WAIT_MS;
+    while ((await this.#look(subject)).isToolRunning && this.#clock.now() < untilMs)
+      await this.#clock.after(LOOK_EVERY_MS, subject.application.signal);
+  }
+
+  async #search(subject: Subject): Promise<void> {
+    const { application, directory } = subject;
+    // It may hang on a dead disk, so nothing waits for it.
+    realpath(directory).then(
+      (path) => this.#realPaths.set(directory, path),
+      () => {}, // The path as it is written is the best guess.
+    );
+    for (;;) {
+      await this.#applications.untilEnded(application);
+      application.signal.throwIfAborted();
+      await this.takeIn(subject).catch(() => {}); // The next look tries again, and a stop reports the error.
+      await this.#clock.after(LOOK_EVERY_MS, application.signal);
+    }
+  }
+
+  #look({ application, directory, pidFile }: Subject) {
+    return this.#turns.run(keyOf(application), async () => {
+      const look = { hasTakenIn: false, isToolRunning: false };
+      if (this.#programs === undefined) return look;
+      const { server, tool } = this.#programs;
+      const path = this.#realPaths.get(directory) ?? directory;
+      for (let pass = 0; pass < MOST_PASSES; pass += 1) {
+        const found = await findProcesses(tool === undefined ? [server] : [server, tool]);
+        look.isToolRunning = found.some(({ program }) => program === tool);
+        // Beside a running server, a second one fails at its lock and ends by itself.
+        if (!look.hasTakenIn && this.#applications.runs(application)) break;
+        const servers = found.filter(
+          (process) => process.program === server && process.directory === path,
+        );
+        if (servers.length === 0) break;
+        const mainPid = pidFile === undefined ? null : await pidIn(pidFile);
+        if (!(await this.#applications.takeIn(application, servers, mainPid))) break;
+        look.hasTakenIn = true;
+      }
+      return look;
+    });
+  }
+}
