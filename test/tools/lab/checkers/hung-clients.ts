@@ -24,11 +24,11 @@ function findingsOf(record: RoundRecord, { group, connectedAt, endedAt }: Wait):
   const dueAt = serving.at + toldWithinMs(record);
   const waitedUntilAt = endedAt ?? record.toAt;
   if (waitedUntilAt <= dueAt) return [];
-  // docs/limits.md: "The next owner's daemon has started after the old owner failed."
+  // docs/clients.md: "The next owner's daemon started after the old owner failed."
   const hasLostList = record.log.some(
     (entry) => entry.node === node && entry.event === 'starting' && entry.at <= dueAt,
   );
-  // docs/limits.md: "The next owner cannot reach the client when it takes the address."
+  // docs/clients.md: "The next owner cannot reach the client when it takes the address."
   const assignedAt = later.find(({ epoch }) => epoch === Number(serving.facts['epoch']))?.at;
   const takeover = { fromAt: assignedAt ?? record.fromAt, untilAt: dueAt };
   const isDisturbed = record.faults.some(

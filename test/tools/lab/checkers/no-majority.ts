@@ -56,7 +56,7 @@ function checkNode(record: Recording, node: number): readonly string[] {
 }
 
 /**
- * "A restart of the daemon or a disarm gives the owner one long lease" (docs/limits.md). The history shows that lease
+ * A daemon restart or a disarm "gives the owner one extended lease" (docs/limits.md). The history shows that lease
  * only some time after its beginning, and a cut may keep the line back. So the lease also counts from its cause on.
  */
 function longLeases({ log, journal, timeouts, toAt }: Recording, node: number): readonly Period[] {
@@ -84,7 +84,7 @@ function longLeases({ log, journal, timeouts, toAt }: Recording, node: number): 
   });
 }
 
-/** "A group that its own disk fences may stop gracefully without a majority" (docs/limits.md). */
+/** "A disk-fenced group may stop gracefully without a majority" (docs/limits.md). */
 function gracefulStops({ log, groups, toAt }: Recording, node: number): readonly Period[] {
   const own = log.filter((entry) => entry.node === node);
   return groups
