@@ -182,6 +182,8 @@ export const commandSchema = z.discriminatedUnion('kind', [
     by,
     /** Replaces the group's location preference. */
     locationPreference: fields(locationPreferenceFields).optional(),
+    /** Groups of the same owner that are released after this one has stopped. They flush now, while all still serve. */
+    flushAhead: list(name).optional(),
   }),
   // The hash of the secret whose publication proves that this epoch was torn down (`teardown-hash.ts`).
   kind('teardown-hash', { ...guard, node: name, secretHash: name, awaitsDaemon }),

@@ -29,6 +29,9 @@ export const CLIENTS_LEVEL = 2;
 /** From this level on, a timeline has the phase `recover`, and a database may have a `recovery-time`. */
 export const RECOVERY_LEVEL = 2;
 
+/** From this level on, a `release` may name groups that flush ahead of their own release. */
+export const FLUSH_AHEAD_LEVEL = 2;
+
 const SINCE_LEVEL: Partial<Record<Command['kind'], number>> = {
   'record-data': DATA_LEVEL,
   'stamp-data': DATA_LEVEL,
@@ -41,6 +44,7 @@ export function levelNeeded(command: Command): number {
   if (command.kind === 'define-group' && command.definition.resources.some(replacesProbe)) return 2;
   if (command.kind === 'define-group' && command.definition.resources.some(setsHold))
     return CLIENTS_LEVEL;
+  if (command.kind === 'release' && command.flushAhead !== undefined) return FLUSH_AHEAD_LEVEL;
   if (namesRecovery(command)) return RECOVERY_LEVEL;
   if (command.kind !== 'set-level') return SINCE_LEVEL[command.kind] ?? FIRST_LEVEL;
   return Math.max(FIRST_LEVEL, Math.min(command.level, FEATURE_LEVEL));

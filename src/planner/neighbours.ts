@@ -88,6 +88,15 @@ export function dependentsOf(state: ClusterState, group: GroupId): readonly Grou
   return mapOf(state).dependents.get(group) ?? [];
 }
 
+/** Groups that this one starts after, directly or through others. */
+export function prerequisitesOf(state: ClusterState, group: GroupState): readonly GroupState[] {
+  const found = new Set([group]);
+  for (const { definition } of found) {
+    for (const name of policyOf(definition).after) found.add(groupOf(state, name) ?? group);
+  }
+  return [...found].slice(1);
+}
+
 /** The group, and those that are tied to it by `with`, `apart` or `after`, in either direction. */
 export function withTiedGroups(state: ClusterState, name: GroupId): readonly GroupId[] {
   const group = groupOf(state, name);

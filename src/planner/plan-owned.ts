@@ -1,14 +1,15 @@
 /** Rules for a group that has an owner: keep it, take it away, or move it off a node that must not have it. */
 
 import type { Reason } from '../cluster/command.ts';
+import { FLUSH_AHEAD_LEVEL } from '../cluster/level.ts';
 import { inMaintenance, memberOf, modeOf } from '../cluster/queries.ts';
 import type { GroupState } from '../cluster/state.ts';
 import { localGroup, nodeView } from '../detector/view.ts';
-import type { NodeId } from '../lib/ids.ts';
+import type { GroupId, NodeId } from '../lib/ids.ts';
 import { endOf, preferredLocation, waitForLeaders } from './constraints.ts';
 import { assign, type Decision, noNode, nothing, release, waiting } from './decision.ts';
 import { goElsewhere } from './failback.ts';
-import { dependentsOf } from './neighbours.ts';
+import { dependentsOf, prerequisitesOf } from './neighbours.ts';
 import { planWithoutLease } from './no-lease.ts';
 import { candidatesFor, isQuarantined } from './placement.ts';
 import { ageOf, type PlannerInput } from './planner-input.ts';
@@ -135,9 +136,24 @@ function moveOff(input: PlannerInput, group: GroupState, owner: NodeId): Decisio
     if (one.phase === 'releasing') return true;
     return wantedOff(input, one, one.owner).kind === 'propose';
   });
-  if (first === undefined) return decision;
+  if (first === undefined) {
+    const flushAhead = releasedLater(input, group, owner);
+    if (flushAhead.length === 0) return decision;
+    return { ...decision, command: { ...decision.command, flushAhead } };
+  }
   const why = `${first.definition.group} depends on it and must stop first`;
   return waiting('WAITS_FOR_GROUP', why);
+}
+
+/** The groups on this owner that must go too, and wait only for the stop of groups that start after them. */
+function releasedLater(input: PlannerInput, group: GroupState, owner: NodeId): GroupId[] {
+  const { state } = input;
+  if (state.level < FLUSH_AHEAD_LEVEL) return [];
+  return prerequisitesOf(state, group)
+    .filter((other) => other.owner === owner && other.phase === 'serving')
+    .filter((other) => !inMaintenance(state, other))
+    .filter((other) => wantedOff(input, other, owner).kind === 'propose')
+    .map(({ definition }) => definition.group);
 }
 
 function wantedOff(input: PlannerInput, group: GroupState, owner: NodeId): Decision {

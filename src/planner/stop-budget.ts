@@ -4,6 +4,7 @@
  * A pause of the storage does not lengthen this time. A stop that waits for its disk uses up the time of the kills.
  */
 import type { GroupDefinition } from '../cluster/definition.ts';
+import { policyOf } from '../cluster/policy.ts';
 import type { Millis } from '../lib/ids.ts';
 
 /** A kill is repeated this often before the thing counts as beyond our reach. */
@@ -24,9 +25,16 @@ export function flushTimeoutMs(resources: GroupDefinition['resources']): Millis 
   return Math.min(LONGEST_FLUSH_MS, Math.max(0, ...stopsMs));
 }
 
-export function stopBudgetMs({ resources }: GroupDefinition, leaseMs: Millis): Millis {
+/** How long a group may serve on after it was asked to stop. With `after`, it also waits for other groups' flushes. */
+export function beforeStopMs(definition: GroupDefinition): Millis {
+  const waitsForOthers = policyOf(definition).after.length > 0;
+  return waitsForOthers ? LONGEST_FLUSH_MS : flushTimeoutMs(definition.resources);
+}
+
+export function stopBudgetMs(definition: GroupDefinition, leaseMs: Millis): Millis {
+  const { resources } = definition;
   const killsMs = MAX_KILLS * killTimeoutMs(leaseMs);
   // The time of one more round of kills covers the wind-up of a stop, and the way of the report.
-  const onceMs = flushTimeoutMs(resources) + killsMs;
+  const onceMs = beforeStopMs(definition) + killsMs;
   return resources.reduce((sum, { stopTimeoutMs }) => sum + 2 * stopTimeoutMs + killsMs, onceMs);
 }

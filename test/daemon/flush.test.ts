@@ -1,5 +1,6 @@
 /** The flush before a planned stop, in a whole cluster on a virtual clock. */
 import { describe, expect, it } from 'vitest';
+import type { GroupDefinition } from '../../src/cluster/definition.ts';
 import { policyOf } from '../../src/cluster/policy.ts';
 import { leave } from '../../src/daemon/leave.ts';
 import { assertDefined } from '../../src/lib/assert.ts';
@@ -14,6 +15,8 @@ const STOP_TIMEOUT_MS = 20_000;
 const QUICK_MS = 1_000;
 const REFUSED: Outcome = { status: 1, code: 'SERVICE_SETUP_FAILED', detail: 'it says no' };
 
+const SETTING = { nodes: 3, leaseMs: 6_000, comebackMs: 500, trusting: true };
+
 type Flush = (cluster: StoryCluster, context: ActionContext) => Promise<Outcome>;
 
 const hangs: Flush = () => new Promise(() => {});
@@ -27,7 +30,7 @@ async function serving(flushOfApplication: Flush, { waitsForLease = false } = {}
   const group = groupNamed('g', ['node1', 'node2']);
   const resources = group.resources.map((one) => ({ ...one, stopTimeoutMs: STOP_TIMEOUT_MS }));
   const groups = [{ ...group, resources, policy: { ...policyOf(group), waitsForLease } }];
-  const cluster = new StoryCluster({ nodes: 3, leaseMs: 6_000, trusting: true, groups });
+  const cluster = new StoryCluster({ ...SETTING, groups });
   startChecked(cluster);
   const owner = cluster.machine('node1');
   const observer = cluster.machine('node3').runtime;
@@ -128,6 +131,22 @@ describe('a planned stop', () => {
     expect(stops()).toMatchObject([{ clean: true }]);
   });
 
+  it.each(['crashes', 'restarts'])(
+    'ends in a graceful stop if the daemon %s during the flush',
+    async (what) => {
+      const { cluster, owner, calls, move, within, arrivesWithin, stops } = await serving(hangs);
+      move();
+      await within(QUICK_MS, () => calls.length > 0);
+      if (what === 'restarts') void owner.restartDaemon(200);
+      else owner.killDaemon();
+      await cluster.clock.advance(200);
+      expect(cluster.serving()).toBe('node1');
+      if (what === 'crashes') owner.start();
+      await arrivesWithin(5 * QUICK_MS);
+      expect(stops()).toMatchObject([{ clean: true, detail: 'in order, says the owner' }]);
+    },
+  );
+
   it('does not wait for the flush of an application that dies meanwhile', async () => {
     const { owner, calls, move, within, arrivesWithin } = await serving(hangs);
     move();
@@ -161,5 +180,93 @@ describe('a planned stop', () => {
     void leave(owner.runtime, null);
     await within(QUICK_MS, () => stops().length > 0);
     expect(calls).toEqual(['flush data', 'stop app']);
+  });
+});
+
+describe('groups that start after each other', () => {
+  const SLOW_MS = 15_000;
+
+  /** node1 serves all. `db` flushes with `flush`. `calls` has the flushes of `db`, and the stop of each application. */
+  async function stack(flush: Flush, { isTogether = false } = {}) {
+    const groupAfter = (name: string, after: readonly string[]): GroupDefinition => {
+      const group = groupNamed(name, ['node1', 'node2']);
+      const stopTimeoutMs = name === 'db' ? STOP_TIMEOUT_MS : 2_000;
+      const resources = group.resources.map((resource) => ({ ...resource, stopTimeoutMs }));
+      const policy = { ...policyOf(group), after, with: isTogether ? after : [] };
+      return { ...group, resources, policy };
+    };
+    const groups = [groupAfter('db', []), groupAfter('api', ['db']), groupAfter('web', ['api'])];
+    const cluster = new StoryCluster({ ...SETTING, groups });
+    startChecked(cluster);
+    const { runtime } = cluster.machine('node1');
+    const observer = cluster.machine('node3').runtime;
+    const owners = () => [...new Set(groups.map(({ group }) => cluster.serving(group)))];
+    const within = async (limitMs: number, holds: () => boolean) =>
+      expect(await cluster.clock.until(holds, limitMs), cluster.story()).toBe(true);
+    await within(30_000, () => clusterStatus(observer, '1').verdict.line === 'served');
+    await cluster.clock.advance(10_000);
+    expect(owners()).toEqual(['node1']);
+    const calls: string[] = [];
+    const application = assertDefined(runtime.world.agents.get('application'), 'the agent');
+    const stop = application.stop.bind(application);
+    application.stop = (definition, context) => {
+      calls.push(`stop ${context.group}`);
+      return stop(definition, context);
+    };
+    application.flush = async (_, context) => {
+      if (context.group !== 'db') return OK;
+      calls.push('flush db');
+      return await flush(cluster, context);
+    };
+    const moveOf = (group: string) => () => {
+      const expectedEpoch = runtime.driver.replica.state.groups[group]?.epoch ?? 0;
+      const order = { group, expectedEpoch, to: 'node2', reason: 'move', by: 'test' } as const;
+      void observer.submit({ kind: 'release', ...order }, 1_000);
+    };
+    const subject = { kind: 'node', node: 'node1' } as const;
+    const causes = {
+      standby: () =>
+        void observer.submit({ kind: 'set-mode', subject, mode: 'standby', by: 'test' }, 1_000),
+      'end of the daemon': () => void leave(runtime, null),
+      'move of db': moveOf('db'),
+      'move of web': moveOf('web'),
+    };
+    const haveLeft = () => owners().every((owner) => owner !== null && owner !== 'node1');
+    return { cluster, calls, causes, owners, within, haveLeft };
+  }
+
+  it.each([
+    ['standby', false],
+    ['standby', true],
+    ['end of the daemon', false],
+    ['move of db', true],
+  ] as const)(
+    'all serve during the slowest flush, and then stop in their order: %s, `with` %s',
+    async (cause, isTogether) => {
+      const { cluster, calls, causes, owners, within, haveLeft } = await stack(takes(SLOW_MS), {
+        isTogether,
+      });
+      causes[cause]();
+      await cluster.clock.advance(SLOW_MS - QUICK_MS);
+      expect([owners(), calls]).toEqual([['node1'], ['flush db']]);
+      await within(3 * QUICK_MS, haveLeft);
+      expect(calls).toEqual(['flush db', 'flush db', 'stop web', 'stop api', 'stop db']);
+    },
+  );
+
+  it('wait only once for a flush that hangs', async () => {
+    const { cluster, calls, causes, owners, within, haveLeft } = await stack(hangs);
+    causes.standby();
+    await cluster.clock.advance(STOP_TIMEOUT_MS - QUICK_MS);
+    expect(owners()).toEqual(['node1']);
+    await within(3 * QUICK_MS, haveLeft);
+    expect(calls).toEqual(['flush db', 'stop web', 'stop api', 'stop db']);
+  });
+
+  it('do not flush for the move of another one', async () => {
+    const { cluster, calls, causes, within } = await stack(hangs);
+    causes['move of web']();
+    await within(QUICK_MS, () => cluster.serving('web') === 'node2');
+    expect(calls).toEqual(['stop web']);
   });
 });

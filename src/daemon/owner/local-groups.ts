@@ -7,7 +7,7 @@
  */
 
 import { hasRebooted } from '../../cluster/apply-reboot.ts';
-import { groupNamedBy } from '../../cluster/command.ts';
+import { type Command, groupNamedBy } from '../../cluster/command.ts';
 import { powerDutyOf } from '../../cluster/power-duty.ts';
 import { groupOf, unmanagedIn } from '../../cluster/queries.ts';
 import { firstState, type GroupState } from '../../cluster/state.ts';
@@ -23,6 +23,7 @@ import type { Effect } from '../effects.ts';
 import { report } from '../effects.ts';
 import type { NodeEvent, OfKind, OwnershipEvent } from '../events.ts';
 import { OwnedGroup, type OwnedGroupEvent } from './owned-group.ts';
+import { type Departure, groupsWhoseTurnItIs } from './stop-turns.ts';
 
 type LocalGroupsEvent =
   | OwnershipEvent
@@ -39,6 +40,10 @@ export class LocalGroups extends Part<
   private readonly running = new Map<GroupId, OwnedGroup>();
   /** The running groups that are not steady. Only they cost work in each turn. */
   private readonly busy = new Map<GroupId, OwnedGroup>();
+  /** The running groups that are on their way to a graceful stop. */
+  private readonly departures = new Map<GroupId, Departure>();
+  /** An entry of `departures` has changed, so it may be the turn of a group. */
+  private areTurnsDue = false;
   /** The newest epoch of each group that has run here. An epoch runs once. */
   private readonly lastRun = new Map<GroupId, Epoch>();
   /** Epochs up to this one belong to earlier daemons. Infinity until `caught-up`. */
@@ -47,6 +52,15 @@ export class LocalGroups extends Part<
   isLeaving = false;
 
   step(event: LocalGroupsEvent, now: Millis): readonly Effect[] {
+    const effects = this.follow(event, now);
+    if (!this.areTurnsDue) return effects;
+    this.areTurnsDue = false;
+    const due = groupsWhoseTurnItIs(this.node.replica.state, this.departures);
+    const stops = due.flatMap((group) => this.tell(group, { kind: 'turn-to-stop' }, now));
+    return [...effects, ...stops];
+  }
+
+  private follow(event: LocalGroupsEvent, now: Millis): readonly Effect[] {
     switch (event.kind) {
       case 'caught-up':
         return [
@@ -63,7 +77,8 @@ export class LocalGroups extends Part<
       case 'applied': {
         const name = groupNamedBy(event.envelope.command);
         if (event.after === event.before) return [];
-        return name === null ? this.reconcileAll(now) : this.reconcile(name, now);
+        if (name === null) return this.reconcileAll(now);
+        return [...this.flushAhead(event.envelope.command, now), ...this.reconcile(name, now)];
       }
       case 'restore':
         return this.reconcileAll(now);
@@ -122,7 +137,7 @@ export class LocalGroups extends Part<
     return this.running.values().some(({ run }) => run.runs);
   }
 
-  /** As `runsAny`, but a group does not count while it flushes for its stop. */
+  /** As `runsAny`, but a group does not count while it flushes for the end of this daemon. */
   get keepsAny(): boolean {
     return this.running.values().some(({ staysUp }) => staysUp);
   }
@@ -169,6 +184,12 @@ export class LocalGroups extends Part<
     return left.flatMap(({ run: { group, epoch } }) =>
       this.tell(group, { kind: 'torn-down', group, epoch }, now),
     );
+  }
+
+  /** An entry from before this daemon is out of date. */
+  private flushAhead(command: Command, now: Millis): readonly Effect[] {
+    const groups = command.kind === 'release' && this.isCaughtUp ? command.flushAhead : undefined;
+    return (groups ?? []).flatMap((group) => this.tell(group, { kind: 'flush-ahead' }, now));
   }
 
   private add(owned: OwnedGroup): Effect {
@@ -232,6 +253,12 @@ export class LocalGroups extends Part<
     return !this.isLeaving && phase === 'taking-over' && epoch > usedEpoch;
   }
 
+  private noteDeparture(group: GroupId, departure: Departure | null): void {
+    this.areTurnsDue ||= departure !== (this.departures.get(group) ?? null);
+    if (departure === null) this.departures.delete(group);
+    else this.departures.set(group, departure);
+  }
+
   private tellAll(event: OwnedGroupEvent, now: Millis): readonly Effect[] {
     return [...this.running.keys()].flatMap((group) => this.tell(group, event, now));
   }
@@ -244,6 +271,7 @@ export class LocalGroups extends Part<
     const isDown = owned.run.phase === 'down';
     if (isDown || owned.isSteady) this.busy.delete(group);
     else this.busy.set(group, owned);
+    this.noteDeparture(group, owned.departure);
     if (isDown || newsOf(owned) !== before) effects.push({ kind: 'report-changed', group });
     if (!isDown) return effects;
     this.running.delete(group);

@@ -11,7 +11,7 @@
  * - Soft: it falls silent. A later grant for the same epoch undoes that.
  * - Hard: its resources go down. `lapse-rule.ts` says when, and a group that is silent in time gets much longer.
  *
- * Before a planned stop, a healthy group flushes its data while it still serves (`adapters/flusher.ts`).
+ * Before a planned stop, a healthy group flushes its data while it still serves (`planned-stop.ts`).
  *
  * For a restart, the group leaves a `handover.ts`. The next daemon follows `adoption.ts`.
  *
@@ -31,7 +31,7 @@ import { volumeDirectoriesOf } from '../../cluster/volume-queries.ts';
 import type { OwnerWait } from '../../detector/heartbeat.ts';
 import { assert, assertDefined } from '../../lib/assert.ts';
 import type { Millis } from '../../lib/ids.ts';
-import { flushTimeoutMs, killTimeoutMs } from '../../planner/stop-budget.ts';
+import { beforeStopMs, killTimeoutMs } from '../../planner/stop-budget.ts';
 import { classOf } from '../../resources/manifests.ts';
 import { GroupRun } from '../../resources/run/group-run.ts';
 import type {
@@ -47,7 +47,9 @@ import type { NodeEvent, OfKind, Ownership, OwnershipEvent } from '../events.ts'
 import { type InheritedFreeze, isPostponed, judgeAdoption } from './adoption.ts';
 import { comesBackInTime, type Handover } from './handover.ts';
 import { type LapseRule, lapseRuleOf } from './lapse-rule.ts';
+import { PlannedStop, type StopRequest } from './planned-stop.ts';
 import { type Health, type ResourceReport, recoveryOf, reportOn } from './resource-report.ts';
+import type { Departure } from './stop-turns.ts';
 
 type Node = Context<'config' | 'incarnation' | 'comebackMs' | 'bootId' | 'replica' | 'lease'>;
 
@@ -56,7 +58,10 @@ export type OwnedGroupEvent =
   | OfKind<Effect, 'lease-changed' | 'timeouts'>
   | OfKind<RunEvent, 'begin' | 'stop' | 'superseded' | 'unmanaged' | 'predecessors' | 'deadline'>
   | OfKind<RunEvent, 'power-fenced'>
-  | OfKind<NodeEvent, 'inherited' | 'restart' | 'leave'>;
+  | OfKind<NodeEvent, 'inherited' | 'restart' | 'leave'>
+  /** The group will be released when the groups that start after it have stopped. */
+  | { readonly kind: 'flush-ahead' }
+  | { readonly kind: 'turn-to-stop' };
 
 /** `waiting`: no grant has covered the group yet. `hasGrace`: the guardian knows that the group is silent. */
 type Cover =
@@ -95,8 +100,7 @@ export class OwnedGroup extends Part<keyof Node> {
   private probesLeft = 0;
   private cover: Cover = { kind: 'waiting' };
   private heldReport: { readonly command: Command; readonly untilMs: Millis } | null = null;
-  /** A planned stop waits for the flush until then. Null: no flush runs. */
-  private flushUntilMs: Millis | null = null;
+  private readonly plannedStop: PlannedStop;
   private readonly state: Handover['state'];
   private awaitsDaemon: boolean;
   /** What the guardian was told last. */
@@ -130,6 +134,7 @@ export class OwnedGroup extends Part<keyof Node> {
       ...(inherited ? { clean: group.foundClean } : leftBehind(group)),
       ...(!inherited && { newAddresses: newAddressesOf(group) }),
     };
+    this.plannedStop = new PlannedStop(this.ownership.group);
     this.assignedMs = now;
     this.shortWaitEndMs = group.shortWaitMs === undefined ? null : now + group.shortWaitMs;
     const { definition, epoch, reason, previousOwner, foundClean, unmanaged } = group;
@@ -178,16 +183,22 @@ export class OwnedGroup extends Part<keyof Node> {
         this.restartWithinMs = event.withinMs;
         break;
       case 'stop':
-        this.beginPlannedStop(now);
+        if (!this.isReadyForRestart) this.planStop('release', now);
         break;
       case 'leave':
         if (this.isReadyForRestart) break;
         // All nodes may be shutting down. Other groups could not begin their stop once the majority is gone.
-        if (this.lapseRule.isDiskFenced) this.beginPlannedStop(now);
-        else this.stopAtOnce(now);
+        if (this.lapseRule.isDiskFenced) this.planStop('leave', now);
+        else this.beginStop('', now);
+        break;
+      case 'flush-ahead':
+        if (this.isWorthFlushing) this.beginFlush(now);
         break;
       case 'flushed':
-        if (this.flushUntilMs !== null) this.stopAfterFlush(event.detail, now);
+        this.effects.push(...this.plannedStop.endFlush(event.detail, now));
+        break;
+      case 'turn-to-stop':
+        this.beginStop('', now);
         break;
       case 'torn-down':
         this.lose(now);
@@ -232,14 +243,16 @@ export class OwnedGroup extends Part<keyof Node> {
       default:
         this.stepRun(event, now);
     }
-    this.limitFlush(now);
+    this.limitPlannedStop(now);
     if (this.adoption === null && this.run.phase !== 'down') this.updateHandover(now);
     if (this.isAdopting) this.isReadyForRestart = this.staysFrozenInRestart(now);
+    // The daemon may end at any moment now, and a stop would be cut short. The next daemon stops the group.
+    if (this.isReadyForRestart) this.effects.push(...this.plannedStop.end('', now));
     return this.effects.splice(0);
   }
 
   get nextDeadlineMs(): Millis {
-    const ownMs = Math.min(this.heldReport?.untilMs ?? Infinity, this.flushUntilMs ?? Infinity);
+    const ownMs = Math.min(this.heldReport?.untilMs ?? Infinity, this.plannedStop.nextDeadlineMs);
     return Math.min(this.run.nextDeadlineMs, this.hardMs, ownMs);
   }
 
@@ -265,9 +278,16 @@ export class OwnedGroup extends Part<keyof Node> {
     return { ...this.ownership, lastedMs: now - this.assignedMs, leftMs };
   }
 
-  /** The group starts or serves, and no stop is due. */
+  /** The group starts or serves, and is not about to stop because this daemon ends. */
   get staysUp(): boolean {
-    return this.run.runs && this.flushUntilMs === null;
+    return this.run.runs && this.plannedStop.request?.cause !== 'leave';
+  }
+
+  /** Null: the group is not on its way to a graceful stop. */
+  get departure(): Departure | null {
+    if (this.run.phase === 'stopping') return 'stopping';
+    if (this.plannedStop.isFlushing) return 'flushing';
+    return this.plannedStop.awaitsTurn ? 'awaits-turn' : null;
   }
 
   get isAdopting(): boolean {
@@ -302,7 +322,7 @@ export class OwnedGroup extends Part<keyof Node> {
   /** The group was completely up, and only its addresses are being repaired. */
   private get isOnlyRepairing(): boolean {
     const { run } = this;
-    if (!run.isRepairing || run.phase !== 'serving' || !this.staysUp) return false;
+    if (!run.isRepairing || run.phase !== 'serving') return false;
     return run.resources().every(({ state }) => state === 'started' || state === 'repairing');
   }
 
@@ -326,39 +346,36 @@ export class OwnedGroup extends Part<keyof Node> {
     return this.isCompletelyUp && this.adoption === null && !isAiling;
   }
 
-  private beginPlannedStop(now: Millis): void {
-    if (this.flushUntilMs !== null) return;
+  private planStop(cause: StopRequest['cause'], now: Millis): void {
     if (!this.isWorthFlushing) {
-      this.stepRun({ kind: 'stop' }, now);
+      this.beginStop('', now);
       return;
     }
-    const { context, unmanaged } = this;
-    const resources = context.resources.filter(({ name }) => !unmanaged.includes(name));
-    this.flushUntilMs = now + flushTimeoutMs(context.resources);
-    this.effects.push({ kind: 'flush', context, resources });
+    const { definition } = groupOf(this.node.replica.state, this.ownership.group) ?? this.state;
+    const isNew = this.plannedStop.request === null;
+    this.plannedStop.ask({ cause, byMs: now + beforeStopMs(definition) });
+    if (isNew) this.beginFlush(now);
   }
 
-  private stopAtOnce(now: Millis): void {
-    if (this.flushUntilMs !== null)
-      this.effects.push({ kind: 'cancel-flush', group: this.ownership.group });
-    this.stopAfterFlush('', now);
+  private beginFlush(now: Millis): void {
+    this.effects.push(...this.plannedStop.beginFlush(this.context, this.unmanaged, now));
   }
 
   /** Follows each event, because the run must first learn of the trouble that ends a flush. */
-  private limitFlush(now: Millis): void {
-    if (this.flushUntilMs === null) return;
-    const isLate = now >= this.flushUntilMs;
-    if (!isLate && this.isWorthFlushing) return;
-    this.effects.push({ kind: 'cancel-flush', group: this.ownership.group });
-    this.stopAfterFlush(isLate ? 'it takes too long' : 'the group is no longer healthy', now);
+  private limitPlannedStop(now: Millis): void {
+    const { plannedStop } = this;
+    const { request } = plannedStop;
+    if (request === null && !plannedStop.isFlushing) return;
+    this.effects.push(...plannedStop.limitFlush(now));
+    if (this.isWorthFlushing) {
+      if (now >= (request?.byMs ?? Infinity)) this.beginStop('it takes too long', now);
+    } else if (request === null) this.effects.push(...plannedStop.end('', now));
+    else this.beginStop('the group is no longer healthy', now);
   }
 
-  /** `detail` says why the flush is incomplete, or is empty. */
-  private stopAfterFlush(detail: string, now: Millis): void {
-    this.flushUntilMs = null;
-    const facts = { group: this.ownership.group, detail };
-    if (detail !== '')
-      this.effects.push(log('warn', 'the flush before the stop is incomplete', facts));
+  /** `detail` says why a flush that still runs is cut short. */
+  private beginStop(detail: string, now: Millis): void {
+    this.effects.push(...this.plannedStop.end(detail, now));
     this.stepRun({ kind: 'stop' }, now);
   }
 
@@ -436,12 +453,12 @@ export class OwnedGroup extends Part<keyof Node> {
     const staysFrozen = freezes && this.isOnlySuspended;
     // The next daemon takes a repair for a lapse, and a lapse would cost the group its extension.
     const isRepairing = freezes && !isExtended && this.isOnlyRepairing;
-    const isWhole = (this.isCompletelyUp && this.staysUp) || isRepairing;
+    const isWhole = this.isCompletelyUp || isRepairing;
     const servesOn = (isExtended || (awaitsDaemon && comesBackInTime(this.node))) && isWhole;
     const hasTime = restartWithinMs !== null && lease.remainingMs(now) > restartWithinMs / 2;
     this.isReadyForRestart = staysFrozen
       ? this.staysFrozenInRestart(now)
-      : servesOn && isExtended && lease.isSettled && hasTime;
+      : servesOn && this.staysUp && isExtended && lease.isSettled && hasTime;
     if (!servesOn && !staysFrozen) {
       this.handover = null;
       // The guardian must know this before an action changes a resource.

@@ -59,6 +59,7 @@ import { LateStops } from '../owner/late-stops.ts';
 import { LeaseHolder } from '../owner/lease-holder.ts';
 import { LocalGroups } from '../owner/local-groups.ts';
 import { OwnedGroup } from '../owner/owned-group.ts';
+import { PlannedStop } from '../owner/planned-stop.ts';
 import { Preflight } from '../owner/preflight.ts';
 import { Reannouncer } from '../owner/reannouncer.ts';
 import { Restart } from '../owner/restart.ts';
@@ -86,7 +87,7 @@ const CLASSES: Readonly<Record<string, { readonly prototype: object }>> = {
   ...{ Detection, FailureDetector, PeerWatch, LinkWatch, PeerClock, ClockCheck },
   ...{ Leader, LeaseGranter, LeaseLedger, MembershipReconciler, CatchUp, GroupAges, NodeAges },
   StallAges,
-  ...{ LocalGroups, OwnedGroup, GroupRun, Slots, NodeLease, LeaseHolder, Preflight },
+  ...{ LocalGroups, OwnedGroup, PlannedStop, GroupRun, Slots, NodeLease, LeaseHolder, Preflight },
   LapseRecord,
   MajorityWatch,
   ReachReport,

@@ -4,7 +4,7 @@ import { levelNeeded } from '../../../src/cluster/level.ts';
 import { waitSentences } from '../../../src/operator/explain/wait-times.ts';
 import { assign, founded } from '../../cluster/a-cluster.ts';
 import { ofKind, TIMEOUTS } from '../a-node.ts';
-import { newOwner, Owner, servingOwner, WEB } from './an-owner.ts';
+import { extend, newOwner, Owner, servingOwner, WEB } from './an-owner.ts';
 
 const SOFT_MS = TIMEOUTS.leaseMs - TIMEOUTS.teardownMs;
 
@@ -146,17 +146,41 @@ describe('during the flush before a planned stop', () => {
     expect([owner.phase, owner.asked('stop')]).toEqual(['killing', []]);
   });
 
-  it('a restart of the daemon asks for no long lease', () => {
+  it('a restart of the daemon leaves the stop to the next daemon', () => {
     const owner = flushing();
+    owner.step({ kind: 'restart', withinMs: 10_000 });
+    extend(owner);
+    expect(owner.effects).toContainEqual({ kind: 'cancel-flush', group: 'web' });
+    owner.step({ kind: 'flushed', ...WEB, detail: '' });
+    owner.step({ kind: 'leave' });
+    expect([owner.phase, owner.groups.idle]).toEqual(['serving', true]);
+  });
+
+  it('a daemon that ends asks for no long lease', () => {
+    const owner = flushing();
+    owner.step({ kind: 'leave' });
     owner.step({ kind: 'restart', withinMs: 10_000 });
     expect(owner.submitted).toEqual([]);
   });
 
-  it('the next daemon may not adopt the group', () => {
+  it('the next daemon may adopt the group, until the stop begins', () => {
     const owner = servingOwner(0);
     expect(owner.handover).toBeTruthy();
-    expect(flushing(owner).handover).toBeNull();
+    expect(flushing(owner).handover).toBeUndefined();
+    owner.step({ kind: 'flushed', ...WEB, detail: '' });
+    const kinds = owner.effects.map(({ kind }) => kind);
+    expect(owner.handover).toBeNull();
+    expect(kinds.indexOf('handover')).toBeLessThan(kinds.indexOf('act'));
   });
+});
+
+it('a release that comes just before the end of a restarting daemon is left to the next daemon', () => {
+  const owner = servingOwner();
+  owner.step({ kind: 'restart', withinMs: 10_000 });
+  extend(owner);
+  const order = { group: 'web', expectedEpoch: 1, to: null, reason: 'move', by: 'test' } as const;
+  owner.forget().commit({ kind: 'release', ...order });
+  expect([owner.phase, owner.handover, owner.groups.idle]).toEqual(['serving', undefined, true]);
 });
 
 it.each([
