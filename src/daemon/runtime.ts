@@ -324,6 +324,10 @@ export class Runtime {
       case 'wake-at':
         this.#reactor.wakeAt(output.atMs);
         break;
+      case 'applied':
+        this.#holds?.applied(output);
+        this.world.observe(output);
+        break;
       case 'local':
         this.#holds?.groupChanged(output);
         this.world.observe(output);

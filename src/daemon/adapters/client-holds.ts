@@ -9,12 +9,13 @@
  * A client repeats its SYN by itself, so a failure here costs it only time.
  */
 import type { ResourceDefinition } from '../../cluster/definition.ts';
+import { groupOf } from '../../cluster/queries.ts';
 import { WITHDRAWN } from '../../lib/clock.ts';
-import type { Epoch, Millis } from '../../lib/ids.ts';
+import type { Epoch, GroupId, Millis } from '../../lib/ids.ts';
 import { getOrInsert } from '../../lib/map.ts';
 import { withDeadline } from '../../linux/deadline.ts';
 import { type ClientMessage, MOST_RELAYED_SYNS } from '../../mesh/control.ts';
-import { addressesToHold, addressOf, holdMsOf, isStarted, leadMsOf } from '../clients/hold-rule.ts';
+import { addressesToHold, addressOf, holdMsOf, isRetry, isStarted, leadMsOf, servesOthers } from '../clients/hold-rule.ts';
 import type { GroupContext, News, Output } from '../effects.ts';
 import type { OfKind } from '../events.ts';
 import type { ClientTcp, Ports } from '../world.ts';
@@ -29,8 +30,10 @@ type Hold = {
   readonly definition: ResourceDefinition;
   readonly address: string;
   readonly askedMs: Millis;
+  readonly untilMs: Millis;
+  sparesListeners: boolean;
   /** Resolves when the kernel holds, or has refused. */
-  readonly begun: Promise<void>;
+  begun: Promise<void>;
   /** The first ending counts. */
   readonly ending: PromiseWithResolvers<Ending>;
 };
@@ -47,6 +50,10 @@ export class ClientHolds {
   readonly #stopped = new AbortController();
   /** By epoch and resource. An ended hold stays until its start or stop is over, so that it does not begin again. */
   readonly #holds = new Map<Epoch, Map<string, Hold>>();
+  /** The epochs that run here and have served. */
+  readonly #served = new Set<Epoch>();
+  /** By group that is not served: when this node saw the first try to start it. */
+  readonly #firstTryMs = new Map<GroupId, Millis>();
   /** By address: the hold that the kernel has. A newer one takes the place of an older one, and its SYNs. */
   readonly #inKernel = new Map<string, Hold>();
   /** By address: what earlier owners have held. */
@@ -70,12 +77,22 @@ export class ClientHolds {
     const { clock, node } = this.#ports;
     const { context } = action;
     const run = runOf(node, context);
-    const addresses = run === undefined ? [] : addressesToHold(action, run);
+    if (run === undefined) return null;
+    const hasServed = this.#served.has(context.epoch);
+    const addresses = addressesToHold(action, run, hasServed);
     if (addresses.length === 0) return null;
     const holds = getOrInsert(this.#holds, context.epoch, () => new Map<string, Hold>());
-    const needed = addresses.map((address) =>
-      getOrInsert(holds, address.name, () => this.#begin(context, address)),
-    );
+    const spares = hasServed && servesOthers(action, run);
+    const needed = addresses.flatMap((address) => {
+      const known = holds.get(address.name);
+      const hold = known ?? this.#begin(context, address, spares);
+      if (hold === null) return [];
+      // Each step of a restart may have opened or closed a port.
+      if (known?.sparesListeners) this.#renew(known, spares);
+      holds.set(address.name, hold);
+      return [hold];
+    });
+    if (needed.length === 0) return null;
     const work = () => Promise.all(needed.map(({ begun }) => begun));
     const begun = withDeadline<unknown>({
       clock,
@@ -83,6 +100,8 @@ export class ClientHolds {
       work,
       late: () => {},
     });
+    // A restart in place usually follows a crash, which has left no login to wait for.
+    if (run.phase === 'starting') return begun;
     const leadMs =
       Math.max(...needed.map(({ askedMs }) => askedMs)) + leadMsOf(action) - clock.now();
     return leadMs > 0 ? begun.then(() => clock.after(leadMs)) : begun;
@@ -90,8 +109,18 @@ export class ClientHolds {
 
   groupChanged({ epoch, state }: OfKind<News, 'local'>): void {
     if (state !== 'serving' && state !== 'down') return;
+    if (state === 'serving') this.#served.add(epoch);
+    else this.#served.delete(epoch);
     for (const { ending } of this.#holds.get(epoch)?.values() ?? []) ending.resolve(state);
     this.#holds.delete(epoch);
+  }
+
+  applied({ envelope: { command }, outcome, after }: OfKind<News, 'applied'>): void {
+    if (!outcome.ok) return;
+    if (command.kind === 'serving') this.#firstTryMs.delete(command.group);
+    const group = command.kind === 'assign' ? groupOf(after, command.group) : null;
+    if (group !== null && !isRetry(group))
+      this.#firstTryMs.set(group.definition.group, this.#ports.clock.now());
   }
 
   receive({ group, address, syns }: OfKind<ClientMessage, 'held-syns'>): void {
@@ -105,13 +134,20 @@ export class ClientHolds {
     this.#relayed.set(address, { syns: all, cancel });
   }
 
-  #begin(context: GroupContext, definition: ResourceDefinition): Hold {
+  /** Null: earlier tries to start the group have used up the time. */
+  #begin(context: GroupContext, definition: ResourceDefinition, sparesListeners: boolean): Hold | null {
+    const askedMs = this.#ports.clock.now();
+    const group = groupOf(this.#ports.node.replica.state, context.group);
+    const continues = group !== null && isRetry(group) && !this.#served.has(context.epoch);
+    const fromMs = continues ? (this.#firstTryMs.get(context.group) ?? -Infinity) : askedMs;
+    const untilMs = fromMs + holdMsOf(definition);
+    if (untilMs <= askedMs) return null;
+    const order = { context, definition, untilMs, sparesListeners };
     const hold: Hold = {
-      context,
-      definition,
+      ...order,
       address: addressOf(definition),
-      askedMs: this.#ports.clock.now(),
-      begun: this.#attempt(this.#holdInKernel(context, definition)),
+      askedMs,
+      begun: this.#attempt(this.#holdInKernel(order)),
       ending: Promise.withResolvers(),
     };
     this.#inKernel.set(hold.address, hold);
@@ -119,14 +155,23 @@ export class ClientHolds {
     return hold;
   }
 
-  async #holdInKernel(context: GroupContext, definition: ResourceDefinition): Promise<void> {
-    const { agents } = this.#ports;
+  #renew(hold: Hold, sparesListeners: boolean): void {
+    if (this.#ports.clock.now() >= hold.untilMs) return;
+    hold.sparesListeners = sparesListeners;
+    hold.begun = this.#attempt(hold.begun.then(() => this.#holdInKernel(hold)));
+  }
+
+  async #holdInKernel(hold: Pick<Hold, 'context' | 'definition' | 'untilMs' | 'sparesListeners'>): Promise<void> {
+    const { agents, clock } = this.#ports;
+    const { context, definition, untilMs, sparesListeners } = hold;
     const place = await agents.get(definition.type)?.clientPlace?.(definition, context);
     if (place === undefined) return;
     const { device, virtualDevice } = place;
     await this.#tcp.hold(addressOf(definition), {
       devices: virtualDevice === undefined ? [device] : [device, virtualDevice],
-      forMs: holdMsOf(definition),
+      // To the kernel, 0 means no timeout.
+      forMs: Math.max(1, untilMs - clock.now()),
+      sparesListeners,
     });
   }
 
@@ -135,7 +180,7 @@ export class ClientHolds {
     const { clock, node, logger } = this.#ports;
     const { context, definition, address } = hold;
     const facts = { group: context.group, epoch: context.epoch, address };
-    const cancel = clock.alarm(holdMsOf(definition), () => hold.ending.resolve('time-over'));
+    const cancel = clock.alarm(hold.untilMs - clock.now(), () => hold.ending.resolve('time-over'));
     const ending = await hold.ending.promise.finally(cancel);
     if (ending === 'time-over') logger.info('`hold-clients` is over', facts);
     await hold.begun;

@@ -2,10 +2,10 @@
  * Says before which actions an address must hold its new clients, and for how long.
  *
  * An address usually comes before the applications and goes after them. In both gaps, the kernel or the application
- * would refuse a client that the group serves a moment later. A restart in place holds no client, because the group's
- * other applications may still serve.
+ * would refuse a client that the group serves a moment later. The same holds for a restart in place.
  */
 import type { ResourceDefinition } from '../../cluster/definition.ts';
+import type { GroupState } from '../../cluster/state.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { classOf, MANIFESTS } from '../../resources/manifests.ts';
 import type { GroupRun } from '../../resources/run/group-run.ts';
@@ -23,14 +23,18 @@ export const addressOf = ({ parameters }: ResourceDefinition): string =>
   String(parameters['address']);
 const isApplication = (resource: ResourceDefinition) => classOf(resource) === 'application';
 
+/** `hasServed`: this epoch has served, so the phase `starting` is a restart in place. */
 export function addressesToHold(
   { verb, definition, context }: OfKind<Output, 'act'>,
   run: Run,
+  hasServed = false,
 ): readonly ResourceDefinition[] {
   if (!context.resources.some(isApplication)) return [];
   const wanted = context.resources.filter(
     (resource) => isFloatingIp(resource) && holdMsOf(resource) > 0,
   );
+  if (hasServed && run.phase === 'starting')
+    return ['stop', 'prepare', 'start'].includes(verb) ? wanted : [];
   // An address on a virtual MAC is there in advance, and answers as soon as that MAC has started.
   if (verb === 'start' && run.phase === 'starting')
     return wanted.filter(({ name, parameters }) =>
@@ -38,6 +42,22 @@ export function addressesToHold(
     );
   // An address that is away may be back before the stop is over.
   return verb === 'stop' && run.phase === 'stopping' && isApplication(definition) ? wanted : [];
+}
+
+/** Whether another application serves on during a restart in place. The hold must then spare its clients. */
+export function servesOthers({ verb, definition }: OfKind<Output, 'act'>, run: Run): boolean {
+  return (
+    run.phase === 'starting' &&
+    run.resources().some((resource) => {
+      const isEnding = verb === 'stop' && resource.name === definition.name;
+      return classOf(resource) === 'application' && resource.state === 'started' && !isEnding;
+    })
+  );
+}
+
+/** A start has failed since the group last served. All tries share the time of one hold. */
+export function isRetry({ failedStarts }: Pick<GroupState, 'failedStarts'>): boolean {
+  return Object.keys(failedStarts).length > 0;
 }
 
 /** How long the hold must have lasted before the action. A service would fail the logins that are under way. */

@@ -1,6 +1,6 @@
 /**
  * Lists the TCP connections of some addresses of this machine. Other threads ask the kernel, and the kernel leaves out
- * the sockets of all other addresses. It does not see the sockets in another network namespace.
+ * the sockets of all other addresses. `translated-connections.ts` adds those that end in a container.
  *
  * Reference: sock_diag(7), linux/inet_diag.h.
  */
@@ -11,6 +11,7 @@ import { cLibrary } from '../native.ts';
 import { type Address, familyNumber, parseAddress } from './address.ts';
 import { askOn, attribute, NLM_F_DUMP, openNetlink } from './netlink.ts';
 import { addressesIn, type Connection } from './tcp-packets.ts';
+import { forwardedPackets, readTranslated } from './translated-connections.ts';
 
 const NETLINK_SOCK_DIAG = 4;
 /** Unlike its successor, this request covers both families in one walk through the kernel's table. */
@@ -38,8 +39,10 @@ export class ConnectionList {
    * @throws HoldfastError NETWORK_CHANGE_REFUSED
    */
   async read(addresses: readonly string[], most: number): Promise<Connections> {
-    const key = [...countersOfTcp(), most, ...addresses].join();
-    if (this.#last?.key !== key) this.#last = { key, connections: await dump(addresses, most) };
+    const forwarded = forwardedPackets();
+    const key = [...countersOfTcp(), forwarded, most, ...addresses].join();
+    if (this.#last?.key !== key)
+      this.#last = { key, connections: await dump(addresses, { most, isRouter: forwarded > 0 }) };
     return this.#last.connections;
   }
 }
@@ -52,15 +55,14 @@ function countersOfTcp(): readonly unknown[] {
   return ['ActiveOpens', 'PassiveOpens', 'CurrEstab'].map((name) => values[names.indexOf(name)]);
 }
 
-async function dump(addresses: readonly string[], most: number): Promise<Connections> {
+async function dump(addresses: readonly string[], { most, isRouter }: { readonly most: number; readonly isRouter: boolean }): Promise<Connections> {
   const parsed = new Map(addresses.map((text) => [text, parseAddress(text)]));
   const byHex = new Map(
     Array.from(parsed, ([text, { bytes }]) => [Buffer.from(bytes).toString('hex'), text]),
   );
   const found = new Map<string, Connection[]>();
   let count = 0;
-  const take = (socket: Buffer): 'more' | 'enough' => {
-    const connection = connectionIn(socket);
+  const take = (connection: Connection): 'more' | 'enough' => {
     const { server, client } = addressesIn(connection);
     const address = byHex.get(server);
     // A client at the same address, such as a probe, ends with this machine.
@@ -69,11 +71,20 @@ async function dump(addresses: readonly string[], most: number): Promise<Connect
     count += 1;
     return count < most ? 'more' : 'enough';
   };
-  const request = { type: TCPDIAG_GETSOCK, flags: NLM_F_DUMP, body: bodyOf([...parsed.values()]) };
+  await readSockets([...parsed.values()], take);
+  if (isRouter && count < most) await readTranslated(take);
+  return found;
+}
+
+async function readSockets(
+  addresses: readonly Address[],
+  take: (connection: Connection) => 'more' | 'enough',
+): Promise<void> {
+  const request = { type: TCPDIAG_GETSOCK, flags: NLM_F_DUMP, body: bodyOf(addresses) };
   const fd = openNetlink(NETLINK_SOCK_DIAG);
   try {
-    const { refusal } = await askOn(fd, request, take);
-    if (refusal === null) return found;
+    const { refusal } = await askOn(fd, request, (socket) => take(connectionIn(socket)));
+    if (refusal === null) return;
     throw new HoldfastError('NETWORK_CHANGE_REFUSED', { list: 'TCP sockets', reason: refusal });
   } finally {
     cLibrary().close(fd);

@@ -17,7 +17,7 @@ import type { Address } from './address.ts';
 import { type Nftables, nftables } from './nftables.ts';
 
 /** The rules know the packets of Holdfast by their socket's priority. A mark could change their route. */
-export const PRIORITIES = { tickle: 0x4846_0001, replay: 0x4846_0002 } as const;
+export const PRIORITIES = { tickle: 0x4846_0001, replay: 0x4846_0002, held: 0x4846_0003 } as const;
 
 export type HoldFilterOptions = {
   readonly table: string;
@@ -28,7 +28,12 @@ export type HoldFilterOptions = {
 };
 
 /** The packets for `address` that arrive on one of `devices`. */
-export type Entrance = { readonly address: Address; readonly devices: readonly string[] };
+export type Entrance = {
+  readonly address: Address;
+  readonly devices: readonly string[];
+  /** These ports stay open, and so do all translated ones. Missing: none does. */
+  readonly sparedPorts?: readonly number[];
+};
 
 type Rules =
   | { readonly kind: 'unknown' | 'installed' }
@@ -61,7 +66,9 @@ export class HoldFilter {
     return this.#transactions.ask();
   }
 
-  hold(entrance: Entrance, forMs: Millis): Promise<void> {
+  /** `earlier`: the hold that this one replaces. */
+  hold(entrance: Entrance, forMs: Millis, earlier?: Entrance): Promise<void> {
+    if (earlier !== undefined) this.#remove(earlier);
     // An element that is there would keep its old timeout.
     this.#remove(entrance);
     this.#change('add', entrance, ` timeout ${Math.ceil(forMs)}ms`);
@@ -79,10 +86,16 @@ export class HoldFilter {
     this.#change('delete', entrance);
   }
 
-  #change(verb: 'add' | 'delete', { address, devices }: Entrance, timeout = ''): void {
-    const set = `inet ${this.#options.table} held${address.family}`;
-    for (const device of devices.filter((name) => !UNQUOTABLE.test(name)))
-      this.#lines.push(`${verb} element ${set} { "${device}" . ${address.text}${timeout} }`);
+  #change(verb: 'add' | 'delete', { address, devices, sparedPorts }: Entrance, timeout = ''): void {
+    const change = (name: string, element: string) => {
+      const set = `inet ${this.#options.table} ${name}${address.family}`;
+      this.#lines.push(`${verb} element ${set} { ${element}${timeout} }`);
+    };
+    for (const device of devices.filter((name) => !UNQUOTABLE.test(name))) {
+      change('held', `"${device}" . ${address.text}`);
+      if (sparedPorts === undefined) change('whole', `"${device}" . ${address.text}`);
+    }
+    for (const port of sparedPorts ?? []) change('spared', `${address.text} . ${port}`);
   }
 
   async #write(lines: readonly string[]): Promise<void> {
@@ -110,6 +123,8 @@ export class HoldFilter {
 
 /**
  * - `holding` comes after the filter chains of the usual firewalls. A program on this machine is never held.
+ * - `marking` and `diverted` stand before and after address translation. They drop a SYN that would go to a container.
+ *   No firewall has seen it, so it is not kept. A match on its original address would switch connection tracking on.
  * - `tickling` keeps tickles out of connection tracking. The entry of an unanswered one would have the wrong direction,
  *   and would make the firewall drop a new connection from that port for minutes.
  * - `replaying` comes after address translation. A replayed SYN must not go on to a container without passing the
@@ -122,20 +137,35 @@ function installation({ table, logGroup }: HoldFilterOptions): string {
     `flush chain ${where} ${name}`,
     ...rules.map((rule) => `add rule ${where} ${name} ${rule}`),
   ];
-  const has = (priority: number) =>
-    `meta priority ${(priority >>> 16).toString(16)}:${(priority & 0xffff).toString(16)}`;
+  const set = (name: string, type: string) => [
+    `add set ${where} ${name} { type ${type}; flags timeout; }`,
+    `flush set ${where} ${name}`,
+  ];
+  const classOf = (priority: number) =>
+    `${(priority >>> 16).toString(16)}:${(priority & 0xffff).toString(16)}`;
+  const has = (priority: number) => `meta priority ${classOf(priority)}`;
   const isSyn = 'tcp flags & (fin | syn | rst | ack) == syn iiftype != loopback';
-  const forHeldSyns = (rest: string) => [
-    `${isSyn} iifname . ip daddr @held4 ${rest}`,
-    `${isSyn} iifname . ip6 daddr @held6 ${rest}`,
+  const forSyns = (name: string, rest: string) => [
+    `${isSyn} iifname . ip daddr @${name}4 ${rest}`,
+    `${isSyn} iifname . ip6 daddr @${name}6 ${rest}`,
   ];
   return [
     `add table ${where}`,
     ...[4, 6].flatMap((family) => [
-      `add set ${where} held${family} { type ifname . ipv${family}_addr; flags timeout; }`,
-      `flush set ${where} held${family}`,
+      ...set(`held${family}`, `ifname . ipv${family}_addr`),
+      ...set(`whole${family}`, `ifname . ipv${family}_addr`),
+      ...set(`spared${family}`, `ipv${family}_addr . inet_service`),
     ]),
-    ...chain('holding', 'input priority 200', forHeldSyns(`log group ${logGroup} drop`)),
+    ...chain('marking', 'prerouting priority -150', forSyns('whole', `meta priority set ${classOf(PRIORITIES.held)}`)),
+    ...chain('diverted', 'prerouting priority 200', [
+      `${has(PRIORITIES.held)} iifname . ip daddr != @held4 drop`,
+      `${has(PRIORITIES.held)} iifname . ip6 daddr != @held6 drop`,
+    ]),
+    ...chain('holding', 'input priority 200', [
+      `${isSyn} ip daddr . tcp dport @spared4 accept`,
+      `${isSyn} ip6 daddr . tcp dport @spared6 accept`,
+      ...forSyns('held', `log group ${logGroup} drop`),
+    ]),
     ...chain('tickling', 'output priority -300', [`${has(PRIORITIES.tickle)} notrack`]),
     ...chain('replaying', 'postrouting priority 300', [
       `${has(PRIORITIES.replay)} oiftype != loopback drop`,

@@ -19,6 +19,7 @@ import { SOL_SOCKET } from '../socket-constants.ts';
 import { type Address, familyNumber, parseAddress, socketAddress } from './address.ts';
 import { ConnectionList } from './connection-list.ts';
 import { type Entrance, HoldFilter, PRIORITIES } from './hold-filter.ts';
+import { portsOpenAt } from './listening.ts';
 import { uint32 } from './netlink.ts';
 import type { Nftables } from './nftables.ts';
 import { tableOf } from './packet-filter.ts';
@@ -45,6 +46,8 @@ export type HoldOrder = {
   /** SYNs that arrive on another device are not held. */
   readonly devices: readonly string[];
   readonly forMs: Millis;
+  /** Ports at which a program listens now are not held, and neither are translated ones. */
+  readonly sparesListeners?: boolean;
 };
 
 type Hold = Entrance & {
@@ -107,11 +110,13 @@ export class KernelClients {
     }
   }
 
-  async hold(text: string, { devices, forMs }: HoldOrder): Promise<void> {
+  async hold(text: string, { devices, forMs, sparesListeners }: HoldOrder): Promise<void> {
     const address = parseAddress(text);
-    const hold: Hold = { address, devices, syns: new Map() };
+    const spared = sparesListeners && { sparedPorts: await portsOpenAt(address.text) };
+    const earlier = this.#holds.get(keyOf(address.bytes));
+    const hold: Hold = { address, devices, ...spared, syns: earlier?.syns ?? new Map() };
     this.#holds.set(keyOf(address.bytes), hold);
-    await Promise.all([this.#filter.hold(hold, forMs), this.#openLog()]);
+    await Promise.all([this.#filter.hold(hold, forMs, earlier), this.#openLog()]);
   }
 
   async release(text: string): Promise<readonly Uint8Array[]> {

@@ -23,6 +23,21 @@ export async function portsOnAllAddresses(family: 4 | 6): Promise<ReadonlySet<nu
   return ports;
 }
 
+/** The ports at which a program would accept a connection to this address. */
+export async function portsOpenAt(ip: string): Promise<readonly number[]> {
+  const wanted = new BlockList();
+  wanted.addAddress(ip, isIPv6(ip) ? 'ipv6' : 'ipv4');
+  const ports = new Set<number>();
+  for (const family of isIPv6(ip) ? ([6] as const) : ([4, 6] as const)) {
+    for await (const { hexAddress, port, state } of sockets(family)) {
+      if (state !== LISTEN) break;
+      if (/^0+$/.test(hexAddress) || wanted.check(addressOf(hexAddress), `ipv${family}`))
+        ports.add(port);
+    }
+  }
+  return [...ports];
+}
+
 /**
  * Counts the open connections to a port of these addresses, except those that still wait for accept(2).
  * With `clientPort`, only connections from that port count.

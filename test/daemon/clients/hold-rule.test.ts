@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { ResourceDefinition } from '../../../src/cluster/definition.ts';
-import { addressesToHold, LOGIN_MS, leadMsOf } from '../../../src/daemon/clients/hold-rule.ts';
+import { addressesToHold, LOGIN_MS, leadMsOf, servesOthers } from '../../../src/daemon/clients/hold-rule.ts';
 import type { GroupContext } from '../../../src/daemon/effects.ts';
 import { assertDefined } from '../../../src/lib/assert.ts';
 import type {
@@ -64,6 +64,22 @@ it.each<[string, RunPhase]>([
   ['kill app', 'killing'],
 ])('no hold begins before `%s` in the phase %s', (action, phase) => {
   expect(held(action, phase)).toEqual([]);
+});
+
+it('a restart in place spares the listeners while another application serves', () => {
+  const app = assertDefined(USUAL[3], 'the application');
+  const spares = (database: RunResourceState, phase: RunPhase) => {
+    const slot = { type: app.type, code: null, unmanaged: false };
+    const slots = [
+      { ...slot, name: app.name, state: 'started' as const },
+      { ...slot, name: 'database', state: database },
+    ];
+    const context = {} as GroupContext;
+    const action = { kind: 'act', verb: 'stop', definition: app, context, timeoutMs: 1 } as const;
+    return servesOthers(action, { phase, resources: () => slots });
+  };
+  expect(spares('started', 'starting')).toBe(true);
+  expect([spares('stopped', 'starting'), spares('started', 'stopping')]).toEqual([false, false]);
 });
 
 it('a suspended address holds too, because the lease may return during the stop', () => {

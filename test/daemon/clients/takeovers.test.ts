@@ -287,12 +287,45 @@ describe('no client is held', () => {
     expect([[...answers], runOn('node1')?.epoch]).toEqual([['open'], 1]);
   });
 
-  it('while an application restarts in place', async () => {
-    await start();
-    afflict('node1', { startDelayMs: 500 });
-    strike('application-dies', 'node1');
-    await until(() => stateOn('node1', 'app') === 'starting');
+  it('after the failed starts of one outage have used up `hold-clients`', async () => {
+    await start(groupWith({ 'hold-clients': 1_000 }));
+    const firstApp = cluster.machine('node2').runtime.world.agents.get('application') ?? never();
+    firstApp.start = async (_, { signal }) => {
+      await cluster.clock.after(1_500, signal);
+      return { status: 1, code: 'START_FAILED', detail: 'it says no' };
+    };
+    afflict('node3', { startDelayMs: 200 });
+    afflict('node1', { startDelayMs: 200 });
+    move('node2');
+    const isRetrying = (node: string) => runOn(node)?.epoch === 3 && stateOn(node, 'ip') === 'started';
+    await until(() => ['node1', 'node3'].some(isRetrying));
     expect(statesOf(connect())).toEqual(['refused']);
+  });
+});
+
+describe('a client that connects during a restart in place', () => {
+  async function connectInRestart(startMs: number): Promise<readonly TcpClient[]> {
+    afflict('node1', { startDelayMs: startMs });
+    strike('application-dies', 'node1');
+    await until(() => runOn('node1')?.phase === 'starting');
+    await cluster.clock.advance(10);
+    return connect();
+  }
+
+  it('waits, and is then served', async () => {
+    await start();
+    const clients = await connectInRestart(500);
+    expect(statesOf(clients)).toEqual(['connecting']);
+    await until(() => runOn('node1')?.phase === 'serving');
+    await cluster.clock.advance(5);
+    expect([statesOf(clients), runOn('node1')?.epoch]).toEqual([['open'], 1]);
+  });
+
+  it('is refused when `hold-clients` is over', async () => {
+    await start(groupWith({ 'hold-clients': 300 }));
+    const clients = await connectInRestart(500);
+    await cluster.clock.advance(350);
+    expect(statesOf([...clients, ...connect()])).toEqual(['refused']);
   });
 });
 

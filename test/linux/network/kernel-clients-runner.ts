@@ -5,6 +5,7 @@
  * crosses the virtual cables within the call that sends it. So what has not happened after a call does not happen.
  */
 import { deepEqual, equal, ok, rejects } from 'node:assert/strict';
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { connect, createServer, type Server, type Socket } from 'node:net';
@@ -18,7 +19,7 @@ import { PUBLIC } from '../../resources/support/network-stage.ts';
 import { must } from '../../resources/support/shell.ts';
 import { reporting } from '../../tools/contract/report-line.ts';
 import { until } from '../../tools/until.ts';
-import { RoutedStage } from './routed-stage.ts';
+import { RoutedStage, SilentClients } from './routed-stage.ts';
 
 const MANY = 10_000;
 const LONG_MS = 120_000;
@@ -395,6 +396,78 @@ const HOLDS: Scenarios = {
   'ten thousand early clients are served': (it) => servesAll(it, MANY),
 };
 
+/** A server in a network namespace of its own, with the rule that publishes its port at the scenario's address. */
+async function container(it: Scenario) {
+  const sleeper = new SilentClients('unshare', '--net');
+  await sleeper.states();
+  const inside = ['-t', sleeper.pid, '--net'];
+  const [net, bits] = it.family === 'ip' ? ['203.0.113.', '24'] : ['2001:db8:3::', '64 nodad'];
+  const device = `box${it.port}`;
+  for (const path of ['ipv4/ip_forward', 'ipv6/conf/all/forwarding'])
+    writeFileSync(`/proc/sys/net/${path}`, '1');
+  ip(`link add ${device} up type veth peer name eth0 netns ${sleeper.pid}`);
+  ip(`address add ${net}1/${bits} dev ${device}`);
+  const setUp = `ip link set eth0 up; ip address add ${net}2/${bits} dev eth0; ip route add default via ${net}1`;
+  must('nsenter', ...inside, 'sh', '-ec', setUp);
+  const script = `net.createServer((socket) => socket.on('error', () => {})).listen(${it.port}, console.log)`;
+  const server = spawn('nsenter', [...inside, process.execPath, '-e', script]);
+  await once(server.stdout, 'data');
+  const rule = `${it.family} daddr ${it.host} tcp dport ${it.port} dnat ${it.family} to ${net}2`;
+  nft(`table inet engine { chain nat { type nat hook prerouting priority -100; ${rule}; }; }`);
+  return {
+    [Symbol.dispose]() {
+      ip(`link del ${device}`);
+      server.kill('SIGKILL');
+      sleeper[Symbol.dispose]();
+    },
+  };
+}
+
+const PORTS: Scenarios = {
+  async 'the clients of a published port are listed, and reset by the next container'(it) {
+    let connections: readonly string[];
+    {
+      using _lost = await container(it);
+      await it.connect(3);
+      await clients.reach({ open: 3 });
+      connections = await it.list();
+    }
+    equal(connections.length, 3);
+    using _next = await container(it);
+    deepEqual(await clients.states(), { open: 3 });
+    const areReset = async () => {
+      await tcp.tickle(it.address, connections);
+      return (await clients.states())['ECONNRESET'] === 3;
+    };
+    await until(areReset, { intervalMs: 600, limitMs: LONG_MS });
+    deepEqual(await it.list(), []);
+  },
+
+  async 'a client of a published port is held, and served when it repeats its SYN'(it) {
+    using _server = await container(it);
+    await it.connect();
+    await clients.reach({ open: 1 });
+    await it.hold();
+    await it.connect();
+    deepEqual(await clients.states(), { open: 1, connecting: 1 });
+    await it.letIn();
+    await clients.reach({ open: 2 });
+  },
+
+  async 'a hold can spare the ports that are open, until it is renewed without that'(it) {
+    await it.listen();
+    await it.hold({ sparesListeners: true });
+    await it.connect();
+    await it.connect(1, it.port + 1_000);
+    await clients.reach({ open: 1, connecting: 1 });
+    await it.hold();
+    await it.connect();
+    deepEqual(await clients.states(), { open: 1, connecting: 2 });
+    await it.letIn();
+    await clients.reach({ open: 2, ECONNREFUSED: 1 });
+  },
+};
+
 const TABLE: Scenarios = {
   async "a standby's check does not take a hold for a closed firewall"(it) {
     await it.hold();
@@ -447,7 +520,7 @@ for (const address of ['192.0.2.50/24', '2001:db8::50/64']) {
   const first = new Scenario(address);
   await first.serve();
   await first.end();
-  for (const [title, play] of Object.entries({ ...TICKLES, ...HOLDS, ...TABLE })) {
+  for (const [title, play] of Object.entries({ ...TICKLES, ...HOLDS, ...PORTS, ...TABLE })) {
     const name = `${address}: ${title}`;
     if (!name.includes(process.argv[2] ?? '')) continue;
     const scenario = new Scenario(address);

@@ -3,7 +3,11 @@ import { setTimeout as pause } from 'node:timers/promises';
 import type { Timeline } from '../../../../src/operator/api/operator.ts';
 import { Background } from '../background.ts';
 import { powerLoss } from '../faults/machine.ts';
-import { move } from '../faults/operator.ts';
+import type { Fault } from '../faults/fault.ts';
+import { move, restart, standby as standbyMode } from '../faults/operator.ts';
+import { daemonKill } from '../faults/process.ts';
+import { ledger } from '../workloads/ledger.ts';
+import type { SiteChoice } from '../loop/site.ts';
 import type { Machine } from '../lab.ts';
 import type { Round } from '../loop/round.ts';
 import { holdOpenFiles } from '../open-files.ts';
@@ -103,6 +107,43 @@ async function failOverToBusyStandby(round: Round): Promise<void> {
   if (fenceMs > LONGEST_FENCE_MS) round.findings.timing.push(`the fence took ${fenceMs} ms`);
 }
 
+const loseDaemonInFlush = (fault: Fault) => async (round: Round) => {
+  const { owner, standby, epoch } = round.roles();
+  await round.inject(checkpointerHang, owner);
+  await round.inject(move, standby);
+  await groupWhen(round, owner, 'the group is to move', ({ phase }) => phase === 'releasing');
+  await round.inject(fault, owner);
+  await servedElsewhere(round, owner, epoch);
+  await said(round, owner, /adopted/);
+  const { phasesMs } = await lastTimeline(round, standby);
+  round.check('the stop was graceful, so no recovery follows', phasesMs.recover === undefined);
+};
+
+const LEDGER_AFTER_POSTGRESQL: SiteChoice = {
+  ...WITH_POSTGRESQL,
+  workloads: [
+    ...WITH_POSTGRESQL.workloads,
+    { ...ledger, define: async (place) => ({ ...(await ledger.define(place)), keys: { after: ['postgresql'] } }) },
+  ],
+};
+/** Without the wait, the ledger would be down long before this. */
+const SLOW_FLUSH_MS = 3_000;
+
+async function flushBelowLedger(round: Round): Promise<void> {
+  const { owner, epoch } = round.roles();
+  const endHang = await round.inject(checkpointerHang, owner);
+  await round.inject(standbyMode, owner);
+  await pause(SLOW_FLUSH_MS);
+  const now = Date.now();
+  await round.until('both groups still serve', () =>
+    round.site.groups.every(({ clients }) => clients.isAnsweredSince(now)),
+  );
+  const owners = round.site.groups.map((group) => round.site.ownerOf(group).node);
+  round.check('both are still on their owner', owners.every((node) => node === owner.id));
+  await endHang();
+  await servedElsewhere(round, owner, epoch);
+}
+
 const onPostgresql = { site: WITH_POSTGRESQL, tier: 'long' } as const;
 
 export const OUTAGE_CASES: readonly Case[] = [
@@ -117,6 +158,25 @@ export const OUTAGE_CASES: readonly Case[] = [
     about: 'the checkpoint before a move hangs, and the move goes on',
     ...onPostgresql,
     play: moveWithHungFlush,
+  },
+  {
+    name: 'flush-daemon-kill',
+    about: 'the daemon crashes during that checkpoint, and the next one stops PostgreSQL gracefully',
+    ...onPostgresql,
+    play: loseDaemonInFlush(daemonKill),
+  },
+  {
+    name: 'flush-daemon-restart',
+    about: 'the same with a restart of the daemon',
+    ...onPostgresql,
+    play: loseDaemonInFlush(restart),
+  },
+  {
+    name: 'flush-with-after',
+    about: 'a group that starts after PostgreSQL serves during the checkpoint of PostgreSQL',
+    site: LEDGER_AFTER_POSTGRESQL,
+    tier: 'long',
+    play: flushBelowLedger,
   },
   {
     name: 'recovery-figures',

@@ -4,6 +4,7 @@ import { SilentClients } from '../../../linux/network/routed-stage.ts';
 import type { Fault } from '../faults/fault.ts';
 import { powerLoss } from '../faults/machine.ts';
 import { move } from '../faults/operator.ts';
+import { applicationKill } from '../faults/process.ts';
 import { LEDGER_PORT } from '../lab-config.ts';
 import type { Round } from '../loop/round.ts';
 import type { SiteChoice } from '../loop/site.ts';
@@ -11,8 +12,10 @@ import { ledger } from '../workloads/ledger.ts';
 import type { Resource } from '../workloads/workload.ts';
 import type { Case } from './case.ts';
 import { NATIVE } from './sites.ts';
-import { servedElsewhere } from './steps.ts';
+import { answered, said, servedElsewhere, severe } from './steps.ts';
 
+/** While this file exists, the slow start fails on every node. */
+const BROKEN = '/lab/broken-start';
 const MANY = 10_000;
 const CROWD_PORT = 7999;
 const CONNECT_EVERY_MS = 50;
@@ -21,7 +24,7 @@ const WATCHED_MS = 3_000;
 
 function startingSlowly(resource: Resource): Resource {
   if (resource.type !== 'application') return resource;
-  const command = ['sh', '-c', 'sleep 2; exec "$@"', 'sh', ...(resource['command'] as string[])];
+  const command = ['sh', '-c', `sleep 2; test ! -e ${BROKEN} && exec "$@"`, 'sh', ...(resource['command'] as string[])];
   return { ...resource, command };
 }
 
@@ -98,6 +101,40 @@ const connectDuring = (fault: Fault) => async (round: Round) => {
   round.check('the early clients are served', open >= 10, JSON.stringify(states));
 };
 
+async function connectDuringRestart(round: Round): Promise<void> {
+  const { owner, epoch } = round.roles();
+  using clients = clientsOf(round);
+  await round.inject(applicationKill, owner);
+  await said(round, owner, /^group \S+ is starting here$/);
+  await pause(500);
+  await clients.ask({ kind: 'connect', host: round.group.address, port: LEDGER_PORT, count: 10 });
+  await answered(round);
+  const states = await round.until('no client still connects', async () => {
+    const now = await clients.states();
+    return now['connecting'] === undefined && now;
+  });
+  round.check('the early clients are served', states['open'] === 10, JSON.stringify(states));
+  round.check('the restart was in place', round.roles().epoch === epoch);
+}
+
+const brokenStart = severe('broken-start', async ({ node }) => {
+  await node.ok(`touch ${BROKEN}`);
+  return () => node.exec(`rm -f ${BROKEN}`);
+});
+
+/** Each try is far shorter than a hold. */
+async function connectDuringRetries(round: Round): Promise<void> {
+  const { owner } = round.roles();
+  using clients = clientsOf(round);
+  await round.inject(brokenStart, owner);
+  await round.inject(move, owner);
+  await round.until('a client is refused', async () => {
+    await clients.ask({ kind: 'connect', host: round.group.address, port: LEDGER_PORT, count: 1 });
+    await pause(CONNECT_EVERY_MS);
+    return (await clients.states())['ECONNREFUSED'] !== undefined;
+  });
+}
+
 export const TCP_CLIENT_CASES: readonly Case[] = [
   {
     name: 'waiting-client',
@@ -126,6 +163,20 @@ export const TCP_CLIENT_CASES: readonly Case[] = [
     site: SLOW_START,
     tier: 'long',
     play: connectDuring(powerLoss),
+  },
+  {
+    name: 'early-clients-restart',
+    about: 'clients connect while the application restarts in place, and none is refused',
+    site: SLOW_START,
+    tier: 'long',
+    play: connectDuringRestart,
+  },
+  {
+    name: 'early-clients-retries',
+    about: 'a start fails again and again, and clients are refused after one hold',
+    site: SLOW_START,
+    tier: 'long',
+    play: connectDuringRetries,
   },
   {
     name: 'control-hung-clients',
