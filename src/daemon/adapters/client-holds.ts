@@ -15,7 +15,15 @@ import type { Epoch, GroupId, Millis } from '../../lib/ids.ts';
 import { getOrInsert } from '../../lib/map.ts';
 import { withDeadline } from '../../linux/deadline.ts';
 import { type ClientMessage, MOST_RELAYED_SYNS } from '../../mesh/control.ts';
-import { addressesToHold, addressOf, holdMsOf, isRetry, isStarted, leadMsOf, servesOthers } from '../clients/hold-rule.ts';
+import {
+  addressesToHold,
+  addressOf,
+  holdMsOf,
+  isRetry,
+  isStarted,
+  leadMsOf,
+  servesOthers,
+} from '../clients/hold-rule.ts';
 import type { GroupContext, News, Output } from '../effects.ts';
 import type { OfKind } from '../events.ts';
 import type { ClientTcp, Ports } from '../world.ts';
@@ -135,7 +143,11 @@ export class ClientHolds {
   }
 
   /** Null: earlier tries to start the group have used up the time. */
-  #begin(context: GroupContext, definition: ResourceDefinition, sparesListeners: boolean): Hold | null {
+  #begin(
+    context: GroupContext,
+    definition: ResourceDefinition,
+    sparesListeners: boolean,
+  ): Hold | null {
     const askedMs = this.#ports.clock.now();
     const group = groupOf(this.#ports.node.replica.state, context.group);
     const continues = group !== null && isRetry(group) && !this.#served.has(context.epoch);
@@ -161,7 +173,9 @@ export class ClientHolds {
     hold.begun = this.#attempt(hold.begun.then(() => this.#holdInKernel(hold)));
   }
 
-  async #holdInKernel(hold: Pick<Hold, 'context' | 'definition' | 'untilMs' | 'sparesListeners'>): Promise<void> {
+  async #holdInKernel(
+    hold: Pick<Hold, 'context' | 'definition' | 'untilMs' | 'sparesListeners'>,
+  ): Promise<void> {
     const { agents, clock } = this.#ports;
     const { context, definition, untilMs, sparesListeners } = hold;
     const place = await agents.get(definition.type)?.clientPlace?.(definition, context);

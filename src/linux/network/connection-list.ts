@@ -55,7 +55,10 @@ function countersOfTcp(): readonly unknown[] {
   return ['ActiveOpens', 'PassiveOpens', 'CurrEstab'].map((name) => values[names.indexOf(name)]);
 }
 
-async function dump(addresses: readonly string[], { most, isRouter }: { readonly most: number; readonly isRouter: boolean }): Promise<Connections> {
+async function dump(
+  addresses: readonly string[],
+  { most, isRouter }: { readonly most: number; readonly isRouter: boolean },
+): Promise<Connections> {
   const parsed = new Map(addresses.map((text) => [text, parseAddress(text)]));
   const byHex = new Map(
     Array.from(parsed, ([text, { bytes }]) => [Buffer.from(bytes).toString('hex'), text]),

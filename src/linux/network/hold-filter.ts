@@ -156,7 +156,11 @@ function installation({ table, logGroup }: HoldFilterOptions): string {
       ...set(`whole${family}`, `ifname . ipv${family}_addr`),
       ...set(`spared${family}`, `ipv${family}_addr . inet_service`),
     ]),
-    ...chain('marking', 'prerouting priority -150', forSyns('whole', `meta priority set ${classOf(PRIORITIES.held)}`)),
+    ...chain(
+      'marking',
+      'prerouting priority -150',
+      forSyns('whole', `meta priority set ${classOf(PRIORITIES.held)}`),
+    ),
     ...chain('diverted', 'prerouting priority 200', [
       `${has(PRIORITIES.held)} iifname . ip daddr != @held4 drop`,
       `${has(PRIORITIES.held)} iifname . ip6 daddr != @held6 drop`,

@@ -1,6 +1,11 @@
 import { expect, it } from 'vitest';
 import type { ResourceDefinition } from '../../../src/cluster/definition.ts';
-import { addressesToHold, LOGIN_MS, leadMsOf, servesOthers } from '../../../src/daemon/clients/hold-rule.ts';
+import {
+  addressesToHold,
+  LOGIN_MS,
+  leadMsOf,
+  servesOthers,
+} from '../../../src/daemon/clients/hold-rule.ts';
 import type { GroupContext } from '../../../src/daemon/effects.ts';
 import { assertDefined } from '../../../src/lib/assert.ts';
 import type {

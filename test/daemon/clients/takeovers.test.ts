@@ -297,7 +297,8 @@ describe('no client is held', () => {
     afflict('node3', { startDelayMs: 200 });
     afflict('node1', { startDelayMs: 200 });
     move('node2');
-    const isRetrying = (node: string) => runOn(node)?.epoch === 3 && stateOn(node, 'ip') === 'started';
+    const isRetrying = (node: string) =>
+      runOn(node)?.epoch === 3 && stateOn(node, 'ip') === 'started';
     await until(() => ['node1', 'node3'].some(isRetrying));
     expect(statesOf(connect())).toEqual(['refused']);
   });

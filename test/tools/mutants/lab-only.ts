@@ -48,8 +48,8 @@ export const LAB_ONLY: readonly Mutant[] = [
   {
     name: 'no-hold',
     file: 'src/daemon/clients/hold-rule.ts',
-    find: 'holdMsOf(one) > 0',
-    replace: 'holdMsOf(one) < 0',
+    find: 'holdMsOf(resource) > 0',
+    replace: 'holdMsOf(resource) < 0',
     breaks: 'a client that connects during a takeover is not refused',
     caughtBy: { file: 'test/tools/lab/cases/cases.long.test.ts', test: 'control-early-clients' },
   },

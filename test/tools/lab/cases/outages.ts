@@ -2,15 +2,15 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Timeline } from '../../../../src/operator/api/operator.ts';
 import { Background } from '../background.ts';
-import { powerLoss } from '../faults/machine.ts';
 import type { Fault } from '../faults/fault.ts';
+import { powerLoss } from '../faults/machine.ts';
 import { move, restart, standby as standbyMode } from '../faults/operator.ts';
 import { daemonKill } from '../faults/process.ts';
-import { ledger } from '../workloads/ledger.ts';
-import type { SiteChoice } from '../loop/site.ts';
 import type { Machine } from '../lab.ts';
 import type { Round } from '../loop/round.ts';
+import type { SiteChoice } from '../loop/site.ts';
 import { holdOpenFiles } from '../open-files.ts';
+import { ledger } from '../workloads/ledger.ts';
 import type { Case } from './case.ts';
 import { WITH_POSTGRESQL } from './hiccups.ts';
 import { afterWrites } from './services.ts';
@@ -123,7 +123,13 @@ const LEDGER_AFTER_POSTGRESQL: SiteChoice = {
   ...WITH_POSTGRESQL,
   workloads: [
     ...WITH_POSTGRESQL.workloads,
-    { ...ledger, define: async (place) => ({ ...(await ledger.define(place)), keys: { after: ['postgresql'] } }) },
+    {
+      ...ledger,
+      define: async (place) => ({
+        ...(await ledger.define(place)),
+        keys: { after: ['postgresql'] },
+      }),
+    },
   ],
 };
 /** Without the wait, the ledger would be down long before this. */
@@ -139,7 +145,10 @@ async function flushBelowLedger(round: Round): Promise<void> {
     round.site.groups.every(({ clients }) => clients.isAnsweredSince(now)),
   );
   const owners = round.site.groups.map((group) => round.site.ownerOf(group).node);
-  round.check('both are still on their owner', owners.every((node) => node === owner.id));
+  round.check(
+    'both are still on their owner',
+    owners.every((node) => node === owner.id),
+  );
   await endHang();
   await servedElsewhere(round, owner, epoch);
 }
@@ -161,7 +170,8 @@ export const OUTAGE_CASES: readonly Case[] = [
   },
   {
     name: 'flush-daemon-kill',
-    about: 'the daemon crashes during that checkpoint, and the next one stops PostgreSQL gracefully',
+    about:
+      'the daemon crashes during that checkpoint, and the next one stops PostgreSQL gracefully',
     ...onPostgresql,
     play: loseDaemonInFlush(daemonKill),
   },

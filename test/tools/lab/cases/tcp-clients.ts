@@ -24,7 +24,13 @@ const WATCHED_MS = 3_000;
 
 function startingSlowly(resource: Resource): Resource {
   if (resource.type !== 'application') return resource;
-  const command = ['sh', '-c', `sleep 2; test ! -e ${BROKEN} && exec "$@"`, 'sh', ...(resource['command'] as string[])];
+  const command = [
+    'sh',
+    '-c',
+    `sleep 2; test ! -e ${BROKEN} && exec "$@"`,
+    'sh',
+    ...(resource['command'] as string[]),
+  ];
   return { ...resource, command };
 }
 
