@@ -55,9 +55,10 @@ export async function main(
   Buffer.poolSize = 8_192;
   const supervisor = Supervisor.of(process.env, process.pid);
   const warnings: string[] = [];
-  const config = await loadConfig(options.config, overrides, (fault) =>
-    warnings.push(`${fault.code}: ${fault.detail}; ${fault.remedy}`),
-  );
+  const config = await loadConfig(options.config, overrides, (fault) => {
+    // The file names only the founding members. `status` warns if the cluster really has too few voters.
+    if (fault.path !== 'members') warnings.push(`${fault.code}: ${fault.detail}; ${fault.remedy}`);
+  });
   const { log } = config;
   const logger = createLogger({
     level: log?.level ?? 'info',

@@ -2,7 +2,7 @@
 import type { ResourceDefinition } from '../cluster/definition.ts';
 import { withNeeds } from '../cluster/up-to.ts';
 import { isWithin } from '../linux/mounts.ts';
-import { MANIFESTS } from '../resources/manifests.ts';
+import { classOf, MANIFESTS } from '../resources/manifests.ts';
 import { mountPointOf } from '../resources/stack/below.ts';
 import type { PlacedResource } from './resources.ts';
 import type { Source } from './source.ts';
@@ -17,7 +17,10 @@ export function fitServices(
     const { service } = MANIFESTS.get(placed.definition.type) ?? {};
     const home = service && homeOf(source, placed, withNeeds(all, placed.definition.needs));
     if (home === undefined || !service?.needsSyncMount) return [];
-    if (home.type === 'filesystem') return home;
+    if (home.type === 'filesystem') {
+      warnOfSharedMount(source, placed, home, all);
+      return home;
+    }
     const detail = `${placed.definition.type} does not sync all that it acknowledges`;
     source.warn(placed.path, detail, 'check that the volume has the mount option `sync`');
     return [];
@@ -32,6 +35,30 @@ export function fitServices(
       definition: { ...definition, parameters: { ...definition.parameters, options } },
     };
   });
+}
+
+/** The option slows down every write to the file system, so it must not reach another service unannounced. */
+function warnOfSharedMount(
+  source: Source,
+  { path, definition }: PlacedResource,
+  filesystem: ResourceDefinition,
+  all: readonly ResourceDefinition[],
+): void {
+  const mountPoint = mountPointOf(filesystem);
+  if (mountPoint === null || [filesystem.parameters['options']].flat().includes('sync')) return;
+  const affected = all.filter((other) => {
+    const { service } = MANIFESTS.get(other.type) ?? {};
+    if (service === undefined)
+      return classOf(other) === 'application' && withNeeds(all, other.needs).includes(filesystem);
+    return !service.needsSyncMount && isWithin(String(other.parameters['directory']), mountPoint);
+  });
+  if (affected.length === 0) return;
+  const names = affected.map(({ name }) => name).join(', ');
+  source.warn(
+    path,
+    `${definition.name} adds the mount option \`sync\` to ${mountPoint}, which slows down the writes of ${names}`,
+    `give ${definition.name} its own file system, or accept this with \`options: [sync]\` on ${filesystem.name}`,
+  );
 }
 
 /** The file system or the volume that holds the data of the service. */

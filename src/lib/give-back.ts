@@ -13,3 +13,6 @@ export function isGiveBack({ event, detail }: Record<'event' | 'detail', string>
   const details = Object.values(GIVE_BACK_DETAILS).map((why) => `OWNER_RESTARTED: ${why}`);
   return event === 'takeover-failed' && details.includes(detail);
 }
+
+/** Ends the evidence of an assignment whose previous owner has stopped the group without being told to. */
+export const STOPPED_GRACEFULLY = 'has stopped the group gracefully';

@@ -1360,9 +1360,10 @@ export const PROBLEMS = {
     cause: 'the NFS server of this node refused to export or unexport a directory',
     remedy: 'read the output of exportfs in the message',
   },
-  MODULE_AGENT_INVALID: {
-    cause: 'an agent module cannot be loaded, or lacks a required action',
-    remedy: 'read the reason in the message; resources.md in the manual says what it must export',
+  RESOURCE_TYPE_REMOVED: {
+    cause: 'the group has a resource of the type `module`, which this release no longer has',
+    remedy:
+      'rewrite it as an OCF agent, and apply the group with `type: ocf` before you upgrade the remaining nodes',
   },
   NFS_SERVER_DOWN: {
     cause: 'the NFS server is not running on this node, so nothing can be exported here',

@@ -5,6 +5,7 @@ import type { Evidence, Reason } from '../cluster/command.ts';
 import { allowsNode, policyOf } from '../cluster/policy.ts';
 import type { ClusterState, GroupState } from '../cluster/state.ts';
 import { nodeView, preflightFor } from '../detector/view.ts';
+import { STOPPED_GRACEFULLY } from '../lib/give-back.ts';
 import type { Millis, NodeId } from '../lib/ids.ts';
 import { failoversSpent, preferredLocation, waitForLeaders } from './constraints.ts';
 import { assign, type Decision, noNode, waiting } from './decision.ts';
@@ -120,6 +121,8 @@ function evidence({ self }: PlannerInput, group: GroupState): Evidence {
     return { kind: 'reported', ...seen, detail: `${last.node}: ${last.code}` };
   if (releaseReason === 'boot') return { kind: 'boot', ...seen, detail: 'the group was not owned' };
   const down = !group.unfinished.some((one) => one.epoch === epoch);
+  if (down && releaseReason === 'failover' && group.leftClean === true)
+    return { kind: 'reported', ...seen, detail: `${group.previousOwner} ${STOPPED_GRACEFULLY}` };
   const fate = down ? 'has stopped the group' : 'is gone, and did not report a stop';
   const kind = releaseReason === 'move' ? 'operator' : 'reported';
   return { kind, ...seen, detail: `${group.previousOwner} ${fate}` };

@@ -38,7 +38,6 @@ const EXCUSED: ReadonlySet<string> = new Set([
 ]);
 /** So many excused failures count as one try. Otherwise a node that calls itself eligible could fail without end. */
 const EXCUSES = 3;
-const LONGEST_DETAIL = 200;
 
 type DatedFailure = TakeoverFailure & { readonly sinceMs: Millis };
 
@@ -116,9 +115,7 @@ export function restOf(group: GroupState, candidates: readonly Candidate[]): Wai
   if (last === null || last.code === OWNER_RESTARTED) return null;
   if (candidates.some((one) => one.eligible && one.failures === 0)) return null;
   const dataRemedy = remedyForData(group);
-  // A refusal of data ends with how to convert them.
-  const shown = dataRemedy === null ? last.detail.slice(0, LONGEST_DETAIL) : last.detail;
-  const detail = shown === '' ? '' : ` (${shown})`;
+  const detail = last.detail === '' ? '' : ` (${last.detail})`;
   const cause = `it has failed on every eligible node, last on ${last.node} with ${last.code}${detail}`;
   // Neither a repair nor another try gets the disk then.
   if (last.code === 'LATE_WRITES_POSSIBLE')

@@ -83,6 +83,14 @@ it('a service that does not sync gets a mount that does', () => {
   expect(wanted?.groups[0]?.resources[1]?.parameters['options']).toEqual(['noatime', 'sync']);
 });
 
+it('a service does not add `sync` below another one without a warning', () => {
+  const web = { type: 'nginx', directory: `${database.directory}-web` };
+  expect(check([disk, mount, ip, database, web]).faults).toMatchObject([
+    { severity: 'warning', detail: expect.stringContaining('slows down the writes of postgresql') },
+  ]);
+  expect(check([disk, { ...mount, options: ['sync'] }, ip, database, web]).faults).toEqual([]);
+});
+
 it('anchors, `<<` and `x-` keys work as in a Compose file', () => {
   const text = `x-patient: &patient { type: application, command: [x], stop-timeout: 2min }
 groups:

@@ -59,7 +59,6 @@ export const EXCEPTIONS: Readonly<Record<string, Readonly<Record<string, number>
     'fencing/devices/choose.ts': 1,
     'start-daemon.ts': 3,
     'operator/server/server.ts': 1,
-    'resources/types/module/agent.ts': 1,
   },
   'Only a machine without native calls comes here.': { 'linux/process/launch.ts': 1 },
 };

@@ -1,4 +1,5 @@
 /** The resource agents of production, with what each of them needs of this node. */
+
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { NodeConfig } from '../../config/types.ts';
@@ -10,6 +11,7 @@ import type { ResourceAgent } from '../../resources/agent.ts';
 import type { AgentTools } from '../../resources/manifest.ts';
 import { MANIFESTS } from '../../resources/manifests.ts';
 import { Prerequisites } from '../../resources/prerequisites/prerequisites.ts';
+import { agentOfRemovedType, REMOVED_TYPES } from '../../resources/removed-types.ts';
 import { deviceOfDisk } from '../../resources/types/disk/whereabouts.ts';
 import type { World } from '../world.ts';
 
@@ -37,5 +39,6 @@ export async function productionAgents(
   const agents = new Map<string, ResourceAgent>();
   for (const [type, { createAgent }] of MANIFESTS)
     if (createAgent !== null) agents.set(type, await createAgent(tools));
+  for (const type of REMOVED_TYPES.keys()) agents.set(type, agentOfRemovedType(type));
   return { agents, prerequisites };
 }

@@ -420,7 +420,7 @@ export class OwnedGroup extends Part<keyof Node> {
       log('warn', 'the group needs a new start', { group, ...failure }),
       report({ kind: 'takeover-failed', ...this.guard, ...failure }),
     );
-    return { kind: 'lease', state: 'lost' };
+    return { kind: 'lease', state: 'lost', adoptionFailure: failure.detail };
   }
 
   private endAdoption(now: Millis): void {

@@ -6,6 +6,7 @@
 
 import type { LocalGroup } from '../../detector/heartbeat.ts';
 import type { Millis } from '../../lib/ids.ts';
+import { shortened } from '../../lib/shortened.ts';
 import type { RunResource } from '../../resources/run/run-types.ts';
 import { timeThatSuffices } from '../../resources/run/start-time.ts';
 import { isStorage } from '../../resources/verdict.ts';
@@ -69,7 +70,7 @@ export function recoveryOf(
   // The states of a very large group leave no room for it.
   if (estimatesMs.size === 0 || resources.length > MAX.states / 2) return {};
   const recoveryMs = estimatesMs.values().reduce((sum, ms) => sum + ms, 0);
-  // A peer refuses the whole heartbeat if this is no such number, and a module may answer anything.
+  // A peer refuses the whole heartbeat if this is no such number.
   return recoveryMs >= 0 && Number.isFinite(recoveryMs) ? { recoveryMs } : {};
 }
 
@@ -89,7 +90,7 @@ export function packResources(resources: readonly Reported[]): Pick<LocalGroup, 
   const isAlone = codes.length === 1 && resources.every((one) => one.detail === undefined);
   const [note] = resources.flatMap(({ detail, warning }, at) => {
     const words = detail ?? (isAlone ? warning : undefined);
-    return words === undefined ? [] : { at, detail: words.slice(0, LONGEST_DETAIL) };
+    return words === undefined ? [] : { at, detail: shortened(words, LONGEST_DETAIL) };
   });
   if (note === undefined) return { resources: { states, codes: codes.slice(0, MAX.codes) } };
   // The note takes its room from the other fields.

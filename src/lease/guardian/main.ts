@@ -209,7 +209,8 @@ async function main({ clusterId, watchdog: wanted, socketPath }: GuardianArgumen
           },
         );
   const end = async (status: number, why: string) => {
-    log(`${why}; the guardian tears down all groups`);
+    if (guardian.groups.length > 0) log(`${why}; the guardian tears down all groups`);
+    else if (status !== 0) log(why);
     await Promise.all([guardian.tearDownAll(), volumes.suspendAll()]);
     over.abort();
     const left = guardian.trouble(-Infinity);

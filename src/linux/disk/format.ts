@@ -4,10 +4,12 @@
  *
  * Reference: mke2fs(8), mkfs.xfs(8), mkfs.gfs2(8), wipefs(8).
  */
+
 import { createReadStream } from 'node:fs';
 import { buffer } from 'node:stream/consumers';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
+import { LONGEST_PROGRAM_MESSAGE, shortened } from '../../lib/shortened.ts';
 import { run } from '../process/run.ts';
 
 export const FILESYSTEMS = ['ext4', 'xfs', 'gfs2'] as const;
@@ -98,7 +100,7 @@ export async function format(what: Format, signal: AbortSignal): Promise<void> {
   const argv = formatCommand(what);
   const { status, stdout, stderr } = await run(argv, { signal, timeoutMs: FORMAT_TIMEOUT_MS });
   if (status === 0) return;
-  const said = `${stdout}${stderr}`.trim().slice(-500);
+  const said = shortened(`${stdout}${stderr}`.trim(), LONGEST_PROGRAM_MESSAGE);
   throw new HoldfastError('FORMAT_FAILED', { command: argv.join(' '), status, said });
 }
 

@@ -10,6 +10,7 @@ import { resolve as resolvePath } from 'node:path';
 import type { Clock } from '../../lib/clock.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
+import { LONGEST_PROGRAM_MESSAGE, shortened } from '../../lib/shortened.ts';
 import { monotonicClock as clock } from '../clock.ts';
 import { abortable, withDeadline } from '../deadline.ts';
 import { access, constants as modes } from '../files.ts';
@@ -116,7 +117,7 @@ export async function run(argv: readonly string[], options: RunOptions): Promise
   starting.then(attend).then(resolve, reject);
   const work = (signal: AbortSignal) => abortable(status, signal);
   const late = (): never => {
-    const printed = stderr.text.trim().slice(-500);
+    const printed = shortened(stderr.text.trim(), LONGEST_PROGRAM_MESSAGE);
     throw new HoldfastError('COMMAND_TIMED_OUT', { ...context, timeoutMs, stderr: printed });
   };
   try {

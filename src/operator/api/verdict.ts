@@ -225,8 +225,22 @@ const UNFIT: readonly (string | null)[] = [
   'SERVICE_VERSION_UNFIT',
   'SERVICE_ACCOUNT_UNFIT',
   'GUARDIAN_SILENT',
+  'RESOURCE_TYPE_REMOVED',
+];
+/** These pass by themselves, or have an alert of their own. */
+const NO_LOST_STANDBY = [
+  'PREFLIGHT_UNKNOWN',
+  'IMAGE_MISSING',
+  'VOLUME_NOT_MOUNTED',
+  'INITIATOR_CLASH',
 ];
 const RESTS = 'GROUP_RESTS: ';
+
+/** The node has failed its check, and neither its mode nor the group's policy keeps the group off it anyway. */
+function isLostStandby({ candidates }: GroupStatus, node: string, code: string | null): boolean {
+  if (code === null || NO_LOST_STANDBY.includes(code)) return false;
+  return candidates.some((candidate) => candidate.node === node && candidate.code === code);
+}
 
 function groupDangers(status: GroupStatus, { members, volumes, mode: clusterMode }: Facts) {
   const { group, mode, served, owner, preflight, resources, unmanaged = [] } = status;
@@ -302,7 +316,9 @@ function groupDangers(status: GroupStatus, { members, volumes, mode: clusterMode
       eligible && code !== null ? danger(`${group} may not work on ${node}: ${code}`, why) : [],
     ),
     ...preflight.flatMap(({ node, eligible, code }) =>
-      !eligible && UNFIT.includes(code) ? danger(`${node} cannot take ${group}: ${code}`, why) : [],
+      !eligible && (UNFIT.includes(code) || (hasSpare && isLostStandby(status, node, code)))
+        ? danger(`${node} cannot take ${group}: ${code}`, why)
+        : [],
     ),
     ...resources.flatMap(({ resource, state, code, detail }) => {
       const subject = `${resource} of ${group} is`;
@@ -322,7 +338,7 @@ function groupDangers(status: GroupStatus, { members, volumes, mode: clusterMode
       if (unmanaged.includes(resource)) {
         return danger(`${subject} in maintenance`, `${online} --resource ${resource}`);
       }
-      if (state === 'started' || state === 'unknown') return [];
+      if (['started', 'unknown', 'adopting'].includes(state)) return [];
       return danger(`${subject} ${conditionText({ state, code, detail })}`, why);
     }),
   ];

@@ -2,11 +2,10 @@
 import { createReadStream } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { HoldfastError, messageOf } from '../../lib/error.ts';
-import { type Comparison, compare } from '../pacemaker/compare.ts';
 import type { Note } from '../pacemaker/no-equal.ts';
 import { type Imported, translate } from '../pacemaker/translate.ts';
-import { type CommandContext, printResult, usage } from './command.ts';
-import { EXIT, type ExitCode } from './exit-codes.ts';
+import { type CommandContext, printResult } from './command.ts';
+import type { ExitCode } from './exit-codes.ts';
 import { counted } from './render-faults.ts';
 import { renderTable } from './table.ts';
 import { type Lines, type Terminal, wrapped } from './terminal.ts';
@@ -14,30 +13,17 @@ import { type Lines, type Terminal, wrapped } from './terminal.ts';
 type ImportOptions = {
   readonly output: string;
   readonly device?: string;
-  readonly compare?: string;
-  readonly count?: boolean;
 };
 
 const MAX_CHARACTERS = 64 << 20;
 
-/** @throws {HoldfastError} IMPORT_UNREADABLE, IMPORT_NOT_WRITTEN, USAGE */
+/** @throws {HoldfastError} IMPORT_UNREADABLE, IMPORT_NOT_WRITTEN */
 export async function importCluster(
   context: CommandContext,
-  files: readonly string[],
+  file: string,
   options: ImportOptions,
 ): Promise<ExitCode> {
-  if (options.count) return await count(context, files);
-  const [file = '', another] = files;
-  if (another !== undefined) throw usage('name one file, or add --count');
   const imported = translate(await read(file), options.device);
-  if (options.compare !== undefined) {
-    const comparison = compare(imported, await read(options.compare));
-    return printResult(
-      context,
-      { ok: true, comparison },
-      renderComparison(context.terminal, comparison),
-    );
-  }
   const { text, wanted: _, ...list } = imported;
   // The parameters of agents may hold passwords.
   await writeFile(options.output, text, { flag: 'wx', mode: 0o600 }).catch((cause: unknown) => {
@@ -64,24 +50,6 @@ async function read(file: string): Promise<string> {
     );
   }
   return text;
-}
-
-/** A file counts as crashed after any error, also after a clear refusal. */
-async function count(context: CommandContext, files: readonly string[]): Promise<ExitCode> {
-  const total = { files: files.length, crashed: 0, resources: 0, translated: 0, listed: 0 };
-  for (const file of files) {
-    try {
-      const { translated, listed } = translate(await read(file));
-      total.resources += translated.length + listed.length;
-      total.translated += translated.length;
-      total.listed += listed.length;
-    } catch (error) {
-      total.crashed += 1;
-      context.progress(`${file}: ${messageOf(error)}`);
-    }
-  }
-  context.printJson(total);
-  return total.crashed === 0 ? EXIT.ok : EXIT.refused;
 }
 
 function renderList(
@@ -122,18 +90,4 @@ function renderNotes({ width }: Terminal, title: string, notes: readonly Note[])
     ...indented('    ', advice),
   ]);
   return notes.length === 0 ? [] : ['', title, ...paragraphs];
-}
-
-function renderComparison(terminal: Terminal, comparison: readonly Comparison[]): Lines {
-  const rows = comparison.map(({ resource, pacemaker, holdfast, same }) => [
-    resource,
-    ...[pacemaker, holdfast].map((nodes) => nodes.join(', ') || 'stopped'),
-    same ? '' : 'differs',
-  ]);
-  const alike = comparison.filter(({ same }) => same).length;
-  return [
-    ...renderTable(terminal, ['RESOURCE', 'PACEMAKER', 'HOLDFAST', ''], rows),
-    '',
-    `The placement is the same for ${alike} of ${counted(rows.length, 'resource')}. No file was written.`,
-  ];
 }

@@ -240,11 +240,9 @@ function addGroupTasks(group: Command, act: Act): void {
     .option('--back', 'move the group back afterwards')
     .addOption(durationOption('--timeout', 'how long to wait', '5min'))
     .action(act(() => import('./drill.ts'), 'drill'));
-  command(group, 'import <file...>', "translate a Pacemaker cluster's configuration into groups")
+  command(group, 'import <file>', "translate a Pacemaker cluster's configuration into groups")
     .option('-o, --output <file>', 'the file to write', 'groups.yaml')
     .option('--device <name>', 'the network interface for addresses that name none')
-    .option('--compare <file>', 'only compare the placement with this output of crm_simulate')
-    .option('--count', 'only count what can be translated; takes many files')
     .action(act(() => import('./import.ts'), 'importCluster'));
 }
 

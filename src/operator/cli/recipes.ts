@@ -81,14 +81,10 @@ export const RECIPES: ReadonlyMap<string, Recipe> = new Map(
       }),
     },
     nginx: {
-      about: 'A web server that also takes uploads',
+      about: 'An nginx web server',
       write: ({ data }) => ({
         install: 'apt install nginx && systemctl disable --now nginx',
-        notes: [
-          `Put pages into ${data}/www, and settings into ${data}/server.conf.`,
-          'To let a user PUT files into /uploads/:',
-          `  echo "NAME:$(openssl passwd -6)" >> ${data}/passwords`,
-        ],
+        notes: [`Put pages into ${data}/www, and settings into ${data}/server.conf.`],
       }),
     },
     samba: {

@@ -209,10 +209,16 @@ function detail(terminal: Terminal, status: GroupStatus): Lines {
   ];
 }
 
-/** A line for each reason on each node, however often it was tried. */
-function failureLines({ group, failures }: GroupStatus): Lines {
+/** A line for each reason on each node, however often it was tried. A program's message is printed only once. */
+function failureLines({ group, failures, why }: GroupStatus): Lines {
   const alike = Map.groupBy(failures, ({ node, code }) => `${node} ${code}`);
-  return [...alike.values()].flatMap((all) =>
-    all.slice(-1).map((last) => failureText({ ...last, group, times: all.length })),
+  const newest = [...alike.values()].flatMap((all) =>
+    all.slice(-1).map((last) => ({ ...last, group, times: all.length })),
   );
+  return newest.map((failure, at) => {
+    const { detail } = failure;
+    const isRepeated =
+      why.includes(detail) || newest.slice(0, at).some((earlier) => earlier.detail === detail);
+    return failureText(isRepeated ? { ...failure, detail: '' } : failure);
+  });
 }

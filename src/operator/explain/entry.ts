@@ -2,7 +2,7 @@
 
 import type { HistoryEntry } from '../../cluster/state.ts';
 import { durationText } from '../../lib/duration.ts';
-import { isGiveBack } from '../../lib/give-back.ts';
+import { isGiveBack, STOPPED_GRACEFULLY } from '../../lib/give-back.ts';
 import type { Epoch, Millis } from '../../lib/ids.ts';
 import type {
   FailoverEstimate,
@@ -46,8 +46,9 @@ export function entryText(entry: HistoryEntry): string {
     case 'deleted':
       return `the group was deleted${more}`;
     case 'assigned':
-      return `${reasonText(entry)}: ${from ?? 'no owner'} -> ${who}${evidenceText(entry)}${more}`;
+      return `${reason === 'move' && from === node ? 'restart' : reasonText(entry)}: ${from ?? 'no owner'} -> ${who}${evidenceText(entry)}${more}`;
     case 'released':
+      if (reason === 'restart') return `${from ?? 'the owner'} was told to restart it${more}`;
       if (reason === 'boot') return `${from ?? 'the owner'} was told to stop it${more}`;
       return `${reason ?? 'release'}: ${from ?? 'the owner'} was told to hand it over${aim}${more}`;
     case 'stopped':
@@ -141,8 +142,14 @@ export function reasonText({
   reason,
   evidence,
 }: Pick<HistoryEntry, 'reason' | 'evidence'>): string {
+  if (isSwitchover({ reason, evidence })) return 'switchover';
   if (reason !== 'boot') return reason ?? 'assignment';
   return evidence?.kind === 'reported' ? 'retry' : 'start';
+}
+
+/** The owner has stopped the group gracefully by itself, as its daemon does when it ends. The log says `failover`. */
+export function isSwitchover({ reason, evidence }: Pick<HistoryEntry, 'reason' | 'evidence'>) {
+  return reason === 'failover' && evidence?.detail.endsWith(STOPPED_GRACEFULLY) === true;
 }
 
 /** What stands before the text of an entry: `web (epoch 3): `, `volume shared: `, or nothing. */

@@ -15,6 +15,7 @@ import {
   entryText,
   failureText,
   inParentheses,
+  isSwitchover,
   phasesText,
   reasonText,
   servedEpochs,
@@ -27,7 +28,7 @@ const NOTABLE_WAIT_MS = 250;
 
 /** How the newest epoch came about, and what its owner has done since. */
 export function epochEvidence(
-  { timeouts }: ClusterStatus,
+  { timeouts, members }: ClusterStatus,
   history: History,
   group: GroupStatus,
 ): readonly Sentence[] {
@@ -40,7 +41,7 @@ export function epochEvidence(
   const reboots = rebootOfPrevious(history, own, assigned);
   return [
     ...handover(history, assigned),
-    ...(reboots.length > 0 ? reboots : unconfirmed(group, own, assigned)),
+    ...(reboots.length > 0 ? reboots : unconfirmed(members, group, own, assigned)),
     ...volumeFences(group, history, assigned),
     ...ofEpoch('fenced').map(fenced),
     ...ofEpoch('serving').map((entry) => served(group, assigned, entry)),
@@ -101,6 +102,7 @@ function decision({ node, from, reason, evidence, epoch }: HistoryEntry): string
     case 'proof-of-death':
       return `${given} by failover. ${leader} had proof that no daemon runs on ${loser}${detail}.${silence}`;
     case 'reported':
+      if (isSwitchover({ reason, evidence })) return `${given} by switchover${detail}.`;
       return `${given} by ${reasonText({ reason, evidence })}. ${loser} could not keep the group${detail}.`;
     case 'operator':
       return `${given} by ${reason ?? 'move'}, as ordered${detail}.`;
@@ -138,12 +140,18 @@ function rebootOfPrevious(
 
 /** The previous owner never reported a stop. The sentence names only the protections that this group has. */
 function unconfirmed(
+  members: ClusterStatus['members'],
   group: GroupStatus,
   own: History,
   assigned: HistoryEntry,
 ): readonly Sentence[] {
   const { last, stopped } = previousEpoch(own, assigned);
   if (last === undefined || stopped !== undefined || last.node === assigned.node) return [];
+  const isBack = members.some(({ node, state }) => node === last.node && state === 'alive');
+  if (isBack)
+    return [
+      now(`${last.node} did not report the end of epoch ${last.epoch}, and is reachable now.`),
+    ];
   const doubt = `${last.node} may still be running.`;
   if (!servedEpochs(own).get(assigned.epoch)) return [now(doubt)];
   const protection = has(group, 'disk', 'volume')

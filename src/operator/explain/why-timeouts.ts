@@ -41,7 +41,9 @@ export function pauseAdvice(history: History, committed: Timeouts | undefined): 
     if (detectionMs <= committed.detectionMs || objectionTo({ detectionMs, leaseMs })) return [];
     const lease = leaseMs > committed.leaseMs ? `, lease: ${writtenDuration(leaseMs)}` : '';
     const keys = `timeouts: {detection: ${writtenDuration(detectionMs)}${lease}}`;
-    return proven(entry, `${entryText(entry)}. \`${keys}\` would have sufficed.`);
+    const slowerMs = detectionMs - committed.detectionMs;
+    const price = `but each failover after a crash would then take ${durationText(slowerMs)} longer`;
+    return proven(entry, `${entryText(entry)}. \`${keys}\` would have sufficed, ${price}.`);
   });
   return advice.slice(-1);
 }

@@ -14,7 +14,14 @@ import type {
   Sentence,
 } from '../api/operator.ts';
 import { conditionText, votesOf } from '../api/verdict.ts';
-import { inParentheses, linkTroubles, mountText, waitText, witnessText } from './entry.ts';
+import {
+  inParentheses,
+  isSwitchover,
+  linkTroubles,
+  mountText,
+  waitText,
+  witnessText,
+} from './entry.ts';
 import {
   epochEvidence,
   type Failures,
@@ -117,9 +124,10 @@ function servedAnswer(status: ClusterStatus, own: History, group: GroupStatus): 
   return [served, ...(assigned ? [arrival(assigned)] : []), outlook(status, group)];
 }
 
-function arrival({ from, reason, evidence }: HistoryEntry): string {
+function arrival({ from, node, reason, evidence }: HistoryEntry): string {
   if (reason === 'boot' || from === null) return 'It was started there.';
-  if (reason === 'restart') return 'It was started there again.';
+  if (isSwitchover({ reason, evidence })) return `${from} stopped it gracefully, so it moved.`;
+  if (reason === 'restart' || from === node) return 'It was started there again.';
   if (reason === 'move') return `It was moved there from ${from}.`;
   const cause = evidence?.kind === 'reported' ? 'could not keep it' : 'stopped answering';
   return `It failed over, because ${from} ${cause}.`;

@@ -32,6 +32,7 @@ import { reasonText, servedEpochs } from '../explain/entry.ts';
 import { failoverEstimate, lastTakeovers } from './failover-estimate.ts';
 import { volumeStatuses } from './volume-status.ts';
 import {
+  isAdopting,
   isServed,
   isUpTo,
   otherNodes,
@@ -286,6 +287,12 @@ function groupStatus(facts: GroupFacts, group: GroupState): GroupStatus {
   const running = group.owner === null ? [] : runDefinition(group).resources.map((one) => one.name);
   // An owner with a long lease needs no majority to know that it serves.
   const noQuorum = isCovered && driver.lease.isExtended ? '' : facts.noQuorum;
+  const conditionOf = (at: number) => {
+    const condition = unpackResource(report, at);
+    // The new daemon calls a resource stopped until it has adopted it, although the resource keeps running.
+    const isAwaited = condition.code === null && condition.state !== 'started';
+    return isAwaited && isAdopting(facts, group) ? { state: 'adopting', code: null } : condition;
+  };
   return {
     group: name,
     mode: upTo !== undefined && group.mode === 'online' ? 'maintenance' : group.mode,
@@ -303,7 +310,7 @@ function groupStatus(facts: GroupFacts, group: GroupState): GroupStatus {
       ...(type === 'systemd' && { unit: String(parameters['unit']) }),
       ...(type === 'floating-ip' && { address: parseCidr(parameters['address'])?.address }),
       ...(running.includes(resource)
-        ? unpackResource(report, running.indexOf(resource))
+        ? conditionOf(running.indexOf(resource))
         : { state: 'stopped', code: null }),
     })),
     local: {

@@ -189,10 +189,21 @@ export function isUpTo(seen: SeenGroups, group: GroupState): boolean {
   return upTo !== undefined && upTo === runsUpTo(group) && phase === 'serving' && isUp(seen, group);
 }
 
+/** The owner's daemon has restarted, and is taking over the running resources from its predecessor. */
+export function isAdopting(
+  { view, driver }: Pick<SeenGroups, 'view' | 'driver'>,
+  group: GroupState,
+): boolean {
+  const { state, resources } = ownersReport(view, group) ?? {};
+  if (group.phase !== 'serving' || state !== 'starting' || isAnyStopping(resources)) return false;
+  const isRestarting = extensionOf(driver.replica.state, group)?.purpose === 'restart';
+  return isRestarting && !wasRepaired(driver, group);
+}
+
 function isUp({ view, driver }: SeenGroups, group: GroupState): boolean {
   const { phase, owner } = group;
   const { state, resources } = ownersReport(view, group) ?? {};
-  if (state === 'serving') return true;
+  if (state === 'serving' || isAdopting({ view, driver }, group)) return true;
   // A restart in place keeps the committed phase, but its stop may take minutes, and its recovery hours.
   if (state === 'starting' && (resources?.note !== undefined || isAnyStopping(resources)))
     return false;

@@ -46,7 +46,7 @@ const SERVERS = ['application', 'container', 'systemd', 'ocf', 'nfs-server'];
 /** Their `user` and commands mean those of this machine. */
 const COMMANDS = ['application', 'steps'];
 /** These can run any command before the resources that follow them. */
-const SCRIPTS = [...COMMANDS, 'systemd', 'ocf', 'module'];
+const SCRIPTS = [...COMMANDS, 'systemd', 'ocf'];
 
 /** `owner`: the group runs here, so only the firewall and the accounts are of interest. */
 export async function survey(

@@ -9,12 +9,14 @@
  * No answer of a probe is proof, so none has status 7. A failure carries the probe's last words.
  * A probe that is not let in, or that cannot run, says nothing against the application: it is degraded.
  */
+
 import { assertDefined } from '../../lib/assert.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { PROBLEMS } from '../../lib/problems.ts';
 import { hideValues } from '../../lib/secrets.ts';
+import { LONGEST_PROGRAM_MESSAGE, shortened } from '../../lib/shortened.ts';
 import { monotonicClock } from '../../linux/clock.ts';
 import { connectError } from '../../linux/network/endpoint.ts';
 import { type Completion, run } from '../../linux/process/run.ts';
@@ -75,13 +77,10 @@ const UNPROBED_SHARE = 1 / 2;
 const BEGUN = 'holdfast-probe-begun';
 const REPORT_BEGIN = ['/bin/sh', '-c', `echo ${BEGUN} >&2; exec "$@"`, 'sh'];
 
-/** An entry of the history has room for so much. */
-const MOST_CHARACTERS = 240;
-
 export const degraded = (detail: string): Outcome => ({
   status: 190,
   code: 'APPLICATION_DEGRADED',
-  detail: detail.replace(/\p{Cc}+/gu, ' ').slice(0, MOST_CHARACTERS),
+  detail: shortened(detail.replace(/\p{Cc}+/gu, ' '), LONGEST_PROGRAM_MESSAGE),
 });
 /** Nothing is known about the application. */
 export const cannotRun = (reason: string): Outcome => ({
@@ -89,7 +88,7 @@ export const cannotRun = (reason: string): Outcome => ({
   code: 'PROBE_CANNOT_RUN',
 });
 export const refuses = (reason: string): Outcome =>
-  failed('APPLICATION_NOT_ANSWERING', reason.slice(-MOST_CHARACTERS));
+  failed('APPLICATION_NOT_ANSWERING', shortened(reason, LONGEST_PROGRAM_MESSAGE));
 /** The application starts or is busy. Another last line is progress. */
 export const starting = (lines: string): Outcome =>
   failed('APPLICATION_STARTING', (lines.split('\n').at(-1) ?? '').slice(0, 200));
@@ -191,7 +190,7 @@ async function askHttp(url: string, { timeoutMs, signal }: ProbeOptions): Promis
 function judgeExit({ status, stdout, stderr }: Completion): Outcome {
   if (status === 0) return OK;
   if (status === EX_TEMPFAIL) return starting(stdout || stderr);
-  const detail = `status ${status}: ${(stderr || stdout).slice(-200)}`;
+  const detail = `status ${status}: ${stderr || stdout}`;
   if (NOT_EXECUTED.includes(status) || stderr.startsWith('setpriv: ')) return cannotRun(detail);
   return DEGRADED.has(status) ? degraded(detail) : refuses(detail);
 }

@@ -49,6 +49,9 @@ import type {
   RunResource,
 } from './run-types.ts';
 
+/** The leader already knows why the run has ended. */
+const NOT_REPORTED = ['SUPERSEDED', 'LEASE_LOST', 'OWNER_RESTARTED'];
+
 export class GroupRun {
   readonly group: GroupId;
   readonly epoch: Epoch;
@@ -324,7 +327,8 @@ export class GroupRun {
   private lease(event: Extract<RunEvent, { kind: 'lease' }>): void {
     const { state } = event;
     if (state === 'lost') {
-      this.lose('LEASE_LOST', 'the lease ran out');
+      if (event.adoptionFailure === undefined) this.lose('LEASE_LOST', 'the lease ran out');
+      else this.lose('OWNER_RESTARTED', event.adoptionFailure);
       return;
     }
     this.leaseValid = state !== 'suspend';
@@ -475,7 +479,7 @@ export class GroupRun {
       this.report({ kind: 'stopped', clean: !this.slots.all.some(({ unclean }) => unclean) });
     }
     const failed = this.ending;
-    if (failed !== null && failed.code !== 'SUPERSEDED' && failed.code !== 'LEASE_LOST') {
+    if (failed !== null && !NOT_REPORTED.includes(failed.code)) {
       this.report({ kind: 'takeover-failed', ...failed });
     }
   }

@@ -1,8 +1,10 @@
 /** The commands and phase timings that a run reports to the cluster. */
+
 import type { Command, CommandOf } from '../../cluster/command.ts';
 import type { ResourceClass } from '../../cluster/definition.ts';
 import type { Millis } from '../../lib/ids.ts';
 import type { Phase, PhaseTiming } from '../../lib/phases.ts';
+import { LONGEST_PROGRAM_MESSAGE, shortened } from '../../lib/shortened.ts';
 import type { Slot } from './run-slots.ts';
 import type { ActionEnd, RunOptions } from './run-types.ts';
 
@@ -23,14 +25,11 @@ export function reportOf({ group, epoch, node }: Reporter, report: Report): Comm
     : { ...guard, ...report };
 }
 
-const LONGEST_WORDS = 500;
-
 /** `words` come from a probe or a program, and reach terminals and mails. So they become one short line. */
 export function repairOf(slot: Slot, code: string, words: string): Report {
   const action =
     slot.class === 'address' ? 'put-back' : slot.class === 'application' ? 'restart' : 'remount';
-  const detail = words
-    .slice(0, LONGEST_WORDS)
+  const detail = shortened(words, LONGEST_PROGRAM_MESSAGE)
     .replace(/[\p{C}\s]+/gu, ' ')
     .trim();
   return { kind: 'repair', resource: slot.definition.name, action, code, detail };

@@ -59,7 +59,9 @@ export type RunEvent =
       /** For a suspicion: the time since the resource was last found well. Default: 0. */
       readonly lastedMs?: Millis;
     }
-  | { readonly kind: 'lease'; readonly state: 'serve' | 'resume' | 'lost' }
+  | { readonly kind: 'lease'; readonly state: 'serve' | 'resume' }
+  // With `adoptionFailure`, the lease is still valid, but a new daemon could not adopt the group.
+  | { readonly kind: 'lease'; readonly state: 'lost'; readonly adoptionFailure?: string }
   /** `isDiskFenced`: only a successor kills this group, so it may also wait in a start, and stop gracefully. */
   | { readonly kind: 'lease'; readonly state: 'suspend'; readonly isDiskFenced?: boolean }
   /** A committed `release`, or the daemon is asked to stop. */

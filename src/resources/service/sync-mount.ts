@@ -24,6 +24,9 @@ export async function addSyncOption(
   for (const { type, superOptions, directory } of filesystems) {
     if (!REMOUNTABLE.includes(type) || superOptions.includes('sync')) continue;
     try {
+      // The notice goes into the service's output, because the option affects all users of the file system.
+      const notice = `holdfast: remounting ${directory} with the option sync, which this service needs`;
+      await setup.asRoot.run('echo', notice);
       await setup.asRoot.run('mount', '--options-source=mtab', '-o', 'remount,sync', directory);
     } catch (error) {
       if (!(error instanceof HoldfastError)) throw error;

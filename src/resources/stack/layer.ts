@@ -2,9 +2,11 @@
  * What `partition`, `volume-group` and `luks` share. Each of them makes maps of the device mapper on fenced disks.
  * The agents keep no state: they ask the kernel. README.md in this folder says why an old map never writes again.
  */
+
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import type { ProblemCode } from '../../lib/problems.ts';
+import { LONGEST_PROGRAM_MESSAGE, shortened } from '../../lib/shortened.ts';
 import { ownMapName } from '../../linux/disk/map-names.ts';
 import { type LayerMaps, mapsOf, mapsOn, removeMapsLazily } from '../../linux/disk/maps.ts';
 import type { Teardown } from '../../linux/teardown.ts';
@@ -157,5 +159,5 @@ export async function mustRun(
 }
 
 export function oneLine(output: string): string {
-  return output.trim().replace(/\s+/g, ' ').slice(-500);
+  return shortened(output.trim().replace(/\s+/g, ' '), LONGEST_PROGRAM_MESSAGE);
 }

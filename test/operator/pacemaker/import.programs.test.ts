@@ -6,10 +6,10 @@ import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { checkGroupsFile } from '../../../src/config/groups-file.ts';
 import { matches } from '../../../src/operator/pacemaker/cib.ts';
-import { compare } from '../../../src/operator/pacemaker/compare.ts';
 import { translate } from '../../../src/operator/pacemaker/translate.ts';
 import { scratch } from '../../tools/scratch.ts';
 import { holdfast } from '../cli/holdfast.ts';
+import { compare } from './compare.ts';
 
 const read = (name: string) => readFileSync(join(import.meta.dirname, name), 'utf8');
 const ids = (all: readonly { readonly id: string }[]) => all.map(({ id }) => id);

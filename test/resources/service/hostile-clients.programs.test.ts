@@ -62,18 +62,6 @@ it("the owner of the database postgres cannot forge the server's fatal error", a
   expect(await act('monitor', PATIENT)).toMatchObject(WELL);
 });
 
-it('an uploader can delete a file, but not the directory of the uploads', async () => {
-  const { shell, admit, write, read, act } = await runService('nginx');
-  await admit();
-  await shell('chown www-data $data/www');
-  for (const word of ['kept', 'removed']) await write(word);
-  const remove = (path: string) => shell(`${CURL} -u client:secret -X DELETE http://$ip${path}`);
-  await remove('/uploads/removed');
-  await expect(remove('/uploads/')).rejects.toThrow('409');
-  expect(await read()).toEqual(['kept']);
-  expect(await act('monitor', PATIENT)).toMatchObject(WELL);
-});
-
 it.each([
   ['opensmtpd', 0],
   ['samba', expect.toSatisfy((status) => status !== 0)],

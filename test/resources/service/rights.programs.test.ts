@@ -128,21 +128,6 @@ it("root's link is not trusted in a directory where another user can replace it"
   expect(await act('start', { parameters })).toMatchObject({ code: 'PATH_NOT_TRUSTED' });
 });
 
-it('the owner of the pages cannot get a directory of root through a link', async () => {
-  const service = await prepareService('nginx');
-  const expectUnharmed = await withVictim(service);
-  await service.shell(
-    'mkdir -p $data/www; ln -s $disk/victim $data/www/uploads; chown www-data $data/www',
-  );
-  await service.act('start');
-  await service.act('stop');
-  expect(await service.shell('stat -c%U $data/www/uploads')).toBe('root\n');
-  await service.shell('rm $data/www/uploads; mkdir $data/www/uploads');
-  before('chown', () => service.shell('mv $data/www $data/old; ln -s $disk/victim $data/www'));
-  await service.act('start');
-  await expectUnharmed();
-});
-
 it.each([
   ['redis', '$data', '700'],
   ['redis', '$run', '700'],

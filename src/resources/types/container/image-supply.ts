@@ -4,8 +4,10 @@
  * A call to an engine is too expensive for each preflight check. So a check answers with the last result, and renews an
  * old result in the background. An image that the node has is never pulled again.
  */
+
 import type { Clock } from '../../../lib/clock.ts';
 import type { Millis } from '../../../lib/ids.ts';
+import { LONGEST_PROGRAM_MESSAGE, shortened } from '../../../lib/shortened.ts';
 import { run } from '../../../linux/process/run.ts';
 import { SingleFlight } from '../../../linux/single-flight.ts';
 import { OK, type Outcome } from '../../agent.ts';
@@ -92,4 +94,4 @@ export class ImageSupply {
   }
 }
 
-const lastWords = (output: string): string => output.trim().slice(-300);
+const lastWords = (output: string): string => shortened(output.trim(), LONGEST_PROGRAM_MESSAGE);

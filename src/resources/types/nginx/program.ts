@@ -1,6 +1,5 @@
 /** nginx. Each start writes the main configuration, which includes the operator's own. */
 
-import { trustedPath, withPinned } from '../../../linux/host/trusted-path.ts';
 import { requireProtectedIncludes } from '../../service/includes.ts';
 import { essentials, requireSettings } from '../../service/places.ts';
 import type { Service, Site } from '../../service/port.ts';
@@ -33,12 +32,6 @@ export const service: Service = {
   async adopt({ directory }, setup) {
     await setup.addFile(`${directory}/alive`, 'alive\n');
     await setup.addFile(`${directory}/server.conf`, '');
-    await setup.addFile(`${directory}/passwords`, '', '640');
-    // The pages may belong to any user. Unlike install, mkdir changes nothing behind a link.
-    const pages = await setup.wait(trustedPath(`${directory}/www`));
-    await setup.wait(
-      withPinned(pages, (pinned) => setup.run('mkdir', '-pm755', `${pinned}/uploads`)),
-    );
   },
 
   async configure(site, setup) {
@@ -57,18 +50,12 @@ export const service: Service = {
     const dump = await setup.output('nginx', '-T', '-c', `${run}/nginx.conf`);
     const { places, uploads } = directoriesIn(dump);
     return {
-      places: [...essentials(directory, 'www', 'www/uploads', 'passwords'), ...places],
-      async prepareLaunch() {
-        const user = await workerUser(setup);
-        await setup.giveTo(`root:${user}`, `${directory}/passwords`);
-        await setup.giveTo(`${user}:${user}`, `${directory}/www/uploads`);
-        await mountIncoming(site, setup);
-      },
+      places: [...essentials(directory, 'www'), ...places],
+      prepareLaunch: () => mountIncoming(site, setup),
       async audit() {
         // An older Holdfast may have started this server.
         await mountIncoming(site, setup);
-        const own = { root: `${directory}/www/uploads`, temporary: incomingOf(site) };
-        await reportUnprotected([own, ...uploads], setup);
+        await reportUnprotected(uploads, setup);
       },
     };
   },
@@ -98,12 +85,6 @@ http {
     ${endpoints.map((endpoint) => `listen ${endpoint};`).join(' ')}
     root ${directory}/www;
     location = /.alive { alias ${directory}/alive; access_log off; auth_basic off; }
-    location /uploads/ {
-      dav_methods PUT DELETE;
-      client_body_temp_path ${incomingOf(site)}; # server.conf cannot change it here.
-      min_delete_depth 2; # No client removes /uploads/ itself.
-      limit_except GET { auth_basic uploads; auth_basic_user_file ${directory}/passwords; }
-    }
     include ${directory}/server.conf;
   }
 }

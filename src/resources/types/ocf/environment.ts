@@ -5,7 +5,9 @@
  * Reference: OCF Resource Agent API 1.1, "Environment Variables"; Pacemaker Administration, "Resource Agents";
  * /usr/lib/ocf/lib/heartbeat/ocf-directories.
  */
+
 import type { Millis } from '../../../lib/ids.ts';
+import { LONGEST_PROGRAM_MESSAGE, shortened } from '../../../lib/shortened.ts';
 
 export type OcfVerb = 'start' | 'stop' | 'monitor' | 'meta-data';
 
@@ -63,5 +65,8 @@ export function ocfEnvironment(call: OcfCall): Readonly<Record<string, string>> 
 export function reasonIn(output: string): string {
   const lines = output.trim().split('\n');
   const reason = lines.findLast((line) => line.startsWith(REASON_PREFIX));
-  return (reason?.slice(REASON_PREFIX.length) ?? lines.at(-1) ?? '').trim().slice(0, 300);
+  return shortened(
+    (reason?.slice(REASON_PREFIX.length) ?? lines.at(-1) ?? '').trim(),
+    LONGEST_PROGRAM_MESSAGE,
+  );
 }

@@ -1,6 +1,8 @@
 /** On ext4, nginx has a mount of its own inside the group's file system. It must not get in the way of a failover. */
+
 import { beforeAll, expect, it } from 'vitest';
 import { CURL } from '../../contract/services/fixture.ts';
+import { enableUploads } from '../../contract/services/nginx-uploads.ts';
 import { NGINX } from '../../sandbox/needs.ts';
 import { until } from '../../until.ts';
 import { floatingAddress } from '../lab-config.ts';
@@ -38,7 +40,7 @@ beforeAll(async () => {
     await stage.serviceGroup('web', 0, { type: 'nginx' }),
   ]);
   expect(status, output).toBe(0);
-  await stage.ok(1, "echo 'client:{PLAIN}secret' >> /srv/web/data/passwords");
+  await stage.ok(1, enableUploads('/srv/web/data', '/run/holdfast.web/nginx', 'client:secret'));
   await expectUploads(1, 'first', 'first');
 });
 

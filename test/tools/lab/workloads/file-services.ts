@@ -1,8 +1,10 @@
 /** The services that store files. A receipt is the content of a file, because an empty file of that name is a loss. */
+
 import { copyFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { busyboxImage, IMAGE } from '../../../resources/support/busybox-image.ts';
 import { CURL } from '../../contract/services/fixture.ts';
+import { enableUploads } from '../../contract/services/nginx-uploads.ts';
 import { ENGINES, MAIL_SERVER, NGINX, SAMBA } from '../../sandbox/needs.ts';
 import type { Machine } from '../lab.ts';
 import { fromRecipe } from './recipe.ts';
@@ -22,7 +24,8 @@ export const nginx: Workload = {
   needs: NGINX,
   program: ({ group }) => `^nginx: master .*/holdfast[.]${group}/`,
   define: (place) => fromRecipe('nginx', place, '--device eth3'),
-  admit: ({ directory }) => `echo 'lab:{PLAIN}lab' >> ${directory}/data/passwords`,
+  admit: ({ directory, group }) =>
+    enableUploads(`${directory}/data`, `/run/holdfast.${group}/nginx`, 'lab:lab'),
   thinkMs: THINK_MS,
   connect: ({ lab, address }, limitMs) =>
     commandSession(

@@ -2,16 +2,16 @@
  * Puts Holdfast's placement beside Pacemaker's. Both start from the first status in the output of `crm_simulate`.
  * The planner assumes a majority, and that every online node is eligible for every group.
  */
-import { apply } from '../../cluster/apply.ts';
-import type { Command } from '../../cluster/command.ts';
-import { emptyState } from '../../cluster/state.ts';
-import { changesFor } from '../../cluster/wanted.ts';
-import type { NodeView } from '../../detector/view.ts';
-import { HoldfastError } from '../../lib/error.ts';
-import { getOrInsert } from '../../lib/map.ts';
-import { whatIf } from '../what-if/what-if.ts';
-import { unreadable } from './element.ts';
-import type { Imported } from './translate.ts';
+import { apply } from '../../../src/cluster/apply.ts';
+import type { Command } from '../../../src/cluster/command.ts';
+import { emptyState } from '../../../src/cluster/state.ts';
+import { changesFor } from '../../../src/cluster/wanted.ts';
+import type { NodeView } from '../../../src/detector/view.ts';
+import { HoldfastError } from '../../../src/lib/error.ts';
+import { getOrInsert } from '../../../src/lib/map.ts';
+import { unreadable } from '../../../src/operator/pacemaker/element.ts';
+import type { Imported } from '../../../src/operator/pacemaker/translate.ts';
+import { whatIf } from '../../../src/operator/what-if/what-if.ts';
 
 export type Comparison = {
   readonly resource: string;
@@ -31,7 +31,7 @@ export function compare(imported: Imported, output: string): readonly Comparison
   const [, first, last] = output.split(/^(?:current|revised) cluster status:/im);
   if (first === undefined || last === undefined) {
     throw unreadable(
-      '--compare needs the current and the revised status, as `crm_simulate --simulate` prints them',
+      'the comparison needs the current and the revised status, as `crm_simulate --simulate` prints them',
     );
   }
   const [before, after] = [

@@ -1,0 +1,10 @@
+import { expect, it } from 'vitest';
+import { shortened } from '../../src/lib/shortened.ts';
+
+it('a message that fits stays whole', () => {
+  expect(shortened('disk full', 9)).toBe('disk full');
+});
+
+it('a longer message keeps its cause and its remedy, and shows the gap', () => {
+  expect(shortened(`Bad file${'.'.repeat(100)}use --fix`, 25)).toBe('Bad file. [...] use --fix');
+});
