@@ -4,7 +4,8 @@
  * The group's definition and its data stay as they are. An upgraded node is not eligible for the group and says why,
  * so the group keeps running on the nodes that are not yet upgraded, and the operator can convert it first.
  */
-import { failed, OK, type ResourceAgent } from './agent.ts';
+import { OK, type ResourceAgent } from './agent.ts';
+import { failed } from './outcome.ts';
 
 /** What to use instead, by type. */
 export const REMOVED_TYPES: ReadonlyMap<string, string> = new Map([

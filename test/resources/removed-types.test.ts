@@ -5,7 +5,7 @@ import { writtenGroup } from '../../src/config/written.ts';
 import { agentOfRemovedType } from '../../src/resources/removed-types.ts';
 import { definition, resource } from '../cluster/a-cluster.ts';
 
-const queue = { ...resource('queue'), type: 'module', parameters: { module: 'lamp' } };
+const queue = { ...resource('queue', 'module'), parameters: { module: 'lamp' } };
 
 it('an upgraded node refuses the resource with advice, and is never blocked by its stop', async () => {
   const agent = agentOfRemovedType('module');

@@ -13,7 +13,7 @@ export type Goal = (status: ClusterStatus) => readonly Progress[];
 const FINAL = /^(GIVEN_UP|GROUP_RESTS|FAILOVERS_SPENT|STOP_BLOCKED)\b/;
 /** Each healthy start or move passes through these waits. Their codes would read as errors. */
 const USUAL_STEP =
-  /^(BOOT_GRACE|OWNER_NOT_RUNNING|OWNER_STOPPING|PREFLIGHT_UNKNOWN|GROUP_STANDBY): /;
+  /^(BOOT_GRACE|OWNER_NOT_RUNNING|OWNER_STOPPING|PREFLIGHT_UNKNOWN|GROUP_STANDBY|VOLUME_NOT_MOUNTED): /;
 /** While a node has not yet checked a new group, the planner lists that as the node's objection. */
 const NOT_CHECKED = /: [^:]+: PREFLIGHT_UNKNOWN.*$/;
 
@@ -215,7 +215,7 @@ function mounts(status: ClusterStatus, volume: VolumeStatus, only?: string): Pro
       name,
       `volume ${name} is mounted on ${due.map(({ node }) => node).join(', ') || 'no node'}`,
     );
-  const why = late.code === null ? late.state : `${late.code}: ${late.why}`;
+  const why = late.code === null ? late.state : withoutUsualCode(`${late.code}: ${late.why}`);
   return { name, state: 'waiting', text: `${late.node} has not mounted ${name}: ${why}` };
 }
 

@@ -24,10 +24,10 @@ export async function addSyncOption(
   for (const { type, superOptions, directory } of filesystems) {
     if (!REMOUNTABLE.includes(type) || superOptions.includes('sync')) continue;
     try {
-      // The notice goes into the service's output, because the option affects all users of the file system.
-      const notice = `holdfast: remounting ${directory} with the option sync, which this service needs`;
-      await setup.asRoot.run('echo', notice);
       await setup.asRoot.run('mount', '--options-source=mtab', '-o', 'remount,sync', directory);
+      // The option affects all users of the file system, so the service's output records the change.
+      const notice = `holdfast: remounted ${directory} with the option sync, which this service needs`;
+      await setup.asRoot.run('echo', notice);
     } catch (error) {
       if (!(error instanceof HoldfastError)) throw error;
       refusals.set(directory, String(error.context['detail'] ?? error.message));

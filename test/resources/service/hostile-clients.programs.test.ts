@@ -1,7 +1,6 @@
 /** What a client without special rights does must not fail a service's checks, or prevent its next start. */
 import { linkSync, readdirSync } from 'node:fs';
 import { expect, it, vi } from 'vitest';
-import { CURL } from '../../tools/contract/services/fixture.ts';
 import { SMB_CLIENT } from '../../tools/contract/services/samba.ts';
 import { runService, stoppedService } from '../support/service-run.ts';
 
