@@ -1360,6 +1360,10 @@ export const PROBLEMS = {
     cause: 'the NFS server of this node refused to export or unexport a directory',
     remedy: 'read the output of exportfs in the message',
   },
+  ADOPTION_FAILED: {
+    cause: 'a restarted daemon could not take over the running group, so it stopped the group',
+    remedy: 'the message names the resource and the cause; the leader starts the group again',
+  },
   RESOURCE_TYPE_REMOVED: {
     cause: 'the group has a resource of the type `module`, which this release no longer has',
     remedy:

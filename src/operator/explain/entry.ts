@@ -24,8 +24,8 @@ export function entryText(entry: HistoryEntry): string {
   const who = node ?? 'no node';
   const aim = node === null ? '' : ` to ${node}`;
   const more = inParentheses(detail);
-  // The target of a move has dropped out, and the group has come back to its owner.
-  const isMoveInPlace = reason === 'move' && from === node;
+  // If the target of a move drops out, the group comes back to its owner.
+  const occasion = reason === 'move' && from === node ? 'restart' : reasonText(entry);
   switch (event) {
     case 'created':
       return `the cluster was created${more}`;
@@ -48,7 +48,7 @@ export function entryText(entry: HistoryEntry): string {
     case 'deleted':
       return `the group was deleted${more}`;
     case 'assigned':
-      return `${isMoveInPlace ? 'restart' : reasonText(entry)}: ${from ?? 'no owner'} -> ${who}${evidenceText(entry)}${more}`;
+      return `${occasion}: ${from ?? 'no owner'} -> ${who}${evidenceText(entry)}${more}`;
     case 'released':
       if (reason === 'restart') return `${from ?? 'the owner'} was told to restart it${more}`;
       if (reason === 'boot') return `${from ?? 'the owner'} was told to stop it${more}`;

@@ -50,7 +50,7 @@ import type {
 } from './run-types.ts';
 
 /** The leader already knows why the run has ended. */
-const NOT_REPORTED = ['SUPERSEDED', 'LEASE_LOST', 'OWNER_RESTARTED'];
+const NOT_REPORTED = ['SUPERSEDED', 'LEASE_LOST', 'ADOPTION_FAILED'];
 
 export class GroupRun {
   readonly group: GroupId;
@@ -328,7 +328,7 @@ export class GroupRun {
     const { state } = event;
     if (state === 'lost') {
       if (event.adoptionFailure === undefined) this.lose('LEASE_LOST', 'the lease ran out');
-      else this.lose('OWNER_RESTARTED', event.adoptionFailure);
+      else this.lose('ADOPTION_FAILED', event.adoptionFailure);
       return;
     }
     this.leaseValid = state !== 'suspend';

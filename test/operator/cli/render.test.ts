@@ -116,8 +116,8 @@ ledger on node2:
     const lines = renderStatus(plain, answer({ ...QUORATE, groups: [{ ...group, failures }] }));
     expect(lines.filter((line) => line.includes('MOUNT_FAILED'))).toEqual([
       '  node1 could not start ledger: exit 32 (MOUNT_FAILED, epoch 58, 20 times).',
-      '  node2 could not start ledger: exit 32 (MOUNT_FAILED, epoch 59, 20 times).',
-      '  node3 stopped serving ledger: exit 32 (MOUNT_FAILED, epoch 60, 20 times).',
+      '  node2 could not start ledger (MOUNT_FAILED, epoch 59, 20 times).',
+      '  node3 stopped serving ledger (MOUNT_FAILED, epoch 60, 20 times).',
     ]);
   });
 

@@ -51,7 +51,7 @@ describe('the table of codes', () => {
   it('one code is explained, and one that there is not is refused', async () => {
     const { code, stdout } = await holdfast(['problems', 'no_quorum']);
     expect(code).toBe(EXIT.ok);
-    expect(stdout).toMatch(/^NO_QUORUM\n {2}cause: .*\n {2}remedy: .*\n {2}exit status: 6/);
+    expect(stdout).toMatch(/^NO_QUORUM\n {2}cause: .*\n {2}remedy: .*\n {2}exit status: 6/s);
     expect((await holdfast(['problems', 'NONSENSE'])).code).toBe(EXIT.usage);
   });
 });

@@ -119,7 +119,7 @@ describe('a restart in place', () => {
     const [report] = commands(breaks(run, 'ledger', 'OCF_FAILED', words));
     expect(report).toMatchObject({ resource: 'ledger', action: 'restart', code: 'OCF_FAILED' });
     expect(report).toMatchObject({
-      detail: expect.stringMatching(/^too many \[2Jclients é{9,500}$/),
+      detail: expect.stringMatching(/^too many \[2Jclients é{9,400} \[\.{3}\] é{9,400}$/),
     });
   });
 
