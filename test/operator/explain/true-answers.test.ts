@@ -24,7 +24,10 @@ it('one ineligible standby of two is an alert, unless the policy bars that node 
     { node: 'node1', eligible: false, code: 'DISK_NOT_FOUND' },
     { node: 'node3', eligible: true, code: null },
   ];
-  const barredBy = (code: string) => ({ preflight, candidates: [{ node: 'node1', code, why: '' }] });
+  const barredBy = (code: string) => ({
+    preflight,
+    candidates: [{ node: 'node1', code, why: '' }],
+  });
   expect(alertsAbout(barredBy('DISK_NOT_FOUND'))).toEqual([
     'node1 cannot take ledger: DISK_NOT_FOUND',
   ]);
