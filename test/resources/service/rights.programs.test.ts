@@ -131,20 +131,11 @@ it("root's link is not trusted in a directory where another user can replace it"
 it.each([
   ['redis', '$data', '700'],
   ['redis', '$run', '700'],
-  ['nginx', '$data/passwords', '640'],
   ['samba', '$data/private', '700'],
   ['samba', '$data/private/monitor', '600'],
 ])('%s keeps other users out of %s', async (type, path, mode) => {
   const { shell } = await runService(type);
   expect(await shell(`stat -c%a ${path}`)).toBe(`${mode}\n`);
-});
-
-it('the owner of the pages cannot have a directory made elsewhere', async () => {
-  const { shell, act } = await prepareService('nginx');
-  await shell('mkdir -p $data/www $disk/victim');
-  before('mkdir', () => shell('mv $data/www $data/old; ln -s $disk/victim $data/www'));
-  await act('start');
-  expect(await shell('ls $disk/victim')).toBe('');
 });
 
 it("root does not read a PID file through the user's link", async () => {
