@@ -13,6 +13,7 @@ import { soonMs } from './cluster/timing.ts';
 import { volumeOf } from './cluster/volume-queries.ts';
 import type { NodeConfig } from './config/types.ts';
 import { listenForEvidence } from './daemon/adapters/evidence-listener.ts';
+import { Growths } from './daemon/adapters/growths.ts';
 import { GuardianClient } from './daemon/adapters/guardian-client.ts';
 import { IcmpPings } from './daemon/adapters/icmp-pings.ts';
 import { inspect } from './daemon/adapters/inspect.ts';
@@ -56,6 +57,7 @@ import { observe } from './operator/view/observe.ts';
 import { OperatorView } from './operator/view/operator-view.ts';
 import { OwnReboot } from './operator/view/own-reboot.ts';
 import { serviceSummary } from './operator/view/status.ts';
+import { deviceOfDisk } from './resources/types/disk/whereabouts.ts';
 import type { Notify, VolumePort } from './volume/port.ts';
 
 export type DaemonOptions = {
@@ -172,6 +174,7 @@ export async function startDaemon(options: DaemonOptions): Promise<RunningDaemon
   });
   const metrics = createMetrics({ build: { version, node, cluster: clusterId } });
   const output = join(config.dataDirectory, 'output');
+  const growths = new Growths(driver, { clock, deviceOf: deviceOfDisk });
   const runtime: Runtime = new Runtime(driver, {
     clock,
     wallMs,
@@ -197,7 +200,11 @@ export async function startDaemon(options: DaemonOptions): Promise<RunningDaemon
     ...(await productionAgents(config, logger)),
     guardian,
     logger,
-    inspect: (question) => inspect(driver, output, question),
+    inspect(question) {
+      if (question.kind === 'grow') return growths.grow(question);
+      if (question.kind === 'rescan') return growths.rescan(question.group);
+      return inspect(driver, output, question);
+    },
     secret: () => randomBytes(32).toString('hex'),
     record: trace === null ? () => undefined : recording(driver, trace, version),
     observe: (news) => {

@@ -32,6 +32,9 @@ export const RECOVERY_LEVEL = 2;
 /** From this level on, a `release` may name groups that flush ahead of their own release. */
 export const FLUSH_AHEAD_LEVEL = 2;
 
+/** From this level on, every daemon knows the questions of `holdfast disk grow`. */
+export const GROW_LEVEL = 2;
+
 const SINCE_LEVEL: Partial<Record<Command['kind'], number>> = {
   'record-data': DATA_LEVEL,
   'stamp-data': DATA_LEVEL,

@@ -1245,6 +1245,22 @@ export const PROBLEMS = {
     remedy:
       'find the mapping with `lsblk`, stop what uses it, and run `dmsetup remove NAME`; or reboot the node',
   },
+  GROW_AMBIGUOUS: {
+    cause: 'the definition does not say which resource gets the new space',
+    remedy: 'repeat the command with `--resource NAME`',
+  },
+  GROW_IMPOSSIBLE: {
+    cause: 'the request does not fit the storage of the group',
+    remedy: 'compare it with the resources that `holdfast status` lists',
+  },
+  GROW_NOT_RUNNING: {
+    cause: 'storage can grow only while it runs on the owner of its group',
+    remedy: 'repeat the command when the group runs; it continues where it stopped',
+  },
+  GROW_FAILED: {
+    cause: 'a layer has not grown; the group keeps running',
+    remedy: 'correct what the message names, and repeat the command',
+  },
   PREPARE_FAILED: {
     cause: 'a program failed to create a storage layer, so the disks are only partly prepared',
     remedy: 'correct what the message names, and repeat the command with `--force`',

@@ -11,7 +11,7 @@ import type { NodeContext } from '../context.ts';
 export async function inspect(
   { config, replica }: NodeContext,
   logDirectory: string,
-  question: Question,
+  question: Extract<Question, { kind: 'disks' | 'output' }>,
 ): Promise<Reply> {
   if (question.kind === 'disks')
     return { kind: 'disks', disks: (await listDisks()).slice(0, MOST_DISKS) };

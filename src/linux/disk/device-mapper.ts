@@ -31,7 +31,16 @@ export async function addToMap(map: string, device: string, options: MapOptions)
   const name = textOf(`/sys/block/${map}/dm/name`);
   if (name === '') throw new HoldfastError('DISK_PATH_LOST', { device: map });
   const table = withPath(await dmsetup(['table', name], options), device);
-  if (table === null) return;
+  if (table !== null) await replaceTable(name, table, options);
+}
+
+/** Gives the map with this name another length. @throws HoldfastError DISK_PATH_LOST */
+export async function resizeMap(name: string, sectors: number, options: MapOptions): Promise<void> {
+  const table = await dmsetup(['table', name], options);
+  await replaceTable(name, table.replace(/^0 \d+/, `0 ${sectors}`), options);
+}
+
+async function replaceTable(name: string, table: string, options: MapOptions): Promise<void> {
   await dmsetup(['load', name], { ...options, input: table });
   // Suspend without a flush, so that no request fails. Ignore the signal: a map must never stay suspended.
   const { timeoutMs } = options;

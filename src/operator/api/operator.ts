@@ -40,6 +40,7 @@ export type Daemon = {
   inherit(node: string, by: string): Answered<null>;
   disks(): Answered<readonly answers.NodeDisks[]>;
   output(request: requests.OutputRequest): Answered<answers.OutputPiece>;
+  grow(request: requests.GrowRequest): Answered<answers.GrowAnswer>;
   setRole(request: requests.RoleRequest, by: string): Answered<answers.RoleAnswer>;
   setWitness(address: string | null, by: string): Answered<null>;
   invite(request: requests.InviteRequest, by: string): Answered<answers.InviteAnswer>;

@@ -10,7 +10,7 @@ import {
 import { volumeDefinitionSchema } from '../../cluster/definition.ts';
 import { timeoutsSchema } from '../../cluster/timing.ts';
 import type { Wanted } from '../../cluster/wanted.ts';
-import { cursorSchema } from '../../mesh/question.ts';
+import { cursorSchema, growFields } from '../../mesh/question.ts';
 
 const HOUR_MS = 3_600_000;
 /** An invitation or a location preference that lasts longer than a week would be forgotten. */
@@ -53,6 +53,16 @@ export const outputBody = z.strictObject({
   cursor: cursorSchema.default('').describe('from the previous answer; empty: the newest output'),
 });
 export type OutputRequest = z.infer<typeof outputBody> & { readonly group: string };
+
+export const growBody = z.strictObject({
+  resource: name
+    .nullable()
+    .default(null)
+    .describe('grow only the layers below and above it; null: all'),
+  size: growFields.size.default(null).describe('of the logical volume; null: all free space'),
+  job: growFields.job.default(null).describe('from the previous answer; null: begin'),
+});
+export type GrowRequest = z.infer<typeof growBody> & { readonly group: string };
 
 export const roleBody = z.strictObject({
   role: roleSchema,

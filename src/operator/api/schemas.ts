@@ -18,7 +18,7 @@ import { timeoutsSchema } from '../../cluster/timing.ts';
 import { lapsesSchema, ownerWaitSchema, waitTimeSchema } from '../../detector/heartbeat.ts';
 import { PHASES } from '../../lib/phases.ts';
 import { counter, epoch, fields, name, table } from '../../lib/schema.ts';
-import { diskSchema, outputFields } from '../../mesh/question.ts';
+import { diskSchema, growthFields, outputFields } from '../../mesh/question.ts';
 import { LOG_PROBLEMS } from '../../raft/log-store.ts';
 
 const text = z.string();
@@ -307,6 +307,15 @@ export type NodeDisks = z.infer<typeof nodeDisks>;
 const outputPiece = fields(outputFields);
 export type OutputPiece = z.infer<typeof outputPiece>;
 
+const growAnswer = fields({
+  node: name,
+  ...growthFields,
+  notRescanned: list(name).describe(
+    'in the first answer: the standbys that have not read the new size',
+  ),
+});
+export type GrowAnswer = z.infer<typeof growAnswer>;
+
 const moveAnswer = fields({ group: name, from: name.nullable(), to: name.nullable() });
 export type MoveAnswer = z.infer<typeof moveAnswer>;
 
@@ -379,6 +388,7 @@ export const SCHEMAS = {
   Explanation: explanation,
   NodeDisks: nodeDisks,
   OutputPiece: outputPiece,
+  GrowAnswer: growAnswer,
   MoveAnswer: moveAnswer,
   RestartAnswer: restartAnswer,
   ConfirmOffAnswer: confirmOffAnswer,

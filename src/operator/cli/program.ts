@@ -467,6 +467,14 @@ function addDisk(disk: Command, act: Act): void {
     'list',
     'show the SCSI and NVMe disks of all nodes, and which group uses each',
   ).action(act(() => import('./disk-list.ts'), 'diskList'));
+  command(disk, 'grow', 'grow the file systems of a running group after its LUN was enlarged')
+    .argument('<group>', 'the name of the group')
+    .option('--resource <name>', 'give the new space to this resource')
+    .option(
+      '--size <size>',
+      'the new size of its logical volume, such as 20GiB; default: all free space',
+    )
+    .action(act(() => import('./disk-grow.ts'), 'growDisks'));
   command(disk, 'verify', 'test whether a disk supports fencing; destroys no data')
     .argument(...DEVICE)
     .option('--with <node>', 'use this node, through ssh, as the second initiator')

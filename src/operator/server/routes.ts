@@ -281,6 +281,12 @@ export const ROUTES: readonly Route[] = [
     body: requests.outputBody,
     run: (daemon, { name, body }) => daemon.output({ group: name, ...body }),
   }),
+  route('POST', '/v1/groups/{group}/grow', {
+    summary: 'Grows the layers and file systems of a running group into its enlarged disks',
+    data: 'GrowAnswer',
+    body: requests.growBody,
+    run: (daemon, { name, body }) => daemon.grow({ group: name, ...body }),
+  }),
 ];
 
 function partOfStatus(part: 'members' | 'groups' | 'volumes') {

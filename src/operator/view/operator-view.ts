@@ -7,7 +7,7 @@
 
 import { checkCommand } from '../../cluster/codec.ts';
 import type { Command } from '../../cluster/command.ts';
-import { isTooNew } from '../../cluster/level.ts';
+import { GROW_LEVEL, isTooNew } from '../../cluster/level.ts';
 import { policyOf } from '../../cluster/policy.ts';
 import {
   extensionOf,
@@ -268,6 +268,29 @@ export class OperatorView implements Daemon {
     if (memberOf(this.#state, node) === null) throw new HoldfastError('UNKNOWN_NODE', { node });
     const { kind: _, ...piece } = await this.#ask(node, { kind: 'output', ...place });
     return this.#answer(piece);
+  };
+
+  /** The standbys read the new size first, so that a failover in the middle finds them ready. */
+  readonly grow: Daemon['grow'] = async (request) => {
+    const { group, job } = request;
+    const known = groupOf(this.#state, group);
+    if (known === null) throw new HoldfastError('UNKNOWN_GROUP', { group });
+    if (this.#state.level < GROW_LEVEL) throw new HoldfastError('FEATURE_LEVEL_LOW');
+    const { owner } = known;
+    if (owner === null)
+      throw new HoldfastError('GROW_NOT_RUNNING', { detail: `${group} has no owner` });
+    const standbys = this.#runtime.driver.members.all.filter(({ node }) => node !== owner);
+    const rescans = (job === null ? standbys : []).map(({ node }) =>
+      this.#ask(node, { kind: 'rescan', group }).then(
+        () => [],
+        () => [node],
+      ),
+    );
+    const notRescanned = (await Promise.all(rescans)).flat();
+    const { kind: _, problem, ...growth } = await this.#ask(owner, { kind: 'grow', ...request });
+    if (problem === null) return this.#answer({ node: owner, ...growth, notRescanned });
+    const { code, detail } = problem;
+    throw new HoldfastError(isProblemCode(code) ? code : 'GROW_FAILED', { detail });
   };
 
   readonly setRole: Daemon['setRole'] = async ({ node, role, force }, by) => {

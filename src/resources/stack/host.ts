@@ -3,8 +3,20 @@ import { kernelName, knownDisks, partitions } from '../../linux/disk/block-devic
 import { refreshCapacity } from '../../linux/disk/capacity.ts';
 import { describeHolders } from '../../linux/disk/device-users.ts';
 import { DEVICE_MAPPER, pathOfMap } from '../../linux/disk/maps.ts';
-import { readBlock } from '../../linux/disk/superblock.ts';
+import { deviceNumber, readBlock } from '../../linux/disk/superblock.ts';
+import { statfs } from '../../linux/files.ts';
+import { trustedPath } from '../../linux/host/trusted-path.ts';
+import { mountAt } from '../../linux/mounts.ts';
 import { isInstalled } from '../../linux/process/run.ts';
+import { numberOf } from '../types/filesystem/checks.ts';
+
+/** The file system of this device, if it is the one that the directory shows. */
+async function mountOf(device: string, path: string) {
+  const mount = mountAt(await trustedPath(path));
+  if (mount === null || numberOf(mount) !== deviceNumber(device)) return null;
+  const { blocks, bsize } = await statfs(mount.directory);
+  return { type: mount.type, directory: mount.directory, bytes: blocks * bsize };
+}
 
 export const LINUX = {
   ...DEVICE_MAPPER,
@@ -16,6 +28,7 @@ export const LINUX = {
   partitions,
   knownDisks,
   readBlock,
+  mountOf,
 } as const;
 
 export type StackHost = typeof LINUX;

@@ -279,6 +279,10 @@ export class FakeDaemon implements Daemon {
     return this.#answer({ text: 'ready\n', cursor: '6', hasMore: false });
   }
 
+  grow(): ReturnType<Daemon['grow']> {
+    return this.#answer({ node: 'node1', job: 'job', steps: [], isDone: true, notRescanned: [] });
+  }
+
   snapshot(): ReturnType<Daemon['snapshot']> {
     this.asked.push(['snapshot']);
     return this.#answer(this.planSnapshot);

@@ -88,6 +88,7 @@ export class Host {
       partitions: (disk) => this.partitions[disk] ?? [],
       knownDisks: async () => new Map(['a', 'b', 'c'].map((one) => [`naa.${one}`, [`sd${one}`]])),
       readBlock: async (path) => Buffer.from(this.labels[path] ?? ''),
+      mountOf: async (_, directory) => ({ type: 'xfs', directory, bytes: 0 }),
       refreshCapacity: async (device) => void this.calls.push(`rescan ${device}`),
       run: async (argv, { input }) => {
         const command = argv.join(' ');

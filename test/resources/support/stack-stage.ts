@@ -14,6 +14,7 @@ import { PacketFilter } from '../../../src/linux/network/packet-filter.ts';
 import type { Teardown } from '../../../src/linux/teardown.ts';
 import { undo } from '../../../src/linux/undo.ts';
 import type { ActionContext, Outcome, ResourceAgent } from '../../../src/resources/agent.ts';
+import { StackGrower } from '../../../src/resources/stack/grow.ts';
 import { layerAgents } from '../../../src/resources/stack/prepare.ts';
 import { BindAgent } from '../../../src/resources/types/bind/agent.ts';
 import { createDiskAgent } from '../../../src/resources/types/disk/agent.ts';
@@ -137,6 +138,21 @@ export class Stack {
       const outcome = await this.attempt(verb);
       equal(outcome, null, `${verb}: ${JSON.stringify(outcome)}`);
     }
+  }
+
+  /** As `holdfast disk grow` on the owner. Returns the resources that have grown. */
+  async grow(resource: string | null = null): Promise<readonly string[]> {
+    const grown: string[] = [];
+    await new StackGrower(
+      { clock, deviceOf: deviceOfDisk },
+      this.context,
+      { resource, size: null },
+      {
+        requireOwnership: () => {},
+        report: (step) => void (step.toBytes > step.fromBytes && grown.push(step.resource)),
+      },
+    ).grow();
+    return grown;
   }
 
   /** All at once, as after a lost lease. */

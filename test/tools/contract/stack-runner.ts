@@ -2,7 +2,7 @@
  * `node stack-runner.ts HOLDFAST [PATTERN]`, in a guest: right and wrong storage stacks on real SCSI disks, with udev.
  * It prints a line of JSON for each story. The first story makes the stack for all others.
  */
-import { deepEqual, doesNotMatch, equal, match, ok } from 'node:assert/strict';
+import { deepEqual, doesNotMatch, equal, match, ok, rejects } from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';
 import { randomBytes, randomUUID } from 'node:crypto';
 import { once } from 'node:events';
@@ -391,5 +391,29 @@ await story(
     await stack.must('start', 'monitor');
   },
 );
+
+await story(
+  'disk grow: partition, volume group, LUKS and ext4 grow while mounted',
+  WHOLE,
+  async (stack) => {
+    await stack.must('start');
+    writeFileSync('/srv/db/log/orders', ORDERS);
+    a.grow();
+    await rejects(stack.grow(), { code: 'GROW_AMBIGUOUS' });
+    deepEqual(await stack.grow('log'), ['part', 'pool', 'vault', 'log']);
+    deepEqual(await stack.grow(), []);
+    await stack.must('monitor', 'stop');
+    await asNextOwner(() => equal(readFileSync('/srv/db/log/orders', 'utf8'), ORDERS));
+  },
+);
+
+await story('disk grow: btrfs grows while mounted', DIRECT, async (stack) => {
+  sh('wipefs -a /tmp/lun2; mkfs.btrfs -q -f /tmp/lun2');
+  await stack.must('start');
+  c.grow();
+  deepEqual(await stack.grow(), ['c', 'data']);
+  deepEqual(await stack.grow(), []);
+  await stack.must('monitor', 'stop');
+});
 
 process.exit(0);

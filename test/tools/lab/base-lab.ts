@@ -56,4 +56,18 @@ export abstract class BaseLab<Guest> {
       throw new LabError('USAGE', 'the laboratory is not up');
     return part;
   }
+
+  readonly #grownMb = new Map<number, number>();
+
+  /** Counts an enlargement, and returns the new size in MiB. Null: too little is left. */
+  protected growLunTo(
+    lun: number,
+    byMb: number,
+    { lunSizeMb, spareMb }: Record<'lunSizeMb' | 'spareMb', number>,
+  ): number | null {
+    const grownMb = (this.#grownMb.get(lun) ?? 0) + byMb;
+    if (grownMb > spareMb) return null;
+    this.#grownMb.set(lun, grownMb);
+    return lunSizeMb + grownMb;
+  }
 }

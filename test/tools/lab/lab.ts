@@ -63,6 +63,8 @@ export type Lab = {
   restoreAll(): Promise<void>;
   /** While a node's paths fail, each of its commands to the storage ends at once with an I/O error. */
   setPaths(id: number, state: 'failing' | 'working'): Promise<void>;
+  /** Takes MiB from the option `spareMb`. No node's kernel learns of it. False: not enough is left. */
+  enlargeLun(lun: number, byMb: number): Promise<boolean>;
   down(): Promise<void>;
   /** The parameters of a `disk` resource for a LUN of this laboratory. */
   diskParameters(lun: number): Promise<Readonly<Record<string, string | boolean>>>;

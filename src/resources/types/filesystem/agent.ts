@@ -113,6 +113,9 @@ export class FilesystemAgent extends BaseAgent<typeof filesystemSchema> {
     const proof = detached === undefined ? OK : await this.#prove(detached, directory);
     if (proof.status !== 0) return proof;
     const { replay, uuid, fstype } = await superblock;
+    // The file system may have grown on another node. If that is only in its journal, a mount would not notice that
+    // this node's disk is too short. A rescan also resets the cache mode, so it follows the check of that.
+    if ((await hiding) === null) await abortable(refreshCapacity(device, limit), action.signal);
     this.#mounted.set(wanted.directory, { source: device, number, directory, id: null });
     const refusal = await withJournalInMemory(device, replay, this.#options.clock, () =>
       mount({ device, directory, type: fstype, options: wanted.options ?? [] }, limit),
@@ -338,8 +341,6 @@ async function mount(wanted: MountCall, limit: Limit): Promise<string | null> {
   return await withPinned(directory, async (place) => {
     if (await mountDirectly({ ...wanted, directory: place }, limit.signal)) return null;
     limit.signal.throwIfAborted();
-    // The file system may have grown with its LUN on another node.
-    await refreshCapacity(device, limit);
     const options = wanted.options.length === 0 ? [] : ['-o', wanted.options.join(',')];
     const argv = ['mount', '-i', '--no-canonicalize', '-t', type, ...options, device, place];
     const { status, stderr } = await run(argv, limit);

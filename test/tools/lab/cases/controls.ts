@@ -11,6 +11,7 @@ import { applicationKill } from '../faults/process.ts';
 import { LEDGER_PORT, LEDGER_PROGRAM } from '../lab-config.ts';
 import type { Round } from '../loop/round.ts';
 import type { SiteChoice } from '../loop/site.ts';
+import { growing } from '../setups/growing.ts';
 import { twoDisks, twoServers } from '../setups/plain.ts';
 import { carelessServer } from '../workloads/careless-server.ts';
 import { container } from '../workloads/file-services.ts';
@@ -169,6 +170,7 @@ const ON_EACH_SETUP = (
     [NATIVE, 'machines'],
     [{ ...NATIVE, setup: twoDisks }, 'long'],
     [{ ...NATIVE, setup: twoServers }, 'long'],
+    [{ ...NATIVE, setup: growing }, 'long'],
     [withLongLease(WITH_MULTIPATHD), 'long'],
     [withLongLease(ON_A_STACK), 'long'],
     [withLongLease(ON_A_VOLUME), 'long'],

@@ -4,6 +4,7 @@ import { CLIENT_NETWORK_CASES } from './client-network.ts';
 import { CONTROLS } from './controls.ts';
 import { EACH_FAULT } from './each-fault.ts';
 import { GROUP_VERB_CASES } from './group-verbs.ts';
+import { GROWTH_CASES } from './growth.ts';
 import { HICCUP_CASES } from './hiccups.ts';
 import { LAPSE_CASES } from './lapses.ts';
 import { LONG_LEASE_CASES } from './long-leases.ts';
@@ -36,6 +37,7 @@ export const CASES: readonly Case[] = [
   ...TWO_SERVER_CASES,
   ...SERVICE_CASES,
   ...OWN_TOOL_CASES,
+  ...GROWTH_CASES,
   ...TCP_CLIENT_CASES,
   ...CONTROLS,
 ];

@@ -36,7 +36,7 @@ export type Fault = {
   /** `link`: the interconnects of its node. Of two servers, that hits both. */
   readonly reach: InjectedFault['reach'] | 'link';
   /** Whether it makes sense in a cluster. By default it does. */
-  readonly fits?: (cluster: { readonly nodes: number }) => boolean;
+  readonly fits?: (cluster: { readonly nodes: number; readonly spareMb?: number }) => boolean;
   /** How often it is drawn, compared with the others. The default is 1. */
   readonly weight?: number;
   /** It has no effect on another node. */

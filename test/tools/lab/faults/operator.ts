@@ -176,3 +176,18 @@ export const stop: Fault = {
     });
   },
 };
+
+/** Enlarges the group's LUN, and begins its growth. */
+export const grow: Fault = {
+  name: 'grow',
+  reach: 'group',
+  weight: 4,
+  isInstant: true,
+  bearableMs: ALWAYS,
+  fits: ({ spareMb }) => spareMb !== 0,
+  async inject({ site, group }) {
+    if (site.power.isAway(site.lab.storage)) return null;
+    if (!(await site.lab.enlargeLun(group.luns[0] ?? 0, 32))) return null;
+    return awaitedLater(site.command(`groups/${group.name}/grow`, {}));
+  },
+};

@@ -30,6 +30,8 @@ export type LabOptions = {
   readonly nodes?: number;
   readonly luns?: number;
   readonly lunSizeMb?: number;
+  /** By this much each LUN can be enlarged. Not with NVMe. */
+  readonly spareMb?: number;
   /** `nvme` needs the system debian-testing: see `nvme.ts`. */
   readonly transport?: 'iscsi' | 'nvme';
   readonly memoryMb?: number;
@@ -77,6 +79,7 @@ export class KernelLab extends BaseLab<Guest> implements Lab {
       nodes: 3,
       luns: 1,
       lunSizeMb: 512,
+      spareMb: 0,
       transport: 'iscsi' as const,
       memoryMb: 512,
       needs: {},
@@ -132,6 +135,14 @@ export class KernelLab extends BaseLab<Guest> implements Lab {
     return { identity };
   }
 
+  async enlargeLun(lun: number, byMb: number): Promise<boolean> {
+    const sizeMb = this.growLunTo(lun, byMb, this.whileUp(this.#options));
+    if (sizeMb === null) return false;
+    await this.storage.ok(`export DM_DISABLE_UDEV=1
+      dmsetup table lun${lun} | sed 's/^0 [0-9]*/0 ${sizeMb * 2_048}/' | dmsetup load lun${lun} && dmsetup resume lun${lun}`);
+    return true;
+  }
+
   async #readIdentity(lun: number): Promise<string> {
     const page = await this.guest(1).ok(
       `base64 -w0 /sys/block/$(basename $(readlink /dev/lab/lun${lun}))/device/vpd_pg83`,
@@ -162,11 +173,13 @@ export class KernelLab extends BaseLab<Guest> implements Lab {
   }
 
   async #join(guest: Guest, targetReady: Promise<void>): Promise<void> {
-    const { nodes, luns, systemd } = this.whileUp(this.#options);
+    const { nodes, luns, systemd, lunSizeMb, spareMb } = this.whileUp(this.#options);
+    const visibleMb = spareMb > 0 ? lunSizeMb : '';
     await guest.boot();
     await targetReady;
     if (this.#nvmeModules !== null) await startNvme(guest, this.#nvmeModules, luns);
-    else if (guest.id === 0) await guest.ok(`sh ${scripts}/storage.sh ${nodes} ${luns}`);
+    else if (guest.id === 0)
+      await guest.ok(`sh ${scripts}/storage.sh ${nodes} ${luns} ${visibleMb}`);
     else if (!systemd) await guest.ok(`sh ${scripts}/login.sh ${luns}`);
   }
 
@@ -190,7 +203,9 @@ export class KernelLab extends BaseLab<Guest> implements Lab {
       ...(registers === null ? [] : [registers]),
       ...(all.clocks ? [await buildPreload('clock-shift', directory.path)] : []),
     ];
-    const luns = Array.from({ length: all.luns }, (_, i) => image(`lun${i}`, all.lunSizeMb));
+    const luns = Array.from({ length: all.luns }, (_, i) =>
+      image(`lun${i}`, all.lunSizeMb + all.spareMb),
+    );
     return Promise.all(
       Array.from({ length: all.nodes + 1 }, async (_, id) => {
         const own = image(`state${id}`, stateDiskMb);

@@ -126,7 +126,7 @@ function searchOf(values: Values, command: string): Search {
   const { setup, workloads } = choice;
   if (!/^\d{1,9}$/.test(values.seed))
     throw new LabError('USAGE', `--seed needs a whole number, and not "${values.seed}"`);
-  const { nodes = 3 } = setup.machines(workloads.length, labOf(choice));
+  const { nodes = 3, spareMb = 0 } = setup.machines(workloads.length, labOf(choice));
   const wanted = allNamed(
     'fault',
     FAULTS,
@@ -134,7 +134,7 @@ function searchOf(values: Values, command: string): Search {
   );
   const unwanted = values.except === undefined ? [] : allNamed('fault', FAULTS, values.except);
   const faults = wanted.filter(
-    (fault) => !unwanted.includes(fault) && (fault.fits?.({ nodes }) ?? true),
+    (fault) => !unwanted.includes(fault) && (fault.fits?.({ nodes, spareMb }) ?? true),
   );
   const table = {
     faults,

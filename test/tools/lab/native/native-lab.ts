@@ -4,7 +4,7 @@
  * half a second and fails over at the host's own speed; what it cannot do stands in README.md.
  */
 
-import { existsSync, mkdirSync, rmdirSync } from 'node:fs';
+import { existsSync, mkdirSync, renameSync, rmdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { provide } from '../../sandbox/packages.ts';
 import { BaseLab } from '../base-lab.ts';
@@ -40,6 +40,7 @@ export class NativeLab extends BaseLab<NativeHost> implements Lab {
       nodes: 3,
       luns: 1,
       lunSizeMb: 256,
+      spareMb: 0,
       needs: {},
       keep: false,
       say: () => {},
@@ -94,10 +95,22 @@ export class NativeLab extends BaseLab<NativeHost> implements Lab {
   }
 
   async boot(id: number): Promise<void> {
-    const { luns, lunSizeMb } = this.whileUp(this.#options);
+    const { luns, lunSizeMb, spareMb } = this.whileUp(this.#options);
     const host = this.guest(id);
     await host.boot();
-    await host.ok(`sh ${scripts}/${id === 0 ? 'target' : 'login'}.sh ${luns} ${lunSizeMb}`);
+    if (id === 0) await host.ok(`sh ${scripts}/target.sh ${luns} ${lunSizeMb + spareMb}`);
+    else await host.ok(`sh ${scripts}/login.sh ${luns} ${lunSizeMb}`);
+  }
+
+  /** tgt cannot resize a LUN in use. So it has the spare space from the start, and each nexus hides it. */
+  async enlargeLun(lun: number, byMb: number): Promise<boolean> {
+    const sizeMb = this.growLunTo(lun, byMb, this.whileUp(this.#options));
+    if (sizeMb === null) return false;
+    for (const { share } of this.nodes) {
+      writeFileSync(join(share, 'size.draft'), `${sizeMb}`);
+      renameSync(join(share, 'size.draft'), join(share, `lun${lun}.mb`));
+    }
+    return true;
   }
 
   async setPaths(id: number, state: 'failing' | 'working'): Promise<void> {

@@ -148,6 +148,17 @@ static int transfer(int opcode, int direction, char *buffer, size_t length, off_
   return result;
 }
 
+/* The laboratory enlarges the LUN with this file. The loop device keeps its size until LOOP_SET_CAPACITY. */
+static void read_size(void) {
+  char path[512];
+  unsigned long mebibytes;
+  snprintf(path, sizeof path, "/lab/%s.mb", name);
+  FILE *file = fopen(path, "r");
+  if (!file) return;
+  if (fscanf(file, "%lu", &mebibytes) == 1) disk_bytes = (uint64_t)mebibytes << 20;
+  fclose(file);
+}
+
 static int file_getattr(const char *path, struct stat *st, struct fuse_file_info *info) {
   (void)info;
   memset(st, 0, sizeof *st);
@@ -155,6 +166,7 @@ static int file_getattr(const char *path, struct stat *st, struct fuse_file_info
   if (strcmp(path, "/") == 0) st->st_mode = S_IFDIR | 0700;
   else if (strcmp(path, "/disk") == 0) {
     st->st_mode = S_IFREG | 0600;
+    read_size();
     st->st_size = disk_bytes;
   } else return -ENOENT;
   return 0;

@@ -8,6 +8,9 @@
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <errno.h>
+#include <fcntl.h>
+#include <glob.h>
+#include <linux/loop.h>
 #include <scsi/sg.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -78,11 +81,24 @@ static void submit(int fd, struct sg_io_hdr *header) {
   }
 }
 
+/* A loop device takes the size that the kernel has cached for its file. */
+static void refresh_sizes(void) {
+  char pattern[512];
+  glob_t files;
+  struct statx facts;
+  if (!getenv("LAB_NEXUS")) return;
+  snprintf(pattern, sizeof pattern, "%s/*.file/disk", getenv("LAB_NEXUS"));
+  if (glob(pattern, 0, NULL, &files)) return;
+  for (size_t i = 0; i < files.gl_pathc; i++) statx(AT_FDCWD, files.gl_pathv[i], AT_STATX_FORCE_SYNC, STATX_SIZE, &facts);
+  globfree(&files);
+}
+
 int ioctl(int fd, unsigned long request, ...) {
   va_list arguments;
   va_start(arguments, request);
   void *argument = va_arg(arguments, void *);
   va_end(arguments);
+  if (request == LOOP_SET_CAPACITY) refresh_sizes();
   int connection = request == SG_IO || request == SG_SCSI_RESET ? nexus_of(fd) : -1;
   if (connection < 0) {
     int (*real)(int, unsigned long, void *) = next("ioctl");

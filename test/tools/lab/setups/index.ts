@@ -1,4 +1,5 @@
 /** All set-ups. A new one is one entry. */
+import { growing } from './growing.ts';
 import { multipath } from './multipath.ts';
 import { nvme, threeNodes, twoDisks, twoServers } from './plain.ts';
 import type { Setup } from './setup.ts';
@@ -13,4 +14,5 @@ export const SETUPS: readonly Setup[] = [
   storageStack,
   nvme,
   volume,
+  growing,
 ];

@@ -27,6 +27,8 @@ export class Clients {
   /** Of the current round, so far. */
   readonly writes: Write[] = [];
   lastError = '';
+  /** Since the start. A run of the load that fails counts as one. */
+  failedWrites = 0;
   /** A service that works answers within this time. */
   readonly patienceMs: number;
   readonly #workload: Workload;
@@ -118,6 +120,7 @@ export class Clients {
       const limit = setTimeout(() => run.kill('SIGKILL'), LOAD_RUN_MS);
       await once(run, 'exit');
       clearTimeout(limit);
+      if (!run.killed) this.failedWrites += 1;
       await pause(run.killed ? 0 : PATIENT.reconnectMs);
     }
   }
@@ -136,6 +139,7 @@ export class Clients {
       await session.write(receipt);
     } catch (error) {
       this.lastError = messageOf(error);
+      this.failedWrites += 1;
       return false;
     }
     this.#acknowledged.add(receipt);

@@ -1,8 +1,9 @@
-# storage.sh NODES LUNS: in the storage guest, a LIO iSCSI target that exports /dev/ubdb, /dev/ubdc, … to node1..nodeN.
+# storage.sh NODES LUNS [MB]: in the storage guest, a LIO iSCSI target that exports /dev/ubdb, /dev/ubdc, … to node1..nodeN.
 # configfs only. LIO writes its APTPL records below /etc/target, which lies on the guest's own disk; LIO never reads
 # them back: that is user space's task (targetcli does it elsewhere), so it is done here before a LUN is exported.
 # No model for a real target: `iblock` ignores FUA on these disks (docs/storage.md). That is harmless only here, because
 # their cache is the host's, and survives a power loss of the guest.
+# With MB, a map exports only so much of each disk, so that a test can enlarge the LUN.
 set -e
 nodes=$1 luns=$2
 # LIO does not fsync its APTPL file; a real array answers a REGISTER only when it is durable. So: a synchronous mount.
@@ -19,7 +20,13 @@ for l in $(seq 0 $((luns - 1))); do
   letter=$(printf 'bcdefghijklmnop' | cut -c$((l + 1)))
   # NAA of page 83h takes the first 25 hexadecimal digits of the serial: the LUN's number comes first.
   serial=$(printf '%08xa5e0000000000000486f6c64' $l)
-  echo udev_path=/dev/ubd$letter > $D/control; echo $serial > $D/wwn/vpd_unit_serial; echo 1 > $D/enable
+  medium=/dev/ubd$letter
+  if [ -n "$3" ]; then
+    modprobe dm-mod
+    DM_DISABLE_UDEV=1 dmsetup create lun$l --table "0 $(($3 * 2048)) linear $medium 0"
+    medium=/dev/mapper/lun$l
+  fi
+  echo udev_path=$medium > $D/control; echo $serial > $D/wwn/vpd_unit_serial; echo 1 > $D/enable
   for a in emulate_tpu emulate_tpws; do echo 0 > $D/attrib/$a; done
   saved=/etc/target/pr/aptpl_$serial
   if [ -s $saved ]; then
