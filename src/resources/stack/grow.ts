@@ -7,7 +7,7 @@
  * New space goes to the last partition of a disk, and to the one logical volume that has no `size`. The operator must
  * name any other taker, because XFS can never give space back.
  *
- * Reference: sfdisk(8), pvresize(8), lvextend(8), cryptsetup-resize(8), resize2fs(8), xfs_growfs(8), btrfs-filesystem(8).
+ * Reference: sfdisk(8), pvresize(8), lvextend(8), cryptsetup(8), resize2fs(8), xfs_growfs(8), btrfs(8).
  */
 import type { ResourceDefinition } from '../../cluster/definition.ts';
 import { HoldfastError } from '../../lib/error.ts';

@@ -139,7 +139,8 @@ export class KernelLab extends BaseLab<Guest> implements Lab {
     const sizeMb = this.growLunTo(lun, byMb, this.whileUp(this.#options));
     if (sizeMb === null) return false;
     await this.storage.ok(`export DM_DISABLE_UDEV=1
-      dmsetup table lun${lun} | sed 's/^0 [0-9]*/0 ${sizeMb * 2_048}/' | dmsetup load lun${lun} && dmsetup resume lun${lun}`);
+      dmsetup table lun${lun} | sed 's/^0 [0-9]*/0 ${sizeMb * 2_048}/' | dmsetup load lun${lun} &&
+      dmsetup resume lun${lun}`);
     return true;
   }
 
