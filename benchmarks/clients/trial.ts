@@ -37,7 +37,7 @@ export type Trial = {
 
 export const LONG_COMMAND_MS = 900_000;
 /** The age of the connections at the fault. Up to a second is added, so that no timer is always in step with it. */
-const LEAST_AGE_MS = 2_000;
+export const LEAST_AGE_MS = 2_000;
 const RECOVERY_LIMIT_MS = 300_000;
 /** How long a client that hangs or is slow to come back is watched, after the service is ready. */
 const LONGEST_WATCH_MS = 15_000;
@@ -118,7 +118,12 @@ async function warmUp(trial: Trial, load: Load, processes: ClientProcess[]): Pro
   throw new LabError('EXPECTATION_FAILED', `the load does not run: ${complaint}`);
 }
 
-function startClients(trial: Trial, address: string, events: ClientEvent[]): ClientProcess {
+/** Starts the program of `buildClients`, and appends what it reports to `events`. */
+export function startClients(
+  trial: Pick<Trial, 'client' | 'program' | 'login' | 'clients' | 'options'>,
+  address: string,
+  events: ClientEvent[],
+): ClientProcess {
   const { client, program, login, clients } = trial;
   const options = `${login.options ?? ''} ${trial.options ?? ''}`;
   programsStarted += 1;

@@ -1,29 +1,35 @@
-/** The demonstration on real kernels is a test: what it shows must hold, and its last line must say so. */
+/** The demo as root is also a test: all its checks must pass, and its report must say so. */
 import { execFileSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import { describe, expect, it } from 'vitest';
-import type { DemoReport } from './story.ts';
+import { expect, it } from 'vitest';
+import type { DemoReport } from './scenario.ts';
 
 const MAIN = fileURLToPath(new URL('main.ts', import.meta.url));
 const LIMIT_MS = 400_000;
 
-describe('npm run demo', () => {
-  it('shows a power loss and a freeze on real kernels, and loses nothing', {
-    timeout: LIMIT_MS,
-  }, () => {
-    const output = execFileSync(process.execPath, [MAIN, '--patient', '--json'], {
+it.each([
+  { mode: 'native', options: [] },
+  { mode: 'kernel', options: ['--kernel'] },
+])(
+  'the $mode demo shows a power loss, a freeze and a switchover, and loses nothing',
+  { timeout: LIMIT_MS },
+  ({ mode, options }) => {
+    const output = execFileSync(process.execPath, [MAIN, ...options, '--patient', '--json'], {
       encoding: 'utf8',
       stdio: ['ignore', 'pipe', 'inherit'],
       timeout: LIMIT_MS,
     });
     const report = JSON.parse(output.trim().split('\n').at(-1) ?? '') as DemoReport;
-    expect(report).toMatchObject({ ok: true, mode: 'kernel' });
-    expect(report.failovers.map(({ fault }) => fault)).toEqual(['power-loss', 'freeze']);
-    for (const failover of report.failovers) {
-      expect(failover.lost).toBe(0);
-      expect(failover.acked).toBeGreaterThan(0);
-      expect(failover.epochTo).toBeGreaterThan(failover.epochFrom);
-      expect(failover.to).not.toBe(failover.from);
+    expect(report).toMatchObject({ ok: true, mode, lost: 0 });
+    expect(report.acknowledged).toBeGreaterThan(0);
+    expect(report.takeovers.map(({ cause }) => cause)).toEqual([
+      'power-loss',
+      'freeze',
+      'switchover',
+    ]);
+    for (const { from, to } of report.takeovers) {
+      expect(to.epoch).toBeGreaterThan(from.epoch);
+      expect(to.node).not.toBe(from.node);
     }
-  });
-});
+  },
+);

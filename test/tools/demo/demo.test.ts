@@ -2,32 +2,44 @@
 import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
-import type { DemoReport } from './story.ts';
+import type { DemoReport } from './scenario.ts';
+import { readShop } from './shop-file.ts';
 
 const MAIN = fileURLToPath(new URL('main.ts', import.meta.url));
-/** The story is the same if root runs the tests. */
+/** The scenario is the same if root runs the tests. */
 const NOT_ROOT = ['--import', 'data:text/javascript,process.getuid=()=>1000'];
 const LIMIT = { timeout: 600_000 };
 
-it('without root, the demo says so and plays the embedded story', LIMIT, async ({ signal }) => {
-  const words = [...NOT_ROOT, MAIN, '--patient', '--json'];
+it('without root, the demo says so and runs embedded', LIMIT, async ({ signal }) => {
+  const argv = [...NOT_ROOT, MAIN, '--patient', '--json'];
   const options = { env: { ...process.env, PATH: '/nowhere' }, signal };
-  const { failure, json, story } = await new Promise<Record<string, unknown>>((resolve) => {
-    execFile(process.execPath, words, options, (failure, json, story) =>
-      resolve({ failure, json, story }),
+  const { failure, stdout, stderr } = await new Promise<Record<string, unknown>>((resolve) => {
+    execFile(process.execPath, argv, options, (failure, stdout, stderr) =>
+      resolve({ failure, stdout, stderr }),
     );
   });
-  // Its message has the whole story.
+  // Its message has the whole output.
   expect(failure).toBeNull();
-  expect(story).toMatch(/embedded story: real kernels need root on Debian 12, but .+\n/);
-  const report = JSON.parse(String(json)) as DemoReport;
-  expect(report).toMatchObject({ ok: true, mode: 'embedded' });
-  expect(report.failovers).toMatchObject([
-    { fault: 'power-loss', lost: 0 },
-    { fault: 'freeze', lost: 0 },
+  expect(stderr).toMatch(/embedded demo: .* need root on Debian 12 or 13, but .+\n/);
+  expect(stderr).not.toMatch(/power/i);
+  const report = JSON.parse(String(stdout)) as DemoReport;
+  expect(report).toMatchObject({ ok: true, mode: 'embedded', lost: 0 });
+  expect(report.acknowledged).toBeGreaterThan(0);
+  expect(report.takeovers.map(({ cause }) => cause)).toEqual([
+    'daemon-kill',
+    'pause',
+    'switchover',
   ]);
-  for (const { acked, from, to } of report.failovers) {
-    expect(acked).toBeGreaterThan(0);
-    expect(to).not.toBe(from);
-  }
+  for (const { from, to } of report.takeovers) expect(to.node).not.toBe(from.node);
+});
+
+it("the demo changes only the disk of the README's shop.yaml", () => {
+  const { group, address, mountPoint } = readShop({ identity: 'naa.1' });
+  expect({ address, mountPoint }).toEqual({ address: '10.99.3.100', mountPoint: '/srv/shop' });
+  expect(group.resources).toMatchObject([
+    { type: 'disk', identity: 'naa.1' },
+    { type: 'filesystem' },
+    { type: 'floating-ip' },
+    { type: 'postgresql' },
+  ]);
 });

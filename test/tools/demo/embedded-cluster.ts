@@ -23,7 +23,7 @@ import {
   NODES,
   writeConfig,
 } from './embedded-config.ts';
-import { cutPower, MARK, marked, signalAll } from './processes.ts';
+import { cutPower, MARK, marked, removeControlGroups, signalAll } from './processes.ts';
 import type { Owner } from './stage.ts';
 
 export const HOLDFAST = fileURLToPath(new URL('../../../src/holdfast.js', import.meta.url));
@@ -265,17 +265,21 @@ export class EmbeddedCluster {
     return reply.ok ? (reply.node ?? 'nobody') : 'nobody';
   }
 
-  /** The ledger's clients, through the floating address. */
-  load(): Load {
-    return new Load((argv) => {
-      const [command = '', ...args] = argv;
-      const child = spawn(command, args, {
-        stdio: ['pipe', 'pipe', 'pipe'],
-        env: this.environment,
-      });
-      this.#clients.push(child);
-      return child;
-    }, this.config.floating);
+  /** The ledger's clients, through the floating address. `options` are those of `ledger/client.ts`. */
+  load(options: readonly string[] = []): Load {
+    return new Load(
+      (argv) => {
+        const [command = '', ...args] = argv;
+        const child = spawn(command, args, {
+          stdio: ['pipe', 'pipe', 'pipe'],
+          env: this.environment,
+        });
+        this.#clients.push(child);
+        return child;
+      },
+      this.config.floating,
+      options,
+    );
   }
 
   logOf(node: string): string {
@@ -298,6 +302,12 @@ export class EmbeddedCluster {
     const left = marked(this.directory).map(({ pid }) => pid);
     signalAll(left, 'SIGKILL');
     rmSync(this.directory, { recursive: true, force: true, maxRetries: 5 });
+  }
+
+  /** `down`, and then removes the control groups that the killed daemons have left. */
+  async remove(): Promise<void> {
+    this.down();
+    await removeControlGroups(this.config.clusterId);
   }
 
   #openLog(name: string): number {

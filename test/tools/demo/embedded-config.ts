@@ -15,7 +15,7 @@ export const INTERCONNECTS = ['lan-a', 'lan-b'] as const;
 const ALL_NODES = Array.from({ length: 8 }, (_, i) => `node${i + 1}`);
 const IDENTITY = 'naa.60014050000000000000000000000ade';
 const PORTS_PER_NODE = 3;
-const LEDGER = fileURLToPath(new URL('embedded-ledger.ts', import.meta.url));
+export const LEDGER = fileURLToPath(new URL('embedded-ledger.ts', import.meta.url));
 const IDLE = [process.execPath, '-e', 'setInterval(() => undefined, 60_000)'];
 
 export type EmbeddedConfig = {
@@ -39,13 +39,17 @@ export const BRISK_TIMEOUTS: Timeouts = { detectionMs: 700, leaseMs: 2_400 };
 
 export type EmbeddedOptions = {
   readonly timeouts?: Timeouts;
+  /** It names control groups, so no other cluster on this machine may have it. */
+  readonly clusterId?: string;
+  /** A bundle of `LEDGER`, to run in its place. */
+  readonly ledger?: string;
   /** The group holds only the disk and an idle program. So a node that joins later can take it too. */
   readonly growing?: boolean;
 };
 
 export async function writeConfig(
   directory: string,
-  { timeouts = BRISK_TIMEOUTS, growing = false }: EmbeddedOptions = {},
+  { timeouts = BRISK_TIMEOUTS, growing = false, ledger: ledgerProgram = LEDGER, clusterId = `embedded-${process.pid}` }: EmbeddedOptions = {},
 ): Promise<EmbeddedConfig> {
   const endpoints = await freeEndpoints(ALL_NODES.length * PORTS_PER_NODE + 1);
   const endpoint = (node: number, which: number): string =>
@@ -65,7 +69,7 @@ export async function writeConfig(
   const device = `emulated:${join(directory, 'disk.sock')}#0`;
   const commands = NODES.map((node) => [
     node,
-    [process.execPath, LEDGER, targets[node], device, node],
+    [process.execPath, ledgerProgram, targets[node], device, node],
   ]);
   const perNode = (entries: object): object => ({ 'per-node': entries });
   const disk = {
@@ -98,7 +102,6 @@ export async function writeConfig(
       target: perNode(targets),
     },
   ];
-  const clusterId = `embedded-${process.pid}`;
   const file = {
     cluster: clusterId,
     'data-directory': join(directory, 'unused'),

@@ -1,132 +1,135 @@
 /**
- * The demonstration without privileges, on an embedded cluster. What is emulated is held to the real
- * thing by the contract suites.
+ * The demo without privileges: three daemons on loopback, with an emulated disk and network. The contract suites
+ * compare those emulations with the real thing.
+ *
+ * The nodes share one kernel, which always answers. So this stage has no power loss, and its faults hit processes.
  */
-import { mkdtempSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import type { Timeouts } from '../../../src/cluster/timing.ts';
 import { parseEmulated } from '../../../src/fencing/devices/emulated/address.ts';
+import { durationText } from '../../../src/lib/duration.ts';
 import type { Timeline } from '../../../src/operator/api/operator.ts';
 import { EmulatedDisk } from '../../fencing/emulated/disk.ts';
-import type { Load } from '../lab/clients.ts';
-import { until } from '../lab/kernel/index.ts';
-import { EmbeddedCluster, PATIENCE_MS } from './embedded-cluster.ts';
-import type { EmbeddedOptions } from './embedded-config.ts';
-import { removeControlGroups, signalAll, treeOf } from './processes.ts';
-import type { Finding, Owner, Stage } from './stage.ts';
+import { ask } from '../../operator/server/unix-client.ts';
+import { lastLook, until } from '../until.ts';
+import { layBundled } from './bundled-cluster.ts';
+import { type EmbeddedCluster, PATIENCE_MS } from './embedded-cluster.ts';
+import { GROUP } from './embedded-config.ts';
+import { LedgerClients } from './ledger-clients.ts';
+import { signalAll, treeOf } from './processes.ts';
+import type { Fault, Finding, Stage } from './stage.ts';
 
-/** Beyond what the ledger uses in a demonstration: a block of its own for the forbidden write. */
+/** A block for the forbidden write, beyond those that the ledger uses in a demo. */
 const FOREIGN_BLOCK = 60_000;
+/** The shell's exit status for Ctrl-C. */
+const INTERRUPTED = 130;
 
 export async function embeddedStage(
   say: (line: string) => void,
-  options: EmbeddedOptions,
+  timeouts: Timeouts,
 ): Promise<Stage> {
-  const cluster = await EmbeddedCluster.lay(mkdtempSync(join(tmpdir(), 'holdfast-demo-')), options);
+  const { cluster, program } = await layBundled({ timeouts }, INTERRUPTED);
   try {
     say('starting three daemons on loopback, with an emulated disk and network');
-    await cluster.start();
-    const load = cluster.load();
-    say('waiting until the daemons have formed a cluster');
+    await cluster.start(program);
     await cluster.served();
-    return new EmbeddedStage(cluster, load);
   } catch (error) {
-    cluster.down();
+    await cluster.remove();
     throw error;
   }
+  return {
+    mode: 'embedded',
+    groupText: `the group "${GROUP}": a disk, an address and a server that stores records`,
+    // With a pause between their writes, the clients leave the CPU to the nodes.
+    clients: new LedgerClients(cluster.load(['--think-ms', '5'])),
+    crash: daemonKill(cluster, program),
+    hang: processPause(cluster, timeouts),
+    served: (options) => cluster.served(options),
+    async timelines() {
+      const { node } = await cluster.served();
+      return (await cluster.ask<readonly Timeline[]>(node, '/v1/timeline')) ?? [];
+    },
+    move: (owner) => move(cluster, owner),
+    writeOfOldOwner: (node) => writeOfOldOwner(cluster.directory, node),
+    released: (node) => released(cluster, node),
+    async oneOwner() {
+      const { node } = await cluster.served();
+      const holder = await cluster.addressHolder();
+      return { ok: holder === node, message: `the address leads to the owner, ${node}` };
+    },
+    down: () => cluster.remove(),
+  };
 }
 
-class EmbeddedStage implements Stage {
-  readonly mode = 'embedded';
-  readonly aboutTimes = 'The phase "serve" is the start of the server, a program on Node.';
-  readonly load: Load;
-  readonly #cluster: EmbeddedCluster;
-  readonly #frozen = new Map<string, readonly number[]>();
+function daemonKill(cluster: EmbeddedCluster, program: string): Fault {
+  return {
+    name: 'daemon-kill',
+    note: 'No timeout was needed: the daemon\'s guardian process stopped the old server, and reported that.',
+    describe: (node) => `The daemon of ${node} is killed (SIGKILL).`,
+    inject: async (node) => void cluster.daemon(node).kill('SIGKILL'),
+    describeEnd: (node) => `The daemon of ${node} starts again.`,
+    async end(node) {
+      cluster.startDaemon(node, program);
+      await cluster.rejoined(node);
+    },
+  };
+}
 
-  constructor(cluster: EmbeddedCluster, load: Load) {
-    this.#cluster = cluster;
-    this.load = load;
-  }
+function processPause(cluster: EmbeddedCluster, { leaseMs }: Timeouts): Fault {
+  let paused: readonly number[] = [];
+  return {
+    name: 'pause',
+    note: `Its kernel still answered, so the others had to wait for its lease (${durationText(leaseMs)}).`,
+    describe: (node) => `All processes of ${node} are paused (SIGSTOP) while clients write.`,
+    async inject(node) {
+      paused = treeOf(cluster.pidOf(node));
+      cluster.silent(node);
+      signalAll(paused, 'SIGSTOP');
+    },
+    describeEnd: (node) => `${node} resumes, and tries to write to the disk.`,
+    async end(node) {
+      signalAll(paused, 'SIGCONT');
+      cluster.heard(node);
+    },
+  };
+}
 
-  served(options: Parameters<Stage['served']>[0] = {}): Promise<Owner> {
-    return this.#cluster.served(options);
-  }
+/** The move is refused until the leader knows that another node is eligible. */
+async function move(cluster: EmbeddedCluster, owner: string): Promise<void> {
+  const socket = cluster.config.socketOf(owner);
+  const isAccepted = async () =>
+    (await ask(socket, 'POST', `/v1/groups/${GROUP}/move`, { body: '{}' })).status === 200;
+  await until(isAccepted, { what: 'the move is accepted', limitMs: PATIENCE_MS, intervalMs: 250 });
+}
 
-  async answered(): Promise<void> {
-    await this.load.waitForAcknowledged(20, PATIENCE_MS);
-  }
-
-  async timelines(): Promise<readonly Timeline[]> {
-    const { node } = await this.served();
-    return (await this.#cluster.ask<readonly Timeline[]>(node, '/v1/timeline')) ?? [];
-  }
-
-  async powerOff(node: string): Promise<void> {
-    this.#cluster.powerOff(node);
-  }
-
-  async powerOn(node: string): Promise<void> {
-    this.#cluster.startDaemon(node);
-    await this.#cluster.rejoined(node);
-  }
-
-  async freeze(node: string): Promise<void> {
-    const all = treeOf(this.#cluster.pidOf(node));
-    this.#frozen.set(node, all);
-    this.#cluster.silent(node);
-    signalAll(all, 'SIGSTOP');
-  }
-
-  async thaw(node: string): Promise<void> {
-    signalAll(this.#frozen.get(node) ?? [], 'SIGCONT');
-    this.#frozen.delete(node);
-    this.#cluster.heard(node);
-  }
-
-  async writeOfOldOwner(node: string): Promise<Finding> {
-    const disk = new EmulatedDisk({
-      ...parseEmulated(`emulated:${join(this.#cluster.directory, 'disk.sock')}#0`),
-      initiator: node,
-      timeoutMs: PATIENCE_MS,
-    });
-    const signal = AbortSignal.timeout(PATIENCE_MS);
-    const refused = await disk.writeBlock(FOREIGN_BLOCK, new Uint8Array(1), signal).then(
-      () => null,
-      (error: unknown) => String(error),
-    );
-    disk.close();
-    const ok = refused?.includes('RESERVATION_CONFLICT') === true;
-    const cause = ok ? 'reservation conflict' : (refused ?? 'it was written');
-    return { ok, words: `the disk refuses a write of ${node}: ${cause}` };
-  }
-
-  async letGo(node: string): Promise<Finding> {
-    const gone = await until(
-      async () => {
-        const group = await this.#cluster.group(node);
-        return group?.local.state === 'stopped' && group.owner !== node;
-      },
-      { what: 'the group is down there', limitMs: PATIENCE_MS, intervalMs: 50 },
-    ).then(
-      () => true,
-      () => false,
-    );
-    const holder = await this.#cluster.addressHolder();
+async function writeOfOldOwner(directory: string, node: string): Promise<Finding> {
+  const disk = new EmulatedDisk({
+    ...parseEmulated(`emulated:${join(directory, 'disk.sock')}#0`),
+    initiator: node,
+    timeoutMs: PATIENCE_MS,
+  });
+  const signal = AbortSignal.timeout(PATIENCE_MS);
+  const outcome = await disk
+    .writeBlock(FOREIGN_BLOCK, new Uint8Array(1), signal)
+    .then(() => 'written', String);
+  disk.close();
+  if (outcome.includes('RESERVATION_CONFLICT'))
     return {
-      ok: gone && holder !== node,
-      words: `address and application are gone from ${node}; the address is at ${holder}`,
+      ok: true,
+      message: `the emulated disk refuses the write of ${node}: RESERVATION CONFLICT`,
     };
-  }
+  return { ok: false, message: `no reservation conflict for ${node}: ${outcome}` };
+}
 
-  async oneOwner(): Promise<Finding> {
-    const { node } = await this.served();
-    const holder = await this.#cluster.addressHolder();
-    return { ok: holder === node, words: `the address leads to the owner, ${node}` };
-  }
-
-  async down(): Promise<void> {
-    for (const node of [...this.#frozen.keys()]) await this.thaw(node);
-    this.#cluster.down();
-    await removeControlGroups(this.#cluster.config.clusterId);
-  }
+async function released(cluster: EmbeddedCluster, node: string): Promise<Finding> {
+  const hasStopped = async () => {
+    const group = await cluster.group(node);
+    return group?.local.state === 'stopped' && group.owner !== node;
+  };
+  const isStopped = await lastLook(hasStopped, Boolean, { limitMs: PATIENCE_MS, intervalMs: 50 });
+  const holder = await cluster.addressHolder();
+  return {
+    ok: isStopped && holder !== node,
+    message: `${node} has stopped its server, and the address is at ${holder}`,
+  };
 }

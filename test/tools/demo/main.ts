@@ -1,74 +1,118 @@
 /**
- * `npm run demo [-- --embedded --patient --json]`: a whole failover, twice, on what this machine has. As
- * root on Debian 12: on real kernels. Otherwise, or with `--embedded`: three daemons on loopback. With
- * `--json` the last line of standard output is the report and the story goes to standard error.
- * `--patient` gives the daemons long timeouts, for a machine that is very busy.
+ * `npm run demo`: two failovers and a switchover while clients write. It runs on the first stage that this machine
+ * can provide, unless an option names one. See `USAGE`.
  */
 
 import { parseArgs } from 'node:util';
+import { DEFAULT_TIMEOUTS } from '../../../src/cluster/timing.ts';
+import { messageOf } from '../../../src/lib/error.ts';
+import { renderTimeline } from '../../../src/operator/cli/chart.ts';
 import { terminalOf } from '../../../src/operator/cli/terminal.ts';
-import { ensurePackages } from '../lab/kernel/packages.ts';
+import { LabError } from '../lab/kernel/index.ts';
+import { GUEST_TIMEOUTS } from '../lab/lab-config.ts';
 import { PackagesMissing } from '../sandbox/packages.ts';
 import { enterSandbox, whyNoSandbox } from '../sandbox/sandbox.ts';
-import { PATIENT_TIMEOUTS } from './embedded-config.ts';
+import { isSystem, SYSTEMS } from '../sandbox/systems.ts';
+import { BRISK_TIMEOUTS, PATIENT_TIMEOUTS } from './embedded-config.ts';
 import { embeddedStage } from './embedded-stage.ts';
 import { kernelStage } from './kernel-stage.ts';
-import { play } from './story.ts';
+import { nativeStage } from './native-stage.ts';
+import { INDENT, type Output, runScenario } from './scenario.ts';
+import type { Stage } from './stage.ts';
 
-const { values } = parseArgs({
-  options: {
-    embedded: { type: 'boolean', default: false },
-    patient: { type: 'boolean', default: false },
-    json: { type: 'boolean', default: false },
-  },
-});
-const stream = values.json ? process.stderr : process.stdout;
-const CLOCK_WIDTH = 8;
-const began = performance.now();
-const say = (line: string): void => {
-  const at = `${((performance.now() - began) / 1000).toFixed(1)} s `.padStart(CLOCK_WIDTH);
-  stream.write(line === '' ? '\n' : `${at} ${line}\n`);
-};
+const USAGE = `usage: npm run demo -- [--kernel | --embedded] [--system NAME] [--patient] [--json]
 
-function whyEmbedded(): string | null {
-  if (values.embedded) return 'as asked';
-  const lack = whyNoSandbox();
-  if (lack !== null) return `real kernels need root on Debian 12, but ${lack}`;
-  enterSandbox();
+As root on Debian 12 or 13, the demo runs the README's shop.yaml with PostgreSQL and an iSCSI target.
+
+  --kernel    give each node its own Linux kernel, and run a small record server (slower; needs root)
+  --embedded  run three daemons on loopback with an emulated disk (the default without root)
+  --system    use the packages of another release: ${Object.keys(SYSTEMS).join(', ')}
+  --patient   use long timeouts, for a very busy machine
+  --json      print the report on standard output, and the progress on standard error`;
+
+function exitWithUsage(cause: string): never {
+  process.stderr.write(`${cause}\n${USAGE}\n`);
+  process.exit(2);
+}
+
+function readOptions() {
+  const flag = { type: 'boolean', default: false } as const;
+  const flags = { kernel: flag, embedded: flag, patient: flag, json: flag, help: flag };
   try {
-    ensurePackages(say);
-    return null;
+    return parseArgs({ options: { ...flags, system: { type: 'string' } } }).values;
   } catch (error) {
-    if (!(error instanceof PackagesMissing)) throw error;
-    return `real kernels need ${error.packages}, which apt could not install`;
+    return exitWithUsage(messageOf(error));
   }
 }
 
-const why = whyEmbedded();
+const { kernel, embedded, patient, json, help, system } = readOptions();
+if (help) {
+  console.log(USAGE);
+  process.exit(0);
+}
+if (embedded && (kernel || system !== undefined))
+  exitWithUsage('--embedded excludes --kernel and --system');
+if (system !== undefined && !isSystem(system)) exitWithUsage(`unknown system "${system}"`);
+
+const stream = json ? process.stderr : process.stdout;
+const CLOCK_WIDTH = 8;
+const beganMs = performance.now();
+
+function say(line: string): void {
+  const clock = `${((performance.now() - beganMs) / 1000).toFixed(1)} s `.padStart(CLOCK_WIDTH);
+  stream.write(line === '' ? '\n' : `${clock} ${line}\n`);
+}
+
+const draw: Output['draw'] = (timeline) => {
+  const terminal = terminalOf(stream, process.env);
+  const width = terminal.width - CLOCK_WIDTH - 1 - INDENT.length;
+  for (const line of renderTimeline({ ...terminal, width }, timeline)) say(`${INDENT}${line}`);
+};
+
+const openNative = () => nativeStage(say, patient ? GUEST_TIMEOUTS : DEFAULT_TIMEOUTS);
+const openKernel = () => kernelStage(say, patient);
+const openEmbedded = () => embeddedStage(say, patient ? PATIENT_TIMEOUTS : BRISK_TIMEOUTS);
+
+/** Falls back only if the machine lacks something. Any other failure must show. */
+const ifUnavailable = (name: string, next: () => Promise<Stage>) => (error: unknown) => {
+  const isLack =
+    error instanceof PackagesMissing ||
+    (error instanceof LabError && error.code === 'PACKAGES_MISSING');
+  if (!isLack) throw error;
+  say(`${name} cannot run here: ${error.message.split('\n')[0]}`);
+  return next();
+};
+
+async function openStage(): Promise<Stage> {
+  if (embedded) return await openEmbedded();
+  const isChosen = kernel || system !== undefined;
+  const lack = whyNoSandbox();
+  if (lack !== null) {
+    const cause = `a real disk and real mounts need root on Debian 12 or 13, but ${lack}`;
+    if (isChosen) throw new Error(cause);
+    say(`running the embedded demo: ${cause}`);
+    return await openEmbedded();
+  }
+  enterSandbox([], system !== undefined && isSystem(system) ? system : undefined);
+  if (isChosen) return await (kernel ? openKernel() : openNative());
+  return await openNative()
+    .catch(ifUnavailable('the PostgreSQL demo', openKernel))
+    .catch(ifUnavailable('the demo with user-mode kernels', openEmbedded));
+}
+
 try {
-  say('Clients write to a cluster of three nodes while two nodes fail, one after the other.');
-  if (why !== null) say(`playing the embedded story: ${why}`);
-  const timeouts = values.patient ? { timeouts: PATIENT_TIMEOUTS } : {};
-  const stage = await (why === null
-    ? kernelStage(say, values.patient)
-    : embeddedStage(say, timeouts));
+  const stage = await openStage();
   try {
-    const whole = terminalOf(stream, process.env);
-    const terminal = { ...whole, width: whole.width - CLOCK_WIDTH - 1 };
-    const report = await play(stage, { say, terminal });
-    if (values.json) process.stdout.write(`${JSON.stringify(report)}\n`);
+    const report = await runScenario(stage, { say, draw });
+    if (json) process.stdout.write(`${JSON.stringify(report)}\n`);
     process.exitCode = report.ok ? 0 : 1;
   } finally {
     await stage.down();
   }
+  say('To try a cluster yourself, run `npm start`.');
 } catch (error) {
-  say(`the demonstration failed: ${error instanceof Error ? error.message : String(error)}`);
-  if (values.json) {
-    const mode = why === null ? 'kernel' : 'embedded';
-    process.stdout.write(
-      `${JSON.stringify({ ok: false, mode, failovers: [], error: String(error) })}\n`,
-    );
-  }
+  say(`the demo failed: ${messageOf(error)}`);
+  if (json) process.stdout.write(`${JSON.stringify({ ok: false, error: String(error) })}\n`);
   process.exitCode = 1;
 }
 process.exit();

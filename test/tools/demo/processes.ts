@@ -73,6 +73,11 @@ export async function removeControlGroups(clusterId: string): Promise<void> {
     for (const { name } of below) rmdirSync(join(node, name));
     rmdirSync(node);
   }
+  try {
+    if (nodes.length > 0) rmdirSync(join(base, 'holdfast'));
+  } catch {
+    // Another cluster on this machine still uses it.
+  }
 }
 
 /** Each process with its parent. On Linux this needs no `ps`, which a small system lacks. */
@@ -98,4 +103,12 @@ function entriesOfProc(): readonly number[] {
   } catch {
     return [];
   }
+}
+
+/** On Ctrl-C, SIGTERM or a closed terminal, runs `remove` once and then exits. Further signals do not cut it short. */
+export function removeOnInterrupt(remove: () => Promise<void>, exitCode: number): void {
+  const interrupted = new Promise((resolve) => {
+    for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, resolve);
+  });
+  void interrupted.then(remove).then(() => process.exit(exitCode));
 }

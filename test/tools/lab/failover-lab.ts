@@ -25,6 +25,9 @@ import { bundledProgram, holdfastCommand } from './program.ts';
 
 export type FailoverLabOptions = {
   readonly lab: Lab;
+  readonly clusterName?: string;
+  /** The group that `group` and `served` ask about. Default: GROUP. */
+  readonly groupName?: string;
   readonly sabotage?: string | undefined;
   /** Without: GUEST_TIMEOUTS. */
   readonly timeouts?: Timeouts | undefined;
@@ -126,13 +129,15 @@ export class FailoverLab {
   readonly cluster: LabCluster;
   readonly timeouts: Timeouts;
   readonly hasWitness: boolean;
+  readonly groupName: string;
   #load: Load | undefined;
 
-  private constructor(lab: Lab, cluster: LabCluster, timeouts: Timeouts, hasWitness: boolean) {
-    this.lab = lab;
+  private constructor(options: FailoverLabOptions, cluster: LabCluster, timeouts: Timeouts) {
+    this.lab = options.lab;
     this.cluster = cluster;
     this.timeouts = timeouts;
-    this.hasWitness = hasWitness;
+    this.hasWitness = options.witness !== undefined;
+    this.groupName = options.groupName ?? GROUP;
   }
 
   /** The ledger's clients. They begin when they are first asked for. */
@@ -162,7 +167,7 @@ export class FailoverLab {
       afterBoot: options.afterBoot,
       ...(await howToRun(options)),
     });
-    const all = new FailoverLab(lab, cluster, timeouts, witness !== undefined);
+    const all = new FailoverLab(options, cluster, timeouts);
     try {
       say('starting a daemon on every node');
       await cluster.startAll();
@@ -200,7 +205,7 @@ export class FailoverLab {
   }
 
   async group(id: number): Promise<GroupStatus | undefined> {
-    return (await this.status(id))?.groups.find(({ group }) => group === GROUP);
+    return (await this.status(id))?.groups.find(({ group }) => group === this.groupName);
   }
 
   async timelines(id: number): Promise<readonly Timeline[]> {

@@ -32,6 +32,8 @@ export function timeoutKeys({ detectionMs, leaseMs }: Timeouts) {
 
 export type LabConfigOptions = {
   readonly lab: Lab;
+  /** By default, the cluster is named after the laboratory. */
+  readonly clusterName?: string;
   /** Parameters of the group's resource `disk`. */
   readonly disk: object;
   readonly timeouts: Timeouts;
@@ -89,7 +91,7 @@ export function labConfig(
     },
   }));
   const file = {
-    cluster: `lab-${lab.namespace}`,
+    cluster: options.clusterName ?? `lab-${lab.namespace}`,
     'data-directory': daemonFiles.state,
     socket: daemonFiles.socket,
     timeouts: timeoutKeys(timeouts),

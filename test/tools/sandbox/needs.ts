@@ -27,6 +27,7 @@ export const BASICS: Needs = {
 };
 
 export const BROWSER: Needs = { '/usr/bin/chromium': 'chromium' };
+export const CURL: Needs = { curl: 'curl' };
 export const FIREWALLS: Needs = {
   firewalld: 'firewalld',
   'dbus-daemon': 'dbus-daemon',
@@ -64,6 +65,7 @@ export const ENGINES = {
 export const PROGRAMS_TIER: Needs = {
   ...BASICS,
   ...BROWSER,
+  ...CURL,
   ...ENGINES.docker,
   ...GFS2,
   ...IPTABLES,

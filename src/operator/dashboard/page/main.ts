@@ -14,6 +14,7 @@ import { followTheme } from './theme.ts';
 import { groupsView } from './view-groups.ts';
 import { grafanaView, historyView } from './view-history.ts';
 import { nodesView } from './view-nodes.ts';
+import { ownersView } from './view-owners.ts';
 import { dangersView, headline, lastView } from './view-verdict.ts';
 import { volumesView } from './view-volumes.ts';
 
@@ -47,6 +48,8 @@ function draw(): void {
   show(byId('dangers'), dangersView(facts));
   show(byId('last'), ...lastView(facts));
   show(byId('groups'), ...groupsView(facts, opened));
+  byId('owners-section').hidden = facts.status.data.groups.length === 0;
+  show(byId('owners'), ...ownersView(facts, Date.now()));
   byId('volumes-section').hidden = !facts.status.data.volumes?.length;
   show(byId('volumes'), ...volumesView(facts, opened));
   show(byId('nodes'), ...nodesView(facts, latencies, byId('nodes').clientWidth));

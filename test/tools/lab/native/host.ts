@@ -76,6 +76,11 @@ export class NativeHost implements Machine {
     return this.#running !== undefined;
   }
 
+  /** While it is on: the path at which the real machine sees this host's root directory. */
+  get root(): string {
+    return `/proc/${this.#running?.child.pid}/root`;
+  }
+
   /** off → on. Resolves when its agent answers. @throws LabError GUEST_NOT_BOOTED */
   async boot(): Promise<void> {
     if (this.#running !== undefined) throw new LabError('USAGE', `${this.name} is already on`);

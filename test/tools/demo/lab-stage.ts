@@ -1,0 +1,79 @@
+/** What the two stages in a laboratory share: machines that lose power or freeze, and a real SCSI target. */
+import type { FailoverLab } from '../lab/failover-lab.ts';
+import { observe, violations } from '../lab/recording/observer.ts';
+import { staleWrite } from '../lab/stale-write.ts';
+import { lastLook, until } from '../until.ts';
+import type { Stage } from './stage.ts';
+
+const LIMIT_MS = 60_000;
+
+/** `node2` is guest 2. */
+export const guestId = (node: string): number => Number(node.replace('node', ''));
+
+export function labStage(all: FailoverLab): Omit<Stage, 'mode' | 'groupText' | 'clients'> {
+  const { lab, cluster } = all;
+  const guest = (node: string) => lab.guest(guestId(node));
+  return {
+    crash: {
+      name: 'power-loss',
+      describe: (node) => `The power of ${node} is cut.`,
+      inject: (node) => guest(node).powerOff(),
+      describeEnd: (node) => `${node} boots again.`,
+      async end(node) {
+        await cluster.bootAgain(guestId(node));
+        await all.whole();
+        await cluster.settled();
+      },
+    },
+    hang: {
+      name: 'freeze',
+      describe: (node) => `${node} freezes while clients write, like a paused virtual machine.`,
+      inject: async (node) => guest(node).freeze(),
+      describeEnd: (node) => `${node} resumes, and tries to write to the disk.`,
+      async end(node) {
+        guest(node).thaw();
+      },
+    },
+    served: ({ not, after = 0 } = {}) =>
+      all
+        .served(not === undefined ? { after } : { not: guestId(not), after })
+        .then(({ node, epoch }) => ({ node, epoch })),
+    timelines: async () => await all.timelines((await all.served()).id),
+
+    async move(owner) {
+      const path = `/v1/groups/${all.groupName}/move`;
+      // The move is refused until the leader knows that another node is eligible.
+      await until(() => all.ask(guestId(owner), path, { to: null }), {
+        what: 'the move is accepted',
+        limitMs: LIMIT_MS,
+        intervalMs: 250,
+      });
+    },
+
+    async writeOfOldOwner(node) {
+      const { verdict, output } = await staleWrite(guest(node));
+      if (verdict === 'reservation-conflict')
+        return { ok: true, message: `the disk refuses the write of ${node}: RESERVATION CONFLICT` };
+      return { ok: false, message: `no reservation conflict for ${node}: ${verdict}, ${output}` };
+    },
+
+    async released(node) {
+      const holdsNothing = async () => {
+        const view = (await observe(lab, 1)).guests.find(({ guest }) => guest === guestId(node));
+        if (view?.state !== 'answers') return false;
+        return view.floating.length === 0 && view.mounts.every(({ lun }) => lun === null);
+      };
+      const ok = await lastLook(holdsNothing, Boolean, { limitMs: LIMIT_MS, intervalMs: 250 });
+      return { ok, message: `${node} has given up the floating IP and the mount` };
+    },
+
+    async oneOwner() {
+      const found = violations(await observe(lab, 1));
+      const message =
+        found.join('; ') || 'only one node can write, and only one has the floating IP';
+      return { ok: found.length === 0, message };
+    },
+
+    down: () => lab.down(),
+  };
+}

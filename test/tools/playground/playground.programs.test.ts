@@ -1,0 +1,96 @@
+/** `npm start` as a newcomer uses it: the printed commands in a shell, the dashboard in a browser, and Ctrl-C. */
+import { type ChildProcess, execFile, spawn } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { promisify } from 'node:util';
+import type { Browser, Page } from 'playwright-core';
+import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { launch, misfitsOf, violationsOf, WIDTHS } from '../../e2e/dashboard/browser.ts';
+import { endOf, LIMIT_MS } from '../../e2e/support/workspace.ts';
+import { PATIENCE_MS } from '../demo/embedded-cluster.ts';
+import { marked } from '../demo/processes.ts';
+import { CURL } from '../sandbox/needs.ts';
+import { provide } from '../sandbox/packages.ts';
+import { until } from '../until.ts';
+
+vi.setConfig({ testTimeout: LIMIT_MS, hookTimeout: LIMIT_MS });
+
+let playground: ChildProcess;
+let output = '';
+let browser: Browser;
+let page: Page;
+
+const printed = (pattern: RegExp): Promise<string> =>
+  until(
+    () => pattern.exec(output)?.[0],
+    { what: `it prints ${pattern}`, limitMs: PATIENCE_MS },
+    () => output,
+  );
+const environmentFile = () => printed(/(?<=^ {2}\. ).*/m);
+
+async function shell(command: string): Promise<string> {
+  const script = `. ${await environmentFile()}\n${command}`;
+  return (await promisify(execFile)('sh', ['-c', script])).stdout;
+}
+
+/** Runs the suggested command that begins like this, exactly as it is printed. */
+const typeSuggested = async (start: string) =>
+  await shell(await printed(new RegExp(`^ {2}${start}.*`, 'm')));
+
+beforeAll(async () => {
+  provide(CURL);
+  // Its own process group stands for the terminal, which sends Ctrl-C to all of it.
+  playground = spawn(process.execPath, [join(import.meta.dirname, 'main.ts')], { detached: true });
+  for (const stream of [playground.stdout, playground.stderr])
+    stream?.on('data', (chunk) => (output += chunk));
+  const link = await printed(/http:\/\/127\S+/);
+  browser = await launch();
+  page = await browser.newPage({ viewport: { width: WIDTHS.desktop, height: 740 } });
+  page.setDefaultTimeout(PATIENCE_MS);
+  await page.goto(link);
+});
+
+afterAll(async () => {
+  await browser?.close();
+  playground.kill('SIGTERM');
+  await endOf(playground);
+});
+
+test('the command line and curl reach the cluster', async () => {
+  await page.getByRole('heading', { name: 'Everything is served' }).waitFor();
+  expect(await typeSuggested('holdfast status')).toContain('ledger');
+  expect(JSON.parse(await typeSuggested('curl')).data.groups).toMatchObject([{ group: 'ledger' }]);
+});
+
+test('the first screen of the dashboard follows a failover and a switchover', async () => {
+  const owner = await printed(/(?<=kill-node )\w+/);
+  const row = page.locator('[data-owners-of=ledger]');
+  await typeSuggested('kill-node');
+  await row.getByText(new RegExp(`^failover from ${owner} to node\\d: \\d`)).waitFor();
+  await printed(/the client could not write for \d/);
+  expect(await typeSuggested('holdfast why')).toContain('failed over');
+  await expect(shell(`kill-node ${owner}`)).rejects.toThrow(`${owner} is not running`);
+
+  await typeSuggested('revive-node');
+  await page.getByRole('heading', { name: 'Everything is served' }).waitFor();
+  await typeSuggested('holdfast move');
+  await row.getByText(/^switchover from node\d to node\d: \d/).waitFor();
+  expect(await row.locator('.outage.off').count()).toBe(1);
+  const box = await row.boundingBox();
+  expect((box?.y ?? Infinity) + (box?.height ?? 0)).toBeLessThan(740);
+  expect(await violationsOf(page)).toEqual([]);
+  for (const width of Object.values(WIDTHS)) expect(await misfitsOf(page, width)).toEqual([]);
+});
+
+test('an unknown node is refused with the names of the real ones', async () => {
+  await expect(shell('revive-node node9')).rejects.toThrow('name one of node1, node2, node3');
+});
+
+test('Ctrl-C leaves no process and no file', async () => {
+  const directory = dirname(await environmentFile());
+  expect(marked(directory)).not.toEqual([]);
+  process.kill(-Number(playground.pid), 'SIGINT');
+  expect(await endOf(playground)).toBe(0);
+  await until(() => marked(directory).length === 0, { what: 'all its processes have ended' });
+  expect(existsSync(directory)).toBe(false);
+});
