@@ -67,7 +67,9 @@ export async function layOut(
   copy('config/udev/10-holdfast.rules', at('usr/lib/udev/rules.d/10-holdfast.rules'));
   copy('src/lib/PROBLEMS.md', at(SHARED, 'PROBLEMS.md'));
   // The pages keep their places, so that their links to each other and to config/ work.
-  for (const page of globSync(['README.md', 'docs/*.md', 'src/**/README.md'], { cwd: root })) {
+  for (const page of globSync(['README.md', 'docs/*.md', 'docs/images/*', 'src/**/README.md'], {
+    cwd: root,
+  })) {
     copy(page, at(DOCUMENTATION, page));
   }
   symlinkSync('../../holdfast', at(DOCUMENTATION, 'config'));

@@ -149,7 +149,6 @@ describe('the dashboard', () => {
     await picture(page, 'after');
     await page.getByLabel('Colours').selectOption('light');
     await toggleGroup();
-    await picture(page, 'failover');
     await page.getByText('Whole history').click();
     cluster.startDaemon(owner);
     await cluster.rejoined(owner);

@@ -30,7 +30,13 @@ export async function layBundled(
   const laid = Promise.all([
     EmbeddedCluster.lay(directory, { ...options, ledger }),
     bundle({ version: packageVersion(), outDirectory }),
-    build({ entryPoints: [LEDGER], outfile: ledger, bundle: true, platform: 'node', format: 'esm' }),
+    build({
+      entryPoints: [LEDGER],
+      outfile: ledger,
+      bundle: true,
+      platform: 'node',
+      format: 'esm',
+    }),
   ]);
   const removeFiles = () => rmSync(directory, { recursive: true, force: true, maxRetries: 5 });
   removeOnInterrupt(() => laid.then(([cluster]) => cluster.remove(), removeFiles), exitCode);

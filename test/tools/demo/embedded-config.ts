@@ -49,7 +49,12 @@ export type EmbeddedOptions = {
 
 export async function writeConfig(
   directory: string,
-  { timeouts = BRISK_TIMEOUTS, growing = false, ledger: ledgerProgram = LEDGER, clusterId = `embedded-${process.pid}` }: EmbeddedOptions = {},
+  {
+    timeouts = BRISK_TIMEOUTS,
+    growing = false,
+    ledger: ledgerProgram = LEDGER,
+    clusterId = `embedded-${process.pid}`,
+  }: EmbeddedOptions = {},
 ): Promise<EmbeddedConfig> {
   const endpoints = await freeEndpoints(ALL_NODES.length * PORTS_PER_NODE + 1);
   const endpoint = (node: number, which: number): string =>

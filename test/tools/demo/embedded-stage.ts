@@ -64,7 +64,7 @@ export async function embeddedStage(
 function daemonKill(cluster: EmbeddedCluster, program: string): Fault {
   return {
     name: 'daemon-kill',
-    note: 'No timeout was needed: the daemon\'s guardian process stopped the old server, and reported that.',
+    note: "No timeout was needed: the daemon's guardian process stopped the old server, and reported that.",
     describe: (node) => `The daemon of ${node} is killed (SIGKILL).`,
     inject: async (node) => void cluster.daemon(node).kill('SIGKILL'),
     describeEnd: (node) => `The daemon of ${node} starts again.`,

@@ -34,7 +34,8 @@ export function periodsOf(
   let servedEpoch = 0;
   const endLast = (endMs: number, change = {}) => {
     const last = periods.pop();
-    if (last !== undefined) periods.push({ ...last, endMs: Math.max(last.startMs, endMs), ...change });
+    if (last !== undefined)
+      periods.push({ ...last, endMs: Math.max(last.startMs, endMs), ...change });
   };
   const forgottenOwner = ownerBefore(entries, status);
   if (forgottenOwner !== null)
@@ -49,7 +50,14 @@ export function periodsOf(
     } else if (last?.kind === 'served' && endsService(entry, servedEpoch)) {
       endLast(atMs);
       const isPlanned = event === 'released' && entry.reason !== 'failover';
-      periods.push({ kind: 'outage', isPlanned, from: last.owner, to: null, startMs: atMs, endMs: null });
+      periods.push({
+        kind: 'outage',
+        isPlanned,
+        from: last.owner,
+        to: null,
+        startMs: atMs,
+        endMs: null,
+      });
     } else if (event === 'serving' && node !== null && entry.upTo === undefined) {
       endLast(atMs, last?.kind === 'outage' ? { to: node } : {});
       periods.push({ kind: 'served', owner: node, startMs: atMs, endMs: null });

@@ -22,6 +22,7 @@ const COMMAND = /^(\w+)# ((?:.*\\\n)*.*)\n((?:(?!\w+# ).*\n)*)/gm;
 /** The commands between this heading, on any page, and the next. The prompt `each#` gives one for each of `nodes`. */
 export function commandsUnder(heading: string, nodes = THREE_NODES): readonly Command[] {
   const sections = readdirSync(MANUAL)
+    .filter((name) => name.endsWith('.md'))
     .flatMap((page) => readFileSync(new URL(page, MANUAL), 'utf8').split(/^#{2,} /m))
     .filter((text) => text.startsWith(`${heading}\n`));
   const blocks = sections.length === 1 ? sections[0]?.match(BLOCK) : null;

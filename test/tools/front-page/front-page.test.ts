@@ -1,0 +1,31 @@
+/** The README agrees with the saved benchmark results, and has a place for all that `npm run front-page` writes. */
+import { readFileSync } from 'node:fs';
+import { expect, it } from 'vitest';
+import { durationText } from '../../../src/lib/duration.ts';
+import { README } from '../demo/shop-file.ts';
+import { CHART, outageChart, savedOutageMs } from './outage-chart.ts';
+import { fillReadme } from './readme.ts';
+
+const page = readFileSync(README, 'utf8');
+
+it('the chart and the outage under load are those of the saved results (else: npm run front-page)', () => {
+  expect(readFileSync(CHART, 'utf8')).toBe(outageChart());
+  const figures = { loaded: durationText(savedOutageMs('holdfast', 'postgresql')) };
+  expect(fillReadme(page, { samples: {}, figures })).toBe(page);
+});
+
+it('every sample and figure is replaced, and nothing else', () => {
+  const generated = {
+    samples: { demo: 'first $&', why: 'second' },
+    figures: { idle: '1 ms', virtual: '2 ms' },
+  };
+  const filled = fillReadme(page, generated);
+  expect(filled).toContain('sample=demo\nfirst $&\n```\n');
+  expect(filled).toContain('sample=why\nsecond\n```\n');
+  expect(filled).not.toMatch(/<!-- idle -->(?!1 ms<)|<!-- virtual -->(?!2 ms<)/);
+  expect(filled.match(/^#.*/gm)).toEqual(page.match(/^#.*/gm));
+});
+
+it('a part without a place is an error', () => {
+  expect(() => fillReadme(page, { samples: { gone: '' }, figures: {} })).toThrow('"gone"');
+});
