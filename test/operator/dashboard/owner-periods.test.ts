@@ -62,7 +62,7 @@ describe("a group's periods", () => {
 });
 
 it.each([
-  [0, '40 s ago'],
+  [0, '20 s ago'],
   [100_000, '120 s ago'],
   [5 * 3_600_000, '24 h ago'],
   [1e12, '28 d ago'],

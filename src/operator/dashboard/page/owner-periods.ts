@@ -104,6 +104,7 @@ export type Axis = Readonly<{ lengthMs: number; labels: readonly string[] }>;
 const UNIT_MS = { s: 1_000, min: 60_000, h: 3_600_000, d: 86_400_000 } as const;
 /** Each axis has four steps of this size. */
 const STEPS = [
+  [5, 's'],
   [10, 's'],
   [30, 's'],
   [1, 'min'],
