@@ -1,4 +1,4 @@
-/** The demo with `--kernel`: each node and the SCSI target have their own Linux kernel. The application is the ledger. */
+/** The demo with `--kernel`: the ledger, with one Linux kernel for each node and for the SCSI target. */
 
 import { DEFAULT_TIMEOUTS } from '../../../src/cluster/timing.ts';
 import { FailoverLab } from '../lab/failover-lab.ts';

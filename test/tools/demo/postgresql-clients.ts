@@ -1,5 +1,5 @@
 /**
- * The demo's PostgreSQL clients. They are the libpq program of `npm run bench -- clients`, and the outage is computed by
+ * The demo's PostgreSQL clients. They are the libpq program of `npm run bench -- clients`, and the outage comes from
  * that benchmark's code, so the two figures are comparable. `psql` counts the rows.
  */
 import { setTimeout as pause } from 'node:timers/promises';
