@@ -5,7 +5,7 @@ import { staleWrite } from '../lab/stale-write.ts';
 import { lastLook, until } from '../until.ts';
 import type { Stage } from './stage.ts';
 
-const LIMIT_MS = 60_000;
+const LIMIT_MS = 90_000;
 
 /** `node2` is guest 2. */
 export const guestId = (node: string): number => Number(node.replace('node', ''));
