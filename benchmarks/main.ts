@@ -1,10 +1,11 @@
 /**
  * `npm run bench -- NAME [arguments]`: runs one benchmark and passes its arguments on. Benchmarks
  * measure and assert nothing; the last line of each is one JSON object. What README quotes is made
- * here.
+ * here. Only a run with `--save` changes the tracked files in `results/`.
  */
 import { fileURLToPath } from 'node:url';
 import { enterSandbox } from '../test/tools/sandbox/sandbox.ts';
+import { SAVE_VARIABLE } from './results.ts';
 
 const BENCHMARKS: Readonly<Record<string, string>> = {
   mesh: 'what a heartbeat, a frame and a reset cost between two processes',
@@ -34,11 +35,13 @@ const FILES: Readonly<Record<string, string>> = {
 const [name = '', ...rest] = process.argv.slice(2);
 if (!Object.hasOwn(BENCHMARKS, name)) {
   const lines = Object.entries(BENCHMARKS).map(([one, about]) => `  ${one.padEnd(10)} ${about}`);
-  process.stderr.write(`usage: npm run bench -- NAME [arguments]\n${lines.join('\n')}\n`);
+  process.stderr.write(`usage: npm run bench -- NAME [--save] [arguments]\n${lines.join('\n')}\n`);
   process.exit(2);
 }
 enterSandbox();
 // In this process, so that a signal reaches whoever has something to write down.
 const url = new URL(FILES[name] ?? `${name}.ts`, import.meta.url);
-process.argv.splice(1, Infinity, fileURLToPath(url), ...rest);
+process.env[SAVE_VARIABLE] = rest.includes('--save') ? '1' : '0';
+const ownArguments = rest.filter((argument) => argument !== '--save');
+process.argv.splice(1, Infinity, fileURLToPath(url), ...ownArguments);
 await import(url.href);

@@ -1,20 +1,18 @@
 /**
  * What a commit costs in a cluster of three daemons, beside the floor of this
- * machine and beside etcd in the same run. `node benchmarks/raft.ts [--json] [--rounds N] [--kills N]
+ * machine and beside etcd in the same run. `npm run bench -- raft [--json] [--rounds N] [--kills N]
  * [--no-etcd] [--profile DIRECTORY] [--save]`; the last line is one JSON object.
  * What is measured and what is not: `raft/README.md`.
  */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { availableParallelism, cpus, tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { findEtcd } from './raft/etcd-packages.ts';
 import { measure } from './raft/measure.ts';
 import { endAllOnExit, passOnNiceness } from './raft/processes.ts';
 import { table } from './raft/table.ts';
-
-const RESULTS = fileURLToPath(new URL('results/raft.json', import.meta.url));
+import { resultsDirectory } from './results.ts';
 
 const { values } = parseArgs({
   options: {
@@ -24,8 +22,6 @@ const { values } = parseArgs({
     'no-etcd': { type: 'boolean', default: false },
     /** Where our members leave their processor profiles. */
     profile: { type: 'string' },
-    /** Keeps the figures where README quotes them from. */
-    save: { type: 'boolean', default: false },
   },
 });
 
@@ -54,10 +50,8 @@ try {
   const result = { cluster, floor, etcd, machine };
   if (!values.json) process.stdout.write(`${table(result)}\n`);
   const line = JSON.stringify(result);
-  if (values.save) {
-    mkdirSync(dirname(RESULTS), { recursive: true });
-    writeFileSync(RESULTS, `${JSON.stringify(result, null, 2)}\n`);
-  }
+  mkdirSync(resultsDirectory(), { recursive: true });
+  writeFileSync(join(resultsDirectory(), 'raft.json'), `${JSON.stringify(result, null, 2)}\n`);
   process.stdout.write(`${line}\n`);
 } finally {
   rmSync(directory, { recursive: true, force: true });

@@ -2,6 +2,15 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 
+/** Set by `main.ts` for `--save`. A variable, because each benchmark parses its own arguments. */
+export const SAVE_VARIABLE = 'HOLDFAST_BENCH_SAVE';
+
+/** The tracked `benchmarks/results` with `--save`, and otherwise a directory that git ignores. */
+export function resultsDirectory(environment = process.env): string {
+  const isSaving = environment[SAVE_VARIABLE] === '1';
+  return join(import.meta.dirname, isSaving ? 'results' : '../node_modules/.cache/benchmarks');
+}
+
 type Line = Readonly<Record<string, unknown>>;
 
 /**
@@ -28,7 +37,7 @@ export function keepResults(
   fresh: readonly object[],
   keys: readonly string[],
 ): void {
-  const path = join(import.meta.dirname, 'results', `${table}.json`);
+  const path = join(resultsDirectory(), `${table}.json`);
   mkdirSync(dirname(path), { recursive: true });
   const old: readonly Line[] = existsSync(path) ? JSON.parse(readFileSync(path, 'utf8')) : [];
   const measured = new Date().toISOString().slice(0, 16);

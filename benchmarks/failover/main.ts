@@ -24,7 +24,7 @@ ${FAULTS.map(({ name, about }) => `  ${name.padEnd(18)} ${about}`).join('\n')}
   --servers 2  two servers and a witness; without isolate, which an owner that leads survives
   --witness    of two servers; a disk needs --lab kernel, whose target has COMPARE AND WRITE
   --groups N   so many in all; only the first has resources
-  --add        adds to the runs that results/ has of the same name
+  --add        adds to the earlier runs of the same name; with --save, to those in results/
   --seconds N  begins no run after this, and takes the floor then
   --slow MS    keeps the logs and traces of runs that take longer
 `;

@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { DEFAULT_TIMEOUTS, type Timeouts } from '../../src/cluster/timing.ts';
 import type { Timeline } from '../../src/operator/api/operator.ts';
 import { type Spread, spread } from '../quantile.ts';
+import { resultsDirectory } from '../results.ts';
 import type { Floor } from './floor.ts';
 import { html } from './html.ts';
 
@@ -65,8 +66,6 @@ export type Result = Subject & {
 
 export type Kept = Result & { readonly pieces: readonly Piece[] };
 
-const results = join(import.meta.dirname, '../results');
-
 export function summary({ detectionMs, ...subject }: Subject, pieces: readonly Piece[]): Result {
   const runs = pieces.flatMap((piece) => piece.runs);
   const outageMs = spread(runs.map((run) => run.outageMs));
@@ -97,6 +96,7 @@ export function keep(
   piece: Piece,
   { add, label }: { readonly add: boolean; readonly label: string },
 ): Result {
+  const results = resultsDirectory();
   mkdirSync(results, { recursive: true });
   const { lab, detectionMs, leaseMs, fault, prestart } = subject;
   const detection = detectionMs === DEFAULT_TIMEOUTS.detectionMs ? '' : `detection-${detectionMs}`;

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { merged } from '../../../benchmarks/results.ts';
+import { merged, resultsDirectory, SAVE_VARIABLE } from '../../../benchmarks/results.ts';
 
 test('what was measured again takes the place of its line; the others stay', () => {
   const old = [
@@ -11,4 +11,10 @@ test('what was measured again takes the place of its line; the others stay', () 
     { peer: 'pacemaker', tuning: 'tuned', ms: 3000 },
   ];
   expect(merged(old, fresh, ['peer', 'tuning'])).toEqual([old[0], ...fresh]);
+});
+
+test('only a run with --save writes into the tracked directory', () => {
+  expect(resultsDirectory({ [SAVE_VARIABLE]: '1' })).toMatch(/benchmarks\/results$/);
+  expect(resultsDirectory({ [SAVE_VARIABLE]: '0' })).toContain('node_modules/.cache');
+  expect(resultsDirectory({})).toContain('node_modules/.cache');
 });
