@@ -19,8 +19,8 @@ socket: /run/holdfast/holdfast.sock # The command line reaches the daemon here.
 
 # The first leader commits timeouts, interconnects and addresses. Change them later with `holdfast apply`.
 timeouts:
-  detection: 100ms # A machine is dead when its kernel answers no ping for so long. Use 1s on virtual machines.
-  lease: 6s # How long an owner serves without a renewal by the leader. At least three times `detection`.
+  detection: 100ms # How long a machine may fail to answer pings before it is declared dead. Use 1s on virtual machines.
+  lease: 6s # How long a node keeps serving if it cannot renew its lease. At least three times `detection`.
 
 # log:
 #   level: info                          # debug, info, warn, error
@@ -36,15 +36,15 @@ timeouts:
 # Without this key, every user who can open the socket (mode 0660) may do everything.
 # Members of admin-group are root on every node: they define groups, and a group runs any command as root.
 # operators:
-#   admin-group: holdfast                # may ask and order: give it only to users who may become root
-#   read-only-group: holdfast-read       # may ask; sees no values of `parameters`
+#   admin-group: holdfast                # may change the cluster: add only users who may become root
+#   read-only-group: holdfast-read       # may read the status, but not the values of `parameters`
 
 # The port for Prometheus. It answers only GET /metrics, and needs no password. Without this key, no port
 # is open. The address may differ per node: { per-node: { node1: "10.10.1.1:9413", … } }.
 # config/monitoring has alerts, a dashboard for Grafana, and what to write into prometheus.yml.
 # metrics: 0.0.0.0:9413
 
-# These receivers hear of failovers, of each danger that `holdfast status` shows for five seconds, and of its end.
+# These receivers are notified of failovers, of each alert that lasts for five seconds, and of the end of that alert.
 # Delivery is retried for an hour. A repeated notification keeps its id (Idempotency-Key).
 # notifications:
 #   - webhook: https://alerts.example.net/holdfast   # POST, one JSON object
@@ -86,8 +86,8 @@ groups:
     # These are the defaults.
     # restarts: { count: 2, within: 1min }   # restarts on the same node, before the group fails over
     # failovers: { within: 10min }           # how long a failure counts; `count: 3` limits failovers in that time
-    # disk-timeout: 30s                      # how long only the owner may wait for the disk, before a failover
-    # wait-for-lease: true                   # no short wait, for an application that acts elsewhere, such as mail
+    # disk-timeout: 30s                      # fail over if the disk hangs on the owner, and only there, for this long
+    # wait-for-lease: true                   # wait for the whole lease; for applications that act outside the disk
     # failback: never                        # now, or a window of the day in UTC: 02:00-04:00
     # only: [node1, node2]                   # on no other node
     # never: [node3]                         # on none of these nodes
@@ -110,7 +110,7 @@ groups:
         # reservation-type: write-exclusive   # uses only one path
         # device: /dev/mapper/ledger     # a multipath map, where its paths are not found by the identity
         # volatile-reservations: true    # accept storage that forgets reservations on power loss
-      # By default it lies on the disk before it, and has that disk's ext4, xfs, ext3 or btrfs.
+      # By default, this mounts the disk before it, and detects the type (ext4, xfs, ext3 or btrfs).
       - name: ledger-data
         type: filesystem
         disk: ledger-disk
@@ -124,7 +124,7 @@ groups:
         parent: { per-node: { node1: eth2, node2: eth2, node3: enp3s0 } } # may differ
         mac: "02:00:5e:10:00:01"
 
-      # By default it is `on` the virtual-mac before it, or else on the `device` that has its network.
+      # By default, the address goes `on` the virtual-mac before it, or else on the `device` in its subnet.
       - name: ledger-address
         type: floating-ip
         address: 192.0.2.10/24
@@ -141,14 +141,14 @@ groups:
         environment: { LEDGER_PORT: 7000 }
         # Passwords: NAME=VALUE lines as for systemd, on each node; the file belongs to root and has mode 0600.
         # environment-file: /etc/holdfast/ledger.env
-        readiness: { tcp: "192.0.2.10:7000" } # or { http: URL } or { command: [words] }
+        readiness: { tcp: "192.0.2.10:7000" } # or { http: URL } or { command: [PROGRAM, ARGUMENT] }
         # monitor: { http: "http://192.0.2.10:7001/health" } # the health check; default: as `readiness`
         # recover: [/usr/local/bin/ledger-repair] # before each start; sees HOLDFAST_CLEAN
         # user: ledger # all its commands run as this user
-        # stop-signal: SIGINT # or stop: [words]; default SIGTERM
+        # stop-signal: SIGINT # or stop: [PROGRAM, ARGUMENT]; default SIGTERM
         # start: [/etc/init.d/ledger, start] # instead of `command`, for a script that exits after the start
 
-      # Switches the previous owner's machine off before the resources after it start. Use it for a
+      # STONITH: powers the previous owner off before the resources after it start. Use it for a
       # group without a disk, or as a second protection.
       # It runs any program of fence-agents; resources.md in the manual has all keys.
       # - name: power
@@ -156,5 +156,5 @@ groups:
       #   devices:
       #     - { node: node1, program: fence_ipmilan, options: { ip: 10.0.0.1, username: ha, passwd_script: /etc/holdfast/bmc1 } }
 
-# File systems that all nodes mount and write at once. See volumes.md in the manual, and examples/volume.yaml.
+# Cluster file systems that all nodes mount at once (experimental). See volumes.md in the manual, and examples/volume.yaml.
 # volumes: []

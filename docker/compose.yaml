@@ -6,20 +6,20 @@
 #   docker compose kill node1                  # and ask again
 #   docker compose down --volumes              # nothing is left
 # docs/try-with-docker.md goes through it, and a fourth node joins there.
-# It is for learning: the emulated disk authenticates nobody, and all of it is one machine.
+# This is only for learning: the emulated disk has no authentication, and all nodes share one machine.
 
 x-node: &node
   image: holdfast
   depends_on:
     setup: { condition: service_completed_successfully }
     storage: { condition: service_started }
-  # Addresses and packet filter, announcements, a high priority. Everything else is given up.
+  # These capabilities allow addresses, the packet filter, gratuitous ARP and a high priority. All others are dropped.
   cap_drop: [ALL]
   cap_add: [NET_ADMIN, NET_RAW, SYS_NICE, CHOWN, DAC_OVERRIDE, SETUID, SETGID, SETPCAP]
   # Containers inherit `arp_announce` from their host. Where it is set, a floating address needs this option, and a
   # node that is not root cannot set it.
   sysctls: { net.ipv4.conf.all.promote_secondaries: 1 }
-  # The groups are stopped in order before the node ends.
+  # The groups stop gracefully before the container exits.
   stop_grace_period: 30s
 
 services:
@@ -86,8 +86,8 @@ services:
       public: { ipv4_address: 10.77.3.13 }
       storage: { ipv4_address: 10.77.4.13 }
 
-  # Not there at first. It joins with an invitation, as the manual shows, and then starts like the others. The token
-  # goes through a pipe: what stands in the environment or the command of a container is shown by `docker inspect`.
+  # This node is not started at first. It joins with an invitation, as the manual shows, and then starts like the others. The token
+  # goes through a pipe: `docker inspect` would reveal it in the container's environment or command.
   node4:
     <<: *node
     profiles: [joins]
@@ -100,7 +100,7 @@ services:
       public: { ipv4_address: 10.77.3.14 }
       storage: { ipv4_address: 10.77.4.14 }
 
-  # Somebody outside of the cluster, from where the floating address can be asked.
+  # A client outside the cluster, which connects to the floating address.
   client:
     image: holdfast
     depends_on:

@@ -17,7 +17,7 @@
 # The port asks for no password. It shows names and states of nodes and groups, but no commands and no
 # secrets. Never put the Unix socket of the daemon on a network: its clients can run commands as root.
 #
-# Each node reports its own view. The first three rules follow the dangers of `holdfast status`. They skip
+# Each node reports its own view. The first three rules follow the alerts of `holdfast status`. They skip
 # an isolated node while another node is quorate, because its view is out of date.
 groups:
   - name: holdfast

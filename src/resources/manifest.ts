@@ -77,24 +77,24 @@ export type AgentTools = {
 
 /** The parameters that several types have. */
 export const COMMON_DESCRIPTIONS: Manifest['descriptions'] = {
-  disk: 'The resource that this one lies on. Default: the nearest one before it.',
+  disk: 'The resource that provides the underlying device. Default: the nearest one before it.',
   volume: 'The logical volume, if `disk` names a volume group.',
   size: 'For `holdfast disk prepare`: the size of the partition or volume. Default: the rest.',
   uuid: 'A start refuses a partition or file system with another UUID.',
   address: 'The address that clients use. It moves with the group.',
-  device: 'The network device. Set either this or `on`.',
+  device: 'The network interface. Set either this or `on`.',
   on: 'The virtual-mac resource to use instead of `device`. Default: the nearest one before it.',
   recover: 'A command that runs before each start, and must succeed.',
   user: 'All commands of the application run as this user.',
   environment: 'Environment variables. Put passwords into `environment-file`.',
   'environment-file': 'A file with NAME=VALUE lines on each node, owned by root, mode 0600.',
-  progress: 'Whose words show that a start advances. With output, each new line counts.',
+  progress: 'Where to look for startup progress. Progress resets `start-timeout`.',
   readiness: 'The start is complete when this probe succeeds.',
   monitor: 'The health check after the start. Default: the same as `readiness`.',
   tcp: 'The probe connects to this port.',
   http: 'The probe requests this URL.',
   command: 'The probe runs this program, and expects exit status 0.',
-  parameters: 'The settings of the agent or module.',
+  parameters: 'The parameters of the agent.',
   table: 'The number of the routing table.',
   'link-grace': 'How long another node must have a link while the owner has none. Default: 5s.',
 };

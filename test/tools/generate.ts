@@ -1,22 +1,19 @@
-/** `npm run generate`: writes the schema for editors, the reference page and the table of claims from the manifests. */
+/** `npm run generate`: writes the editor schema, the references, `openapi.json` and the table of claims. */
 import { writeFileSync } from 'node:fs';
 import { configJsonSchema } from '../../src/config/json-schema.ts';
 import { isParameter } from '../../src/config/resources.ts';
 import { assertDefined } from '../../src/lib/assert.ts';
 import { writtenDuration } from '../../src/lib/duration.ts';
 import { MANIFESTS } from '../../src/resources/manifests.ts';
+import {
+  commandsPage,
+  configurationPage,
+  meaningOf,
+  metricsPage,
+  openApiJson,
+  type Schema,
+} from './references.ts';
 import { ROOT } from './tiers.ts';
-
-type Schema = {
-  readonly properties?: Readonly<Record<string, Schema>>;
-  readonly items?: Schema;
-  readonly oneOf?: readonly Schema[];
-  readonly anyOf?: readonly Schema[];
-  readonly required?: readonly string[];
-  readonly enum?: readonly string[];
-  readonly const?: string;
-  readonly description?: string;
-};
 
 const HEAD = `# Resource types
 
@@ -36,11 +33,9 @@ function section(resource: Schema): string {
   const { summary, perNode, timeouts } = assertDefined(MANIFESTS.get(type), type);
   const rows = Object.entries(properties)
     .filter(([key]) => isParameter(key))
-    .map(([key, one]) => {
+    .map(([key, parameter]) => {
       const name = required?.includes(key) ? `**\`${key}\`**` : `\`${key}\``;
-      const values = (one.anyOf?.[0] ?? one).enum?.join(', ');
-      const meaning = `${one.description}${values ? ` Values: ${values}.` : ''}`;
-      return `| ${name}${perNode?.includes(key) ? '†' : ''} | ${meaning} |`;
+      return `| ${name}${perNode?.includes(key) ? '†' : ''} | ${meaningOf(parameter)} |`;
     });
   const defaults = Object.entries(timeouts).map(([key, ms]) => {
     return `\`${key.slice(0, -2).replace(/[A-Z]/, '-$&').toLowerCase()}: ${writtenDuration(ms)}\``;
@@ -67,4 +62,8 @@ if (import.meta.main) {
   writeFileSync(`${ROOT}/src/cluster/claims/by-type.ts`, claimsModule());
   writeFileSync(`${ROOT}/config/holdfast.schema.json`, JSON.stringify(configJsonSchema(), null, 2));
   writeFileSync(`${ROOT}/docs/resource-types.md`, referencePage());
+  writeFileSync(`${ROOT}/docs/commands.md`, commandsPage());
+  writeFileSync(`${ROOT}/docs/configuration.md`, configurationPage());
+  writeFileSync(`${ROOT}/docs/metrics.md`, metricsPage());
+  writeFileSync(`${ROOT}/config/openapi.json`, openApiJson());
 }

@@ -37,8 +37,8 @@ export function createMetrics({ build, processMetrics = true }: Options = {}) {
   const registry = new Registry();
   if (processMetrics) observeProcess(registry);
   const count = newsCounter(registry);
-  /** The text exposition format, version 0.0.4. */
-  const text = (status: ClusterStatus, appliedIndex: number): Promise<string> => {
+  /** All metrics, with the gauges set from `status`. */
+  const collect = (status: ClusterStatus, appliedIndex: number): Registry => {
     // Each scrape makes new gauges, so no series outlives its subject.
     const scrape = Registry.merge([registry]);
     const gauge = gaugesOf(scrape);
@@ -48,9 +48,12 @@ export function createMetrics({ build, processMetrics = true }: Options = {}) {
     showLapses(scrape, status);
     showGroups(gauge, status);
     showVolumes(gauge, status);
-    return scrape.metrics();
+    return scrape;
   };
-  return { count, text };
+  /** The text exposition format, version 0.0.4. */
+  const text = (status: ClusterStatus, appliedIndex: number): Promise<string> =>
+    collect(status, appliedIndex).metrics();
+  return { count, collect, text };
 }
 
 /**

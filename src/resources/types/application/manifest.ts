@@ -44,7 +44,7 @@ const applicationInFile = applicationSchema.refine(
 );
 
 export const manifest: Manifest = {
-  summary: 'A program that Holdfast starts and watches.',
+  summary: 'A program that Holdfast starts and monitors.',
   class: 'application',
   claims: [{ parameter: 'pid-file', kind: 'pid file' }],
   schema: applicationInFile,
@@ -63,12 +63,13 @@ export const manifest: Manifest = {
   ],
   timeouts: seconds({ start: 30, stop: 15, interval: 1, monitor: 5 }),
   descriptions: {
-    command: 'The program and its arguments. It may go into the background.',
+    command: 'The program and its arguments. It may fork into the background.',
     prestart: 'Runs `command` early. It must wait for the line `start` on standard input.',
     start: 'Instead of `command`: a script that leaves a program in the background.',
-    'pid-file': 'Names the main process of a program that goes into the background.',
-    stop: 'A command that ends the application. It gets the whole stop timeout.',
-    'stop-signal': 'Ends the application if `stop` is missing or fails. Default: SIGTERM.',
+    'pid-file': 'The PID file of a program that forks into the background.',
+    stop: 'A command that stops the application. It may take the whole `stop-timeout`.',
+    'stop-signal':
+      'The signal that stops the application if `stop` is missing or fails. Default: SIGTERM.',
     directory: 'The working directory.',
   },
   provesStop: true,

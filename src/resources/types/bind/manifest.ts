@@ -14,7 +14,7 @@ export const bindSchema = z.strictObject({
 });
 
 export const manifest: Manifest = {
-  summary: 'A directory of a shared file system that also appears in another place.',
+  summary: 'A bind mount of a directory on a shared file system.',
   class: 'mount',
   claims: [{ parameter: 'directory', kind: 'mount point' }],
   schema: bindSchema,
@@ -23,8 +23,8 @@ export const manifest: Manifest = {
   descriptions: {
     filesystem:
       'The filesystem or volume resource that holds the directory. Default: the nearest one before it.',
-    subdirectory: 'The directory inside the file system. Default: its top.',
-    directory: 'Where the directory also appears.',
+    subdirectory: 'The directory inside the file system. Default: its root.',
+    directory: 'The mount point of the bind mount.',
   },
   createAgent: async (tools) => new (await import('./agent.ts')).BindAgent(tools),
 };

@@ -36,7 +36,7 @@ export const containerSchema = z.strictObject({
 });
 
 export const manifest: Manifest = {
-  summary: 'A container of Podman, Docker or containerd.',
+  summary: 'A Podman, Docker or containerd container.',
   class: 'application',
   claims: [],
   schema: containerSchema,
@@ -47,10 +47,11 @@ export const manifest: Manifest = {
       'The image, with a fixed tag or a digest. containerd needs the full name, with its registry.',
     engine:
       'The program that runs the container. It and Holdfast must run as root. Default: podman.',
-    command: 'The words after the image. With containerd they also replace the entry point.',
+    command:
+      'The arguments after the image name. With containerd they also replace the entry point.',
     volumes: 'Directories of the node that the container sees, such as /srv/web:/data.',
     options: 'More options for the `run` command of the engine.',
-    'stop-signal': 'Ends the container. Default: the signal that the image names.',
+    'stop-signal': 'The signal that stops the container. Default: the signal that the image names.',
   },
   createAgent: async (tools) => new (await import('./agent.ts')).ContainerAgent(tools),
 };

@@ -55,7 +55,7 @@ export const floatingIpSchema = z
   .superRefine(oneFamily);
 
 export const manifest: Manifest = {
-  summary: 'An IP address that moves with the group.',
+  summary: 'A floating (virtual) IP address that moves with the group.',
   class: 'address',
   claims: [{ parameter: 'address', kind: 'IP address' }],
   schema: floatingIpSchema,
@@ -64,8 +64,8 @@ export const manifest: Manifest = {
   timeouts: seconds({ start: 5, stop: 5, interval: 1, monitor: 3 }),
   descriptions: {
     device:
-      'The network device. Default: the one on which the node has an address of the same network.',
-    gateway: 'A node takes the group only if this neighbour answers.',
+      'The network interface. Default: the one on which the node has an address of the same network.',
+    gateway: 'A node takes the group only if it can reach this gateway.',
     ports:
       'Each node checks that these TCP ports are free and open. Default: those of a service or probe.',
     'duplicate-check': 'Refuses a new address if another machine answers for it. Default: true.',

@@ -28,7 +28,7 @@ export const manifest: Manifest = {
   timeouts: seconds({ start: 60, stop: 15, interval: 5, monitor: 5 }),
   descriptions: {
     'key-file': 'A file with the key on each node, owned by root, mode 0600.',
-    'key-command': 'A command that prints the key. A line end counts as part of the key.',
+    'key-command': 'A command that prints the key. A final newline counts as part of the key.',
     'key-keyring': 'The description of a key of type user in the user keyring of root.',
   },
   createAgent: async (tools) => new (await import('./agent.ts')).LuksAgent(tools),

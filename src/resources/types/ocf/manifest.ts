@@ -15,7 +15,7 @@ export const ocfSchema = z.strictObject({
 });
 
 export const manifest: Manifest = {
-  summary: 'A resource of an OCF agent.',
+  summary: 'A resource that an OCF agent manages.',
   class: 'application',
   claims: [],
   schema: ocfSchema,

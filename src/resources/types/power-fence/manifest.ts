@@ -57,7 +57,7 @@ export function nodesWithoutDevice(
 }
 
 export const manifest: Manifest = {
-  summary: 'Switches off a former owner that has not proven its stop.',
+  summary: 'STONITH: powers off a former owner that has not confirmed that it stopped the group.',
   // Clients do not see it. The run still lets it wait for the old lease.
   class: 'mount',
   claims: [],
@@ -66,7 +66,7 @@ export const manifest: Manifest = {
   descriptions: {
     action: 'Whether the machine stays off, or is switched on again.',
     policy: 'With best-effort, the group starts even if all devices fail.',
-    devices: 'The power switches of all members.',
+    devices: 'The fence devices (BMCs or PDUs) of all members.',
     'devices.node': 'The node that this device switches off.',
     program: 'A program of fence-agents, such as fence_ipmilan.',
     'devices.options': 'The options of the program. Use passwd_script for a password.',

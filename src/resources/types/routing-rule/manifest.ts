@@ -26,7 +26,7 @@ export const routingRuleSchema = z
   );
 
 export const manifest: Manifest = {
-  summary: 'A rule of policy routing that moves with the group.',
+  summary: 'A policy routing rule that moves with the group.',
   class: 'address',
   claims: [],
   schema: routingRuleSchema,

@@ -15,7 +15,7 @@ export const stepsSchema = z.strictObject({
 });
 
 export const manifest: Manifest = {
-  summary: 'Commands that leave no process.',
+  summary: 'One-shot commands that leave no process running.',
   class: 'application',
   claims: [],
   schema: stepsSchema,

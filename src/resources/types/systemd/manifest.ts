@@ -17,7 +17,7 @@ export const systemdSchema = z.strictObject({
 });
 
 export const manifest: Manifest = {
-  summary: 'A unit of systemd.',
+  summary: 'A systemd unit.',
   class: 'application',
   claims: [{ parameter: 'unit', kind: 'unit' }],
   schema: systemdSchema,

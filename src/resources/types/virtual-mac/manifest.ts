@@ -17,7 +17,7 @@ export const manifest: Manifest = {
   perNode: ['parent'],
   timeouts: seconds({ start: 5, stop: 5, interval: 1, monitor: 3 }),
   descriptions: {
-    parent: 'The network device that carries the virtual MAC.',
+    parent: 'The network interface that carries the virtual MAC.',
     mac: 'The MAC address. Default: derived from cluster, group and name.',
   },
   createAgent: async (tools) => new (await import('./agent.ts')).VirtualMacAgent(tools),

@@ -10,7 +10,7 @@ export const volumeGroupSchema = z.strictObject({
 });
 
 export const manifest: Manifest = {
-  summary: 'A volume group of LVM on shared disks.',
+  summary: 'An LVM volume group on shared disks.',
   class: 'mount',
   claims: [{ parameter: 'vgname', kind: 'volume group' }],
   schema: volumeGroupSchema,

@@ -4,7 +4,7 @@ import { type Manifest, seconds } from '../../manifest.ts';
 import { name } from '../../values.ts';
 
 export const manifest: Manifest = {
-  summary: 'The use of a volume, which several nodes have mounted.',
+  summary: 'A dependency on a volume, which several nodes have mounted (experimental).',
   class: 'mount',
   claims: [],
   schema: z.strictObject({ volume: name }),
