@@ -1,6 +1,6 @@
 /**
- * Commands that define and delete groups. The resources that an owner runs never change under it,
- * because it must stop them by the definition that started them.
+ * Commands that define and delete groups. The storage that an owner runs never changes under it. Other resources
+ * change in place: the new definition counts at once, and the owner stops each one by the definition that started it.
  */
 
 import { accept, acceptGroup, type GroupRule, type Rule, refuse, without } from './apply-result.ts';
@@ -9,13 +9,14 @@ import type { GroupDefinition } from './definition.ts';
 import { faultOfLeaders, faultOfNeeds } from './dependencies.ts';
 import { differenceOf, interrupts } from './difference.ts';
 import { writersFor } from './disk-past.ts';
+import { formerDefinitions, mayChangeInPlace, withoutEdit } from './edit.ts';
 import { excessOfGroups } from './group-limit.ts';
 import { CLAIMS_LEVEL, DATA_LEVEL } from './level.ts';
 import { isName, NAME_RULE } from './name.ts';
 import { withAddedAddresses } from './new-addresses.ts';
 import { leadersOf } from './policy.ts';
 import { hasPowerFence, isPowerFence } from './power-duty.ts';
-import { groupCount, groupOf } from './queries.ts';
+import { groupCount, groupOf, isInUse } from './queries.ts';
 import {
   type ClusterState,
   DELETED_LIMIT,
@@ -28,7 +29,7 @@ import { volumeOf, volumesUsedBy } from './volume-queries.ts';
 import { onWitnessDisk } from './witness-disk.ts';
 
 export const defineGroup: Rule<'define-group'> = (state, command) => {
-  const { definition, expectedRevision, by, whenDown } = command;
+  const { definition, expectedRevision, by, whenDown, inPlace } = command;
   const { group: name } = definition;
   const before = groupOf(state, name);
   if ((before?.revision ?? 0) !== expectedRevision) {
@@ -46,14 +47,18 @@ export const defineGroup: Rule<'define-group'> = (state, command) => {
   const taken = onWitnessDisk(state.witness, definition.resources);
   if (taken) return refuse('WITNESS_DISK_SHARED', `${taken.name} of group ${name}`);
   const differences = differenceOf(before?.definition ?? null, definition);
-  if (before !== null && interrupts(before, definition)) {
+  const isEdit = before !== null && interrupts(before, definition);
+  if (isEdit && !(inPlace && mayChangeInPlace(before, definition))) {
     if (!whenDown) return refuse('GROUP_OWNED', `group ${name}: its resources cannot change now`);
     // The leader sees the pending definition, stops the group, and defines it then.
     const waiting = { ...before, pending: { definition, by } };
     const detail = `by ${by}, as soon as it is down: ${differences.join('; ')}`;
     return acceptGroup(state, waiting, { event: 'to-be-defined', detail });
   }
-  const group = before === null ? created(state, definition) : redefined(state, before, definition);
+  const group =
+    before === null
+      ? created(state, definition)
+      : redefined(state, withEdit(before, isEdit), definition);
   const defined = { revision: group.revision, definition };
   const detail = [`revision ${group.revision}, by ${by}`, ...differences].join('; ');
   const deleted = state.deleted.filter((one) => one !== name);
@@ -83,6 +88,14 @@ export const deleteGroup: GroupRule<'delete-group'> = (state, group, { group: na
 function created({ restorable }: ClusterState, definition: GroupDefinition): GroupState {
   const former = restorable.find((one) => one.definition.group === definition.group);
   return withoutFormerResources({ ...firstState(definition), ...former?.past });
+}
+
+/** Notes that resources of the present definition may outlast it. */
+function withEdit(group: GroupState, isEdit: boolean): GroupState {
+  if (!isInUse(group)) return withoutEdit(group);
+  if (!isEdit) return group;
+  const former = [...formerDefinitions(group), group.definition];
+  return { ...group, edit: { former, failure: null } };
 }
 
 function redefined(

@@ -18,7 +18,7 @@ import {
 import type { Mode } from './command.ts';
 import { withServedData } from './data-past.ts';
 import { clashFor } from './initiators.ts';
-import { withoutAddedAddresses } from './new-addresses.ts';
+import { withServedAddresses } from './new-addresses.ts';
 import { hasPowerFence, powerDutyOf, powerTargets } from './power-duty.ts';
 import { afterCleanStop, inNextEpoch } from './predecessor.ts';
 import { homeOf, inMaintenance, isInUse, lookup, memberOf, unfinishedEpoch } from './queries.ts';
@@ -149,7 +149,7 @@ export const serving: GroupRule<'serving'> = (state, group, command) => {
   if (phase === 'serving') return acceptGroup(state, group);
   if (phase !== 'taking-over') return refuse('WRONG_PHASE', `group ${command.group} is ${phase}`);
   const served: GroupState = {
-    ...(upTo === undefined ? withServedData(withoutAddedAddresses(group)) : group),
+    ...(upTo === undefined ? withServedData(withServedAddresses(group)) : group),
     phase: 'serving',
     // Failures stay, or an application that dies soon after each start would alternate between two nodes.
     failures: group.failures.filter(({ code }) => code !== OWNER_RESTARTED),

@@ -10,6 +10,7 @@
 import { isEqual } from '../lib/equal.ts';
 import type { Epoch } from '../lib/ids.ts';
 import { acceptData, judgeRestart, recordData, stampData } from './apply-data.ts';
+import { edited, orderDone, orderResource } from './apply-edits.ts';
 import * as extension from './apply-extension.ts';
 import * as groups from './apply-groups.ts';
 import * as members from './apply-members.ts';
@@ -115,6 +116,9 @@ const GROUP_RULES: { readonly [K in GroupCommand['kind']]: GroupRule<K> } = {
   'judge-restart': judgeRestart,
   'accept-data': acceptData,
   serving: ownership.serving,
+  edited,
+  'order-resource': orderResource,
+  'order-done': orderDone,
   report,
   repair,
   'takeover-failed': ownership.takeoverFailed,

@@ -94,6 +94,12 @@ export const awaitsDaemon = z.literal(true).optional();
 
 export const repairFields = { resource: name, action: z.enum(['restart', 'remount', 'put-back']) };
 
+export const resourceFailureSchema = fields({ resource: name, code: name, detail: text });
+export type ResourceFailure = z.infer<typeof resourceFailureSchema>;
+
+export const resourceVerbSchema = z.enum(['restart', 'reload']);
+export type ResourceVerb = z.infer<typeof resourceVerbSchema>;
+
 /** `apply` compares the expected epoch, so a command that was planned on an old state is harmless. */
 const guard = { group: name, expectedEpoch: epoch };
 
@@ -159,6 +165,23 @@ export const commandSchema = z.discriminatedUnion('kind', [
     by,
     /** Allows new resources for a group in use: the leader stops it, defines it, and starts it again. */
     whenDown: z.literal(true).optional(),
+    /** Allows new resources for a group in use, except for its storage: the owner changes them (`edit.ts`). */
+    inPlace: z.literal(true).optional(),
+  }),
+  // The owner runs this revision, or says what keeps it from that. `hasLeftovers`: a former resource may still run.
+  kind('edited', {
+    ...guard,
+    node: name,
+    revision: counter,
+    failure: resourceFailureSchema.nullable(),
+    hasLeftovers: z.boolean(),
+  }),
+  kind('order-resource', { group: name, resource: name, verb: resourceVerbSchema, by }),
+  kind('order-done', {
+    ...guard,
+    resource: name,
+    id: counter,
+    failure: resourceFailureSchema.nullable(),
   }),
   kind('delete-group', { group: name, by }),
   // Gives the group to a new owner, in the cluster's next epoch.

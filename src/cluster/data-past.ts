@@ -17,7 +17,9 @@ const ANY_OR_NONE: ExpectedData = { kind: 'any-or-none' };
 
 type Entries = readonly ServiceData[];
 
-export function servicesOf({ resources }: GroupDefinition): readonly ResourceDefinition[] {
+export function servicesOf({
+  resources,
+}: Pick<GroupDefinition, 'resources'>): readonly ResourceDefinition[] {
   return resources.filter(({ type }) => SERVICE_TYPES.includes(type));
 }
 
@@ -70,6 +72,9 @@ export function withUnknownData(state: ClusterState, group: GroupState): GroupSt
 
 /** The whole group serves. A service that started just before the level rose has data now, but no record yet. */
 export function withServedData(group: GroupState): GroupState {
+  // An added or optional service may not have started yet. Both need the level at which a start makes a record.
+  const mayLackStart = servicesOf(group.definition).some(({ critical }) => critical === false);
+  if (group.edit !== undefined || mayLackStart) return group;
   return withEntries(group, withoutCreation(group.serviceData ?? []));
 }
 

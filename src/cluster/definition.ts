@@ -21,6 +21,8 @@ export const resourceDefinitionSchema = fields({
   monitorTimeoutMs: finite,
   /** So many failed checks in a row mean that the resource is broken. Missing: `DEFAULT_FAILURE_THRESHOLD`. */
   failureThreshold: z.int().min(1).optional(),
+  /** Missing: its failure may move the group. See `optionalIn` of `edit.ts`. */
+  critical: z.literal(false).optional(),
 });
 export type ResourceDefinition = z.infer<typeof resourceDefinitionSchema>;
 

@@ -1,5 +1,6 @@
 /** Describes how two definitions of a group differ. It omits parameter values, since the history has both. */
 import type { GroupDefinition, ResourceDefinition } from './definition.ts';
+import { usersOf } from './edit.ts';
 import { resolveGroup } from './parameters.ts';
 import { type GroupPolicy, policyOf } from './policy.ts';
 import type { GroupState } from './state.ts';
@@ -22,9 +23,7 @@ export function differenceOf(
 
 /** Whether the resources change for a node that runs the group or may still run it. */
 export function interrupts(group: GroupState, after: GroupDefinition): boolean {
-  const users = [group.owner, ...group.unfinished.map(({ node }) => node)];
-  return users.some((node) => {
-    if (node === null) return false;
+  return usersOf(group).some((node) => {
     const old = resolveGroup(group.definition, node).resources;
     return resourcesDiffer(old, resolveGroup(after, node).resources).length > 0;
   });

@@ -6,7 +6,7 @@
  * that changes what a command does keeps the old result while `state.level` is lower. A new field or parameter
  * needs a case in `levelNeeded`, because an older release refuses it.
  */
-import type { Command } from './command.ts';
+import type { Command, CommandOf } from './command.ts';
 import type { ResourceDefinition } from './definition.ts';
 
 export const FIRST_LEVEL = 1;
@@ -35,11 +35,17 @@ export const FLUSH_AHEAD_LEVEL = 2;
 /** From this level on, every daemon knows the questions of `holdfast disk grow`. */
 export const GROW_LEVEL = 2;
 
+/** From this level on, a running group changes in place, and a resource may have `critical: false` (`edit.ts`). */
+export const EDIT_LEVEL = 2;
+
 const SINCE_LEVEL: Partial<Record<Command['kind'], number>> = {
   'record-data': DATA_LEVEL,
   'stamp-data': DATA_LEVEL,
   'judge-restart': DATA_LEVEL,
   'accept-data': DATA_LEVEL,
+  edited: EDIT_LEVEL,
+  'order-resource': EDIT_LEVEL,
+  'order-done': EDIT_LEVEL,
 };
 
 /** The level that a release must know to apply the command. */
@@ -48,6 +54,7 @@ export function levelNeeded(command: Command): number {
   if (command.kind === 'define-group' && command.definition.resources.some(setsHold))
     return CLIENTS_LEVEL;
   if (command.kind === 'release' && command.flushAhead !== undefined) return FLUSH_AHEAD_LEVEL;
+  if (command.kind === 'define-group' && usesEdits(command)) return EDIT_LEVEL;
   if (namesRecovery(command)) return RECOVERY_LEVEL;
   if (command.kind !== 'set-level') return SINCE_LEVEL[command.kind] ?? FIRST_LEVEL;
   return Math.max(FIRST_LEVEL, Math.min(command.level, FEATURE_LEVEL));
@@ -62,6 +69,12 @@ function replacesProbe({ type, parameters }: ResourceDefinition): boolean {
 
 function setsHold({ type, parameters }: ResourceDefinition): boolean {
   return type === 'floating-ip' && 'hold-clients' in parameters;
+}
+
+function usesEdits({ inPlace, definition }: CommandOf<'define-group'>): boolean {
+  const isNew = ({ critical, parameters }: ResourceDefinition) =>
+    critical === false || Object.keys(parameters).some((key) => /^reload(@|$)/.test(key));
+  return inPlace === true || definition.resources.some(isNew);
 }
 
 function namesRecovery(command: Command): boolean {

@@ -4,12 +4,16 @@
  * delay each failover, and a switch that still answers for the old owner would prevent it.
  */
 import type { GroupDefinition } from './definition.ts';
+import { optionalIn } from './edit.ts';
 import type { GroupState } from './state.ts';
 
 /** The names of the resources. */
 export function newAddressesOf(group: GroupState): readonly string[] {
-  if (group.servedEpoch > 0) return group.addedAddresses ?? [];
-  return addressesIn(group.definition).map(({ name }) => name);
+  const addresses = addressesIn(group.definition).map(({ name }) => name);
+  if (group.servedEpoch === 0) return addresses;
+  // The group serves without an optional address, so that one may never have passed the probe.
+  const doubted = [...(group.addedAddresses ?? []), ...optionalIn(group.definition.resources)];
+  return addresses.filter((name) => doubted.includes(name));
 }
 
 /** `after` is `before` with a new definition. A resource that is only renamed keeps its address's past. */
@@ -24,6 +28,11 @@ export function withAddedAddresses(before: GroupState, after: GroupState): Group
     .filter(({ parameters }) => !served.has(parameters['address']))
     .map(({ name }) => name);
   return addedAddresses.length === 0 ? withoutAddedAddresses(after) : { ...after, addedAddresses };
+}
+
+/** The group serves. An address that an edit has added may not have started yet. */
+export function withServedAddresses(group: GroupState): GroupState {
+  return group.edit === undefined ? withoutAddedAddresses(group) : group;
 }
 
 export function withoutAddedAddresses({ addedAddresses: _, ...group }: GroupState): GroupState {

@@ -7,6 +7,7 @@ import {
   withUnknownWriters,
   withWriter,
 } from './disk-past.ts';
+import { formerDefinitions } from './edit.ts';
 import { lookup } from './queries.ts';
 import type { GroupState } from './state.ts';
 
@@ -35,9 +36,10 @@ export function leftBehind(group: GroupState): LeftBehind {
 
 /** The group at the beginning of a new epoch. */
 export function inNextEpoch(group: GroupState, epoch: Epoch): GroupState {
-  const { mayLackEpochs, epochUpTo: _, ...known } = group;
+  const { mayLackEpochs, epochUpTo: _, orders: __, edit, ...known } = group;
   return {
     ...known,
+    ...(edit !== undefined && { edit: { former: formerDefinitions(group), failure: null } }),
     ...(group.upTo !== undefined && { epochUpTo: group.upTo }),
     epoch,
     previousEpoch: mayLackEpochs ? 0 : group.epoch,

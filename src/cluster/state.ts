@@ -18,6 +18,8 @@ import {
   reasonSchema,
   rebootStepSchema,
   repairFields,
+  resourceFailureSchema,
+  resourceVerbSchema,
   roleSchema,
 } from './command.ts';
 import {
@@ -42,6 +44,8 @@ export const FAILURE_LIMIT = 64;
 export const LOSS_LIMIT = 8;
 /** Earlier definitions of one group. */
 export const REVISION_LIMIT = 8;
+/** Edits of one group that its owner has not completed. */
+export const FORMER_LIMIT = 8;
 /** Last definitions of deleted groups. */
 export const RESTORABLE_LIMIT = 512;
 /** Epochs that are remembered for one disk. */
@@ -159,6 +163,15 @@ const dataPastFields = {
 export const groupPhaseSchema = z.enum(['unowned', 'taking-over', 'serving', 'releasing']);
 export type GroupPhase = z.infer<typeof groupPhaseSchema>;
 
+/** The last restart or reload of a resource that an operator has asked for. */
+export const resourceOrderSchema = fields({
+  id: counter,
+  verb: resourceVerbSchema,
+  isDone: z.boolean(),
+  failure: resourceFailureSchema.nullable(),
+});
+export type ResourceOrder = z.infer<typeof resourceOrderSchema>;
+
 export const groupStateSchema = fields({
   definition: groupDefinitionSchema,
   revision: counter,
@@ -192,6 +205,14 @@ export const groupStateSchema = fields({
   locationPreference: locationPreferenceSchema.nullable(),
   /** Replaces `definition` as soon as the group is down everywhere. */
   pending: fields({ definition: groupDefinitionSchema, by: text }).nullable(),
+  /** `definition` came while the group was in use, and no owner has reported yet that it works (`edit.ts`). */
+  edit: fields({
+    /** Their resources may still run, so their claims still count. */
+    former: list(groupDefinitionSchema, FORMER_LIMIT),
+    failure: resourceFailureSchema.nullable(),
+  }).optional(),
+  /** By resource, for the current epoch. Missing: none. */
+  orders: table(resourceOrderSchema).optional(),
   /** The resources in maintenance. */
   unmanaged: list(name),
   /** An operator wants only this resource and what it needs (`up-to.ts`). */
@@ -307,6 +328,8 @@ export const historyEntrySchema = fields({
     'interconnect',
     'expired',
     'to-be-defined',
+    'edited',
+    'ordered',
     'extended',
     'extension-ended',
     'owner-silent',

@@ -7,15 +7,17 @@
 
 import type { GroupId, NodeId } from '../lib/ids.ts';
 import { apply } from './apply.ts';
+import { firstUnmanaged } from './apply-edits.ts';
 import { type Refused, without, withVolume } from './apply-result.ts';
 import { refuseConflict } from './claims/rule.ts';
 import type { Command } from './command.ts';
 import type { GroupDefinition, VolumeDefinition } from './definition.ts';
 import { differenceOf, interrupts, textOf } from './difference.ts';
-import { CLAIMS_LEVEL } from './level.ts';
+import { type Edit, editOn, mayChangeInPlace, optionalIn, touchedBy, withoutEdit } from './edit.ts';
+import { CLAIMS_LEVEL, EDIT_LEVEL } from './level.ts';
 import { allowsNode, policyOf } from './policy.ts';
-import { groupOf, isInUse, membersInOrder } from './queries.ts';
-import type { ClusterState } from './state.ts';
+import { groupOf, inMaintenance, isInUse, membersInOrder } from './queries.ts';
+import type { ClusterState, GroupState } from './state.ts';
 import { volumeOf } from './volume-queries.ts';
 import { inOrderOfClaims } from './wanted-order.ts';
 import { settingChanges, type WantedSettings } from './wanted-settings.ts';
@@ -37,8 +39,10 @@ export type Change = {
   readonly words: readonly string[];
   /** Set if a group changes. Unlike `words`, it holds the values of parameters. */
   readonly definitions?: { readonly before: GroupDefinition; readonly after: GroupDefinition };
-  /** The group has to be stopped for it; the cluster does so. */
+  /** The cluster stops the group for it, or a critical resource. */
   readonly interrupts: boolean;
+  /** Set if the owner changes the running group in place. */
+  readonly edit?: Edit;
   readonly command: Command;
   /** The groups and volumes whose claims it takes over. Their changes come earlier, and must be in force first. */
   readonly takesFrom?: readonly string[];
@@ -98,8 +102,9 @@ export function tryChanges(state: ClusterState, changes: readonly Change[]): Tri
 
 function withPendingInForce(state: ClusterState, name: GroupId): ClusterState {
   const group = groupOf(state, name);
-  if (!group?.pending) return state;
-  const changed = { ...group, definition: group.pending.definition, pending: null };
+  if (group === null) return state;
+  const { definition } = group.pending ?? group;
+  const changed = { ...withoutEdit(group), definition, pending: null };
   return { ...state, groups: { ...state.groups, [name]: changed } };
 }
 
@@ -110,7 +115,9 @@ function defining(state: ClusterState, definition: GroupDefinition, by: string):
   // Applying the current definition cancels a pending one.
   const recalls = before?.pending != null && words.length === 0;
   if (words.length === 0 && !recalls) return [];
-  const stops = before !== null && interrupts(before, definition);
+  const changesResources = before !== null && interrupts(before, definition);
+  const edit = changesResources ? editInPlace(state, before, definition) : null;
+  const stops = changesResources && edit === null;
   const expectedRevision = before?.revision ?? 0;
   const command: Command = {
     kind: 'define-group',
@@ -118,14 +125,27 @@ function defining(state: ClusterState, definition: GroupDefinition, by: string):
     expectedRevision,
     by,
     ...(stops ? { whenDown: true as const } : {}),
+    ...(edit && { inPlace: true as const }),
   };
   const what = before === null ? 'create' : 'change';
   const told = recalls ? ['the pending change is cancelled'] : words;
   const both = before && { definitions: { before: before.definition, after: definition } };
   const moves = before?.owner != null && !allowsNode(policyOf(definition), before.owner);
-  return [
-    { subject: 'group', name, what, words: told, ...both, interrupts: stops || moves, command },
-  ];
+  const optional = optionalIn(before?.definition.resources ?? []);
+  const ended = edit === null ? [] : [...edit.stops, ...edit.restarts];
+  const isFelt = stops || moves || ended.some((resource) => !optional.includes(resource));
+  const how = { interrupts: isFelt, ...(edit && { edit }) };
+  return [{ subject: 'group', name, what, words: told, ...both, ...how, command }];
+}
+
+/** Null: the group must stop for this definition. In a maintenance, that waits until the maintenance has ended. */
+function editInPlace(state: ClusterState, group: GroupState, after: GroupDefinition): Edit | null {
+  if (state.level < EDIT_LEVEL || !mayChangeInPlace(group, after)) return null;
+  if (group.owner === null) return { starts: [], stops: [], restarts: [] };
+  const edit = editOn(group.owner, group.definition, after);
+  const touched = touchedBy(edit);
+  if (touched.length > 0 && inMaintenance(state, group)) return null;
+  return firstUnmanaged(state, group, touched) === undefined ? edit : null;
 }
 
 function deleting(state: ClusterState, name: GroupId, by: string): readonly Change[] {

@@ -1,6 +1,7 @@
 /** Reads `groups:`. */
 import type { GroupDefinition, Parameter } from '../cluster/definition.ts';
 import { faultOfLeaders } from '../cluster/dependencies.ts';
+import { optionalIn, STORAGE_TYPES } from '../cluster/edit.ts';
 import { excessOfGroups } from '../cluster/group-limit.ts';
 import { allowsNode, DEFAULT_POLICY, policyOf } from '../cluster/policy.ts';
 import { isPowerFence } from '../cluster/power-duty.ts';
@@ -168,6 +169,7 @@ function readResources(
   if (!isSound) return resources;
   checkNfs(source, resources);
   warnOfEarlyStart(source, resources);
+  warnOfNeededOptions(source, resources);
   return fitServices(source, resources);
 }
 
@@ -194,5 +196,16 @@ export function warnOfWeakFence(
   if (parameters['accept-late-writes'] === true) {
     const detail = 'a write of the old owner may still reach the disk after a takeover';
     source.warn(at('accept-late-writes'), detail, 'remove this key, or accept it');
+  }
+}
+
+function warnOfNeededOptions(source: Source, resources: readonly PlacedResource[]): void {
+  const optional = optionalIn(resources.map(({ definition }) => definition));
+  for (const { path, definition } of resources) {
+    if (definition.critical !== false || optional.includes(definition.name)) continue;
+    const [why, remedy] = STORAGE_TYPES.includes(definition.type)
+      ? ['storage is always critical', 'remove this key']
+      : ['a critical resource needs it', 'list it last, or set `needs` of the resources after it'];
+    source.warn([...path, 'critical'], `${definition.name} stays critical: ${why}`, remedy);
   }
 }

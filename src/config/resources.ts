@@ -109,6 +109,7 @@ export function readResource(
       parameters,
       ...actionTimeouts(read, type),
       ...(failureThreshold !== DEFAULT_FAILURE_THRESHOLD && { failureThreshold }),
+      ...(read.critical === false && { critical: false }),
     },
   };
 }

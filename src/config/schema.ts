@@ -123,6 +123,7 @@ export const resourceSchema = z.strictObject({
   needs: z.array(name).optional(),
   ...actionTimeoutsSchema.shape,
   'failure-threshold': z.int().min(1).max(1_000).optional(),
+  critical: z.boolean().optional(),
 });
 
 export const clusterFilesystemSchema = z.strictObject({

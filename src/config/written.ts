@@ -27,11 +27,17 @@ export function writtenGroup(definition: GroupDefinition, { defaults = false } =
   const resources = definition.resources.map((resource, at) => {
     const { name, type, needs, failureThreshold = DEFAULT_FAILURE_THRESHOLD } = resource;
     const timeouts = MANIFESTS.get(type)?.timeouts;
-    const common = { needs, ...writtenTimeouts(resource), 'failure-threshold': failureThreshold };
+    const common = {
+      needs,
+      ...writtenTimeouts(resource),
+      'failure-threshold': failureThreshold,
+      critical: resource.critical ?? true,
+    };
     const usual = {
       needs: needsOf(resource, definition.resources.slice(0, at)),
       ...(timeouts && writtenTimeouts(timeouts)),
       'failure-threshold': DEFAULT_FAILURE_THRESHOLD,
+      critical: true,
     };
     return { name, type, ...writtenParameters(resource), ...own(common, usual) };
   });

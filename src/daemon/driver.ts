@@ -299,6 +299,8 @@ export class Driver implements NodeContext {
       case 'broken':
       case 'health':
       case 'flushed':
+      case 'probe-tried':
+      case 'reloaded':
       case 'recovery-estimate':
       case 'progress':
         this.tell(event, this.groups);

@@ -33,6 +33,7 @@ import type { KernelAnswer } from '../volume/lock-port.ts';
 import type { RunCall } from '../volume/member-run.ts';
 import type { Mount } from '../volume/port.ts';
 import type { DeadlineSource, NodeEvent, OfKind, Ownership } from './events.ts';
+import type { ProbeTrial } from './owner/group-changes.ts';
 import type { Handover } from './owner/handover.ts';
 import type { WitnessProblem } from './witness/store.ts';
 
@@ -75,7 +76,10 @@ type InnerEffect =
     }
   /** `outcome` null: no majority answered in time. A command may still be committed. */
   | { readonly kind: 'settled'; readonly asker: Asker; readonly outcome: Applied | null }
-  | { readonly kind: 'lease'; readonly event: OfKind<LeaseEvent, 'add' | 'remove' | 'inherit'> }
+  | {
+      readonly kind: 'lease';
+      readonly event: OfKind<LeaseEvent, 'add' | 'remove' | 'inherit' | 'due'>;
+    }
   | OfKind<LeaseEffect, 'lease-renewed' | 'lease-changed'>
   /** What the leader has said about one epoch, beside its grant. */
   | (Ownership & OfKind<RunEvent, 'predecessors' | 'superseded'>)
@@ -133,6 +137,8 @@ export type GuardianOutput =
       readonly context: GroupContext;
       readonly publishTo: readonly string[];
     }
+  /** An edit has changed the resources of the epoch. */
+  | { readonly kind: 'redefine'; readonly context: GroupContext }
   | OfKind<LeaseEffect, 'renew'>
   | OfKind<ToGuardian, 'silence' | 'freeze' | 'frozen' | 'thawed' | 'unregister'>
   /** An action may have made something new that the guardian must undo. */
@@ -199,7 +205,9 @@ export type Output =
     }
   /** In place of a `start`, and answered like one. */
   | (OnResource & { readonly kind: 'adopt'; readonly timeoutMs: Millis })
-  | (OnResource & { readonly kind: 'watch' })
+  | (OnResource & { readonly kind: 'watch'; readonly trial?: ProbeTrial })
+  /** It is answered by `reloaded`. */
+  | (OnResource & { readonly kind: 'reload'; readonly orderId: number })
   | { readonly kind: 'unwatch'; readonly group: GroupId; readonly resource: string }
   /** Before a planned stop. It is answered by `flushed`, unless a `cancel-flush` follows. */
   | {

@@ -80,6 +80,16 @@ export type OwnershipEvent = Ownership &
         readonly resource: string;
         readonly recoveryMs: Millis | null;
       }
+    /** A new probe has succeeded for the first time, or has failed with this `detail` (`owner/group-changes.ts`). */
+    | { readonly kind: 'probe-tried'; readonly resource: string; readonly detail: string | null }
+    /** `code` null: it has succeeded. */
+    | {
+        readonly kind: 'reloaded';
+        readonly resource: string;
+        readonly orderId: number;
+        readonly code: string | null;
+        readonly detail: string;
+      }
     /** `detail` names the resources that have failed to flush, or is empty. */
     | { readonly kind: 'flushed'; readonly detail: string }
     /** The guardian holds a secret with this hash. The secret itself never reaches the driver. */

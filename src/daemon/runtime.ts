@@ -29,6 +29,7 @@ import { PingKeys } from './adapters/ping-keys.ts';
 import { PreflightProbe } from './adapters/preflight-probe.ts';
 import { PulseTimer } from './adapters/pulse-timer.ts';
 import { Questions } from './adapters/questions.ts';
+import { Reloader } from './adapters/reloader.ts';
 import { VolumeCaller } from './adapters/volume-caller.ts';
 import { Watcher } from './adapters/watcher.ts';
 import { WatermarkSigner } from './adapters/watermark-signer.ts';
@@ -59,6 +60,7 @@ export class Runtime {
   readonly #locks: LockCaller;
   readonly #executor: Executor;
   readonly #flusher: Flusher;
+  readonly #reloader: Reloader;
   readonly #preflight: PreflightProbe;
   readonly #volumes: VolumeCaller;
   readonly #reactor: Reactor;
@@ -107,6 +109,7 @@ export class Runtime {
       this.watcher,
     );
     this.#flusher = new Flusher(ports);
+    this.#reloader = new Reloader(ports);
     this.#preflight = new PreflightProbe(ports, this.#executor);
     this.witness = new WitnessCaller(ports);
     this.questions = new Questions(ports);
@@ -146,6 +149,7 @@ export class Runtime {
     this.#locks.stop();
     this.#preflight.stop();
     this.#flusher.stop();
+    this.#reloader.stop();
     this.watcher.stop();
     this.#volumes.stop();
     this.witness.use(null);
@@ -260,6 +264,7 @@ export class Runtime {
         this.#afterWrite(log.compact(output.meta, output.state), { ...output, kind: 'compacted' });
         break;
       case 'guard':
+      case 'redefine':
       case 'renew':
       case 'silence':
       case 'freeze':
@@ -272,7 +277,11 @@ export class Runtime {
         this.guardian.perform(output);
         break;
       case 'act':
+        this.#reloader.interrupt(output);
         this.#executor.perform(output);
+        break;
+      case 'reload':
+        void this.#reloader.reload(output);
         break;
       case 'hold-action':
         this.#executor.holdAction(output);

@@ -1135,6 +1135,36 @@ export const PROBLEMS = {
     cause: 'an application responds, but is degraded or rejects its health probe',
     remedy: "check the probe's output in the message; the group keeps running",
   },
+  MOUNT_ADOPTED: {
+    cause:
+      'a resource has failed, and its file system cannot prove that it lost no write before the daemon restarted',
+    remedy:
+      'run `holdfast restart GROUP`; if the resource keeps no data there, `holdfast restart GROUP RESOURCE` is enough',
+  },
+  PROBE_UNPROVEN: {
+    cause: 'a new probe has never succeeded; it restarts nothing, but the next start would fail',
+    remedy: 'correct `readiness` or `monitor`, or run `holdfast apply --rollback GROUP`',
+  },
+  EDIT_FAILED: {
+    cause: 'a resource does not work with its new definition, which a failover would use too',
+    remedy: 'correct the file and apply it again, or run `holdfast apply --rollback GROUP`',
+  },
+  STORAGE_NEEDS_EPOCH: {
+    cause: 'disks and file systems restart only with their whole group',
+    remedy: 'run `holdfast restart GROUP`',
+  },
+  RESTART_FAILED: {
+    cause: 'the resource has not come back after its restart; Holdfast keeps retrying it',
+    remedy: 'read its output with `holdfast logs GROUP`, and correct the cause',
+  },
+  RELOAD_UNSUPPORTED: {
+    cause: 'Holdfast knows no way to reload this resource',
+    remedy: 'give an `application` the key `reload`, or run `holdfast restart GROUP RESOURCE`',
+  },
+  RELOAD_FAILED: {
+    cause: 'the resource has not reloaded its settings, and runs on with the old ones',
+    remedy: 'correct its settings, and repeat the command',
+  },
   PROBE_CANNOT_RUN: {
     cause:
       'the probe of an application cannot run, so a hang of the application would go unnoticed',

@@ -1,6 +1,7 @@
 /** Rules for a group that has an owner: keep it, take it away, or move it off a node that must not have it. */
 
 import type { Reason } from '../cluster/command.ts';
+import { formerDefinitions } from '../cluster/edit.ts';
 import { FLUSH_AHEAD_LEVEL } from '../cluster/level.ts';
 import { inMaintenance, memberOf, modeOf } from '../cluster/queries.ts';
 import type { GroupState } from '../cluster/state.ts';
@@ -65,7 +66,10 @@ export function planReleasing(input: PlannerInput, group: GroupState, owner: Nod
   if (verdict.kind === 'wait') return waiting('OWNER_STOPPING', why, verdict.untilMs);
   const { now, self: observer, leaderSinceMs, timeouts } = input;
   const askedMs = Math.max(ageOf(input, group.definition.group).changedMs, leaderSinceMs);
-  const dueMs = askedMs + stopBudgetMs(group.definition, timeouts.leaseMs ?? 0);
+  const dueMs = [group.definition, ...formerDefinitions(group)].reduce(
+    (sumMs, definition) => sumMs + stopBudgetMs(definition, timeouts.leaseMs ?? 0),
+    askedMs,
+  );
   if (now < dueMs)
     return endStalledStop(input, group, owner) ?? waiting('OWNER_STOPPING', why, dueMs);
   const late = `${owner} should have stopped the group ${Math.round(now - dueMs)} ms ago, by force`;

@@ -2,6 +2,7 @@
  * Decides whether the next owner of a group may rely on a dark owner's own silence. That owner's daemon may stand
  * still, so a fence must make each application harmless. Reference: src/README.md, "The short wait".
  */
+import { formerDefinitions } from '../cluster/edit.ts';
 import { policyOf } from '../cluster/policy.ts';
 import { isPowerFence } from '../cluster/power-duty.ts';
 import type { GroupState } from '../cluster/state.ts';
@@ -17,7 +18,9 @@ export function shortWait(
   const { group: name } = group.definition;
   const shortWaitMs = ledger.shortWaitOfMs(name, group.unfinished, now);
   if (shortWaitMs >= ledger.remainderMs(group, now)) return null;
-  return allowsShortWait(group.definition, classOf) ? { shortWaitMs } : null;
+  const definitions = [group.definition, ...formerDefinitions(group)];
+  const isAllowed = definitions.every((definition) => allowsShortWait(definition, classOf));
+  return isAllowed ? { shortWaitMs } : null;
 }
 
 export function allowsShortWait(

@@ -166,6 +166,8 @@ export type ResourceAgent = {
    * signal has aborted.
    */
   flush?(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;
+  /** Makes the running resource read its settings again, as an operator has asked. It must not end the resource. */
+  reload?(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;
   stop(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;
   /** As fast and as hard as possible; used when the lease or the storage is lost, or a stop failed. */
   kill(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;

@@ -213,7 +213,7 @@ describe('groups as they are to be', () => {
 
   const slowServer = ({ resources }: Record<string, unknown>): object => ({
     resources: (resources as readonly { readonly name: string }[]).map((one) =>
-      one.name === 'server' ? { ...one, 'stop-timeout': '9s' } : one,
+      one.name === 'server' ? { ...one, 'stop-timeout': '9s', directory: '/' } : one,
     ),
   });
 
@@ -252,21 +252,25 @@ describe('groups as they are to be', () => {
     write((group) => ({ budgets: { total: '90s' }, ...slowServer(group) }));
     const { status, stdout, stderr } = await on(bystander, 'apply', '-f', file);
     expect(status).toBe(EXIT.refused);
-    const shown = `~ group ${GROUP}  INTERRUPTS SERVICE\n    resource server: stop-timeout: 15s → 9s\n`;
-    expect(stdout).toBe(shown);
+    expect(stdout.split('\n')).toEqual([
+      `~ group ${GROUP}  INTERRUPTS SERVICE`,
+      '    resource server: stop-timeout: 15s → 9s',
+      '    resource server: directory: (not set) → /',
+      '    in place: restarts server',
+      '',
+    ]);
     expect(stderr).toContain('WOULD_INTERRUPT');
     expect(await calmOf(cluster)).toEqual(before);
   });
 
-  test('with --yes it is stopped, defined and served anew; the old and the new stand in the history', async () => {
+  test('with --yes the resource restarts in its epoch; the old and the new stand in the history', async () => {
     const { owner: was, epoch } = await calmOf(cluster);
     const { status, stdout } = await on(bystander, 'apply', '-f', file, '--yes');
     expect({ status, last: stdout.trimEnd().split('\n').at(-1) }).toEqual({
       status: EXIT.ok,
       last: `${GROUP} is served on ${was}`,
     });
-    expect((await cluster.served({ after: epoch })).node).toBe(was);
-    await calmOf(cluster);
+    expect(await calmOf(cluster)).toMatchObject({ owner: was, epoch });
     expect(stopTimeouts((await definitions()).slice(-2))).toEqual([[15_000], [9_000]]);
   });
 
@@ -276,8 +280,7 @@ describe('groups as they are to be', () => {
     expect(refused.status).toBe(EXIT.refused);
     expect(refused.stderr).toContain('WOULD_INTERRUPT');
     expect((await on(bystander, 'apply', '--rollback', GROUP, '--yes')).status).toBe(EXIT.ok);
-    await cluster.served({ after: epoch });
-    await calmOf(cluster);
+    expect(await calmOf(cluster)).toMatchObject({ epoch });
     const all = await definitions();
     expect(stopTimeouts(all.slice(-3))).toEqual([[15_000], [9_000], [15_000]]);
     expect(all.at(-1)?.definition).toEqual(all.at(-3)?.definition);

@@ -6,6 +6,7 @@
  */
 import { type Refused, refuse } from '../apply-result.ts';
 import type { Command } from '../command.ts';
+import { formerDefinitions } from '../edit.ts';
 import { membersInOrder } from '../queries.ts';
 import type { ClusterState } from '../state.ts';
 import { allVolumes } from '../volume-queries.ts';
@@ -61,15 +62,16 @@ export function claimsOfCommand(command: Command): readonly Claim[] {
   }
 }
 
-/** One list for each definition. A group holds the claims of its current and of its pending definition. */
+/** One list for each definition. A group holds the claims of its current, former and pending definitions. */
 export function claimsIn(state: ClusterState): readonly (readonly Claim[])[] {
   const lists = [
     claimsOfWitness(state.witness),
     ...membersInOrder(state).map(({ member }) => claimsOfMember(member.node, member.addresses)),
     ...allVolumes(state).map(({ definition }) => claimsOfVolume(definition)),
   ];
-  for (const { definition, pending } of Object.values(state.groups)) {
-    lists.push(claimsOfGroup(definition));
+  for (const group of Object.values(state.groups)) {
+    const { definition, pending } = group;
+    lists.push(claimsOfGroup(definition), ...formerDefinitions(group).map(claimsOfGroup));
     if (pending !== null) lists.push(claimsOfGroup(pending.definition));
   }
   return lists;

@@ -5,6 +5,7 @@
  * the copies. When it starts an address, it tickles the connections of the earlier epochs (`clients/README.md`).
  * No action waits for any of this, and the driver and its trace never see a connection.
  */
+import type { ResourceDefinition } from '../../cluster/definition.ts';
 import { WITHDRAWN } from '../../lib/clock.ts';
 import type { Epoch, Millis } from '../../lib/ids.ts';
 import type { ClientMessage } from '../../mesh/control.ts';
@@ -103,7 +104,11 @@ export class ConnectionResets {
     const { node } = this.#ports;
     for (const [epoch, context] of this.#owned)
       if (runOf(node, context) === undefined) this.#owned.delete(epoch);
-    const owned = [...this.#owned.values()];
+    // An edit may have removed an address.
+    const owned = [...this.#owned.values()].map((context) => ({
+      ...context,
+      resources: runOf(node, context)?.definitions ?? [],
+    }));
     const found = await this.#askKernel(owned.flatMap(addressesOf));
     this.#stopped.signal.throwIfAborted();
     const lists = owned.map((context) => {
@@ -135,7 +140,9 @@ export class ConnectionResets {
   #isReachable(context: GroupContext): boolean {
     const run = runOf(this.#ports.node, context);
     if (run?.runs !== true) return false;
-    return context.resources.filter(isFloatingIp).every((address) => isStarted(run, address));
+    const isWanted = (address: ResourceDefinition) =>
+      isFloatingIp(address) && address.critical !== false;
+    return context.resources.filter(isWanted).every((address) => isStarted(run, address));
   }
 
   #publish(event: PublisherEvent): void {

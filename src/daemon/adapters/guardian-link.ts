@@ -44,6 +44,8 @@ type Guarded = OfKind<GuardianOutput, 'guard'> & {
   handover: string | null;
   /** Whether the guardian freezes the group at the end of its lease. An inherited group has its own `freeze`. */
   freezes: boolean;
+  /** The resources that the handover calls down. They need no freeze. */
+  idle: readonly string[];
 };
 
 /** `notes`: from the agent of each resource. */
@@ -75,6 +77,7 @@ export class GuardianLink {
 
   perform(output: GuardianOutput): void {
     if (output.kind === 'guard') this.#guard(output);
+    else if (output.kind === 'redefine') this.#redefine(output);
     else if (output.kind === 'renew') this.#renew(output);
     else if (output.kind === 'silence') this.#ports.guardian.send(output);
     else this.#change(output);
@@ -171,12 +174,27 @@ export class GuardianLink {
     const { publishTo } = inherited ?? output;
     const { serveUntilMs, downByMs } = inherited ?? UNLEASED;
     const end = { serveUntilMs, downByMs };
-    const fresh = { grace: {}, sentTeardown: null, freezes: false };
+    const fresh = { grace: {}, sentTeardown: null, freezes: false, idle: [] };
     const guarded = { ...output, publishTo, secret, handover, end, ...fresh };
     this.#guarded.set(group, guarded);
     this.#sendList(guarded);
     const can = this.#canFreeze(output.context) && ({ canFreeze: true } as const);
     this.#ports.post({ kind: 'guarded', group, epoch, secretHash: hashOfSecret(secret), ...can });
+  }
+
+  /** The list keeps a removed or changed resource until it has stopped, because the context does. */
+  #redefine({ context }: OfKind<GuardianOutput, 'redefine'>): void {
+    const before = this.#find(context);
+    if (before === undefined) return;
+    const { group, epoch } = context;
+    const guarded = { ...before, context };
+    this.#guarded.set(group, guarded);
+    this.#sendList(guarded);
+    const canFreeze = this.#canFreeze(context);
+    if (canFreeze === this.#canFreeze(before.context)) return;
+    const secretHash = hashOfSecret(guarded.secret);
+    if (canFreeze) this.#ports.post({ kind: 'guarded', group, epoch, secretHash, canFreeze });
+    else this.#ports.post({ kind: 'unfreezable', group, epoch });
   }
 
   /** Volumes are left out, because their port passes the deadline on (`volume-deadlines.ts`). */
@@ -199,6 +217,7 @@ export class GuardianLink {
         this.#forgetInherited(output.group);
         guarded.handover = output.handover && this.#write(output.handover, guarded.context);
         guarded.freezes = output.freezes === true;
+        guarded.idle = output.handover?.idle ?? [];
         this.#sendList(guarded);
         return;
       case 'freeze':
@@ -209,7 +228,7 @@ export class GuardianLink {
         if (output.awaitsThaw) guarded.grace = { graceEndMs: output.downByMs };
         else guarded.end = { ...guarded.end, downByMs: output.downByMs };
         // A restart would leave the group to a guardian that kills it, although it can stop gracefully.
-        if (guarded.freezes && this.#freeze(guarded.context) === undefined)
+        if (guarded.freezes && this.#freeze(guarded) === undefined)
           this.#ports.post({ kind: 'unfreezable', group: output.group, epoch: output.epoch });
         break;
       case 'thawed':
@@ -265,7 +284,7 @@ export class GuardianLink {
     guarded.sentTeardown = text;
     const addresses = teardown.flatMap((one) => (one.kind === 'block-address' ? one.address : []));
     const list = { addresses, teardown, secret, publishTo, ...(handover !== null && { handover }) };
-    const freeze = guarded.freezes ? this.#freeze(context) : this.#inherited.get(group)?.freeze;
+    const freeze = guarded.freezes ? this.#freeze(guarded) : this.#inherited.get(group)?.freeze;
     const lapse = { ...grace, ...(freeze !== undefined && { freeze }) };
     this.#ports.guardian.send({ kind: 'register', group, epoch, ...end, ...lapse, ...list });
   }
@@ -277,9 +296,9 @@ export class GuardianLink {
     return !resources.some(isPowerFence) && resources.filter(isApplication).every(hasSteps);
   }
 
-  #freeze(context: GroupContext): Freeze | undefined {
+  #freeze({ context, idle }: Guarded): Freeze | undefined {
     const lists = context.resources
-      .filter(isApplication)
+      .filter((resource) => isApplication(resource) && !idle.includes(resource.name))
       .map(
         (resource) =>
           this.#ports.agents.get(resource.type)?.freezeSteps?.(resource, context) ?? null,

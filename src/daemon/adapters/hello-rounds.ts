@@ -4,6 +4,7 @@
  * A round costs one frame for each device, however many groups and addresses use that device. The agents name the
  * devices in a loop of its own, so that a slow answer of the kernel delays no hello.
  */
+import { optionalIn } from '../../cluster/edit.ts';
 import { groupOf } from '../../cluster/queries.ts';
 import { ClientNetwork, type Reach, worstOf } from '../../detector/client-network.ts';
 import { nodeView } from '../../detector/view.ts';
@@ -90,7 +91,10 @@ export class HelloRounds {
     const group = groupOf(node.replica.state, name);
     if (group === null) return [];
     const context = contextOf(node, group);
-    const places = context.resources.flatMap(
+    // The network of an optional address must not move the group.
+    const optional = optionalIn(context.resources);
+    const critical = context.resources.filter((resource) => !optional.includes(resource.name));
+    const places = critical.flatMap(
       (resource) => agents.get(resource.type)?.clientPlace?.(resource, context) ?? [],
     );
     return await Promise.all(places).catch(() => []);

@@ -3,6 +3,7 @@
  * It also ends what would keep this node ineligible for ever: the leftovers of a run, and stray units.
  */
 import type { ResourceDefinition } from '../../cluster/definition.ts';
+import { optionalIn } from '../../cluster/edit.ts';
 import { newAddressesOf } from '../../cluster/new-addresses.ts';
 import { groupOf, inMaintenance, memberOf, modeOf } from '../../cluster/queries.ts';
 import { definitionUpTo } from '../../cluster/up-to.ts';
@@ -43,8 +44,10 @@ export class PreflightProbe {
     const surveying = context === null ? undefined : this.#survey(context);
     const outcomes = this.#executor.busy(group) ? [HELD] : await this.#askAgents(group);
     const { lacks, accounts }: Survey = surveying === undefined ? { lacks: [] } : await surveying;
+    const optional = optionalIn(context?.resources ?? []);
     const bar =
-      outcomes.find(({ status }) => status !== 0) ?? lacks.find(({ isCertain }) => isCertain);
+      outcomes.find(({ status }) => status !== 0) ??
+      lacks.find(({ isCertain, resource }) => isCertain && !optional.includes(resource ?? ''));
     const code = bar === undefined ? null : (bar.code ?? 'NODE_NOT_ELIGIBLE');
     const doubt = lacks[0] ?? outcomes.find((outcome) => outcome.code !== null);
     const warning = code === null ? doubt?.code : undefined;
@@ -84,7 +87,11 @@ export class PreflightProbe {
       if (code === 'UNIT_STRAY') void this.#stopStray(resource, context, detail);
     }
     if (outcomes.some(({ status }) => status !== 0)) this.#killLeftovers(group);
-    return outcomes;
+    // What an optional resource lacks is only a warning.
+    const optional = optionalIn(context.resources);
+    return outcomes.map((outcome, at) =>
+      optional.includes(context.resources[at]?.name ?? '') ? { ...outcome, status: 0 } : outcome,
+    );
   }
 
   /** A service that `maintenance --up-to` leaves out need not fit its data, or no node might be left for the repair. */

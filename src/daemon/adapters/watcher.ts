@@ -8,6 +8,7 @@
  *
  * The watcher reports a broken resource once, and repairs nothing.
  */
+import type { ResourceDefinition } from '../../cluster/definition.ts';
 import { groupsBeside } from '../../cluster/policy.ts';
 import { groupOf } from '../../cluster/queries.ts';
 import { type Clock, WITHDRAWN } from '../../lib/clock.ts';
@@ -17,6 +18,7 @@ import type { Outcome } from '../../resources/agent.ts';
 import { classOf } from '../../resources/manifests.ts';
 import {
   BETWEEN_TRIES_MS,
+  DEGRADED,
   isProof,
   isStorage,
   type Judgement,
@@ -34,6 +36,8 @@ type WatcherPorts = Pick<Ports, 'clock' | 'agents' | 'post'> &
 
 type Watch = OfKind<Output, 'watch'> & {
   readonly stop: AbortController;
+  /** Its `trial` lasts: the probe has not succeeded yet. */
+  isUnproven: boolean;
   /** Ends the pause before the next question. */
   pause: AbortController;
   /** Each is called when the monitor has answered a question that began later, or when the watch ends. */
@@ -74,6 +78,7 @@ export class Watcher {
     const watch: Watch = {
       ...output,
       stop: new AbortController(),
+      isUnproven: output.trial !== undefined,
       pause: new AbortController(),
       waiting: [],
       judgement: { verdict: 'well', failures: 0 },
@@ -120,9 +125,10 @@ export class Watcher {
 
   async #poll(watch: Watch): Promise<void> {
     const { clock } = this.#ports;
-    const { definition, context, stop, waiting } = watch;
-    const dataRecords = this.#ports.dataRecords?.(context);
+    const { definition, stop, waiting } = watch;
     let askedMs = clock.now();
+    // An operator waits for the first answer of a new probe.
+    if (watch.isUnproven) waiting.push(() => {});
     while (!stop.signal.aborted) {
       if (watch.pause.signal.aborted) watch.pause = new AbortController();
       const pauseMs = this.#pauseMs(watch, clock.now() - askedMs);
@@ -130,16 +136,41 @@ export class Watcher {
       if (stop.signal.aborted) return;
       askedMs = clock.now();
       const askers = waiting.length;
-      const outcome = await callAgent(this.#ports, {
-        type: definition.type,
-        timeoutMs: definition.monitorTimeoutMs,
-        outer: stop.signal,
-        work: (agent, signal) => agent.monitor(definition, { ...context, dataRecords, signal }),
-      });
+      const outcome = await (watch.isUnproven
+        ? this.#tryProbe(watch)
+        : this.#ask(watch, definition));
       this.#reportRecovery(watch, outcome);
       await this.#judge(watch, outcome, askedMs);
       for (const tell of waiting.splice(0, askers)) tell();
     }
+  }
+
+  #ask({ context, stop }: Watch, definition: ResourceDefinition): Promise<Outcome> {
+    const dataRecords = this.#ports.dataRecords?.(context);
+    return callAgent(this.#ports, {
+      type: definition.type,
+      timeoutMs: definition.monitorTimeoutMs,
+      outer: stop.signal,
+      work: (agent, signal) => agent.monitor(definition, { ...context, dataRecords, signal }),
+    });
+  }
+
+  /** Asks both new probes. While one fails, only the proven probe can speak against the resource. */
+  async #tryProbe(watch: Watch): Promise<Outcome> {
+    const { definition, context, trial, stop } = watch;
+    const { monitor, ...withoutMonitor } = definition.parameters;
+    let outcome = await this.#ask(watch, definition);
+    if (hasPassed(outcome) && monitor !== undefined && 'readiness' in withoutMonitor)
+      outcome = await this.#ask(watch, { ...definition, parameters: withoutMonitor });
+    if (isProof(outcome) || stop.signal.aborted) return outcome;
+    const tried = { group: context.group, epoch: context.epoch, resource: definition.name };
+    watch.isUnproven = !hasPassed(outcome);
+    const detail = watch.isUnproven ? outcome.detail || String(outcome.code) : null;
+    this.#ports.post({ kind: 'probe-tried', ...tried, detail });
+    if (detail === null) return outcome;
+    const second = trial?.proven ? await this.#ask(watch, trial.proven) : null;
+    if (second !== null && !hasPassed(second)) return second;
+    return { status: 190, code: 'PROBE_UNPROVEN', detail };
   }
 
   /** `spentMs`: since the last question began. */
@@ -246,6 +277,10 @@ function askSoon({ stop, pause, waiting, judgement }: Watch): Promise<void> {
   if (stop.signal.aborted) return Promise.resolve();
   if (judgement.verdict === 'well' || judgement.verdict === 'degraded') pause.abort(WITHDRAWN);
   return new Promise((resolve) => waiting.push(resolve));
+}
+
+function hasPassed({ status, code }: Outcome): boolean {
+  return status === 0 || (DEGRADED.has(status) && code !== 'PROBE_CANNOT_RUN');
 }
 
 function end({ definition, stop, pause, waiting, storageClock }: Watch): void {

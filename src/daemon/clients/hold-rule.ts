@@ -40,6 +40,9 @@ export function addressesToHold(
     return wanted.filter(({ name, parameters }) =>
       [name, parameters['on']].includes(definition.name),
     );
+  // The other applications still serve while an optional one stops.
+  if (run.resources().some(({ name, isDispensable }) => name === definition.name && isDispensable))
+    return [];
   // An address that is away may be back before the stop is over.
   return verb === 'stop' && run.phase === 'stopping' && isApplication(definition) ? wanted : [];
 }

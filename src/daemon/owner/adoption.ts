@@ -29,11 +29,15 @@ export function judgeAdoption(
   resources: readonly RunResource[],
   freeze: InheritedFreeze,
 ): RunEvent | { readonly kind: 'failed'; readonly why: string } {
+  // The run stops such a resource, and starts it anew.
+  const isSpared = (resource: string) =>
+    resources.some(({ name, isDispensable }) => name === resource && isDispensable);
   switch (event.kind) {
     case 'stop':
       return { kind: 'deadline' };
     case 'action-done': {
       const { resource, end } = event;
+      if (!end.ok && isSpared(resource)) return event;
       const ok =
         end.ok ||
         end.code === 'APPLICATION_EXITED' ||
@@ -45,6 +49,7 @@ export function judgeAdoption(
       return { kind: 'failed', why: `${resource}: ${end.code ?? 'NOT_RUNNING'} ${end.detail}` };
     }
     case 'broken':
+      if (isSpared(event.resource)) return event;
       // After an outage, the clients' link may return later than the interconnects.
       if (freeze === 'frozen' && event.code === 'LINK_DOWN') return event;
       return { kind: 'failed', why: `${event.resource}: ${event.code} ${event.detail}` };

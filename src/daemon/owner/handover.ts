@@ -12,7 +12,10 @@ export const handoverSchema = z.object({
   node: name,
   nodeNumber: counter,
   volumeDirectories: table(text).optional(),
-  /** `unmanaged` also covers the maintenance of the group, the node or the cluster. */
+  /**
+   * `definition` is what runs, also in the middle of an edit. `unmanaged` also covers the maintenance of the group, the
+   * node or the cluster.
+   */
   state: z.object({
     definition: groupDefinitionSchema,
     epoch,
@@ -27,6 +30,11 @@ export const handoverSchema = z.object({
   isExtended: z.boolean(),
   /** An address is being repaired. The next daemon has the group frozen, and starts the addresses anew. */
   isRepairing: z.literal(true).optional(),
+  /** The resources without which the group serves, and those of them that are down. Missing: none. */
+  dispensable: list(name).optional(),
+  idle: list(name).optional(),
+  /** The resources whose new probe has not succeeded yet. Missing: none. */
+  unproven: list(name).optional(),
 });
 export type Handover = z.infer<typeof handoverSchema>;
 

@@ -239,6 +239,7 @@ export class LocalGroups extends Part<
       added.push(this.add(new OwnedGroup(this.node, { ...group, definition }, now)));
       events.push({ kind: 'begin' });
     }
+    events.push({ kind: 'committed', group });
     const isStarting = run === undefined || run.phase === 'starting';
     const arePredecessorsDown = group.unfinished.every(({ epoch }) => epoch >= group.epoch);
     if (group.phase === 'releasing') events.push({ kind: 'stop' });

@@ -13,6 +13,8 @@
  *
  * Before a planned stop, a healthy group flushes its data while it still serves (`planned-stop.ts`).
  *
+ * Operators may change its definition, or restart and reload a resource, within the epoch (`group-changes.ts`).
+ *
  * For a restart, the group leaves a `handover.ts`. The next daemon follows `adoption.ts`.
  *
  * Reference: src/README.md, "Ownership and lease" and "Restart and disarm".
@@ -27,9 +29,11 @@ import { policyOf } from '../../cluster/policy.ts';
 import { leftBehind } from '../../cluster/predecessor.ts';
 import { groupOf } from '../../cluster/queries.ts';
 import type { GroupState } from '../../cluster/state.ts';
+import { runDefinition } from '../../cluster/up-to.ts';
 import { volumeDirectoriesOf } from '../../cluster/volume-queries.ts';
 import type { OwnerWait } from '../../detector/heartbeat.ts';
 import { assert, assertDefined } from '../../lib/assert.ts';
+import { isEqual } from '../../lib/equal.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { beforeStopMs, killTimeoutMs } from '../../planner/stop-budget.ts';
 import { classOf } from '../../resources/manifests.ts';
@@ -45,6 +49,7 @@ import { type Context, Part } from '../context.ts';
 import { type Effect, type GroupContext, log, report } from '../effects.ts';
 import type { NodeEvent, OfKind, Ownership, OwnershipEvent } from '../events.ts';
 import { type InheritedFreeze, isPostponed, judgeAdoption } from './adoption.ts';
+import { GroupChanges } from './group-changes.ts';
 import { comesBackInTime, type Handover } from './handover.ts';
 import { type LapseRule, lapseRuleOf } from './lapse-rule.ts';
 import { PlannedStop, type StopRequest } from './planned-stop.ts';
@@ -58,6 +63,8 @@ export type OwnedGroupEvent =
   | OfKind<Effect, 'lease-changed' | 'timeouts'>
   | OfKind<RunEvent, 'begin' | 'stop' | 'superseded' | 'unmanaged' | 'predecessors' | 'deadline'>
   | OfKind<RunEvent, 'power-fenced'>
+  /** The group as the log has it now. It is never older than what an earlier daemon has handed over. */
+  | { readonly kind: 'committed'; readonly group: GroupState }
   | OfKind<NodeEvent, 'inherited' | 'restart' | 'leave'>
   /** The group will be released when the groups that start after it have stopped. */
   | { readonly kind: 'flush-ahead' }
@@ -77,6 +84,7 @@ type Cover =
 const QUICK_RESTART_MS: Millis = 200;
 /** One lost frame must not end the wait for an owner that has just answered. */
 const PROBES_AFTER_AN_ANSWER = 3;
+const SPARED_LISTS = ['dispensable', 'idle', 'unproven'] as const;
 const UP_OR_SUSPENDED: readonly RunResourceState[] = ['started', 'suspending', 'suspended'];
 
 export class OwnedGroup extends Part<keyof Node> {
@@ -92,7 +100,13 @@ export class OwnedGroup extends Part<keyof Node> {
   /** How long a start needed that would have failed with its configured timeout. */
   private readonly neededMs = new Map<string, Millis>();
   private readonly ownership: Ownership;
-  private readonly context: GroupContext;
+  /** Its resources are those of the run. */
+  private context: GroupContext;
+  private readonly changes: GroupChanges;
+  /** Null: an inherited group waits for the log. */
+  private committed: GroupState | null = null;
+  /** Heartbeats name the resources by their position in this list. */
+  private reportedNames: readonly string[];
   private readonly effects: Effect[] = [];
   /** The end of the short wait. Null: this epoch waits for the earlier leases. */
   private readonly shortWaitEndMs: Millis | null;
@@ -101,7 +115,9 @@ export class OwnedGroup extends Part<keyof Node> {
   private cover: Cover = { kind: 'waiting' };
   private heldReport: { readonly command: Command; readonly untilMs: Millis } | null = null;
   private readonly plannedStop: PlannedStop;
-  private readonly state: Handover['state'];
+  private state: Handover['state'];
+  /** A resource has begun or ended since, so the agents' notes in the handover are out of date. */
+  private isHandoverStale = false;
   private awaitsDaemon: boolean;
   /** What the guardian was told last. */
   private handover: Handover | null = null;
@@ -135,6 +151,7 @@ export class OwnedGroup extends Part<keyof Node> {
       ...(!inherited && { newAddresses: newAddressesOf(group) }),
     };
     this.plannedStop = new PlannedStop(this.ownership.group);
+    this.reportedNames = resources.map(({ name }) => name);
     this.assignedMs = now;
     this.shortWaitEndMs = group.shortWaitMs === undefined ? null : now + group.shortWaitMs;
     const { definition, epoch, reason, previousOwner, foundClean, unmanaged } = group;
@@ -152,6 +169,8 @@ export class OwnedGroup extends Part<keyof Node> {
       restarts: policyOf(group.definition).restarts,
       killTimeoutMs: killTimeoutMs(config.timeouts.leaseMs),
     });
+    const revision = inherited ? null : group.revision;
+    this.changes = new GroupChanges(this.guard, revision, inherited?.unproven);
   }
 
   step(event: OwnedGroupEvent, now: Millis): readonly Effect[] {
@@ -167,6 +186,18 @@ export class OwnedGroup extends Part<keyof Node> {
         break;
       case 'timeouts':
         break;
+      case 'committed':
+        this.committed = event.group;
+        break;
+      case 'probe-tried':
+        this.changes.probeTried(event.resource, event.detail);
+        break;
+      case 'reloaded': {
+        const { resource, orderId, code, detail } = event;
+        const failure = code === null ? null : { resource, code, detail };
+        this.effects.push(report(this.changes.orderDone(resource, orderId, failure)));
+        break;
+      }
       case 'begin':
         this.stepRun(event, now);
         this.probeAddresses();
@@ -233,6 +264,8 @@ export class OwnedGroup extends Part<keyof Node> {
         if (event.verb === 'start' && event.end.ok) this.measureStart(event.resource, event.end);
         if (event.verb === 'stop' && event.end.ok) this.logRemark(event.resource, event.end);
         this.effects.push({ kind: 'update-teardown', ...this.ownership });
+        this.isHandoverStale ||=
+          event.verb !== 'suspend' && event.verb !== 'resume' && event.verb !== 'repair';
         this.stepRun({ ...event, end: this.reportable(event.end) }, now);
         break;
       case 'unmanaged': {
@@ -243,6 +276,9 @@ export class OwnedGroup extends Part<keyof Node> {
       default:
         this.stepRun(event, now);
     }
+    // A daemon that is about to end leaves an edit to the next one.
+    const isInCharge = this.adoption === null && !this.isReadyForRestart;
+    if (isInCharge && this.run.phase !== 'down') this.followOperators(now);
     this.limitPlannedStop(now);
     if (this.adoption === null && this.run.phase !== 'down') this.updateHandover(now);
     if (this.isAdopting) this.isReadyForRestart = this.staysFrozenInRestart(now);
@@ -263,7 +299,8 @@ export class OwnedGroup extends Part<keyof Node> {
 
   /** The group serves, and only an event can change that. */
   get isSteady(): boolean {
-    return this.restartWithinMs === null && this.nextDeadlineMs === Infinity && this.isCompletelyUp;
+    if (this.restartWithinMs !== null || this.nextDeadlineMs !== Infinity) return false;
+    return this.isCompletelyUp && this.run.resources().every(({ state }) => state === 'started');
   }
 
   /** The group waits for its first grant, or for one after a lapse. */
@@ -309,21 +346,25 @@ export class OwnedGroup extends Part<keyof Node> {
 
   private get isCompletelyUp(): boolean {
     const { run } = this;
-    return run.phase === 'serving' && run.resources().every(({ state }) => state === 'started');
+    return run.phase === 'serving' && this.areRequired((state) => state === 'started');
+  }
+
+  private areRequired(holds: (state: RunResourceState) => boolean): boolean {
+    return this.run.resources().every(({ state, isDispensable }) => isDispensable || holds(state));
   }
 
   /** The group was completely up, and a lapse has suspended it. A switch that reboots also begins a repair. */
   private get isOnlySuspended(): boolean {
     const { run, cover } = this;
     if (cover.kind !== 'lapsed' || run.phase !== 'serving') return false;
-    return run.resources().every(({ state }) => UP_OR_SUSPENDED.includes(state));
+    return this.areRequired((state) => UP_OR_SUSPENDED.includes(state));
   }
 
   /** The group was completely up, and only its addresses are being repaired. */
   private get isOnlyRepairing(): boolean {
     const { run } = this;
     if (!run.isRepairing || run.phase !== 'serving') return false;
-    return run.resources().every(({ state }) => state === 'started' || state === 'repairing');
+    return this.areRequired((state) => state === 'started' || state === 'repairing');
   }
 
   /** A policy can change within an epoch, so each use looks the rule up. */
@@ -340,10 +381,46 @@ export class OwnedGroup extends Part<keyof Node> {
 
   /** A flush only pays while clients are served. Otherwise it would prolong their outage. */
   private get isWorthFlushing(): boolean {
-    const isAiling = this.health
-      .values()
-      .some(({ isStalled, isSuspect }) => isStalled || isSuspect);
+    const isAiling = this.run.resources().some(({ name, isDispensable }) => {
+      const { isStalled, isSuspect } = this.health.get(name) ?? {};
+      return !isDispensable && (isStalled || isSuspect);
+    });
     return this.isCompletelyUp && this.adoption === null && !isAiling;
+  }
+
+  private followOperators(now: Millis): void {
+    const { committed, changes, run } = this;
+    if (committed === null) return;
+    if (committed.revision !== changes.revision) this.edit(committed, now);
+    for (const [resource, order] of changes.takeOrders(committed)) {
+      if (order.verb === 'restart') this.stepRun({ kind: 'restart-resource', resource }, now);
+      else this.reload(resource, order.id);
+    }
+    this.effects.push(...changes.reports(run, committed).map((command) => report(command)));
+  }
+
+  private edit(group: GroupState, now: Millis): void {
+    const definition = runDefinition(group);
+    const configured = resolveGroup(definition, this.context.node).resources;
+    const resources = withTimeToStart(configured, group);
+    this.changes.revision = group.revision;
+    this.reportedNames = resources.map(({ name }) => name);
+    this.state = { ...this.state, definition };
+    this.isHandoverStale = true;
+    if (group.edit !== undefined)
+      this.context = { ...this.context, newAddresses: newAddressesOf(group) };
+    if (this.run.hasServed) this.changes.doubtNewProbes(this.run.definitions, resources);
+    this.stepRun({ kind: 'edit', resources, restarts: policyOf(definition).restarts }, now);
+  }
+
+  private reload(resource: string, orderId: number): void {
+    const { state = 'stopped' } = this.run.resources().find(({ name }) => name === resource) ?? {};
+    if (state === 'started') {
+      this.effects.push({ kind: 'reload', orderId, ...this.subjectOf(resource) });
+      return;
+    }
+    const failure = { resource, code: 'RELOAD_FAILED', detail: `it is ${state}` };
+    this.effects.push(report(this.changes.orderDone(resource, orderId, failure)));
   }
 
   private planStop(cause: StopRequest['cause'], now: Millis): void {
@@ -358,7 +435,10 @@ export class OwnedGroup extends Part<keyof Node> {
   }
 
   private beginFlush(now: Millis): void {
-    this.effects.push(...this.plannedStop.beginFlush(this.context, this.unmanaged, now));
+    const leftOut = this.run
+      .resources()
+      .flatMap(({ name, state, unmanaged }) => (unmanaged || state !== 'started' ? name : []));
+    this.effects.push(...this.plannedStop.beginFlush(this.context, leftOut, now));
   }
 
   /** Follows each event, because the run must first learn of the trouble that ends a flush. */
@@ -388,10 +468,10 @@ export class OwnedGroup extends Part<keyof Node> {
 
   private inherit(event: OfKind<NodeEvent, 'inherited'>, now: Millis): void {
     const { serveUntilMs, downByMs } = event;
-    const { state, awaitsDaemon, isExtended, isRepairing } = event.handover;
+    const { state, awaitsDaemon, isExtended, isRepairing, dispensable, idle } = event.handover;
     this.adoption = 'running';
     this.awaitsDaemon = awaitsDaemon;
-    this.stepRun({ kind: 'begin', adopts: true }, now);
+    this.stepRun({ kind: 'begin', adopts: true, dispensable, idle }, now);
     this.stepRun({ kind: 'unmanaged', resources: state.unmanaged }, now);
     const inherited = { epoch: state.epoch, serveUntilMs, downByMs, isExtended };
     if (event.canFreeze) this.inheritedFreeze = 'possible';
@@ -423,15 +503,12 @@ export class OwnedGroup extends Part<keyof Node> {
     return { kind: 'lease', state: 'lost', adoptionFailure: failure.detail };
   }
 
-  private endAdoption(now: Millis): void {
-    const mustStop = this.adoption === 'stopping';
+  private endAdoption(): void {
     this.adoption = null;
     this.effects.push(
       { kind: 'handover', ...this.ownership, handover: null },
       log('info', 'the group was adopted from the earlier daemon', this.ownership),
     );
-    for (const event of this.afterAdoption.splice(0)) this.stepRun(event, now);
-    if (mustStop) this.stepRun({ kind: 'stop' }, now);
   }
 
   /** After a short lapse, a restart may still get its extension. Without that, the leader would move the group. */
@@ -467,24 +544,44 @@ export class OwnedGroup extends Part<keyof Node> {
       return;
     }
     const { unmanaged } = this;
+    const spared = this.sparedResources;
     const isSame =
+      !this.isHandoverStale &&
+      SPARED_LISTS.every((list) => isEqual(spared[list], before?.[list])) &&
       before?.isExtended === isExtended &&
       (before.isRepairing === true) === isRepairing &&
       before.state.unmanaged.join() === unmanaged.join();
     if (isSame && freezes === (this.guardianFreeze === 'wanted')) return;
     if (this.guardianFreeze !== 'impossible') this.guardianFreeze = freezes ? 'wanted' : 'unwanted';
-    const { node, nodeNumber, volumeDirectories } = this.context;
+    const { node, nodeNumber, volumeDirectories, resources } = this.context;
+    const definition = { ...this.state.definition, resources };
+    this.isHandoverStale = false;
     this.handover = {
       node,
       nodeNumber,
       ...(volumeDirectories && { volumeDirectories }),
-      state: { ...this.state, unmanaged },
+      state: { ...this.state, definition, unmanaged },
+      ...spared,
       awaitsDaemon,
       isExtended,
       ...(isRepairing && { isRepairing }),
     };
     const { handover, ownership } = this;
     this.effects.push({ kind: 'handover', ...ownership, handover, ...(freezes && { freezes }) });
+  }
+
+  /** The lists of a handover that are not empty. */
+  private get sparedResources(): Pick<Handover, (typeof SPARED_LISTS)[number]> {
+    const { idle } = this.run;
+    const unproven = this.changes.unprovenNames;
+    const dispensable = this.run
+      .resources()
+      .flatMap(({ name, isDispensable }) => (isDispensable ? name : []));
+    return {
+      ...(dispensable.length > 0 && { dispensable }),
+      ...(idle.length > 0 && { idle }),
+      ...(unproven.length > 0 && { unproven }),
+    };
   }
 
   /** waiting | lapsed -> covered, or covered -> lapsed. If a pause delays the soft step, the hard one waits too. */
@@ -520,10 +617,12 @@ export class OwnedGroup extends Part<keyof Node> {
   }
 
   private stepRun(event: RunEvent, now: Millis): void {
-    const { isAdopting } = this;
-    const told = isAdopting ? this.duringAdoption(event) : event;
+    const told = this.isAdopting ? this.duringAdoption(event) : event;
+    const waitsToStop = this.adoption === 'stopping';
     for (const effect of this.run.step(told, now)) this.followRun(effect, now);
-    if (isAdopting && this.run.phase === 'serving') this.endAdoption(now);
+    if (this.adoption === null)
+      for (const postponed of this.afterAdoption.splice(0)) this.stepRun(postponed, now);
+    if (waitsToStop && this.adoption === null) this.stepRun({ kind: 'stop' }, now);
     if (this.run.suspended && this.run.silent) this.beginGrace();
     this.updateReport();
   }
@@ -550,9 +649,9 @@ export class OwnedGroup extends Part<keyof Node> {
 
   private updateReport(): void {
     const byName = new Map(this.run.resources().map((one) => [one.name, one]));
-    const resources = this.context.resources.map(({ name }) =>
-      assertDefined(byName.get(name), name),
-    );
+    // A group that stops takes no new resource.
+    const absent = { type: '', state: 'stopped', code: null, unmanaged: false } as const;
+    const resources = this.reportedNames.map((name) => byName.get(name) ?? { name, ...absent });
     this.resourceReport = {
       ...reportOn(resources, this.health, this.neededMs),
       ...recoveryOf(resources, this.recoveriesMs),
@@ -560,20 +659,39 @@ export class OwnedGroup extends Part<keyof Node> {
   }
 
   private followRun(effect: RunEffect, now: Millis): void {
-    const { effects, context, ownership } = this;
+    const { effects, ownership } = this;
     switch (effect.kind) {
+      case 'redefined':
+        this.context = { ...this.context, resources: effect.resources };
+        this.isHandoverStale = true;
+        effects.push({ kind: 'redefine', context: this.context });
+        break;
+      case 'adopted':
+        if (this.isAdopting) this.endAdoption();
+        break;
+      case 'notice':
+        effects.push(log('warn', effect.detail, ownership));
+        break;
       case 'act':
       case 'watch': {
         // A new watch begins without a complaint.
         if (effect.kind === 'watch') this.forgetMonitor(effect.resource);
-        const definition = context.resources.find(({ name }) => name === effect.resource);
-        const subject = { definition: assertDefined(definition, 'resource'), context };
+        const subject = this.subjectOf(effect.resource);
+        const trial = effect.kind === 'watch' ? this.changes.trialOf(effect.resource) : undefined;
         const isRemoved =
           this.inheritedFreeze === 'frozen' && classOf(subject.definition) === 'address';
         const adopts = this.adoption !== null && !isRemoved;
         if (adopts && effect.kind === 'act' && effect.verb === 'start') {
           effects.push({ kind: 'adopt', timeoutMs: effect.timeoutMs, ...subject });
-        } else effects.push({ ...effect, ...subject });
+        } else effects.push({ ...effect, ...subject, ...(trial && { trial }) });
+        // Only a renewal opens the packet filter for an address that starts in the middle of an epoch.
+        const isStart = effect.kind === 'act' && effect.verb === 'start' && !adopts;
+        if (
+          isStart &&
+          this.committed?.phase === 'serving' &&
+          classOf(subject.definition) === 'address'
+        )
+          effects.push({ kind: 'lease', event: { kind: 'due' } });
         break;
       }
       case 'hold-action':
@@ -597,6 +715,17 @@ export class OwnedGroup extends Part<keyof Node> {
         if (effect.verb === 'begin') this.beginLease();
         else this.endLease();
     }
+  }
+
+  /** A clean stop of the group says nothing about an optional resource, which may have been killed. */
+  private subjectOf(resource: string) {
+    const { resources } = this.context;
+    const definition = assertDefined(
+      resources.find(({ name }) => name === resource),
+      resource,
+    );
+    const isInDoubt = definition.critical === false && this.context.clean === true;
+    return { definition, context: isInDoubt ? { ...this.context, clean: null } : this.context };
   }
 
   private forgetMonitor(resource: string): void {

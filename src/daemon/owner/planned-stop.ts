@@ -47,13 +47,13 @@ export class PlannedStop {
     if (this.request?.cause !== 'leave') this.request = { cause, byMs: this.request?.byMs ?? byMs };
   }
 
-  /** none | ended long ago -> running. `unmanaged` names the resources in maintenance. */
-  beginFlush(context: GroupContext, unmanaged: readonly string[], now: Millis): readonly Effect[] {
+  /** none | ended long ago -> running. `leftOut` names the resources that are down or in maintenance. */
+  beginFlush(context: GroupContext, leftOut: readonly string[], now: Millis): readonly Effect[] {
     const { flush } = this;
     if (flush.kind === 'running') return [];
     if (flush.kind === 'ended' && now < flush.atMs + FLUSH_LASTS_MS) return [];
     this.flush = { kind: 'running', untilMs: now + flushTimeoutMs(context.resources) };
-    const resources = context.resources.filter(({ name }) => !unmanaged.includes(name));
+    const resources = context.resources.filter(({ name }) => !leftOut.includes(name));
     return [{ kind: 'flush', context, resources }];
   }
 

@@ -46,6 +46,11 @@ export function reportOn(
   neededMs: ReadonlyMap<string, Millis>,
 ): ResourceReport {
   const conditions = resources.map((one) => {
+    if (one.failure !== undefined && one.state !== 'started') {
+      const words = one.failure.detail.replace(/[^ -~]+/g, ' ');
+      return { state: 'failed', code: one.failure.code, warning: words || undefined };
+    }
+    if (one.isProving) return { state: 'started', code: null };
     const { code = null, detail = '' } = health.get(one.name) ?? {};
     const warning = WARNING.exec(detail)?.[1]?.replace(/[^ -~]/g, '?');
     if (code !== null) return { state: 'degraded', code, warning };
@@ -54,7 +59,10 @@ export function reportOn(
     return { state: 'degraded', code: 'START_TIMEOUT_SHORT', detail: timeThatSuffices(tookMs) };
   });
   const stalled = resources.filter(
-    (one) => !one.unmanaged && (health.get(one.name)?.isStalled || isSlowTakeover(one)),
+    (one) =>
+      !one.unmanaged &&
+      !one.isDispensable &&
+      (health.get(one.name)?.isStalled || isSlowTakeover(one)),
   );
   const lacksLink = resources.some(({ state }) => state === 'repairing');
   const cause = stalled.some(isStorage) ? 'storage' : lacksLink ? 'link' : 'gateway';

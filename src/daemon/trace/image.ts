@@ -54,6 +54,7 @@ import { LeaseGranter } from '../leader/lease-granter.ts';
 import { MajorityWatch } from '../leader/majority-watch.ts';
 import { MembershipReconciler } from '../leader/membership-reconciler.ts';
 import { TimeoutsChanger } from '../leader/timeouts-changer.ts';
+import { GroupChanges } from '../owner/group-changes.ts';
 import { Isolation } from '../owner/isolation.ts';
 import { LateStops } from '../owner/late-stops.ts';
 import { LeaseHolder } from '../owner/lease-holder.ts';
@@ -93,7 +94,7 @@ const CLASSES: Readonly<Record<string, { readonly prototype: object }>> = {
   ReachReport,
   LeaseLength,
   OpenRenewals,
-  ...{ Kills, RepairBudget, Restart, RollbackGuard },
+  ...{ Kills, RepairBudget, GroupChanges, Restart, RollbackGuard },
   ...{ WitnessLink, WitnessProxy, Engagement, Isolation, Deference, LeaderPlacement },
   ...{ LocalVolumes, Membership, MemberRun, BootReport, LateStops, Reannouncer },
   ...{ OwnerExtension, ExtensionExpiry, Focus },

@@ -155,6 +155,9 @@ export class Guardian {
     this.#registered.set(group, { ...message, serveUntilMs, downByMs, ...grace });
     this.#remember(message);
     this.#wakeWatchBy(this.#nextDueMs());
+    // An edit has stopped and removed them.
+    const dropped = held?.addresses.filter((address) => !message.addresses.includes(address)) ?? [];
+    if (dropped.length > 0) this.#endSilence(dropped);
   }
 
   /** Wakes `watch` only if it would sleep past this deadline. */
@@ -443,7 +446,7 @@ export class Guardian {
 
   /**
    * Unblocks addresses that have left this machine, so that other programs can use them. Call it only after
-   * `unregister` or the death of the daemon: a daemon that was frozen during a start may add the address again.
+   * their stop or the death of the daemon: a daemon that was frozen during a start may add the address again.
    */
   #endSilence(addresses: readonly string[]): void {
     const { filter, hasAddress } = this.#options;

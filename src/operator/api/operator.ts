@@ -27,6 +27,8 @@ export type Daemon = {
   restartGroup(group: GroupId, by: string): Answered<answers.RestartAnswer>;
   /** Stops the group first, and resolves when it is deleted. */
   deleteGroup(group: GroupId, by: string): Answered<null>;
+  /** Resolves when the order is committed. The status of the group shows its result. */
+  orderResource(request: requests.ResourceRequest, by: string): Answered<answers.OrderAnswer>;
   unmove(group: GroupId, by: string): Answered<null>;
   setMode(subject: requests.ModeSubject, mode: Mode, by: string): Answered<null>;
   /** Both resolve when every owner has confirmed the change. */

@@ -5,6 +5,7 @@ import {
   invitationFields,
   LONGEST_EXTENSION_MS,
   modeSchema,
+  resourceVerbSchema,
   roleSchema,
 } from '../../cluster/command.ts';
 import { volumeDefinitionSchema } from '../../cluster/definition.ts';
@@ -109,6 +110,12 @@ export type ArmRequest = z.infer<typeof armBody>;
 export const confirmOffBody = z.strictObject({
   nodes: z.array(z.string().min(1).max(128)).min(1).max(64).describe('the machines that are off'),
 });
+
+export const resourceBody = z.strictObject({
+  resource: name,
+  verb: resourceVerbSchema.describe('a restart includes the resources that depend on this one'),
+});
+export type ResourceRequest = z.infer<typeof resourceBody> & { readonly group: string };
 
 export const inviteBody = z.strictObject({
   node: name.nullable().default(null).describe('the name that the new node must have; null: any'),

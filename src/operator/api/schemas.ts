@@ -10,6 +10,7 @@ import {
   phaseTimingSchema,
   reasonSchema,
   rebootStepSchema,
+  resourceFailureSchema,
   roleSchema,
 } from '../../cluster/command.ts';
 import { groupDefinitionSchema } from '../../cluster/definition.ts';
@@ -84,6 +85,7 @@ const resources = list(
     type: name,
     unit: text.optional().describe('of the type `systemd`'),
     address: text.optional().describe('of the type `floating-ip`, without the prefix length'),
+    critical: z.literal(false).optional().describe('its failure never moves or stops the group'),
     state: text,
     code: text.nullable(),
     detail: text.optional().describe('the progress of a start, or advice'),
@@ -158,6 +160,12 @@ const groupStatus = fields({
     .describe('the outage if its owner lost its power now; only for a group with a database'),
   unsafeRestart: text.optional().describe('why it would not start again, and so does not move'),
   pending: z.boolean().optional().describe('a new definition waits until the group has stopped'),
+  edit: fields({ failure: resourceFailureSchema.nullable() })
+    .optional()
+    .describe('its owner is changing it in place, or a resource fails with its new definition'),
+  orders: table(state.resourceOrderSchema)
+    .optional()
+    .describe('by resource: the last restart or reload that was asked for in this epoch'),
   pinned: z.boolean().optional().describe('`only` or `never` allows no node but the owner'),
   volumes: list(name).optional().describe('the volumes that it uses'),
   upTo: fields({ resource: name, isUp: z.boolean() })
@@ -330,6 +338,12 @@ const confirmOffAnswer = fields({
 });
 export type ConfirmOffAnswer = z.infer<typeof confirmOffAnswer>;
 
+const orderAnswer = fields({
+  epoch,
+  id: counter.describe("the order is complete when the group's `orders` show it as done"),
+});
+export type OrderAnswer = z.infer<typeof orderAnswer>;
+
 const roleAnswer = fields({ node: name, from: roleSchema, to: roleSchema });
 export type RoleAnswer = z.infer<typeof roleAnswer>;
 
@@ -344,7 +358,10 @@ const change = fields({
   what: z.enum(['create', 'change', 'delete']),
   words: list(text),
   definitions: fields({ before: groupDefinitionSchema, after: groupDefinitionSchema }).optional(),
-  interrupts: z.boolean().describe('the cluster must stop the group for this change'),
+  interrupts: z.boolean().describe('the cluster must stop the group, or a critical resource'),
+  edit: fields({ starts: list(name), stops: list(name), restarts: list(name) })
+    .optional()
+    .describe('what the owner does to the running group; missing: it is no change in place'),
 });
 const applyAnswer = fields({ changes: list(change), done: z.boolean() });
 export type ApplyAnswer = z.infer<typeof applyAnswer>;
@@ -392,6 +409,7 @@ export const SCHEMAS = {
   MoveAnswer: moveAnswer,
   RestartAnswer: restartAnswer,
   ConfirmOffAnswer: confirmOffAnswer,
+  OrderAnswer: orderAnswer,
   RoleAnswer: roleAnswer,
   InvitationStatus: state.invitationSchema,
   InviteAnswer: inviteAnswer,

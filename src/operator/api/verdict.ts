@@ -299,6 +299,12 @@ function groupDangers(status: GroupStatus, { members, volumes, mode: clusterMode
   }
   return [
     ...unusual,
+    ...(status.edit?.failure
+      ? danger(
+          `the new definition of ${group} fails for ${status.edit.failure.resource}: ${status.edit.failure.code}`,
+          `apply --rollback ${group}`,
+        )
+      : []),
     ...(status.mayBeUnreachable
       ? danger(`clients may not reach ${group} on ${owner}: CLIENT_NETWORK_SILENT`, why)
       : []),

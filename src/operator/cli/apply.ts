@@ -1,5 +1,6 @@
 /** `holdfast apply` changes groups, volumes and the cluster's settings. It prints the changes before it makes them. */
 
+import { editText } from '../../cluster/edit.ts';
 import { checkGroupsFile, type WantedGroups } from '../../config/groups-file.ts';
 import { valueAt } from '../../config/shape.ts';
 import { readConfigText, Source } from '../../config/source.ts';
@@ -9,7 +10,7 @@ import type { Answer, ApplyAnswer, MemberStatus } from '../api/operator.ts';
 import { awaitResult, type WaitOptions } from './await-result.ts';
 import { type CommandContext, printResult, stateOf, usage } from './command.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
-import { type Goal, groupsSettle, groupsVanish } from './goals.ts';
+import { type Goal, groupsFollowFile, groupsVanish } from './goals.ts';
 import { renderFaults } from './render-faults.ts';
 import { paint, type Terminal } from './terminal.ts';
 
@@ -83,7 +84,7 @@ async function make(
   if (dryRun) return printResult(context, asked, []);
   const gone = changes.filter(({ subject, what }) => subject === 'group' && what === 'delete');
   const goal: Goal = (status) => [
-    ...groupsSettle(({ group }) => groups.includes(group))(status),
+    ...groupsFollowFile(groups)(status),
     ...groupsVanish(gone.map(({ name }) => name))(status),
   ];
   if (changes.length === 0) {
@@ -103,11 +104,12 @@ function renderChanges(
 ): readonly string[] {
   if (changes.length === 0) return ['nothing differs'];
   const marks = { create: '+', change: '~', delete: '-' } as const;
-  return changes.flatMap(({ subject, name, what, words, definitions, interrupts }) => {
+  return changes.flatMap(({ subject, name, what, words, definitions, interrupts, edit }) => {
     const values = definitions ? changedValues(definitions.before, definitions.after) : [];
     return [
       `${marks[what]} ${subject} ${name}${interrupts ? paint(terminal, 'red', '  INTERRUPTS SERVICE') : ''}`,
       ...(values.length > 0 ? values : words).map((line) => `    ${line}`),
+      ...(edit === undefined ? [] : [`    ${editText(edit)}`]),
     ];
   });
 }

@@ -1,6 +1,8 @@
 /** Says how far each group and volume has followed an order. `await-result.ts` waits for these goals. */
-import type { Mode } from '../../cluster/command.ts';
-import type { ClusterStatus, GroupStatus, VolumeStatus } from '../api/operator.ts';
+import { failureText } from '../../cluster/apply-edits.ts';
+import type { Mode, ResourceFailure, ResourceVerb } from '../../cluster/command.ts';
+import { HoldfastError } from '../../lib/error.ts';
+import type { ClusterStatus, GroupStatus, OrderAnswer, VolumeStatus } from '../api/operator.ts';
 
 export type Progress = {
   readonly name: string;
@@ -70,6 +72,62 @@ function goalOfGroup(
 
 function overtaken(name: string, text: string): Progress {
   return { name, state: 'overtaken', text };
+}
+
+/** As `groupsSettle`, and each owner has carried out the new definition. */
+export function groupsFollowFile(names: readonly string[]): Goal {
+  return (status) =>
+    status.groups
+      .filter(({ group }) => names.includes(group))
+      .map((group) => {
+        const { group: name, edit, phase } = group;
+        if (edit === undefined || phase !== 'serving') return settles(status, group);
+        if (edit.failure === null) return waits(group, `${name}: ${stepsOf(group)}`);
+        const remedy = `correct the file, or run \`holdfast apply --rollback ${name}\``;
+        const rest = group.served ? `${name} is still served` : `${name} is not served`;
+        const text = `${failureText(edit.failure)}\n    ${rest}, and keeps the new definition; ${remedy}`;
+        return { name, state: 'failed', text };
+      });
+}
+
+/**
+ * The owner has carried out the restart or the reload of a resource. If the whole group has restarted instead, that
+ * group is up.
+ *
+ * @throws {HoldfastError} the code of a failed reload, or RESTART_FAILED
+ */
+export function orderEnds(name: string, resource: string, { epoch, id }: OrderAnswer): Goal {
+  return (status) =>
+    status.groups
+      .filter(({ group }) => group === name)
+      .map((group) => {
+        const order = group.epoch === epoch ? group.orders?.[resource] : undefined;
+        if (order === undefined) {
+          const progress = settles(status, group);
+          const text = `the whole group has stopped meanwhile; ${progress.text}`;
+          return { ...progress, text };
+        }
+        if (order.id !== id)
+          return overtaken(name, `another command for ${resource} has come since`);
+        if (!order.isDone) return waits(group, `${name}: ${stepsOf(group)}`);
+        if (order.failure !== null) throw errorOf(order.verb, order.failure);
+        if (order.verb === 'restart' && !isUp(group)) return settles(status, group);
+        return reached(name, `${resource} of ${name} is ${order.verb}ed on ${group.owner}`);
+      });
+}
+
+function errorOf(verb: ResourceVerb, failure: ResourceFailure): HoldfastError {
+  if (verb === 'restart')
+    return new HoldfastError('RESTART_FAILED', { detail: failureText(failure) });
+  const code = failure.code === 'RELOAD_UNSUPPORTED' ? failure.code : 'RELOAD_FAILED';
+  return new HoldfastError(code, { detail: `${failure.resource}: ${failure.detail}` });
+}
+
+function stepsOf({ owner, resources }: GroupStatus): string {
+  const steps = resources
+    .filter(({ state }) => state === 'starting' || state === 'stopping')
+    .map(({ state, resource }) => `${state} ${resource}`);
+  return steps.join(', ') || `waiting for ${owner} to confirm`;
 }
 
 /** The groups have stopped, and the cluster has forgotten them. */
@@ -162,7 +220,9 @@ export function isBusy({ groups, volumes = [] }: ClusterStatus): boolean {
   const isChanging = (group: GroupStatus) =>
     group.owner === null
       ? group.preflight.some(({ code }) => code === 'IMAGE_MISSING')
-      : !isUp(group) && !FINAL.test(group.why);
+      : (!isUp(group) && !FINAL.test(group.why)) ||
+        group.edit?.failure === null ||
+        Object.values(group.orders ?? {}).some(({ isDone }) => !isDone);
   const states = volumes.flatMap(({ nodes }) => nodes.map(({ state }) => state));
   return groups.some(isChanging) || states.includes('joining') || states.includes('leaving');
 }

@@ -9,6 +9,7 @@ import { awaitResult, type WaitOptions } from './await-result.ts';
 import { type CommandContext, printResult, stateOf } from './command.ts';
 import type { ExitCode } from './exit-codes.ts';
 import { groupRestarts, groupStarts, groupStops } from './goals.ts';
+import { orderResource } from './resource-verbs.ts';
 import type { Lines } from './terminal.ts';
 
 const pathOf = (group: string, verb: string) => `/v1/groups/${encodeURIComponent(group)}/${verb}`;
@@ -45,8 +46,11 @@ export async function stop(
 export async function restart(
   context: CommandContext,
   group: string,
+  resource: string | undefined,
   options: WaitOptions,
 ): Promise<ExitCode> {
+  if (resource !== undefined)
+    return await orderResource(context, { group, resource, verb: 'restart' }, options);
   const answer = await context.client.post<RestartAnswer>(pathOf(group, 'restart'), {});
   const results = await awaitResult(context, options, groupRestarts(group, answer.data.epoch));
   return printResult(context, answer, orAccepted(results, group, 'restart'));

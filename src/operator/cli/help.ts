@@ -51,11 +51,20 @@ The command waits until the group has stopped.
   restart: `Stops the group gracefully and starts it again, on the same node if possible. Clients are
 interrupted meanwhile. The command waits until the group is served again.
 
+With a resource, only that resource and those that depend on it restart. The group keeps its node.
+
 The cluster carries the restart out by itself. The group also comes back if you press Ctrl-C, or if
 a node fails in the middle. The command refuses if Holdfast knows that the service would not start
 again, for example because of a syntax error in its configuration.
 
-  holdfast restart ledger`,
+  holdfast restart ledger
+  holdfast restart ledger exporter`,
+  reload: `Makes a running resource read its configuration again, without a restart. This works for postgresql,
+nginx, samba, a systemd unit, an OCF agent with the action reload, and an application that has the
+key \`reload\`. After a signal, only the program's own log shows whether it accepts the configuration.
+
+
+  holdfast reload db postgresql`,
   delete: `Stops the group gracefully, and removes its definition from the cluster. The command asks before it
 does anything; in a script, pass --yes. It never touches the data on the disks.
 \`holdfast apply --rollback GROUP\` brings a recently deleted group back.

@@ -187,9 +187,12 @@ function addGroupVerbs(program: Command, act: Act): void {
   waiting(program.command('stop <group>'))
     .description('stop a group gracefully, and keep it stopped')
     .action(act(verbs, 'stop'));
-  waiting(program.command('restart <group>'))
-    .description('restart a group gracefully')
+  waiting(program.command('restart <group> [resource]'))
+    .description('restart a group gracefully, or one of its resources')
     .action(act(verbs, 'restart'));
+  waiting(program.command('reload <group> <resource>'))
+    .description('make a resource read its configuration again')
+    .action(act(() => import('./resource-verbs.ts'), 'reload'));
   waiting(program.command('move <group> [node]'))
     .description('switch a group over to another node')
     .addOption(

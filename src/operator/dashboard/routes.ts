@@ -8,6 +8,7 @@
 import { join } from 'node:path';
 import { stringify } from 'yaml';
 import { z } from 'zod';
+import { editText } from '../../cluster/edit.ts';
 import { groupOf } from '../../cluster/queries.ts';
 import { HISTORY_LIMIT, type HistoryEntry } from '../../cluster/state.ts';
 import { faultsToError } from '../../config/fault.ts';
@@ -17,7 +18,7 @@ import { HoldfastError } from '../../lib/error.ts';
 import { tailOf } from '../../linux/process/program-log.ts';
 import { homeOf } from '../../resources/programs/process-home.ts';
 import type { ApplyAnswer, ClusterEvent, ClusterStatus, Timeline } from '../api/operator.ts';
-import { modeBody, moveBody } from '../api/requests.ts';
+import { modeBody, moveBody, resourceBody } from '../api/requests.ts';
 import { verdictOf } from '../api/verdict.ts';
 import { whyGroup, whyNode } from '../explain/why.ts';
 import { whyVolume } from '../explain/why-volume.ts';
@@ -56,6 +57,7 @@ const ROUTES: Readonly<Record<string, Route>> = {
   'POST /v1/groups/NAME/stop': ['move', forward('stop')],
   'POST /v1/groups/NAME/restart': ['move', forward('restart')],
   'POST /v1/groups/NAME/delete': ['define', forward('delete')],
+  'POST /v1/groups/NAME/orders': ['move', orderResource],
   'POST /v1/mode': [null, setMode],
   'GET /v1/groups/NAME/definition': ['define', definition],
   'POST /v1/groups/NAME/definition': ['define', define],
@@ -152,6 +154,10 @@ function forward(verb: string) {
   return ({ daemon, name, author }: Asked) => daemon.post(`/v1/groups/${name}/${verb}`, {}, author);
 }
 
+function orderResource({ daemon, name, body, author }: Asked) {
+  return daemon.post(`/v1/groups/${name}/orders`, checked(resourceBody, body, 'body'), author);
+}
+
 function setMode({ daemon, user, body, author }: Asked) {
   const order = checked(modeBody, body, 'body');
   // Maintenance switches monitoring and failover off.
@@ -185,9 +191,9 @@ async function define(asked: Asked) {
   }
   const { changes } = (await daemon.post<ApplyAnswer>('/v1/apply', { groups, ...safety }, author))
     .data;
-  const lines = changes.flatMap(({ words, definitions }) => {
+  const lines = changes.flatMap(({ words, definitions, edit }) => {
     const values = definitions ? changedValues(definitions.before, definitions.after) : [];
-    return values.length > 0 ? values : words;
+    return [...(values.length > 0 ? values : words), ...(edit ? [editText(edit)] : [])];
   });
   return { data: { lines, interrupts: changes.some((one) => one.interrupts) } };
 }

@@ -70,6 +70,10 @@ export function entryText(entry: HistoryEntry): string {
     case 'serving':
       if (entry.upTo !== undefined) return `${who} brought it up to ${entry.upTo}, for maintenance`;
       return `served by ${who}${entry.timings.length === 0 ? '' : ', '}${phasesText(entry.timings)}${more}`;
+    case 'edited':
+      return `${who} reported that ${detail}`;
+    case 'ordered':
+      return `${who} was asked for a ${detail}`;
     case 'repair':
       return `${who} ${REPAIR_WORDS[entry.repair?.action ?? 'restart']} ${entry.repair?.resource}${more}`;
     case 'takeover-failed':

@@ -4,6 +4,7 @@
  * This file places no group: it repeats the reasons that the leader committed, and the planner's verdict on each node.
  */
 
+import { failureText } from '../../cluster/apply-edits.ts';
 import type { HistoryEntry } from '../../cluster/state.ts';
 import { durationText } from '../../lib/duration.ts';
 import type {
@@ -103,10 +104,16 @@ const volumesOf = ({ volumes = [] }: ClusterStatus, group: GroupStatus) =>
 /** The problem code with which the planner waits. */
 const waitOf = ({ why }: GroupStatus) => /^([A-Z_]+): /.exec(why)?.[1];
 
-function unwell({ served, resources }: GroupStatus): readonly string[] {
-  return resources
+function unwell({ served, resources, edit }: GroupStatus): readonly string[] {
+  const conditions = resources
     .filter(({ code, detail }) => served && (code ?? detail))
-    .map((one) => `${one.resource} is ${conditionText(one)}.`);
+    .map((resource) => {
+      const isRetried = resource.state === 'failed' && resource.code !== 'MOUNT_ADOPTED';
+      const outlook = isRetried ? ' Holdfast retries it, and the rest of the group runs on.' : '';
+      return `${resource.resource} is ${conditionText(resource)}.${outlook}`;
+    });
+  if (!served || !edit?.failure) return conditions;
+  return [...conditions, `Its new definition fails for ${failureText(edit.failure)}.`];
 }
 
 function servedAnswer(status: ClusterStatus, own: History, group: GroupStatus): readonly string[] {

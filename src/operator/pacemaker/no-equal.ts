@@ -72,10 +72,48 @@ export function adviceFor(primitive: Primitive): string | null {
   return null;
 }
 
+/** The meta-attributes that the file carries, or that get advice of their own if they have any effect. */
+const KNOWN_META = [
+  'allow-migrate',
+  'clone-max',
+  'critical',
+  'description',
+  'globally-unique',
+  'is-managed',
+  'maintenance',
+  'notify',
+  'priority',
+  'promotable',
+  'remote-node',
+  'resource-stickiness',
+  'target-role',
+];
+
+const KNOWN_OF_OPERATIONS = [
+  'enabled',
+  'id',
+  'interval',
+  'name',
+  'OCF_CHECK_LEVEL',
+  'on-fail',
+  'role',
+  'timeout',
+];
+
+function leftOut(meta: Primitive['meta'], operations: Primitive['operations']): readonly string[] {
+  const hasLimit = !isFalse(meta['critical']) && 'migration-threshold' in meta;
+  const carried = [...KNOWN_META, ...(hasLimit ? ['migration-threshold', 'failure-timeout'] : [])];
+  const ofOperations = operations
+    .flatMap(Object.keys)
+    .filter((name) => !KNOWN_OF_OPERATIONS.includes(name));
+  return [...Object.keys(meta).filter((name) => !carried.includes(name)), ...new Set(ofOperations)];
+}
+
 /** Settings of a translated primitive that the file does not carry. */
 export function notesFor({ id, meta, operations, hasRules }: Primitive): readonly Note[] {
   const stopped =
     'Pacemaker keeps it stopped, but `apply` starts it. Delete it, or use `holdfast stop`.';
+  const left = leftOut(meta, operations);
   const all = [
     /^stopped$/i.test(meta['target-role'] ?? '') && stopped,
     (isFalse(meta['is-managed']) || isTrue(meta['maintenance'])) &&
@@ -84,6 +122,7 @@ export function notesFor({ id, meta, operations, hasRules }: Primitive): readonl
     meta['remote-node'] && 'Holdfast runs no resources inside a guest. Let the guest start them.',
     operations.some((op) => /^(?!restart)./.test(op['on-fail'] ?? '')) &&
       'Instead of `on-fail`, use `restarts` and `failovers`.',
+    left.length > 0 && `These attributes are not carried over: ${left.join(', ')}.`,
     hasRules &&
       'Settings with a rule are left out. Use `per-node` for values that differ between nodes.',
   ];

@@ -42,7 +42,9 @@ export function placementOf(cib: Cib, constraints: readonly Constraint[], unit: 
 /** Restarts, priority, and use of capacity. */
 export function limitsOf(cib: Cib, unit: Unit) {
   const threshold = ({ meta }: Primitive) => scoreOf(meta['migration-threshold']);
+  // Holdfast retries such a resource for ever. Its threshold must not become that of the others.
   const [strictest] = unit
+    .filter((primitive) => !isFalse(primitive.meta['critical']))
     .filter((one) => threshold(one) > 0 && threshold(one) <= 1_000)
     .toSorted((a, b) => threshold(a) - threshold(b));
   const priority = Math.max(...unit.map(({ meta }) => scoreOf(meta['priority'])));

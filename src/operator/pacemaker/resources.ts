@@ -26,6 +26,12 @@ type Surroundings = {
 };
 
 export function translatePrimitive(primitive: Primitive, around: Surroundings): Translation {
+  const translated = translateAgent(primitive, around);
+  if (!isFalse(primitive.meta['critical'])) return translated;
+  return { ...translated, resource: { ...translated.resource, critical: false } };
+}
+
+function translateAgent(primitive: Primitive, around: Surroundings): Translation {
   const { id, agent, parameters, operations } = primitive;
   const [standard, ...words] = agent.split(':');
   const name = nameFor(id);

@@ -113,6 +113,12 @@ export const ROUTES: readonly Route[] = [
     data: 'Nothing',
     run: (daemon, { name, by }) => daemon.deleteGroup(name, by),
   }),
+  route('POST', '/v1/groups/{group}/orders', {
+    summary: 'Restarts or reloads one resource, while the rest of the group runs on',
+    data: 'OrderAnswer',
+    body: requests.resourceBody,
+    run: (daemon, { name, body, by }) => daemon.orderResource({ ...body, group: name }, by),
+  }),
   route('POST', '/v1/groups/{group}/move', {
     summary: 'Stops a group cleanly and starts it on another node',
     data: 'MoveAnswer',

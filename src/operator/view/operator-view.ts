@@ -7,6 +7,7 @@
 
 import { checkCommand } from '../../cluster/codec.ts';
 import type { Command } from '../../cluster/command.ts';
+import { formerDefinitions } from '../../cluster/edit.ts';
 import { GROW_LEVEL, isTooNew } from '../../cluster/level.ts';
 import { policyOf } from '../../cluster/policy.ts';
 import {
@@ -52,7 +53,7 @@ import type { Metrics } from '../metrics/metrics.ts';
 import { changeInterconnect } from './interconnect-change.ts';
 import { eventsOf } from './observe.ts';
 import { clusterStatus } from './status.ts';
-import { refuseUnsafeChanges } from './unsafe-changes.ts';
+import { refuseResourceRestart, refuseUnsafeChanges } from './unsafe-changes.ts';
 import { witnessStatus } from './witness-status.ts';
 
 export type OperatorViewOptions = {
@@ -184,6 +185,15 @@ export class OperatorView implements Daemon {
     const wanted = { groups: [], gone: [group], capacities: {}, prune: false };
     await this.apply({ ...wanted, dryRun: false, yes: true }, by);
     return this.#answer(null);
+  };
+
+  readonly orderResource: Daemon['orderResource'] = async (request, by) => {
+    const { group, resource, verb } = request;
+    const state = await this.#currentState();
+    if (verb === 'restart') refuseResourceRestart(state, group, resource);
+    await this.#order({ kind: 'order-resource', ...request, by }, { group });
+    const { epoch = 0, orders } = groupOf(this.#state, group) ?? {};
+    return this.#answer({ epoch, id: orders?.[resource]?.id ?? 0 });
   };
 
   readonly unmove: Daemon['unmove'] = (group, by) =>
@@ -483,7 +493,10 @@ export class OperatorView implements Daemon {
 
   /** A group keeps its old claims until it has stopped. */
   async #awaitNewDefinition(group: GroupId): Promise<void> {
-    const isInForce = () => !groupOf(this.#state, group)?.pending;
+    const isInForce = (): boolean => {
+      const known = groupOf(this.#state, group);
+      return known === null || (known.pending === null && formerDefinitions(known).length === 0);
+    };
     if (await this.#runtime.until(isInForce, STOP_LIMIT_MS)) return;
     const detail = `${group} has not yet stopped for its new definition; repeat the command`;
     throw new HoldfastError('GROUP_OWNED', { group, detail });

@@ -5,6 +5,7 @@
  */
 
 import type { Member } from '../../cluster/definition.ts';
+import { optionalIn } from '../../cluster/edit.ts';
 import { clashFor, clashOf } from '../../cluster/initiators.ts';
 import { allowsNode, policyOf } from '../../cluster/policy.ts';
 import { extensionOf } from '../../cluster/queries.ts';
@@ -284,6 +285,7 @@ function groupStatus(facts: GroupFacts, group: GroupState): GroupStatus {
   const wait = facts.noQuorum === '' ? facts.waitTimes.get(name) : undefined;
   const ownerWait = ownerWaitOf(view, facts.ownWaits, group);
   const unsafeRestart = whyRestartIsUnsafe(driver.replica.state, group);
+  const optional = optionalIn(group.definition.resources);
   const running = group.owner === null ? [] : runDefinition(group).resources.map((one) => one.name);
   // An owner with a long lease needs no majority to know that it serves.
   const noQuorum = isCovered && driver.lease.isExtended ? '' : facts.noQuorum;
@@ -309,6 +311,7 @@ function groupStatus(facts: GroupFacts, group: GroupState): GroupStatus {
       type,
       ...(type === 'systemd' && { unit: String(parameters['unit']) }),
       ...(type === 'floating-ip' && { address: parseCidr(parameters['address'])?.address }),
+      ...(optional.includes(resource) && { critical: false as const }),
       ...(running.includes(resource)
         ? conditionOf(running.indexOf(resource))
         : { state: 'stopped', code: null }),
@@ -327,6 +330,8 @@ function groupStatus(facts: GroupFacts, group: GroupState): GroupStatus {
     failures: group.failures.map((one) => ({ ...one, hadServed: facts.epochs.get(one.epoch) })),
     locationPreference: group.locationPreference,
     ...(group.pending && { pending: true }),
+    ...(group.edit && group.owner !== null && { edit: { failure: group.edit.failure } }),
+    ...(group.orders && group.owner !== null && { orders: group.orders }),
     ...(disarmed && { disarmed }),
     ...(extension && { extension }),
     ...(stalled && { stalled }),

@@ -2,19 +2,20 @@
  * Refuses a new definition before it stops a running group, if the group is known not to start again. The owner would
  * find that out too, but only at the next start, and the group would stay down until somebody corrects the cause.
  */
+import { dependentsOf } from '../../cluster/apply-edits.ts';
 import { KINDS } from '../../cluster/claims/kinds.ts';
 import { claimsIn } from '../../cluster/claims/rule.ts';
 import { servicesOf } from '../../cluster/data-past.ts';
 import type { GroupDefinition } from '../../cluster/definition.ts';
 import { groupOf } from '../../cluster/queries.ts';
-import type { GroupState } from '../../cluster/state.ts';
+import type { ClusterState, GroupState } from '../../cluster/state.ts';
 import type { Change } from '../../cluster/wanted.ts';
 import { callAgent } from '../../daemon/adapters/call-agent.ts';
 import { contextOf } from '../../daemon/owner/owned-group.ts';
 import type { Runtime } from '../../daemon/runtime.ts';
 import { isEqual } from '../../lib/equal.ts';
 import { HoldfastError } from '../../lib/error.ts';
-import type { Millis } from '../../lib/ids.ts';
+import type { GroupId, Millis } from '../../lib/ids.ts';
 import { whyRestartIsUnsafe } from '../../planner/unsafe-restart.ts';
 import { OK } from '../../resources/agent.ts';
 import { isStorage } from '../../resources/verdict.ts';
@@ -22,16 +23,20 @@ import { isStorage } from '../../resources/verdict.ts';
 const PROBE_LIMIT_MS: Millis = 3_000;
 
 /** A running group, and the definition for which it would stop. */
-type Restart = { readonly group: GroupState; readonly definition: GroupDefinition };
+type Restart = Pick<Change, 'edit'> & {
+  readonly group: GroupState;
+  readonly definition: GroupDefinition;
+};
 
 /** @throws HoldfastError RESTART_UNSAFE, ADDRESS_TAKEN */
 export async function refuseUnsafeChanges(
   runtime: Runtime,
   changes: readonly Change[],
 ): Promise<void> {
-  const restarts = changes.flatMap(({ name, interrupts, definitions }): Restart[] => {
+  const restarts = changes.flatMap(({ name, interrupts, definitions, edit }): Restart[] => {
     const group = groupOf(runtime.driver.replica.state, name);
-    return interrupts && group && definitions ? [{ group, definition: definitions.after }] : [];
+    if (!group || !definitions || !(interrupts || edit)) return [];
+    return [{ group, definition: definitions.after, ...(edit && { edit }) }];
   });
   if (restarts.length === 0) return;
   refuseUnsafeRestarts(runtime, restarts);
@@ -40,11 +45,25 @@ export async function refuseUnsafeChanges(
 
 /** Another disk, mount point or directory of a service passes, because it may be the remedy. */
 function refuseUnsafeRestarts({ driver }: Runtime, restarts: readonly Restart[]): void {
-  for (const { group, definition } of restarts) {
+  for (const { group, definition, edit } of restarts) {
+    if (edit !== undefined && !includesService(group, edit.restarts)) continue;
     const detail = whyRestartIsUnsafe(driver.replica.state, group);
     if (detail !== null && isEqual(storageOf(group.definition), storageOf(definition)))
       throw new HoldfastError('RESTART_UNSAFE', { detail });
   }
+}
+
+/** @throws HoldfastError RESTART_UNSAFE */
+export function refuseResourceRestart(state: ClusterState, name: GroupId, resource: string): void {
+  const group = groupOf(state, name);
+  if (group === null) return;
+  const unsafe = whyRestartIsUnsafe(state, group);
+  if (unsafe !== null && includesService(group, dependentsOf(group, resource)))
+    throw new HoldfastError('RESTART_UNSAFE', { detail: unsafe });
+}
+
+function includesService({ definition }: GroupState, names: readonly string[]): boolean {
+  return servicesOf(definition).some(({ name }) => names.includes(name));
 }
 
 function storageOf(definition: GroupDefinition): readonly unknown[] {

@@ -2,6 +2,7 @@
  * Says why a group is not served; empty if it is served. The leader takes the reason from its last plan.
  * A follower applies the planner's rules to its own view.
  */
+import { failureText } from '../../cluster/apply-edits.ts';
 import { extensionOf, inMaintenance, modeOf } from '../../cluster/queries.ts';
 import type { GroupState } from '../../cluster/state.ts';
 import { runDefinition, runsUpTo } from '../../cluster/up-to.ts';
@@ -98,6 +99,7 @@ export function whyNotServed(seen: SeenGroups, group: GroupState): string {
   }
   if (phase === 'serving' && !isMaintained) {
     if (isServed(seen, group)) return '';
+    if (group.edit?.failure) return `EDIT_FAILED: ${failureText(group.edit.failure)}`;
     const more = `${progressOf(seen.view, group)}${lackOfHeir(seen, group)}`;
     return `its owner, ${owner}, does not report that it serves${more}`;
   }
@@ -218,7 +220,8 @@ function isUp({ view, driver }: SeenGroups, group: GroupState): boolean {
   return phase === 'serving' && (isEarly || isHeardElsewhere || isRestarting);
 }
 
-/** After a repair, a report of a start is no late heartbeat from the takeover. */
-function wasRepaired({ replica }: NodeContext, { epoch }: GroupState): boolean {
+/** After a repair, an edit or a restart of a resource, a report of a start is no late heartbeat from the takeover. */
+function wasRepaired({ replica }: NodeContext, { epoch, edit, orders }: GroupState): boolean {
+  if (edit !== undefined || orders !== undefined) return true;
   return replica.state.history.some((line) => line.event === 'repair' && line.epoch === epoch);
 }

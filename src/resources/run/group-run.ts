@@ -18,20 +18,35 @@
  *   A start that fails after a lapse has frozen it is repeated at no cost too.
  * - A mount that has vanished stops and starts again. Its applications have lost their storage, so they are killed.
  *
+ * The failure of an optional resource spares the rest (`setbacks.ts`). A new definition touches only the resources that
+ * it changes (`run-edit.ts`). The phase stays `serving` while all required resources are up.
+ *
  * Each resource waits for one answer at a time and ignores late ones. The driver performs the effects.
  */
 import { OWNER_RESTARTED } from '../../cluster/apply-ownership.ts';
+import type { ResourceDefinition } from '../../cluster/definition.ts';
 import { isPowerFence } from '../../cluster/power-duty.ts';
+import { isEqual } from '../../lib/equal.ts';
 import type { Epoch, GroupId, Millis } from '../../lib/ids.ts';
 import type { PhaseTiming } from '../../lib/phases.ts';
+import { MAX_KILLS } from '../../planner/stop-budget.ts';
+import { classOf } from '../manifests.ts';
 import { Kills } from './kills.ts';
 import { RepairBudget } from './repair-budget.ts';
+import {
+  beginEdit,
+  completeEdit,
+  definitionsOf,
+  takeSettings,
+  touchesUnmanaged,
+} from './run-edit.ts';
 import { type Report, type Reporter, repairOf, reportOf, timingsOf } from './run-report.ts';
 import {
   begin,
   isGivenUp,
   isInUse,
   isOver,
+  isRequired,
   isVisible,
   lacksRoom,
   type Slot,
@@ -45,9 +60,23 @@ import type {
   RunEffect,
   RunEvent,
   RunOptions,
+  RunOutcome,
   RunPhase,
   RunResource,
 } from './run-types.ts';
+import {
+  demandStop,
+  forgetSetbacks,
+  isSpared,
+  MAKE_WAY_MS,
+  nextTimeMs,
+  noteSetback,
+  outcomeOf,
+  passTime,
+} from './setbacks.ts';
+
+/** The answer of an adopted mount that has lost no write since its adoption. */
+const MOUNT_ADOPTED = 'MOUNT_ADOPTED';
 
 /** The leader already knows why the run has ended. */
 const NOT_REPORTED = ['SUPERSEDED', 'LEASE_LOST', 'ADOPTION_FAILED'];
@@ -75,6 +104,12 @@ export class GroupRun {
   isRepairing = false;
   /** It waits for the end of that repair. With a dead card, a commit through a witness would bar the other server. */
   private repairReport: Report | null = null;
+  /** It was `serving` once. */
+  hasServed = false;
+  /** An edit that waits for the end of a maintenance. */
+  private deferredEdit: readonly ResourceDefinition[] | null = null;
+  /** Until then, a required resource waits for the stop of the others. Null: none has to stop. */
+  private makeWayMs: Millis | null = null;
   private effects: RunEffect[] = [];
   /** The time of the current step. */
   private now: Millis = 0;
@@ -102,25 +137,81 @@ export class GroupRun {
   }
 
   resources(): readonly RunResource[] {
-    return this.slots.all.map(({ definition: { name, type }, state, code, detail, unmanaged }) => {
-      return { name, type, state, code, unmanaged, ...(detail !== null && { detail }) };
+    return this.slots.all.map((slot) => {
+      const { definition, state, code, detail, unmanaged, failure } = slot;
+      return {
+        name: definition.name,
+        type: definition.type,
+        state,
+        code,
+        unmanaged,
+        ...(detail !== null && { detail }),
+        ...(!isRequired(slot) && { isDispensable: true }),
+        ...(failure !== null && { failure }),
+        ...(slot.proof !== 'given' && this.phase === 'serving' && { isProving: true }),
+      };
     });
+  }
+
+  /** What the resources start and stop by. During an edit, it has the old resources and the added ones. */
+  get definitions(): readonly ResourceDefinition[] {
+    return definitionsOf(this.slots);
+  }
+
+  /** The resources that are down, and of which nothing is left to stop or to doubt. */
+  get idle(): readonly string[] {
+    return this.slots.all
+      .filter((slot) => slot.state === 'stopped' && slot.origin === 'own' && !slot.wantsProof)
+      .map(({ definition }) => definition.name);
+  }
+
+  /** A resource of an earlier definition may still run. */
+  get hasLeftovers(): boolean {
+    return this.deferredEdit !== null || this.slots.all.some(({ next }) => next !== null);
+  }
+
+  get editOutcome(): RunOutcome {
+    if (!this.runs || !this.hasServed || this.deferredEdit !== null) return { kind: 'pending' };
+    const edited = this.slots.all.filter(({ trial, next }) => trial !== null || next !== null);
+    return outcomeOf(edited, this.slots);
+  }
+
+  /** It does not wait for an optional resource that needs this one. */
+  restartOutcome(resource: string): RunOutcome {
+    if (!this.runs) return { kind: 'pending' };
+    if (!this.slots.has(resource)) return { kind: 'done' };
+    const slot = this.slots.named(resource);
+    const users = this.slots.withDependents(slot).filter(isRequired);
+    return outcomeOf([slot, ...users], this.slots);
   }
 
   /** When `step({kind: 'deadline'})` is wanted; Infinity when only events can change anything. */
   get nextDeadlineMs(): Millis {
     if (this.phase === 'down') return Infinity;
     const waits = this.phase === 'starting' && !this.mayBeSeen;
-    return waits ? this.visibleFromMs : this.kills.nextDeadlineMs;
+    const makeWayMs =
+      this.makeWayMs !== null && this.makeWayMs > this.now ? this.makeWayMs : Infinity;
+    const ownMs = this.runs ? nextTimeMs(this.slots) : this.kills.nextDeadlineMs;
+    return Math.min(waits ? this.visibleFromMs : Infinity, ownMs, makeWayMs);
   }
 
   step(event: RunEvent, now: Millis): readonly RunEffect[] {
+    // An edit has removed the resource since.
+    if ('resource' in event && !this.slots.has(event.resource)) return [];
     this.effects = [];
     this.now = now;
+    passTime(this.slots, now);
     switch (event.kind) {
       case 'begin':
-        if (event.adopts) this.slots.adopt();
+        if (event.adopts) this.slots.adopt(event);
         this.effects.push({ kind: 'lease', verb: 'begin' });
+        break;
+      case 'edit':
+        this.budget.allowed = event.restarts;
+        this.edit(event.resources);
+        break;
+      case 'restart-resource':
+        if (this.runs) this.restartAsOrdered(this.slots.named(event.resource));
         break;
       case 'action-done':
         this.actionDone(this.slots.named(event.resource), event.verb, event.end);
@@ -139,6 +230,7 @@ export class GroupRun {
         break;
       case 'unmanaged':
         this.pause(event.resources);
+        if (this.deferredEdit !== null) this.edit(this.deferredEdit);
         break;
       case 'superseded':
         this.lose('SUPERSEDED', 'a newer epoch of the group exists');
@@ -169,6 +261,10 @@ export class GroupRun {
   private actionDone(slot: Slot, verb: ActionVerb, end: ActionEnd): void {
     if (slot.state !== WAITING_FOR[verb]) return; // a late answer to a question that is settled
     slot.detail = null;
+    if (end.code === MOUNT_ADOPTED && verb === 'start') {
+      this.provenSinceAdoption(slot, end);
+      return;
+    }
     if (verb === 'repair' && slot.owed === 'repair') slot.owed = null;
     // A link that stays down is no reason to kill a database that is stopping in order.
     const putsBack = slot.class === 'address' && (verb === 'repair' || verb === 'resume');
@@ -180,6 +276,26 @@ export class GroupRun {
     if (verb === 'start') this.started(slot, end);
     // Without its addresses, an application would fail its probe.
     if ((verb === 'repair' || verb === 'resume') && !this.suspended) this.watch(slot);
+  }
+
+  /**
+   * An adopted mount has lost no write since its adoption, but cannot speak for the time before. That matters only for
+   * a process from that time that has failed: a lost write may be what it has failed of (P3).
+   */
+  private provenSinceAdoption(mount: Slot, end: ActionEnd): void {
+    const doubted = this.slots.all.filter(
+      (slot) => slot.class === 'application' && slot.origin === 'adopted' && slot.unclean,
+    );
+    if (doubted.some(isRequired)) {
+      this.actionFailed(mount, 'start', { ...end, code: OWNER_RESTARTED });
+      return;
+    }
+    succeed(mount, 'start', end);
+    this.started(mount, end);
+    for (const slot of doubted.filter((user) => this.slots.isFenced(user))) {
+      slot.failure = { resource: slot.definition.name, code: MOUNT_ADOPTED, detail: end.detail };
+      slot.retryMs = Infinity;
+    }
   }
 
   private actionFailed(slot: Slot, verb: ActionVerb, end: ActionEnd): void {
@@ -204,7 +320,10 @@ export class GroupRun {
     // A proof that fails shows that the storage is lost. So does a takeover that fails.
     const isStorageLost = verb === 'start' && (slot.class === 'disk' || slot.proof !== 'given');
     if (isStorageLost || verb === 'suspend') this.kill(code, what);
-    else if (this.runs && lacksRoom(slot, code)) this.restart(slot, code, end.detail);
+    else if (isSpared(slot) && (this.runs || slot.isOptional)) {
+      if (ends) this.say(`${code}: ${what}`);
+      if (!ends || slot.failures >= MAX_KILLS - 1) this.setBack(slot, code, end.detail);
+    } else if (this.runs && lacksRoom(slot, code)) this.restart(slot, code, end.detail);
     else if (this.runs && hasMetLapse && this.slots.mayRestart(slot))
       this.beginRestart(slot, code, end.detail);
     else if (verb === 'stop' && this.runs && isVisible(slot)) this.say(`${code}: ${what}`);
@@ -220,16 +339,21 @@ export class GroupRun {
     this.say(why);
     slot.proof = 'due';
     for (const user of this.slots.withDependents(slot)) {
+      forgetSetbacks(user);
       if (user.state !== 'stopped') user.owed = 'stop';
     }
   }
 
   private started(slot: Slot, end: ActionEnd): void {
     this.watch(slot);
+    slot.failure = null;
+    slot.startedMs = this.now;
+    if (slot.origin === 'adopting') slot.origin = 'adopted';
     const again = slot.proof !== 'given';
     if (slot.proof === 'asked') slot.proof = 'given';
     if (again) return;
-    this.timings.set(slot.definition.name, timingsOf(this.options, slot.class, end));
+    if (isRequired(slot))
+      this.timings.set(slot.definition.name, timingsOf(this.options, slot.class, end));
     if (slot.class === 'disk') this.report({ kind: 'fenced', disk: slot.definition.name });
     if (this.slots.awaitsPowerFenced && isPowerFence(slot.definition)) {
       this.report({ kind: 'power-fenced', bootId: this.options.bootId });
@@ -253,8 +377,58 @@ export class GroupRun {
     slot.unclean ||= slot.class === 'application';
     // What is about to stop needs no repair. But no stop can end in order without its storage.
     if (slot.owed === 'stop' || (!this.runs && isVisible(slot))) return;
-    if (slot.class === 'address') this.repairAddresses(slot, code, detail);
+    if (isSpared(slot)) this.setBack(slot, code, detail);
+    else if (slot.class === 'address') this.repairAddresses(slot, code, detail);
     else this.restart(slot, code, detail, lastedMs);
+  }
+
+  private setBack(slot: Slot, code: string, detail: string): void {
+    if (!this.runs) return;
+    noteSetback(slot, { code, detail }, this.now);
+    for (const user of this.slots.withDependents(slot).filter(isSpared))
+      demandStop(user, this.slots);
+    // One line in the history tells of a whole series.
+    if (slot.setbacks === 1 && slot.next === null) this.report(repairOf(slot, code, detail));
+    this.announce(`${slot.definition.name} has failed, and is tried again: ${code}: ${detail}`);
+  }
+
+  private edit(wanted: readonly ResourceDefinition[]): void {
+    const before = this.definitions;
+    takeSettings(this.slots, wanted);
+    const mayBegin = this.runs && !touchesUnmanaged(this.slots, wanted);
+    this.deferredEdit = this.runs && !mayBegin ? wanted : null;
+    if (mayBegin) beginEdit(this.slots, wanted, { classOf, hasServed: this.hasServed });
+    if (!isEqual(before, this.definitions))
+      this.effects.push({ kind: 'redefined', resources: this.definitions });
+    for (const [at, slot] of this.slots.all.entries()) {
+      const hasChanged = !isEqual(before[at], slot.definition);
+      const waitsForRepair =
+        this.isRepairing && (slot.class === 'application' || slot.owed !== null);
+      const isWatched = slot.state === 'started' && !waitsForRepair;
+      if (hasChanged && isWatched) this.watch(slot);
+    }
+    if (this.slots.all.some(({ owed }) => owed === 'stop')) this.announce('a new definition');
+  }
+
+  private restartAsOrdered(slot: Slot): void {
+    for (const user of this.slots.withDependents(slot)) {
+      forgetSetbacks(user);
+      demandStop(user, this.slots);
+    }
+    // The operator knows whether it keeps data on an adopted mount.
+    if (!isRequired(slot) && slot.state === 'stopped') slot.origin = 'own';
+    this.announce(`restart of ${slot.definition.name}, as ordered`);
+  }
+
+  /** serving -> starting, if a required resource has to stop. */
+  private announce(detail: string): void {
+    const isEnding = ({ owed, state }: Slot) => owed === 'stop' || state === 'stopped';
+    if (!this.slots.all.filter(isRequired).some(isEnding))
+      this.effects.push({ kind: 'notice', detail });
+    else {
+      this.budget.endService(this.now);
+      this.enter('starting', detail);
+    }
   }
 
   /** What removed one address has probably removed the others too. So all are repaired, which harms no healthy one. */
@@ -272,6 +446,7 @@ export class GroupRun {
     if (incident === 'new') this.repairReport = repairOf(slot, code, detail);
     for (const one of this.slots.all) {
       if (one.state !== 'started' || one.unmanaged || !isVisible(one)) continue;
+      if (one.class === 'address' && !isRequired(one)) continue;
       if (one.class === 'address') one.owed ??= 'repair';
       this.effects.push({ kind: 'unwatch', resource: one.definition.name });
     }
@@ -318,7 +493,8 @@ export class GroupRun {
     // was never written, and a new process would serve it as durable (P3).
     for (const one of this.slots.storage) if (isInUse(one)) one.proof = 'due';
     for (const one of this.slots.withDependents(slot)) {
-      if (one.state !== 'stopped') one.owed = 'stop';
+      if (!isRequired(one)) demandStop(one, this.slots);
+      else if (one.state !== 'stopped') one.owed = 'stop';
       // During a stop, an application would acknowledge what it writes into the bare directory (P3).
       if (!isVisible(slot) && isVisible(one)) one.forced = true;
     }
@@ -339,6 +515,12 @@ export class GroupRun {
       if (['started', 'resuming', 'repairing'].includes(slot.state)) this.act(slot, 'suspend');
       const isStarting = slot.class === 'application' && slot.state === 'starting';
       if (isStarting && this.isPatient) this.holdAction(slot, true);
+      // It cannot fall silent, and the whole group would be killed for that.
+      const isBusy = slot.state === 'starting' || slot.state === 'stopping';
+      if (isBusy && !this.isPatient && !isRequired(slot) && slot.origin !== 'adopting') {
+        demandStop(slot, this.slots);
+        this.act(slot, 'kill');
+      }
     }
   }
 
@@ -360,12 +542,39 @@ export class GroupRun {
   private advance(): void {
     if (!this.suspended && this.followsLease) this.resumeWhatMay();
     if (this.isRepairing && this.runs) this.repairWhatMay();
-    if (this.phase === 'starting') this.startWhatMay();
+    if (this.followsLease) this.makeWay();
+    if (this.runs) this.startWhatMay();
     if (this.phase === 'stopping') this.stopWhatMay(this.slots.all);
     if (this.phase === 'killing') this.killWhatMay();
     if (this.runs || this.phase === 'down') return;
     for (const slot of this.kills.retries(this.now)) this.act(slot, 'kill');
     if (this.slots.all.every(isOver) && this.blockedBy === undefined) this.down();
+  }
+
+  /**
+   * A resource that the group can do without gets only a short time while a required one waits for it. After that, a
+   * restart in place goes ahead beside it. An optional one is killed if the group, a mount or an edit must wait.
+   */
+  private makeWay(): void {
+    const isDue = (slot: Slot) => !this.runs || slot.owed === 'stop' || slot.next !== null;
+    const required = this.slots.all.filter((slot) => isRequired(slot) && isDue(slot));
+    const inTheWay = this.slots.all.filter(
+      (slot) => !isRequired(slot) && isDue(slot) && !isOver(slot),
+    );
+    if (required.length === 0 || inTheWay.length === 0) {
+      this.makeWayMs = null;
+      return;
+    }
+    const hasFailed = this.ending !== null || required.some(({ unclean }) => unclean);
+    const untilMs = this.now + MAKE_WAY_MS[hasFailed ? 'afterFailure' : 'planned'];
+    this.makeWayMs = Math.min(this.makeWayMs ?? Infinity, untilMs);
+    if (this.now < this.makeWayMs) return;
+    const isStorageWaiting = !this.runs || !required.every(isVisible);
+    const isEditWaiting = required.some(({ next }) => next !== null);
+    for (const slot of inTheWay) {
+      const mustEnd = isStorageWaiting || (isEditWaiting && slot.next !== null);
+      if (mustEnd && slot.isOptional && slot.state !== 'killing') this.act(slot, 'kill');
+    }
   }
 
   /**
@@ -384,10 +593,18 @@ export class GroupRun {
   private startWhatMay(): void {
     const ending = this.slots.all.filter(({ owed }) => owed === 'stop');
     this.stopWhatMay(ending);
-    if (ending.length > 0) return;
+    for (const slot of ending.filter(isSpared)) {
+      const isNextTry = isGivenUp(slot) && slot.state === 'failed' && slot.retryMs === null;
+      if (isNextTry) this.act(slot, 'kill');
+    }
+    if (ending.some(isRequired)) return;
+    this.askForProof();
+    if (completeEdit(this.slots, classOf))
+      this.effects.push({ kind: 'redefined', resources: this.definitions });
     this.proveStorage();
     const proven = this.slots.storage.every(({ proof }) => proof === 'given');
     for (const slot of this.slots.all) {
+      if (!this.slots.mayBegin(slot)) continue;
       if (slot.state === 'stopped' && !slot.prepared) {
         if (this.slots.needsAre(slot, (need) => need.prepared)) this.act(slot, 'prepare');
       }
@@ -402,14 +619,28 @@ export class GroupRun {
       if (slot.class === 'application' && !proven) continue;
       this.act(slot, 'start');
     }
-    if (this.slots.every('started') && this.mayShow() && !this.slots.awaitsPowerFenced)
-      this.serving();
+    const isReady = this.slots.areUp && this.mayShow() && !this.slots.awaitsPowerFenced;
+    if (isReady && this.phase === 'starting') this.serving();
+  }
+
+  /** An adoption comes first. It would mistake the `start` of the proof for its own. */
+  private askForProof(): void {
+    const ended = this.slots.all.filter((slot) => slot.wantsProof && slot.state === 'stopped');
+    if (ended.length === 0 || this.slots.awaitsAdoption) return;
+    for (const slot of ended) slot.wantsProof = false;
+    if (ended.every(({ next }) => next === 'removed')) return;
+    for (const slot of this.slots.storage) if (isInUse(slot)) slot.proof = 'due';
   }
 
   private serving(): void {
+    this.hasServed = true;
     this.budget.beginService(this.now);
     this.enter('serving', '');
     this.report({ kind: 'serving', timings: [...this.timings.values()].flat() });
+    if (!this.slots.awaitsAdoption) return;
+    this.slots.awaitsAdoption = false;
+    this.effects.push({ kind: 'adopted' });
+    this.startWhatMay();
   }
 
   private mayShow(): boolean {
@@ -421,7 +652,11 @@ export class GroupRun {
     const mayThaw = this.isPatient && isGroupStopping && this.slots.areAddressesSilent;
     for (const slot of slots) {
       const afterFailure = slot.owed === 'stop' || this.ending !== null;
-      const verb = this.slots.nextEnding(slot, { afterFailure, mayThaw });
+      const goesAhead =
+        isVisible(slot) && isRequired(slot) && this.now >= (this.makeWayMs ?? Infinity);
+      const waitsFor = (user: Slot) =>
+        isGroupStopping || (user.owed === 'stop' && (isRequired(user) || !goesAhead));
+      const verb = this.slots.nextEnding(slot, { afterFailure, mayThaw, waitsFor });
       if (verb !== null) this.act(slot, verb);
       // A restart cannot end without a lease anyway. So its stop waits for the thaw, and is not killed for that.
       const waits = !isGroupStopping && this.isPatient && this.slots.stopsAboveAFreeze(slot);
@@ -476,7 +711,9 @@ export class GroupRun {
     this.effects.push({ kind: 'lease', verb: 'end' });
     // `stopped` comes first: with it in the log the next owner need not wait for this lease.
     if (this.slots.areHarmless) {
-      this.report({ kind: 'stopped', clean: !this.slots.all.some(({ unclean }) => unclean) });
+      // An optional resource is never told that its data are in order.
+      const clean = this.slots.all.every(({ unclean, isOptional }) => !unclean || isOptional);
+      this.report({ kind: 'stopped', clean });
     }
     const failed = this.ending;
     if (failed !== null && !NOT_REPORTED.includes(failed.code)) {

@@ -22,7 +22,8 @@ const BY_HAND = { count: 10, windowMs: 60_000 } as const;
 type Incident = { readonly sinceMs: Millis; repairs: number };
 
 export class RepairBudget {
-  private readonly allowed: RunOptions['restarts'];
+  /** An edit may change it. */
+  allowed: RunOptions['restarts'];
   private servedMs: Millis = 0;
   /** Infinity: the group does not serve. */
   private servesSinceMs: Millis = Infinity;

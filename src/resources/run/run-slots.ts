@@ -1,14 +1,42 @@
 /** The resources of one run: their states, their dependencies, and the order in which they end. */
+import type { ResourceFailure } from '../../cluster/command.ts';
 import type { ResourceClass, ResourceDefinition } from '../../cluster/definition.ts';
+import { optionalIn } from '../../cluster/edit.ts';
 import { isPowerFence } from '../../cluster/power-duty.ts';
 import { needsFencedStorage } from '../../cluster/up-to.ts';
 import { assert } from '../../lib/assert.ts';
+import type { Millis } from '../../lib/ids.ts';
 import { MAX_KILLS } from '../../planner/stop-budget.ts';
-import type { ActionEnd, ActionVerb, RunOptions, RunResourceState } from './run-types.ts';
+import type {
+  ActionEnd,
+  ActionVerb,
+  Inheritance,
+  RunOptions,
+  RunResourceState,
+} from './run-types.ts';
 
 export type Slot = {
-  readonly definition: ResourceDefinition;
-  readonly class: ResourceClass;
+  /** It starts and stops by this one. */
+  definition: ResourceDefinition;
+  class: ResourceClass;
+  /** What an edit wants of it, once it has stopped. */
+  next: ResourceDefinition | 'removed' | null;
+  /** It has `critical: false`, and no critical resource needs it. */
+  isOptional: boolean;
+  /** An edit has brought it, and it has not run for `TRIAL_MS` yet (`setbacks.ts`). */
+  trial: 'added' | 'changed' | null;
+  /** Its last failure that has spared the rest of the group. A start ends it. */
+  failure: ResourceFailure | null;
+  /** Such failures in a row. */
+  setbacks: number;
+  /** The next try waits until then. Null: it waits for no pause. Infinity: it waits for an operator. */
+  retryMs: Millis | null;
+  /** Null: it has ended since, or never started. */
+  startedMs: Millis | null;
+  /** `adopting`, then `adopted`: an earlier daemon has started it. `own`: this one starts it. */
+  origin: 'own' | 'adopting' | 'adopted';
+  /** Applications only: the storage must give its proof when this one has ended. */
+  wantsProof: boolean;
   state: RunResourceState;
   /** Already prepared, or in need of no preparation. */
   prepared: boolean;
@@ -74,40 +102,34 @@ const LAST_VISIBLE_RANK = LOSS_RANK.application;
 
 type SlotsOptions = Pick<RunOptions, 'group' | 'resources' | 'classOf'>;
 
+type EndingOptions = Record<'afterFailure' | 'mayThaw', boolean> & {
+  readonly waitsFor: (user: Slot) => boolean;
+};
+
 export class Slots {
-  readonly all: readonly Slot[];
+  all: readonly Slot[];
   /** The log does not name this epoch as a target of the power fence yet. So nothing may rely on the fence. */
   awaitsPowerFenced: boolean;
+  /** Until the group serves again, only what an earlier daemon has started may get a `start`, which adopts it. */
+  awaitsAdoption = false;
   private readonly group: string;
 
   constructor({ group, resources, classOf }: SlotsOptions) {
     this.group = group;
     this.awaitsPowerFenced = resources.some(isPowerFence);
-    this.all = resources.map((definition) => {
-      const kind = classOf(definition);
-      return {
-        definition,
-        class: kind,
-        state: 'stopped',
-        prepared: !needsPreparation(kind),
-        touched: false,
-        unclean: false,
-        forced: false,
-        failures: 0,
-        code: null,
-        detail: null,
-        unmanaged: false,
-        awaitsRoom: false,
-        hold: 'never',
-        owed: null,
-        proof: 'given',
-      };
-    });
+    this.all = resources.map((definition) => newSlot(definition, classOf(definition)));
+    const optional = optionalIn(resources);
+    for (const slot of this.all) slot.isOptional = optional.includes(slot.definition.name);
   }
 
-  adopt(): void {
+  adopt({ dispensable = [], idle = [] }: Inheritance): void {
     this.awaitsPowerFenced = false;
+    this.awaitsAdoption = true;
     for (const slot of this.all) {
+      const { name } = slot.definition;
+      if (dispensable.includes(name) && !slot.isOptional) slot.trial = 'added';
+      if (idle.includes(name)) continue;
+      slot.origin = 'adopting';
       slot.prepared = true;
       slot.touched = true;
     }
@@ -119,14 +141,32 @@ export class Slots {
       if (slot.state === 'stopped' && slot.touched) slot.state = 'failed';
   }
 
+  has(name: string): boolean {
+    return this.all.some(({ definition }) => definition.name === name);
+  }
+
+  /** Nothing but its dependencies and the lease keep it from being prepared and started. */
+  mayBegin(slot: Slot): boolean {
+    if (slot.state !== 'stopped' && slot.state !== 'prepared') return false;
+    if (slot.next !== null || slot.owed === 'stop' || slot.retryMs !== null) return false;
+    if (this.awaitsAdoption) return slot.origin === 'adopting';
+    if (slot.unmanaged && slot.failure !== null) return false;
+    return slot.touched || this.all.every(({ next }) => next === null);
+  }
+
   named(name: string): Slot {
     const slot = this.all.find((candidate) => candidate.definition.name === name);
     assert(slot !== undefined, `group ${this.group} has no resource ${name}`);
     return slot;
   }
 
-  every(state: RunResourceState): boolean {
-    return this.all.every((slot) => slot.state === state);
+  /** All that the group needs to serve has started, and no adoption is open. */
+  get areUp(): boolean {
+    const isUp = ({ state, owed }: Slot) => state === 'started' && owed !== 'stop';
+    return this.all.every(
+      (slot) =>
+        (isUp(slot) || !isRequired(slot)) && (slot.origin !== 'adopting' || isGivenUp(slot)),
+    );
   }
 
   needsAre(slot: Slot, holds: (need: Slot) => boolean): boolean {
@@ -136,7 +176,8 @@ export class Slots {
   mayLeanOn(slot: Slot): boolean {
     return this.needsAre(slot, (need) => {
       if (this.awaitsPowerFenced && isPowerFence(need.definition)) return false;
-      return need.state === 'started';
+      if (slot.origin === 'adopting' && !isRequired(need)) return true;
+      return need.state === 'started' && need.owed !== 'stop';
     });
   }
 
@@ -207,10 +248,11 @@ export class Slots {
    *
    * - `afterFailure`: the start of an application may wait in vain for what has failed.
    * - `mayThaw`: a frozen application may run again for its stop, although the lease has lapsed.
+   * - `waitsFor`: whether a resource that needs this one must end first.
    */
   nextEnding(
     slot: Slot,
-    { afterFailure, mayThaw }: Record<'afterFailure' | 'mayThaw', boolean>,
+    { afterFailure, mayThaw, waitsFor }: EndingOptions,
   ): 'stop' | 'kill' | null {
     const { state, definition } = slot;
     if (isOver(slot) || ['stopping', 'killing'].includes(state)) return null;
@@ -219,15 +261,20 @@ export class Slots {
     const interrupts =
       slot.detail !== null ||
       slot.hold === 'held' ||
-      (afterFailure && slot.class === 'application');
+      ((afterFailure || !isRequired(slot)) && slot.class === 'application');
     if (state === 'starting' && !interrupts) return null;
     if (slot.forced) return 'kill';
     if (slot.class === 'application' && state === 'suspending') return null;
     // A stop thaws the application (P5).
     if (slot.class === 'application' && (state === 'suspended' || slot.hold === 'held') && !mayThaw)
       return null;
-    const users = this.all.filter((other) => other.definition.needs.includes(definition.name));
-    if (!users.every(isOver)) return null;
+    // A restart may go ahead of an optional resource. So storage cannot rely on its direct users to wait for that.
+    const users = isVisible(slot)
+      ? this.all.filter((other) => other.definition.needs.includes(definition.name))
+      : this.withDependents(slot).filter((other) => other !== slot);
+    // In an edit, old and new definitions may need each other.
+    const isCircle = (user: Slot) => user.next !== null && this.withDependents(user).includes(slot);
+    if (users.some((user) => !isOver(user) && waitsFor(user) && !isCircle(user))) return null;
     // Storage cannot stop in order below a process that is left, or below a mount that was only detached.
     const holds = (one: Slot) => (isVisible(one) ? isGivenUp(one) : one.forced);
     return !isVisible(slot) && this.withDependents(slot).some(holds) ? 'kill' : 'stop';
@@ -283,6 +330,35 @@ export class Slots {
   }
 }
 
+export function newSlot(definition: ResourceDefinition, kind: ResourceClass): Slot {
+  return {
+    definition,
+    class: kind,
+    next: null,
+    isOptional: false,
+    trial: null,
+    failure: null,
+    setbacks: 0,
+    retryMs: null,
+    startedMs: null,
+    origin: 'own',
+    wantsProof: false,
+    state: 'stopped',
+    prepared: !needsPreparation(kind),
+    touched: false,
+    unclean: false,
+    forced: false,
+    failures: 0,
+    code: null,
+    detail: null,
+    unmanaged: false,
+    awaitsRoom: false,
+    hold: 'never',
+    owed: null,
+    proof: 'given',
+  };
+}
+
 /** any state -> `WAITING_FOR[verb]` */
 export function begin(slot: Slot, verb: ActionVerb): void {
   slot.state = WAITING_FOR[verb];
@@ -305,6 +381,13 @@ export function succeed(slot: Slot, verb: ActionVerb, { byForce = false }: Actio
   slot.hold = 'never';
   slot.failures = 0;
   slot.unclean ||= byForce;
+  slot.startedMs = null;
+  slot.origin = slot.origin !== 'own' && slot.unclean ? 'adopted' : 'own';
+}
+
+/** The group does not serve while this resource is down. */
+export function isRequired({ isOptional, trial, next }: Slot): boolean {
+  return !isOptional && trial !== 'added' && next !== 'removed';
 }
 
 export function isVisible(slot: Slot): boolean {

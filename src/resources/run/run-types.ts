@@ -1,5 +1,5 @@
 /** The events and effects of a `GroupRun`. They are plain data, so a trace can record and replay them. */
-import type { Command } from '../../cluster/command.ts';
+import type { Command, ResourceFailure } from '../../cluster/command.ts';
 import type { ResourceClass, ResourceDefinition } from '../../cluster/definition.ts';
 import type { Epoch, GroupId, Millis, NodeId } from '../../lib/ids.ts';
 
@@ -39,9 +39,29 @@ export type ActionEnd = {
   readonly isFrozen?: true;
 };
 
+/** What an earlier daemon knew of the resources without which the group serves. Missing: there are none. */
+export type Inheritance = {
+  readonly dispensable?: readonly string[] | undefined;
+  /** Those of them that were down. */
+  readonly idle?: readonly string[] | undefined;
+};
+
+/** How far an edit or a restart has come. */
+export type RunOutcome =
+  | { readonly kind: 'pending' | 'done' }
+  | { readonly kind: 'failed'; readonly failure: ResourceFailure };
+
 export type RunEvent =
   /** `adopts`: an earlier daemon has started the resources. None needs preparation, and a kill covers all. */
-  | { readonly kind: 'begin'; readonly adopts?: true }
+  | ({ readonly kind: 'begin'; readonly adopts?: true } & Inheritance)
+  /** The group has a new definition with the same storage. */
+  | {
+      readonly kind: 'edit';
+      readonly resources: readonly ResourceDefinition[];
+      readonly restarts: RunOptions['restarts'];
+    }
+  /** An operator wants this resource restarted, with all that needs it. */
+  | { readonly kind: 'restart-resource'; readonly resource: string }
   | {
       readonly kind: 'action-done';
       readonly resource: string;
@@ -92,6 +112,12 @@ export type RunEffect =
    * A hold ends with its action.
    */
   | { readonly kind: 'hold-action'; readonly resource: string; readonly isHeld: boolean }
+  /** `GroupRun.definitions` has changed. It comes before the first action that relies on the change. */
+  | { readonly kind: 'redefined'; readonly resources: readonly ResourceDefinition[] }
+  /** Each resource of the earlier daemon is adopted or down. From here on, a `start` is a real one. */
+  | { readonly kind: 'adopted' }
+  /** For the log: something has happened that leaves the phase as it is. */
+  | { readonly kind: 'notice'; readonly detail: string }
   | { readonly kind: 'watch'; readonly resource: string }
   | { readonly kind: 'unwatch'; readonly resource: string }
   | { readonly kind: 'propose'; readonly command: Command }
@@ -126,4 +152,10 @@ export type RunResource = {
   readonly detail?: string;
   /** Under maintenance. */
   readonly unmanaged: boolean;
+  /** The group serves without it. */
+  readonly isDispensable?: true;
+  /** Why it is down and waits for its next try. */
+  readonly failure?: ResourceFailure;
+  /** Storage only: it is in use, and checks its writes before an application starts again. */
+  readonly isProving?: true;
 };

@@ -125,6 +125,8 @@ export type Service = {
   launchOptions?(site: Site, setup: Setup, logLimitBytes: number): Promise<readonly string[]>;
   /** A command that prints how many bytes of log the running server would replay after a crash now. */
   pendingLogQuery?(site: Site): readonly string[];
+  /** The signal or the command that makes the running server read its settings again. Missing: it has neither. */
+  reload?(site: Site): string | readonly string[];
   /** Before a planned stop: makes the running server write what its shutdown would have to write. */
   flush?(site: Site, setup: Setup): Promise<void>;
   /** Removes what a start has left outside the server's processes. Each stop calls it after they have ended. */

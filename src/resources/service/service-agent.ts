@@ -174,6 +174,16 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
     return { ...finding, status: 190, detail };
   }
 
+  readonly reload = this.verb(async (action) => {
+    const [definition, context] = this.#asApplication(action);
+    const how = this.#service.reload?.(siteOf(action));
+    if (how === undefined) return await this.#applications.reload(definition, context);
+    const prefix = this.#userPrefix ?? (await this.#lookUpUser());
+    const reload = typeof how === 'string' ? how : [...prefix, ...how];
+    const parameters = { ...definition.parameters, reload };
+    return await this.#applications.reload({ ...definition, parameters }, context);
+  });
+
   readonly flush = this.verb(async (action) => {
     await this.#service.flush?.(siteOf(action), await this.#setupOutsideStart(action));
     return OK;

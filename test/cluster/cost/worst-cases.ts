@@ -108,6 +108,8 @@ const unrecorded = {
 const recording = applyAll(unrecorded, { kind: 'set-level', level: FEATURE_LEVEL });
 const service = { group: 'g1', resource: 'db' };
 const record = { identity: '7', version: '', accounts: [] };
+const editor = { group: 'g1', expectedEpoch: 2, node: 'n2' };
+const servingData = applyAll(recording, { kind: 'serving', ...editor, timings: [] });
 const recorded = applyAll(recording, {
   kind: 'record-data',
   ...service,
@@ -187,6 +189,9 @@ export const WORST_CASES: Cases = {
   'record-data': [[recording, { ...service, expectedEpoch: 2, node: 'n2', record }]],
   'stamp-data': [[recorded, { ...service, expectedEpoch: 2, identity: '7', stamp: { atMs: 1 } }]],
   'judge-restart': [[recorded, { ...service, expectedEpoch: 2, unsafe: 'a local tablespace' }]],
+  edited: [[recorded, { ...editor, revision: 1, failure: null, hasLeftovers: false }]],
+  'order-resource': [[servingData, { ...service, verb: 'restart', by }]],
+  'order-done': [[recorded, { ...service, expectedEpoch: 2, id: 1, failure: null }]],
   'accept-data': [[recording, { ...service, mayBeEmpty: true, by }]],
   'forget-failures': [[busy, { subject: { kind: 'node', node: 'n1' }, throughEpoch: 1, by }]],
   'clear-location-preference': [[busy, { group: 'g1', by }]],

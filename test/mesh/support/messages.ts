@@ -154,6 +154,17 @@ export function everyCommand(): readonly Command[] {
       record: { identity: '7', version: '15', accounts: ['postgres=104:110'] },
     },
     { kind: 'accept-data', group: 'ledger', resource: 'db', mayBeEmpty: false, by: 'root' },
+    {
+      kind: 'edited',
+      group: 'ledger',
+      expectedEpoch: 3,
+      node: 'node1',
+      revision: 2,
+      failure: { resource: 'exporter', code: 'APPLICATION_EXITED', detail: 'status 1' },
+      hasLeftovers: false,
+    },
+    { kind: 'order-resource', group: 'ledger', resource: 'db', verb: 'reload', by: 'root' },
+    { kind: 'order-done', group: 'ledger', expectedEpoch: 3, resource: 'db', id: 1, failure: null },
     { kind: 'set-up-to', group: 'ledger', resource: 'data', by: 'root' },
     {
       kind: 'forget-failures',

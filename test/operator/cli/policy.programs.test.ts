@@ -303,6 +303,16 @@ it.each([
   ['start ledger --no-wait', 'startGroup', 'ledger'],
   ['stop ledger --no-wait', 'stopGroup', 'ledger'],
   ['restart ledger --no-wait', 'restartGroup', 'ledger'],
+  [
+    'restart ledger app --no-wait',
+    'orderResource',
+    { group: 'ledger', resource: 'app', verb: 'restart' },
+  ],
+  [
+    'reload ledger app --no-wait',
+    'orderResource',
+    { group: 'ledger', resource: 'app', verb: 'reload' },
+  ],
   ['reboot node1 --cancel', 'cancelReboot', 'node1'],
 ])('%s gives its own order', async (words, ...order) => {
   expect((await ask(...words.split(' '))).code).toBe(0);

@@ -234,3 +234,23 @@ describe('no fence and no order is lost', () => {
     ]);
   });
 });
+
+test('critical=false is carried over, and its threshold does not become that of the database', () => {
+  const { groups, notes } = cluster(
+    'primitive database systemd:shop-database op monitor interval=20s start-delay=5s',
+    'primitive reports systemd:shop-reports meta critical=false migration-threshold=1 multiple-active=block',
+    'group shop database reports',
+  );
+  expect(groups[0].restarts).toBeUndefined();
+  expect(groups[0].resources.map(({ critical }: { critical?: boolean }) => critical)).toEqual([
+    undefined,
+    false,
+  ]);
+  expect(notes).toEqual([
+    { id: 'database', advice: 'These attributes are not carried over: start-delay.' },
+    {
+      id: 'reports',
+      advice: 'These attributes are not carried over: migration-threshold, multiple-active.',
+    },
+  ]);
+});

@@ -260,6 +260,11 @@ export class FakeDaemon implements Daemon {
     return this.#answer(null);
   }
 
+  orderResource(request: unknown, by: string) {
+    this.asked.push(['orderResource', request, by]);
+    return this.#answer({ epoch: 1, id: 1 });
+  }
+
   acceptData(request: unknown, by: string): Promise<Answer<null>> {
     this.asked.push(['acceptData', request, by]);
     return this.#answer(null);

@@ -38,6 +38,7 @@ export function begin(
   visibleFromMs = 0,
   resources: readonly ResourceDefinition[] = RESOURCES,
   restarts = 1,
+  how: { readonly adopts?: true } = {},
 ): { run: GroupRun; effects: readonly RunEffect[] } {
   const run = new GroupRun({
     group: 'g',
@@ -50,7 +51,7 @@ export function begin(
     restarts: { count: restarts, windowMs: 1_000 },
     killTimeoutMs: 1_000,
   });
-  return { run, effects: run.step({ kind: 'begin' }, 0) };
+  return { run, effects: run.step({ kind: 'begin', ...how }, 0) };
 }
 
 export function acts(effects: readonly RunEffect[]): string[] {

@@ -167,7 +167,7 @@ export const RESOURCE_AGENT_CONTRACT: readonly Clause[] = [
       await isRunning(later, true);
       // P3: the later agent may have missed a lost write, so it must not vouch for the mount.
       if (lab.definition.type === 'filesystem')
-        equal((await act(later, 'start')).code, 'OWNER_RESTARTED');
+        equal((await act(later, 'start')).code, 'MOUNT_ADOPTED');
       // Not `stop`: the earlier agent still lives here, and may keep a mount busy.
       await succeeds(later, 'kill');
       await isRunning(later, false);

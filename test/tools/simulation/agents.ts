@@ -471,7 +471,10 @@ export class ApplicationAgent extends SimulatedAgent {
     });
   }
 
-  protected async up({ name }: ResourceDefinition, context: ActionContext): Promise<Outcome> {
+  protected async up(
+    { name, parameters }: ResourceDefinition,
+    context: ActionContext,
+  ): Promise<Outcome> {
     const { kernel } = this.options;
     const { group, epoch } = context;
     const key = `${group}/${name}`;
@@ -493,6 +496,7 @@ export class ApplicationAgent extends SimulatedAgent {
       ended: (how, isWedged) => this.options.ended(group, how, isWedged),
     });
     kernel.applications.set(key, ledger);
+    kernel.commands.set(key, String(parameters['command'] ?? ''));
     ledger.start();
     this.options.shown(group);
     return OK;
@@ -517,8 +521,12 @@ export class ApplicationAgent extends SimulatedAgent {
   }
 
   /** The probe goes to the group's address, and reads from its disk. */
-  protected async probe({ name }: ResourceDefinition, { group, signal }: ActionContext) {
+  protected async probe(
+    { name, parameters }: ResourceDefinition,
+    { group, signal }: ActionContext,
+  ) {
     const { clock, kernel, illness, isStoragePaused } = this.options;
+    if (String(parameters['readiness']).includes('typo')) return REFUSED;
     const probes = kernel.applications.get(`${group}/${name}`)?.probes;
     const miss = probes?.misses.shift();
     if (miss === 'silent' || illness().hangs) await clock.after(FOREVER_MS, signal);

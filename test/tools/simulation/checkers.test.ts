@@ -7,6 +7,7 @@ import { packKey } from '../../../src/fencing/protocol/key.ts';
 import { QUORATE } from '../../operator/server/fake-daemon.ts';
 import { TIMEOUTS } from '../../planner/a-plan.ts';
 import { whyUnsettled } from './checkers/configuration.ts';
+import { whyUnfollowed } from './checkers/edits.ts';
 import { checkHolders } from './checkers/holders.ts';
 import { Checkers } from './checkers/index.ts';
 import { JournalChecker } from './checkers/journals.ts';
@@ -496,4 +497,18 @@ describe('power fence', () => {
     checkers.power.alive('g', ['node1', 'node2']);
     expect(told).toEqual(['one fenced application: node1 and node2: g/app exists on both']);
   });
+});
+
+it('a resource that an edit has left behind, or that runs by an old definition', () => {
+  const setting = { name: 'g', paths: ['a'], target: {} };
+  const definition = groupOf(setting, { preferred: [], nodes: [], address: '10.3.0.1/24' });
+  const why = (host: string, commands: Record<string, string>) =>
+    whyUnfollowed({ definition, owner: 'node1' }, [
+      { host, commands: new Map(Object.entries(commands)) },
+    ]);
+  expect(why('node1', { 'g/ip': '', 'g/app': '' })).toBeNull();
+  expect(why('node1', { 'g/ip': '', 'g/app': 'old' })).toBe(
+    'node1 runs g/app old, g/ip, and not g/app, g/ip',
+  );
+  expect(why('node2', { 'g/exporter': '' })).toBe('node2 runs g/exporter, and not nothing');
 });

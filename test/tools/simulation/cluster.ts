@@ -491,6 +491,13 @@ export class Cluster {
       `${group}/ip`,
       this.answering(group).map((one) => ({ host: one.name, isExcused: one.mayAnswer(group) })),
     );
+    const second = `${group}/second`;
+    visible.address(
+      second,
+      this.machines
+        .filter(({ kernel }) => kernel?.answers(second))
+        .map((machine) => ({ host: machine.name, isExcused: machine.mayAnswer(group) })),
+    );
     visible.application(
       `${group}/app`,
       this.running(group).map((machine) => ({

@@ -3,6 +3,7 @@
 import { describe, expect, it } from 'vitest';
 import { Cluster, INTERCONNECTS } from './cluster.ts';
 import { claimTaken } from './faults/claims.ts';
+import { editFaults } from './faults/edits.ts';
 import { serviceDataFaults } from './faults/service-data.ts';
 import { volumeFaults } from './faults/volumes.ts';
 import { witnessFaults } from './faults/witness.ts';
@@ -82,8 +83,14 @@ describe('a calm cluster', () => {
 });
 
 describe('a fault', () => {
-  // The tests of the witness, of volumes, of service data and of claims show the effects of the other faults.
-  const others = [...witnessFaults, ...volumeFaults, ...serviceDataFaults, claimTaken];
+  // The tests of the witness, of volumes, of service data, edits and claims show the effects of the other faults.
+  const others = [
+    ...witnessFaults,
+    ...volumeFaults,
+    ...serviceDataFaults,
+    ...editFaults,
+    claimTaken,
+  ];
   it.each(FAULTS.filter((fault) => !others.includes(fault)))(
     'that strikes is seen: $name',
     async ({ begin }) => {

@@ -30,6 +30,8 @@ export class Kernel {
   readonly #lingering = new Map<string, readonly Mount[]>();
   /** By group/resource. */
   readonly applications = new Map<string, Ledger>();
+  /** By group/resource: the command of its last start. */
+  readonly commands = new Map<string, string>();
   /** Those that are up, by the epoch that made them. */
   readonly addresses = new Map<string, Epoch>();
   /** Each is called when the clients' link loses its carrier, as netlink tells it. */
@@ -113,6 +115,13 @@ export class Kernel {
       if (key.startsWith(`${group}/`) && application.isAlive) return true;
     }
     return false;
+  }
+
+  /** By group/resource: the living applications with their commands, and the addresses that are up. */
+  running(): ReadonlyMap<string, string> {
+    const alive = [...this.applications].flatMap(([key, { isAlive }]) => (isAlive ? key : []));
+    const keys = [...alive, ...this.addresses.keys()];
+    return new Map(keys.map((key) => [key, this.commands.get(key) ?? '']));
   }
 
   kill(application: string): void {

@@ -10,9 +10,11 @@ import './engine.ts';
 import type { Millis } from '../../../src/lib/ids.ts';
 import { clusterStatus } from '../../../src/operator/view/status.ts';
 import { whatIf } from '../../../src/operator/what-if/what-if.ts';
+import { LONGEST_PAUSE_MS } from '../../../src/resources/run/setbacks.ts';
 import { healthy } from './agents.ts';
 import { snapshotOf } from './checkers/answers.ts';
 import { whyUnsettled } from './checkers/configuration.ts';
+import { whyUnfollowed } from './checkers/edits.ts';
 import { Cluster, INTERCONNECTS, type Violation } from './cluster.ts';
 import type { Effect } from './effects.ts';
 import { CHANGES_OF_MEMBERS, declareRepaired, setMode, setRole } from './faults/operators.ts';
@@ -182,6 +184,7 @@ class History {
     await this.#volumesWork();
     await this.#membersSettle();
     if (!(await this.#served(groups, LIVE_LIMIT_MS))) this.#broken('is not served in the end');
+    await this.#editsSettle();
     const before = this.#epochs();
     await this.#pass(() => false, CALM_MS);
     const after = this.#epochs();
@@ -207,6 +210,24 @@ class History {
       cluster.checkers.reservations.judge(held);
       cluster.checkers.reservations.judgeOlderKeys(held, registrations.values(), dangers);
     }
+  }
+
+  /** An optional resource may be in its longest pause. */
+  async #editsSettle(): Promise<void> {
+    const why = (): string | undefined => {
+      const { machines } = this.#cluster;
+      const running = machines.map(({ name, kernel }) => ({
+        host: name,
+        commands: kernel?.running() ?? new Map(),
+      }));
+      const groups = Object.values(this.#cluster.leader()?.driver.replica.state.groups ?? {});
+      return groups
+        .filter(({ revision }) => revision > 1)
+        .flatMap((group) => whyUnfollowed(group, running) ?? [])[0];
+    };
+    const limitMs = LIVE_LIMIT_MS + LONGEST_PAUSE_MS;
+    if ((await this.#pass(() => why() === undefined, limitMs)) || this.#isBroken) return;
+    this.#cluster.report('edits settle', 'world', why() ?? '');
   }
 
   async #membersSettle(): Promise<void> {

@@ -390,6 +390,25 @@ const SCENARIOS = {
       'isolated',
     ],
   },
+  edits: {
+    ...patient,
+    faults: [
+      'edit',
+      'resource-restarted',
+      'helper-dies',
+      'application-dies',
+      'power-loss',
+      'daemon-killed',
+      'daemon-restarted',
+      'guardian-killed',
+      'isolated',
+      'write-error',
+      'start-slow',
+      'start-fails',
+      'stop-hangs',
+      'move',
+    ],
+  },
   'rival groups': {
     ...small,
     faults: [

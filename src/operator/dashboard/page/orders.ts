@@ -43,6 +43,8 @@ export async function act(
         verb: `${GROUP_VERBS[action].label} it`,
         run: (reason) => order(`/v1/groups/${group}/${action}`, {}, reason),
       });
+    case 'resource':
+      return orderResource(status.data, group);
     case 'output':
       return await output(status.data, group);
     case 'edit':
@@ -90,6 +92,23 @@ const GROUP_VERBS = {
     consequence: 'stops, and its definition is deleted. The data on its disks are not touched.',
   },
 };
+
+function orderResource({ groups }: ClusterStatus, group: string): void {
+  const names = groups
+    .find((known) => known.group === group)
+    ?.resources.map(({ resource }) => resource);
+  const select = (values: readonly string[]) =>
+    h('select', {}, ...values.map((value) => h('option', { value }, value))) as HTMLSelectElement;
+  const [resource, verb] = [select((names ?? []).toReversed()), select(['reload', 'restart'])];
+  confirmOrder({
+    title: `Reload or restart a resource of ${group}`,
+    consequence: 'A restart includes the resources that depend on it. The others run on.',
+    verb: 'Do it',
+    choice: h('div', {}, h('label', {}, 'Resource', resource), h('label', {}, 'Action', verb)),
+    run: (reason) =>
+      order(`/v1/groups/${group}/orders`, { resource: resource.value, verb: verb.value }, reason),
+  });
+}
 
 const CONSEQUENCES = {
   node: {
@@ -156,7 +175,7 @@ async function edit(group: string): Promise<void> {
     show(
       changes,
       lines.join('\n') || 'Nothing differs.',
-      interrupts ? `\nThis restarts ${group}, and interrupts its clients.` : '',
+      interrupts ? `\nThis may interrupt the clients of ${group}.` : '',
     );
     show(byId('confirm'), 'Apply');
     return !dryRun;

@@ -91,9 +91,14 @@ function insideView(facts: Facts, status: GroupStatus, epoch: string) {
   const { group, mode, unmanaged = [] } = status;
   const isOwn = (one: { group: string | null }) => one.group === group;
   const resources = status.resources.map(({ resource, type, state, code, detail }) => {
-    const words = [state, code, detail, unmanaged.includes(resource) && 'in maintenance'].filter(
-      Boolean,
-    );
+    const { verb, failure } = status.orders?.[resource] ?? {};
+    const words = [
+      state,
+      code,
+      detail,
+      unmanaged.includes(resource) && 'in maintenance',
+      failure && `its last ${verb} failed: ${failure.detail || failure.code}`,
+    ].filter(Boolean);
     return h(
       'li',
       {},
@@ -112,6 +117,9 @@ function insideView(facts: Facts, status: GroupStatus, epoch: string) {
     may(user, 'move', group) ? button('output', 'Output') : '',
     mayInterrupt && status.owner !== null ? button('restart', 'Restart', refusal) : '',
     mayInterrupt ? button('stop', 'Stop', refusal) : '',
+    may(user, 'move', group) && status.phase === 'serving'
+      ? button('resource', 'One resource…', refusal)
+      : '',
     may(user, 'define', group) ? button('edit', 'Edit', refusal) : '',
     may(user, 'define', group) ? button('delete', 'Delete', refusal) : '',
   ];

@@ -131,6 +131,20 @@ export class ApplicationAgent extends BaseAgent<typeof applicationSchema> {
     return path === null ? null : [{ kind: 'freeze-cgroup', path }];
   };
 
+  readonly reload = this.verb(async (action) => {
+    const { reload } = action.parameters;
+    const run = this.#running.get(keyOf(action));
+    // SIGHUP would end a program that does not expect it.
+    if (reload === undefined) return failed('RELOAD_UNSUPPORTED', 'no signal or command is known');
+    if (run?.isAlive() !== true) return failed('RELOAD_FAILED', 'it does not run');
+    if (typeof reload === 'string') {
+      run.signalMain(reload as NodeJS.Signals);
+      return OK;
+    }
+    const refusal = await run.command(reload, action.startTimeoutMs * PART, action);
+    return refusal === null ? OK : failed('RELOAD_FAILED', refusal);
+  });
+
   protected async onPreflight(action: ApplicationAction): Promise<Outcome> {
     const key = keyOf(action);
     const running = this.#running.get(key);

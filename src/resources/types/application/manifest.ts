@@ -12,6 +12,9 @@ export const applicationSchema = z
     'pid-file': absolutePath.optional(),
     stop: words.optional(),
     'stop-signal': signalName.optional(),
+    reload: z
+      .union([signalName, words], 'expected a signal such as SIGHUP, or a command')
+      .optional(),
     recover: words.optional(),
     user: userName.optional(),
     directory: absolutePath.optional(),
@@ -53,6 +56,7 @@ export const manifest: Manifest = {
     'start',
     'pid-file',
     'stop',
+    'reload',
     'recover',
     'user',
     'directory',
@@ -70,6 +74,7 @@ export const manifest: Manifest = {
     stop: 'A command that stops the application. It may take the whole `stop-timeout`.',
     'stop-signal':
       'The signal that stops the application if `stop` is missing or fails. Default: SIGTERM.',
+    reload: 'For `holdfast reload`: a signal for the main process, such as SIGHUP, or a command.',
     directory: 'The working directory.',
   },
   provesStop: true,

@@ -106,7 +106,7 @@ export class FilesystemAgent extends BaseAgent<typeof filesystemSchema> {
     await mkdir(directory, { recursive: true });
     if (isMountedAlready(number, directory, wanted.fstype)) {
       this.#remember(wanted.directory, mountAt(directory));
-      return await this.#prove(this.#writesOf(wanted.directory, directory), directory);
+      return await this.#proveMounted(this.#writesOf(wanted.directory, directory), directory);
     }
     // A detached mount lives on while it is held open. A new mount would share its pages.
     const detached = this.#writes.get(wanted.directory);
@@ -218,6 +218,14 @@ export class FilesystemAgent extends BaseAgent<typeof filesystemSchema> {
 
   protected onTeardown(action: FilesystemAction): readonly Teardown[] {
     return [{ kind: 'unmount-lazily', path: action.parameters.directory }];
+  }
+
+  /** An adopted mount answers for the time since its adoption. The run decides whether that is enough. */
+  async #proveMounted(writes: MountWrites, directory: string): Promise<Outcome> {
+    if (!this.#adopted.has(writes)) return await this.#prove(writes, directory);
+    return (await writes.allArrived())
+      ? failed('MOUNT_ADOPTED', `an earlier daemon mounted ${directory}; it needs a new mount`)
+      : failed('WRITES_LOST', `${directory} has data that did not reach its disk`);
   }
 
   async #prove(writes: MountWrites, directory: string): Promise<Outcome> {

@@ -22,6 +22,9 @@ export const service: Service = {
 
   pidFile: ({ run }) => `${run}/pid`,
 
+  // Unlike a bare SIGHUP, it reports an error in the settings.
+  reload: ({ run }) => ['nginx', '-c', `${run}/nginx.conf`, '-s', 'reload'],
+
   create: (draft, _site, setup) => setup.run('install', '-d', `${draft}/www`),
 
   async vet({ directory }, _setup, { has }) {

@@ -65,6 +65,13 @@ export class OcfAgent extends BaseAgent<typeof ocfSchema> {
     return [{ kind: 'freeze-cgroup', path, needsProcess: true }];
   };
 
+  readonly reload = this.verb(async (action) => {
+    const { name, actions } = await this.#program(action).metaData(action.signal);
+    if (!actions.includes('reload'))
+      return failed('RELOAD_UNSUPPORTED', `the agent ${name} has no action reload`);
+    return await this.#inside(action, 'reload', action.startTimeoutMs * PART);
+  });
+
   /** A resource that runs on a node that does not own it makes the node ineligible. */
   protected async onPreflight(action: OcfAction): Promise<Outcome> {
     const key = keyOf(action);
@@ -176,7 +183,11 @@ export class OcfAgent extends BaseAgent<typeof ocfSchema> {
   }
 
   /** Runs the agent in the resource's control group, with its output in the resource's log. */
-  async #inside(action: OcfAction, verb: 'start' | 'stop', timeoutMs: Millis): Promise<Outcome> {
+  async #inside(
+    action: OcfAction,
+    verb: 'start' | 'stop' | 'reload',
+    timeoutMs: Millis,
+  ): Promise<Outcome> {
     const program = this.#program(action);
     await this.#homes.make(action);
     const environment = this.#environment(action, verb, timeoutMs * PART);

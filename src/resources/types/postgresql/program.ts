@@ -94,6 +94,7 @@ export const service: Service = {
   }),
 
   launchOptions,
+  reload: () => 'SIGHUP',
   pendingLogQuery: (site) => psql(site, PENDING_LOG),
   flush: (site, setup) => setup.run(...psql(site, 'checkpoint')),
 

@@ -25,6 +25,8 @@ export const service: Service = {
     command: [...SERVER, ...DURABLE, '-s', `${run}/smb.conf`],
   }),
 
+  reload: () => 'SIGHUP',
+
   create: (draft, _site, setup) => setup.run('install', '-dm2770', '-g', 'users', `${draft}/files`),
 
   async vet({ directory }, _setup, { has }) {

@@ -103,6 +103,16 @@ export class SystemdAgent extends BaseAgent<typeof systemdSchema> {
 
   readonly stopStray = this.verb((action) => this.#stopStray(action));
 
+  readonly reload = this.verb(async (action) => {
+    const argv = ['reload', unitOf(action)];
+    const { status, stderr } = await this.#systemctl.ask(
+      argv,
+      action,
+      action.startTimeoutMs * PART,
+    );
+    return status === 0 ? OK : failed('RELOAD_FAILED', stderr.trim());
+  });
+
   suspendsStart(definition: ResourceDefinition, context: Omit<ActionContext, 'signal'>): boolean {
     const stage = this.#starts.get(unitOf(this.action(definition, context)));
     return stage !== undefined && stage.kind !== 'preparing';
@@ -264,6 +274,8 @@ export class SystemdAgent extends BaseAgent<typeof systemdSchema> {
   protected async onStop(action: UnitAction): Promise<Outcome> {
     await this.onResume(action);
     const daemonEnds = await this.#daemonEnds(action);
+    if (!daemonEnds && (await this.#dropIns.updateStopTimeout(action)))
+      await this.#systemctl.ask(['daemon-reload'], action, action.stopTimeoutMs);
     const outcome = await this.#halt(action, daemonEnds);
     await this.#dropIns.remove(unitOf(action));
     // At a reload, systemd forgets that the daemon has asked for more time.

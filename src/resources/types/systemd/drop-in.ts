@@ -46,6 +46,16 @@ export class DropIns {
     return true;
   }
 
+  /** An edit may have changed `stop-timeout` since the start. Returns whether systemd needs a reload. */
+  async updateStopTimeout(action: UnitAction): Promise<boolean> {
+    const unit = unitOf(action);
+    const text = await this.#read(unit);
+    const wanted = text?.replace(/^TimeoutStopSec=.*$/m, stopTimeoutLine(action));
+    if (wanted === undefined || wanted === text) return false;
+    await writeFile(this.pathOf(unit), wanted);
+    return true;
+  }
+
   async remove(unit: string): Promise<void> {
     await removeDropIn(this.pathOf(unit));
     await this.allowStarts(unit);
@@ -76,8 +86,6 @@ export class DropIns {
 /** While the file `frozenMark` exists, systemd skips each start of the unit. */
 export function dropInText(action: UnitAction, state: UnitState, frozenMark: string): string {
   const circumstances = Object.entries(failoverEnvironment(action));
-  // systemd does not see a pause of the storage. The agent does, and kills the unit in time by itself.
-  const pauseMs = action.resources.some(isStorage) ? STORAGE_PAUSE_MS : 0;
   return [
     '# By Holdfast, for one ownership.',
     '[Unit]',
@@ -92,10 +100,16 @@ export function dropInText(action: UnitAction, state: UnitState, frozenMark: str
     // syncfs fails after a lost write that no earlier syncfs has reported.
     ...directoriesBelow(action).map((directory) => `ExecStartPre=+sync -f ${quoted(directory)}`),
     `TimeoutStartSec=${mayAskForTime(action, state) ? `${Math.ceil(action.startTimeoutMs)}ms` : 'infinity'}`,
-    `TimeoutStopSec=${Math.ceil(action.stopTimeoutMs + WIND_UP_MS + pauseMs)}ms`,
+    stopTimeoutLine(action),
     ...circumstances.map(([name, value]) => `Environment="${name}=${value}"`),
     '',
   ].join('\n');
+}
+
+function stopTimeoutLine({ resources, stopTimeoutMs }: UnitAction): string {
+  // systemd does not see a pause of the storage. The agent does, and kills the unit in time by itself.
+  const pauseMs = resources.some(isStorage) ? STORAGE_PAUSE_MS : 0;
+  return `TimeoutStopSec=${Math.ceil(stopTimeoutMs + WIND_UP_MS + pauseMs)}ms`;
 }
 
 /**

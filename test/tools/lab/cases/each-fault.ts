@@ -1,10 +1,16 @@
 /** Each fault once and alone, because a few minutes of drawn rounds leave some out. */
 import { FAULTS } from '../faults/index.ts';
-import { apply, maintenance, move, standby as standbyMode } from '../faults/operator.ts';
+import {
+  apply,
+  applyStorage,
+  maintenance,
+  move,
+  standby as standbyMode,
+} from '../faults/operator.ts';
 import type { Round } from '../loop/round.ts';
 import { type Case, schedule } from './case.ts';
 import { NATIVE } from './sites.ts';
-import { servedAfter, servedElsewhere, statusWhen } from './steps.ts';
+import { said, servedAfter, servedElsewhere, statusWhen } from './steps.ts';
 
 /** A drawn command may be refused or lost. On a cluster that is well, none may be. */
 async function giveCommands(round: Round): Promise<void> {
@@ -22,6 +28,8 @@ async function giveCommands(round: Round): Promise<void> {
 
   const third = round.roles();
   await round.inject(apply, third.owner, { lasts: 0 });
+  await said(round, third.owner, /^history: edited/);
+  await round.inject(applyStorage, third.owner);
   await servedAfter(round, third.epoch);
 
   await round.inject(maintenance, third.standby);

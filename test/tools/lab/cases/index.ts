@@ -3,6 +3,7 @@ import type { Case } from './case.ts';
 import { CLIENT_NETWORK_CASES } from './client-network.ts';
 import { CONTROLS } from './controls.ts';
 import { EACH_FAULT } from './each-fault.ts';
+import { EDIT_CASES } from './edits.ts';
 import { GROUP_VERB_CASES } from './group-verbs.ts';
 import { GROWTH_CASES } from './growth.ts';
 import { HICCUP_CASES } from './hiccups.ts';
@@ -39,5 +40,6 @@ export const CASES: readonly Case[] = [
   ...OWN_TOOL_CASES,
   ...GROWTH_CASES,
   ...TCP_CLIENT_CASES,
+  ...EDIT_CASES,
   ...CONTROLS,
 ];

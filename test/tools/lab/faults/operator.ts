@@ -2,6 +2,7 @@
 import type { ClusterStatus } from '../../../../src/operator/api/operator.ts';
 import { until } from '../kernel/index.ts';
 import type { Site } from '../loop/site.ts';
+import type { Resource } from '../workloads/workload.ts';
 import {
   ALWAYS,
   awaitedLater,
@@ -119,14 +120,59 @@ export const disarm: Fault = {
     ),
 };
 
-/** Changes the definition of a running group. */
+/** Applies other resources. The heal repeats the group's own definition until the cluster has taken it. */
+const withResources =
+  (change: (resources: readonly Resource[]) => readonly Resource[]): Fault['inject'] =>
+  async ({ site, group: { definition } }) => {
+    const changed = { ...definition, resources: change(definition.resources) };
+    const sent = awaitedLater(site.apply([changed], '--no-wait'));
+    const undoOnce = async () => {
+      // A node that lags behind may find that nothing differs.
+      const leader = (await site.currentStatus())?.node;
+      const node = site.lab.nodes.find(({ name }) => name === leader);
+      return node !== undefined && (await site.apply([definition], '--no-wait', node)).status === 0;
+    };
+    return async () => {
+      await sent();
+      const what = `${definition.name} has its own definition`;
+      await until(undoOnce, { what, limitMs: UNDO_LIMIT_MS, intervalMs: 500 });
+    };
+  };
+
+/** Changes the last resource of a running group, which restarts in place. */
 export const apply: Fault = {
   name: 'apply',
   reach: 'group',
   weight: 2,
   isInstant: true,
-  leadsTo: IN_A_MOVE,
+  leadsTo: ['starting', 'serving'],
   inject: async ({ site, group }) => awaitedLater(site.applyNextEdition(group)),
+};
+
+/** Changes the mount options of a running group, which takes a new epoch. */
+export const applyStorage: Fault = {
+  name: 'apply-storage',
+  reach: 'group',
+  leadsTo: IN_A_MOVE,
+  inject: withResources((resources) =>
+    resources.map((resource) => {
+      const options = [resource['options'] ?? [], 'nodiratime'].flat();
+      return resource.type === 'filesystem' ? { ...resource, options } : resource;
+    }),
+  ),
+};
+
+/** Gives each resource another timeout, and adds an exporter that keeps failing. No client may notice that. */
+export const edit: Fault = {
+  name: 'edit',
+  reach: 'node',
+  weight: 2,
+  bearableMs: ALWAYS,
+  isBearableOnlyAlone: true,
+  inject: withResources((resources) => [
+    ...resources.map((resource) => ({ ...resource, 'start-timeout': '2min' })),
+    { name: 'exporter', type: 'application', critical: false, command: ['sleep', '1'] },
+  ]),
 };
 
 export const restart: Fault = {

@@ -74,6 +74,7 @@ function troublesIn(status: ClusterStatus, site: Site): readonly string[] {
           : []),
         ...(isBehind ? [`${node} lacks the newest epoch of ${name}`] : []),
         ...(group.extension === undefined ? [] : [`${name} has a long lease`]),
+        ...(group.edit ? [`the edit of ${name} is not complete`] : []),
         ...(group.pending ? [`${name} waits for a new definition`] : []),
         ...group.preflight.flatMap((check) =>
           check.eligible || check.node === group.owner

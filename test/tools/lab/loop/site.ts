@@ -150,10 +150,12 @@ export class Site {
   }
 
   /** Applies these groups beside the others. `flags` are further arguments. */
-  async apply(groups: readonly object[], flags: string): Promise<Answer> {
-    return await runOn(this.#reachable.at(-1), (node) =>
-      applyCommand(node, groups, `--yes ${flags}`),
-    );
+  async apply(
+    groups: readonly object[],
+    flags: string,
+    node = this.#reachable.at(-1),
+  ): Promise<Answer> {
+    return await runOn(node, (chosen) => applyCommand(chosen, groups, `--yes ${flags}`));
   }
 
   /** Applies a definition of the group whose last resource has another environment. */

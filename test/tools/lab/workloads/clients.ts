@@ -29,6 +29,8 @@ export class Clients {
   lastError = '';
   /** Since the start. A run of the load that fails counts as one. */
   failedWrites = 0;
+  /** What the runs of the load have complained of, in all rounds. */
+  readonly loadErrors: string[] = [];
   /** A service that works answers within this time. */
   readonly patienceMs: number;
   readonly #workload: Workload;
@@ -116,7 +118,9 @@ export class Clients {
       this.#load = this.#service.lab.client.spawn(argv);
       const run = this.#load;
       run.stdout.resume();
-      run.stderr.resume();
+      run.stderr.on('data', (text) =>
+        this.loadErrors.push(...(`${text}`.match(/.*error.*/gi) ?? [])),
+      );
       const limit = setTimeout(() => run.kill('SIGKILL'), LOAD_RUN_MS);
       await once(run, 'exit');
       clearTimeout(limit);

@@ -4,6 +4,7 @@
  */
 
 import type { Fault } from '../faults.ts';
+import { editFaults } from './edits.ts';
 import { extensionFaults } from './extensions.ts';
 import { guardianFaults } from './guardians.ts';
 import { memberFaults } from './members.ts';
@@ -18,4 +19,5 @@ export const livingFaults: readonly Fault[] = [
   ...twinFaults,
   ...vanishingFaults,
   ...guardianFaults,
+  ...editFaults,
 ];

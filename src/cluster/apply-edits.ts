@@ -1,0 +1,76 @@
+/** Changes within an epoch: the owner reports an edit, or an operator restarts or reloads a resource. */
+import { acceptGroup, clipped, type GroupRule, refuse } from './apply-result.ts';
+import type { ResourceFailure } from './command.ts';
+import { STORAGE_TYPES, withoutEdit } from './edit.ts';
+import { withoutAddedAddresses } from './new-addresses.ts';
+import { lookup, unmanagedIn } from './queries.ts';
+import type { ClusterState, GroupState } from './state.ts';
+import { runDefinition, withNeeds } from './up-to.ts';
+
+/** A report about an older revision changes nothing, because the owner will report the newer one too. */
+export const edited: GroupRule<'edited'> = (state, group, command) => {
+  const { node, revision, failure, hasLeftovers } = command;
+  if (group.owner !== node) return refuse('NOT_OWNER', `${node} does not own ${command.group}`);
+  if (group.edit === undefined || group.revision !== revision) return acceptGroup(state, group);
+  if (failure === null) {
+    const line = { event: 'edited', node, detail: `revision ${revision} is in force` } as const;
+    return acceptGroup(state, withoutAddedAddresses(withoutEdit(group)), line);
+  }
+  const edit = { former: hasLeftovers ? group.edit.former : [], failure: shortened(failure) };
+  const detail = `revision ${revision} has failed: ${failureText(failure)}`;
+  const line = { event: 'edited', node, detail } as const;
+  return acceptGroup(state, { ...group, edit }, group.edit.failure === null ? line : undefined);
+};
+
+/** The order replaces the last one for this resource, and ends with the epoch. */
+export const orderResource: GroupRule<'order-resource'> = (state, group, command) => {
+  const { group: name, resource, verb, by } = command;
+  const { resources } = runDefinition(group);
+  const names = resources.map((known) => known.name);
+  if (!names.includes(resource)) {
+    const detail = `group ${name} runs no resource ${resource}; it has ${names.join(', ') || 'none'}`;
+    return refuse('UNKNOWN_RESOURCE', detail);
+  }
+  if (group.phase !== 'serving') return refuse('WRONG_PHASE', `group ${name} is not served`);
+  const affected = verb === 'restart' ? dependentsOf(group, resource) : [resource];
+  const storage = resources.find(
+    (known) => affected.includes(known.name) && STORAGE_TYPES.includes(known.type),
+  );
+  if (storage !== undefined && verb === 'restart')
+    return refuse('STORAGE_NEEDS_EPOCH', `${storage.name} of ${name} is a ${storage.type}`);
+  const unmanaged = firstUnmanaged(state, group, affected);
+  if (unmanaged !== undefined) return refuse('IN_MAINTENANCE', `${unmanaged} of ${name}`);
+  const id = Math.max(0, ...Object.values(group.orders ?? {}).map((order) => order.id)) + 1;
+  const others = Object.entries(group.orders ?? {}).filter(([known]) => names.includes(known));
+  const order = { id, verb, isDone: false, failure: null };
+  const orders = { ...Object.fromEntries(others), [resource]: order };
+  const detail = `${verb} of ${resource}, by ${by}`;
+  return acceptGroup(state, { ...group, orders }, { event: 'ordered', node: group.owner, detail });
+};
+
+export const orderDone: GroupRule<'order-done'> = (state, group, { resource, id, failure }) => {
+  const order = lookup(group.orders ?? {}, resource);
+  if (order?.id !== id || order.isDone) return acceptGroup(state, group);
+  const done = { ...order, isDone: true, failure: failure && shortened(failure) };
+  return acceptGroup(state, { ...group, orders: { ...group.orders, [resource]: done } });
+};
+
+/** The resource and all that need it, directly or through others. */
+export function dependentsOf({ definition }: GroupState, resource: string): readonly string[] {
+  const { resources } = definition;
+  return resources
+    .map(({ name }) => name)
+    .filter((name) => withNeeds(resources, [name]).some((need) => need.name === resource));
+}
+
+export function firstUnmanaged(state: ClusterState, group: GroupState, names: readonly string[]) {
+  return unmanagedIn(state, group).find((name) => names.includes(name));
+}
+
+export function failureText({ resource, code, detail }: ResourceFailure): string {
+  return `${resource}: ${code}${detail && ` (${detail})`}`;
+}
+
+function shortened(failure: ResourceFailure): ResourceFailure {
+  return { ...failure, detail: clipped(failure.detail) };
+}

@@ -1,0 +1,126 @@
+import { describe, expect, it } from 'vitest';
+import { apply } from '../../src/cluster/apply.ts';
+import type { Command } from '../../src/cluster/command.ts';
+import type { ResourceDefinition } from '../../src/cluster/definition.ts';
+import { editOf, optionalIn, STORAGE_TYPES } from '../../src/cluster/edit.ts';
+import type { ClusterState } from '../../src/cluster/state.ts';
+import { changesFor } from '../../src/cluster/wanted.ts';
+import { assertDefined } from '../../src/lib/assert.ts';
+import { MANIFESTS } from '../../src/resources/manifests.ts';
+import { resource } from '../resources/run/a-run.ts';
+import { applyAll, assign, founded } from './a-cluster.ts';
+
+type Resources = readonly ResourceDefinition[];
+
+const address = (name: string, ip: string) => ({
+  ...resource(name, 'floating-ip', []),
+  parameters: { address: `${ip}/24` },
+});
+const LUN = resource('lun', 'disk', []);
+const IP = address('ip', '192.0.2.1');
+const SECOND = address('second', '192.0.2.2');
+const DB = resource('db', 'postgresql', ['lun', 'ip']);
+const EXPORTER = { ...resource('exporter', 'application', ['db']), critical: false } as const;
+const ALL = [LUN, IP, SECOND, DB, EXPORTER];
+
+const changed = (name: string, change: Partial<ResourceDefinition>): Resources =>
+  ALL.map((known) => (known.name === name ? { ...known, ...change } : known));
+
+it('the types of storage are those of the manifests', () => {
+  const storage = [...MANIFESTS].filter(([, type]) => ['disk', 'mount'].includes(type.class));
+  expect(STORAGE_TYPES).toEqual(storage.map(([name]) => name));
+});
+
+it.each<[string, Resources, readonly string[]]>([
+  ['a timeout', changed('db', { stopTimeoutMs: 1 }), []],
+  ['a probe', changed('db', { parameters: { monitor: ['tcp', 'h:1'] } }), []],
+  ['a stop command', changed('exporter', { parameters: { stop: ['true'] } }), []],
+  ['the order', ALL.toReversed(), []],
+  ['a command', changed('exporter', { parameters: { command: ['other'] } }), ['exporter']],
+  ['an address', changed('ip', address('ip', '192.0.2.9')), ['ip', 'db', 'exporter']],
+  [
+    'the addresses of a service',
+    changed('db', { needs: ['lun', 'ip', 'second'] }),
+    ['db', 'exporter'],
+  ],
+])('a change of %s restarts only what it must', (_, after, restarts) => {
+  expect(editOf(ALL, after)).toEqual({ starts: [], stops: [], restarts });
+});
+
+it('a resource that a critical one needs is not optional', () => {
+  expect(optionalIn(ALL)).toEqual(['exporter']);
+  expect(optionalIn([...ALL, resource('web', 'application', ['exporter'])])).toEqual([]);
+});
+
+describe('a group that serves', () => {
+  const guard = { group: 'shop', expectedEpoch: 1, node: 'n1' } as const;
+  const definitionOf = (resources: Resources, group = 'shop') => ({
+    group,
+    preferred: [],
+    resources,
+  });
+  const servingAt = (level: number, resources: Resources = ALL) =>
+    applyAll(
+      { ...founded, level },
+      { kind: 'define-group', definition: definitionOf(resources), expectedRevision: 0, by: 't' },
+      assign('shop', 0, 'n1'),
+      { kind: 'serving', ...guard, timings: [] },
+    );
+  const changeTo = (state: ClusterState, resources: Resources, group?: string) => {
+    const groups = [definitionOf(resources, group)];
+    const [change] = changesFor(state, { groups, gone: [], capacities: {}, prune: false }, 't');
+    return assertDefined(change, 'a change');
+  };
+  const codeOf = (state: ClusterState, command: Command) => {
+    const { outcome } = apply(state, 9, command);
+    return outcome.ok ? null : outcome.code;
+  };
+  const serving = servingAt(2);
+
+  it('needs consent only if a critical resource stops', () => {
+    expect(changeTo(serving, ALL.slice(0, -1))).toMatchObject({
+      interrupts: false,
+      edit: { stops: ['exporter'] },
+    });
+    expect(changeTo(serving, changed('db', { parameters: { port: 1 } })).interrupts).toBe(true);
+  });
+
+  it('stops for other storage, even if the command asks for a change in place', () => {
+    const change = changeTo(serving, changed('lun', { parameters: { identity: 'naa.2' } }));
+    expect([change.edit, change.command]).toMatchObject([undefined, { whenDown: true }]);
+    const forged = { ...change.command, whenDown: undefined, inPlace: true } as Command;
+    expect(codeOf(serving, forged)).toBe('GROUP_OWNED');
+  });
+
+  it('stops for each change while a member runs 0.1.0, and refuses what that cannot read', () => {
+    const old = servingAt(1, [LUN, IP, DB]);
+    expect(changeTo(old, [LUN, IP, SECOND, DB])).toMatchObject({
+      interrupts: true,
+      command: { whenDown: true },
+    });
+    expect(codeOf(old, changeTo(old, ALL).command)).toBe('FEATURE_LEVEL_LOW');
+  });
+
+  it('keeps a removed address until its owner has reported the newest revision', () => {
+    const editing = applyAll(serving, changeTo(serving, [LUN, IP, DB]).command);
+    const rival = changeTo(editing, [SECOND], 'rival').command;
+    const report = { kind: 'edited', ...guard, failure: null, hasLeftovers: false } as const;
+    expect(codeOf(applyAll(editing, { ...report, revision: 1 }), rival)).toBe('DUPLICATE_ADDRESS');
+    expect(codeOf(applyAll(editing, { ...report, revision: 2 }), rival)).toBeNull();
+  });
+
+  it('restarts no storage on its own, and no resource in maintenance', () => {
+    const order = { kind: 'order-resource', group: 'shop', verb: 'restart', by: 't' } as const;
+    const subject = { kind: 'resource', group: 'shop', resource: 'exporter' } as const;
+    const maintained = applyAll(serving, {
+      kind: 'set-mode',
+      subject,
+      mode: 'maintenance',
+      by: 't',
+    });
+    expect(codeOf(serving, { ...order, resource: 'db' })).toBeNull();
+    expect(codeOf(serving, { ...order, resource: 'lun' })).toBe('STORAGE_NEEDS_EPOCH');
+    expect(codeOf(serving, { ...order, resource: 'typo' })).toBe('UNKNOWN_RESOURCE');
+    expect(codeOf(maintained, { ...order, resource: 'db' })).toBe('IN_MAINTENANCE');
+  });
+});

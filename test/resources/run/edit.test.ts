@@ -1,0 +1,260 @@
+/** Edits in place, optional resources, and the restart of one resource. */
+import { describe, expect, test } from 'vitest';
+import type { ResourceDefinition } from '../../../src/cluster/definition.ts';
+import type { GroupRun } from '../../../src/resources/run/group-run.ts';
+import { MAKE_WAY_MS, TRIAL_MS } from '../../../src/resources/run/setbacks.ts';
+import {
+  acts,
+  begin,
+  done,
+  play,
+  playUntil,
+  proposed,
+  RESOURCES,
+  resource,
+  serving,
+  states,
+  watching,
+} from './a-run.ts';
+
+const CRITICAL_EXPORTER = resource('exporter', 'application', ['ledger']);
+const EXPORTER = { ...CRITICAL_EXPORTER, critical: false } as const;
+const WITH_EXPORTER = [...RESOURCES, EXPORTER];
+const PROOF = ['start lun', 'start data'];
+
+const edit = (run: GroupRun, resources: readonly ResourceDefinition[], now = 0) =>
+  run.step({ kind: 'edit', resources, restarts: { count: 1, windowMs: 1_000 } }, now);
+const crash = (run: GroupRun, name: string, now = 0) =>
+  run.step({ kind: 'broken', resource: name, code: 'APPLICATION_EXITED', detail: 'status 1' }, now);
+const wait = (run: GroupRun) => run.step({ kind: 'deadline' }, run.nextDeadlineMs);
+const changed = (all: readonly ResourceDefinition[], name: string, change: object) =>
+  all.map((known) => (known.name === name ? { ...known, ...change } : known));
+const definitionOf = (run: GroupRun, name: string) =>
+  run.definitions.find((known) => known.name === name);
+
+function fail(run: GroupRun, name: string, code: string) {
+  const end = { ok: false, code, detail: '', startedMs: 0, endedMs: 0, spawnedMs: null };
+  return run.step({ kind: 'action-done', resource: name, verb: 'start', end }, 0);
+}
+
+describe('an edit', () => {
+  test('of a timeout or a probe only renews the monitor', () => {
+    const run = serving();
+    const change = { stopTimeoutMs: 9_000, parameters: { readiness: ['tcp', 'h:1'] } };
+    const effects = edit(run, changed(RESOURCES, 'ledger', change));
+    expect([acts(effects), watching(effects)]).toEqual([[], ['watch ledger']]);
+    expect(run.editOutcome).toEqual({ kind: 'done' });
+    const stop = run.step({ kind: 'stop' }, 0).find(({ kind }) => kind === 'act');
+    expect(stop).toMatchObject({ resource: 'ledger', timeoutMs: 9_000 });
+  });
+
+  test('tells the guardian of an added resource first, and starts it while the group serves', () => {
+    const run = serving();
+    const effects = play(run, edit(run, [...RESOURCES, CRITICAL_EXPORTER]));
+    expect(effects[0]).toMatchObject({ kind: 'redefined' });
+    expect(acts(effects)).toEqual(['prepare exporter', 'start exporter']);
+    expect(effects.filter(({ kind }) => kind === 'state')).toEqual([]);
+    expect([run.editOutcome.kind, run.nextDeadlineMs]).toEqual(['pending', TRIAL_MS]);
+    wait(run);
+    expect(run.editOutcome.kind).toBe('done');
+  });
+
+  test('whose added resource cannot start takes nothing down, even if a running one needs it', () => {
+    const run = serving();
+    const helper = resource('helper', 'application', ['data']);
+    const wanted = changed([...RESOURCES, helper], 'ledger', { needs: ['helper', 'ip'] });
+    playUntil(run, edit(run, wanted), 'start helper');
+    const effects = play(run, done(run, 'start', 'helper', 0, false));
+    expect(acts(effects)).toEqual(['stop helper', ...PROOF]);
+    expect([run.phase, states(run)['ledger']]).toEqual(['serving', 'started']);
+    expect(run.editOutcome).toMatchObject({ kind: 'failed', failure: { resource: 'helper' } });
+  });
+
+  test('keeps a removed resource known until it has stopped', () => {
+    const run = serving([...RESOURCES, CRITICAL_EXPORTER]);
+    expect(acts(edit(run, RESOURCES))).toEqual(['stop exporter']);
+    expect([run.phase, run.hasLeftovers]).toEqual(['serving', true]);
+    expect(definitionOf(run, 'exporter')).toBeDefined();
+    expect(done(run, 'stop', 'exporter')).toEqual([{ kind: 'redefined', resources: RESOURCES }]);
+    expect(run.editOutcome.kind).toBe('done');
+  });
+
+  test('stops a changed resource by its old definition, and starts it after the proof of the storage', () => {
+    const run = serving(WITH_EXPORTER);
+    const wanted = changed(WITH_EXPORTER, 'ledger', { parameters: { command: ['new'] } });
+    expect(acts(playUntil(run, edit(run, wanted), 'stop ledger'))).toEqual([
+      'stop exporter',
+      'stop ledger',
+    ]);
+    expect([run.phase, definitionOf(run, 'ledger')?.parameters]).toEqual(['starting', {}]);
+    const starts = acts(play(run, done(run, 'stop', 'ledger'))).filter((act) => /^start/.test(act));
+    expect(starts).toEqual([...PROOF, 'start ledger', 'start exporter']);
+    expect([run.phase, run.definitions]).toEqual(['serving', wanted]);
+  });
+
+  test('starts a renamed resource only when the old one is down', () => {
+    const run = serving(WITH_EXPORTER);
+    const effects = edit(run, [...RESOURCES, { ...EXPORTER, name: 'metrics' }]);
+    expect(acts(effects)).toEqual(['stop exporter']);
+    expect(acts(done(run, 'stop', 'exporter'))).toEqual(['prepare metrics']);
+  });
+
+  test('of the order alone stops nothing, also later', () => {
+    const run = serving([...RESOURCES, CRITICAL_EXPORTER]);
+    const first = { ...CRITICAL_EXPORTER, needs: ['data', 'ip'] };
+    const wanted = changed([...RESOURCES, first], 'ledger', { needs: ['exporter'] });
+    expect(acts([...edit(run, wanted), ...edit(run, wanted)])).toEqual([]);
+    expect(run.nextDeadlineMs).toBe(Infinity);
+  });
+
+  test('may correct the stop command of a resource that does not stop', () => {
+    const steps = { ...CRITICAL_EXPORTER, parameters: { stop: ['wrong'] } };
+    const run = serving([...RESOURCES, steps]);
+    edit(run, RESOURCES);
+    done(run, 'stop', 'exporter', 0, false);
+    for (let kills = 0; kills < 3; kills += 1) done(run, 'kill', 'exporter', 0, false);
+    expect([run.phase, run.editOutcome.kind, run.hasLeftovers]).toEqual([
+      'serving',
+      'failed',
+      true,
+    ]);
+    const corrected = { ...steps, parameters: { stop: ['right'] } };
+    expect(acts(edit(run, [...RESOURCES, corrected]))).toEqual(['kill exporter']);
+    expect(definitionOf(run, 'exporter')).toEqual(corrected);
+  });
+
+  test('waits for the end of a maintenance', () => {
+    const run = serving(WITH_EXPORTER);
+    run.step({ kind: 'unmanaged', resources: ['exporter'] }, 0);
+    expect(acts(edit(run, RESOURCES))).toEqual([]);
+    expect(acts(run.step({ kind: 'unmanaged', resources: [] }, 0))).toEqual(['stop exporter']);
+  });
+});
+
+describe('an optional resource', () => {
+  test('is stopped after a failure, and retried with pauses that double', () => {
+    const run = serving(WITH_EXPORTER);
+    const first = play(run, crash(run, 'exporter'));
+    expect([acts(first), proposed(first)]).toEqual([['stop exporter', ...PROOF], ['repair']]);
+    const pausesMs = [];
+    for (let now = 0; pausesMs.length < 8; ) {
+      pausesMs.push(run.nextDeadlineMs - now);
+      now = run.nextDeadlineMs;
+      playUntil(run, wait(run), 'start exporter', now);
+      expect(proposed(play(run, done(run, 'start', 'exporter', now, false), now))).toEqual([]);
+    }
+    expect(pausesMs.map((ms) => ms / 1_000)).toEqual([1, 2, 4, 8, 16, 32, 60, 60]);
+    expect([run.phase, states(run)['ledger']]).toEqual(['serving', 'started']);
+  });
+
+  test('does not delay the report that the group serves', () => {
+    const { run, effects } = begin(0, WITH_EXPORTER);
+    const all = [...effects, ...run.step({ kind: 'lease', state: 'serve' }, 0)];
+    expect(proposed(playUntil(run, all, 'start exporter'))).toContain('serving');
+  });
+
+  test('is critical if a critical one needs it', () => {
+    const helper = { ...resource('helper', 'application', []), critical: false } as const;
+    const run = serving(changed([...RESOURCES, helper], 'ledger', { needs: ['helper', 'data'] }));
+    playUntil(run, crash(run, 'helper'), 'start helper');
+    expect(run.phase).toBe('starting');
+    expect(proposed(play(run, done(run, 'start', 'helper', 0, false)))).toContain(
+      'takeover-failed',
+    );
+  });
+
+  test('does not start again on a mount that has lost writes', () => {
+    const run = serving(WITH_EXPORTER);
+    playUntil(run, crash(run, 'exporter'), 'start data');
+    expect(acts(wait(run))).not.toContain('start exporter');
+    fail(run, 'data', 'WRITES_LOST');
+    expect(run.phase).toBe('killing');
+  });
+
+  test('that ignores its stop does not hold back the restart after a crash', () => {
+    const run = serving(WITH_EXPORTER);
+    expect(acts(crash(run, 'ledger'))).toEqual(['stop exporter']);
+    expect(run.nextDeadlineMs).toBe(MAKE_WAY_MS.afterFailure);
+    play(run, wait(run), MAKE_WAY_MS.afterFailure);
+    expect([run.phase, states(run)['exporter']]).toEqual(['serving', 'stopping']);
+    expect(acts(play(run, done(run, 'stop', 'exporter', 900), 900))).toContain('start exporter');
+  });
+
+  test('that is stopping does not hold back an ordered restart', () => {
+    const run = serving(WITH_EXPORTER);
+    edit(run, RESOURCES);
+    run.step({ kind: 'restart-resource', resource: 'ledger' }, 0);
+    expect(run.restartOutcome('ledger').kind).toBe('pending');
+    play(run, wait(run), MAKE_WAY_MS.planned);
+    expect([run.phase, run.restartOutcome('ledger').kind]).toEqual(['serving', 'done']);
+  });
+
+  test('is killed if it holds back a move, and the rest stops cleanly', () => {
+    const run = serving(WITH_EXPORTER);
+    expect(acts(run.step({ kind: 'stop' }, 0))).toEqual(['stop exporter']);
+    expect(run.nextDeadlineMs).toBe(MAKE_WAY_MS.planned);
+    const effects = play(run, wait(run), MAKE_WAY_MS.planned);
+    expect(acts(effects).slice(0, 2)).toEqual(['kill exporter', 'stop ledger']);
+    expect(effects.filter(({ kind }) => kind === 'propose')).toMatchObject([
+      { command: { kind: 'stopped', clean: true } },
+    ]);
+  });
+
+  test('whose start cannot be frozen is killed alone when the lease lapses', () => {
+    const run = serving();
+    playUntil(run, edit(run, WITH_EXPORTER), 'start exporter');
+    const effects = play(run, run.step({ kind: 'lease', state: 'suspend' }, 0));
+    expect(acts(effects)).toContain('kill exporter');
+    expect([run.silent, states(run)['ledger']]).toEqual([true, 'suspended']);
+  });
+});
+
+describe('after an adoption', () => {
+  function adopted(): GroupRun {
+    const { run } = begin(0, WITH_EXPORTER, 1, { adopts: true });
+    play(run, [...done(run, 'start', 'lun'), ...run.step({ kind: 'lease', state: 'serve' }, 0)]);
+    expect(run.phase).toBe('serving');
+    return run;
+  }
+
+  test('a healthy resource restarts in place', () => {
+    const run = adopted();
+    playUntil(run, run.step({ kind: 'restart-resource', resource: 'ledger' }, 0), 'start data');
+    expect(acts(play(run, fail(run, 'data', 'MOUNT_ADOPTED')))).toContain('start ledger');
+    expect(run.phase).toBe('serving');
+  });
+
+  test('a crashed critical resource needs a new mount', () => {
+    const run = adopted();
+    playUntil(run, crash(run, 'ledger'), 'start data');
+    const effects = play(run, fail(run, 'data', 'MOUNT_ADOPTED'));
+    expect(acts(effects).filter((act) => /data|start ledger/.test(act))).toEqual([
+      'stop data',
+      'start data',
+      'start ledger',
+    ]);
+  });
+
+  test('the old mount waits for an optional resource that the restart has passed, and kills it', () => {
+    const run = adopted();
+    crash(run, 'ledger');
+    playUntil(run, wait(run), 'start data', 500);
+    expect(acts(fail(run, 'data', 'MOUNT_ADOPTED'))).not.toContain('stop data');
+    expect(acts(play(run, wait(run), 5_000))).toEqual(
+      expect.arrayContaining(['kill exporter', 'stop data', 'start ledger']),
+    );
+  });
+
+  test('a crashed optional resource spares the group, and waits for the operator', () => {
+    const run = adopted();
+    playUntil(run, crash(run, 'exporter'), 'start data');
+    fail(run, 'data', 'MOUNT_ADOPTED');
+    expect([run.phase, run.nextDeadlineMs]).toEqual(['serving', Infinity]);
+    expect(run.resources().at(-1)?.failure?.code).toBe('MOUNT_ADOPTED');
+    play(run, run.step({ kind: 'restart-resource', resource: 'exporter' }, 0));
+    // This process has only written under the new daemon.
+    playUntil(run, crash(run, 'exporter'), 'start data');
+    fail(run, 'data', 'MOUNT_ADOPTED');
+    expect(acts(play(run, wait(run), 1_000))).toContain('start exporter');
+  });
+});

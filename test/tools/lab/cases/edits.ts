@@ -1,0 +1,209 @@
+/**
+ * A change or a failure touches one resource, and those that depend on it. Unless a case injects a severe fault, the
+ * checker `needless-harm` proves that the application keeps its process and its epoch.
+ */
+import { powerLoss } from '../faults/machine.ts';
+import { restart as daemonRestart } from '../faults/operator.ts';
+import type { Answer } from '../lab.ts';
+import type { Round } from '../loop/round.ts';
+import { pgbench } from '../workloads/databases.ts';
+import type { Resource } from '../workloads/workload.ts';
+import type { Case } from './case.ts';
+import { afterWrites } from './services.ts';
+import { NATIVE } from './sites.ts';
+import { groupWhen, servedElsewhere, severe } from './steps.ts';
+
+const UNDER_PGBENCH = { site: { ...NATIVE, workloads: [pgbench] }, tier: 'long' } as const;
+const SECOND = { name: 'second', type: 'floating-ip', address: '10.99.3.150/24', needs: [] };
+
+/** It ends when the file `expired` appears, and does not start again while that is there. */
+function exporterOf({ group }: Round): Resource {
+  const expired = `${group.directories[0]}/expired`;
+  return {
+    name: 'exporter',
+    type: 'application',
+    critical: false,
+    command: ['sh', '-c', `until [ -e ${expired} ]; do sleep 0.2; done; echo no licence; exit 1`],
+    readiness: { command: ['test', '!', '-e', expired] },
+  };
+}
+
+function apply({ site, group }: Round, resources: readonly Resource[], flags = '') {
+  return site.apply([{ ...group.definition, resources }], flags);
+}
+
+function withDatabase({ group }: Round, change: object): readonly Resource[] {
+  return group.definition.resources.map((resource) =>
+    resource.type === 'postgresql' ? { ...resource, ...change } : resource,
+  );
+}
+
+async function succeeds(round: Round, command: Promise<Answer>, says: RegExp): Promise<void> {
+  const { status, output } = await command;
+  round.check(`the command succeeds with ${says}`, status === 0 && says.test(output), output);
+}
+
+async function fails(round: Round, command: Promise<Answer>, says: RegExp): Promise<void> {
+  const { status, output } = await command;
+  round.check(`the command fails with ${says}`, status !== 0 && says.test(output), output);
+}
+
+function exporterIs(round: Round, wanted: string) {
+  return groupWhen(
+    round,
+    round.roles().other,
+    `the exporter is ${wanted}`,
+    ({ served, resources }) =>
+      resources.some(
+        ({ resource, state }) => served && resource === 'exporter' && state === wanted,
+      ),
+  );
+}
+
+/** Plays `work`, and checks that no transaction has failed meanwhile. */
+const unnoticed =
+  (work: (round: Round) => Promise<void>): Case['play'] =>
+  async (round) => {
+    const { clients } = round.group;
+    await afterWrites(round, 20);
+    const known = clients.loadErrors.length;
+    const stillWrites = await clients.holdConnection();
+    await work(round);
+    round.check('a connection from before still writes', await stillWrites());
+    const errors = clients.loadErrors.slice(known);
+    round.check('no transaction of pgbench has failed', errors.length === 0, errors.join('; '));
+  };
+
+async function editUnderLoad(round: Round): Promise<void> {
+  const { site, group } = round;
+  const { owner } = round.roles();
+  const patient = withDatabase(round, { 'stop-timeout': '7min' });
+  await succeeds(round, apply(round, patient), /in place: restarts nothing/);
+  const more = [...patient, exporterOf(round), SECOND];
+  await succeeds(round, apply(round, more), /in place: starts exporter, second/);
+  await site.lab.client.run(
+    ['bash', '-c', '(: </dev/tcp/10.99.3.150/1) 2>&1 | grep refused'],
+    5_000,
+  );
+
+  await owner.ok(`touch ${group.directories[0]}/expired`);
+  await exporterIs(round, 'failed');
+  await succeeds(round, site.holdfast(`why ${group.name}`), /exporter is failed.*retries it/s);
+  await owner.ok(`rm ${group.directories[0]}/expired`);
+  await exporterIs(round, 'started');
+
+  await succeeds(
+    round,
+    site.holdfast(`restart ${group.name} exporter`),
+    /exporter .* is restarted/,
+  );
+  await succeeds(round, site.holdfast(`reload ${group.name} postgresql`), /is reloaded/);
+  await fails(round, site.holdfast(`reload ${group.name} exporter`), /RELOAD_UNSUPPORTED/);
+  await succeeds(round, apply(round, patient), /in place: stops exporter, second/);
+  await succeeds(round, apply(round, group.definition.resources), /restarts nothing/);
+}
+
+async function applyMistakes(round: Round): Promise<void> {
+  const { resources } = round.group.definition;
+  const typo = withDatabase(round, { readiness: { tcp: '127.0.0.1:1' } });
+  await fails(round, apply(round, typo), /PROBE_UNPROVEN.*still served.*--rollback/s);
+  const broken = {
+    name: 'broken',
+    type: 'application',
+    command: ['sh', '-c', 'echo oops; exit 3'],
+  };
+  await fails(round, apply(round, [...resources, broken]), /oops.*still served/s);
+
+  const steps = { name: 'steps', type: 'steps', start: ['true'], stop: ['false'] };
+  await succeeds(round, apply(round, [...resources, steps]), /stops broken; starts steps/);
+  await fails(round, apply(round, resources), /steps: STEP_FAILED/);
+  await succeeds(round, apply(round, [...resources, { ...steps, stop: ['true'] }]), /is served/);
+  await succeeds(round, apply(round, resources), /stops steps/);
+}
+
+async function editAfterAdoption(round: Round): Promise<void> {
+  const { site, group } = round;
+  const { owner } = round.roles();
+  const { resources } = group.definition;
+  await succeeds(round, apply(round, [...resources, exporterOf(round)]), /starts exporter/);
+  await (await round.inject(daemonRestart, owner))();
+  await exporterIs(round, 'started');
+  await succeeds(round, site.holdfast(`restart ${group.name} exporter`), /is restarted/);
+  await owner.ok(`touch ${group.directories[0]}/expired`);
+  await exporterIs(round, 'failed');
+  await (await round.inject(daemonRestart, owner))();
+  await owner.ok(`rm ${group.directories[0]}/expired`);
+  await exporterIs(round, 'started');
+  await succeeds(round, apply(round, resources), /stops exporter/);
+}
+
+async function restartDatabase(round: Round): Promise<void> {
+  const { site, group } = round;
+  const { owner, epoch } = round.roles();
+  const order = severe('restart of the database', async () => {
+    await succeeds(round, site.holdfast(`restart ${group.name} postgresql`), /is restarted/);
+    return async () => {};
+  });
+  await round.inject(order, owner);
+  round.check('the group keeps its epoch', round.roles().epoch === epoch);
+}
+
+async function failOverInEdit(round: Round): Promise<void> {
+  const { resources } = round.group.definition;
+  const { owner, other, epoch } = round.roles();
+  const deaf = {
+    name: 'deaf',
+    type: 'application',
+    command: ['sh', '-c', 'trap "" TERM; exec sleep 4242'],
+    'stop-timeout': '5min',
+  };
+  await succeeds(round, apply(round, [...resources, deaf]), /starts deaf/);
+  await succeeds(round, apply(round, [...resources, exporterOf(round)], '--no-wait'), /stops deaf/);
+  await groupWhen(round, other, 'the edit is under way', ({ edit }) => edit !== undefined);
+  const boot = await round.inject(powerLoss, owner);
+  const next = await servedElsewhere(round, owner, epoch);
+  await groupWhen(round, next, 'the new definition runs', (status) => {
+    const exporter = status.resources.find(({ resource }) => resource === 'exporter');
+    return status.edit === undefined && exporter?.state === 'started';
+  });
+  const { guests } = await round.site.recorder.observe();
+  const left = guests
+    .flatMap(({ processes }) => processes)
+    .filter(({ command }) => /4242/.test(command));
+  round.check('the removed resource runs nowhere', left.length === 0);
+  await succeeds(round, round.site.apply([round.group.definition], '', next), /stops exporter/);
+  await boot();
+}
+
+export const EDIT_CASES: readonly Case[] = [
+  {
+    ...UNDER_PGBENCH,
+    name: 'edits-under-pgbench',
+    about: 'a timeout changes; an address and an exporter come and go; the exporter fails',
+    play: unnoticed(editUnderLoad),
+  },
+  {
+    ...UNDER_PGBENCH,
+    name: 'mistaken-edits',
+    about: 'a wrong probe, command or stop command is reported, and harms nothing else',
+    play: unnoticed(applyMistakes),
+  },
+  {
+    ...UNDER_PGBENCH,
+    name: 'edits-after-adoption',
+    about: 'an optional resource restarts and fails between restarts of the daemon',
+    play: unnoticed(editAfterAdoption),
+  },
+  {
+    ...UNDER_PGBENCH,
+    name: 'restart-one-resource',
+    about: 'the database restarts on command, within its epoch',
+    play: restartDatabase,
+  },
+  {
+    ...UNDER_PGBENCH,
+    name: 'failover-in-an-edit',
+    about: 'the owner loses its power while a removed resource stops',
+    play: failOverInEdit,
+  },
+];

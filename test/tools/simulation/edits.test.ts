@@ -1,0 +1,137 @@
+/** Edits in place on a whole cluster, with faults in the middle of them. */
+import { afterEach, expect, it } from 'vitest';
+import type { ResourceDefinition } from '../../../src/cluster/definition.ts';
+import { groupOf } from '../../../src/cluster/queries.ts';
+import { changesFor } from '../../../src/cluster/wanted.ts';
+import { assertDefined } from '../../../src/lib/assert.ts';
+import { clusterStatus } from '../../../src/operator/view/status.ts';
+import { groupNamed } from '../../daemon/a-group.ts';
+import { expectPromisesKept, startChecked } from './expect-promises.ts';
+import { scenarioScript } from './scenarios.ts';
+import { StoryCluster } from './story-cluster.ts';
+
+const GROUP = groupNamed('g', ['node1']);
+const APP = assertDefined(
+  GROUP.resources.find(({ name }) => name === 'app'),
+  'app',
+);
+const SIDECAR = { ...APP, name: 'exporter', needs: ['app'] };
+const EXPORTER = { ...SIDECAR, critical: false } as const;
+
+let cluster: StoryCluster;
+afterEach(() => cluster?.end());
+
+const owner = () => cluster.machine('node1');
+const state = () => cluster.machine('node3').driver.replica.state;
+const group = () => assertDefined(groupOf(state(), 'g') ?? undefined, 'g');
+const processOf = (name: string) => owner().kernel?.applications.get(`g/${name}`);
+const status = () => clusterStatus(cluster.machine('node3').runtime, 'simulated');
+
+async function until(holds: () => unknown): Promise<void> {
+  expect(await cluster.clock.until(() => Boolean(holds()), 30_000), cluster.story()).toBe(true);
+}
+
+async function serve(...extras: readonly ResourceDefinition[]) {
+  const groups = [{ ...GROUP, resources: [...GROUP.resources, ...extras] }];
+  cluster = new StoryCluster({ nodes: 3, groups, leaseMs: 1_200, comebackMs: 100, trusting: true });
+  startChecked(cluster);
+  await until(
+    () => cluster.serving() === 'node1' && state().level === 2 && status().verdict.level === 'ok',
+  );
+  return processOf('app');
+}
+
+async function apply(resources: readonly ResourceDefinition[]): Promise<void> {
+  const { revision } = group();
+  const wanted = { groups: [{ ...GROUP, resources }], gone: [], capacities: {}, prune: false };
+  for (const { command } of changesFor(state(), wanted, 'test'))
+    void cluster.machine('node3').runtime.submit(command, 1_000);
+  await until(() => group().revision > revision);
+}
+
+function expectSameProcess(app: unknown): void {
+  expect([processOf('app') === app, processOf('app')?.isRunning, group().epoch]).toEqual([
+    true,
+    true,
+    1,
+  ]);
+}
+
+it('an exporter comes, fails with an alert, returns and goes, and the application keeps its process', async () => {
+  const app = await serve();
+  await apply([...GROUP.resources, EXPORTER]);
+  await until(() => group().edit === undefined && processOf('exporter')?.isRunning);
+  owner().illness.failStart = 'exporter';
+  owner().kernel?.kill('g/exporter');
+  await until(() => /^served; exporter of g is failed/.test(status().verdict.line));
+  owner().illness.failStart = null;
+  await until(() => status().verdict.level === 'ok');
+  await apply(GROUP.resources);
+  await until(() => group().edit === undefined);
+  expect(processOf('exporter')?.isAlive).toBe(false);
+  expectSameProcess(app);
+});
+
+it('an added resource that cannot start is reported, and a rollback ends that', async () => {
+  const app = await serve();
+  owner().illness.failStart = 'exporter';
+  await apply([...GROUP.resources, SIDECAR]);
+  await until(() => group().edit?.failure?.resource === 'exporter');
+  expect(status().verdict.dangers[0]?.command).toBe('holdfast apply --rollback g');
+  await apply(GROUP.resources);
+  await until(() => status().verdict.level === 'ok');
+  expectSameProcess(app);
+});
+
+it('a new probe that never succeeds is reported, and restarts nothing', async () => {
+  const app = await serve();
+  const probe = { ...APP, parameters: { ...APP.parameters, readiness: ['tcp', 'typo:1'] } };
+  await apply(GROUP.resources.map((resource) => (resource === APP ? probe : resource)));
+  await until(() => group().edit?.failure?.code === 'PROBE_UNPROVEN');
+  await cluster.clock.advance(10_000);
+  expectSameProcess(app);
+});
+
+it('the next daemon completes a removal that its predecessor has begun', async () => {
+  const app = await serve(SIDECAR);
+  owner().illness.hangStop = 'exporter';
+  await apply(GROUP.resources);
+  await until(() => processOf('exporter')?.isStopping);
+  owner().illness.hangStop = null;
+  owner().killDaemon();
+  await cluster.clock.advance(50);
+  owner().start();
+  await until(() => group().edit === undefined);
+  expect(processOf('exporter')?.isAlive).toBe(false);
+  expectSameProcess(app);
+});
+
+it('the next daemon adopts a group whose optional resource is down, and starts that', async () => {
+  const app = await serve(EXPORTER);
+  owner().illness.failStart = 'exporter';
+  owner().kernel?.kill('g/exporter');
+  await cluster.clock.advance(2_000);
+  owner().killDaemon();
+  await cluster.clock.advance(50);
+  owner().start();
+  owner().illness.failStart = null;
+  await until(() => processOf('exporter')?.isRunning);
+  expectSameProcess(app);
+});
+
+it('the guardian freezes a removed resource that is still stopping, and the next owner lacks it', async () => {
+  await serve(SIDECAR);
+  owner().illness.hangStop = 'exporter';
+  await apply(GROUP.resources);
+  await until(() => processOf('exporter')?.isStopping);
+  owner().killDaemon();
+  await until(() => group().epoch > 1 && group().edit === undefined);
+  expect(processOf('exporter')?.isRunning).toBe(false);
+  owner().start();
+  await until(() => cluster.machines.every(({ kernel }) => !kernel?.running().has('g/exporter')));
+});
+
+it('edits among faults end in the new definition', async () => {
+  const { faults } = await expectPromisesKept(scenarioScript('edits', 1));
+  expect(Object.keys(faults)).toContain('edit');
+});
