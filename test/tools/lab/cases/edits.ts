@@ -6,14 +6,15 @@ import { powerLoss } from '../faults/machine.ts';
 import { restart as daemonRestart } from '../faults/operator.ts';
 import type { Answer } from '../lab.ts';
 import type { Round } from '../loop/round.ts';
+import { growing } from '../setups/growing.ts';
 import { pgbench } from '../workloads/databases.ts';
 import type { Resource } from '../workloads/workload.ts';
 import type { Case } from './case.ts';
+import { growDisk } from './growth.ts';
 import { afterWrites } from './services.ts';
-import { NATIVE } from './sites.ts';
 import { groupWhen, servedElsewhere, severe } from './steps.ts';
 
-const UNDER_PGBENCH = { site: { ...NATIVE, workloads: [pgbench] }, tier: 'long' } as const;
+const UNDER_PGBENCH = { site: { setup: growing, workloads: [pgbench] }, tier: 'long' } as const;
 const SECOND = { name: 'second', type: 'floating-ip', address: '10.99.3.150/24', needs: [] };
 
 /** It ends when the file `expired` appears, and does not start again while that is there. */
@@ -101,6 +102,7 @@ async function editUnderLoad(round: Round): Promise<void> {
   await fails(round, site.holdfast(`reload ${group.name} exporter`), /RELOAD_UNSUPPORTED/);
   await succeeds(round, apply(round, patient), /in place: stops exporter, second/);
   await succeeds(round, apply(round, group.definition.resources), /restarts nothing/);
+  await growDisk(round);
 }
 
 async function applyMistakes(round: Round): Promise<void> {
@@ -179,7 +181,7 @@ export const EDIT_CASES: readonly Case[] = [
   {
     ...UNDER_PGBENCH,
     name: 'edits-under-pgbench',
-    about: 'a timeout changes; an address and an exporter come and go; the exporter fails',
+    about: 'a timeout changes; an address and an exporter come, fail and go; the disk grows',
     play: unnoticed(editUnderLoad),
   },
   {
