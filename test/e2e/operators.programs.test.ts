@@ -256,7 +256,7 @@ describe('groups as they are to be', () => {
       `~ group ${GROUP}  INTERRUPTS SERVICE`,
       '    resource server: stop-timeout: 15s → 9s',
       '    resource server: directory: (not set) → /',
-      '    in place: restarts server',
+      '    in place: restarts server, address',
       '',
     ]);
     expect(stderr).toContain('WOULD_INTERRUPT');
