@@ -132,7 +132,7 @@ const brokenStart = severe('broken-start', async ({ node }) => {
 async function connectDuringRetries(round: Round): Promise<void> {
   const { owner } = round.roles();
   using clients = clientsOf(round);
-  await round.inject(brokenStart, owner);
+  for (const node of round.site.lab.nodes) await round.inject(brokenStart, node);
   await round.inject(move, owner);
   await round.until('a client is refused', async () => {
     await clients.ask({ kind: 'connect', host: round.group.address, port: LEDGER_PORT, count: 1 });
