@@ -37,7 +37,10 @@ export function judgeAdoption(
       return { kind: 'deadline' };
     case 'action-done': {
       const { resource, end } = event;
-      if (!end.ok && isSpared(resource)) return event;
+      const isCutShort = resources.some(
+        ({ name, state }) => name === resource && state === 'killing',
+      );
+      if (!end.ok && (isSpared(resource) || (isCutShort && event.verb === 'start'))) return event;
       const ok =
         end.ok ||
         end.code === 'APPLICATION_EXITED' ||

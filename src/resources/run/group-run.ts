@@ -515,13 +515,25 @@ export class GroupRun {
       if (['started', 'resuming', 'repairing'].includes(slot.state)) this.act(slot, 'suspend');
       const isStarting = slot.class === 'application' && slot.state === 'starting';
       if (isStarting && this.isPatient) this.holdAction(slot, true);
-      // It cannot fall silent, and the whole group would be killed for that.
-      const isBusy = slot.state === 'starting' || slot.state === 'stopping';
-      if (isBusy && !this.isPatient && !isRequired(slot) && slot.origin !== 'adopting') {
+      if (this.preventsSilence(slot)) {
         demandStop(slot, this.slots);
         this.act(slot, 'kill');
       }
     }
+  }
+
+  /**
+   * Whether a lapse must cut this resource's action short, because the running applications would be killed for it.
+   * The start of an address waits for the lease, so it cannot end during a lapse. It is repeated after the next grant.
+   */
+  private preventsSilence(slot: Slot): boolean {
+    const isAdopting = slot.origin === 'adopting';
+    if (this.isPatient)
+      return (
+        slot.class === 'address' && slot.state === 'starting' && (isAdopting || !isRequired(slot))
+      );
+    const isBusy = slot.state === 'starting' || slot.state === 'stopping';
+    return isBusy && !isRequired(slot) && !isAdopting;
   }
 
   private holdAction(slot: Slot, isHeld: boolean): void {

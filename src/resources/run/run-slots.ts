@@ -382,6 +382,8 @@ export function succeed(slot: Slot, verb: ActionVerb, { byForce = false }: Actio
   slot.failures = 0;
   slot.unclean ||= byForce;
   slot.startedMs = null;
+  // A lapse has cut its adoption short, and the applications that need it are still to be adopted.
+  if (slot.origin === 'adopting' && isRequired(slot)) return;
   slot.origin = slot.origin !== 'own' && slot.unclean ? 'adopted' : 'own';
 }
 

@@ -6,7 +6,7 @@ import { handoverSchema } from '../../../src/daemon/owner/handover.ts';
 import { LONGEST_LAPSE_MS } from '../../../src/daemon/owner/lapse-rule.ts';
 import { applyAll, assign, serving, takingOver } from '../../cluster/a-cluster.ts';
 import { ofKind, TIMEOUTS } from '../a-node.ts';
-import { extend, Owner, servingOwner, WEB } from './an-owner.ts';
+import { END, extend, Owner, servingOwner, WEB } from './an-owner.ts';
 
 const GUARD = { group: 'web', expectedEpoch: 1 } as const;
 const GIVEN_BACK = { kind: 'takeover-failed', ...GUARD, node: 'n1', code: 'OWNER_RESTARTED' };
@@ -251,6 +251,27 @@ describe('a group that the guardian can freeze', () => {
     expect(owner.groups.idle).toBe(true);
     owner.step({ kind: 'unfreezable', ...WEB });
     expect([owner.groups.idle, owner.handover]).toEqual([false, null]);
+  });
+
+  it('gets its address anew if the lease lapses while that address is being adopted', () => {
+    const { owner, ends } = aRestart({ canFreeze: true });
+    owner.hold('ip');
+    owner.finish();
+    owner.wait(ends.serveUntilMs - owner.now);
+    expect(owner.asked('kill')).toEqual(['ip']);
+    const interrupted = { ...END, ok: false, code: 'ACTION_INTERRUPTED' };
+    owner.step({ kind: 'action-done', ...WEB, resource: 'ip', verb: 'start', end: interrupted });
+    owner.finish();
+    expect(toGuardian(owner)).toEqual(['freeze', 'frozen']);
+    owner.wait(TIMEOUTS.heartbeatMs);
+    owner.forget().acknowledge();
+    owner.finish();
+    expect([owner.asked('start'), adopted(owner), owner.asked('kill')]).toEqual([
+      ['ip'],
+      ['app'],
+      [],
+    ]);
+    expect([toGuardian(owner), owner.phase]).toEqual([['thawed'], 'serving']);
   });
 
   it('is frozen by the guardian if the lease lapses during the adoption', () => {

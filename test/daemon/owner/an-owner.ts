@@ -10,7 +10,7 @@ import { aNode, applied, ofKind, TIMEOUTS, TURN_ENDED } from '../a-node.ts';
 
 export const WEB = { group: 'web', epoch: 1 } as const;
 
-const END = { code: null, detail: '', startedMs: 0, endedMs: 0, spawnedMs: null };
+export const END = { code: null, detail: '', startedMs: 0, endedMs: 0, spawnedMs: null };
 
 type GroupsEvent = Parameters<LocalGroups['step']>[0];
 
