@@ -1,6 +1,6 @@
 /**
  * `npm run bench -- footprint`: what an idle node costs, for several numbers of members and of groups. The nodes run
- * the bundle, as users do. Each figure is that of the node that needs most: processor time, packets and memory.
+ * the bundle, as users do. Each figure is that of the node that needs most: CPU time, packets and memory.
  * At the end the first node loses power, and the benchmark times the failover of all its groups.
  *
  * `memoryMb` is the sum of the resident memory (`VmRSS`) of daemon and guardian.

@@ -3,7 +3,7 @@
  * loopback with the default timeouts. One group has a disk and an application. The others have no resources, so the
  * figures show what the cluster itself costs.
  *
- * `cpuPercent` is the share of one processor that the busiest daemon uses, without its guardian.
+ * `cpuPercent` is the share of one CPU that the busiest daemon uses, without its guardian.
  */
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -65,9 +65,10 @@ async function measure(cluster: EmbeddedCluster, groups: number): Promise<object
   );
   let status = await cluster.whole(...NODES);
   const someNode = (): string => [...pids.keys()][0] ?? '';
-  const lastEpoch = (one: ClusterStatus) => Math.max(...one.groups.map(({ epoch }) => epoch));
+  const lastEpoch = (clusterStatus: ClusterStatus) =>
+    Math.max(...clusterStatus.groups.map(({ epoch }) => epoch));
   const served = () =>
-    status.groups.filter((one) => one.served && pids.has(one.owner ?? '')).length;
+    status.groups.filter((group) => group.served && pids.has(group.owner ?? '')).length;
   const lapses = () =>
     NODES.flatMap((node) => cluster.logOf(node).match(/has lapsed/g) ?? []).length;
   const lines: object[] = [];

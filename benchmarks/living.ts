@@ -17,7 +17,7 @@ import { MESH_PORT, timeoutKeys } from '../test/tools/lab/lab-config.ts';
 import { openLab } from '../test/tools/lab/open-lab.ts';
 import type { Answer } from './failover/answers.ts';
 import { Campaign } from './failover/campaign.ts';
-import { keepProcessorsAwake, stolenMs, watchMachine } from './steady/pauses.ts';
+import { keepCpusAwake, stolenMs, watchMachine } from './steady/pauses.ts';
 import { timeoutOptions, timeoutsFrom } from './timeouts.ts';
 
 type Step = readonly [name: string, run: () => Promise<unknown>];
@@ -146,14 +146,12 @@ async function measure(campaign: Campaign, minutes: number): Promise<object> {
     longestGapMs: Math.max(...Object.values(gapsMs)),
     lost: await campaign.lost(),
     failovers: epoch - first.epoch,
-    ...{
-      minutes,
-      ...timeouts,
-      awake: values.awake,
-      gapsMs,
-      longestGaps: longest(gaps),
-      load: loadavg()[0],
-    },
+    minutes,
+    ...timeouts,
+    awake: values.awake,
+    gapsMs,
+    longestGaps: longest(gaps),
+    load: loadavg()[0],
   };
 }
 
@@ -164,7 +162,7 @@ if (!(minutes > 0)) {
   );
   process.exit(2);
 }
-if (values.awake) keepProcessorsAwake();
+if (values.awake) keepCpusAwake();
 await bundle({ version: NEXT_VERSION, outDirectory: NEXT_BUILD });
 const lab = await openLab('native', { nodes: NODES.length, luns: 1, say });
 try {

@@ -34,7 +34,9 @@ const FILES: Readonly<Record<string, string>> = {
 
 const [name = '', ...rest] = process.argv.slice(2);
 if (!Object.hasOwn(BENCHMARKS, name)) {
-  const lines = Object.entries(BENCHMARKS).map(([one, about]) => `  ${one.padEnd(10)} ${about}`);
+  const lines = Object.entries(BENCHMARKS).map(
+    ([benchmark, about]) => `  ${benchmark.padEnd(10)} ${about}`,
+  );
   process.stderr.write(`usage: npm run bench -- NAME [--save] [arguments]\n${lines.join('\n')}\n`);
   process.exit(2);
 }

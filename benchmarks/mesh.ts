@@ -6,7 +6,7 @@
  *
  * `node benchmarks/mesh.ts [--untuned] [heartbeats]`; `--untuned` switches off `src/mesh/libp2p/tune.ts`.
  *
- * Loopback and one host: it leaves out the network, and both ends share the processors.
+ * Loopback and one host: it leaves out the network, and both ends share the CPUs.
  */
 import { type ChildProcess, fork } from 'node:child_process';
 import { mkdtemp, rm } from 'node:fs/promises';
@@ -255,7 +255,7 @@ class Measurement {
 }
 
 function quantiles(values: readonly number[]) {
-  const sorted = [...values].sort((one, two) => one - two);
+  const sorted = [...values].sort((first, second) => first - second);
   const at = (share: number): number => {
     return round(sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * share))] ?? 0);
   };

@@ -1,4 +1,4 @@
-/** What daemon and guardian of a node cost: processor time, packets and memory. */
+/** What daemon and guardian of a node cost: CPU time, packets and memory. */
 import { setTimeout as pause } from 'node:timers/promises';
 import { DAEMON_PATTERN, GUARDIAN_PATTERN } from '../test/tools/lab/daemon-command.ts';
 import type { Machine } from '../test/tools/lab/lab.ts';

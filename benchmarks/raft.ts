@@ -20,7 +20,7 @@ const { values } = parseArgs({
     rounds: { type: 'string', default: '3' },
     kills: { type: 'string', default: '12' },
     'no-etcd': { type: 'boolean', default: false },
-    /** Where our members leave their processor profiles. */
+    /** Where our members leave their CPU profiles. */
     profile: { type: 'string' },
   },
 });

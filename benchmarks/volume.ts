@@ -63,7 +63,9 @@ async function onVolume(lab: Lab): Promise<object> {
 async function measure(campaign: Campaign, settled: () => Promise<unknown>): Promise<object> {
   const results: Record<string, object> = {};
   try {
-    for (const fault of names.flatMap((name) => FAULTS.filter((one) => one.name === name))) {
+    for (const fault of names.flatMap((name) =>
+      FAULTS.filter((candidate) => candidate.name === name),
+    )) {
       const repair: Fault['repair'] = async (all, { id }) => {
         // A member without a daemon is expelled. Only a reboot lets it mount again at once.
         if (!fault.orderly) await powerCycled(all, id);
@@ -71,7 +73,7 @@ async function measure(campaign: Campaign, settled: () => Promise<unknown>): Pro
       };
       const { runs: seen, lost, failed } = await campaign.run({ ...fault, repair }, runs);
       if (failed !== null) throw new Error(`${fault.name}: ${failed}`);
-      const outageMs = spread(seen.map((one) => one.outageMs));
+      const outageMs = spread(seen.map((run) => run.outageMs));
       results[fault.name] = { outageMs, phasesMs: medians(seen), lost };
     }
     return results;

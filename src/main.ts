@@ -1,5 +1,5 @@
 /**
- * The daemon's entry: reads the configuration, starts the node, and ends it in order on SIGTERM or
+ * The daemon's entry: reads the configuration, starts the node, and ends it gracefully on SIGTERM or
  * SIGINT. On SIGUSR2 it ends too, but leaves its groups running for the next daemon.
  * On SIGHUP or SIGUSR1 it opens its log file again.
  * An error of the configuration is reported before anything runs.
@@ -32,7 +32,7 @@ import type { OperatorView } from './operator/view/operator-view.ts';
 
 /**
  * A new daemon is busy with handshakes, the log and V8's compilers. At a high priority it would take two
- * processors from the machine's other services, so it raises its priority only after this time.
+ * CPUs from the machine's other services, so it raises its priority only after this time.
  */
 const SETTLE_MS = 2_000;
 

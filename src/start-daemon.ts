@@ -170,7 +170,9 @@ export async function startDaemon(options: DaemonOptions): Promise<RunningDaemon
     clock,
     probe: lostLargePings,
     addresses: () =>
-      driver.members.all.flatMap((one) => (one.node === node ? [] : Object.values(one.addresses))),
+      driver.members.all.flatMap((member) =>
+        member.node === node ? [] : Object.values(member.addresses),
+      ),
   });
   const metrics = createMetrics({ build: { version, node, cluster: clusterId } });
   const output = join(config.dataDirectory, 'output');
@@ -253,7 +255,7 @@ export async function startDaemon(options: DaemonOptions): Promise<RunningDaemon
       start: () =>
         log.keepReserve({
           changed: (problem) => runtime.post({ kind: 'log-problem', problem }),
-          makeRoom: (freeBytes) => cutLogs(output, freeBytes),
+          freeUpSpace: (freeBytes) => cutLogs(output, freeBytes),
         }),
     },
     { name: 'large pings', start: () => mtu.start(), stop: () => mtu.stop() },
@@ -302,7 +304,7 @@ async function openVolumes(
   });
 }
 
-/** A start at boot mostly waits for the disk. So the processor time of this start predicts the next one better. */
+/** A start at boot mostly waits for the disk. So the CPU time of this start predicts the next one better. */
 function comebackMs({ supervisor }: DaemonOptions): Millis {
   if (supervisor === null) return Infinity;
   const { user, system } = process.cpuUsage();

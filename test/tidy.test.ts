@@ -14,10 +14,23 @@ const root = fileURLToPath(new URL('..', import.meta.url));
 
 /** A folder imports only from the folders before it. The files at the top of `src` come last. */
 const LAYERS: readonly string[] = [
-  ...['lib', 'linux', 'raft', 'cluster'],
-  ...['detector', 'lease', 'planner', 'fencing', 'resources'],
-  ...['volume', 'config', 'mesh', 'daemon', 'operator'],
-  ...['start-daemon.ts', 'main.ts', 'holdfast.js'],
+  'lib',
+  'linux',
+  'raft',
+  'cluster',
+  'detector',
+  'lease',
+  'planner',
+  'fencing',
+  'resources',
+  'volume',
+  'config',
+  'mesh',
+  'daemon',
+  'operator',
+  'start-daemon.ts',
+  'main.ts',
+  'holdfast.js',
 ];
 
 const IMPURITIES: readonly (readonly [RegExp, string])[] = [
@@ -95,7 +108,7 @@ function nativeProblems(source: Source): string[] {
 
 /** What takes seconds with many groups is computed by the process that asks; a daemon has heartbeats to send. */
 const FOR_ASKERS = /(^|\/)what-if\/what-if\.ts$/;
-const ASKERS = ['cli', 'dashboard', 'pacemaker'].map((one) => `src/operator/${one}/`);
+const ASKERS = ['cli', 'dashboard', 'pacemaker'].map((name) => `src/operator/${name}/`);
 
 function loopProblems(source: Source): string[] {
   if (!source.path.startsWith('src/') || isIn(ASKERS, source.path)) return [];
@@ -230,9 +243,9 @@ const FORBIDDEN: readonly (readonly [RegExp, string])[] = [
 const COMMENT_OR_STRING = /\/\*.*?\*\/|\/\/[^\n]*|(['"])(?:\\.|[^\\\n])*?\1|`(?:\\.|[^`\\])*`/gs;
 
 function wordProblems({ path, text }: Source): string[] {
-  const said = text.replace(COMMENT_OR_STRING, (found) => (found.startsWith('/') ? '' : found));
+  const code = text.replace(COMMENT_OR_STRING, (found) => (found.startsWith('/') ? '' : found));
   return FORBIDDEN.flatMap(([pattern, instead]) => {
-    const word = pattern.exec(said)?.[0];
+    const word = pattern.exec(code)?.[0];
     return word === undefined ? [] : [`${path}: says "${word}" (${instead})`];
   });
 }
@@ -240,14 +253,19 @@ function wordProblems({ path, text }: Source): string[] {
 /** The code that writes the history, carries it to the operator socket, or shows it to people. */
 const FOR_PEOPLE: readonly string[] = [
   ...['api', 'dashboard', 'explain', 'metrics', 'notify', 'server'].map(
-    (one) => `operator/${one}/`,
+    (name) => `operator/${name}/`,
   ),
-  ...['operator/cli/ask.ts', 'operator/cli/help.ts'],
-  ...['operator/cli/doctor/doctor.ts', 'planner/timeline.ts'],
+  'operator/cli/ask.ts',
+  'operator/cli/help.ts',
+  'operator/cli/doctor/doctor.ts',
+  'planner/timeline.ts',
   'operator/view/failover-estimate.ts',
-  ...['cluster/history.ts', 'cluster/state.ts', 'daemon/consensus/replica.ts', 'daemon/effects.ts'],
+  'cluster/history.ts',
+  'cluster/state.ts',
+  'daemon/consensus/replica.ts',
+  'daemon/effects.ts',
   ...['observe', 'operator-view', 'status', 'volume-status', 'why-not-served'].map(
-    (one) => `operator/view/${one}.ts`,
+    (name) => `operator/view/${name}.ts`,
   ),
 ];
 
@@ -258,7 +276,25 @@ function historyProblems({ path, text }: Source): string[] {
     : [];
 }
 
+/** Ways to make code shorter that make it harder to read. */
+const SQUEEZES: readonly (readonly [RegExp, string])[] = [
+  [
+    /\b(const|let) \[?one\b(?![:\w])|\(one(: [^()]+|, \w+)?\)(: [^=]+)? (=>|\{)/,
+    'has a variable called `one` (name it after what it holds)',
+  ],
+  [
+    /\.\.\.(\[[^[\]]*\]|\{[^{}]*\})\s*[,\]}](?!\s*[=:])/,
+    'spreads a literal into a literal (write one literal)',
+  ],
+];
+
+function squeezeProblems({ path, text }: Source): string[] {
+  const code = text.replace(COMMENT_OR_STRING, "''");
+  return SQUEEZES.filter(([pattern]) => pattern.test(code)).map(([, what]) => `${path}: ${what}`);
+}
+
 const CHECKS = [
+  squeezeProblems,
   wordProblems,
   historyProblems,
   directionProblems,
@@ -282,7 +318,7 @@ const sources = ['src', 'test', 'benchmarks', 'config', 'docker', 'docs']
 /** Takes away each file that imports none of the others. A circle stays, with the files that lead into it. */
 function circleIn(files: readonly Source[]): string[] {
   const paths = files.map(({ path }) => path);
-  const rest = files.filter((one) => importsOf(one).some((target) => paths.includes(target)));
+  const rest = files.filter((name) => importsOf(name).some((target) => paths.includes(target)));
   return rest.length === files.length ? paths : circleIn(rest);
 }
 
@@ -293,7 +329,9 @@ describe('the tree', () => {
       if (path.startsWith('src/') && CODE.test(path))
         return CHECKS.flatMap((check) => check(source));
       const always = CHECKS_OF_ANY_FILE.flatMap((check) => check(source));
-      return CODE.test(path) ? [...widthProblems(source), ...always] : always;
+      return CODE.test(path)
+        ? [...widthProblems(source), ...squeezeProblems(source), ...always]
+        : always;
     });
     expect(problems).toEqual([]);
   });
@@ -356,6 +394,16 @@ describe('each rule reports a file that breaks it', () => {
       'a file without an opening comment',
       { path: 'src/raft/x.ts', text: 'export const a = 1;' },
       /open with a comment/,
+    ],
+    [
+      'a variable without a meaning',
+      { path: 'src/daemon/x.ts', text: '/** x */\nnames.map((one) => one.length);' },
+      /variable called `one`/,
+    ],
+    [
+      'a literal that is spread into a literal',
+      { path: 'src/daemon/x.ts', text: '/** x */\nconst all = [...[1, 2], ...[3]];' },
+      /spreads a literal/,
     ],
     [
       'a swallowed error',

@@ -64,7 +64,9 @@ function summaryOf({ runs: byName, ...service }: ServiceRuns, toy: ToyRuns) {
   const all = scenarios.flatMap(({ runs }) => runs);
   // The recovery of a loaded database may outlast `hold-clients`.
   const held = scenarios.filter(({ name }) => name !== 'loaded-power-loss');
-  const idle = [ratioOf('idle-power-loss'), ratioOf('many-files')].filter((one) => one !== null);
+  const idle = [ratioOf('idle-power-loss'), ratioOf('many-files')].filter(
+    (other) => other !== null,
+  );
   return {
     ...service,
     hung: total(all, 'hung'),

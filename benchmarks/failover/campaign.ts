@@ -73,7 +73,7 @@ export class Campaign {
   readonly prober: Prober;
   readonly #programs: { readonly answerer: string; readonly prober: string };
   readonly #disk = new DiskWatch();
-  /** The watch begins with the first fault, because its syncs can stall a virtual processor. */
+  /** The watch begins with the first fault, because its syncs can stall a virtual CPU. */
   #watching: Promise<void> | null = null;
   /** Answers of the last run that were part of it. */
   #counted = 0;
@@ -99,7 +99,10 @@ export class Campaign {
       readiness: { tcp: `${FLOATING_IP}:${LEDGER_PORT}` },
     };
     const all = await form({
-      ...{ lab, say, timeouts, application },
+      lab,
+      say,
+      timeouts,
+      application,
       // What is measured is a restart and not how many of them are allowed.
       policy: { restarts: { count: 1_000, within: '1min' } },
       witness,
@@ -122,14 +125,14 @@ export class Campaign {
       now.addEventListener('abort', () => resolve(null), { once: true });
     });
     while (runs.length < wanted && !end.aborted && failed === null) {
-      const one = await Promise.race([this.#once(fault), ended]).catch((error: unknown) => {
+      const run = await Promise.race([this.#once(fault), ended]).catch((error: unknown) => {
         failed = String(error).split('\n')[0] ?? '';
         return null;
       });
-      if (one === null) break;
-      runs.push(one);
-      say(`${fault.name} ${runs.length}/${wanted}: ${inWords(one)}`);
-      if (one.outageMs > this.#options.slowMs) this.#keep(fault.name, one);
+      if (run === null) break;
+      runs.push(run);
+      say(`${fault.name} ${runs.length}/${wanted}: ${asText(run)}`);
+      if (run.outageMs > this.#options.slowMs) this.#keep(fault.name, run);
     }
     if (failed !== null) this.#keep(fault.name, { failed });
     let lost = 0;
@@ -269,7 +272,7 @@ function checkAllAnswered(answers: readonly Answer[]): void {
     throw new Error(`${missing} answers are missing, and the longest silence was ${silenceMs} ms`);
 }
 
-function inWords({ outageMs, phasesMs, dualAnswersMs: dualMs, longestSyncMs }: Run): string {
+function asText({ outageMs, phasesMs, dualAnswersMs: dualMs, longestSyncMs }: Run): string {
   const phases = Object.entries(phasesMs).map(([name, ms]) => `${name} ${Math.round(ms)}`);
   const dual = dualMs === 0 ? '' : `, TWO ANSWERED for ${dualMs} ms`;
   const disk = longestSyncMs < SLOW_SYNC_MS ? '' : `, a sync took ${longestSyncMs.toFixed(0)} ms`;

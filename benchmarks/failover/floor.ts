@@ -72,12 +72,12 @@ export async function floor(options: FloorOptions): Promise<Floor> {
       await leave(owner);
       const told = { ...before, ...JSON.parse(await next.ok('cat /lab/steps.json')) };
       steps.push(told);
-      say(`by hand ${i}/${options.runs}: ${runs.at(-1)?.toFixed(0)} ms ${inWords(told)}`);
+      say(`by hand ${i}/${options.runs}: ${runs.at(-1)?.toFixed(0)} ms ${asText(told)}`);
     }
     owner = next;
   }
   const names = Object.keys(steps[0] ?? {});
-  const median = (name: string): number => spread(steps.flatMap((one) => one[name] ?? [])).p50;
+  const median = (name: string): number => spread(steps.flatMap((step) => step[name] ?? [])).p50;
   return { runs, stepsMs: Object.fromEntries(names.map((name) => [name, median(name)])) };
 }
 
@@ -89,7 +89,7 @@ async function stopped({ share, name }: Machine): Promise<Readonly<Record<string
   return JSON.parse(readFileSync(join(share, 'left'), 'utf8'));
 }
 
-function inWords(steps: Readonly<Record<string, number>>): string {
+function asText(steps: Readonly<Record<string, number>>): string {
   const words = Object.entries(steps).map(([name, ms]) => `${name} ${ms.toFixed(0)}`);
   return `(${words.join(', ')})`;
 }

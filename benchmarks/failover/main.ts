@@ -143,14 +143,14 @@ async function main(): Promise<void> {
     const startWitness = options.witness === 'disk' ? witnessOn : networkWitness;
     const witness = options.servers === 2 ? await startWitness(lab, 1) : undefined;
     const campaign = await Campaign.start({ ...options, lab, witness, end, now: told, say });
-    for (const fault of FAULTS.filter((one) => options.faults.includes(one.name))) {
+    for (const fault of FAULTS.filter((candidate) => options.faults.includes(candidate.name))) {
       if (end.aborted) break;
       const before = loadAverage();
       const seen = await campaign.run(fault, options.runs);
       measured.push({ ...seen, fault: fault.name, load: { before, after: loadAverage() } });
       if (seen.failed !== null) break;
     }
-    for (const orderly of [false, ...(options.faults.some(isOrderly) ? [true] : [])]) {
+    for (const orderly of [false, ...(options.faults.some(isGraceful) ? [true] : [])]) {
       if (told.aborted) break;
       const floor = await campaign.floor(orderly).catch((error: unknown) => failure(error));
       if (floor !== null) floors.set(orderly, floor);
@@ -167,8 +167,8 @@ function failure(error: unknown): null {
   return null;
 }
 
-function isOrderly(name: string): boolean {
-  return FAULTS.find((one) => one.name === name)?.orderly === true;
+function isGraceful(name: string): boolean {
+  return FAULTS.find((fault) => fault.name === name)?.orderly === true;
 }
 
 function conclude(
@@ -180,7 +180,7 @@ function conclude(
     if (seen.runs.length === 0 && seen.failed === null) continue;
     const { lab, timeouts, startMs, prestart } = options;
     const floor = floors.get(false) ?? null;
-    const moved = isOrderly(fault) ? { moved: floors.get(true) ?? null } : {};
+    const moved = isGraceful(fault) ? { moved: floors.get(true) ?? null } : {};
     const piece = { machine: machine(), floor, ...moved, ...seen };
     const result = keep({ lab, ...timeouts, fault, startMs, prestart }, piece, options);
     console.log(JSON.stringify(result));

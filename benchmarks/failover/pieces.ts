@@ -1,7 +1,7 @@
 /**
  * A result is made of pieces: each is what one laboratory saw of one fault, and a later one is added
  * to those before (`--add`), so that hundreds of runs need no hour without a break. The figures are
- * reckoned anew from all runs each time.
+ * reckoned again from all runs each time.
  */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -31,7 +31,7 @@ export type Piece = {
   readonly load: { readonly before: string; readonly after: string };
   /** The same steps by hand on a warm standby, in this laboratory; null: it was ended before. */
   readonly floor: Floor | null;
-  /** Beside a move: the same by hand, from an owner that stops in order. */
+  /** Beside a move: the same by hand, from an owner that stops gracefully. */
   readonly moved?: Floor | null;
   readonly acknowledged: number;
   readonly lost: number;
@@ -127,6 +127,6 @@ function text({ pieces, ...result }: Kept): string {
 export function medians(runs: readonly Run[]): Readonly<Record<string, number>> {
   const names = [...new Set(runs.flatMap(({ phasesMs }) => Object.keys(phasesMs)))];
   return Object.fromEntries(
-    names.map((name) => [name, spread(runs.flatMap((one) => one.phasesMs[name] ?? [])).p50]),
+    names.map((name) => [name, spread(runs.flatMap((run) => run.phasesMs[name] ?? [])).p50]),
   );
 }

@@ -120,8 +120,14 @@ async function holdfast(runs: number): Promise<object> {
   try {
     const load = { before: loadAverage(), after: '' };
     const campaign = await Campaign.start({
-      ...{ lab, say, timeouts: DEFAULT_TIMEOUTS, startMs: 20, prestart: false },
-      ...{ slowMs: Infinity, end: never, now: never },
+      lab,
+      say,
+      timeouts: DEFAULT_TIMEOUTS,
+      startMs: 20,
+      prestart: false,
+      slowMs: Infinity,
+      end: never,
+      now: never,
     });
     const fault = faultNamed('power-loss');
     const seen = await campaign.run(fault, runs).finally(() => campaign.stop());

@@ -21,7 +21,7 @@ export type Measured = {
 };
 
 export function latency(valuesMs: readonly number[]): Latency {
-  const sorted = valuesMs.toSorted((one, two) => one - two);
+  const sorted = valuesMs.toSorted((first, second) => first - second);
   const at = (share: number): number => {
     const rank = Math.max(0, Math.ceil(share * sorted.length) - 1);
     return rounded(sorted[rank] ?? 0);
@@ -40,7 +40,7 @@ export function rate(outstanding: number, rounds: readonly Measured[]): Rate {
 }
 
 export function median(values: readonly number[]): number {
-  const sorted = values.toSorted((one, two) => one - two);
+  const sorted = values.toSorted((first, second) => first - second);
   return sorted[Math.floor((sorted.length - 1) / 2)] ?? 0;
 }
 

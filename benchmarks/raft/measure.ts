@@ -194,7 +194,7 @@ function byLoad(rounds: Rounds<Measured>): ByLoad {
 
 function cpuUsOf({ cpuMs, measured }: LeaderLoad, { warmUpMs }: Load): number {
   const { latenciesMs, seconds } = measured;
-  // The processor's time was counted from before the warm-up on.
+  // The CPU's time was counted from before the warm-up on.
   const counted = seconds / (seconds + warmUpMs / 1000);
   return (cpuMs * counted * 1000) / Math.max(1, latenciesMs.length);
 }

@@ -67,7 +67,7 @@ export function signalGroup(child: ChildProcess, signal: NodeJS.Signals): void {
 }
 
 /**
- * The kernel shares the processors among sessions first (sched(7), autogroup), so niceness means
+ * The kernel shares the CPUs among sessions first (sched(7), autogroup), so niceness means
  * nothing between processes of different sessions unless their sessions have it, too. Whoever runs
  * this benchmark under `nice` on a machine that has other work means all of it.
  */

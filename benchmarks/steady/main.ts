@@ -1,9 +1,9 @@
 /**
  * `npm run bench -- steady`: false alarms. Nothing fails; the machine is only made as busy as it can
- * be: both processors burnt by four processes, bulk on one interconnect, a log disk that is kept
+ * be: both CPUs burnt by four processes, bulk on one interconnect, a log disk that is kept
  * writing and stalls now and then (`stall.c`), and daemons whose heap is collected all the time
  * (`garbage.ts`). Counts elections, new epochs and outages that nobody asked for, and says how late
- * the daemons' event loops were, and when the whole machine stood still (`pauses.c`). `--without` leaves
+ * the daemons' event loops were, and when the whole machine stalled (`pauses.c`). `--without` leaves
  * something out, to find out what hurts.
  */
 
@@ -24,7 +24,7 @@ const { values } = parseArgs({
     lab: { type: 'string', default: 'native' },
     ...timeoutOptions(),
     minutes: { type: 'string', default: '10' },
-    /** Of `processors`, `bulk`, `log`, `stalls`, `garbage`. */
+    /** Of `CPUs`, `bulk`, `log`, `stalls`, `garbage`. */
     without: { type: 'string', default: '' },
     json: { type: 'boolean', default: false },
   },

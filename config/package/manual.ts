@@ -25,23 +25,28 @@ export function manualPages(program: Command): readonly Page[] {
 
 function commandPages(command: Command, name: string, version: string): readonly Page[] {
   const help = command.createHelp();
-  const below = help.visibleCommands(command).filter((one) => one.name() !== 'help');
+  const below = help.visibleCommands(command).filter((child) => child.name() !== 'help');
   const isTop = command.parent === null;
   const own = page(name, 1, version, {
     NAME: [`${name} \\- ${escaped(command.description())}`],
     SYNOPSIS: [escaped(help.commandUsage(command))],
-    COMMANDS: below.map((one) => item(`${name}-${one.name()}(1)`, one.description())),
-    ARGUMENTS: help.visibleArguments(command).map((one) => item(one.name(), one.description)),
+    COMMANDS: below.map((child) => item(`${name}-${child.name()}(1)`, child.description())),
+    ARGUMENTS: help
+      .visibleArguments(command)
+      .map((argument) => item(argument.name(), argument.description)),
     OPTIONS: help
       .visibleOptions(command)
-      .map((one) => item(one.flags, help.optionDescription(one))),
+      .map((option) => item(option.flags, help.optionDescription(option))),
     NOTES: longHelp(command).map(paragraph),
     'EXIT STATUS': isTop ? EXIT_STATUSES.split('\n').map(paragraph) : [],
     ENVIRONMENT: isTop ? ENVIRONMENT.split('\n').map(paragraph) : [],
     FILES: isTop ? Object.entries(FILES).map(([path, words]) => item(path, words)) : [],
     'SEE ALSO': [isTop ? '.BR holdfast\\-problems (7)' : '.BR holdfast (1)'],
   });
-  return [own, ...below.flatMap((one) => commandPages(one, `${name}-${one.name()}`, version))];
+  return [
+    own,
+    ...below.flatMap((child) => commandPages(child, `${name}-${child.name()}`, version)),
+  ];
 }
 
 /** The lines that `--help` prints below the options. */
@@ -84,5 +89,7 @@ const ESCAPES: Readonly<Record<string, string>> = {
 };
 
 function escaped(text: string): string {
-  return text.replace(/./g, (one) => ESCAPES[one] ?? one).replace(/^\./gm, '\\&.');
+  return text
+    .replace(/./g, (character) => ESCAPES[character] ?? character)
+    .replace(/^\./gm, '\\&.');
 }

@@ -42,8 +42,8 @@ export const endExtension: Rule<'end-extension'> = (state, { node, id, detail })
 
 export const vacated: GroupRule<'vacated'> = (state, group, { node }) => {
   if (holderOf(group) !== node) return acceptGroup(state, group);
-  const unfinished = group.unfinished.map((one) =>
-    one.epoch === group.epoch ? { ...one, isVacated: true as const } : one,
+  const unfinished = group.unfinished.map((ownership) =>
+    ownership.epoch === group.epoch ? { ...ownership, isVacated: true as const } : ownership,
   );
   return acceptGroup(state, { ...group, unfinished });
 };

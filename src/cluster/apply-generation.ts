@@ -73,7 +73,7 @@ function join(state: ClusterState, volume: VolumeState, command: Begin): ApplyRe
   const joined = {
     ...volume,
     members: [...volume.members, member],
-    gone: volume.gone.map((one) => ({ ...one, predatesMembers: true as const })),
+    gone: volume.gone.map((former) => ({ ...former, predatesMembers: true as const })),
     offers: without(volume.offers, node),
     newestEpoch: epoch,
   };
@@ -91,7 +91,7 @@ function next(
     ...volume,
     generation: volume.generation + 1,
     phase: volume.members.length === 0 ? 'unmounted' : 'stopping',
-    members: volume.members.map((one) => ({ ...one, step: 'none' })),
+    members: volume.members.map((member) => ({ ...member, step: 'none' })),
     fencer: fencerOf(volume, evidence.observer),
     retries: change === 'retry' ? volume.retries + 1 : 0,
   };
@@ -109,7 +109,7 @@ function fencerOf({ members, gone }: VolumeState, leader: NodeId): NodeId | null
 /** A joiner that was never started has no locks and no journal, so it does not count as dead. */
 function withoutMember(volume: VolumeState, member: VolumeMember): VolumeState {
   const { node, number, epoch, addresses, isSuspended, status } = member;
-  const members = volume.members.filter((one) => one.node !== node);
+  const members = volume.members.filter((other) => other.node !== node);
   if (status === 'joining') return { ...volume, members };
   const former = {
     node,
@@ -120,7 +120,11 @@ function withoutMember(volume: VolumeState, member: VolumeMember): VolumeState {
     isDead: status !== 'left',
     isFenced: false,
   };
-  return { ...volume, members, gone: [...volume.gone.filter((one) => one.node !== node), former] };
+  return {
+    ...volume,
+    members,
+    gone: [...volume.gone.filter((departed) => departed.node !== node), former],
+  };
 }
 
 /** The survivors close their connection to a dead node, and all lockspaces of a kernel share that connection. */
@@ -154,7 +158,8 @@ export function start(state: ClusterState, volume: VolumeState): ApplyResult {
   if (volume.phase !== 'stopping' || awaitedBeforeStart(volume).length > 0)
     return refuse('WRONG_PHASE', `volume ${volume.definition.volume} is not stopped and fenced`);
   const members = volume.members.map(
-    (one): VolumeMember => (one.status === 'joining' ? { ...one, status: 'mounting' } : one),
+    (member): VolumeMember =>
+      member.status === 'joining' ? { ...member, status: 'mounting' } : member,
   );
   const epochs = members.map(({ epoch }) => epoch);
   const freed = volume.locks && { locks: withMembersOnly(volume.locks, epochs) };
@@ -179,11 +184,11 @@ export const orderUnmount: VolumeRule<'order-unmount'> = (
 };
 
 export const memberReport: VolumeRule<'member-report'> = (state, volume, { epoch, report }) => {
-  const member = volume.members.find((one) => one.epoch === epoch);
+  const member = volume.members.find((candidate) => candidate.epoch === epoch);
   if (member === undefined) {
     if (report.kind !== 'suspended') return accept(state);
-    const gone = volume.gone.map((one) =>
-      one.epoch === epoch ? { ...one, isSuspended: true } : one,
+    const gone = volume.gone.map((former) =>
+      former.epoch === epoch ? { ...former, isSuspended: true } : former,
     );
     return acceptVolume(state, { ...volume, gone });
   }
@@ -192,8 +197,8 @@ export const memberReport: VolumeRule<'member-report'> = (state, volume, { epoch
   switch (report.kind) {
     case 'fenced': {
       if (volume.fencer !== node) return accept(state);
-      const gone = volume.gone.map((one) => ({ ...one, isFenced: true }));
-      const dead = gone.flatMap((one) => (one.isDead ? one.node : []));
+      const gone = volume.gone.map((former) => ({ ...former, isFenced: true }));
+      const dead = gone.flatMap((former) => (former.isDead ? former.node : []));
       const line = {
         event: 'volume-fenced',
         node,
@@ -214,7 +219,7 @@ export const memberReport: VolumeRule<'member-report'> = (state, volume, { epoch
         status,
       });
       if (after.members.some(({ step }) => step !== 'recovered')) return acceptVolume(state, after);
-      const detail = after.members.map((one) => one.node).join(', ');
+      const detail = after.members.map((eachMember) => eachMember.node).join(', ');
       const line = { event: 'volume-running', node, timings: report.timings, detail } as const;
       return acceptVolume(state, { ...after, phase: 'running', gone: [], retries: 0 }, line);
     }
@@ -266,6 +271,8 @@ export function withChangedMember(
 ): VolumeState {
   return {
     ...volume,
-    members: volume.members.map((one) => (one.node === node ? { ...one, ...change } : one)),
+    members: volume.members.map((member) =>
+      member.node === node ? { ...member, ...change } : member,
+    ),
   };
 }

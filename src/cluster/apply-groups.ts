@@ -6,7 +6,7 @@
 import { accept, acceptGroup, type GroupRule, type Rule, refuse, without } from './apply-result.ts';
 import { withDataOfDefinition } from './data-past.ts';
 import type { GroupDefinition } from './definition.ts';
-import { faultOfLeaders, faultOfNeeds } from './dependencies.ts';
+import { faultOfGroupCycle, faultOfNeeds } from './dependencies.ts';
 import { differenceOf, interrupts } from './difference.ts';
 import { writersFor } from './disk-past.ts';
 import { formerDefinitions, mayChangeInPlace, withoutEdit } from './edit.ts';
@@ -14,7 +14,7 @@ import { excessOfGroups } from './group-limit.ts';
 import { CLAIMS_LEVEL, DATA_LEVEL } from './level.ts';
 import { isName, NAME_RULE } from './name.ts';
 import { withAddedAddresses } from './new-addresses.ts';
-import { leadersOf } from './policy.ts';
+import { groupsNeededBy } from './policy.ts';
 import { hasPowerFence, isPowerFence } from './power-duty.ts';
 import { groupCount, groupOf, isInUse } from './queries.ts';
 import {
@@ -61,8 +61,8 @@ export const defineGroup: Rule<'define-group'> = (state, command) => {
       : redefined(state, withEdit(before, isEdit), definition);
   const defined = { revision: group.revision, definition };
   const detail = [`revision ${group.revision}, by ${by}`, ...differences].join('; ');
-  const deleted = state.deleted.filter((one) => one !== name);
-  const restorable = state.restorable.filter((one) => one.definition.group !== name);
+  const deleted = state.deleted.filter((other) => other !== name);
+  const restorable = state.restorable.filter((kept) => kept.definition.group !== name);
   return acceptGroup({ ...state, deleted, restorable }, withDataOfDefinition(state, group), {
     event: 'defined',
     detail,
@@ -86,7 +86,7 @@ export const deleteGroup: GroupRule<'delete-group'> = (state, group, { group: na
 };
 
 function created({ restorable }: ClusterState, definition: GroupDefinition): GroupState {
-  const former = restorable.find((one) => one.definition.group === definition.group);
+  const former = restorable.find((kept) => kept.definition.group === definition.group);
   return withoutFormerResources({ ...firstState(definition), ...former?.past });
 }
 
@@ -124,9 +124,12 @@ function withoutFormerResources(group: GroupState): GroupState {
     fencedEpoch: Object.fromEntries(
       Object.entries(group.fencedEpoch).filter(([disk]) => names.has(disk)),
     ),
-    diskWriters: writersFor(group, [definition, ...revisions.map((one) => one.definition)]),
+    diskWriters: writersFor(group, [
+      definition,
+      ...revisions.map((revision) => revision.definition),
+    ]),
     powerDuties: hasPowerFence(definition) ? group.powerDuties : [],
-    unmanaged: group.unmanaged.filter((one) => names.has(one)),
+    unmanaged: group.unmanaged.filter((other) => names.has(other)),
   };
 }
 
@@ -150,11 +153,11 @@ function faultBetweenGroups(state: ClusterState, definition: GroupDefinition): s
   if ([...beside, ...apart, ...after].includes(name)) return 'its policy names the group itself';
   const torn = beside.find((other) => apart.includes(other));
   if (torn !== undefined) return `both with ${torn} and apart from it`;
-  if (leadersOf(definition).length === 0) return null;
+  if (groupsNeededBy(definition).length === 0) return null;
   const others = Object.values(state.groups)
-    .map((one) => one.definition)
-    .filter((one) => one.group !== name);
-  return faultOfLeaders([...others, definition]);
+    .map((group) => group.definition)
+    .filter((other) => other.group !== name);
+  return faultOfGroupCycle([...others, definition]);
 }
 
 function faultOf(definition: GroupDefinition): string | null {

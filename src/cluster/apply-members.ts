@@ -77,7 +77,10 @@ export const invite: Rule<'invite'> = (state, { kind: _, ...invited }) => {
 export const revokeInvitation: Rule<'revoke-invitation'> = (state, { peerId, by }) => {
   const invitation = invitationOf(state, peerId);
   if (invitation === null) return refuse('INVITATION_UNKNOWN', peerId);
-  const after = { ...state, invitations: state.invitations.filter((one) => one !== invitation) };
+  const after = {
+    ...state,
+    invitations: state.invitations.filter((other) => other !== invitation),
+  };
   if (invitation.usedBy !== null) return accept(after);
   return accept(after, { event: 'invitation-revoked', node: invitation.node, detail: `by ${by}` });
 };
@@ -99,7 +102,9 @@ export const admitMember: Rule<'admit-member'> = (before, command) => {
   const role = used?.role ?? 'voter';
   const admitted: ClusterState = {
     ...withMember(state, { member, mode: 'online', role, losses: [], capacity }),
-    invitations: state.invitations.map((one) => (one === used ? { ...one, usedBy: node } : one)),
+    invitations: state.invitations.map((invitation) =>
+      invitation === used ? { ...invitation, usedBy: node } : invitation,
+    ),
     usedNumbers: [...state.usedNumbers, number],
     usedNames: [...state.usedNames, node],
   };
@@ -116,13 +121,13 @@ function vacated(state: ClusterState, { node, number }: Member): ClusterState {
   const old = `${node} (replaced)`;
   return {
     ...state,
-    usedNames: state.usedNames.filter((one) => one !== node),
-    usedNumbers: state.usedNumbers.filter((one) => one !== number),
+    usedNames: state.usedNames.filter((name) => name !== node),
+    usedNumbers: state.usedNumbers.filter((other) => other !== number),
     groups: mapValues(state.groups, (group) => ({
       ...group,
       ...(group.previousOwner === node && group.phase !== 'serving' && { previousOwner: old }),
-      powerDuties: group.powerDuties.map((one) =>
-        one.node === node ? { ...one, node: old } : one,
+      powerDuties: group.powerDuties.map((duty) =>
+        duty.node === node ? { ...duty, node: old } : duty,
       ),
     })),
   };
@@ -166,7 +171,7 @@ function collides(a: Member, b: Member): boolean {
 export const setRole: MemberRule<'set-role'> = (state, member, { node, role, by }) => {
   if (member.role === role) return accept(state);
   const after = withMember(state, { ...member, role });
-  if (!Object.values(after.members).some((one) => one.role === 'voter')) {
+  if (!Object.values(after.members).some((candidate) => candidate.role === 'voter')) {
     return refuse('LAST_VOTER', `node ${node}`);
   }
   const groups =
@@ -184,7 +189,9 @@ export const setWitness: Rule<'set-witness'> = (state, { address, by }) => {
     const taken = onWitnessDisk(address, resources);
     if (taken) return refuse('WITNESS_DISK_SHARED', `${taken.name} of group ${definition.group}`);
   }
-  const volume = allVolumes(state).find((one) => onWitnessDisk(address, [one.definition.disk]));
+  const volume = allVolumes(state).find((candidate) =>
+    onWitnessDisk(address, [candidate.definition.disk]),
+  );
   if (volume) return refuse('WITNESS_DISK_SHARED', `volume ${volume.definition.volume}`);
   const detail = `${address ?? 'none'}, by ${by}`;
   return accept({ ...state, witness: address }, { event: 'witness', detail });
@@ -197,15 +204,15 @@ function awayFrom(node: NodeId, group: GroupState): GroupState {
 }
 
 /** The member must still be leaving, so an operator can call it back until this entry. */
-export const removeMember: MemberRule<'remove-member'> = (state, one, { node }) => {
-  if (one.role !== 'leaving') return refuse('MEMBER_NOT_LEAVING', `${node} is a ${one.role}`);
+export const removeMember: MemberRule<'remove-member'> = (state, member, { node }) => {
+  if (member.role !== 'leaving') return refuse('MEMBER_NOT_LEAVING', `${node} is a ${member.role}`);
   const held = heldBy(state, node);
   if (held !== null) {
     return refuse('MEMBER_IN_USE', `${node} may still run ${held.definition.group}`);
   }
   const volume = volumeHeldBy(state, node)?.definition.volume;
   if (volume !== undefined) return refuse('MEMBER_IN_USE', `${node} has mounted ${volume}`);
-  return accept(withTombstone(withExtension(state, node, null), one), {
+  return accept(withTombstone(withExtension(state, node, null), member), {
     event: 'member-removed',
     node,
   });
@@ -231,7 +238,7 @@ export const recover: Rule<'recover'> = (state, command) => {
   const lastEpoch = state.lastEpoch + epochJump;
   const recovered: ClusterState = {
     ...reduced,
-    members: mapValues(reduced.members, (one) => ({ ...one, role: 'voter' as const })),
+    members: mapValues(reduced.members, (member) => ({ ...member, role: 'voter' as const })),
     groups: mapValues(state.groups, (before) => {
       const known = withUnknownData(state, before);
       const group = withLostMembers(afterUnknownEpochs(known), names, lastEpoch);
@@ -247,7 +254,7 @@ export const recover: Rule<'recover'> = (state, command) => {
   return accept(recovered, { event: 'recovered', detail });
 };
 
-function withTombstone(state: ClusterState, one: MemberState): ClusterState {
-  const removed = [...state.removed, tombstoneOf(one)].slice(-TOMBSTONE_LIMIT);
-  return { ...state, members: without(state.members, one.member.node), removed };
+function withTombstone(state: ClusterState, member: MemberState): ClusterState {
+  const removed = [...state.removed, tombstoneOf(member)].slice(-TOMBSTONE_LIMIT);
+  return { ...state, members: without(state.members, member.member.node), removed };
 }

@@ -106,8 +106,10 @@ export const noteTeardownHash: GroupRule<'teardown-hash'> = (state, group, comma
   if (current.secretHash !== null) {
     return refuse('EVIDENCE_REFUSED', `epoch ${group.epoch} has another teardown hash already`);
   }
-  const unfinished = group.unfinished.map((one) =>
-    one === current ? { ...one, secretHash, ...(awaitsDaemon && { awaitsDaemon }) } : one,
+  const unfinished = group.unfinished.map((ownership) =>
+    ownership === current
+      ? { ...ownership, secretHash, ...(awaitsDaemon && { awaitsDaemon }) }
+      : ownership,
   );
   return acceptGroup(state, { ...group, unfinished });
 };
@@ -191,8 +193,8 @@ export const stopped: GroupRule<'stopped'> = (state, group, command) => {
   if (proof === 'guardian' && (secret === null || hashOfSecret(secret) !== running?.secretHash)) {
     return refuse('EVIDENCE_REFUSED', `epoch ${epoch} of ${command.group}`);
   }
-  const unfinished = group.unfinished.filter((one) => one.epoch !== epoch);
-  const powerDuties = group.powerDuties.filter((one) => one.epoch !== epoch);
+  const unfinished = group.unfinished.filter((ownership) => ownership.epoch !== epoch);
+  const powerDuties = group.powerDuties.filter((duty) => duty.epoch !== epoch);
   const left = clean ? afterCleanStop(group, epoch) : group;
   const ended = { ...(epoch === group.epoch ? disowned(left) : left), unfinished, powerDuties };
   const detail = `${clean ? 'in order' : 'by force'}, says the ${proof}`;

@@ -39,13 +39,13 @@ export const setMode: Rule<'set-mode'> = (state, { subject, mode, by }) => {
     return acceptGroup(state, { ...(isOnline ? whole : group), mode }, line);
   }
   const { resource } = subject;
-  if (!group.definition.resources.some((one) => one.name === resource)) {
+  if (!group.definition.resources.some((candidate) => candidate.name === resource)) {
     return refuse('UNKNOWN_RESOURCE', `group ${subject.group} has no resource ${resource}`);
   }
   if (mode === 'standby') {
     return refuse('INVALID_DEFINITION', 'a resource is online or in maintenance');
   }
-  const others = group.unmanaged.filter((one) => one !== resource);
+  const others = group.unmanaged.filter((other) => other !== resource);
   const unmanaged = mode === 'maintenance' ? [...others, resource] : others;
   const detail = `${mode} of ${resource}, by ${by}`;
   return acceptGroup(state, { ...group, unmanaged }, { event: 'mode', detail });
@@ -57,7 +57,7 @@ export const setMode: Rule<'set-mode'> = (state, { subject, mode, by }) => {
  */
 export const setUpTo: GroupRule<'set-up-to'> = (state, group, { group: name, resource, by }) => {
   for (const { definition } of [group, group.pending ?? group]) {
-    const names = definition.resources.map((one) => one.name);
+    const names = definition.resources.map((eachResource) => eachResource.name);
     if (names.includes(resource)) continue;
     const detail = `group ${name} has no resource ${resource}; it has ${names.join(', ') || 'none'}`;
     return refuse('UNKNOWN_RESOURCE', detail);
@@ -120,11 +120,11 @@ export const clearLocationPreference: GroupRule<'clear-location-preference'> = (
 export const setCapacity: MemberRule<'set-capacity'> = (state, member, command) => {
   const { node, capacity, by } = command;
   const kinds = Object.entries(capacity ?? {});
-  const bad = kinds.find(([, room]) => room < 0);
+  const bad = kinds.find(([, amount]) => amount < 0);
   if (bad !== undefined) {
     return refuse('INVALID_DEFINITION', `capacity of ${node}: ${bad[0]} is below 0`);
   }
-  const room = kinds.map(([kind, value]) => `${kind} ${value}`).join(', ');
-  const detail = `${room || 'without a bound'}, by ${by}`;
+  const capacityText = kinds.map(([kind, value]) => `${kind} ${value}`).join(', ');
+  const detail = `${capacityText || 'without a bound'}, by ${by}`;
   return accept(withMember(state, { ...member, capacity }), { event: 'capacity', node, detail });
 };

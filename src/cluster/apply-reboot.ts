@@ -81,11 +81,11 @@ export function rebootingNode(state: ClusterState): NodeId | null {
 
 /** A group that may run on no other node stays, and stops with the machine. */
 export function groupsToMove(state: ClusterState, node: NodeId): readonly GroupId[] {
-  const others = Object.keys(state.members).filter((one) => one !== node);
+  const others = Object.keys(state.members).filter((member) => member !== node);
   return Object.values(state.groups)
     .filter(
       ({ owner, definition }) =>
-        owner === node && others.some((one) => mayRunOn(state, definition, one)),
+        owner === node && others.some((other) => mayRunOn(state, definition, other)),
     )
     .map(({ definition }) => definition.group);
 }

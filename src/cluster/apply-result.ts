@@ -56,8 +56,8 @@ export function withVolume(state: ClusterState, volume: VolumeState): ClusterSta
   return { ...state, volumes: { ...state.volumes, [volume.definition.volume]: volume } };
 }
 
-export function withMember(state: ClusterState, one: MemberState): ClusterState {
-  return { ...state, members: { ...state.members, [one.member.node]: one } };
+export function withMember(state: ClusterState, member: MemberState): ClusterState {
+  return { ...state, members: { ...state.members, [member.member.node]: member } };
 }
 
 /** The output of failed programs is cut, since every snapshot carries it. */

@@ -41,8 +41,8 @@ export const setInterconnect: Rule<'set-interconnect'> = (state, command) => {
   const needed = whyLocksNeed(state, command);
   if (needed !== null) return refuse('VOLUME_NEEDS_INTERCONNECT', needed);
   let after = state;
-  for (const one of membersInOrder(state)) {
-    const { node, addresses: before } = one.member;
+  for (const member of membersInOrder(state)) {
+    const { node, addresses: before } = member.member;
     const address = moved && (lookup(moved, node) ?? lookup(before, over));
     if (moved !== null && address === null) {
       return refuse('ADDRESS_INVALID', `${node} needs an address on the new interconnect ${over}`);
@@ -51,7 +51,7 @@ export const setInterconnect: Rule<'set-interconnect'> = (state, command) => {
     if (Object.keys(addresses).length < 2) {
       return refuse('TOO_FEW_INTERCONNECTS', `add another interconnect before you remove ${over}`);
     }
-    after = withMember(after, { ...one, member: { ...one.member, addresses } });
+    after = withMember(after, { ...member, member: { ...member.member, addresses } });
   }
   const all = membersInOrder(after).flatMap(({ member }) => Object.values(member.addresses));
   const twice = all.find((address, at) => all.indexOf(address) < at);

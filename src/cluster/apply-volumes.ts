@@ -25,7 +25,7 @@ import { onWitnessDisk } from './witness-disk.ts';
 export const defineVolume: Rule<'define-volume'> = (state, command) => {
   const { definition, expectedRevision, by } = command;
   const { volume: name } = definition;
-  const freeId = Math.max(0, ...allVolumes(state).map((one) => one.lockspaceId)) + 1;
+  const freeId = Math.max(0, ...allVolumes(state).map((volume) => volume.lockspaceId)) + 1;
   const before = volumeOf(state, name) ?? firstVolumeState(definition, freeId);
   if (before.revision !== expectedRevision) {
     const detail = `volume ${name} has revision ${before.revision}, not ${expectedRevision}`;
@@ -41,7 +41,7 @@ export const defineVolume: Rule<'define-volume'> = (state, command) => {
   }
   const revision = before.revision + 1;
   return acceptVolume(
-    { ...state, deleted: state.deleted.filter((one) => one !== name) },
+    { ...state, deleted: state.deleted.filter((other) => other !== name) },
     { ...before, definition, revision, offers: {} },
     { event: 'volume-defined', detail: `revision ${revision}, by ${by}` },
   );
@@ -109,7 +109,7 @@ const offerMount: VolumeRule<'offer-mount'> = (state, volume, command) => {
 };
 
 const fileLock: VolumeRule<'file-lock'> = (state, volume, { epoch, request }) => {
-  const member = volume.members.find((one) => one.epoch === epoch);
+  const member = volume.members.find((candidate) => candidate.epoch === epoch);
   if (member === undefined) return accept(state);
   const locks = withRequest(volume.locks ?? NO_LOCKS, { epoch, number: member.number, request });
   return acceptVolume(state, { ...volume, locks });

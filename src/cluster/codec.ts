@@ -2,7 +2,7 @@
  * Log entries and snapshots as bytes. Both begin with their format, which is the feature level that a
  * reader must know. So an older release reads what it can apply, and stops at the rest.
  *
- * Decoding checks the schema: a corrupt entry that one node applies would split the replicas for ever.
+ * Decoding checks the schema: a corrupt entry that one node applies would split the replicas forever.
  */
 import type { z } from 'zod';
 import { assert } from '../lib/assert.ts';

@@ -127,7 +127,7 @@ const memberReportSchema = z.discriminatedUnion('kind', [
   kind('stalled', { generation }),
   // Its daemon ends.
   kind('wants-to-leave', {}),
-  // It has unmounted in order.
+  // It has unmounted gracefully.
   kind('left', {}),
   kind('failed', { code: name, detail: text }),
   // `code` says why the mount is degraded. Null: it is well again.
@@ -197,7 +197,7 @@ export const commandSchema = z.discriminatedUnion('kind', [
     /** The phases `detect` and `elect`, on the leader's clock. */
     timings,
   }),
-  // An orderly hand-over: the owner stops and reports `stopped`. Then the leader assigns the group.
+  // A graceful hand-over: the owner stops and reports `stopped`. Then the leader assigns the group.
   kind('release', {
     ...guard,
     to: name.nullable(),

@@ -1,6 +1,6 @@
 /** Checks that the resources of a group, and the groups of a cluster, can start one after another. */
 import type { GroupDefinition, ResourceDefinition } from './definition.ts';
-import { leadersOf } from './policy.ts';
+import { groupsNeededBy } from './policy.ts';
 
 type Dependent = Pick<ResourceDefinition, 'name' | 'needs'>;
 
@@ -20,9 +20,12 @@ export function faultOfNeeds(resources: readonly Dependent[]): string | null {
 }
 
 /** The same for `with` and `after`. It ignores unknown groups, and a group that names itself. */
-export function faultOfLeaders(groups: readonly GroupDefinition[]): string | null {
-  const others = (one: GroupDefinition) => leadersOf(one).filter((name) => name !== one.group);
-  const cycle = cycleAmong(groups.map((one) => ({ name: one.group, needs: others(one) })));
+export function faultOfGroupCycle(groups: readonly GroupDefinition[]): string | null {
+  const others = (definition: GroupDefinition) =>
+    groupsNeededBy(definition).filter((name) => name !== definition.group);
+  const cycle = cycleAmong(
+    groups.map((definition) => ({ name: definition.group, needs: others(definition) })),
+  );
   return cycle && `groups wait for each other: ${cycle.join(' → ')}`;
 }
 

@@ -46,13 +46,13 @@ function resourcesDiffer(
   before: readonly ResourceDefinition[],
   after: readonly ResourceDefinition[],
 ): readonly string[] {
-  const old = new Map(before.map((one) => [one.name, one]));
+  const old = new Map(before.map((resource) => [resource.name, resource]));
   const names = new Set(after.map(({ name }) => name));
-  const changes = after.flatMap((one) => {
-    const was = old.get(one.name);
-    if (was === undefined) return [`resource ${one.name}: new, ${one.type}`];
-    const keys = keysThatDiffer(was, one);
-    return keys.length === 0 ? [] : [`resource ${one.name}: other ${keys.join(', ')}`];
+  const changes = after.flatMap((resource) => {
+    const was = old.get(resource.name);
+    if (was === undefined) return [`resource ${resource.name}: new, ${resource.type}`];
+    const keys = keysThatDiffer(was, resource);
+    return keys.length === 0 ? [] : [`resource ${resource.name}: other ${keys.join(', ')}`];
   });
   const gone = before.filter(({ name }) => !names.has(name));
   const order = [before, after].map((list) => list.map(({ name }) => name).join(' '));
@@ -61,8 +61,8 @@ function resourcesDiffer(
 }
 
 function keysThatDiffer(before: ResourceDefinition, after: ResourceDefinition): readonly string[] {
-  const flat = (one: ResourceDefinition): Readonly<Record<string, unknown>> => {
-    const { parameters, name: _, ...rest } = one;
+  const flat = (resource: ResourceDefinition): Readonly<Record<string, unknown>> => {
+    const { parameters, name: _, ...rest } = resource;
     return { ...rest, ...parameters };
   };
   const [old, now] = [flat(before), flat(after)];

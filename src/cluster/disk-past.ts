@@ -28,8 +28,10 @@ export function diskPasts(group: GroupState): Readonly<Record<string, DiskPast>>
 export function withWriter(group: GroupState, epoch: Epoch): readonly DiskWriters[] {
   return changeDisks(group, (writers, disk) => {
     const isFull = writers.epochs.length >= WRITER_LIMIT;
-    const gone = isFull ? writers.epochs.find((one) => one.epoch !== fencedIn(group, disk)) : null;
-    const epochs = [...writers.epochs.filter((one) => one !== gone), { epoch, clean: false }];
+    const gone = isFull
+      ? writers.epochs.find((writer) => writer.epoch !== fencedIn(group, disk))
+      : null;
+    const epochs = [...writers.epochs.filter((writer) => writer !== gone), { epoch, clean: false }];
     return { ...writers, epochs, isComplete: writers.isComplete && gone?.clean !== false };
   });
 }
@@ -37,12 +39,17 @@ export function withWriter(group: GroupState, epoch: Epoch): readonly DiskWriter
 export function withCleanWriter(group: GroupState, epoch: Epoch): readonly DiskWriters[] {
   return changeDisks(group, (writers) => ({
     ...writers,
-    epochs: writers.epochs.map((one) => (one.epoch === epoch ? { epoch, clean: true } : one)),
+    epochs: writers.epochs.map((writer) =>
+      writer.epoch === epoch ? { epoch, clean: true } : writer,
+    ),
   }));
 }
 
 export function withUnknownWriters(group: GroupState): readonly DiskWriters[] {
-  return changeDisks(group, (writers) => writers).map((one) => ({ ...one, isComplete: false }));
+  return changeDisks(group, (writers) => writers).map((writer) => ({
+    ...writer,
+    isComplete: false,
+  }));
 }
 
 /**

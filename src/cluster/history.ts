@@ -30,7 +30,8 @@ export function withLine(
 /** Adds new timings to the epoch's `assigned` line, if the history still has it. */
 export const report: GroupRule<'report'> = (state, group, command) => {
   const at = state.history.findLastIndex(
-    (one) => one.event === 'assigned' && one.group === command.group && one.epoch === group.epoch,
+    (entry) =>
+      entry.event === 'assigned' && entry.group === command.group && entry.epoch === group.epoch,
   );
   const line = state.history[at];
   if (line === undefined) return acceptGroup(state, group);
@@ -48,9 +49,9 @@ export const repair: GroupRule<'repair'> = (
   group,
   { group: name, node, resource, action, code, detail },
 ) => {
-  const own = state.history.filter((one) => one.event === 'repair' && one.group === name);
+  const own = state.history.filter((entry) => entry.event === 'repair' && entry.group === name);
   const old = own.slice(0, 1 - REPAIR_LIMIT);
-  const history = state.history.filter((one) => !old.includes(one));
+  const history = state.history.filter((entry) => !old.includes(entry));
   return acceptGroup({ ...state, history }, group, {
     event: 'repair',
     node,

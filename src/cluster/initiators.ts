@@ -43,10 +43,10 @@ export const inheritInitiators: MemberRule<'inherit-initiators'> = (
     return refuse('PREFLIGHT_UNKNOWN', `${node} has not reported its initiator names yet`);
   const detail = `${member.initiators.join(', ')}; inherited, by ${by}`;
   const own = memberOf(state, node)?.initiators ?? [];
-  const removed = state.removed.map((one) =>
-    one.initiators
-      ? { ...one, initiators: one.initiators.filter((name) => !own.includes(name)) }
-      : one,
+  const removed = state.removed.map((former) =>
+    former.initiators
+      ? { ...former, initiators: former.initiators.filter((name) => !own.includes(name)) }
+      : former,
   );
   return accept({ ...state, removed }, { event: 'initiators', node, detail });
 };

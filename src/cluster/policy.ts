@@ -17,7 +17,7 @@ export const policySchema = fields({
   restarts: fields({ count, windowMs: finite }),
   /**
    * A failure is forgotten after `windowMs`. A group with `count` failures stays stopped until one is
-   * forgotten or an operator cleans it up. With null, only `planner/rest.ts` limits the tries.
+   * forgotten or an operator cleans it up. With null, only `planner/long-back-off.ts` limits the tries.
    */
   failovers: fields({ count: count.nullable(), windowMs: finite }),
   /** How long another node must be eligible while the owner waits for its storage. */
@@ -86,14 +86,14 @@ export function groupsBeside(
   for (const name of names) {
     const definition = find(name);
     if (definition === undefined) continue;
-    for (const leader of policyOf(definition).with) names.add(leader);
+    for (const needed of policyOf(definition).with) names.add(needed);
     if (name !== group) found.push(definition);
   }
   return found;
 }
 
 /** Groups that must be there before this one: it runs where they run, or after them. */
-export function leadersOf(definition: GroupDefinition): readonly GroupId[] {
+export function groupsNeededBy(definition: GroupDefinition): readonly GroupId[] {
   const { with: beside, after } = policyOf(definition);
   return [...new Set([...beside, ...after])];
 }

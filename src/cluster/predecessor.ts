@@ -13,7 +13,7 @@ import type { GroupState } from './state.ts';
 
 /** What earlier owners have left to this one. */
 export type LeftBehind = {
-  /** Whether the last owner that served has left the data in order; null: unknown. */
+  /** Whether the last owner that served has left the data consistent; null: unknown. */
   readonly clean: boolean | null;
   /** Whether the takeover of every disk by the epoch before this one was verified and committed. */
   readonly predecessorFenced: boolean;

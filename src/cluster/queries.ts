@@ -29,13 +29,15 @@ export function memberOf(state: ClusterState, node: NodeId): MemberState | null 
 /** The member that has this name, or the last one that had it. */
 export function lastHolderOf(state: ClusterState, node: NodeId): Tombstone | null {
   return (
-    memberOf(state, node)?.member ?? state.removed.findLast((one) => one.node === node) ?? null
+    memberOf(state, node)?.member ??
+    state.removed.findLast((former) => former.node === node) ??
+    null
   );
 }
 
 /** The invitation with this key, open or used. */
 export function invitationOf(state: ClusterState, peerId: string): Invitation | null {
-  return state.invitations.find((one) => one.peerId === peerId) ?? null;
+  return state.invitations.find((invitation) => invitation.peerId === peerId) ?? null;
 }
 
 /** Whether a part of the group may be up on some node. */
@@ -59,7 +61,7 @@ export function heldBy(state: ClusterState, node: NodeId): GroupState | null {
 
 /** The owner of an epoch that is not proven down, or null. */
 export function unfinishedEpoch(group: GroupState, epoch: Epoch): UnfinishedEpoch | null {
-  return group.unfinished.find((one) => one.epoch === epoch) ?? null;
+  return group.unfinished.find((ownership) => ownership.epoch === epoch) ?? null;
 }
 
 /** The node that may still run the group's newest epoch, or null. It need not be the owner any more. */

@@ -1,5 +1,5 @@
 /**
- * The first state of a cluster that is set up anew from a backup. It keeps the name, and so the tag in the
+ * The first state of a cluster that is set up again from a backup. It keeps the name, and so the tag in the
  * reservation keys. Its epochs begin far above the old ones. So the first takeover preempts the old keys in the usual
  * way, and an old node that comes back finds a newer key. No disk is ever left without a reservation.
  * The tombstones keep the old initiator names, or an old machine could write with its successor's registration.
@@ -27,9 +27,9 @@ type Founding = {
 export function restoredState(old: ClusterState, { founder, epochJump, by }: Founding) {
   const { node } = founder;
   const former = membersInOrder(old).map(tombstoneOf);
-  const others = former.filter((one) => one.node !== node);
+  const others = former.filter((departed) => departed.node !== node);
   const capacity = old.members[node]?.capacity ?? null;
-  const groups = Object.entries(old.groups).map(([name, one]) => [name, unowned(one, node)]);
+  const groups = Object.entries(old.groups).map(([name, group]) => [name, unowned(group, node)]);
   const { extensions: _, disarmed: __, ...armed } = old;
   const state: ClusterState = {
     ...armed,
@@ -37,8 +37,10 @@ export function restoredState(old: ClusterState, { founder, epochJump, by }: Fou
     invitations: [],
     // The old keys are refused. Names and numbers are free again, because the definitions and the disks refer to them.
     removed: [...old.removed, ...former].slice(-TOMBSTONE_LIMIT),
-    usedNames: old.usedNames.filter((name) => !others.some((one) => one.node === name)),
-    usedNumbers: old.usedNumbers.filter((number) => !others.some((one) => one.number === number)),
+    usedNames: old.usedNames.filter((name) => !others.some((other) => other.node === name)),
+    usedNumbers: old.usedNumbers.filter(
+      (number) => !others.some((other) => other.number === number),
+    ),
     groups: Object.fromEntries(groups),
     history: [],
   };

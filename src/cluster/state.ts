@@ -266,7 +266,7 @@ export const volumeStateSchema = fields({
   phase: z.enum(['unmounted', 'stopping', 'recovering', 'running']),
   /** Oldest first. */
   members: list(volumeMemberSchema),
-  /** Former members, until a recovery has ended. One that is not dead has unmounted in order. */
+  /** Former members, until a recovery has ended. One that is not dead has unmounted gracefully. */
   gone: list(
     fields({
       ...membershipFields,
@@ -365,7 +365,7 @@ export const historyEntrySchema = fields({
   silentMs: counter.optional(),
   /** Only in `repair`. */
   repair: fields(repairFields).optional(),
-  /** Only in `stopped`: every resource was stopped in order, not by force. */
+  /** Only in `stopped`: every resource was stopped gracefully, not by force. */
   clean: z.boolean().optional(),
   /** The wall clock in the log entry, in milliseconds since 1970. */
   atMs: finite.optional(),

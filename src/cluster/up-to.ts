@@ -30,7 +30,7 @@ export function definitionUpTo(
   const fences = resources
     .filter(({ type }) => FENCING.includes(type))
     .map(({ name }) => name)
-    .filter((name) => !withNeeds(resources, [name]).some((one) => one.name === last));
+    .filter((name) => !withNeeds(resources, [name]).some((resource) => resource.name === last));
   return { ...definition, resources: withNeeds(resources, [last, ...fences]) };
 }
 
@@ -42,7 +42,8 @@ export function withNeeds(
   const found = new Set(names);
   // The loop also reaches the names that it adds.
   for (const name of found) {
-    for (const need of resources.find((one) => one.name === name)?.needs ?? []) found.add(need);
+    for (const need of resources.find((resource) => resource.name === name)?.needs ?? [])
+      found.add(need);
   }
   return resources.filter(({ name }) => found.has(name));
 }

@@ -17,7 +17,7 @@ export function allVolumes(state: ClusterState): readonly VolumeState[] {
 }
 
 export function membershipOf(volume: VolumeState | null, node: NodeId | null): VolumeMember | null {
-  return volume?.members.find((one) => one.node === node) ?? null;
+  return volume?.members.find((member) => member.node === node) ?? null;
 }
 
 /** A volume of which the node is a member. */
@@ -99,7 +99,9 @@ export function unfencedOwners(
     // No node can fence now, and none can get the group. The first joiner fences before it mounts.
     if (members.length === 0) return [];
     return [...members, ...gone.filter(({ isDead, isFenced }) => isDead && !isFenced)]
-      .filter(({ node, epoch }) => unfinished.some((one) => one.node === node && one.epoch > epoch))
+      .filter(({ node, epoch }) =>
+        unfinished.some((ownership) => ownership.node === node && ownership.epoch > epoch),
+      )
       .map(({ node }) => ({ volume, node }));
   });
 }

@@ -33,14 +33,21 @@ export function settingChanges(state: ClusterState, wanted: WantedSettings, by: 
 function timeoutsChange(state: ClusterState, wanted: Timeouts | undefined, by: string): Change[] {
   const before = state.timing?.wanted;
   if (wanted === undefined || before === undefined) return [];
-  const words = (['detection', 'lease'] as const).flatMap((key) => {
-    const [from, to] = [before, wanted].map((one) => writtenDuration(one[`${key}Ms`]));
+  const differences = (['detection', 'lease'] as const).flatMap((key) => {
+    const [from, to] = [before, wanted].map((timeouts) => writtenDuration(timeouts[`${key}Ms`]));
     return from === to ? [] : `${key}: ${from} → ${to}`;
   });
-  if (words.length === 0) return [];
+  if (differences.length === 0) return [];
   const command = { kind: 'set-timeouts', wanted, by } as const;
   return [
-    { subject: 'cluster', name: 'timeouts', what: 'change', words, interrupts: false, command },
+    {
+      subject: 'cluster',
+      name: 'timeouts',
+      what: 'change',
+      words: differences,
+      interrupts: false,
+      command,
+    },
   ];
 }
 
@@ -64,9 +71,9 @@ function interconnectChange(
     return address === null || address === current(node) ? [] : [[node, address] as const];
   });
   if (exists && moved.length === 0) return [];
-  const words = moved.map(
+  const differences = moved.map(
     ([node, address]) => `${node}: ${exists ? `${current(node) ?? 'none'} → ` : ''}${address}`,
   );
   const command = { ...order, addresses: Object.fromEntries(moved) };
-  return [{ ...head, what: exists ? 'change' : 'create', words, command }];
+  return [{ ...head, what: exists ? 'change' : 'create', words: differences, command }];
 }

@@ -13,10 +13,10 @@ export function definedVolumes(
   return volumes.flatMap((definition): Change[] => {
     const { volume: name, nodes, filesystem } = definition;
     const before = volumeOf(state, name);
-    const words = before
+    const details = before
       ? differences(before.definition, definition)
       : [`new, at ${filesystem.directory} on ${nodes.join(', ') || 'all nodes'}`];
-    if (words.length === 0) return [];
+    if (details.length === 0) return [];
     const interrupts =
       nodes.length > 0 && (before?.members ?? []).some(({ node }) => !nodes.includes(node));
     const command = {
@@ -26,7 +26,14 @@ export function definedVolumes(
       by,
     } as const;
     return [
-      { subject: 'volume', name, what: before ? 'change' : 'create', words, interrupts, command },
+      {
+        subject: 'volume',
+        name,
+        what: before ? 'change' : 'create',
+        words: details,
+        interrupts,
+        command,
+      },
     ];
   });
 }
@@ -41,14 +48,14 @@ export function deletedVolumes(
     if (volumes?.some(({ volume }) => volume === name)) return [];
     if (!gone.includes(name) && !(prune && volumes !== undefined)) return [];
     const interrupts = members.length > 0;
-    const words = [
+    const details = [
       ...(interrupts
         ? [`it is first unmounted on ${members.map(({ node }) => node).join(', ')}`]
         : []),
       'the data stay on its disk',
     ];
     const command = { kind: 'delete-volume', volume: name, by } as const;
-    return [{ subject: 'volume', name, what: 'delete', words, interrupts, command }];
+    return [{ subject: 'volume', name, what: 'delete', words: details, interrupts, command }];
   });
 }
 

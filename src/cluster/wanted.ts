@@ -111,10 +111,10 @@ function withPendingInForce(state: ClusterState, name: GroupId): ClusterState {
 function defining(state: ClusterState, definition: GroupDefinition, by: string): readonly Change[] {
   const { group: name } = definition;
   const before = groupOf(state, name);
-  const words = differenceOf(before?.definition ?? null, definition);
+  const differences = differenceOf(before?.definition ?? null, definition);
   // Applying the current definition cancels a pending one.
-  const recalls = before?.pending != null && words.length === 0;
-  if (words.length === 0 && !recalls) return [];
+  const recalls = before?.pending != null && differences.length === 0;
+  if (differences.length === 0 && !recalls) return [];
   const changesResources = before !== null && interrupts(before, definition);
   const edit = changesResources ? editInPlace(state, before, definition) : null;
   const stops = changesResources && edit === null;
@@ -128,7 +128,7 @@ function defining(state: ClusterState, definition: GroupDefinition, by: string):
     ...(edit && { inPlace: true as const }),
   };
   const what = before === null ? 'create' : 'change';
-  const told = recalls ? ['the pending change is cancelled'] : words;
+  const told = recalls ? ['the pending change is cancelled'] : differences;
   const both = before && { definitions: { before: before.definition, after: definition } };
   const moves = before?.owner != null && !allowsNode(policyOf(definition), before.owner);
   const optional = optionalIn(before?.definition.resources ?? []);
@@ -152,21 +152,32 @@ function deleting(state: ClusterState, name: GroupId, by: string): readonly Chan
   const group = groupOf(state, name);
   if (group === null) return [];
   const used = isInUse(group);
-  const words = group.owner === null ? [] : [`owned by ${group.owner}, which stops it first`];
+  const differences = group.owner === null ? [] : [`owned by ${group.owner}, which stops it first`];
   const command = { kind: 'delete-group', group: name, by } as const;
-  return [{ subject: 'group', name, what: 'delete', words, interrupts: used, command }];
+  return [
+    { subject: 'group', name, what: 'delete', words: differences, interrupts: used, command },
+  ];
 }
 
 function capacities(state: ClusterState, wanted: Wanted, by: string): readonly Change[] {
   return membersInOrder(state).flatMap(({ member: { node }, capacity: before }): Change[] => {
     const capacity = wanted.capacities[node];
     if (capacity === undefined) return [];
-    const [old, now] = [before ?? {}, capacity].map((room) =>
-      Object.keys(room).length === 0 ? 'no bound' : textOf(room),
+    const [old, now] = [before ?? {}, capacity].map((amounts) =>
+      Object.keys(amounts).length === 0 ? 'no bound' : textOf(amounts),
     );
     if (old === now) return [];
-    const words = [`capacity: ${old} → ${now}`];
+    const differences = [`capacity: ${old} → ${now}`];
     const command = { kind: 'set-capacity', node, capacity, by } as const;
-    return [{ subject: 'node', name: node, what: 'change', words, interrupts: false, command }];
+    return [
+      {
+        subject: 'node',
+        name: node,
+        what: 'change',
+        words: differences,
+        interrupts: false,
+        command,
+      },
+    ];
   });
 }

@@ -60,15 +60,17 @@ function read(source: Source, nodes: Nodes, current?: Timeouts): WantedGroups | 
   checkClaims(source, { groups, volumes });
   for (const node of Object.keys(part.capacity)) checkNode(source, ['capacity', node], node, nodes);
   part.delete.forEach((gone, index) => {
-    const isVolume = volumes?.some((one) => one.volume === gone);
-    if (!isVolume && !groups.some((one) => one.group === gone)) return;
+    const isVolume = volumes?.some((volume) => volume.volume === gone);
+    if (!isVolume && !groups.some((group) => group.group === gone)) return;
     const detail = `the file both defines and deletes ${isVolume ? 'volume' : 'group'} ${gone}`;
     source.error('CONFIG_INVALID', ['delete', index], detail, 'remove one of the two');
   });
   const { interconnects, addresses } = part;
   for (const [node, own] of Object.entries(addresses ?? {})) {
     checkNode(source, ['addresses', node], node, nodes);
-    for (const over of Object.keys(own).filter((one) => interconnects?.includes(one) === false)) {
+    for (const over of Object.keys(own).filter(
+      (interconnect) => interconnects?.includes(interconnect) === false,
+    )) {
       const detail = `\`interconnects\` does not list ${over}`;
       source.errorAtKey(
         'CONFIG_INVALID',

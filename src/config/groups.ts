@@ -1,6 +1,6 @@
 /** Reads `groups:`. */
 import type { GroupDefinition, Parameter } from '../cluster/definition.ts';
-import { faultOfLeaders } from '../cluster/dependencies.ts';
+import { faultOfGroupCycle } from '../cluster/dependencies.ts';
 import { optionalIn, STORAGE_TYPES } from '../cluster/edit.ts';
 import { excessOfGroups } from '../cluster/group-limit.ts';
 import { allowsNode, DEFAULT_POLICY, policyOf } from '../cluster/policy.ts';
@@ -103,7 +103,7 @@ function checkNeighbours(
   groups: readonly GroupDefinition[],
 ): void {
   const names = new Set(raw.flatMap((each) => glance(each).name ?? []));
-  const cycle = faultOfLeaders(groups);
+  const cycle = faultOfGroupCycle(groups);
   if (cycle) source.error('CYCLIC_DEPENDENCY', ['groups'], cycle, 'remove one `with` or `after`');
   groups.forEach(({ group, policy }) => {
     if (policy === undefined) return;
@@ -139,7 +139,7 @@ function readResources(
     if (
       valueAt(each, 'name') === undefined &&
       name !== null &&
-      written.findIndex((one) => one.name === name) < index
+      written.findIndex((resource) => resource.name === name) < index
     ) {
       source.error('DUPLICATE_NAME', at, `the group has a second ${name}`, 'give it a `name`');
     } else if (name === null || own.use('DUPLICATE_NAME', 'name', name, [...at, 'name'])) {

@@ -19,7 +19,7 @@ export function readInterconnects(source: Source, uses: Uses): readonly Intercon
   const names = fileSchema.shape.interconnects.safeParse(
     valueAt(source.value, 'interconnects'),
   ).data;
-  if (!names?.every((one, at) => uses.use('DUPLICATE_NAME', 'interconnect', one, [...path, at])))
+  if (!names?.every((name, at) => uses.use('DUPLICATE_NAME', 'interconnect', name, [...path, at])))
     return null;
   const used = listAt(source.value, 'members').map((member) =>
     Object.keys(valueAt(member, 'addresses') ?? {})
@@ -69,8 +69,11 @@ function checkAddresses(
   { node, addresses }: Member,
   { path, interconnects }: { path: Path; interconnects: readonly Interconnect[] },
 ): void {
-  const missing = interconnects.filter((one) => addresses[one] === undefined);
-  if (missing.length > 0 && Object.keys(addresses).every((one) => interconnects.includes(one))) {
+  const missing = interconnects.filter((interconnect) => addresses[interconnect] === undefined);
+  if (
+    missing.length > 0 &&
+    Object.keys(addresses).every((address) => interconnects.includes(address))
+  ) {
     const detail = `${node} has no address on ${missing.join(', ')}`;
     source.error('CONFIG_INVALID', [...path, 'addresses'], detail, 'add it as "host:port"');
   }

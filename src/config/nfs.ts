@@ -12,16 +12,16 @@ export function checkNfs(source: Source, resources: readonly PlacedResource[]): 
   const refuse = ({ path }: PlacedResource, detail: string, remedy: string) =>
     source.error('CONFIG_INVALID', path, detail, remedy);
   const all = resources.map(({ definition }) => definition);
-  const mustNeed = (one: PlacedResource, { definition }: PlacedResource) => {
-    if (withNeeds(all, one.definition.needs).includes(definition)) return;
-    const detail = `${one.definition.name} must start after ${definition.name}`;
-    refuse(one, detail, `list it after ${definition.name}, and keep that in its \`needs\``);
+  const mustNeed = (resource: PlacedResource, { definition }: PlacedResource) => {
+    if (withNeeds(all, resource.definition.needs).includes(definition)) return;
+    const detail = `${resource.definition.name} must start after ${definition.name}`;
+    refuse(resource, detail, `list it after ${definition.name}, and keep that in its \`needs\``);
   };
   if (second) refuse(second, 'a node has only one NFS server', 'use one for all exports');
 
   const memory = directoryOf(server);
   const mount = ofType('filesystem')
-    .filter((one) => isWithin(memory, directoryOf(one)))
+    .filter((resource) => isWithin(memory, directoryOf(resource)))
     .sort((a, b) => directoryOf(b).length - directoryOf(a).length)[0];
   if (mount) mustNeed(server, mount);
   else refuse(server, `${memory} would not move`, 'use a directory on a filesystem of the group');
@@ -33,11 +33,11 @@ export function checkNfs(source: Source, resources: readonly PlacedResource[]): 
   if (!floating)
     refuse(server, `the group has no floating-ip ${address}`, 'add it, or name another');
 
-  for (const one of ofType('nfs-export')) {
-    mustNeed(one, server);
-    if (floating) mustNeed(floating, one);
-    if (!isWithin(memory, directoryOf(one))) continue;
-    refuse(one, `clients could change ${memory}`, 'export a directory beside it');
+  for (const resource of ofType('nfs-export')) {
+    mustNeed(resource, server);
+    if (floating) mustNeed(floating, resource);
+    if (!isWithin(memory, directoryOf(resource))) continue;
+    refuse(resource, `clients could change ${memory}`, 'export a directory beside it');
   }
 }
 

@@ -16,7 +16,9 @@ export function needsOf(
   earlier: readonly ResourceDefinition[],
   written: readonly string[] = nearest(resource, earlier),
 ): readonly string[] {
-  const around = earlier.filter((one) => liesInside(resource, one)).map(({ name }) => name);
+  const around = earlier
+    .filter((candidate) => liesInside(resource, candidate))
+    .map(({ name }) => name);
   return [...new Set([...written, ...referencesOf(resource), ...around])];
 }
 
@@ -33,12 +35,12 @@ export function liesInside(inner: Resource, outer: Resource): boolean {
 
 /** Leaves out the resources that the others bring along. */
 function nearest(resource: Resource, earlier: readonly ResourceDefinition[]): readonly string[] {
-  const wanted = earlier.filter((one) => mayDependOn(resource, one));
+  const wanted = earlier.filter((candidate) => mayDependOn(resource, candidate));
   const brought = withNeeds(
     earlier,
     wanted.flatMap(({ needs }) => needs),
   );
-  return wanted.filter((one) => !brought.includes(one)).map(({ name }) => name);
+  return wanted.filter((candidate) => !brought.includes(candidate)).map(({ name }) => name);
 }
 
 function mayDependOn(later: Resource, earlier: Resource): boolean {

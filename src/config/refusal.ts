@@ -49,7 +49,10 @@ function whyRefused(
     const types = [wanted].flat();
     const isNeeded = (name: unknown) =>
       all.some(
-        (one) => one.name === name && types.includes(one.type) && resource.needs.includes(one.name),
+        (candidate) =>
+          candidate.name === name &&
+          types.includes(candidate.type) &&
+          resource.needs.includes(candidate.name),
       );
     if ([resource.parameters[key] ?? []].flat().every(isNeeded)) continue;
     return `${key}: expected a resource of type ${types.join(' or ')} that is also in \`needs\``;

@@ -133,7 +133,7 @@ function withReferences(source: Source, path: Path, given: Raw, type: Form, earl
     if (key in given || (key === 'on' && 'device' in given)) continue;
     const used = key === 'disks' ? earlier.read.flatMap(referencesOf) : [];
     const names = earlier.written
-      .filter((one) => [allowed].flat().includes(one.type ?? ''))
+      .filter((resource) => [allowed].flat().includes(resource.type ?? ''))
       .flatMap(({ name }) => (name === null || !isName(name) || used.includes(name) ? [] : name));
     if (names.length > 0) filled[key] = key === 'disks' ? names : names.at(-1);
     else if (key !== 'on') {
@@ -168,11 +168,13 @@ export function readParameters(
   if (differing.length === 0) return readOnce(source, path, raw, type);
   if (!mayDiffer(source, path, raw, type, nodes)) return null;
   const common: Record<string, Parameter> = {};
-  const named = Object.values(raw).flatMap((one) =>
-    isPerNode(one) ? Object.keys(one[PER_NODE]) : [],
+  const named = Object.values(raw).flatMap((value) =>
+    isPerNode(value) ? Object.keys(value[PER_NODE]) : [],
   );
   for (const node of owners ?? new Set(named.length > 0 ? named : ['any node'])) {
-    const seen = defined(mapValues(raw, (one) => (isPerNode(one) ? one[PER_NODE][node] : one)));
+    const seen = defined(
+      mapValues(raw, (value) => (isPerNode(value) ? value[PER_NODE][node] : value)),
+    );
     const mark = source.faults.length;
     const parameters = readOnce(source, path, seen, type);
     if (parameters === null) {
@@ -249,8 +251,8 @@ export function checkDependencies(
       const where = at ?? (key === undefined ? [...path, 'needs'] : [...path, key]);
       const [type] = allowedAt(key);
       const others = names.filter(
-        (one) =>
-          one !== definition.name && (!type || allowedAt(key).includes(types.get(one) ?? '')),
+        (name) =>
+          name !== definition.name && (!type || allowedAt(key).includes(types.get(name) ?? '')),
       );
       const remedy = choice(needed, others, `add a ${type ?? 'resource'} named ${needed}`);
       source.error('UNKNOWN_DEPENDENCY', where, `the group has no resource ${needed}`, remedy);
@@ -264,8 +266,8 @@ function checkOrder(source: Source, resources: readonly PlacedResource[]): void 
     const { name, needs } = definition;
     const later = resources
       .slice(at)
-      .map((one) => one.definition)
-      .find((one) => needs.includes(one.name) || liesInside(definition, one))?.name;
+      .map((resource) => resource.definition)
+      .find((resource) => needs.includes(resource.name) || liesInside(definition, resource))?.name;
     if (later === undefined) return;
     const place = source.indexOf([...path, 'needs'], later) ?? path;
     const detail = `${name} needs ${later}, which does not come before it`;

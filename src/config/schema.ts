@@ -80,11 +80,13 @@ export const notificationSchema = z
     syslog: z.literal(true).optional(),
     least: z.enum(SEVERITIES).default('warning'),
   })
-  .superRefine((one, context) => {
+  .superRefine((receiver, context) => {
     const refuse = (message: string): void => context.addIssue({ code: 'custom', message });
-    const targets = [one.webhook, one.command, one.syslog].filter((each) => each !== undefined);
+    const targets = [receiver.webhook, receiver.command, receiver.syslog].filter(
+      (each) => each !== undefined,
+    );
     if (targets.length !== 1) refuse('expected exactly one of webhook, command and syslog');
-    if (one['token-file'] !== undefined && one.webhook === undefined) {
+    if (receiver['token-file'] !== undefined && receiver.webhook === undefined) {
       refuse('only a webhook uses `token-file`; remove it');
     }
   })

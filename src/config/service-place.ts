@@ -74,8 +74,8 @@ function homeOf(
   const directory = String(definition.parameters['directory']);
   const refuse = (detail: string, remedy: string) =>
     source.error('CONFIG_INVALID', [...path, 'directory'], detail, remedy);
-  const mount = needed.findLast((one) => {
-    const point = mountPointOf(one);
+  const mount = needed.findLast((resource) => {
+    const point = mountPointOf(resource);
     return point !== null && isWithin(directory, point);
   });
   if (mount !== undefined && mountPointOf(mount) === directory) {

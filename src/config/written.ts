@@ -104,9 +104,9 @@ function writtenParameters({ type, parameters }: ResourceDefinition): Written {
   for (const [stored, value] of Object.entries(parameters)) {
     const [key = '', node] = stored.split('@');
     const isDevices = type === 'power-fence' && Array.isArray(value);
-    const one = isDevices ? value.map(writtenDevice) : asWritten(key, value);
+    const shown = isDevices ? value.map(writtenDevice) : asWritten(key, value);
     const others = isPerNode(written[key]) ? written[key][PER_NODE] : {};
-    written[key] = node === undefined ? one : { [PER_NODE]: { ...others, [node]: one } };
+    written[key] = node === undefined ? shown : { [PER_NODE]: { ...others, [node]: shown } };
   }
   return written;
 }
@@ -123,7 +123,7 @@ export function changedValues(before: GroupDefinition, after: GroupDefinition): 
   const { resources: now, ...newGroup } = writtenGroup(after, { defaults: true });
   const [oldNames = [], newNames = []] = [old, now].map((all) => all.map(({ name }) => name));
   const resources = [...new Set([...newNames, ...oldNames])].flatMap((name) => {
-    const [was, is] = [old, now].map((all) => all.find((one) => one.name === name));
+    const [was, is] = [old, now].map((all) => all.find((resource) => resource.name === name));
     const lines =
       was && is ? differences(was, is) : [`${is ? 'new' : 'removed'}, ${(is ?? was)?.type}`];
     if (!was || !is)
@@ -136,7 +136,8 @@ export function changedValues(before: GroupDefinition, after: GroupDefinition): 
 
 function differences(old: unknown, now: unknown, path: readonly string[] = []): string[] {
   if (isDeepStrictEqual(old, now)) return [];
-  const table = (one: unknown = {}) => (Array.isArray(one) && one.some(isMap) ? { ...one } : one);
+  const table = (value: unknown = {}) =>
+    Array.isArray(value) && value.some(isMap) ? { ...value } : value;
   const [a, b] = [table(old), table(now)];
   if (isMap(a) && isMap(b)) {
     return Object.keys({ ...a, ...b }).flatMap((key) =>

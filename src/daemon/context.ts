@@ -38,7 +38,7 @@ export type DriverConfig = Pick<
 /** The time and the state in which a check began. */
 export type Check = { readonly atMs: Millis; readonly revision: number; readonly lastEpoch: Epoch };
 
-export type Verdict = Check & {
+export type PreflightResult = Check & {
   readonly group: GroupId;
   readonly eligible: boolean;
   /** Why not. With `eligible`, it is a warning. */
@@ -152,7 +152,7 @@ export type NodeContext = {
     membership(volume: string): { readonly isSettled: boolean } | undefined;
   }>;
   readonly preflight: {
-    verdicts(only?: readonly GroupId[]): readonly Verdict[];
+    verdicts(only?: readonly GroupId[]): readonly PreflightResult[];
     accountsOf(group: GroupId): { readonly accounts?: number };
   };
 };

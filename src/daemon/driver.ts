@@ -58,7 +58,7 @@ export type DriverOptions = {
   readonly incarnation: number;
   /** What the log store found on the disk. */
   readonly restored: Restored;
-  /** Missing: no disk is ever put back. */
+  /** Missing: no disk is ever rolled back. */
   readonly watermarks?: StoredWatermarks;
   /** Seeds the jitter of elections and heartbeats. */
   readonly seed: number;

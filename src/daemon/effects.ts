@@ -194,7 +194,7 @@ export type Output =
       readonly kind: 'act';
       readonly verb: ActionVerb;
       readonly timeoutMs: Millis;
-      readonly awaitsRoom?: true;
+      readonly awaitsFreeSpace?: true;
       readonly isDiskFenced?: true;
     })
   | {

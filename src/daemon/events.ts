@@ -56,7 +56,7 @@ type RequestEvent =
   | { readonly kind: 'confirm-read'; readonly requestId: number; readonly deadlineMs: Millis }
   /** A new daemon follows within this time. The node gets a lease that lasts so long. */
   | { readonly kind: 'restart'; readonly withinMs: Millis }
-  /** The daemon is about to end. Its groups stop in order, unless they are ready for a restart. */
+  /** The daemon is about to end. Its groups stop gracefully, unless they are ready for a restart. */
   | { readonly kind: 'leave' };
 
 /** From the resource agents and the guardian, about a group that runs here. */

@@ -60,7 +60,7 @@ async function leaveVolumes(runtime: Runtime): Promise<void> {
 function leaveLimitMs({ driver: { groups, replica, config } }: Runtime): Millis {
   const limits = Object.values(replica.state.groups).map(({ definition }) => {
     if (groups.owned(definition.group) === undefined) return 0;
-    const startMs = Math.max(0, ...definition.resources.map((one) => one.startTimeoutMs));
+    const startMs = Math.max(0, ...definition.resources.map((resource) => resource.startTimeoutMs));
     return startMs + stopBudgetMs(definition, config.timeouts.leaseMs);
   });
   return Math.max(REST_MS, ...limits);

@@ -156,7 +156,7 @@ export class Runtime {
   }
 
   post(event: NodeEvent): void {
-    // The answer must hold for a moment after the question, also if this process has stood still.
+    // The answer must hold for a moment after the question, also if this process has stalled.
     if (event.kind === 'dark-poll') this.#pulse?.read();
     this.#reactor.post(event);
   }
@@ -364,7 +364,7 @@ export class Runtime {
 
   #admit({ members, guests }: OfKind<Output, 'admit'>): void {
     const { node, interconnects } = this.driver.config;
-    const self = members.find((one) => one.node === node);
+    const self = members.find((member) => member.node === node);
     if (self !== undefined) this.world.mesh.listenOn?.(self, interconnects);
     this.world.mesh.admit(members, guests);
     this.guardian.publishTo(members.flatMap(({ addresses }) => Object.values(addresses)));

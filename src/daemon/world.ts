@@ -25,7 +25,7 @@ import type { Roster, WitnessStore } from './witness/store.ts';
 /**
  * What the kernel knows about the guardian.
  * - `stopped`: by a signal or a debugger.
- * - `starved`: it waits for a processor or for the disk, or it computes.
+ * - `starved`: it waits for a CPU or for the disk, or it computes.
  * - `gone`: it has ended or was killed, and its successor is not ready yet.
  */
 export type GuardianCondition = 'asleep' | 'starved' | 'stopped' | 'gone';
@@ -138,7 +138,7 @@ export type World = {
   readonly openVolumes?: (notify: Notify) => Promise<VolumePort>;
   /** Called once the cluster has a volume. Missing: this world has no fcntl locks. */
   readonly openLocks?: () => Promise<LockPort>;
-  /** Missing: no disk of this world is ever put back. */
+  /** Missing: no disk of this world is ever rolled back. */
   readonly rollback?: RollbackPorts;
   readonly agents: ReadonlyMap<string, ResourceAgent>;
   /** Missing: the machines of this world do not differ. */

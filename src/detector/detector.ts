@@ -217,8 +217,8 @@ export class FailureDetector {
     const what = peer.heard(over, heartbeat, now);
     if (what === 'stale') return;
     if (what === 'new-life') this.nodeChanged(peer);
-    else if (what.said.length > 0)
-      this.effects.push({ kind: 'said', node: peer.node, groups: what.said });
+    else if (what.reported.length > 0)
+      this.effects.push({ kind: 'said', node: peer.node, groups: what.reported });
     this.compareClock(peer, heartbeat, wasAlone, now);
   }
 
@@ -246,7 +246,7 @@ export class FailureDetector {
       peer.clock.anchor(heartbeat.sentMs, now);
       return;
     }
-    // Our clock stood still, so it lost that time against every peer.
+    // Our clock stalled, so it lost that time against every peer.
     for (const other of this.peers.values()) other.clock.shift(aheadMs);
     peer.clock.anchor(heartbeat.sentMs, now);
     this.effects.push({ kind: 'paused', byMs: aheadMs });

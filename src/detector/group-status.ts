@@ -10,7 +10,7 @@ import { valuesAt } from '../lib/map.ts';
 import type { GroupNews, Heartbeat, LocalGroup, Piece, Preflight } from './heartbeat.ts';
 
 export type GroupStatus = Pick<Heartbeat, 'preflight' | 'groups'>;
-type Said = GroupStatus & Pick<Heartbeat, 'news'> & { readonly piece: Piece };
+type ReportPiece = GroupStatus & Pick<Heartbeat, 'news'> & { readonly piece: Piece };
 
 /** Entries of each kind; with the longest names that there are they fit into one heartbeat. */
 const PIECE_LENGTH = 100;
@@ -79,13 +79,13 @@ export class GroupStatusSender {
   }
 
   /** What the next heartbeat says. */
-  next(source: GroupStatusSource, timeouts: RoundTimeouts, now: Millis): Said {
+  next(source: GroupStatusSource, timeouts: RoundTimeouts, now: Millis): ReportPiece {
     const piece = this.nextPiece(source, timeouts, now);
     return this.news.size === 0 ? piece : { ...piece, news: this.nextNews(source) };
   }
 
   /** An empty piece, for a heartbeat that goes to only some peers. */
-  nothing(): Said {
+  nothing(): ReportPiece {
     return { preflight: [], groups: [], piece: { round: this.round, at: 0, of: 0 } };
   }
 
@@ -104,7 +104,7 @@ export class GroupStatusSender {
     });
   }
 
-  private nextPiece(source: GroupStatusSource, timeouts: RoundTimeouts, now: Millis): Said {
+  private nextPiece(source: GroupStatusSource, timeouts: RoundTimeouts, now: Millis): ReportPiece {
     if (source.revision !== this.revision) this.roundsDue = ROUNDS_AFTER_CHANGE;
     this.revision = source.revision;
     this.beats += 1;
@@ -118,19 +118,19 @@ export class GroupStatusSender {
     const agedMs = now - this.toldMs;
     const preflight = this.told.preflight.slice(from, from + PIECE_LENGTH);
     return {
-      preflight: preflight.map((one) => ({ ...one, ageMs: one.ageMs + agedMs })),
+      preflight: preflight.map((check) => ({ ...check, ageMs: check.ageMs + agedMs })),
       groups: this.told.groups.slice(from, from + PIECE_LENGTH),
       piece,
     };
   }
 
   /** A change does not interrupt a round, or frequent changes would let no round finish. */
-  private begin(words: GroupStatus, timeouts: RoundTimeouts, now: Millis): void {
-    const length = Math.max(words.preflight.length, words.groups.length);
+  private begin(status: GroupStatus, timeouts: RoundTimeouts, now: Millis): void {
+    const length = Math.max(status.preflight.length, status.groups.length);
     this.repeatBeats = beatsBetweenLooks(REPEAT_BEATS, length, timeouts);
     this.isRoundNews = this.roundsDue > 0;
     this.roundsDue = Math.max(0, this.roundsDue - 1);
-    this.told = words;
+    this.told = status;
     this.toldMs = now;
     this.beats = 0;
     this.round += 1;
@@ -194,8 +194,8 @@ export class GroupStatusReceiver {
     this.building = null;
     if (building === null || building.round !== round || building.next !== at) return null;
     const { report } = building;
-    for (const one of preflight)
-      report.set(one.group, { ...report.get(one.group), preflight: verified(one, now) });
+    for (const check of preflight)
+      report.set(check.group, { ...report.get(check.group), preflight: verified(check, now) });
     for (const local of groups) report.set(local.group, { ...report.get(local.group), local });
     if (at + 1 >= of) return report;
     this.building = { report, round, next: at + 1 };
@@ -212,16 +212,16 @@ function aged({ verifiedMs, ...rest }: Verified, now: Millis): Preflight {
 }
 
 /** Ignores the age of the preflight check and the states of the resources. */
-function isSame(one: Entry = {}, other: Entry = {}): boolean {
+function isSame(entry: Entry = {}, other: Entry = {}): boolean {
   return (
-    one.preflight?.eligible === other.preflight?.eligible &&
-    one.preflight?.code === other.preflight?.code &&
-    one.preflight?.reach === other.preflight?.reach &&
-    one.local?.reach === other.local?.reach &&
-    one.local?.epoch === other.local?.epoch &&
-    one.local?.state === other.local?.state &&
-    one.local?.lacksLease === other.local?.lacksLease &&
-    one.local?.blockedBy === other.local?.blockedBy &&
-    one.local?.stalled === other.local?.stalled
+    entry.preflight?.eligible === other.preflight?.eligible &&
+    entry.preflight?.code === other.preflight?.code &&
+    entry.preflight?.reach === other.preflight?.reach &&
+    entry.local?.reach === other.local?.reach &&
+    entry.local?.epoch === other.local?.epoch &&
+    entry.local?.state === other.local?.state &&
+    entry.local?.lacksLease === other.local?.lacksLease &&
+    entry.local?.blockedBy === other.local?.blockedBy &&
+    entry.local?.stalled === other.local?.stalled
   );
 }

@@ -155,7 +155,7 @@ export class LinkWatch {
   get nextResetMs(): Millis {
     const wanted = this.state !== 'alive' && this.connected && !this.resetAsked;
     if (!wanted) return Number.POSITIVE_INFINITY;
-    // A short cut needs no new handshake, and a takeover needs the processor.
+    // A short cut needs no new handshake, and a takeover needs the CPU.
     if (this.darkMs !== null && this.openedMs <= this.darkMs)
       return this.darkMs + this.options.heartbeatMs;
     return this.openedMs + this.options.silenceMs;

@@ -8,7 +8,7 @@ import { PeerClock } from './peer-clock.ts';
 import type { LinkView, NodeView } from './view.ts';
 
 /** `said`: the groups about which the peer now says something else. */
-export type Hearing = 'stale' | 'new-life' | { readonly said: readonly GroupId[] };
+export type Hearing = 'stale' | 'new-life' | { readonly reported: readonly GroupId[] };
 
 /** Earlier lives of a daemon whose stragglers may still arrive. */
 const REMEMBERED_LIVES = 8;
@@ -75,10 +75,10 @@ export class PeerWatch {
     const newLife = this.incarnation !== null && this.incarnation !== incarnation;
     if (this.incarnation !== incarnation) this.begin(incarnation);
     if (!assertDefined(this.links.get(over), over).heard(sequence, now)) return 'stale';
-    if (this.newest !== null && this.newest.sequence >= sequence) return { said: [] };
+    if (this.newest !== null && this.newest.sequence >= sequence) return { reported: [] };
     this.newest = heartbeat;
-    const said = this.groups.hear(heartbeat, now);
-    return newLife ? 'new-life' : { said };
+    const reported = this.groups.hear(heartbeat, now);
+    return newLife ? 'new-life' : { reported };
   }
 
   forgetClock(): void {

@@ -37,7 +37,7 @@ export type PulseLevel = 'answers' | 'late' | 'lost' | 'dark';
 export type PulseEvent =
   | { readonly kind: 'peers'; readonly peers: readonly PulsePeer[] }
   | { readonly kind: 'packet'; readonly packet: PulsePacket }
-  /** `ticksAhead` have passed. `isLate`: this process has stood still. */
+  /** `ticksAhead` have passed. `isLate`: this process has stalled. */
   | { readonly kind: 'tick'; readonly isLate: boolean };
 
 export type PulseEffect =
@@ -85,7 +85,8 @@ export class Pulse {
   step(event: PulseEvent): readonly PulseEffect[] {
     if (event.kind === 'packet') this.#read(event.packet);
     else if (event.kind === 'tick') this.#advance(event.isLate);
-    else this.#watches = new Map(event.peers.map((one) => [one.incarnation, this.#watchOf(one)]));
+    else
+      this.#watches = new Map(event.peers.map((peer) => [peer.incarnation, this.#watchOf(peer)]));
     return this.#effects.splice(0);
   }
 

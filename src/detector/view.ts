@@ -74,7 +74,7 @@ const indexes = new WeakMap<readonly object[], ReadonlyMap<GroupId, object>>();
 function of<T extends { readonly group: GroupId }>(list: readonly T[], name: GroupId): T | null {
   let index = indexes.get(list) as ReadonlyMap<GroupId, T> | undefined;
   if (index === undefined) {
-    index = new Map(list.map((one) => [one.group, one]));
+    index = new Map(list.map((entry) => [entry.group, entry]));
     indexes.set(list, index);
   }
   return index.get(name) ?? null;

@@ -22,8 +22,8 @@ export async function askPaths<T>(
 export function firstAnswer<T>(answers: readonly Promise<T>[]): Promise<T> {
   return Promise.any(answers).catch(({ errors }: AggregateError) => {
     throw (
-      errors.find((one) => hasCode(one, 'DISK_SLOW')) ??
-      errors.find((one) => !hasCode(one, 'DISK_PATHS_LOST')) ??
+      errors.find((error) => hasCode(error, 'DISK_SLOW')) ??
+      errors.find((error) => !hasCode(error, 'DISK_PATHS_LOST')) ??
       errors[0] ??
       new HoldfastError('DISK_PATHS_LOST')
     );

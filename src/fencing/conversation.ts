@@ -112,7 +112,7 @@ export class Conversation {
       // After a pause, the paths do not all return at the same moment.
       await half();
       if (signal.aborted || answered.size === 0) continue;
-      for (const one of [path, ...others]) if (!answered.has(one)) this.#outrun.add(one);
+      for (const other of [path, ...others]) if (!answered.has(other)) this.#outrun.add(other);
       break;
     }
     return { kind: 'timeout', path };

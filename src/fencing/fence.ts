@@ -256,17 +256,17 @@ async function rejoinPaths(owner: Defend, silent: readonly PathId[], send: Send)
   const returned = (await device.returnedPaths?.(signal)) ?? [];
   const outside = new Set(returned.map(({ path }) => path));
   const witness = held.paths.find((path) => !silent.includes(path) && !outside.has(path));
-  for (const one of returned) {
+  for (const path of returned) {
     try {
       if (witness === undefined) continue;
-      const first = beginAdmission({ key, type, path: one.path, witness, aptpl: durable });
+      const first = beginAdmission({ key, type, path: path.path, witness, aptpl: durable });
       const state = await runProtocol(first, admit, send);
-      if (state.kind === 'over' && state.verdict.kind === 'admitted') await one.join(signal);
+      if (state.kind === 'over' && state.verdict.kind === 'admitted') await path.join(signal);
     } catch (error) {
       // The other paths still serve the disk, and the next defence tries again.
       ignoreOperatingError(error);
     } finally {
-      await one.letGo();
+      await path.letGo();
     }
   }
 }

@@ -1,5 +1,5 @@
 /**
- * Hides known secrets in free text. A program may print its password before it fails, and its last words reach the
+ * Hides known secrets in free text. A program may print its password before it fails, and its last messages reach the
  * history, the notifications and all readers.
  *
  * It finds only exact copies. It does not find a secret that the program has encoded or shortened.

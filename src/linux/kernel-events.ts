@@ -42,8 +42,8 @@ export class KernelEvents {
   take(...lines: readonly string[]): boolean {
     let isFound = false;
     for (const event of this.waiting()) {
-      const said = event.toString('latin1').split('\0');
-      isFound ||= lines.every((line) => said.includes(line));
+      const fields = event.toString('latin1').split('\0');
+      isFound ||= lines.every((line) => fields.includes(line));
     }
     return isFound;
   }

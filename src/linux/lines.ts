@@ -18,13 +18,13 @@ export async function* linesTogether(
   stream: AsyncIterable<Buffer | string>,
   longest: number,
 ): AsyncGenerator<readonly string[]> {
-  let rest = '';
+  let incomplete = '';
   const decoder = new TextDecoder();
   for await (const chunk of stream) {
-    rest += typeof chunk === 'string' ? chunk : decoder.decode(chunk, { stream: true });
-    const together = rest.split('\n');
-    rest = together.pop() ?? '';
+    incomplete += typeof chunk === 'string' ? chunk : decoder.decode(chunk, { stream: true });
+    const together = incomplete.split('\n');
+    incomplete = together.pop() ?? '';
     if (together.length > 0) yield together;
-    if (rest.length > longest) throw new HoldfastError('PIPE_GARBLED', { longest });
+    if (incomplete.length > longest) throw new HoldfastError('PIPE_GARBLED', { longest });
   }
 }

@@ -7,15 +7,15 @@ import { monotonicClock } from './clock.ts';
 
 /** A list with more entries is slow to read. So the next query waits, and collects more callers. */
 const LONG_LIST = 50;
-const REST_PER_ENTRY_MS: Millis = 0.1;
-const LONGEST_REST_MS: Millis = 100;
+const PAUSE_PER_ENTRY_MS: Millis = 0.1;
+const LONGEST_PAUSE_MS: Millis = 100;
 
 export class SharedQuery<T> {
   readonly #read: () => Promise<T>;
   /** The query that has not begun yet. */
   #next: Promise<T> | null = null;
   /** Resolves when the next query may begin. */
-  #rested: Promise<unknown> = Promise.resolve();
+  #paused: Promise<unknown> = Promise.resolve();
 
   constructor(read: () => Promise<T>) {
     this.#read = read;
@@ -23,18 +23,18 @@ export class SharedQuery<T> {
 
   /** Rejects if the query does. */
   ask(): Promise<T> {
-    this.#next ??= this.#rested.then(() => {
+    this.#next ??= this.#paused.then(() => {
       this.#next = null;
       const answer = this.#read();
-      this.#rested = answer.then(restAfter, () => {});
+      this.#paused = answer.then(pauseAfter, () => {});
       return answer;
     });
     return this.#next;
   }
 }
 
-async function restAfter(answer: unknown): Promise<void> {
+async function pauseAfter(answer: unknown): Promise<void> {
   const length = answer instanceof Map ? answer.size : 1;
   if (length > LONG_LIST)
-    await monotonicClock.after(Math.min(length * REST_PER_ENTRY_MS, LONGEST_REST_MS));
+    await monotonicClock.after(Math.min(length * PAUSE_PER_ENTRY_MS, LONGEST_PAUSE_MS));
 }

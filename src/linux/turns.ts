@@ -9,10 +9,10 @@ import type { AlarmClock } from '../lib/clock.ts';
 import type { Millis } from '../lib/ids.ts';
 import { monotonicClock } from './clock.ts';
 
-/** A timer cannot wait less, so shorter rests add up. */
-const SHORTEST_REST_MS: Millis = 2;
+/** A timer cannot wait less, so shorter pauses add up. */
+const SHORTEST_PAUSE_MS: Millis = 2;
 /** A pause of the whole process looks like long work. */
-const LONGEST_REST_MS: Millis = 100;
+const LONGEST_PAUSE_MS: Millis = 100;
 
 type Client = { readonly destroyed: boolean };
 type Waiting = { readonly client: Client | undefined; readonly begin: () => void };
@@ -49,16 +49,16 @@ export class Turns {
       begin();
     });
     // Node runs all promises between two immediates.
-    setImmediate(() => this.#rest(this.#clock.now() - beganMs));
+    setImmediate(() => this.#pause(this.#clock.now() - beganMs));
   }
 
-  #rest(workedMs: Millis): void {
+  #pause(workedMs: Millis): void {
     this.#owedMs += workedMs;
-    if (this.#owedMs < SHORTEST_REST_MS) {
+    if (this.#owedMs < SHORTEST_PAUSE_MS) {
       this.#next();
       return;
     }
-    this.#clock.alarm(Math.min(this.#owedMs, LONGEST_REST_MS), () => this.#next());
+    this.#clock.alarm(Math.min(this.#owedMs, LONGEST_PAUSE_MS), () => this.#next());
     this.#owedMs = 0;
   }
 }

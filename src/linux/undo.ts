@@ -66,7 +66,7 @@ export async function undo(item: Teardown, options: UndoOptions): Promise<void> 
 
 /**
  * Detaches every mount on this directory by force. The disk's fence stops later writes. The device may still be held
- * and data may be unwritten, so the caller must not report an orderly stop.
+ * and data may be unwritten, so the caller must not report a graceful stop.
  *
  * @throws HoldfastError UNMOUNT_FAILED, PATH_NOT_TRUSTED; the signal's reason when it aborts.
  */

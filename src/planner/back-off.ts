@@ -1,7 +1,7 @@
 /**
  * A node on which a group has just failed does not get it back at once. The pause doubles with each failure there.
- * No code is exempt, so no rule of `rest.ts` can make a group bounce. The first pause also gives the node the time to
- * check its eligibility again.
+ * No code is exempt, so no rule of `long-back-off.ts` can make a group bounce. The first pause also gives the node
+ * the time to check its eligibility again.
  *
  * The first try of a node never waits, so a failover loses no time.
  */

@@ -11,10 +11,13 @@ import { type Decision, expire, waiting } from './decision.ts';
 import { ageOf, type PlannerInput } from './planner-input.ts';
 
 /** A group that starts after others waits until these are served; null: it need not wait. */
-export function waitForLeaders(state: ClusterState, { definition }: GroupState): Decision | null {
+export function waitForNeededGroups(
+  state: ClusterState,
+  { definition }: GroupState,
+): Decision | null {
   for (const name of policyOf(definition).after) {
-    const leader = groupOf(state, name);
-    const phase = leader && runsUpTo(leader) !== undefined ? 'in maintenance' : leader?.phase;
+    const needed = groupOf(state, name);
+    const phase = needed && runsUpTo(needed) !== undefined ? 'in maintenance' : needed?.phase;
     if (phase === 'serving') continue;
     const is = phase === undefined ? 'is not defined' : `is ${phase}`;
     return waiting('WAITS_FOR_GROUP', `starts after ${name}, which ${is}`);

@@ -24,7 +24,7 @@ const DAY_MINUTES = 1_440;
 /** For a group that its owner serves, and may go on serving. */
 export function goElsewhere(input: PlannerInput, group: GroupState, owner: NodeId): Decision {
   if (group.phase !== 'serving') return nothing;
-  // An orderly stop cannot end without the storage, so `stall.ts` moves such a group.
+  // A graceful stop cannot end without the storage, so `stall.ts` moves such a group.
   const hangs = ageOf(input, group.definition.group).stall?.cause === 'storage';
   // No policy takes the mount away from an operator who repairs the data.
   const stays = hangs || group.upTo !== undefined;
@@ -57,8 +57,8 @@ function leaveTwin(input: PlannerInput, group: GroupState, owner: NodeId): Decis
 
 function follow(input: PlannerInput, group: GroupState, owner: NodeId): Decision {
   for (const name of policyOf(group.definition).with) {
-    const leader = groupOf(input.state, name);
-    const at = leader === null ? null : whereabouts(leader);
+    const needed = groupOf(input.state, name);
+    const at = needed === null ? null : whereabouts(needed);
     if (at === null || at === owner) continue;
     const [best, ...others] = candidatesFor(input, group);
     if (best?.eligible) return release(group, best.node, 'move', `to be with ${name}`);
@@ -71,10 +71,14 @@ function follow(input: PlannerInput, group: GroupState, owner: NodeId): Decision
 /** If two groups must part, the one that is placed later moves. */
 function keepApart(input: PlannerInput, group: GroupState, owner: NodeId): Decision {
   const { group: name } = group.definition;
-  const rivals = rivalsOf(input.state, group).filter((one) => whereabouts(one) === owner);
+  const rivals = rivalsOf(input.state, group).filter(
+    (candidate) => whereabouts(candidate) === owner,
+  );
   if (rivals.length === 0) return nothing;
   const order = placingOrder(groupsInFocus(input));
-  const rival = rivals.find((one) => order.indexOf(one.definition.group) < order.indexOf(name));
+  const rival = rivals.find(
+    (candidate) => order.indexOf(candidate.definition.group) < order.indexOf(name),
+  );
   if (rival === undefined) return nothing;
   const { group: other } = rival.definition;
   const all = candidatesFor(input, group);
@@ -93,7 +97,7 @@ function failBack(input: PlannerInput, group: GroupState, owner: NodeId): Decisi
     movedTo === null ? preference(group, node) < preference(group, owner) : node === movedTo;
   const { troubles } = ageOf(input, group.definition.group);
   const better = all
-    .filter((one) => one.eligible && one.failures === 0 && !one.quarantined)
+    .filter((candidate) => candidate.eligible && candidate.failures === 0 && !candidate.quarantined)
     .filter(({ node }) => !lagsBehind(input.view, group.definition.group, node))
     .filter(({ node }) => isBetter(node) && warningAbout(input.view, group, node) === null)
     .map(({ node }) => ({ node, fromMs: steadyFromMs(troubles, node, input) }));

@@ -85,7 +85,9 @@ export class Focus {
 
 /** The groups for which the next plan may decide otherwise, though no event names them. */
 function restless(input: PlannerInput, { waiting, lost }: PlannerOutput): readonly GroupId[] {
-  const underWay = groupsInFocus(input).filter((one) => isInUse(one) && one.phase !== 'serving');
+  const underWay = groupsInFocus(input).filter(
+    (group) => isInUse(group) && group.phase !== 'serving',
+  );
   return [
     ...underWay.map(({ definition }) => definition.group),
     ...waiting.flatMap((wait) => (waitsForCommand(wait) ? [] : wait.group)),

@@ -121,7 +121,7 @@ function ageAfter(before: Known | undefined, state: GroupState, now: Millis) {
   };
 }
 
-/** Notes the nodes that cannot take a group whose last epoch has failed (`rest.ts`). */
+/** Notes the nodes that cannot take a group whose last epoch has failed (`long-back-off.ts`). */
 function withAbsences(age: Known, state: ClusterState, view: View, now: Millis): Known {
   const { state: group, failedMs, awayIn } = age;
   const { definition, epoch } = group;

@@ -1,5 +1,5 @@
 /** How groups affect each other's placement: `with`, `apart`, `after`, capacity and load. */
-import { leadersOf, policyOf } from '../cluster/policy.ts';
+import { groupsNeededBy, policyOf } from '../cluster/policy.ts';
 import { groupOf, memberOf } from '../cluster/queries.ts';
 import type { ClusterState, GroupState } from '../cluster/state.ts';
 import type { GroupId, NodeId } from '../lib/ids.ts';
@@ -16,20 +16,20 @@ export function whereabouts(group: GroupState): NodeId | null {
 /** Why the neighbours of the group speak against this node; null: they do not. */
 export function objection(state: ClusterState, group: GroupState, node: NodeId): Objection | null {
   return (
-    objectionOfLeaders(state, group, node) ??
+    objectionOfColocation(state, group, node) ??
     objectionOfRivals(state, group, node) ??
-    objectionOfRoom(state, group, node)
+    objectionOfCapacity(state, group, node)
   );
 }
 
-function objectionOfLeaders(
+function objectionOfColocation(
   state: ClusterState,
   { definition }: GroupState,
   node: NodeId,
 ): Objection | null {
   for (const name of policyOf(definition).with) {
-    const leader = groupOf(state, name);
-    const at = leader === null ? null : whereabouts(leader);
+    const needed = groupOf(state, name);
+    const at = needed === null ? null : whereabouts(needed);
     if (at === null) {
       return { code: 'WAITS_FOR_GROUP', why: `must run beside ${name}, which has no owner` };
     }
@@ -54,18 +54,25 @@ export function rivalsOf(state: ClusterState, group: GroupState): readonly Group
   return [...rivals].flatMap((name) => groupOf(state, name) ?? []);
 }
 
-function objectionOfRoom(state: ClusterState, group: GroupState, node: NodeId): Objection | null {
+function objectionOfCapacity(
+  state: ClusterState,
+  group: GroupState,
+  node: NodeId,
+): Objection | null {
   const capacity = memberOf(state, node)?.capacity ?? {};
   for (const [kind, wanted] of Object.entries(policyOf(group.definition).uses)) {
-    const room = Object.hasOwn(capacity, kind) ? capacity[kind] : undefined;
-    if (room === undefined) continue;
+    const amount = Object.hasOwn(capacity, kind) ? capacity[kind] : undefined;
+    if (amount === undefined) continue;
     const { group: name } = group.definition;
     const others = [...groupsAt(state, node).values()].filter(
-      (one) => one.definition.group !== name,
+      (other) => other.definition.group !== name,
     );
-    const used = others.reduce((sum, one) => sum + (policyOf(one.definition).uses[kind] ?? 0), 0);
-    if (used + wanted > room) {
-      const why = `not enough ${kind}: ${Math.max(0, room - used)} of ${room} left, ${wanted} needed`;
+    const used = others.reduce(
+      (sum, other) => sum + (policyOf(other.definition).uses[kind] ?? 0),
+      0,
+    );
+    if (used + wanted > amount) {
+      const why = `not enough ${kind}: ${Math.max(0, amount - used)} of ${amount} left, ${wanted} needed`;
       return { code: 'CAPACITY_EXCEEDED', why };
     }
   }
@@ -105,7 +112,7 @@ export function withTiedGroups(state: ClusterState, name: GroupId): readonly Gro
   const rivals = mapOf(state).rivals.get(name) ?? [];
   return [
     name,
-    ...leadersOf(group.definition),
+    ...groupsNeededBy(group.definition),
     ...behind.map(({ definition }) => definition.group),
     ...rivals,
   ];
@@ -116,12 +123,12 @@ export function placingOrder(groups: readonly GroupState[]): readonly GroupId[] 
   const byPriority = groups
     .toSorted((a, b) => policyOf(b.definition).priority - policyOf(a.definition).priority)
     .map(({ definition }) => definition);
-  const definitions = new Map(byPriority.map((one) => [one.group, one]));
+  const definitions = new Map(byPriority.map((definition) => [definition.group, definition]));
   const order = new Set<GroupId>();
   const visit = (name: GroupId, under: readonly GroupId[]): void => {
     const definition = definitions.get(name);
     if (definition === undefined || order.has(name) || under.includes(name)) return;
-    for (const leader of leadersOf(definition)) visit(leader, [...under, name]);
+    for (const needed of groupsNeededBy(definition)) visit(needed, [...under, name]);
     order.add(name);
   };
   for (const { group } of byPriority) visit(group, []);
@@ -153,7 +160,7 @@ function mapOf({ groups }: ClusterState): Neighbourhood {
     for (const node of [group.owner, whereabouts(group)]) {
       if (node !== null) getOrInsert(at, node, () => new Map()).set(name, group);
     }
-    for (const leader of new Set(policy.with)) getOrInsert(followers, leader, () => []).push(group);
+    for (const needed of new Set(policy.with)) getOrInsert(followers, needed, () => []).push(group);
     for (const first of new Set(policy.after)) getOrInsert(dependents, first, () => []).push(group);
     for (const other of policy.apart) {
       if (other === name) continue;

@@ -3,8 +3,8 @@
  * runs meanwhile. Its guardian may not start, its packet filter may refuse, or the leader's grants may not reach it.
  *
  * The leader does not need the cause. After a time in which the owner could have replaced its guardian, the leader
- * commits a failure in the owner's place. The group then goes on as after any other failure, with back-off (`rest.ts`).
- * The next owner fences and waits for the old lease as usual, so a wrong verdict costs no promise.
+ * commits a failure in the owner's place. The group then backs off as after any other failure (`long-back-off.ts`).
+ * The next owner fences and waits for the old lease as usual, so a wrong verdict breaks no guarantee.
  *
  * Reference: src/README.md, "Every wait ends".
  */
@@ -33,7 +33,7 @@ export function planWithoutLease(
   if (noLeaseSinceMs === undefined || now < noLeaseSinceMs + timeouts.heartbeatMs) return null;
   const extended = waitForExtension(state, group);
   if (extended !== null) return extended;
-  // The frozen application may still thaw, but no node could start it anew.
+  // The frozen application may still thaw, but no node could start it again.
   const unsafe = whyRestartIsUnsafe(state, group);
   if (unsafe !== null) return waiting('RESTART_UNSAFE', unsafe);
   const others = candidatesFor(input, group).filter(({ node }) => node !== owner);

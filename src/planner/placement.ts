@@ -98,7 +98,7 @@ export function explain(candidates: readonly Candidate[]): string {
 function judge(question: PlacementQuestion, { member, mode, role }: MemberState): Candidate {
   const { node } = member;
   const faults = question.group.failures.filter(
-    (one) => one.node === node && one.code !== OWNER_RESTARTED,
+    (failure) => failure.node === node && failure.code !== OWNER_RESTARTED,
   );
   const failures = faults.length;
   const quarantined = isQuarantined(question.state, node);
@@ -147,8 +147,8 @@ export function lastingFailure(
   { failures, servedEpoch }: GroupState,
   node: NodeId,
 ): TakeoverFailure | null {
-  const lasting = failures.find((one) => {
-    return one.node === node && one.epoch > servedEpoch && lasts(one.code);
+  const lasting = failures.find((failure) => {
+    return failure.node === node && failure.epoch > servedEpoch && lasts(failure.code);
   });
   return lasting ?? null;
 }
@@ -217,7 +217,10 @@ function compare(a: readonly number[], b: readonly number[]): number {
 }
 
 /** Computes each rank once, because `status` and the planner sort the members for every group. */
-function sortedBy<T>(all: readonly T[], rank: (one: T, place: number) => readonly number[]): T[] {
-  const ranked = all.map((one, place) => ({ one, rank: rank(one, place) }));
+function sortedBy<T>(
+  all: readonly T[],
+  rank: (nullable: T, place: number) => readonly number[],
+): T[] {
+  const ranked = all.map((nullable, place) => ({ one: nullable, rank: rank(nullable, place) }));
   return ranked.sort((a, b) => compare(a.rank, b.rank)).map(({ one }) => one);
 }

@@ -7,7 +7,7 @@ import { inMaintenance, memberOf, modeOf } from '../cluster/queries.ts';
 import type { GroupState } from '../cluster/state.ts';
 import { localGroup, nodeView } from '../detector/view.ts';
 import type { GroupId, NodeId } from '../lib/ids.ts';
-import { endOf, preferredLocation, waitForLeaders } from './constraints.ts';
+import { endOf, preferredLocation, waitForNeededGroups } from './constraints.ts';
 import { assign, type Decision, noNode, nothing, release, waiting } from './decision.ts';
 import { goElsewhere } from './failback.ts';
 import { dependentsOf, prerequisitesOf } from './neighbours.ts';
@@ -107,7 +107,7 @@ function failOver(input: PlannerInput, group: GroupState, owner: NodeId, verdict
     const untilMs = input.now + input.ledger.remainderMs(group, input.now);
     return endOf(input, group, why) ?? waiting('OWNER_STOPPING', why, untilMs);
   }
-  const held = waitForLeaders(input.state, group);
+  const held = waitForNeededGroups(input.state, group);
   if (held !== null) return held;
   const failed = verdict.evidence.kind === 'reported' && stateAt(input, group, owner) === 'failed';
   const sticky = group.phase === 'serving' && !failed && !isQuarantined(input.state, owner);
@@ -135,10 +135,10 @@ function moveOff(input: PlannerInput, group: GroupState, owner: NodeId): Decisio
   const decision = wantedOff(input, group, owner);
   if (decision.kind !== 'propose' || decision.command.kind !== 'release') return decision;
   const { group: name } = group.definition;
-  const first = dependentsOf(input.state, name).find((one) => {
-    if (one.owner !== owner) return false;
-    if (one.phase === 'releasing') return true;
-    return wantedOff(input, one, one.owner).kind === 'propose';
+  const first = dependentsOf(input.state, name).find((dependent) => {
+    if (dependent.owner !== owner) return false;
+    if (dependent.phase === 'releasing') return true;
+    return wantedOff(input, dependent, dependent.owner).kind === 'propose';
   });
   if (first === undefined) {
     const flushAhead = releasedLater(input, group, owner);

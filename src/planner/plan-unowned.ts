@@ -7,8 +7,9 @@ import type { ClusterState, GroupState } from '../cluster/state.ts';
 import { nodeView, preflightFor } from '../detector/view.ts';
 import { STOPPED_GRACEFULLY } from '../lib/give-back.ts';
 import type { Millis, NodeId } from '../lib/ids.ts';
-import { failoversSpent, preferredLocation, waitForLeaders } from './constraints.ts';
+import { failoversSpent, preferredLocation, waitForNeededGroups } from './constraints.ts';
 import { assign, type Decision, noNode, waiting } from './decision.ts';
+import { nextTry } from './long-back-off.ts';
 import {
   type Candidate,
   candidatesFor,
@@ -17,12 +18,11 @@ import {
   placementOrder,
 } from './placement.ts';
 import { ageOf, type PlannerInput, toAppearMs, unheardGraceMs } from './planner-input.ts';
-import { nextTry } from './rest.ts';
 import { waitForMount } from './volumes.ts';
 
 export function planUnowned(input: PlannerInput, group: GroupState): Decision {
   const { state } = input;
-  const held = failoversSpent(input, group) ?? waitForLeaders(state, group);
+  const held = failoversSpent(input, group) ?? waitForNeededGroups(state, group);
   if (held !== null) return held;
   const back = comesBack(state, group) ? group.previousOwner : null;
   const first = group.releaseTo ?? preferredLocation(group) ?? back;
@@ -120,7 +120,7 @@ function evidence({ self }: PlannerInput, group: GroupState): Evidence {
   if (last?.epoch === epoch)
     return { kind: 'reported', ...seen, detail: `${last.node}: ${last.code}` };
   if (releaseReason === 'boot') return { kind: 'boot', ...seen, detail: 'the group was not owned' };
-  const down = !group.unfinished.some((one) => one.epoch === epoch);
+  const down = !group.unfinished.some((ownership) => ownership.epoch === epoch);
   if (down && releaseReason === 'failover' && group.leftClean === true)
     return { kind: 'reported', ...seen, detail: `${group.previousOwner} ${STOPPED_GRACEFULLY}` };
   const fate = down ? 'has stopped the group' : 'is gone, and did not report a stop';

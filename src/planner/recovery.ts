@@ -42,11 +42,11 @@ export function judgeOwner(input: PlannerInput, group: GroupState, owner: NodeId
     if (leaseMs > 0) return waiting('OWNER_RESTARTING', why, input.now + leaseMs);
   }
   if (seen.proofOfDeath) {
-    const words = 'connections closed and new ones refused on every interconnect';
+    const text = 'connections closed and new ones refused on every interconnect';
     // The last heartbeat may be much older than the crash.
     const downMs = Math.min(seen.endedAgoMs ?? Infinity, seen.silentMs ?? Infinity);
     const silentMs = isKeptByGuardian || downMs === Infinity ? null : downMs;
-    return gone(evidenceAbout(input, seen, 'proof-of-death', words), silentMs);
+    return gone(evidenceAbout(input, seen, 'proof-of-death', text), silentMs);
   }
   if (seen.state === 'suspect') {
     return waiting('OWNER_SUSPECT', `${owner} is silent for ${millis(seen.silentMs)}`);
@@ -65,25 +65,25 @@ function judgeSilent(input: PlannerInput, group: GroupState, seen: NodeView): Ow
   const returning = waitForReturn(input, seen);
   if (returning !== null) return returning;
   if (shortWait(input, group) !== null) {
-    const words = 'its kernel answers on no network, and the voters agree';
-    return gone(evidenceAbout(input, seen, 'silence', words), seen.silentMs);
+    const text = 'its kernel answers on no network, and the voters agree';
+    return gone(evidenceAbout(input, seen, 'silence', text), seen.silentMs);
   }
   const leaseMs = ledger.remainderMs(group, now);
   if (seen.isDark && leaseMs > 0) {
-    const words = `${seen.node} does not answer; its lease may last ${millis(leaseMs)}`;
-    return waiting('OWNER_SUSPECT', words, now + leaseMs);
+    const text = `${seen.node} does not answer; its lease may last ${millis(leaseMs)}`;
+    return waiting('OWNER_SUSPECT', text, now + leaseMs);
   }
   if (seen.heardByOthers && leaseMs > 0) {
-    const words = `${seen.node} still reaches another node; its lease may last ${millis(leaseMs)}`;
-    return waiting('OWNER_HEARD_BY_OTHERS', words, now + leaseMs);
+    const text = `${seen.node} still reaches another node; its lease may last ${millis(leaseMs)}`;
+    return waiting('OWNER_HEARD_BY_OTHERS', text, now + leaseMs);
   }
   const witnesses = seen.heardByOthers
     ? 'though another node gets one; its lease has run out'
     : 'and no other node gets one either';
-  const words = `no heartbeat on any network, ${witnesses}`;
+  const message = `no heartbeat on any network, ${witnesses}`;
   // A machine that runs serves to the end of its lease, even if its daemon hangs.
   const hasServed = !seen.isDark && (seen.heardByOthers || input.answersPings?.(seen.node));
-  return gone(evidenceAbout(input, seen, 'silence', words), hasServed ? null : seen.silentMs);
+  return gone(evidenceAbout(input, seen, 'silence', message), hasServed ? null : seen.silentMs);
 }
 
 /**
@@ -121,8 +121,8 @@ function judgeLiving(input: PlannerInput, group: GroupState, seen: NodeView): Ow
     // An owner that does not hear the leader cannot get a new lease. Waiting for its hard expiry serves no client.
     const isCutOff = local.state === 'frozen' && !isHeardBy(input.view, seen);
     if (!isCutOff || input.ledger.remainderMs(group, now) > 0) return FINE;
-    const words = `${seen.node} is frozen without a lease and does not hear ${input.self}`;
-    return waitForReturn(input, seen) ?? reported(input, seen, words);
+    const text = `${seen.node} is frozen without a lease and does not hear ${input.self}`;
+    return waitForReturn(input, seen) ?? reported(input, seen, text);
   }
   const { changedMs, idleSinceMs } = ageOf(input, name);
   const sinceMs = Math.max(changedMs, leaderSinceMs, idleSinceMs ?? now);
@@ -134,8 +134,8 @@ function judgeLiving(input: PlannerInput, group: GroupState, seen: NodeView): Ow
       untilMs,
     );
   }
-  const words = `${seen.node} is alive (incarnation ${seen.incarnation}) but does not run the group`;
-  return reported(input, seen, `${words} in epoch ${group.epoch}`);
+  const message = `${seen.node} is alive (incarnation ${seen.incarnation}) but does not run the group`;
+  return reported(input, seen, `${message} in epoch ${group.epoch}`);
 }
 
 /** To take a blocked group away would reset its owner, with all other groups there. Null: it is not blocked. */

@@ -29,10 +29,10 @@ export function allowsShortWait(
 ): boolean {
   const { resources } = definition;
   const isFenced = resources.every(
-    (one) =>
-      classOf(one) !== 'application' ||
-      needsFencedStorage(one, resources) ||
-      withNeeds(resources, one.needs).some(isPowerFence),
+    (resource) =>
+      classOf(resource) !== 'application' ||
+      needsFencedStorage(resource, resources) ||
+      withNeeds(resources, resource.needs).some(isPowerFence),
   );
   return isFenced && !policyOf(definition).waitsForLease;
 }

@@ -2,7 +2,7 @@
  * Since when each owner has been stalled, and since when each other node has been eligible meanwhile (`stall.ts`).
  *
  * Followers keep these times too. An operator may well restart the daemon of a stalled owner. If that daemon is the
- * leader, as it always is with two servers, the next leader must not begin `disk-timeout` anew.
+ * leader, as it always is with two servers, the next leader must not begin `disk-timeout` again.
  */
 import { extensionOf, groupOf } from '../cluster/queries.ts';
 import type { ClusterState, GroupState } from '../cluster/state.ts';

@@ -15,13 +15,13 @@ import { policyOf } from '../cluster/policy.ts';
 import type { GroupState } from '../cluster/state.ts';
 import { durationText } from '../lib/duration.ts';
 import type { Millis } from '../lib/ids.ts';
-import { preferredLocation, waitForLeaders } from './constraints.ts';
+import { preferredLocation, waitForNeededGroups } from './constraints.ts';
 import { assign, type Decision, release, type Wait, waiting } from './decision.ts';
 import { type Candidate, candidatesFor, explain } from './placement.ts';
 import type { PlannerInput } from './planner-input.ts';
 import type { Stall } from './stall-ages.ts';
 
-/** A move for the gateway or the clients' network is an orderly one. It costs less, so it needs less evidence. */
+/** A move for the gateway or the clients' network is a graceful one. It costs less, so it needs less evidence. */
 const NETWORK_TIMEOUT_MS: Millis = 10_000;
 /** A copper link negotiates for two to four seconds. */
 const DEFAULT_LINK_GRACE_MS: Millis = 5_000;
@@ -53,7 +53,7 @@ export function planStalled(input: PlannerInput, group: GroupState, stall: Stall
   const has = cause === 'link' ? 'has had one' : 'has reached it';
   const detail = `${troubleOf(group, cause)}, and ${node} ${has} for ${durationText(timeoutMs)}`;
   if (cause !== 'storage') return release(group, node, 'move', `the leader: ${detail}`);
-  // The applications hang in their writes, so no orderly stop can end. The next owner fences them.
+  // The applications hang in their writes, so no graceful stop can end. The next owner fences them.
   const evidence = {
     kind: 'reported',
     observer: input.self,
@@ -61,7 +61,7 @@ export function planStalled(input: PlannerInput, group: GroupState, stall: Stall
     detail,
   } as const;
   return (
-    waitForLeaders(input.state, group) ??
+    waitForNeededGroups(input.state, group) ??
     assign(input, group, { node, reason: 'failover', evidence, silentMs: null })
   );
 }

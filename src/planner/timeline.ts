@@ -36,7 +36,7 @@ export function timelines(
     const { group, epoch, node, from } = line;
     const later = history.filter((other) => other.group === group && other.epoch === epoch);
     const timings = later.flatMap((other) => other.timings).toSorted(byPhase);
-    const words = [line.evidence === null ? '' : inWords(line.evidence), outcomeOf(later)];
+    const parts = [line.evidence === null ? '' : asText(line.evidence), outcomeOf(later)];
     return [
       {
         group,
@@ -44,7 +44,7 @@ export function timelines(
         from,
         to: node,
         reason: line.reason ?? 'boot',
-        evidence: words.filter((part) => part !== '').join('; '),
+        evidence: parts.filter((part) => part !== '').join('; '),
         timings,
         totalMs: totalMs(timings),
         phasesMs: phasesMs(timings),
@@ -62,7 +62,7 @@ function recovery(expelled: HistoryEntry, later: readonly HistoryEntry[]): Timel
   const first = (event: HistoryEntry['event']) => steps.find((line) => line.event === event);
   const [fenced, running] = [first('volume-fenced'), first('volume-running')];
   const timings = [expelled, fenced, running].flatMap((line) => line?.timings ?? []);
-  const words = [
+  const parts = [
     evidence?.detail,
     first('volume-retried') && 'the recovery was restarted',
     !running && 'not recovered yet',
@@ -74,7 +74,7 @@ function recovery(expelled: HistoryEntry, later: readonly HistoryEntry[]): Timel
     from,
     to: evidence?.observer ?? '',
     reason: 'failover',
-    evidence: words.filter(Boolean).join('; '),
+    evidence: parts.filter(Boolean).join('; '),
     timings,
     totalMs: Math.max(totalMs(timings), totalMs(expelled.timings) + betweenMs(expelled, running)),
     phasesMs: phasesMs(timings),
@@ -145,7 +145,7 @@ function outcomeOf(lines: readonly HistoryEntry[]): string {
   return served ? `given back later: ${failed.detail}` : `the takeover failed: ${failed.detail}`;
 }
 
-function inWords({ kind, observer, perInterconnectMs, detail }: Evidence): string {
+function asText({ kind, observer, perInterconnectMs, detail }: Evidence): string {
   const silences = Object.entries(perInterconnectMs).map(
     ([over, silentMs]) => `${over} ${Math.round(silentMs)} ms`,
   );

@@ -33,17 +33,17 @@ export function membersOf(configuration: Configuration): readonly NodeId[] {
   return [...new Set([...votersOf(configuration), ...configuration.learners])];
 }
 
-export function isSameConfiguration(one: Configuration, other: Configuration): boolean {
+export function isSameConfiguration(first: Configuration, other: Configuration): boolean {
   return (
-    isSameSet(one.voters, other.voters) &&
-    isSameSet(one.outgoing, other.outgoing) &&
-    isSameSet(one.learners, other.learners)
+    isSameSet(first.voters, other.voters) &&
+    isSameSet(first.outgoing, other.outgoing) &&
+    isSameSet(first.learners, other.learners)
   );
 }
 
 /** Neither names a node twice. */
-export function isSameSet(one: readonly NodeId[], other: readonly NodeId[]): boolean {
-  return one.length === other.length && one.every((node) => other.includes(node));
+export function isSameSet(first: readonly NodeId[], other: readonly NodeId[]): boolean {
+  return first.length === other.length && first.every((node) => other.includes(node));
 }
 
 type Placed = { readonly index: number; readonly configuration: Configuration };
@@ -73,7 +73,7 @@ export class ConfigurationHistory {
   }
 
   private placedAt(index: number): Placed {
-    return this.later.findLast((one) => one.index <= index) ?? this.base;
+    return this.later.findLast((placed) => placed.index <= index) ?? this.base;
   }
 
   appended(entry: Entry): void {
@@ -89,7 +89,7 @@ export class ConfigurationHistory {
   /** The log up to `index` went into a snapshot of our own; what is in force there stays. */
   compacted(index: number): void {
     this.base = this.placedAt(index);
-    this.later = this.later.filter((one) => one.index > index);
+    this.later = this.later.filter((placed) => placed.index > index);
   }
 
   /** A leader's snapshot replaced the log. */

@@ -38,7 +38,7 @@ type VoteReply = Extract<RaftMessage, { kind: 'pre-vote-reply' | 'vote-reply' }>
  *
  * While a candidate's own vote is on its way to the disk no other election begins here: its requests
  * leave when the vote is durable, and another term would overtake them. A disk that takes longer than
- * an election would ask in old terms for ever, and hold back the healthy nodes that grant it.
+ * an election would ask in old terms forever, and hold back the healthy nodes that grant it.
  */
 export function onElectionDeadline(state: State): void {
   armElection(state);

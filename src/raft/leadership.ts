@@ -5,7 +5,7 @@
  * own (Raft §5.4.2, figure 8). Proposals that came while the election was open follow it in the same
  * message and the same write.
  *
- * Does not interpret what followers answer (replication.ts), nor hand over in order (transfer.ts).
+ * Does not interpret what followers answer (replication.ts), nor hand over gracefully (transfer.ts).
  *
  * Reference: Raft §5.3, §5.4.2, §8; thesis §6.4.
  */
@@ -71,7 +71,7 @@ function horizonOf(state: State, campaign: Campaign): Millis {
 export function propose(state: State, proposalId: number, data: Uint8Array): void {
   const { role, outbox, options } = state;
   if (role.kind === 'candidate') {
-    const held = role.proposals.reduce((sum, one) => sum + one.data.byteLength, 0);
+    const held = role.proposals.reduce((sum, proposal) => sum + proposal.data.byteLength, 0);
     if (role.proposals.length > 0 && held + data.byteLength > options.maxUncommittedBytes) {
       outbox.rejectProposal(proposalId, 'TOO_MANY_UNCOMMITTED', null);
     } else {

@@ -70,7 +70,7 @@ function acceptTerm(state: State, message: RaftMessage): boolean {
   return false;
 }
 
-/** A sender that lags learns of our term; without that it could stay behind for ever. */
+/** A sender that lags learns of our term; without that it could stay behind forever. */
 function answerOldTerm(state: State, message: RaftMessage): void {
   switch (message.kind) {
     case 'append':

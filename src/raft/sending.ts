@@ -131,7 +131,7 @@ function sendChunk(state: State, lead: Leadership, peer: NodeId, progress: Progr
   });
 }
 
-/** The next heartbeat at the latest is a step in which the count begins anew. */
+/** The next heartbeat at the latest is a step in which the count begins again. */
 function takesChunk({ now, options }: State, { bulk }: Leadership): boolean {
   if (now >= bulk.sinceMs + options.heartbeatMs) {
     bulk.sinceMs = now;

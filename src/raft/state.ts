@@ -95,7 +95,7 @@ export type State = {
   /** Handed out in `committed`, or part of a snapshot that was. */
   deliveredIndex: number;
   appliedIndex: number;
-  /** Followers campaign then; candidates give up and ask anew. */
+  /** Followers campaign then; candidates give up and ask again. */
   electionDeadlineMs: Millis;
   /** When the present leader was last heard. */
   leaderContactMs: Millis;

@@ -30,7 +30,7 @@ export function beginTransfer(state: State, to: NodeId, timeoutMs: Millis): void
   const { configurations, now, options, role } = state;
   const able = to !== options.id && isVoter(configurations.inForce, to);
   if (role.kind !== 'leader' || !able || isWitness(to)) return;
-  // A repeated request must not push the bound out for ever.
+  // A repeated request must not push the bound out forever.
   if (role.transfer?.to === to) return;
   role.transfer = { to, deadlineMs: now + timeoutMs };
   askSuccessor(state, role);

@@ -18,7 +18,7 @@ export type ActionContext = {
   readonly epoch: Epoch;
   readonly reason: Reason;
   readonly previousOwner: NodeId | null;
-  /** Whether the last owner that served has left the data in order; null or absent: unknown. */
+  /** Whether the last owner that served has left the data consistent; null or absent: unknown. */
   readonly clean?: boolean | null;
   /** The other resources of the group: a file system finds its disk here. */
   readonly resources: readonly ResourceDefinition[];
@@ -59,7 +59,7 @@ export type ActionContext = {
   /** Moves the deadline of a start or a stop. It has no effect in `kill` and `suspend`. */
   readonly progress?: (progress: Progress) => void;
   /**
-   * The clock for the timeout of a start or a stop. It stands still during a pause of the group's storage, and while a
+   * The clock for the timeout of a start or a stop. It stalls during a pause of the group's storage, and while a
    * start is frozen. So its times mean nothing on another clock. Missing: the action gets no such time.
    */
   readonly storageClock?: Clock | undefined;
@@ -136,7 +136,7 @@ export type ResourceAgent = {
    */
   preflight(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;
   /**
-   * Stops in order what another program has started on a node that does not own the group. The node calls it after
+   * Stops gracefully what another program has started on a node that does not own the group. The node calls it after
    * `preflight` has answered UNIT_STRAY, and never in maintenance.
    */
   stopStray?(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;
@@ -179,7 +179,7 @@ export type ResourceAgent = {
    * a lease, and so does its timeout.
    */
   suspendsStart?(definition: ResourceDefinition, context: Omit<ActionContext, 'signal'>): boolean;
-  /** Class `address` only: puts back what has vanished, while the group serves. Default: `start`. */
+  /** Class `address` only: restores what has vanished, while the group serves. Default: `start`. */
   repair?(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;
   monitor(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;
   /** File systems only: the answer of `monitor` about free space, without any I/O. FILESYSTEM_FULL: there is none. */

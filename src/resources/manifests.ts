@@ -4,7 +4,7 @@ import type { Manifest } from './manifest.ts';
 import * as types from './types/index.ts';
 
 export const MANIFESTS: ReadonlyMap<string, Manifest> = new Map(
-  Object.entries(types).sort(([one], [other]) => (one < other ? -1 : 1)),
+  Object.entries(types).sort(([first], [other]) => (first < other ? -1 : 1)),
 );
 
 /** A type of another release counts as an application. */

@@ -19,7 +19,7 @@ const derived = new WeakMap<object, object[]>();
 /** For parameters that an agent builds from `source`. Returns an equal earlier object, which is checked already. */
 export function reused<T extends object>(source: object, built: T): T {
   const earlier = getOrInsert(derived, source, () => []);
-  const same = earlier.find((one) => isEqual(one, built));
+  const same = earlier.find((candidate) => isEqual(candidate, built));
   if (same === undefined) earlier.push(built);
   return (same ?? built) as T;
 }

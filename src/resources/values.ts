@@ -52,7 +52,7 @@ export const name = parsed(
 export const absolutePath = textLike(/^\/[^\0]*$/, 'an absolute path, which begins with /');
 
 /** execve(2) ends an argument or a variable at a zero byte. */
-export const word = z.string().refine((one) => !one.includes('\0'), 'expected no zero byte');
+export const word = z.string().refine((value) => !value.includes('\0'), 'expected no zero byte');
 
 export const words = z
   .array(word, 'expected a list of words, such as [first, second]')
@@ -98,7 +98,7 @@ export function oneFamily(
     gateway,
     source,
   ];
-  const families = new Set(all.flatMap((one) => text(one)?.includes(':') ?? []));
+  const families = new Set(all.flatMap((eachAddress) => text(eachAddress)?.includes(':') ?? []));
   if (families.size < 2) return;
   context.addIssue({
     code: 'custom',

@@ -17,10 +17,10 @@ import type { ProblemCode } from '../lib/problems.ts';
 import type { Outcome } from './agent.ts';
 import { classOf } from './manifests.ts';
 
-export type Verdict = 'well' | 'degraded' | 'suspect' | 'stalled' | 'broken';
+export type Health = 'well' | 'degraded' | 'suspect' | 'stalled' | 'broken';
 
 /** `failures`: the refusals and silences in a row, this answer included. */
-export type Judgement = { readonly verdict: Verdict; readonly failures: number };
+export type Judgement = { readonly verdict: Health; readonly failures: number };
 
 /** The disk, the kernel or the log has stated a fact. A second question would get the same answer. */
 const PROOF: ReadonlySet<string | null> = new Set<ProblemCode>([

@@ -39,7 +39,8 @@ export function objectionToJoin(
   if (clash !== null) return { code: 'INITIATOR_CLASH', why: clash };
   const { interconnect } = volume.definition;
   const other = allVolumes(state).find(
-    (one) => one.members.length > 0 && one.definition.interconnect !== interconnect,
+    (candidate) =>
+      candidate.members.length > 0 && candidate.definition.interconnect !== interconnect,
   );
   if (other !== undefined)
     return {

@@ -221,7 +221,9 @@ export class MemberRun {
     // A mount that is left over does not know its epoch.
     const awaitsFence =
       self !== undefined ||
-      gone.some((one) => [one.epoch, 0].includes(this.epoch) && one.isDead && !one.isFenced);
+      gone.some(
+        (former) => [former.epoch, 0].includes(this.epoch) && former.isDead && !former.isFenced,
+      );
     const hasFencer = this.phase === 'expelled' && members.length > 0;
     if (hasFencer && awaitsFence) return;
     this.clearing = 'begun';
@@ -251,6 +253,6 @@ function generationOf({ generation, members, gone, newestEpoch }: VolumeState): 
     epoch,
     addresses,
   });
-  const dead = gone.filter((one) => one.isDead && !one.predatesMembers).map(peer);
+  const dead = gone.filter((former) => former.isDead && !former.predatesMembers).map(peer);
   return { number: generation, members: members.map(peer), dead, newestEpoch };
 }

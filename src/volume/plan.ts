@@ -83,7 +83,7 @@ export function planVolumes(input: VolumePlanInput): VolumePlan {
   const keyOf = ({ definition }: VolumeState): string => `volume:${definition.volume}`;
   const propose = (volume: VolumeState, commands: readonly Command[]): Proposal[] => {
     const key = keyOf(volume);
-    const command = commands.find((one) => apply(input.state, 0, one).outcome.ok);
+    const command = commands.find((candidate) => apply(input.state, 0, candidate).outcome.ok);
     return command === undefined || input.inFlight.has(key) ? [] : [{ key, command }];
   };
   const urgent = volumes.flatMap((volume) =>
@@ -93,7 +93,7 @@ export function planVolumes(input: VolumePlanInput): VolumePlan {
   const isSteady =
     input.appliedOwnTerm &&
     urgent.length === 0 &&
-    volumes.every((one) => isQuiet(one) && !input.inFlight.has(keyOf(one)));
+    volumes.every((volume) => isQuiet(volume) && !input.inFlight.has(keyOf(volume)));
   const proposals = isSteady
     ? volumes.flatMap((volume) => propose(volume, changes(input, volume))).slice(0, 1)
     : urgent;
@@ -139,9 +139,11 @@ function faultOf(
 /** An expulsion helps only if another member reaches the disk. A member in the `stopping` phase does not check it. */
 function isSlowAlone({ view }: Planning, { phase, members }: VolumeState, node: NodeId): boolean {
   const isSlow = ({ warning }: VolumeMember) => warning?.code === 'DISK_SLOW';
-  const reachesDisk = (one: VolumeMember) =>
-    one.status === 'mounted' && !isSlow(one) && nodeView(view, one.node)?.state === 'alive';
-  const self = members.filter((one) => one.node === node);
+  const reachesDisk = (member: VolumeMember) =>
+    member.status === 'mounted' &&
+    !isSlow(member) &&
+    nodeView(view, member.node)?.state === 'alive';
+  const self = members.filter((member) => member.node === node);
   return phase !== 'stopping' && self.some(isSlow) && members.some(reachesDisk);
 }
 
@@ -149,7 +151,7 @@ function isSlowAlone({ view }: Planning, { phase, members }: VolumeState, node: 
 function awaitingFenceOf({ state, waiting }: Planning, node: NodeId): Waiting | undefined {
   return waiting.find(({ code, group: name }) => {
     const group = code === 'VOLUME_NOT_FENCED' ? groupOf(state, name) : null;
-    return group !== null && unfencedOwners(state, group).some((one) => one.node === node);
+    return group !== null && unfencedOwners(state, group).some((owner) => owner.node === node);
   });
 }
 

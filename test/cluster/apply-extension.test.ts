@@ -98,7 +98,7 @@ describe('an extension counts as held', () => {
 it('repeated reports write one line each into the history', () => {
   const silent = { kind: 'owner-silent', node: 'n1', isSilent: true } as const;
   const reports = [held('x'), silent, { ...silent, isSilent: false }, end('x')];
-  const events = eventsAfter(extended, ...reports.flatMap((one) => [one, one]));
+  const events = eventsAfter(extended, ...reports.flatMap((report) => [report, report]));
   expect(events).toEqual(['extended', 'owner-silent', 'extension-ended']);
 });
 

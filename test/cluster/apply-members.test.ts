@@ -62,7 +62,9 @@ describe('members', () => {
   });
 
   test('those of the bootstrap list vote', () => {
-    expect(Object.values(founded.members).map((one) => one.role)).toEqual(Array(3).fill('voter'));
+    expect(Object.values(founded.members).map((eachMember) => eachMember.role)).toEqual(
+      Array(3).fill('voter'),
+    );
   });
 
   test('neither number nor name is given again after its member was removed', () => {
@@ -116,9 +118,9 @@ describe('roles', () => {
   });
 
   test('the last voter stays one', () => {
-    const one = applyAll(founded, role('n2', 'learner'), role('n3', 'leaving'));
-    expect(refusal(one, role('n1', 'learner'))).toBe('LAST_VOTER');
-    expect(refusal(one, role('n1', 'leaving'))).toBe('LAST_VOTER');
+    const state = applyAll(founded, role('n2', 'learner'), role('n3', 'leaving'));
+    expect(refusal(state, role('n1', 'learner'))).toBe('LAST_VOTER');
+    expect(refusal(state, role('n1', 'leaving'))).toBe('LAST_VOTER');
   });
 
   test('a leaving node is given no group; a learner is', () => {

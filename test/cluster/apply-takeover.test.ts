@@ -90,10 +90,10 @@ describe('the takeover', () => {
 
   test('stopped and takeover-failed may come in either order', () => {
     const failed = { kind: 'takeover-failed', ...onN1, code: 'MOUNT', detail: '' } as const;
-    const one = group(applyAll(takingOver, failed, stoppedN1));
+    const state = group(applyAll(takingOver, failed, stoppedN1));
     const other = group(applyAll(takingOver, stoppedN1, failed));
-    expect(other).toEqual(one);
-    expect(one).toMatchObject({ phase: 'unowned', unfinished: [], failures: [{ node: 'n1' }] });
+    expect(other).toEqual(state);
+    expect(state).toMatchObject({ phase: 'unowned', unfinished: [], failures: [{ node: 'n1' }] });
   });
 
   test('a move whose owner could not stop keeps its destination', () => {

@@ -31,7 +31,7 @@ const join = (node: string, expectedGeneration: number): Command => ({
   evidence,
   timings: [],
 });
-const said = (report: MemberReport): Command => ({
+const memberReport = (report: MemberReport): Command => ({
   kind: 'member-report',
   volume,
   epoch: 1,
@@ -45,10 +45,10 @@ const mounted = applyAll(
   defineGroup('db'),
   { kind: 'offer-mount', volume, revision: 1, node: 'n1', incarnation: 1, code: null, detail: '' },
   join('n1', 0),
-  said({ kind: 'stopped', generation: 1 }),
-  said({ kind: 'fenced', generation: 1, timings: [] }),
+  memberReport({ kind: 'stopped', generation: 1 }),
+  memberReport({ kind: 'fenced', generation: 1, timings: [] }),
   { kind: 'start-generation', volume, expectedGeneration: 1 },
-  said({ kind: 'recovered', generation: 1, timings: [] }),
+  memberReport({ kind: 'recovered', generation: 1, timings: [] }),
   assign('db', 0, 'n1'),
 );
 

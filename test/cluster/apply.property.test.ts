@@ -31,7 +31,7 @@ const membership: fc.Arbitrary<Command> = fc.oneof(
   fc.record({
     kind: fc.constant('invite' as const),
     peerId: key,
-    node: fc.option(newcomer.map((one) => one.node)),
+    node: fc.option(newcomer.map((admitted) => admitted.node)),
     role: fc.constantFrom('voter', 'learner' as const),
     expiresAtMs: fc.constant(1),
     by,
@@ -46,7 +46,7 @@ const membership: fc.Arbitrary<Command> = fc.oneof(
     kind: fc.constant('set-role' as const),
     node: fc.oneof(
       node,
-      newcomer.map((one) => one.node),
+      newcomer.map((admitted) => admitted.node),
     ),
     role: fc.constantFrom('voter', 'learner', 'leaving', 'leaving' as const),
     by,
@@ -100,7 +100,7 @@ const ownership: fc.Arbitrary<Command> = fc.oneof(
   fc.record({
     kind: fc.constant('set-mode' as const),
     subject: fc.oneof(
-      node.map((one) => ({ kind: 'node' as const, node: one })),
+      node.map((name) => ({ kind: 'node' as const, node: name })),
       groupName.map((group) => ({ kind: 'group' as const, group })),
     ),
     mode,
@@ -167,12 +167,12 @@ function violationOfMembers(state: ClusterState, log: readonly Accepted[]): stri
   );
   const everAdmitted = [...[1, 2, 3].map(member), ...admissions];
   for (const part of ['node', 'number'] as const) {
-    const given = everAdmitted.map((one) => one[part]);
+    const given = everAdmitted.map((admitted) => admitted[part]);
     if (new Set(given).size < given.length) return `a ${part} was given twice`;
   }
-  const gone = state.removed.map((one) => one.node);
-  const known = [...members.map(({ member: one }) => one.node), ...gone].sort();
-  const expected = everAdmitted.map((one) => one.node).sort();
+  const gone = state.removed.map((former) => former.node);
+  const known = [...members.map(({ member: eachMember }) => eachMember.node), ...gone].sort();
+  const expected = everAdmitted.map((admitted) => admitted.node).sort();
   return known.join() === expected.join() ? null : `members ${known}, expected ${expected}`;
 }
 
@@ -243,7 +243,7 @@ describe('any sequence of commands', () => {
         const change = apply(state, index, it);
         if (it.kind !== 'remove-member' || !change.outcome.ok) return change;
         const usedNames = change.state.usedNames.filter((name) => name !== it.node);
-        const usedNumbers = change.state.usedNumbers.filter((one) => `n${one}` !== it.node);
+        const usedNumbers = change.state.usedNumbers.filter((number) => `n${number}` !== it.node);
         return { ...change, state: { ...change.state, usedNames, usedNumbers } };
       },
     ],

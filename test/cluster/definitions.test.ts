@@ -22,8 +22,10 @@ const define = (what: typeof web, expectedRevision: number, more = {}): Command 
 };
 const withOwn = (node: string) => ({
   ...web,
-  resources: web.resources.map((one) =>
-    one.name === 'ip' ? { ...one, parameters: { [parameterOnNode('device', node)]: 'eth1' } } : one,
+  resources: web.resources.map((eachResource) =>
+    eachResource.name === 'ip'
+      ? { ...eachResource, parameters: { [parameterOnNode('device', node)]: 'eth1' } }
+      : eachResource,
   ),
 });
 

@@ -29,7 +29,7 @@ it('in any graph, all resources can start, or the fault names a true cycle', () 
   const property = fc.property(graphs, (resources) => {
     const started = new Set<string>();
     for (const { name, needs } of names.flatMap(() => resources))
-      if (needs.every((one) => started.has(one))) started.add(name);
+      if (needs.every((definition) => started.has(definition))) started.add(name);
     const cycle = faultOfNeeds(resources)?.split(': ')[1]?.split(' → ') ?? [];
     expect(cycle.length === 0).toBe(started.size === names.length);
     expect(cycle[0]).toBe(cycle.at(-1));

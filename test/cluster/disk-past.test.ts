@@ -57,8 +57,8 @@ it.each([true, false])('a full record keeps the epoch that fenced; clean stops: 
 it('the past follows the identity of a disk, also through a rollback', () => {
   const withDisk = (state: ClusterState, parameters: Record<string, string>): ClusterState => {
     const web = definition('web');
-    const resources = web.resources.map((one) =>
-      one.type === 'disk' ? { ...one, parameters } : one,
+    const resources = web.resources.map((writer) =>
+      writer.type === 'disk' ? { ...writer, parameters } : writer,
     );
     const defined = { definition: { ...web, resources }, expectedRevision: group(state).revision };
     return next(applyAll(state, { kind: 'define-group', ...defined, by: 'op' }));

@@ -119,7 +119,9 @@ test('a rollback finds the last revisions of a group, and the definition of a de
   const numbers = Array.from({ length: REVISION_LIMIT + 2 }, (_, at) => at + 1);
   const changed = forgetting(founded, ...numbers.map(define));
   const known = revisionsOf(changed, 'web');
-  expect(known.map(({ revision }) => revision)).toEqual(numbers.slice(1).map((one) => one + 1));
+  expect(known.map(({ revision }) => revision)).toEqual(
+    numbers.slice(1).map((number) => number + 1),
+  );
   expect(known[0]?.definition.preferred).toEqual(['n2']);
   const deleted = forgetting(changed, { kind: 'delete-group', group: 'web', by });
   expect(revisionsOf(deleted, 'web')).toEqual(known.slice(-1));

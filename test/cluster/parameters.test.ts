@@ -41,7 +41,9 @@ describe('resolveParameters', () => {
 
   it('a group is resolved in all its resources', () => {
     const group = { group: 'web', preferred: [], resources: [definition, definition] };
-    const resolved = resolveGroup(group, 'node2').resources.map((one) => one.parameters['device']);
+    const resolved = resolveGroup(group, 'node2').resources.map(
+      (resource) => resource.parameters['device'],
+    );
     expect(resolved).toEqual(['enp3s0', 'enp3s0']);
   });
 });

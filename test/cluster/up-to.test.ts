@@ -18,16 +18,21 @@ const limited = applyAll(founded, upTo('data'));
 
 function part(last: string): readonly string[] {
   const like = web.resources[0] as ResourceDefinition;
-  const one = (name: string, type: string, ...needs: string[]) => ({ ...like, name, type, needs });
+  const resource = (name: string, type: string, ...needs: string[]) => ({
+    ...like,
+    name,
+    type,
+    needs,
+  });
   const resources = [
-    one('power', 'power-fence'),
-    one('first', 'disk'),
-    one('second', 'disk'),
-    one('data', 'filesystem', 'first'),
-    one('logs', 'filesystem', 'second'),
-    one('image', 'disk', 'data'),
-    one('ip', 'floating-ip'),
-    one('app', 'application', 'data', 'logs'),
+    resource('power', 'power-fence'),
+    resource('first', 'disk'),
+    resource('second', 'disk'),
+    resource('data', 'filesystem', 'first'),
+    resource('logs', 'filesystem', 'second'),
+    resource('image', 'disk', 'data'),
+    resource('ip', 'floating-ip'),
+    resource('app', 'application', 'data', 'logs'),
   ];
   const state = { ...firstState({ ...web, resources }), owner: 'n1', epochUpTo: last };
   return runDefinition(state).resources.map(({ name }) => name);

@@ -42,7 +42,9 @@ it.each<[string, Partial<Wanted>, readonly string[]]>([
   ['adds a volume with a longer directory name', second('naa.2', '/srv/shared2'), ['create']],
 ])('a file that %s', (_, wanted, expected) => {
   const made = changes(wanted);
-  expect(made.map((one) => one.what + (one.interrupts ? ', interrupts' : ''))).toEqual(expected);
+  expect(made.map((change) => change.what + (change.interrupts ? ', interrupts' : ''))).toEqual(
+    expected,
+  );
   expect(tryChanges(state, made).refused).toBeNull();
 });
 

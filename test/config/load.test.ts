@@ -30,11 +30,11 @@ describe('loadConfig', () => {
   });
 
   it('definitions are the same on every node, and each node reads its own values from them', async () => {
-    const [one, three] = await Promise.all([
+    const [config, three] = await Promise.all([
       loadConfig(EXAMPLE, { node: 'node1' }),
       loadConfig(EXAMPLE, { node: 'node3' }),
     ]);
-    expect(one?.groups).toEqual(three?.groups);
+    expect(config?.groups).toEqual(three?.groups);
     const parents = ['node1', 'node3'].map((node) =>
       three?.groups
         .flatMap((group) => resolveGroup(group, node).resources)

@@ -34,7 +34,7 @@ const WEB = `  - name: web
 `;
 const GROUPS = `groups:\n${DB}`;
 
-const said = ({ faults }: { readonly faults: readonly Fault[] }) =>
+const outputOf = ({ faults }: { readonly faults: readonly Fault[] }) =>
   faults.map(({ subject, detail, remedy }) => `${subject} | ${detail} | ${remedy}`);
 
 const IN_GROUPS = [
@@ -77,13 +77,13 @@ const IN_NODE = [
 
 describe('one mistake gives one message', () => {
   it('control: both kinds of file are good', () => {
-    expect(said(checkConfig('f', NODE + GROUPS))).toEqual([]);
-    expect(said(checkGroupsFile('f', GROUPS, null))).toEqual([]);
+    expect(outputOf(checkConfig('f', NODE + GROUPS))).toEqual([]);
+    expect(outputOf(checkGroupsFile('f', GROUPS, null))).toEqual([]);
   });
 
   it('in the words of mistakes.txt', async () => {
     const texts = [...IN_GROUPS, ...IN_NODE].map(([name, from, to]) => {
-      const messages = said(checkConfig('f', edited(from, to, NODE + GROUPS)));
+      const messages = outputOf(checkConfig('f', edited(from, to, NODE + GROUPS)));
       expect.soft(messages, name).toHaveLength(1);
       return `${name}\n  ${messages}\n`;
     });
@@ -91,7 +91,7 @@ describe('one mistake gives one message', () => {
   });
 
   it.each(IN_GROUPS)('in a file with groups only: %s', (_name, from, to) => {
-    const messages = said(checkGroupsFile('f', edited(from, to, GROUPS), null));
+    const messages = outputOf(checkGroupsFile('f', edited(from, to, GROUPS), null));
     expect(messages).toEqual([expect.stringMatching(/^(after )?group (db|web)/)]);
   });
 
@@ -104,29 +104,29 @@ describe('one mistake gives one message', () => {
     for (const { index, 0: from } of VALID.matchAll(pattern)) {
       const before = VALID.slice(0, index) + to;
       const text = before + VALID.slice(index + from.length);
-      const messages = said(checkConfig('f', text, { anyNode: true }));
+      const messages = outputOf(checkConfig('f', text, { anyNode: true }));
       expect.soft(messages, `${before.slice(-30)}: ${messages}`).toHaveLength(1);
     }
   });
 
   it("for a node's file given to apply", () => {
-    expect(said(checkGroupsFile('f', VALID, null))).toEqual([
+    expect(outputOf(checkGroupsFile('f', VALID, null))).toEqual([
       expect.stringMatching(/file of a node/),
     ]);
   });
 });
 
 it('a group without a disk gets a warning, until it has a power-fence', () => {
-  expect(said(checkGroupsFile('f', `groups:\n${WEB}`, null))).toEqual([
+  expect(outputOf(checkGroupsFile('f', `groups:\n${WEB}`, null))).toEqual([
     'group web | group web has no disk, so the storage cannot fence a frozen node | add a `power-fence`, or accept it',
   ]);
   const power = '{ name: p, type: power-fence, devices: [{ node: a, program: /x }] }';
-  expect(said(checkGroupsFile('f', `groups:\n${WEB}      - ${power}`, null))).toEqual([]);
+  expect(outputOf(checkGroupsFile('f', `groups:\n${WEB}      - ${power}`, null))).toEqual([]);
 });
 
 it('a group with two power-fences is refused', () => {
   const power = (name: string) =>
     `      - { name: ${name}, type: power-fence, devices: [{ node: a, program: /x }] }\n`;
-  const told = said(checkGroupsFile('f', `groups:\n${WEB}${power('p')}${power('q')}`, null));
+  const told = outputOf(checkGroupsFile('f', `groups:\n${WEB}${power('p')}${power('q')}`, null));
   expect(told).toEqual([expect.stringContaining('type power-fence is already used')]);
 });

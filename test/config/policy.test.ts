@@ -12,7 +12,7 @@ const GROUP = (name: string, more = ''): string =>
 
 function read(text: string) {
   const { wanted, faults } = checkGroupsFile('groups.yaml', text, NODES);
-  return { wanted, faults: faults.map((one) => `${one.severity} ${one.code} ${one.path}`) };
+  return { wanted, faults: faults.map((fault) => `${fault.severity} ${fault.code} ${fault.path}`) };
 }
 
 describe('the policy of a group', () => {

@@ -41,8 +41,8 @@ describe('the list is the order', () => {
     ],
   ])('%s, also after `show`', (_, resources, needs) => {
     const groups = check(resources).wanted?.groups ?? [];
-    expect(groups[0]?.resources.map((one) => one.needs).join('|')).toBe(needs);
-    expect(read(groups.map((one) => writtenGroup(one))).wanted?.groups).toEqual(groups);
+    expect(groups[0]?.resources.map((resource) => resource.needs).join('|')).toBe(needs);
+    expect(read(groups.map((group) => writtenGroup(group))).wanted?.groups).toEqual(groups);
   });
 
   it.each<[object[], string, string]>([

@@ -3,18 +3,23 @@ import { checkGroupsFile } from '../../src/config/groups-file.ts';
 import { hasStem, mapName } from '../../src/linux/disk/map-names.ts';
 import { planStack } from '../../src/resources/stack/prepare.ts';
 
-const one = (name: string, type: string, parameters: object) => ({ name, type, ...parameters });
-const disk = (device: string) => one('b', 'disk', { identity: 'naa.2', device });
-const pool = one('pool', 'volume-group', { vgname: 'shop', disks: ['a'] });
-const part = (name: string) => one(name, 'partition', { disk: 'a', number: 1 });
+const resource = (name: string, type: string, parameters: object) => ({
+  name,
+  type,
+  ...parameters,
+});
+const disk = (device: string) => resource('b', 'disk', { identity: 'naa.2', device });
+const pool = resource('pool', 'volume-group', { vgname: 'shop', disks: ['a'] });
+const part = (name: string) => resource(name, 'partition', { disk: 'a', number: 1 });
 const mount = (name: string, more: object = {}) =>
-  one(name, 'filesystem', { disk: 'a', fstype: 'ext4', directory: `/srv/${name}`, ...more });
+  resource(name, 'filesystem', { disk: 'a', fstype: 'ext4', directory: `/srv/${name}`, ...more });
 const volume = (name: string, more: object = {}) =>
   mount(name, { disk: 'pool', volume: name, ...more });
-const bind = (more: object) => one('bind', 'bind', { filesystem: 'x', directory: '/www', ...more });
+const bind = (more: object) =>
+  resource('bind', 'bind', { filesystem: 'x', directory: '/www', ...more });
 
 function check(...more: readonly object[]) {
-  const resources = [one('a', 'disk', { identity: 'naa.1' }), ...more];
+  const resources = [resource('a', 'disk', { identity: 'naa.1' }), ...more];
   const text = JSON.stringify({ groups: [{ name: 'db', resources }] });
   const { wanted, faults } = checkGroupsFile('db.yaml', text, null);
   return { faults, resources: wanted?.groups[0]?.resources ?? [] };
@@ -38,10 +43,10 @@ describe('the check of a storage stack', () => {
     ['a file system over a volume group', [pool, mount('x')], 'already used'],
     [
       'an unknown disk',
-      [one('v', 'volume-group', { vgname: 'v', disks: ['a', 'z'] })],
+      [resource('v', 'volume-group', { vgname: 'v', disks: ['a', 'z'] })],
       'no resource z',
     ],
-    ['LUKS without a key', [one('l', 'luks', { disk: 'a' })], 'key-file'],
+    ['LUKS without a key', [resource('l', 'luks', { disk: 'a' })], 'key-file'],
     ['a bind of a disk', [bind({ filesystem: 'a' })], 'not filesystem'],
     ['a bind that leads outside', [mount('x'), bind({ subdirectory: 'a/../..' })], 'inside'],
     ['a bind on its own source', [mount('x'), bind({ directory: '/srv/x/' })], 'already used'],

@@ -56,10 +56,10 @@ describe('a file with a volume', () => {
       `resources:\n      - {name: d, type: disk, identity: ${DISK}}`,
       '(group downloads, resource d)',
     ],
-  ])('gives one fault if %j becomes %j', (right, wrong, said) => {
+  ])('gives one fault if %j becomes %j', (right, wrong, expected) => {
     const { faults } = read(EXAMPLE.replace(right, wrong));
     expect(faults.map(({ detail, remedy }) => detail + remedy)).toEqual([
-      expect.stringContaining(said),
+      expect.stringContaining(expected),
     ]);
   });
 

@@ -6,7 +6,7 @@ import { whyGroup } from '../../src/operator/explain/why.ts';
 import { clusterStatus } from '../../src/operator/view/status.ts';
 import type { Illness } from '../tools/simulation/agents.ts';
 import { startChecked } from '../tools/simulation/expect-promises.ts';
-import { StoryCluster } from '../tools/simulation/story-cluster.ts';
+import { ScenarioCluster } from '../tools/simulation/scenario-cluster.ts';
 import { groupNamed } from './a-group.ts';
 
 const ALL = ['node1', 'node2', 'node3'];
@@ -14,11 +14,14 @@ const GROUP = groupNamed('g', ALL);
 const FAILS_BACK: GroupDefinition = { ...GROUP, policy: { ...DEFAULT_POLICY, failback: 'now' } };
 /** More than twice the time of a move. */
 const LONG_MS = 50_000;
-const rarelyMonitored = (one: ResourceDefinition) => ({ ...one, monitorIntervalMs: 10_000 });
-let cluster: StoryCluster;
+const rarelyMonitored = (resource: ResourceDefinition) => ({
+  ...resource,
+  monitorIntervalMs: 10_000,
+});
+let cluster: ScenarioCluster;
 
 function create(nodes = 3, groups = [GROUP]): void {
-  cluster = new StoryCluster({ nodes, groups, leaseMs: 6_000, trusting: true, hellos: true });
+  cluster = new ScenarioCluster({ nodes, groups, leaseMs: 6_000, trusting: true, hellos: true });
 }
 
 async function start(): Promise<void> {
@@ -38,7 +41,7 @@ async function until(holds: () => boolean, limitMs = 30_000): Promise<void> {
 }
 
 const status = (node = 'node2') => clusterStatus(cluster.machine(node).runtime, '1');
-const dangers = () => status().verdict.dangers.map(({ text }) => text);
+const alerts = () => status().verdict.dangers.map(({ text }) => text);
 const state = () => cluster.machine('node2').driver.replica.state;
 const why = (node?: string) => JSON.stringify(whyGroup(status(node), state().history, 'g'));
 
@@ -67,7 +70,7 @@ it.each([
   await until(() => cluster.serving() === 'node3');
   await cluster.clock.advance(LONG_MS);
   expect(state().groups['g']?.epoch).toBe(2);
-  expect(dangers()).toContain('g may not work on node2: CLIENT_NETWORK_SILENT');
+  expect(alerts()).toContain('g may not work on node2: CLIENT_NETWORK_SILENT');
 });
 
 describe('an owner without the VLAN', () => {
@@ -168,10 +171,10 @@ describe('nodes that cannot tell who is at fault warn, and move nothing', () => 
     strike(ports, { vlanMissing: true });
     const lines = await staysOnNode1();
     expect(lines.filter((line) => !line.startsWith('served'))).toEqual([]);
-    expect(dangers()).toContain('clients may not reach g on node1: CLIENT_NETWORK_SILENT');
+    expect(alerts()).toContain('clients may not reach g on node1: CLIENT_NETWORK_SILENT');
     expect(why()).toContain('cannot tell which of them is at fault');
     strike(ports, { vlanMissing: false });
-    await until(() => !dangers().join().includes('CLIENT_NETWORK_SILENT'), 5_000);
+    await until(() => !alerts().join().includes('CLIENT_NETWORK_SILENT'), 5_000);
   });
 });
 
@@ -181,7 +184,7 @@ it('an owner that clients still reach keeps its group, although only the others 
   strike(['node1'], { portIsolated: true });
   const lines = await staysOnNode1();
   expect(lines.filter((line) => !line.startsWith('served'))).toEqual([]);
-  expect(dangers()).toEqual(['clients may not reach g on node1: CLIENT_NETWORK_SILENT']);
+  expect(alerts()).toEqual(['clients may not reach g on node1: CLIENT_NETWORK_SILENT']);
 });
 
 describe('nothing moves and nothing warns', () => {
@@ -190,7 +193,7 @@ describe('nothing moves and nothing warns', () => {
     await start();
     strike(['node1'], { isFlooded: true });
     await staysOnNode1();
-    expect(dangers()).toContain(
+    expect(alerts()).toContain(
       "node1 cannot check the clients' network of g: CLIENT_NETWORK_FLOODED",
     );
     strike(['node1'], { isFlooded: false });

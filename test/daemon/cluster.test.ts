@@ -4,13 +4,16 @@ import type { Command } from '../../src/cluster/command.ts';
 import { clusterStatus } from '../../src/operator/view/status.ts';
 import { INTERCONNECTS } from '../tools/simulation/cluster.ts';
 import { startChecked } from '../tools/simulation/expect-promises.ts';
-import { StoryCluster, type StoryOptions } from '../tools/simulation/story-cluster.ts';
+import {
+  ScenarioCluster,
+  type ScenarioClusterOptions,
+} from '../tools/simulation/scenario-cluster.ts';
 import { groupNamed } from './a-group.ts';
 
-let cluster: StoryCluster;
+let cluster: ScenarioCluster;
 
-async function boot(options: Partial<StoryOptions> = {}): Promise<StoryCluster> {
-  cluster = new StoryCluster({ nodes: 3, ...options });
+async function boot(options: Partial<ScenarioClusterOptions> = {}): Promise<ScenarioCluster> {
+  cluster = new ScenarioCluster({ nodes: 3, ...options });
   startChecked(cluster);
   await served();
   return cluster;
@@ -322,7 +325,7 @@ describe('things that happen at a bad moment', () => {
     const { resources, ...rest } = groupNamed('g', ['node1']);
     const definition = {
       ...rest,
-      resources: resources.map((one) => ({ ...one, stopTimeoutMs: 3_000 })),
+      resources: resources.map((resource) => ({ ...resource, stopTimeoutMs: 3_000 })),
     };
     const anew = { kind: 'define-group', definition, expectedRevision: revision } as const;
     submit({ ...anew, by: 't', whenDown: true });
@@ -342,8 +345,8 @@ describe('things that happen at a bad moment', () => {
     }
     cluster.machine('node3').powerOn();
     await cluster.clock.advance(2_000);
-    const [one, three] = ['node1', 'node3'].map((name) => cluster.machine(name).driver.replica);
-    expect(three?.state).toEqual(one?.state);
+    const [replica, three] = ['node1', 'node3'].map((name) => cluster.machine(name).driver.replica);
+    expect(three?.state).toEqual(replica?.state);
     cluster.machine('node1').powerOff();
     await servedByAnother('node1');
   });

@@ -1,11 +1,11 @@
 /** The packet filter refuses each change. The whole cluster runs on a virtual clock. */
 import { expect, it } from 'vitest';
 import { startChecked } from '../tools/simulation/expect-promises.ts';
-import { StoryCluster } from '../tools/simulation/story-cluster.ts';
+import { ScenarioCluster } from '../tools/simulation/scenario-cluster.ts';
 
 /** A renewal is due each second. Returns whether the owner's lease has lapsed. */
 async function lapsesAfterFailing(durationMs: number): Promise<boolean> {
-  const cluster = new StoryCluster({ nodes: 3, leaseMs: 6_000 });
+  const cluster = new ScenarioCluster({ nodes: 3, leaseMs: 6_000 });
   startChecked(cluster);
   await cluster.clock.advance(3_000);
   const owner = cluster.machine('node1');

@@ -18,9 +18,9 @@ let c: Machine;
 
 const pass = (ms = 1_000) => cluster.clock.advance(ms);
 const daemonOf = ({ daemon, name }: Machine) => assertDefined(daemon, `the daemon of ${name}`);
-const terms = () => [a, b, c].map((one) => daemonOf(one).driver.raft.term);
-const hasEntry = (one: Machine) =>
-  daemonOf(one).driver.replica.state.members[b.name]?.mode === 'standby';
+const terms = () => [a, b, c].map((machine) => daemonOf(machine).driver.raft.term);
+const hasEntry = (machine: Machine) =>
+  daemonOf(machine).driver.replica.state.members[b.name]?.mode === 'standby';
 
 async function commitEntry(): Promise<void> {
   setMode(a, { kind: 'node', node: b.name }, 'standby');
@@ -32,7 +32,7 @@ beforeEach(async () => {
   startChecked(cluster);
   await pass(3_000);
   a = assertDefined(cluster.leader(), 'a leader');
-  [b, c] = cluster.machines.filter((one) => one !== a) as [Machine, Machine];
+  [b, c] = cluster.machines.filter((machine) => machine !== a) as [Machine, Machine];
 });
 
 describe('a member whose disk is put back to yesterday', () => {

@@ -7,7 +7,7 @@ import { assertDefined } from '../../src/lib/assert.ts';
 import { clusterStatus } from '../../src/operator/view/status.ts';
 import { type ActionContext, OK, type Outcome } from '../../src/resources/agent.ts';
 import { startChecked } from '../tools/simulation/expect-promises.ts';
-import { StoryCluster } from '../tools/simulation/story-cluster.ts';
+import { ScenarioCluster } from '../tools/simulation/scenario-cluster.ts';
 import { groupNamed } from './a-group.ts';
 
 const STOP_TIMEOUT_MS = 20_000;
@@ -17,7 +17,7 @@ const REFUSED: Outcome = { status: 1, code: 'SERVICE_SETUP_FAILED', detail: 'it 
 
 const SETTING = { nodes: 3, leaseMs: 6_000, comebackMs: 500, trusting: true };
 
-type Flush = (cluster: StoryCluster, context: ActionContext) => Promise<Outcome>;
+type Flush = (cluster: ScenarioCluster, context: ActionContext) => Promise<Outcome>;
 
 const hangs: Flush = () => new Promise(() => {});
 const takes =
@@ -28,9 +28,12 @@ const takes =
 /** node1 serves `g`. `calls` has each flush of its application and file system, and the stop of the application. */
 async function serving(flushOfApplication: Flush, { waitsForLease = false } = {}) {
   const group = groupNamed('g', ['node1', 'node2']);
-  const resources = group.resources.map((one) => ({ ...one, stopTimeoutMs: STOP_TIMEOUT_MS }));
+  const resources = group.resources.map((resource) => ({
+    ...resource,
+    stopTimeoutMs: STOP_TIMEOUT_MS,
+  }));
   const groups = [{ ...group, resources, policy: { ...policyOf(group), waitsForLease } }];
-  const cluster = new StoryCluster({ ...SETTING, groups });
+  const cluster = new ScenarioCluster({ ...SETTING, groups });
   startChecked(cluster);
   const owner = cluster.machine('node1');
   const observer = cluster.machine('node3').runtime;
@@ -196,7 +199,7 @@ describe('groups that start after each other', () => {
       return { ...group, resources, policy };
     };
     const groups = [groupAfter('db', []), groupAfter('api', ['db']), groupAfter('web', ['api'])];
-    const cluster = new StoryCluster({ ...SETTING, groups });
+    const cluster = new ScenarioCluster({ ...SETTING, groups });
     startChecked(cluster);
     const { runtime } = cluster.machine('node1');
     const observer = cluster.machine('node3').runtime;

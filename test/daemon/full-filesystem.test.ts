@@ -6,13 +6,13 @@ import { createMetrics } from '../../src/operator/metrics/metrics.ts';
 import { clusterStatus } from '../../src/operator/view/status.ts';
 import { healthy, type Illness } from '../tools/simulation/agents.ts';
 import { startChecked } from '../tools/simulation/expect-promises.ts';
-import { StoryCluster } from '../tools/simulation/story-cluster.ts';
+import { ScenarioCluster } from '../tools/simulation/scenario-cluster.ts';
 import { groupNamed } from './a-group.ts';
 
 /** Several times the start timeout, and enough for the failure threshold. */
 const LONG_MS = 12_000;
 
-let cluster: StoryCluster;
+let cluster: ScenarioCluster;
 
 const status = () => clusterStatus(cluster.machine('node2').runtime, '1');
 const group = () => assertDefined(status().groups[0], 'the group');
@@ -42,7 +42,7 @@ async function expectWaiting(owner: string, epoch: number): Promise<void> {
 beforeEach(async () => {
   const policy = { ...DEFAULT_POLICY, restarts: { count: 0, windowMs: 60_000 } };
   const groups = [{ ...groupNamed('g', ['node1']), policy }];
-  cluster = new StoryCluster({ nodes: 3, groups, leaseMs: 6_000, trusting: true });
+  cluster = new ScenarioCluster({ nodes: 3, groups, leaseMs: 6_000, trusting: true });
   startChecked(cluster);
   await expectServed('node1', 1);
 });

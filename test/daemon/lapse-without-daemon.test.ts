@@ -3,10 +3,15 @@ import { expect, it, onTestFinished } from 'vitest';
 import { LONGEST_LAPSE_MS } from '../../src/daemon/owner/lapse-rule.ts';
 import { assertDefined } from '../../src/lib/assert.ts';
 import { INTERCONNECTS } from '../tools/simulation/cluster.ts';
-import { StoryCluster } from '../tools/simulation/story-cluster.ts';
+import { ScenarioCluster } from '../tools/simulation/scenario-cluster.ts';
 
 async function aCluster() {
-  const cluster = new StoryCluster({ nodes: 3, leaseMs: 1_200, comebackMs: 100, trusting: true });
+  const cluster = new ScenarioCluster({
+    nodes: 3,
+    leaseMs: 1_200,
+    comebackMs: 100,
+    trusting: true,
+  });
   onTestFinished(() => cluster.end());
   cluster.start();
   const pass = (ms: number) => cluster.clock.advance(ms);

@@ -2,11 +2,11 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { assertDefined } from '../../src/lib/assert.ts';
 import { failed } from '../../src/resources/outcome.ts';
-import { StoryCluster } from '../tools/simulation/story-cluster.ts';
+import { ScenarioCluster } from '../tools/simulation/scenario-cluster.ts';
 import { groupNamed } from './a-group.ts';
 
 it('a preflight check repeats the kill, so that the node becomes eligible again', async () => {
-  const cluster = new StoryCluster({
+  const cluster = new ScenarioCluster({
     nodes: 3,
     leaseMs: 6_000,
     groups: [groupNamed('g', ['node1'])],
@@ -19,12 +19,12 @@ it('a preflight check repeats the kill, so that the node becomes eligible again'
   let kills = 0;
   const isStuck = () => kills > 0 && kills < 5;
   machine.illness.failStart = 'app';
-  agent.preflight = async (one, context) =>
-    isStuck() ? failed('DISK_MOUNTED', '') : preflight.call(agent, one, context);
+  agent.preflight = async (resource, context) =>
+    isStuck() ? failed('DISK_MOUNTED', '') : preflight.call(agent, resource, context);
   agent.stop = async () => failed('UNMOUNT_FAILED', '');
-  agent.kill = async (one, context) => {
+  agent.kill = async (resource, context) => {
     kills += 1;
-    return isStuck() ? failed('UNMOUNT_FAILED', '') : kill.call(agent, one, context);
+    return isStuck() ? failed('UNMOUNT_FAILED', '') : kill.call(agent, resource, context);
   };
   await cluster.clock.advance(30_000);
   expect(kills, cluster.story()).toBe(5);

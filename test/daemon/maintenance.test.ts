@@ -4,12 +4,12 @@ import type { Command, Mode } from '../../src/cluster/command.ts';
 import { clusterStatus } from '../../src/operator/view/status.ts';
 import { INTERCONNECTS } from '../tools/simulation/cluster.ts';
 import { startChecked } from '../tools/simulation/expect-promises.ts';
-import { StoryCluster } from '../tools/simulation/story-cluster.ts';
+import { ScenarioCluster } from '../tools/simulation/scenario-cluster.ts';
 
-let cluster: StoryCluster;
+let cluster: ScenarioCluster;
 
 async function boot(): Promise<void> {
-  cluster = new StoryCluster({ nodes: 3 });
+  cluster = new ScenarioCluster({ nodes: 3 });
   startChecked(cluster);
   const isServed = (): boolean => cluster.serving() === 'node1';
   expect(await cluster.clock.until(isServed, 20_000), cluster.story()).toBe(true);

@@ -68,9 +68,9 @@ test('many groups start once each, and then cost a bounded amount of work', asyn
   );
   expect(reported).not.toHaveBeenCalled();
   const plans = planned.mock.calls.map(([{ focus }]) => focus?.join() ?? 'all');
-  expect(new Set(plans.filter((one) => one !== 'all' && one !== ''))).toEqual(new Set(['g0']));
+  expect(new Set(plans.filter((plan) => plan !== 'all' && plan !== ''))).toEqual(new Set(['g0']));
   // A whole plan is due every 24 heartbeats.
-  expect(plans.filter((one) => one === 'all').length).toBeLessThanOrEqual(1);
+  expect(plans.filter((plan) => plan === 'all').length).toBeLessThanOrEqual(1);
 
   expect(cluster.state.lastEpoch).toBe(GROUPS + 2);
   expect(cluster.leader()?.driver.raft.term).toBe(term);

@@ -11,7 +11,7 @@ import type { ClusterState } from '../../src/cluster/state.ts';
 import type { NodeConfig } from '../../src/config/types.ts';
 import { memberOf } from '../tools/simulation/cluster.ts';
 import type { Machine } from '../tools/simulation/machine.ts';
-import { StoryCluster } from '../tools/simulation/story-cluster.ts';
+import { ScenarioCluster } from '../tools/simulation/scenario-cluster.ts';
 
 const REGISTER = 'register';
 const LIMIT_MS = 30_000;
@@ -19,7 +19,7 @@ const COMMAND_MS = 2_000;
 /** What an earlier attempt has done already, although nobody heard of it. */
 const DONE_BEFORE: readonly string[] = ['INVITATION_EXISTS', 'MEMBER_EXISTS', 'UNKNOWN_NODE'];
 
-export class MembershipCluster extends StoryCluster {
+export class MembershipCluster extends ScenarioCluster {
   /** A newcomer's file lists all machines. */
   override configOf(node: string): NodeConfig {
     const config = super.configOf(node);
@@ -29,7 +29,7 @@ export class MembershipCluster extends StoryCluster {
 
   /** What the leader has applied; what any daemon has while there is no leader. */
   get state(): ClusterState {
-    const machine = this.leader() ?? this.machines.find((one) => one.daemon !== null);
+    const machine = this.leader() ?? this.machines.find((other) => other.daemon !== null);
     if (machine === undefined) throw new Error('no daemon runs');
     return machine.driver.replica.state;
   }

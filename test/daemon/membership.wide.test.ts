@@ -7,7 +7,7 @@ import { MembershipCluster, startWriter, type Writer } from './membership-cluste
 let cluster: MembershipCluster;
 let writer: Writer;
 
-/** With one spare there are many similar stories, so only the others pay for the codec. */
+/** With one spare there are many similar scenarios, so only the others pay for the codec. */
 async function boot(nodes: number, spares: number, compactEvery = 2_000): Promise<void> {
   cluster = new MembershipCluster({ nodes, spares, compactEvery, trusting: spares === 1 });
   cluster.start();

@@ -7,7 +7,7 @@ import { createMetrics } from '../../src/operator/metrics/metrics.ts';
 import { clusterStatus } from '../../src/operator/view/status.ts';
 import { timelines } from '../../src/planner/timeline.ts';
 import { startChecked } from '../tools/simulation/expect-promises.ts';
-import { StoryCluster } from '../tools/simulation/story-cluster.ts';
+import { ScenarioCluster } from '../tools/simulation/scenario-cluster.ts';
 import { groupNamed } from './a-group.ts';
 
 const LEASE_MS = 6_000;
@@ -15,7 +15,7 @@ const LEASE_MS = 6_000;
 async function serving({ pulse = true, waitsForLease = false } = {}) {
   const policy = { ...DEFAULT_POLICY, waitsForLease };
   const groups = [{ ...groupNamed('g', ['node1', 'node2']), policy }];
-  const cluster = new StoryCluster({ nodes: 3, leaseMs: LEASE_MS, pulse, groups });
+  const cluster = new ScenarioCluster({ nodes: 3, leaseMs: LEASE_MS, pulse, groups });
   startChecked(cluster);
   const observer = cluster.machine('node3').runtime;
   const status = () => clusterStatus(observer, '1');

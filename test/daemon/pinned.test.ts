@@ -2,7 +2,7 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { DEFAULT_POLICY } from '../../src/cluster/policy.ts';
 import { clusterStatus } from '../../src/operator/view/status.ts';
-import { StoryCluster } from '../tools/simulation/story-cluster.ts';
+import { ScenarioCluster } from '../tools/simulation/scenario-cluster.ts';
 import { groupNamed } from './a-group.ts';
 
 it.each([
@@ -11,7 +11,7 @@ it.each([
   [{ only: ['node1', 'node2'] }, undefined],
 ])('a healthy group with %j is no danger', async (rule, pinned) => {
   const groups = [{ ...groupNamed('g', ['node1']), policy: { ...DEFAULT_POLICY, ...rule } }];
-  const cluster = new StoryCluster({ nodes: 3, leaseMs: 6_000, groups });
+  const cluster = new ScenarioCluster({ nodes: 3, leaseMs: 6_000, groups });
   onTestFinished(() => cluster.end());
   cluster.start();
   await cluster.clock.advance(10_000);

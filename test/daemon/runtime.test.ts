@@ -1,9 +1,9 @@
 /** What the runtime does when a port fails. */
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { StoryCluster } from '../tools/simulation/story-cluster.ts';
+import { ScenarioCluster } from '../tools/simulation/scenario-cluster.ts';
 
 it('a failed write of the log ends the node, with one report', async () => {
-  const cluster = new StoryCluster({ nodes: 3 });
+  const cluster = new ScenarioCluster({ nodes: 3 });
   onTestFinished(() => cluster.end());
   cluster.start();
   const { runtime } = cluster.machine('node3');

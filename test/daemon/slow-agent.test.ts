@@ -14,16 +14,21 @@ import { NOT_RUNNING, OK, type ResourceAgent } from '../../src/resources/agent.t
 import { failed } from '../../src/resources/outcome.ts';
 import { QUORATE } from '../operator/server/fake-daemon.ts';
 import { startChecked } from '../tools/simulation/expect-promises.ts';
-import { StoryCluster } from '../tools/simulation/story-cluster.ts';
+import { ScenarioCluster } from '../tools/simulation/scenario-cluster.ts';
 import { groupNamed } from './a-group.ts';
 
 const POOL = {
-  ...{ name: 'pool', type: 'application', needs: [], parameters: {} },
-  ...{ startTimeoutMs: 9_000, stopTimeoutMs: 12_000 },
-  ...{ monitorIntervalMs: 5_000, monitorTimeoutMs: 5_000 },
+  name: 'pool',
+  type: 'application',
+  needs: [],
+  parameters: {},
+  startTimeoutMs: 9_000,
+  stopTimeoutMs: 12_000,
+  monitorIntervalMs: 5_000,
+  monitorTimeoutMs: 5_000,
 };
 
-let cluster: StoryCluster;
+let cluster: ScenarioCluster;
 let did: string[];
 let stopFails: boolean;
 
@@ -77,7 +82,7 @@ beforeEach(async () => {
     groupNamed('g', ['node1']),
     { group: 'pool', preferred: ['node1'], resources: [POOL] },
   ];
-  cluster = new StoryCluster({ nodes: 3, leaseMs: 6_000, groups });
+  cluster = new ScenarioCluster({ nodes: 3, leaseMs: 6_000, groups });
   did = [];
   stopFails = false;
   startChecked(cluster);
@@ -86,7 +91,8 @@ beforeEach(async () => {
     const own = poolAgent(name);
     for (const verb of ['start', 'stop', 'kill', 'monitor'] as const) {
       const usual = agent[verb].bind(agent);
-      agent[verb] = (one, context) => (one.name === 'pool' ? own[verb] : usual)(one, context);
+      agent[verb] = (resource, context) =>
+        (resource.name === 'pool' ? own[verb] : usual)(resource, context);
     }
   }
   await until(() => pool()?.served === true && cluster.serving() === 'node1');

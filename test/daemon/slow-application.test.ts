@@ -8,10 +8,10 @@ import { clusterStatus } from '../../src/operator/view/status.ts';
 import type { ResourceAgent } from '../../src/resources/agent.ts';
 import { whileProgressing } from '../../src/resources/programs/start-progress.ts';
 import { startChecked } from '../tools/simulation/expect-promises.ts';
-import { StoryCluster } from '../tools/simulation/story-cluster.ts';
+import { ScenarioCluster } from '../tools/simulation/scenario-cluster.ts';
 import { groupNamed } from './a-group.ts';
 
-let cluster: StoryCluster;
+let cluster: ScenarioCluster;
 type Act = ResourceAgent['start'];
 
 function boot(
@@ -22,9 +22,9 @@ function boot(
 ) {
   const group = groupNamed('g', ['node1']);
   const resources = group.resources
-    .map((one) => (one.name === 'app' ? { ...one, ...times } : one))
-    .map((one) => ({ ...one, monitorIntervalMs }));
-  cluster = new StoryCluster({
+    .map((resource) => (resource.name === 'app' ? { ...resource, ...times } : resource))
+    .map((resource) => ({ ...resource, monitorIntervalMs }));
+  cluster = new ScenarioCluster({
     nodes: 3,
     leaseMs: 6_000,
     trusting: true,

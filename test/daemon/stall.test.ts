@@ -26,7 +26,7 @@ async function boot(
   others: readonly GroupDefinition[] = [],
 ) {
   [hanging, withoutGateway, ends] = [new Set(), new Set(), []];
-  const resources = group.resources.map((one) => ({ ...one, monitorIntervalMs: 1_000 }));
+  const resources = group.resources.map((resource) => ({ ...resource, monitorIntervalMs: 1_000 }));
   const groups = [{ ...group, resources }, ...others];
   cluster = new VolumeCluster({
     nodes: 3,

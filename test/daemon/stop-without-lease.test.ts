@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { assertDefined } from '../../src/lib/assert.ts';
 import { INTERCONNECTS } from '../tools/simulation/cluster.ts';
-import { StoryCluster } from '../tools/simulation/story-cluster.ts';
+import { ScenarioCluster } from '../tools/simulation/scenario-cluster.ts';
 import { groupNamed } from './a-group.ts';
 
 /** `web` needs `app`, and takes a second to stop. The lease has lapsed long ago. */
@@ -10,7 +10,7 @@ async function frozenOwner() {
   const group = groupNamed('g', ['node1']);
   const web = { ...assertDefined(group.resources.at(-1), 'app'), name: 'web', needs: ['app'] };
   const groups = [{ ...group, resources: [...group.resources, web] }];
-  const cluster = new StoryCluster({ nodes: 3, leaseMs: 1_200, trusting: true, groups });
+  const cluster = new ScenarioCluster({ nodes: 3, leaseMs: 1_200, trusting: true, groups });
   cluster.start();
   await cluster.clock.advance(4_000);
   for (const { name } of cluster.machines)

@@ -6,11 +6,11 @@ import { clusterStatus } from '../../src/operator/view/status.ts';
 import { OK } from '../../src/resources/agent.ts';
 import { failed } from '../../src/resources/outcome.ts';
 import { startChecked } from '../tools/simulation/expect-promises.ts';
-import { StoryCluster } from '../tools/simulation/story-cluster.ts';
+import { ScenarioCluster } from '../tools/simulation/scenario-cluster.ts';
 import { groupNamed } from './a-group.ts';
 
 const STOP_MS = 6_000;
-let cluster: StoryCluster;
+let cluster: ScenarioCluster;
 /** The nodes on which the unit runs as a stray, and each stop that a node has begun. */
 let strays: Set<string>;
 let stops: string[];
@@ -18,8 +18,10 @@ let stops: string[];
 async function boot(): Promise<void> {
   const group = groupNamed('g', ['node1']);
   const unit = { type: 'systemd', parameters: { unit: 'db.service' }, stopTimeoutMs: 10_000 };
-  const resources = group.resources.map((one) => (one.name === 'app' ? { ...one, ...unit } : one));
-  cluster = new StoryCluster({ nodes: 3, trusting: true, groups: [{ ...group, resources }] });
+  const resources = group.resources.map((resource) =>
+    resource.name === 'app' ? { ...resource, ...unit } : resource,
+  );
+  cluster = new ScenarioCluster({ nodes: 3, trusting: true, groups: [{ ...group, resources }] });
   [strays, stops] = [new Set(), []];
   startChecked(cluster);
   for (const { name, runtime } of cluster.machines) {

@@ -2,12 +2,12 @@
 import { expect, it } from 'vitest';
 import { assertDefined } from '../../src/lib/assert.ts';
 import { startChecked } from '../tools/simulation/expect-promises.ts';
-import { StoryCluster } from '../tools/simulation/story-cluster.ts';
+import { ScenarioCluster } from '../tools/simulation/scenario-cluster.ts';
 
 const LEASE_MS = 6_000;
 
 async function served() {
-  const cluster = new StoryCluster({ nodes: 3, pulse: true, leaseMs: LEASE_MS });
+  const cluster = new ScenarioCluster({ nodes: 3, pulse: true, leaseMs: LEASE_MS });
   startChecked(cluster);
   const checks = new Map<string, (() => boolean) | undefined>();
   const announcedAgain: string[] = [];

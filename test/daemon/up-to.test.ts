@@ -5,10 +5,10 @@ import { assertDefined } from '../../src/lib/assert.ts';
 import { whyGroup } from '../../src/operator/explain/why.ts';
 import { clusterStatus } from '../../src/operator/view/status.ts';
 import { startChecked } from '../tools/simulation/expect-promises.ts';
-import { StoryCluster } from '../tools/simulation/story-cluster.ts';
+import { ScenarioCluster } from '../tools/simulation/scenario-cluster.ts';
 import { groupNamed } from './a-group.ts';
 
-let cluster: StoryCluster;
+let cluster: ScenarioCluster;
 
 const status = () => clusterStatus(cluster.machine('node2').runtime, '1');
 const group = () => assertDefined(status().groups[0], 'the group');
@@ -30,7 +30,7 @@ beforeEach(async () => {
   // The order of the list differs from that of the part, whose positions the heartbeat carries.
   const { resources, ...rest } = groupNamed('g', ['node1']);
   const groups = [{ ...rest, resources: resources.toReversed() }];
-  cluster = new StoryCluster({ nodes: 3, groups, trusting: true });
+  cluster = new ScenarioCluster({ nodes: 3, groups, trusting: true });
   startChecked(cluster);
   await until(() => cluster.serving() === 'node1');
   await cluster.clock.advance(500);
@@ -53,8 +53,8 @@ it('stops in order, mounts on the same node, and is not called served', async ()
     level: 'warning',
     line: 'not served: g; g is in maintenance, up to data on node1',
   });
-  const story = whyGroup(status(), cluster.history, 'g')?.sentences.map(({ text }) => text);
-  expect(story).toContain('node1 brought it up to data, for maintenance.');
+  const scenario = whyGroup(status(), cluster.history, 'g')?.sentences.map(({ text }) => text);
+  expect(scenario).toContain('node1 brought it up to data, for maintenance.');
 });
 
 it('starts the whole group on that node when it is set online', async () => {

@@ -4,16 +4,19 @@ import { assertDefined } from '../../src/lib/assert.ts';
 import { whyGroup } from '../../src/operator/explain/why.ts';
 import { clusterStatus } from '../../src/operator/view/status.ts';
 import { startChecked } from '../tools/simulation/expect-promises.ts';
-import { StoryCluster, type StoryOptions } from '../tools/simulation/story-cluster.ts';
+import {
+  ScenarioCluster,
+  type ScenarioClusterOptions,
+} from '../tools/simulation/scenario-cluster.ts';
 import { groupNamed } from './a-group.ts';
 
 const NODES = ['node1', 'node2', 'node3'];
-let cluster: StoryCluster;
+let cluster: ScenarioCluster;
 
-async function boot(options: Partial<StoryOptions> = {}): Promise<void> {
+async function boot(options: Partial<ScenarioClusterOptions> = {}): Promise<void> {
   const groups = [groupNamed('g', NODES.slice(0, options.nodes))];
   const usual = { nodes: 3, leaseMs: 6_000, pulse: true, trusting: true, groups };
-  cluster = new StoryCluster({ ...usual, ...options });
+  cluster = new ScenarioCluster({ ...usual, ...options });
   startChecked(cluster);
   await until(() => cluster.serving() === 'node1' && status('node2').verdict.level === 'ok');
 }
@@ -121,7 +124,9 @@ describe('an owner that gets no lease', () => {
 describe('every node says how long the owner has waited, and how much time is left,', () => {
   const usual = groupNamed('g', NODES);
   const timeouts = { startTimeoutMs: 30_000, stopTimeoutMs: 20_000 };
-  const groups = [{ ...usual, resources: usual.resources.map((one) => ({ ...one, ...timeouts })) }];
+  const groups = [
+    { ...usual, resources: usual.resources.map((resource) => ({ ...resource, ...timeouts })) },
+  ];
   const expectEverywhere = (sentence: RegExp) => {
     for (const node of ['node2', 'node3']) expect(timeOfWait(node)).toMatch(sentence);
   };

@@ -3,7 +3,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { DEFAULT_POLICY } from '../../src/cluster/policy.ts';
 import { clusterStatus } from '../../src/operator/view/status.ts';
 import { STEADY_MS } from '../../src/planner/steadiness.ts';
-import { StoryCluster } from '../tools/simulation/story-cluster.ts';
+import { ScenarioCluster } from '../tools/simulation/scenario-cluster.ts';
 import { groupNamed } from './a-group.ts';
 
 type Findings = Record<string, { readonly warning?: string; readonly accounts?: number }>;
@@ -12,7 +12,10 @@ const NODES = ['node1', 'node2', 'node3'];
 
 async function aCluster(findings: Findings) {
   const policy = { ...DEFAULT_POLICY, failback: 'now' } as const;
-  const cluster = new StoryCluster({ nodes: 3, groups: [{ ...groupNamed('g', NODES), policy }] });
+  const cluster = new ScenarioCluster({
+    nodes: 3,
+    groups: [{ ...groupNamed('g', NODES), policy }],
+  });
   onTestFinished(() => cluster.end());
   cluster.start();
   for (const node of NODES) {
@@ -24,8 +27,8 @@ async function aCluster(findings: Findings) {
   const settled = async () => {
     await cluster.clock.advance(5_000);
     const { groups, verdict } = clusterStatus(cluster.machine('node3').runtime, '1');
-    const dangers = verdict.dangers.filter(({ kind }) => kind === 'group').map(({ text }) => text);
-    return [`${verdict.served} on ${groups[0]?.owner}`, ...dangers];
+    const alerts = verdict.dangers.filter(({ kind }) => kind === 'group').map(({ text }) => text);
+    return [`${verdict.served} on ${groups[0]?.owner}`, ...alerts];
   };
   return { cluster, settled };
 }

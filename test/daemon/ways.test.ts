@@ -1,7 +1,7 @@
 /** Holds "Three ways through the code" in `src/README.md` against the steps that the parts really take. */
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { StoryCluster } from '../tools/simulation/story-cluster.ts';
+import { ScenarioCluster } from '../tools/simulation/scenario-cluster.ts';
 import { groupNamed } from './a-group.ts';
 
 const PAGE = readFileSync(new URL('../../src/README.md', import.meta.url), 'utf8');
@@ -16,15 +16,15 @@ function rowsOf(way: string): string[] {
 }
 
 /** The steps that have an effect, in the form of the rows. */
-async function stepsAfter(cause: (cluster: StoryCluster) => unknown): Promise<string[]> {
+async function stepsAfter(cause: (cluster: ScenarioCluster) => unknown): Promise<string[]> {
   const groups = [groupNamed('g', ['node2', 'node3'])];
-  const cluster = new StoryCluster({ nodes: 3, groups, leaseMs: 6_000, pulse: true });
+  const cluster = new ScenarioCluster({ nodes: 3, groups, leaseMs: 6_000, pulse: true });
   cluster.start();
   await cluster.clock.advance(15_000);
   expect([cluster.leader()?.name, cluster.serving()]).toEqual(['node1', 'node2']);
   const steps: string[] = [];
   for (const [node, role] of Object.entries(ROLES)) {
-    for (const part of Object.values(cluster.machine(node).driver).filter((one) => one?.step)) {
+    for (const part of Object.values(cluster.machine(node).driver).filter((field) => field?.step)) {
       const file = part.constructor.name.replace(/\B[A-Z]/g, '-$&').toLowerCase();
       const step = part.step.bind(part);
       part.step = (event: { kind: string }, now: number) => {
@@ -40,7 +40,7 @@ async function stepsAfter(cause: (cluster: StoryCluster) => unknown): Promise<st
   return steps;
 }
 
-function move(cluster: StoryCluster) {
+function move(cluster: ScenarioCluster) {
   const release = {
     kind: 'release',
     group: 'g',
@@ -54,11 +54,11 @@ function move(cluster: StoryCluster) {
 
 /** The preflight checks of a standby run beside every way. */
 const partsIn = (steps: readonly string[]) =>
-  new Set([...steps.map((one) => one.split(' ')[1]), 'preflight']);
+  new Set([...steps.map((field) => field.split(' ')[1]), 'preflight']);
 
 it.each([
   ['A renewal', () => {}],
-  ['A failover', (cluster: StoryCluster) => cluster.machine('node2').powerOff()],
+  ['A failover', (cluster: ScenarioCluster) => cluster.machine('node2').powerOff()],
   ['A move', move],
 ])('%s passes the parts of its table in their order, and no others', async (way, cause) => {
   const [rows, steps] = [rowsOf(way), await stepsAfter(cause)];

@@ -47,15 +47,18 @@ export class Bench {
   }
 
   open(node: NodeId, over: readonly Interconnect[] = BOTH): void {
-    for (const one of over) this.step({ kind: 'link', node, over: one, state: 'open' });
+    for (const interconnect of over)
+      this.step({ kind: 'link', node, over: interconnect, state: 'open' });
   }
 
   close(node: NodeId, over: readonly Interconnect[] = BOTH): void {
-    for (const one of over) this.step({ kind: 'link', node, over: one, state: 'closed' });
+    for (const interconnect of over)
+      this.step({ kind: 'link', node, over: interconnect, state: 'closed' });
   }
 
   refuse(node: NodeId, over: readonly Interconnect[] = BOTH): void {
-    for (const one of over) this.step({ kind: 'link', node, over: one, state: 'refused' });
+    for (const interconnect of over)
+      this.step({ kind: 'link', node, over: interconnect, state: 'refused' });
   }
 
   beat(node: NodeId, beat: Beat = {}): void {

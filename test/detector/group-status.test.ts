@@ -18,11 +18,18 @@ function words(count: number, epoch = 1): GroupStatus {
   };
 }
 
-function beat(said: Partial<Heartbeat>): Heartbeat {
+function beat(report: Partial<Heartbeat>): Heartbeat {
   return {
-    ...{ from: 'n2', incarnation: 1, sequence: 1, sentMs: 0, hears: [], level: 1, lateMs: 0 },
-    ...{ preflight: [], groups: [] },
-    ...said,
+    from: 'n2',
+    incarnation: 1,
+    sequence: 1,
+    sentMs: 0,
+    hears: [],
+    level: 1,
+    lateMs: 0,
+    preflight: [],
+    groups: [],
+    ...report,
   };
 }
 
@@ -49,16 +56,16 @@ describe('what heartbeats say of the groups', () => {
 
   it('is said twice, and then now and then', () => {
     const teller = new GroupStatusSender();
-    const said = Array.from({ length: 25 }, (_, i) => next(teller, words(3), i * BEAT_MS));
-    const spoken = said.flatMap(({ groups }, i) => (groups.length > 0 ? [i] : []));
+    const report = Array.from({ length: 25 }, (_, i) => next(teller, words(3), i * BEAT_MS));
+    const spoken = report.flatMap(({ groups }, i) => (groups.length > 0 ? [i] : []));
     expect(spoken).toEqual([0, 1, 11, 21]);
   });
 
   it('is repeated less often if it is long, but once in each preflight interval', () => {
     const teller = new GroupStatusSender();
     const status = words(1000);
-    const said = Array.from({ length: 200 }, (_, i) => next(teller, status, i * BEAT_MS));
-    const begun = said.flatMap(({ piece }, i) => (piece.of > 0 && piece.at === 0 ? [i] : []));
+    const report = Array.from({ length: 200 }, (_, i) => next(teller, status, i * BEAT_MS));
+    const begun = report.flatMap(({ piece }, i) => (piece.of > 0 && piece.at === 0 ? [i] : []));
     expect(begun).toEqual([0, 10, 60, 110, 160]);
   });
 
@@ -73,19 +80,19 @@ describe('what heartbeats say of the groups', () => {
 
   it('a thousand groups with long names eligible, piece by piece', () => {
     const long = words(1000);
-    const named = <T extends { readonly group: string }>(one: T): T => ({
-      ...one,
-      group: one.group.padEnd(63, '-'),
+    const named = <T extends { readonly group: string }>(entry: T): T => ({
+      ...entry,
+      group: entry.group.padEnd(63, '-'),
     });
-    const said = { preflight: long.preflight.map(named), groups: long.groups.map(named) };
+    const report = { preflight: long.preflight.map(named), groups: long.groups.map(named) };
     const teller = new GroupStatusSender();
     const listener = new GroupStatusReceiver();
     for (let i = 0; i < 10; i += 1) {
-      const one = beat(next(teller, said, i * BEAT_MS));
-      expect(encodeHeartbeat(one).byteLength).toBeLessThan(32_768);
-      listener.hear(one, i * BEAT_MS);
+      const heartbeat = beat(next(teller, report, i * BEAT_MS));
+      expect(encodeHeartbeat(heartbeat).byteLength).toBeLessThan(32_768);
+      listener.hear(heartbeat, i * BEAT_MS);
     }
-    expect(listener.words(9 * BEAT_MS).groups).toEqual(said.groups);
+    expect(listener.words(9 * BEAT_MS).groups).toEqual(report.groups);
   });
 
   it('ages go on between the words', () => {
@@ -117,8 +124,8 @@ describe('what heartbeats say of the groups', () => {
           let now = 0;
           const turn = (lost: boolean) => {
             now += BEAT_MS;
-            const said = beat(next(teller, words(n, epoch), now));
-            if (!lost) listener.hear(said, now);
+            const report = beat(next(teller, words(n, epoch), now));
+            if (!lost) listener.hear(report, now);
             const known = listener.words(now);
             expect(epochs(known).length).toBeLessThanOrEqual(1);
             expect([0, n]).toContain(known.groups.length);
@@ -139,7 +146,7 @@ describe('the news about a group', () => {
   /** A sender and a receiver. Each group is in epoch 1 until `change` is called. */
   function pair(count: number) {
     const [sender, receiver] = [new GroupStatusSender(), new GroupStatusReceiver()];
-    const running = new Map(words(count).groups.map((one) => [one.group, one]));
+    const running = new Map(words(count).groups.map((group) => [group.group, group]));
     const read = (only: readonly string[] = [...running.keys()]) => ({
       preflight: [],
       groups: only.flatMap((group) => running.get(group) ?? []),

@@ -179,13 +179,13 @@ it('under any loss and delay, a node has lost its peer before that peer finds it
       return arrival;
     };
     while (next(a) < 100) {
-      const [one, other] = next(a) < next(b) ? [a, b] : [b, a];
-      const now = next(one);
-      for (const [packet, at] of one.inbox)
-        if (at <= now && one.inbox.delete(packet)) one.end.receive(packet);
-      for (const ping of one.end.step({ kind: 'tick', isLate: false }))
-        carry(one, { ...ping, isEcho: true }, carry(other, { ...ping, isEcho: false }, now));
-      if (one.end.level !== 'dark') continue;
+      const [first, other] = next(a) < next(b) ? [a, b] : [b, a];
+      const now = next(first);
+      for (const [packet, at] of first.inbox)
+        if (at <= now && first.inbox.delete(packet)) first.end.receive(packet);
+      for (const ping of first.end.step({ kind: 'tick', isLate: false }))
+        carry(first, { ...ping, isEcho: true }, carry(other, { ...ping, isEcho: false }, now));
+      if (first.end.level !== 'dark') continue;
       darkTicks += 1;
       if (!['lost', 'dark'].includes(other.end.level)) return false;
     }

@@ -27,15 +27,13 @@ describe('the view', () => {
     expect(nodeView(view, 'n1')).toBeNull();
     expect(nodeView(view, 'constructor')).toBeNull();
     const heartbeat = {
-      ...{
-        from: 'n1',
-        incarnation: 9,
-        sequence: 1,
-        sentMs: bench.now,
-        hears: [],
-        level: 1,
-        lateMs: 0,
-      },
+      from: 'n1',
+      incarnation: 9,
+      sequence: 1,
+      sentMs: bench.now,
+      hears: [],
+      level: 1,
+      lateMs: 0,
       preflight: [{ group: 'web', eligible: true, code: null, ageMs: 1 }],
       groups: [],
     };

@@ -1,6 +1,6 @@
 /**
  * Bad input for a running cluster, at every door of its daemons: the operator socket, the ports of the
- * mesh, the ears for the last words of guardians. Whatever comes, it is refused in words where there is
+ * mesh, the ears for the last messages of guardians. Whatever comes, it is refused in words where there is
  * somebody to hear them, and the group is served on: same owner, same epoch, same term, same daemons.
  */
 import { readFileSync } from 'node:fs';
@@ -50,12 +50,12 @@ const doors = () =>
   );
 
 describe('an operator', () => {
-  const refusedMove = async (node: string, words: readonly string[], code: ProblemCode) => {
+  const refusedMove = async (node: string, argv: readonly string[], code: ProblemCode) => {
     const socket = ['--socket', cluster.config.socketOf(node)];
-    const inJson = await holdfast(cluster, [...socket, 'move', ...words, '--json']);
+    const inJson = await holdfast(cluster, [...socket, 'move', ...argv, '--json']);
     expect(problemIn(inJson.stdout)).toMatchObject(problem(code));
     expect(inJson.status).toBe(EXIT.refused);
-    return await holdfast(cluster, [...socket, 'move', ...words]);
+    return await holdfast(cluster, [...socket, 'move', ...argv]);
   };
 
   test('who moves a group to a node that does not exist is told so', async () => {

@@ -1,5 +1,5 @@
 /**
- * A cluster that grows and shrinks by an operator's words, told as one story on real processes: an
+ * A cluster that grows and shrinks by an operator's words, told as one scenario on real processes: an
  * invitation, a newcomer that votes and serves, tokens that are no good, a member that was removed and
  * cannot come back without a new one. Each chapter leaves a whole cluster to the next.
  */
@@ -47,21 +47,21 @@ beforeAll(async () => {
 
 afterAll(() => cluster.down());
 
-const invited = (...words: readonly string[]): Promise<InviteAnswer> =>
-  dataFrom<InviteAnswer>(cluster, 'node1', 'invite', ...words);
+const invited = (...argv: readonly string[]): Promise<InviteAnswer> =>
+  dataFrom<InviteAnswer>(cluster, 'node1', 'invite', ...argv);
 
-const joining = (token: string, node: string, ...words: readonly string[]): Promise<Ended> =>
+const joining = (token: string, node: string, ...argv: readonly string[]): Promise<Ended> =>
   joinWith(
     cluster,
     token,
-    ...['--node', node, ...cluster.addressWords(node)],
-    ...[
-      '--data-directory',
-      cluster.config.dataOf(node),
-      '--config',
-      cluster.fileOf(node),
-      ...words,
-    ],
+    '--node',
+    node,
+    ...cluster.addressWords(node),
+    '--data-directory',
+    cluster.config.dataOf(node),
+    '--config',
+    cluster.fileOf(node),
+    ...argv,
   );
 
 const refusalOf = (ended: Ended): string =>
@@ -82,7 +82,9 @@ test('an invited node joins, votes, and can own the group', async () => {
   await cluster.whole(...NODES, 'node4');
 
   await cluster.seen('node4', 'it can take the group', ({ groups }) =>
-    groups.some(({ preflight }) => preflight.some((one) => one.node === 'node4' && one.eligible)),
+    groups.some(({ preflight }) =>
+      preflight.some((check) => check.node === 'node4' && check.eligible),
+    ),
   );
   const moved = await on(cluster, 'node4', 'move', GROUP, 'node4');
   expect(moved.status, moved.stderr).toBe(EXIT.ok);
@@ -101,7 +103,7 @@ test('a machine where the configuration cannot be written does not spend the inv
   const refused = await joining(token, 'node6', '--json', '--config', join(file, 'holdfast.yaml'));
   expect(refusalOf(refused)).toBe('CONFIG_UNWRITABLE');
   const listed = await dataFrom<readonly InvitationStatus[]>(cluster, 'node1', 'invite', '--list');
-  expect(listed.find((one) => one.peerId === peerId)).toMatchObject({ usedBy: null });
+  expect(listed.find((invitation) => invitation.peerId === peerId)).toMatchObject({ usedBy: null });
 });
 
 describe('a token that has brought a node in', () => {
@@ -164,7 +166,7 @@ describe('tokens that are no good', () => {
       'invite',
       '--list',
     );
-    expect(listed.map((one) => one.peerId)).toContain(peerId);
+    expect(listed.map((invitation) => invitation.peerId)).toContain(peerId);
     const revoked = await on(cluster, 'node3', 'invite', '--revoke', peerId);
     expect(revoked.status, revoked.stderr).toBe(EXIT.ok);
     expect(refusalOf(await joining(token, 'node5', '--json'))).toBe('INVITATION_NOT_OPEN');
@@ -183,7 +185,7 @@ describe('tokens that are no good', () => {
           'invite',
           '--list',
         );
-        return left.every((one) => one.peerId !== peerId);
+        return left.every((invitation) => invitation.peerId !== peerId);
       },
       { timeout: 30_000, interval: 200 },
     );
@@ -198,8 +200,14 @@ describe('tokens that are no good', () => {
       'DATA_DIRECTORY_USED',
     );
     const other = [
-      ...['--node', 'node2', ...cluster.addressWords('node6'), '--json'],
-      ...['--data-directory', cluster.config.dataOf('node6'), '--config', cluster.fileOf('node6')],
+      '--node',
+      'node2',
+      ...cluster.addressWords('node6'),
+      '--json',
+      '--data-directory',
+      cluster.config.dataOf('node6'),
+      '--config',
+      cluster.fileOf('node6'),
     ];
     expect(refusalOf(await joinWith(cluster, token, ...other))).toBe('MEMBER_EXISTS');
   });
@@ -208,8 +216,13 @@ describe('tokens that are no good', () => {
     const { token } = await invited();
     const [flag = '', first = ''] = cluster.addressWords('node6');
     const base = [
-      ...['--node', 'node6', '--data-directory', cluster.config.dataOf('node6'), '--json'],
-      ...['--config', cluster.fileOf('node6')],
+      '--node',
+      'node6',
+      '--data-directory',
+      cluster.config.dataOf('node6'),
+      '--json',
+      '--config',
+      cluster.fileOf('node6'),
     ];
     const codes = [
       await joinWith(cluster, token, ...base, flag, first),
@@ -290,13 +303,14 @@ describe('a member that was removed while it was off', () => {
 
   test('cannot come back with the token that it had, nor with its old key', async () => {
     const again = [
-      ...['--node', 'node4', ...cluster.addressWords('node4'), '--json'],
-      ...[
-        '--data-directory',
-        cluster.config.dataOf('node4'),
-        '--config',
-        `${cluster.directory}/x.yaml`,
-      ],
+      '--node',
+      'node4',
+      ...cluster.addressWords('node4'),
+      '--json',
+      '--data-directory',
+      cluster.config.dataOf('node4'),
+      '--config',
+      `${cluster.directory}/x.yaml`,
     ];
     expect(refusalOf(await joinWith(cluster, used, ...again))).toBe('DATA_DIRECTORY_USED');
     rmSync(join(cluster.config.dataOf('node4'), 'log'), { recursive: true });

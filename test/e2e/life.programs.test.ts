@@ -1,7 +1,7 @@
 /**
- * The life of daemons, told as one story on one running cluster while clients work: asked, moved,
- * struck in each of its processes, stopped in order, cut down, alone without a majority, and begun
- * anew. Each chapter leaves a whole cluster to the next; the last one counts the records.
+ * The life of daemons, told as one scenario on one running cluster while clients work: asked, moved,
+ * struck in each of its processes, stopped gracefully, cut down, alone without a majority, and begun
+ * again. Each chapter leaves a whole cluster to the next; the last one counts the records.
  */
 import { spawn } from 'node:child_process';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
@@ -48,11 +48,11 @@ beforeAll(async () => {
 
 afterAll(() => cluster.down());
 
-const on = (node: string, ...words: readonly string[]): Promise<Ended> =>
-  holdfast(cluster, ['--socket', cluster.config.socketOf(node), ...words]);
+const on = (node: string, ...argv: readonly string[]): Promise<Ended> =>
+  holdfast(cluster, ['--socket', cluster.config.socketOf(node), ...argv]);
 
-async function json<T>(node: string, ...words: readonly string[]): Promise<Answer<T>> {
-  const { status, stdout, stderr } = await on(node, ...words, '--json');
+async function json<T>(node: string, ...argv: readonly string[]): Promise<Answer<T>> {
+  const { status, stdout, stderr } = await on(node, ...argv, '--json');
   expect(status, stderr + stdout).toBe(EXIT.ok);
   return JSON.parse(stdout) as Answer<T>;
 }

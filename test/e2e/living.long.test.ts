@@ -46,7 +46,8 @@ const linked = (node: string) =>
     members.every(
       ({ self, links }) =>
         self ||
-        links.map((one) => `${one.interconnect} ${one.state}`).join() === 'lan-a alive,lan-c alive',
+        links.map((link) => `${link.interconnect} ${link.state}`).join() ===
+          'lan-a alive,lan-c alive',
     ),
   );
 
@@ -72,7 +73,7 @@ test('one file changes the timeouts and every address, and swaps an interconnect
 test('a daemon starts with the committed addresses, although its file has the old ones', async () => {
   cluster.powerOff(other);
   await cluster.seen(owner, 'it is dead', ({ members }) =>
-    members.some((one) => one.state === 'dead'),
+    members.some((member) => member.state === 'dead'),
   );
   cpSync(logOf(other), `${logOf(other)}.yesterday`, { recursive: true });
   cluster.startDaemon(other);
@@ -88,14 +89,12 @@ test('a machine that was put back replaces its former self, with a new key and i
   writeFileSync(cluster.fileOf(other), settings);
   const { token } = await dataFrom<InviteAnswer>(cluster, owner, 'invite', '--replace', other);
   const words = [
-    ...[
-      '--replace',
-      other,
-      '--data-directory',
-      cluster.config.dataOf(other),
-      '--config',
-      cluster.fileOf(other),
-    ],
+    '--replace',
+    other,
+    '--data-directory',
+    cluster.config.dataOf(other),
+    '--config',
+    cluster.fileOf(other),
   ];
   const own = Object.entries(addresses[other] ?? {}).flatMap((pair) => [
     '--address',

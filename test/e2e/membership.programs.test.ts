@@ -38,11 +38,11 @@ beforeAll(async () => {
 
 afterAll(() => cluster.down());
 
-const on = (node: string, ...words: readonly string[]): Promise<Ended> =>
-  holdfast(cluster, ['--socket', cluster.config.socketOf(node), ...words]);
+const on = (node: string, ...argv: readonly string[]): Promise<Ended> =>
+  holdfast(cluster, ['--socket', cluster.config.socketOf(node), ...argv]);
 
-async function json<T>(node: string, ...words: readonly string[]): Promise<Answer<T>> {
-  const { status, stdout, stderr } = await on(node, ...words, '--json');
+async function json<T>(node: string, ...argv: readonly string[]): Promise<Answer<T>> {
+  const { status, stdout, stderr } = await on(node, ...argv, '--json');
   expect(status, stderr + stdout).toBe(EXIT.ok);
   return JSON.parse(stdout) as Answer<T>;
 }
@@ -52,7 +52,7 @@ async function becomes(asked: string, node: string, raft: MemberStatus['raft'] |
   await until(
     async () => {
       const status = await cluster.status(asked);
-      const member = status?.members.find((one) => one.node === node);
+      const member = status?.members.find((candidate) => candidate.node === node);
       return status !== undefined && (member?.raft ?? null) === raft ? true : undefined;
     },
     { what: `${node} becomes ${raft}`, limitMs: PATIENCE_MS, intervalMs: 50 },
@@ -62,7 +62,7 @@ async function becomes(asked: string, node: string, raft: MemberStatus['raft'] |
 
 test('a demoted voter follows, asks a majority through the leader, and is promoted again', async () => {
   const { owner } = await calmOf(cluster);
-  const [node = '', asked = ''] = NODES.filter((one) => one !== owner);
+  const [node = '', asked = ''] = NODES.filter((other) => other !== owner);
   const demoted = await json<RoleAnswer>(asked, 'demote', node);
   expect(demoted.data).toEqual({ node, from: 'voter', to: 'learner' });
   await becomes(asked, node, 'learner');
@@ -85,7 +85,7 @@ test('a demoted voter follows, asks a majority through the leader, and is promot
 
 test('a request that would leave no majority is refused in words, and nothing is changed', async () => {
   const { owner } = await calmOf(cluster);
-  const [lost = '', asked = ''] = NODES.filter((one) => one !== owner);
+  const [lost = '', asked = ''] = NODES.filter((node) => node !== owner);
   cluster.powerOff(lost);
   await until(
     async () => {
@@ -112,7 +112,7 @@ test('a request that would leave no majority is refused in words, and nothing is
 test('the owner leaves: its group is served elsewhere, and it says that it was removed', async () => {
   const { owner, epoch } = await calmOf(cluster);
   expect(epoch, `the earlier chapters have moved the group\n${cluster.logs()}`).toBe(firstEpoch);
-  const [asked = '', other = ''] = NODES.filter((one) => one !== owner);
+  const [asked = '', other = ''] = NODES.filter((node) => node !== owner);
   await json<RoleAnswer>(asked, 'leave', owner);
   left = owner;
   const next = await cluster.served({ not: owner, after: epoch });
@@ -137,7 +137,7 @@ test('the owner leaves: its group is served elsewhere, and it says that it was r
 test('whoever left stays away, also when it is started anew', async () => {
   const [asked = ''] = NODES.filter((node) => node !== left);
   const before = await json<ClusterStatus>(asked, 'status', '--current');
-  const gone = NODES.filter((node) => !before.data.members.some((one) => one.node === node));
+  const gone = NODES.filter((node) => !before.data.members.some((member) => member.node === node));
   for (const node of gone) {
     cluster.powerOff(node);
     cluster.startDaemon(node);

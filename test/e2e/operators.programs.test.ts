@@ -52,8 +52,8 @@ beforeAll(async () => {
 
 afterAll(() => cluster.down());
 
-const on = (node: string, ...words: readonly string[]): Promise<Ended> =>
-  holdfast(cluster, ['--socket', cluster.config.socketOf(node), ...words]);
+const on = (node: string, ...argv: readonly string[]): Promise<Ended> =>
+  holdfast(cluster, ['--socket', cluster.config.socketOf(node), ...argv]);
 
 test('every answer of a real daemon is as the interface describes it', async () => {
   const seen: string[] = [];
@@ -212,8 +212,8 @@ describe('groups as they are to be', () => {
   }
 
   const slowServer = ({ resources }: Record<string, unknown>): object => ({
-    resources: (resources as readonly { readonly name: string }[]).map((one) =>
-      one.name === 'server' ? { ...one, 'stop-timeout': '9s', directory: '/' } : one,
+    resources: (resources as readonly { readonly name: string }[]).map((resource) =>
+      resource.name === 'server' ? { ...resource, 'stop-timeout': '9s', directory: '/' } : resource,
     ),
   });
 
@@ -225,7 +225,9 @@ describe('groups as they are to be', () => {
 
   const stopTimeouts = (all: readonly Defined[]): readonly unknown[] =>
     all.map(({ definition }) =>
-      definition.resources.flatMap((one) => (one.name === 'server' ? [one.stopTimeoutMs] : [])),
+      definition.resources.flatMap((resource) =>
+        resource.name === 'server' ? [resource.stopTimeoutMs] : [],
+      ),
     );
 
   test('what nobody who is served notices is shown and made at once', async () => {
@@ -374,14 +376,14 @@ test('an order is kept with who gave it and why, the same on every node', async 
   expect(ended.status).toBe(EXIT.ok);
   expect((await on(bystander, 'online', bystander)).status).toBe(EXIT.ok);
   for (const node of NODES) {
-    const said = await until(
+    const output = await until(
       async () => {
         const { stdout } = await on(node, 'history', '--node', bystander);
         return stdout.includes('because neuer Lüfter') ? stdout : undefined;
       },
       { what: `${node} knows the reason`, limitMs: PATIENCE_MS, intervalMs: 100 },
     );
-    expect(said).toMatch(/node\d was set to standby, by \S.* \(uid \d+\), because neuer Lüfter/);
+    expect(output).toMatch(/node\d was set to standby, by \S.* \(uid \d+\), because neuer Lüfter/);
   }
 });
 
@@ -411,8 +413,13 @@ describe('a beginning', () => {
       const file = place.fileOf('node4');
       const flags = ['--node', 'node4', '--data-directory', place.config.dataOf('node4')];
       const begun = await holdfast(place, [
-        ...['init', '--cluster', `begun-${process.pid}`, ...flags],
-        ...[...place.addressWords('node4'), '--config', file],
+        'init',
+        '--cluster',
+        `begun-${process.pid}`,
+        ...flags,
+        ...place.addressWords('node4'),
+        '--config',
+        file,
       ]);
       expect(begun.status, begun.stderr).toBe(EXIT.ok);
       const { appendFileSync } = await import('node:fs');
@@ -423,8 +430,13 @@ describe('a beginning', () => {
       const joined = await joinWith(
         place,
         token,
-        ...['--node', 'node5', '--data-directory', place.config.dataOf('node5')],
-        ...[...place.addressWords('node5'), '--config', place.fileOf('node5')],
+        '--node',
+        'node5',
+        '--data-directory',
+        place.config.dataOf('node5'),
+        ...place.addressWords('node5'),
+        '--config',
+        place.fileOf('node5'),
       );
       expect(joined.status, joined.stderr).toBe(EXIT.ok);
       place.startDaemon('node5');

@@ -31,14 +31,14 @@ function naming(...interconnects: readonly string[]): string {
   return changed(place, ...names);
 }
 
-function holdfast(words: readonly string[], signal?: AbortSignal) {
+function holdfast(argv: readonly string[], signal?: AbortSignal) {
   const script = [
     'sh',
     '-c',
     'mount --bind "$0" /etc/hosts && exec "$@"',
     join(place.directory, 'hosts'),
   ];
-  return run(['unshare', '--mount', ...script, process.execPath, LAUNCHER, ...words], {
+  return run(['unshare', '--mount', ...script, process.execPath, LAUNCHER, ...argv], {
     signal,
     timeoutMs: LIMIT_MS,
     environment: { HOLDFAST_SELF_FENCE: 'exit' },
@@ -73,8 +73,15 @@ test('with one good interconnect, the daemon runs, and its status names the othe
 
 test.each([['init', '--cluster', 'c'], ['join']])('%s is refused', async (...command) => {
   const { status, stderr } = await holdfast([
-    ...[...command, '--node', 'node1', '--data-directory', join(place.directory, 'new')],
-    ...['--address', 'lan-a=node1:7400', '--address', 'lan-b=127.0.0.1:7400'],
+    ...command,
+    '--node',
+    'node1',
+    '--data-directory',
+    join(place.directory, 'new'),
+    '--address',
+    'lan-a=node1:7400',
+    '--address',
+    'lan-b=127.0.0.1:7400',
   ]);
   expect(status).toBe(EXIT.refused);
   expect(stderr).toContain(CAUSE);

@@ -51,10 +51,10 @@ afterAll(() => {
 });
 
 /** Its dependencies are another matter: the root directory has nothing else in it. */
-function dpkg(...words: readonly string[]): string {
+function dpkg(...argv: readonly string[]): string {
   const forced = ['--force-depends', '--force-script-chrootless', '--force-not-root'];
   const bare = [`--root=${root}`, '--log=/dev/null', ...forced];
-  return execFileSync('dpkg', [...bare, ...words], {
+  return execFileSync('dpkg', [...bare, ...argv], {
     encoding: 'utf8',
     stdio: ['ignore', 'pipe', 'pipe'],
   });
@@ -80,8 +80,8 @@ test('it installs, says its version, and is as it was packed', () => {
   dpkg('--install', deb);
   expect(installed().length).toBeGreaterThan(before.length + 10);
   expect(existsSync(at('lib'))).toBe(false);
-  const said = execFileSync(at('usr/bin/holdfast'), ['--version'], { encoding: 'utf8' });
-  expect(said).toBe(`${VERSION}\n`);
+  const output = execFileSync(at('usr/bin/holdfast'), ['--version'], { encoding: 'utf8' });
+  expect(output).toBe(`${VERSION}\n`);
   expect(dpkg('--verify', 'holdfast')).toBe('');
   writeFileSync(at('usr/lib/holdfast/guardian.js'), '// changed', { flag: 'a' });
   expect(dpkg('--verify', 'holdfast')).toContain('usr/lib/holdfast/guardian.js');
@@ -107,7 +107,7 @@ test('it has the manual with all that it names, and man pages', () => {
     ...linked.map((path) => `doc/holdfast/${path}`),
     ...(words.match(/(?<=\/usr\/share\/)(doc\/)?holdfast[\w/.-]*\w/g) ?? []),
     ...['holdfast.schema.json', 'PROBLEMS.md', 'monitoring/alerts.yaml'].map(
-      (one) => `holdfast/${one}`,
+      (name) => `holdfast/${name}`,
     ),
     'bash-completion/completions/holdfast',
   ];

@@ -1,6 +1,6 @@
 /**
  * The majority is lost for good: two of three nodes are gone with their data, and an operator makes
- * the third a cluster of its own, which grows to three again. Told as one story on real processes.
+ * the third a cluster of its own, which grows to three again. Told as one scenario on real processes.
  */
 
 import { existsSync, rmSync } from 'node:fs';
@@ -42,8 +42,8 @@ beforeAll(async () => {
 
 afterAll(() => cluster.down());
 
-const recover = (...words: readonly string[]) =>
-  holdfast(cluster, ['cluster', 'recover', ...cluster.which('node3'), ...words]);
+const recover = (...argv: readonly string[]) =>
+  holdfast(cluster, ['cluster', 'recover', ...cluster.which('node3'), ...argv]);
 
 test('while the daemon runs nothing can be recovered, and nothing is said to be', async () => {
   const refused = await recover('--force', '--json');
@@ -151,7 +151,10 @@ test('two new nodes join, and it is a cluster of three again that outlives one o
       cluster,
       token,
       ...cluster.addressWords(node),
-      ...['--data-directory', cluster.config.dataOf(node), '--config', cluster.fileOf(node)],
+      '--data-directory',
+      cluster.config.dataOf(node),
+      '--config',
+      cluster.fileOf(node),
     );
     expect(joined.status, joined.stderr).toBe(EXIT.ok);
     cluster.startDaemon(node);

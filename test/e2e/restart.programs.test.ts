@@ -22,8 +22,8 @@ const pidsOf = (program: RegExp) =>
   marked(cluster.directory).flatMap(({ pid, argv }) => (program.test(argv.join(' ')) ? [pid] : []));
 const applications = () => pidsOf(/embedded-ledger/);
 const guardians = () => pidsOf(new RegExp(`guardian.*${cluster.config.socketOf(owner)}`));
-const on = (node: string, ...words: readonly string[]) =>
-  holdfast(cluster, ['--socket', cluster.config.socketOf(node), ...words]);
+const on = (node: string, ...argv: readonly string[]) =>
+  holdfast(cluster, ['--socket', cluster.config.socketOf(node), ...argv]);
 const waitUntil = (what: string, holds: () => Promise<boolean> | boolean) =>
   until(holds, { what, limitMs: PATIENCE_MS, intervalMs: 100 }, () => cluster.logs());
 const isShort = async () => (await cluster.group(owner))?.extension === undefined;

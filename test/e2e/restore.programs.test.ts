@@ -1,6 +1,6 @@
 /**
  * All nodes are lost, and new machines get the cluster back from a backup. Then the old nodes return. Told as one
- * story on real processes and one emulated disk. A script plays systemd.
+ * scenario on real processes and one emulated disk. A script plays systemd.
  */
 
 import { existsSync, mkdtempSync, readFileSync, statSync, writeFileSync } from 'node:fs';
@@ -43,7 +43,7 @@ beforeAll(async () => {
 afterAll(() => cluster.down());
 
 /** The new machines have the files and addresses of node4, node5 and node6, whatever name they take. */
-function onNew(machine: string, words: readonly string[], input = '') {
+function onNew(machine: string, argv: readonly string[], input = '') {
   const FILE = cluster.fileOf(machine);
   const environment = { ...cluster.environment, FILE, PATH: `${directory}:${process.env['PATH']}` };
   const places = ['--config', FILE, '--data-directory', cluster.config.dataOf(machine)];
@@ -53,7 +53,7 @@ function onNew(machine: string, words: readonly string[], input = '') {
     cluster.config.socketOf(machine),
     ...cluster.addressWords(machine),
   ];
-  return holdfast({ environment }, [...words, ...own], { input });
+  return holdfast({ environment }, [...argv, ...own], { input });
 }
 
 async function keysOnDisk(): Promise<readonly KeyParts[]> {

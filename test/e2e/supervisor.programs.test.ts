@@ -1,6 +1,6 @@
 /**
  * A daemon under a service manager: it says when it is ready, that it lives, what it does, and that it
- * is stopping. (That it falls silent when its loop stands still: test/daemon/systemd-watchdog.test.ts.)
+ * is stopping. (That it falls silent when its loop stalls: test/daemon/systemd-watchdog.test.ts.)
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { existsSync, readFileSync, renameSync } from 'node:fs';
@@ -38,10 +38,7 @@ afterAll(() => {
   cluster.down();
 });
 
-const heard = async (
-  what: string,
-  wanted: (words: readonly string[]) => boolean,
-): Promise<void> => {
+const heard = async (what: string, wanted: (argv: readonly string[]) => boolean): Promise<void> => {
   const bound = { what, limitMs: PATIENCE_MS };
   await until(
     () => wanted(socket.heard()),

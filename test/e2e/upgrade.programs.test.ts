@@ -41,8 +41,8 @@ afterAll(() => {
   cluster.down();
 });
 
-const on = (node: string, ...words: readonly string[]): Promise<Ended> =>
-  holdfast(cluster, ['--socket', cluster.config.socketOf(node), ...words]);
+const on = (node: string, ...argv: readonly string[]): Promise<Ended> =>
+  holdfast(cluster, ['--socket', cluster.config.socketOf(node), ...argv]);
 
 /** Whose sources this node's daemon runs. */
 function programOf(node: string): string {
@@ -67,7 +67,7 @@ async function assignments(node: string): Promise<readonly HistoryEntry[]> {
 
 /** Whatever an operator may want in the middle of it; each is undone again. */
 async function everyCommand(node: string): Promise<void> {
-  const [other = ''] = NODES.filter((one) => one !== node);
+  const [other = ''] = NODES.filter((candidate) => candidate !== node);
   const commands = [
     ['maintenance', other],
     ['online', other],
@@ -95,7 +95,7 @@ test('three of the previous release serve', async () => {
 
 test('who owns nothing is replaced without anybody noticing', async () => {
   const before = await calmOf(cluster);
-  for (const node of NODES.filter((one) => one !== before.owner)) {
+  for (const node of NODES.filter((other) => other !== before.owner)) {
     await replace(node, HOLDFAST);
     expect(programOf(node)).toBe(HOLDFAST);
     const after = await calmOf(cluster);
@@ -131,7 +131,7 @@ test('the owner hands over in order, once, and nothing is lost', async () => {
 
 test('what a later release has written is refused in words, and not touched', async () => {
   const { owner } = await calmOf(cluster);
-  const [node = ''] = NODES.filter((one) => one !== owner);
+  const [node = ''] = NODES.filter((other) => other !== owner);
   await replace(node, layLater(join(place, 'later')));
   const later = cluster.daemon(node);
   later.kill('SIGTERM');
@@ -158,7 +158,7 @@ test('a command of the next feature level is refused until the last member is up
   const upgraded =
     NODES.find((node) => programOf(node) === later) ?? expect.fail('none is upgraded');
   const unmove = (): Promise<Ended> => on(upgraded, 'unmove', GROUP);
-  for (const node of NODES.filter((one) => one !== upgraded)) {
+  for (const node of NODES.filter((other) => other !== upgraded)) {
     await calmOf(cluster);
     expect((await unmove()).stderr).toContain('FEATURE_LEVEL_LOW');
     await replace(node, later);

@@ -30,8 +30,8 @@ test('init --witness and one join make a cluster that survives the loss of a ser
   const witness = spawn(process.execPath, argv, { env: cluster.environment });
   const [printed = '-'] = /\S+\/\S+/.exec(String(await once(witness.stdout, 'data'))) ?? [];
   const place = (node: string) => [...cluster.which(node), ...cluster.addressWords(node)];
-  const said = async (...words: string[]) =>
-    (await on(cluster, second, ...words)).stdout.replace(/\s+/g, ' ');
+  const outputOf = async (...args: string[]) =>
+    (await on(cluster, second, ...args)).stdout.replace(/\s+/g, ' ');
 
   const secret = { input: readFileSync(join(cluster.config.dataOf('witness'), 'secret'), 'utf8') };
 
@@ -46,12 +46,12 @@ test('init --witness and one join make a cluster that survives the loss of a ser
   expect(await joinWith(cluster, token, ...place(second))).toMatchObject({ status: 0 });
   cluster.startDaemon(second);
   await cluster.seen(second, 'is in no danger', ({ verdict }) => verdict.level === 'ok');
-  expect(await said('doctor')).toMatch(/good \d+ checks .*quorum, .*witness/);
-  expect(await said('plan', '--if', 'the witness dies')).toContain('nothing would happen');
+  expect(await outputOf('doctor')).toMatch(/good \d+ checks .*quorum, .*witness/);
+  expect(await outputOf('plan', '--if', 'the witness dies')).toContain('nothing would happen');
 
-  await said('witness', 'remove');
+  await outputOf('witness', 'remove');
   await cluster.seen(second, 'has no witness', (status) => status.witness === undefined);
-  expect(await said('witness', 'use', address)).toContain(printed);
+  expect(await outputOf('witness', 'use', address)).toContain(printed);
   await cluster.seen(second, 'has it again', ({ verdict }) => verdict.level === 'ok');
 
   rmSync(join(cluster.config.dataOf('witness'), 'two.json'));
@@ -66,12 +66,14 @@ test('init --witness and one join make a cluster that survives the loss of a ser
 
   cluster.powerOff(first);
   await cluster.seen(second, 'goes on', (status) => status.witness?.countedBy === second);
-  expect(await said('status', '--current')).toContain(`gives ${second} its majority`);
-  expect(await said('plan', '--if', 'the witness dies')).toContain('1 of 3 voters would be left');
-  expect(await said('witness', 'use', address)).toContain(printed);
+  expect(await outputOf('status', '--current')).toContain(`gives ${second} its majority`);
+  expect(await outputOf('plan', '--if', 'the witness dies')).toContain(
+    '1 of 3 voters would be left',
+  );
+  expect(await outputOf('witness', 'use', address)).toContain(printed);
   witness.kill();
   await cluster.seen(second, 'has no majority', ({ why }) => why.endsWith('node4, the witness'));
-  expect(await said('why', 'witness')).toContain('WITNESS_UNREACHABLE');
+  expect(await outputOf('why', 'witness')).toContain('WITNESS_UNREACHABLE');
 });
 
 test('the package holdfast-witness serves 200 clusters in 40 MB', async () => {

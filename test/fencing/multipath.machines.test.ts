@@ -48,8 +48,8 @@ describe('a multipath map', () => {
     const numbers = await first.ok(
       `for d in $(readlink -f ${DISK}) ${other}; do cat /sys/block/$(basename $d)/dev; done`,
     );
-    const [one = '', two = ''] = numbers.trim().split('\n');
-    const paths = `1 1 round-robin 0 2 1 ${one} 1 ${two} 1`;
+    const [left = '', second = ''] = numbers.trim().split('\n');
+    const paths = `1 1 round-robin 0 2 1 ${left} 1 ${second} 1`;
     await first.ok(
       `modprobe dm-multipath; modprobe dm-round-robin; size=$(blockdev --getsz ${DISK})
        dmsetup create shared -u mpath-shared --table "0 $size multipath 0 0 ${paths}" && dmsetup mknodes`,

@@ -71,8 +71,10 @@ const name = (member: Member): Name => member.node as Name;
 
 /** By peer id, so that the first dials the others. */
 function inOrder(): readonly [Member, Member, Member] {
-  const [one, two, three] = [...cluster.members].sort((a, b) => (a.peerId < b.peerId ? -1 : 1));
-  return [assertDefined(one, 'one'), assertDefined(two, 'two'), assertDefined(three, 'three')];
+  const [first, second, third] = [...cluster.members].sort((a, b) =>
+    a.peerId < b.peerId ? -1 : 1,
+  );
+  return [assertDefined(first, 'one'), assertDefined(second, 'two'), assertDefined(third, 'three')];
 }
 
 const GRANT: JoinGrant = {
@@ -162,11 +164,11 @@ describe('the bearer of an invitation', () => {
   });
 
   test('asks the next member where one cannot answer', async () => {
-    const [one, two] = inOrder();
+    const [first, second] = inOrder();
     const down = { code: 'NO_QUORUM', detail: 'alone' } as const;
     const invited = { invited: [bearer.peerId] };
-    await start(one, invited, { onJoin: async () => failure(down) });
-    await start(two, invited);
+    await start(first, invited, { onJoin: async () => failure(down) });
+    await start(second, invited);
     expect(await askToJoin(await asking())).toMatchObject({ ok: true });
   });
 
@@ -277,11 +279,11 @@ describe('the bearer of an invitation', () => {
 });
 
 test('control: the frames of a member are seen by the eyes that saw none of a guest', async () => {
-  const [one, other] = inOrder();
+  const [first, other] = inOrder();
   const victim = await start(other, { invited: [bearer.peerId] });
-  const member = await cluster.start(name(one));
+  const member = await cluster.start(name(first));
   await cluster.until(() => linkState(member, name(other), 'red') === 'open', 'linked');
-  member.mesh.sendRaft(vote({ from: one.node, to: other.node }, 7));
+  member.mesh.sendRaft(vote({ from: first.node, to: other.node }, 7));
   await cluster.until(() => frames(victim).length > 0, 'it was read');
 });
 
@@ -347,17 +349,17 @@ describe('releases', () => {
     ['the next one, which understands this one', { oldest: 1, newest: 2 }],
     ['a later one, which still does', { oldest: 1, newest: 9 }],
   ])('%s, is linked', async (_what, versions) => {
-    const [one, other] = inOrder();
-    const a = await cluster.start(name(one));
+    const [first, other] = inOrder();
+    const a = await cluster.start(name(first));
     const b = await cluster.start(name(other), { versions });
     await cluster.until(() => linkState(a, name(other), 'red') === 'open', 'linked');
-    await cluster.until(() => linkState(b, name(one), 'red') === 'open', 'linked');
+    await cluster.until(() => linkState(b, name(first), 'red') === 'open', 'linked');
     expect([...refusals(a), ...refusals(b)]).toEqual([]);
   });
 
   test('one that cannot be understood is refused, and both sides say why', async () => {
-    const [one, other] = inOrder();
-    const a = await cluster.start(name(one));
+    const [first, other] = inOrder();
+    const a = await cluster.start(name(first));
     const b = await cluster.start(name(other), { versions: { oldest: 2, newest: 3 } });
     await cluster.until(() => refusals(a).includes('WRONG_VERSION'), 'the older one says so');
     await cluster.until(() => refusals(b).includes('WRONG_VERSION'), 'the newer one says so');

@@ -40,14 +40,14 @@ const WRONG: readonly unknown[] = [
 
 const random = seededRandom(SEED);
 const below = (bound: number): number => random.below(bound);
-const one = <T>(items: readonly T[]): T => {
+const pick = <T>(items: readonly T[]): T => {
   const item = items[below(items.length)];
   if (item === undefined) throw new Error('an empty list');
   return item;
 };
 
 function malformed(): Uint8Array {
-  const good = Uint8Array.from(one(GOOD));
+  const good = Uint8Array.from(pick(GOOD));
   switch (below(4)) {
     case 0:
       return good.subarray(0, below(good.byteLength));
@@ -55,7 +55,7 @@ function malformed(): Uint8Array {
       for (let i = 0; i < 3; i += 1) good[below(good.byteLength)] = below(256);
       return good;
     case 2:
-      return encode([below(4), one(WRONG), below(9), { from: 'a', to: 'b', kind: one(WRONG) }]);
+      return encode([below(4), pick(WRONG), below(9), { from: 'a', to: 'b', kind: pick(WRONG) }]);
     default:
       return Uint8Array.from({ length: below(200) }, () => below(256));
   }

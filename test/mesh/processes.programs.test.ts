@@ -66,16 +66,16 @@ async function answers(node: TestNode, peer: Name, term: number): Promise<void> 
 
 /** The pair in both roles: the first name of the pair has the smaller peer id, so it dials. */
 function pair(): readonly [Name, Name] {
-  const [smaller, larger] = [...cluster.members].sort((one, two) =>
-    one.peerId < two.peerId ? -1 : 1,
+  const [smaller, larger] = [...cluster.members].sort((first, second) =>
+    first.peerId < second.peerId ? -1 : 1,
   );
   return [smaller?.node as Name, larger?.node as Name];
 }
 
 describe('processes', () => {
   test('a daemon that stops its mesh holds nothing that keeps it running', async () => {
-    const [one, other] = pair();
-    const node = await cluster.start(one);
+    const [first, other] = pair();
+    const node = await cluster.start(first);
     const child = await spawnNode(other);
     await allBecome(node, other, 'open');
     await answers(node, other, 1);

@@ -1,6 +1,6 @@
 /**
  * A leader's moment, told in few words: who lives, who is eligible, what was granted. The planner's answer
- * comes back as lines that read as a story.
+ * comes back as lines that read as a scenario.
  */
 
 import type { GroupDefinition, Member } from '../../src/cluster/definition.ts';
@@ -82,8 +82,8 @@ export class Leader {
         incarnation: 1,
         links: {},
       } as const;
-      const said = { silentMs: 0, heardByOthers: false, preflight, groups: [], lateMs: 0 };
-      return [node, { ...base, ...said, ...rest }];
+      const report = { silentMs: 0, heardByOthers: false, preflight, groups: [], lateMs: 0 };
+      return [node, { ...base, ...report, ...rest }];
     });
     return { self: 'n1', nodes: Object.fromEntries(nodes), hears: [] };
   }
@@ -118,7 +118,7 @@ export class Leader {
       const until = untilMs === null ? '' : ` for ${Math.round(untilMs - this.now)}`;
       return `${group} waits: ${code}${until}`;
     });
-    return [...this.last.proposals.map(({ command }) => inWords(command)), ...waits];
+    return [...this.last.proposals.map(({ command }) => asText(command)), ...waits];
   }
 
   /** The first proposal's command. */
@@ -128,7 +128,7 @@ export class Leader {
   }
 }
 
-function inWords(command: PlannerOutput['proposals'][number]['command']): string {
+function asText(command: PlannerOutput['proposals'][number]['command']): string {
   switch (command.kind) {
     case 'assign': {
       const wait = command.leaseRemainderMs === 0 ? '' : `, wait ${command.leaseRemainderMs}`;

@@ -29,7 +29,7 @@ function policy(index: number): fc.Arbitrary<GroupPolicy> {
     .map(([neighbours, failback, memory, priority]) => ({
       ...DEFAULT_POLICY,
       ...neighbours,
-      apart: neighbours.apart.filter((one) => !neighbours.with.includes(one)),
+      apart: neighbours.apart.filter((name) => !neighbours.with.includes(name)),
       failback,
       uses: { memory },
       priority,
@@ -132,7 +132,7 @@ class World {
     const mine = groups[name];
     if (mine === undefined) return;
     const asked = policyOf(mine.definition);
-    const here = (one: GroupState | undefined): boolean => one?.owner === node;
+    const here = (groupState: GroupState | undefined): boolean => groupState?.owner === node;
     if (asked.never.includes(node)) this.faults.push(`${name} came to the excluded ${node}`);
     for (const rival of asked.apart) {
       if (here(groups[rival])) this.faults.push(`${name} came to ${node}, where ${rival} is`);
@@ -146,9 +146,9 @@ class World {
       const phase = groups[leader]?.phase;
       if (phase !== 'serving') this.faults.push(`${name} started while ${leader} was ${phase}`);
     }
-    const others = Object.values(groups).filter((one) => one !== mine && here(one));
+    const others = Object.values(groups).filter((group) => group !== mine && here(group));
     const used = [mine, ...others].reduce(
-      (sum, one) => sum + (policyOf(one.definition).uses['memory'] ?? 0),
+      (sum, other) => sum + (policyOf(other.definition).uses['memory'] ?? 0),
       0,
     );
     const room = members[node]?.capacity?.['memory'] ?? 0;

@@ -37,7 +37,7 @@ it('a grant after the question is not void, be it of this leader or of an earlie
   const [own, earlier] = [aLeader(), aLeader()];
   own.ledger.granted('web', 1, own.now - 9);
   earlier.ledger.becameLeader(earlier.now - 9);
-  expect([own, earlier].map((one) => shortWait(one.input(), web))).toEqual([null, null]);
+  expect([own, earlier].map((leader) => shortWait(leader.input(), web))).toEqual([null, null]);
 });
 
 it('the lease of another earlier owner still counts', () => {

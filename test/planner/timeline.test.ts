@@ -75,8 +75,15 @@ describe('timelines', () => {
     });
     expect(line?.totalMs).toBe(265 + 100);
     expect(line?.timings.map(({ phase }) => phase)).toEqual([
-      ...['detect', 'elect', 'decide', 'fence', 'fence'],
-      ...['mount', 'address', 'application', 'serve'],
+      'detect',
+      'elect',
+      'decide',
+      'fence',
+      'fence',
+      'mount',
+      'address',
+      'application',
+      'serve',
     ]);
   });
 

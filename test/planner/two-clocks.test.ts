@@ -119,9 +119,9 @@ function overlap(fate: Fate, wrong: Wrong): number {
     }
     if (real < frozenUntil) continue;
     const due = mail.filter(({ at }) => at <= real);
-    for (const one of due) {
-      mail.splice(mail.indexOf(one), 1);
-      one.deliver(real);
+    for (const timer of due) {
+      mail.splice(mail.indexOf(timer), 1);
+      timer.deliver(real);
     }
     if (real % LEASE.heartbeatMs === 0) perform(real, { kind: 'due' });
     perform(real, { kind: 'ask', againInMs: LEASE.heartbeatMs });

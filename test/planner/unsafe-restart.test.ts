@@ -11,7 +11,7 @@ import { alive, dead, Leader, runs, type Seen } from './a-plan.ts';
 const record = { identity: 'ours', version: '', accounts: [] };
 
 /** Defines a group with a service, and lets n1 serve it in the next epoch. */
-function withService(state: ClusterState, group: string, leaders: string[] = []): ClusterState {
+function withService(state: ClusterState, group: string, companions: string[] = []): ClusterState {
   const plain = definition(group);
   const resources = [resource('db', 'redis')];
   const guard = { group, expectedEpoch: state.lastEpoch + 1, node: 'n1' };
@@ -19,7 +19,7 @@ function withService(state: ClusterState, group: string, leaders: string[] = [])
     state,
     {
       kind: 'define-group',
-      definition: { ...plain, resources, policy: { ...policyOf(plain), with: leaders } },
+      definition: { ...plain, resources, policy: { ...policyOf(plain), with: companions } },
       expectedRevision: state.groups[group]?.revision ?? 0,
       by: 'op',
     },

@@ -117,7 +117,7 @@ function comesBack(raft: Partial<RaftOptions> = {}): {
   const behind = cluster.highestCommitted;
   expect(behind).toBeGreaterThan(500);
   scene.measureFromNow();
-  cluster.network.mendAll();
+  cluster.network.repairAll();
   scene.load(70, 8000);
   cluster.timeline.run(8000, () => scene.matchOf('d') >= behind);
   expect(scene.matchOf('d')).toBeGreaterThanOrEqual(behind);
@@ -148,7 +148,7 @@ test('it catches up while so much is committed that the log is cut again and aga
   scene.isolate('d');
   scene.load(5, 9000);
   cluster.timeline.run(3000);
-  cluster.network.mendAll();
+  cluster.network.repairAll();
   const current = (): boolean => scene.matchOf('d') >= cluster.highestCommitted - 5;
   expect(cluster.timeline.run(6000, current)).toBe(true);
   expect(cluster.host('a')?.core?.status().firstIndex).toBeGreaterThan(100);
@@ -161,7 +161,7 @@ test('it catches up through losses, and when the leader crashes half-way', () =>
   scene.isolate('d');
   scene.load(5, 3000);
   cluster.timeline.run(3000);
-  cluster.network.mendAll();
+  cluster.network.repairAll();
   cluster.network.weather = { ...cluster.network.weather, lossPercent: 10 };
   cluster.timeline.run(3500);
   expect(scene.chunks).toBeGreaterThan(10);

@@ -21,7 +21,7 @@ const simple: fc.Arbitrary<Configuration> = fc
   );
 const any: fc.Arbitrary<Configuration> = fc
   .tuple(simple, someNodes(0))
-  .map(([one, outgoing]) => ({ ...one, outgoing }));
+  .map(([incoming, outgoing]) => ({ ...incoming, outgoing }));
 
 type Operation =
   | { readonly kind: 'append'; readonly configuration: Configuration | null }
@@ -53,37 +53,41 @@ class Naive {
 
   at(index: number): Configuration {
     const upTo = this.later.slice(0, index - this.baseIndex);
-    return upTo.findLast((one) => one !== null) ?? this.base;
+    return upTo.findLast((entry) => entry !== null) ?? this.base;
   }
 
   /** Where the configuration in force up to `index` came from. */
   cameAt(index: number): number {
     const upTo = this.later.slice(0, index - this.baseIndex);
-    const last = upTo.findLastIndex((one) => one !== null);
+    const last = upTo.findLastIndex((entry) => entry !== null);
     return last < 0 ? this.baseCameAt : this.baseIndex + 1 + last;
   }
 }
 
-function perform(one: Operation, history: ConfigurationHistory, model: Naive): void {
+function perform(givenOperation: Operation, history: ConfigurationHistory, model: Naive): void {
   const held = model.later.length;
-  switch (one.kind) {
+  switch (givenOperation.kind) {
     case 'append': {
       const index = model.lastIndex + 1;
       const change = (of: Configuration): Entry => {
         return { index, term: 1, kind: 'configuration', configuration: of };
       };
-      history.appended(one.configuration === null ? command(index, 1) : change(one.configuration));
-      model.later.push(one.configuration);
+      history.appended(
+        givenOperation.configuration === null
+          ? command(index, 1)
+          : change(givenOperation.configuration),
+      );
+      model.later.push(givenOperation.configuration);
       return;
     }
     case 'truncate': {
-      const kept = one.place % (held + 1);
+      const kept = givenOperation.place % (held + 1);
       history.truncated(model.baseIndex + kept + 1);
       model.later.length = kept;
       return;
     }
     case 'compact': {
-      const gone = one.place % (held + 1);
+      const gone = givenOperation.place % (held + 1);
       history.compacted(model.baseIndex + gone);
       model.baseCameAt = model.cameAt(model.baseIndex + gone);
       model.base = model.at(model.baseIndex + gone);
@@ -92,10 +96,10 @@ function perform(one: Operation, history: ConfigurationHistory, model: Naive): v
       return;
     }
     default:
-      model.baseIndex = model.lastIndex + one.ahead;
+      model.baseIndex = model.lastIndex + givenOperation.ahead;
       model.baseCameAt = model.baseIndex;
-      history.replaced(model.baseIndex, one.configuration);
-      model.base = one.configuration;
+      history.replaced(model.baseIndex, givenOperation.configuration);
+      model.base = givenOperation.configuration;
       model.later = [];
   }
 }
@@ -106,8 +110,8 @@ describe('the configuration in force', () => {
       fc.property(simple, fc.array(operation, { maxLength: 60 }), (first, operations) => {
         const history = new ConfigurationHistory(0, first);
         const model = new Naive(first);
-        for (const one of operations) {
-          perform(one, history, model);
+        for (const eachOperation of operations) {
+          perform(eachOperation, history, model);
           expect(history.inForce).toEqual(model.at(model.lastIndex));
           expect(history.index).toBe(model.cameAt(model.lastIndex));
           for (let index = model.baseIndex; index <= model.lastIndex; index += 1) {
@@ -125,7 +129,7 @@ describe('the configuration in force', () => {
       const model = new Naive(configuration(['a']));
       const truncated = history.truncated.bind(history);
       history.truncated = (index) => truncated(index + 1);
-      for (const one of operations) perform(one, history, model);
+      for (const eachOperation of operations) perform(eachOperation, history, model);
       return JSON.stringify(history.inForce) === JSON.stringify(model.at(model.lastIndex));
     };
     const found = fc.check(fc.property(fc.array(operation, { maxLength: 60 }), forgetful), {

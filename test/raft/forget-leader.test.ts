@@ -158,7 +158,7 @@ describe('a cluster', () => {
     }
     forget('b');
     run(3000);
-    cluster.network.mendAll();
+    cluster.network.repairAll();
     run(300);
     expect(leaders()).toEqual(['a']);
     expect(statusOf('b')).toMatchObject({ leader: 'a', term: 1 });

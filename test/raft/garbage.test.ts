@@ -15,7 +15,7 @@ const number = fc.oneof(
 const voters = fc.uniqueArray(name, { maxLength: 4 });
 const someConfiguration = fc
   .tuple(voters, voters, voters)
-  .map(([one, two, three]) => configuration(one, two, three));
+  .map(([first, second, third]) => configuration(first, second, third));
 const bytes = fc.uint8Array({ maxLength: 12 });
 const entry: fc.Arbitrary<Entry> = fc.oneof(
   fc.record({ kind: fc.constant('no-op' as const), index: number, term: number }),
@@ -97,7 +97,10 @@ type Act =
   | { readonly kind: 'sync' };
 
 const event: fc.Arbitrary<RaftEvent> = fc.oneof(
-  { weight: 10, arbitrary: message.map((one) => ({ kind: 'message' as const, message: one })) },
+  {
+    weight: 10,
+    arbitrary: message.map((raftMessage) => ({ kind: 'message' as const, message: raftMessage })),
+  },
   fc.constant({ kind: 'deadline' as const }),
   fc.constant({ kind: 'beat' as const }),
   fc.record({ kind: fc.constant('propose' as const), proposalId: number, data: bytes }),
@@ -108,16 +111,19 @@ const event: fc.Arbitrary<RaftEvent> = fc.oneof(
   fc.constant({ kind: 'disk-stalled' as const, sinceMs: 0 }),
 );
 const act: fc.Arbitrary<Act> = fc.oneof(
-  { weight: 6, arbitrary: event.map((one) => ({ kind: 'event' as const, event: one })) },
+  {
+    weight: 6,
+    arbitrary: event.map((raftEvent) => ({ kind: 'event' as const, event: raftEvent })),
+  },
   fc.record({ kind: fc.constant('elapse' as const), ms: fc.nat(400) }),
   fc.constant({ kind: 'sync' as const }),
 );
 
 /** The bench throws when an invariant of the node breaks. */
 function endure(bench: Bench, acts: readonly Act[]): void {
-  for (const one of acts) {
-    if (one.kind === 'event') bench.step(one.event);
-    else if (one.kind === 'elapse') bench.elapse(one.ms);
+  for (const eachAct of acts) {
+    if (eachAct.kind === 'event') bench.step(eachAct.event);
+    else if (eachAct.kind === 'elapse') bench.elapse(eachAct.ms);
     else bench.sync();
   }
   expect(bench.committed.map(({ index }) => index)).toEqual(

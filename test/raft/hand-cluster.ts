@@ -434,9 +434,9 @@ export class HandCluster {
     }
     for (const { readId, index } of ready.reads) {
       const floor = this.#readFloors.get(readId) ?? Number.POSITIVE_INFINITY;
-      const story = `read ${readId} sees ${index} although ${floor} was committed before, or twice`;
+      const scenario = `read ${readId} sees ${index} although ${floor} was committed before, or twice`;
       this.#readFloors.delete(readId);
-      if (index < floor) this.#report([{ invariant: 'ReadIndex', story }]);
+      if (index < floor) this.#report([{ invariant: 'ReadIndex', story: scenario }]);
       this.confirmed.set(readId, index);
     }
   }
@@ -448,8 +448,8 @@ export class HandCluster {
       const before = snapshot?.meta.index ?? 0;
       return index <= before || entries[index - before - 1]?.term === term;
     });
-    const story = `${index}/${term} is on too few disks`;
-    if (result !== 'won') this.#report([{ invariant: 'CommittedOnQuorum', story }]);
+    const scenario = `${index}/${term} is on too few disks`;
+    if (result !== 'won') this.#report([{ invariant: 'CommittedOnQuorum', story: scenario }]);
   }
 
   #report(violations: readonly { readonly invariant: string; readonly story: string }[]): void {
@@ -459,8 +459,8 @@ export class HandCluster {
 }
 
 function waysOf(link: string): readonly string[] {
-  const [one = '', other = ''] = link.split('>');
+  const [first = '', other = ''] = link.split('>');
   return link.includes('>')
-    ? [`${one}>${other}`]
+    ? [`${first}>${other}`]
     : [`${link[0]}>${link[1]}`, `${link[1]}>${link[0]}`];
 }

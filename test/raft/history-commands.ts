@@ -184,7 +184,7 @@ const COMMANDS: readonly (readonly [number, fc.Arbitrary<Command>])[] = [
 ];
 
 export function histories(replayPath: string | null): fc.Arbitrary<Iterable<Command>> {
-  const one = fc.oneof(...COMMANDS.map(([weight, arbitrary]) => ({ weight, arbitrary })));
+  const anyCommand = fc.oneof(...COMMANDS.map(([weight, arbitrary]) => ({ weight, arbitrary })));
   const options = { maxCommands: MAX_COMMANDS, size: 'max' as const };
-  return fc.commands([one], replayPath === null ? options : { ...options, replayPath });
+  return fc.commands([anyCommand], replayPath === null ? options : { ...options, replayPath });
 }

@@ -1,7 +1,7 @@
 /**
  * Histories of up to sixty commands on three real cores: messages are delivered, lost and repeated in
  * any order, writes reach the disk or are lost with the power, members change, leaders hand over. Every
- * invariant is checked after each step; afterwards everything is mended and the cluster has to go on.
+ * invariant is checked after each step; afterwards everything is fixed and the cluster has to go on.
  *
  * A history that fails is shrunk to the commands that matter and printed with seed, path and replay
  * path: HOLDFAST_SEED, HOLDFAST_PATH and HOLDFAST_REPLAY_PATH take them.
@@ -71,8 +71,8 @@ function recovers(model: Model): void {
     compare(model);
   }
   if (isOne()) return;
-  const stories = cluster.ids.map((id) => JSON.stringify(cluster.status(id)));
-  throw new Error(`not one cluster after ${RECOVERY_MS} ms:\n${stories.join('\n')}`);
+  const scenarios = cluster.ids.map((id) => JSON.stringify(cluster.status(id)));
+  throw new Error(`not one cluster after ${RECOVERY_MS} ms:\n${scenarios.join('\n')}`);
 }
 
 function property(sabotage: Sabotage | null, seen?: Seen) {

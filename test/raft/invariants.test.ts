@@ -22,7 +22,7 @@ for (const [invariant, before] of [
     bench.appendFrom('b', 4, { prevIndex: 3, prevTerm: 2 });
     expect(checkStep(bench.status, bench.core)).toEqual([]);
     const found = checkStep({ ...bench.status, ...before }, bench.core);
-    expect(found.map((one) => one.invariant)).toEqual([invariant]);
+    expect(found.map((violation) => violation.invariant)).toEqual([invariant]);
   });
 }
 
@@ -41,7 +41,7 @@ test('Order is broken by what is applied before it is committed', () => {
 
 const abc = configuration();
 const joint = configuration(['a', 'b', 'd'], ['a', 'b', 'c']);
-for (const [story, before, after, places] of [
+for (const [scenario, before, after, places] of [
   ['voters change in one step', abc, configuration(['a', 'b', 'd']), {}],
   ['the joint one leaves out an old voter', abc, configuration(['a', 'd'], ['a', 'b']), {}],
   ['the final one is not what the joint one led to', joint, configuration(['a', 'b']), {}],
@@ -49,7 +49,7 @@ for (const [story, before, after, places] of [
   ['the one before is not committed', abc, joint, { configurationIndex: 4 }],
   ['nothing of the term is committed', abc, joint, { term: 3 }],
 ] as const) {
-  test(`LawfulChange is broken when ${story}`, () => {
+  test(`LawfulChange is broken when ${scenario}`, () => {
     const led = { role: 'leader', leader: 'a', term: 2, commitIndex: 3, lastIndex: 5 } as const;
     const now = status({ ...led, configurationIndex: 5, configuration: after, ...termOf(places) });
     const core = { status: () => now, termAt: () => 2 } as unknown as RaftCore;

@@ -36,8 +36,12 @@ type Observed = Pick<RaftCore, 'status' | 'termAt'>;
 export function checkStep(before: RaftStatus, core: Observed): readonly Violation[] {
   const after = core.status();
   const violations: Violation[] = [];
-  const expect = (holds: boolean, invariant: Violation['invariant'], story: () => string): void => {
-    if (!holds) violations.push({ invariant, story: story() });
+  const expect = (
+    holds: boolean,
+    invariant: Violation['invariant'],
+    scenario: () => string,
+  ): void => {
+    if (!holds) violations.push({ invariant, story: scenario() });
   };
   const sameTerm = after.term === before.term;
   expect(after.term >= before.term, 'Monotonic', () => `term ${before.term} -> ${after.term}`);
@@ -101,7 +105,7 @@ function checkChange(before: RaftStatus, core: Observed, after: RaftStatus): rea
         ? isSameSet(next.voters, old.voters)
         : isSameSet(next.outgoing, old.voters);
   if (!lawful) problems.push(`from ${JSON.stringify(old)} to ${JSON.stringify(next)}`);
-  return problems.map((story) => ({ invariant: 'LawfulChange', story }));
+  return problems.map((scenario) => ({ invariant: 'LawfulChange', story: scenario }));
 }
 
 type Known = { readonly previousTerm: number | null; readonly entry: Entry };
@@ -147,8 +151,8 @@ export class ClusterChecker {
     const earlier = this.#votes.get(`${from}/${term}`) ?? candidate;
     this.#votes.set(`${from}/${term}`, earlier);
     if (earlier === candidate) return [];
-    const story = `${from} voted in term ${term} for ${earlier} and ${candidate}`;
-    return [{ invariant: 'OneVotePerTerm', story }];
+    const scenario = `${from} voted in term ${term} for ${earlier} and ${candidate}`;
+    return [{ invariant: 'OneVotePerTerm', story: scenario }];
   }
 
   #checkLeader(node: NodeId, core: RaftCore, { term, horizonMs }: Ready): readonly Violation[] {
@@ -167,8 +171,8 @@ export class ClusterChecker {
       // Promised to leaders of later terms than the one in which the entry was committed.
       if (committed === undefined || committed.inTerm >= term) continue;
       if (core.termAt(index) === committed.entry.term) continue;
-      const story = `${node} leads term ${term} without entry ${index}, committed before`;
-      return [{ invariant: 'LeaderCompleteness', story }];
+      const scenario = `${node} leads term ${term} without entry ${index}, committed before`;
+      return [{ invariant: 'LeaderCompleteness', story: scenario }];
     }
     return [];
   }
@@ -182,8 +186,8 @@ export class ClusterChecker {
       this.#entries.set(key, known);
       const { previousTerm } = seen;
       if (isSameContent(known.entry, entry) && known.previousTerm === previousTerm) continue;
-      const story = `${node} holds another entry, or predecessor, at index/term ${key}`;
-      violations.push({ invariant: 'LogMatching', story });
+      const scenario = `${node} holds another entry, or predecessor, at index/term ${key}`;
+      violations.push({ invariant: 'LogMatching', story: scenario });
     }
     return violations;
   }
@@ -196,15 +200,15 @@ export class ClusterChecker {
       this.#committed.set(entry.index, known);
       this.#highestCommitted = Math.max(this.#highestCommitted, entry.index);
       if (known.entry.term === entry.term && isSameContent(known.entry, entry)) continue;
-      const story = `${node} applies another entry at ${entry.index} than was committed there`;
-      violations.push({ invariant: 'StateMachineSafety', story });
+      const scenario = `${node} applies another entry at ${entry.index} than was committed there`;
+      violations.push({ invariant: 'StateMachineSafety', story: scenario });
     }
     return violations;
   }
 }
 
-function isSameContent(one: Entry, other: Entry): boolean {
-  return one === other || contentOf(one) === contentOf(other);
+function isSameContent(first: Entry, other: Entry): boolean {
+  return first === other || contentOf(first) === contentOf(other);
 }
 
 function contentOf(entry: Entry): string {

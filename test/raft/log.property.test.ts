@@ -77,19 +77,20 @@ class Model {
     return this.terms.get(this.lastIndex) ?? 0;
   }
 
-  perform(one: Operation): void {
-    switch (one.kind) {
+  perform(givenOperation: Operation): void {
+    switch (givenOperation.kind) {
       case 'append':
-        for (let i = 0; i < one.count; i += 1) this.#append(i === 0 ? one.newer : 0, one.size);
+        for (let i = 0; i < givenOperation.count; i += 1)
+          this.#append(i === 0 ? givenOperation.newer : 0, givenOperation.size);
         return;
       case 'overwrite':
-        this.#overwrite(one.place);
+        this.#overwrite(givenOperation.place);
         return;
       case 'compact':
-        this.#compact(one);
+        this.#compact(givenOperation);
         return;
       case 'replace':
-        this.#replace(one);
+        this.#replace(givenOperation);
         return;
       default:
         this.take();
@@ -161,10 +162,11 @@ const EMPTY = new Uint8Array();
 
 function everyStep(operations: readonly Operation[], check: (model: Model) => void): void {
   const model = new Model();
-  for (const one of operations) {
+  for (const eachOperation of operations) {
     const before = model.log.firstIndex;
-    model.perform(one);
-    if (one.kind !== 'replace') expect(model.log.firstIndex).toBeGreaterThanOrEqual(before);
+    model.perform(eachOperation);
+    if (eachOperation.kind !== 'replace')
+      expect(model.log.firstIndex).toBeGreaterThanOrEqual(before);
     check(model);
   }
 }

@@ -22,11 +22,14 @@ export function isQuorum({ voters, outgoing }: Configuration, set: readonly stri
  * A quorum of one that no member of some quorum of the other belongs to, or null. Larger sets of
  * voters are quorums too, so it is enough to try each set against its complement.
  */
-export function disjointQuorum(one: Configuration, other: Configuration): readonly string[] | null {
-  const nodes = [...new Set([...votersOf(one), ...votersOf(other)])];
+export function disjointQuorum(
+  first: Configuration,
+  other: Configuration,
+): readonly string[] | null {
+  const nodes = [...new Set([...votersOf(first), ...votersOf(other)])];
   const found = subsetsOf(nodes).find(
     (set) =>
-      isQuorum(one, set) &&
+      isQuorum(first, set) &&
       isQuorum(
         other,
         nodes.filter((node) => !set.includes(node)),

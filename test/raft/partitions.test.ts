@@ -29,18 +29,18 @@ const leaders = (): readonly Host[] =>
   cluster.hosts.filter((host) => host.core?.status().role === 'leader');
 
 function leader(): Host {
-  const [one, other] = leaders();
-  expect(one).toBeDefined();
+  const [first, other] = leaders();
+  expect(first).toBeDefined();
   expect(other).toBeUndefined();
-  return one ?? cluster.pick(cluster.hosts);
+  return first ?? cluster.pick(cluster.hosts);
 }
 
 const termOf = (id: NodeId): number => cluster.host(id)?.core?.status().term ?? 0;
 
 function cut(...pairs: readonly string[]): void {
-  for (const [one = '', other = ''] of pairs) {
-    cluster.network.cut(one, other);
-    cluster.network.cut(other, one);
+  for (const [first = '', other = ''] of pairs) {
+    cluster.network.cut(first, other);
+    cluster.network.cut(other, first);
   }
 }
 
@@ -77,7 +77,7 @@ test('a node that was cut off comes back without disturbing anyone', () => {
   cut('ac', 'bc');
   run(5000);
   expect(termOf('c')).toBe(term);
-  cluster.network.mendAll();
+  cluster.network.repairAll();
   run(500);
   expect(leader().id).toBe('a');
   expect([termOf('a'), termOf('c')]).toEqual([term, term]);
@@ -123,7 +123,7 @@ test('a leader that can send but not receive steps down, and another one is elec
   run(2000);
   expect(leader().id).not.toBe('a');
   expect(commits()).toBe(true);
-  cluster.network.mendAll();
+  cluster.network.repairAll();
   run(1000);
   expect(leaders()).toHaveLength(1);
 });

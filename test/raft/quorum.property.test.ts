@@ -38,13 +38,13 @@ const halves = ({ voters, outgoing }: Configuration): readonly [Configuration, C
 describe('quorumValue', () => {
   test('is the largest value that all of some quorum have reached', () => {
     fc.assert(
-      fc.property(either, values, (one, reached) => {
-        const quorums = subsetsOf(NODES).filter((set) => isQuorum(one, set));
-        const voters = [...one.voters, ...one.outgoing];
+      fc.property(either, values, (config, reached) => {
+        const quorums = subsetsOf(NODES).filter((set) => isQuorum(config, set));
+        const voters = [...config.voters, ...config.outgoing];
         const least = quorums.map((set) =>
           Math.min(...set.filter((node) => voters.includes(node)).map(indexOf(reached))),
         );
-        expect(quorumValue(one, indexOf(reached))).toBe(Math.max(...least));
+        expect(quorumValue(config, indexOf(reached))).toBe(Math.max(...least));
       }),
       { numRuns: 300 },
     );
@@ -52,9 +52,11 @@ describe('quorumValue', () => {
 
   test('of a joint configuration is the smaller one of its halves', () => {
     fc.assert(
-      fc.property(either, values, (one, reached) => {
-        const [incoming, outgoing] = halves(one).map((half) => quorumValue(half, indexOf(reached)));
-        expect(quorumValue(one, indexOf(reached))).toBe(Math.min(incoming ?? 0, outgoing ?? 0));
+      fc.property(either, values, (config, reached) => {
+        const [incoming, outgoing] = halves(config).map((half) =>
+          quorumValue(half, indexOf(reached)),
+        );
+        expect(quorumValue(config, indexOf(reached))).toBe(Math.min(incoming ?? 0, outgoing ?? 0));
       }),
       { numRuns: 1000 },
     );
@@ -62,12 +64,18 @@ describe('quorumValue', () => {
 
   test('never sinks when a voter gets further', () => {
     fc.assert(
-      fc.property(either, values, fc.constantFrom(...NODES), fc.nat(9), (one, was, node, more) => {
-        const is = new Map([...was, [node, indexOf(was)(node) + more]]);
-        expect(quorumValue(one, indexOf(is))).toBeGreaterThanOrEqual(
-          quorumValue(one, indexOf(was)),
-        );
-      }),
+      fc.property(
+        either,
+        values,
+        fc.constantFrom(...NODES),
+        fc.nat(9),
+        (config, was, node, more) => {
+          const is = new Map([...was, [node, indexOf(was)(node) + more]]);
+          expect(quorumValue(config, indexOf(is))).toBeGreaterThanOrEqual(
+            quorumValue(config, indexOf(was)),
+          );
+        },
+      ),
       { numRuns: 1000 },
     );
   });
@@ -76,12 +84,12 @@ describe('quorumValue', () => {
 describe('tally', () => {
   test('is won when some quorum granted, lost when none can any more', () => {
     fc.assert(
-      fc.property(either, votes, (one, cast) => {
+      fc.property(either, votes, (config, cast) => {
         const of = (...these: (boolean | undefined)[]): readonly string[] =>
           NODES.filter((node) => these.includes(cast.get(node)));
-        const granted = isQuorum(one, of(true));
-        const possible = isQuorum(one, of(true, undefined));
-        expect(tally(one, voteOf(cast))).toBe(granted ? 'won' : possible ? 'pending' : 'lost');
+        const granted = isQuorum(config, of(true));
+        const possible = isQuorum(config, of(true, undefined));
+        expect(tally(config, voteOf(cast))).toBe(granted ? 'won' : possible ? 'pending' : 'lost');
       }),
       { numRuns: 1000 },
     );
@@ -89,11 +97,11 @@ describe('tally', () => {
 
   test('of a joint configuration is the worse one of its halves', () => {
     fc.assert(
-      fc.property(either, votes, (one, cast) => {
-        const worst = halves(one)
+      fc.property(either, votes, (config, cast) => {
+        const worst = halves(config)
           .map((half) => tally(half, voteOf(cast)))
           .reduce((a, b) => (RANK[a] < RANK[b] ? a : b));
-        expect(tally(one, voteOf(cast))).toBe(worst);
+        expect(tally(config, voteOf(cast))).toBe(worst);
       }),
       { numRuns: 1000 },
     );
@@ -101,11 +109,11 @@ describe('tally', () => {
 
   test('once decided stays decided, whatever the others answer', () => {
     fc.assert(
-      fc.property(either, votes, votes, (one, cast, later) => {
-        const before = tally(one, voteOf(cast));
+      fc.property(either, votes, votes, (config, cast, later) => {
+        const before = tally(config, voteOf(cast));
         fc.pre(before !== 'pending');
         const more = new Map(NODES.map((node) => [node, cast.get(node) ?? later.get(node)]));
-        expect(tally(one, voteOf(more))).toBe(before);
+        expect(tally(config, voteOf(more))).toBe(before);
       }),
       { numRuns: 500 },
     );
@@ -113,9 +121,9 @@ describe('tally', () => {
 
   test('and quorumValue are two sides of one thing', () => {
     fc.assert(
-      fc.property(either, values, fc.nat(10), (one, reached, index) => {
-        const holds = tally(one, (node) => indexOf(reached)(node) >= index) === 'won';
-        expect(quorumValue(one, indexOf(reached)) >= index).toBe(holds);
+      fc.property(either, values, fc.nat(10), (config, reached, index) => {
+        const holds = tally(config, (node) => indexOf(reached)(node) >= index) === 'won';
+        expect(quorumValue(config, indexOf(reached)) >= index).toBe(holds);
       }),
       { numRuns: 1000 },
     );
@@ -125,9 +133,9 @@ describe('tally', () => {
 describe('quorums meet', () => {
   test('any two of one configuration, simple or joint', () => {
     fc.assert(
-      fc.property(either, (one) => {
-        fc.pre(one.voters.length > 0);
-        expect(disjointQuorum(one, one)).toBeNull();
+      fc.property(either, (config) => {
+        fc.pre(config.voters.length > 0);
+        expect(disjointQuorum(config, config)).toBeNull();
       }),
       { numRuns: 300 },
     );

@@ -15,32 +15,34 @@ const someValues = fc.array(fc.nat(5), { minLength: 7, maxLength: 7 });
 const placeOf = (voter: string): number => voter.charCodeAt(0) - 'a'.charCodeAt(0);
 
 /** By the definition: the largest value that a majority of each half has reached. */
-function slowly(one: Configuration, reachedBy: (voter: string) => number): number {
+function slowly(config: Configuration, reachedBy: (voter: string) => number): number {
   const reached = [5, 4, 3, 2, 1, 0].find((value) =>
-    [one.voters, one.outgoing].every((half) => {
+    [config.voters, config.outgoing].every((half) => {
       const there = half.filter((voter) => reachedBy(voter) >= value).length;
       return half.length === 0 || 2 * there > half.length;
     }),
   );
-  return one.voters.length + one.outgoing.length === 0 ? Number.POSITIVE_INFINITY : (reached ?? 0);
+  return config.voters.length + config.outgoing.length === 0
+    ? Number.POSITIVE_INFINITY
+    : (reached ?? 0);
 }
 
 describe('quorumValue', () => {
   test('is what the definition says', () => {
     fc.assert(
-      fc.property(someConfiguration, someValues, (one, values) => {
+      fc.property(someConfiguration, someValues, (config, values) => {
         const reachedBy = (voter: string): number => values[placeOf(voter)] ?? 0;
-        expect(quorumValue(one, reachedBy)).toBe(slowly(one, reachedBy));
+        expect(quorumValue(config, reachedBy)).toBe(slowly(config, reachedBy));
       }),
     );
   });
 
   test('does not care which half is which', () => {
     fc.assert(
-      fc.property(someConfiguration, someValues, (one, values) => {
+      fc.property(someConfiguration, someValues, (config, values) => {
         const reachedBy = (voter: string): number => values[placeOf(voter)] ?? 0;
-        const turned = configuration(one.outgoing, one.voters);
-        expect(quorumValue(turned, reachedBy)).toBe(quorumValue(one, reachedBy));
+        const turned = configuration(config.outgoing, config.voters);
+        expect(quorumValue(turned, reachedBy)).toBe(quorumValue(config, reachedBy));
       }),
     );
   });
@@ -51,12 +53,12 @@ describe('tally', () => {
 
   test('is decided exactly when no open vote can change it', () => {
     fc.assert(
-      fc.property(someConfiguration, votes, (one, cast) => {
+      fc.property(someConfiguration, votes, (config, cast) => {
         const at = (open: boolean) => (voter: string) => ((cast[placeOf(voter)] ?? open) ? 1 : 0);
-        const withAll = quorumValue(one, at(true)) >= 1;
-        const withNone = quorumValue(one, at(false)) >= 1;
+        const withAll = quorumValue(config, at(true)) >= 1;
+        const withNone = quorumValue(config, at(false)) >= 1;
         const expected = withNone ? 'won' : withAll ? 'pending' : 'lost';
-        expect(tally(one, (voter) => cast[placeOf(voter)])).toBe(expected);
+        expect(tally(config, (voter) => cast[placeOf(voter)])).toBe(expected);
       }),
     );
   });
@@ -69,12 +71,12 @@ describe('tally', () => {
 
   test('any two quorums of one configuration share a voter', () => {
     fc.assert(
-      fc.property(someConfiguration, manyVotes, manyVotes, (one, first, second) => {
-        fc.pre(one.voters.length > 0);
+      fc.property(someConfiguration, manyVotes, manyVotes, (config, first, second) => {
+        fc.pre(config.voters.length > 0);
         const won = (cast: readonly (boolean | undefined)[]): boolean =>
-          tally(one, (voter) => cast[placeOf(voter)]) === 'won';
+          tally(config, (voter) => cast[placeOf(voter)]) === 'won';
         fc.pre(won(first) && won(second));
-        const both = votersOf(one).filter(
+        const both = votersOf(config).filter(
           (voter) => first[placeOf(voter)] === true && second[placeOf(voter)] === true,
         );
         expect(both).not.toEqual([]);
@@ -89,9 +91,9 @@ test('half of the voters is no majority, of two as little as of four', () => {
     ['a', 'b', 'c', 'd'],
   ]) {
     const half = voters.slice(voters.length / 2);
-    const one = configuration(voters);
-    expect(tally(one, (voter) => half.includes(voter))).toBe('lost');
-    expect(quorumValue(one, (voter) => (half.includes(voter) ? 7 : 3))).toBe(3);
+    const config = configuration(voters);
+    expect(tally(config, (voter) => half.includes(voter))).toBe('lost');
+    expect(quorumValue(config, (voter) => (half.includes(voter) ? 7 : 3))).toBe(3);
   }
 });
 
@@ -104,9 +106,9 @@ describe('a history of configurations', () => {
   });
 
   test('members are named once, whatever their roles', () => {
-    const one = configuration(['a', 'b'], ['b', 'c'], ['c', 'd']);
-    expect(votersOf(one)).toEqual(['a', 'b', 'c']);
-    expect(membersOf(one)).toEqual(['a', 'b', 'c', 'd']);
+    const config = configuration(['a', 'b'], ['b', 'c'], ['c', 'd']);
+    expect(votersOf(config)).toEqual(['a', 'b', 'c']);
+    expect(membersOf(config)).toEqual(['a', 'b', 'c', 'd']);
   });
 
   test('truncation brings the predecessor back, compaction keeps what is in force', () => {

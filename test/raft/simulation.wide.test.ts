@@ -24,11 +24,11 @@ const CONTROLS: readonly { readonly sabotage: Sabotage; readonly finds: RegExp }
 for (const { sabotage, finds } of CONTROLS) {
   test(`control: ${sabotage} is found`, () => {
     const found: string[] = [];
-    for (let seed = 1; seed <= 3000 && !found.some((story) => finds.test(story)); seed += 1) {
+    for (let seed = 1; seed <= 3000 && !found.some((scenario) => finds.test(scenario)); seed += 1) {
       found.push(...runSeed(seed, sabotage).violations);
     }
     expect(
-      found.some((story) => finds.test(story)),
+      found.some((scenario) => finds.test(scenario)),
       found.join('\n'),
     ).toBe(true);
   });

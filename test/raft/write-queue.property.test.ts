@@ -46,29 +46,29 @@ class Model {
     this.queue = queue;
   }
 
-  perform(one: Operation): void {
-    switch (one.kind) {
+  perform(givenOperation: Operation): void {
+    switch (givenOperation.kind) {
       case 'append':
-        for (let i = 0; i < one.count; i += 1) {
+        for (let i = 0; i < givenOperation.count; i += 1) {
           this.#serial += 1;
           this.memory.push(this.#serial);
         }
         return;
       case 'truncate': {
-        const kept = one.place % (this.memory.length + 1);
+        const kept = givenOperation.place % (this.memory.length + 1);
         this.memory.length = kept;
         this.queue.truncated(kept + 1);
         return;
       }
       case 'write':
-        this.#write(one.votedFor);
+        this.#write(givenOperation.votedFor);
         return;
       case 'end':
-        this.#end(one.count);
+        this.#end(givenOperation.count);
         return;
       default:
         // An answer that was told already is told again.
-        if (this.#lastEnded > 0) this.queue.completed((one.mark % this.#lastEnded) + 1);
+        if (this.#lastEnded > 0) this.queue.completed((givenOperation.mark % this.#lastEnded) + 1);
     }
   }
 
@@ -108,8 +108,8 @@ const histories = fc.array(operation, { maxLength: 60 });
 
 function play(operations: readonly Operation[], queue?: WriteQueue): void {
   const model = new Model(queue);
-  for (const one of operations) {
-    model.perform(one);
+  for (const eachOperation of operations) {
+    model.perform(eachOperation);
     model.check();
   }
 }
@@ -138,7 +138,7 @@ describe('what is durable', () => {
     fc.assert(
       fc.property(histories, fc.nat(9), (operations, beyond) => {
         const model = new Model();
-        for (const one of operations) model.perform(one);
+        for (const eachOperation of operations) model.perform(eachOperation);
         const written = operations.filter(({ kind }) => kind === 'write').length;
         expect(() => model.queue.completed(written + 1 + beyond)).toThrow(/never issued/);
       }),

@@ -1,7 +1,7 @@
-/** The agents in a guest: the stories of many disks and addresses, and what the actions cost there. */
+/** The agents in a guest: the scenarios of many disks and addresses, and what the actions cost there. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { type Guest, KernelLab } from '../tools/lab/kernel/index.ts';
-import { bootGuest, CONTRACT, PATIENCE_MS, storiesIn } from './support/agents-guest.ts';
+import { bootGuest, CONTRACT, PATIENCE_MS, scenariosIn } from './support/agents-guest.ts';
 
 const LIMIT = { timeout: PATIENCE_MS };
 const lab = new KernelLab();
@@ -13,7 +13,7 @@ beforeAll(async () => {
 afterAll(() => lab.down());
 
 it('agents in a guest tell their stories of many disks', LIMIT, async () => {
-  const reports = await storiesIn(guest, 'rest');
+  const reports = await scenariosIn(guest, 'rest');
   expect(reports.filter(({ error }) => error !== null)).toEqual([]);
   expect(reports.length).toBeGreaterThan(0);
 });

@@ -1,7 +1,7 @@
 /**
- * The agents in a machine with a kernel of its own: the contract and the stories again (an older kernel,
- * slow processes), and the one thing no namespace can show: an address whose whole machine stands still
- * and runs again. `agents.long.test.ts` has the stories of many disks.
+ * The agents in a machine with a kernel of its own: the contract and the scenarios again (an older kernel,
+ * slow processes), and the one thing no namespace can show: an address whose whole machine stalls
+ * and runs again. `agents.long.test.ts` has the scenarios of many disks.
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -10,7 +10,7 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { monotonicClock as clock } from '../../src/linux/clock.ts';
 import { type Guest, guestMac, KernelLab, until } from '../tools/lab/kernel/index.ts';
-import { bootGuest, CONTRACT, PATIENCE_MS, storiesIn } from './support/agents-guest.ts';
+import { bootGuest, CONTRACT, PATIENCE_MS, scenariosIn } from './support/agents-guest.ts';
 
 const KNOCK = fileURLToPath(new URL('support/knock.ts', import.meta.url));
 /** P4: so long an address may answer on a machine that runs again. */
@@ -26,7 +26,7 @@ afterAll(() => lab.down());
 
 describe('agents in a guest', () => {
   it('keep the contract, and tell their stories', { timeout: PATIENCE_MS }, async () => {
-    const reports = await storiesIn(guest, 'brief');
+    const reports = await scenariosIn(guest, 'brief');
     expect(reports.filter(({ error }) => error !== null)).toEqual([]);
     expect(reports.length).toBeGreaterThan(80);
     expect(reports.filter(({ name }) => name.includes('(dm-flakey)'))).toHaveLength(3);
@@ -44,7 +44,7 @@ describe('agents in a guest', () => {
   }, 120_000);
 });
 
-/** For each address: the answers while the machine stood still for 16 s, and the last one after that. */
+/** For each address: the answers while the machine stalled for 16 s, and the last one after that. */
 async function freeze(served: readonly { readonly address: string; readonly leaseMs: number }[]) {
   const addresses = served.map(({ address }) => address);
   // The clients knock first, so that no lease runs out while they start.

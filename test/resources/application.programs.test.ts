@@ -95,10 +95,10 @@ describe.each([
     expect(outcome).toMatchObject({ status: 0 });
     expect(outcome.spawnedMs).toBeLessThan(clock.now());
     // Beside what it says on standard output, Node may warn on standard error.
-    const said = log()
+    const output = log()
       .split('\n')
       .find((line) => line.startsWith('{'));
-    expect(JSON.parse(said ?? '')).toMatchObject({
+    expect(JSON.parse(output ?? '')).toMatchObject({
       COLOUR: 'blue',
       HOLDFAST_GROUP: 'db',
       HOLDFAST_NODE: 'node1',
@@ -168,9 +168,9 @@ describe.each([
     const waiter = 'echo loaded; read word || { echo unwanted; exit 1; }; echo "$word"; sleep 600';
     const early = (program = waiter) =>
       make({ command: ['sh', '-c', program], prestart: true }, 5_000);
-    const toldAll = (...words: readonly string[]) =>
-      until(() => log() === words.map((word) => `${word}\n`).join(''), {
-        what: `it has said ${words}`,
+    const toldAll = (...argv: readonly string[]) =>
+      until(() => log() === argv.map((word) => `${word}\n`).join(''), {
+        what: `it has said ${argv}`,
       });
 
     it('runs from the preparation on, and begins when it is started', async () => {

@@ -166,14 +166,14 @@ describe('the disk agent', () => {
   });
 
   it('pages that a killed writer left are dropped before there is a right to write them', async () => {
-    const story: string[] = [];
+    const scenario: string[] = [];
     const registered = () => server.target('0')?.inspect().registrations.size;
-    const dropPages = async () => void story.push(`dropped with ${registered()} keys`);
+    const dropPages = async () => void scenario.push(`dropped with ${registered()} keys`);
     const idle = Object.assign(new IdleProof([]), { dropPages });
     const proveIdle = async () => success(idle);
     const agent = createDiskAgent({ initiator: 'node1', proveIdle });
     expect(await agent.start(definition(), context(1, 1))).toMatchObject({ status: 0 });
-    expect(story).toEqual(['dropped with 0 keys', 'dropped with 1 keys']);
+    expect(scenario).toEqual(['dropped with 0 keys', 'dropped with 1 keys']);
   });
 
   it('nothing is registered before this node is known to hold nothing of the disk', async () => {
@@ -189,7 +189,8 @@ describe('the disk agent', () => {
       return Object.assign(device, { execute });
     };
     const agent = createDiskAgent({
-      ...{ initiator: 'node1', open },
+      initiator: 'node1',
+      open,
       proveIdle: () => found.promise,
     });
     const outcome = agent.start(definition(), context(1, 1));
@@ -351,16 +352,16 @@ describe('the disk agent', () => {
 
   it.each([3, 6])('type %i: takes, and is taken over from, like the others', async (type) => {
     const wanted = definition({ 'reservation-type': type });
-    const [one, two] = [agentOf('node1'), agentOf('node2')];
-    expect((await one.start(wanted, context(1, 1))).status).toBe(0);
+    const [first, second] = [agentOf('node1'), agentOf('node2')];
+    expect((await first.start(wanted, context(1, 1))).status).toBe(0);
     expect(await writeAs('node1')).toBe('good');
     // Others cannot even read it: that the disk answers is enough to be eligible.
-    expect(await two.preflight(wanted, context(2, 1))).toMatchObject({ status: 0 });
+    expect(await second.preflight(wanted, context(2, 1))).toMatchObject({ status: 0 });
     const next = context(2, 2, { predecessorFenced: true });
-    expect((await two.start(wanted, next)).status).toBe(0);
+    expect((await second.start(wanted, next)).status).toBe(0);
     expect(await writeAs('node1')).toBe('RESERVATION_CONFLICT');
     expect(await writeAs('node2')).toBe('good');
-    expect(code(await one.monitor(wanted, context(1, 1)))).toBe('DISK_FENCED');
+    expect(code(await first.monitor(wanted, context(1, 1)))).toBe('DISK_FENCED');
   });
 
   it('a stop fails when this node still holds the disk, and names the holder', async () => {

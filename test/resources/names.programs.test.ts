@@ -39,11 +39,11 @@ const cuts = fc
   .map(([words, seam]) => ({ words, seam }));
 
 /** All ways to make `count` names of these words. */
-function namesOf(words: readonly string[], seam: string, count: number): readonly string[][] {
-  if (count === 1) return [[words.join(seam)]];
-  return words.slice(0, -1).flatMap((_, last) => {
-    const first = words.slice(0, last + 1).join(seam);
-    return namesOf(words.slice(last + 1), seam, count - 1).map((rest) => [first, ...rest]);
+function namesOf(argv: readonly string[], seam: string, count: number): readonly string[][] {
+  if (count === 1) return [[argv.join(seam)]];
+  return argv.slice(0, -1).flatMap((_, last) => {
+    const first = argv.slice(0, last + 1).join(seam);
+    return namesOf(argv.slice(last + 1), seam, count - 1).map((rest) => [first, ...rest]);
   });
 }
 
@@ -80,19 +80,19 @@ describe('two applications whose names read the same when they are joined', () =
   const directory = suiteScratch('holdfast-names-');
   const agent = new ApplicationAgent({ clock, logDirectory: directory });
   const sleeps = (name: string) => resource('application', { command: ['sleep', '600'] }, { name });
-  const one = [sleeps('db-app'), contextOf({ group: 'web' })] as const;
+  const first = [sleeps('db-app'), contextOf({ group: 'web' })] as const;
   const other = [sleeps('app'), contextOf({ group: 'web-db' })] as const;
 
   afterAll(async () => {
-    for (const each of [one, other]) await agent.kill(...each);
+    for (const each of [first, other]) await agent.kill(...each);
   });
 
   it('run beside each other', async () => {
-    expect(await agent.start(...one)).toMatchObject({ status: 0 });
+    expect(await agent.start(...first)).toMatchObject({ status: 0 });
     expect(await agent.preflight(...other)).toMatchObject({ status: 0 });
     expect(await agent.start(...other)).toMatchObject({ status: 0 });
-    expect(await agent.monitor(...one)).toMatchObject({ status: 0 });
+    expect(await agent.monitor(...first)).toMatchObject({ status: 0 });
     expect(await agent.stop(...other)).toMatchObject({ status: 0 });
-    expect(await agent.monitor(...one)).toMatchObject({ status: 0 });
+    expect(await agent.monitor(...first)).toMatchObject({ status: 0 });
   });
 });

@@ -9,12 +9,12 @@ import { type AgentLab, RESOURCE_AGENT_CONTRACT, reset } from '../tools/contract
 
 let fake: FakeAgent;
 let agent: PowerFenceAgent;
-let said: string[] = [];
+let output: string[] = [];
 
 beforeEach(async () => {
   fake = await FakeAgent.make();
-  said = [];
-  agent = new PowerFenceAgent({ clock: monotonicClock, log: (line) => void said.push(line) });
+  output = [];
+  agent = new PowerFenceAgent({ clock: monotonicClock, log: (line) => void output.push(line) });
 });
 afterEach(async () => {
   await fake.remove();
@@ -68,7 +68,7 @@ describe('a power fence', () => {
       lease: async () => {},
       undo: async () => {},
       newAgent: () =>
-        new PowerFenceAgent({ clock: monotonicClock, log: (line) => void said.push(line) }),
+        new PowerFenceAgent({ clock: monotonicClock, log: (line) => void output.push(line) }),
       holds: false,
     };
     for (const { run } of CLAUSES) {
@@ -81,7 +81,7 @@ describe('a power fence', () => {
     expect(await agent.start(definition(), context())).toMatchObject({ status: 0 });
     expect(await agent.start(definition(), context())).toMatchObject({ status: 0 });
     expect(await fake.runs()).toEqual(['node1 off', 'node1 status']);
-    expect(said).toEqual(['node1 is off, by level 1']);
+    expect(output).toEqual(['node1 is off, by level 1']);
     expect(await agent.monitor(definition(), context())).toMatchObject({ status: 0 });
     expect(await agent.monitor(definition(), context({ epoch: 6 }))).toMatchObject({ status: 7 });
   });
@@ -150,7 +150,7 @@ describe('a power fence', () => {
     await fake.answers('lies', 'good');
     const outcome = await agent.start(definition({ policy: 'best-effort' }), context());
     expect(outcome).toMatchObject({ status: 0 });
-    expect(said.join()).toContain('the machine is still on');
+    expect(output.join()).toContain('the machine is still on');
   });
 
   it('asks only the devices of that node', async () => {

@@ -129,12 +129,12 @@ describe('what is told of a failure repeats no value:', () => {
       { command: prints('$DATA of $HOLDFAST_RESOURCE') },
       '/srv/db/data of application',
     ],
-  ])('%s', async (_what, parameters, said) => {
+  ])('%s', async (_what, parameters, expected) => {
     holding(`FILED=${SECRET}\nLONG=${SECRET.repeat(20)}\nDATA=/srv/db/data\n`);
     const given = { 'environment-file': path, environment: [`DEFINED=${SECRET}!`] };
     const definition = app({ ...given, readiness: ['command', 'false'], ...parameters });
     const { detail } = await agent.start({ ...definition, startTimeoutMs: 20_000 }, context);
-    expect(detail).toContain(said);
+    expect(detail).toContain(expected);
     expect(detail).not.toContain(SECRET);
   });
 

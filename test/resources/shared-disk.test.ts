@@ -25,7 +25,7 @@ const registered = () => [...target.inspect().registrations.keys()].sort().join(
 
 /** Each node has its number as its epoch. */
 function view(node: number, members: readonly number[] = [1, 2]) {
-  const member = (one: number) => ({ node: one, epoch: one });
+  const member = (number: number) => ({ node: number, epoch: number });
   return { clusterId: 'lab', self: member(node), members: members.map(member), lastEpoch: 2 };
 }
 

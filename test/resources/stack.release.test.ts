@@ -14,7 +14,7 @@ const PACKAGES = {
   udevadm: 'udev',
   'mkfs.btrfs': 'btrfs-progs',
 };
-/** A pattern that picks some of the stories. */
+/** A pattern that picks some of the scenarios. */
 const ONLY = process.env['HOLDFAST_STORIES'] ?? '';
 
 const lab = new KernelLab();

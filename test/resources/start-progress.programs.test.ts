@@ -1,7 +1,7 @@
 /** Where a real program's progress comes from. `test/daemon/slow-application.test.ts` tests the times. */
 import { writeFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { ownWords } from '../../src/resources/programs/own-words.ts';
+import { ownMessage } from '../../src/resources/programs/own-messages.ts';
 import { until } from '../tools/until.ts';
 import { slowProgram } from './support/slow-program.ts';
 
@@ -52,9 +52,9 @@ it.each([
     'FATAL:  the database system is starting up',
   ],
   ['mariadb', '0 [Note] ', 'InnoDB: To recover: 812 pages', '[Warning] Aborted connection 3'],
-] as const)('a refused login is no progress of %s', async (source, level, words, refusal) => {
-  const output = `12:00:00 ${level}${words}\n12:00:01 ${refusal}\n`;
-  expect(await ownWords(source, { cgroup: null, output })).toBe(words);
+] as const)('a refused login is no progress of %s', async (source, level, parts, refusal) => {
+  const output = `12:00:00 ${level}${parts}\n12:00:01 ${refusal}\n`;
+  expect(await ownMessage(source, { cgroup: null, output })).toBe(parts);
 });
 
 it('a program is not killed before its whole stop timeout is over', async () => {

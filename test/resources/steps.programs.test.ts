@@ -15,7 +15,7 @@ let directory = '';
 let agent: StepsAgent;
 
 const newAgent = () => new StepsAgent({ clock, logDirectory: directory });
-const story = () => readFileSync(join(directory, 'story'), 'utf8').trim().split('\n');
+const scenario = () => readFileSync(join(directory, 'story'), 'utf8').trim().split('\n');
 /** Like `ip rule add` and `ip rule del`, each command fails the second time. */
 const steps = (parameters: Record<string, Parameter> = {}) =>
   resource('steps', {
@@ -38,7 +38,7 @@ describe('steps', () => {
     for (const verb of ['start', 'start', 'monitor', 'stop', 'kill'] as const) {
       expect(await agent[verb](steps(), context)).toMatchObject({ status: 0 });
     }
-    expect(story()).toEqual(['start 7', 'stop 7']);
+    expect(scenario()).toEqual(['start 7', 'stop 7']);
   });
 
   it.each([true, false])(
@@ -48,9 +48,9 @@ describe('steps', () => {
       const items = guarded ? agent.teardown(steps(), context) : [];
       await agent.start(steps(), context);
       for (const item of items) await processLab(agent, newAgent, steps()).undo(item);
-      expect(story()).toHaveLength(guarded ? 2 : 1);
+      expect(scenario()).toHaveLength(guarded ? 2 : 1);
       expect(await newAgent().kill(steps(), context)).toMatchObject({ status: 0 });
-      expect(story()).toEqual(['start 7', 'stop 7']);
+      expect(scenario()).toEqual(['start 7', 'stop 7']);
     },
   );
 
@@ -59,7 +59,7 @@ describe('steps', () => {
     symlinkSync('done another-boot', join(directory, 'db/steps-1.log.started'));
     expect(await agent.preflight(steps(), context)).toMatchObject({ status: 0 });
     await agent.start(steps(), context);
-    expect(story()).toEqual(['start 7']);
+    expect(scenario()).toEqual(['start 7']);
   });
 
   it('quote a start that failed, and then forgive the stop command', async () => {
@@ -70,7 +70,7 @@ describe('steps', () => {
       detail: expect.stringMatching(/status 2.*no table/),
     });
     expect(await agent.stop(broken, context)).toMatchObject({ status: 0 });
-    expect(story()).toEqual(['stop 7']);
+    expect(scenario()).toEqual(['stop 7']);
   });
 
   it('stay held if the stop command fails', async () => {

@@ -42,7 +42,9 @@ class Storage {
     const open = async () => {
       const members = async () => paths;
       const disk = new MultipathDisk({
-        ...{ clock, members, identity: 'naa.1' },
+        clock,
+        members,
+        identity: 'naa.1',
         open: async (path) => this.#open(path),
       });
       return Object.assign(disk, { blockDevices: null, probe: async () => ({ durationMs: 0 }) });
@@ -68,7 +70,9 @@ class Storage {
     const timeoutMs = verb === 'monitor' ? DISK.monitorTimeoutMs : DISK.startTimeoutMs;
     return this.timed(
       callAgent(ports, {
-        ...{ type: 'disk', timeoutMs, outer: signal },
+        type: 'disk',
+        timeoutMs,
+        outer: signal,
         work: (agent, signal, renew) =>
           agent[verb](DISK, {
             ...contextOf({ signal }),

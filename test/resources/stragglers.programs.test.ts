@@ -58,7 +58,9 @@ it('the child of a dead main process is frozen with the lease, and thawed', asyn
   await until(async () => (await agent.monitor(definition, context)).status === 7, {
     what: 'it has ended',
   });
-  const step = agent.teardown(definition, context).find((one) => one.kind === 'kill-cgroup');
+  const step = agent
+    .teardown(definition, context)
+    .find((teardown) => teardown.kind === 'kill-cgroup');
   const events = () => textOf(`${step?.path}/cgroup.events`);
   expect(await agent.suspend(definition, context)).toEqual(OK);
   expect(events()).toMatch(/populated 1\s+frozen 1/);

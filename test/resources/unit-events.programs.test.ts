@@ -62,7 +62,9 @@ describe('a unit of systemd, by D-Bus', () => {
     const watching = new AbortController();
     const definition = resource('systemd', { unit: UNIT });
     state('active');
-    agent.watch(definition, contextOf({ signal: watching.signal }), (one) => heard.push(one));
+    agent.watch(definition, contextOf({ signal: watching.signal }), (outcome) =>
+      heard.push(outcome),
+    );
     // The ear needs a moment; until then signals go by.
     await until(
       () => {

@@ -1,7 +1,7 @@
 /** Slow is not dead: which answers of a monitor count at once, which when they last, and which never. */
 import { describe, expect, it } from 'vitest';
 import { NOT_RUNNING, OK, type Outcome } from '../../src/resources/agent.ts';
-import { judge, type Verdict } from '../../src/resources/verdict.ts';
+import { type Health, judge } from '../../src/resources/verdict.ts';
 
 const failed = (code: string): Outcome => ({ status: 1, code, detail: '' });
 const SILENT = failed('MONITOR_TIMED_OUT');
@@ -11,7 +11,7 @@ const BUSY: Outcome = { status: 190, code: 'RESOURCE_BUSY', detail: 'too many cl
 function verdicts(
   answers: readonly Outcome[],
   definition: Parameters<typeof judge>[0] = { type: 'application' },
-): readonly Verdict[] {
+): readonly Health[] {
   let failures = 0;
   return answers.map((answer) => {
     const judged = judge(definition, failures, answer);

@@ -65,8 +65,14 @@ export const EXCEPTIONS: Readonly<Record<string, Readonly<Record<string, number>
 
 /** Their calls come one at a time, and use the threads that belong to no share. Or they come before the node serves. */
 const OUTSIDE_THE_SHARES = [
-  ...['daemon/log/', 'config/', 'daemon/trace/', 'mesh/identity.ts', 'operator/server/socket.ts'],
-  ...['daemon/adapters/production-agents.ts', 'linux/files.ts', 'linux/network/name-lookup.ts'],
+  'daemon/log/',
+  'config/',
+  'daemon/trace/',
+  'mesh/identity.ts',
+  'operator/server/socket.ts',
+  'daemon/adapters/production-agents.ts',
+  'linux/files.ts',
+  'linux/network/name-lookup.ts',
 ];
 
 const IN_MEMORY = /^\/(proc|sys|dev|run)(\/|$)/;
@@ -140,7 +146,7 @@ function unprovenCalls({ path: file, text }: Source): string[] {
     const path = expand(literal ?? constant(name));
     // An open of a device calls its driver.
     const opensDevice = /^(open|readFile|writeFile)Sync/.test(call) && path.startsWith('/dev/');
-    const waits = opensDevice || KERNEL_WAITS.some((one) => one.test(path));
+    const waits = opensDevice || KERNEL_WAITS.some((wait) => wait.test(path));
     return IN_MEMORY.test(path) && !waits ? [] : [call];
   });
 }

@@ -21,5 +21,5 @@ const PURE: readonly string[] = [
 ];
 
 export const isIn = (folders: readonly string[], path: string) =>
-  folders.some((one) => path.startsWith(one));
+  folders.some((folder) => path.startsWith(folder));
 export const isPure = (path: string) => isIn(PURE, path) && !isIn(IMPURE, path);

@@ -3,8 +3,8 @@ import { spawnSync } from 'node:child_process';
 import { expect, it } from 'vitest';
 import { ROOT } from './tiers.ts';
 
-function npmTest(words: readonly string[], wrapper: readonly string[] = []) {
-  const [file = '', ...rest] = [...wrapper, process.execPath, 'test/tools/run.ts', ...words];
+function npmTest(argv: readonly string[], wrapper: readonly string[] = []) {
+  const [file = '', ...rest] = [...wrapper, process.execPath, 'test/tools/run.ts', ...argv];
   return spawnSync(file, rest, { cwd: ROOT, encoding: 'utf8' });
 }
 
@@ -12,9 +12,9 @@ it.each([
   [['unit'], 'There is no tier "unit".'],
   [['--long'], "Unknown option '--long'"],
   [['fast', 'no-such-file'], 'No file of the tier "fast" was chosen.'],
-])('%j is misuse', (words, said) => {
+])('%j is misuse', (words, expected) => {
   const { status, stderr } = npmTest(words);
-  expect(stderr).toContain(said);
+  expect(stderr).toContain(expected);
   expect(stderr).toContain('usage: npm test');
   expect(status).toBe(2);
 });

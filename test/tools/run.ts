@@ -35,7 +35,7 @@ const CONTAINERS = 'test/e2e/containers/';
 const TIED = ['setpriv', '--pdeathsig', 'TERM'];
 
 const bin = (name: string): string => join(ROOT, 'node_modules/.bin', name);
-/** With one thread, tsc needs the least processor time, and leaves the rest to the tests. */
+/** With one thread, tsc needs the least CPU time, and leaves the rest to the tests. */
 const TSC = [bin('tsc'), '--noEmit', '--singleThreaded'];
 const CHECKS: Readonly<Record<string, readonly string[]>> = {
   types: TSC,

@@ -57,8 +57,8 @@ export function filesOf(tier: TierName): readonly string[] {
 }
 
 /** The files whose path has one of the words. Without a word, all files. */
-export function chosen(files: readonly string[], words: readonly string[]): readonly string[] {
-  return files.filter((file) => words.length === 0 || words.some((word) => file.includes(word)));
+export function chosen(files: readonly string[], argv: readonly string[]): readonly string[] {
+  return files.filter((file) => argv.length === 0 || argv.some((word) => file.includes(word)));
 }
 
 export type Counts = { readonly passed: number; readonly failed: number; readonly skipped: number };

@@ -7,8 +7,14 @@ export const GENERATION = 5;
 /** Node `nN`, whose epoch is N. Without a change, it has mounted and recovered. */
 export function member(number: number, change: Partial<VolumeMember> = {}): VolumeMember {
   return {
-    ...{ node: `n${number}`, number, epoch: number, addresses: {} },
-    ...{ status: 'mounted', step: 'recovered', isSuspended: false, wantsToLeave: false },
+    node: `n${number}`,
+    number,
+    epoch: number,
+    addresses: {},
+    status: 'mounted',
+    step: 'recovered',
+    isSuspended: false,
+    wantsToLeave: false,
     failure: null,
     ...change,
   };

@@ -80,7 +80,7 @@ export class LockKernel {
         ? request.verb === 'wait' && MATCHED.every((key) => request[key] === answer.request[key])
         : request.verb !== 'wait';
     const at = this.#unanswered.findIndex(
-      (one) => one.lockspaceId === answer.lockspaceId && fits(one.request),
+      (operation) => operation.lockspaceId === answer.lockspaceId && fits(operation.request),
     );
     if (at >= 0) this.#unanswered.splice(at, 1)[0]?.done(answer);
   }

@@ -32,11 +32,11 @@ class Run {
   }
 
   gets(event: MemberEvent): string {
-    return this.#run.step(event, this.#facts).map(inWords).join(', ');
+    return this.#run.step(event, this.#facts).map(asText).join(', ');
   }
 }
 
-function inWords(effect: MemberEffect): string {
+function asText(effect: MemberEffect): string {
   if (effect.kind === 'suspend') return 'suspend';
   const [word, about] =
     effect.kind === 'call'

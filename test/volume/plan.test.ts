@@ -31,7 +31,7 @@ class VolumeLeader extends Leader {
   }
 
   commit(...volumes: readonly VolumeState[]): void {
-    const byName = volumes.map((one) => [one.definition.volume, one]);
+    const byName = volumes.map((eachVolume) => [eachVolume.definition.volume, eachVolume]);
     this.state = { ...this.state, volumes: Object.fromEntries(byName) };
   }
 
@@ -52,7 +52,7 @@ class VolumeLeader extends Leader {
       since: this.#since,
     });
     [this.#since, this.#nextLookMs] = [since, nextLookMs];
-    return proposals.map(({ command }) => inWords(command));
+    return proposals.map(({ command }) => asText(command));
   }
 
   /** Plans again at each time that a plan asks for. It also looks a moment earlier, when nothing may happen. */
@@ -71,17 +71,18 @@ class VolumeLeader extends Leader {
   }
 }
 
-function inWords(command: Command): string {
+function asText(command: Command): string {
   if (command.kind === 'begin-generation') return `${command.change} ${command.node}`;
   return command.kind === 'order-unmount' ? `unmount ${command.node}` : command.kind;
 }
 
-const leading = (one: VolumeState, seen?: Record<string, Seen>) => new VolumeLeader([one], seen);
+const leading = (state: VolumeState, seen?: Record<string, Seen>) =>
+  new VolumeLeader([state], seen);
 /** n1 and n2 have mounted. */
 const running = (second: Partial<VolumeMember> = {}, change: Partial<VolumeState> = {}) =>
   volume('running', [member(1), member(2, second)], change);
-const another = (one: VolumeState, interconnect = 'net-a'): VolumeState => ({
-  ...one,
+const another = (state: VolumeState, interconnect = 'net-a'): VolumeState => ({
+  ...state,
   definition: aVolume({ volume: 'other', interconnect }),
 });
 
@@ -303,14 +304,14 @@ describe('joins and leaves', () => {
   it.each<[string, (leader: VolumeLeader) => unknown]>([
     [
       'another volume recovers',
-      (one) => one.commit(offered, another(volume('recovering', [member(1)]))),
+      (leader) => leader.commit(offered, another(volume('recovering', [member(1)]))),
     ],
-    ['a command for another volume is under way', (one) => one.inFlight.add('volume:other')],
+    ['a command for another volume is under way', (leader) => leader.inFlight.add('volume:other')],
     [
       'the leader has applied no entry of its term',
-      (one) => Object.assign(one, { appliedOwnTerm: false }),
+      (leader) => Object.assign(leader, { appliedOwnTerm: false }),
     ],
-    ['the daemon of a member is away', (one) => Object.assign(one.seen, { n2: NO_DAEMON })],
+    ['the daemon of a member is away', (leader) => Object.assign(leader.seen, { n2: NO_DAEMON })],
   ])('wait while %s', (_, hinder) => {
     const leader = new VolumeLeader([offered, another(running())]);
     expect(leader.plan()).toEqual(['join n3']);

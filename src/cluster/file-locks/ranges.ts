@@ -10,41 +10,43 @@ export function lockOf({ epoch, number, request }: Asked): HeldLock {
   return { owner, pid, user, start, end, isExclusive, epoch, number };
 }
 
-export function hasSameOwner(one: HeldLock, other: HeldLock): boolean {
-  return one.owner === other.owner && one.epoch === other.epoch;
+export function hasSameOwner(first: HeldLock, other: HeldLock): boolean {
+  return first.owner === other.owner && first.epoch === other.epoch;
 }
 
 export function conflictWith(held: readonly HeldLock[], wanted: HeldLock): HeldLock | undefined {
   return held.find(
-    (one) =>
-      overlap(one, wanted) && (one.isExclusive || wanted.isExclusive) && !hasSameOwner(one, wanted),
+    (heldLock) =>
+      overlap(heldLock, wanted) &&
+      (heldLock.isExclusive || wanted.isExclusive) &&
+      !hasSameOwner(heldLock, wanted),
   );
 }
 
-export function overlap(one: Range, other: Range): boolean {
-  return one.start < other.end && other.start < one.end;
+export function overlap(first: Range, other: Range): boolean {
+  return first.start < other.end && other.start < first.end;
 }
 
 /** Cuts the range out of its owner's locks. */
 export function unlocked(held: readonly HeldLock[], range: HeldLock): HeldLock[] {
-  const rest: HeldLock[] = [];
-  for (const one of held) {
-    const isCut = hasSameOwner(one, range) && overlap(one, range);
-    if (!isCut) rest.push(one);
-    if (isCut && one.start < range.start) rest.push({ ...one, end: range.start });
-    if (isCut && range.end < one.end) rest.push({ ...one, start: range.end });
+  const remaining: HeldLock[] = [];
+  for (const heldLock of held) {
+    const isCut = hasSameOwner(heldLock, range) && overlap(heldLock, range);
+    if (!isCut) remaining.push(heldLock);
+    if (isCut && heldLock.start < range.start) remaining.push({ ...heldLock, end: range.start });
+    if (isCut && range.end < heldLock.end) remaining.push({ ...heldLock, start: range.end });
   }
-  return rest;
+  return remaining;
 }
 
 /** Replaces what the owner held in the range, and merges the lock with its neighbours of the same mode. */
 export function locked(held: readonly HeldLock[], lock: HeldLock): HeldLock[] {
-  const rest = unlocked(held, lock);
-  const alike = rest.filter(
-    (one) => hasSameOwner(one, lock) && one.isExclusive === lock.isExclusive,
+  const remaining = unlocked(held, lock);
+  const alike = remaining.filter(
+    (heldLock) => hasSameOwner(heldLock, lock) && heldLock.isExclusive === lock.isExclusive,
   );
   const left = alike.find(({ end }) => end === lock.start);
   const right = alike.find(({ start }) => start === lock.end);
   const merged = { ...lock, start: (left ?? lock).start, end: (right ?? lock).end };
-  return [...rest.filter((one) => one !== left && one !== right), merged];
+  return [...remaining.filter((heldLock) => heldLock !== left && heldLock !== right), merged];
 }

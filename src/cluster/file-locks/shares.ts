@@ -9,12 +9,12 @@
 import { type HeldLock, LOCK_LIMIT, type LockedFile } from './schema.ts';
 
 /** Alone on a volume, an owner gets 1/2 of the room, a user 3/4, and a member 7/8. */
-const TIMES_THE_FREE_ROOM = { owner: 1, user: 3, member: 7 };
+const TIMES_THE_FREE_CAPACITY = { owner: 1, user: 3, member: 7 };
 /** The grant of a wait may also split a lock. */
-const ROOM_OF_A_WAIT = 2;
+const WEIGHT_OF_A_WAIT = 2;
 
-export function roomUsedBy({ held, waiting, woken }: LockedFile): number {
-  return held.length + ROOM_OF_A_WAIT * (waiting.length + woken.length);
+export function capacityUsedBy({ held, waiting, woken }: LockedFile): number {
+  return held.length + WEIGHT_OF_A_WAIT * (waiting.length + woken.length);
 }
 
 /** Whether the owner of the lock, its user and its member all keep within their shares. */
@@ -23,19 +23,19 @@ export function isWithinShares(files: readonly LockedFile[], lock: HeldLock): bo
   const count = (
     epoch: number,
     { owner, user }: Pick<HeldLock, 'owner' | 'user'>,
-    room: number,
+    weight: number,
   ) => {
-    used.all += room;
-    if (user === lock.user) used.user += room;
-    if (epoch === lock.epoch) used.member += room;
-    if (epoch === lock.epoch && owner === lock.owner) used.owner += room;
+    used.all += weight;
+    if (user === lock.user) used.user += weight;
+    if (epoch === lock.epoch) used.member += weight;
+    if (epoch === lock.epoch && owner === lock.owner) used.owner += weight;
   };
   for (const { held, waiting, woken } of files) {
-    for (const one of held) count(one.epoch, one, 1);
-    for (const one of waiting) count(one.epoch, one.request, ROOM_OF_A_WAIT);
-    for (const one of woken) count(one.epoch, one.request, ROOM_OF_A_WAIT);
+    for (const heldLock of held) count(heldLock.epoch, heldLock, 1);
+    for (const waiter of waiting) count(waiter.epoch, waiter.request, WEIGHT_OF_A_WAIT);
+    for (const waiter of woken) count(waiter.epoch, waiter.request, WEIGHT_OF_A_WAIT);
   }
   const free = LOCK_LIMIT - used.all;
   const parties = ['owner', 'user', 'member'] as const;
-  return parties.every((party) => used[party] <= TIMES_THE_FREE_ROOM[party] * free);
+  return parties.every((party) => used[party] <= TIMES_THE_FREE_CAPACITY[party] * free);
 }

@@ -5,11 +5,11 @@
 import type { Epoch } from '../../lib/ids.ts';
 import { conflictWith, hasSameOwner, lockOf, unlocked, WHOLE_FILE } from './ranges.ts';
 import type { Asked, FileLocks, LockAnswer, LockedFile, LockSession } from './schema.ts';
-import { isWithinShares, roomUsedBy } from './shares.ts';
+import { capacityUsedBy, isWithinShares } from './shares.ts';
 import { pass, withLock, withWoken } from './waiters.ts';
 
 export function sessionOf(locks: FileLocks | undefined, epoch: Epoch): LockSession {
-  const session = locks?.sessions.find((one) => one.epoch === epoch);
+  const session = locks?.sessions.find((candidate) => candidate.epoch === epoch);
   return session ?? { epoch, sequence: 0, answers: [], grants: [] };
 }
 
@@ -23,11 +23,11 @@ export function withRequest(before: FileLocks, asked: Asked): FileLocks {
   const { epoch, request } = asked;
   const { sequence, file: inode } = request;
   if (sequence <= sessionOf(before, epoch).sequence) return before;
-  const known = before.files.find((one) => one.file === inode);
+  const known = before.files.find((candidate) => candidate.file === inode);
   const file = known ?? { file: inode, held: [], waiting: [], woken: [] };
   const [wanted, results] = decide(file, asked);
   const isRefused =
-    roomUsedBy(wanted) > roomUsedBy(file) &&
+    capacityUsedBy(wanted) > capacityUsedBy(file) &&
     !isWithinShares(filesWith(before, wanted), lockOf(asked));
   const after = isRefused || wanted === file ? before : withPass(before, wanted);
   const own = isRefused ? [{ request, result: 'ENOLCK' } as const] : results;
@@ -64,7 +64,7 @@ function decide(file: LockedFile, asked: Asked): readonly [LockedFile, readonly 
   const lock = lockOf(asked);
   const ok = { request, result: 'ok' } as const;
   const ownWaits = () =>
-    [...file.woken, ...file.waiting].filter((one) => hasSameOwner(lockOf(one), lock));
+    [...file.woken, ...file.waiting].filter((waiter) => hasSameOwner(lockOf(waiter), lock));
   switch (request.verb) {
     case 'test': {
       const conflict = conflictWith(held, lock);
@@ -82,16 +82,18 @@ function decide(file: LockedFile, asked: Asked): readonly [LockedFile, readonly 
       const ended = ownWaits();
       const rest = {
         ...withoutWaits(file, ended),
-        held: held.filter((one) => !hasSameOwner(one, lock)),
+        held: held.filter((heldLock) => !hasSameOwner(heldLock, lock)),
       };
       return [
         withWoken(rest, WHOLE_FILE),
-        ended.map((one) => ({ request: one.request, result: 'EINTR' })),
+        ended.map((waiter) => ({ request: waiter.request, result: 'EINTR' })),
       ];
     }
     case 'cancel': {
       const same = ['pid', 'start', 'end', 'isExclusive'] as const;
-      const wait = ownWaits().find((one) => same.every((key) => one.request[key] === request[key]));
+      const wait = ownWaits().find((candidate) =>
+        same.every((key) => candidate.request[key] === request[key]),
+      );
       if (wait === undefined) return [file, [{ request, result: 'ENOENT' }]];
       return [withoutWaits(file, [wait]), [ok]];
     }
@@ -100,7 +102,7 @@ function decide(file: LockedFile, asked: Asked): readonly [LockedFile, readonly 
 
 function withoutWaits(file: LockedFile, waits: readonly Asked[]): LockedFile {
   const ended = new Set(waits);
-  const stays = (one: Asked) => !ended.has(one);
+  const stays = (waiter: Asked) => !ended.has(waiter);
   return { ...file, waiting: file.waiting.filter(stays), woken: file.woken.filter(stays) };
 }
 
@@ -108,10 +110,10 @@ function withoutWaits(file: LockedFile, waits: readonly Asked[]): LockedFile {
 function withPass(before: FileLocks, changed: LockedFile): FileLocks {
   const { file, granted } = pass(changed);
   let locks = { ...before, files: filesWith(before, file) };
-  for (const epoch of new Set(granted.map((one) => one.epoch))) {
+  for (const epoch of new Set(granted.map((waiter) => waiter.epoch))) {
     const session = sessionOf(locks, epoch);
     const grants = granted
-      .filter((one) => one.epoch === epoch)
+      .filter((waiter) => waiter.epoch === epoch)
       .map(({ request }) => ({ request, result: 'ok' }) as const);
     locks = withSession(locks, { ...session, grants: [...session.grants, ...grants] });
   }
@@ -125,7 +127,7 @@ function filesWith({ files }: FileLocks, changed: LockedFile): readonly LockedFi
 }
 
 function isInUse(file: LockedFile): boolean {
-  return roomUsedBy(file) > 0;
+  return capacityUsedBy(file) > 0;
 }
 
 function withSession(locks: FileLocks, session: LockSession): FileLocks {

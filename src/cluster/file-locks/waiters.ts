@@ -12,15 +12,15 @@ const PASS_BUDGET = 8_192;
 
 export function withWoken(file: LockedFile, freed: Range): LockedFile {
   const isFreed = ({ request }: Asked) => overlap(request, freed);
-  const waiting = file.waiting.filter((one) => !isFreed(one));
+  const waiting = file.waiting.filter((waiter) => !isFreed(waiter));
   return { ...file, waiting, woken: [...file.woken, ...file.waiting.filter(isFreed)] };
 }
 
 /** A shared lock that replaces an exclusive one of its owner frees the range for readers. */
 export function withLock(file: LockedFile, lock: HeldLock): LockedFile {
   const after = { ...file, held: locked(file.held, lock) };
-  const isReplaced = (one: HeldLock) =>
-    one.isExclusive && hasSameOwner(one, lock) && overlap(one, lock);
+  const isReplaced = (heldLock: HeldLock) =>
+    heldLock.isExclusive && hasSameOwner(heldLock, lock) && overlap(heldLock, lock);
   return !lock.isExclusive && file.held.some(isReplaced) ? withWoken(after, lock) : after;
 }
 

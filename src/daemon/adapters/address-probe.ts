@@ -9,9 +9,9 @@ export async function probeAddresses(
   { agents, clock, post }: Pick<Ports, 'agents' | 'clock' | 'post'>,
   { context, timeoutMs }: OfKind<Output, 'probe-addresses'>,
 ): Promise<void> {
-  const ask = async (one: ResourceDefinition) =>
-    await agents.get(one.type)?.isAnswered?.(one, context, timeoutMs);
-  const answers = context.resources.map((one) => ask(one).catch(() => true));
+  const ask = async (resource: ResourceDefinition) =>
+    await agents.get(resource.type)?.isAnswered?.(resource, context, timeoutMs);
+  const answers = context.resources.map((resource) => ask(resource).catch(() => true));
   const isAnswered = (await Promise.all(answers)).includes(true);
   if (isAnswered) await clock.after(timeoutMs / 2);
   post({ kind: 'addresses-probed', group: context.group, epoch: context.epoch, isAnswered });

@@ -32,7 +32,7 @@ import { LONGEST_LAPSE_MS } from '../owner/lapse-rule.ts';
 import { LONGEST_DETAIL } from '../owner/resource-report.ts';
 import type { Ports } from '../world.ts';
 import { callAgent, failed } from './call-agent.ts';
-import { blamedOn, waitForRoom, whatIsFull } from './room.ts';
+import { blamedOn, waitForFreeSpace, whatIsFull } from './free-space.ts';
 import { StartHold } from './start-hold.ts';
 import { StorageClock } from './storage-clock.ts';
 import type { Watcher } from './watcher.ts';
@@ -93,7 +93,8 @@ export class Executor {
     const { group, epoch } = action.context;
     const key = `${group}/${definition.name}`;
     const before = this.#attempts.get(key);
-    const interrupts = verb === 'kill' || INTERRUPTS[verb]?.some((one) => one === before?.verb);
+    const interrupts =
+      verb === 'kill' || INTERRUPTS[verb]?.some((actionVerb) => actionVerb === before?.verb);
     if (interrupts) before?.abort.abort(new HoldfastError('ACTION_INTERRUPTED'));
     const ended = Promise.withResolvers<void>();
     const attempt: Attempt = {
@@ -142,7 +143,7 @@ export class Executor {
         epoch: context.epoch,
         action: { verb, resource: definition.name },
         lastedMs: now - askedMs,
-        leftMs: verb === 'repair' || attempt.awaitsRoom ? null : Math.max(0, leftMs),
+        leftMs: verb === 'repair' || attempt.awaitsFreeSpace ? null : Math.max(0, leftMs),
       };
     });
   }
@@ -320,7 +321,7 @@ export class Executor {
   #isCutOff(): boolean {
     const view = this.#ports.node.detection.view(this.#ports.clock.now(), []);
     const others = Object.values(view.nodes).filter(
-      (one) => one.node !== view.self && !one.proofOfDeath,
+      (node) => node.node !== view.self && !node.proofOfDeath,
     );
     return others.length > 0 && !others.some((other) => isHeardBy(view, other));
   }
@@ -328,13 +329,13 @@ export class Executor {
   #progress(attempt: Attempt, renew: (timeoutMs: Millis) => void): (progress: Progress) => void {
     const { group, epoch } = attempt.context;
     let told = '';
-    return ({ withinMs, detail: words = '' }) => {
+    return ({ withinMs, detail: text = '' }) => {
       if (isUrgent(attempt.verb) || attempt.isAbandoned || attempt.abort.signal.aborted) return;
       renew(withinMs);
-      if (words === told) return;
-      told = words;
+      if (text === told) return;
+      told = text;
       // A program's words reach terminals and heartbeats.
-      const detail = words.replace(/[^!-~]+/g, ' ').slice(0, LONGEST_DETAIL);
+      const detail = text.replace(/[^!-~]+/g, ' ').slice(0, LONGEST_DETAIL);
       this.#ports.post({
         kind: 'progress',
         group,
@@ -349,7 +350,7 @@ export class Executor {
   async #work(agent: ResourceAgent, attempt: Attempt, context: ActionContext): Promise<Outcome> {
     const { definition, verb, key } = attempt;
     if (!makes(verb)) return await agent[verb](definition, context);
-    if (attempt.awaitsRoom) await waitForRoom(this.#ports, definition, context);
+    if (attempt.awaitsFreeSpace) await waitForFreeSpace(this.#ports, definition, context);
     const endMaking = this.#beginMaking(key);
     try {
       const { inherited } = attempt;

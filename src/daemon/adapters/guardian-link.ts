@@ -282,7 +282,9 @@ export class GuardianLink {
     const text = JSON.stringify(teardown);
     if (text === guarded.sentTeardown) return;
     guarded.sentTeardown = text;
-    const addresses = teardown.flatMap((one) => (one.kind === 'block-address' ? one.address : []));
+    const addresses = teardown.flatMap((item) =>
+      item.kind === 'block-address' ? item.address : [],
+    );
     const list = { addresses, teardown, secret, publishTo, ...(handover !== null && { handover }) };
     const freeze = guarded.freezes ? this.#freeze(guarded) : this.#inherited.get(group)?.freeze;
     const lapse = { ...grace, ...(freeze !== undefined && { freeze }) };
@@ -311,29 +313,29 @@ export class GuardianLink {
     return TEARDOWN_ORDER.flatMap((wanted) =>
       context.resources
         .filter(({ type }) => classOf({ type }) === wanted)
-        .flatMap((one) => this.#stepsOf(one, context, wanted)),
+        .flatMap((resource) => this.#stepsOf(resource, context, wanted)),
     );
   }
 
   /** Tells the guardian how long a step may take, and whether its failure calls for a reset. */
   #stepsOf(
-    one: ResourceDefinition,
+    resource: ResourceDefinition,
     context: GroupContext,
     kind: ResourceClass,
   ): readonly Teardown[] {
-    const steps = this.#ports.agents.get(one.type)?.teardown(one, context) ?? [];
-    const isFenced = kind === 'application' && needsFencedStorage(one, context.resources);
+    const steps = this.#ports.agents.get(resource.type)?.teardown(resource, context) ?? [];
+    const isFenced = kind === 'application' && needsFencedStorage(resource, context.resources);
     return steps.map((step) => ({
-      ...(step.kind === 'run-command' && { timeoutMs: one.stopTimeoutMs }),
+      ...(step.kind === 'run-command' && { timeoutMs: resource.stopTimeoutMs }),
       ...step,
       ...(isFenced && { isFenced }),
     }));
   }
 
   #write(handover: Handover, context: GroupContext): string {
-    const notes = context.resources.map((one) => [
-      one.name,
-      this.#ports.agents.get(one.type)?.note?.(one, context),
+    const notes = context.resources.map((resource) => [
+      resource.name,
+      this.#ports.agents.get(resource.type)?.note?.(resource, context),
     ]);
     return JSON.stringify({ handover, notes: Object.fromEntries(notes) });
   }

@@ -82,7 +82,7 @@ function patienceMs(condition: GuardianCondition, leaseMs: Millis): Millis {
     // It may wait for a slow packet filter. When the lease is over, a kill can no longer make things worse.
     case 'asleep':
       return Math.max(leaseMs, 3_000);
-    // A new process would need far more of the processor and the disk than this one does.
+    // A new process would need far more of the CPU and the disk than this one does.
     case 'starved':
       return Math.max(3 * leaseMs, 10_000);
     case 'gone':

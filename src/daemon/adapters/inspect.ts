@@ -18,7 +18,7 @@ export async function inspect(
   const { group, resource: name, cursor } = question;
   // Only committed names become a path.
   const resource = groupOf(replica.state, group)?.definition.resources.find(
-    (one) => one.name === name,
+    (candidate) => candidate.name === name,
   );
   if (resource === undefined)
     return { kind: 'failed', detail: `it knows no resource ${name} of ${group}` };

@@ -18,7 +18,7 @@ type MtuWatchOptions = {
   ) => Promise<ReadonlyMap<string, number>>;
 };
 
-const REST_MS: Millis = 15_000;
+const PAUSE_MS: Millis = 15_000;
 const ANSWER_MS: Millis = 1_000;
 /** A network that loses packets of all sizes rarely loses only the large one so often in a row. */
 const LOSSES = 6;
@@ -54,7 +54,7 @@ export class MtuWatch {
     const countOf = (address: string) => this.#losses.get(address)?.count ?? 0;
     while (!signal.aborted) {
       const isSure = [...this.#losses.values()].every(({ count }) => count >= LOSSES);
-      if (isSure) await clock.after(REST_MS, signal);
+      if (isSure) await clock.after(PAUSE_MS, signal);
       const lost = await probe(addresses(), () => clock.after(ANSWER_MS, signal));
       this.#losses = new Map(
         [...lost].map(([address, bytes]) => [address, { bytes, count: countOf(address) + 1 }]),

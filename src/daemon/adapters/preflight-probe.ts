@@ -1,6 +1,6 @@
 /**
  * Asks the agents of a group whether this node could take it over. `owner/preflight.ts` says when.
- * It also ends what would keep this node ineligible for ever: the leftovers of a run, and stray units.
+ * It also ends what would keep this node ineligible forever: the leftovers of a run, and stray units.
  */
 import type { ResourceDefinition } from '../../cluster/definition.ts';
 import { optionalIn } from '../../cluster/edit.ts';
@@ -53,10 +53,14 @@ export class PreflightProbe {
     const warning = code === null ? doubt?.code : undefined;
     const detail = (bar ?? doubt)?.missing?.replace(/[^ -~]/g, '?').slice(-MOST_NAME_BYTES);
     const initiators = this.#context(group)
-      ?.resources.map((one) => this.#ports.agents.get(one.type)?.initiators?.(one) ?? [])
+      ?.resources.map(
+        (resource) => this.#ports.agents.get(resource.type)?.initiators?.(resource) ?? [],
+      )
       .find((names) => names.length > 0);
     this.#ports.post({
-      ...{ kind: 'preflight-checked', group, code },
+      kind: 'preflight-checked',
+      group,
+      code,
       ...(initiators && { initiators }),
       ...(warning && { warning }),
       ...(detail && { detail }),
@@ -154,7 +158,7 @@ export class PreflightProbe {
     return !isLeftAlone && modeOf(state, group) === 'online' && !this.#stop.signal.aborted;
   }
 
-  /** A run gives up after three kills. What it has left behind would keep this node ineligible for ever. */
+  /** A run gives up after three kills. What it has left behind would keep this node ineligible forever. */
   #killLeftovers(group: GroupId): void {
     const context = this.#context(group);
     if (context === null || this.#stop.signal.aborted) return;

@@ -2,7 +2,7 @@
  * Freezes the start of an application while the lease has lapsed, so that a short outage does not end a long recovery.
  * The timeout of the start is paused meanwhile. A start that its agent cannot freeze gets no such time.
  *
- * A start may launch a process at any moment, also into a new control group. So the freeze is repeated.
+ * A start may launch a process at any moment, also into a new cgroup. So the freeze is repeated.
  */
 import type { Clock } from '../../lib/clock.ts';
 import type { Millis } from '../../lib/ids.ts';

@@ -1,5 +1,5 @@
 /**
- * The time of a group's starts and stops. It stands still while the group's storage is stalled, because a program that
+ * The time of a group's starts and stops. It stalls while the group's storage is stalled, because a program that
  * waits for its disk is not late. So no timeout kills a program for a pause of the storage.
  *
  * A stall holds this clock for at most one longest pause, so each timeout still comes.

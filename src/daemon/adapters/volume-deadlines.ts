@@ -60,7 +60,7 @@ export class VolumeDeadlines {
     }
   }
 
-  /** The clock has stood still, so these deadlines come too late. The daemon may not know their volumes yet. */
+  /** The clock has stalled, so these deadlines come too late. The daemon may not know their volumes yet. */
   endInherited(): void {
     for (const last of this.#last.values()) {
       if (last.requestId !== INHERITED) continue;

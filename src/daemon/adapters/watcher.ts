@@ -4,7 +4,7 @@
  *
  * An application that waits for its disk looks like one that hangs, and its probe may notice that first. So after a
  * failed probe, the watcher asks the group's storage. The failure counts only if the storage answers, has not been
- * stalled lately, and is not full (`room.ts`).
+ * stalled lately, and is not full (`free-space.ts`).
  *
  * The watcher reports a broken resource once, and repairs nothing.
  */
@@ -28,7 +28,7 @@ import type { GroupContext, Output } from '../effects.ts';
 import type { OfKind } from '../events.ts';
 import type { Ports } from '../world.ts';
 import { callAgent } from './call-agent.ts';
-import { blamedOn, filesystemsBelow, whatIsFull } from './room.ts';
+import { blamedOn, filesystemsBelow, whatIsFull } from './free-space.ts';
 import { StorageClock } from './storage-clock.ts';
 
 type WatcherPorts = Pick<Ports, 'clock' | 'agents' | 'post'> &
@@ -202,7 +202,8 @@ export class Watcher {
   async #waitsForStorage({ definition, context }: Watch, askedMs: Millis): Promise<boolean> {
     if (classOf(definition) !== 'application') return false;
     const storage = this.#storageUsedBy(context);
-    const hasStalled = () => storage.some((one) => askedMs < one.stalledUntilMs + CATCH_UP_MS);
+    const hasStalled = () =>
+      storage.some((groupContext) => askedMs < groupContext.stalledUntilMs + CATCH_UP_MS);
     if (!hasStalled()) await Promise.all(storage.map(askSoon));
     return hasStalled() || storage.some(({ degraded }) => degraded?.code === 'FILESYSTEM_FULL');
   }
@@ -211,7 +212,7 @@ export class Watcher {
   #storageUsedBy(context: GroupContext): readonly Watch[] {
     const state = this.#ports.node?.replica.state;
     const beside = groupsBeside(context.group, (name) => state && groupOf(state, name)?.definition);
-    return [context, ...beside].flatMap((one) => this.#storageOf(one));
+    return [context, ...beside].flatMap((groupContext) => this.#storageOf(groupContext));
   }
 
   #storageOf({ group, resources }: Pick<GroupContext, 'group' | 'resources'>): readonly Watch[] {

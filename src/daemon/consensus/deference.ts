@@ -20,7 +20,7 @@ import { Part } from '../context.ts';
  */
 export type Stance = 'ask' | 'keep-leases' | 'defer';
 
-/** The other server needs up to three: it must see that the record stands still, and then win an election. */
+/** The other server needs up to three: it must see that the record stalls, and then win an election. */
 const DEFERRED_ELECTION_TIMEOUTS = 6;
 
 type Separation = {
@@ -92,16 +92,18 @@ export class Deference extends Part<
     const signed = this.node.witness.record?.signed;
     if (role !== 'leader' || signed?.term !== term) return false;
     const servers = serversAmong(configuration.voters);
-    return followers.every((one) => !servers.includes(one.node) || one.matchIndex < signed.index);
+    return followers.every(
+      (follower) => !servers.includes(follower.node) || follower.matchIndex < signed.index,
+    );
   }
 
   private mayGoOn({ checkedFromMs, isOtherDown }: Separation): boolean {
     const { config, preflight, groups, raft, replica, volumes } = this.node;
     if (groups.hasAny('starting', 'serving') || groupCount(replica.state) === 0) return true;
-    // An orderly stop ends in a kill without leases. A leader grants them only after a commit in its term.
+    // A graceful stop ends in a kill without leases. A leader grants them only after a commit in its term.
     const grantsLeases = raft.role === 'leader' && replica.appliedTerm === raft.term;
     if (groups.hasAny('stopping') && !grantsLeases) return true;
-    // The other server may be the first to start again. But an unmount in order needs commits, and only a committed
+    // The other server may be the first to start again. But an unmount gracefully needs commits, and only a committed
     // stop spares this machine the power fence.
     if (groups.isLeaving) return !volumes.idle || isPowerTarget(replica.state, config.node);
     if (isOtherDown) return true;

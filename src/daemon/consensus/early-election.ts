@@ -3,7 +3,7 @@
  *
  * - A follower forgets a leader that is dark or proven dead. The voters notice that at different moments. So a voter
  *   that has already refused a pre-vote campaigns at once: the asker is ready to vote.
- * - A node repeats a failed election after a pause that doubles. It begins anew when it reaches another peer.
+ * - A node repeats a failed election after a pause that doubles. It begins again when it reaches another peer.
  *
  * Pre-votes change no term, so none of this can depose a leader.
  */

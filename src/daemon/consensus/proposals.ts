@@ -43,9 +43,9 @@ type Pending = {
 type Submitted = Omit<Pending, 'request' | 'nextTryMs'>;
 
 const MAX_PENDING = 1_024;
-/** An epoch makes a few reports, and no epoch begins while the log stands still. */
+/** An epoch makes a few reports, and no epoch begins while the log stalls. */
 const MAX_BACKLOG = 65_536;
-/** An entry that fits into no frame would block the log for ever. */
+/** An entry that fits into no frame would block the log forever. */
 const MAX_COMMAND_BYTES = 1024 * 1024;
 const MAX_SEEN = 4_096;
 const MAX_DETAIL = 1_000;
@@ -84,10 +84,15 @@ export class Proposals extends Part<'config' | 'incarnation' | 'replica' | 'raft
       case 'turn-ended':
         if (this.idle && this.forwarded.length === 0) return [];
         this.offered.clear();
-        for (const one of this.backlog.splice(0, MAX_PENDING - this.pending.size)) this.add(one);
+        for (const proposal of this.backlog.splice(0, MAX_PENDING - this.pending.size))
+          this.add(proposal);
         return [
-          ...this.forwarded.splice(0).flatMap((one) => this.append(one, now, event.wallMs)),
-          ...[...this.pending.values()].flatMap((one) => this.attempt(one, now, event.wallMs)),
+          ...this.forwarded
+            .splice(0)
+            .flatMap((proposal) => this.append(proposal, now, event.wallMs)),
+          ...[...this.pending.values()].flatMap((proposal) =>
+            this.attempt(proposal, now, event.wallMs),
+          ),
         ];
       case 'proposal-rejected': {
         const request = this.offered.get(event.proposalId);
@@ -129,20 +134,21 @@ export class Proposals extends Part<'config' | 'incarnation' | 'replica' | 'raft
   get nextDeadlineMs(): Millis {
     if (this.backlog.length > 0 && this.pending.size < MAX_PENDING) return 0;
     let next = Infinity;
-    for (const one of this.pending.values()) next = Math.min(next, one.nextTryMs, one.deadlineMs);
+    for (const proposal of this.pending.values())
+      next = Math.min(next, proposal.nextTryMs, proposal.deadlineMs);
     return next;
   }
 
   private submit(submitted: Submitted): Effect[] {
     const { asker, deadlineMs } = submitted;
-    const hasRoom = this.pending.size < MAX_PENDING;
+    const hasCapacity = this.pending.size < MAX_PENDING;
     const isReport = asker.kind === 'owner' && deadlineMs === Infinity;
-    if (isReport && (!hasRoom || this.backlog.length > 0)) {
+    if (isReport && (!hasCapacity || this.backlog.length > 0)) {
       assert(this.backlog.length < MAX_BACKLOG, 'the owners report without end');
       this.backlog.push(submitted);
       return [];
     }
-    if (!hasRoom) return [{ kind: 'settled', asker, outcome: { ok: false, ...TOO_MANY } }];
+    if (!hasCapacity) return [{ kind: 'settled', asker, outcome: { ok: false, ...TOO_MANY } }];
     this.add(submitted);
     return [];
   }

@@ -141,7 +141,9 @@ export class RaftLoop {
 
   /** `unknown`: earlier chunks of this turn have not reached the core yet. */
   snapshotCompletedBy(last: OfKind<RaftMessage, 'snapshot'>): Uint8Array | 'unknown' | null {
-    const waits = this.gathered.some((one) => 'message' in one && one.message.kind === 'snapshot');
+    const waits = this.gathered.some(
+      (event) => 'message' in event && event.message.kind === 'snapshot',
+    );
     return waits ? 'unknown' : this.core.snapshotCompletedBy(last);
   }
 

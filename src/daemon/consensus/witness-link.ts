@@ -224,7 +224,7 @@ export class WitnessLink extends Part<
     const toRaft = { kind: 'raft', event: { kind: 'message', message: reply } } as const;
     if (reply.kind !== 'append-reply') return [toRaft];
     this.engagement?.counted(now);
-    // A lone server whose clock stood still may get no other sign of its pause (P4).
+    // A lone server whose clock stalled may get no other sign of its pause (P4).
     const isDeposed = reply.term > this.node.raft.term;
     return isDeposed
       ? [{ kind: 'isolated', why: 'the witness has elected the other server' }, toRaft]
@@ -262,7 +262,7 @@ export class WitnessLink extends Part<
     const isSettled = configurationIndex <= commitIndex && witnessIn(configuration) === null;
     if (raft.role !== 'leader' || replica.appliedTerm !== raft.term || !isSettled) return false;
     if (record === null) return true;
-    // A deposed leader must spare its successor's record. A restored cluster counts its terms anew.
+    // A deposed leader must spare its successor's record. A restored cluster counts its terms again.
     const creator = this.creatorOf(record);
     return creator === 'removed' || (creator === 'member' && record.creator.term <= raft.term);
   }

@@ -62,14 +62,14 @@ type Term = {
   volumesSince: VolumePlan['since'];
   isAwake: boolean;
   nextLookMs: Millis;
-  restsUntilMs: Millis;
+  pausesUntilMs: Millis;
 };
 
-/** A plan for 1000 groups takes 3 to 20 ms. The leader rests after large plans, so that heartbeats get their turn. */
+/** A plan for 1000 groups takes 3 to 20 ms. The leader pauses after large plans, so that heartbeats get their turn. */
 const MANY_GROUPS = 50;
-const REST_PER_GROUP_MS = 0.2;
-/** A steady leader saves up this many rests, so that a single move or failover waits for none. */
-const SAVED_RESTS = 4;
+const PAUSE_PER_GROUP_MS = 0.2;
+/** A steady leader saves up this many pauses, so that a single move or failover waits for none. */
+const SAVED_PAUSES = 4;
 
 export class Leader extends Part<
   'config' | 'incarnation' | 'replica' | 'raft' | 'witness' | 'detection' | 'ledger' | 'pulse'
@@ -114,14 +114,14 @@ export class Leader extends Part<
       case 'settled':
         return event.term === term.number ? this.settled(term, event) : [];
       case 'turn-ended':
-        return term.isAwake && now >= term.restsUntilMs ? this.plan(term, now, event.wallMs) : [];
+        return term.isAwake && now >= term.pausesUntilMs ? this.plan(term, now, event.wallMs) : [];
     }
   }
 
   get nextDeadlineMs(): Millis {
     const { term } = this;
     if (term === null) return Infinity;
-    return Math.max(term.restsUntilMs, term.isAwake ? 0 : term.nextLookMs);
+    return Math.max(term.pausesUntilMs, term.isAwake ? 0 : term.nextLookMs);
   }
 
   /** For `status`: what each group waits for. */
@@ -186,7 +186,7 @@ export class Leader extends Part<
         volumesSince: new Map(),
         isAwake: true,
         nextLookMs: Infinity,
-        restsUntilMs: 0,
+        pausesUntilMs: 0,
       };
     }
     const campaigns = role === 'pre-candidate' || role === 'candidate';
@@ -256,8 +256,8 @@ export class Leader extends Part<
     }
     const groups = input.focus?.length ?? groupCount(input.state);
     if (groups > MANY_GROUPS) {
-      const restMs = groups * REST_PER_GROUP_MS;
-      term.restsUntilMs = Math.max(term.restsUntilMs, now - SAVED_RESTS * restMs) + restMs;
+      const pauseMs = groups * PAUSE_PER_GROUP_MS;
+      term.pausesUntilMs = Math.max(term.pausesUntilMs, now - SAVED_PAUSES * pauseMs) + pauseMs;
     }
     const againMs = now + soonMs(this.node.config.timeouts);
     term.nextLookMs = Math.min(

@@ -12,7 +12,7 @@
  * The store refuses damaged data and repairs nothing: a node with half of its log could vote twice.
  * After a failed write it refuses every later one, because the state after a failed fsync is unknown.
  *
- * A full disk is the exception: it only delays the batch. The store waits for room, opens the database
+ * A full disk is the exception: it only delays the batch. The store waits for free space, opens the database
  * again with all checks, and writes the whole batch again. LevelDB then copies the old log into new,
  * synced files, so no data depends on the failed write.
  *
@@ -113,7 +113,7 @@ export class LevelLogStore implements LogStore {
     return store;
   }
 
-  /** Reserves room on the disk. From now on a full disk delays a write instead of failing it. */
+  /** Reserves space on the disk. From now on a full disk delays a write instead of failing it. */
   keepReserve(options: Omit<LogReserveOptions, 'directory'>): void {
     this.#reserve = new LogReserve({ ...options, directory: this.#directory });
     void this.#reserve.tend();
@@ -164,7 +164,7 @@ export class LevelLogStore implements LogStore {
     await this.#write(operations, { first: meta.index + 1, last: Math.max(meta.index, last) });
   }
 
-  /** Waits for writes that are under way, but not for room on a full disk. */
+  /** Waits for writes that are under way, but not for free space on a full disk. */
   async close(): Promise<void> {
     this.#reserve?.close();
     await this.#present;

@@ -1,10 +1,10 @@
 /**
- * The reserve: a file that keeps room on the disk for the log. The store deletes it when the disk is full.
+ * The reserve: a file that keeps space on the disk for the log. The store deletes it when the disk is full.
  *
  * If another program fills the disk, the node goes on writing for a while and warns its operator. When the
- * reserve is used up too, the log waits for room.
+ * reserve is used up too, the log waits for free space.
  *
- * Only writing the reserve proves that there is room, because `statfs` ignores quotas. The file holds
+ * Only writing the reserve proves that there is free space, because `statfs` ignores quotas. The file holds
  * random bytes, because some file systems compress.
  */
 import { randomBytes } from 'node:crypto';
@@ -20,14 +20,14 @@ export type LogReserveOptions = {
   readonly directory: string;
   /** Default: `RESERVE_BYTES`. */
   readonly bytes?: number | undefined;
-  /** Called on each change. null, the initial state: the reserve exists, and the disk has room. */
+  /** Called on each change. null, the initial state: the reserve exists, and the disk has free space. */
   readonly changed: (problem: LogProblem | null) => void;
   /** Deletes what matters less than the log. Called while the disk is almost full. Never rejects. */
-  readonly makeRoom?: (freeBytes: number) => Promise<void>;
+  readonly freeUpSpace?: (freeBytes: number) => Promise<void>;
 };
 
 /**
- * LevelDB keeps up to twice 4 MiB in memory, and writes that into tables when it opens a log anew. As much again
+ * LevelDB keeps up to twice 4 MiB in memory, and writes that into tables when it opens a log again. As much again
  * is some ten thousand entries: hours of a quiet cluster, and minutes of a busy one.
  */
 export const RESERVE_BYTES = 16 * 1024 * 1024;
@@ -38,9 +38,9 @@ const NAME = 'RESERVE';
 const PIECE_BYTES = 1024 * 1024;
 const LOOK_EVERY_MS: Millis = 1_000;
 /** An attempt writes as much as the reserve has: with a quota in the way, or no inodes, that must not go on and on. */
-const LONGEST_REST_MS: Millis = 3_600_000;
+const LONGEST_PAUSE_MS: Millis = 3_600_000;
 /** While the log waits for room, its node takes no part in the cluster: there the wear of the disk counts less. */
-const LONGEST_REST_WHILE_FULL_MS: Millis = 60_000;
+const LONGEST_PAUSE_WHILE_FULL_MS: Millis = 60_000;
 
 export class LogReserve {
   readonly #options: LogReserveOptions;
@@ -50,8 +50,8 @@ export class LogReserve {
   #isLaid = false;
   #reported: LogProblem | null = null;
   /** Doubles with each attempt that came to nothing. */
-  #restMs: Millis = LOOK_EVERY_MS;
-  #restsUntilMs: Millis = 0;
+  #pauseMs: Millis = LOOK_EVERY_MS;
+  #pausesUntilMs: Millis = 0;
   readonly #mutex = new KeyedMutex();
 
   constructor(options: LogReserveOptions) {
@@ -60,7 +60,7 @@ export class LogReserve {
     this.#path = join(options.directory, NAME);
   }
 
-  /** Lays the reserve, now and whenever it is missing and there is room for it, until `close`. */
+  /** Lays the reserve, now and whenever it is missing and there is free space for it, until `close`. */
   async tend(): Promise<void> {
     while (!this.#stop.signal.aborted) {
       await this.#mutex.run(NAME, () => this.#look());
@@ -69,7 +69,7 @@ export class LogReserve {
   }
 
   /**
-   * After a write that found the disk full: does `work` in the room of the reserve, or waits until there is
+   * After a write that found the disk full: does `work` in the space of the reserve, or waits until there is
    * room. Repeats this while `work` finds the disk full.
    * @throws any other error of `work`; the reason of the abort when the reserve is closed meanwhile
    */
@@ -77,20 +77,20 @@ export class LogReserve {
     await this.#mutex.run(NAME, async () => {
       for (;;) {
         try {
-          await this.#makeRoom();
+          await this.#freeUpSpace();
           await this.#release();
           await work();
-          this.#restMs = LOOK_EVERY_MS;
+          this.#pauseMs = LOOK_EVERY_MS;
           this.#report('DATA_DISK_LOW');
           return;
         } catch (error) {
           if (!isDiskFull(error)) throw error;
         }
         this.#report('DATA_DISK_FULL');
-        this.#rest();
+        this.#backOff();
         while (!this.#isLaid) {
           await this.#pause();
-          await this.#makeRoom();
+          await this.#freeUpSpace();
           await this.#lay();
         }
       }
@@ -103,28 +103,28 @@ export class LogReserve {
   }
 
   async #look(): Promise<void> {
-    if (this.#reported === 'DATA_DISK_LOW') await this.#makeRoom();
+    if (this.#reported === 'DATA_DISK_LOW') await this.#freeUpSpace();
     if (!this.#isLaid) await this.#lay();
-    if (this.#isLaid) this.#restMs = LOOK_EVERY_MS;
-    // Hysteresis: free room that varies around the limit causes only one warning.
+    if (this.#isLaid) this.#pauseMs = LOOK_EVERY_MS;
+    // Hysteresis: free space that varies around the limit causes only one warning.
     const wasLow = this.#reported === 'DATA_DISK_LOW';
     const { freeBytes, used } = await this.#space();
-    const hasRoom = this.#isLaid && freeBytes >= (wasLow ? 2 : 1) * this.#bytes;
-    const isLow = !hasRoom || used >= USED.low - (wasLow ? USED.hysteresis : 0);
+    const hasFreeSpace = this.#isLaid && freeBytes >= (wasLow ? 2 : 1) * this.#bytes;
+    const isLow = !hasFreeSpace || used >= USED.low - (wasLow ? USED.hysteresis : 0);
     const isFilling = used >= USED.filling - (this.#reported === null ? 0 : USED.hysteresis);
     if (isLow) this.#report('DATA_DISK_LOW');
     else this.#report(isFilling ? 'DATA_DISK_FILLING' : null);
   }
 
-  async #makeRoom(): Promise<void> {
-    await this.#options.makeRoom?.((await this.#space()).freeBytes);
+  async #freeUpSpace(): Promise<void> {
+    await this.#options.freeUpSpace?.((await this.#space()).freeBytes);
   }
 
-  /** Writes the reserve, if as much room remains for other programs. */
+  /** Writes the reserve, if as much space remains for other programs. */
   async #lay(): Promise<void> {
     const found = await stat(this.#path).catch(() => null);
     this.#isLaid = found?.size === this.#bytes;
-    if (this.#isLaid || monotonicClock.now() < this.#restsUntilMs) return;
+    if (this.#isLaid || monotonicClock.now() < this.#pausesUntilMs) return;
     if ((await this.#space()).freeBytes < 2 * this.#bytes) return;
     try {
       await using file = await open(this.#path, 'w', 0o600);
@@ -134,17 +134,20 @@ export class LogReserve {
       }
       this.#isLaid = true;
     } catch {
-      // Another program took the room, or there is a quota.
+      // Another program took the space, or there is a quota.
       await this.#release().catch(() => undefined);
-      this.#rest();
+      this.#backOff();
     }
   }
 
-  #rest(): void {
+  #backOff(): void {
     const isFull = this.#reported === 'DATA_DISK_FULL';
-    const restMs = Math.min(this.#restMs, isFull ? LONGEST_REST_WHILE_FULL_MS : LONGEST_REST_MS);
-    this.#restsUntilMs = monotonicClock.now() + restMs;
-    this.#restMs = 2 * restMs;
+    const pauseMs = Math.min(
+      this.#pauseMs,
+      isFull ? LONGEST_PAUSE_WHILE_FULL_MS : LONGEST_PAUSE_MS,
+    );
+    this.#pausesUntilMs = monotonicClock.now() + pauseMs;
+    this.#pauseMs = 2 * pauseMs;
   }
 
   async #release(): Promise<void> {
@@ -152,7 +155,7 @@ export class LogReserve {
     await releaseReserve(this.#options.directory);
   }
 
-  /** `used` is the share that df(1) shows. A disk that gives no answer has no room. */
+  /** `used` is the share that df(1) shows. A disk that gives no answer has no free space. */
   async #space(): Promise<{ readonly freeBytes: number; readonly used: number }> {
     const found = await statfs(this.#options.directory).catch(() => null);
     if (found === null) return { freeBytes: 0, used: 1 };
@@ -171,7 +174,7 @@ export class LogReserve {
   }
 }
 
-/** Synced, since some file systems give the room away only then. No reserve: nothing happens. */
+/** Synced, since some file systems give the space away only then. No reserve: nothing happens. */
 export async function releaseReserve(directory: string): Promise<void> {
   await rm(join(directory, NAME), { force: true });
   await syncPath(directory);

@@ -2,7 +2,7 @@
  * Opens a LevelDB database, unless it has lost data.
  *
  * LevelDB prefers an empty database to an error. It drops the records behind a damaged one, ignores a
- * missing log, and begins anew if its file CURRENT is missing. This file checks for all three before
+ * missing log, and begins again if its file CURRENT is missing. This file checks for all three before
  * LevelDB touches the directory, so a refusal changes nothing.
  */
 import { mkdir, open, readdir, readFile } from 'node:fs/promises';

@@ -1,13 +1,13 @@
 /**
  * An inherited group runs through an ordinary start, in which each resource is adopted instead of started. Until that
  * is complete, the agents cannot freeze or stop all that runs. So any trouble fails the adoption, and the guardian
- * tears the group down. An orderly stop waits.
+ * tears the group down. A graceful stop waits.
  *
- * An application that has only ended is no such trouble, because its agent knows its control group. It is restarted
+ * An application that has only ended is no such trouble, because its agent knows its cgroup. It is restarted
  * in place once the adoption is complete.
  *
  * A lapse is no such trouble if the guardian can freeze the group. The adoption then waits for a grant. After that,
- * it starts the addresses anew, and resumes each application that it has adopted.
+ * it starts the addresses again, and resumes each application that it has adopted.
  */
 
 import { classOf } from '../../resources/manifests.ts';
@@ -29,7 +29,7 @@ export function judgeAdoption(
   resources: readonly RunResource[],
   freeze: InheritedFreeze,
 ): RunEvent | { readonly kind: 'failed'; readonly why: string } {
-  // The run stops such a resource, and starts it anew.
+  // The run stops such a resource, and starts it again.
   const isSpared = (resource: string) =>
     resources.some(({ name, isDispensable }) => name === resource && isDispensable);
   switch (event.kind) {
@@ -44,7 +44,7 @@ export function judgeAdoption(
       const ok =
         end.ok ||
         end.code === 'APPLICATION_EXITED' ||
-        resources.some((one) => one.name === resource && mayBeDown(one));
+        resources.some((runResource) => runResource.name === resource && mayBeDown(runResource));
       const isFrozen =
         freeze === 'frozen' &&
         resources.some((known) => known.name === resource && isApplication(known));

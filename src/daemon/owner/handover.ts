@@ -28,7 +28,7 @@ export const handoverSchema = z.object({
   awaitsDaemon: z.boolean(),
   /** The deadlines that the guardian holds may come from an extension. */
   isExtended: z.boolean(),
-  /** An address is being repaired. The next daemon has the group frozen, and starts the addresses anew. */
+  /** An address is being repaired. The next daemon has the group frozen, and starts the addresses again. */
   isRepairing: z.literal(true).optional(),
   /** The resources without which the group serves, and those of them that are down. Missing: none. */
   dispensable: list(name).optional(),

@@ -71,7 +71,7 @@ export class LateStops extends Part<'config' | 'bootId' | 'replica' | 'groups' |
     if (verdict.atMs <= (this.endedMs.get(group) ?? -Infinity)) return false;
     // `stopped` also ends the wait for the lease. The preflight check of a real address proves that it is gone.
     return resources.every(
-      (one) => MANIFESTS.get(one.type)?.provesStop ?? classOf(one) !== 'application',
+      (resource) => MANIFESTS.get(resource.type)?.provesStop ?? classOf(resource) !== 'application',
     );
   }
 }

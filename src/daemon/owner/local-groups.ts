@@ -85,7 +85,7 @@ export class LocalGroups extends Part<
       case 'group-ended':
         return this.reconcile(event.group, now);
       case 'heartbeat':
-        // A peer runs a newer epoch. A machine whose clock stood still may have no other sign of its pause.
+        // A peer runs a newer epoch. A machine whose clock stalled may have no other sign of its pause.
         return runsIn(event.heartbeat).flatMap(({ group, epoch }) => {
           const isNewer = epoch > (this.owned(group)?.run.epoch ?? Infinity);
           return isNewer ? this.tell(group, { kind: 'superseded' }, now) : [];

@@ -121,7 +121,7 @@ export class OwnedGroup extends Part<keyof Node> {
   private awaitsDaemon: boolean;
   /** What the guardian was told last. */
   private handover: Handover | null = null;
-  /** `stopping`: an orderly stop waits for the end of the adoption. Null: none, or it has succeeded. */
+  /** `stopping`: a graceful stop waits for the end of the adoption. Null: none, or it has succeeded. */
   private adoption: 'running' | 'stopping' | 'failed' | null = null;
   private readonly afterAdoption: RunEvent[] = [];
   private inheritedFreeze: InheritedFreeze = 'impossible';
@@ -459,7 +459,7 @@ export class OwnedGroup extends Part<keyof Node> {
     this.stepRun({ kind: 'stop' }, now);
   }
 
-  /** A dark owner whose daemon stands still does not fall silent. Its kernel then answers for the address. */
+  /** A dark owner whose daemon stalls does not fall silent. Its kernel then answers for the address. */
   private probeAddresses(): void {
     if (this.shortWaitEndMs === null || this.run.mayBeSeen || !this.run.runs) return;
     const timeoutMs = this.node.config.timeouts.shortWaitMs / 2;
@@ -648,7 +648,7 @@ export class OwnedGroup extends Part<keyof Node> {
   }
 
   private updateReport(): void {
-    const byName = new Map(this.run.resources().map((one) => [one.name, one]));
+    const byName = new Map(this.run.resources().map((resource) => [resource.name, resource]));
     // A group that stops takes no new resource.
     const absent = { type: '', state: 'stopped', code: null, unmanaged: false } as const;
     const resources = this.reportedNames.map((name) => byName.get(name) ?? { name, ...absent });

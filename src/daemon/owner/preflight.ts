@@ -13,7 +13,7 @@ import type { GroupState } from '../../cluster/state.ts';
 import { isEqual } from '../../lib/equal.ts';
 import type { GroupId, Millis } from '../../lib/ids.ts';
 import { valuesAt } from '../../lib/map.ts';
-import { type Check, Part, type Verdict } from '../context.ts';
+import { type Check, Part, type PreflightResult } from '../context.ts';
 import { type Effect, report } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
 import { isNewcomer } from '../peers/admission.ts';
@@ -26,13 +26,13 @@ export type PreflightEvent =
 export const CHECKED_AT_ONCE = 50;
 
 export class Preflight extends Part<'config' | 'replica' | 'raft' | 'witness' | 'groups'> {
-  private readonly known = new Map<GroupId, Verdict>();
+  private readonly known = new Map<GroupId, PreflightResult>();
   private readonly checking = new Map<GroupId, Check>();
   /**
    * Verdicts of STATE_ROLLED_BACK that are held back. A new owner's key can reach the disk before its
    * `assign` reaches this node.
    */
-  private readonly doubted = new Map<GroupId, Verdict & { readonly untilMs: Millis }>();
+  private readonly doubted = new Map<GroupId, PreflightResult & { readonly untilMs: Millis }>();
   /** These outlive a verdict, because the standbys compare theirs with the owner's. */
   private readonly accounts = new Map<GroupId, number>();
   /** The groups that the current round has not reached yet. */
@@ -82,7 +82,7 @@ export class Preflight extends Part<'config' | 'replica' | 'raft' | 'witness' | 
   }
 
   /** `only`: leaves the other groups out. */
-  verdicts(only?: readonly GroupId[]): readonly Verdict[] {
+  verdicts(only?: readonly GroupId[]): readonly PreflightResult[] {
     const verdicts = valuesAt(this.known, only);
     return this.guardian === 'answering' ? verdicts : verdicts.map(withoutGuardian);
   }
@@ -146,7 +146,7 @@ export class Preflight extends Part<'config' | 'replica' | 'raft' | 'witness' | 
   }
 
   /** The group may have been redefined, deleted or assigned to this node during the check. */
-  private accept(verdict: Verdict, now: Millis, isNews = false): Effect[] {
+  private accept(verdict: PreflightResult, now: Millis, isNews = false): Effect[] {
     const { group, revision } = verdict;
     if (revision !== this.revisionToCheck(group)) return this.check(group, now);
     const before = this.known.get(group);
@@ -186,7 +186,7 @@ export class Preflight extends Part<'config' | 'replica' | 'raft' | 'witness' | 
   }
 }
 
-function withoutGuardian(verdict: Verdict): Verdict {
+function withoutGuardian(verdict: PreflightResult): PreflightResult {
   const { detail: _, ...check } = verdict;
   return verdict.eligible ? { ...check, eligible: false, code: 'GUARDIAN_SILENT' } : verdict;
 }

@@ -13,8 +13,19 @@ import { isStorage } from '../../resources/verdict.ts';
 
 /** A heartbeat carries positions in this list. So add new states at the end. */
 const STATES = [
-  ...['started', 'degraded', 'stopped', 'preparing', 'prepared', 'starting'],
-  ...['suspending', 'suspended', 'resuming', 'stopping', 'killing', 'failed', 'repairing'],
+  'started',
+  'degraded',
+  'stopped',
+  'preparing',
+  'prepared',
+  'starting',
+  'suspending',
+  'suspended',
+  'resuming',
+  'stopping',
+  'killing',
+  'failed',
+  'repairing',
 ];
 /** With these limits, the reports of a hundred groups fit into one heartbeat. */
 const MAX = { states: 128, codes: 2, codeLength: 40 };
@@ -45,24 +56,24 @@ export function reportOn(
   health: ReadonlyMap<string, Health>,
   neededMs: ReadonlyMap<string, Millis>,
 ): ResourceReport {
-  const conditions = resources.map((one) => {
-    if (one.failure !== undefined && one.state !== 'started') {
-      const words = one.failure.detail.replace(/[^ -~]+/g, ' ');
-      return { state: 'failed', code: one.failure.code, warning: words || undefined };
+  const conditions = resources.map((resource) => {
+    if (resource.failure !== undefined && resource.state !== 'started') {
+      const text = resource.failure.detail.replace(/[^ -~]+/g, ' ');
+      return { state: 'failed', code: resource.failure.code, warning: text || undefined };
     }
-    if (one.isProving) return { state: 'started', code: null };
-    const { code = null, detail = '' } = health.get(one.name) ?? {};
+    if (resource.isProving) return { state: 'started', code: null };
+    const { code = null, detail = '' } = health.get(resource.name) ?? {};
     const warning = WARNING.exec(detail)?.[1]?.replace(/[^ -~]/g, '?');
     if (code !== null) return { state: 'degraded', code, warning };
-    const tookMs = neededMs.get(one.name);
-    if (tookMs === undefined || one.state !== 'started') return one;
+    const tookMs = neededMs.get(resource.name);
+    if (tookMs === undefined || resource.state !== 'started') return resource;
     return { state: 'degraded', code: 'START_TIMEOUT_SHORT', detail: timeThatSuffices(tookMs) };
   });
   const stalled = resources.filter(
-    (one) =>
-      !one.unmanaged &&
-      !one.isDispensable &&
-      (health.get(one.name)?.isStalled || isSlowTakeover(one)),
+    (resource) =>
+      !resource.unmanaged &&
+      !resource.isDispensable &&
+      (health.get(resource.name)?.isStalled || isSlowTakeover(resource)),
   );
   const lacksLink = resources.some(({ state }) => state === 'repairing');
   const cause = stalled.some(isStorage) ? 'storage' : lacksLink ? 'link' : 'gateway';
@@ -95,10 +106,11 @@ export function packResources(resources: readonly Reported[]): Pick<LocalGroup, 
     code === null || state === 'started' ? [] : [{ at, code: code.slice(0, MAX.codeLength) }],
   );
   // A warning may last for months, so it must not hide the news of another resource.
-  const isAlone = codes.length === 1 && resources.every((one) => one.detail === undefined);
+  const isAlone =
+    codes.length === 1 && resources.every((resource) => resource.detail === undefined);
   const [note] = resources.flatMap(({ detail, warning }, at) => {
-    const words = detail ?? (isAlone ? warning : undefined);
-    return words === undefined ? [] : { at, detail: shortened(words, LONGEST_DETAIL) };
+    const text = detail ?? (isAlone ? warning : undefined);
+    return text === undefined ? [] : { at, detail: shortened(text, LONGEST_DETAIL) };
   });
   if (note === undefined) return { resources: { states, codes: codes.slice(0, MAX.codes) } };
   // The note takes its room from the other fields.
@@ -115,7 +127,7 @@ export function unpackResource(report: LocalGroup | null, at: number): Condition
     return { state: report?.state === 'serving' ? 'started' : 'unknown', code: null };
   }
   const { states, codes, note } = report.resources;
-  const code = codes.find((one) => one.at === at)?.code ?? null;
+  const code = codes.find((candidate) => candidate.at === at)?.code ?? null;
   return {
     state: STATES[states[at] ?? -1] ?? 'unknown',
     code,

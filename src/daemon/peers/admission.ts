@@ -38,19 +38,19 @@ export function admitted(question: AdmissionQuestion): readonly Member[] {
   if (question.isNewcomer) {
     return [
       ...bootstrap,
-      ...committed.filter((one) => !bootstrap.some(({ node }) => node === one.node)),
+      ...committed.filter((member) => !bootstrap.some(({ node }) => node === member.node)),
     ];
   }
   const counted = membersOf(configuration);
   const young = !state.usedNames.includes(self);
   const unknown = ({ node, peerId }: Member): boolean =>
     memberOf(state, node) === null && !isRemovedKey(state, peerId);
-  const vouched = logged.filter((one) => unknown(one) && counted.includes(one.node));
+  const vouched = logged.filter((member) => unknown(member) && counted.includes(member.node));
   const listed = bootstrap.filter(
-    (one) =>
-      unknown(one) &&
-      (counted.includes(one.node) || (young && !state.usedNames.includes(one.node))) &&
-      !vouched.some(({ node }) => node === one.node),
+    (member) =>
+      unknown(member) &&
+      (counted.includes(member.node) || (young && !state.usedNames.includes(member.node))) &&
+      !vouched.some(({ node }) => node === member.node),
   );
   return [...committed, ...vouched, ...listed];
 }
@@ -62,13 +62,13 @@ export function isNewcomer(
   logged: readonly Member[],
 ): boolean {
   if (invited !== true) return false;
-  const peerId = members.find((one) => one.node === node)?.peerId ?? '';
-  if (logged.some((one) => one.peerId === peerId)) return false;
+  const peerId = members.find((member) => member.node === node)?.peerId ?? '';
+  if (logged.some((member) => member.peerId === peerId)) return false;
   return memberOf(state, node)?.member.peerId !== peerId && !isRemovedKey(state, peerId);
 }
 
 function isRemovedKey({ removed }: ClusterState, peerId: string): boolean {
-  return removed.some((one) => one.peerId === peerId);
+  return removed.some((former) => former.peerId === peerId);
 }
 
 /** The members that these entries admit, committed or not. The last entry for a name wins. */

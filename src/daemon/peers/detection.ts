@@ -57,7 +57,9 @@ export class Detection extends Part<keyof Node> {
     }
     const { effects, nextDeadlineMs } = this.detector.step(event, now);
     this.nextDeadlineMs = nextDeadlineMs;
-    return effects.flatMap((one) => (one.kind === 'node-changed' ? [lineAbout(one), one] : one));
+    return effects.flatMap((stall) =>
+      stall.kind === 'node-changed' ? [lineAbout(stall), stall] : stall,
+    );
   }
 
   /** All nodes, this one included. `only`: their reports leave the other groups out. */
@@ -78,8 +80,8 @@ export class Detection extends Part<keyof Node> {
     const view = this.detector.view(now, []);
     const seen = view.nodes[leader];
     if (seen === undefined || isHeardBy(view, seen)) return {};
-    const stalled = this.node.groups.states().filter((one) => one.stalled !== undefined);
-    return { stalled: stalled.slice(0, MOST_STALLED).map(({ resources: _, ...one }) => one) };
+    const stalled = this.node.groups.states().filter((stall) => stall.stalled !== undefined);
+    return { stalled: stalled.slice(0, MOST_STALLED).map(({ resources: _, ...stall }) => stall) };
   }
 
   incarnationOf(node: NodeId): number | null {

@@ -45,7 +45,7 @@ export class ExtensionExpiry extends Part<
   step(event: ExpiryEvent, now: Millis): readonly Effect[] {
     switch (event.kind) {
       case 'deadline':
-        return [...this.endOverdue(now), ...this.noteRests(now)];
+        return [...this.endOverdue(now), ...this.noteRemainders(now)];
       case 'preflight-checked':
         return this.vacate(event.group, event.code === null);
       default: {
@@ -68,7 +68,7 @@ export class ExtensionExpiry extends Part<
     const { id, purpose, forMs, leftMs = forMs } = extension;
     const lastsMs = leftMs * (1 + 2 * this.node.config.timeouts.clockDrift) + EPSILON_MS;
     const endsMs = now + lastsMs;
-    const known = this.all.find((one) => one.node === node);
+    const known = this.all.find((candidate) => candidate.node === node);
     if (known?.id === id) {
       return known.endsMs === Infinity || known.endsMs <= endsMs ? known : { ...known, endsMs };
     }
@@ -78,7 +78,7 @@ export class ExtensionExpiry extends Part<
   }
 
   /** One entry serves all extensions. A note that is lost only makes a new daemon wait longer. */
-  private noteRests(now: Millis): Effect[] {
+  private noteRemainders(now: Millis): Effect[] {
     const { all } = this;
     if (all.every(({ noteAtMs }) => now < noteAtMs)) return [];
     for (const known of all) known.noteAtMs = now + known.noteEveryMs;

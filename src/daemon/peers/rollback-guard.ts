@@ -1,5 +1,5 @@
 /**
- * Keeps a node out of Raft if it has lost writes. Its disk was put back, or a copy of it ran elsewhere.
+ * Keeps a node out of Raft if it has lost writes. Its disk was rolled back, or a copy of it ran elsewhere.
  * Such a node could vote twice, or elect a leader that lacks a committed entry (Raft §5.1).
  *
  * Each daemon signs a *watermark*: its incarnation, and how far its log is durable. Heartbeats spread the watermarks,
@@ -39,8 +39,8 @@ export function placeAfter(
   return isBeyond(place, before) ? place : before;
 }
 
-export function isBeyond(one: Place, other: Place): boolean {
-  return one.term === other.term ? one.index > other.index : one.term > other.term;
+export function isBeyond(first: Place, other: Place): boolean {
+  return first.term === other.term ? first.index > other.index : first.term > other.term;
 }
 
 /** News travels in the heartbeats of two intervals. Every 32nd heartbeat repeats it. */

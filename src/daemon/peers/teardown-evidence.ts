@@ -44,7 +44,9 @@ export function provenOwner(
   { config, replica }: Context<'config' | 'replica'>,
   { clusterId, group, epoch, secret }: GuardianEvidence,
 ): NodeId | null {
-  const unfinished = groupOf(replica.state, group)?.unfinished.find((one) => one.epoch === epoch);
+  const unfinished = groupOf(replica.state, group)?.unfinished.find(
+    (ownership) => ownership.epoch === epoch,
+  );
   if (clusterId !== config.clusterId || unfinished === undefined) return null;
   return unfinished.secretHash === hashOfSecret(secret) ? unfinished.node : null;
 }

@@ -82,23 +82,77 @@ import type { Mask } from './mask.ts';
 
 /** Every class that a driver may hold. Such a class has no `#private` member, and stores no function. */
 const CLASSES: Readonly<Record<string, { readonly prototype: object }>> = {
-  ...{ Driver, SeededRandom, Proposals, Reads, Replica, RaftLoop, EntryCheck, LockRelay },
-  ...{ RaftCore, RaftLog, ConfigurationHistory, Outbox, Progress, WriteQueue },
-  ...{ Members, TeardownEvidence, HeartbeatSender, GroupStatusSender, GroupStatusReceiver },
-  ...{ Detection, FailureDetector, PeerWatch, LinkWatch, PeerClock, ClockCheck },
-  ...{ Leader, LeaseGranter, LeaseLedger, MembershipReconciler, CatchUp, GroupAges, NodeAges },
+  Driver,
+  SeededRandom,
+  Proposals,
+  Reads,
+  Replica,
+  RaftLoop,
+  EntryCheck,
+  LockRelay,
+  RaftCore,
+  RaftLog,
+  ConfigurationHistory,
+  Outbox,
+  Progress,
+  WriteQueue,
+  Members,
+  TeardownEvidence,
+  HeartbeatSender,
+  GroupStatusSender,
+  GroupStatusReceiver,
+  Detection,
+  FailureDetector,
+  PeerWatch,
+  LinkWatch,
+  PeerClock,
+  ClockCheck,
+  Leader,
+  LeaseGranter,
+  LeaseLedger,
+  MembershipReconciler,
+  CatchUp,
+  GroupAges,
+  NodeAges,
   StallAges,
-  ...{ LocalGroups, OwnedGroup, PlannedStop, GroupRun, Slots, NodeLease, LeaseHolder, Preflight },
+  LocalGroups,
+  OwnedGroup,
+  PlannedStop,
+  GroupRun,
+  Slots,
+  NodeLease,
+  LeaseHolder,
+  Preflight,
   LapseRecord,
   MajorityWatch,
   ReachReport,
   LeaseLength,
   OpenRenewals,
-  ...{ Kills, RepairBudget, GroupChanges, Restart, RollbackGuard },
-  ...{ WitnessLink, WitnessProxy, Engagement, Isolation, Deference, LeaderPlacement },
-  ...{ LocalVolumes, Membership, MemberRun, BootReport, LateStops, Reannouncer },
-  ...{ OwnerExtension, ExtensionExpiry, Focus },
-  ...{ Settings, TimeoutsChanger, PulseWatch, DarkPoll, EarlyElection },
+  Kills,
+  RepairBudget,
+  GroupChanges,
+  Restart,
+  RollbackGuard,
+  WitnessLink,
+  WitnessProxy,
+  Engagement,
+  Isolation,
+  Deference,
+  LeaderPlacement,
+  LocalVolumes,
+  Membership,
+  MemberRun,
+  BootReport,
+  LateStops,
+  Reannouncer,
+  OwnerExtension,
+  ExtensionExpiry,
+  Focus,
+  Settings,
+  TimeoutsChanger,
+  PulseWatch,
+  DarkPoll,
+  EarlyElection,
   PulseOwner,
   PulseVoter,
   Object,
@@ -122,7 +176,7 @@ export function toImage(value: unknown, mask: Mask, shared?: Map<object, number>
   if (value instanceof Uint8Array) return { $: 'bytes', of: mask.bytes(value) };
   if (shared?.has(value)) return { $: 'same', of: shared.get(value) };
   shared?.set(value, shared.size);
-  const inner = (one: unknown): unknown => toImage(one, mask, shared);
+  const inner = (child: unknown): unknown => toImage(child, mask, shared);
   if (Array.isArray(value)) return value.map(inner);
   if (value instanceof Set) return { $: 'set', of: Array.from(value, inner) };
   if (value instanceof Map) return { $: 'map', of: Array.from(value, (pair) => pair.map(inner)) };
@@ -136,7 +190,7 @@ export function toImage(value: unknown, mask: Mask, shared?: Map<object, number>
 /** The inverse of `toImage`. It runs no constructor. It throws if the value is no image. */
 export function fromImage(image: unknown, shared: object[] = []): unknown {
   if (typeof image !== 'object' || image === null) return image;
-  const inner = (one: unknown): unknown => fromImage(one, shared);
+  const inner = (value: unknown): unknown => fromImage(value, shared);
   const numbered = <T extends object>(object: T): T => {
     shared.push(object);
     return object;
@@ -156,18 +210,18 @@ export function fromImage(image: unknown, shared: object[] = []): unknown {
       return Object.assign(numbered([]), (of as unknown[]).map(inner));
     case 'set': {
       const set = numbered(new Set());
-      for (const one of of as unknown[]) set.add(inner(one));
+      for (const value of of as unknown[]) set.add(inner(value));
       return set;
     }
     case 'map': {
       const map = numbered(new Map());
-      for (const [key, one] of of as unknown[][]) map.set(inner(key), inner(one));
+      for (const [key, value] of of as unknown[][]) map.set(inner(key), inner(value));
       return map;
     }
     default: {
       const { prototype } = assertDefined(CLASSES[tag], `the class ${tag}`);
       const object: Fields = numbered(Object.create(prototype));
-      for (const [key, one] of Object.entries(of as Fields)) object[key] = inner(one);
+      for (const [key, value] of Object.entries(of as Fields)) object[key] = inner(value);
       return object;
     }
   }

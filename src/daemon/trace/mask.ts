@@ -28,7 +28,7 @@ export class Mask {
     this.#aliases = purpose === 'record' ? new Map() : null;
   }
 
-  /** Call it only right before a checkpoint. A replay begins anew there, so the aliases may change. */
+  /** Call it only right before a checkpoint. A replay begins again there, so the aliases may change. */
   forgetIfLarge(): void {
     let bytes = 0;
     for (const [length, { size }] of this.#aliases ?? []) bytes += length * size;
@@ -44,7 +44,7 @@ export class Mask {
     if (key !== 'parameters' || !isTable(value)) return value;
     // A group or a node may be named "parameters" too. Each of those has a nested object.
     if (Object.values(value).some(isTable)) return value;
-    return mapFields(value, (name, one) => (name === 'volume' ? one : this.#alias(one)));
+    return mapFields(value, (name, child) => (name === 'volume' ? child : this.#alias(child)));
   }
 
   /** A log entry or a snapshot, masked, in base64. Other bytes become zeros. */
@@ -60,13 +60,13 @@ export class Mask {
   }
 
   #deep(value: unknown): unknown {
-    if (Array.isArray(value)) return value.map((one) => this.#deep(one));
+    if (Array.isArray(value)) return value.map((child) => this.#deep(child));
     if (!isTable(value)) return value;
-    return mapFields(value, (key, one) => this.#deep(this.field(key, one)));
+    return mapFields(value, (key, child) => this.#deep(this.field(key, child)));
   }
 
   #alias(value: unknown): unknown {
-    if (Array.isArray(value)) return value.map((one) => this.#alias(one));
+    if (Array.isArray(value)) return value.map((child) => this.#alias(child));
     if (typeof value !== 'string' || value === '' || this.#aliases === null) return value;
     const length = Buffer.byteLength(value);
     const aliases = this.#aliases.get(length) ?? new Map<string, string>();
@@ -87,5 +87,5 @@ function isTable(value: unknown): value is object {
 }
 
 function mapFields(table: object, map: (key: string, value: unknown) => unknown): object {
-  return Object.fromEntries(Object.entries(table).map(([key, one]) => [key, map(key, one)]));
+  return Object.fromEntries(Object.entries(table).map(([key, value]) => [key, map(key, value)]));
 }

@@ -46,7 +46,7 @@ export class Recorder {
     const checks =
       event.kind === 'message' && event.message.kind === 'snapshot' && event.message.last;
     const installs =
-      checks || outputs?.some((one) => one.kind === 'persist' && one.batch.snapshot !== null);
+      checks || outputs?.some((value) => value.kind === 'persist' && value.batch.snapshot !== null);
     if (this.#sink.isOpen && !installs) {
       const images = outputs && outputImages(outputs, this.#mask);
       const line: TraceLine = { ...head, event: toImage(event, this.#mask), outputs: images };

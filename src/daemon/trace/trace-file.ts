@@ -194,13 +194,13 @@ export async function* traceLines(file: string): AsyncGenerator<string> {
   // An error of either stream reaches the loop below.
   const unzip = () =>
     pipeline(bytes, createGunzip({ finishFlush: constants.Z_SYNC_FLUSH }), () => undefined);
-  let rest = '';
+  let incomplete = '';
   for await (const text of (file.endsWith('.gz') ? unzip() : bytes).setEncoding('utf8')) {
     const [first = '', ...others] = String(text).split('\n');
-    const lines = [rest + first, ...others];
-    rest = lines.pop() ?? '';
+    const lines = [incomplete + first, ...others];
+    incomplete = lines.pop() ?? '';
     yield* lines;
-    if (rest.length > LONGEST_LINE) throw new RangeError('a line is longer than 64 MiB');
+    if (incomplete.length > LONGEST_LINE) throw new RangeError('a line is longer than 64 MiB');
   }
 }
 

@@ -110,10 +110,12 @@ export class LocalVolumes extends Part<
 
   isReadyForRestart(now: Millis): boolean {
     const withinMs = this.restartWithinMs ?? Infinity;
-    return [...this.memberships.values()].every((one) => one.isReadyForRestart(withinMs, now));
+    return [...this.memberships.values()].every((membership) =>
+      membership.isReadyForRestart(withinMs, now),
+    );
   }
 
-  /** An orderly unmount is under way that needs no majority any more. */
+  /** A graceful unmount is under way that needs no majority any more. */
   get isUnmounting(): boolean {
     return [...this.memberships.values()].some(
       ({ run }) => run.isUnmounting || run.phase === 'left',

@@ -47,16 +47,16 @@ export class LockRelay extends Part<'config' | 'replica'> {
   private relay(now: Millis): Effect[] {
     const sessions = this.sessions();
     const grants = sessions.flatMap(({ grants, lockspaceId }) =>
-      grants.map((one) => ({ ...one, lockspaceId })),
+      grants.map((grant) => ({ ...grant, lockspaceId })),
     );
     if (this.current === null) return this.tell([], grants, false);
     const { lockspaceId, request } = this.current;
-    const session = sessions.find((one) => one.lockspaceId === lockspaceId);
+    const session = sessions.find((candidate) => candidate.lockspaceId === lockspaceId);
     if (session === undefined || session.sequence >= request.sequence) {
       const answers = session?.sequence === request.sequence ? session.answers : refusal(request);
       this.current = null;
       return this.tell(
-        answers.map((one) => ({ ...one, lockspaceId })),
+        answers.map((answer) => ({ ...answer, lockspaceId })),
         grants,
         true,
       );

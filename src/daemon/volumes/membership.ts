@@ -202,13 +202,13 @@ export class Membership extends Part<keyof Node> {
     }
   }
 
-  private timed(said: MemberReport, now: Millis): MemberReport {
-    if (!('timings' in said)) return said;
-    const phase = said.kind === 'fenced' ? 'fence' : 'mount';
+  private timed(memberReport: MemberReport, now: Millis): MemberReport {
+    if (!('timings' in memberReport)) return memberReport;
+    const phase = memberReport.kind === 'fenced' ? 'fence' : 'mount';
     const startedMs = this.beganMs[phase];
     const { config, incarnation } = this.node;
     return {
-      ...said,
+      ...memberReport,
       timings: [{ phase, node: config.node, incarnation, startedMs, durationMs: now - startedMs }],
     };
   }
@@ -233,9 +233,9 @@ export class Membership extends Part<keyof Node> {
     this.effects.push({ kind: 'volume-call', mount: this.mount, call });
   }
 
-  private report(said: MemberReport): void {
+  private report(memberReport: MemberReport): void {
     const { definition, epoch } = this.mount;
     const { volume } = definition;
-    this.effects.push(report({ kind: 'member-report', volume, epoch, report: said }));
+    this.effects.push(report({ kind: 'member-report', volume, epoch, report: memberReport }));
   }
 }

@@ -28,5 +28,5 @@ export function openWitness(text: string, { clusterId, identity, roster }: Asker
 /** The members' public keys, as a network witness stores them. */
 export function keysOf(peerIds: readonly string[]): readonly string[] {
   const keys = peerIds.flatMap((peerId) => peerIdFromString(peerId).publicKey ?? []);
-  return keys.map((one) => Buffer.from(one.raw).toString('base64url')).sort();
+  return keys.map((key) => Buffer.from(key.raw).toString('base64url')).sort();
 }

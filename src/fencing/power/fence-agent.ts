@@ -29,10 +29,10 @@ export type PowerDevice = {
 export type AgentAction = 'off' | 'on' | 'status';
 
 /** `status` is the agent's exit status, or null if the agent did not start or did not end in time. */
-export type AgentAnswer = { readonly status: number | null; readonly said: string };
+export type AgentAnswer = { readonly status: number | null; readonly message: string };
 
 /** How many characters of the agent's last error line are kept. */
-const MAX_SAID = 200;
+const MAX_MESSAGE_LENGTH = 200;
 
 /** An agent that is missing or fails gives an answer, not an exception. */
 export async function askAgent(
@@ -44,16 +44,16 @@ export async function askAgent(
   const lines = Object.entries({ ...options, action }).map(([name, value]) => `${name}=${value}\n`);
   try {
     const ended = await run([program], { input: lines.join(''), signal, timeoutMs });
-    return { status: ended.status, said: lastLine(hideValues(ended.stderr, options)) };
+    return { status: ended.status, message: lastLine(hideValues(ended.stderr, options)) };
   } catch (error) {
     if (!(error instanceof HoldfastError)) {
-      if (signal.aborted) return { status: null, said: 'given up' };
+      if (signal.aborted) return { status: null, message: 'given up' };
       throw error;
     }
-    return { status: null, said: error.code };
+    return { status: null, message: error.code };
   }
 }
 
 function lastLine(text: string): string {
-  return (text.trim().split('\n').at(-1) ?? '').slice(0, MAX_SAID);
+  return (text.trim().split('\n').at(-1) ?? '').slice(0, MAX_MESSAGE_LENGTH);
 }

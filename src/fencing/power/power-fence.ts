@@ -2,7 +2,7 @@
  * Switches a node off through its power devices.
  *
  * Levels are tried in order. Every device of a level must succeed, since a machine may have two power supplies.
- * The state that is read back counts, not the answer to `off`. A management board can report success and do nothing,
+ * The state that is read back counts, not the answer to `off`. A BMC can report success and do nothing,
  * or lose its connection after it has acted.
  *
  * Reference: FenceAgentAPI.md of fence-agents; Pacemaker Explained, "Fencing Topologies".
@@ -90,7 +90,7 @@ async function switchOff(device: PowerDevice, attempt: Attempt): Promise<boolean
 
 async function switchAllOn(devices: readonly PowerDevice[], attempt: Attempt): Promise<void> {
   const { signal, ask, reasons, ordered } = attempt;
-  for (const device of devices.filter((one) => ordered.has(one))) {
+  for (const device of devices.filter((powerDevice) => ordered.has(powerDevice))) {
     if (signal.aborted) {
       reasons.push(TOO_LATE);
       return;
@@ -100,9 +100,13 @@ async function switchAllOn(devices: readonly PowerDevice[], attempt: Attempt): P
   }
 }
 
-function describe(device: PowerDevice, action: AgentAction, { status, said }: AgentAnswer): string {
+function describe(
+  device: PowerDevice,
+  action: AgentAction,
+  { status, message }: AgentAnswer,
+): string {
   const meaning = status === DONE ? 'the machine is still on' : `status ${status}`;
   const outcome = status === null ? 'no answer in time' : meaning;
-  const detail = said === '' ? '' : ` (${said})`;
+  const detail = message === '' ? '' : ` (${message})`;
   return `level ${device.level}, ${device.program} ${action}: ${outcome}${detail}`;
 }

@@ -194,7 +194,7 @@ function preemptOlder(facts: Facts): DefenceState {
 }
 
 function hasSurvived({ preempted }: Facts, key: ReservationKey): boolean {
-  return preempted.filter((one) => one === key).length >= MAX_PREEMPTS;
+  return preempted.filter((otherKey) => otherKey === key).length >= MAX_PREEMPTS;
 }
 
 function nextPath(facts: Facts): DefenceState {

@@ -35,7 +35,7 @@ export function withTaking(facts: Facts, holder: ReservationKey | null): Facts {
   const { past, key, paths } = facts.goal;
   if (past === undefined || (holder === key && facts.taking !== null)) return facts;
   // The reservation stays with a path whose key our REGISTER has replaced.
-  const own = facts.unaborted.filter((one) => standing(key, one) === 'own-older');
+  const own = facts.unaborted.filter((otherKey) => standing(key, otherKey) === 'own-older');
   const replaced = paths.length === 1 && own.length === 1 ? own[0] : undefined;
   const before = holder === key ? replaced : holder;
   return { ...facts, taking: { from: before ? unpackKey(before).epoch : null, aborted: [] } };
@@ -115,7 +115,7 @@ export function lateWritePossible(facts: Facts): boolean {
  */
 export function pastRulesOut({ goal: { past }, taking, gap, unaborted }: Facts): boolean {
   if (past === undefined || taking === null) return false;
-  const known = (epoch: Epoch) => past.epochs.find((one) => one.epoch === epoch);
+  const known = (epoch: Epoch) => past.epochs.find((candidate) => candidate.epoch === epoch);
   const isOver = (epoch: Epoch) => known(epoch)?.clean === true || taking.aborted.includes(epoch);
   if (!gap && taking.from === past.fenced && isOver(past.fenced)) return true;
   const seen = [...taking.aborted, ...unaborted.map((key) => unpackKey(key).epoch)];

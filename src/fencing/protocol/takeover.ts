@@ -4,7 +4,7 @@
  * Another node may take the disk between any two commands. So each change names the key that it expects, and a
  * conflict means "read again". The takeover ends with a read-back on every path.
  *
- * The danger is a late write: the target accepted it from the old owner but has not executed it yet. Only a confirmed
+ * The alert is a late write: the target accepted it from the old owner but has not executed it yet. Only a confirmed
  * abort, a reset, or the clean stop of its sender rules it out.
  *
  * Types 1 and 5 are proven by exploration, and types 3 and 6 follow the same rules. Types 7 and 8 are refused.

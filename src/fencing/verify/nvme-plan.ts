@@ -69,7 +69,7 @@ const WORDS: Readonly<Record<string, string>> = {
 };
 const TERM = new RegExp(`\\b(${Object.keys(WORDS).join('|')})\\b`, 'g');
 
-export function inNvmeWords({ check, outcome, seen, means }: Finding): Finding {
+export function inNvmeTerms({ check, outcome, seen, means }: Finding): Finding {
   const say = (text: string) => text.replace(TERM, (term) => WORDS[term] ?? term);
   return { check: say(check), outcome, seen: say(seen), means: say(means) };
 }

@@ -3,10 +3,10 @@
  * unregistered node writes only after the disk was tested with keys.
  */
 
+import { KEY_CAPACITY } from './checks/key-capacity.ts';
 import { CONFLICT_DATA, FLUSH, IN_FLIGHT, OPCODES } from './checks/media.ts';
 import { PATH_LOSS, RESET } from './checks/mishaps.ts';
 import { APTPL, GENERATION, KEY_WIDTH, REGISTRATION } from './checks/registration.ts';
-import { ROOM } from './checks/room.ts';
 import {
   ATTENTIONS,
   EXCLUSIVE,
@@ -22,7 +22,7 @@ export const CHECKS: readonly Check[] = [
   KEY_WIDTH,
   GENERATION,
   APTPL,
-  ROOM,
+  KEY_CAPACITY,
   SELF_PREEMPT,
   FLUSH,
   RESET,
@@ -37,19 +37,19 @@ export const CHECKS: readonly Check[] = [
   IN_FLIGHT,
 ];
 
-export type Verdict = 'suitable' | 'limited' | 'unsuitable';
+export type Suitability = 'suitable' | 'limited' | 'unsuitable';
 
 /** An unproven capability counts like a missing one. */
-export function verdictOf(findings: readonly Finding[]): Verdict {
-  const has = (outcome: Finding['outcome']) => findings.some((one) => one.outcome === outcome);
+export function verdictOf(findings: readonly Finding[]): Suitability {
+  const has = (outcome: Finding['outcome']) => findings.some((first) => first.outcome === outcome);
   if (has('unsuitable') || both(findings, 'type 1', 'type 5')) return 'unsuitable';
   if (both(findings, 'PREEMPT AND ABORT', 'LOGICAL UNIT RESET')) return 'unsuitable';
   return has('limited') || has('unproven') ? 'limited' : 'suitable';
 }
 
 /** Whether the disk lacks both of two capabilities that can replace each other. */
-function both(findings: readonly Finding[], one: string, other: string): boolean {
+function both(findings: readonly Finding[], first: string, other: string): boolean {
   const lacks = (name: string) =>
     findings.some(({ check, outcome }) => check === name && outcome === 'limited');
-  return lacks(one) && lacks(other);
+  return lacks(first) && lacks(other);
 }

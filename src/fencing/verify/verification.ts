@@ -9,15 +9,15 @@ import { HoldfastError } from '../../lib/error.ts';
 import type { ReservationKey } from '../fence-device.ts';
 import { formatKey } from '../protocol/key.ts';
 import { isVerificationKey, verificationKeys } from './keys.ts';
-import { inNvmeWords, NVME_CHECKS } from './nvme-plan.ts';
-import { CHECKS, type Verdict, verdictOf } from './plan.ts';
+import { inNvmeTerms, NVME_CHECKS } from './nvme-plan.ts';
+import { CHECKS, type Suitability, verdictOf } from './plan.ts';
 import { ask, judged, preempt, register, runTalk, write } from './talk.ts';
 import type { Check, Finding, Initiator, Judgement, Talk, Who } from './words.ts';
 
 export type VerificationOptions = {
   readonly first: Initiator;
   readonly second: Initiator | null;
-  /** Other data may be written, and are put back. */
+  /** Other data may be written, and are restored. */
   readonly scratch: boolean;
   /** 0 … 2²⁴−1: tells this run's keys from another's. */
   readonly run: number;
@@ -27,7 +27,7 @@ export type VerificationOptions = {
 
 export type Report = {
   readonly identity: string;
-  readonly verdict: Verdict;
+  readonly verdict: Suitability;
   readonly findings: readonly Finding[];
 };
 
@@ -53,7 +53,7 @@ export async function verify(given: VerificationOptions): Promise<Report> {
   return {
     identity,
     verdict: verdictOf(findings),
-    findings: isNvme ? findings.map(inNvmeWords) : findings,
+    findings: isNvme ? findings.map(inNvmeTerms) : findings,
   };
 }
 

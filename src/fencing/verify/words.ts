@@ -72,7 +72,7 @@ export type Judgement = {
 export type CheckContext = {
   /** Is there a second initiator? */
   readonly second: boolean;
-  /** May other data be written than what is there? It is put back afterwards. */
+  /** May other data be written than what is there? It is restored afterwards. */
   readonly scratch: boolean;
   readonly keys: VerificationKeys;
   readonly isNvme: boolean;

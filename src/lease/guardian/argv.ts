@@ -27,12 +27,12 @@ export function guardianArgv({
 }
 
 /** Parses the arguments after `main.ts`. Returns null if they are wrong. */
-export function parseGuardianArguments(words: readonly string[]): GuardianArguments | null {
-  if (words.at(-2) === '--socket') {
-    const others = parseGuardianArguments(words.slice(0, -2));
-    return others && { ...others, socketPath: words.at(-1) };
+export function parseGuardianArguments(argv: readonly string[]): GuardianArguments | null {
+  if (argv.at(-2) === '--socket') {
+    const others = parseGuardianArguments(argv.slice(0, -2));
+    return others && { ...others, socketPath: argv.at(-1) };
   }
-  const [clusterId, device, timeout, ...rest] = words;
+  const [clusterId, device, timeout, ...rest] = argv;
   if (clusterId === undefined || rest.length > 0) return null;
   if (device === undefined) return { clusterId };
   const timeoutMs = Number(timeout);

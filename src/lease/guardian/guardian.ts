@@ -349,9 +349,9 @@ export class Guardian {
     const isLate = (deadlineMs: Millis) => deadlineMs + graceMs < now;
     const words = ({ group, epoch }: Registration | Overdue, what: string) =>
       `group ${group} epoch ${epoch} had to be down: ${what}`;
-    for (const one of this.#overdue.values()) {
-      const late = [...one.left].filter(([, ms]) => isLate(one.downByMs + ms));
-      if (late.length > 0) return words(one, late.map(([{ kind }]) => kind).join(', '));
+    for (const overdue of this.#overdue.values()) {
+      const late = [...overdue.left].filter(([, ms]) => isLate(overdue.downByMs + ms));
+      if (late.length > 0) return words(overdue, late.map(([{ kind }]) => kind).join(', '));
     }
     const late = this.groups.find((registration) => isLate(deadlineOf(registration)));
     return late === undefined ? null : words(late, 'it is not down yet');

@@ -138,7 +138,9 @@ export async function undoLeftOver(options: UndoLeftOverOptions): Promise<boolea
     });
   for (const table of volumes) await attempt(table, { kind: 'suspend-volume', table });
   // All groups share one order, so that no address and no process waits for the stop command of another group.
-  const owners = new Map(groups.flatMap((one) => one.teardown.map((item) => [item, one] as const)));
+  const owners = new Map(
+    groups.flatMap((group) => group.teardown.map((item) => [item, group] as const)),
+  );
   const once = (item: Teardown): Promise<void> => {
     const { group, epoch } = assertDefined(owners.get(item), 'the group of a step');
     log(`left over of ${group} epoch ${epoch}: ${item.kind}`);

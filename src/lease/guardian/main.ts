@@ -84,11 +84,11 @@ function protectProcess(): void {
 async function listen(guardian: Guardian, volumes: VolumeGuard, file: LeftOverFile): Promise<void> {
   for await (const together of linesTogether(process.stdin, LONGEST_LINE)) {
     const all = together.map(parseOrThrow);
-    for (const message of all.filter((one) => one.kind === 'register-volume')) {
+    for (const message of all.filter((inherited) => inherited.kind === 'register-volume')) {
       volumes.register(message);
       tell({ kind: 'volume-registered', requestId: message.requestId });
     }
-    const messages = all.filter((one) => one.kind !== 'register-volume');
+    const messages = all.filter((inherited) => inherited.kind !== 'register-volume');
     guardian.hear(messages);
     await guardian.receive(...messages);
     // The daemon sends a new guardian every list before the first ping.
@@ -276,12 +276,12 @@ async function undoFile(path: string): Promise<number> {
   }
 }
 
-const words = process.argv.slice(2);
-const [first, file, ...more] = words;
+const argv = process.argv.slice(2);
+const [first, file, ...more] = argv;
 if (first === '--undo' && file !== undefined && more.length === 0) {
   process.exit(await undoFile(file));
 }
-const given = parseGuardianArguments(words);
+const given = parseGuardianArguments(argv);
 if (given === null) {
   log(
     'usage: guardian CLUSTER-ID [WATCHDOG TIMEOUT-MS] [--socket PATH], with its pipes held by a daemon',

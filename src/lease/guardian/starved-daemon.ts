@@ -3,7 +3,7 @@
  * volume is real-time.
  *
  * If a machine freezes while a real-time process runs, Linux before 6.12 charges the whole gap to that class. No
- * real-time process runs until the debt is paid: after a freeze of an hour, the daemon stands still for another hour.
+ * real-time process runs until the debt is paid: after a freeze of an hour, the daemon stalls for another hour.
  * The guardian is an ordinary process. It acts when the daemon has been runnable for a second without running.
  *
  * Reference: sched(7), "Limiting the CPU usage"; Linux 6.1 kernel/sched/rt.c, update_curr_rt().
@@ -33,7 +33,7 @@ export class StarvedDaemon {
   readonly #options: StarvedDaemonOptions;
   #progress: string | null = null;
   #sinceMs: Millis = 0;
-  /** The longest time that this process itself stood still since the daemon was last seen at rest. */
+  /** The longest time that this process itself stalled since the daemon was last seen at rest. */
   #gapMs: Millis = 0;
   #backAtMs: Millis = Infinity;
 

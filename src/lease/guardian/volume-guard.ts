@@ -20,9 +20,9 @@ export type VolumeGuardOptions = {
 
 /** The kernel undoes a suspension at the end of a recovery, so the guard repeats it. */
 const REPEAT_MS: Millis = 25;
-/** The search for users rests so many times as long as it has run, and at least so long. */
-const REST_FACTOR = 100;
-const LEAST_REST_MS: Millis = 1_000;
+/** The search for users pauses so many times as long as it has run, and at least so long. */
+const PAUSE_FACTOR = 100;
+const SHORTEST_PAUSE_MS: Millis = 1_000;
 
 export class VolumeGuard {
   readonly #options: VolumeGuardOptions;
@@ -79,7 +79,7 @@ export class VolumeGuard {
         this.#complain(`cannot note the users of ${table}: ${String(error)}`),
       );
     const now = clock.now();
-    this.#nextSearchMs = now + Math.max(LEAST_REST_MS, REST_FACTOR * (now - beganMs));
+    this.#nextSearchMs = now + Math.max(SHORTEST_PAUSE_MS, PAUSE_FACTOR * (now - beganMs));
   }
 
   #suspendAfter(delayMs: Millis, message: RegisteredVolume): void {

@@ -94,10 +94,10 @@ export function withPath(table: string, device: string): string | null {
 }
 
 async function dmsetup(
-  words: readonly string[],
+  argv: readonly string[],
   options: MapOptions & Pick<RunOptions, 'input'>,
 ): Promise<string> {
-  const { status, stdout, stderr } = await run(['dmsetup', ...words], options);
+  const { status, stdout, stderr } = await run(['dmsetup', ...argv], options);
   if (status === 0) return stdout;
-  throw new HoldfastError('DISK_PATH_LOST', { command: words.join(' '), said: stderr.trim() });
+  throw new HoldfastError('DISK_PATH_LOST', { command: argv.join(' '), said: stderr.trim() });
 }

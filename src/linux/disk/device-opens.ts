@@ -24,7 +24,7 @@ const MAX_HANDLE_BYTES = 128;
 const HANDLE_HEADER_BYTES = 8;
 /** Offsets in an event. The handle follows the metadata, the header of its record and the id of the file system. */
 const EVENT = { pid: 20, handle: 36 };
-/** A node that is created anew has a new handle, so the old ones must not pile up. */
+/** A node that is created again has a new handle, so the old ones must not pile up. */
 const MOST_NODES = 16_384;
 
 export class DeviceOpens {

@@ -33,7 +33,10 @@ export function describeHolders(names: readonly string[]): Promise<readonly stri
 /** Where the disk or a partition is mounted, in any mount namespace that a process lives in. */
 export async function mountsEverywhere({ name }: BlockDevice): Promise<readonly string[]> {
   // Btrfs shows an anonymous device number and names the disk only as its source.
-  const marks = [name, ...partitions(name)].flatMap((one) => [numberOf(one), `/dev/${one}`]);
+  const marks = [name, ...partitions(name)].flatMap((partition) => [
+    numberOf(partition),
+    `/dev/${partition}`,
+  ]);
   const all = [...(await livingNamespaces(new Slices())).values()].flatMap(({ mounts }) => mounts);
   const found = all.filter(
     ({ device, source }) => marks.includes(device) || marks.includes(source),

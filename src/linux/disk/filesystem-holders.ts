@@ -280,12 +280,12 @@ function layersOf({ type, superOptions }: Mount): readonly string[] {
 }
 
 async function commandOf(pid: number): Promise<string> {
-  const words = (await memoryText(pid, 'cmdline')).split('\0').join(' ').trim();
-  return words.slice(0, 200) || textOf(`/proc/${pid}/comm`);
+  const text = (await memoryText(pid, 'cmdline')).split('\0').join(' ').trim();
+  return text.slice(0, 200) || textOf(`/proc/${pid}/comm`);
 }
 
 /**
- * Reading these files locks the memory of the process. A process that waits for a disk may hold that lock for ever, so
+ * Reading these files locks the memory of the process. A process that waits for a disk may hold that lock forever, so
  * this scan skips it.
  */
 export async function memoryText(pid: number, name: 'maps' | 'cmdline'): Promise<string> {

@@ -100,8 +100,8 @@ export async function format(what: Format, signal: AbortSignal): Promise<void> {
   const argv = formatCommand(what);
   const { status, stdout, stderr } = await run(argv, { signal, timeoutMs: FORMAT_TIMEOUT_MS });
   if (status === 0) return;
-  const said = shortened(`${stdout}${stderr}`.trim(), LONGEST_PROGRAM_MESSAGE);
-  throw new HoldfastError('FORMAT_FAILED', { command: argv.join(' '), status, said });
+  const output = shortened(`${stdout}${stderr}`.trim(), LONGEST_PROGRAM_MESSAGE);
+  throw new HoldfastError('FORMAT_FAILED', { command: argv.join(' '), status, said: output });
 }
 
 /** Bytes of a block device, or of a file. @throws HoldfastError DEVICE_UNREADABLE */

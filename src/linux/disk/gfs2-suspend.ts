@@ -40,7 +40,7 @@ import type { Gfs2 } from './gfs2.ts';
 import { linkOf, namesIn, textOf } from './kernel-files.ts';
 
 const COMPLETE = 'complete';
-/** The scan loses the processor each time it waits for a list of mappings. So many processes share one wait. */
+/** The scan loses the CPU each time it waits for a list of mappings. So many processes share one wait. */
 const AT_ONCE = 16;
 const O_PATH = 0o10_000_000;
 
@@ -155,7 +155,7 @@ class Scan {
       this.#mountIds.add(String(id));
       // The way through a suspended volume would block this process.
       const isBehindVolume = table.some(
-        (one) => one.type === 'gfs2' && isWithin(dirname(directory), one.directory),
+        (mount) => mount.type === 'gfs2' && isWithin(dirname(directory), mount.directory),
       );
       const isRootOnVolume =
         mountOver(linkOf(`/proc/${pid}/root`), this.#tableOf(process.pid))?.type === 'gfs2';

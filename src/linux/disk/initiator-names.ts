@@ -15,8 +15,8 @@ const ATTRIBUTES = [
 /** Sorted, and each once. */
 export function initiatorNames(root = '/sys/class'): readonly string[] {
   const names = ATTRIBUTES.flatMap(([kind, attribute]) =>
-    namesIn(`${root}/${kind}`).map((one) =>
-      textOf(`${root}/${kind}/${one}/${attribute}`).toLowerCase(),
+    namesIn(`${root}/${kind}`).map((name) =>
+      textOf(`${root}/${kind}/${name}/${attribute}`).toLowerCase(),
     ),
   );
   // A session has no name while it logs in.

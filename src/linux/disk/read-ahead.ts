@@ -100,14 +100,14 @@ async function read(
   log: Log,
   mounted: AbortSignal,
 ): Promise<void> {
-  const room = Buffer.allocUnsafeSlow(PIECE_BYTES);
+  const buffer = Buffer.allocUnsafeSlow(PIECE_BYTES);
   while (!mounted.aborted) {
     const piece = pieces.shift();
     if (piece === undefined) return;
     // The kernel is told of all of it, or it would read in small pieces as well.
     await advise(handle.fd, piece, WILL_NEED);
-    const { bytesRead } = await handle.read(room, 0, piece.length, piece.offset);
-    if (showsEnd(room.subarray(0, bytesRead), log)) pieces.splice(0);
+    const { bytesRead } = await handle.read(buffer, 0, piece.length, piece.offset);
+    if (showsEnd(buffer.subarray(0, bytesRead), log)) pieces.splice(0);
   }
 }
 

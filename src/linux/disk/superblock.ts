@@ -125,13 +125,13 @@ async function readWhole(device: string, offset: number): Promise<Buffer | null>
 /** As `readWhole`, but it throws the errors of the system. */
 export async function readUncached(device: string, offset: number): Promise<Buffer | null> {
   // O_DIRECT wants memory at a multiple of the block size.
-  const room = Buffer.alloc(2 * BLOCK_BYTES);
-  const past = Number(addressOf(room) % BigInt(BLOCK_BYTES));
+  const buffer = Buffer.alloc(2 * BLOCK_BYTES);
+  const past = Number(addressOf(buffer) % BigInt(BLOCK_BYTES));
   const from = (BLOCK_BYTES - past) % BLOCK_BYTES;
   const handle = await open(device, constants.O_RDONLY | constants.O_DIRECT);
-  const reading = handle.read(room, from, BLOCK_BYTES, offset);
+  const reading = handle.read(buffer, from, BLOCK_BYTES, offset);
   const { bytesRead } = await reading.finally(() => handle.close());
-  return bytesRead < BLOCK_BYTES ? null : room.subarray(from, from + BLOCK_BYTES);
+  return bytesRead < BLOCK_BYTES ? null : buffer.subarray(from, from + BLOCK_BYTES);
 }
 
 /** `tune2fs -o nobarrier` sets a bit, `tune2fs -E mount_opts=…` writes a text of 64 bytes. */

@@ -1,4 +1,4 @@
-/** The orderly reboot of this machine. */
+/** The graceful reboot of this machine. */
 import { readFileSync } from 'node:fs';
 import { HoldfastError } from '../../lib/error.ts';
 import { run } from '../process/run.ts';

@@ -2,7 +2,7 @@
  * Keeps heartbeats and leases from waiting behind other programs.
  *
  * The guardian runs at nice −20, and the daemon at −10. Each lease needs both. A daemon above its guardian can starve
- * it, and then lose its leases. A busy daemon at −20 would leave an application almost no time on its processor.
+ * it, and then lose its leases. A busy daemon at −20 would leave an application almost no time on its CPU.
  *
  * Only a daemon that mounts a volume enters the real-time class SCHED_RR, at its lowest priority. After a thaw, it must
  * suspend the mount before any program reads from it. The guardian is never real-time
@@ -77,7 +77,7 @@ export function comeFirst(nice: number): Permission {
   try {
     writeFileSync('/proc/self/autogroup', String(nice));
   } catch {
-    // A kernel without autogroups weighs processes, or the control groups of services.
+    // A kernel without autogroups weighs processes, or the cgroups of services.
   }
   return { allowed: true, reason: '' };
 }

@@ -18,7 +18,7 @@ export type Watchdog = {
   readonly timeoutMs: Millis;
   /** Without magic close the driver stops when the feeder dies: it guards against hangs only. */
   readonly magicClose: boolean;
-  /** A driver with `nowayout` never stops: after an orderly end the machine is reset all the same. */
+  /** A driver with `nowayout` never stops: after a graceful end the machine is reset all the same. */
   readonly noWayOut: boolean;
   /** Never waits: a driver's write returns at once. @throws HoldfastError WATCHDOG_FAILED */
   feed(): void;

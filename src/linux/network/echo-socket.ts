@@ -13,7 +13,7 @@ const RAW_NONBLOCK_CLOEXEC = 3 | 0o4000 | 0o2000000;
 const [SO_ATTACH_FILTER, SO_SNDBUFFORCE, SO_RCVBUFFORCE] = [26, 32, 33];
 /** Requests to a dead neighbour wait in this buffer for seconds. They must leave room for the others. */
 const SEND_BUFFER_BYTES = 8 * 1024 * 1024;
-/** It fills while this process stands still. */
+/** It fills while this process stalls. */
 const RECEIVE_BUFFER_BYTES = 1024 * 1024;
 /** "HF" */
 const IDENTIFIER = 0x4846;

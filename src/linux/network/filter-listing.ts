@@ -13,7 +13,9 @@ const UNIT_MS: Readonly<Record<string, Millis>> = { d: 864e5, h: 36e5, m: 6e4, s
  * end is too late.
  */
 export function liveAddressesIn(listing: string, askedMs: Millis): ReadonlyMap<string, Millis> {
-  const gateMs = leftMsOf(elementsOf(listing, 'gate').find((one) => one.startsWith('ip ')) ?? '');
+  const gateMs = leftMsOf(
+    elementsOf(listing, 'gate').find((element) => element.startsWith('ip ')) ?? '',
+  );
   const listed = [4, 6].flatMap((version) => elementsOf(listing, `open${version}`));
   return new Map(listed.map((address) => [canonical(address), askedMs + gateMs]));
 }

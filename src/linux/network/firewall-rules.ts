@@ -133,7 +133,7 @@ class Walk {
   }
 
   #rule(rule: FirewallItem): Ends {
-    const statements = [rule['expr']].flat().map((one) => objectOf(one) ?? {});
+    const statements = [rule['expr']].flat().map((statement) => objectOf(statement) ?? {});
     const truths: Truth[] = [];
     for (const statement of statements) {
       const ends = this.#verdict(statement, `accept ${rule['handle']}`);
@@ -260,7 +260,7 @@ function only(end: End): Ends {
 }
 
 function replaced({ all, usual }: Ends, end: End, by: Ends): Ends {
-  const ends = [...all].flatMap((one) => (one === end ? [...by.all] : one));
+  const ends = [...all].flatMap((outcome) => (outcome === end ? [...by.all] : outcome));
   return { all: new Set(ends), usual: usual === end ? by.usual : usual };
 }
 

@@ -26,9 +26,9 @@ export async function readFirewall(): Promise<FirewallRules | null> {
   return new FirewallRules([...items, ...(elements ?? [])]);
 }
 
-async function list(words: readonly string[]): Promise<readonly FirewallItem[] | null> {
+async function list(argv: readonly string[]): Promise<readonly FirewallItem[] | null> {
   try {
-    const { status, stdout } = await run(['nft', '--json', ...words], { timeoutMs: TIMEOUT_MS });
+    const { status, stdout } = await run(['nft', '--json', ...argv], { timeoutMs: TIMEOUT_MS });
     if (status !== 0 || stdout.length > MOST_CHARACTERS) return null;
     const answers = stdout.trim().split('\n');
     return answers.flatMap((answer) => JSON.parse(answer).nftables);

@@ -8,10 +8,10 @@ import { monotonicClock } from '../clock.ts';
 import { KernelEvents } from '../kernel-events.ts';
 import { attributes } from './netlink.ts';
 
-const REST_MS: Millis = 10;
+const PAUSE_MS: Millis = 10;
 const AGAIN_MS: Millis = 2_000;
 /** A look costs work for each listener. So many listeners look less often. */
-const REST_PER_LISTENER_MS: Millis = 0.5;
+const PAUSE_PER_LISTENER_MS: Millis = 0.5;
 const [RTM_NEWLINK, IFLA_EVENT] = [16, 44];
 /** IFLA_EVENT_BONDING_FAILOVER and IFLA_EVENT_NOTIFY_PEERS, of linux/if_link.h. */
 const PORT_EVENTS: readonly unknown[] = [3, 4];
@@ -43,7 +43,7 @@ async function lookAgainAndAgain(): Promise<void> {
     const { signal } = news;
     const socket = emptiedSocket();
     await Promise.allSettled(Array.from(listeners, (look) => look()));
-    await clock.after(Math.max(REST_MS, listeners.size * REST_PER_LISTENER_MS));
+    await clock.after(Math.max(PAUSE_MS, listeners.size * PAUSE_PER_LISTENER_MS));
     const wait =
       socket?.wait({ clock, timeoutMs: AGAIN_MS, signal }) ?? clock.after(AGAIN_MS, signal);
     await wait.catch(() => {}); // A listener has come.

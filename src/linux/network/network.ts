@@ -203,18 +203,19 @@ export async function deviceFor(address: string): Promise<string | null> {
   const { family, bytes } = parseAddress(address);
   const all = [...(await addressQueries[family].ask()).values()];
   const around = all.filter(
-    (one) => !one.isFloating && haveOnePrefix(one.bytes, bytes, one.prefix),
+    (assigned) => !assigned.isFloating && haveOnePrefix(assigned.bytes, bytes, assigned.prefix),
   );
   const found =
-    all.find((one) => one.bytes.equals(bytes)) ?? around.sort((a, b) => b.prefix - a.prefix)[0];
+    all.find((assigned) => assigned.bytes.equals(bytes)) ??
+    around.sort((a, b) => b.prefix - a.prefix)[0];
   if (found === undefined) return null;
   const answer = await ask({ type: RTM_GETLINK, flags: 0, body: linkHeader(found.index, 0, 0) });
   if (answer.refusal === 'ENODEV') return null;
   return accept(answer, { look: address }).messages.map(decodeLink)[0]?.name ?? null;
 }
 
-function haveOnePrefix(one: Uint8Array, other: Uint8Array, bits: number): boolean {
-  return one.every(
+function haveOnePrefix(first: Uint8Array, other: Uint8Array, bits: number): boolean {
+  return first.every(
     (byte, at) => (byte ^ (other[at] ?? 0)) >> Math.min(8, Math.max(0, 8 * at + 8 - bits)) === 0,
   );
 }
@@ -238,9 +239,10 @@ async function readAddresses(family: 4 | 6) {
     if (!isFloating && network !== null && !firstOwn.has(network)) firstOwn.set(network, at);
   }
   return new Map(
-    all.map((one, at) => {
-      const state: AddressState = at < (firstOwn.get(one.network) ?? 0) ? 'ahead' : one.state;
-      return [one.place, { ...one, state }] as const;
+    all.map((assigned, at) => {
+      const state: AddressState =
+        at < (firstOwn.get(assigned.network) ?? 0) ? 'ahead' : assigned.state;
+      return [assigned.place, { ...assigned, state }] as const;
     }),
   );
 }
@@ -251,7 +253,9 @@ function decodeAddress(message: Buffer) {
   const flags = found.get(IFA_FLAGS)?.readUInt32LE(0) ?? 0;
   const [prefix, index] = [message.readUInt8(1), message.readUInt32LE(4)];
   return {
-    ...{ index, bytes, prefix },
+    index,
+    bytes,
+    prefix,
     place: placeOf(index, bytes),
     state: (flags & IFA_F_DADFAILED) === 0 ? 'usable' : 'duplicate',
     isFloating: found.get(IFA_RT_PRIORITY)?.readUInt32LE(0) === LAST_METRIC,

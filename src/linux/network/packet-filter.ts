@@ -6,7 +6,7 @@
  * has no timeout, so the filter fails closed.
  *
  * An operator may flush the rule set, or load a saved copy of these tables in place of them or on top of them. So each
- * list of open addresses has a random *stamp*. A renewal writes the list anew unless it finds that stamp and no other.
+ * list of open addresses has a random *stamp*. A renewal writes the list again unless it finds that stamp and no other.
  *
  * A guarded address may also be *suspended*. Then this machine's own programs cannot reach it on another machine.
  *
@@ -52,7 +52,7 @@ type Change = {
   readonly done: Promise<void>;
 };
 
-/** An element may outlive the asked moment by this much; a machine that stood still is caught by it. */
+/** An element may outlive the asked moment by this much; a machine that stalled is caught by it. */
 const OVERSHOOT_MS: Millis = 5;
 /** A large transaction takes longer than the overshoot. Its elements end earlier, so that one attempt suffices. */
 const MARGIN_PER_ADDRESS_MS: Millis = 0.1;
@@ -96,7 +96,7 @@ export class PacketFilter {
   }
 
   /**
-   * From now on these addresses are silent unless live, and they are not suspended. Also mends the tables.
+   * From now on these addresses are silent unless live, and they are not suspended. Also fixes the tables.
    *
    * @throws HoldfastError PACKET_FILTER_FAILED
    */
@@ -291,7 +291,7 @@ function elements(
   set: AddressSet,
 ): readonly string[] {
   return ([4, 6] as const).flatMap((family) => {
-    const texts = addresses.flatMap((one) => (one.family === family ? one.text : []));
+    const texts = addresses.flatMap((address) => (address.family === family ? address.text : []));
     if (texts.length === 0) return [];
     const list = [...new Set(texts)].join(', ');
     const families = family === 4 ? familiesOf(layout) : [mainFamily(layout)];
@@ -364,7 +364,7 @@ function openingGate(
   timeoutMs: Millis,
 ): readonly string[] {
   const protocols = (timeout: string) =>
-    ['ip', 'ip6', 'arp'].map((one) => one + timeout).join(', ');
+    ['ip', 'ip6', 'arp'].map((family) => family + timeout).join(', ');
   return familiesOf(layout).flatMap((family) => [
     `delete element ${family} ${table} stamp { ${stamp} }`,
     `add element ${family} ${table} stamp { ${stamp} }`,

@@ -80,7 +80,7 @@ export function readSyn(packet: Buffer): Syn | null {
   };
 }
 
-/** The checksum is made anew, because a virtual network card leaves it unfinished. */
+/** The checksum is made again, because a virtual NIC leaves it unfinished. */
 export function synPacket({ client, server, header }: Syn): Packet {
   return packetOf({ from: client.address, to: server.address }, header);
 }

@@ -1,7 +1,7 @@
 /**
  * Tries whether a network carries the frames of a second MAC address. Many hypervisors and clouds drop them.
  *
- * The trial asks another machine for its MAC address twice: from the card's own address, and from a macvlan. The
+ * The trial asks another machine for its MAC address twice: from the NIC's own address, and from a macvlan. The
  * answer is sent to the asking address, so the trial covers both directions. It uses no IP address of this node.
  */
 import { createHash } from 'node:crypto';
@@ -44,9 +44,9 @@ export async function tryVirtualMac(
   };
   try {
     const card = await link(device);
-    const known = [members.filter((one) => isIP(one) !== 0), await neighboursOn(device)];
+    const known = [members.filter((member) => isIP(member) !== 0), await neighboursOn(device)];
     const partners = known.flatMap((some) => some.slice(0, MOST_PARTNERS));
-    const answered = await Promise.all(partners.map((one) => answers(device, one)));
+    const answered = await Promise.all(partners.map((eachPartner) => answers(device, eachPartner)));
     const partner = partners[answered.indexOf(true)];
     if (partner === undefined)
       return { result: 'unknown', detail: 'no other machine answers there' };
@@ -58,13 +58,13 @@ export async function tryVirtualMac(
   }
 }
 
-/** Name and address follow from the card. So a switch learns one address, and no devices pile up. */
+/** Name and address follow from the NIC. So a switch learns one address, and no devices pile up. */
 async function withMacvlan<T>(
   parent: string,
-  cardMac: string,
+  nicMac: string,
   work: (name: string) => Promise<T>,
 ): Promise<T> {
-  const digest = createHash('sha256').update(`${parent} ${cardMac}`).digest().subarray(0, 5);
+  const digest = createHash('sha256').update(`${parent} ${nicMac}`).digest().subarray(0, 5);
   const name = `hftry${digest.toString('hex')}`;
   await addMacvlan({ name, parent, mac: `02:${macText(digest)}` });
   try {

@@ -1,6 +1,6 @@
 /**
- * Control groups (version 2). They can freeze and kill all processes of an application, also those that left its
- * session. No controller is enabled. Without control groups, callers use the process group.
+ * Cgroups (version 2). They can freeze and kill all processes of an application, also those that left its
+ * session. No controller is enabled. Without cgroups, callers use the process group.
  *
  * Reference: Linux Documentation/admin-guide/cgroup-v2.rst, cgroup.freeze, cgroup.kill (Linux 5.14).
  */

@@ -13,7 +13,7 @@ const LONGEST_FORK_MS: Millis = 5_000;
 
 const pending = new Set<Promise<unknown>>();
 
-/** The fork is pending until the promise settles, but not for ever. */
+/** The fork is pending until the promise settles, but not forever. */
 export function trackFork<T>(fork: Promise<T>): Promise<T> {
   const bound = { clock, timeoutMs: LONGEST_FORK_MS, work: () => fork, late: () => null };
   const over: Promise<unknown> = withDeadline<unknown>(bound).then(

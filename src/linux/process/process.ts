@@ -19,7 +19,7 @@ export type ProcessStat = {
   readonly startTicks: number;
 };
 
-/** A process that was seen once: the pid alone does not name it for ever. */
+/** A process that was seen once: the pid alone does not name it forever. */
 export type ProcessMark = { readonly pid: number; readonly startTicks: number };
 
 /** The fields after the program's name, which stands in brackets and may itself contain brackets. */
@@ -43,7 +43,7 @@ export function processStat(pid: number): ProcessStat | null {
 
 /**
  * A text that changes each time the main thread runs; null if the thread is not runnable. Two equal texts mean that it
- * got no processor in between.
+ * got no CPU in between.
  */
 export function waitingToRun(pid: number): string | null {
   const fields = statFields(`/proc/${pid}/task/${pid}/stat`);

@@ -97,12 +97,12 @@ async function shorten(path: string, mostBytes: number): Promise<void> {
 const KEPT_BYTES = 16 * 1024;
 const CUT = 'holdfast: earlier output was deleted, because the disk was almost full\n';
 
-/** For a disk that is almost full: a log that is large beside the free room keeps only its end. Never rejects. */
+/** For a disk that is almost full: a log that is large beside the free space keeps only its end. Never rejects. */
 export async function cutLogs(directory: string, freeBytes: number): Promise<void> {
   const mostBytes = Math.max(4 * KEPT_BYTES, freeBytes / 4);
   const found = await readdir(directory, { recursive: true, withFileTypes: true }).catch(() => []);
-  for (const file of found.filter((one) => one.isFile() && /\.log(\.1)?$/.test(one.name))) {
-    // The file may be gone, or its program may have taken the room again.
+  for (const file of found.filter((entry) => entry.isFile() && /\.log(\.1)?$/.test(entry.name))) {
+    // The file may be gone, or its program may have taken the space again.
     await cut(join(file.parentPath, file.name), mostBytes).catch(() => undefined);
   }
 }
@@ -131,11 +131,14 @@ async function removeOldLogs(
 ): Promise<void> {
   const remove = async (name: string): Promise<void> => {
     const folder = join(directory, name);
-    const files = await Promise.all((await readdir(folder)).map((one) => stat(join(folder, one))));
+    const files = await Promise.all(
+      (await readdir(folder)).map((file) => stat(join(folder, file))),
+    );
     const isOld = files.every(({ mtimeMs }) => Date.now() - mtimeMs > KEPT_MS);
     if (isOld) await rm(folder, { recursive: true });
   };
   const names = await readdir(directory).catch(() => []);
   // After an error, the next sweep tries again.
-  for (const name of names.filter((one) => !isWanted(one))) await remove(name).catch(() => {});
+  for (const name of names.filter((candidate) => !isWanted(candidate)))
+    await remove(name).catch(() => {});
 }

@@ -55,7 +55,7 @@ const DRAIN_MS: Millis = 200;
 /**
  * Sets English messages, and adds the sbin directories to PATH. The size of the thread pool is not passed on.
  *
- * `su` and `runuser -l` ask logind for a session, which moves their command out of its control group. No freeze and no
+ * `su` and `runuser -l` ask logind for a session, which moves their command out of its cgroup. No freeze and no
  * kill would reach it there. The session class `none` prevents that: a newer systemd opens no session for it, and an
  * older one refuses the unknown class, which PAM ignores (pam_systemd(8)).
  */
@@ -72,8 +72,10 @@ export function commandEnvironment(): Record<string, string | undefined> {
 
 /** Whether `run` would find the program. */
 export async function isInstalled(program: string): Promise<boolean> {
-  const directories = (commandEnvironment()['PATH'] ?? '').split(':').filter((one) => one !== '');
-  for (const path of new Set(directories.map((one) => resolvePath(one, program)))) {
+  const directories = (commandEnvironment()['PATH'] ?? '')
+    .split(':')
+    .filter((directory) => directory !== '');
+  for (const path of new Set(directories.map((directory) => resolvePath(directory, program)))) {
     if ((await access(path, modes.X_OK).catch(() => false)) !== false) return true;
   }
   return false;

@@ -27,7 +27,7 @@ export type SpawnRequest = {
 export type SpawnCalls = ReturnType<typeof bind>;
 
 /** glibc's own are 80, 336 and 128 bytes. */
-const ROOM_BYTES = 1_024;
+const STRUCT_BYTES = 1_024;
 /** A session of its own; no signal blocked; every signal as at the start of a program. */
 const SETSID_SETSIGMASK_SETSIGDEF = 0x80 | 0x08 | 0x04;
 const O_RDONLY = 0;
@@ -89,13 +89,13 @@ function bind() {
   const pipe2 = call('int pipe2(void *ends, int flags)');
   const waitpid = call('int waitpid(int pid, void *status, int options)');
 
-  const every = Buffer.alloc(ROOM_BYTES);
+  const every = Buffer.alloc(STRUCT_BYTES);
   fillSet(every);
-  const attributes = Buffer.alloc(ROOM_BYTES);
+  const attributes = Buffer.alloc(STRUCT_BYTES);
   attributesInit(attributes);
   setFlags(attributes, SETSID_SETSIGMASK_SETSIGDEF);
   setDefaults(attributes, every);
-  setMask(attributes, Buffer.alloc(ROOM_BYTES));
+  setMask(attributes, Buffer.alloc(STRUCT_BYTES));
 
   /** LevelDB opens the Raft log without O_CLOEXEC. With those descriptors, any user's program could write to it. */
   const closeOthers = (actions: Buffer): void => {
@@ -111,7 +111,7 @@ function bind() {
       const args = [...argv, null];
       const words = [...environment, null];
       const share = directory === null ? 'machine' : shareOf(directory);
-      const actions = Buffer.alloc(ROOM_BYTES);
+      const actions = Buffer.alloc(STRUCT_BYTES);
       const pid = Buffer.alloc(4);
       actionsInit(actions);
       try {

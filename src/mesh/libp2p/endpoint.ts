@@ -91,7 +91,7 @@ export class Endpoint {
     this.#node = node;
   }
 
-  /** Connections are closed in order, within a second, else aborted. */
+  /** Connections are closed gracefully, within a second, else aborted. */
   async stop(): Promise<void> {
     await this.#node?.stop();
     this.#node = null;

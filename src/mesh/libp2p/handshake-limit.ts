@@ -44,7 +44,8 @@ export class HandshakeLimit {
   begin(handshake: Handshake, host: string, now: Millis): boolean {
     const isKnown = this.#isKnown(host);
     if (!isKnown && !this.#countUnknownPeer(host, now)) return false;
-    for (const one of this.#open.keys()) if (one.status !== 'open') this.#open.delete(one);
+    for (const pending of this.#open.keys())
+      if (pending.status !== 'open') this.#open.delete(pending);
     const open = [...this.#open.set(handshake, host)];
     const tooMany = [
       ...open.filter(([, from]) => from === host).slice(0, -MOST.openOfOneHost),
@@ -101,7 +102,7 @@ export class HandshakeLimit {
     if (now >= this.#period.untilMs)
       this.#period = { untilMs: now + this.#periodMs, unknownPeers: [] };
     const { unknownPeers } = this.#period;
-    const own = unknownPeers.filter((one) => one === host);
+    const own = unknownPeers.filter((pending) => pending === host);
     if (unknownPeers.length >= MOST.unknownPeers || own.length >= MOST.ofOneUnknownPeer)
       return false;
     unknownPeers.push(host);

@@ -63,7 +63,7 @@ export type Libp2pMeshOptions = {
   readonly interconnects: readonly Interconnect[];
   /** No two attempts to reach a peer begin closer together, on one interconnect. */
   readonly redialMs: Millis;
-  /** For a peer's kernel to accept a connection. It is short, so that a mended network is soon used again. */
+  /** For a peer's kernel to accept a connection. It is short, so that a fixed network is soon used again. */
   readonly connectTimeoutMs: Millis;
   /** From the first packet to the open link. A busy daemon must not have to begin anew. Default: `connectTimeoutMs`. */
   readonly handshakeTimeoutMs?: Millis;

@@ -79,7 +79,7 @@ export class Listeners<One extends Listener> {
     this.#isRunning = false;
     this.#wake.abort();
     await this.#loop;
-    await Promise.all([...this.open.values()].map((one) => one.stop()));
+    await Promise.all([...this.open.values()].map((listener) => listener.stop()));
     this.open.clear();
   }
 

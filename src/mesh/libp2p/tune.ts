@@ -2,7 +2,7 @@
  * Makes small frames cheaper. Only this file, `handshake-limit.ts` and `small-packets.ts` touch the insides of libp2p.
  * `HOLDFAST_TUNE=off` in the environment switches it off. Tuned and untuned nodes understand each other.
  *
- * It saves processor time and packets, but does not shorten a takeover. `benchmarks/mesh.ts` measures both ways.
+ * It saves CPU time and packets, but does not shorten a takeover. `benchmarks/mesh.ts` measures both ways.
  *
  * Reference: Noise for libp2p ("Wire Format"); Yamux specification ("Flow Control").
  */

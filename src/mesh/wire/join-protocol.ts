@@ -92,7 +92,7 @@ export function isProven(request: JoinRequest, invitation: string): boolean {
 }
 
 function claimed({ clusterId, invitation, node, peerId, addresses: at }: Claim): Uint8Array {
-  const places = Object.entries(at).toSorted(([one], [other]) => (one < other ? -1 : 1));
-  const said = ['holdfast join 1', clusterId, invitation, node, peerId, places];
-  return Buffer.from(JSON.stringify(said));
+  const places = Object.entries(at).toSorted(([first], [other]) => (first < other ? -1 : 1));
+  const fields = ['holdfast join 1', clusterId, invitation, node, peerId, places];
+  return Buffer.from(JSON.stringify(fields));
 }

@@ -17,7 +17,7 @@ export function rebootWaitsFor(
   const turn = rebootingNode(state);
   if (turn !== null && turn !== node) return `the reboot of ${turn}`;
   const voters = status.members.filter(({ raft }) => raft !== 'learner' && raft !== 'none');
-  const staying = voters.filter((one) => one.node !== node && one.state === 'alive');
+  const staying = voters.filter((member) => member.node !== node && member.state === 'alive');
   const { witness } = status;
   const witnesses = witness?.votes ? 1 : 0;
   // While this node relies on the witness, the other server may lack entries and could not lead.
@@ -46,8 +46,10 @@ export function rebootWaitsFor(
 /** The node that rebooted before this one may not have mounted again yet, or its new kernel cannot. */
 function awaitedMount(state: ClusterState, node: NodeId): string | null {
   const needed = allVolumes(state).find((volume) => {
-    const wanted = Object.keys(state.members).filter((one) => !unwantedOn(state, volume, one));
-    const mounted = wanted.filter((one) => membershipOf(volume, one)?.status === 'mounted');
+    const wanted = Object.keys(state.members).filter(
+      (member) => !unwantedOn(state, volume, member),
+    );
+    const mounted = wanted.filter((member) => membershipOf(volume, member)?.status === 'mounted');
     return wanted.length > 1 && mounted.length === 1 && mounted[0] === node;
   });
   return needed === undefined ? null : `another node to mount volume ${needed.definition.volume}`;

@@ -202,7 +202,7 @@ const volumeStatus = fields({
 });
 export type VolumeStatus = z.infer<typeof volumeStatus>;
 
-const danger = fields({
+const alert = fields({
   level: z.enum(['warning', 'critical']),
   kind: z.enum(['cluster', 'node', 'link', 'group', 'volume']),
   name: name.describe(
@@ -213,13 +213,13 @@ const danger = fields({
   isPlanned: z.boolean().optional().describe('the group moves or starts as planned'),
   isLocal: z.boolean().optional().describe('the other nodes do not see this danger'),
 });
-export type Danger = z.infer<typeof danger>;
+export type Alert = z.infer<typeof alert>;
 
 const verdict = fields({
   level: z.enum(['ok', 'warning', 'critical']),
   served: text.describe('whether all groups and volumes are served'),
   line: text.describe('`served` and the first warning'),
-  dangers: list(danger).describe('the critical ones come first'),
+  dangers: list(alert).describe('the critical ones come first'),
 });
 export type Verdict = z.infer<typeof verdict>;
 

@@ -108,7 +108,7 @@ export async function cleanup(
   const results = await awaitResult(
     context,
     options,
-    groupsSettle((one) => one.group === group),
+    groupsSettle((status) => status.group === group),
   );
   return printResult(context, answer, [`the failures of ${name} are forgotten`, ...results]);
 }
@@ -142,7 +142,7 @@ export async function inherit(context: CommandContext, node: string): Promise<Ex
   ]);
 }
 
-const ROLE_WORDS: Readonly<Record<MemberRole, string>> = {
+const ROLE_TEXTS: Readonly<Record<MemberRole, string>> = {
   voter: 'will vote',
   learner: 'will only receive the log',
   leaving: 'gives up its groups and leaves the cluster',
@@ -157,7 +157,7 @@ export async function setRole(
   const path = `/v1/members/${encodeURIComponent(node)}/role`;
   const answer = await context.client.post<RoleAnswer>(path, { role, force });
   const { from, to } = answer.data;
-  const change = from === to ? `already has the role ${to}` : `${ROLE_WORDS[to]} (was ${from})`;
+  const change = from === to ? `already has the role ${to}` : `${ROLE_TEXTS[to]} (was ${from})`;
   const line = `${node} ${change}; \`holdfast members\` and \`holdfast watch\` show the progress`;
   return printResult(context, answer, [line]);
 }
@@ -218,7 +218,7 @@ async function goalOf(context: CommandContext, subject: ModeSubject, mode: Mode)
   if (subject.kind !== 'node') return groupsSettle(({ group }) => group === subject.group);
   const { node } = subject;
   const { data } = await context.client.get<readonly GroupStatus[]>('/v1/groups');
-  const names = (isChosen: (one: GroupStatus) => boolean) =>
+  const names = (isChosen: (group: GroupStatus) => boolean) =>
     data.filter(isChosen).map(({ group }) => group);
   const owned = names(({ owner }) => owner === node);
   if (mode === 'standby') return whileNodeIs(node, mode, nodeEmpties(node, owned));
@@ -226,7 +226,7 @@ async function goalOf(context: CommandContext, subject: ModeSubject, mode: Mode)
     owner === null &&
     mode === 'online' &&
     preflight.some(
-      (one) => one.node === node && (one.eligible || one.code === 'VOLUME_NOT_MOUNTED'),
+      (check) => check.node === node && (check.eligible || check.code === 'VOLUME_NOT_MOUNTED'),
     );
   return whileNodeIs(node, mode, nodeReturns(node, names(waitsForNode)));
 }
@@ -237,7 +237,7 @@ function subjectOf(node: string | undefined, options: ModeOptions): ModeSubject 
   if (upTo !== undefined && (group === undefined || resource !== undefined)) {
     throw usage('use --up-to with --group, and without --resource');
   }
-  const named = [node, group, volume, cluster].filter((one) => one !== undefined);
+  const named = [node, group, volume, cluster].filter((subject) => subject !== undefined);
   if (named.length !== 1 || (resource !== undefined && group === undefined)) {
     const detail =
       'name a NODE, or --group GROUP (with --resource RESOURCE), or --volume VOLUME, or --cluster';

@@ -28,14 +28,14 @@ export function expectAnswers(flags: Readonly<Record<string, unknown>>): void {
 }
 
 /** Asks until `check` accepts the answer. An empty answer means `usual`. @throws USAGE after Ctrl-D */
-export async function ask<T>(words: string, usual: string, check: (answer: string) => T) {
+export async function ask<T>(text: string, usual: string, check: (answer: string) => T) {
   for (;;) {
     const terminal = createInterface(process.stdin, process.stderr);
     terminal.on('SIGINT', () => process.kill(process.pid, 'SIGINT'));
-    const prompt = usual === '' ? `${words}: ` : `${words} [${usual}]: `;
+    const prompt = usual === '' ? `${text}: ` : `${text} [${usual}]: `;
     const answer = await terminal.question(prompt).catch(() => null);
     terminal.close();
-    if (answer === null) throw usage(`no answer: ${words}`);
+    if (answer === null) throw usage(`no answer: ${text}`);
     try {
       return await check(answer.trim() || usual);
     } catch (error) {
@@ -62,9 +62,9 @@ export function askNode(taken: readonly string[]): Promise<string> {
 export async function askAddresses(interconnects: readonly string[], known: Addresses) {
   let addresses = known;
   process.stderr.write(`The addresses of this machine: ${ownAddresses()}\n`);
-  for (const over of interconnects.filter((one) => !Object.hasOwn(known, one))) {
-    const words = `Address on interconnect ${over} (IP or IP:PORT)`;
-    addresses = await ask(words, '', (answer) => addressesOf([`${over}=${answer}`], addresses));
+  for (const over of interconnects.filter((info) => !Object.hasOwn(known, info))) {
+    const text = `Address on interconnect ${over} (IP or IP:PORT)`;
+    addresses = await ask(text, '', (answer) => addressesOf([`${over}=${answer}`], addresses));
   }
   return addresses;
 }
@@ -73,9 +73,9 @@ export async function askAddresses(interconnects: readonly string[], known: Addr
  * Adds words such as `lan-a=10.1.0.1:7400` to `known`, and tries to listen on each address.
  * @throws {HoldfastError} ADDRESS_*, NAME_*, DUPLICATE_*, PORT_IN_USE, LISTEN_FAILED
  */
-export async function addressesOf(words: readonly string[], known: Addresses = {}) {
+export async function addressesOf(argv: readonly string[], known: Addresses = {}) {
   const addresses = { ...known };
-  for (const word of words) {
+  for (const word of argv) {
     const [over = '', text = ''] = word.split(/=(.*)/s);
     const host = isIP(text) === 6 ? `[${text}]` : text;
     const address = isIP(text) === 0 ? text : `${host}:${USUAL_PORT}`;
@@ -106,7 +106,9 @@ async function tryListening(address: string): Promise<void> {
 
 function ownAddresses(): string {
   const found = Object.entries(networkInterfaces()).flatMap(([device, all = []]) =>
-    all.filter((one) => !one.internal && !one.scopeid).map((one) => `${one.address} (${device})`),
+    all
+      .filter((info) => !info.internal && !info.scopeid)
+      .map((info) => `${info.address} (${device})`),
   );
   return found.join(', ') || 'only loopback';
 }

@@ -57,7 +57,10 @@ async function warnOfMissingDisks(context: CommandContext, { groups, volumes = [
   const disks = await knownDisks();
   const named = [
     ...groups.flatMap(({ group, resources }) =>
-      resources.map((one) => ({ ...one, name: `group ${group}, resource ${one.name}` })),
+      resources.map((resource) => ({
+        ...resource,
+        name: `group ${group}, resource ${resource.name}`,
+      })),
     ),
     ...volumes.map(({ volume, disk }) => ({ ...disk, name: `volume ${volume}` })),
   ];

@@ -54,7 +54,9 @@ export async function timeline(
   if (svg !== undefined) return await draw(context, svg, all.data.at(-1));
   return printAnswer(context, { ...all, data: all.data.slice(-last) }, (terminal, timelines) => {
     if (timelines.length === 0) return ['the history has no failover'];
-    return timelines.flatMap((one) => ['', ...renderTimeline(terminal, one)]).slice(1);
+    return timelines
+      .flatMap((eachTimeline) => ['', ...renderTimeline(terminal, eachTimeline)])
+      .slice(1);
   });
 }
 

@@ -49,16 +49,16 @@ export class Client {
       const limits = { limitMs: SILENCE_LIMIT_MS, signal, headers };
       const response = await this.#send('GET', '/v1/events', null, limits);
       if (response.statusCode !== 200) throw refusal(await textOf(response));
-      let rest = '';
+      let incomplete = '';
       response.setEncoding('utf8');
       for await (const chunk of response) {
-        const frames = (rest + String(chunk)).split('\n\n');
-        rest = frames.pop() ?? '';
+        const frames = (incomplete + String(chunk)).split('\n\n');
+        incomplete = frames.pop() ?? '';
         for (const frame of frames) {
           const data = /^data: (.*)$/m.exec(frame)?.[1];
           if (data !== undefined) seen(parse(data) as WatchedEvent);
         }
-        if (rest.length > MAX_ANSWER_BYTES) throw new HoldfastError('BAD_ANSWER');
+        if (incomplete.length > MAX_ANSWER_BYTES) throw new HoldfastError('BAD_ANSWER');
       }
     } catch (error) {
       if (signal.aborted) return;

@@ -92,7 +92,7 @@ export const stateOf = async (asker: Asker) => (await snapshotOf(asker)).data.st
 
 export async function groupStatusOf({ client }: Asker, group: string): Promise<GroupStatus> {
   const { data } = await client.get<readonly GroupStatus[]>('/v1/groups');
-  const found = data.find((one) => one.group === group);
+  const found = data.find((candidate) => candidate.group === group);
   if (found === undefined) throw new HoldfastError('UNKNOWN_GROUP', { group });
   return found;
 }

@@ -24,7 +24,7 @@ export async function completion(
   program: Command,
   shell: string,
 ): Promise<ExitCode> {
-  const known = SHELLS.find((one): one is Shell => one === shell);
+  const known = SHELLS.find((candidate): candidate is Shell => candidate === shell);
   if (known === undefined) {
     throw usage(`the shell is one of ${SHELLS.join(', ')}`);
   }
@@ -51,7 +51,9 @@ function namesIn(
   const ofVolumes = volumes.map(({ volume }) => volume);
   if (kind === 'groups') return ofGroups;
   if (kind === 'resources')
-    return [...new Set(groups.flatMap(({ resources }) => resources.map((one) => one.resource)))];
+    return [
+      ...new Set(groups.flatMap(({ resources }) => resources.map((resource) => resource.resource))),
+    ];
   if (kind === 'volumes') return ofVolumes;
   if (kind === 'definitions') return [...ofGroups, ...ofVolumes];
   return kind === 'nodes' ? ofNodes : [...ofGroups, ...ofVolumes, ...ofNodes];

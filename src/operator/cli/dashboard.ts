@@ -103,8 +103,8 @@ export async function account(context: CommandContext, name: string, options: Ac
   const file = settingsAt(options);
   // Read again before the write, because another command may change the file while this one waits.
   const all = () => (existsSync(file.path) ? file.read().accounts : []);
-  const old = all().find((one) => one.name === name);
-  const others = () => all().filter((one) => one.name !== name);
+  const old = all().find((candidate) => candidate.name === name);
+  const others = () => all().filter((other) => other.name !== name);
   if (options.remove) {
     if (old === undefined)
       throw usage(`there is no account ${name}; see \`holdfast dashboard info\``);

@@ -22,7 +22,7 @@ export async function diskList(context: CommandContext): Promise<ExitCode> {
     .map(([identity, all]) => ({
       identity,
       usedBy: usersOf(identity, users),
-      seenBy: all.map(({ identity: _, ...one }) => one),
+      seenBy: all.map(({ identity: _, ...sighting }) => sighting),
     }))
     .sort((a, b) => b.seenBy.length - a.seenBy.length || a.identity.localeCompare(b.identity));
   const rows = disks.map(({ identity, usedBy, seenBy }) => [

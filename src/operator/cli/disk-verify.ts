@@ -10,7 +10,7 @@ import { hostname } from 'node:os';
 import { attend, MAX_LINE_BYTES } from '../../fencing/verify/attend.ts';
 import { RemoteInitiator } from '../../fencing/verify/initiators/remote.ts';
 import { verificationKeys } from '../../fencing/verify/keys.ts';
-import { inNvmeWords } from '../../fencing/verify/nvme-plan.ts';
+import { inNvmeTerms } from '../../fencing/verify/nvme-plan.ts';
 import { verdictOf } from '../../fencing/verify/plan.ts';
 import { afterPowerLoss, beforePowerLoss } from '../../fencing/verify/power-loss.ts';
 import { converse } from '../../fencing/verify/release.ts';
@@ -76,7 +76,7 @@ async function tryPowerLoss(
   const talk = half === 'begin' ? beforePowerLoss(first) : afterPowerLoss(first);
   const identity = await identityOf(initiator, signal);
   const found = await converse(talk, initiator, signal);
-  const findings = initiator.isNvme ? found.map(inNvmeWords) : found;
+  const findings = initiator.isNvme ? found.map(inNvmeTerms) : found;
   return { identity, findings, verdict: verdictOf(findings) };
 }
 
@@ -136,10 +136,15 @@ async function openSecond(options: VerifyOptions, first: Initiator, signal: Abor
   if (device !== undefined) return await openSubject({ device, initiator: 'verify-second' });
   if (ways.length === 0) return null;
   const argv = farCommand(options, await identityOf(first, signal));
-  const said = (line: string) => process.stderr.write(`${line}\n`);
+  const onStderr = (line: string) => process.stderr.write(`${line}\n`);
   // A command of the operator's own may lead to this same machine. Only SCSI tells two paths of it apart.
   const ownNames = options.with === undefined && !first.isNvme ? [] : initiatorNames();
-  const initiator = await RemoteInitiator.start({ argv, clock: monotonicClock, said, ownNames });
+  const initiator = await RemoteInitiator.start({
+    argv,
+    clock: monotonicClock,
+    onStderr,
+    ownNames,
+  });
   return { initiator, release: () => initiator.close() };
 }
 

@@ -20,7 +20,7 @@ export const EXIT = {
 export type ExitCode = (typeof EXIT)[keyof typeof EXIT];
 
 /** As the help prints them. */
-export const EXIT_WORDS: Readonly<Record<ExitCode, string>> = {
+export const EXIT_TEXTS: Readonly<Record<ExitCode, string>> = {
   0: 'success',
   1: 'the cluster refused the command, or the command failed',
   2: 'the command line is wrong',

@@ -183,11 +183,13 @@ export function nodeEmpties(node: string, had: readonly string[]): Goal {
     const groups = status.groups.filter(
       ({ group, owner }) => owner === node || had.includes(group),
     );
-    const kept = groups.flatMap((one) => (one.owner === node && one.pinned && one.volumes) || []);
-    const volumes = (status.volumes ?? []).map((one) =>
-      kept.includes(one.volume)
-        ? reached(one.volume, `volume ${one.volume} stays mounted on ${node}`)
-        : unmounts(one, node),
+    const kept = groups.flatMap(
+      (group) => (group.owner === node && group.pinned && group.volumes) || [],
+    );
+    const volumes = (status.volumes ?? []).map((volume) =>
+      kept.includes(volume.volume)
+        ? reached(volume.volume, `volume ${volume.volume} stays mounted on ${node}`)
+        : unmounts(volume, node),
     );
     return [...groups.map((group) => leaves(status, group)), ...volumes];
   };
@@ -197,8 +199,8 @@ export function nodeEmpties(node: string, had: readonly string[]): Goal {
 export function nodeReturns(node: string, waited: readonly string[]): Goal {
   return (status) => [
     ...(status.volumes ?? [])
-      .filter((one) => mountsDue(status, one).some((mount) => mount.node === node))
-      .map((one) => mounts(status, one, node)),
+      .filter((volume) => mountsDue(status, volume).some((mount) => mount.node === node))
+      .map((volume) => mounts(status, volume, node)),
     ...groupsSettle(({ group }) => waited.includes(group))(status),
   ];
 }
@@ -208,8 +210,8 @@ export function allSettles(name?: string): Goal {
   return (status) => [
     ...(status.volumes ?? [])
       .filter(({ volume }) => volume === (name ?? volume))
-      .map((one) =>
-        [status.mode, one.mode].includes('standby') ? unmounts(one) : mounts(status, one),
+      .map((volume) =>
+        [status.mode, volume.mode].includes('standby') ? unmounts(volume) : mounts(status, volume),
       ),
     ...groupsSettle(({ volumes = [] }) => name === undefined || volumes.includes(name))(status),
   ];
@@ -241,7 +243,9 @@ function settles(status: ClusterStatus, group: GroupStatus): Progress {
     return reached(name, `${name} stays as it is until the maintenance ends`);
   const starting = group.resources.filter(({ state }) => state === 'starting');
   const step =
-    starting.length === 0 ? '' : `; starting ${starting.map((one) => one.resource).join(', ')}`;
+    starting.length === 0
+      ? ''
+      : `; starting ${starting.map((resource) => resource.resource).join(', ')}`;
   const news = withoutUsualCode(why) || `${owner} is about to stop it`;
   return waits(group, `${name}: ${news}${step}`);
 }
@@ -256,7 +260,7 @@ function isUp({ phase, served, upTo }: GroupStatus): boolean {
 
 function isInStandby({ mode, volumes = [] }: ClusterStatus, group: GroupStatus): boolean {
   const below = volumes.filter(({ volume }) => group.volumes?.includes(volume));
-  return [mode, group.mode, ...below.map((one) => one.mode)].includes('standby');
+  return [mode, group.mode, ...below.map((volume) => volume.mode)].includes('standby');
 }
 
 function mountsDue({ members }: ClusterStatus, { nodes }: VolumeStatus) {

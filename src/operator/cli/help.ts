@@ -1,8 +1,8 @@
 /** The longer help: details and examples below the options of a command, and the end of `holdfast --help`. */
 import type { Command } from 'commander';
-import { EXIT_WORDS } from './exit-codes.ts';
+import { EXIT_TEXTS } from './exit-codes.ts';
 
-export const EXIT_STATUSES = Object.entries(EXIT_WORDS)
+export const EXIT_STATUSES = Object.entries(EXIT_TEXTS)
   .map(([code, meaning]) => `  ${code.padEnd(4)}${meaning}`)
   .join('\n');
 

@@ -69,7 +69,7 @@ function renderList(
     ...renderNotes(
       terminal,
       'Resources without an equivalent:',
-      listed.map((one) => ({ ...one, id: `${one.id} (${one.agent})` })),
+      listed.map((primitive) => ({ ...primitive, id: `${primitive.id} (${primitive.agent})` })),
     ),
     ...renderNotes(terminal, 'Constraints and settings that are not in the file:', notes),
     '',

@@ -102,10 +102,16 @@ async function chooseAddresses(device: string): Promise<Lines> {
 export async function begin(context: CommandContext, invited: readonly Invited[]) {
   await startService(context, ({ quorate, leader }) => quorate && leader !== null);
   const joins: Join[] = [];
-  for (const one of invited) {
-    const flags = Object.entries(one.addresses).map((pair) => `--address ${pair.join('=')}`);
-    const command = `holdfast join --node ${one.node} --start ${flags.join(' ')}`;
-    joins.push({ node: one.node, command, token: await invitation(context, one) });
+  for (const eachInvitation of invited) {
+    const flags = Object.entries(eachInvitation.addresses).map(
+      (pair) => `--address ${pair.join('=')}`,
+    );
+    const command = `holdfast join --node ${eachInvitation.node} --start ${flags.join(' ')}`;
+    joins.push({
+      node: eachInvitation.node,
+      command,
+      token: await invitation(context, eachInvitation),
+    });
   }
   return joins;
 }

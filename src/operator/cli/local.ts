@@ -15,10 +15,10 @@ export async function checkFile(
   const { readConfigText, Source } = await import('../../config/source.ts');
   const text = await readConfigText(file);
   const { overridesOf } = await import('../../config/environment.ts');
-  const said = overridesOf(process.env, { node, anyNode: true });
+  const overrides = overridesOf(process.env, { node, anyNode: true });
   const { config, wanted, faults } = hasGroupsOnly(new Source(file, text).value)
     ? { config: null, ...checkGroupsFile(file, text, null) }
-    : { wanted: null, ...checkConfig(file, text, said) };
+    : { wanted: null, ...checkConfig(file, text, overrides) };
   const errors = faults.filter((fault) => fault.severity === 'error').length;
   const warnings = faults.length - errors;
   if (context.json) context.printJson({ ok: errors === 0, errors, warnings, faults });

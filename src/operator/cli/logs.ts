@@ -52,7 +52,7 @@ class OutputReader {
   async locate() {
     const found = await groupStatusOf(this.#context, this.#group);
     const { node = found.owner ?? found.previousOwner, resource } = this.#options;
-    const all = found.resources.map((one) => one.resource);
+    const all = found.resources.map((eachResource) => eachResource.resource);
     if (resource === undefined) return { node, resources: all };
     if (all.includes(resource)) return { node, resources: [resource] };
     throw new HoldfastError('UNKNOWN_RESOURCE', { resource, known: all.join(', ') });
@@ -67,7 +67,7 @@ class OutputReader {
     };
     for (let former: string | null = null; ; ) {
       const { node, resources } = await this.locate();
-      // The last words of the former owner often say why the group has moved.
+      // The last messages of the former owner often say why the group has moved.
       if (former !== null && former !== node) await this.print(former, resources).catch(goOn);
       former = node;
       const pieces = node === null ? [] : await this.print(node, resources).catch(goOn);

@@ -26,7 +26,7 @@ export async function runCommandLine(argv: readonly string[], daemon: LoadDaemon
 }
 
 function report(error: unknown, argv: readonly string[]): ExitCode {
-  // Commander has printed its own words already.
+  // Commander has printed its own messages already.
   if (error instanceof CommanderError) return error.exitCode === 0 ? EXIT.ok : EXIT.usage;
   if (argv.includes('--json')) process.stdout.write(`${JSON.stringify(problemOf(error))}\n`);
   else {

@@ -43,7 +43,7 @@ export async function withOldPaths(
 export async function findOldNode(place: Place, owner: Owner) {
   const { dataDirectory, path } = place;
   const directory = join(dataDirectory, 'log');
-  if (![path, directory, join(dataDirectory, FIRST_START_FILE)].some((one) => existsSync(one)))
+  if (![path, directory, join(dataDirectory, FIRST_START_FILE)].some((file) => existsSync(file)))
     return null;
   const configText = existsSync(path) ? await readConfigText(path) : undefined;
   if (
@@ -66,7 +66,7 @@ export async function findOldNode(place: Place, owner: Owner) {
 async function setAside({ dataDirectory, path }: Place, staging: string): Promise<string> {
   try {
     const aside = await mkdtemp(join(dataDirectory, 'replaced-'));
-    for (const name of FILES.filter((one) => existsSync(join(dataDirectory, one)))) {
+    for (const name of FILES.filter((file) => existsSync(join(dataDirectory, file)))) {
       await rename(join(dataDirectory, name), join(aside, name));
     }
     if (existsSync(path)) await copyFile(path, join(aside, basename(path)));

@@ -2,7 +2,7 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { readDuration } from '../../lib/duration.ts';
 
-export const collect = (one: string, before: readonly string[] = []) => [...before, one];
+export const collect = (value: string, before: readonly string[] = []) => [...before, value];
 export const count = integer(1, 9_999_999);
 
 export function integer(least: number, most: number): (text: string) => number {

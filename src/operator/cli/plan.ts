@@ -77,7 +77,7 @@ function renderPlan(
   const lines = steps.flatMap(({ what, why, nodes }, at) => [
     `${at + 1}. ${what}`,
     ...(why === '' ? [] : [`   because: ${why}`]),
-    ...nodes.map(({ node, why: said }) => paint(terminal, 'dim', `   ${node}: ${said}`)),
+    ...nodes.map(({ node, why: message }) => paint(terminal, 'dim', `   ${node}: ${message}`)),
   ]);
   const waits = waiting.map(({ group, code, why }) =>
     paint(terminal, 'yellow', `${group} would wait, ${code}: ${why}`),

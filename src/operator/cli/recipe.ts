@@ -48,7 +48,8 @@ async function choose(
   if (directory !== (chosen.directory ?? directory))
     throw usage(`this service needs ${chosen.directory}; leave out --directory`);
   expectAnswers({
-    ...{ '--disk': options.disk, '--address': options.address },
+    '--disk': options.disk,
+    '--address': options.address,
     ...(hasImage ? { '--image': options.image } : {}),
   });
   const disk = await answer(options.disk, 'Identity of the shared disk', JSON.stringify);

@@ -138,5 +138,5 @@ function renderDone(terminal: Terminal, before: Survey, after: Survey): Lines {
 }
 
 function memberNames(state: Survey['state']): readonly string[] {
-  return membersInOrder(state).map((one) => one.member.node);
+  return membersInOrder(state).map((member) => member.member.node);
 }

@@ -1,5 +1,5 @@
 /**
- * Renders the status. The most urgent facts come first: a stale answer, the verdict, the dangers, then the tables.
+ * Renders the status. The most urgent facts come first: a stale answer, the verdict, the alerts, then the tables.
  * No line is wider than the terminal, or than 80 columns in a pipe.
  */
 
@@ -40,11 +40,11 @@ export function renderStatus(terminal: Terminal, answer: Answer<ClusterStatus>):
     ...renderStaleness(bounded(terminal), answer),
     ...prose(terminal, verdict.line, LEVEL_STYLES[verdict.level]),
     ...verdict.dangers.flatMap(({ level, text, command }) => {
-      const [danger, next] = [`  ${level}: ${text}`, `-> ${command}`];
-      const both = prose(terminal, `${danger} ${next}`);
+      const [alert, next] = [`  ${level}: ${text}`, `-> ${command}`];
+      const both = prose(terminal, `${alert} ${next}`);
       return both.length === 1
         ? both
-        : [danger, `    ${next}`].flatMap((one) => prose(terminal, one));
+        : [alert, `    ${next}`].flatMap((line) => prose(terminal, line));
     }),
     ...(logProblem ? prose(terminal, `  to do: ${PROBLEMS[logProblem].remedy}`) : []),
     ...(mtuMismatches(members).size > 0
@@ -106,7 +106,7 @@ export function renderMembers(terminal: Terminal, members: readonly MemberStatus
   ]);
   return [
     ...renderTable(bounded(terminal), head, rows),
-    ...notes.flatMap((one) => prose(terminal, one)),
+    ...notes.flatMap((line) => prose(terminal, line)),
   ];
 }
 
@@ -145,11 +145,11 @@ export function renderVolumes(terminal: Terminal, volumes: readonly VolumeStatus
       .filter(({ state, wanted, code }) =>
         state === 'unmounted' ? wanted : state !== 'mounted' || code !== null,
       )
-      .map((one) => mountText(volume, one)),
+      .map((node) => mountText(volume, node)),
   ]);
   return [
     ...renderTable(bounded(terminal), head, rows),
-    ...notes.flatMap((one) => prose(terminal, `  ${one}`)),
+    ...notes.flatMap((line) => prose(terminal, `  ${line}`)),
   ];
 }
 
@@ -204,7 +204,7 @@ function detail(terminal: Terminal, status: GroupStatus): Lines {
   return [
     '',
     ...prose(terminal, `${group}${owner === null ? '' : ` on ${owner}`}${lease}:`),
-    ...notes.flatMap((one) => prose(terminal, `  ${one}`)),
+    ...notes.flatMap((line) => prose(terminal, `  ${line}`)),
     ...renderTable(indented, ['RESOURCE', 'TYPE', 'STATE'], rows).map((line) => `  ${line}`),
   ];
 }

@@ -75,7 +75,9 @@ function report(
     lines.push(
       `The replay differs after ${steps} events: ${file}, line ${line}.`,
       '',
-      ...[...before, { ...step, outputs: [] }].flatMap((one) => draw(one, context.terminal.width)),
+      ...[...before, { ...step, outputs: [] }].flatMap((eachRecorded) =>
+        draw(eachRecorded, context.terminal.width),
+      ),
       '',
       `Effect ${index + 1} of the last event differs.`,
       `  recorded: ${describe(recorded)}`,
@@ -92,7 +94,9 @@ function isListed(line: TraceLine, { list, all, from }: ReplayOptions): boolean 
   const lists = list === true || all === true || from !== undefined;
   if (!lists || 'checkpoint' in line || line.atMs < (from ?? 0)) return false;
   if (all === true || 'note' in line || line.outputs === null) return true;
-  return [line.event, ...line.outputs].some((one) => !ROUTINE.test(String(contentOf(one)['kind'])));
+  return [line.event, ...line.outputs].some(
+    (recorded) => !ROUTINE.test(String(contentOf(recorded)['kind'])),
+  );
 }
 
 /** One line for the event, and one for each effect. */
@@ -100,17 +104,21 @@ function draw(line: TraceLine, width: number): readonly string[] {
   if ('note' in line) return [`${'──'.padStart(12)} ${line.node}: ${line.note}`];
   if ('checkpoint' in line) return [];
   const head = `${line.atMs.toFixed(1).padStart(12)} ${line.node}`;
-  const effects = (line.outputs ?? []).filter((one) => contentOf(one)['kind'] !== 'wake-at');
+  const effects = (line.outputs ?? []).filter(
+    (recorded) => contentOf(recorded)['kind'] !== 'wake-at',
+  );
   return [
     `${head} ${describe(line.event)}`,
-    ...effects.map((one) => `${' '.repeat(head.length)}   → ${describe(one)}`),
+    ...effects.map((recorded) => `${' '.repeat(head.length)}   → ${describe(recorded)}`),
   ].map((text) => text.slice(0, width));
 }
 
 function describe(image: unknown): string {
   if (image === null) return 'no effect';
   const { kind, ...fields } = contentOf(image);
-  const facts = Object.entries(fields).map(([key, one]) => `${key}=${JSON.stringify(one, unpack)}`);
+  const facts = Object.entries(fields).map(
+    ([key, recorded]) => `${key}=${JSON.stringify(recorded, unpack)}`,
+  );
   return [kind, ...facts].join(' ').replaceAll('"', '');
 }
 

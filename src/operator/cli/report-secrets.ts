@@ -17,15 +17,17 @@ export class Secrets {
 
   /** Returns the value as JSON without its private values, and remembers those. */
   hide(value: unknown): string {
-    return JSON.stringify(value, (key, one) => (PRIVATE.test(key) ? this.#hidden(one, key) : one));
+    return JSON.stringify(value, (key, child) =>
+      PRIVATE.test(key) ? this.#hidden(child, key) : child,
+    );
   }
 
   /** The same for a configuration, in which the parameters of a resource stand beside its other keys. */
   hideInFile(file: unknown): string {
-    const apart = (one: unknown) =>
-      isMap(one)
-        ? { ...pick(one, (key) => !isParameter(key)), parameters: pick(one, isParameter) }
-        : one;
+    const apart = (value: unknown) =>
+      isMap(value)
+        ? { ...pick(value, (key) => !isParameter(key)), parameters: pick(value, isParameter) }
+        : value;
     const nested = JSON.stringify(file, (key, value) =>
       key === 'resources' && Array.isArray(value) ? value.map(apart) : value,
     );
@@ -35,8 +37,8 @@ export class Secrets {
   /** Replaces each remembered word. In JSON it changes only free text, so that the names of groups and nodes stay. */
   scrub(text: string, isJson = false): string {
     if (isJson) {
-      const clean = (key: string, one: unknown) =>
-        FREE_TEXT.test(key) && typeof one === 'string' ? this.scrub(one) : one;
+      const clean = (key: string, value: unknown) =>
+        FREE_TEXT.test(key) && typeof value === 'string' ? this.scrub(value) : value;
       return JSON.stringify(JSON.parse(text), clean, 1);
     }
     return hideWords(text, this.#words);
@@ -44,10 +46,10 @@ export class Secrets {
 
   #hidden(value: unknown, key: string): unknown {
     if (value === null || value === HIDDEN) return value;
-    if (Array.isArray(value)) return value.map((one) => this.#hidden(one, key));
+    if (Array.isArray(value)) return value.map((child) => this.#hidden(child, key));
     if (typeof value === 'object') {
       return Object.fromEntries(
-        Object.entries(value).map(([name, one]) => [name, this.#hidden(one, name)]),
+        Object.entries(value).map(([name, child]) => [name, this.#hidden(child, name)]),
       );
     }
     if (!HARMLESS.test(key) && !NAMES.test(key))

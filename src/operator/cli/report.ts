@@ -67,7 +67,7 @@ export async function report(
     await writeFile(join(stage, FOLDER, 'about.json'), JSON.stringify(about, null, 2));
     await pack(stage, resolve(file));
     return printResult(context, { ok: true, file, missing }, [
-      ...missing.map((one) => `missing: ${one}`),
+      ...missing.map((part) => `missing: ${part}`),
       `Wrote ${file}. Run this on the other nodes too.`,
       'It holds names and addresses, but no keys and no values of parameters.',
       "Logs and history can quote a failed program's error output. Read them before you send it.",

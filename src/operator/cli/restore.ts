@@ -92,7 +92,9 @@ async function refuseRunning({ state }: Backup): Promise<void> {
 }
 
 function renderPlan({ takenAt, state }: Backup, node: string, unread: readonly string[]): Lines {
-  const limited = membersInOrder(state).filter((one) => one.capacity && one.member.node !== node);
+  const limited = membersInOrder(state).filter(
+    (member) => member.capacity && member.member.node !== node,
+  );
   return [
     `Backup of cluster ${state.clusterId}, taken at ${takenAt}. This machine becomes ${node}.`,
     `  members: ${Object.keys(state.members).join(', ')}`,

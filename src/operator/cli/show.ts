@@ -17,17 +17,18 @@ export async function show(context: CommandContext, group: string | undefined) {
   if (group !== undefined && shown.length + volumes.length === 0)
     throw new HoldfastError('UNKNOWN_GROUP', { group });
   // Applying the running definition would cancel a pending one.
-  const definitions = shown.map((one) => (one.pending ?? one).definition);
+  const definitions = shown.map((shownGroup) => (shownGroup.pending ?? shownGroup).definition);
   const data = {
     ...(volumes.length > 0 && { volumes: volumes.map(writtenVolume) }),
-    groups: definitions.map((one) => writtenGroup(one)),
+    groups: definitions.map((shownGroup) => writtenGroup(shownGroup)),
   };
   const document = new Document(data, { aliasDuplicateObjects: false });
   visit(document, {
     Seq: (_, list) => void Object.assign(list, { flow: list.items.every(isScalar) }),
   });
   const notes = renderStaleness(context.terminal, answer).filter((line) => line !== '');
-  if (shown.some((one) => one.pending)) notes.push('A change in here waits until its group stops.');
+  if (shown.some((shownGroup) => shownGroup.pending))
+    notes.push('A change in here waits until its group stops.');
   if ([...definitions, { resources: volumes.map(({ disk }) => disk) }].some(hasHiddenValues))
     notes.push('Only admins see the values of parameters.');
   const text = document.toString({ lineWidth: 0, flowCollectionPadding: false }).slice(0, -1);

@@ -65,7 +65,7 @@ export function explainMissingDaemon(
   });
 }
 
-async function systemctl(...words: readonly string[]) {
+async function systemctl(...argv: readonly string[]) {
   const { run } = await import('../../linux/process/run.ts');
-  return await run(['systemctl', ...words], { timeoutMs: START_LIMIT_MS });
+  return await run(['systemctl', ...argv], { timeoutMs: START_LIMIT_MS });
 }

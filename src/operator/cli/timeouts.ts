@@ -16,8 +16,8 @@ export type TimeoutOptions = { readonly detection?: number; readonly lease?: num
 
 /** The hypervisor below this machine, such as `kvm`. Null: none was found. */
 export async function findHypervisor(): Promise<string | null> {
-  const said = await run(['systemd-detect-virt', '--vm'], { timeoutMs: 5_000 }).catch(() => null);
-  const name = said?.stdout.trim() ?? '';
+  const result = await run(['systemd-detect-virt', '--vm'], { timeoutMs: 5_000 }).catch(() => null);
+  const name = result?.stdout.trim() ?? '';
   if (name !== '') return name === 'none' ? null : name;
   const processors = await readFile('/proc/cpuinfo', 'utf8').catch(() => '');
   return /^flags.* hypervisor\b|User Mode Linux/m.test(processors) ? 'unknown hypervisor' : null;
@@ -38,8 +38,8 @@ export function chooseTimeouts(
 export function renderTimeouts(timeouts: Timeouts, hypervisor: string | null): Lines {
   if (hypervisor === null) return [timeoutsText(timeouts)];
   const { detectionMs } = VIRTUAL_MACHINE_TIMEOUTS;
-  const [own, virtual, usual] = [timeouts, VIRTUAL_MACHINE_TIMEOUTS, DEFAULT_TIMEOUTS].map((one) =>
-    writtenDuration(one.detectionMs),
+  const [own, virtual, usual] = [timeouts, VIRTUAL_MACHINE_TIMEOUTS, DEFAULT_TIMEOUTS].map((set) =>
+    writtenDuration(set.detectionMs),
   );
   return [
     timeoutsText(timeouts),

@@ -15,7 +15,7 @@ export async function volumeFormat(
   const isComplete = given.cluster && given.volume && given.journals;
   const state = isComplete ? null : await stateOf(context).catch(explainFailure);
   const defined = (state ? allVolumes(state) : []).find(({ definition }) =>
-    diskNames(definition.disk).some((one) => names.includes(one)),
+    diskNames(definition.disk).some((name) => names.includes(name)),
   )?.definition;
   const {
     cluster = state?.clusterId ?? '',

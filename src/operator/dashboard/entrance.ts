@@ -74,7 +74,7 @@ export class AccountEntrance implements Entrance {
   async signIn(body: unknown, source: string): Promise<string> {
     const { accounts, now, log } = this.#options;
     const { name, password } = checked(credentials, body, 'body');
-    const account = accounts().find((one) => one.name === name);
+    const account = accounts().find((candidate) => candidate.name === name);
     const attempt = { name, source, atMs: now() };
     const isRight = await this.#guesses.run(attempt, () => isPassword(password, account?.password));
     // An unknown name may be a password that was typed into the wrong field.
@@ -84,7 +84,7 @@ export class AccountEntrance implements Entrance {
     if (!isRight || account === undefined) throw new HoldfastError('SIGN_IN_REFUSED');
     const session = randomSecret();
     this.#sessions.set(hash('sha256', session), { account, untilMs: now() + SESSION_MS });
-    const own = [...this.#sessions].filter(([, one]) => one.account.name === name);
+    const own = [...this.#sessions].filter(([, candidate]) => candidate.account.name === name);
     for (const [key] of own.slice(0, -SESSIONS_PER_ACCOUNT)) this.#sessions.delete(key);
     return session;
   }

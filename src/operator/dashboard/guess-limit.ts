@@ -5,7 +5,7 @@
  * After ten failures in all, a network gets one check at a time, and must wait after its third failure. So a flood
  * uses up neither the queue nor the guesses of a name, unless it comes from many networks.
  *
- * One check runs at a time. That bounds the processor time, the memory, and the list of failures.
+ * One check runs at a time. That bounds the CPU time, the memory, and the list of failures.
  */
 import { HoldfastError } from '../../lib/error.ts';
 
@@ -31,7 +31,8 @@ export class GuessLimit {
   /** @throws {HoldfastError} TOO_MANY_REQUESTS, without calling `check` */
   async run(attempt: Attempt, check: () => Promise<boolean>): Promise<boolean> {
     const recent = this.#failed.filter(({ atMs }) => attempt.atMs - atMs < WINDOW_MS);
-    const count = (key: keyof Attempt) => recent.filter((one) => one[key] === attempt[key]).length;
+    const count = (key: keyof Attempt) =>
+      recent.filter((other) => other[key] === attempt[key]).length;
     const pair = `${attempt.source} ${attempt.name}`;
     const network = networkOf(attempt.source);
     const isNear = ({ source }: Attempt) => networkOf(source) === network;
@@ -47,7 +48,7 @@ export class GuessLimit {
     const result = this.#turn.then(check, check).finally(() => this.#waiting.delete(attempt));
     this.#turn = result;
     if (!(await result)) return false;
-    this.#failed = this.#failed.filter((one) => one !== attempt);
+    this.#failed = this.#failed.filter((other) => other !== attempt);
     this.#familiar = [...new Set([pair, ...this.#familiar])].slice(0, MOST.familiar);
     return true;
   }

@@ -98,27 +98,30 @@ async function status({ daemon, user }: Asked) {
   const whole = await daemon.get<ClusterStatus>('/v1/status');
   if (may(user, 'look', ALL)) return whole;
   const groups = whole.data.groups
-    .filter((one) => isVisible(user, one))
+    .filter((group) => isVisible(user, group))
     // The planner's words may name any group.
     .map((group) => ({
       ...group,
-      candidates: group.candidates.map((one) => ({ ...one, why: one.code ?? '' })),
+      candidates: group.candidates.map((candidate) => ({
+        ...candidate,
+        why: candidate.code ?? '',
+      })),
     }));
-  const volumes = whole.data.volumes?.filter((one) => isVisible(user, one));
+  const volumes = whole.data.volumes?.filter((volume) => isVisible(user, volume));
   // `waits` and `refused` may name any group.
-  const members = whole.data.members.map((one) => ({ ...one, waits: '' }));
+  const members = whole.data.members.map((member) => ({ ...member, waits: '' }));
   const part = { ...whole.data, groups, volumes, members, refused: [] };
   return { ...whole, data: { ...part, verdict: verdictOf(part) } };
 }
 
 async function history({ daemon, user }: Asked) {
   const whole = await daemon.get<HistoryEntry[]>(`/v1/history?limit=${HISTORY_LIMIT}`);
-  return { ...whole, data: whole.data.filter((one) => isVisible(user, one)) };
+  return { ...whole, data: whole.data.filter((entry) => isVisible(user, entry)) };
 }
 
 async function timelines({ daemon, user }: Asked) {
   const whole = await daemon.get<Timeline[]>('/v1/timeline');
-  return { ...whole, data: whole.data.filter((one) => isVisible(user, one)) };
+  return { ...whole, data: whole.data.filter((entry) => isVisible(user, entry)) };
 }
 
 /** The daemon's own sentences about a node would name all groups. */
@@ -137,7 +140,7 @@ async function output(asked: Asked) {
   } = await status(asked);
   const { dataDirectory, name: group } = asked;
   if (dataDirectory === null) return { data: null };
-  const resources = groups.find((one) => one.group === group)?.resources ?? [];
+  const resources = groups.find((candidate) => candidate.group === group)?.resources ?? [];
   const tails = resources.map(async ({ resource }) => {
     const { log } = homeOf({ name: resource, clusterId, node, group });
     return { resource, text: await tailOf(join(dataDirectory, 'output', log), 0, OUTPUT_BYTES) };
@@ -184,7 +187,7 @@ async function define(asked: Asked) {
   const { groups, gone, capacities, ...settings } = wanted;
   if (
     groups[0]?.group !== name ||
-    Object.values(settings).some((one) => one !== undefined) ||
+    Object.values(settings).some((setting) => setting !== undefined) ||
     groups.length + gone.length + Object.keys(capacities).length > 1
   ) {
     throw badRequest('body.text', `the group ${name} and nothing else`);
@@ -195,5 +198,5 @@ async function define(asked: Asked) {
     const values = definitions ? changedValues(definitions.before, definitions.after) : [];
     return [...(values.length > 0 ? values : words), ...(edit ? [editText(edit)] : [])];
   });
-  return { data: { lines, interrupts: changes.some((one) => one.interrupts) } };
+  return { data: { lines, interrupts: changes.some((change) => change.interrupts) } };
 }

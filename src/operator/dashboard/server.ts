@@ -103,7 +103,7 @@ export class Dashboard {
   /** One address must not take all connections. */
   #admit(socket: Socket): void {
     const source = sourceOf(socket.remoteAddress);
-    const others = [...this.#sources.values()].filter((one) => one === source);
+    const others = [...this.#sources.values()].filter((candidate) => candidate === source);
     this.#sources.set(socket, source);
     socket.once('close', () => this.#sources.delete(socket));
     if (others.length >= MOST.perSource) socket.destroy();

@@ -40,7 +40,7 @@ export class SharedDaemon {
 
   async post<T>(path: string, body: object, author: Author): Promise<Answer<T>> {
     const atMs = performance.now();
-    const recent = this.#orders.filter((one) => atMs - one.atMs < 60_000);
+    const recent = this.#orders.filter((order) => atMs - order.atMs < 60_000);
     const own = recent.filter(({ name }) => name === author.name);
     if (own.length >= PER_ACCOUNT.ordersInMinute) throw new HoldfastError('TOO_MANY_REQUESTS');
     this.#orders = [...recent, { name: author.name, atMs }];
@@ -54,11 +54,11 @@ export class SharedDaemon {
       throw new HoldfastError('TOO_MANY_WATCHERS', { watchers });
     this.#watchers.add(watcher);
     const seen = (event: WatchedEvent): void => {
-      if (event.kind !== 'lost') for (const one of this.#watchers) one.seen(event);
+      if (event.kind !== 'lost') for (const eachWatcher of this.#watchers) eachWatcher.seen(event);
     };
     const ended = (): void => {
       this.#subscription = null;
-      for (const one of this.#watchers) one.ended();
+      for (const eachWatcher of this.#watchers) eachWatcher.ended();
     };
     this.#subscription ??= this.#connect().watch(seen, this.#stop).then(ended, ended);
     return () => this.#watchers.delete(watcher);

@@ -13,7 +13,7 @@ import type {
   WitnessStatus,
 } from '../api/operator.ts';
 
-const REPAIR_WORDS = {
+const REPAIR_TEXTS = {
   restart: 'began to restart',
   remount: 'began to remount',
   'put-back': 'put back',
@@ -75,7 +75,7 @@ export function entryText(entry: HistoryEntry): string {
     case 'ordered':
       return `${who} was asked for a ${detail}`;
     case 'repair':
-      return `${who} ${REPAIR_WORDS[entry.repair?.action ?? 'restart']} ${entry.repair?.resource}${more}`;
+      return `${who} ${REPAIR_TEXTS[entry.repair?.action ?? 'restart']} ${entry.repair?.resource}${more}`;
     case 'takeover-failed':
       if (isGiveBack(entry)) return `${who} no longer ran the group, and gave it back${more}`;
       return `the group failed on ${who}${more}`;
@@ -168,7 +168,7 @@ export function mountedOn({ nodes }: VolumeStatus): string {
   return nodes.flatMap(({ node, state }) => (state === 'mounted' ? node : [])).join(', ');
 }
 
-const MOUNT_WORDS: Readonly<Record<MountStatus['state'], string>> = {
+const MOUNT_TEXTS: Readonly<Record<MountStatus['state'], string>> = {
   unmounted: 'has not mounted',
   joining: 'is mounting',
   mounted: 'has mounted',
@@ -178,7 +178,7 @@ const MOUNT_WORDS: Readonly<Record<MountStatus['state'], string>> = {
 
 export function mountText(volume: string, { node, state, code, why }: MountStatus): string {
   const cause = why && `: ${why.replace(`${code}: `, '')}`;
-  return `${node} ${MOUNT_WORDS[state]} ${volume}${cause}${inParentheses(code ?? '')}`;
+  return `${node} ${MOUNT_TEXTS[state]} ${volume}${cause}${inParentheses(code ?? '')}`;
 }
 
 /** Whether each epoch has answered clients. An epoch is missing if the history no longer shows that. */

@@ -115,7 +115,7 @@ function previousEpoch(own: History, { from, epoch }: HistoryEntry) {
   const last = older.findLast(({ event, node }) => event === 'assigned' && node === from);
   return {
     last,
-    stopped: older.find((one) => one.event === 'stopped' && one.epoch === last?.epoch),
+    stopped: older.find((entry) => entry.event === 'stopped' && entry.epoch === last?.epoch),
   };
 }
 
@@ -198,12 +198,14 @@ function served(group: GroupStatus, assigned: HistoryEntry, serving: HistoryEntr
 
 export type Failures = GroupStatus['failures'];
 
-/** A failure is mended when the cluster has forgotten it, or when its node has served the group since. */
+/** A failure is fixed when the cluster has forgotten it, or when its node has served the group since. */
 export function openFailures(history: History, group: GroupStatus): Failures {
   const hasServedSince = ({ node, epoch }: Failures[number]) =>
     (group.served && group.owner === node) ||
-    history.some((one) => isService(one, group) && one.node === node && one.epoch > epoch);
-  return group.failures.filter((one) => one.code !== OWNER_RESTARTED && !hasServedSince(one));
+    history.some((entry) => isService(entry, group) && entry.node === node && entry.epoch > epoch);
+  return group.failures.filter(
+    (failure) => failure.code !== OWNER_RESTARTED && !hasServedSince(failure),
+  );
 }
 
 export function isService(entry: HistoryEntry, { group }: GroupStatus): boolean {
@@ -216,13 +218,15 @@ export function failureEvidence(
   { group }: GroupStatus,
   failures: Failures,
 ): readonly Sentence[] {
-  return failures.flatMap((one) => {
-    const alike = failures.filter(({ node, code }) => node === one.node && code === one.code);
-    if (one !== alike.at(-1)) return [];
-    const entry = history.find(
-      ({ event, epoch }) => event === 'takeover-failed' && epoch === one.epoch,
+  return failures.flatMap((failure) => {
+    const alike = failures.filter(
+      ({ node, code }) => node === failure.node && code === failure.code,
     );
-    return proven(entry, failureText({ ...one, group, times: alike.length }));
+    if (failure !== alike.at(-1)) return [];
+    const entry = history.find(
+      ({ event, epoch }) => event === 'takeover-failed' && epoch === failure.epoch,
+    );
+    return proven(entry, failureText({ ...failure, group, times: alike.length }));
   });
 }
 
@@ -240,7 +244,7 @@ export function objections({
   preflight,
 }: GroupStatus): readonly Objection[] {
   return candidates.flatMap(({ node, code: bar, why }) => {
-    const checked = preflight.find((one) => one.node === node);
+    const checked = preflight.find((check) => check.node === node);
     const code = bar ?? checked?.code ?? null;
     if (code === null) return [];
     const what = bar === null ? `${group} may not work on ${node}` : `${node} cannot take ${group}`;

@@ -74,7 +74,7 @@ export function ordersFor(
   name: string,
 ): readonly string[] {
   return verdict.dangers
-    .filter((one) => one.kind === kind && one.name === name)
+    .filter((alert) => alert.kind === kind && alert.name === name)
     .filter(({ command }) => !/^holdfast (why|problems) /.test(command))
     .map(({ text, command }) => `${text}. The next step is \`${command}\`.`);
 }

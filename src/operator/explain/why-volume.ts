@@ -19,7 +19,7 @@ export function whyVolume(
   history: History,
   name: string,
 ): Explanation | null {
-  const volume = status.volumes?.find((one) => one.volume === name);
+  const volume = status.volumes?.find((candidate) => candidate.volume === name);
   if (volume === undefined) return null;
   const own = history.filter((entry) => entry.volume === name);
   const absent = volume.nodes.filter(({ state, code }) => state !== 'mounted' || code !== null);
@@ -30,8 +30,10 @@ export function whyVolume(
     ...notable(volume, own).map((entry) =>
       proven(entry, `${entryText(entry).replace(/^(generation|mounted on) /, capitalised)}.`),
     ),
-    ...absent.map((one) =>
-      now(`${mountText(name, one)}.${one.state === 'expelled' ? fate(volume, one.code) : ''}`),
+    ...absent.map((member) =>
+      now(
+        `${mountText(name, member)}.${member.state === 'expelled' ? fate(volume, member.code) : ''}`,
+      ),
     ),
     ...(users.length > 0 ? [now(`Groups on it: ${users.join(', ')}.`)] : []),
   ];
@@ -45,7 +47,7 @@ export function whyVolume(
   return explanation({ kind: 'volume', name, answer, remedies: remediesIn(troubles), sentences });
 }
 
-const capitalised = (words: string) => words.charAt(0).toUpperCase() + words.slice(1);
+const capitalised = (text: string) => text.charAt(0).toUpperCase() + text.slice(1);
 
 function stateText(status: VolumeStatus): string {
   const { volume, directory, generation, interconnect, served, why } = status;

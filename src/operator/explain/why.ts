@@ -68,7 +68,7 @@ export function whyGroup(
   history: History,
   name: string,
 ): Explanation | null {
-  const group = status.groups.find((one) => one.group === name);
+  const group = status.groups.find((candidate) => candidate.group === name);
   if (group === undefined) return null;
   const own = history.filter((entry) => entry.group === name);
   const ofCluster = history.filter((entry) => entry.group === null && entry.node === null);
@@ -155,7 +155,7 @@ function outlook(status: ClusterStatus, group: GroupStatus): string {
   if (modes.includes('standby') || group.phase === 'releasing')
     return `It is due to move away from ${owner}.`;
   const eligible = candidates.flatMap(({ node, code }) => (code === null ? node : []));
-  const clean = eligible.filter((node) => !failures.some((one) => one.node === node));
+  const clean = eligible.filter((node) => !failures.some((failure) => failure.node === node));
   if (clean.length > 0) {
     const { voters, heard } = votesOf(status, owner);
     const but = 2 * heard > voters ? '' : `, but without ${owner} there is no majority`;
@@ -189,7 +189,7 @@ function outageAnswer(
     ];
   const last = failureEvidence([], status, failing).at(-1);
   if (last === undefined) return [`${group} is not served: ${why}.`];
-  const nodes = [...new Set(failing.map((one) => one.node))].sort().join(', ');
+  const nodes = [...new Set(failing.map((failure) => failure.node))].sort().join(', ');
   return [
     `${group} is not served: it has failed on ${nodes}.${owner === null ? '' : ` ${owner} tries now.`}`,
     last.text,
@@ -256,7 +256,7 @@ function unusualMode(subject: string, mode: string, own: History): readonly Sent
 
 /** Returns null if the node is no member and the history does not mention it. */
 export function whyNode(status: ClusterStatus, history: History, name: string): Explanation | null {
-  const member = status.members.find((one) => one.node === name);
+  const member = status.members.find((candidate) => candidate.node === name);
   const own = history.filter(({ node }) => node === name);
   const past = own.filter(({ group, event }) => group === null && NODE_EVENTS.includes(event));
   if (member === undefined && past.length === 0)
@@ -271,7 +271,7 @@ export function whyNode(status: ClusterStatus, history: History, name: string): 
     .flatMap(objections)
     .filter(({ node, code }) => node === name && code !== 'NODE_DEAD' && !WANTED.includes(code));
   const mounts = (status.volumes ?? []).flatMap(({ volume, nodes }) =>
-    nodes.filter(({ node }) => node === name).map((one) => ({ ...one, volume })),
+    nodes.filter(({ node }) => node === name).map((node) => ({ ...node, volume })),
   );
   const sentences = [
     ...past.slice(-NEWEST).map(quoted),
@@ -279,7 +279,7 @@ export function whyNode(status: ClusterStatus, history: History, name: string): 
     ...lapsesOf(status, name),
     ...pauseAdvice(own, status.timeouts),
     ...failed.flatMap(({ group, failures }) => failureEvidence(own, group, failures)),
-    ...mounts.map((one) => now(`${mountText(one.volume, one)}.`)),
+    ...mounts.map((mount) => now(`${mountText(mount.volume, mount)}.`)),
     ...bars.map(({ text }) => now(text)),
   ];
   if (member === undefined) {

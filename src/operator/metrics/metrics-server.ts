@@ -121,7 +121,7 @@ export class MetricsServer {
 
   #serve(socket: Socket): void {
     this.#sockets.set(socket, sourceOf(socket.remoteAddress));
-    if (this.#sockets.size > MAX_CONNECTIONS) this.#makeRoom();
+    if (this.#sockets.size > MAX_CONNECTIONS) this.#freeUpSpace();
     const limitMs = this.#options.connectionLimitMs ?? CONNECTION_LIMIT_MS;
     const limit = setTimeout(() => socket.destroy(), limitMs);
     socket.once('close', () => {
@@ -133,7 +133,7 @@ export class MetricsServer {
     this.#read(socket);
   }
 
-  #makeRoom(): void {
+  #freeUpSpace(): void {
     const sources = Map.groupBy(this.#sockets.keys(), (socket) => this.#sockets.get(socket));
     const [oldest] = [...sources.values()].reduce((a, b) => (b.length > a.length ? b : a));
     oldest?.destroy();

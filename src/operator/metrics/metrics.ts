@@ -146,10 +146,10 @@ function showNode(gauge: Gauges, status: ClusterStatus, appliedIndex: number): v
       for (const state of LINK_STATES)
         link.set({ node, interconnect, state }, Number(state === now));
   }
-  const dangerHelp = '1 for each subject that `holdfast status` shows an alert for';
-  const danger = gauge('danger', dangerHelp, 'level', 'kind', 'name', 'planned');
+  const alertHelp = '1 for each subject that `holdfast status` shows an alert for';
+  const alert = gauge('danger', alertHelp, 'level', 'kind', 'name', 'planned');
   for (const { level, kind, name, isPlanned = false } of status.verdict.dangers)
-    danger.set({ level, kind, name, planned: String(isPlanned) }, 1);
+    alert.set({ level, kind, name, planned: String(isPlanned) }, 1);
 }
 
 function showLapses(registry: Registry, { members }: ClusterStatus): void {
@@ -171,8 +171,8 @@ function showGroups(gauge: Gauges, { groups }: ClusterStatus): void {
   const outage = gauge('failover_estimate_seconds', outageHelp, 'group');
   const recoveryHelp = 'The part of that estimate in which the databases replay their logs';
   const recovery = gauge('recovery_estimate_seconds', recoveryHelp, 'group');
-  const roomHelp = '1 for a shared file system that is `filling` (90 % or more) or `full`';
-  const short = gauge('filesystem_short_of_room', roomHelp, 'group', 'name', 'state');
+  const spaceHelp = '1 for a shared file system that is `filling` (90 % or more) or `full`';
+  const short = gauge('filesystem_short_of_room', spaceHelp, 'group', 'name', 'state');
   for (const { group, local, resources, failoverEstimate, ...status } of groups) {
     for (const phase of GROUP_PHASES) phases.set({ group, phase }, Number(phase === status.phase));
     epoch.set({ group }, status.epoch);

@@ -1,5 +1,5 @@
 /**
- * Makes notifications from history entries and from the dangers of a status. The id of a history entry's notification
+ * Makes notifications from history entries and from the alerts of a status. The id of a history entry's notification
  * is the same on every node, so a receiver can drop duplicates.
  */
 
@@ -7,9 +7,9 @@ import type { HistoryEntry } from '../../cluster/state.ts';
 import { SEVERITIES } from '../../config/types.ts';
 import { isGiveBack } from '../../lib/give-back.ts';
 import type { Millis, NodeId } from '../../lib/ids.ts';
-import type { ClusterStatus, Danger } from '../api/operator.ts';
+import type { Alert, ClusterStatus } from '../api/operator.ts';
 import { entryText, subjectText } from '../explain/entry.ts';
-import type { DangerReport } from './danger-watch.ts';
+import type { AlertReport } from './alert-watch.ts';
 
 export type Severity = (typeof SEVERITIES)[number];
 
@@ -27,15 +27,15 @@ export type Notification = {
   readonly volume?: string;
   readonly node: NodeId | null;
   readonly epoch: number;
-  /** The log index. It is null for dangers. */
+  /** The log index. It is null for alerts. */
   readonly index: number | null;
   /** As in `holdfast status`, all of one level. At most 32 are listed. */
-  readonly dangers?: readonly Danger[];
+  readonly dangers?: readonly Alert[];
   /** With `dangers`. True: they are over, and the severity is `info`. */
   readonly ended?: boolean;
 };
 
-/** Other events are steps of these, and cause no notification. An event that begins a danger is only `info`. */
+/** Other events are steps of these, and cause no notification. An event that begins an alert is only `info`. */
 const SEVERITY_OF: Partial<Readonly<Record<HistoryEntry['event'], Severity>>> = {
   created: 'info',
   'member-admitted': 'info',
@@ -89,8 +89,8 @@ export function notificationOf(
 const MOST = { named: 3, listed: 32 };
 
 /** `nowMs` gives each report of one daemon its own id. */
-export function notificationOfDangers(
-  { level, ended, dangers }: DangerReport,
+export function notificationOfAlerts(
+  { level, ended, dangers }: AlertReport,
   { node: from, incarnation, verdict }: ClusterStatus,
   { cluster, nowMs }: { readonly cluster: string; readonly nowMs: Millis },
 ): Notification {
@@ -101,7 +101,7 @@ export function notificationOfDangers(
   const more = dangers.length > MOST.named ? ` (and ${dangers.length - MOST.named} more)` : '';
   // The line names a likely cause of an outage, and shows whether an end is good news.
   const now = ended || level === 'critical' ? `. Now: ${verdict.line}` : '';
-  const only = (kind: Danger['kind']) =>
+  const only = (kind: Alert['kind']) =>
     dangers.length === 1 && dangers[0]?.kind === kind ? dangers[0].name : null;
   const volume = only('volume');
   return {
@@ -121,7 +121,7 @@ export function notificationOfDangers(
   };
 }
 
-/** Whether a receiver with this `least` gets it. The end of a danger goes to the receivers of its beginning. */
+/** Whether a receiver with this `least` gets it. The end of an alert goes to the receivers of its beginning. */
 export function isAtLeast({ severity, dangers }: Notification, least: Severity): boolean {
   return SEVERITIES.indexOf(dangers?.[0]?.level ?? severity) >= SEVERITIES.indexOf(least);
 }

@@ -3,14 +3,14 @@
  * may die before it has sent an entry, so a new leader repeats the recent entries with the same ids.
  *
  * A follower ignores the entries of its first seconds, because it reads those back from its log. After those seconds,
- * each node also looks at its status regularly, and `danger-watch.ts` decides which dangers it tells.
+ * each node also looks at its status regularly, and `alert-watch.ts` decides which alerts it tells.
  */
 
 import type { AlarmClock } from '../../lib/clock.ts';
 import type { Millis, NodeId } from '../../lib/ids.ts';
 import type { ClusterEvent, ClusterStatus } from '../api/operator.ts';
-import { DangerWatch, LOOK_EVERY_MS } from './danger-watch.ts';
-import { type Notification, notificationOf, notificationOfDangers } from './notification.ts';
+import { AlertWatch, LOOK_EVERY_MS } from './alert-watch.ts';
+import { type Notification, notificationOf, notificationOfAlerts } from './notification.ts';
 import { Outbox, type Receiver } from './outbox.ts';
 
 export type NotifierOptions = {
@@ -32,7 +32,7 @@ const MOST_RECENT = 256;
 export class Notifier {
   readonly #options: NotifierOptions;
   readonly #outboxes: readonly Outbox[];
-  readonly #dangers = new DangerWatch();
+  readonly #alerts = new AlertWatch();
   #startedMs: Millis = 0;
   #leads = false;
   #isBroken = false;
@@ -73,8 +73,8 @@ export class Notifier {
     const { cluster, clock, broken } = this.#options;
     try {
       const [status, nowMs] = [this.#options.status(), clock.now()];
-      for (const report of this.#dangers.look(status, nowMs)) {
-        this.#tell(notificationOfDangers(report, status, { cluster, nowMs }));
+      for (const report of this.#alerts.look(status, nowMs)) {
+        this.#tell(notificationOfAlerts(report, status, { cluster, nowMs }));
       }
       this.#isBroken = false;
     } catch (error) {

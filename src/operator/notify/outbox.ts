@@ -3,7 +3,7 @@
  *
  * It sends each id once. It holds back repeats of a topic for five minutes, and counts them in the next
  * notification. So a group that fails again and again does not flood the receiver. It never holds back a
- * danger: the receiver would keep a wrong picture, and `danger-watch.ts` bounds those already.
+ * alert: the receiver would keep a wrong picture, and `alert-watch.ts` bounds those already.
  */
 import type { Clock } from '../../lib/clock.ts';
 import { HoldfastError, hasCode } from '../../lib/error.ts';

@@ -55,21 +55,23 @@ export function readCib(text: string): Cib {
     configuration,
     nodes: [...new Map(nodes.map((node) => [node.name, node])).values()],
     properties: valuesOf(below(configuration, 'crm_config'), 'cluster_property_set'),
-    primitives: below(configuration, 'resources', '*').flatMap((one) =>
-      primitivesIn(configuration, one, []),
+    primitives: below(configuration, 'resources', '*').flatMap((operation) =>
+      primitivesIn(configuration, operation, []),
     ),
   };
 }
 
 /** Replaces each `id-ref` by its target. */
 function resolve(configuration: Element): Element {
-  const targets = new Map(descendants(configuration).map((one) => [idOf(one), one]));
-  const resolved = (one: Element): Element => {
-    const target = targets.get(one.attributes['id-ref'] ?? '');
-    if (target === undefined) return { ...one, children: one.children.map(resolved) };
+  const targets = new Map(
+    descendants(configuration).map((operation) => [idOf(operation), operation]),
+  );
+  const resolved = (operation: Element): Element => {
+    const target = targets.get(operation.attributes['id-ref'] ?? '');
+    if (target === undefined) return { ...operation, children: operation.children.map(resolved) };
     return {
-      ...one,
-      attributes: { ...target.attributes, ...one.attributes },
+      ...operation,
+      attributes: { ...target.attributes, ...operation.attributes },
       children: target.children,
     };
   };
@@ -97,12 +99,12 @@ function primitivesIn(
   parents: readonly Element[],
 ): readonly Primitive[] {
   if (!/^(primitive|group|clone|master|bundle)$/.test(resource.tag)) return [];
-  const inside = resource.children.flatMap((one) =>
-    primitivesIn(configuration, one, [resource, ...parents]),
+  const inside = resource.children.flatMap((operation) =>
+    primitivesIn(configuration, operation, [resource, ...parents]),
   );
   if (inside.length > 0 || !/^(primitive|bundle)$/.test(resource.tag)) return inside;
   const template = below(configuration, 'resources', 'template').filter(
-    (one) => idOf(one) === resource.attributes['template'],
+    (operation) => idOf(operation) === resource.attributes['template'],
   );
   const owners = [resource, ...template, ...parents];
   const {
@@ -113,7 +115,7 @@ function primitivesIn(
   const meta = valuesOf([...owners, ...below(configuration, 'rsc_defaults')], 'meta_attributes');
   const ids = owners.map(idOf);
   const tags = below(configuration, 'tags', 'tag').filter((tag) =>
-    tag.children.some((one) => ids.includes(idOf(one))),
+    tag.children.some((operation) => ids.includes(idOf(operation))),
   );
   const top = parents.at(-1) ?? resource;
   return [
@@ -148,7 +150,10 @@ function operationsOf(configuration: Element, owners: readonly Element[]): reado
       ...valuesOf([op], 'meta_attributes'),
       ...op.attributes,
     }));
-  return [...written, { name: 'start' }, { name: 'stop' }].map((one) => ({ ...defaults, ...one }));
+  return [...written, { name: 'start' }, { name: 'stop' }].map((operation) => ({
+    ...defaults,
+    ...operation,
+  }));
 }
 
 export const isTrue = (text = ''): boolean => /^(true|yes|y|on|1)$/i.test(text);

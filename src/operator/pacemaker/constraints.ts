@@ -32,9 +32,9 @@ export type Constraint = Meaning & { readonly id: string };
 const noEqual = (advice: string): Meaning => ({ kind: 'no-equal', advice });
 
 export function readConstraints(cib: Cib): readonly Constraint[] {
-  return below(cib.configuration, 'constraints', '*').map((one) => ({
-    id: idOf(one),
-    ...meaningOf(cib, one),
+  return below(cib.configuration, 'constraints', '*').map((element) => ({
+    id: idOf(element),
+    ...meaningOf(cib, element),
   }));
 }
 
@@ -45,8 +45,8 @@ function meaningOf(cib: Cib, constraint: Element): Meaning {
       'Holdfast has no tickets. Run one cluster at each site, and switch with `holdfast standby --cluster`.',
     );
   }
-  const settings = [constraint, ...constraint.children].flatMap((one) =>
-    Object.entries(one.attributes),
+  const settings = [constraint, ...constraint.children].flatMap((child) =>
+    Object.entries(child.attributes),
   );
   if (settings.some(([key, value]) => /(role|action)$/.test(key) && !/^start/i.test(value))) {
     return noEqual(
@@ -81,14 +81,16 @@ const named = (cib: Cib, name = '') => cib.primitives.filter(({ names }) => name
 function pairsOf(cib: Cib, constraint: Element): readonly Pair[] {
   const cross = (firsts: readonly Primitive[], seconds: readonly Primitive[]) =>
     firsts.flatMap((first) =>
-      seconds.filter((one) => one !== first).map((one): Pair => [first, one]),
+      seconds
+        .filter((primitive) => primitive !== first)
+        .map((primitive): Pair => [first, primitive]),
     );
   const { rsc, 'with-rsc': other, first = rsc, then: second = other } = constraint.attributes;
   if (first !== undefined) return cross(named(cib, first), named(cib, second));
-  const membersOf = (set?: Element) => set?.children.map((one) => named(cib, idOf(one))) ?? [];
+  const membersOf = (set?: Element) => set?.children.map((child) => named(cib, idOf(child))) ?? [];
   return below(constraint, 'resource_set').flatMap((set, index, sets) => {
     const members = membersOf(set);
-    const inside = members.flatMap((one, at) => cross(one, members.slice(at + 1).flat()));
+    const inside = members.flatMap((member, at) => cross(member, members.slice(at + 1).flat()));
     const onward = cross(members.flat(), membersOf(sets[index + 1]).flat());
     return isFalse(set.attributes['sequential']) ? onward : [...inside, ...onward];
   });
@@ -105,7 +107,11 @@ function location(cib: Cib, constraint: Element): Meaning {
   if (node !== undefined)
     return { kind: 'location', primitives, scores: [{ node, score: scoreOf(score) }] };
   const rules = below(constraint, 'rule');
-  if (!rules.flatMap((rule) => [rule, ...descendants(rule)]).every((one) => isConstant(cib, one))) {
+  if (
+    !rules
+      .flatMap((rule) => [rule, ...descendants(rule)])
+      .every((element) => isConstant(cib, element))
+  ) {
     return noEqual(
       'Its rule depends on the time, on a measured attribute or on a comparison. ' +
         'Use `only` and `never`, `gateway` of a floating-ip for ping, or `failback` for a time window.',
@@ -113,7 +119,7 @@ function location(cib: Cib, constraint: Element): Meaning {
   }
   const scores = rules.flatMap((rule) =>
     cib.nodes
-      .filter((one) => holds(rule, one))
+      .filter((cibNode) => holds(rule, cibNode))
       .map(({ name }) => ({ node: name, score: scoreOf(rule.attributes['score']) })),
   );
   return { kind: 'location', primitives, scores };

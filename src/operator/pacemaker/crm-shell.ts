@@ -45,9 +45,9 @@ export function parseCrmShell(text: string): Element {
     .map((line) => line.trim());
   const all = lines.filter((line) => !NO_STATEMENT.test(line)).flatMap(statement);
   if (all.length === 0) throw unreadable('the file is empty');
-  const sections = nest(all).map((one) => {
-    const section = SECTIONS.find(([tags]) => tags.test(one.tag))?.[1];
-    return section === undefined ? one : element(section, {}, [one]);
+  const sections = nest(all).map((eachStatement) => {
+    const section = SECTIONS.find(([tags]) => tags.test(eachStatement.tag))?.[1];
+    return section === undefined ? eachStatement : element(section, {}, [eachStatement]);
   });
   return element('configuration', {}, sections);
 }
@@ -55,15 +55,16 @@ export function parseCrmShell(text: string): Element {
 /** The shell names the members of a group or clone. The XML holds them inside. */
 function nest(all: readonly Element[]): readonly Element[] {
   // A bundle that is printed as XML repeats its primitive.
-  const held = all.flatMap((one) => below(one, 'primitive')).map(idOf);
-  const loose = new Set(all.filter((one) => !held.includes(idOf(one))));
+  const held = all.flatMap((eachStatement) => below(eachStatement, 'primitive')).map(idOf);
+  const loose = new Set(all.filter((candidate) => !held.includes(idOf(candidate))));
   const isGroup = ({ tag }: Element) => Number(tag === 'group');
   const fill = (parent: Element): Element => {
     const children = parent.children.map((child) => {
       if (child.tag !== 'crmsh-ref') return child;
       const { id } = child.attributes;
       const member = all.find(
-        (one) => /^(primitive|group)$/.test(one.tag) && one.attributes['id'] === id,
+        (candidate) =>
+          /^(primitive|group)$/.test(candidate.tag) && candidate.attributes['id'] === id,
       );
       if (member === undefined || member === parent || !loose.delete(member)) {
         throw unreadable(`${parent.attributes['id']} names ${id}, which is missing or used twice`);
@@ -76,20 +77,20 @@ function nest(all: readonly Element[]): readonly Element[] {
     return { ...parent, children };
   };
   const filled = new Map<Element, Element>();
-  for (const one of all.toSorted((a, b) => isGroup(a) - isGroup(b))) {
-    if (loose.has(one)) filled.set(one, fill(one));
+  for (const eachStatement of all.toSorted((a, b) => isGroup(a) - isGroup(b))) {
+    if (loose.has(eachStatement)) filled.set(eachStatement, fill(eachStatement));
   }
-  return [...loose].flatMap((one) => filled.get(one) ?? []);
+  return [...loose].flatMap((eachStatement) => filled.get(eachStatement) ?? []);
 }
 
 function statement(line: string): Element | readonly Element[] {
-  const [verb = '', ...words] = split(line);
-  const [id = '', ...rest] = words;
+  const [verb = '', ...tokens] = split(line);
+  const [id = '', ...rest] = tokens;
   switch (verb) {
     case 'xml':
       return parseXml(`<configuration>${line.slice(verb.length)}</configuration>`).children;
     case 'node': {
-      const name = words.find((word) => !/^\$id=|:$/.test(word)) ?? '';
+      const name = tokens.find((word) => !/^\$id=|:$/.test(word)) ?? '';
       const [uname = '', type = 'member'] = name.split(':');
       return element('node', { uname, type }, setsIn(rest));
     }
@@ -114,17 +115,17 @@ function statement(line: string): Element | readonly Element[] {
     case 'order':
       return relation(verb, id, rest);
     case 'property':
-      return attributeSet('cluster_property_set', words);
+      return attributeSet('cluster_property_set', tokens);
     case 'rsc_defaults':
     case 'op_defaults':
-      return element(verb, {}, [attributeSet('meta_attributes', words)]);
+      return element(verb, {}, [attributeSet('meta_attributes', tokens)]);
     case 'fencing_topology':
-      return element('fencing-topology', {}, fencingLevels(words));
+      return element('fencing-topology', {}, fencingLevels(tokens));
     case 'tag':
       return element(
         verb,
         { id: id.replace(/:$/, '') },
-        rest.map((one) => element('obj_ref', { id: one })),
+        rest.map((reference) => element('obj_ref', { id: reference })),
       );
     case 'role':
     case 'user':
@@ -141,8 +142,8 @@ function statement(line: string): Element | readonly Element[] {
 
 /** Splits at blanks outside of quotes, and removes the quotes. */
 function split(line: string): Words {
-  const words = line.match(/(?:"(?:\\.|[^"\\])*"|'[^']*'|\S)+/g) ?? [];
-  return words.map((word) =>
+  const tokens = line.match(/(?:"(?:\\.|[^"\\])*"|'[^']*'|\S)+/g) ?? [];
+  return tokens.map((word) =>
     word.replace(
       /"((?:\\.|[^"\\])*)"|'([^']*)'/g,
       (_, double, single) => single ?? double.replace(/\\"/g, '"'),
@@ -151,20 +152,20 @@ function split(line: string): Words {
 }
 
 /** Cuts before each keyword. The first clause holds the words before the first keyword. */
-function clauses(words: Words, keywords: Words): readonly Words[] {
+function clauses(tokens: Words, keywords: Words): readonly Words[] {
   const found: string[][] = [[]];
-  for (const word of words) {
+  for (const word of tokens) {
     if (keywords.includes(word)) found.push([]);
     found.at(-1)?.push(word);
   }
   return found;
 }
 
-const plain = (words: Words): Words => words.filter((word) => !word.includes('='));
+const plain = (tokens: Words): Words => tokens.filter((word) => !word.includes('='));
 
 /** The words of the form `name=value`. */
-function valuesIn(words: Words): Values {
-  const matches = words.map((word) => /^([^=]+)=(.*)$/s.exec(word));
+function valuesIn(tokens: Words): Values {
+  const matches = tokens.map((word) => /^([^=]+)=(.*)$/s.exec(word));
   return Object.fromEntries(matches.flatMap((match) => (match ? [[match[1], match[2]]] : [])));
 }
 
@@ -176,8 +177,8 @@ function agent(text: string): Values {
   return { class: first, provider: rest.at(-2) || 'heartbeat', type: rest.at(-1) ?? '' };
 }
 
-function setsIn(words: Words): readonly Element[] {
-  return clauses(words, KEYWORDS)
+function setsIn(tokens: Words): readonly Element[] {
+  return clauses(tokens, KEYWORDS)
     .slice(1)
     .flatMap(([keyword = '', ...rest]) => {
       if (keyword === 'op') {
@@ -190,20 +191,20 @@ function setsIn(words: Words): readonly Element[] {
     });
 }
 
-function attributeSet(tag: string, words: Words): Element {
-  const { $id: id, '$id-ref': reference, ...values } = valuesIn(words);
+function attributeSet(tag: string, tokens: Words): Element {
+  const { $id: id, '$id-ref': reference, ...values } = valuesIn(tokens);
   const pairs = Object.entries(values).map(([key, value]) => {
     const [, pairId, name = key] = /^\$(.+):(.+)$/.exec(key) ?? [];
     return element('nvpair', { name, value, ...(pairId && { id: pairId }) });
   });
-  const references = plain(words)
+  const references = plain(tokens)
     .filter((word) => word.startsWith('@'))
     .map((word) => {
       const [target = '', name] = word.slice(1).split(':');
       return element('nvpair', { 'id-ref': target, ...(name && { name }) });
     });
-  const score = /^(\d+|inf):$/.exec(words[0] ?? '')?.[1];
-  const rules = words.includes('rule') ? [element('rule', {})] : [];
+  const score = /^(\d+|inf):$/.exec(tokens[0] ?? '')?.[1];
+  const rules = tokens.includes('rule') ? [element('rule', {})] : [];
   const attributes = {
     ...(id && { id }),
     ...(reference && { 'id-ref': reference }),
@@ -212,8 +213,8 @@ function attributeSet(tag: string, words: Words): Element {
   return element(tag, attributes, [...rules, ...pairs, ...references]);
 }
 
-function location(id: string, words: Words): Element {
-  const [head = [], ...rules] = clauses(words, ['rule']);
+function location(id: string, tokens: Words): Element {
+  const [head = [], ...rules] = clauses(tokens, ['rule']);
   const subject = [...plain(head)];
   const [score = '', node = ''] = rules.length === 0 ? subject.splice(-2) : [];
   const pattern = /^\/(.*)\/$/.exec(subject[0] ?? '')?.[1];
@@ -229,10 +230,10 @@ function location(id: string, words: Words): Element {
   ]);
 }
 
-function rule([_, ...words]: Words): Element {
-  const { $id: id, '$id-ref': reference } = valuesIn(words);
+function rule([_, ...tokens]: Words): Element {
+  const { $id: id, '$id-ref': reference } = valuesIn(tokens);
   if (reference !== undefined) return element('rule', { 'id-ref': reference });
-  const terms = [...plain(words)];
+  const terms = [...plain(tokens)];
   const score = terms[0]?.endsWith(':') ? (terms.shift() ?? '').slice(0, -1) : 'inf';
   const expressions = clauses(['and', ...terms], ['and', 'or'])
     .slice(1)
@@ -254,21 +255,21 @@ function rule([_, ...words]: Words): Element {
   return element('rule', attributes, expressions);
 }
 
-function relation(verb: string, id: string, words: Words): Element {
-  const strength = /^(.*):$/.exec(words[0] ?? '')?.[1];
-  const rest = words.slice(strength === undefined ? 0 : 1);
+function relation(verb: string, id: string, tokens: Words): Element {
+  const strength = /^(.*):$/.exec(tokens[0] ?? '')?.[1];
+  const rest = tokens.slice(strength === undefined ? 0 : 1);
   const key = /^(mandatory|optional|serialize)$/i.test(strength ?? '') ? 'kind' : 'score';
   const attributes = { ...valuesIn(rest), id, ...(strength && { [key]: strength }) };
   return element(`rsc_${verb}`, attributes, resourceSets(rest));
 }
 
 /** `a ( b c ) d:stop` has three sets. Brackets make a set whose members do not depend on each other. */
-function resourceSets(words: Words): readonly Element[] {
-  const sets = words.join(' ').match(/\([^)]*\)|\[[^\]]*\]|[^()[\]{}]+/g) ?? [];
+function resourceSets(tokens: Words): readonly Element[] {
+  const sets = tokens.join(' ').match(/\([^)]*\)|\[[^\]]*\]|[^()[\]{}]+/g) ?? [];
   return sets.flatMap((text) => {
     const inside = text.match(/[^\s()[\]]+/g) ?? [];
     const members = plain(inside).map((word) => word.split(':'));
-    const action = members.map(([, one]) => one).find((one) => one && !/^start/i.test(one));
+    const action = members.map(([, verb]) => verb).find((verb) => verb && !/^start/i.test(verb));
     const attributes = {
       sequential: String(!/^[([]/.test(text)),
       'require-all': String(!text.startsWith('[')),
@@ -281,10 +282,10 @@ function resourceSets(words: Words): readonly Element[] {
 }
 
 /** `node1: ipmi pdu-a,pdu-b` gives node1 two levels. Levels without a node apply to all. */
-function fencingLevels(words: Words): readonly Element[] {
+function fencingLevels(tokens: Words): readonly Element[] {
   let target: Values = { 'target-pattern': '.' };
   let index = 0;
-  return words.flatMap((word) => {
+  return tokens.flatMap((word) => {
     if (!word.includes(':')) {
       index += 1;
       return element('fencing-level', { ...target, index: String(index), devices: word });

@@ -36,9 +36,9 @@ export class Draft {
 
   constructor(input: DraftInput) {
     const { cib, constraints, translations, fenceDevices } = input;
-    const services = cib.primitives.filter((one) => !isFenceDevice(one));
+    const services = cib.primitives.filter((primitive) => !isFenceDevice(primitive));
     this.#input = input;
-    this.#layout = new Layout(services, constraints, (one) => translations.has(one));
+    this.#layout = new Layout(services, constraints, (primitive) => translations.has(primitive));
     this.#fence = fenceEntries(cib, fenceDevices);
     this.#groups = this.#layout.units.flatMap((unit) =>
       this.#groupsFor(unit).map((group) => ({ unit, group })),
@@ -61,8 +61,9 @@ export class Draft {
     const resource = key === 'resources' ? group?.resources[Number(index)] : undefined;
     if (resource?.type === POWER) return [this.#fence[Number(deviceIndex)]?.primitive ?? []].flat();
     return unit.filter(
-      (one) =>
-        resource === undefined || this.#stackOf(one).some(({ name }) => name === resource.name),
+      (primitive) =>
+        resource === undefined ||
+        this.#stackOf(primitive).some(({ name }) => name === resource.name),
     );
   }
 
@@ -91,16 +92,16 @@ export class Draft {
 
   /** A disk or volume group that several primitives yield is written once. */
   #resourcesOf(unit: Unit): readonly WrittenResource[] {
-    const tops = Map.groupBy(unit, (one) => this.#stackOf(one).at(-1)?.name);
-    const all = unit.flatMap((one) => this.#stackOf(one));
-    const distinct = new Map(all.map((one) => [JSON.stringify(one), one]));
+    const tops = Map.groupBy(unit, (primitive) => this.#stackOf(primitive).at(-1)?.name);
+    const all = unit.flatMap((primitive) => this.#stackOf(primitive));
+    const distinct = new Map(all.map((resource) => [JSON.stringify(resource), resource]));
     return [...distinct.values()].map(({ name, type, ...rest }) => {
-      const earlier = (tops.get(name) ?? []).flatMap((one) => [
-        ...(this.#layout.needs.get(one) ?? []),
+      const earlier = (tops.get(name) ?? []).flatMap((top) => [
+        ...(this.#layout.needs.get(top) ?? []),
       ]);
       const needs = earlier
-        .flatMap((one) => this.#stackOf(one).at(-1)?.name ?? [])
-        .filter((one) => one !== name);
+        .flatMap((primitive) => this.#stackOf(primitive).at(-1)?.name ?? [])
+        .filter((other) => other !== name);
       return { name, type, needs: unlessEmpty(needs), ...rest };
     });
   }
@@ -124,11 +125,15 @@ export class Draft {
 
   /** Keeps the fence of `fence_scsi`. Pacemaker does not say which of several groups uses which of its disks. */
   #withDisks(resources: readonly WrittenResource[]): readonly WrittenResource[] {
-    const fences = this.#input.cib.primitives.filter((one) => DISK_FENCE.test(typeOf(one)));
+    const fences = this.#input.cib.primitives.filter((primitive) =>
+      DISK_FENCE.test(typeOf(primitive)),
+    );
     if (fences.length === 0) return resources;
     const isIn = (all: readonly WrittenResource[], disk: WrittenResource) =>
-      all.some((one) => one.name === disk.name || one['identity'] === disk['identity']);
-    const known = this.#layout.units.flat().flatMap((one) => this.#stackOf(one));
+      all.some(
+        (resource) => resource.name === disk.name || resource['identity'] === disk['identity'],
+      );
+    const known = this.#layout.units.flat().flatMap((primitive) => this.#stackOf(primitive));
     const left = fences
       .flatMap(disksOf)
       .filter((disk, at, all) => !isIn([...known, ...all.slice(0, at)], disk));

@@ -17,7 +17,7 @@ export function element(
   return { tag, attributes, children };
 }
 
-export const idOf = (one: Element): string => one.attributes['id'] ?? one.tag;
+export const idOf = (node: Element): string => node.attributes['id'] ?? node.tag;
 
 /** The elements at a path of tags below `parent`. The tag `*` matches all. */
 export function below(parent: Element, ...[tag, ...deeper]: readonly string[]): readonly Element[] {

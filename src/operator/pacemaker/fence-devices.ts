@@ -38,12 +38,12 @@ function levelsOf(
     .filter((level) => appliesTo(level, node))
     .toSorted((a, b) => Number(a['index']) - Number(b['index']));
   if (levels.length === 0)
-    return devices.filter((one) => reaches(one, node.name)).map((one) => [one]);
+    return devices.filter((device) => reaches(device, node.name)).map((device) => [device]);
   return levels.flatMap((level) => {
     const found = (level['devices'] ?? '')
       .split(',')
-      .map((id) => devices.find((one) => one.id === id));
-    return found.every((one) => one !== undefined) ? [found] : [];
+      .map((id) => devices.find((device) => device.id === id));
+    return found.every((primitive) => primitive !== undefined) ? [found] : [];
   });
 }
 
@@ -63,15 +63,15 @@ function plugsOf({ parameters }: Primitive): ReadonlyMap<string | undefined, str
   return new Map([...pairs].map(([, node, plug]) => [node, plug]));
 }
 
-/** Management boards control one machine, and ignore the plug. */
-const BOARD = /^fence_(ipmilan|ilo|i?drac|imm|redfish|amt|rsa|rsb|alom)/;
+/** BMCs control one machine, and ignore the plug. */
+const BMC = /^fence_(ipmilan|ilo|i?drac|imm|redfish|amt|rsa|rsb|alom)/;
 
 /** A device that names no node reaches all, unless it would always switch the same machine. */
 function reaches(device: Primitive, node: string): boolean {
   const { pcmk_host_list: list, port, plug = port } = device.parameters;
   const named = [...(list?.match(/[^\s,;]+/g) ?? []), ...plugsOf(device).keys()];
   if (named.length > 0) return named.includes(node);
-  return plug === undefined ? !BOARD.test(typeOf(device)) : plug === node;
+  return plug === undefined ? !BMC.test(typeOf(device)) : plug === node;
 }
 
 function entry(device: Primitive, node: string, level: number) {
@@ -84,7 +84,7 @@ function entry(device: Primitive, node: string, level: number) {
         : [key, value],
     );
   const program = typeOf(device);
-  const { pcmk_host_argument: argument = BOARD.test(program) ? 'none' : 'port' } = parameters;
+  const { pcmk_host_argument: argument = BMC.test(program) ? 'none' : 'port' } = parameters;
   if (argument !== 'none') options.push([argument, plug ?? plugsOf(device).get(node) ?? node]);
   else if (plug !== undefined) options.push(['port', plug]);
   const timeout = duration(parameters['pcmk_off_timeout'] ?? parameters['pcmk_reboot_timeout']);

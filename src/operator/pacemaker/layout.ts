@@ -25,14 +25,16 @@ export class Layout {
   constructor(
     primitives: readonly Primitive[],
     constraints: readonly Constraint[],
-    isTranslated: (one: Primitive) => boolean,
+    isTranslated: (primitive: Primitive) => boolean,
   ) {
     this.units = unitsOf(primitives, constraints).filter((unit) => unit.some(isTranslated));
-    this.#unitOf = new Map(this.units.flatMap((unit) => unit.map((one) => [one, unit] as const)));
+    this.#unitOf = new Map(
+      this.units.flatMap((unit) => unit.map((primitive) => [primitive, unit] as const)),
+    );
     // The members of a Pacemaker group start one after the other.
-    primitives.forEach((one, index) => {
+    primitives.forEach((primitive, index) => {
       const previous = primitives[index - 1];
-      if (previous?.top === one.top) depend(this.needs, one, previous);
+      if (previous?.top === primitive.top) depend(this.needs, primitive, previous);
     });
     for (const constraint of constraints) {
       const advice = this.#add(constraint);
@@ -44,29 +46,31 @@ export class Layout {
   #add(constraint: Constraint): string | undefined {
     if (constraint.kind === 'no-equal') return constraint.advice;
     if (constraint.kind === 'location') {
-      return constraint.primitives.some((one) => this.#unitOf.has(one)) ? undefined : NOT_IN_FILE;
+      return constraint.primitives.some((primitive) => this.#unitOf.has(primitive))
+        ? undefined
+        : NOT_IN_FILE;
     }
     if (constraint.pairs.length === 0) return NOT_IN_FILE;
     return constraint.pairs.map((pair) => this.#addPair(constraint.kind, pair)).find(Boolean);
   }
 
   #addPair(kind: 'together' | 'apart' | 'order', [first, second]: Pair): string | undefined {
-    const [one, other] = [this.#unitOf.get(first), this.#unitOf.get(second)];
-    if (one === undefined || other === undefined) return NOT_IN_FILE;
+    const [left, other] = [this.#unitOf.get(first), this.#unitOf.get(second)];
+    if (left === undefined || other === undefined) return NOT_IN_FILE;
     if (first.within !== null || second.within !== null) {
       return "A group cannot depend on any one instance of a clone. Put the clone's resource into that group.";
     }
     if (kind === 'together') return undefined;
     if (kind === 'order') {
       const isAdded =
-        one === other ? depend(this.needs, second, first) : depend(this.after, other, one);
+        left === other ? depend(this.needs, second, first) : depend(this.after, other, left);
       return isAdded
         ? undefined
         : 'It would make groups or resources wait for each other. Put them into one order.';
     }
-    if (one === other)
+    if (left === other)
       return 'It separates resources that other constraints keep together. Decide which rule holds.';
-    getOrInsert(this.apart, one, () => new Set()).add(other);
+    getOrInsert(this.apart, left, () => new Set()).add(other);
     return undefined;
   }
 }
@@ -78,20 +82,24 @@ function unitsOf(
   primitives: readonly Primitive[],
   constraints: readonly Constraint[],
 ): readonly Unit[] {
-  const labels = new Map(primitives.map((one) => [one, one.top]));
-  for (const pair of constraints.flatMap((one) => (one.kind === 'together' ? one.pairs : []))) {
-    const [kept, joined] = pair.map((one) => (one.within === null ? labels.get(one) : undefined));
+  const labels = new Map(primitives.map((primitive) => [primitive, primitive.top]));
+  for (const pair of constraints.flatMap((constraint) =>
+    constraint.kind === 'together' ? constraint.pairs : [],
+  )) {
+    const [kept, joined] = pair.map((primitive) =>
+      primitive.within === null ? labels.get(primitive) : undefined,
+    );
     if (kept === undefined || joined === undefined) continue;
-    for (const [one, label] of labels) if (label === joined) labels.set(one, kept);
+    for (const [primitive, label] of labels) if (label === joined) labels.set(primitive, kept);
   }
-  return [...Map.groupBy(primitives, (one) => labels.get(one)).values()];
+  return [...Map.groupBy(primitives, (primitive) => labels.get(primitive)).values()];
 }
 
 /** Adds the dependency, unless it follows from others. Returns false if it would close a cycle. */
 function depend<T>(graph: Map<T, Set<T>>, later: T, earlier: T): boolean {
   const reached = (start: T): ReadonlySet<T> => {
     const all = new Set([start]);
-    for (const one of all) for (const next of graph.get(one) ?? []) all.add(next);
+    for (const nullable of all) for (const next of graph.get(nullable) ?? []) all.add(next);
     return all;
   };
   if (reached(earlier).has(later)) return false;

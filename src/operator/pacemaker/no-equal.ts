@@ -144,8 +144,8 @@ export function clusterNotes({ configuration, properties, nodes }: Cib): readonl
       'acls',
       'Use `admin-group`, `read-only-group` and dashboard accounts.',
     ),
-    ...below(configuration, 'alerts', 'alert').map((one) =>
-      note(true, idOf(one), "Use `notifications:` in the node's file."),
+    ...below(configuration, 'alerts', 'alert').map((element) =>
+      note(true, idOf(element), "Use `notifications:` in the node's file."),
     ),
     ...nodes.map(({ name, attributes }) =>
       note(isTrue(attributes['standby']), name, 'Use `holdfast standby NODE`.'),

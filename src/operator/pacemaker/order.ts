@@ -13,33 +13,33 @@ const isApplication = ({ type }: WrittenResource) =>
 export function ordered(resources: readonly WrittenResource[]): readonly WrittenResource[] {
   const list: WrittenResource[] = [];
   const below = new Map<WrittenResource, readonly WrittenResource[]>();
-  const place = (one: WrittenResource): readonly WrittenResource[] => {
-    if (!below.has(one)) {
-      below.set(one, []);
-      const needed = resources.filter((other) => other !== one && mustFollow(one, other));
-      below.set(one, [...new Set(needed.flatMap(place))]);
-      list.push(one);
+  const place = (resource: WrittenResource): readonly WrittenResource[] => {
+    if (!below.has(resource)) {
+      below.set(resource, []);
+      const needed = resources.filter((other) => other !== resource && mustFollow(resource, other));
+      below.set(resource, [...new Set(needed.flatMap(place))]);
+      list.push(resource);
     }
-    return [one, ...(below.get(one) ?? [])];
+    return [resource, ...(below.get(resource) ?? [])];
   };
-  for (const one of resources.toSorted((a, b) => rankOf(a) - rankOf(b))) place(one);
-  return list.map((one, at) => {
+  for (const resource of resources.toSorted((a, b) => rankOf(a) - rankOf(b))) place(resource);
+  return list.map((resource, at) => {
     const needed = list
       .slice(0, at)
-      .filter((other) => !isApplication(other) || below.get(one)?.includes(other));
-    const isLoose = isApplication(one) && needed.length < at;
-    return { ...one, needs: isLoose ? needed.map(({ name }) => name) : undefined };
+      .filter((other) => !isApplication(other) || below.get(resource)?.includes(other));
+    const isLoose = isApplication(resource) && needed.length < at;
+    return { ...resource, needs: isLoose ? needed.map(({ name }) => name) : undefined };
   });
 }
 
-function rankOf(one: WrittenResource): number {
-  if (isApplication(one)) return 2;
-  return classOf({ type: String(one.type) }) === 'address' ? 1 : 0;
+function rankOf(resource: WrittenResource): number {
+  if (isApplication(resource)) return 2;
+  return classOf({ type: String(resource.type) }) === 'address' ? 1 : 0;
 }
 
-function mustFollow(one: WrittenResource, other: WrittenResource): boolean {
-  if ([one.needs, one['disk'], one['disks']].flat().includes(other.name)) return true;
-  const areMounts = one.type === 'filesystem' && other.type === 'filesystem';
-  const [inner, outer] = [String(one['directory']), String(other['directory'])];
+function mustFollow(first: WrittenResource, other: WrittenResource): boolean {
+  if ([first.needs, first['disk'], first['disks']].flat().includes(other.name)) return true;
+  const areMounts = first.type === 'filesystem' && other.type === 'filesystem';
+  const [inner, outer] = [String(first['directory']), String(other['directory'])];
   return areMounts && inner !== outer && isWithin(inner, outer);
 }

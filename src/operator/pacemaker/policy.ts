@@ -6,16 +6,18 @@ import type { Unit } from './layout.ts';
 import { duration } from './resources.ts';
 import { unlessEmpty } from './written.ts';
 
-const sum = (numbers: readonly number[]) => numbers.reduce((total, one) => total + one, 0);
+const sum = (numbers: readonly number[]) => numbers.reduce((total, number) => total + number, 0);
 const isOptIn = ({ properties }: Cib) => isFalse(properties['symmetric-cluster']);
 
 /** The nodes that may run the unit, the best first. As in Pacemaker, a negative total excludes a node. */
 export function rankedNodes(cib: Cib, constraints: readonly Constraint[], unit: Unit) {
-  const given = constraints.flatMap((one) =>
-    one.kind === 'location' && one.primitives.some((each) => unit.includes(each)) ? one.scores : [],
+  const given = constraints.flatMap((constraint) =>
+    constraint.kind === 'location' && constraint.primitives.some((each) => unit.includes(each))
+      ? constraint.scores
+      : [],
   );
   const allowed = cib.nodes.flatMap(({ name: node }) => {
-    const scores = given.filter((one) => one.node === node).map(({ score }) => score);
+    const scores = given.filter((score) => score.node === node).map(({ score }) => score);
     const isExcluded =
       scores.includes(-INFINITY) || sum(scores) < 0 || (isOptIn(cib) && scores.length === 0);
     return isExcluded ? [] : { node, score: Math.min(INFINITY, sum(scores)) };
@@ -42,10 +44,10 @@ export function placementOf(cib: Cib, constraints: readonly Constraint[], unit: 
 /** Restarts, priority, and use of capacity. */
 export function limitsOf(cib: Cib, unit: Unit) {
   const threshold = ({ meta }: Primitive) => scoreOf(meta['migration-threshold']);
-  // Holdfast retries such a resource for ever. Its threshold must not become that of the others.
+  // Holdfast retries such a resource forever. Its threshold must not become that of the others.
   const [strictest] = unit
     .filter((primitive) => !isFalse(primitive.meta['critical']))
-    .filter((one) => threshold(one) > 0 && threshold(one) <= 1_000)
+    .filter((primitive) => threshold(primitive) > 0 && threshold(primitive) <= 1_000)
     .toSorted((a, b) => threshold(a) - threshold(b));
   const priority = Math.max(...unit.map(({ meta }) => scoreOf(meta['priority'])));
   return {
@@ -72,6 +74,6 @@ function total({ properties }: Cib, tables: readonly Values[]): object | undefin
   if (kinds === undefined || (properties['placement-strategy'] ?? 'default') === 'default')
     return undefined;
   return Object.fromEntries(
-    kinds.map((kind) => [kind, sum(tables.map((one) => Number(one[kind]) || 0))]),
+    kinds.map((kind) => [kind, sum(tables.map((table) => Number(table[kind]) || 0))]),
   );
 }

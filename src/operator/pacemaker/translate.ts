@@ -38,35 +38,35 @@ export type Imported = {
 export function translate(text: string, device?: string): Imported {
   const cib = readCib(text);
   const { draft, wanted, refused, translations } = acceptedDraft(cib, device);
-  const fates = cib.primitives.map((one) => ({
-    one,
-    groups: refused.has(one) ? [] : draft.groupsOf(one),
+  const fates = cib.primitives.map((primitive) => ({
+    primitive,
+    groups: refused.has(primitive) ? [] : draft.groupsOf(primitive),
   }));
   const kept = fates.filter(({ groups }) => groups.length > 0);
   return {
     nodes: cib.nodes.map(({ name }) => name),
     ...textWithBlanks(draft.file),
     wanted,
-    translated: kept.map(({ one, groups }) => {
+    translated: kept.map(({ primitive, groups }) => {
       return {
-        id: one.id,
-        agent: one.agent,
-        top: one.top,
-        type: String(translations.get(one)?.resource.type ?? 'power-fence'),
+        id: primitive.id,
+        agent: primitive.agent,
+        top: primitive.top,
+        type: String(translations.get(primitive)?.resource.type ?? 'power-fence'),
         groups,
       };
     }),
     listed: fates
       .filter(({ groups }) => groups.length === 0)
-      .map(({ one }) => ({
-        id: one.id,
-        agent: one.agent,
-        advice: refused.get(one) ?? whyUnused(one),
+      .map(({ primitive }) => ({
+        id: primitive.id,
+        agent: primitive.agent,
+        advice: refused.get(primitive) ?? whyUnused(primitive),
       })),
     notes: [
-      ...kept.flatMap(({ one }) => [
-        ...notesFor(one),
-        ...droppedParameters(one, translations.get(one)),
+      ...kept.flatMap(({ primitive }) => [
+        ...notesFor(primitive),
+        ...droppedParameters(primitive, translations.get(primitive)),
       ]),
       ...draft.notes,
       ...clusterNotes(cib),
@@ -80,17 +80,17 @@ function acceptedDraft(cib: Cib, device: string | undefined) {
   const nodes = cib.nodes.map(({ name }) => name);
   const siblings = Map.groupBy(cib.primitives, ({ top }) => top);
   const refused = new Map<Primitive, string>();
-  for (const one of cib.primitives) {
-    const advice = adviceFor(one);
-    if (advice !== null) refused.set(one, advice);
+  for (const primitive of cib.primitives) {
+    const advice = adviceFor(primitive);
+    if (advice !== null) refused.set(primitive, advice);
   }
   for (;;) {
-    const left = cib.primitives.filter((one) => !refused.has(one));
-    const services = left.filter((one) => !isFenceDevice(one));
+    const left = cib.primitives.filter((primitive) => !refused.has(primitive));
+    const services = left.filter((primitive) => !isFenceDevice(primitive));
     const translations = new Map(
-      services.map((one) => [
-        one,
-        translatePrimitive(one, { device, siblings: siblings.get(one.top) ?? [] }),
+      services.map((service) => [
+        service,
+        translatePrimitive(service, { device, siblings: siblings.get(service.top) ?? [] }),
       ]),
     );
     const draft = new Draft({
@@ -103,10 +103,10 @@ function acceptedDraft(cib: Cib, device: string | undefined) {
     if (wanted !== null) return { draft, wanted, refused, translations };
     const before = refused.size;
     for (const { path, detail, remedy } of faults) {
-      for (const one of draft.originOf(path.split(/[.[\]]+/))) {
-        if (!refused.has(one))
+      for (const primitive of draft.originOf(path.split(/[.[\]]+/))) {
+        if (!refused.has(primitive))
           refused.set(
-            one,
+            primitive,
             `Holdfast refuses it: ${detail.replace(' in line 1 ', ' ')}. Remedy: ${remedy}.`,
           );
       }

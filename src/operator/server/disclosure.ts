@@ -24,7 +24,9 @@ function withoutValues(this: { readonly type?: unknown }, key: string, value: un
   if (key !== 'parameters' || typeof value !== 'object' || value === null) return value;
   // The only parameter of a `volume` is a name, and `holdfast cluster plan` needs it.
   if (Array.isArray(value) || this.type === 'volume') return value;
-  return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, hidden(name, one)]));
+  return Object.fromEntries(
+    Object.entries(value).map(([name, child]) => [name, hidden(name, child)]),
+  );
 }
 
 /** Lists of `NAME=VALUE`, for all nodes or, as `environment@node2`, for one. */

@@ -95,13 +95,13 @@ class PacedConnection extends Duplex {
 
   async *#piecesIn(turns: Turns): AsyncGenerator<Buffer, null> {
     for await (const chunk of this.socket.iterator({ destroyOnReturn: false })) {
-      for (let rest: Buffer = chunk; rest.length > 0; ) {
+      for (let unread: Buffer = chunk; unread.length > 0; ) {
         for (const [request, answered] of this.#unanswered) if (request.complete) await answered;
         await turns.take(this);
-        const at = rest.subarray(0, PIECE_BYTES).indexOf(END_OF_HEAD);
+        const at = unread.subarray(0, PIECE_BYTES).indexOf(END_OF_HEAD);
         const length = at < 0 ? PIECE_BYTES : at + END_OF_HEAD.length;
-        yield rest.subarray(0, length);
-        rest = rest.subarray(length);
+        yield unread.subarray(0, length);
+        unread = unread.subarray(length);
       }
     }
     return null;

@@ -118,7 +118,7 @@ export class OperatorServer {
     try {
       const peer = peerCredentials(socket);
       const access = accessOf(peer, this.#options.access ?? OPEN, process.getuid?.() ?? 0);
-      const equals = [...this.#clients.values()].filter((one) => one.access === access);
+      const equals = [...this.#clients.values()].filter((client) => client.access === access);
       if (equals.length < MAX_CONNECTIONS[access]) {
         const client = { peer, access, work: Promise.resolve() };
         this.#clients.set(socket, client);
@@ -168,7 +168,7 @@ export class OperatorServer {
     if (lastEventId !== undefined && !/^\d{1,15}$/.test(lastEventId)) {
       throw badRequest('header.last-event-id', 'the index of an entry of the history');
     }
-    const watchers = [...this.#streams.values()].filter((one) => one === access).length;
+    const watchers = [...this.#streams.values()].filter((candidate) => candidate === access).length;
     if (watchers >= maxWatchers) throw new HoldfastError('TOO_MANY_WATCHERS', { watchers });
     const stream = new EventStream(
       response,

@@ -162,7 +162,7 @@ function isSame(member: Member, { node, peerId, addresses }: JoinRequest): boole
  * of its name. Its port may still be registered on a disk, and a node replaces only keys with its own number.
  */
 function nextNumber({ usedNumbers, removed }: ClusterState, node: string): number {
-  const former = removed.findLast((one) => one.node === node);
+  const former = removed.findLast((departed) => departed.node === node);
   if (former !== undefined && !usedNumbers.includes(former.number)) return former.number;
   const next = Math.max(0, ...usedNumbers, ...removed.map(({ number }) => number)) + 1;
   if (next <= LAST_NUMBER) return next;

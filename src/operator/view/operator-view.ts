@@ -100,12 +100,12 @@ export class OperatorView implements Daemon {
   };
 
   readonly timelines: Daemon['timelines'] = async ({ group }) => {
-    const all = timelines(this.#state.history, { volumes: true }).map((one) => {
-      const definition = groupOf(this.#state, one.group)?.definition;
+    const all = timelines(this.#state.history, { volumes: true }).map((timeline) => {
+      const definition = groupOf(this.#state, timeline.group)?.definition;
       const budgets = definition === undefined ? {} : policyOf(definition).budgetsMs;
-      return { ...one, overruns: overruns(one, budgets) };
+      return { ...timeline, overruns: overruns(timeline, budgets) };
     });
-    return this.#answer(group === null ? all : all.filter((one) => one.group === group));
+    return this.#answer(group === null ? all : all.filter((entry) => entry.group === group));
   };
 
   readonly history: Daemon['history'] = async ({ limit }) =>
@@ -218,9 +218,9 @@ export class OperatorView implements Daemon {
     const groups = this.#oneOrAll(null);
     const expiresAtMs = this.#runtime.world.wallMs() + forMs;
     await this.#order({ kind: 'disarm', forMs, expiresAtMs, by });
-    return await this.#confirmed(groups, 'DISARM_UNCONFIRMED', (one) => {
-      const extension = extensionOf(this.#state, one);
-      return one.owner === null || (extension?.purpose === 'disarm' && extension.isHeld);
+    return await this.#confirmed(groups, 'DISARM_UNCONFIRMED', (groupState) => {
+      const extension = extensionOf(this.#state, groupState);
+      return groupState.owner === null || (extension?.purpose === 'disarm' && extension.isHeld);
     });
   };
 
@@ -237,7 +237,9 @@ export class OperatorView implements Daemon {
     return await this.#confirmed(
       groups,
       'LEASE_EXTENDED',
-      (one) => extensionOf(this.#state, one) === null || (group !== null && one.owner !== null),
+      (groupState) =>
+        extensionOf(this.#state, groupState) === null ||
+        (group !== null && groupState.owner !== null),
     );
   };
 
@@ -339,7 +341,7 @@ export class OperatorView implements Daemon {
       by,
     });
     const peers = membersInOrder(this.#state)
-      .filter((one) => one.role !== 'leaving' && one.member.node !== node)
+      .filter((member) => member.role !== 'leaving' && member.member.node !== node)
       .map(({ member: { number: _number, ...peer } }) => peer);
     const token = await this.#options.issueToken({ clusterId, seed, ...terms, peers });
     return this.#answer({ peerId, ...terms, ...replaced, by, usedBy: null, token });
@@ -378,10 +380,10 @@ export class OperatorView implements Daemon {
     const known = revisionsOf(this.#state, group);
     const current = groupOf(this.#state, group);
     if (known.length === 0) throw new HoldfastError('UNKNOWN_GROUP', { group });
-    const found = known.findLast((one) =>
+    const found = known.findLast((candidate) =>
       revision === null
-        ? one.revision < (current?.revision ?? Infinity)
-        : one.revision === revision,
+        ? candidate.revision < (current?.revision ?? Infinity)
+        : candidate.revision === revision,
     );
     if (found === undefined) {
       throw new HoldfastError('REVISION_UNKNOWN', {

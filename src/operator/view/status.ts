@@ -71,7 +71,7 @@ export function clusterStatus(runtime: Runtime, version: string): ClusterStatus 
     takeovers: lastTakeovers(state.history),
     noPulse: driver.pulse.missing(now),
     retries: new Set(
-      state.history.flatMap((one) => (reasonText(one) === 'retry' ? one.epoch : [])),
+      state.history.flatMap((entry) => (reasonText(entry) === 'retry' ? entry.epoch : [])),
     ),
   };
   const status = {
@@ -154,7 +154,7 @@ function memberStatus(
   const { node } = member;
   const self = node === driver.config.node;
   const seen = view.nodes[node];
-  const waits = driver.leader.waitingMembers.find((one) => one.node === node);
+  const waits = driver.leader.waitingMembers.find((waiting) => waiting.node === node);
   const state = self ? 'alive' : (seen?.state ?? 'dead');
   const links = (self ? [] : driver.config.interconnects).map((interconnect) => ({
     interconnect,
@@ -195,7 +195,7 @@ function unheardBy(view: View, node: NodeId, over: Interconnect): Pick<LinkStatu
   if (state !== 'alive') return {};
   const unheard = Object.values(view.nodes)
     .filter((peer) => peer.node !== node && peer.state === 'alive')
-    .filter((peer) => !hears.some((one) => one.node === peer.node && one.interconnect === over))
+    .filter((peer) => !hears.some((hear) => hear.node === peer.node && hear.interconnect === over))
     .map((peer) => peer.node);
   return unheard.length === 0 ? {} : { unheard };
 }
@@ -218,7 +218,7 @@ function lagOf(
   self: boolean,
 ): number | null {
   if (role !== 'leader') return null;
-  const follower = followers.find((one) => one.node === node);
+  const follower = followers.find((followerStatus) => followerStatus.node === node);
   if (self) return 0;
   // A new leader knows nothing of a follower's log until that follower answers.
   return follower?.matchIndex ? lastIndex - follower.matchIndex : null;
@@ -239,7 +239,7 @@ type GroupFacts = SeenGroups & {
 };
 
 function byGroup<T extends { readonly group: GroupId }>(list: readonly T[]): Map<GroupId, T> {
-  return new Map(list.map((one) => [one.group, one]));
+  return new Map(list.map((entry) => [entry.group, entry]));
 }
 
 /** A group that has lost its other nodes is not pinned, because its operator wants a spare. */
@@ -286,7 +286,8 @@ function groupStatus(facts: GroupFacts, group: GroupState): GroupStatus {
   const ownerWait = ownerWaitOf(view, facts.ownWaits, group);
   const unsafeRestart = whyRestartIsUnsafe(driver.replica.state, group);
   const optional = optionalIn(group.definition.resources);
-  const running = group.owner === null ? [] : runDefinition(group).resources.map((one) => one.name);
+  const running =
+    group.owner === null ? [] : runDefinition(group).resources.map((resource) => resource.name);
   // An owner with a long lease needs no majority to know that it serves.
   const noQuorum = isCovered && driver.lease.isExtended ? '' : facts.noQuorum;
   const conditionOf = (at: number) => {
@@ -327,7 +328,10 @@ function groupStatus(facts: GroupFacts, group: GroupState): GroupStatus {
         code: resource.code ?? facts.watcher.degraded(name, resource.name)?.code ?? null,
       })),
     },
-    failures: group.failures.map((one) => ({ ...one, hadServed: facts.epochs.get(one.epoch) })),
+    failures: group.failures.map((failure) => ({
+      ...failure,
+      hadServed: facts.epochs.get(failure.epoch),
+    })),
     locationPreference: group.locationPreference,
     ...(group.pending && { pending: true }),
     ...(group.edit && group.owner !== null && { edit: { failure: group.edit.failure } }),

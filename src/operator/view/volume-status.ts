@@ -51,7 +51,7 @@ function whyNotServed({ state, view }: Facts, volume: VolumeState): string {
     const isMeant = mode === 'standby' || state.mode === 'standby';
     return isMeant ? 'it is in standby' : awaited(volume) || 'no node has mounted it';
   }
-  if (retries > 0 || gone.some((one) => one.isDead)) return awaited(volume);
+  if (retries > 0 || gone.some((former) => former.isDead)) return awaited(volume);
   const silent = members.filter(({ node }) => isSilent(view, node));
   return silent.length > 0
     ? `writers may wait for the locks of ${namesOf(silent)}, which is silent`

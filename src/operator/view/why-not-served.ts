@@ -14,17 +14,17 @@ import { localGroup, type NodeView, nodeView, type View } from '../../detector/v
 import type { GroupId, Millis } from '../../lib/ids.ts';
 import type { ProblemCode } from '../../lib/problems.ts';
 import { waitForRetry } from '../../planner/back-off.ts';
-import { waitForLeaders } from '../../planner/constraints.ts';
+import { waitForNeededGroups } from '../../planner/constraints.ts';
 import { noNode } from '../../planner/decision.ts';
 import { waitForExtension } from '../../planner/extension.ts';
 import { waitsForLease } from '../../planner/group-ages.ts';
+import { backoffOf } from '../../planner/long-back-off.ts';
 import { maintained } from '../../planner/maintenance.ts';
 import { waitForLease } from '../../planner/no-lease.ts';
 import { type Candidate, ranking } from '../../planner/placement.ts';
 import type { Waiting } from '../../planner/planner.ts';
 import { maxPreflightAgeMs } from '../../planner/planner-input.ts';
 import { waitForBlock } from '../../planner/recovery.ts';
-import { restOf } from '../../planner/rest.ts';
 import { waitForStall } from '../../planner/stall.ts';
 import type { GroupStatus } from '../api/operator.ts';
 
@@ -83,8 +83,8 @@ export function whyNotServed(seen: SeenGroups, group: GroupState): string {
     ? null
     : waitForExtension(seen.driver.replica.state, group);
   const { phase, owner } = group;
-  const said = ownersReport(seen.view, group);
-  const blocked = owner !== null && said !== null ? waitForBlock(owner, said) : null;
+  const report = ownersReport(seen.view, group);
+  const blocked = owner !== null && report !== null ? waitForBlock(owner, report) : null;
   const waits = blocked ?? extended ?? seen.waiting.get(group.definition.group);
   if (waits !== undefined) return `${waits.code}: ${waits.why}`;
   const stalled = ownersStall(seen.view, group);
@@ -92,10 +92,10 @@ export function whyNotServed(seen: SeenGroups, group: GroupState): string {
     const { code, why } = waitForStall(group, stalled, candidatesOf(seen, group));
     return `${code}: ${why}`;
   }
-  if (owner !== null && said !== null && leaderWaitsWith(seen, group, 'OWNER_WITHOUT_LEASE')) {
+  if (owner !== null && report !== null && leaderWaitsWith(seen, group, 'OWNER_WITHOUT_LEASE')) {
     const others = candidatesOf(seen, group).filter(({ node }) => node !== owner);
     const { code, why } = waitForLease(owner, others);
-    if (waitsForLease(said)) return `${code}: ${why}`;
+    if (waitsForLease(report)) return `${code}: ${why}`;
   }
   if (phase === 'serving' && !isMaintained) {
     if (isServed(seen, group)) return '';
@@ -144,12 +144,12 @@ function candidatesOf({ driver, view }: SeenGroups, group: GroupState): readonly
 
 /** The planner's verdict on each member but the owner, best first. */
 export function otherNodes(seen: SeenGroups, group: GroupState): GroupStatus['candidates'] {
-  const held = waitForLeaders(seen.driver.replica.state, group);
+  const held = waitForNeededGroups(seen.driver.replica.state, group);
   return candidatesOf(seen, group)
     .filter(({ node }) => node !== group.owner)
-    .map((one) => {
-      const { code, why } = one.eligible && held?.kind === 'wait' ? held : one;
-      return { node: one.node, code, why };
+    .map((candidate) => {
+      const { code, why } = candidate.eligible && held?.kind === 'wait' ? held : candidate;
+      return { node: candidate.node, code, why };
     });
 }
 
@@ -159,9 +159,9 @@ function whyUnowned(seen: SeenGroups, group: GroupState): string | null {
   if (modeOf(state, group) === 'standby') return 'GROUP_STANDBY: stopped on purpose';
   const candidates = candidatesOf(seen, group);
   const decision =
-    waitForLeaders(state, group) ??
+    waitForNeededGroups(state, group) ??
     (leaderWaitsWith(seen, group, 'RETRY_BACKS_OFF') ? waitForRetry(group) : null) ??
-    (candidates[0]?.eligible ? restOf(group, candidates) : noNode(group, candidates));
+    (candidates[0]?.eligible ? backoffOf(group, candidates) : noNode(group, candidates));
   if (decision === null) return null;
   const told = inMaintenance(state, group) ? maintained(state, group, decision) : decision;
   return told.kind === 'wait' ? `${told.code}: ${told.why}` : null;
@@ -170,8 +170,8 @@ function whyUnowned(seen: SeenGroups, group: GroupState): string | null {
 /** What the owner's heartbeat says about the current epoch. Null: nothing, or the owner is not alive. */
 export function ownersReport(view: View, { definition, owner, epoch }: GroupState) {
   const seen = owner === null ? null : nodeView(view, owner);
-  const said = seen?.state === 'alive' ? localGroup(seen, definition.group) : null;
-  return said?.epoch === epoch ? said : null;
+  const report = seen?.state === 'alive' ? localGroup(seen, definition.group) : null;
+  return report?.epoch === epoch ? report : null;
 }
 
 /** What the owner waits for in the current epoch. Undefined: nothing, or the owner is not alive. */

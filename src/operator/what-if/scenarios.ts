@@ -126,10 +126,13 @@ export function causeText(node: NodeId | null, { kind, detail }: Evidence): stri
 const IF = 'a scenario';
 
 function after({ state, view }: Supposed, ...commands: readonly Command[]): Supposed {
-  return { state: commands.reduce((before, one) => apply(before, 0, one).state, state), view };
+  return {
+    state: commands.reduce((before, command) => apply(before, 0, command).state, state),
+    view,
+  };
 }
 
-/** The owner stops it in order and gives it up. */
+/** The owner stops it gracefully and gives it up. */
 function failed(supposed: Supposed, group: GroupId): Supposed {
   const known = groupOf(supposed.state, group);
   if (known === null || known.owner === null) return supposed;

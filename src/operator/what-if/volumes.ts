@@ -25,10 +25,12 @@ export function volumeCommands(
 
 export function withMembersObeying(start: ClusterState, view: View): ClusterState {
   let state = start;
-  for (const one of allVolumes(start)) {
-    const { volume } = one.definition;
-    for (const member of one.members.filter(({ node }) => view.nodes[node]?.state === 'alive')) {
-      for (const report of reportsOf(one, member))
+  for (const eachVolume of allVolumes(start)) {
+    const { volume } = eachVolume.definition;
+    for (const member of eachVolume.members.filter(
+      ({ node }) => view.nodes[node]?.state === 'alive',
+    )) {
+      for (const report of reportsOf(eachVolume, member))
         state = apply(state, 0, {
           kind: 'member-report',
           volume,

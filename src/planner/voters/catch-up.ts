@@ -20,7 +20,7 @@ export type CatchUpTimeouts = {
   readonly shortestRoundMs: Millis;
   /** A round that takes longer says that the learner is behind. */
   readonly longestRoundMs: Millis;
-  /** A learner that was not heard for so long begins anew. */
+  /** A learner that was not heard for so long begins again. */
   readonly freshMs: Millis;
 };
 

@@ -26,11 +26,11 @@ export function canSetRole(
     return failure({ code: 'UNKNOWN_NODE', detail: `node ${node}` });
   }
   const voters = membersInOrder(state)
-    .filter((one) => (one.member.node === node ? role : one.role) === 'voter')
-    .map((one) => one.member.node);
+    .filter((member) => (member.member.node === node ? role : member.role) === 'voter')
+    .map((member) => member.member.node);
   if (voters.length === 0) return failure({ code: 'LAST_VOTER', detail: `node ${node}` });
   if (isMajority(voters, alive)) return success(null);
-  const heard = voters.filter((one) => alive.has(one));
+  const heard = voters.filter((voter) => alive.has(voter));
   const detail = `${heard.length} of the ${voters.length} remaining voters are alive`;
   return failure({ code: 'WOULD_LOSE_QUORUM', detail: `${detail}: ${heard.join(', ') || 'none'}` });
 }

@@ -116,7 +116,7 @@ function voterChanges(input: VotersInput): readonly Attempt[] {
     .map((node) =>
       attempt(node, {
         voters: [...voters, node],
-        learners: learners.filter((one) => one !== node),
+        learners: learners.filter((learner) => learner !== node),
       }),
     );
   const departures = voters
@@ -138,7 +138,7 @@ function chosen(input: VotersInput, attempts: readonly Attempt[]): VotersStep {
   if (first === undefined) return NOTHING;
   const { node, target } = first;
   if (node !== self || failedTransfers >= MAX_TRANSFERS) return { kind: 'change', target };
-  const to = target.voters.find((one) => eligibleToLead.has(one));
+  const to = target.voters.find((voter) => eligibleToLead.has(voter));
   return to === undefined ? { kind: 'change', target } : { kind: 'transfer', to };
 }
 

@@ -29,7 +29,7 @@ export function planWitness(
 
 /** The witness leaves with the second server. One server and a witness could never replace a lost record. */
 export function votersWithout(voters: readonly NodeId[], server: NodeId): readonly NodeId[] {
-  const others = voters.filter((one) => one !== server);
+  const others = voters.filter((voter) => voter !== server);
   const servers = serversAmong(others);
   return servers.length < SERVERS_WITH_WITNESS ? servers : others;
 }

@@ -67,7 +67,7 @@ export class Engagement {
 
 /**
  * The end of the leader's log, if the servers have committed it without the witness. Its signature bars no healthy
- * server from leading, only one that was put back to an older copy.
+ * server from leading, only one that was rolled back to an older copy.
  */
 export function sharedPlace(status: RaftStatus): Place | null {
   const { commitIndex, lastIndex: index, lastTerm: term } = status;

@@ -132,6 +132,6 @@ export function wentBack(seen: WitnessRecord, found: WitnessRecord): boolean {
   return isOlder || isLater(seen.signed, found.signed);
 }
 
-function isLater(one: Place, other: Place): boolean {
-  return one.term > other.term || (one.term === other.term && one.index > other.index);
+function isLater(first: Place, other: Place): boolean {
+  return first.term > other.term || (first.term === other.term && first.index > other.index);
 }

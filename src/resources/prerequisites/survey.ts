@@ -56,7 +56,9 @@ export async function survey(
 ): Promise<Survey> {
   const checks =
     role === 'owner' ? [firewall] : [missingUser, missingProgram, noIpv6, takenPort, firewall];
-  const found = checks.flatMap((check) => needs.resources.map((one) => check(one, needs, host)));
+  const found = checks.flatMap((check) =>
+    needs.resources.map((resource) => check(resource, needs, host)),
+  );
   const lacks = (await Promise.all(found)).filter((lack) => lack !== null);
   const accounts = await accountsOf(needs, host);
   return { lacks, ...(accounts !== null && { accounts }) };
@@ -68,7 +70,7 @@ export function resourcesBeside(
   node: NodeId,
   find: (name: GroupId) => GroupDefinition | undefined,
 ): readonly ResourceDefinition[] {
-  return groupsBeside(group, find).flatMap((one) => resolveGroup(one, node).resources);
+  return groupsBeside(group, find).flatMap((neighbour) => resolveGroup(neighbour, node).resources);
 }
 
 type Check = (resource: ResourceDefinition, needs: Needs, host: HostFacts) => Promise<Lack | null>;
@@ -82,11 +84,11 @@ const firewall: Check = async (resource, needs, host) => {
     const obstacle = rules.obstacle({ address, port, device }, parent);
     if (obstacle === null) continue;
     const what = port === null ? `connections to ${address}` : `TCP port ${port} of ${address}`;
-    const [code, words] =
+    const [code, text] =
       obstacle.kind === 'closed'
         ? (['FIREWALL_CLOSED', `does not admit ${what} on ${device}`] as const)
         : (['FIREWALL_OMITS_MAC', `admits ${what} on ${parent}, but not on ${device}`] as const);
-    return likely(resource, code, `the chain ${obstacle.chain} ${words}`);
+    return likely(resource, code, `the chain ${obstacle.chain} ${text}`);
   }
   // The answers of a virtual MAC leave by its parent, unless the group has its own routes.
   if (device === parent || needs.resources.some(({ type }) => type === 'route')) return null;
@@ -107,7 +109,7 @@ const takenPort: Check = async (resource, needs, host) => {
   // A listener of IPv6 usually takes the port of IPv4 too.
   const families = isIP(place.address) === 4 ? ([4, 6] as const) : ([6] as const);
   const taken = await Promise.all(families.map((family) => host.takenPorts(family)));
-  const port = place.ports.find((one) => taken.some((ports) => ports.has(one)));
+  const port = place.ports.find((candidate) => taken.some((ports) => ports.has(candidate)));
   if (port === undefined) return null;
   return likely(resource, 'PORT_IN_USE', `a program listens on TCP port ${port} of all addresses`);
 };
@@ -137,7 +139,7 @@ const missingProgram: Check = async (resource, needs, host) => {
   if (!COMMANDS.includes(resource.type)) return null;
   const { program } = commandOf(resource);
   const { recover, environment } = resource.parameters;
-  const hasOwnPath = wordsOf(environment).some((one) => one.startsWith('PATH='));
+  const hasOwnPath = wordsOf(environment).some((word) => word.startsWith('PATH='));
   // `recover` may make a path, and a relative one depends on the directory.
   const isKnown = program.includes('/') ? program.startsWith('/') && !recover : !hasOwnPath;
   const path = isKnown ? await host.missingProgram(program) : null;
@@ -158,7 +160,7 @@ export function writersOf(needs: Needs): readonly string[] {
 
 async function accountsOf(needs: Needs, host: HostFacts): Promise<number | null> {
   const ids = await Promise.all(writersOf(needs).map((user) => host.ids(user)));
-  if (ids.length === 0 || ids.some((one) => one === null || one === 'unknown')) return null;
+  if (ids.length === 0 || ids.some((id) => id === null || id === 'unknown')) return null;
   return createHash('sha256').update(ids.join()).digest().readUInt32BE();
 }
 
@@ -172,7 +174,8 @@ async function placeOf({ type, parameters }: ResourceDefinition, needs: Needs, h
     given.device ?? (given.on ? virtualMacDevice(given.on, needs) : await host.deviceFor(address));
   if (device === null) return null;
   const parent = given.on ? String(mac?.parameters['parent']) : device;
-  const ports = given.ports?.map(Number) ?? needs.resources.flatMap((one) => probed(one, address));
+  const ports =
+    given.ports?.map(Number) ?? needs.resources.flatMap((resource) => probed(resource, address));
   return { address, device, parent, ports };
 }
 
@@ -202,13 +205,18 @@ function commandOf({ parameters }: ResourceDefinition) {
 
 export function mountsOf({ resources, beside = [], volumeDirectories = {} }: Needs): string[] {
   const all = [...resources, ...beside];
-  return [...all.flatMap((one) => mountPointOf(one) ?? []), ...Object.values(volumeDirectories)];
+  return [
+    ...all.flatMap((resource) => mountPointOf(resource) ?? []),
+    ...Object.values(volumeDirectories),
+  ];
 }
 
 /** No other resource can change the machine before this one starts. */
 function isOnlyScript(resource: ResourceDefinition, { resources, beside = [] }: Needs): boolean {
   if (beside.length > 0) return false;
-  return resources.every((one) => one === resource || !SCRIPTS.includes(one.type));
+  return resources.every(
+    (candidate) => candidate === resource || !SCRIPTS.includes(candidate.type),
+  );
 }
 
 function likely({ name }: ResourceDefinition, code: ProblemCode, detail: string): Lack {

@@ -1,5 +1,5 @@
 /**
- * One run of an application on this node: its processes, its control group and its log file. It starts commands so
+ * One run of an application on this node: its processes, its cgroup and its log file. It starts commands so
  * that no child can escape, and it can end them all. `application/agent.ts` decides when.
  *
  * A prestarted program waits for the line `start` on its standard input. Until then it may only load itself.
@@ -63,7 +63,7 @@ export class ApplicationRun {
   suspended = false;
   /** An operator has started it, and not Holdfast. */
   isForeign = false;
-  /** The run before this one, on any node, has not ended in order. */
+  /** The run before this one, on any node, has not ended gracefully. */
   followsCrash = false;
   /** A program that ends with status 0 while this holds, and leaves processes, has gone into the background. */
   isTimeToFork: () => boolean = () => false;
@@ -82,9 +82,9 @@ export class ApplicationRun {
     this.surroundings = surroundings;
   }
 
-  /** The process groups that the guardian must kill, in addition to the control group. */
+  /** The process groups that the guardian must kill, in addition to the cgroup. */
   get marks(): readonly ProcessMark[] {
-    return [this.#main, this.#command].flatMap((one) => (one === null ? [] : [one.mark]));
+    return [this.#main, this.#command].flatMap((lived) => (lived === null ? [] : [lived.mark]));
   }
 
   get mainMark(): ProcessMark | null {
@@ -112,7 +112,7 @@ export class ApplicationRun {
     return cgroup === null ? this.marks.length > 0 : isPopulated(cgroup) === true;
   }
 
-  /** A kill removes the control group. */
+  /** A kill removes the cgroup. */
   get hasCgroup(): boolean {
     const { cgroup } = this.surroundings;
     return cgroup !== null && isPopulated(cgroup) !== null;
@@ -131,12 +131,12 @@ export class ApplicationRun {
     return this.isAlive();
   }
 
-  /** Starts a foreground program. Returns when it is inside its control group. */
+  /** Starts a foreground program. Returns when it is inside its cgroup. */
   async supervise(argv: Command, signal: AbortSignal): Promise<void> {
     await this.#supervise(await this.#launch(argv, signal), signal);
   }
 
-  /** Follows a main process that is no child of this daemon. Null: follows the whole control group. */
+  /** Follows a main process that is no child of this daemon. Null: follows the whole cgroup. */
   adopt(mark: ProcessMark | null): void {
     this.isBackground = mark === null;
     this.#main = mark === null ? null : adoptLongLived(mark);
@@ -242,7 +242,7 @@ export class ApplicationRun {
   }
 
   /**
-   * Signals each process once. The process group finds a child that has left the control group. The list comes before
+   * Signals each process once. The process group finds a child that has left the cgroup. The list comes before
    * the first signal, because a handler may start a child that must not get it.
    */
   signal(name: NodeJS.Signals): void {

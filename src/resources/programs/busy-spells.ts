@@ -24,7 +24,7 @@ type Resource = Pick<Action, 'group' | 'name' | 'startTimeoutMs'>;
 
 type Circumstances = {
   readonly now: Millis;
-  /** What the program itself says about its recovery (`own-words.ts`). */
+  /** What the program itself says about its recovery (`own-messages.ts`). */
   readonly words?: string;
   /** The longest time without progress. Default: the start timeout. */
   readonly timeoutMs?: Millis;
@@ -36,7 +36,7 @@ export class BusySpells {
   /**
    * Returns RESOURCE_BUSY in two cases, and else the answer or a suspicion:
    * - The answer is APPLICATION_STARTING, and the last progress is younger than `timeoutMs`.
-   * - The probe has failed, but the program's own words have changed since the last answer.
+   * - The probe has failed, but the program's own messages have changed since the last answer.
    */
   judge(resource: Resource, answer: Outcome, circumstances: Circumstances): Outcome {
     if (!isTrouble(answer)) {
@@ -49,7 +49,7 @@ export class BusySpells {
     const before = this.#spells.get(keyOf(resource)) ?? first;
     const probe = saysBusy ? answer.detail : before.probe;
     const own = words || before.own;
-    // A program that crashes in each recovery makes progress for ever.
+    // A program that crashes in each recovery makes progress forever.
     const mayGoOn = now - before.sinceMs < LONGEST_START_MS;
     const recovers = mayGoOn && own !== before.own;
     const progressMs = recovers || (mayGoOn && probe !== before.probe) ? now : before.progressMs;

@@ -1,8 +1,8 @@
 /**
- * The control group and the log file of each resource. Their names survive a restart of the daemon, so a new daemon
+ * The cgroup and the log file of each resource. Their names survive a restart of the daemon, so a new daemon
  * finds what the old one left.
  *
- * Two resources must never share a control group: starting one would kill the other. So the parts of a path are joined
+ * Two resources must never share a cgroup: starting one would kill the other. So the parts of a path are joined
  * by characters that no name contains (`cluster/name.ts`).
  */
 import { join } from 'node:path';
@@ -30,7 +30,7 @@ const LOOKUP_SHARE = 0.9;
 export type ProcessHomeOptions = {
   readonly clock: Clock;
   readonly logDirectory: string;
-  /** False: process groups even where control groups could be used. */
+  /** False: process groups even where cgroups could be used. */
   readonly cgroups?: boolean;
 };
 
@@ -44,7 +44,7 @@ export class ProcessHomes {
     this.#options = options;
   }
 
-  /** Makes the control group if it is missing; null where there are none. */
+  /** Makes the cgroup if it is missing; null where there are none. */
   async make(action: Action): Promise<string | null> {
     const path = await this.#path(action);
     if (path === null) return null;
@@ -53,24 +53,24 @@ export class ProcessHomes {
     return path;
   }
 
-  /** The control group, if this daemon has made it. */
+  /** The cgroup, if this daemon has made it. */
   made(action: Pick<Action, 'group' | 'name'>): string | null {
     return this.#made.get(keyOf(action)) ?? null;
   }
 
-  /** Whether the control group that this daemon has made is frozen. The guardian may have frozen it. */
+  /** Whether the cgroup that this daemon has made is frozen. The guardian may have frozen it. */
   isFrozen(action: Pick<Action, 'group' | 'name'>): boolean {
     const path = this.made(action);
     return path !== null && isAskedToFreeze(path);
   }
 
-  /** The control group if a process still runs in it, else null. */
+  /** The cgroup if a process still runs in it, else null. */
   async inhabited(action: Action): Promise<string | null> {
     const path = await this.#path(action);
     return path !== null && isPopulated(path) === true ? path : null;
   }
 
-  /** Kills all processes in the control group, also those of an earlier daemon. */
+  /** Kills all processes in the cgroup, also those of an earlier daemon. */
   async clear(action: Action): Promise<void> {
     const path = await this.#path(action);
     const { clock } = this.#options;
@@ -92,7 +92,7 @@ export class ProcessHomes {
     });
   }
 
-  /** The guardian's steps that kill the control group, and the processes of `run`. */
+  /** The guardian's steps that kill the cgroup, and the processes of `run`. */
   teardown(action: Action, run?: ApplicationRun): readonly Teardown[] {
     const path = this.made(action);
     return [
@@ -119,8 +119,8 @@ export class ProcessHomes {
 }
 
 /**
- * Paths below the base of control groups and below the directory of logs. `@` also keeps a name apart from the
- * kernel's own files in a control group (`cgroup.procs`).
+ * Paths below the base of cgroups and below the directory of logs. `@` also keeps a name apart from the
+ * kernel's own files in a cgroup (`cgroup.procs`).
  */
 export function homeOf({
   name,

@@ -6,7 +6,7 @@
  *   or busy", and the last line of the output says how far the application has come;
  * - a function (`service/probe.ts`).
  *
- * No answer of a probe is proof, so none has status 7. A failure carries the probe's last words.
+ * No answer of a probe is proof, so none has status 7. A failure carries the probe's last messages.
  * A probe that is not let in, or that cannot run, says nothing against the application: it is degraded.
  */
 
@@ -35,7 +35,7 @@ export type ProbeOptions = {
   readonly timeoutMs: Millis;
   readonly signal: AbortSignal;
   readonly clock?: Clock;
-  /** The control group of the application. */
+  /** The cgroup of the application. */
   readonly cgroup?: string | null;
   /** These three apply to a command. Without them it runs as the daemon's user, without its capabilities. */
   readonly environment?: Variables;
@@ -148,7 +148,7 @@ export async function untilReady(probe: Probe, options: StartOptions): Promise<O
 /** A pause may be this share of the time that the start has taken so far. */
 const SHARE_OF_PAUSE = 1 / 20;
 
-/** The pause grows, because each probe takes processor time from the program that is starting. */
+/** The pause grows, because each probe takes CPU time from the program that is starting. */
 export function pauseBeforeAskingMs(leastMs: Millis, startingForMs: Millis): Millis {
   return Math.max(leastMs, startingForMs * SHARE_OF_PAUSE);
 }

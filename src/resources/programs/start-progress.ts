@@ -95,8 +95,8 @@ export async function whileProgressing(options: StartOptions): Promise<Outcome> 
   }).finally(() => over.abort(WITHDRAWN));
   if (outcome !== null) return { ...outcome, quietMs: longestQuietMs() };
   const after = last.progress === '' ? '' : ` after "${last.progress}"`;
-  const words = [`not ready, and no progress for ${durationText(timeoutMs)}${after}`, last.trouble];
+  const parts = [`not ready, and no progress for ${durationText(timeoutMs)}${after}`, last.trouble];
   // The aborted work must not launch a program after the kill that follows.
   await Promise.allSettled([working]);
-  return failed('START_TIMED_OUT', words.filter(Boolean).join('; '));
+  return failed('START_TIMED_OUT', parts.filter(Boolean).join('; '));
 }

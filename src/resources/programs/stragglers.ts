@@ -1,6 +1,6 @@
 /**
  * The exit of a main process, or of a stop command, says nothing about the other processes of an application. A shell
- * wrapper ends at once, while the database below it still writes. So a stop waits for the whole control group.
+ * wrapper ends at once, while the database below it still writes. So a stop waits for the whole cgroup.
  */
 import { type Bound, pollUntil } from '../../linux/deadline.ts';
 import { isPopulated, signalCgroup } from '../../linux/process/cgroup.ts';

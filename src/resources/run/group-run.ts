@@ -13,7 +13,7 @@
  * - Kill, when the lease or the storage is lost: addresses and applications first, then mounts, then disks.
  *
  * It repairs a broken resource in place, as often as the group allows. Then it stops, and gives the group back.
- * - An address is put back, and no application is touched.
+ * - An address is restored, and no application is touched.
  * - An application stops and starts again, with all that needs it. On a full file system it waits for room, at no cost.
  *   A start that fails after a lapse has frozen it is repeated at no cost too.
  * - A mount that has vanished stops and starts again. Its applications have lost their storage, so they are killed.
@@ -48,7 +48,7 @@ import {
   isOver,
   isRequired,
   isVisible,
-  lacksRoom,
+  lacksFreeSpace,
   type Slot,
   Slots,
   succeed,
@@ -98,11 +98,11 @@ export class GroupRun {
   mayBeSeen = false;
   /** Why the run ends; decides what is proposed when all is down. */
   private ending: { readonly code: string; readonly detail: string } | null = null;
-  /** By resource: what is started anew is timed anew, the rest stays as it was. */
+  /** By resource: what is started again is timed again, the rest stays as it was. */
   private readonly timings = new Map<string, readonly PhaseTiming[]>();
-  /** Addresses are being put back. The applications are not watched meanwhile, because their probes may use them. */
+  /** Addresses are being restored. The applications are not watched meanwhile, because their probes may use them. */
   isRepairing = false;
-  /** It waits for the end of that repair. With a dead card, a commit through a witness would bar the other server. */
+  /** It waits for the end of that repair. With a dead NIC, a commit through a witness would bar the other server. */
   private repairReport: Report | null = null;
   /** It was `serving` once. */
   hasServed = false;
@@ -128,7 +128,7 @@ export class GroupRun {
   /** No client can reach the group, and no application runs that P5 forbids. */
   get silent(): boolean {
     if (!this.isPatient || !this.followsLease) return this.slots.silent;
-    return this.slots.areAtRest({ isGroupStopping: this.phase === 'stopping' });
+    return this.slots.areSettled({ isGroupStopping: this.phase === 'stopping' });
   }
 
   /** The application that cannot be brought down, and keeps the group on this node. */
@@ -253,7 +253,7 @@ export class GroupRun {
     return this.phase === 'starting' || this.phase === 'serving';
   }
 
-  /** An orderly stop may take minutes, and may use the addresses. So it follows the lease too. */
+  /** A graceful stop may take minutes, and may use the addresses. So it follows the lease too. */
   private get followsLease(): boolean {
     return this.runs || this.phase === 'stopping';
   }
@@ -266,7 +266,7 @@ export class GroupRun {
       return;
     }
     if (verb === 'repair' && slot.owed === 'repair') slot.owed = null;
-    // A link that stays down is no reason to kill a database that is stopping in order.
+    // A link that stays down is no reason to kill a database that is stopping gracefully.
     const putsBack = slot.class === 'address' && (verb === 'repair' || verb === 'resume');
     if (!end.ok && (!putsBack || this.runs)) {
       this.actionFailed(slot, verb, end);
@@ -302,7 +302,7 @@ export class GroupRun {
     const ends = verb === 'stop' || verb === 'kill';
     const code = end.code ?? (ends ? 'STOP_FAILED' : 'START_FAILED');
     const what = `${verb} of ${slot.definition.name}${end.detail ? `: ${end.detail}` : ''}`;
-    // An adopted mount cannot give its proof. But it is not lost, so the other applications stop in order.
+    // An adopted mount cannot give its proof. But it is not lost, so the other applications stop gracefully.
     if (code === OWNER_RESTARTED && slot.proof !== 'given') {
       slot.state = 'started';
       this.watch(slot);
@@ -323,14 +323,14 @@ export class GroupRun {
     else if (isSpared(slot) && (this.runs || slot.isOptional)) {
       if (ends) this.say(`${code}: ${what}`);
       if (!ends || slot.failures >= MAX_KILLS - 1) this.setBack(slot, code, end.detail);
-    } else if (this.runs && lacksRoom(slot, code)) this.restart(slot, code, end.detail);
+    } else if (this.runs && lacksFreeSpace(slot, code)) this.restart(slot, code, end.detail);
     else if (this.runs && hasMetLapse && this.slots.mayRestart(slot))
       this.beginRestart(slot, code, end.detail);
     else if (verb === 'stop' && this.runs && isVisible(slot)) this.say(`${code}: ${what}`);
     else this.giveUp(code, what);
     if (verb !== 'kill') return;
-    const words = this.kills.failed(slot, this.now);
-    if (words !== null) this.say(`${words}: ${end.detail}`);
+    const text = this.kills.failed(slot, this.now);
+    if (text !== null) this.say(`${text}: ${end.detail}`);
     if (this.kills.dangers.includes(slot)) this.reset(slot, end.detail);
   }
 
@@ -375,7 +375,7 @@ export class GroupRun {
     if (slot.unmanaged && code !== 'DISK_FENCED') return;
     if (this.isRepairing && slot.class === 'application') return;
     slot.unclean ||= slot.class === 'application';
-    // What is about to stop needs no repair. But no stop can end in order without its storage.
+    // What is about to stop needs no repair. But no stop can end gracefully without its storage.
     if (slot.owed === 'stop' || (!this.runs && isVisible(slot))) return;
     if (isSpared(slot)) this.setBack(slot, code, detail);
     else if (slot.class === 'address') this.repairAddresses(slot, code, detail);
@@ -444,11 +444,11 @@ export class GroupRun {
     slot.code = code;
     this.say(`${code}, repair of ${what}`);
     if (incident === 'new') this.repairReport = repairOf(slot, code, detail);
-    for (const one of this.slots.all) {
-      if (one.state !== 'started' || one.unmanaged || !isVisible(one)) continue;
-      if (one.class === 'address' && !isRequired(one)) continue;
-      if (one.class === 'address') one.owed ??= 'repair';
-      this.effects.push({ kind: 'unwatch', resource: one.definition.name });
+    for (const other of this.slots.all) {
+      if (other.state !== 'started' || other.unmanaged || !isVisible(other)) continue;
+      if (other.class === 'address' && !isRequired(other)) continue;
+      if (other.class === 'address') other.owed ??= 'repair';
+      this.effects.push({ kind: 'unwatch', resource: other.definition.name });
     }
   }
 
@@ -474,7 +474,7 @@ export class GroupRun {
     // A mount that is read-only or hangs has a sick disk or path, so another node does better.
     const mayHelp = !isStorage || (code === 'NOT_RUNNING' && this.phase === 'serving');
     const isPossible = mayHelp && this.leaseValid && this.slots.mayRestart(slot);
-    const isFull = lacksRoom(slot, code);
+    const isFull = lacksFreeSpace(slot, code);
     const isFree =
       isFull || (code === 'APPLICATION_STOPPED' && this.budget.takeRestartByHand(this.now));
     if (!isPossible || (!isFree && !this.budget.takeRestart())) {
@@ -482,7 +482,7 @@ export class GroupRun {
       else this.giveUp(code, what);
       return;
     }
-    slot.awaitsRoom = isFull;
+    slot.awaitsFreeSpace = isFull;
     this.beginRestart(slot, code, detail);
   }
 
@@ -491,12 +491,12 @@ export class GroupRun {
     this.report(repairOf(slot, code, detail));
     // It may have ended because a write failed, or because the disk was taken away. What the page cache then holds
     // was never written, and a new process would serve it as durable (P3).
-    for (const one of this.slots.storage) if (isInUse(one)) one.proof = 'due';
-    for (const one of this.slots.withDependents(slot)) {
-      if (!isRequired(one)) demandStop(one, this.slots);
-      else if (one.state !== 'stopped') one.owed = 'stop';
+    for (const other of this.slots.storage) if (isInUse(other)) other.proof = 'due';
+    for (const other of this.slots.withDependents(slot)) {
+      if (!isRequired(other)) demandStop(other, this.slots);
+      else if (other.state !== 'stopped') other.owed = 'stop';
       // During a stop, an application would acknowledge what it writes into the bare directory (P3).
-      if (!isVisible(slot) && isVisible(one)) one.forced = true;
+      if (!isVisible(slot) && isVisible(other)) other.forced = true;
     }
   }
 
@@ -690,7 +690,7 @@ export class GroupRun {
     }
   }
 
-  /** Stops in order, and then reports the first failure. */
+  /** Stops gracefully, and then reports the first failure. */
   private giveUp(code: string, detail: string): void {
     if (this.ending !== null) return;
     this.ending = { code, detail };
@@ -741,7 +741,8 @@ export class GroupRun {
     }
     begin(slot, verb);
     const timeoutMs = this.timeoutOf(slot, verb);
-    const waits = verb === 'prepare' && slot.awaitsRoom && ({ awaitsRoom: true } as const);
+    const waits =
+      verb === 'prepare' && slot.awaitsFreeSpace && ({ awaitsFreeSpace: true } as const);
     const fenced = verb === 'suspend' && this.isPatient && ({ isDiskFenced: true } as const);
     this.effects.push({ kind: 'act', resource: name, verb, timeoutMs, ...waits, ...fenced });
   }
@@ -752,7 +753,7 @@ export class GroupRun {
     return verb === 'stop' ? slot.definition.stopTimeoutMs : slot.definition.startTimeoutMs;
   }
 
-  /** What comes back from maintenance is watched anew: what broke meanwhile is found then. */
+  /** What comes back from maintenance is watched again: what broke meanwhile is found then. */
   private pause(names: readonly string[]): void {
     for (const slot of this.slots.all) {
       const unmanaged = names.includes(slot.definition.name);

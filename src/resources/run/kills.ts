@@ -91,7 +91,8 @@ export class Kills {
     this.waitsUntilMs = Infinity;
     if (this.slots.sparesAFence) return [];
     const slow = this.slots.all.filter(
-      (one) => one.class === 'application' && one.state === 'killing' && this.slots.isFenced(one),
+      (slot) =>
+        slot.class === 'application' && slot.state === 'killing' && this.slots.isFenced(slot),
     );
     for (const slot of slow) slot.failures = MAX_KILLS;
     return slow;
@@ -105,7 +106,7 @@ export class Kills {
   }
 
   private givenUp(fate: keyof typeof FATES): readonly Slot[] {
-    return this.slots.all.filter((one) => isGivenUp(one) && this.fateOf(one) === fate);
+    return this.slots.all.filter((slot) => isGivenUp(slot) && this.fateOf(slot) === fate);
   }
 
   private fateOf(slot: Slot): keyof typeof FATES {

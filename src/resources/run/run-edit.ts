@@ -33,7 +33,7 @@ export function touchesUnmanaged(slots: Slots, wanted: Resources): boolean {
 export function takeSettings(slots: Slots, wanted: Resources): void {
   for (const slot of slots.all) {
     const { name, needs } = slot.definition;
-    // An optional resource that an earlier edit has brought may fail for ever. That is no failure of this edit.
+    // An optional resource that an earlier edit has brought may fail forever. That is no failure of this edit.
     if (slot.isOptional && slot.next === null) slot.trial = null;
     const definition = wanted.find((candidate) => candidate.name === name);
     if (definition === undefined || isEqual(slot.definition, { ...definition, needs })) continue;

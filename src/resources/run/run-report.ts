@@ -26,10 +26,10 @@ export function reportOf({ group, epoch, node }: Reporter, report: Report): Comm
 }
 
 /** `words` come from a probe or a program, and reach terminals and mails. So they become one short line. */
-export function repairOf(slot: Slot, code: string, words: string): Report {
+export function repairOf(slot: Slot, code: string, text: string): Report {
   const action =
     slot.class === 'address' ? 'put-back' : slot.class === 'application' ? 'restart' : 'remount';
-  const detail = shortened(words, LONGEST_PROGRAM_MESSAGE)
+  const detail = shortened(text, LONGEST_PROGRAM_MESSAGE)
     .replace(/[\p{C}\s]+/gu, ' ')
     .trim();
   return { kind: 'repair', resource: slot.definition.name, action, code, detail };

@@ -44,7 +44,7 @@ export type Slot = {
   touched: boolean;
   /** It has failed or was killed, and was not started since. So its data may be half-written. */
   unclean: boolean;
-  /** Its stop has failed, or a kill has begun. Until it is made anew, only a kill ends it. */
+  /** Its stop has failed, or a kill has begun. Until it is made again, only a kill ends it. */
   forced: boolean;
   /** Kills in a row that failed. */
   failures: number;
@@ -53,14 +53,14 @@ export type Slot = {
   /** The last progress of the running action; null: it has reported none. */
   detail: string | null;
   unmanaged: boolean;
-  /** It has failed on a full file system, so its next `prepare` waits for room. */
-  awaitsRoom: boolean;
+  /** It has failed on a full file system, so its next `prepare` waits for free space. */
+  awaitsFreeSpace: boolean;
   /** Of the start or stop that is under way. `held`: it waits for the lease, and a start is frozen. */
   hold: 'never' | 'held' | 'released';
   /** The action that a repair in place still owes this resource. */
   owed: 'repair' | 'stop' | null;
   /**
-   * Disks and mounts only: before an application starts anew they are asked whether what it would
+   * Disks and mounts only: before an application starts again they are asked whether what it would
    * read is on a disk that is ours. `due` until everything that is being ended has ended, then `asked`
    * until the answer is there.
    */
@@ -184,7 +184,7 @@ export class Slots {
   /** After a suspension: a route needs its own address back, and an application may use each address of the group. */
   hasItsAddresses(slot: Slot): boolean {
     const away: readonly RunResourceState[] = ['suspending', 'suspended', 'resuming'];
-    const isThere = (one: Slot) => one.class !== 'address' || !away.includes(one.state);
+    const isThere = (other: Slot) => other.class !== 'address' || !away.includes(other.state);
     return slot.class === 'address' ? this.needsAre(slot, isThere) : this.all.every(isThere);
   }
 
@@ -194,7 +194,7 @@ export class Slots {
    * for.
    */
   disksAreOurs(slot: Slot): boolean {
-    const missing = this.all.filter((one) => one.class === 'disk' && one.state !== 'started');
+    const missing = this.all.filter((other) => other.class === 'disk' && other.state !== 'started');
     if (missing.length === 0) return true;
     const above = this.withDependents(slot);
     return missing.every((disk) => above.includes(disk));
@@ -207,9 +207,9 @@ export class Slots {
   /** The slot and everything that cannot work without it, directly or through others. */
   withDependents(slot: Slot): readonly Slot[] {
     const found = new Set([slot]);
-    for (const one of found) {
+    for (const eachOther of found) {
       for (const other of this.all) {
-        if (other.definition.needs.includes(one.definition.name)) found.add(other);
+        if (other.definition.needs.includes(eachOther.definition.name)) found.add(other);
       }
     }
     return [...found];
@@ -221,9 +221,9 @@ export class Slots {
     // Mounts come back before addresses and applications, so none may need one that ends.
     const isInOrder = affected
       .filter(isVisible)
-      .every((one) => this.withDependents(one).every(isVisible));
+      .every((other) => this.withDependents(other).every(isVisible));
     if (slot.class === 'application') return isInOrder;
-    return isInOrder && affected.every((one) => one.class !== 'disk' && !one.unmanaged);
+    return isInOrder && affected.every((other) => other.class !== 'disk' && !other.unmanaged);
   }
 
   isFenced(slot: Slot): boolean {
@@ -233,18 +233,22 @@ export class Slots {
 
   /** `stopped` spares this node a volume's fence or a power fence. */
   get sparesAFence(): boolean {
-    return this.all.some((one) => one.definition.type === 'volume' || isPowerFence(one.definition));
+    return this.all.some(
+      (other) => other.definition.type === 'volume' || isPowerFence(other.definition),
+    );
   }
 
   /** `stopped` may be reported. If that spares this node a fence, no process may be left. */
   get areHarmless(): boolean {
     const isSpared = this.sparesAFence;
-    const harmful = this.all.filter((one) => isVisible(one) && (isSpared || !this.isFenced(one)));
+    const harmful = this.all.filter(
+      (other) => isVisible(other) && (isSpared || !this.isFenced(other)),
+    );
     return harmful.every(({ state }) => state === 'stopped');
   }
 
   /**
-   * The next action of an orderly stop; null: none now.
+   * The next action of a graceful stop; null: none now.
    *
    * - `afterFailure`: the start of an application may wait in vain for what has failed.
    * - `mayThaw`: a frozen application may run again for its stop, although the lease has lapsed.
@@ -256,7 +260,7 @@ export class Slots {
   ): 'stop' | 'kill' | null {
     const { state, definition } = slot;
     if (isOver(slot) || ['stopping', 'killing'].includes(state)) return null;
-    if (state === 'preparing' && !slot.awaitsRoom) return null;
+    if (state === 'preparing' && !slot.awaitsFreeSpace) return null;
     // A start that makes progress may take hours, so the stop interrupts it.
     const interrupts =
       slot.detail !== null ||
@@ -275,8 +279,8 @@ export class Slots {
     // In an edit, old and new definitions may need each other.
     const isCircle = (user: Slot) => user.next !== null && this.withDependents(user).includes(slot);
     if (users.some((user) => !isOver(user) && waitsFor(user) && !isCircle(user))) return null;
-    // Storage cannot stop in order below a process that is left, or below a mount that was only detached.
-    const holds = (one: Slot) => (isVisible(one) ? isGivenUp(one) : one.forced);
+    // Storage cannot stop gracefully below a process that is left, or below a mount that was only detached.
+    const holds = (other: Slot) => (isVisible(other) ? isGivenUp(other) : other.forced);
     return !isVisible(slot) && this.withDependents(slot).some(holds) ? 'kill' : 'stop';
   }
 
@@ -318,14 +322,14 @@ export class Slots {
   }
 
   /** As `silent`, but an application may also be frozen in its start, stop gracefully, or run for its group's stop. */
-  areAtRest({ isGroupStopping }: { readonly isGroupStopping: boolean }): boolean {
+  areSettled({ isGroupStopping }: { readonly isGroupStopping: boolean }): boolean {
     const allowed: readonly RunResourceState[] = isGroupStopping
       ? [...SILENT, 'stopping', 'resuming', 'started']
       : [...SILENT, 'stopping'];
-    const rests = ({ state, hold }: Slot) => allowed.includes(state) || hold === 'held';
+    const isSettled = ({ state, hold }: Slot) => allowed.includes(state) || hold === 'held';
     return (
       this.areAddressesSilent &&
-      this.all.every((slot) => slot.class !== 'application' || rests(slot))
+      this.all.every((slot) => slot.class !== 'application' || isSettled(slot))
     );
   }
 }
@@ -352,7 +356,7 @@ export function newSlot(definition: ResourceDefinition, kind: ResourceClass): Sl
     code: null,
     detail: null,
     unmanaged: false,
-    awaitsRoom: false,
+    awaitsFreeSpace: false,
     hold: 'never',
     owed: null,
     proof: 'given',
@@ -373,7 +377,7 @@ export function begin(slot: Slot, verb: ActionVerb): void {
 export function succeed(slot: Slot, verb: ActionVerb, { byForce = false }: ActionEnd): void {
   slot.state = REACHED_BY[verb];
   slot.code = null;
-  if (verb === 'prepare') Object.assign(slot, { prepared: true, awaitsRoom: false });
+  if (verb === 'prepare') Object.assign(slot, { prepared: true, awaitsFreeSpace: false });
   if (verb === 'start') slot.unclean = false;
   if (slot.state !== 'stopped') return;
   slot.prepared = !needsPreparation(slot.class);
@@ -397,7 +401,7 @@ export function isVisible(slot: Slot): boolean {
 }
 
 /** The application has failed while its file system was full. Every node would find that disk as full. */
-export function lacksRoom(slot: Slot, code: string): boolean {
+export function lacksFreeSpace(slot: Slot, code: string): boolean {
   return slot.class === 'application' && code === 'FILESYSTEM_FULL';
 }
 

@@ -33,7 +33,7 @@ export type ActionEnd = {
   readonly quietMs?: Millis;
   /** `start` only: the application has recovered from a crash. */
   readonly hasRecovered?: boolean;
-  /** `stop` only: it ended by force, and not in order. */
+  /** `stop` only: it ended by force, and not gracefully. */
   readonly byForce?: boolean;
   /** An adoption only: the application may be frozen, so it needs a `resume`. */
   readonly isFrozen?: true;
@@ -102,8 +102,8 @@ export type RunEffect =
       readonly resource: string;
       readonly verb: ActionVerb;
       readonly timeoutMs: Millis;
-      /** `prepare` only: it first waits until the application's file systems have room. */
-      readonly awaitsRoom?: true;
+      /** `prepare` only: it first waits until the application's file systems have free space. */
+      readonly awaitsFreeSpace?: true;
       /** `suspend` only: see `ActionContext`. */
       readonly isDiskFenced?: true;
     }

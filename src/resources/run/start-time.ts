@@ -24,9 +24,9 @@ export function withTimeToStart(
   if (owner === null || failures.at(-1)?.code !== 'START_TIMED_OUT') return resources;
   // The group forgets a failure after minutes, and a round of slow starts can take longer.
   const factor = 2 ** Math.min(lookup(failedStarts, owner) ?? 0, MOST_DOUBLINGS);
-  return resources.map((one) => {
-    const raisedMs = Math.min(one.startTimeoutMs * factor, LONGEST_MS);
-    return { ...one, startTimeoutMs: Math.max(one.startTimeoutMs, raisedMs) };
+  return resources.map((resource) => {
+    const raisedMs = Math.min(resource.startTimeoutMs * factor, LONGEST_MS);
+    return { ...resource, startTimeoutMs: Math.max(resource.startTimeoutMs, raisedMs) };
   });
 }
 

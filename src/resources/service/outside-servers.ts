@@ -1,8 +1,8 @@
 /**
  * Finds a server that an operator has started on a service's data, as `pg_ctl restart` does. It runs outside the
- * resource's control group, so no freeze, stop or guardian would reach it.
+ * resource's cgroup, so no freeze, stop or guardian would reach it.
  *
- * Such a server is *taken in*: its processes move into the control group, and it becomes the resource's application.
+ * Such a server is *taken in*: its processes move into the cgroup, and it becomes the resource's application.
  * But it has passed no check of the data, and it has the operator's options and terminal. So the monitor reports it,
  * and the restart in place stops it gracefully and starts Holdfast's own.
  *

@@ -1,7 +1,7 @@
 /**
  * Converts between the size of a database's log and the time of its crash recovery, at a fixed rate.
  *
- * The true rate depends on the disk, the processor and the workload, and only a recovery shows it. So each type assumes
+ * The true rate depends on the disk, the CPU and the workload, and only a recovery shows it. So each type assumes
  * a slow machine, and an operator who has measured more sets `recovery-rate`.
  */
 import type { ResourceDefinition } from '../../cluster/definition.ts';

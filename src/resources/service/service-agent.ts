@@ -362,8 +362,8 @@ const recordsOf = ({ dataRecords }: Resource) =>
 function siteOf({ group, name, needs, resources, parameters }: Resource): Site {
   const addresses = withNeeds(resources, needs)
     .filter(({ type }) => type === 'floating-ip')
-    .map((one) => String(one.parameters['address']));
-  const ips = addresses.flatMap((one) => parseCidr(one)?.address ?? []);
+    .map((resource) => String(resource.parameters['address']));
+  const ips = addresses.flatMap((address) => parseCidr(address)?.address ?? []);
   const endpoints = ips.map((ip) => `${ip.includes(':') ? `[${ip}]` : ip}:${parameters.port}`);
   const run = `/run/holdfast.${group}/${name}`;
   const cache = `/var/cache/holdfast.${group}/${name}`;

@@ -2,7 +2,7 @@
  * Runs the steps that set a service up, as one user. A user who can change a directory can also plant a link in it,
  * so each step in a service's directory runs with that user's rights, and not with root's.
  *
- * During a start, each change is a command in the application's control group. So it freezes and ends with the lease,
+ * During a start, each change is a command in the application's cgroup. So it freezes and ends with the lease,
  * and its output is in the application's log. A step that fails throws SERVICE_SETUP_FAILED.
  */
 import { randomBytes } from 'node:crypto';

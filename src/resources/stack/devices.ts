@@ -22,7 +22,7 @@ type Asker = ActionContext & Pick<ResourceDefinition, 'name' | 'type'>;
 
 /** @throws HoldfastError RESOURCE_MISCONFIGURED */
 export function resourceNamed(name: string, asker: Asker, key = 'disk'): ResourceDefinition {
-  const found = asker.resources.find((one) => one.name === name);
+  const found = asker.resources.find((resource) => resource.name === name);
   if (found === undefined) throw misconfigured(asker, key, `no resource ${name}`);
   return found;
 }
@@ -52,7 +52,7 @@ export function sharedDisks(
   const reached = new Set(names);
   const disks: string[] = [];
   for (const name of reached) {
-    const resource = resources.find((one) => one.name === name);
+    const resource = resources.find((candidate) => candidate.name === name);
     if (resource === undefined) continue;
     for (const lower of namesBelow(resource)) reached.add(lower);
     const { identity = [], device = [] } = resource.parameters;

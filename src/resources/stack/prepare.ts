@@ -37,26 +37,26 @@ const KEY_DERIVATION = ['--iter-time', '100', '--pbkdf-memory', '32768'];
 export function planStack(resources: readonly ResourceDefinition[]): readonly Step[] {
   // A checked file lists each resource after those that it needs.
   return resources.flatMap((resource) => {
-    const above = resources.filter((one) => namesBelow(one).includes(resource.name));
+    const above = resources.filter((candidate) => namesBelow(candidate).includes(resource.name));
     if (namesBelow(resource).length === 0 && above.length === 0) return [];
     const parts = partsOf(resource, above);
-    return [{ resource, parts, makes: inWords(resource, parts) }];
+    return [{ resource, parts, makes: asText(resource, parts) }];
   });
 }
 
 function partsOf(whole: ResourceDefinition, above: readonly ResourceDefinition[]) {
   const parts = above.filter(({ type }) => type === 'partition' || whole.type === 'volume-group');
-  const rest = parts.filter(({ parameters }) => parameters['size'] === undefined);
-  if (rest[1] !== undefined) {
-    throw misconfigured(rest[1], 'size', `missing; only one can take the rest of ${whole.name}`);
+  const unsized = parts.filter(({ parameters }) => parameters['size'] === undefined);
+  if (unsized[1] !== undefined) {
+    throw misconfigured(unsized[1], 'size', `missing; only one can take the rest of ${whole.name}`);
   }
   if (whole.type === 'volume-group' && parts.length === 0) {
     throw misconfigured(whole, 'vgname', 'no resource names a `volume` of it');
   }
-  return [...parts.filter((part) => !rest.includes(part)), ...rest];
+  return [...parts.filter((part) => !unsized.includes(part)), ...unsized];
 }
 
-function inWords(resource: ResourceDefinition, parts: readonly ResourceDefinition[]): string {
+function asText(resource: ResourceDefinition, parts: readonly ResourceDefinition[]): string {
   const { volume, number, vgname, fstype = NEW_FILESYSTEM, identity } = resource.parameters;
   const below = `${volume === undefined ? '' : `volume ${volume} of `}${namesBelow(resource).join(' and ')}`;
   const sizeIn = ({ parameters }: ResourceDefinition) => parameters['size'] ?? 'the rest';
@@ -134,8 +134,8 @@ export class StackMaker {
       }
       case 'luks': {
         const wanted = parametersOf(resource, luksSchema);
-        const words = ['luksFormat', '--batch-mode', '--type', 'luks2', ...KEY_DERIVATION];
-        await cryptsetup(this.#host, [...words, await at(wanted)], wanted, this.#limit);
+        const argv = ['luksFormat', '--batch-mode', '--type', 'luks2', ...KEY_DERIVATION];
+        await cryptsetup(this.#host, [...argv, await at(wanted)], wanted, this.#limit);
         return undefined;
       }
       default: {
@@ -163,8 +163,8 @@ export class StackMaker {
   }
 
   async #makeVolumeGroup(name: string, devices: readonly string[], parts: Step['parts']) {
-    const lvm = (command: string, ...words: readonly string[]) =>
-      this.#run(['lvm', command, '--devices', devices.join(), '--yes', ...words]);
+    const lvm = (command: string, ...argv: readonly string[]) =>
+      this.#run(['lvm', command, '--devices', devices.join(), '--yes', ...argv]);
     // A new partition may show an old label.
     await this.#run(['wipefs', '--all', ...devices]);
     await lvm('vgcreate', '--setautoactivation', 'n', name, ...devices);

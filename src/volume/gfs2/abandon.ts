@@ -1,5 +1,5 @@
 /**
- * Removes a mount whose membership has ended without an orderly unmount.
+ * Removes a mount whose membership has ended without a graceful unmount.
  *
  * The kernel waits for peers that no longer answer, so the lock manager must go on alone. A lone GFS2 would
  * replay the journals of the living and grant itself every lock. So it is withdrawn first, which forbids both. It may

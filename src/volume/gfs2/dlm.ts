@@ -83,8 +83,10 @@ export class Dlm {
         peers.map(({ number }) => number),
       );
       // GFS2 crashes the kernel if it sends a request to a removed address. Each of these gets a new generation.
-      const hasDead = (other: string) => this.membersOf(other).some((one) => dead.includes(one));
-      for (const one of this.lockspaces) if (one === name || hasDead(one)) await this.stop(one);
+      const hasDead = (other: string) =>
+        this.membersOf(other).some((member) => dead.includes(member));
+      for (const lockspace of this.lockspaces)
+        if (lockspace === name || hasDead(lockspace)) await this.stop(lockspace);
       for (const number of dead) await removeAddress(number);
       for (const peer of peers) {
         // The node may have rebooted since it left. The old connection would expect old sequence numbers.
@@ -192,7 +194,7 @@ function setMembers(name: string, members: readonly number[]): void {
   if (!existsSync(nodes)) mkdirSync(`${CLUSTER}/spaces/${name}`);
   const before = numbersIn(nodes);
   for (const number of before) if (!members.includes(number)) rmdirSync(`${nodes}/${number}`);
-  for (const number of members.filter((one) => !before.includes(one))) {
+  for (const number of members.filter((member) => !before.includes(member))) {
     mkdirSync(`${nodes}/${number}`);
     writeNow(`${nodes}/${number}/nodeid`, number);
   }

@@ -104,7 +104,7 @@ export class Gfs2Mount {
     const directory = await trustedPath(definition.filesystem.directory);
     if (mountAt(directory) !== null) throw broken(`${directory} has another mount`);
     await mkdir(directory, { recursive: true });
-    for (const self of members.filter((one) => one.node === node))
+    for (const self of members.filter((member) => member.node === node))
       await locks.configure(lockCluster(clusterId), this.#addressOf(self));
     await locks.forget(this.#name);
     this.#state = 'waiting';

@@ -6,8 +6,20 @@ import type { KernelAnswer, KernelRequest } from '../lock-port.ts';
 export const RECORD_BYTES = 64;
 
 const AT = {
-  ...{ major: 0, minor: 4, operation: 12, exclusive: 13, wait: 14, flags: 15, pid: 16, node: 20 },
-  ...{ result: 24, lockspace: 28, file: 32, start: 40, last: 48, owner: 56 },
+  major: 0,
+  minor: 4,
+  operation: 12,
+  exclusive: 13,
+  wait: 14,
+  flags: 15,
+  pid: 16,
+  node: 20,
+  result: 24,
+  lockspace: 28,
+  file: 32,
+  start: 40,
+  last: 48,
+  owner: 56,
 };
 const OPERATION = { try: 1, wait: 1, unlock: 2, close: 2, test: 3, cancel: 4 };
 const FLAG_CLOSE = 1;

@@ -55,15 +55,15 @@ const mounted: VolumeState = {
   ...firstVolumeState(aVolume({ interconnect: 'net-a' }), 1),
   phase: 'running',
   members: numbers(MEMBERS).map((epoch) => ({
-    ...{
-      node: `n${epoch}`,
-      number: epoch,
-      epoch,
-      addresses: {},
-      status: 'mounted',
-      step: 'stopped',
-    },
-    ...{ isSuspended: false, wantsToLeave: false, failure: null },
+    node: `n${epoch}`,
+    number: epoch,
+    epoch,
+    addresses: {},
+    status: 'mounted',
+    step: 'stopped',
+    isSuspended: false,
+    wantsToLeave: false,
+    failure: null,
   })) as VolumeState['members'],
 };
 
@@ -129,11 +129,11 @@ const lockCalls = [
 ] as const;
 const allWoken = (locks: FileLocks): FileLocks => ({
   ...locks,
-  files: locks.files.map((one) => ({
-    ...one,
-    held: one.held.slice(1),
+  files: locks.files.map((file) => ({
+    ...file,
+    held: file.held.slice(1),
     waiting: [],
-    woken: one.waiting,
+    woken: file.waiting,
   })),
 });
 

@@ -46,5 +46,5 @@ export const WORST_LOCKS: readonly FileLocks[] = [
     ),
   ],
   // Each lock has a file of its own.
-  many(LOCK_LIMIT - 1, (at) => ({ verb: 'try', file: 1 + at })).map((one) => fileOf([one])),
+  many(LOCK_LIMIT - 1, (at) => ({ verb: 'try', file: 1 + at })).map((request) => fileOf([request])),
 ].map((files) => ({ ...NO_LOCKS, files }));

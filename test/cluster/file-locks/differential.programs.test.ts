@@ -53,9 +53,9 @@ it('gives the answers and holds the ranges that Linux does, for 5000 random call
     results.add(result);
     expect(table.ask(epoch, call)).toBe(result);
     const held = table.locks.files
-      .flatMap((one) => (BigInt(`0x${one.file}`) === BigInt(file) ? one.held : []))
-      .filter((one) => one.epoch === epoch)
-      .map((one) => `${one.isExclusive} ${BigInt(`0x${one.start}`)} ${BigInt(`0x${one.end}`)}`);
+      .flatMap((eachFile) => (BigInt(`0x${eachFile.file}`) === BigInt(file) ? eachFile.held : []))
+      .filter((lock) => lock.epoch === epoch)
+      .map((lock) => `${lock.isExclusive} ${BigInt(`0x${lock.start}`)} ${BigInt(`0x${lock.end}`)}`);
     expect(held.sort()).toEqual(heldInKernel(fd).sort());
   }
   expect(results).toEqual(new Set(['ok', 'EAGAIN', 'conflict']));

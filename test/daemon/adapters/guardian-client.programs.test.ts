@@ -23,7 +23,9 @@ it('a stopped guardian is recognised, killed and replaced', async () => {
   client.onExit(replaced.resolve);
   await client.start((message) => messages.push(message));
   onTestFinished(() => client.stop());
-  const [pid = Number.NaN] = messages.flatMap((one) => (one.kind === 'ready' ? one.pid : []));
+  const [pid = Number.NaN] = messages.flatMap((message) =>
+    message.kind === 'ready' ? message.pid : [],
+  );
   await until(() => client.condition() === 'asleep', LIMIT);
 
   process.kill(pid, 'SIGSTOP');

@@ -114,7 +114,9 @@ it('the guardian learns the stop timeout of a command, and whether a fence makes
   });
   const context = contextOf(aNode(), { ...firstState(groupNamed('db', [])), epoch: 5 });
   link.perform({ kind: 'guard', context, publishTo: [] });
-  expect(sent.flatMap((one) => (one.kind === 'register' ? one.teardown : []))).toEqual([
+  expect(
+    sent.flatMap((guardian) => (guardian.kind === 'register' ? guardian.teardown : [])),
+  ).toEqual([
     { ...step, timeoutMs: 2_000 },
     { ...step, timeoutMs: 2_000, isFenced: true },
   ]);

@@ -41,7 +41,7 @@ function aDaemon(pid: number, secret: string, inherited: readonly RegisteredGrou
     link.perform({ kind: 'renew', requestId: 1, ...ENDS, subjects: [['web', epoch]] });
   };
   const lastRegister = () =>
-    sent.findLast((one) => one.kind === 'register') ?? expect.fail('no register');
+    sent.findLast((guardian) => guardian.kind === 'register') ?? expect.fail('no register');
   return { agent, link, sent, events, guard, lastRegister };
 }
 
@@ -115,7 +115,9 @@ it.each([
 ])('whether the guardian can freeze a group with a further %s: %s', (type, expected) => {
   const { link, events } = aDaemon(4711, 'old');
   const context = contextOf(aNode(), group(serving));
-  const further = context.resources.slice(-1).map((one) => ({ ...one, name: 'more', type }));
+  const further = context.resources
+    .slice(-1)
+    .map((resource) => ({ ...resource, name: 'more', type }));
   const resources = [...context.resources, ...further];
   link.perform({ kind: 'guard', context: { ...context, resources }, publishTo: [] });
   expect(events.map((event) => 'canFreeze' in event)).toEqual([expected]);

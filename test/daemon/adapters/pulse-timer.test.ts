@@ -25,7 +25,8 @@ async function aTimer() {
     {
       clock,
       node,
-      post: (one) => told.push(`${one.kind === 'pulse' ? one.level : one.kind} ${world.now()}`),
+      post: (event) =>
+        told.push(`${event.kind === 'pulse' ? event.level : event.kind} ${world.now()}`),
     },
     socket,
     keys,

@@ -30,7 +30,10 @@ function aWatcher(
     monitor: async ({ name }) => (await monitors[name]?.(clock)) ?? OK,
     watch: ({ name }, _context, changed) => told.set(name, changed),
   };
-  const resources = groupNamed('g', []).resources.map((one) => ({ ...one, ...changes[one.name] }));
+  const resources = groupNamed('g', []).resources.map((groupContext) => ({
+    ...groupContext,
+    ...changes[groupContext.name],
+  }));
   const watcher = new Watcher({
     clock,
     agents: new Map(resources.map(({ type }) => [type, agent as ResourceAgent])),

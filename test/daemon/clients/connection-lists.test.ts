@@ -25,8 +25,17 @@ const numbered = (count: number) => Array.from({ length: count }, (_, at) => `c$
 const listed = (connections: readonly string[] | null, peers = [PEER]) =>
   ({ kind: 'listed', lists: [{ group: 'g', epoch: 1, connections }], peers }) as const;
 const update = (more: Partial<Update>): Update => ({
-  ...{ kind: 'connections', from: 'a', to: 'b', incarnation: 1, requestId: 1 },
-  ...{ group: 'g', epoch: 1, isFirst: false, opened: [], closed: [], ...more },
+  kind: 'connections',
+  from: 'a',
+  to: 'b',
+  incarnation: 1,
+  requestId: 1,
+  group: 'g',
+  epoch: 1,
+  isFirst: false,
+  opened: [],
+  closed: [],
+  ...more,
 });
 
 /** Delivers the updates and their confirmations until none is left. Returns all updates. */

@@ -6,11 +6,11 @@ import { MOST_CHANGES, MOST_RELAYED_SYNS } from '../../../src/mesh/control.ts';
 import type { Illness } from '../../tools/simulation/agents.ts';
 import { startChecked } from '../../tools/simulation/expect-promises.ts';
 import { faultNamed } from '../../tools/simulation/faults.ts';
-import { StoryCluster } from '../../tools/simulation/story-cluster.ts';
+import { ScenarioCluster } from '../../tools/simulation/scenario-cluster.ts';
 import type { TcpClient } from '../../tools/simulation/tcp.ts';
 import { groupNamed } from '../a-group.ts';
 
-let cluster: StoryCluster;
+let cluster: ScenarioCluster;
 
 function groupWith(parameters: Readonly<Record<string, Parameter>>): GroupDefinition {
   const group = groupNamed('g', ['node1', 'node2', 'node3']);
@@ -24,7 +24,7 @@ function groupWith(parameters: Readonly<Record<string, Parameter>>): GroupDefini
 
 async function start(group = groupWith({}), nodes = 3): Promise<void> {
   const options = { nodes, groups: [group], leaseMs: 1_200, pulse: true };
-  cluster = new StoryCluster({ ...options, tcp: 'by hand' });
+  cluster = new ScenarioCluster({ ...options, tcp: 'by hand' });
   startChecked(cluster);
   await until(() => runOn('node1')?.phase === 'serving' && state('node1').level > 1);
   await cluster.clock.advance(1_000);
@@ -41,7 +41,9 @@ const stateOn = (node: string, name: string) =>
   runOn(node)
     ?.resources()
     .find((resource) => resource.name === name)?.state;
-const statesOf = (clients: readonly TcpClient[]) => [...new Set(clients.map((one) => one.state))];
+const statesOf = (clients: readonly TcpClient[]) => [
+  ...new Set(clients.map((client) => client.state)),
+];
 const connect = (count = 1) => Array.from({ length: count }, () => cluster.tcp.connect('g'));
 
 function afflict(node: string, change: Partial<Illness>): void {

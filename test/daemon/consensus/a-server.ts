@@ -33,10 +33,20 @@ export class Server {
   /** All effects since the last `forget`. */
   readonly effects: Effect[] = [];
   readonly raft: { -readonly [Field in keyof RaftStatus]: RaftStatus[Field] } = {
-    ...{ role: 'follower', term: TERM, leader: 'n2', votedFor: null, followers: [] },
-    ...{ firstIndex: 1, lastIndex: 10, lastTerm: TERM, commitIndex: 10, appliedIndex: 10 },
-    ...{ configuration: votersOf('n1', 'n2', WITNESS), configurationIndex: 5 },
-    ...{ diskStalled: false, transferringTo: null },
+    role: 'follower',
+    term: TERM,
+    leader: 'n2',
+    votedFor: null,
+    followers: [],
+    firstIndex: 1,
+    lastIndex: 10,
+    lastTerm: TERM,
+    commitIndex: 10,
+    appliedIndex: 10,
+    configuration: votersOf('n1', 'n2', WITNESS),
+    configurationIndex: 5,
+    diskStalled: false,
+    transferringTo: null,
   };
   readonly replica = { state: { ...founded, witness: ADDRESS } as ClusterState, appliedTerm: TERM };
   /** How this server sees n2. */

@@ -132,7 +132,7 @@ describe('a leader that is cut off', () => {
   });
 
   it('does not go on for an entry that the witness signed in an earlier term', () => {
-    const server = cutOff('leader', (one) => one.hearFollower(0));
+    const server = cutOff('leader', (cutOffServer) => cutOffServer.hearFollower(0));
     server.record = { ...RECORD, sequence: 1, signed: { index: 5, term: RECORD.term } };
     server.settle(TIMEOUTS.preflightIntervalMs);
     expect([server.link.record?.signed.index, asks(server)]).toEqual([5, false]);
@@ -157,7 +157,7 @@ describe('a leader that is cut off', () => {
   ])('%s its signed entry', (_, matchIndex, goesOn) => {
     const server = cutOff(
       'leader',
-      (one) => one.hearFollower(matchIndex),
+      (cutOffServer) => cutOffServer.hearFollower(matchIndex),
       set({ running: 'serving' }),
     );
     asks(server);

@@ -27,7 +27,7 @@ function anElection(raft = {}, rank = 0) {
 it('a follower forgets only a leader that is dark or proven dead', () => {
   const { election } = anElection({ leader: 'node2' });
   const events = [DARK, { ...SILENT, proof: true }, SILENT, { ...DARK, node: 'node3' }];
-  expect(events.map((one) => election.step(one, 0))).toEqual([
+  expect(events.map((event) => election.step(event, 0))).toEqual([
     forgets(false),
     forgets(false),
     [],

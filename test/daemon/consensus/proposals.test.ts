@@ -45,74 +45,74 @@ function aProposer(leader: string | null = 'node1') {
 
 describe('a command of this node', () => {
   it('is put into its own log once, however long the commit takes', () => {
-    const one = aProposer();
-    one.submit();
-    for (const now of [0, 500, 1_000]) one.endTurn(now);
-    expect(one.logged()).toEqual([1]);
+    const proposer = aProposer();
+    proposer.submit();
+    for (const now of [0, 500, 1_000]) proposer.endTurn(now);
+    expect(proposer.logged()).toEqual([1]);
   });
 
   it('goes to the next leader, and is settled once, by the first copy that is applied', () => {
-    const one = aProposer('node2');
-    one.submit();
-    one.endTurn(0);
-    one.elect('node3');
-    one.endTurn(1);
-    expect(one.sent().map(({ to }) => to)).toEqual(['node2', 'node3']);
+    const proposer = aProposer('node2');
+    proposer.submit();
+    proposer.endTurn(0);
+    proposer.elect('node3');
+    proposer.endTurn(1);
+    expect(proposer.sent().map(({ to }) => to)).toEqual(['node2', 'node3']);
     const envelope = { origin: 'node1', incarnation: 7, requestId: 1, command: STANDBY };
-    one.step(applied({ envelope }));
-    one.step(applied({ envelope, outcome: { ok: false, code: 'STALE_EPOCH', detail: '' } }));
-    expect(one.outcomes()).toEqual([{ ok: true, epoch: null }]);
+    proposer.step(applied({ envelope }));
+    proposer.step(applied({ envelope, outcome: { ok: false, code: 'STALE_EPOCH', detail: '' } }));
+    expect(proposer.outcomes()).toEqual([{ ok: true, epoch: null }]);
   });
 
   it('gets a new id after a snapshot, because the leader may have seen the old one applied', () => {
-    const one = aProposer('node2');
-    one.submit();
-    one.endTurn(0);
+    const proposer = aProposer('node2');
+    proposer.submit();
+    proposer.endTurn(0);
     const meta = { index: 9, term: 1, configuration: { voters: [], outgoing: [], learners: [] } };
-    one.step({ kind: 'restore', meta, state: new Uint8Array() });
-    one.endTurn(1);
-    expect(one.sent().map(({ requestId }) => requestId)).toEqual([1, 2]);
+    proposer.step({ kind: 'restore', meta, state: new Uint8Array() });
+    proposer.endTurn(1);
+    expect(proposer.sent().map(({ requestId }) => requestId)).toEqual([1, 2]);
   });
 
   it('is given up at its deadline, with an unknown result', () => {
-    const one = aProposer(null);
-    one.submit(50);
-    one.endTurn(10);
-    one.endTurn(60);
-    expect(one.outcomes()).toEqual([null]);
-    expect(one.proposals.idle).toBe(true);
+    const proposer = aProposer(null);
+    proposer.submit(50);
+    proposer.endTurn(10);
+    proposer.endTurn(60);
+    expect(proposer.outcomes()).toEqual([null]);
+    expect(proposer.proposals.idle).toBe(true);
   });
 
   it('that the core refused among others that it took is tried again, and the others are not', () => {
-    const one = aProposer();
-    one.submit();
-    one.submit();
-    one.endTurn(0);
-    one.step({ kind: 'proposal-rejected', proposalId: 2, code: 'TOO_MANY_UNCOMMITTED' });
-    one.endTurn(500);
-    expect(one.logged()).toEqual([1, 2, 2]);
+    const proposer = aProposer();
+    proposer.submit();
+    proposer.submit();
+    proposer.endTurn(0);
+    proposer.step({ kind: 'proposal-rejected', proposalId: 2, code: 'TOO_MANY_UNCOMMITTED' });
+    proposer.endTurn(500);
+    expect(proposer.logged()).toEqual([1, 2, 2]);
   });
 
   it('is refused when too many wait', () => {
-    const one = aProposer(null);
-    for (let i = 0; i <= 1_024; i += 1) one.submit(50);
-    expect(one.outcomes()).toMatchObject([{ code: 'TOO_MANY_UNCOMMITTED' }]);
+    const proposer = aProposer(null);
+    for (let i = 0; i <= 1_024; i += 1) proposer.submit(50);
+    expect(proposer.outcomes()).toMatchObject([{ code: 'TOO_MANY_UNCOMMITTED' }]);
   });
 });
 
 describe('a report of an owner', () => {
   it('waits for room when too many wait, and keeps its place in the order', () => {
-    const one = aProposer('node2');
-    const report = (by: string) => one.submit(Infinity, { kind: 'owner' }, { ...STANDBY, by });
-    for (let i = 0; i < 1_024; i += 1) one.submit(50);
+    const proposer = aProposer('node2');
+    const report = (by: string) => proposer.submit(Infinity, { kind: 'owner' }, { ...STANDBY, by });
+    for (let i = 0; i < 1_024; i += 1) proposer.submit(50);
     report('first');
-    one.endTurn(0);
-    expect([one.outcomes(), one.sent().length]).toEqual([[], 1_024]);
-    one.endTurn(50);
-    expect([one.proposals.idle, one.proposals.nextDeadlineMs]).toEqual([false, 0]);
+    proposer.endTurn(0);
+    expect([proposer.outcomes(), proposer.sent().length]).toEqual([[], 1_024]);
+    proposer.endTurn(50);
+    expect([proposer.proposals.idle, proposer.proposals.nextDeadlineMs]).toEqual([false, 0]);
     report('second');
-    one.endTurn(51);
-    expect(one.sent().slice(1_024)).toMatchObject([
+    proposer.endTurn(51);
+    expect(proposer.sent().slice(1_024)).toMatchObject([
       { command: { by: 'first' } },
       { command: { by: 'second' } },
     ]);
@@ -121,51 +121,51 @@ describe('a report of an owner', () => {
 
 describe('a command of the planner', () => {
   it.each(['node2', 'node1'])('ends with its term, when %s leads the next one', (next) => {
-    const one = aProposer();
-    one.submit(1_000, PLANNER);
-    one.endTurn(0);
-    one.elect(next);
-    one.endTurn(1);
-    one.elect('node1');
-    one.endTurn(2);
-    expect([one.outcomes(), one.sent(), one.logged()]).toEqual([[null], [], [1]]);
+    const proposer = aProposer();
+    proposer.submit(1_000, PLANNER);
+    proposer.endTurn(0);
+    proposer.elect(next);
+    proposer.endTurn(1);
+    proposer.elect('node1');
+    proposer.endTurn(2);
+    expect([proposer.outcomes(), proposer.sent(), proposer.logged()]).toEqual([[null], [], [1]]);
   });
 
   it('is not given up while it stands in the log', () => {
-    const one = aProposer();
-    one.submit(50, PLANNER);
-    one.endTurn(0);
-    one.endTurn(60);
-    expect(one.outcomes()).toEqual([]);
+    const proposer = aProposer();
+    proposer.submit(50, PLANNER);
+    proposer.endTurn(0);
+    proposer.endTurn(60);
+    expect(proposer.outcomes()).toEqual([]);
   });
 
   it('is refused, not unknown, when the core never took it', () => {
-    const one = aProposer();
-    one.submit(50, PLANNER);
-    one.endTurn(60);
-    expect(one.outcomes()).toMatchObject([{ ok: false }]);
+    const proposer = aProposer();
+    proposer.submit(50, PLANNER);
+    proposer.endTurn(60);
+    expect(proposer.outcomes()).toMatchObject([{ ok: false }]);
   });
 });
 
 describe('a command that another node forwards', () => {
   it('is logged once, though it arrives again and again', () => {
-    const one = aProposer();
+    const proposer = aProposer();
     for (const now of [0, 1]) {
-      one.receive('node2', 5);
-      one.endTurn(now);
+      proposer.receive('node2', 5);
+      proposer.endTurn(now);
     }
-    expect(one.logged()).toEqual([5]);
+    expect(proposer.logged()).toEqual([5]);
   });
 
   it('is not taken up again when a copy of it comes long after it was applied', () => {
-    const one = aProposer('node2');
-    one.step(
+    const proposer = aProposer('node2');
+    proposer.step(
       applied({ envelope: { origin: 'node2', incarnation: 3, requestId: 5, command: STANDBY } }),
     );
-    one.elect('node1');
-    one.receive('node2', 5);
-    one.endTurn(9_000);
-    expect(one.logged()).toEqual([]);
+    proposer.elect('node1');
+    proposer.receive('node2', 5);
+    proposer.endTurn(9_000);
+    expect(proposer.logged()).toEqual([]);
   });
 
   const evidence = { kind: 'boot', observer: 'node3', perInterconnectMs: {}, detail: '' } as const;
@@ -179,26 +179,26 @@ describe('a command that another node forwards', () => {
     ],
     ['if it recovers', 'node1', { kind: 'recover', survivors: ['node2'], epochJump: 1, by: 'x' }],
   ])('is refused %s', (_name, leader, command) => {
-    const one = aProposer(leader);
-    one.receive('node3', 1, command);
-    one.endTurn(0);
-    expect(one.sent()).toMatchObject([{ kind: 'propose-refused', code: 'NOT_LEADER' }]);
-    expect(one.logged()).toEqual([]);
+    const proposer = aProposer(leader);
+    proposer.receive('node3', 1, command);
+    proposer.endTurn(0);
+    expect(proposer.sent()).toMatchObject([{ kind: 'propose-refused', code: 'NOT_LEADER' }]);
+    expect(proposer.logged()).toEqual([]);
   });
 });
 
 describe('an objection of the leader', () => {
   const member = { node: 'n', number: 9, peerId: 'peer', addresses: {} };
   const LATE: Command = { kind: 'admit-member', member, invitation: 'key' };
-  const said = { code: 'INVITATION_EXPIRED', detail: 'by the clock of the leader' } as const;
+  const refusal = { code: 'INVITATION_EXPIRED', detail: 'by the clock of the leader' } as const;
 
   it('keeps its own command out of the log, and settles it at once', () => {
-    const one = aProposer();
-    one.submit(Infinity, OPERATOR, LATE);
-    one.submit();
-    one.endTurn(0);
-    expect(one.outcomes()).toEqual([{ ok: false, ...said }]);
-    expect(one.logged()).toEqual([2]);
+    const proposer = aProposer();
+    proposer.submit(Infinity, OPERATOR, LATE);
+    proposer.submit();
+    proposer.endTurn(0);
+    expect(proposer.outcomes()).toEqual([{ ok: false, ...refusal }]);
+    expect(proposer.logged()).toEqual([2]);
   });
 
   it('goes to the sender, which does not try again', () => {
@@ -206,15 +206,15 @@ describe('an objection of the leader', () => {
     leader.receive('node2', 5, LATE);
     leader.endTurn(0);
     expect(leader.logged()).toEqual([]);
-    expect(leader.sent()).toMatchObject([{ kind: 'propose-refused', ...said }]);
+    expect(leader.sent()).toMatchObject([{ kind: 'propose-refused', ...refusal }]);
 
     const sender = aProposer('node2');
     sender.submit(Infinity, OPERATOR, LATE);
     sender.endTurn(0);
     const head = { from: 'node2', to: 'node1', requestId: 1, incarnation: 7 };
-    sender.step({ kind: 'propose-refused', ...head, ...said });
+    sender.step({ kind: 'propose-refused', ...head, ...refusal });
     sender.endTurn(1_000);
-    expect(sender.outcomes()).toEqual([{ ok: false, ...said }]);
+    expect(sender.outcomes()).toEqual([{ ok: false, ...refusal }]);
     expect(sender.sent()).toHaveLength(1);
   });
 });
@@ -224,14 +224,14 @@ it('a command that no frame could carry is refused, and stays out of the log', (
   const parameters = { words: Array.from({ length: 500 }, () => 'x'.repeat(2_100)) };
   const definition = {
     ...group,
-    resources: group.resources.map((one) => ({ ...one, parameters })),
+    resources: group.resources.map((resource) => ({ ...resource, parameters })),
   };
   const command = { kind: 'define-group', definition, expectedRevision: 0, by: 'test' } as const;
-  const one = aProposer();
-  one.receive('node2', 1, command);
-  one.submit(Infinity, OPERATOR, command);
-  one.endTurn(0);
-  expect(one.logged()).toEqual([]);
+  const proposer = aProposer();
+  proposer.receive('node2', 1, command);
+  proposer.submit(Infinity, OPERATOR, command);
+  proposer.endTurn(0);
+  expect(proposer.logged()).toEqual([]);
   const refused = { code: 'COMMAND_TOO_LARGE' };
-  expect([...one.sent(), ...one.outcomes()]).toMatchObject([refused, refused]);
+  expect([...proposer.sent(), ...proposer.outcomes()]).toMatchObject([refused, refused]);
 });

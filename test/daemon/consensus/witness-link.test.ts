@@ -306,7 +306,8 @@ describe('an idle server', () => {
 
 describe('a change of the witness', () => {
   const OTHER = witnessName({ generation: 'g2', address: 'host:7401' });
-  const opened = ({ effects }: Server) => ofKind(effects, 'use-witness').map((one) => one.address);
+  const opened = ({ effects }: Server) =>
+    ofKind(effects, 'use-witness').map((effect) => effect.address);
 
   it('reaches the store only when the old voter has left the configuration', () => {
     const server = aServer('follower');

@@ -6,9 +6,9 @@ import { assertDefined } from '../../../src/lib/assert.ts';
 import { Focus } from '../../../src/planner/focus.ts';
 import { type PlannerOutput, plan } from '../../../src/planner/planner.ts';
 import { strike } from '../../tools/simulation/directed.ts';
-import { expectPromisesKept } from '../../tools/simulation/expect-promises.ts';
+import { expectGuaranteesKept } from '../../tools/simulation/expect-promises.ts';
+import { ScenarioCluster } from '../../tools/simulation/scenario-cluster.ts';
 import { scriptOf } from '../../tools/simulation/script.ts';
-import { StoryCluster } from '../../tools/simulation/story-cluster.ts';
 import { groupNamed } from '../a-group.ts';
 
 const POLICIES: Readonly<Record<string, Partial<GroupPolicy>>> = {
@@ -75,14 +75,18 @@ test.each(['a storm', 'one group'])(
     const found = comparePlans();
     const storm = scriptOf({ seed: 1, family: 'storm', nodes: 3, safetyMs: 5_000 });
     const strikes = name === 'a storm' ? storm.strikes : ONE_GROUP;
-    await expectPromisesKept({ ...storm, strikes, setting: { ...storm.setting, groups: GROUPS } });
+    await expectGuaranteesKept({
+      ...storm,
+      strikes,
+      setting: { ...storm.setting, groups: GROUPS },
+    });
     expect(found.differences.slice(0, 3)).toEqual([]);
     expect(found.narrow).toBeGreaterThan(10);
   },
 );
 
-function aCluster(groups = [groupNamed('g', ['node1'])]): StoryCluster {
-  const cluster = new StoryCluster({ nodes: 3, groups });
+function aCluster(groups = [groupNamed('g', ['node1'])]): ScenarioCluster {
+  const cluster = new ScenarioCluster({ nodes: 3, groups });
   onTestFinished(() => cluster.end());
   cluster.start();
   return cluster;

@@ -34,7 +34,7 @@ function transfers(
     detection: { view: () => ({ self: 'n1', nodes }) },
   } as unknown as ConstructorParameters<typeof LeaderPlacement>[0]);
   const does = (kind: string, now: number) =>
-    placement.step({ kind: 'turn-ended', wallMs: 0 }, now).some((one) => one.kind === kind);
+    placement.step({ kind: 'turn-ended', wallMs: 0 }, now).some((effect) => effect.kind === kind);
   return [0, 15, 29, 30, 45, 60, 75, 90].filter((second) => {
     const now = second * 1_000;
     if (!does('submit', now)) return false;

@@ -70,7 +70,7 @@ function replay(lines: readonly string[], directory: string): readonly Moment[] 
   const files = new Map<string, Buffer>();
   const places = new Map<string, number>();
   const moments: Moment[] = [];
-  let said = 0;
+  let reported = 0;
   for (const line of lines) {
     const [, call = '', words = '', result = ''] = /^(\w+)\((.*)\) += (\S+)/.exec(line) ?? [];
     if (result === '' || result === '-1') continue;
@@ -78,7 +78,7 @@ function replay(lines: readonly string[], directory: string): readonly Moment[] 
     const [, fd = '', open = ''] = /^(\d+)<([^>]*)>/.exec(words) ?? [];
     const [first = Buffer.alloc(0), second = Buffer.alloc(0)] = strings;
     const path = (open === '' ? first : bytesOf(open)).toString();
-    if (call === 'write' && fd === '1') said = Number(first.toString());
+    if (call === 'write' && fd === '1') reported = Number(first.toString());
     const name = basename(path);
     if (dirname(path) !== directory) continue;
     const content = files.get(name);
@@ -114,7 +114,7 @@ function replay(lines: readonly string[], directory: string): readonly Moment[] 
       default:
         continue;
     }
-    moments.push({ files: new Map(files), said, changed: name });
+    moments.push({ files: new Map(files), said: reported, changed: name });
   }
   return moments;
 }

@@ -1,6 +1,6 @@
 /**
  * The log on a disk that something else fills: `node full-disk-runner.ts DIRECTORY`, a line of JSON for each
- * story. To be started in a mount namespace of its own.
+ * scenario. To be started in a mount namespace of its own.
  */
 import { deepEqual, equal, ok, rejects, throws } from 'node:assert/strict';
 import { appendFileSync, existsSync, mkdirSync, readFileSync } from 'node:fs';
@@ -55,7 +55,7 @@ class Stage {
     const store = await this.open();
     store.keepReserve({
       bytes,
-      makeRoom: (freeBytes) => cutLogs(this.output, freeBytes),
+      freeUpSpace: (freeBytes) => cutLogs(this.output, freeBytes),
       changed: (problem) => this.told.push(problem),
     });
     await this.sees('the reserve is laid', () => this.hasReserve);

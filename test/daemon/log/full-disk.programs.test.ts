@@ -1,4 +1,4 @@
-/** The stories of `full-disk-runner.ts`, each on a small file system that only it sees. */
+/** The scenarios of `full-disk-runner.ts`, each on a small file system that only it sees. */
 import { realpathSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';

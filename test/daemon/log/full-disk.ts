@@ -19,7 +19,7 @@ export class SmallDisk {
     return bavail * bsize;
   }
 
-  /** Something else takes all the room, but for so many bytes. */
+  /** Something else takes all the space, but for so many bytes. */
   fill(leaving = 0): void {
     const bytes = this.freeBytes - leaving;
     if (bytes < PAGE_BYTES) return;

@@ -166,7 +166,7 @@ export class Owner {
 
   /** The resources for which an agent was asked to do this. */
   asked(verb: Verb): readonly string[] {
-    const actions = ofKind(this.effects, 'act').filter((one) => one.verb === verb);
+    const actions = ofKind(this.effects, 'act').filter((effect) => effect.verb === verb);
     return actions.map(({ definition }) => definition.name);
   }
 

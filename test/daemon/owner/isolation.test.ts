@@ -5,7 +5,7 @@ import { Isolation } from '../../../src/daemon/owner/isolation.ts';
 import { assertDefined } from '../../../src/lib/assert.ts';
 import { INTERCONNECTS } from '../../tools/simulation/cluster.ts';
 import { startChecked } from '../../tools/simulation/expect-promises.ts';
-import { StoryCluster } from '../../tools/simulation/story-cluster.ts';
+import { ScenarioCluster } from '../../tools/simulation/scenario-cluster.ts';
 import { aNode } from '../a-node.ts';
 
 it.each([
@@ -40,7 +40,7 @@ it.each([
 });
 
 async function servingCluster() {
-  const cluster = new StoryCluster({ nodes: 3, leaseMs: 6_000, pulse: true });
+  const cluster = new ScenarioCluster({ nodes: 3, leaseMs: 6_000, pulse: true });
   const { clock } = cluster;
   startChecked(cluster);
   await clock.advance(5_000);

@@ -1,6 +1,6 @@
 /**
  * How a node ends an extension that its owner cannot end.
- * `test/tools/simulation/extensions.wide.test.ts` has the stories.
+ * `test/tools/simulation/extensions.wide.test.ts` has the scenarios.
  */
 import { describe, expect, it } from 'vitest';
 import type { Command } from '../../../src/cluster/command.ts';

@@ -1,13 +1,13 @@
 /** A new connection gets a heartbeat at once. */
 import { expect, it } from 'vitest';
 import type { Step } from '../../../src/daemon/world.ts';
-import { StoryCluster } from '../../tools/simulation/story-cluster.ts';
+import { ScenarioCluster } from '../../tools/simulation/scenario-cluster.ts';
 
 /** The simulated network carries a frame in one millisecond; both ends see a connection open by then. */
 const TRAVEL_MS = 3;
 
 it('is sent at once over a connection that has just opened, on each interconnect alone', async () => {
-  const cluster = new StoryCluster({ nodes: 3 });
+  const cluster = new ScenarioCluster({ nodes: 3 });
   const lines: (Step & { readonly node: string })[] = [];
   cluster.traced = ({ name }, step) => lines.push({ ...step, node: name });
   cluster.start();

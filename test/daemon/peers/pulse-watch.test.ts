@@ -53,7 +53,7 @@ class Watcher {
   /** Returns the kinds of the effects and of the messages. */
   step(event: Parameters<PulseWatch['step']>[0]): readonly string[] {
     this.effects = this.watch.step(event, this.now);
-    return this.effects.map((one) => (one.kind === 'send' ? one.message : one).kind);
+    return this.effects.map((effect) => (effect.kind === 'send' ? effect.message : effect).kind);
   }
 
   hear(n: number, changes: Partial<Heartbeat> = {}) {
@@ -99,10 +99,10 @@ class Watcher {
   }
 }
 
-type Case = [string, (one: Watcher) => unknown];
+type Case = [string, (watcher: Watcher) => unknown];
 
 it('the pulse costs voters x nodes: a voter asks all peers, and another node asks the voters', () => {
-  const asked = (one: Watcher) => one.watch.asked.map(({ incarnation }) => incarnation);
+  const asked = (watcher: Watcher) => watcher.watch.asked.map(({ incarnation }) => incarnation);
   expect(asked(new Watcher())).toEqual([2, 3, 4, 5, 6]);
   expect(asked(new Watcher(['node2', 'node3', 'node4']))).toEqual([2, 3, 4]);
 });
@@ -114,90 +114,96 @@ describe('an owner', () => {
     [4, 2],
     [5, 3],
   ])('among %i servers is alone when it has lost %i', (length, lost) => {
-    const one = new Watcher(Array.from({ length }, (_, i) => `node${i + 1}`));
-    expect([6, 2, 3, 4].findIndex((n) => one.finds(n, 'lost').includes('alone'))).toBe(lost);
-    expect(one.watch.isCutOff).toBe(true);
-    expect([one.finds(2, 'answers'), one.watch.isCutOff]).toEqual([['peer-reached'], false]);
+    const watcher = new Watcher(Array.from({ length }, (_, i) => `node${i + 1}`));
+    expect([6, 2, 3, 4].findIndex((n) => watcher.finds(n, 'lost').includes('alone'))).toBe(lost);
+    expect(watcher.watch.isCutOff).toBe(true);
+    expect([watcher.finds(2, 'answers'), watcher.watch.isCutOff]).toEqual([
+      ['peer-reached'],
+      false,
+    ]);
   });
 
   it.each([900, 1_001])('counts each loss since it asked for its lease at %i', (askedMs) => {
-    const one = new Watcher();
-    one.finds(2, 'lost');
-    one.finds(2, 'answers');
-    one.lease.oldestRequest = { kind: 'made', atMs: askedMs };
-    expect(one.finds(3, 'lost').includes('alone')).toBe(askedMs < one.now);
+    const watcher = new Watcher();
+    watcher.finds(2, 'lost');
+    watcher.finds(2, 'answers');
+    watcher.lease.oldestRequest = { kind: 'made', atMs: askedMs };
+    expect(watcher.finds(3, 'lost').includes('alone')).toBe(askedMs < watcher.now);
   });
 
   it.each(['leader', 'follower'])('beside a witness is cut off unless it leads: %s', (role) => {
-    const one = new Watcher(['node1', 'node2', 'witness:1:a']);
-    Object.assign(one.node.raft, { role });
-    expect(one.finds(2, 'lost')).toContain('alone');
-    expect(one.watch.isCutOff).toBe(role !== 'leader');
+    const watcher = new Watcher(['node1', 'node2', 'witness:1:a']);
+    Object.assign(watcher.node.raft, { role });
+    expect(watcher.finds(2, 'lost')).toContain('alone');
+    expect(watcher.watch.isCutOff).toBe(role !== 'leader');
   });
 
   it('withdraws its promise from a late server, and asks until it is released', () => {
-    const one = new Watcher();
-    expect(one.finds(2, 'late')).toEqual(['unwatch-pulse', 'pulse-late']);
-    expect(one.watch.promise).toEqual({ pulse: { ...PROMISE, revision: 1, watches: [3] } });
-    expect(one.beat(0)).toEqual(['unwatch-pulse']);
-    one.released();
-    expect([one.beat(0), one.finds(2, 'dark')]).toEqual([[], []]);
-    one.now += 1_000;
-    expect(one.watch.missing(one.now)).toEqual([]);
-    one.hear(2);
-    expect(one.watch.missing(one.now)).toEqual(['node2']);
+    const watcher = new Watcher();
+    expect(watcher.finds(2, 'late')).toEqual(['unwatch-pulse', 'pulse-late']);
+    expect(watcher.watch.promise).toEqual({ pulse: { ...PROMISE, revision: 1, watches: [3] } });
+    expect(watcher.beat(0)).toEqual(['unwatch-pulse']);
+    watcher.released();
+    expect([watcher.beat(0), watcher.finds(2, 'dark')]).toEqual([[], []]);
+    watcher.now += 1_000;
+    expect(watcher.watch.missing(watcher.now)).toEqual([]);
+    watcher.hear(2);
+    expect(watcher.watch.missing(watcher.now)).toEqual(['node2']);
   });
 
   it.each<Case>([
-    ['a release for an earlier request', (one) => one.released({ requestId: 0 })],
-    ['a release for an earlier daemon', (one) => one.released({ incarnation: 6 })],
-    ['a release that an echo has overtaken', (one) => [one.finds(2, 'answers'), one.released()]],
+    ['a release for an earlier request', (watcher) => watcher.released({ requestId: 0 })],
+    ['a release for an earlier daemon', (watcher) => watcher.released({ incarnation: 6 })],
+    [
+      'a release that an echo has overtaken',
+      (watcher) => [watcher.finds(2, 'answers'), watcher.released()],
+    ],
     [
       'mere silence of the daemon',
-      (one) => [one.finds(2, 'answers'), one.daemonEnds(false), one.beat(100)],
+      (watcher) => [watcher.finds(2, 'answers'), watcher.daemonEnds(false), watcher.beat(100)],
     ],
-    ['a refusal that no echo follows', (one) => [one.daemonEnds(true), one.beat(100)]],
-    ['a heartbeat of an earlier daemon', (one) => one.hear(2, { incarnation: 1 })],
+    ['a refusal that no echo follows', (watcher) => [watcher.daemonEnds(true), watcher.beat(100)]],
+    ['a heartbeat of an earlier daemon', (watcher) => watcher.hear(2, { incarnation: 1 })],
   ])('stays bound after %s', (_, happen) => {
-    const one = new Watcher(['node1', 'node2']);
-    one.finds(2, 'late');
-    happen(one);
-    expect(one.finds(2, 'lost')).toContain('alone');
+    const watcher = new Watcher(['node1', 'node2']);
+    watcher.finds(2, 'late');
+    happen(watcher);
+    expect(watcher.finds(2, 'lost')).toContain('alone');
   });
 
   it('counts a server as lost that has reported it before the release', () => {
-    const one = new Watcher(['node1', 'node2']);
-    one.finds(2, 'late');
-    expect(one.released({ wasReported: true })).toEqual(['alone', 'peer-reached']);
+    const watcher = new Watcher(['node1', 'node2']);
+    watcher.finds(2, 'late');
+    expect(watcher.released({ wasReported: true })).toEqual(['alone', 'peer-reached']);
   });
 
   it('owes nothing to a daemon that has ended or was replaced', () => {
-    const one = new Watcher();
-    one.daemonEnds(true);
-    one.beat(100);
-    one.incarnations['node3'] = 33;
-    one.hear(3, { incarnation: 33 });
-    expect([...one.finds(2, 'dark'), ...one.finds(3, 'answers')]).toEqual([]);
+    const watcher = new Watcher();
+    watcher.daemonEnds(true);
+    watcher.beat(100);
+    watcher.incarnations['node3'] = 33;
+    watcher.hear(3, { incarnation: 33 });
+    expect([...watcher.finds(2, 'dark'), ...watcher.finds(3, 'answers')]).toEqual([]);
   });
 
   it('is alone at the first mark of a server, and may ask for a new lease', () => {
-    const one = new Watcher();
-    const told = ['node6', 'node2'].map((node) => one.step({ kind: 'marked', node }));
-    expect([told, one.watch.isCutOff]).toEqual([[[], ['alone']], false]);
+    const watcher = new Watcher();
+    const told = ['node6', 'node2'].map((node) => watcher.step({ kind: 'marked', node }));
+    expect([told, watcher.watch.isCutOff]).toEqual([[[], ['alone']], false]);
   });
 
   it('counts a mark as a loss', () => {
-    const one = new Watcher();
-    one.step({ kind: 'marked', node: 'node2' });
-    expect(one.finds(3, 'lost')).toContain('alone');
+    const watcher = new Watcher();
+    watcher.step({ kind: 'marked', node: 'node2' });
+    expect(watcher.finds(3, 'lost')).toContain('alone');
   });
 
   it('trusts a pulse that has failed only after it has answered for a heartbeat', () => {
-    const one = new Watcher();
-    one.finds(2, 'late');
-    one.released();
-    one.finds(2, 'lost');
-    expect([one.finds(2, 'answers'), one.beat(49), one.beat(1)]).toEqual([
+    const watcher = new Watcher();
+    watcher.finds(2, 'late');
+    watcher.released();
+    watcher.finds(2, 'lost');
+    expect([watcher.finds(2, 'answers'), watcher.beat(49), watcher.beat(1)]).toEqual([
       [],
       [],
       ['peer-reached'],
@@ -205,70 +211,70 @@ describe('an owner', () => {
   });
 
   it('does not distrust a pulse that is only late while it earns that trust', () => {
-    const one = new Watcher().stopsWatching();
-    one.finds(2, 'lost');
-    one.finds(2, 'answers');
-    one.now += TIMEOUTS.heartbeatMs;
-    one.finds(2, 'late');
-    expect(one.finds(2, 'answers')).toEqual(['peer-reached']);
+    const watcher = new Watcher().stopsWatching();
+    watcher.finds(2, 'lost');
+    watcher.finds(2, 'answers');
+    watcher.now += TIMEOUTS.heartbeatMs;
+    watcher.finds(2, 'late');
+    expect(watcher.finds(2, 'answers')).toEqual(['peer-reached']);
   });
 
   it('names its daemon and its next revision when it asks for a release', () => {
-    const one = new Watcher();
-    one.finds(2, 'late');
-    expect(messages(one.effects)).toEqual([
+    const watcher = new Watcher();
+    watcher.finds(2, 'late');
+    expect(messages(watcher.effects)).toEqual([
       { kind: 'unwatch-pulse', from: 'node1', to: 'node2', incarnation: 7, requestId: 1 },
     ]);
   });
 
   it('does not take a release for a sign that it has reached the peer', () => {
-    const one = new Watcher();
-    one.finds(2, 'late');
-    expect(one.released()).toEqual([]);
+    const watcher = new Watcher();
+    watcher.finds(2, 'late');
+    expect(watcher.released()).toEqual([]);
   });
 
   it.each([
     ['late', false],
     ['lost', true],
   ] as const)('says whether it had lost a peer that answers again: %s', (level, wasLost) => {
-    const one = new Watcher();
-    one.finds(2, level);
-    one.finds(2, 'answers');
-    expect(one.effects).toEqual([{ kind: 'peer-reached', wasLost }]);
+    const watcher = new Watcher();
+    watcher.finds(2, level);
+    watcher.finds(2, 'answers');
+    expect(watcher.effects).toEqual([{ kind: 'peer-reached', wasLost }]);
   });
 
   it('is not alone a second time when a lost server becomes dark', () => {
-    const one = new Watcher(['node1', 'node2']);
-    expect(one.finds(2, 'lost')).toContain('alone');
-    expect(one.finds(2, 'dark')).toEqual(['dark']);
+    const watcher = new Watcher(['node1', 'node2']);
+    expect(watcher.finds(2, 'lost')).toContain('alone');
+    expect(watcher.finds(2, 'dark')).toEqual(['dark']);
   });
 
   it('counts no server that it never lost, even if it never asked for a lease', () => {
-    const one = new Watcher();
-    one.lease.oldestRequest = { kind: 'inherited' };
-    expect(one.finds(2, 'lost')).not.toContain('alone');
+    const watcher = new Watcher();
+    watcher.lease.oldestRequest = { kind: 'inherited' };
+    expect(watcher.finds(2, 'lost')).not.toContain('alone');
   });
 
   it('keeps its promise to a host that refuses connections until a detection time has passed', () => {
-    const one = new Watcher();
-    one.daemonEnds(true);
-    one.beat(TIMEOUTS.detectionMs - 1);
-    expect(one.watch.promise.pulse?.watches).toEqual([2, 3]);
-    one.beat(1);
-    expect(one.watch.promise.pulse?.watches).toEqual([3]);
+    const watcher = new Watcher();
+    watcher.daemonEnds(true);
+    watcher.beat(TIMEOUTS.detectionMs - 1);
+    expect(watcher.watch.promise.pulse?.watches).toEqual([2, 3]);
+    watcher.beat(1);
+    expect(watcher.watch.promise.pulse?.watches).toEqual([3]);
   });
 
   it('promises nothing while no server answers', () => {
-    const one = new Watcher(['node1', 'node2']);
-    one.finds(2, 'late');
-    expect(one.watch.promise).toEqual({});
+    const watcher = new Watcher(['node1', 'node2']);
+    watcher.finds(2, 'late');
+    expect(watcher.watch.promise).toEqual({});
   });
 
   it('is exempt as the third node beside two servers and a witness', () => {
-    const one = new Watcher(['node2', 'node3', 'witness:1:a']);
-    expect(one.watch.promise).toEqual({});
-    expect(one.finds(2, 'lost')).not.toContain('alone');
-    expect(one.step({ kind: 'marked', node: 'node3' })).toEqual([]);
+    const watcher = new Watcher(['node2', 'node3', 'witness:1:a']);
+    expect(watcher.watch.promise).toEqual({});
+    expect(watcher.finds(2, 'lost')).not.toContain('alone');
+    expect(watcher.step({ kind: 'marked', node: 'node3' })).toEqual([]);
   });
 
   it('promises nothing under an extension, or before it has caught up', () => {
@@ -281,195 +287,219 @@ describe('an owner', () => {
 
 describe('a voter', () => {
   it('agrees as soon as the owner is dark, and only while it is', () => {
-    const one = new Watcher();
-    one.finds(2, 'lost');
-    expect([one.poll(), one.finds(2, 'dark'), one.poll()]).toEqual([[], ['dark', ...YES], YES]);
-    expect(one.poll('200/3')).toEqual([]);
-    expect([one.finds(2, 'lost'), one.poll()]).toEqual([[], []]);
+    const watcher = new Watcher();
+    watcher.finds(2, 'lost');
+    expect([watcher.poll(), watcher.finds(2, 'dark'), watcher.poll()]).toEqual([
+      [],
+      ['dark', ...YES],
+      YES,
+    ]);
+    expect(watcher.poll('200/3')).toEqual([]);
+    expect([watcher.finds(2, 'lost'), watcher.poll()]).toEqual([[], []]);
   });
 
   it.each<Case>([
-    ['is for another daemon', (one) => one.hear(2, { pulse: { ...PROMISE, watches: [6] } })],
-    ['has other terms', (one) => one.hear(2, { pulse: { ...PROMISE, terms: '100/5' } })],
-    ['was released', (one) => [one.step(UNWATCH), one.hear(2)]],
-    ['was withdrawn', (one) => [one.hear(2, { pulse: undefined }), one.hear(2, { sequence: 1 })]],
-    ['is old', (one) => Object.assign(one, { now: 1_301 })],
-    ['is of a daemon that hangs', (one) => one.daemonEnds(false)],
+    [
+      'is for another daemon',
+      (watcher) => watcher.hear(2, { pulse: { ...PROMISE, watches: [6] } }),
+    ],
+    ['has other terms', (watcher) => watcher.hear(2, { pulse: { ...PROMISE, terms: '100/5' } })],
+    ['was released', (watcher) => [watcher.step(UNWATCH), watcher.hear(2)]],
+    [
+      'was withdrawn',
+      (watcher) => [watcher.hear(2, { pulse: undefined }), watcher.hear(2, { sequence: 1 })],
+    ],
+    ['is old', (watcher) => Object.assign(watcher, { now: 1_301 })],
+    ['is of a daemon that hangs', (watcher) => watcher.daemonEnds(false)],
   ])('does not agree if the promise %s', (_, happen) => {
-    const one = new Watcher();
-    happen(one);
-    expect(one.finds(2, 'dark')).toContain('dark');
-    expect(one.poll()).toEqual([]);
+    const watcher = new Watcher();
+    happen(watcher);
+    expect(watcher.finds(2, 'dark')).toContain('dark');
+    expect(watcher.poll()).toEqual([]);
   });
 
   it.each<Case>([
     [
       'the detector finds the owner dead because it is dark',
-      (one) => one.step({ ...NODE_2_CHANGED, state: 'dead', isDark: true }),
+      (watcher) => watcher.step({ ...NODE_2_CHANGED, state: 'dead', isDark: true }),
     ],
     [
       'the detector finds the owner alive',
-      (one) => one.step({ ...NODE_2_CHANGED, state: 'alive' }),
+      (watcher) => watcher.step({ ...NODE_2_CHANGED, state: 'alive' }),
     ],
-    ['a daemon that hung promises again', (one) => [one.daemonEnds(false), one.hear(2)]],
-    ['an earlier daemon asks for a release', (one) => one.step({ ...UNWATCH, incarnation: 1 })],
-    ['the time in which a heartbeat is recent', (one) => one.beat(RECENT_MS)],
+    [
+      'a daemon that hung promises again',
+      (watcher) => [watcher.daemonEnds(false), watcher.hear(2)],
+    ],
+    [
+      'an earlier daemon asks for a release',
+      (watcher) => watcher.step({ ...UNWATCH, incarnation: 1 }),
+    ],
+    ['the time in which a heartbeat is recent', (watcher) => watcher.beat(RECENT_MS)],
   ])('still agrees after %s', (_, happen) => {
-    const one = new Watcher();
-    happen(one);
-    one.finds(2, 'dark');
-    expect(one.poll()).toEqual(YES);
+    const watcher = new Watcher();
+    happen(watcher);
+    watcher.finds(2, 'dark');
+    expect(watcher.poll()).toEqual(YES);
   });
 
   it('does not take a second copy of a heartbeat for a new promise', () => {
-    const one = new Watcher();
-    one.hear(2, { sequence: 50 });
-    one.now += RECENT_MS + 1;
-    one.hear(2, { sequence: 50 });
-    one.finds(2, 'dark');
-    expect(one.poll()).toEqual([]);
+    const watcher = new Watcher();
+    watcher.hear(2, { sequence: 50 });
+    watcher.now += RECENT_MS + 1;
+    watcher.hear(2, { sequence: 50 });
+    watcher.finds(2, 'dark');
+    expect(watcher.poll()).toEqual([]);
   });
 
   it('agrees at once while another voter is only late', () => {
-    const one = new Watcher();
-    one.finds(3, 'late');
-    one.finds(2, 'dark');
-    expect(one.poll()).toEqual(YES);
+    const watcher = new Watcher();
+    watcher.finds(3, 'late');
+    watcher.finds(2, 'dark');
+    expect(watcher.poll()).toEqual(YES);
   });
 
   it('stops agreeing at the first echo of the owner', () => {
-    const one = new Watcher();
-    one.finds(2, 'dark');
-    one.finds(2, 'answers');
-    expect(one.poll()).toEqual([]);
+    const watcher = new Watcher();
+    watcher.finds(2, 'dark');
+    watcher.finds(2, 'answers');
+    expect(watcher.poll()).toEqual([]);
   });
 
   it('remembers that it has agreed when a ping, but no echo, ends the darkness', () => {
-    const one = new Watcher();
-    one.finds(2, 'dark');
-    one.poll();
-    one.finds(2, 'lost');
-    one.step(UNWATCH);
-    expect(messages(one.effects)).toMatchObject([{ wasReported: true }]);
+    const watcher = new Watcher();
+    watcher.finds(2, 'dark');
+    watcher.poll();
+    watcher.finds(2, 'lost');
+    watcher.step(UNWATCH);
+    expect(messages(watcher.effects)).toMatchObject([{ wasReported: true }]);
   });
 
   it('has not agreed about a new daemon whose kernel has never answered', () => {
-    const one = new Watcher();
-    one.incarnations['node2'] = 22;
-    one.hear(2, { incarnation: 22 });
-    one.step({ ...UNWATCH, incarnation: 22 });
-    expect(messages(one.effects)).toMatchObject([{ wasReported: false }]);
+    const watcher = new Watcher();
+    watcher.incarnations['node2'] = 22;
+    watcher.hear(2, { incarnation: 22 });
+    watcher.step({ ...UNWATCH, incarnation: 22 });
+    expect(messages(watcher.effects)).toMatchObject([{ wasReported: false }]);
   });
 
   it('releases a daemon that it has never heard', () => {
-    const one = new Watcher();
-    one.step({ ...UNWATCH, from: 'node9' });
-    expect(messages(one.effects)).toEqual([
+    const watcher = new Watcher();
+    watcher.step({ ...UNWATCH, from: 'node9' });
+    expect(messages(watcher.effects)).toEqual([
       { ...UNWATCH, kind: 'pulse-unwatched', from: 'node1', to: 'node9', wasReported: false },
     ]);
   });
 
   it('says in a release whether it has agreed since the last echo', () => {
-    const one = new Watcher();
-    one.finds(2, 'dark');
-    one.poll();
-    expect(one.watch.step(UNWATCH, one.now)).toMatchObject([{ message: { wasReported: true } }]);
-    one.finds(2, 'answers');
-    expect(one.watch.step(UNWATCH, one.now)).toMatchObject([{ message: { wasReported: false } }]);
+    const watcher = new Watcher();
+    watcher.finds(2, 'dark');
+    watcher.poll();
+    expect(watcher.watch.step(UNWATCH, watcher.now)).toMatchObject([
+      { message: { wasReported: true } },
+    ]);
+    watcher.finds(2, 'answers');
+    expect(watcher.watch.step(UNWATCH, watcher.now)).toMatchObject([
+      { message: { wasReported: false } },
+    ]);
   });
 });
 
 describe('a voter that has heard no majority', () => {
   const FIVE = ['node1', 'node2', 'node3', 'node4', 'node5'];
-  const deadline = (one: Watcher, afterMs: number) => {
-    one.now += afterMs;
-    return one.step({ kind: 'deadline' });
+  const deadline = (watcher: Watcher, afterMs: number) => {
+    watcher.now += afterMs;
+    return watcher.step({ kind: 'deadline' });
   };
 
   /** node2 and these nodes are dark, and the leader's question has come. */
-  function askedInTheDark(one: Watcher, ...others: number[]): Watcher {
-    one.hear(2, { pulse: { ...PROMISE, terms: one.watch.terms } });
-    for (const n of [2, ...others]) one.finds(n, 'dark');
-    expect(one.poll(one.watch.terms)).toEqual([]);
-    return one;
+  function askedInTheDark(watcher: Watcher, ...others: number[]): Watcher {
+    watcher.hear(2, { pulse: { ...PROMISE, terms: watcher.watch.terms } });
+    for (const n of [2, ...others]) watcher.finds(n, 'dark');
+    expect(watcher.poll(watcher.watch.terms)).toEqual([]);
+    return watcher;
   }
 
   it('has no opinion, however long the owner is dark', () => {
-    const one = askedInTheDark(new Watcher(), 3);
-    expect([one.watch.nextDeadlineMs, deadline(one, 5_000)]).toEqual([Infinity, []]);
+    const watcher = askedInTheDark(new Watcher(), 3);
+    expect([watcher.watch.nextDeadlineMs, deadline(watcher, 5_000)]).toEqual([Infinity, []]);
   });
 
   it('agrees once, when it has heard a majority again for a detection time', () => {
-    const one = askedInTheDark(new Watcher(), 3);
-    expect(one.finds(3, 'answers')).toEqual(['peer-reached']);
-    expect(one.watch.nextDeadlineMs).toBe(one.now + TIMEOUTS.detectionMs);
-    const answers = [TIMEOUTS.detectionMs - 1, 1, 1].map((ms) => deadline(one, ms));
-    expect([answers, one.watch.nextDeadlineMs]).toEqual([[[], YES, []], Infinity]);
+    const watcher = askedInTheDark(new Watcher(), 3);
+    expect(watcher.finds(3, 'answers')).toEqual(['peer-reached']);
+    expect(watcher.watch.nextDeadlineMs).toBe(watcher.now + TIMEOUTS.detectionMs);
+    const answers = [TIMEOUTS.detectionMs - 1, 1, 1].map((ms) => deadline(watcher, ms));
+    expect([answers, watcher.watch.nextDeadlineMs]).toEqual([[[], YES, []], Infinity]);
   });
 
   it.each<Case>([
-    ['a ping of the owner comes', (one) => one.finds(2, 'lost')],
-    ['the majority is lost again', (one) => one.finds(3, 'lost')],
-    ['it no longer pings the owner', (one) => one.votersBecome('node3', 'node4', 'node5')],
+    ['a ping of the owner comes', (watcher) => watcher.finds(2, 'lost')],
+    ['the majority is lost again', (watcher) => watcher.finds(3, 'lost')],
+    ['it no longer pings the owner', (watcher) => watcher.votersBecome('node3', 'node4', 'node5')],
   ])('does not agree if %s in that time', (_, happen) => {
-    const one = askedInTheDark(new Watcher(), 3);
-    one.finds(3, 'answers');
-    happen(one);
-    expect(deadline(one, TIMEOUTS.detectionMs)).toEqual([]);
+    const watcher = askedInTheDark(new Watcher(), 3);
+    watcher.finds(3, 'answers');
+    happen(watcher);
+    expect(deadline(watcher, TIMEOUTS.detectionMs)).toEqual([]);
   });
 
   it('among five servers counts from the return of the second other one', () => {
-    const one = askedInTheDark(new Watcher(FIVE), 3, 4, 5);
+    const watcher = askedInTheDark(new Watcher(FIVE), 3, 4, 5);
     for (const n of [5, 4, 3]) {
-      one.now += 10;
-      one.finds(n, 'answers');
+      watcher.now += 10;
+      watcher.finds(n, 'answers');
     }
-    expect(one.watch.nextDeadlineMs).toBe(1_020 + TIMEOUTS.detectionMs);
+    expect(watcher.watch.nextDeadlineMs).toBe(1_020 + TIMEOUTS.detectionMs);
   });
 
   it('does not count a server whose daemon has ended', () => {
-    const one = new Watcher();
-    one.step({ kind: 'node-changed', node: 'node3', state: 'dead', proof: true });
-    askedInTheDark(one);
+    const watcher = new Watcher();
+    watcher.step({ kind: 'node-changed', node: 'node3', state: 'dead', proof: true });
+    askedInTheDark(watcher);
   });
 
   it('tells the owner in a release that it has agreed, although the answer has not left', () => {
-    const one = askedInTheDark(new Watcher(), 3);
-    one.step(UNWATCH);
-    expect(messages(one.effects)).toMatchObject([{ wasReported: true }]);
+    const watcher = askedInTheDark(new Watcher(), 3);
+    watcher.step(UNWATCH);
+    expect(messages(watcher.effects)).toMatchObject([{ wasReported: true }]);
   });
 
   it('agrees at once as one of two servers with a witness', () => {
-    const one = new Watcher(['node1', 'node2', 'witness:1:a']);
-    one.hear(2, { pulse: { ...PROMISE, terms: '100/2' } });
-    one.finds(2, 'dark');
-    expect(one.poll('100/2')).toEqual(YES);
+    const watcher = new Watcher(['node1', 'node2', 'witness:1:a']);
+    watcher.hear(2, { pulse: { ...PROMISE, terms: '100/2' } });
+    watcher.finds(2, 'dark');
+    expect(watcher.poll('100/2')).toEqual(YES);
   });
 });
 
 it('a node that was never heard is neither dark nor lost, whatever is said about it', () => {
-  const one = new Watcher();
-  expect([one.finds(9, 'dark'), one.released({ from: 'node9' })]).toEqual([[], []]);
-  expect(one.watch.darknessOf('node9')).toEqual(NEVER);
+  const watcher = new Watcher();
+  expect([watcher.finds(9, 'dark'), watcher.released({ from: 'node9' })]).toEqual([[], []]);
+  expect(watcher.watch.darknessOf('node9')).toEqual(NEVER);
 });
 
 it('the darkness of a peer lasts from the verdict to its next packet', () => {
-  const one = new Watcher();
-  expect(one.watch.darknessOf('node2')).toEqual(NEVER);
-  one.finds(2, 'dark');
-  expect(one.watch.darknessOf('node2')).toEqual({ kind: 'dark', sinceMs: 1_000 });
-  one.now = 1_200;
-  one.finds(2, 'lost');
-  one.now = 1_300;
-  one.finds(2, 'answers');
-  expect(one.watch.darknessOf('node2')).toEqual({ kind: 'ended', sinceMs: 1_000, untilMs: 1_200 });
+  const watcher = new Watcher();
+  expect(watcher.watch.darknessOf('node2')).toEqual(NEVER);
+  watcher.finds(2, 'dark');
+  expect(watcher.watch.darknessOf('node2')).toEqual({ kind: 'dark', sinceMs: 1_000 });
+  watcher.now = 1_200;
+  watcher.finds(2, 'lost');
+  watcher.now = 1_300;
+  watcher.finds(2, 'answers');
+  expect(watcher.watch.darknessOf('node2')).toEqual({
+    kind: 'ended',
+    sinceMs: 1_000,
+    untilMs: 1_200,
+  });
 });
 
 describe('`status` misses the pulse of a peer that sends heartbeats', () => {
-  const missingAfter = (ms: number, one: Watcher, heartbeat: Partial<Heartbeat> = {}) => {
-    one.now += ms;
-    one.hear(2, heartbeat);
-    return one.watch.missing(one.now);
+  const missingAfter = (ms: number, watcher: Watcher, heartbeat: Partial<Heartbeat> = {}) => {
+    watcher.now += ms;
+    watcher.hear(2, heartbeat);
+    return watcher.watch.missing(watcher.now);
   };
 
   it.each([
@@ -477,65 +507,73 @@ describe('`status` misses the pulse of a peer that sends heartbeats', () => {
     ['lost', ['node2']],
     ['dark', ['node2']],
   ] as const)('only if its kernel has stopped answering: %s', (level, missing) => {
-    const one = new Watcher().stopsWatching();
-    one.finds(2, level);
-    expect(missingAfter(1_000, one)).toEqual(missing);
+    const watcher = new Watcher().stopsWatching();
+    watcher.finds(2, level);
+    expect(missingAfter(1_000, watcher)).toEqual(missing);
   });
 
   it('not while the release is still open', () => {
-    const one = new Watcher();
-    one.finds(2, 'lost');
-    expect(missingAfter(1_000, one)).toEqual([]);
+    const watcher = new Watcher();
+    watcher.finds(2, 'lost');
+    expect(missingAfter(1_000, watcher)).toEqual([]);
   });
 
   it('not after its daemon has fallen silent too', () => {
-    const one = new Watcher().stopsWatching();
-    one.finds(2, 'lost');
-    expect(missingAfter(1_000, one)).toEqual(['node2']);
-    one.daemonEnds(false);
-    expect(one.watch.missing(one.now)).toEqual([]);
+    const watcher = new Watcher().stopsWatching();
+    watcher.finds(2, 'lost');
+    expect(missingAfter(1_000, watcher)).toEqual(['node2']);
+    watcher.daemonEnds(false);
+    expect(watcher.watch.missing(watcher.now)).toEqual([]);
   });
 
   it('not before a new daemon has had time to answer', () => {
-    const one = new Watcher();
+    const watcher = new Watcher();
     const restarted = { incarnation: 22 };
-    one.incarnations['node2'] = restarted.incarnation;
-    const missing = [0, RECENT_MS, 1].map((ms) => missingAfter(ms, one, restarted));
+    watcher.incarnations['node2'] = restarted.incarnation;
+    const missing = [0, RECENT_MS, 1].map((ms) => missingAfter(ms, watcher, restarted));
     expect(missing).toEqual([[], [], ['node2']]);
   });
 });
 
 describe('a change of the members', () => {
   it('keeps the promises and the losses that concern the remaining voters', () => {
-    const one = new Watcher();
-    one.finds(2, 'lost');
-    expect(one.votersBecome('node2', 'node3', 'node4')).toEqual([]);
-    expect(one.watch.promise.pulse?.watches).toEqual([3, 4]);
-    expect(one.finds(3, 'lost')).toContain('alone');
+    const watcher = new Watcher();
+    watcher.finds(2, 'lost');
+    expect(watcher.votersBecome('node2', 'node3', 'node4')).toEqual([]);
+    expect(watcher.watch.promise.pulse?.watches).toEqual([3, 4]);
+    expect(watcher.finds(3, 'lost')).toContain('alone');
   });
 
   it('ends the darkness of a peer that is no longer pinged', () => {
-    const one = new Watcher();
-    one.finds(2, 'dark');
-    one.votersBecome('node3', 'node4', 'node5');
-    expect([one.watch.darknessOf('node2'), one.poll(), one.beat(0)]).toEqual([NEVER, [], []]);
+    const watcher = new Watcher();
+    watcher.finds(2, 'dark');
+    watcher.votersBecome('node3', 'node4', 'node5');
+    expect([watcher.watch.darknessOf('node2'), watcher.poll(), watcher.beat(0)]).toEqual([
+      NEVER,
+      [],
+      [],
+    ]);
   });
 
   it('makes a peer that is pinged again neither trusted nor lost before its first answer', () => {
-    const one = new Watcher();
-    one.votersBecome('node3', 'node4', 'node5');
-    one.votersBecome('node1', 'node2');
-    expect([one.beat(0), one.watch.promise, one.watch.isCutOff]).toEqual([[], {}, false]);
-    expect(one.finds(2, 'answers')).toEqual(['peer-reached']);
+    const watcher = new Watcher();
+    watcher.votersBecome('node3', 'node4', 'node5');
+    watcher.votersBecome('node1', 'node2');
+    expect([watcher.beat(0), watcher.watch.promise, watcher.watch.isCutOff]).toEqual([
+      [],
+      {},
+      false,
+    ]);
+    expect(watcher.finds(2, 'answers')).toEqual(['peer-reached']);
   });
 
   it('forgets the daemon of a removed member, also if a new member gets its name', () => {
-    const one = new Watcher();
-    const { all, peers } = one.node.members;
-    Object.assign(one.node.members, { all: all.slice(0, -1), peers: peers.slice(0, -1) });
-    one.votersBecome('node1', 'node2', 'node3');
-    Object.assign(one.node.members, { all, peers });
-    one.votersBecome('node1', 'node2', 'node3');
-    expect(one.watch.asked.map(({ node }) => node)).not.toContain('node6');
+    const watcher = new Watcher();
+    const { all, peers } = watcher.node.members;
+    Object.assign(watcher.node.members, { all: all.slice(0, -1), peers: peers.slice(0, -1) });
+    watcher.votersBecome('node1', 'node2', 'node3');
+    Object.assign(watcher.node.members, { all, peers });
+    watcher.votersBecome('node1', 'node2', 'node3');
+    expect(watcher.watch.asked.map(({ node }) => node)).not.toContain('node6');
   });
 });

@@ -3,8 +3,8 @@ import { expect } from 'vitest';
 import { Replay } from '../../../src/daemon/trace/replay.ts';
 import { RETAINED_ENTRIES } from '../../../src/raft/log.ts';
 import { play } from '../../tools/simulation/run.ts';
+import { ScenarioCluster } from '../../tools/simulation/scenario-cluster.ts';
 import { scriptOf } from '../../tools/simulation/script.ts';
-import { StoryCluster } from '../../tools/simulation/story-cluster.ts';
 import { groupNamed } from '../a-group.ts';
 
 /** Fails the test at the first effect that differs from the recorded one. */
@@ -28,7 +28,9 @@ function withPassword(name: string, password: string) {
   const parameters = { environment: [`PASSWORD=${password}`], address: `db://ö:${password}@db` };
   return {
     ...group,
-    resources: group.resources.map((one) => (one.type === 'disk' ? one : { ...one, parameters })),
+    resources: group.resources.map((value) =>
+      value.type === 'disk' ? value : { ...value, parameters },
+    ),
   };
 }
 
@@ -36,7 +38,7 @@ function withPassword(name: string, password: string) {
 export async function anIncident(): Promise<readonly string[]> {
   const lines: string[] = [];
   const groups = [withPassword('g', 'sesame1')];
-  const cluster = new StoryCluster({ nodes: 3, groups, compactEvery: 3 });
+  const cluster = new ScenarioCluster({ nodes: 3, groups, compactEvery: 3 });
   // The score's own notes are no part of a daemon's trace.
   cluster.score.trace = (line) => void ('note' in JSON.parse(line) || lines.push(line));
   cluster.start();

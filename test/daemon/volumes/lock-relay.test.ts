@@ -103,18 +103,22 @@ it.each([1, 2, 3, 4, 5])(
     const processes = machines.flatMap(({ kernel }) =>
       [1, 2].map((owner) => ({ kernel, owner, state: 'idle', grants: 0 })),
     );
-    const act = (one: (typeof processes)[number]) => {
-      if (one.state === 'calling') return;
+    const act = (locker: (typeof processes)[number]) => {
+      if (locker.state === 'calling') return;
       const verb = pick<Call['verb']>(
-        one.state === 'holding' ? ['unlock', 'close'] : ['try', 'wait', 'wait'],
+        locker.state === 'holding' ? ['unlock', 'close'] : ['try', 'wait', 'wait'],
       );
-      one.state = verb === 'close' ? 'idle' : 'calling';
-      const sequence = one.kernel.call(1, { verb, owner: one.owner }, ({ request, result }) => {
-        expect(request.sequence).toBe(sequence);
-        one.state = verb !== 'unlock' && result === 'ok' ? 'holding' : 'idle';
-        one.grants += Number(one.state === 'holding');
-        expect(processes.filter(({ state }) => state === 'holding').length).toBeLessThan(2);
-      });
+      locker.state = verb === 'close' ? 'idle' : 'calling';
+      const sequence = locker.kernel.call(
+        1,
+        { verb, owner: locker.owner },
+        ({ request, result }) => {
+          expect(request.sequence).toBe(sequence);
+          locker.state = verb !== 'unlock' && result === 'ok' ? 'holding' : 'idle';
+          locker.grants += Number(locker.state === 'holding');
+          expect(processes.filter(({ state }) => state === 'holding').length).toBeLessThan(2);
+        },
+      );
     };
     const states = [log.state];
     const moves = [

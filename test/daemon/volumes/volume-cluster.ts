@@ -5,11 +5,11 @@
 import { unpackKey } from '../../../src/fencing/protocol/key.ts';
 import { HoldfastError } from '../../../src/lib/error.ts';
 import type { Generation, Mount, Notify, VolumePort, Warning } from '../../../src/volume/port.ts';
-import { StoryCluster } from '../../tools/simulation/story-cluster.ts';
+import { ScenarioCluster } from '../../tools/simulation/scenario-cluster.ts';
 import type { SharedMount } from '../../tools/simulation/volume/shared-mount.ts';
 import type { Parts } from '../../tools/simulation/world.ts';
 
-export class VolumeCluster extends StoryCluster {
+export class VolumeCluster extends ScenarioCluster {
   /** Entries such as `node2 defend`: that call never ends. */
   readonly hanging = new Set<string>();
   /** The nodes whose kernels keep an expelled mount. */

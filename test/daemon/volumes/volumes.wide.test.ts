@@ -8,7 +8,7 @@ import { clusterStatus } from '../../../src/operator/view/status.ts';
 import { volumeStatuses } from '../../../src/operator/view/volume-status.ts';
 import { INTERCONNECTS } from '../../tools/simulation/cluster.ts';
 import { startChecked } from '../../tools/simulation/expect-promises.ts';
-import type { StoryOptions } from '../../tools/simulation/story-cluster.ts';
+import type { ScenarioClusterOptions } from '../../tools/simulation/scenario-cluster.ts';
 import { usingVolume } from '../../volume/a-volume.ts';
 import { groupNamed, volumeNamed } from '../a-group.ts';
 import { LineSink } from '../trace/line-sink.ts';
@@ -43,7 +43,7 @@ function runsOn(nodes: string, limitMs?: number): Promise<void> {
   );
 }
 
-async function boot(options: Partial<StoryOptions> = {}): Promise<void> {
+async function boot(options: Partial<ScenarioClusterOptions> = {}): Promise<void> {
   cluster = new VolumeCluster({
     nodes: 3,
     leaseMs: 6_000,
@@ -92,7 +92,7 @@ describe('a member of a volume', () => {
     cluster.warnings.set('node3', { code: 'DISK_PATH_LOST', detail: 'sdb' });
     await until(() => lines('volume-degraded').length > 0);
     expect(status()).toMatchObject({ state: 'mounted', code: 'DISK_PATH_LOST', why: 'sdb' });
-    // Notifications follow the dangers of the status.
+    // Notifications follow the alerts of the status.
     const { runtime } = cluster.machine('node1');
     expect(clusterStatus(runtime, '').verdict.dangers).toContainEqual(
       expect.objectContaining({
@@ -272,7 +272,8 @@ describe('a group on a volume', () => {
       new LineSink((line) => trace.push(line)),
       '0.0.1',
     );
-    cluster.traced = (one, step) => void (one === machine && recorder.record(step));
+    cluster.traced = (givenMachine, step) =>
+      void (givenMachine === machine && recorder.record(step));
     node3().freeze();
     await hasMoved();
     expect(lines('assigned')[1]?.index).toBeGreaterThan(

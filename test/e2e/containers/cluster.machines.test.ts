@@ -1,5 +1,5 @@
 /**
- * Containers of our own image, told as one story while clients write through the floating address:
+ * Containers of our own image, told as one scenario while clients write through the floating address:
  * formed, cut off in parts and wholly, paused, killed, joined by a fourth, left by one, and brought to
  * another release node by node. Each chapter leaves a whole cluster to the next; the last one counts.
  */
@@ -32,12 +32,12 @@ beforeAll(async () => {
 afterAll(() => cluster.down());
 
 const answered = () => load.waitForAcknowledged(ANSWERS, PATIENCE_MS);
-const others = (node: string): readonly string[] => cluster.nodes.filter((one) => one !== node);
+const others = (node: string): readonly string[] => cluster.nodes.filter((other) => other !== node);
 const ownerOf = ({ owner }: GroupStatus): string => owner ?? 'nobody';
 
 async function linkTo(asked: string, node: string, net: string): Promise<string> {
   const status = await cluster.data<ClusterStatus>(asked, 'status');
-  const member = status?.members.find((one) => one.node === node);
+  const member = status?.members.find((candidate) => candidate.node === node);
   return member?.links.find(({ interconnect }) => interconnect === net)?.state ?? 'unknown';
 }
 
@@ -108,7 +108,7 @@ test('the owner loses all interconnects: another one serves, and it comes back a
   await answered();
   // It reaches the public network still, and says itself that it serves no more.
   await cluster.seen(cut, 'it has no quorum and runs nothing', ({ quorate, groups }) => {
-    const group = groups.find((one) => one.group === GROUP);
+    const group = groups.find((candidate) => candidate.group === GROUP);
     return !quorate && group?.local.state === 'stopped';
   });
   for (const net of INTERCONNECTS) await cluster.cable(cut, net, 'up');
@@ -146,7 +146,9 @@ test('a fourth machine joins with a token and nothing else, and can own the grou
   await cluster.startNewcomer('node4', invited?.token ?? 'no token');
   await cluster.whole(...FOUNDERS, 'node4');
   await cluster.seen('node1', 'node4 can take the group', ({ groups }) =>
-    groups.some(({ preflight }) => preflight.some((one) => one.node === 'node4' && one.eligible)),
+    groups.some(({ preflight }) =>
+      preflight.some((check) => check.node === 'node4' && check.eligible),
+    ),
   );
   const moved = await cluster.holdfast('node4', 'move', GROUP, 'node4');
   expect(moved.status, moved.output).toBe(EXIT.ok);

@@ -30,8 +30,8 @@ const VITEST = [
 ];
 
 function run(argv: readonly string[], environment: object): Promise<number> {
-  const [file = '', ...words] = argv;
-  const child = spawn(file, words, {
+  const [file = '', ...args] = argv;
+  const child = spawn(file, args, {
     cwd: root,
     stdio: 'inherit',
     env: { ...process.env, ...environment },
@@ -57,8 +57,8 @@ if (why !== null) {
     buildImage(engine, say);
     say('image built');
     await buildPreviousImage(engine, say);
-    const words = process.argv.slice(2);
-    process.exitCode = await run(words.length === 0 ? VITEST : words, {
+    const argv = process.argv.slice(2);
+    process.exitCode = await run(argv.length === 0 ? VITEST : argv, {
       ...engine.environment,
       HOLDFAST_IMAGE: IMAGE,
       HOLDFAST_PREVIOUS_IMAGE: PREVIOUS_IMAGE,

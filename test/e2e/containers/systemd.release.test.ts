@@ -23,8 +23,8 @@ const ADDRESS = '198.51.100.9';
 
 vi.setConfig({ testTimeout: 480_000, hookTimeout: 600_000 });
 
-const docker = (...words: readonly string[]): string =>
-  execFileSync('docker', [...words], { encoding: 'utf8', stdio: ['ignore', 'pipe', 'pipe'] });
+const docker = (...argv: readonly string[]): string =>
+  execFileSync('docker', [...argv], { encoding: 'utf8', stdio: ['ignore', 'pipe', 'pipe'] });
 const inside = (script: string): string => docker('exec', NAME, 'sh', '-c', script).trim();
 const property = (name: string): string => inside(`systemctl show holdfast -p ${name} --value`);
 const mainPid = (): number => Number(property('MainPID'));
@@ -66,12 +66,27 @@ beforeAll(async () => {
     const rights = ['SYS_ADMIN', 'NET_ADMIN', 'NET_RAW', 'SYS_NICE'];
     docker(
       'run',
-      ...['--detach', '--name', NAME, '--env', 'container=docker'],
+      '--detach',
+      '--name',
+      NAME,
+      '--env',
+      'container=docker',
       ...rights.flatMap((right) => ['--cap-add', right]),
-      ...['--security-opt', 'apparmor=unconfined', '--security-opt', 'seccomp=unconfined'],
-      ...['--sysctl', 'net.ipv4.conf.all.promote_secondaries=1'],
-      ...['--tmpfs', '/run', '--tmpfs', '/run/lock', '--tmpfs', '/tmp'],
-      ...['--volume', '/sys/fs/cgroup:/sys/fs/cgroup:rw', 'holdfast-systemd'],
+      '--security-opt',
+      'apparmor=unconfined',
+      '--security-opt',
+      'seccomp=unconfined',
+      '--sysctl',
+      'net.ipv4.conf.all.promote_secondaries=1',
+      '--tmpfs',
+      '/run',
+      '--tmpfs',
+      '/run/lock',
+      '--tmpfs',
+      '/tmp',
+      '--volume',
+      '/sys/fs/cgroup:/sys/fs/cgroup:rw',
+      'holdfast-systemd',
     );
     await waitFor('systemd has started the machine', () =>
       ['running', 'degraded'].includes(inside('systemctl is-system-running || true')),
@@ -130,7 +145,7 @@ test('a daemon that stands still is found by the watchdog, ended, and started an
 
 test('what outlives daemon and guardian is ended after them', async () => {
   await serving();
-  // Not started anew: the next life would clean up as well.
+  // Not started again: the next life would clean up as well.
   inside(
     `mkdir -p ${UNIT_DIRECTORY} && printf '[Service]\\nRestart=no\\n' >${UNIT_DIRECTORY}/once.conf`,
   );
@@ -215,14 +230,14 @@ test('removed, it is stopped and leaves its data; purged, it leaves nothing', ()
 
 test('the witness runs without rights, and keeps its key until it is purged', async () => {
   const unit = 'holdfast-witness';
-  const said = () => inside(`journalctl -u ${unit} --no-pager -o cat`);
+  const outputOf = () => inside(`journalctl -u ${unit} --no-pager -o cat`);
   const ask = (question: string) => inside(`systemctl ${question} ${unit} || true`);
   let starts = 0;
   const addressAfter = (command: string) => {
     inside(command);
     const at = starts++;
     const wait = { what: 'the witness listens', limitMs: 90_000, intervalMs: 500 };
-    return until(() => said().match(/:\d+\/\S{43}/g)?.[at], wait, said);
+    return until(() => outputOf().match(/:\d+\/\S{43}/g)?.[at], wait, outputOf);
   };
   const install = 'dpkg --install /root/witness.deb';
   const address = await addressAfter(install);

@@ -1,4 +1,4 @@
-/** The reader of the manual's first steps, and that it does not take a different story for the same. */
+/** The reader of the manual's first steps, and that it does not take a different scenario for the same. */
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { normalised, stepsIn, withSteps } from './support/transcript.ts';

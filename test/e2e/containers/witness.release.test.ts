@@ -6,8 +6,8 @@ import { until } from '../../tools/lab/kernel/index.ts';
 import { root } from './engine/images.ts';
 
 const IMAGE = 'holdfast-witness:test';
-const docker = (...words: string[]): string =>
-  execFileSync('docker', words, { cwd: root, encoding: 'utf8' }).trim();
+const docker = (...argv: string[]): string =>
+  execFileSync('docker', argv, { cwd: root, encoding: 'utf8' }).trim();
 
 test('the image of the witness keeps its key over a restart', { timeout: 900_000 }, async () => {
   docker('build', '--quiet', '--tag', IMAGE, '--target', 'witness', '-f', 'docker/Dockerfile', '.');

@@ -1,7 +1,7 @@
 /**
  * The dashboard in a real browser on a running cluster: what it shows, what it does when the owner's
- * power is cut, what a keyboard can do, and what axe says. One story; each chapter leaves a whole
- * cluster to the next. With HOLDFAST_SCREENSHOTS=1 the pictures beside this file are taken anew.
+ * power is cut, what a keyboard can do, and what axe says. One scenario; each chapter leaves a whole
+ * cluster to the next. With HOLDFAST_SCREENSHOTS=1 the pictures beside this file are taken again.
  */
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -190,19 +190,19 @@ describe('the dashboard', () => {
   test('on the network, an account signs in, edits a group under its name, and signs out', async () => {
     const { path, socketOf, dataOf } = cluster.config;
     const place = ['--config', path, '--node', seenBy, '--data-directory', dataOf(seenBy)];
-    const argv = (...words: string[]) => [
+    const argv = (...args: string[]) => [
       HOLDFAST,
       '--socket',
       socketOf(seenBy),
       'dashboard',
-      ...words,
+      ...args,
       ...place,
     ];
-    const said = execFileSync(
+    const output = execFileSync(
       process.execPath,
       argv('account', 'ada', '--define', GROUP),
     ).toString();
-    expect(said).toContain('as root on every node');
+    expect(output).toContain('as root on every node');
     const file = join(dirname(path), 'dashboard.yaml');
     const [address = ''] = await freeEndpoints(1);
     writeFileSync(file, readFileSync(file, 'utf8').replace('0.0.0.0:7443', address));
@@ -218,7 +218,7 @@ describe('the dashboard', () => {
     await signIn(remote, 'ada', 'wrong');
     await remote.getByText('SIGN_IN_REFUSED').waitFor();
     expect(await violationsOf(remote)).toEqual([]);
-    await signIn(remote, 'ada', /^password.*: (.*)$/m.exec(said)?.[1] ?? '');
+    await signIn(remote, 'ada', /^password.*: (.*)$/m.exec(output)?.[1] ?? '');
     await press(GROUP);
     await press(`Output ${GROUP}`);
     await remote.getByRole('dialog', { name: `Output of ${GROUP} on ${seenBy}` }).waitFor();

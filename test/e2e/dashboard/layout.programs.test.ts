@@ -1,4 +1,4 @@
-/** The page on a bad day, at three widths. A fake daemon provides more faults than one real story has time for. */
+/** The page on a bad day, at three widths. A fake daemon provides more faults than one real scenario has time for. */
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import type { GroupStatus, MemberStatus } from '../../../src/operator/api/operator.ts';
@@ -143,7 +143,10 @@ describe('the dashboard on a bad day', () => {
       node: `${at}`.padStart(64, 'n'),
       refused: 'WRONG_CLUSTER',
     }));
-    const groups = INQUORATE.groups.flatMap((one) => [one, { ...one, group: 'g'.repeat(64) }]);
+    const groups = INQUORATE.groups.flatMap((group) => [
+      group,
+      { ...group, group: 'g'.repeat(64) },
+    ]);
     the.grant({ look: ['*'] });
     the.daemon.clusterStatus = { ...INQUORATE, groups, members: [...INQUORATE.members, ...more] };
     await page.locator('#verdict.bad', { hasText: 'cannot reach a majority' }).waitFor();

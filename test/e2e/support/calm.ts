@@ -49,13 +49,13 @@ function agreed(
   all: readonly (ClusterStatus | undefined)[],
 ): Calm | undefined {
   const [first] = all;
-  const group = first?.groups.find((one) => one.group === GROUP);
+  const group = first?.groups.find((candidate) => candidate.group === GROUP);
   if (first === undefined || group?.owner == null || group.phase !== 'serving') return undefined;
   const { owner, epoch } = group;
   const daemons: Record<string, { readonly pid: number; readonly life: number }> = {};
   for (const status of all) {
     if (status === undefined || !status.quorate || status.term !== first.term) return undefined;
-    const seen = status.groups.find((one) => one.group === GROUP);
+    const seen = status.groups.find((candidate) => candidate.group === GROUP);
     const whole = status.members.every(
       ({ state, links }) => state === 'alive' && links.every((link) => link.state === 'alive'),
     );

@@ -88,7 +88,7 @@ try {
 
   await report('keeps its application while no name server answers', async () => {
     writeFileSync(join(place, 'hosts'), '');
-    const isAsked = () => questions.some((one) => one.includes('application'));
+    const isAsked = () => questions.some((question) => question.includes('application'));
     await until(isAsked, { what: 'a question to the name server', limitMs: PATIENCE_MS });
     await staysAndIsProbed(await application('it', ({ pid }) => pid === first.pid), epoch);
   });

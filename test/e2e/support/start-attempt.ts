@@ -29,7 +29,7 @@ export type Attempt = {
   /** Take the place of what the command line would say, since the last of two options counts. */
   readonly argv?: readonly string[];
   /**
-   * What becomes of the data directory. LevelDB orders its files anew when it opens them; then what
+   * What becomes of the data directory. LevelDB orders its files again when it opens them; then what
    * they remember is compared, by the test itself where the owner is another one.
    */
   readonly data?: 'same bytes' | 'same memory' | 'judged by the test';
@@ -57,13 +57,13 @@ export async function refused(
   expect(inJson.stdout).toContain(JSON.stringify(says).slice(1, -1));
 
   if (say === 'JSON and words') {
-    const inWords = await holdfast(place, run);
-    expect(inWords.status).toBe(status);
+    const asText = await holdfast(place, run);
+    expect(asText.status).toBe(status);
     // A fault in a file has a cause and a remedy of its own.
     const [fault] = (problemIn(inJson.stdout).context['faults'] ?? []) as readonly Fault[];
     const { cause, remedy } = fault ? { ...fault, cause: fault.detail } : PROBLEMS[code];
     for (const words of [code, cause, remedy, says]) {
-      expect(inWords.stderr).toContain(words);
+      expect(asText.stderr).toContain(words);
     }
   }
 

@@ -73,19 +73,19 @@ export function holdfast(
 export function on(
   cluster: EmbeddedCluster,
   node: string,
-  ...words: readonly string[]
+  ...argv: readonly string[]
 ): Promise<Ended> {
-  return holdfast(cluster, ['--socket', cluster.config.socketOf(node), ...words]);
+  return holdfast(cluster, ['--socket', cluster.config.socketOf(node), ...argv]);
 }
 
 /** The data of that command's answer. @throws if the command fails. */
 export async function dataFrom<T>(
   cluster: EmbeddedCluster,
   node: string,
-  ...words: readonly string[]
+  ...argv: readonly string[]
 ): Promise<T> {
-  const { status, stdout, stderr } = await on(cluster, node, ...words, '--json');
-  if (status !== 0) throw new Error(`${words.join(' ')}: ${stdout}${stderr}`);
+  const { status, stdout, stderr } = await on(cluster, node, ...argv, '--json');
+  if (status !== 0) throw new Error(`${argv.join(' ')}: ${stdout}${stderr}`);
   return (JSON.parse(stdout) as Answer<T>).data;
 }
 
@@ -93,9 +93,9 @@ export async function dataFrom<T>(
 export function joinWith(
   cluster: EmbeddedCluster,
   token: string,
-  ...words: readonly string[]
+  ...argv: readonly string[]
 ): Promise<Ended> {
-  return holdfast(cluster, ['join', ...words], { input: `${token}\n` });
+  return holdfast(cluster, ['join', ...argv], { input: `${token}\n` });
 }
 
 /** The problem that `--json` printed, on one line and nothing else. */

@@ -56,11 +56,13 @@ describe('REGISTER with SPEC_I_PT', () => {
     expect(bytes.readBigUInt64BE(8)).toBe(KEY);
     expect(bytes.readUInt8(20)).toBe(0x09);
     expect(bytes.readUInt32BE(24)).toBe(bytes.length - 28);
-    const one = bytes.subarray(28, 28 + (bytes.length - 28) / 2);
-    expect(one.readUInt8(0)).toBe(0x45);
-    expect(one.readUInt16BE(2)).toBe(one.length - 4);
-    expect(one.length % 4).toBe(0);
-    expect(one.subarray(4).toString()).toMatch(/^iqn\.2026-01\.lab:node1,i,0x804c46530000\0+$/);
+    const ownDescriptor = bytes.subarray(28, 28 + (bytes.length - 28) / 2);
+    expect(ownDescriptor.readUInt8(0)).toBe(0x45);
+    expect(ownDescriptor.readUInt16BE(2)).toBe(ownDescriptor.length - 4);
+    expect(ownDescriptor.length % 4).toBe(0);
+    expect(ownDescriptor.subarray(4).toString()).toMatch(
+      /^iqn\.2026-01\.lab:node1,i,0x804c46530000\0+$/,
+    );
     expect(bytes.toString('latin1')).toContain(`${NAME},i,0x804c46530001\0`);
   });
 });

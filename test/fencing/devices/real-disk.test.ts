@@ -40,8 +40,14 @@ it('PREEMPT AND ABORT counts as there until the target refuses it, and is not tr
 
 it.each([true, false])('a takeover begins with what is known of it: %s', (abort) => {
   const { state } = begin({
-    ...{ key: 0x1234_0001_0000_0002n, type: 1, paths: ['a'], abort, predecessorFenced: true },
-    ...{ lastEpoch: 2, aptpl: true, acceptLateWrites: false },
+    key: 0x1234_0001_0000_0002n,
+    type: 1,
+    paths: ['a'],
+    abort,
+    predecessorFenced: true,
+    lastEpoch: 2,
+    aptpl: true,
+    acceptLateWrites: false,
   });
   expect(state).toMatchObject({ facts: { canAbort: abort } });
 });

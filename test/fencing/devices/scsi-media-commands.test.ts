@@ -9,24 +9,24 @@ import {
 
 const region = { block: 0x1234, blocks: 4, blockBytes: 512 };
 const data = Buffer.alloc(4 * 512, 7);
-const one = data.subarray(0, 512);
+const bytes = data.subarray(0, 512);
 
 describe('SBC-3', () => {
   it.each([
-    ['WRITE (6)', [0x0a, 0, 0x12, 0x34, 1, 0], one],
+    ['WRITE (6)', [0x0a, 0, 0x12, 0x34, 1, 0], bytes],
     ['WRITE (10)', [0x2a, 0, 0, 0, 0x12, 0x34, 0, 0, 4, 0], data],
     ['WRITE (12)', [0xaa, 0, 0, 0, 0x12, 0x34, 0, 0, 0, 4, 0, 0], data],
     ['WRITE (16)', [0x8a, 0, 0, 0, 0, 0, 0, 0, 0x12, 0x34, 0, 0, 0, 4, 0, 0], data],
     ['WRITE AND VERIFY (10)', [0x2e, 0, 0, 0, 0x12, 0x34, 0, 0, 4, 0], data],
     ['WRITE AND VERIFY (16)', [0x8e, 0, 0, 0, 0, 0, 0, 0, 0x12, 0x34, 0, 0, 0, 4, 0, 0], data],
-    ['WRITE ATOMIC (16)', [0x9c, 0, 0, 0, 0, 0, 0, 0, 0x12, 0x34, 0, 0, 0, 1, 0, 0], one],
-    ['WRITE SAME (10)', [0x41, 0, 0, 0, 0x12, 0x34, 0, 0, 1, 0], one],
-    ['WRITE SAME (16)', [0x93, 0, 0, 0, 0, 0, 0, 0, 0x12, 0x34, 0, 0, 0, 1, 0, 0], one],
+    ['WRITE ATOMIC (16)', [0x9c, 0, 0, 0, 0, 0, 0, 0, 0x12, 0x34, 0, 0, 0, 1, 0, 0], bytes],
+    ['WRITE SAME (10)', [0x41, 0, 0, 0, 0x12, 0x34, 0, 0, 1, 0], bytes],
+    ['WRITE SAME (16)', [0x93, 0, 0, 0, 0, 0, 0, 0, 0x12, 0x34, 0, 0, 0, 1, 0, 0], bytes],
     ['ORWRITE (16)', [0x8b, 0, 0, 0, 0, 0, 0, 0, 0x12, 0x34, 0, 0, 0, 4, 0, 0], data],
     [
       'COMPARE AND WRITE',
       [0x89, 0, 0, 0, 0, 0, 0, 0, 0x12, 0x34, 0, 0, 0, 1, 0, 0],
-      Buffer.concat([one, one]),
+      Buffer.concat([bytes, bytes]),
     ],
     ['UNMAP', [0x42, 0, 0, 0, 0, 0, 0, 0, 8, 0], Buffer.from([0, 6, 0, 0, 0, 0, 0, 0])],
     ['SYNCHRONIZE CACHE (10)', [0x35, 0, 0, 0, 0x12, 0x34, 0, 0, 4, 0], null],

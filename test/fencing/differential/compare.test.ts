@@ -46,13 +46,13 @@ it('a difference that is known does not end it', async () => {
 });
 
 it('the verdict of a test of libiscsi stands beside its name, or on a line of its own', () => {
-  const said = `Suite: PrinReadKeys
+  const output = `Suite: PrinReadKeys
   Test: Simple ...passed
 Suite: PrinServiceactionRange
   Test: Range ...    [FAILED] PRIN/SA=0x3 failed: SENSE KEY:ILLEGAL_REQUEST(5)
 FAILED
     1. test_prin_serviceaction_range.c:50  - CU_ASSERT_EQUAL(ret,0)`;
-  expect(parseConformance(said)).toEqual([
+  expect(parseConformance(output)).toEqual([
     { test: 'PrinReadKeys.Simple', passed: true },
     { test: 'PrinServiceactionRange.Range', passed: false },
   ]);

@@ -19,7 +19,7 @@ export type Difference = {
   readonly registered: boolean;
   readonly before: State;
   /** The first target's, and the second's. */
-  readonly one: string;
+  readonly observed: string;
   readonly other: string;
 };
 
@@ -43,21 +43,21 @@ type Seen = {
 const CLEARING_KEY = 0xfeedn;
 
 /** Runs one sequence; it ends at its length, or where the two have drifted apart. */
-export async function compareSequence(one: Bench, other: Bench, scope: Scope): Promise<Sequence> {
+export async function compareSequence(first: Bench, other: Bench, scope: Scope): Promise<Sequence> {
   const random = seededRandom(scope.seed);
   const nexuses = Array.from({ length: scope.nexuses }, (_, nexus) => nexus);
   const own = new Map<number, bigint>();
-  const from = await blank(one, nexuses);
+  const from = await blank(first, nexuses);
   let otherFrom = await blank(other, nexuses);
-  /** The second target forgot APTPL in a known way: not compared before it is set anew. */
+  /** The second target forgot APTPL in a known way: not compared before it is set again. */
   let forgot = false;
-  let before = counted(await one.state(0), from);
+  let before = counted(await first.state(0), from);
   const differences: Difference[] = [];
   for (let step = 0; step < scope.commands; step += 1) {
     const nexus = random.below(scope.nexuses);
     const key = own.get(nexus) ?? 0n;
     const command = randomCommand(random, key);
-    const mine = await carryOut(one, nexuses, nexus, command, from);
+    const mine = await carryOut(first, nexuses, nexus, command, from);
     const told = await carryOut(other, nexuses, nexus, command, otherFrom);
     // A REGISTER of key 0 by an unregistered nexus does nothing (SPC-4 §5.13.7), so it sets no APTPL either.
     const registers = 'aptpl' in command && (key !== 0n || command.serviceKey !== 0n);
@@ -66,8 +66,14 @@ export async function compareSequence(one: Bench, other: Bench, scope: Scope): P
     const found: Difference[] = ASPECTS.filter(
       (aspect) => text(mine[aspect]) !== text(theirs[aspect]),
     ).map((aspect) => ({
-      ...{ seed: scope.seed, step, aspect, nexus, command, registered: key !== 0n, before },
-      one: text(mine[aspect]),
+      seed: scope.seed,
+      step,
+      aspect,
+      nexus,
+      command,
+      registered: key !== 0n,
+      before,
+      observed: text(mine[aspect]),
       other: text(theirs[aspect]),
     }));
     differences.push(...found);

@@ -4,25 +4,25 @@
  */
 import type { KernelLab } from '../../tools/lab/kernel/index.ts';
 
-export type Verdict = { readonly test: string; readonly passed: boolean };
+export type TestResult = { readonly test: string; readonly passed: boolean };
 
 const SUITES = ['ALL.Prin*', 'ALL.Prout*'];
 const INITIATORS = ['-i', 'iqn.2026-01.lab:node2', '-I', 'iqn.2026-01.lab:node3'];
 const LIMIT_MS = 60_000;
 
-export async function conformance(lab: KernelLab, url: string): Promise<readonly Verdict[]> {
-  const said: string[] = [];
+export async function conformance(lab: KernelLab, url: string): Promise<readonly TestResult[]> {
+  const output: string[] = [];
   for (const suite of SUITES) {
     const argv = ['iscsi-test-cu', '-d', ...INITIATORS, '-t', suite, url];
     // Its exit status tells that a test failed, which is what is asked for.
-    said.push(await lab.client.run(['sh', '-c', '"$@" 2>&1; true', 'sh', ...argv], LIMIT_MS));
+    output.push(await lab.client.run(['sh', '-c', '"$@" 2>&1; true', 'sh', ...argv], LIMIT_MS));
   }
-  return parseConformance(said.join('\n'));
+  return parseConformance(output.join('\n'));
 }
 
 /** CUnit's words: `Suite: S`, `Test: T ...passed`, or the verdict on a line of its own. */
-export function parseConformance(text: string): readonly Verdict[] {
-  const verdicts: Verdict[] = [];
+export function parseConformance(text: string): readonly TestResult[] {
+  const verdicts: TestResult[] = [];
   let suite = '';
   let test: string | null = null;
   for (const line of text.split('\n')) {

@@ -92,10 +92,10 @@ const KNOWN: readonly Known[] = [
   {
     id: 'preempted-is-told-by-another-code',
     targets: ['tgt'],
-    is: ({ aspect, command, one, other }) =>
+    is: ({ aspect, command, observed, other }) =>
       aspect === 'attentions' &&
       command.action === 'preempt' &&
-      one.replaceAll('2a/05', '2a/03') === other,
+      observed.replaceAll('2a/05', '2a/03') === other,
   },
   {
     id: 'preempt-of-the-own-key-keeps-it',
@@ -107,26 +107,28 @@ const KNOWN: readonly Known[] = [
   },
 ];
 
-export type Verdict = { readonly id: string; readonly sequence: 'goes-on' | 'ends' };
+export type Explanation = { readonly id: string; readonly sequence: 'goes-on' | 'ends' };
 
 /** Under which id README.md lists it; null: it is not known. */
-export function knownDifference(target: TargetName, difference: Difference): Verdict | null {
+export function knownDifference(target: TargetName, difference: Difference): Explanation | null {
   const found = KNOWN.find(({ targets, is }) => targets.includes(target) && is(difference));
   return found === undefined
     ? null
     : { id: found.id, sequence: found.ends === true ? 'ends' : 'goes-on' };
 }
 
-function answers({ aspect, one, other }: Difference, first: string, second: string): boolean {
-  return aspect === 'answer' && one === `"${first}"` && other === `"${second}"`;
+function answers({ aspect, observed, other }: Difference, first: string, second: string): boolean {
+  return aspect === 'answer' && observed === `"${first}"` && other === `"${second}"`;
 }
 
 function isUnregister({ command }: Difference): boolean {
   return 'aptpl' in command && command.serviceKey === 0n;
 }
 
-function onlyDiffers({ aspect, one, other }: Difference, field: keyof State): boolean {
+function onlyDiffers({ aspect, observed, other }: Difference, field: keyof State): boolean {
   if (aspect !== 'state') return false;
-  const [mine, theirs] = [one, other].map((text) => JSON.parse(text) as Record<string, unknown>);
+  const [mine, theirs] = [observed, other].map(
+    (text) => JSON.parse(text) as Record<string, unknown>,
+  );
   return JSON.stringify({ ...mine, [field]: 0 }) === JSON.stringify({ ...theirs, [field]: 0 });
 }

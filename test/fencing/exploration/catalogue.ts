@@ -229,7 +229,7 @@ export class Catalogue {
   #apply(target: EmulatedTarget, operation: Operation): PrReply {
     const nexus = 'nexus' in operation ? nexusName(operation.nexus) : nexusName(STRANGER);
     if (!this.#sight.attentions) greet(target, nexus);
-    const said = (kind: 'good' | 'reservation-conflict' | 'unit-attention'): PrReply => ({
+    const replyOf = (kind: 'good' | 'reservation-conflict' | 'unit-attention'): PrReply => ({
       kind,
       path: '',
     });
@@ -238,25 +238,25 @@ export class Catalogue {
         return this.#execute(target, nexus, operation);
       case 'submit': {
         const task = target.submitWrite(nexus, 0, `${operation.epoch}`);
-        if (task === 'reservation-conflict') return said('reservation-conflict');
-        return said(typeof task === 'object' && 'id' in task ? 'good' : 'unit-attention');
+        if (task === 'reservation-conflict') return replyOf('reservation-conflict');
+        return replyOf(typeof task === 'object' && 'id' in task ? 'good' : 'unit-attention');
       }
       case 'land': {
         const task = target
           .inspect()
           .tasks.find((other) => other.nexus === nexus && Number(other.data) === operation.epoch);
-        return said(
+        return replyOf(
           task !== undefined && target.completeWrite(task.id) ? 'good' : 'reservation-conflict',
         );
       }
       case 'eat':
-        return said(target.testUnitReady(nexus) === 'good' ? 'good' : 'unit-attention');
+        return replyOf(target.testUnitReady(nexus) === 'good' ? 'good' : 'unit-attention');
       case 'end-tasks':
         target.nexusLoss(nexus);
-        return said('good');
+        return replyOf('good');
       case 'power':
         target.powerLoss();
-        return said('good');
+        return replyOf('good');
       default: {
         greet(target, nexus);
         const register = { action: 'register', key: 0n, serviceKey: STRANGERS_KEY } as const;
@@ -267,7 +267,7 @@ export class Catalogue {
           nexus,
           clears ? { action: 'clear', key } : { action: 'reserve', key, type: 1 },
         );
-        return said('good');
+        return replyOf('good');
       }
     }
   }

@@ -37,7 +37,7 @@ export function titleOf({ name, harm, why }: Rule): string {
   return `${name}: left out, ${harm === null ? `nothing happens, since ${why}` : 'it is missed'}`;
 }
 
-/** Without the rule, the search finds the rule's harm, or none if it names none. Returns the story. */
+/** Without the rule, the search finds the rule's harm, or none if it names none. Returns the scenario. */
 export async function checkRule(rule: Rule): Promise<string> {
   const protocol = await patched(rule.patches ?? []);
   const limits = { maxStates: MAX_STATES, only: rule.harm ?? undefined };

@@ -127,7 +127,7 @@ export class Machinery {
     const { scope } = this;
     const bit = (index: number): boolean => ((world[FLAGS] as number) & (1 << index)) !== 0;
     const epochs = Array.from({ length: epoch - 1 }, (_, at) => ({ epoch: at + 1, clean: false }));
-    const fenced = epochs.findLast((one) => bit(4 + one.epoch))?.epoch ?? 0;
+    const fenced = epochs.findLast((candidate) => bit(4 + candidate.epoch))?.epoch ?? 0;
     return this.catalogue.begin(epoch, {
       ...(scope.target?.reset === false ? { past: { fenced, epochs, isComplete: true } } : {}),
       reset: scope.target?.reset !== false,

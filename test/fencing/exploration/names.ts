@@ -1,4 +1,4 @@
-/** Nexuses as numbers, keys of epochs, and what both are called in a story. */
+/** Nexuses as numbers, keys of epochs, and what both are called in a scenario. */
 import { packKey } from '../../../src/fencing/protocol/key.ts';
 
 export const TAG = 0x4846;

@@ -15,7 +15,7 @@ export type Budget = {
   readonly giveUp: number;
   /** The target loses power. */
   readonly power: number;
-  /** A path logs in anew: its nexus has another name, and no registration. */
+  /** A path logs in again: its nexus has another name, and no registration. */
   readonly login: number;
   /** `holdfast disk release` on a node that held, or CLEAR by a third hand. */
   readonly release: number;
@@ -94,14 +94,16 @@ export const SCOPES: readonly Scope[] = [
   {
     name: 'two-attackers-3',
     about: 'two attackers with exclusive access, a crash; type 3',
-    ...{ type: 3, paths: ['a'] },
+    type: 3,
+    paths: ['a'],
     machines: [0, 1, 2],
     budget: { crash: 1, giveUp: 1 },
   },
   {
     name: 'appointed-again-6',
     about: 'exclusive access of registrants, the former owner is appointed again; type 6',
-    ...{ type: 6, paths: ['a'] },
+    type: 6,
+    paths: ['a'],
     machines: [0, 1, 0],
     budget: { crash: 1, giveUp: 1 },
   },

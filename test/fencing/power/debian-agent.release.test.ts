@@ -36,8 +36,14 @@ afterAll(() => rm(place, { recursive: true, force: true }));
 
 describe('fence_dummy of Debian', () => {
   const device = (options: PowerDevice['options']): PowerDevice => ({
-    ...{ level: 1, program, options, verify: true, timeoutMs: 30_000 },
-    ...{ delayMs: 0, retries: 0, retryDelayMs: 0 },
+    level: 1,
+    program,
+    options,
+    verify: true,
+    timeoutMs: 30_000,
+    delayMs: 0,
+    retries: 0,
+    retryDelayMs: 0,
   });
 
   it.each(['off', 'reboot'] as const)('%s: the machine is known to be off', async (action) => {

@@ -19,7 +19,7 @@ function send(target: EmulatedTarget, nexus: string, out: ReserveOut): string {
   return word(target.reserveOut(nexus, out));
 }
 
-/** We own the disk by path a; path b was logged in anew. */
+/** We own the disk by path a; path b was logged in again. */
 function owned(): EmulatedTarget {
   const target = new EmulatedTarget({ ...DEFAULT_TARGET, identity: 'naa.1' });
   send(target, 'n2:a', { action: 'register', key: 0n, serviceKey: MINE, aptpl: true });
@@ -32,7 +32,10 @@ const NEWER_OWNER: readonly ((target: EmulatedTarget) => void)[] = [
     void send(target, 'n1:a', { action: 'register', key: 0n, serviceKey: NEWER, aptpl: true }),
   (target) =>
     void send(target, 'n1:a', {
-      ...{ action: 'preempt-and-abort', key: NEWER, serviceKey: MINE, type: 5 },
+      action: 'preempt-and-abort',
+      key: NEWER,
+      serviceKey: MINE,
+      type: 5,
     }),
 ];
 
@@ -149,7 +152,11 @@ describe('a newer owner takes the disk meanwhile', () => {
     const target = owned();
     for (const step of NEWER_OWNER) step(target);
     const { commands } = beginAdmission({
-      ...{ key: MINE, type: 5, path: 'b', witness: 'a', aptpl: true },
+      key: MINE,
+      type: 5,
+      path: 'b',
+      witness: 'a',
+      aptpl: true,
     });
     for (const command of commands) {
       while (execute(target, 'n2:b', command).kind === 'unit-attention');

@@ -20,9 +20,9 @@ function firstHarm(all: readonly Story[]): string | null {
   return harm(all, '');
 }
 
-/** The first story with a violation of the kind; told whole, since a bare claim helps nobody. */
+/** The first scenario with a violation of the kind; told whole, since a bare claim helps nobody. */
 function harm(all: readonly Story[], kind: string): string | null {
-  const harmed = all.find((story) => story.violations.some((text) => text.includes(kind)));
+  const harmed = all.find((scenario) => scenario.violations.some((text) => text.includes(kind)));
   if (harmed === undefined) return null;
   return [...harmed.violations, ...harmed.ends, ...harmed.log].join('\n');
 }
@@ -33,19 +33,21 @@ describe('races for one disk', () => {
   it('two attackers and a frozen owner: no older write lands, and the newest holds (pain 9: both die)', () => {
     const all = stories({ attackers: 2 });
     expect(firstHarm(all)).toBeNull();
-    for (const story of all) expect(story.ends.at(-1), story.log.join('\n')).toBe('3:held');
+    for (const scenario of all)
+      expect(scenario.ends.at(-1), scenario.log.join('\n')).toBe('3:held');
   });
 
   it('three attackers on two paths, type 5', () => {
     const all = stories({ attackers: 3, type: 5 });
     expect(firstHarm(all)).toBeNull();
-    for (const story of all) expect(story.ends.at(-1), story.log.join('\n')).toBe('4:held');
+    for (const scenario of all)
+      expect(scenario.ends.at(-1), scenario.log.join('\n')).toBe('4:held');
   });
 
   it('attackers die at any step, give commands up that arrive later, and lose unit attentions', () => {
     const all = stories({ attackers: 3, ...HARD });
     expect(firstHarm(all)).toBeNull();
-    const newest = all.filter((story) => story.ends.at(-1) === '4:held').length;
+    const newest = all.filter((scenario) => scenario.ends.at(-1) === '4:held').length;
     expect(newest).toBeGreaterThan(SEEDS / 3);
   });
 
@@ -61,7 +63,7 @@ describe('races for one disk', () => {
   it('a target without PREEMPT AND ABORT is reset instead', () => {
     const all = stories({ attackers: 3, ...HARD, target: { abort: false } });
     expect(firstHarm(all)).toBeNull();
-    expect(all.some((story) => story.heldEpochs.includes(4))).toBe(true);
+    expect(all.some((scenario) => scenario.heldEpochs.includes(4))).toBe(true);
   });
 
   it('one seed tells one story', () => {

@@ -3,7 +3,7 @@
  * `EmulatedTarget` answers.
  *
  * The log commits the next generation at any moment, so every node may act on an outdated one. A dead member may go on
- * for ever, or end between two commands. A mount has a write in flight whenever the disk accepts one. Such a write
+ * forever, or end between two commands. A mount has a write in flight whenever the disk accepts one. Such a write
  * stays until a reset ends it. Unit attentions only repeat a command, so they are skipped.
  */
 import type { PrCommand, PrReply } from '../../../src/fencing/fence-device.ts';
@@ -83,7 +83,7 @@ export class Explorer {
       level = [];
       for (const { world, change, ...trail } of steps) {
         const next = this.#after(world, change);
-        const harm = next.harms.find((one) => one === (only ?? one));
+        const harm = next.harms.find((candidate) => candidate === (only ?? candidate));
         if (harm !== undefined) return { states: seen.size, ends, story: [...told(trail), harm] };
         if (seen.size === seen.add(this.#name(next)).size) continue;
         ends += Number(next.started === this.#scope.generations.length - 1);
@@ -198,9 +198,9 @@ export class Explorer {
     const { begin, beginSharing, beginDefence, beginAdmission } = this.#protocol;
     const generation = this.#scope.generations.findLastIndex(
       // A join does not depend on its generation.
-      (one, at) => (task === 'join' || at <= world.generation) && one.includes(epoch),
+      (candidate, at) => (task === 'join' || at <= world.generation) && candidate.includes(epoch),
     );
-    const members = this.#members(generation).map((one) => this.#key(one));
+    const members = this.#members(generation).map((member) => this.#key(member));
     const registrants = { members, lastEpoch: this.#lastEpoch(generation) };
     const goal = { key: this.#key(epoch), paths, aptpl: true, registrants, type: 7 } as const;
     const alone = {

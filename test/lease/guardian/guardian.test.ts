@@ -402,7 +402,7 @@ describe('the silence of an address', () => {
     while (!stage.told.some(({ kind }) => kind === 'torn-down')) await turn();
     await turn();
     expect(stage.forgotten).toEqual([]);
-    // The daemon has silenced and removed the address itself by then, and so guarded it anew.
+    // The daemon has silenced and removed the address itself by then, and so guarded it again.
     await stage.guardian.receive(unregister);
     await turn();
     expect(stage.forgotten).toEqual(['192.0.2.9']);

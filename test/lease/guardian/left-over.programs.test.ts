@@ -45,14 +45,14 @@ const groups = (): LeftOver['groups'] =>
 
 /** As the service manager starts it; resolves with its status and what it said. */
 async function undone(): Promise<{ readonly status: unknown; readonly words: string }> {
-  const [node = '', ...words] = guardianArgv({ clusterId: '--undo' });
-  const child = spawn(node, [...words, path], { stdio: ['ignore', 'ignore', 'pipe'] });
-  let said = '';
+  const [node = '', ...args] = guardianArgv({ clusterId: '--undo' });
+  const child = spawn(node, [...args, path], { stdio: ['ignore', 'ignore', 'pipe'] });
+  let output = '';
   child.stderr.on('data', (chunk: Buffer) => {
-    said += chunk.toString();
+    output += chunk.toString();
   });
   const [status] = await once(child, 'close');
-  return { status, words: said };
+  return { status, words: output };
 }
 
 it('is written before the acknowledgement, and gone with the unregistering', async () => {

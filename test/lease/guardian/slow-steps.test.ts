@@ -29,7 +29,11 @@ async function tearingDown(
   const nothing = async () => {};
   const open = async () => true;
   const guardian = new Guardian({
-    ...{ clusterId: 'c', clock, tell: () => {}, log: () => {}, hasAddress: async () => false },
+    clusterId: 'c',
+    clock,
+    tell: () => {},
+    log: () => {},
+    hasAddress: async () => false,
     filter: { open, block: nothing, suspend: nothing, forget: nothing },
     publish: async () => void done.push('publish'),
     undo: async (item) => {

@@ -1,11 +1,11 @@
-/** A machine that stood still, and a daemon that the kernel charges for it: seen from the guardian. */
+/** A machine that stalled, and a daemon that the kernel charges for it: seen from the guardian. */
 import { describe, expect, it } from 'vitest';
 import { StarvedDaemon } from '../../../src/lease/guardian/starved-daemon.ts';
 import type { Clock } from '../../../src/lib/clock.ts';
 
 const LOOK_MS = 250;
 
-/** What the daemon does at each look; `gapMs`: the machine stood still before it. */
+/** What the daemon does at each look; `gapMs`: the machine stalled before it. */
 type Look = { readonly progress: string | null; readonly gapMs?: number };
 
 async function watch(looks: readonly Look[], wasRealTime = true) {

@@ -21,7 +21,11 @@ const nothing = async () => {};
 function aGuardian() {
   const proven: string[] = [];
   const guardian = new Guardian({
-    ...{ clusterId: 'c', clock, undo: nothing, tell: nothing, log: nothing },
+    clusterId: 'c',
+    clock,
+    undo: nothing,
+    tell: nothing,
+    log: nothing,
     filter: {
       suspend: async () => {},
       open: async () => true,

@@ -1,4 +1,4 @@
-/** A kernel that refuses writes and shows nothing. Real file systems: test/resources/stories/filesystems.ts. */
+/** A kernel that refuses writes and shows nothing. Real file systems: test/resources/scenarios/filesystems.ts. */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { expect, it, vi } from 'vitest';
 import { WriteRefusal } from '../../../src/linux/disk/ext-errors.ts';

@@ -18,7 +18,7 @@ beforeEach(async () => {
   await truncate(file, 400 * MIB);
 });
 
-const said = async (...argv: string[]) => {
+const outputOf = async (...argv: string[]) => {
   return (await run(argv, { signal: calm, timeoutMs: 20_000 })).stdout;
 };
 
@@ -41,7 +41,7 @@ describe('what a disk carries', () => {
 describe('a file system for a group', () => {
   it('ext4: a small journal, read-only after an error, no blocks kept back', async () => {
     await format({ device: file, type: 'ext4', label: 'ledger', bytes: 400 * MIB }, calm);
-    const facts = await said('dumpe2fs', '-h', file);
+    const facts = await outputOf('dumpe2fs', '-h', file);
     expect(facts).toMatch(/Filesystem volume name: +ledger/);
     expect(facts).toMatch(/Total journal size: +4096k/);
     expect(facts).toMatch(/Errors behavior: +Remount read-only/);
@@ -51,7 +51,7 @@ describe('a file system for a group', () => {
 
   it('XFS: a log of 64 MiB', async () => {
     await format({ device: file, type: 'xfs', label: 'ledger', bytes: 400 * MIB }, calm);
-    const facts = await said('xfs_db', '-r', '-c', 'sb 0', '-c', 'p logblocks blocksize', file);
+    const facts = await outputOf('xfs_db', '-r', '-c', 'sb 0', '-c', 'p logblocks blocksize', file);
     const [, blocks] = /logblocks = (\d+)/.exec(facts) ?? [];
     const [, bytes] = /blocksize = (\d+)/.exec(facts) ?? [];
     expect(Number(blocks) * Number(bytes)).toBe(64 * MIB);

@@ -25,8 +25,8 @@ test('the process gets its score, and a child and its children get the old one',
 });
 
 test('a program gets its words unchanged, and a missing one is still named', () => {
-  const said = protectedProcess(`
+  const output = protectedProcess(`
     await ask('printf', '%s,', '-n', '--', '');
     await ask('no-such-program').catch(({ code, context }) => console.log(code, context.command));`);
-  expect(said).toBe('-n,--,,\nCOMMAND_NOT_FOUND no-such-program\n');
+  expect(output).toBe('-n,--,,\nCOMMAND_NOT_FOUND no-such-program\n');
 });

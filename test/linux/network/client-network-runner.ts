@@ -1,6 +1,6 @@
 /**
- * Plays one story of `client-network.programs.test.ts`, in a network namespace of its own. That namespace holds the
- * switch, and the cards `near` and `far` of this process. The machines of `SwitchStage` are on the same switch.
+ * Plays one scenario of `client-network.programs.test.ts`, in a network namespace of its own. That namespace holds the
+ * switch, and the NICs `near` and `far` of this process. The machines of `SwitchStage` are on the same switch.
  */
 import { deepEqual, equal, ok } from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
@@ -52,9 +52,11 @@ async function hellos(): Promise<void> {
       sender.broadcast(witness, Buffer.from(last));
       for (const { device, payload } of receiver.receive().hellos)
         arrived.push([device, String(payload)]);
-      return arrived.filter(([, said]) => said.startsWith(last)).length >= 5;
+      return arrived.filter(([, payload]) => payload.startsWith(last)).length >= 5;
     });
-    return [...new Set(arrived.flatMap(([device, said]) => (said.startsWith(text) ? device : [])))];
+    return [
+      ...new Set(arrived.flatMap(([device, payload]) => (payload.startsWith(text) ? device : []))),
+    ];
   };
   addCard('third');
   ip(`link add name virtual link far address ${MAC} up type macvlan mode bridge`);
@@ -77,7 +79,7 @@ async function hellos(): Promise<void> {
     transmit(sendingSocket(), ethernet(BROADCAST, macBytes(near.mac), 0x8100, tagged), near);
     sender.broadcast('near', Buffer.from('plain'));
     arrived.push(...receiver.receive().hellos.map(({ payload }) => String(payload)));
-    return arrived.filter((said) => said === 'plain').length >= 5;
+    return arrived.filter((payload) => payload === 'plain').length >= 5;
   });
   ok(!arrived.includes('tagged'), 'from another VLAN');
   for (const socket of [sender, receiver]) socket.close();
@@ -182,10 +184,10 @@ async function suppression(): Promise<void> {
 
 try {
   for (const card of ['near', 'far']) addCard(card);
-  const stories: Record<string, () => Promise<void>> = { hellos, clients, floods, suppression };
-  const story = stories[process.argv[2] ?? ''];
-  ok(story, 'the story exists');
-  await story();
+  const scenarios: Record<string, () => Promise<void>> = { hellos, clients, floods, suppression };
+  const scenario = scenarios[process.argv[2] ?? ''];
+  ok(scenario, 'the story exists');
+  await scenario();
   console.log('passed');
 } finally {
   await stage.destroy();

@@ -6,8 +6,8 @@ import { expect, it } from 'vitest';
 
 const RUNNER = fileURLToPath(new URL('client-network-runner.ts', import.meta.url));
 
-it.each(['hellos', 'clients', 'floods', 'suppression'])('%s', async (story) => {
-  const argv = ['--net', process.execPath, RUNNER, story];
+it.each(['hellos', 'clients', 'floods', 'suppression'])('%s', async (scenario) => {
+  const argv = ['--net', process.execPath, RUNNER, scenario];
   const { stdout } = await promisify(execFile)('unshare', argv);
   expect(stdout).toBe('passed\n');
 });

@@ -98,7 +98,9 @@ class Scenario {
   /** As in a power loss, no client hears of it. */
   async loseAllSockets(): Promise<void> {
     nft(`table inet cut { ${chain('output', 'meta l4proto tcp drop', -400)} }`);
-    await Promise.all(this.accepted.splice(0).map((one) => once(one.resetAndDestroy(), 'close')));
+    await Promise.all(
+      this.accepted.splice(0).map((socket) => once(socket.resetAndDestroy(), 'close')),
+    );
     nft('delete table inet cut');
   }
 

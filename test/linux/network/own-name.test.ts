@@ -2,8 +2,12 @@ import { expect, it } from 'vitest';
 import { refuseLoopbackNames } from '../../../src/linux/network/own-name.ts';
 
 const HOSTS: Readonly<Record<string, string>> = {
-  ...{ debian: '127.0.1.1', fedora: '::1', localhost: '127.0.0.1', good: '192.0.2.1' },
-  ...{ '192.0.2.2': '192.0.2.2', '127.0.0.2': '127.0.0.2' },
+  debian: '127.0.1.1',
+  fedora: '::1',
+  localhost: '127.0.0.1',
+  good: '192.0.2.1',
+  '192.0.2.2': '192.0.2.2',
+  '127.0.0.2': '127.0.0.2',
 };
 
 const check = (own: string, peers: readonly string[]) =>

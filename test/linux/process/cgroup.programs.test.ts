@@ -1,4 +1,4 @@
-/** Kills real control groups. */
+/** Kills real cgroups. */
 import { spawn } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -164,7 +164,7 @@ test('a program waits for its child although nothing else keeps it, and not for 
   const wait = `import { launch } from '${import.meta.dirname}/../../../src/linux/process/launch.ts';
     const common = { environment: process.env, directory: null, input: 'nothing', output: 'pipes' };
     const child = await launch({ argv: ['sleep', '600'], ...common });
-    for (const one of [child, child.output, child.errors]) one.unref();
+    for (const handle of [child, child.output, child.errors]) handle.unref();
     const waited = await launch({ argv: ['sh', '-c', 'exit 3'], ...common });
     console.log((await waited.ended).status, child.mark.pid);`;
   const argv = ['--input-type=module-typescript', '-e', wait];

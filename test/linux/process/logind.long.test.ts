@@ -54,7 +54,7 @@ const BOOT = `mount --bind $0 $0; mount -o remount,bind,ro /
   exec env -i container=other SYSTEMD_UNIT_PATH=$0/units SYSTEMD_GENERATOR_PATH=/nonexistent \\
     /lib/systemd/systemd --system --unit=agent.service`;
 
-/** The last part of the control group in which each of `COMMANDS` runs its program. */
+/** The last part of the cgroup in which each of `COMMANDS` runs its program. */
 async function cgroupsWith(environment: Record<string, unknown>): Promise<readonly string[]> {
   const directory = scratch('holdfast-logind-');
   mkdirSync(join(directory, 'units'));

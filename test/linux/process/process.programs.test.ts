@@ -98,7 +98,7 @@ describe('a process that wants to run', () => {
     await until(
       () => {
         seen.add(waitingToRun(busy.mark.pid));
-        return [...seen].filter((one) => one !== null).length > 2;
+        return [...seen].filter((value) => value !== null).length > 2;
       },
       { what: 'it computes, and comes further' },
     );
@@ -174,9 +174,9 @@ describe('the real-time class', () => {
         const stat = fs.readFileSync('/proc/self/task/' + thread + '/stat', 'utf8');
         return Number(stat.slice(stat.lastIndexOf(')') + 2).split(' ')[n - 3]);
       };
-      const others = fs.readdirSync('/proc/self/task').filter((one) => one !== String(process.pid));
-      const level = others.every((one) => field(one, 40) === field(process.pid, 40));
-      const along = others.every((one) => field(one, 41) === 2);
+      const others = fs.readdirSync('/proc/self/task').filter((task) => task !== String(process.pid));
+      const level = others.every((task) => field(task, 40) === field(process.pid, 40));
+      const along = others.every((task) => field(task, 41) === 2);
       const child = require('child_process').spawnSync('cat', ['/proc/self/stat']).stdout;
       const policy = Number(String(child).split(' ')[40]);
       console.log(JSON.stringify({ allowed, reason, realTime: isRealTime(), policy, level, along }));

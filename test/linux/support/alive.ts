@@ -8,7 +8,7 @@ export function isAlive(pid: number): boolean {
   return stat !== null && stat.state !== 'Z';
 }
 
-/** A signal has stopped the process, or its control group is frozen. */
+/** A signal has stopped the process, or its cgroup is frozen. */
 export function isFrozen(pid: number): boolean {
   const [, cgroup = ''] = /^0::(.*)$/m.exec(readFileSync(`/proc/${pid}/cgroup`, 'utf8')) ?? [];
   const events = `${mountedHierarchy()}${cgroup}/cgroup.events`;

@@ -23,7 +23,9 @@ async function aStuckDial() {
       address: parseAddress(addressOf(at)),
       connectTimeoutMs: CONNECT_TIMEOUT_MS,
       handshakeTimeoutMs: 30_000,
-      ...{ admits: () => true, onInbound: vi.fn(), onStream: vi.fn() },
+      admits: () => true,
+      onInbound: vi.fn(),
+      onStream: vi.fn(),
     });
     await endpoint.start();
     onTestFinished(() => endpoint.stop());

@@ -36,7 +36,9 @@ function stalled(pieces: readonly Uint8Array[] = []) {
 
 async function read(...pieces: Uint8Array[]) {
   const frames: number[][] = [];
-  const complaint = await stalled(pieces).framed.read(MAX_BYTES, (one) => frames.push([...one]));
+  const complaint = await stalled(pieces).framed.read(MAX_BYTES, (bytes) =>
+    frames.push([...bytes]),
+  );
   return { frames, complaint };
 }
 

@@ -39,8 +39,10 @@ afterEach(async () => {
 
 /** By peer id, so that the first dials the others. */
 function inOrder(): readonly [Member, Member, Member] {
-  const [one, two, three] = [...cluster.members].sort((a, b) => (a.peerId < b.peerId ? -1 : 1));
-  return [assertDefined(one, 'one'), assertDefined(two, 'two'), assertDefined(three, 'three')];
+  const [first, second, third] = [...cluster.members].sort((a, b) =>
+    a.peerId < b.peerId ? -1 : 1,
+  );
+  return [assertDefined(first, 'one'), assertDefined(second, 'two'), assertDefined(third, 'three')];
 }
 
 function name(member: Member): Name {
@@ -87,11 +89,11 @@ function greetingOf(member: Member): Uint8Array {
   });
 }
 
-async function twoNodes(one: Member, other: Member): Promise<readonly [TestNode, TestNode]> {
-  const nodes = [await cluster.start(name(one)), await cluster.start(name(other))] as const;
+async function twoNodes(first: Member, other: Member): Promise<readonly [TestNode, TestNode]> {
+  const nodes = [await cluster.start(name(first)), await cluster.start(name(other))] as const;
   for (const over of INTERCONNECTS) {
     await cluster.until(() => linkState(nodes[0], name(other), over) === 'open', 'linked');
-    await cluster.until(() => linkState(nodes[1], name(one), over) === 'open', 'linked');
+    await cluster.until(() => linkState(nodes[1], name(first), over) === 'open', 'linked');
   }
   return nodes;
 }
@@ -107,9 +109,9 @@ async function stillWorks(from: TestNode, to: TestNode): Promise<void> {
 
 describe('what a stranger or a broken member can do', () => {
   test('garbage on a TCP connection harms nobody', async () => {
-    const [one, other] = inOrder();
-    const [a, b] = await twoNodes(one, other);
-    const { host, port } = parseAddress(assertDefined(one.addresses['red'], 'red'));
+    const [first, other] = inOrder();
+    const [a, b] = await twoNodes(first, other);
+    const { host, port } = parseAddress(assertDefined(first.addresses['red'], 'red'));
     const garbage = [
       new Uint8Array(0),
       new Uint8Array(100_000).fill(0xff),
@@ -272,15 +274,15 @@ describe('what a stranger or a broken member can do', () => {
 
 describe('a member list with mistakes', () => {
   test('a member without a usable address or key stops nobody', async () => {
-    const [one, other] = inOrder();
-    const [a, b] = await twoNodes(one, other);
+    const [first, other] = inOrder();
+    const [a, b] = await twoNodes(first, other);
     a.mesh.admit([
       ...cluster.members,
       { node: 'x', number: 9, peerId: 'no peer id', addresses: { red: 'nowhere', blue: '::1:1' } },
       { node: 'y', number: 10, peerId: 'no peer id', addresses: { red: '127.0.1.77:1' } },
     ]);
     expect(refusals(a)).toEqual(['ADDRESS_INVALID']);
-    a.mesh.sendRaft(vote({ from: one.node, to: 'x' }, 1));
+    a.mesh.sendRaft(vote({ from: first.node, to: 'x' }, 1));
     expect(await a.mesh.probe('x', 'red', new AbortController().signal)).toBe('silent');
     await stillWorks(a, b);
     await stillWorks(b, a);
@@ -352,29 +354,29 @@ describe('starting', () => {
 });
 
 test('both ends of a connection send only small packets', async () => {
-  const [one, two] = inOrder();
-  await cluster.start(name(two));
-  await dial(await rogue(one), two);
+  const [first, second] = inOrder();
+  await cluster.start(name(second));
+  await dial(await rogue(first), second);
   for (const end of ['src', 'dst']) {
-    const sockets = must('ss', '-tni', 'state', 'established', end, two.addresses['red'] ?? '');
+    const sockets = must('ss', '-tni', 'state', 'established', end, second.addresses['red'] ?? '');
     expect(Number(/ mss:(\d+)/.exec(sockets)?.[1])).toBeLessThanOrEqual(1200);
   }
 });
 
 test('both sides know why they refuse each other, and learn the version once they agree', async () => {
-  const [one, two] = inOrder();
-  const first = await cluster.start(name(one));
-  const second = await cluster.start(name(two), { clusterId: 'another' });
+  const [left, right] = inOrder();
+  const first = await cluster.start(name(left));
+  const second = await cluster.start(name(right), { clusterId: 'another' });
   const seen = () => [
-    first.mesh.greeting?.(two.node, 'red'),
-    second.mesh.greeting?.(one.node, 'red'),
+    first.mesh.greeting?.(right.node, 'red'),
+    second.mesh.greeting?.(left.node, 'red'),
   ];
   await cluster.until(
     () => seen().every((each) => each?.refused === 'WRONG_CLUSTER'),
     'both refuse',
   );
   await second.mesh.stop();
-  await cluster.start(name(two), { release: '1.2.3\u001b' });
+  await cluster.start(name(right), { release: '1.2.3\u001b' });
   await cluster.until(() => seen()[0]?.release !== null, 'it has connected');
   expect(seen()[0]).toEqual({ release: '1.2.3?', refused: null });
 });

@@ -46,8 +46,8 @@ async function connected(here: string, there: string) {
     writes.push([...data].length);
     return sendData(data);
   };
-  const [one, other] = await Promise.all([encrypter(), encrypter()]);
-  const [a, b] = await Promise.all([one.secureOutbound(outbound), other.secureInbound(inbound)]);
+  const [first, other] = await Promise.all([encrypter(), encrypter()]);
+  const [a, b] = await Promise.all([first.secureOutbound(outbound), other.secureInbound(inbound)]);
   tuneWith(here, outbound, a.connection);
   tuneWith(there, inbound, b.connection);
   writes.length = 0;

@@ -1,5 +1,5 @@
 /**
- * Time that stands still until somebody moves it. Actions run in the order of their time, and of
+ * Time that stalls until somebody moves it. Actions run in the order of their time, and of
  * their scheduling where the time is the same: one sequence of calls, one history.
  */
 import { assert } from '../../../src/lib/assert.ts';

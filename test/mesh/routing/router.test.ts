@@ -175,7 +175,9 @@ test('a relay cannot speak for another member, nor change what it said', async (
   const a = identityOf(await generateKeyPair('Ed25519'));
   const relay = signerOf(identityOf(await generateKeyPair('Ed25519')), 'frame');
   const to = new Router({
-    ...{ self: 'b', incarnation: 1, interconnects: INTERCONNECTS },
+    self: 'b',
+    incarnation: 1,
+    interconnects: INTERCONNECTS,
     signer: { ...relay, verify: (_node, signed) => relay.verify(a.peerId, signed) },
   });
   to.admit(['a', 'b', 'c']);

@@ -31,8 +31,8 @@ export type TestCluster = {
   /** Lets time pass in which something could happen that must not: some round trips. */
   settle(): Promise<void>;
   /** Both ways: frames vanish, connections stay. */
-  cut(one: Name, other: Name, over: Interconnect): void;
-  heal(one: Name, other: Name, over: Interconnect): void;
+  cut(first: Name, other: Name, over: Interconnect): void;
+  heal(first: Name, other: Name, over: Interconnect): void;
   end(): Promise<void>;
 };
 

@@ -131,14 +131,14 @@ export class Libp2pCluster implements TestCluster {
     return pause(SETTLE_MS);
   }
 
-  cut(one: Name, other: Name, over: Interconnect): void {
-    for (const key of [gateKey(one, other, over), gateKey(other, one, over)]) {
+  cut(first: Name, other: Name, over: Interconnect): void {
+    for (const key of [gateKey(first, other, over), gateKey(other, first, over)]) {
       assertDefined(this.#gates.get(key), key).gate.cut();
     }
   }
 
-  heal(one: Name, other: Name, over: Interconnect): void {
-    for (const key of [gateKey(one, other, over), gateKey(other, one, over)]) {
+  heal(first: Name, other: Name, over: Interconnect): void {
+    for (const key of [gateKey(first, other, over), gateKey(other, first, over)]) {
       assertDefined(this.#gates.get(key), key).gate.heal();
     }
   }

@@ -66,14 +66,14 @@ class MemoryCluster implements TestCluster {
     this.#time.advance(500);
   }
 
-  cut(one: Name, other: Name, over: string): void {
-    this.#network.cut(one, other, over);
-    this.#network.cut(other, one, over);
+  cut(first: Name, other: Name, over: string): void {
+    this.#network.cut(first, other, over);
+    this.#network.cut(other, first, over);
   }
 
-  heal(one: Name, other: Name, over: string): void {
-    this.#network.heal(one, other, over);
-    this.#network.heal(other, one, over);
+  heal(first: Name, other: Name, over: string): void {
+    this.#network.heal(first, other, over);
+    this.#network.heal(other, first, over);
   }
 
   async end(): Promise<void> {}

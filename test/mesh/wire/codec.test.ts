@@ -153,9 +153,9 @@ describe('codec', () => {
   });
 
   test('a heartbeat that announces words without end is garbled', () => {
-    const said = (of: number) => ({ ...heartbeat('a', 1), piece: { round: 1, at: 0, of } });
-    expect(readHeartbeat(encodeHeartbeat(said(40)))).toMatchObject({ ok: true });
-    expect(readHeartbeat(encodeHeartbeat(said(1e9)))).toMatchObject({ ok: false });
+    const withPieces = (of: number) => ({ ...heartbeat('a', 1), piece: { round: 1, at: 0, of } });
+    expect(readHeartbeat(encodeHeartbeat(withPieces(40)))).toMatchObject({ ok: true });
+    expect(readHeartbeat(encodeHeartbeat(withPieces(1e9)))).toMatchObject({ ok: false });
   });
 
   test('bytes come back as a copy of their own', () => {

@@ -1,4 +1,4 @@
-/** A socket with a daemon behind it that is all answers, made anew for each test. */
+/** A socket with a daemon behind it that is all answers, made again for each test. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

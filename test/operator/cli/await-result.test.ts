@@ -25,7 +25,7 @@ const starting: Change = { phase: 'taking-over', served: false, why: 'it recover
 function wait(change: Change, untilMs = Infinity, goal: Goal = allSettles()) {
   const { context, progress } = aContext((_path, nowMs) => ({
     ...QUORATE,
-    groups: QUORATE.groups.map((one) => (nowMs < untilMs ? { ...one, ...change } : one)),
+    groups: QUORATE.groups.map((group) => (nowMs < untilMs ? { ...group, ...change } : group)),
   }));
   return { result: awaitResult(context, { wait: true, timeout: 60_000 }, goal), progress };
 }
@@ -82,7 +82,7 @@ it.each<[string, Change, Goal]>([
 it('an application that exits right after its start has not come up', async () => {
   const { context } = aContext((_path, nowMs) => {
     const change = [starting, {}][Math.floor(nowMs / 1_000)] ?? down('GROUP_RESTS: it exited');
-    return { ...QUORATE, groups: QUORATE.groups.map((one) => ({ ...one, ...change })) };
+    return { ...QUORATE, groups: QUORATE.groups.map((group) => ({ ...group, ...change })) };
   });
   const result = awaitResult(context, { wait: true, timeout: 60_000 }, allSettles());
   await expect(result).rejects.toMatchObject({ code: 'RESULT_NOT_REACHED' });

@@ -34,8 +34,8 @@ afterEach(async () => {
   await disks.stop();
 });
 
-const release = (...words: string[]) => {
-  return holdfast(['disk', 'release', device, '--socket', socket, ...words]);
+const release = (...argv: string[]) => {
+  return holdfast(['disk', 'release', device, '--socket', socket, ...argv]);
 };
 const keys = () => [...(disks.target('0')?.inspect().registrations.values() ?? [])];
 

@@ -35,7 +35,7 @@ beforeEach(async () => {
 });
 afterEach(() => server.stop());
 
-const verify = (...words: string[]) => holdfast(['disk', 'verify', ...words]);
+const verify = (...argv: string[]) => holdfast(['disk', 'verify', ...argv]);
 const attend = () => `'${process.execPath}' '${LAUNCHER}' disk attend '${device}'`;
 const keys = () => [...(server.target('good')?.inspect().registrations.values() ?? [])];
 
@@ -121,7 +121,12 @@ describe('holdfast disk verify', () => {
     const greeting = { holdfast: 'disk-attend', version: 1, node: 'node2', names: ['nqn.a'] };
     const argv = ['sh', '-c', `echo '${JSON.stringify(greeting)}'; cat`];
     await expect(
-      RemoteInitiator.start({ argv, clock: monotonicClock, said: () => {}, ownNames: ['nqn.a'] }),
+      RemoteInitiator.start({
+        argv,
+        clock: monotonicClock,
+        onStderr: () => {},
+        ownNames: ['nqn.a'],
+      }),
     ).rejects.toMatchObject({ code: 'INITIATOR_CLASH', context: { node: 'node2', name: 'nqn.a' } });
   });
 
@@ -174,10 +179,10 @@ describe('the far side', () => {
       ask(2, { kind: 'register', current: '0x0', key: `0x${second.toString(16)}`, aptpl: true }),
       ask(3, { kind: 'read-keys' }),
     ];
-    const said = await piped(
+    const output = await piped(
       `printf '%s\\n' ${lines.map((line) => `'${line}'`).join(' ')} | ${attend()}`,
     );
-    const frames = said
+    const frames = output
       .trim()
       .split('\n')
       .map((line) => JSON.parse(line));
@@ -189,8 +194,8 @@ describe('the far side', () => {
   });
 
   it('ends when it is told something else', async () => {
-    const said = await piped(`echo '{"id":"x"}' | ${attend()}`);
-    expect(said).toContain('DISK_FRAME_GARBLED');
+    const output = await piped(`echo '{"id":"x"}' | ${attend()}`);
+    expect(output).toContain('DISK_FRAME_GARBLED');
   });
 });
 

@@ -17,8 +17,8 @@ import { LAUNCHER } from './holdfast.ts';
 const directory = suiteScratch('holdfast-first-');
 
 it('init in a virtual machine asks again after each wrong answer', async () => {
-  const [one, other] = await freeEndpoints(2);
-  const answers = ['my shop', 'shop', 'n1', '10.1.0', '203.0.113.9', one, one, other];
+  const [first, other] = await freeEndpoints(2);
+  const answers = ['my shop', 'shop', 'n1', '10.1.0', '203.0.113.9', first, first, other];
   writeFileSync(join(directory, 'systemd-detect-virt'), '#!/bin/sh\necho kvm\n', { mode: 0o755 });
   const env = { PATH: `${directory}:${process.env['PATH']}`, TERM: 'dumb', NO_COLOR: '1' };
   const line = `${process.execPath} ${LAUNCHER} init --data-directory ${directory}`;
@@ -39,7 +39,7 @@ it('init in a virtual machine asks again after each wrong answer', async () => {
   expect(await loadConfig(join(directory, 'holdfast.yaml'))).toMatchObject({
     clusterId: 'shop',
     timeouts: { leaseMs: 6_000 },
-    members: [{ node: 'n1', addresses: { 'lan-a': one, 'lan-b': other } }],
+    members: [{ node: 'n1', addresses: { 'lan-a': first, 'lan-b': other } }],
   });
 });
 

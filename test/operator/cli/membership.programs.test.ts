@@ -97,7 +97,7 @@ describe('joining', () => {
     member = first;
     own = ['lan-a', 'lan-b'].flatMap((over, i) => ['--address', `${over}=${others[i]}`]);
     signer = await loadOrCreateIdentity(join(here.directory, 'signer'));
-    const said: JoinToken = {
+    const forged: JoinToken = {
       clusterId: 'lab',
       seed: (await oneTimeKey()).seed,
       node: null,
@@ -105,7 +105,7 @@ describe('joining', () => {
       expiresAtMs: Date.now() + HOUR_MS,
       peers: [{ node: 'n1', peerId: signer.peerId, addresses: { 'lan-a': member } }],
     };
-    token = await encodeToken(said, signer);
+    token = await encodeToken(forged, signer);
   });
 
   const data = () => join(here.directory, 'new');

@@ -8,7 +8,7 @@ import { logs } from '../../../src/operator/cli/logs.ts';
 import { QUORATE } from '../server/fake-daemon.ts';
 import { aContext } from './a-context.ts';
 
-const ownedBy = (owner: string | null) => QUORATE.groups.map((one) => ({ ...one, owner }));
+const ownedBy = (owner: string | null) => QUORATE.groups.map((group) => ({ ...group, owner }));
 
 it('logs shows the last lines of the last owner, without control characters', async () => {
   const text = 'old\n\x1b[31mred\r\n\x1b]0;title\x07a\rb\u202e';

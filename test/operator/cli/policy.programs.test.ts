@@ -182,7 +182,7 @@ describe('defined groups', () => {
     define(ODD);
     here.daemon.clusterStatus = {
       ...QUORATE,
-      members: QUORATE.members.map((one) => ({ ...one, addresses: {} })),
+      members: QUORATE.members.map((member) => ({ ...member, addresses: {} })),
     };
     const listed = /Absent.*this machine has (these disks|no SCSI)/s;
     expect((await ask('apply', '-f', file('g.yaml', ODD))).stderr).toMatch(listed);
@@ -211,8 +211,8 @@ describe('apply', () => {
       { length: resources },
       (_, n) => `{name: r${n}, type: application, command: [x]}`,
     );
-    const one = (_: unknown, n: number): string => `- {name: g${n}, resources: [${items}]}\n`;
-    return `groups:\n${Array.from({ length: groups }, one).join('')}`;
+    const groupLine = (_: unknown, n: number): string => `- {name: g${n}, resources: [${items}]}\n`;
+    return `groups:\n${Array.from({ length: groups }, groupLine).join('')}`;
   };
 
   it('takes every file that it reads: up to 1 MiB', async () => {
@@ -368,7 +368,7 @@ describe('standby', () => {
   });
 
   it('does not wait for a pinned group, and names it', async () => {
-    const groups = QUORATE.groups.map((one) => ({ ...one, pinned: true }));
+    const groups = QUORATE.groups.map((group) => ({ ...group, pinned: true }));
     here.daemon.clusterStatus = { ...QUORATE, groups, members: inStandby('node2') };
     const { code, stdout } = await ask('standby', 'node2');
     expect(code).toBe(0);
@@ -379,7 +379,10 @@ describe('standby', () => {
     here.daemon.clusterStatus = {
       ...QUORATE,
       members: inStandby('node2'),
-      groups: QUORATE.groups.map((one) => ({ ...one, why: 'NO_ELIGIBLE_NODE: node3: in standby' })),
+      groups: QUORATE.groups.map((group) => ({
+        ...group,
+        why: 'NO_ELIGIBLE_NODE: node3: in standby',
+      })),
     };
     const { code, stderr } = await ask('standby', 'node2', '--timeout', '500ms');
     expect(code).toBe(6);

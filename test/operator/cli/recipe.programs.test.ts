@@ -8,8 +8,11 @@ import { SERVICES } from '../../tools/lab/workloads/index.ts';
 async function printed(name: string | undefined, options: Partial<RecipeOptions> = {}) {
   const lines: string[] = [];
   await recipe({ ...contextOf({}), print: (more) => lines.push(...more) }, name, {
-    ...{ disk: 't10.ACME  disk #1', address: '192.0.2.10/24' },
-    ...{ engine: 'podman', port: 80, volume: '/data' },
+    disk: 't10.ACME  disk #1',
+    address: '192.0.2.10/24',
+    engine: 'podman',
+    port: 80,
+    volume: '/data',
     ...(name === 'container' ? { image: 'registry.example/shop:1' } : {}),
     ...options,
   });

@@ -18,13 +18,13 @@ it.each([
   const { clusterId, node } = await loadConfig(config, { node: 'node1' });
   const web = firstState({ group: 'web', resources: [resource('one', type)], preferred: [] });
   await createLog({ dataDirectory, clusterId, node }, { ...founded, groups: { web } });
-  const said: string[] = [];
+  const output: string[] = [];
   const context = {
     ...contextOf({}),
-    print: (lines: readonly string[]) => void said.push(...lines),
+    print: (lines: readonly string[]) => void output.push(...lines),
   };
   await expect(recover(context, { config, node, dataDirectory })).rejects.toThrow(
     'RECOVER_NOT_FORCED',
   );
-  expect(said.join().includes('holdfast member confirm-off NODE')).toBe(warns);
+  expect(output.join().includes('holdfast member confirm-off NODE')).toBe(warns);
 });

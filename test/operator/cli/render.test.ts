@@ -182,10 +182,10 @@ ledger on node2 (lease 310 ms):
 
   it('says why a peer is refused, and does not call it dead', () => {
     const refused = 'WRONG_CLUSTER';
-    const members = QUORATE.members.map((one) =>
-      one.state === 'dead'
-        ? { ...one, refused, links: one.links.map((link) => ({ ...link, refused })) }
-        : one,
+    const members = QUORATE.members.map((member) =>
+      member.state === 'dead'
+        ? { ...member, refused, links: member.links.map((link) => ({ ...link, refused })) }
+        : member,
     );
     const lines = renderStatus(plain, answer({ ...QUORATE, members }));
     expect(lines[0]).toBe('served; redundancy lost: node1 is refused: WRONG_CLUSTER');
@@ -209,7 +209,7 @@ ledger on node2 (lease 310 ms):
         state: 'suspect',
         version: '10.20.30-rc.1+build5',
       } as const;
-      const members = status.members.map((one) => ({ ...one, ...wide }));
+      const members = status.members.map((member) => ({ ...member, ...wide }));
       const text = JSON.stringify(answer({ ...status, members }, true));
       const long = JSON.parse(
         text.replace(/node\d|ledger|lan-\d|server|lab/g, (name) => name.padEnd(64, 'x')),

@@ -16,8 +16,8 @@ const EXAMPLE = parse(
 const TRACE = 'trace/00000001-20260101T000000Z.ndjson.gz';
 const here = answeringDaemon();
 const at = (name: string) => join(here.directory, name);
-const tar = (...words: string[]) =>
-  String(execFileSync('tar', ['-zf', at('report'), ...words], { maxBuffer: 1 << 26 }));
+const tar = (...argv: string[]) =>
+  String(execFileSync('tar', ['-zf', at('report'), ...argv], { maxBuffer: 1 << 26 }));
 const write = () =>
   report({ ...contextOf({ socket: here.socket }), print: () => undefined }, at('report'), {
     config: at('config'),

@@ -6,7 +6,7 @@ import type { Command } from 'commander';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { PROBLEMS } from '../../../src/lib/problems.ts';
 import { completionScript } from '../../../src/operator/cli/completion.ts';
-import { EXIT, EXIT_WORDS } from '../../../src/operator/cli/exit-codes.ts';
+import { EXIT, EXIT_TEXTS } from '../../../src/operator/cli/exit-codes.ts';
 import { LONG_HELP } from '../../../src/operator/cli/help.ts';
 import { problemTable } from '../../../src/operator/cli/problems.ts';
 import { createProgram } from '../../../src/operator/cli/program.ts';
@@ -60,7 +60,7 @@ describe('exit statuses', () => {
   it('stand in the help, each of them', async () => {
     const { stdout } = await holdfast(['problems', '--help']);
     for (const status of Object.values(EXIT)) {
-      expect(stdout).toContain(`  ${String(status).padEnd(4)}${EXIT_WORDS[status]}`);
+      expect(stdout).toContain(`  ${String(status).padEnd(4)}${EXIT_TEXTS[status]}`);
     }
   });
 });
@@ -69,7 +69,7 @@ describe('the help', () => {
   it('goes deeper only for commands that there are', () => {
     const words = program.commands.flatMap((command) => [
       command.name(),
-      ...command.commands.map((one) => `${command.name()} ${one.name()}`),
+      ...command.commands.map((eachCommand) => `${command.name()} ${eachCommand.name()}`),
     ]);
     expect(Object.keys(LONG_HELP).filter((key) => !words.includes(key))).toEqual([]);
     for (const text of Object.values(LONG_HELP)) {
@@ -102,13 +102,13 @@ it("the README's commands are accepted as they are written", () => {
 
 describe('completion', () => {
   /** What bash offers for these words, the last of which is being typed. */
-  function offered(words: readonly string[]): readonly string[] {
+  function offered(argv: readonly string[]): readonly string[] {
     const script = join(directory, 'completion.bash');
     writeFileSync(script, completionScript(program, 'bash'));
     // Stands for the daemon: the script asks a `holdfast` for names.
     const stub = 'holdfast() { [ "$2" = nodes ] && echo node1 node2 || echo ledger; }';
-    const line = ['holdfast', ...words].map((word) => `'${word}'`).join(' ');
-    const run = `${stub}; source ${script}; COMP_WORDS=(${line}); COMP_CWORD=${words.length}; _holdfast
+    const line = ['holdfast', ...argv].map((word) => `'${word}'`).join(' ');
+    const run = `${stub}; source ${script}; COMP_WORDS=(${line}); COMP_CWORD=${argv.length}; _holdfast
       printf '%s\\n' "\${COMPREPLY[@]}"`;
     return execFileSync('bash', ['-c', run], { encoding: 'utf8' }).trim().split('\n');
   }
@@ -169,10 +169,20 @@ describe('completion', () => {
 });
 
 describe('init', async () => {
-  const [one, other] = await freeEndpoints(2);
+  const [first, other] = await freeEndpoints(2);
   const words = (...more: string[]): string[] => [
-    ...['init', '--cluster', 'shop', '--node', 'node1', '--data-directory', join(directory, 'd')],
-    ...['--address', `lan-a=${one}`, '--address', `lan-b=${other}`, ...more],
+    'init',
+    '--cluster',
+    'shop',
+    '--node',
+    'node1',
+    '--data-directory',
+    join(directory, 'd'),
+    '--address',
+    `lan-a=${first}`,
+    '--address',
+    `lan-b=${other}`,
+    ...more,
   ];
 
   it('makes a key and a configuration that is good, and says what comes next', async () => {

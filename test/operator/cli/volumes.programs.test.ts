@@ -53,7 +53,7 @@ async function settled(members: number, owner: string): Promise<void> {
   );
 }
 
-/** Returns the output with single spaces. The virtual clock stands still meanwhile. */
+/** Returns the output with single spaces. The virtual clock stalls meanwhile. */
 async function ask(...argv: string[]): Promise<string> {
   let text = '';
   const write = vi.spyOn(process.stdout, 'write').mockImplementation((chunk) => {

@@ -43,9 +43,9 @@ const fileOf = (name: string, more = '') => ({
 
 beforeAll(async () => {
   the = await aDashboard();
-  const groups = QUORATE.groups.flatMap((one) => [
-    { ...one, served: false },
-    { ...one, group: 'web' },
+  const groups = QUORATE.groups.flatMap((group) => [
+    { ...group, served: false },
+    { ...group, group: 'web' },
   ]);
   the.daemon.clusterStatus = {
     ...QUORATE,
@@ -190,7 +190,7 @@ describe('an account', () => {
     ['define', 'web', '/v1/groups/web/definition', undefined],
     ['define', 'web', '/v1/groups/web/definition', fileOf('web')],
   ] as const)('needs %s for %s at %s', async (role, group, path, body) => {
-    const lower = ROLES.slice(0, ROLES.indexOf(role)).map((one) => [one, ['*']]);
+    const lower = ROLES.slice(0, ROLES.indexOf(role)).map((eachRole) => [eachRole, ['*']]);
     the.grant({ ...Object.fromEntries(lower), define: ['other'] });
     expect(await statusOf(session, path, body)).toBe(403);
     expect(the.daemon.asked).toEqual([]);

@@ -12,7 +12,11 @@ import { HISTORY } from '../server/fake-history.ts';
 const ledger = QUORATE.groups[0] as GroupStatus;
 
 describe('the heading', () => {
-  const members = QUORATE.members.map((one) => ({ ...one, state: 'alive' as const, links: [] }));
+  const members = QUORATE.members.map((member) => ({
+    ...member,
+    state: 'alive' as const,
+    links: [],
+  }));
   const parked = { ...ledger, group: 'old', served: false, mode: 'standby' } as const;
 
   it.each<[string, Partial<ClusterStatus>]>([
@@ -32,7 +36,7 @@ describe('the heading', () => {
 });
 
 describe('the time in the line of a group', () => {
-  const history = HISTORY.map((one) => ({ ...one, atMs: one.index * 1_000 }));
+  const history = HISTORY.map((entry) => ({ ...entry, atMs: entry.index * 1_000 }));
 
   it('is when its epoch began to serve', () => {
     expect(sinceText(ledger, history)).toBe(`since ${localTime(1_041_000)}`);
@@ -51,7 +55,7 @@ describe('the time in the line of a group', () => {
 });
 
 describe('a move', () => {
-  const members = QUORATE.members.map((one) => ({ ...one, mode: 'maintenance' as const }));
+  const members = QUORATE.members.map((member) => ({ ...member, mode: 'maintenance' as const }));
   const candidates = [{ node: 'node3', code: 'NODE_STANDBY', why: 'in standby' }];
 
   it('is offered only to the nodes that the planner accepts', () => {

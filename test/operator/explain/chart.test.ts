@@ -16,8 +16,8 @@ describe('the chart', () => {
 
   it('places a wait where no phase ran, unless it is very short', () => {
     const waits = (earlierMs: number) => {
-      const timings = TIMELINE.timings.map((one) =>
-        one.phase === 'fence' ? { ...one, startedMs: one.startedMs - earlierMs } : one,
+      const timings = TIMELINE.timings.map((timing) =>
+        timing.phase === 'fence' ? { ...timing, startedMs: timing.startedMs - earlierMs } : timing,
       );
       return waitsOf(timelineChart({ ...TIMELINE, timings }));
     };

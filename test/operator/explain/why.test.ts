@@ -18,7 +18,7 @@ const evidence = (change: Partial<NonNullable<HistoryEntry['evidence']>>) =>
 
 const withGroup = (change: Partial<GroupStatus>) => ({
   ...QUORATE,
-  groups: QUORATE.groups.map((one) => ({ ...one, ...change })),
+  groups: QUORATE.groups.map((group) => ({ ...group, ...change })),
 });
 const FAILURE = { epoch: 5, node: 'node3', code: 'APPLICATION_EXITED', detail: 'exit 1' };
 
@@ -63,7 +63,7 @@ describe('why a group', () => {
 
   it('without a disk does not call the old owner harmless', () => {
     const resources = [{ resource: 'ip', type: 'floating-ip', state: 'started', code: null }];
-    const status = { ...QUORATE, groups: QUORATE.groups.map((one) => ({ ...one, resources })) };
+    const status = { ...QUORATE, groups: QUORATE.groups.map((group) => ({ ...group, resources })) };
     expect(
       told(whyGroup(status, [line(900, { epoch: 5, node: 'node1' }), ...HISTORY], 'ledger')),
     ).toContain(
@@ -78,7 +78,9 @@ describe('why a group', () => {
       { ...on, phase: 'mount', startedMs: 120, durationMs: 80 },
       { ...on, phase: 'address', startedMs: 4_500, durationMs: 10 },
     ] as const;
-    const history = HISTORY.map((one) => (one.event === 'serving' ? { ...one, timings } : one));
+    const history = HISTORY.map((eachEntry) =>
+      eachEntry.event === 'serving' ? { ...eachEntry, timings } : eachEntry,
+    );
     const words = told(whyGroup(QUORATE, history, 'ledger')).join(' ');
     expect(words).toMatch(
       /address 10 ms\. The other 4\.3 s were spent waiting until the old owner/,
@@ -198,7 +200,7 @@ describe('why a group', () => {
   it('stands still, since operators said so', () => {
     const status = {
       ...QUORATE,
-      groups: QUORATE.groups.map((one) => ({ ...one, mode: 'maintenance' as const })),
+      groups: QUORATE.groups.map((group) => ({ ...group, mode: 'maintenance' as const })),
     };
     const history = [...HISTORY, line(1050, { event: 'mode', detail: 'maintenance, by bob' })];
     expect(told(whyGroup(status, history, 'ledger'))).toContain(

@@ -14,7 +14,7 @@ const lines = async (metrics: Metrics, change: Partial<ClusterStatus> = {}): Pro
     .split('\n')
     .filter((line) => line.startsWith('holdfast_'));
 const ledger = (change: Partial<GroupStatus>) => ({
-  groups: QUORATE.groups.map((one) => ({ ...one, ...change })),
+  groups: QUORATE.groups.map((group) => ({ ...group, ...change })),
 });
 const leased = (leaseRemainingMs: number | null) =>
   ledger({ local: { state: 'serving', epoch: 3, resources: [], leaseRemainingMs } });
@@ -24,7 +24,7 @@ const entry = (change: Partial<HistoryEntry>) =>
     after: founded,
     history: founded.history
       .slice(-1)
-      .map((one) => ({ ...one, group: 'ledger', atMs: Infinity, ...change })),
+      .map((eachEntry) => ({ ...eachEntry, group: 'ledger', atMs: Infinity, ...change })),
   });
 
 describe('createMetrics', () => {

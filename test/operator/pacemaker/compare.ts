@@ -42,7 +42,7 @@ export function compare(imported: Imported, output: string): readonly Comparison
   const online = imported.nodes.filter((node) => after.online.includes(node));
   const owners = new Map<string, string>();
   for (const { id, groups } of services) {
-    const node = before.running.get(id)?.find((one) => online.includes(one));
+    const node = before.running.get(id)?.find((host) => online.includes(host));
     if (node !== undefined && groups.length === 1) owners.set(groups.join(), node);
   }
   const planned = plannedOwners(imported, online, owners);
@@ -57,7 +57,7 @@ function readStatus(text: string): Status {
   const online: string[] = [];
   const running = new Map<string, string[]>();
   let clone = '';
-  for (const line of text.split('\n').map((one) => one.replace(/^[\s*]+/, ''))) {
+  for (const line of text.split('\n').map((rawLine) => rawLine.replace(/^[\s*]+/, ''))) {
     const nodes = /\[ (.*) \]/.exec(line)?.[1]?.split(' ') ?? [];
     clone = /^Clone Set: (\S+)/.exec(line)?.[1] ?? clone;
     if (line.startsWith('Online:')) online.push(...nodes);

@@ -95,7 +95,7 @@ describe('other users', () => {
     const move = { method: 'POST', path: '/v1/groups/ledger/move' } as const;
     const as = async (gid: number, ...requests: readonly Request[]): Promise<readonly number[]> => {
       const told = await askAs({ uid: gid + 10_000, gid }, socketPath, requests);
-      return told.map((one) => one.status);
+      return told.map((answer) => answer.status);
     };
     expect(await as(READERS, status, move)).toEqual([200, 403]);
     expect(await as(7_777, status, metrics)).toEqual([403, 403]);

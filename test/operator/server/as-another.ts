@@ -33,7 +33,7 @@ export async function askAs(
   socketPath: string,
   requests: readonly Request[],
 ): Promise<readonly Told[]> {
-  const asked = JSON.stringify(requests.map((one) => ({ socketPath, ...one })));
+  const asked = JSON.stringify(requests.map((request) => ({ socketPath, ...request })));
   const stdio = ['ignore', 'pipe', 'inherit'] as const;
   const child = spawn(process.execPath, ['-e', SCRIPT, asked], {
     uid,

@@ -24,7 +24,7 @@ import { NAMES } from '../../mesh/support/cluster.ts';
 import { freePorts } from '../../mesh/support/free-ports.ts';
 import { Libp2pCluster } from '../../mesh/support/libp2p-cluster.ts';
 import { scratch } from '../../tools/scratch.ts';
-import { StoryCluster } from '../../tools/simulation/story-cluster.ts';
+import { ScenarioCluster } from '../../tools/simulation/scenario-cluster.ts';
 import { until } from '../../tools/until.ts';
 import { aDashboard } from '../dashboard/a-dashboard.ts';
 import { FakeDaemon } from './fake-daemon.ts';
@@ -165,7 +165,7 @@ describe('the operator socket', { timeout: LIMIT_MS }, () => {
   });
 
   it('builds one status in each turn, also if a majority confirms many reads at once', async () => {
-    const cluster = new StoryCluster({ nodes: 1 });
+    const cluster = new ScenarioCluster({ nodes: 1 });
     onTestFinished(() => cluster.end());
     cluster.start();
     await cluster.clock.until(() => cluster.serving() !== null, 10_000);

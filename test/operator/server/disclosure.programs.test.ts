@@ -17,7 +17,7 @@ import { OperatorView } from '../../../src/operator/view/operator-view.ts';
 import { type ClusterSnapshot, whatIf } from '../../../src/operator/what-if/what-if.ts';
 import { groupNamed, volumeNamed } from '../../daemon/a-group.ts';
 import { scratch } from '../../tools/scratch.ts';
-import { StoryCluster } from '../../tools/simulation/story-cluster.ts';
+import { ScenarioCluster } from '../../tools/simulation/scenario-cluster.ts';
 import { askAs, type Request } from './as-another.ts';
 
 const SECRET = 'hunter2';
@@ -48,7 +48,7 @@ const secretDisk = {
 };
 
 /** What measures latencies finds nothing, and stays on this machine. */
-class LocalCluster extends StoryCluster {
+class LocalCluster extends ScenarioCluster {
   override configOf(node: string): NodeConfig {
     const config = super.configOf(node);
     const members = config.members.map((member) => {
@@ -61,7 +61,7 @@ class LocalCluster extends StoryCluster {
 
 let directory = '';
 let socketPath = '';
-let cluster: StoryCluster;
+let cluster: ScenarioCluster;
 let server: OperatorServer;
 
 beforeEach(async () => {
@@ -93,7 +93,7 @@ afterEach(async () => {
 });
 
 const GETS: readonly Request[] = [
-  // No other node can answer for its disks while the virtual clock stands still.
+  // No other node can answer for its disks while the virtual clock stalls.
   ...ROUTES.filter(({ method, path }) => method === 'GET' && path !== '/v1/disks').map(
     ({ path }) => ({
       method: 'GET' as const,

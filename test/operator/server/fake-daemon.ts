@@ -132,7 +132,7 @@ export const INQUORATE = withVerdict({
     {
       ...group,
       served: false,
-      resources: group.resources.map((one) => ({ ...one, state: 'unknown' })),
+      resources: group.resources.map((resource) => ({ ...resource, state: 'unknown' })),
       why: 'node2 owns it and is not heard; without a majority no other node may take it',
       preflight: [{ node: 'node3', eligible: false, code: 'IDENTITY_MISMATCH' }],
       candidates: [{ node: 'node3', code: 'IDENTITY_MISMATCH', why: 'IDENTITY_MISMATCH' }],
@@ -194,7 +194,10 @@ export class FakeDaemon implements Daemon {
     this.asked.push(['move', request, by]);
     if (this.refusal !== null) throw this.refusal;
     if (this.servesAfterMove) {
-      const groups = this.clusterStatus.groups.map((one) => ({ ...one, epoch: one.epoch + 1 }));
+      const groups = this.clusterStatus.groups.map((eachGroup) => ({
+        ...eachGroup,
+        epoch: eachGroup.epoch + 1,
+      }));
       this.clusterStatus = { ...this.clusterStatus, groups };
     }
     return await this.#answer({ group: request.group, from: 'node2', to: request.to });

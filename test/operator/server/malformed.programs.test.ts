@@ -37,7 +37,7 @@ afterAll(() => server.stop());
 
 const random = seededRandom(SEED);
 const below = (bound: number): number => random.below(bound);
-const one = <T>(items: readonly T[]): T => assertDefined(items[below(items.length)], 'an item');
+const pick = <T>(items: readonly T[]): T => assertDefined(items[below(items.length)], 'an item');
 
 const BODIES: readonly (() => string)[] = [
   () => '{"to":',
@@ -83,15 +83,15 @@ function malformed(): string {
   const head = `host: x\r\nx-holdfast-operator: %${below(99)}zz\r\n`;
   switch (below(4)) {
     case 0:
-      return `GET ${one(STRANGE)()} HTTP/1.1\r\n${head}\r\n`;
+      return `GET ${pick(STRANGE)()} HTTP/1.1\r\n${head}\r\n`;
     case 1:
-      return `${one(METHODS)} ${one(PATHS)()} HTTP/1.1\r\n${head}\r\n`;
+      return `${pick(METHODS)} ${pick(PATHS)()} HTTP/1.1\r\n${head}\r\n`;
     default: {
-      const body = one(BODIES)();
-      const type = one(['application/json', 'application/json', 'text/plain', 'x/y']);
+      const body = pick(BODIES)();
+      const type = pick(['application/json', 'application/json', 'text/plain', 'x/y']);
       const length = Buffer.byteLength(body);
       const more = `content-type: ${type}\r\ncontent-length: ${length}\r\n`;
-      return `POST ${one(PATHS)()} HTTP/1.1\r\n${head}${more}\r\n${body}`;
+      return `POST ${pick(PATHS)()} HTTP/1.1\r\n${head}${more}\r\n${body}`;
     }
   }
 }
@@ -153,7 +153,7 @@ class Connection {
 /** A problem document with all its parts, under a status that says whose fault it is. */
 function isRefusal(status: number, body: string): boolean {
   const problem = JSON.parse(body) as Readonly<Record<string, unknown>>;
-  const words = [problem['cause'], problem['remedy']].every((one) => typeof one === 'string');
+  const words = [problem['cause'], problem['remedy']].every((text) => typeof text === 'string');
   const code = /^(?!FST_)[A-Z_]+$/.test(String(problem['code']));
   return [400, 404, 405, 413, 415].includes(status) && code && words;
 }

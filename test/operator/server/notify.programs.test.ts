@@ -31,7 +31,7 @@ class HandClock {
     });
   }
 
-  /** `dangers.test.ts` covers the looks at the status. */
+  /** `alerts.test.ts` covers the looks at the status. */
   alarm(): () => void {
     return () => undefined;
   }

@@ -208,13 +208,13 @@ describe('the leader', () => {
   test('takes expired invitations away, used or not, and leaves the others', () => {
     state = applyAll(state, { ...INVITE, peerId: 'later', expiresAtMs: NOW + 5_000 });
     expect(expiredInvitations(state, NOW + 999)).toEqual([]);
-    const [one, ...more] = expiredInvitations(state, NOW + 1_000);
-    expect({ one, more }).toMatchObject({
+    const [invitation, ...more] = expiredInvitations(state, NOW + 1_000);
+    expect({ one: invitation, more }).toMatchObject({
       one: { key: 'revoke:key', command: { kind: 'revoke-invitation', peerId: 'key' } },
       more: [],
     });
     expect(guestsOf(state).invited).toEqual(['key', 'later']);
-    if (one !== undefined) commit(one.command);
+    if (invitation !== undefined) commit(invitation.command);
     expect(guestsOf(state).invited).toEqual(['later']);
   });
 });

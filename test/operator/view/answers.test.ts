@@ -9,19 +9,19 @@ import { clusterStatus } from '../../../src/operator/view/status.ts';
 import { whatIf } from '../../../src/operator/what-if/what-if.ts';
 import { noProgram } from '../../../src/resources/outcome.ts';
 import { snapshotOf } from '../../tools/simulation/checkers/answers.ts';
-import { expectPromisesKept } from '../../tools/simulation/expect-promises.ts';
+import { expectGuaranteesKept } from '../../tools/simulation/expect-promises.ts';
 import { setMode } from '../../tools/simulation/faults/operators.ts';
+import { ScenarioCluster } from '../../tools/simulation/scenario-cluster.ts';
 import { scenarioScript } from '../../tools/simulation/scenarios.ts';
-import { StoryCluster } from '../../tools/simulation/story-cluster.ts';
 
-let cluster: StoryCluster;
+let cluster: ScenarioCluster;
 
 const status = (node = 'node3') => clusterStatus(cluster.machine(node).runtime, '1');
 const why = () => whyGroup(status(), cluster.history, 'g');
 const history = () => cluster.history.map(entryText).join('\n');
 
 async function start(failStart: string | null = null): Promise<void> {
-  cluster = new StoryCluster({ nodes: 3, trusting: true });
+  cluster = new ScenarioCluster({ nodes: 3, trusting: true });
   onTestFinished(() => cluster.end());
   for (const machine of cluster.machines) machine.illness.failStart = failStart;
   cluster.start();
@@ -70,7 +70,7 @@ it('neither why nor plan promises a node to a group that fails everywhere', asyn
 });
 
 it('the answers stay true in a standby, a slow restart and an isolation', async () => {
-  await expectPromisesKept(scenarioScript('tempting answers', 1));
+  await expectGuaranteesKept(scenarioScript('tempting answers', 1));
 });
 
 it('status calls a second attempt at the first start a retry', async () => {

@@ -8,11 +8,11 @@ import {
 import { encodeHeartbeat, MAX_HEARTBEAT_BYTES } from '../../../src/mesh/wire/codec.ts';
 import { clusterStatus } from '../../../src/operator/view/status.ts';
 import { groupNamed } from '../../daemon/a-group.ts';
-import { StoryCluster } from '../../tools/simulation/story-cluster.ts';
+import { ScenarioCluster } from '../../tools/simulation/scenario-cluster.ts';
 
 /** How often one status reads each list that has a line for every group. */
 async function readsFor(groups: readonly string[]): Promise<readonly number[]> {
-  const cluster = new StoryCluster({
+  const cluster = new ScenarioCluster({
     nodes: 3,
     groups: groups.map((name) => groupNamed(name, ['node1'])),
   });
@@ -42,10 +42,10 @@ it('a status reads each list equally often, however many groups there are', asyn
 
 it('a status has the floating address, without its prefix length', async () => {
   const group = groupNamed('g', ['node1']);
-  const resources = group.resources.map((one) =>
-    one.name === 'ip' ? { ...one, parameters: { address: '10.0.0.9/24' } } : one,
+  const resources = group.resources.map((resource) =>
+    resource.name === 'ip' ? { ...resource, parameters: { address: '10.0.0.9/24' } } : resource,
   );
-  const cluster = new StoryCluster({ nodes: 3, groups: [{ ...group, resources }] });
+  const cluster = new ScenarioCluster({ nodes: 3, groups: [{ ...group, resources }] });
   onTestFinished(() => cluster.end());
   cluster.start();
   const known = () => clusterStatus(cluster.machine('node1').runtime, '1').groups[0];
@@ -54,7 +54,7 @@ it('a status has the floating address, without its prefix length', async () => {
 });
 
 it('a node that does not own the group follows its resources and the dangers', async () => {
-  const cluster = new StoryCluster({ nodes: 3, groups: [groupNamed('g', ['node1', 'node2'])] });
+  const cluster = new ScenarioCluster({ nodes: 3, groups: [groupNamed('g', ['node1', 'node2'])] });
   onTestFinished(() => cluster.end());
   cluster.start();
   const status = () => clusterStatus(cluster.machine('node3').runtime, '1');
@@ -96,7 +96,13 @@ it.each([64, 4_096].flatMap((count) => [{ count }, { count, detail: 'x'.repeat(L
     const estimate = recoveryOf(resources, new Map([['app', 2 ** 31]]));
     const report = { ...packResources(resources), ...estimate };
     const frame = encodeHeartbeat({
-      ...{ from: group, incarnation: 1, sequence: 1, sentMs: 0, hears: [], lateMs: 0, level: 1 },
+      from: group,
+      incarnation: 1,
+      sequence: 1,
+      sentMs: 0,
+      hears: [],
+      lateMs: 0,
+      level: 1,
       preflight: Array(100).fill({
         group,
         eligible: false,

@@ -232,11 +232,11 @@ describe('what an operator is told beforehand', () => {
   });
 
   test('nobody is left, or nobody is meant', () => {
-    const one = members('voter', 'learner', 'learner');
-    expect(canSetRole(one, alive('n1'), 'n1', 'learner')).toMatchObject({
+    const single = members('voter', 'learner', 'learner');
+    expect(canSetRole(single, alive('n1'), 'n1', 'learner')).toMatchObject({
       error: { code: 'LAST_VOTER' },
     });
-    expect(canSetRole(one, alive('n1'), 'n9', 'voter')).toMatchObject({
+    expect(canSetRole(single, alive('n1'), 'n9', 'voter')).toMatchObject({
       error: { code: 'UNKNOWN_NODE' },
     });
   });

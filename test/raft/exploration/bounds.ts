@@ -74,7 +74,7 @@ export type Scope = {
   /** Whether a is elected, and everything delivered and written, before the exploration begins. */
   readonly led: boolean;
   /**
-   * A message that was sent stays deliverable for ever, any number of times; otherwise it is
+   * A message that was sent stays deliverable forever, any number of times; otherwise it is
    * delivered once, or twice as `duplicate` allows.
    */
   readonly forEver: boolean;

@@ -187,7 +187,7 @@ export class Catalogue {
   actionOf(action: number): Action {
     if (action >= FIRST_PAIR) {
       const pair = this.#pairs[action - FIRST_PAIR] ?? [];
-      return { kind: 'deliver', messages: pair.map((one) => this.message(one)) };
+      return { kind: 'deliver', messages: pair.map((id) => this.message(id)) };
     }
     if (action >= FIRST_MESSAGE) return { kind: 'deliver', messages: [this.message(action)] };
     const kind = KINDS[Math.floor(action / PER_KIND)] as Kind;
@@ -238,8 +238,8 @@ export class Catalogue {
     const identity = term === hardState.term && votedFor === hardState.votedFor;
     if (log && identity) return [];
     const what = log ? 'vote or term' : 'entries';
-    const story = `${node.id} takes ${what} for durable that are not on its disk`;
-    return [{ invariant: 'DurableIsOnDisk', story }];
+    const scenario = `${node.id} takes ${what} for durable that are not on its disk`;
+    return [{ invariant: 'DurableIsOnDisk', story: scenario }];
   }
 
   numberOfMessage(message: RaftMessage): number {

@@ -71,19 +71,19 @@ export class Chains {
   }
 
   /** The index at which two logs break Log Matching, or 0. */
-  clash(one: number, other: number): number {
-    if (one === other) return 0;
-    const key = one * 0x400_0000 + other;
+  clash(first: number, other: number): number {
+    if (first === other) return 0;
+    const key = first * 0x400_0000 + other;
     const known = this.#clashes.get(key);
     if (known !== undefined) return known;
-    const found = this.#clash(one, other);
+    const found = this.#clash(first, other);
     this.#clashes.set(key, found);
     return found;
   }
 
-  #clash(one: number, other: number): number {
-    let a = this.upTo(one, this.indexOf(other));
-    let b = this.upTo(other, this.indexOf(one));
+  #clash(first: number, other: number): number {
+    let a = this.upTo(first, this.indexOf(other));
+    let b = this.upTo(other, this.indexOf(first));
     while (a !== b) {
       if (this.termOf(a) === this.termOf(b)) return this.indexOf(a);
       a = this.#place(a).previous;

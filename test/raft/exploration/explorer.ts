@@ -144,15 +144,15 @@ export class Explorer {
   #broken(world: Int32Array): readonly Violation[] {
     const violations: Violation[] = [];
     const { chains } = this.#setting;
-    for (let one = 0; one < PAST; one += 1) {
-      const a = this.catalogue.sketch(world[one] as number);
+    for (let i = 0; i < PAST; i += 1) {
+      const a = this.catalogue.sketch(world[i] as number);
       const own = chains.clash(a.memory, a.disk);
       if (own > 0) violations.push(clash(a.memory, a.disk, own, chains));
-      for (let other = one + 1; other < PAST; other += 1) {
+      for (let other = i + 1; other < PAST; other += 1) {
         const b = this.catalogue.sketch(world[other] as number);
         if (a.leads > 0 && a.leads === b.leads) {
-          const story = `two nodes lead term ${a.leads} at once`;
-          violations.push({ invariant: 'ElectionSafety', story });
+          const scenario = `two nodes lead term ${a.leads} at once`;
+          violations.push({ invariant: 'ElectionSafety', story: scenario });
         }
         for (const [x, y] of [
           [a.memory, b.memory],
@@ -184,8 +184,8 @@ export class Explorer {
   }
 }
 
-function clash(one: number, other: number, index: number, chains: Chains): Violation {
-  const [a, b] = [chains.describe(one), chains.describe(other)];
+function clash(first: number, other: number, index: number, chains: Chains): Violation {
+  const [a, b] = [chains.describe(first), chains.describe(other)];
   return { invariant: 'LogMatching', story: `${a} and ${b} differ at or before index ${index}` };
 }
 

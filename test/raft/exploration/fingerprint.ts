@@ -57,7 +57,7 @@ function moment(key: string, value: number, now: number): string {
 }
 
 function composite(value: object, key: string, now: number): string {
-  if (Array.isArray(value)) return `[${value.map((one) => encode(one, key, now)).join()}]`;
+  if (Array.isArray(value)) return `[${value.map((child) => encode(child, key, now)).join()}]`;
   if (value instanceof Uint8Array) return `<${value.join('.')}>`;
   if (value instanceof Map) return map(value, key, now);
   if (Object.getPrototypeOf(value) !== Object.prototype) {
@@ -74,6 +74,6 @@ function composite(value: object, key: string, now: number): string {
 /** `roundsBegan` holds moments; other maps hold what can be encoded by itself. */
 function map(value: ReadonlyMap<unknown, unknown>, key: string, now: number): string {
   const as = key === 'roundsBegan' ? 'contactMs' : key;
-  const parts = Array.from(value, ([name, one]) => `${name}=${encode(one, as, now)}`);
+  const parts = Array.from(value, ([name, child]) => `${name}=${encode(child, as, now)}`);
   return `(${parts.sort().join()})`;
 }

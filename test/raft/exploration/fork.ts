@@ -17,11 +17,11 @@ export function forkOf(core: RaftCore, edit?: (state: State) => void): RaftCore 
 function copy(value: unknown): unknown {
   if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return value;
   if (Array.isArray(value)) return value.map(copy);
-  if (value instanceof Map) return new Map(Array.from(value, ([key, one]) => [key, copy(one)]));
+  if (value instanceof Map) return new Map(Array.from(value, ([key, child]) => [key, copy(child)]));
   const twin = Object.create(Object.getPrototypeOf(value));
-  for (const [key, one] of Object.entries(value)) {
-    if (key === 'entries') twin[key] = [...one];
-    else twin[key] = SHARED.has(key) ? one : copy(one);
+  for (const [key, child] of Object.entries(value)) {
+    if (key === 'entries') twin[key] = [...child];
+    else twin[key] = SHARED.has(key) ? child : copy(child);
   }
   return twin;
 }

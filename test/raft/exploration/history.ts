@@ -78,7 +78,7 @@ export class Histories {
 
   /**
    * A small number for all that a judgement depends on, beside the past. (A step that commits depends
-   * on the whole of the disks, and is judged anew each time.)
+   * on the whole of the disks, and is judged again each time.)
    */
   #keyOf(slot: number, notes: number, { terms: [a = 0, b = 0, c = 0] }: Disks): number {
     if (a > 15 || b > 15 || c > 15) return -1;
@@ -128,8 +128,8 @@ export class Histories {
     const promised = this.#chains.upTo(past.committed, index);
     if (!this.#chains.isPrefix(promised, chain)) {
       const [has, lacks] = [this.#chains.describe(chain), this.#chains.describe(promised)];
-      const story = `${node} leads term ${term} with ${has}, but ${lacks} was committed before`;
-      return broken('LeaderCompleteness', story);
+      const scenario = `${node} leads term ${term} with ${has}, but ${lacks} was committed before`;
+      return broken('LeaderCompleteness', scenario);
     }
     return { past: { ...past, leaders: new Map([...past.leaders, [term, node]]) } };
   }
@@ -140,16 +140,16 @@ export class Histories {
       return disk !== undefined && this.#chains.isPrefix(chain, disk);
     });
     if (result === 'won') return {};
-    const story = `${node} commits ${this.#chains.describe(chain)}, which no quorum has on its disks`;
-    return broken('CommittedOnQuorum', story);
+    const scenario = `${node} commits ${this.#chains.describe(chain)}, which no quorum has on its disks`;
+    return broken('CommittedOnQuorum', scenario);
   }
 
   #applied(past: Past, node: NodeId, { chain, inTerm }: Of<'applied'>): Judgement {
     if (this.#chains.isPrefix(chain, past.committed)) return {};
     if (!this.#chains.isPrefix(past.committed, chain)) {
       const [mine, theirs] = [this.#chains.describe(chain), this.#chains.describe(past.committed)];
-      const story = `${node} applies ${mine}, but ${theirs} was applied elsewhere`;
-      return broken('StateMachineSafety', story);
+      const scenario = `${node} applies ${mine}, but ${theirs} was applied elsewhere`;
+      return broken('StateMachineSafety', scenario);
     }
     const fresh = this.#chains.indexOf(chain) - past.inTerms.length;
     const inTerms = [...past.inTerms, ...Array.from({ length: fresh }, () => inTerm)];
@@ -186,15 +186,15 @@ export class Histories {
 type Of<K extends Note['kind']> = Extract<Note, { kind: K }>;
 type Judgement = { readonly past?: Past; readonly violation?: Violation };
 
-function broken(invariant: string, story: string): Judgement {
-  return { violation: { invariant, story } };
+function broken(invariant: string, scenario: string): Judgement {
+  return { violation: { invariant, story: scenario } };
 }
 
 function voted(past: Past, node: NodeId, { term, candidate }: Of<'voted'>): Judgement {
   const earlier = past.votes.get(`${node}/${term}`) ?? candidate;
   if (earlier !== candidate) {
-    const story = `${node} voted in term ${term} for ${earlier} and for ${candidate}`;
-    return broken('OneVotePerTerm', story);
+    const scenario = `${node} voted in term ${term} for ${earlier} and for ${candidate}`;
+    return broken('OneVotePerTerm', scenario);
   }
   return { past: { ...past, votes: new Map([...past.votes, [`${node}/${term}`, candidate]]) } };
 }
@@ -205,8 +205,8 @@ function confirmed(past: Past, node: NodeId, { read, index }: Of<'confirmed'>): 
     return broken('ReadOnce', `${node} answers read ${read} twice, or unasked`);
   }
   if (index < floor) {
-    const story = `${node} reads at ${index}, but ${floor} was committed when it was asked`;
-    return broken('ReadIsCurrent', story);
+    const scenario = `${node} reads at ${index}, but ${floor} was committed when it was asked`;
+    return broken('ReadIsCurrent', scenario);
   }
   return { past: { ...past, floors: past.floors.with(read, null) } };
 }

@@ -74,7 +74,11 @@ export class Replay {
     same(before, key(node), 'the original after its fork took a step');
     same(key(this.#catalogue.node(known.node)), key(done.node), 'the node after the step');
     const sent = known.sent.map((message) => this.#catalogue.text(message));
-    same(sent.join('\n'), done.sent.map((one) => fingerprint(one, 0)).join('\n'), 'what was sent');
+    same(
+      sent.join('\n'),
+      done.sent.map((message) => fingerprint(message, 0)).join('\n'),
+      'what was sent',
+    );
     const notes = JSON.stringify(this.#catalogue.notes(known.notes));
     same(notes, JSON.stringify(done.notes), 'what was noted');
     this.#nodes[slot] = done.node;

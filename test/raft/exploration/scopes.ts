@@ -37,7 +37,9 @@ function disk(
   votedFor: string | null = null,
   saved = 0,
 ): Disk {
-  const entries = terms.map((one, i): Entry => ({ kind: 'no-op', index: i + 1, term: one }));
+  const entries = terms.map(
+    (eachTerm, i): Entry => ({ kind: 'no-op', index: i + 1, term: eachTerm }),
+  );
   return { hardState: { term, votedFor, commitIndex: saved }, entries, saved };
 }
 
@@ -165,7 +167,7 @@ export const SCOPES: readonly Scope[] = [
 ];
 
 export function scopeOf(name: string): Scope {
-  const scope = [...SCOPES, ...WIDE].find((one) => one.name === name);
+  const scope = [...SCOPES, ...WIDE].find((candidate) => candidate.name === name);
   if (scope === undefined) throw new Error(`no scope is called ${name}`);
   return scope;
 }
@@ -195,7 +197,7 @@ export const WIDE: readonly Scope[] = [
 ];
 
 function wider(name: string, about: string, more: Partial<Scope>): Scope {
-  const base = SCOPES.find((one) => one.name === name);
+  const base = SCOPES.find((scope) => scope.name === name);
   if (base === undefined) throw new Error(`no scope is called ${name}`);
   return { ...base, ...more, name: `${name}+`, about: `${base.about}; ${about}` };
 }

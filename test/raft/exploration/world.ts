@@ -236,7 +236,7 @@ export class Worlds {
     this.#violations = step.violations;
     const asked = asks ? this.#histories.asked(past) : past;
     if (step.notes < 0) return asked;
-    const sketches = [0, 1, 2].map((one) => this.#catalogue.sketch(this.#draft[one] as number));
+    const sketches = [0, 1, 2].map((index) => this.#catalogue.sketch(this.#draft[index] as number));
     const disks = {
       terms: sketches.map(({ diskTerm }) => diskTerm),
       chains: sketches.map(({ disk }) => disk),

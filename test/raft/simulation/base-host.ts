@@ -1,6 +1,6 @@
 /**
  * A Raft core with its disk, its timer and a state machine that only keeps a digest. It performs each `Ready`.
- * The simulation and the golden stories each add their own clock, and decide when a write ends.
+ * The simulation and the golden scenarios each add their own clock, and decide when a write ends.
  */
 import type { NodeId } from '../../../src/lib/ids.ts';
 import type { Random } from '../../../src/lib/random.ts';

@@ -26,7 +26,7 @@ import { Network } from './network.ts';
 import { Timeline } from './timeline.ts';
 
 export const DRIFT = 0.01;
-/** Far beyond any seed: a deadline that stays in the past would go on for ever. */
+/** Far beyond any seed: a deadline that stays in the past would go on forever. */
 const RUNAWAY_STEPS = 500_000;
 
 /** Where a scenario wants another world than the usual one of small windows and chunks. */
@@ -137,9 +137,9 @@ export class Cluster {
   }
 
   pick<T>(from: readonly T[]): T {
-    const one = from[this.random.below(from.length)];
-    if (one === undefined) throw new Error('nothing to pick from');
-    return one;
+    const nullable = from[this.random.below(from.length)];
+    if (nullable === undefined) throw new Error('nothing to pick from');
+    return nullable;
   }
 
   propose(host: Host): void {
@@ -321,8 +321,8 @@ export class Cluster {
 
   #checkHorizon(earlier: number, began: number, later: number, horizon: number): void {
     if (earlier >= later || began <= horizon + 1e-6) return;
-    const story = `leader of ${later} says ${horizon}, but a round of term ${earlier} began at ${began}`;
-    this.#report('Horizon', story);
+    const scenario = `leader of ${later} says ${horizon}, but a round of term ${earlier} began at ${began}`;
+    this.#report('Horizon', scenario);
   }
 
   /** Equal applied index, equal state (State Machine Safety as an application sees it). */
@@ -349,9 +349,9 @@ export class Cluster {
     for (const part of parts) this.#trace = (Math.imul(this.#trace, 16_777_619) ^ part) | 0;
   }
 
-  #report(invariant: string, story: string): void {
+  #report(invariant: string, scenario: string): void {
     if (this.violations.length < 5) {
-      this.violations.push(`${this.timeline.now.toFixed(1)} ms ${invariant}: ${story}`);
+      this.violations.push(`${this.timeline.now.toFixed(1)} ms ${invariant}: ${scenario}`);
     }
   }
 }

@@ -75,25 +75,25 @@ export function faults(cluster: Cluster, { changing }: { readonly changing: bool
 
 function cutSomething(cluster: Cluster): void {
   const { network, random, timeline } = cluster;
-  const one = cluster.pick(cluster.hosts).id;
+  const first = cluster.pick(cluster.hosts).id;
   const other = cluster.pick(cluster.hosts).id;
   const everyone = cluster.hosts.map((host) => host.id);
   const kind = random.below(5);
   const pairs: (readonly [NodeId, NodeId])[] =
     kind === 0
-      ? [[one, other]]
+      ? [[first, other]]
       : kind === 1
         ? [
-            [one, other],
-            [other, one],
+            [first, other],
+            [other, first],
           ]
         : kind === 2
-          ? everyone.map((peer) => [one, peer])
+          ? everyone.map((peer) => [first, peer])
           : kind === 3
-            ? everyone.map((peer) => [peer, one])
+            ? everyone.map((peer) => [peer, first])
             : everyone.flatMap((peer) => [
-                [one, peer],
-                [peer, one],
+                [first, peer],
+                [peer, first],
               ]);
   for (const [from, to] of pairs) network.cut(from, to);
   timeline.after(random.below(1200), () => {

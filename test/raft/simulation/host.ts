@@ -117,7 +117,7 @@ export class Host extends BaseHost<HostOptions> {
     this.arm();
   }
 
-  /** Hands an event to the core, or keeps it while the machine stands still. */
+  /** Hands an event to the core, or keeps it while the machine stalls. */
   step(event: RaftEvent): void {
     if (this.core === null) return;
     if (this.frozen) {

@@ -51,7 +51,7 @@ export class Network {
     this.#cuts.delete(`${from}>${to}`);
   }
 
-  mendAll(): void {
+  repairAll(): void {
     this.#cuts.clear();
   }
 

@@ -27,7 +27,7 @@ export function majorityRecovers(cluster: Cluster): number {
   const healthy = majorityOf(cluster);
   cluster.crashAfterVote = null;
   network.weather = CALM;
-  network.mendAll();
+  network.repairAll();
   for (const host of cluster.hosts) {
     host.stalledUntil = 0;
     if (healthy.includes(host)) host.start();
@@ -51,7 +51,7 @@ export function majorityRecovers(cluster: Cluster): number {
 
 export function converges(cluster: Cluster): void {
   const { network, timeline } = cluster;
-  network.mendAll();
+  network.repairAll();
   for (const host of cluster.hosts) host.start();
   const before = cluster.highestCommitted;
   const goal = (): boolean => {
@@ -103,8 +103,8 @@ function majorityOf(cluster: Cluster): readonly Host[] {
       const needed = half.length === 0 ? 0 : Math.floor(half.length / 2) + 1;
       const rest = half.filter((voter) => !chosen.has(voter));
       for (let have = half.length - rest.length; have < needed; have += 1) {
-        const [one] = rest.splice(cluster.random.below(rest.length), 1);
-        if (one !== undefined) chosen.add(one);
+        const [voter] = rest.splice(cluster.random.below(rest.length), 1);
+        if (voter !== undefined) chosen.add(voter);
       }
     }
   }

@@ -18,17 +18,17 @@ function keys(): (world: World) => string {
     return found;
   };
   return ({ servers, record, late, left, signed, past, messages }) => {
-    const parts = servers.map((one) => [
-      one.node,
-      one.wish,
-      [one.proxy, one.command, one.outcome].map(number),
+    const parts = servers.map((server) => [
+      server.node,
+      server.wish,
+      [server.proxy, server.command, server.outcome].map(number),
     ]);
     return [parts, [record, late, left].map(number), signed, past, messages].join();
   };
 }
 
-function storyOf(trail: Trail): readonly string[] {
-  return trail === null ? [] : [...storyOf(trail.before), trail.words];
+function traceOf(trail: Trail): readonly string[] {
+  return trail === null ? [] : [...traceOf(trail.before), trail.words];
 }
 
 /** `story` is the shortest history that breaks a rule, or empty. */
@@ -36,8 +36,8 @@ export function explore(scope: WitnessScope) {
   const worlds = new Worlds(scope);
   const keyOf = keys();
   const seen = new Set<string>();
-  const end = (story: readonly string[]) => ({
-    story,
+  const end = (scenario: readonly string[]) => ({
+    story: scenario,
     landmarks: [...worlds.catalogue.landmarks()],
   });
   const level: (readonly [World, Trail])[] = [[worlds.first(), null]];
@@ -48,7 +48,7 @@ export function explore(scope: WitnessScope) {
         move(world);
         const [broken] = world.violations;
         if (broken !== undefined)
-          return end([...storyOf(before), words, `${broken.invariant}: ${broken.story}`]);
+          return end([...traceOf(before), words, `${broken.invariant}: ${broken.story}`]);
         if (seen.size < seen.add(keyOf(world)).size) level.push([world, { words, before }]);
       }
     }

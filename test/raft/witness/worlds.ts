@@ -45,7 +45,7 @@ export type World = {
   violations: readonly Violation[];
 };
 
-/** Words for the story, and a change to a copy of the world. */
+/** Words for the scenario, and a change to a copy of the world. */
 export type Move = readonly [string, (world: World) => void];
 
 const SLOTS = ['a', 'b', WITNESS];
@@ -129,7 +129,9 @@ export class Worlds {
   *#movesOf(from: World, slot: number): Generator<Move> {
     const { node, wish, command, outcome } = serverOf(from, slot);
     const name = SLOTS[slot] ?? '';
-    for (const kind of this.catalogue.sketch(node).possible.flatMap((one) => KINDS[one] ?? [])) {
+    for (const kind of this.catalogue
+      .sketch(node)
+      .possible.flatMap((index) => KINDS[index] ?? [])) {
       if (kind === 'write') yield [`${name}: write`, (world) => this.#act(world, slot, kind)];
       else yield* counted(from, kind, name, (world) => this.#act(world, slot, kind));
     }
@@ -212,9 +214,10 @@ export class Worlds {
     const isForWitness = (message: number): boolean => catalogue.slotOf(message) === 2;
     const wish = step.sent.findLast(isForWitness);
     this.#set(world, slot, { node: step.node, ...(wish === undefined ? {} : { wish }) });
-    world.messages = [...world.messages, ...step.sent.filter((one) => !isForWitness(one))].sort(
-      (a, b) => a - b,
-    );
+    world.messages = [
+      ...world.messages,
+      ...step.sent.filter((message) => !isForWitness(message)),
+    ].sort((a, b) => a - b);
     world.violations = [
       ...world.violations,
       ...step.violations,
@@ -251,8 +254,8 @@ export class Worlds {
       catalogue.setting.chains.indexOf(catalogue.sketch(node).disk),
     );
     if (Math.min(...reached) >= message.prevIndex) return;
-    const story = `the witness is to sign entry ${message.prevIndex}, which that would not commit`;
-    world.violations = [...world.violations, { invariant: 'SignatureCommits', story }];
+    const scenario = `the witness is to sign entry ${message.prevIndex}, which that would not commit`;
+    world.violations = [...world.violations, { invariant: 'SignatureCommits', story: scenario }];
   }
 
   #set(world: World, slot: number, change: Partial<Server>): void {

@@ -87,7 +87,9 @@ it.each([
   const groups = { db: firstState({ group: 'db', preferred: [], resources }) };
   const events: NodeEvent[] = [];
   const ports = {
-    ...{ clock, prerequisites, post: (event: NodeEvent) => events.push(event) },
+    clock,
+    prerequisites,
+    post: (event: NodeEvent) => events.push(event),
     dataRecords: () => new MemoryDataRecords(),
     agents: new Map(resources.map(({ type }) => [type, { preflight: async () => OK }])),
     node: aNode({ replica: { state: { ...emptyState, groups } } }),

@@ -22,7 +22,7 @@ const lacksOn =
   (host: Partial<HostFacts>) =>
   async (...resources: readonly ResourceDefinition[]) =>
     (await surveyOf(host, resources)).lacks.map(
-      (one) => `${one.isCertain ? 'certain' : 'likely'}: ${one.detail}`,
+      (lack) => `${lack.isCertain ? 'certain' : 'likely'}: ${lack.detail}`,
     );
 
 describe('a missing user', () => {
@@ -62,12 +62,14 @@ describe('a missing program', () => {
   });
 
   it('may come with a group that this one runs `with`', async () => {
-    const group = (name: string, leaders: string[], ...resources: ResourceDefinition[]) => {
-      const policy = { ...DEFAULT_POLICY, with: leaders };
+    const group = (name: string, companions: string[], ...resources: ResourceDefinition[]) => {
+      const policy = { ...DEFAULT_POLICY, with: companions };
       return { group: name, resources, preferred: [], policy };
     };
     const groups = [group('web', ['ip']), group('ip', ['files']), group('files', [], DATA)];
-    const beside = resourcesBeside('web', 'n1', (name) => groups.find((one) => one.group === name));
+    const beside = resourcesBeside('web', 'n1', (name) =>
+      groups.find((candidate) => candidate.group === name),
+    );
     const host = aHost({ missingProgram: async (path) => path });
     const lacksFor = async (program: string) => {
       const needs = { ...contextOf({ resources: [app({ command: [program] })] }), beside };

@@ -46,7 +46,7 @@ export function begin(
     node: 'node1',
     incarnation: 1,
     resources,
-    classOf: (one) => CLASSES[one.type] ?? 'application',
+    classOf: (givenResource) => CLASSES[givenResource.type] ?? 'application',
     visibleFromMs,
     restarts: { count: restarts, windowMs: 1_000 },
     killTimeoutMs: 1_000,

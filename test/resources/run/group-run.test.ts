@@ -1,4 +1,4 @@
-/** A run is told what happens and answers with what to do; the tests read as the story of a failover. */
+/** A run is told what happens and answers with what to do; the tests read as the scenario of a failover. */
 import { describe, expect, it } from 'vitest';
 import type { RunEffect } from '../../../src/resources/run/run-types.ts';
 import {

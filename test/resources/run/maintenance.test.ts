@@ -69,8 +69,10 @@ class Bench {
   }
 
   watches(): readonly string[] {
-    return this.effects.flatMap((one) =>
-      one.kind === 'watch' || one.kind === 'unwatch' ? [`${one.kind} ${one.resource}`] : [],
+    return this.effects.flatMap((effect) =>
+      effect.kind === 'watch' || effect.kind === 'unwatch'
+        ? [`${effect.kind} ${effect.resource}`]
+        : [],
     );
   }
 }
@@ -151,7 +153,9 @@ describe('a stop that hangs (pain 11: a stop that times out powers the node off)
       'stopping: kill 3 of 3 of data failed, it is left behind, and the next owner fences its disk: kill took too long',
       'down: ACTION_TIMED_OUT',
     ]);
-    const proposed = bench.effects.flatMap((one) => (one.kind === 'propose' ? [one.command] : []));
+    const proposed = bench.effects.flatMap((effect) =>
+      effect.kind === 'propose' ? [effect.command] : [],
+    );
     expect(proposed).toContainEqual(expect.objectContaining({ kind: 'stopped', clean: false }));
     expect(bench.run.resources().find(({ name }) => name === 'data')?.code).toBe(
       'ACTION_TIMED_OUT',
@@ -168,9 +172,11 @@ describe('a stop that hangs (pain 11: a stop that times out powers the node off)
       'down: DISK_PATHS_LOST',
     ]);
     expect(bench.effects.some(({ kind }) => kind === 'self-fence')).toBe(false);
-    const said = bench.effects.flatMap((one) => (one.kind === 'propose' ? [one.command.kind] : []));
+    const proposed = bench.effects.flatMap((effect) =>
+      effect.kind === 'propose' ? [effect.command.kind] : [],
+    );
     // Its address is down, so the next owner need not wait for the lease.
-    expect(said.slice(-2)).toEqual(['stopped', 'takeover-failed']);
+    expect(proposed.slice(-2)).toEqual(['stopped', 'takeover-failed']);
   });
 
   test('an address that cannot be killed resets the machine, which says so first', () => {
@@ -181,8 +187,8 @@ describe('a stop that hangs (pain 11: a stop that times out powers the node off)
       'stopping: kill 3 of 3 of ip failed, the machine is reset: kill took too long',
     );
     expect(bench.effects).toContainEqual(expect.objectContaining({ kind: 'self-fence' }));
-    const proposed = bench.effects.flatMap((one) =>
-      one.kind === 'propose' ? [one.command.kind] : [],
+    const proposed = bench.effects.flatMap((effect) =>
+      effect.kind === 'propose' ? [effect.command.kind] : [],
     );
     expect(proposed).not.toContain('stopped');
   });

@@ -10,7 +10,11 @@ const OLD_LEASE_MS = 100;
 /** Returns a function that steps the run, and lists its actions and reports. Only `fails` fails. */
 function aRun(fails = '') {
   const run = new GroupRun({
-    ...{ group: 'web', epoch: 2, node: 'n2', incarnation: 1, killTimeoutMs: 1 },
+    group: 'web',
+    epoch: 2,
+    node: 'n2',
+    incarnation: 1,
+    killTimeoutMs: 1,
     resources: [
       resource('power', 'power-fence'),
       resource('disk', 'disk'),

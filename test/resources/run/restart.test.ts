@@ -17,7 +17,7 @@ import {
   states,
 } from './a-run.ts';
 
-const slow = (one: ResourceDefinition) => ({ ...one, stopTimeoutMs: 90_000 });
+const slow = (givenResource: ResourceDefinition) => ({ ...givenResource, stopTimeoutMs: 90_000 });
 const WITH_WEB = [...RESOURCES, slow(resource('web', 'application', ['ledger']))];
 /** No disk makes it harmless. */
 const POOL = [slow(resource('pool', 'ocf', []))];
@@ -25,9 +25,9 @@ const POOL = [slow(resource('pool', 'ocf', []))];
 const breaks = (run: GroupRun, name: string, code = 'APPLICATION_NOT_ANSWERING', detail = '') =>
   run.step({ kind: 'broken', resource: name, code, detail }, 0);
 const commands = (effects: readonly RunEffect[]) =>
-  effects.flatMap((one) => (one.kind === 'propose' ? one.command : []));
+  effects.flatMap((effect) => (effect.kind === 'propose' ? effect.command : []));
 const timeouts = (effects: readonly RunEffect[]) =>
-  effects.flatMap((one) => (one.kind === 'act' ? one.timeoutMs : []));
+  effects.flatMap((effect) => (effect.kind === 'act' ? effect.timeoutMs : []));
 const resets = (effects: readonly RunEffect[]) => effects.some(({ kind }) => kind === 'self-fence');
 const failsThrice = (run: GroupRun, name: string) =>
   [1, 2, 3].flatMap(() => done(run, 'kill', name, 0, false));
@@ -109,7 +109,7 @@ describe('a restart in place', () => {
     playUntil(run, breaks(run, 'ledger'), 'start data');
     breaks(run, 'mail');
     expect(acts(done(run, 'start', 'data'))).toEqual([]);
-    const starts = acts(play(run, done(run, 'stop', 'mail'))).filter((one) => /^start/.test(one));
+    const starts = acts(play(run, done(run, 'stop', 'mail'))).filter((act) => /^start/.test(act));
     expect(starts).toEqual(['start lun', 'start data', 'start ledger', 'start mail']);
   });
 

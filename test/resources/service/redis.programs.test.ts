@@ -18,9 +18,9 @@ async function broughtRedis(): Promise<ServiceRun> {
   return service;
 }
 
-async function expectWords({ act, read }: ServiceRun, words: readonly string[]): Promise<void> {
+async function expectWords({ act, read }: ServiceRun, argv: readonly string[]): Promise<void> {
   expect(await act('start')).toMatchObject({ status: 0 });
-  expect(await read()).toEqual(words);
+  expect(await read()).toEqual(argv);
 }
 
 describe('a snapshot that is older than its log', () => {

@@ -82,11 +82,12 @@ export class Host {
       disksBelow: (device) => this.maps.get(device)?.disks ?? [],
       kernelNamesOf: async (disks) => new Set(disks.map((path) => basename(path))),
       pathOfMap: ({ name }) => `/dev/mapper/${name}`,
-      describeHolders: async (devices) => devices.map((one) => `${one} (used by /srv)`),
+      describeHolders: async (devices) => devices.map((device) => `${device} (used by /srv)`),
       isInstalled: async (program) => !this.notInstalled.has(program),
       kernelName: (path) => basename(path),
       partitions: (disk) => this.partitions[disk] ?? [],
-      knownDisks: async () => new Map(['a', 'b', 'c'].map((one) => [`naa.${one}`, [`sd${one}`]])),
+      knownDisks: async () =>
+        new Map(['a', 'b', 'c'].map((letter) => [`naa.${letter}`, [`sd${letter}`]])),
       readBlock: async (path) => Buffer.from(this.labels[path] ?? ''),
       mountOf: async (_, directory) => ({ type: 'xfs', directory, bytes: 0 }),
       refreshCapacity: async (device) => void this.calls.push(`rescan ${device}`),
@@ -103,7 +104,7 @@ export class Host {
 
   #find(name: string) {
     const definition = assertDefined(
-      this.#resources.find((one) => one.name === name),
+      this.#resources.find((candidate) => candidate.name === name),
       name,
     );
     const agent = assertDefined(new Map(layerAgents(this.options)).get(definition.type), name);

@@ -42,9 +42,9 @@ describe('the key of an encrypted device', () => {
   );
 
   it('comes from a command whose words the shell gets only as arguments', async () => {
-    let words: readonly string[] = [];
+    let args: readonly string[] = [];
     const host = withKey(COMMAND).on(OPEN, (argv) => {
-      words = argv;
+      args = argv;
       return {};
     });
     expect(await host.act('start', 'vault')).toEqual(OK);
@@ -52,7 +52,7 @@ describe('the key of an encrypted device', () => {
     const script = expect.stringMatching(
       /^\(shift 8; "\$@" 2>\/dev\/null .*\) \|( "\$\{\d\}"){8}$/,
     );
-    expect(words).toEqual(['sh', '-c', script, 'sh', ...reader, ...COMMAND['key-command']]);
+    expect(args).toEqual(['sh', '-c', script, 'sh', ...reader, ...COMMAND['key-command']]);
   });
 
   it('makes a standby ineligible if its command is not installed', async () => {

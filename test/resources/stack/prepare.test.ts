@@ -22,8 +22,8 @@ function emptyDisks() {
     .on(/^partx --raw/, { stdout: '2 2048 4096 0123abcd-02\n' })
     .on(/^dmsetup create/, ([, , name = '']) => host.map(name, ['sda']))
     .on(/cryptsetup open/, (argv) => host.map(argv.at(-4) ?? '', ['sda']))
-    .on(/vgchange .* --activate y/, () => void volumes.map((one) => host.map(one, ['sda'])))
-    .on(/vgchange .* --activate n/, () => void volumes.map((one) => host.maps.delete(one)));
+    .on(/vgchange .* --activate y/, () => void volumes.map((volume) => host.map(volume, ['sda'])))
+    .on(/vgchange .* --activate n/, () => void volumes.map((volume) => host.maps.delete(volume)));
   const maker = new StackMaker(host.options, host.context);
   const steps = planStack(resources);
   return { host, check: () => maker.check(steps), make: () => maker.make(steps, () => {}) };

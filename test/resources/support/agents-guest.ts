@@ -1,4 +1,4 @@
-/** One guest of the kernel laboratory, in which the agents play their contract and their stories. */
+/** One guest of the kernel laboratory, in which the agents play their contract and their scenarios. */
 import type { ClauseReport } from '../../tools/contract/report-line.ts';
 import { type Guest, type KernelLab, repositoryRoot } from '../../tools/lab/kernel/index.ts';
 
@@ -7,7 +7,7 @@ export const PATIENCE_MS = 600_000;
 const NAMESPACES = 'unshare --net --mount --propagation private';
 
 export async function bootGuest(lab: KernelLab): Promise<Guest> {
-  // The stories' disks lie in the guest's memory, and one of them is filled.
+  // The scenarios' disks lie in the guest's memory, and one of them is filled.
   await lab.up({ nodes: 1, luns: 1, lunSizeMb: 64, memoryMb: 2048 });
   const guest = lab.guest(1);
   await guest.exec('modprobe -a loop macvlan veth nf_tables xfs ext4 dm-mod dm-flakey');
@@ -15,7 +15,7 @@ export async function bootGuest(lab: KernelLab): Promise<Guest> {
 }
 
 /** `resource-agent-runner.ts` says what each part holds. */
-export async function storiesIn(
+export async function scenariosIn(
   guest: Guest,
   part: 'brief' | 'rest',
 ): Promise<readonly ClauseReport[]> {

@@ -1,4 +1,4 @@
-/** The tests of a container on one real engine: its stories, and the contract of all agents. */
+/** The tests of a container on one real engine: its scenarios, and the contract of all agents. */
 import { type ChildProcess, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -81,7 +81,7 @@ export async function describeContainer(
       rmSync(path(''), { recursive: true });
     });
     afterAll(async () => {
-      // An orderly run makes the engine forget the killed one.
+      // A graceful run makes the engine forget the killed one.
       mkdirSync(path(''));
       await agent.start(app(), context);
       await agent.stop(app(), context);
@@ -136,7 +136,7 @@ export async function describeContainer(
       it('is only suspect if it outlives its client, and still stops in order', async () => {
         await start();
         const heard: Outcome[] = [];
-        agent.watch(app(), context, (one) => heard.push(one));
+        agent.watch(app(), context, (outcome) => heard.push(outcome));
         process.kill((agent.note(app(), context) as { pid: number }).pid, 'SIGKILL');
         await until(
           async () => (await agent.monitor(app(), context)).code === 'CONTAINER_DETACHED',

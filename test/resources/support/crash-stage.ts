@@ -34,7 +34,7 @@ export class CrashStage {
   readonly #pool: string;
   readonly #loops: string[] = [];
   readonly #mountPoints = new Set<string>();
-  /** Ends what was served, whatever became of the story. */
+  /** Ends what was served, whatever became of the scenario. */
   readonly #running: (() => Promise<void>)[] = [];
   readonly #filesystem = new FilesystemAgent({ clock, deviceOf });
   readonly #application: ApplicationAgent;

@@ -18,8 +18,8 @@ export async function hungPlace(directory: string): Promise<HungPlace> {
   const server = spawn('sh', ['-c', mounting, directory], {
     stdio: ['ignore', 'pipe', 'inherit'],
   });
-  const [said] = await once(server.stdout, 'data');
-  if (String(said) !== 'hangs\n') throw new Error(`nothing hangs on ${directory}`);
+  const [output] = await once(server.stdout, 'data');
+  if (String(output) !== 'hangs\n') throw new Error(`nothing hangs on ${directory}`);
   return {
     end: async () => {
       server.kill('SIGKILL');

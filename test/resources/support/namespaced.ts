@@ -9,13 +9,13 @@ const NAMESPACES = ['unshare', '--net', '--mount', '--propagation', 'private'];
 
 export async function reportsOf(
   runner: string,
-  words: readonly string[],
+  argv: readonly string[],
   timeoutMs: number,
   more: readonly string[] = [],
 ): Promise<readonly ClauseReport[]> {
   // A timeout becomes a report too. A file that throws while it loads would not run its hooks, which clean up.
   const { status, stdout, stderr } = await run(
-    [...NAMESPACES, ...more, process.execPath, runner, ...words],
+    [...NAMESPACES, ...more, process.execPath, runner, ...argv],
     { signal: AbortSignal.timeout(2 * timeoutMs), timeoutMs },
   ).catch((error: unknown) => ({ status: null, stdout: '', stderr: String(error) }));
   if (status !== 0) return [{ name: 'the runner', error: stderr, durationMs: 0 }];

@@ -20,7 +20,7 @@ export async function describeOcfPrograms(form: 'short' | 'rest'): Promise<void>
   describe('OCF agents of real programs', () => {
     it('were all asked', () => {
       const names = ['Filesystem', 'IPaddr2', 'pgsql', 'nginx'];
-      const absent = names.filter((name) => !reports.some((one) => one.name.includes(name)));
+      const absent = names.filter((name) => !reports.some((report) => report.name.includes(name)));
       expect(absent).toEqual([]);
     });
 

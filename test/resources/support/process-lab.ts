@@ -12,7 +12,11 @@ export function processLab(
   definition: ResourceDefinition,
 ): AgentLab {
   return {
-    ...{ agent, newAgent, definition, context: contextOf(), holds: true },
+    agent,
+    newAgent,
+    definition,
+    context: contextOf(),
+    holds: true,
     lease: async () => {},
     undo: (item) => undo(item, { clock, timeoutMs: 20_000 } as unknown as UndoOptions),
   };

@@ -3,7 +3,7 @@ import { deepEqual, equal } from 'node:assert/strict';
 import { monotonicClock as clock } from '../../../src/linux/clock.ts';
 import { run } from '../../../src/linux/process/run.ts';
 import { until } from '../../tools/until.ts';
-import { filter, floatingIp, virtualMac } from '../stories/labs.ts';
+import { filter, floatingIp, virtualMac } from '../scenarios/labs.ts';
 import { contextOf, resource } from './definitions.ts';
 import { inside, sh } from './machines.ts';
 
@@ -28,9 +28,14 @@ export function groupOn(parent: string) {
   });
   const context = contextOf({ resources: [mac, ...addresses] });
   const act = async (verb: 'preflight' | 'start' | 'monitor' | 'stop') => {
-    for (const one of verb === 'stop' ? context.resources.toReversed() : context.resources) {
-      const outcome = await (one === mac ? virtualMac : floatingIp)[verb](one, context);
-      equal(outcome.status, 0, `${verb} ${one.name}: ${JSON.stringify(outcome)}`);
+    for (const eachResource of verb === 'stop'
+      ? context.resources.toReversed()
+      : context.resources) {
+      const outcome = await (eachResource === mac ? virtualMac : floatingIp)[verb](
+        eachResource,
+        context,
+      );
+      equal(outcome.status, 0, `${verb} ${eachResource.name}: ${JSON.stringify(outcome)}`);
     }
   };
   return { context, act };

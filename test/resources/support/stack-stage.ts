@@ -112,7 +112,7 @@ export class Stack {
 
   part(name: string): { agent: ResourceAgent; definition: ResourceDefinition } {
     const definition = assertDefined(
-      this.context.resources.find((one) => one.name === name),
+      this.context.resources.find((resource) => resource.name === name),
       name,
     );
     return { definition, agent: assertDefined(this.#agents.get(definition.type), name) };

@@ -10,7 +10,7 @@ import { PacketFilter } from '../../../src/linux/network/packet-filter.ts';
 import { FloatingIpAgent } from '../../../src/resources/types/floating-ip/agent.ts';
 import { reporting } from '../../tools/contract/report-line.ts';
 import { until } from '../../tools/until.ts';
-import type { Story } from '../stories/addresses.ts';
+import type { Scenario } from '../scenarios/addresses.ts';
 import { contextOf, resource } from './definitions.ts';
 import { NetworkStage, PUBLIC } from './network-stage.ts';
 import { must } from './shell.ts';
@@ -54,13 +54,13 @@ async function sendDatagram(address: string): Promise<void> {
   await send('stop', 7, address).finally(() => socket.close());
 }
 
-function storiesOf(network: string): readonly Story[] {
-  const story = (number: number, name: string, run: (address: string) => Promise<void>) => ({
+function scenariosOf(network: string): readonly Scenario[] {
+  const scenario = (number: number, name: string, run: (address: string) => Promise<void>) => ({
     name: `${network}${number}: ${name}`,
     run: () => run(`${network}${number}`),
   });
   return [
-    story(
+    scenario(
       20,
       'the old owner reaches the successor only when its group is down',
       async (address) => {
@@ -79,14 +79,14 @@ function storiesOf(network: string): readonly Story[] {
         await sendDatagram(address);
       },
     ),
-    story(21, 'a node that prepares the address reaches its owner', async (address) => {
+    scenario(21, 'a node that prepares the address reaches its owner', async (address) => {
       const { act, moveAway } = aNode(address);
       await act('suspend');
       await moveAway();
       await act('prepare');
       await reachesSuccessor(address);
     }),
-    story(22, 'a local connection survives, and new ones work after it', async (address) => {
+    scenario(22, 'a local connection survives, and new ones work after it', async (address) => {
       const { act } = aNode(address);
       await act('start');
       const server = createServer((socket) => socket.pipe(socket)).listen(0, '::');
@@ -102,7 +102,7 @@ function storiesOf(network: string): readonly Story[] {
       await once(connect(port, address), 'connect');
       await act('stop');
     }),
-    story(23, 'a table of 0.1.0 gets the new rules while it serves', async (address) => {
+    scenario(23, 'a table of 0.1.0 gets the new rules while it serves', async (address) => {
       const { guardian, act, moveAway } = aNode(address);
       await act('start');
       const table = `inet ${guardian.table}`;
@@ -122,7 +122,7 @@ function storiesOf(network: string): readonly Story[] {
       must('nft', `delete element ${table} guarded${address.includes(':') ? 6 : 4} { ${address} }`);
       await reachesSuccessor(address);
     }),
-    story(24, 'a kernel without `reject` still serves, and drops', async (address) => {
+    scenario(24, 'a kernel without `reject` still serves, and drops', async (address) => {
       const { act, moveAway } = aNode(address, (script) => script.includes('reject'));
       await act('start');
       equal(stage.answers(address), true);
@@ -130,7 +130,7 @@ function storiesOf(network: string): readonly Story[] {
       await moveAway();
       await rejects(sendDatagram(address), { code: 'EPERM' });
     }),
-    story(
+    scenario(
       25,
       'a failing packet filter fails no suspension of an address that is gone',
       async (address) => {
@@ -146,12 +146,12 @@ function storiesOf(network: string): readonly Story[] {
         await act('stop');
       },
     ),
-    story(26, 'it fails the suspension of an address that stays', async (address) => {
+    scenario(26, 'it fails the suspension of an address that stays', async (address) => {
       const { suspend } = aNode(address, () => true);
       must('ip', 'address', 'add', address, 'dev', 'lo');
       equal((await suspend()).code, 'PACKET_FILTER_FAILED');
     }),
-    story(27, 'a connection is refused before the address has left, too', async (address) => {
+    scenario(27, 'a connection is refused before the address has left, too', async (address) => {
       must('ip', 'address', 'add', address, 'dev', 'lo');
       await aNode(address).guardian.suspend([address]);
       await isRefused(address);
@@ -160,6 +160,7 @@ function storiesOf(network: string): readonly Story[] {
 }
 
 const report = reporting();
-for (const { name, run } of ['192.0.2.', '2001:db8::'].flatMap(storiesOf)) await report(name, run);
+for (const { name, run } of ['192.0.2.', '2001:db8::'].flatMap(scenariosOf))
+  await report(name, run);
 await stage.destroy();
 process.exit(0);

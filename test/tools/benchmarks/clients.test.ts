@@ -46,7 +46,7 @@ it('the counts are sums, but the failed connects of a loaded power loss stay in 
   const runs = { 'idle-move': bad, 'many-files': bad, 'loaded-power-loss': bad };
   const line = lastLine([service(runs)], TOY);
   expect(line).toMatchObject({ hung: 3, failedConnects: 4, lost: 9 });
-  expect(line.services[0]?.scenarios.map((one) => one.runs)).toEqual([bad, bad, bad]);
+  expect(line.services[0]?.scenarios.map((scenario) => scenario.runs)).toEqual([bad, bad, bad]);
 });
 
 it('the top of the line is about the first service alone', () => {
@@ -72,7 +72,8 @@ it('what was not measured is null, and a failure makes the result incomplete', (
 });
 
 it('PostgreSQL comes first, in whichever order the services are named', () => {
-  const names = (...args: string[]) => readOptions(args).services.map((one) => one.workload.name);
+  const names = (...args: string[]) =>
+    readOptions(args).services.map((eachService) => eachService.workload.name);
   expect(names('--json')).toEqual(['postgresql', 'mariadb', 'redis']);
   expect(names('--service', 'redis,postgresql')).toEqual(['postgresql', 'redis']);
 });

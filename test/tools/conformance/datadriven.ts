@@ -57,12 +57,12 @@ export function parseCases(file: string, text: string): readonly Case[] {
   return cases;
 }
 
-function argumentsOf(words: readonly string[]): ReadonlyMap<string, readonly string[]> {
+function argumentsOf(argv: readonly string[]): ReadonlyMap<string, readonly string[]> {
   return new Map(
-    words.map((word): [string, readonly string[]] => {
+    argv.map((word): [string, readonly string[]] => {
       const [key = '', value = ''] = word.split('=');
       const elements = value.replace(/[()]/g, '').split(',');
-      return [key, elements.map((one) => one.trim()).filter((one) => one !== '')];
+      return [key, elements.map((element) => element.trim()).filter((element) => element !== '')];
     }),
   );
 }

@@ -52,13 +52,13 @@ export class EtcdConfiguration {
     this.#code = code;
   }
 
-  answer(one: Case): Answer {
-    const decision = this.#decide(one);
+  answer(testCase: Case): Answer {
+    const decision = this.#decide(testCase);
     this.#lastIndex += 1;
     if ('refusal' in decision) return { lines: [decision.refusal], own: decision.own };
     this.#inForce = decision.next;
     const isJoint = decision.next.outgoing.length > 0;
-    this.#autoLeave = isJoint && one.arguments.get('autoleave')?.[0] === 'true';
+    this.#autoLeave = isJoint && testCase.arguments.get('autoleave')?.[0] === 'true';
     return { lines: this.#describe(), own: decision.own };
   }
 
@@ -149,18 +149,18 @@ export class EtcdConfiguration {
 }
 
 /** `vN`: voter, `lN`: learner, `rN`: neither, `uN`: as it is. Node 0 is nobody. */
-function targetOf(now: Configuration, words: readonly string[]): ChangeTarget {
+function targetOf(now: Configuration, argv: readonly string[]): ChangeTarget {
   const roles = new Map<string, string>([
     ...now.voters.map((node): [string, string] => [node, 'v']),
     ...now.learners.map((node): [string, string] => [node, 'l']),
   ]);
-  for (const word of words.filter((one) => one !== '')) {
+  for (const word of argv.filter((other) => other !== '')) {
     const [, operation, node] = /^([vlru])(\d+)$/.exec(word) ?? [];
     if (operation === undefined || node === undefined) throw new Error(`unknown change ${word}`);
     if (node !== '0' && operation !== 'u') roles.set(node, operation);
   }
   const having = (role: string): readonly string[] =>
-    [...roles].filter(([, one]) => one === role).map(([node]) => node);
+    [...roles].filter(([, candidate]) => candidate === role).map(([node]) => node);
   return { voters: having('v'), learners: having('l') };
 }
 

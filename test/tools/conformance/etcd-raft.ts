@@ -9,7 +9,7 @@ import { answerQuorumCase, expectedAnswer, type QuorumCode } from './quorum-case
 
 export type Outcome = {
   readonly suite: 'quorum' | 'confchange';
-  readonly one: Case;
+  readonly testCase: Case;
   readonly expected: readonly string[];
   readonly actual: readonly string[];
   /** What the adapter decided in our code's stead, or null. */
@@ -33,18 +33,18 @@ export function readSuite(
 }
 
 export function runQuorum(files: readonly (readonly Case[])[], code: Code): readonly Outcome[] {
-  return files.flat().map((one) => {
-    const [expected, actual] = [[expectedAnswer(one)], answerQuorumCase(one, code)];
-    return { suite: 'quorum', one, expected, actual, own: null };
+  return files.flat().map((testCase) => {
+    const [expected, actual] = [[expectedAnswer(testCase)], answerQuorumCase(testCase, code)];
+    return { suite: 'quorum', testCase, expected, actual, own: null };
   });
 }
 
 export function runConfchange(files: readonly (readonly Case[])[], code: Code): readonly Outcome[] {
   return files.flatMap((cases) => {
     const state = new EtcdConfiguration(code);
-    return cases.map((one): Outcome => {
-      const { lines, own } = state.answer(one);
-      return { suite: 'confchange', one, expected: one.expected, actual: lines, own };
+    return cases.map((testCase): Outcome => {
+      const { lines, own } = state.answer(testCase);
+      return { suite: 'confchange', testCase, expected: testCase.expected, actual: lines, own };
     });
   });
 }

@@ -32,9 +32,10 @@ function halfIsEnough(...[{ voters }, reachedBy]: Parameters<Code['quorumValue']
 
 /** Every case ran once, and the adapter decided only the known differences. */
 function checkCounts(outcomes: readonly Outcome[]): void {
-  const of = (suite: string): number => outcomes.filter((one) => one.suite === suite).length;
+  const of = (suite: string): number =>
+    outcomes.filter((outcome) => outcome.suite === suite).length;
   assert.deepEqual([of('quorum'), of('confchange')], [127, 58]);
-  assert.equal(new Set(outcomes.map(({ one }) => one.place)).size, 185);
+  assert.equal(new Set(outcomes.map(({ testCase }) => testCase.place)).size, 185);
   const bridged = outcomes.filter(({ own }) => own !== null);
   const reasons = [...Map.groupBy(bridged, ({ own }) => own)];
   assert.deepEqual(Object.fromEntries(reasons.map(([reason, { length }]) => [reason, length])), {
@@ -47,15 +48,22 @@ function checkCounts(outcomes: readonly Outcome[]): void {
 
 /** The parsed values equal those in the drawing of each case. */
 function checkDrawings(outcomes: readonly Outcome[]): void {
-  const drawn = outcomes.filter(({ one }) => drawnValues(one).size > 0);
+  const drawn = outcomes.filter(({ testCase }) => drawnValues(testCase).size > 0);
   assert.ok(drawn.length > 60, `only ${drawn.length} cases have a drawing`);
-  for (const { one } of drawn) {
-    const ids = [...(one.arguments.get('cfg') ?? []), ...(one.arguments.get('cfgj') ?? [])];
-    const values = one.arguments.get('idx') ?? [];
+  for (const { testCase } of drawn) {
+    const ids = [
+      ...(testCase.arguments.get('cfg') ?? []),
+      ...(testCase.arguments.get('cfgj') ?? []),
+    ];
+    const values = testCase.arguments.get('idx') ?? [];
     const read = [...new Set(ids.filter((id) => id !== 'zero'))].map((id, i) => {
       return [id, (values[i] ?? '_').replace('_', '0')] as const;
     });
-    assert.deepEqual(new Map(read), drawnValues(one), `${one.place} differs from its drawing`);
+    assert.deepEqual(
+      new Map(read),
+      drawnValues(testCase),
+      `${testCase.place} differs from its drawing`,
+    );
   }
 }
 
@@ -63,11 +71,12 @@ function checkDrawings(outcomes: readonly Outcome[]): void {
 function checkEachCanFail(files: Files, run: typeof runQuorum): void {
   for (const victim of files.flat()) {
     const expected = [...victim.expected.slice(0, -1), changed(victim.expected.at(-1) ?? '')];
-    const change = (one: Case): Case => (one === victim ? { ...one, expected } : one);
+    const change = (testCase: Case): Case =>
+      testCase === victim ? { ...testCase, expected } : testCase;
     const spoiled = files.map((cases) => cases.map(change));
     const failed = run(spoiled, OURS).filter(differs);
     assert.deepEqual(
-      failed.map(({ one }) => one.place),
+      failed.map(({ testCase }) => testCase.place),
       [victim.place],
     );
   }
@@ -93,8 +102,10 @@ function main([directory]: readonly string[]): number {
   const run = (code: Code) => [...runQuorum(quorum, code), ...runConfchange(confchange, code)];
   const outcomes = run(OURS);
   const failed = outcomes.filter(differs);
-  for (const { one, expected, actual } of failed) {
-    console.log(`${one.place}\n  etcd: ${expected.join(' / ')}\n  ours: ${actual.join(' / ')}`);
+  for (const { testCase, expected, actual } of failed) {
+    console.log(
+      `${testCase.place}\n  etcd: ${expected.join(' / ')}\n  ours: ${actual.join(' / ')}`,
+    );
   }
   console.log(`${outcomes.length - failed.length} of etcd's ${outcomes.length} cases pass`);
   if (failed.length > 0) return 1;

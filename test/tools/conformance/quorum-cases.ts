@@ -22,24 +22,24 @@ export type QuorumCode = {
 const WORDS = { won: 'VoteWon', pending: 'VotePending', lost: 'VoteLost' } as const;
 
 /** Our answer, in etcd's words; more lines than one where an assertion of the harness fails. */
-export function answerQuorumCase(one: Case, code: QuorumCode): readonly string[] {
-  const voters = one.arguments.get('cfg') ?? [];
-  const partner = one.arguments.get('cfgj');
+export function answerQuorumCase(testCase: Case, code: QuorumCode): readonly string[] {
+  const voters = testCase.arguments.get('cfg') ?? [];
+  const partner = testCase.arguments.get('cfgj');
   const outgoing = (partner ?? []).filter((id) => id !== 'zero');
-  const listed = one.arguments.get(one.command === 'vote' ? 'votes' : 'idx') ?? [];
+  const listed = testCase.arguments.get(testCase.command === 'vote' ? 'votes' : 'idx') ?? [];
   const ids = [...new Set([...voters, ...outgoing])];
   if (listed.length !== ids.length) {
     return [`${listed.length} values for the voters ${ids.join(' ')}`];
   }
   const values = new Map(ids.map((id, i) => [id, listed[i] ?? '_']));
-  const evaluate = one.command === 'vote' ? voteWith(code, values) : indexWith(code, values);
+  const evaluate = testCase.command === 'vote' ? voteWith(code, values) : indexWith(code, values);
   const answer = evaluate(configuration(voters, outgoing));
   const again: [string, string][] = [['symmetry', evaluate(configuration(outgoing, voters))]];
   if (partner === undefined) {
     again.push(['zero-joint quorum', evaluate(configuration([], voters))]);
     again.push(['self-joint quorum', evaluate(configuration(voters, voters))]);
   }
-  if (one.command === 'committed') {
+  if (testCase.command === 'committed') {
     again.push(...sunk(code, configuration(voters, outgoing), values));
   }
   const others = again.filter(([, other]) => other !== answer);
@@ -50,13 +50,13 @@ export function answerQuorumCase(one: Case, code: QuorumCode): readonly string[]
  * The answer that a block ends with; above it stands a drawing, which names the value of each voter
  * once more. Where they differ the values were read wrongly.
  */
-export function drawnValues(one: Case): ReadonlyMap<string, string> {
-  const rows = one.expected.map((line) => /(\d+)\s+\(id=(\d+)\)$/.exec(line));
+export function drawnValues(testCase: Case): ReadonlyMap<string, string> {
+  const rows = testCase.expected.map((line) => /(\d+)\s+\(id=(\d+)\)$/.exec(line));
   return new Map(rows.flatMap((row) => (row === null ? [] : [[row[2] ?? '', row[1] ?? '']])));
 }
 
-export function expectedAnswer(one: Case): string {
-  return /(∞|\d+|Vote\w+)$/.exec(one.expected.at(-1) ?? '')?.[0] ?? 'nothing';
+export function expectedAnswer(testCase: Case): string {
+  return /(∞|\d+|Vote\w+)$/.exec(testCase.expected.at(-1) ?? '')?.[0] ?? 'nothing';
 }
 
 function voteWith(code: QuorumCode, values: ReadonlyMap<string, string>) {

@@ -13,7 +13,7 @@ import {
   lease,
   MAC,
   virtualMac,
-} from '../../resources/stories/labs.ts';
+} from '../../resources/scenarios/labs.ts';
 import { contextOf } from '../../resources/support/definitions.ts';
 import { NetworkStage, PUBLIC } from '../../resources/support/network-stage.ts';
 

@@ -1,5 +1,5 @@
 /**
- * Disturbs the network and the mount below a running application, and prints a line of JSON for each story:
+ * Disturbs the network and the mount below a running application, and prints a line of JSON for each scenario:
  * `unshare --net --mount node blink-runner.ts DIRECTORY`. Run, executor, watcher and agents are those of the daemon.
  */
 import { deepEqual, doesNotMatch, equal, match } from 'node:assert/strict';
@@ -29,7 +29,7 @@ import {
   lease,
   MAC,
   virtualMac,
-} from '../../resources/stories/labs.ts';
+} from '../../resources/scenarios/labs.ts';
 import { contextOf, filesystemOn, resource } from '../../resources/support/definitions.ts';
 import { DiskStage } from '../../resources/support/disk-stage.ts';
 import { NetworkStage, PUBLIC } from '../../resources/support/network-stage.ts';
@@ -47,21 +47,25 @@ const agents = new Map<string, ResourceAgent>([
   ['routing-rule', new RoutingRuleAgent()],
   ['application', new ApplicationAgent({ clock, logDirectory: directory })],
 ]);
-const ip = (words: string) => must('ip', ...words.split(' '));
+const ip = (argv: string) => must('ip', ...argv.split(' '));
 
 /** Runs an application on top of `below`. Each resource needs the one before it. */
 function begin(below: readonly ResourceDefinition[], isCutOff: boolean) {
   const resources = [
     ...below,
     resource('application', { command: ['sleep', '600'] }, { name: 'db' }),
-  ].map((one, at) => ({
-    ...one,
+  ].map((eachResource, at) => ({
+    ...eachResource,
     monitorIntervalMs: 300,
     needs: below.slice(0, at).map(({ name }) => name),
   }));
   const context = contextOf({ resources: [...resources, ...contextOf().resources] });
   const run = new GroupRun({
-    ...{ ...context, resources, incarnation: 1, visibleFromMs: 0, killTimeoutMs: 20_000 },
+    ...context,
+    resources,
+    incarnation: 1,
+    visibleFromMs: 0,
+    killTimeoutMs: 20_000,
     classOf,
     restarts: { count: 1, windowMs: 60_000 },
   });

@@ -1,6 +1,6 @@
 /**
  * PostgreSQL on a disk whose image is taken in one moment of a load (`crash-stage.ts`):
- * `node crash-runner.ts DIRECTORY`, a line of JSON for each story. To be started in network and mount
+ * `node crash-runner.ts DIRECTORY`, a line of JSON for each scenario. To be started in network and mount
  * namespaces of its own.
  */
 import { equal } from 'node:assert/strict';

@@ -97,7 +97,7 @@ async function play(layers: readonly string[]): Promise<void> {
     const script = `ip link set ${top} address ${mac}; ip -n client neigh flush to ${OWN}`;
     await report('they follow a new MAC address', () =>
       change(script, () =>
-        PLAIN.every((one) => sh(`ip -n client neigh show ${one}`).includes(mac)),
+        PLAIN.every((address) => sh(`ip -n client neigh show ${address}`).includes(mac)),
       ),
     );
   }

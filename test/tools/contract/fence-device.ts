@@ -109,8 +109,8 @@ async function expectNoAnswer({ a }: FenceLab, signal: AbortSignal, kind: string
   const [path = ''] = await a.paths();
   const [reply] = await Promise.all([
     a.execute({ kind: 'read-keys', path }, signal),
-    ...[a.identity(signal), a.capabilities(signal), a.probe(signal)].map((one) =>
-      rejects(one, { code }),
+    ...[a.identity(signal), a.capabilities(signal), a.probe(signal)].map((answer) =>
+      rejects(answer, { code }),
     ),
   ]);
   equal(reply.kind, kind);

@@ -12,7 +12,7 @@ import { text } from 'node:stream/consumers';
 import { run } from '../../../src/linux/process/run.ts';
 import { hostFacts } from '../../../src/resources/prerequisites/host-facts.ts';
 import { survey } from '../../../src/resources/prerequisites/survey.ts';
-import { filter } from '../../resources/stories/labs.ts';
+import { filter } from '../../resources/scenarios/labs.ts';
 import { busyboxImage, IMAGE } from '../../resources/support/busybox-image.ts';
 import { addMachines, inside, sh } from '../../resources/support/machines.ts';
 import {
@@ -34,7 +34,7 @@ const [name = ''] = process.argv.slice(2);
 const report = reporting();
 const PATIENT = { limitMs: 120_000, intervalMs: 500 };
 const MANUAL = readFileSync(join(import.meta.dirname, '../../../docs/network.md'), 'utf8');
-const section = MANUAL.split('\n### ').find((one) => one.startsWith(name)) ?? '';
+const section = MANUAL.split('\n### ').find((candidate) => candidate.startsWith(name)) ?? '';
 const [opening = '', forMacs = '', againstTrap = ''] = Array.from(
   section.matchAll(/```sh\n(.*?)```/gs),
   (found) => found[1],
@@ -96,7 +96,7 @@ async function losesPings(script: string): Promise<boolean> {
   const both = [
     [...ping, '10.99.1.12'],
     [...inside('client'), ...ping, '10.99.1.11'],
-  ].map(([file = '', ...words]) => spawn(file, words));
+  ].map(([file = '', ...args]) => spawn(file, args));
   await Promise.all(both.map(({ stdout }) => once(stdout, 'readable')));
   const outputs = Promise.all(both.map(({ stdout }) => text(stdout)));
   await type(script);

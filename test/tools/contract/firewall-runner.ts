@@ -19,7 +19,7 @@ import {
   lease,
   MAC,
   virtualMac,
-} from '../../resources/stories/labs.ts';
+} from '../../resources/scenarios/labs.ts';
 import { contextOf, resource } from '../../resources/support/definitions.ts';
 import { NetworkStage, PUBLIC } from '../../resources/support/network-stage.ts';
 import { must } from '../../resources/support/shell.ts';

@@ -49,8 +49,8 @@ async function killed(guardian: GuardianProcess): Promise<void> {
 
 /** As the service manager does it after the service. */
 function undone(): void {
-  const [node = '', ...words] = guardianArgv({ clusterId: '--undo' });
-  const done = spawnSync(node, [...words, path], { encoding: 'utf8', timeout: 60_000 });
+  const [node = '', ...args] = guardianArgv({ clusterId: '--undo' });
+  const done = spawnSync(node, [...args, path], { encoding: 'utf8', timeout: 60_000 });
   equal(done.status, 0, done.stderr);
 }
 

@@ -1,7 +1,7 @@
 /**
  * An application whose scripts lie on a file server that has gone: `node hung-place-runner.ts DIRECTORY`, a
- * line of JSON for each story. To be started in a mount namespace of its own. What must not happen is that
- * the daemon, whose place the agent has here, stands still with them.
+ * line of JSON for each scenario. To be started in a mount namespace of its own. What must not happen is that
+ * the daemon, whose place the agent has here, stalls with them.
  */
 import { equal, match, ok } from 'node:assert/strict';
 import { mkdirSync } from 'node:fs';

@@ -1,6 +1,6 @@
 /**
  * A mail server on a disk whose image is taken in one moment of a load (`crash-stage.ts`): `node
- * mail-runner.ts DIRECTORY`, a line of JSON for each story. To be started in network and mount namespaces
+ * mail-runner.ts DIRECTORY`, a line of JSON for each scenario. To be started in network and mount namespaces
  * of its own.
  *
  * Debian's OpenSMTPD flushes neither its queue nor the directories of it before it acknowledges a mail. So the group's

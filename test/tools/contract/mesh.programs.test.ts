@@ -158,7 +158,7 @@ describe.each([memoryAdapter, libp2pAdapter])('mesh over $name', (adapter) => {
       a.mesh.sendRaft(vote(AB, term));
     }
     await cluster.until(() => terms(b).length === 50, 'all arrived');
-    expect([...terms(b)].sort((one, two) => one - two)).toEqual(range(1, 50));
+    expect([...terms(b)].sort((first, second) => first - second)).toEqual(range(1, 50));
   });
 
   test('when a process ends, every peer is told that its addresses refuse', async () => {
@@ -296,7 +296,7 @@ describe.each([memoryAdapter, gatedAdapter])('cut wires, mesh over $name', (adap
     await cluster.until(() => terms(a).length >= 100 && terms(b).length >= 100, 'all arrived');
     await linked(a, 'b');
     await cluster.settle();
-    const sorted = (node: TestNode) => [...terms(node)].sort((one, two) => one - two);
+    const sorted = (node: TestNode) => [...terms(node)].sort((first, second) => first - second);
     expect([sorted(a), sorted(b)]).toEqual([range(1, 100), range(1, 100)]);
   });
 
@@ -318,7 +318,7 @@ describe.each([memoryAdapter, gatedAdapter])('cut wires, mesh over $name', (adap
     for (const index of range(11, 30)) write(index);
     await cluster.until(() => entries(b).length >= 30, 'all arrived');
     await cluster.settle();
-    expect([...entries(b)].sort((one, other) => one - other)).toEqual(range(1, 30));
+    expect([...entries(b)].sort((first, other) => first - other)).toEqual(range(1, 30));
     expect(linkState(a, 'b', 'red')).toBe('open');
   });
 

@@ -1,6 +1,6 @@
 /**
  * An NFS export with the kernel's own server and a client of it: `node nfs-runner.ts DIRECTORY`, a line of JSON
- * for each clause of the contract and each story. To be started in a guest of the laboratory.
+ * for each clause of the contract and each scenario. To be started in a guest of the laboratory.
  */
 import { equal, match, notEqual, throws } from 'node:assert/strict';
 import { closeSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs';

@@ -4,23 +4,23 @@
  * namespaces, so it is started in new ones (`unshare --net --mount`), on the host or in a guest.
  */
 
-import { addressStories } from '../../resources/stories/addresses.ts';
+import { addressScenarios } from '../../resources/scenarios/addresses.ts';
 import {
-  durabilityStories,
-  injuryStories,
-  refusalStories,
-} from '../../resources/stories/durability.ts';
-import { filesystemStories } from '../../resources/stories/filesystems.ts';
-import { flakyStories } from '../../resources/stories/flaky-disks.ts';
-import { flushStories } from '../../resources/stories/flushes.ts';
-import { followerStories } from '../../resources/stories/followers.ts';
-import { heldDiskStories } from '../../resources/stories/held-disks.ts';
-import { labs } from '../../resources/stories/labs.ts';
-import { manyAddressStories } from '../../resources/stories/many-addresses.ts';
-import { savedRulesetStories } from '../../resources/stories/saved-rulesets.ts';
-import { sourceStories } from '../../resources/stories/sources.ts';
-import { strangeLinkStories } from '../../resources/stories/strange-links.ts';
-import { bindOnVolume } from '../../resources/stories/volume-binds.ts';
+  durabilityScenarios,
+  injuryScenarios,
+  refusalScenarios,
+} from '../../resources/scenarios/durability.ts';
+import { filesystemScenarios } from '../../resources/scenarios/filesystems.ts';
+import { flakyScenarios } from '../../resources/scenarios/flaky-disks.ts';
+import { flushScenarios } from '../../resources/scenarios/flushes.ts';
+import { followerScenarios } from '../../resources/scenarios/followers.ts';
+import { heldDiskScenarios } from '../../resources/scenarios/held-disks.ts';
+import { labs } from '../../resources/scenarios/labs.ts';
+import { manyAddressScenarios } from '../../resources/scenarios/many-addresses.ts';
+import { savedRulesetScenarios } from '../../resources/scenarios/saved-rulesets.ts';
+import { sourceScenarios } from '../../resources/scenarios/sources.ts';
+import { strangeLinkScenarios } from '../../resources/scenarios/strange-links.ts';
+import { bindOnVolume } from '../../resources/scenarios/volume-binds.ts';
 import { DiskStage } from '../../resources/support/disk-stage.ts';
 import { NetworkStage } from '../../resources/support/network-stage.ts';
 import { reporting } from './report-line.ts';
@@ -29,7 +29,7 @@ import { RESOURCE_AGENT_CONTRACT, reset } from './resource-agent.ts';
 const [directory, form] = process.argv.slice(2);
 if (directory === undefined)
   throw new Error('usage: resource-agent-runner.ts DIRECTORY [brief|rest]');
-/** A guest formats ten times slower than its host. So it plays the stories of many disks apart, as `rest`. */
+/** A guest formats ten times slower than its host. So it plays the scenarios of many disks apart, as `rest`. */
 const [brief, rest] = [form !== 'rest', form !== 'brief'];
 /** Only a guest has dm-flakey for sure. But its kernel lacks nftables' family `inet`, which the followers need. */
 const inGuest = form !== undefined;
@@ -47,26 +47,26 @@ try {
     }
     await reset(lab);
   }
-  const briefStories = () => [
-    ...(inGuest ? flakyStories(disks) : []),
-    ...addressStories(network),
-    ...flushStories(network),
-    ...savedRulesetStories(network),
-    ...sourceStories(network),
-    ...(inGuest ? [] : followerStories),
-    ...filesystemStories(disks),
+  const briefScenarios = () => [
+    ...(inGuest ? flakyScenarios(disks) : []),
+    ...addressScenarios(network),
+    ...flushScenarios(network),
+    ...savedRulesetScenarios(network),
+    ...sourceScenarios(network),
+    ...(inGuest ? [] : followerScenarios),
+    ...filesystemScenarios(disks),
     bindOnVolume(directory),
   ];
-  const otherStories = () => [
-    ...durabilityStories(disks),
-    ...injuryStories(disks),
-    ...heldDiskStories(disks),
-    ...refusalStories(disks),
-    ...strangeLinkStories(disks),
-    ...manyAddressStories,
+  const otherScenarios = () => [
+    ...durabilityScenarios(disks),
+    ...injuryScenarios(disks),
+    ...heldDiskScenarios(disks),
+    ...refusalScenarios(disks),
+    ...strangeLinkScenarios(disks),
+    ...manyAddressScenarios,
   ];
-  const stories = [...(brief ? briefStories() : []), ...(rest ? otherStories() : [])];
-  for (const { name, run } of stories) {
+  const scenarios = [...(brief ? briefScenarios() : []), ...(rest ? otherScenarios() : [])];
+  for (const { name, run } of scenarios) {
     await report(name, run);
   }
 } finally {

@@ -7,7 +7,13 @@
 import { monotonicClock as clock } from '../../../src/linux/clock.ts';
 import { link } from '../../../src/linux/network/network.ts';
 import { virtualMacDevice } from '../../../src/resources/types/virtual-mac/agent.ts';
-import { addressOn, filter, floatingIp, lease, virtualMac } from '../../resources/stories/labs.ts';
+import {
+  addressOn,
+  filter,
+  floatingIp,
+  lease,
+  virtualMac,
+} from '../../resources/scenarios/labs.ts';
 import { contextOf, resource } from '../../resources/support/definitions.ts';
 import { answerFrames } from '../../resources/support/ether.ts';
 

@@ -1,6 +1,6 @@
 /**
  * `node stack-runner.ts HOLDFAST [PATTERN]`, in a guest: right and wrong storage stacks on real SCSI disks, with udev.
- * It prints a line of JSON for each story. The first story makes the stack for all others.
+ * It prints a line of JSON for each scenario. The first scenario makes the stack for all others.
  */
 import { deepEqual, doesNotMatch, equal, match, ok, rejects } from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';

@@ -24,7 +24,7 @@ type Stage = Pick<AgentLab, 'undo'> & {
 };
 
 const context = contextOf();
-const systemctl = (...words: readonly string[]) => must('systemctl', '--user', ...words).trim();
+const systemctl = (...argv: readonly string[]) => must('systemctl', '--user', ...argv).trim();
 const show = (key: string) => systemctl('show', '--value', `--property=${key}`, 'db');
 const becomes = (state: string) => until(() => show('ActiveState') === state, { what: state });
 
@@ -52,8 +52,8 @@ export async function otherHands(stage: Stage): Promise<void> {
   ]);
   const readiness = ['command', 'test', '!', '-e', file('cold')];
   const db = resource('systemd', { unit: 'db', readiness }, { name: 'db' });
-  const story = () => textOf(file('log')).split('\n').join(' ').trim();
-  const tells = (words: string) => until(() => story() === words, { what: words }, story);
+  const scenario = () => textOf(file('log')).split('\n').join(' ').trim();
+  const tells = (words: string) => until(() => scenario() === words, { what: words }, scenario);
   const monitor = (times: Partial<ResourceDefinition> = {}) =>
     agent.monitor({ ...db, ...times }, context);
   const slowRestart = async () => {
@@ -64,7 +64,7 @@ export async function otherHands(stage: Stage): Promise<void> {
 
   const clause = (name: string, run: () => Promise<void>) =>
     report(name, async () => {
-      for (const one of ['slow', 'cold', 'log']) rmSync(file(one), { force: true });
+      for (const eachName of ['slow', 'cold', 'log']) rmSync(file(eachName), { force: true });
       await run().finally(() => agent.kill(db, context));
     });
   /** The unit runs, and is watched. */
@@ -74,7 +74,7 @@ export async function otherHands(stage: Stage): Promise<void> {
       await tells('start');
       const heard: Outcome[] = [];
       const watching = new AbortController();
-      agent.watch(db, { ...context, signal: watching.signal }, (one) => heard.push(one));
+      agent.watch(db, { ...context, signal: watching.signal }, (outcome) => heard.push(outcome));
       await run(heard).finally(() => watching.abort());
     });
 
@@ -111,7 +111,7 @@ export async function otherHands(stage: Stage): Promise<void> {
       works('systemctl', '--user', ...words);
       for (const answer of await Promise.all([...asked, monitor()])) deepEqual(answer, OK);
     }
-    deepEqual([story(), ...heard], ['start']);
+    deepEqual([scenario(), ...heard], ['start']);
   });
   await owned('a silent systemd only degrades a unit that passes its probe', async () => {
     const quick = { monitorTimeoutMs: 4_000 };
@@ -158,7 +158,7 @@ export async function otherHands(stage: Stage): Promise<void> {
     await becomes('deactivating');
     await clock.after(3 * BRIEF_MS);
     rmSync(file('slow'));
-    deepEqual([await stopping, story()], [OK, 'start stop']);
+    deepEqual([await stopping, scenario()], [OK, 'start stop']);
   });
   await clause('a start can be frozen while it waits for its probe', async () => {
     writeFileSync(file('cold'), '');
@@ -203,10 +203,10 @@ export async function otherHands(stage: Stage): Promise<void> {
     equal((await agent.start(once, context)).status, 0);
     deepEqual(await agent.suspend(once, context), OK);
     systemctl('restart', 'once');
-    equal(story(), 'start');
+    equal(scenario(), 'start');
     await agent.resume(once, context);
     systemctl('restart', 'once');
-    equal(story(), 'start start');
+    equal(scenario(), 'start start');
     await agent.kill(once, context);
   });
   await owned('a new invocation is frozen, and none begins until the renewal', async () => {
@@ -235,7 +235,7 @@ export async function otherHands(stage: Stage): Promise<void> {
   });
   await clause('a unit cannot be restarted on a mount that has lost a write', async () => {
     const [backing, mount] = [file('backing'), file('mount 100%')];
-    for (const one of [backing, mount]) mkdirSync(one);
+    for (const path of [backing, mount]) mkdirSync(path);
     must('mount', '-t', 'tmpfs', '-o', 'size=4m', 'none', backing);
     must('mkfs.ext4', '-q', '-O', '^has_journal', `${backing}/disk`, '32M');
     must('mount', '-o', 'loop', `${backing}/disk`, mount);
@@ -265,11 +265,11 @@ export async function otherHands(stage: Stage): Promise<void> {
     const mall = resource('systemd', { unit: 'mall' });
     const shop = resource('systemd', { unit: 'shop' });
     equal((await agent.start(mall, context)).status, 0);
-    for (const one of [mall, shop, db]) {
-      equal((await agent.preflight(one, context)).code, 'RESOURCE_HELD');
-      await agent.stopStray(one, context);
-      notEqual((await agent.preflight(one, context)).status, 0);
+    for (const eachResource of [mall, shop, db]) {
+      equal((await agent.preflight(eachResource, context)).code, 'RESOURCE_HELD');
+      await agent.stopStray(eachResource, context);
+      notEqual((await agent.preflight(eachResource, context)).status, 0);
     }
-    for (const one of [mall, shop]) await agent.kill(one, context);
+    for (const eachResource of [mall, shop]) await agent.kill(eachResource, context);
   });
 }

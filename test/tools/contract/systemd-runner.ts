@@ -144,8 +144,8 @@ try {
       match(readFileSync(told, 'utf8'), /^HOLDFAST_REASON=failover$/m);
       const heard: Outcome[] = [];
       const watching = new AbortController();
-      agent.watch(lab.definition, { ...context, signal: watching.signal }, (one) =>
-        heard.push(one),
+      agent.watch(lab.definition, { ...context, signal: watching.signal }, (outcome) =>
+        heard.push(outcome),
       );
       must(...systemctl, 'kill', '--signal=SIGKILL', 'daemon.service');
       await until(() => heard.length > 0, { what: 'its end is told' });
@@ -220,8 +220,8 @@ try {
       ...on(name),
       startTimeoutMs: 4_000,
     }));
-    const outcomes = await Promise.all(units.map((one) => agent.start(one, listening)));
-    for (const one of units) await agent.kill(one, context);
+    const outcomes = await Promise.all(units.map((eachUnit) => agent.start(eachUnit, listening)));
+    for (const eachUnit of units) await agent.kill(eachUnit, context);
     deepEqual(
       outcomes.map(({ code }) => code),
       [null, null, 'START_TIMED_OUT'],

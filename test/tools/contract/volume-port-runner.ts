@@ -19,23 +19,24 @@ const wait = (holds: () => boolean) => until(holds, { what: String(holds), limit
 let readers: { readonly child: ChildProcess; lines: number }[] = [];
 
 function reader(way: string) {
-  const one = { child: spawn('/lab/user', [way, FILE, way]), lines: 0 };
-  one.child.stdout.on('data', () => one.lines++);
-  return one;
+  const user = { child: spawn('/lab/user', [way, FILE, way]), lines: 0 };
+  user.child.stdout.on('data', () => user.lines++);
+  return user;
 }
 
 /** True when each reader has read again. False when each is stopped, dead, or waits for a lock that is held back. */
 async function isReadable(): Promise<boolean> {
   const stateOf = ({ child }: (typeof readers)[number]) =>
     processStat(child.pid ?? 0)?.state ?? 'Z';
-  if (readers.every((one) => stateOf(one) === 'Z')) {
+  if (readers.every((candidate) => stateOf(candidate) === 'Z')) {
     writeFileSync(FILE, '1');
     readers = ['read', 'map', 'path'].map(reader);
   }
-  for (const one of readers) one.lines = 0;
+  for (const user of readers) user.lines = 0;
   const anyReads = () => readers.some(({ lines }) => lines > 50);
   const allRead = () => readers.every(({ lines }) => lines > 5);
-  const noneRuns = () => gfs2.isBlocked && readers.every((one) => 'TDZ'.includes(stateOf(one)));
+  const noneRuns = () =>
+    gfs2.isBlocked && readers.every((candidate) => 'TDZ'.includes(stateOf(candidate)));
   await wait(() => noneRuns() || (gfs2.isBlocked ? anyReads() : allRead()));
   return !noneRuns();
 }

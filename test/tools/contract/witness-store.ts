@@ -8,8 +8,10 @@ const signal = new AbortController().signal;
 const MOST = Number.MAX_SAFE_INTEGER;
 const LONGEST = {
   ...firstRecord('g'.repeat(24), { peerId: 'p'.repeat(52), term: MOST }),
-  ...{ sequence: MOST, signed: { index: MOST, term: MOST } },
-  ...{ votedFor: 'a'.repeat(64), countedBy: 'b'.repeat(64) },
+  sequence: MOST,
+  signed: { index: MOST, term: MOST },
+  votedFor: 'a'.repeat(64),
+  countedBy: 'b'.repeat(64),
 };
 
 /** Two ways to one blank store. It is blank again afterwards. */

@@ -46,7 +46,7 @@ it('is read again in order, whoever wrote which part of it, and wastes no blocks
   const records = Array.from({ length: 60 }, (_, at) => record(at));
   const first = open();
   expect(await first.readAll()).toEqual([]);
-  for (const one of records.slice(0, 30)) await first.append([one]);
+  for (const ledgerRecord of records.slice(0, 30)) await first.append([ledgerRecord]);
   const second = open();
   expect(await second.readAll()).toEqual(records.slice(0, 30));
   await second.append(records.slice(30, 59));

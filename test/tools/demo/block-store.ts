@@ -1,6 +1,6 @@
 /**
  * The ledger's storage on the emulated disk: a run of blocks, each holding whole records (as
- * `record-lines.ts` encodes them). The last block is written anew until it is full, which is safe because a
+ * `record-lines.ts` encodes them). The last block is written again until it is full, which is safe because a
  * block is written whole or not at all; it is flushed before anybody is told. The first empty block ends
  * the ledger. A reservation conflict comes back as an error of `append`.
  */

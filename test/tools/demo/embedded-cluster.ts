@@ -129,8 +129,8 @@ export class EmbeddedCluster {
   /** `program` is another release of it, or the bundled one. */
   startDaemon(node: string, program = HOLDFAST, more: readonly string[] = []): ChildProcess {
     const log = this.#openLog(node);
-    const [file = '', ...words] = [...(this.prefixes.get(node) ?? []), process.execPath];
-    const argv = [...words, program, ...this.runArguments(node), ...more];
+    const [file = '', ...args] = [...(this.prefixes.get(node) ?? []), process.execPath];
+    const argv = [...args, program, ...this.runArguments(node), ...more];
     const stdio = ['ignore', log, log] as const;
     const child = spawn(file, argv, { stdio: [...stdio], env: this.environment });
     closeSync(log);
@@ -304,7 +304,7 @@ export class EmbeddedCluster {
     rmSync(this.directory, { recursive: true, force: true, maxRetries: 5 });
   }
 
-  /** `down`, and then removes the control groups that the killed daemons have left. */
+  /** `down`, and then removes the cgroups that the killed daemons have left. */
   async remove(): Promise<void> {
     this.down();
     await removeControlGroups(this.config.clusterId);

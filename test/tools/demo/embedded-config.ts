@@ -32,14 +32,14 @@ export type EmbeddedConfig = {
   readonly dataOf: (node: string) => string;
 };
 
-/** For a story in which nothing may move by itself, however busy the machine is. */
+/** For a scenario in which nothing may move by itself, however busy the machine is. */
 export const PATIENT_TIMEOUTS: Timeouts = { detectionMs: 1_000, leaseMs: 8_000 };
 /** On loopback the kernel always answers, so the failover of a silent owner waits for the lease. */
 export const BRISK_TIMEOUTS: Timeouts = { detectionMs: 700, leaseMs: 2_400 };
 
 export type EmbeddedOptions = {
   readonly timeouts?: Timeouts;
-  /** It names control groups, so no other cluster on this machine may have it. */
+  /** It names cgroups, so no other cluster on this machine may have it. */
   readonly clusterId?: string;
   /** A bundle of `LEDGER`, to run in its place. */
   readonly ledger?: string;

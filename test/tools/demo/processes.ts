@@ -23,7 +23,7 @@ export function treeOf(pid: number): readonly number[] {
     children.set(parent, [...(children.get(parent) ?? []), child]);
   }
   const all = [pid];
-  for (const one of all) all.push(...(children.get(one) ?? []));
+  for (const parent of all) all.push(...(children.get(parent) ?? []));
   return all;
 }
 
@@ -62,14 +62,14 @@ export function cutPower(pid: number): void {
   signalAll([...new Set([...frozen, ...treeOf(pid)])], 'SIGKILL');
 }
 
-/** A daemon that lost its power cannot remove its control groups. Call this after the cluster's end. */
+/** A daemon that lost its power cannot remove its cgroups. Call this after the cluster's end. */
 export async function removeControlGroups(clusterId: string): Promise<void> {
   const base = process.platform === 'linux' ? await cgroupBase() : null;
   if (base === null) return;
   const nodes = globSync(`holdfast/*@${clusterId}`, { cwd: base }).map((path) => join(base, path));
   for (const node of nodes) {
     await until(() => isPopulated(node) !== true, { what: `the end of the processes in ${node}` });
-    const below = readdirSync(node, { withFileTypes: true }).filter((one) => one.isDirectory());
+    const below = readdirSync(node, { withFileTypes: true }).filter((entry) => entry.isDirectory());
     for (const { name } of below) rmdirSync(join(node, name));
     rmdirSync(node);
   }

@@ -1,22 +1,22 @@
 /**
  * `npm run golden`: tells every golden scenario again and compares. `-- --update` rewrites the files
- * that differ; words after that choose the stories whose path contains one of them.
+ * that differ; words after that choose the scenarios whose path contains one of them.
  */
-import { examine, SUITES, storiesOf, type Verdict } from './suites.ts';
+import { type Comparison, examine, SUITES, scenariosOf } from './suites.ts';
 
-const words = process.argv.slice(2);
-const update = words.includes('--update');
-const unknown = words.filter((word) => word.startsWith('-') && word !== '--update');
+const argv = process.argv.slice(2);
+const update = argv.includes('--update');
+const unknown = argv.filter((word) => word.startsWith('-') && word !== '--update');
 if (unknown.length > 0) {
   process.stderr.write(
     `usage: npm run golden -- [--update] [WORD ...]; not ${unknown.join(' ')}\n`,
   );
   process.exit(2);
 }
-const chosen = words.filter((word) => !word.startsWith('-'));
-const verdicts: Verdict[] = [];
+const chosen = argv.filter((word) => !word.startsWith('-'));
+const verdicts: Comparison[] = [];
 for (const suite of SUITES) {
-  for (const name of storiesOf(suite)) {
+  for (const name of scenariosOf(suite)) {
     const path = `${suite.name}/${name}`;
     if (chosen.length > 0 && !chosen.some((word) => path.includes(word))) continue;
     const verdict = examine(suite, name, update);

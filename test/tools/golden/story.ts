@@ -1,24 +1,24 @@
 /**
- * A golden scenario: a text file that reads as a story. Lines that start in the first column are the
+ * A golden scenario: a text file that reads as a scenario. Lines that start in the first column are the
  * script (what the world does); indented lines beneath are what came of it, written by the runner;
  * lines that start with `#` tell the reader what is shown and why it matters.
  *
  * This file knows the form only. What a script line means belongs to the suite, which hands in a
- * `Stage` for each story: one command in, the sentences that describe its outcome out. Outcomes are
- * made anew in each run, so a file is right when telling it again gives the same text.
+ * `Stage` for each scenario: one command in, the sentences that describe its outcome out. Outcomes are
+ * made again in each run, so a file is right when telling it again gives the same text.
  *
  * Does not read or write files: see suites.ts.
  */
 import { AssertionFailure } from '../../../src/lib/assert.ts';
 
 export type Stage = {
-  /** Performs one line of the script; throws `StoryFailure` when it cannot, or when a rule broke. */
+  /** Performs one line of the script; throws `ScenarioFailure` when it cannot, or when a rule broke. */
   perform(line: string): readonly string[];
 };
 
-/** Something in a story is wrong: an unknown line, an expectation that fails, a broken invariant. */
-export class StoryFailure extends Error {
-  override readonly name = 'StoryFailure';
+/** Something in a scenario is wrong: an unknown line, an expectation that fails, a broken invariant. */
+export class ScenarioFailure extends Error {
+  override readonly name = 'ScenarioFailure';
 }
 
 export type Told = {
@@ -31,7 +31,7 @@ export type Told = {
 const INDENT = '  ';
 const ABOUT_LINES = 3;
 
-/** Tells a story again: comments and script as they stand, outcomes as they come out now. */
+/** Tells a scenario again: comments and script as they stand, outcomes as they come out now. */
 export function tell(path: string, text: string, stage: Stage): Told {
   const lines = text.trimEnd().split('\n');
   const told: string[] = [];
@@ -47,8 +47,8 @@ export function tell(path: string, text: string, stage: Stage): Told {
     try {
       told.push(...stage.perform(line).map((sentence) => INDENT + sentence));
     } catch (error) {
-      if (!(error instanceof StoryFailure || error instanceof AssertionFailure)) throw error;
-      const what = error instanceof StoryFailure ? '' : 'an assertion of the code failed: ';
+      if (!(error instanceof ScenarioFailure || error instanceof AssertionFailure)) throw error;
+      const what = error instanceof ScenarioFailure ? '' : 'an assertion of the code failed: ';
       return { text: ended(told), failure: `${path}:${at + 1}: ${what}${error.message}` };
     }
   }

@@ -1,6 +1,6 @@
 /**
  * The suites of golden scenarios, and what is done with the files of one: tell each again, compare,
- * and rewrite where that is asked for. A story that fails is never rewritten: its expectations are
+ * and rewrite where that is asked for. A scenario that fails is never rewritten: its expectations are
  * the part that no update may bend.
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -14,11 +14,11 @@ import { type Stage, tell, titleOf } from './story.ts';
 export type Suite = {
   readonly name: string;
   readonly directory: string;
-  /** A fresh world for each story. */
+  /** A fresh world for each scenario. */
   readonly open: () => Stage;
 };
 
-export type Verdict = {
+export type Comparison = {
   /** `suite/file.txt`. */
   readonly path: string;
   readonly title: string;
@@ -34,13 +34,13 @@ export const SUITES: readonly Suite[] = [
   { name: 'failover', directory: join(here, 'failover'), open: () => new FailoverStage() },
 ];
 
-export function storiesOf(suite: Suite): readonly string[] {
+export function scenariosOf(suite: Suite): readonly string[] {
   return readdirSync(suite.directory)
     .filter((name) => name.endsWith('.txt'))
     .sort();
 }
 
-export function examine(suite: Suite, name: string, update: boolean): Verdict {
+export function examine(suite: Suite, name: string, update: boolean): Comparison {
   const file = join(suite.directory, name);
   const text = readFileSync(file, 'utf8');
   const path = `${suite.name}/${name}`;

@@ -1,7 +1,7 @@
-/** A story names moments. So it has its own timeouts, and stays the same when a formula of the product changes. */
+/** A scenario names moments. So it has its own timeouts, and stays the same when a formula of the product changes. */
 import type { DerivedTimeouts } from '../../../src/cluster/timing.ts';
 
-export const STORY_TIMEOUTS: DerivedTimeouts = {
+export const SCENARIO_TIMEOUTS: DerivedTimeouts = {
   heartbeatMs: 50,
   detectionMs: 100,
   shortWaitMs: 50,

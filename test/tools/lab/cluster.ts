@@ -82,7 +82,7 @@ export class ClusterNode {
     await this.daemon.start(command);
   }
 
-  /** Reads the log on the host. Questions to a guest would take the processor that the start needs. */
+  /** Reads the log on the host. Questions to a guest would take the CPU that the start needs. */
   get isStarting(): boolean {
     if (this.#startedAt !== null && this.daemon.log.includes('"event":"running"', this.#startedAt))
       this.#startedAt = null;
@@ -175,7 +175,7 @@ export class LabCluster {
     return `--- node${id} daemon log\n${this.node(id).daemon.log.slice(-characters)}`;
   }
 
-  /** Every daemon's last words, for a failed scenario. */
+  /** Every daemon's last messages, for a failed scenario. */
   get logTails(): string {
     return this.nodes.map((node) => this.logTail(node.id)).join('\n');
   }

@@ -64,7 +64,7 @@ export class Journal {
     this.#spans.push({ what, fromAt: now, untilAt: now });
   }
 
-  /** A power loss also ends whatever stood still on that machine. */
+  /** A power loss also ends whatever stalled on that machine. */
   powerLost(node: number): void {
     for (const what of this.lasting) if ('node' in what && what.node === node) this.end(what);
     this.begin({ kind: 'off', node });

@@ -22,7 +22,7 @@ export const LEDGER_PROGRAM = '/lab/ledger/server';
 export const MESH_PORT = 7400;
 export const MOUNT_POINT = '/srv/ledger';
 
-/** Four guests share two processors. A guest that does not run for a second is not dead. */
+/** Four guests share two CPUs. A guest that does not run for a second is not dead. */
 export const GUEST_TIMEOUTS: Timeouts = { detectionMs: 2_000, leaseMs: 6_000 };
 
 /** The value of the key `timeouts` in a file. */

@@ -27,7 +27,7 @@ export type Machine = {
   ok(command: string, timeoutMs?: number): Promise<string>;
   /** on or frozen → off, as when the plug is pulled. Resolves when no process of it is left. */
   powerOff(): Promise<void>;
-  /** on → frozen: the whole machine stands still. */
+  /** on → frozen: the whole machine stalls. */
   freeze(): void;
   /** frozen → on: it goes on as if nothing had happened. */
   thaw(): void;

@@ -1,4 +1,4 @@
-/** The laboratory itself, and what kernel and storage hold without Holdfast. Every other story rests on these. */
+/** The laboratory itself, and what kernel and storage hold without Holdfast. Every other scenario rests on these. */
 import { expect, it } from 'vitest';
 import { play } from './play.ts';
 import { boot } from './scripted/boot.ts';

@@ -57,7 +57,10 @@ export async function applyCommand(
 export function runnerCommand(name: string): string {
   const { outputFiles } = buildSync({
     entryPoints: [join(repositoryRoot, 'test/tools/contract', `${name}.ts`)],
-    ...{ bundle: true, platform: 'node', format: 'esm', write: false },
+    bundle: true,
+    platform: 'node',
+    format: 'esm',
+    write: false,
     banner: {
       js: "const require = process.getBuiltinModule('module').createRequire(import.meta.url);",
     },

@@ -1,4 +1,4 @@
-/** PostgreSQL's client, for the stories that run a database. */
+/** PostgreSQL's client, for the scenarios that run a database. */
 import { POSTGRESQL_BIN } from '../sandbox/needs.ts';
 
 export const PSQL = `${POSTGRESQL_BIN}/psql`;

@@ -8,7 +8,7 @@ import { Recorder } from './recording/recorder.ts';
 import type { Report, Scenario, ScenarioContext, ScenarioReport } from './scenario.ts';
 
 const LIMIT_MS = 5_000;
-/** The kernel's last words, the stack of each waiting thread, and the open requests of the target's own disks. */
+/** The kernel's last messages, the stack of each waiting thread, and the open requests of the target's own disks. */
 const TARGET_STATE = `dmesg | tail -n 30
   for pid in $(pgrep -r D); do cat /proc/$pid/comm; head -n 16 /proc/$pid/stack; done
   grep . /sys/block/ubd*/inflight`;

@@ -1,7 +1,7 @@
 /**
- * What a scenario is, and the report that it writes. A scenario tells a story with one laboratory
+ * What a scenario is, and the report that it writes. A scenario tells a scenario with one laboratory
  * and checks sentences; a check that does not hold does not end it, since what comes after is part
- * of the story. An exception does.
+ * of the scenario. An exception does.
  */
 
 import type { FailoverLab } from './failover-lab.ts';

@@ -7,8 +7,8 @@ const kernel = expect.stringMatching(/^6\.12\./);
 it.for(['volume', 'volume-upkeep --only wait'])(
   '%s loses nothing, and crashes no kernel',
   LIMIT,
-  async (story, { signal }) => {
-    const result = await resultOf(`${story} --system debian-13`, signal);
+  async (scenario, { signal }) => {
+    const result = await resultOf(`${scenario} --system debian-13`, signal);
     expect(result).toMatchObject({ ok: true, kernel, lost: 0, kernelCrashes: 0 });
   },
 );
@@ -17,8 +17,8 @@ it.for(['keep', 'udev-mask'])(
   'Linux 6.12 crashes with the sabotage %s',
   LIMIT,
   async (sabotage, { signal }) => {
-    const story = `volume --rounds 1 --fault isolate --sabotage ${sabotage}`;
-    const result = await resultOf(`${story} --system debian-13`, signal);
+    const scenario = `volume --rounds 1 --fault isolate --sabotage ${sabotage}`;
+    const result = await resultOf(`${scenario} --system debian-13`, signal);
     expect(result).toMatchObject({ ok: false, kernel, lost: 0, kernelCrashes: 1 });
   },
 );

@@ -1,4 +1,4 @@
-/** Which processors need `kernel/wide-registers.c`; that it helps is seen by every test of the laboratory. */
+/** Which CPUs need `kernel/wide-registers.c`; that it helps is seen by every test of the laboratory. */
 import { expect, test } from 'vitest';
 import { hasWideRegisters } from './kernel/wide-registers.ts';
 

@@ -1,5 +1,5 @@
 /**
- * Who answered when, and what of it must not be: promise P4 as a client sees it. Pure; times come
+ * Who answered when, and what of it must not be: guarantee P4 as a client sees it. Pure; times come
  * in.
  *
  * Stale: a question asked *after* the answer of a newer owner had been seen was answered by an
@@ -34,7 +34,7 @@ export class Answers {
     return this.#count;
   }
 
-  /** The first answer of each epoch, oldest epoch first: the story of the takeovers. */
+  /** The first answer of each epoch, oldest epoch first: the scenario of the takeovers. */
   get owners(): readonly WhoAnswer[] {
     return [...this.#firstOfEpoch.values()].sort((a, b) => a.epoch - b.epoch);
   }

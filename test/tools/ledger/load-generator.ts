@@ -13,7 +13,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { type Endpoint, LineConnection, NoAnswer } from './line-connection.ts';
 import type { Reply } from './protocol.ts';
 import type { LedgerRecord } from './record-store.ts';
-import { compare, type Sent, type Verdict } from './verify.ts';
+import { compare, type Reconciliation, type Sent } from './verify.ts';
 
 export type LoadOptions = Endpoint & {
   readonly client: string;
@@ -86,7 +86,7 @@ export class LoadGenerator {
   }
 
   /** Asks the ledger for everything it has and compares. Bounded: it fails when nobody answers in time. */
-  async verify(limitMs: number = 30_000): Promise<Verdict> {
+  async verify(limitMs: number = 30_000): Promise<Reconciliation> {
     return compare(this.#sent.values(), await listAll(this.#options, limitMs));
   }
 

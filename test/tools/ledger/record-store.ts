@@ -9,7 +9,7 @@ export type LedgerRecord = {
   readonly client: string;
   readonly seq: number;
   readonly payload: string;
-  /** The owner that accepted it, for the story of a failure. */
+  /** The owner that accepted it, for the scenario of a failure. */
   readonly node: string;
   readonly epoch: number;
 };

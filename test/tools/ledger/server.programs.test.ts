@@ -44,9 +44,9 @@ type Start = {
 function start({ port = 0, sabotage = '', inject }: Start = {}) {
   // With -D the server stays our child, and strace ends with it.
   const strace = ['strace', '-Dfo', '/dev/null', '-e', `inject=fdatasync:${inject}`];
-  const [command = '', ...words] = [...(inject ? strace : []), program];
+  const [command = '', ...args] = [...(inject ? strace : []), program];
   const owner = { HOLDFAST_NODE: OWNER.node, HOLDFAST_EPOCH: String(OWNER.epoch) };
-  const child = spawn(command, [...words, `127.0.0.1:${port}`, directory], {
+  const child = spawn(command, [...args, `127.0.0.1:${port}`, directory], {
     env: { ...process.env, ...owner, LEDGER_SABOTAGE: sabotage },
     stdio: ['ignore', 'pipe', 'ignore'],
   });

@@ -1,5 +1,5 @@
 /**
- * The comparison behind promise P3: what a client was told is durable, against what the ledger
+ * The comparison behind guarantee P3: what a client was told is durable, against what the ledger
  * lists. Pure.
  *
  * Three states of a record matter. Acknowledged: it must be there. Sent without an answer: it may
@@ -16,20 +16,20 @@ export type Sent = {
   readonly acknowledged: boolean;
 };
 
-export type Verdict = {
+export type Reconciliation = {
   readonly ok: boolean;
   readonly acknowledged: number;
   readonly listed: number;
   readonly lost: number;
   readonly phantom: number;
-  /** The first few of each, for the story. */
+  /** The first few of each, for the scenario. */
   readonly examples: readonly string[];
 };
 
 const exampleLimit = 10;
 
 /** @param listed everything that the ledger lists; records of other clients are not looked at */
-export function compare(sent: Iterable<Sent>, listed: Iterable<LedgerRecord>): Verdict {
+export function compare(sent: Iterable<Sent>, listed: Iterable<LedgerRecord>): Reconciliation {
   const asked = new Map<string, Sent>();
   const clients = new Set<string>();
   let acknowledged = 0;

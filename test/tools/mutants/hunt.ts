@@ -18,7 +18,7 @@ import { type Failure, runTests, type TestRun } from './vitest-run.ts';
  */
 export type Reach = 'designated' | 'first' | 'all';
 
-export type Verdict = {
+export type HuntResult = {
   readonly mutant: Mutant;
   readonly outcome: 'caught' | 'survived' | 'broken';
   /** Who caught it, the named test first if it is among them. */
@@ -37,9 +37,9 @@ export async function hunt(
   reach: Reach,
   wider: readonly string[],
   limitMs: number = DESIGNATED_LIMIT_MS,
-): Promise<Verdict> {
+): Promise<HuntResult> {
   const started = performance.now();
-  const judged = (run: TestRun): Verdict => verdictOf(mutant, run, started);
+  const judged = (run: TestRun): HuntResult => verdictOf(mutant, run, started);
   const { file, test } = mutant.caughtBy;
   const first = await runTests({
     paths: [file],
@@ -54,9 +54,9 @@ export async function hunt(
   const unsound = await faultsOfWiderTests(wider);
   if (unsound !== null) return judged({ ...first, failed: [], unfinished: unsound });
   const run = await runWider(wider, mutant.name, reach === 'first');
-  const isNamed = (one: TestName): boolean =>
-    first.failed.some((other) => other.file === one.file && other.test === one.test);
-  const failed = [...first.failed, ...run.failed.filter((one) => !isNamed(one))];
+  const isNamed = (name: TestName): boolean =>
+    first.failed.some((other) => other.file === name.file && other.test === name.test);
+  const failed = [...first.failed, ...run.failed.filter((failure) => !isNamed(failure))];
   return judged({ ...run, failed });
 }
 
@@ -88,13 +88,13 @@ export function faultOf({
   unfinished,
   unloaded,
 }: TestRun): string | null {
-  const one = failed[0] ?? timedOut[0];
-  const fault = one === undefined ? (unfinished ?? unloaded[0]) : `${one.file}: ${one.test}`;
+  const name = failed[0] ?? timedOut[0];
+  const fault = name === undefined ? (unfinished ?? unloaded[0]) : `${name.file}: ${name.test}`;
   if (fault !== undefined) return `the wider tests fail without a mutant: ${fault}`;
   return passed.length === 0 ? 'no wider test was found' : null;
 }
 
-function verdictOf(mutant: Mutant, run: TestRun, started: number): Verdict {
+function verdictOf(mutant: Mutant, run: TestRun, started: number): HuntResult {
   const seconds = (performance.now() - started) / 1_000;
   const { failed, timedOut, unfinished, unloaded } = run;
   if (failed.length > 0) return { mutant, outcome: 'caught', by: failed, why: '', seconds };
@@ -121,7 +121,7 @@ export async function faultsOfDesignatedTests(
   });
   if (run.unfinished !== null) return [`the tests without a mutant: ${run.unfinished}`];
   const within = (tests: readonly TestName[], { file, test }: TestName): boolean =>
-    tests.some((one) => one.file === file && one.test.includes(test));
+    tests.some((candidate) => candidate.file === file && candidate.test.includes(test));
   const faults = mutants.flatMap(({ caughtBy, name }) => {
     const words = `"${caughtBy.test}" of ${caughtBy.file}, named by ${name},`;
     if (within([...run.failed, ...run.timedOut], caughtBy))

@@ -15,7 +15,7 @@ import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
 import { HUNTED_BY_TESTS } from './catalogue.ts';
 import { CONTROLS } from './controls.ts';
-import { faultsOfDesignatedTests, hunt, type Verdict } from './hunt.ts';
+import { faultsOfDesignatedTests, type HuntResult, hunt } from './hunt.ts';
 import type { Mutant } from './mutant.ts';
 import { RAFT } from './raft/index.ts';
 import { faultsOfScenarios, huntSystem } from './system/hunt.ts';
@@ -41,13 +41,13 @@ function widerTestsOf(mutant: Mutant): readonly string[] {
 async function huntAll<T>(
   prey: readonly T[],
   jobs: number,
-  hunted: (one: T) => Promise<Verdict>,
-): Promise<readonly Verdict[]> {
-  const verdicts: (Verdict | undefined)[] = prey.map(() => undefined);
+  hunted: (nullable: T) => Promise<HuntResult>,
+): Promise<readonly HuntResult[]> {
+  const verdicts: (HuntResult | undefined)[] = prey.map(() => undefined);
   const places = prey.entries();
   const worker = async (): Promise<void> => {
-    for (const [place, one] of places) {
-      verdicts[place] = await hunted(one);
+    for (const [place, named] of places) {
+      verdicts[place] = await hunted(named);
       const { mutant, outcome, seconds } = verdicts[place];
       console.error(`${outcome.padEnd(8)} ${mutant.name} (${seconds.toFixed(1)} s)`);
     }
@@ -79,7 +79,8 @@ async function main(): Promise<number> {
     },
   });
   const part = values.part;
-  if (part !== undefined && !PARTS.some((one) => one === part)) return misuse(`no part ${part}`);
+  if (part !== undefined && !PARTS.some((other) => other === part))
+    return misuse(`no part ${part}`);
   const prey = part === 'system' ? [] : preyOf(values.only);
   const system = part === 'raft' ? [] : systemPreyOf(values.only);
   const names = [...prey, ...system].map(({ name }) => name);
@@ -111,7 +112,7 @@ async function main(): Promise<number> {
   return survived + broken === 0 ? 0 : 1;
 }
 
-function plain({ by, mutant, outcome, seconds, why }: Verdict): object {
+function plain({ by, mutant, outcome, seconds, why }: HuntResult): object {
   const { breaks, file, name } = mutant;
   return { name, file, breaks, outcome, why, by, seconds };
 }

@@ -11,7 +11,7 @@ import { describe, expect, test } from 'vitest';
 import { scratch } from '../scratch.ts';
 import { HUNTED_BY_TESTS, mutatedFiles } from './catalogue.ts';
 import { CONTROLS, ENDLESS, HARMLESS, UNREADABLE } from './controls.ts';
-import { faultOf, faultsOfDesignatedTests, hunt, type Verdict } from './hunt.ts';
+import { faultOf, faultsOfDesignatedTests, type HuntResult, hunt } from './hunt.ts';
 import { type Mutant, mutated } from './mutant.ts';
 import { huntSystem } from './system/hunt.ts';
 import { SYSTEM } from './system/index.ts';
@@ -93,8 +93,8 @@ describe('a mutant that does not fit is an error', () => {
     ['whose text occurs twice', mutant, 'x and x', /occurs 2 times/],
     ['without a text', { ...mutant, find: '' }, 'abc', /not once/],
     ['that replaces a text by itself', { ...mutant, replace: 'x' }, 'x', /by itself/],
-  ])('%s', (_words, one, text, why) => {
-    const mutation = mutated(text, one);
+  ])('%s', (_words, edit, text, why) => {
+    const mutation = mutated(text, edit);
     expect(mutation.kind === 'misfit' && mutation.why).toMatch(why);
   });
 
@@ -105,7 +105,7 @@ describe('a mutant that does not fit is an error', () => {
 });
 
 const known = (name: string): Mutant =>
-  HUNTED_BY_TESTS.find((one) => one.name === name) ?? expect.fail(name);
+  HUNTED_BY_TESTS.find((mutant) => mutant.name === name) ?? expect.fail(name);
 
 describe('the hunt', { timeout: 60_000 }, () => {
   test('a mutant that changes nothing survives', async () => {
@@ -158,10 +158,14 @@ describe('the hunt', { timeout: 60_000 }, () => {
   });
 
   test('others that fail without a mutant are not asked about one', () => {
-    const one = { ...HARMLESS.caughtBy, said: '' };
-    const sound = { passed: [one], failed: [], timedOut: [], unloaded: [], unfinished: null };
+    const testCase = { ...HARMLESS.caughtBy, said: '' };
+    const sound = { passed: [testCase], failed: [], timedOut: [], unloaded: [], unfinished: null };
     expect(faultOf(sound)).toBeNull();
-    for (const unsound of [{ failed: [one] }, { timedOut: [one] }, { unloaded: ['it'] }]) {
+    for (const unsound of [
+      { failed: [testCase] },
+      { timedOut: [testCase] },
+      { unloaded: ['it'] },
+    ]) {
       expect(faultOf({ ...sound, ...unsound })).toMatch(/fail without a mutant/);
     }
   });
@@ -193,7 +197,7 @@ describe('the simulation as the hunter', { timeout: 120_000 }, () => {
 
 test('survivors and broken ones count as failed', () => {
   const verdict = { mutant: HARMLESS, by: [], why: '', seconds: 1 };
-  const verdicts: readonly Verdict[] = [
+  const verdicts: readonly HuntResult[] = [
     { ...verdict, outcome: 'survived' },
     { ...verdict, outcome: 'broken', why: 'it is' },
     { ...verdict, outcome: 'caught', by: [{ ...HARMLESS.caughtBy, said: 'no' }] },

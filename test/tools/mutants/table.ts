@@ -1,10 +1,10 @@
 /** The answers in words: a table, a summary, and the counts for the closing table of `npm test`. */
-import type { Verdict } from './hunt.ts';
+import type { HuntResult } from './hunt.ts';
 import type { TestName } from './mutant.ts';
 
 const nameOf = ({ file, test }: TestName): string => `${file.replace(/^test\//, '')}: ${test}`;
 
-function answerOf({ by, mutant, outcome, why }: Verdict): readonly string[] {
+function answerOf({ by, mutant, outcome, why }: HuntResult): readonly string[] {
   if (outcome === 'survived') return ['SURVIVED'];
   if (outcome === 'broken') return [`BROKEN: ${why}`];
   const [first, ...more] = by;
@@ -15,7 +15,7 @@ function answerOf({ by, mutant, outcome, why }: Verdict): readonly string[] {
 }
 
 /** One row for a mutant, and one more for each further test that caught it. */
-export function table(verdicts: readonly Verdict[]): string {
+export function table(verdicts: readonly HuntResult[]): string {
   const header = ['mutant', 'rule', 'time', 'caught by'];
   const rows = verdicts.flatMap((verdict) =>
     answerOf(verdict).map((answer, i) =>
@@ -38,8 +38,8 @@ export function table(verdicts: readonly Verdict[]): string {
 
 export type Sums = { readonly caught: number; readonly survived: number; readonly broken: number };
 
-export function sums(verdicts: readonly Verdict[]): Sums {
-  const of = (outcome: Verdict['outcome']): number =>
+export function sums(verdicts: readonly HuntResult[]): Sums {
+  const of = (outcome: HuntResult['outcome']): number =>
     verdicts.filter((verdict) => verdict.outcome === outcome).length;
   return { caught: of('caught'), survived: of('survived'), broken: of('broken') };
 }

@@ -79,7 +79,7 @@ function argumentsFor(options: TestRunOptions, report: string): readonly string[
   return [
     'run',
     ...paths,
-    // A folder may hold stories that take minutes.
+    // A folder may hold scenarios that take minutes.
     '--project=fast',
     '--project=wide',
     '--project=programs',
@@ -129,8 +129,8 @@ function run(
 function read({ testResults }: Report): Omit<TestRun, 'unfinished'> {
   const all = testResults.flatMap(({ name, assertionResults }) =>
     assertionResults.map(({ failureMessages, fullName, status }) => {
-      const said = failureMessages[0]?.split('\n')[0] ?? '';
-      return { file: relative(root, name), test: fullName, status, said };
+      const message = failureMessages[0]?.split('\n')[0] ?? '';
+      return { file: relative(root, name), test: fullName, status, said: message };
     }),
   );
   const failed = all.filter(({ status }) => status === 'failed');
@@ -140,7 +140,7 @@ function read({ testResults }: Report): Omit<TestRun, 'unfinished'> {
     .map(({ name, message }) => `${relative(root, name)}: ${message.split('\n')[0]}`);
   return {
     passed: all.filter(({ status }) => status === 'passed'),
-    failed: failed.filter((one) => !isLate(one)),
+    failed: failed.filter((failure) => !isLate(failure)),
     timedOut: failed.filter(isLate),
     unloaded,
   };

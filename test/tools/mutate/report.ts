@@ -22,7 +22,7 @@ export function survivorLines(
     });
 }
 
-/** As in Stryker's own score, a mutant counts as caught if it loops for ever, and not at all if it cannot load. */
+/** As in Stryker's own score, a mutant counts as caught if it loops forever, and not at all if it cannot load. */
 export function scoreLine(file: string, mutants: readonly GeneratedMutant[]): string {
   const caught = mutants.filter(({ status }) => status === 'Killed' || status === 'Timeout').length;
   const total = caught + mutants.filter(hasSurvived).length;

@@ -16,8 +16,18 @@ console.error(`building Debian ${codename}, once: this takes a minute or two`);
 const { status, stderr } = spawnSync(
   'flock',
   [
-    ...[`${folder}.lock`, 'unshare', '--mount-proc', '--pid', '--fork', '--kill-child'],
-    ...['sh', '-c', SCRIPT, join(import.meta.dirname, 'bootstrap.sh'), codename, folder],
+    `${folder}.lock`,
+    'unshare',
+    '--mount-proc',
+    '--pid',
+    '--fork',
+    '--kill-child',
+    'sh',
+    '-c',
+    SCRIPT,
+    join(import.meta.dirname, 'bootstrap.sh'),
+    codename,
+    folder,
   ],
   { encoding: 'utf8' },
 );

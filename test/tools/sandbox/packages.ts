@@ -13,8 +13,15 @@ const UNFINISHED = '/var/lib/dpkg/unfinished';
 const LIMIT_MS = 1_200_000;
 /** One installation at a time, in namespaces whose processes end with it. */
 const ALONE = [
-  ...['/run/holdfast-install.lock', 'unshare', '--mount', '--uts', '--ipc'],
-  ...['--pid', '--fork', '--kill-child', '--mount-proc'],
+  '/run/holdfast-install.lock',
+  'unshare',
+  '--mount',
+  '--uts',
+  '--ipc',
+  '--pid',
+  '--fork',
+  '--kill-child',
+  '--mount-proc',
 ];
 
 /** Something that a test needs is not installed, and cannot be. */
@@ -60,7 +67,7 @@ export function refreshLists(): void {
   if (failure !== null) throw new Error(failure);
 }
 
-/** Answers apt's last words after a failure, else null. */
+/** Answers apt's last messages after a failure, else null. */
 function install(packages: readonly string[]): string | null {
   const words = [...ALONE, 'sh', join(import.meta.dirname, 'install.sh'), ...packages];
   const { status, stderr, error } = spawnSync('flock', words, {

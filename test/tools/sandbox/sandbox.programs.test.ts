@@ -25,7 +25,9 @@ const inside = (script: string): string =>
   execFileSync(...words(['sh', '-c', script]), { encoding: 'utf8' });
 
 const providing = (needs: object): string[] => [
-  ...[process.execPath, '--input-type=module', '--eval'],
+  process.execPath,
+  '--input-type=module',
+  '--eval',
   `(await import(${JSON.stringify(PACKAGES)})).provide(${JSON.stringify(needs)})`,
 ];
 

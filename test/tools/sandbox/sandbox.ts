@@ -1,7 +1,7 @@
 /**
  * The sandbox: a private copy-on-write view of this machine, in which demo, tests and benchmarks install packages.
  *
- * It lies in `node_modules/.cache`, and is made anew when the machine's own packages have changed. The repository and
+ * It lies in `node_modules/.cache`, and is made again when the machine's own packages have changed. The repository and
  * the temporary folders are the real ones. It keeps the machine tidy, and is no barrier for security.
  * It can also show another release of Debian: see `systems.ts`.
  */
@@ -35,9 +35,18 @@ export function inSandbox(command: readonly string[], options: SandboxOptions = 
   // Sorted, so that no folder is mounted over one inside it.
   const real = [...new Set(folders.map((folder) => realpathSync(folder)))].sort();
   return [
-    ...['/usr/bin/env', `PATH=${process.env['PATH']}:${SYSTEM_PATH}`],
-    ...['unshare', '--mount', '--propagation', 'private'],
-    ...['sh', join(import.meta.dirname, 'sandbox.sh'), ...layers, ...real, '--', ...command],
+    '/usr/bin/env',
+    `PATH=${process.env['PATH']}:${SYSTEM_PATH}`,
+    'unshare',
+    '--mount',
+    '--propagation',
+    'private',
+    'sh',
+    join(import.meta.dirname, 'sandbox.sh'),
+    ...layers,
+    ...real,
+    '--',
+    ...command,
   ];
 }
 
@@ -52,8 +61,8 @@ function treeOf(system: System): string {
   mkdirSync(join(IMAGES, system), { recursive: true, mode: 0o700 });
   const script = join(import.meta.dirname, 'build-system.ts');
   const build = [process.execPath, script, SYSTEMS[system].codeName, tree];
-  const [file = '', ...words] = isInSandbox() ? build : inSandbox(build);
-  if (spawnSync(file, words, { stdio: 'inherit' }).status === 0) return tree;
+  const [file = '', ...args] = isInSandbox() ? build : inSandbox(build);
+  if (spawnSync(file, args, { stdio: 'inherit' }).status === 0) return tree;
   throw new Error(
     `SYSTEM_NOT_BUILT: debootstrap could not install ${system}.\n` +
       "Check apt's sources, and upgrade debian-archive-keyring.",
@@ -66,8 +75,8 @@ export function whyNoSandbox(): string | null {
   if (process.getuid?.() !== 0) return 'you are not root';
   if (isInSandbox()) return null;
   if (!existsSync('/usr/bin/apt-get')) return 'this machine has no apt';
-  const [file = '', ...words] = inSandbox(['true']);
-  const { status, stderr, error } = spawnSync(file, words, { encoding: 'utf8' });
+  const [file = '', ...args] = inSandbox(['true']);
+  const { status, stderr, error } = spawnSync(file, args, { encoding: 'utf8' });
   if (status === 0) return null;
   const cause = error?.message ?? stderr.trim().split('\n')[0];
   return `no copy-on-write view of this machine can be made (${cause})`;

@@ -32,7 +32,7 @@ export type Illness = {
   hangStop: string | null;
   /** The flush of an application before a planned stop. One that hangs ignores its signal. */
   flush: 'works' | 'fails' | 'hangs';
-  /** The orderly stop of an application takes this share of its `stop-timeout`. */
+  /** The graceful stop of an application takes this share of its `stop-timeout`. */
   stopShare: number;
   /** Applications answer neither clients nor probes, and only a kill ends them. */
   hangs: boolean;
@@ -46,7 +46,7 @@ export type Illness = {
   isFull: boolean;
   /** The major version of the services' program. */
   serviceVersion: string;
-  /** Its management board. */
+  /** Its BMC. */
   board: 'works' | 'fails' | 'lies' | 'silent';
   /** No client reaches the machine, and its addresses have no link. */
   cardDead: boolean;
@@ -257,7 +257,7 @@ export class FilesystemAgent extends SimulatedAgent {
     kernel.mount(group, mount);
     const problem = await this.answer<string | null>((done) =>
       mount.open((failure) => {
-        // Judged when the kernel has it: a daemon that stands still hears of it later.
+        // Judged when the kernel has it: a daemon that stalls hears of it later.
         if (failure === null) mounted(group, mount);
         done(failure);
       }),

@@ -7,7 +7,7 @@ import { seededRandom } from '../../../src/lib/random.ts';
 import { groupNamed } from '../../daemon/a-group.ts';
 import { INTERCONNECTS } from './cluster.ts';
 import { startChecked } from './expect-promises.ts';
-import { StoryCluster } from './story-cluster.ts';
+import { ScenarioCluster } from './scenario-cluster.ts';
 
 const BLINKS = 5;
 
@@ -16,24 +16,24 @@ async function served(options: { nodes: number; seed: number; owner: string }) {
   const { nodes, seed, owner } = options;
   const groups = [groupNamed('g', [owner])];
   const settings = { pulse: true, leaseMs: 6_000, trusting: true };
-  const cluster = new StoryCluster({ ...settings, nodes, seed, groups, witness: nodes === 2 });
+  const cluster = new ScenarioCluster({ ...settings, nodes, seed, groups, witness: nodes === 2 });
   startChecked(cluster);
   await cluster.clock.advance(nodes === 2 ? 8_000 : 2_500);
   expect(cluster.serving()).toBe(owner);
   return cluster;
 }
 
-function cutOff(cluster: StoryCluster, node: string): void {
+function cutOff(cluster: ScenarioCluster, node: string): void {
   for (const over of INTERCONNECTS) cluster.cut(node, over, true);
 }
 
-async function blink(cluster: StoryCluster, forMs: number): Promise<void> {
+async function blink(cluster: ScenarioCluster, forMs: number): Promise<void> {
   for (const { name } of cluster.machines) cutOff(cluster, name);
   await cluster.clock.advance(forMs);
   cluster.healAll();
 }
 
-const assignments = ({ history }: StoryCluster) =>
+const assignments = ({ history }: ScenarioCluster) =>
   history.filter(({ event }) => event === 'assigned');
 
 // The short blinks are the dangerous ones, because the leader's question survives them.

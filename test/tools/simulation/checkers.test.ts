@@ -175,10 +175,10 @@ describe('the disk', () => {
 
   it('two hosts with the file system mounted that can both write', () => {
     const { told, checkers } = bench();
-    const one = { host: 'node1', canWrite: true };
-    checkers.mounts.judge('g', [one, { host: 'node2', canWrite: false }]);
+    const holder = { host: 'node1', canWrite: true };
+    checkers.mounts.judge('g', [holder, { host: 'node2', canWrite: false }]);
     expect(told).toEqual([]);
-    checkers.mounts.judge('g', [one, { host: 'node2', canWrite: true }]);
+    checkers.mounts.judge('g', [holder, { host: 'node2', canWrite: true }]);
     expect(told.splice(0).join()).toMatch('one writer: node1 and node2');
     checkers.mounts.opened('g', 'node1', 5, 5);
     expect(told).toEqual([]);
@@ -219,9 +219,9 @@ describe('the disk', () => {
     const { told, checkers } = bench();
     const keys = [5, 4].map((epoch) => packKey({ tag: 1, node: 1, epoch }));
     const held = { group: 'g', owner: 'node1', epoch: 5 };
-    const danger = { level: 'warning', kind: 'group', name: 'g', command: '' } as const;
+    const alert = { level: 'warning', kind: 'group', name: 'g', command: '' } as const;
     const judge = (found: bigint[], text: string) =>
-      checkers.reservations.judgeOlderKeys(held, found, () => [{ ...danger, text }]);
+      checkers.reservations.judgeOlderKeys(held, found, () => [{ ...alert, text }]);
     judge(keys.slice(0, 1), 'g is in maintenance');
     judge(keys, 'disk of g is degraded: KEY_SURVIVES_PREEMPT');
     expect(told).toEqual([]);
@@ -265,10 +265,10 @@ describe('placement', () => {
 describe('what clients see', () => {
   it('an address that two hosts answer', () => {
     const { told, checkers } = bench();
-    const [one, two] = [awake('node1'), awake('node2')];
-    checkers.visible.address('g/ip', [one, { ...two, isExcused: true }]);
+    const [first, second] = [awake('node1'), awake('node2')];
+    checkers.visible.address('g/ip', [first, { ...second, isExcused: true }]);
     expect(told).toEqual([]);
-    checkers.visible.address('g/ip', [one, two]);
+    checkers.visible.address('g/ip', [first, second]);
     expect(told.join()).toMatch('both answer for g/ip');
   });
 

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { assertDefined } from '../../../src/lib/assert.ts';
 import { Cluster } from './cluster.ts';
-import { expectPromisesKept, startChecked } from './expect-promises.ts';
+import { expectGuaranteesKept, startChecked } from './expect-promises.ts';
 import { rivalDefinition } from './faults/claims.ts';
 import { scenarioScript } from './scenarios.ts';
 
@@ -31,7 +31,7 @@ it('each variant of the fault is refused for its claim, and for no other reason'
 });
 
 it('no rival gets a claim while leaders change and nodes fail', async () => {
-  const { faults } = await expectPromisesKept(scenarioScript('rival groups', 1));
+  const { faults } = await expectGuaranteesKept(scenarioScript('rival groups', 1));
   expect(Object.keys(faults)).toEqual(
     expect.arrayContaining(['claim-taken', 'leadership-transfer']),
   );

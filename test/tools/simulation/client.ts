@@ -56,7 +56,10 @@ export class Client {
     const answering = this.#cluster.answering(this.group);
     this.#cluster.checkers.visible.address(
       `${this.group}/ip`,
-      answering.map((one) => ({ host: one.name, isExcused: one.mayAnswer(this.group) })),
+      answering.map((machine) => ({
+        host: machine.name,
+        isExcused: machine.mayAnswer(this.group),
+      })),
     );
     for (const machine of answering) {
       if (machine.illness.cardDead || machine.illness.vlanMissing) continue;

@@ -1,24 +1,24 @@
 /** Clients that wait, and clients that connect, while their group goes to another node. */
 import { describe, expect, it } from 'vitest';
 import { strike } from './directed.ts';
-import { expectPromisesKept } from './expect-promises.ts';
+import { expectGuaranteesKept } from './expect-promises.ts';
 import { play } from './run.ts';
 import { scenarioScript } from './scenarios.ts';
 
 it.each([1, 2, 3, 4, 5, 10])('no client hangs or is refused, in seed %i', async (seed) => {
-  const { assignments } = await expectPromisesKept(scenarioScript('waiting clients', seed));
+  const { assignments } = await expectGuaranteesKept(scenarioScript('waiting clients', seed));
   expect(assignments).toBeGreaterThan(1);
 });
 
 it.each([1, 2, 3, 4])(
   'a kernel that does not help delays no takeover, in seed %i',
   async (seed) => {
-    await expectPromisesKept(scenarioScript('helpless nodes', seed));
+    await expectGuaranteesKept(scenarioScript('helpless nodes', seed));
   },
 );
 
 it.each([1, 2])('the help for clients breaks no promise among faults, in seed %i', async (seed) => {
-  await expectPromisesKept(scenarioScript('clients in bad weather', seed));
+  await expectGuaranteesKept(scenarioScript('clients in bad weather', seed));
 });
 
 describe('control: the checker reports', () => {

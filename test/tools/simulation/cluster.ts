@@ -129,7 +129,7 @@ export class Cluster {
       (rate, i) => new Machine(this, `node${i + 1}`, i + 1, rate),
     );
     this.clients = options.groups.map(({ name }) => new Client(this, name, fork()));
-    this.volumes = (options.volumes ?? []).map((one) => new Volume(this, one, fork()));
+    this.volumes = (options.volumes ?? []).map((volume) => new Volume(this, volume, fork()));
     this.luns = [...luns, ...this.volumes.map(({ lun }) => lun)];
   }
 
@@ -215,10 +215,15 @@ export class Cluster {
     const { detectionMs, leaseMs } = this.timeouts;
     const nodes = this.machines.map(({ name }) => name);
     const { defaults = false } = options;
-    const groups = options.groups.map((one, i) =>
-      groupOf(one, { preferred: this.#wanted(i), nodes, address: `10.3.0.${i + 1}/16`, defaults }),
+    const groups = options.groups.map((group, i) =>
+      groupOf(group, {
+        preferred: this.#wanted(i),
+        nodes,
+        address: `10.3.0.${i + 1}/16`,
+        defaults,
+      }),
     );
-    const volumes = options.volumes?.map((one) => volumeOf(one, defaults));
+    const volumes = options.volumes?.map((volume) => volumeOf(volume, defaults));
     const config: NodeConfig = {
       clusterId: CLUSTER_ID,
       node,
@@ -421,7 +426,7 @@ export class Cluster {
     if (this.lun(group).unfencedSince === null) this.checkers.mounts.judge(group, mounts);
   }
 
-  /** An awake machine that can tell gets through to it, so it can find out that its clock stood still. */
+  /** An awake machine that can tell gets through to it, so it can find out that its clock stalled. */
   hearsInformant(machine: Machine): boolean {
     const { heartbeatMs } = machine.daemon?.driver.config.timeouts ?? this.timeouts;
     return this.machines.some(
@@ -489,7 +494,10 @@ export class Cluster {
     const { visible } = this.checkers;
     visible.address(
       `${group}/ip`,
-      this.answering(group).map((one) => ({ host: one.name, isExcused: one.mayAnswer(group) })),
+      this.answering(group).map((machine) => ({
+        host: machine.name,
+        isExcused: machine.mayAnswer(group),
+      })),
     );
     const second = `${group}/second`;
     visible.address(

@@ -1,10 +1,10 @@
 /**
  * What P4 and P5 excuse on an owner that voters have reported dark (docs/limits.md).
  *
- * - A machine that was frozen, or whose daemon stood still, is excused until it has run for 1.5 detection times.
+ * - A machine that was frozen, or whose daemon stalled, is excused until it has run for 1.5 detection times.
  *   If a reporter's daemon does not run, that time counts from any reporter's mark.
  *   Its lease ends the excuse in any case.
- * - A new daemon knows nothing of the promise. It may serve for the rest of the lease that it has inherited.
+ * - A new daemon knows nothing of the guarantee. It may serve for the rest of the lease that it has inherited.
  * - Its groups are excused only after a new owner has asked for their address in vain.
  * - P5: the applications of a group that starts or stops are excused until the hard expiry. Its addresses are not.
  */

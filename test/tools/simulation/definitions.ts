@@ -84,9 +84,12 @@ export function groupOf(
       resource('app', setting.service ? 'postgresql' : 'application', [
         'data',
         'ip',
-        ...power.map((one) => one.name),
+        ...power.map((eachResource) => eachResource.name),
       ]),
       ...power,
-    ].map((one) => ({ ...one, ...(defaults && MANIFESTS.get(one.type)?.timeouts) })),
+    ].map((eachResource) => ({
+      ...eachResource,
+      ...(defaults && MANIFESTS.get(eachResource.type)?.timeouts),
+    })),
   };
 }

@@ -39,7 +39,7 @@ function rounds(count: number, round: Round): readonly Strike[] {
 
 /** Of three machines, the place of one among those that are not `host`: see `targetOf`. */
 function otherPlace(host: number, wanted: number): number {
-  return [0, 1, 2].filter((one) => one !== host).indexOf(wanted);
+  return [0, 1, 2].filter((other) => other !== host).indexOf(wanted);
 }
 
 /** Owners that nobody hears any more, or that stand still, while clients hear them as before. */
@@ -171,7 +171,7 @@ export const silencedExtensions = (seed: number): readonly Strike[] =>
     ];
   });
 
-/** An owner's clock stands still during its disarm. It notices that, and is then cut off. */
+/** An owner's clock stalls during its disarm. It notices that, and is then cut off. */
 export const pausedExtensions = (): readonly Strike[] =>
   rounds(3, (atMs) => [
     strike(atMs, 'disarm', 1, { amount: 999 }),
@@ -180,7 +180,7 @@ export const pausedExtensions = (): readonly Strike[] =>
   ]);
 
 /**
- * An owner's clock stands still beyond the end of its disarm. After the thaw it reaches neither peers nor disk. Later
+ * An owner's clock stalls beyond the end of its disarm. After the thaw it reaches neither peers nor disk. Later
  * it hears its peers again, while it still believes in most of its extension.
  */
 export const unawareExtensions = (seed: number): readonly Strike[] => {
@@ -194,7 +194,7 @@ export const unawareExtensions = (seed: number): readonly Strike[] => {
   ];
 };
 
-/** Two machines get one initiator name. Then each owner in turn stands still. */
+/** Two machines get one initiator name. Then each owner in turn stalls. */
 export const twinOwners = (): readonly Strike[] => [
   strike(FIRST_MS, 'twin-initiators', 12_000, {}),
   ...[3_000, 6_000, 9_000].map((atMs) => strike(atMs, 'machine-frozen', 1_500, { aim: 'owner' })),
@@ -418,7 +418,7 @@ export const shortFreeze = (seed: number): readonly Strike[] => [
   strike(1_002, 'streams-stalled', 900, {}),
 ];
 
-/** The same, and the daemon of one voter stands still from just before the thaw. */
+/** The same, and the daemon of one voter stalls from just before the thaw. */
 export const oneMark = (seed: number): readonly Strike[] => [
   ...shortFreeze(10 + (seed % 10)),
   strike(1_340, 'daemon-stopped', 1_000, { host: 1 + (seed % 2) }),

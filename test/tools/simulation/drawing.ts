@@ -25,9 +25,9 @@ export function strikeOf(
 
 export function weighed<T extends { readonly rate: number }>(random: Random, all: readonly T[]): T {
   let left = random.below(all.reduce((sum, { rate }) => sum + rate, 0));
-  for (const one of all) {
-    left -= one.rate;
-    if (left < 0) return one;
+  for (const fault of all) {
+    left -= fault.rate;
+    if (left < 0) return fault;
   }
   throw new Error('nothing to draw from');
 }

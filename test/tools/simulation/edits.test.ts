@@ -6,9 +6,9 @@ import { changesFor } from '../../../src/cluster/wanted.ts';
 import { assertDefined } from '../../../src/lib/assert.ts';
 import { clusterStatus } from '../../../src/operator/view/status.ts';
 import { groupNamed } from '../../daemon/a-group.ts';
-import { expectPromisesKept, startChecked } from './expect-promises.ts';
+import { expectGuaranteesKept, startChecked } from './expect-promises.ts';
+import { ScenarioCluster } from './scenario-cluster.ts';
 import { scenarioScript } from './scenarios.ts';
-import { StoryCluster } from './story-cluster.ts';
 
 const GROUP = groupNamed('g', ['node1']);
 const APP = assertDefined(
@@ -18,7 +18,7 @@ const APP = assertDefined(
 const SIDECAR = { ...APP, name: 'exporter', needs: ['app'] };
 const EXPORTER = { ...SIDECAR, critical: false } as const;
 
-let cluster: StoryCluster;
+let cluster: ScenarioCluster;
 afterEach(() => cluster?.end());
 
 const owner = () => cluster.machine('node1');
@@ -33,7 +33,13 @@ async function until(holds: () => unknown): Promise<void> {
 
 async function serve(...extras: readonly ResourceDefinition[]) {
   const groups = [{ ...GROUP, resources: [...GROUP.resources, ...extras] }];
-  cluster = new StoryCluster({ nodes: 3, groups, leaseMs: 1_200, comebackMs: 100, trusting: true });
+  cluster = new ScenarioCluster({
+    nodes: 3,
+    groups,
+    leaseMs: 1_200,
+    comebackMs: 100,
+    trusting: true,
+  });
   startChecked(cluster);
   await until(
     () => cluster.serving() === 'node1' && state().level === 2 && status().verdict.level === 'ok',
@@ -132,6 +138,6 @@ it('the guardian freezes a removed resource that is still stopping, and the next
 });
 
 it('edits among faults end in the new definition', async () => {
-  const { faults } = await expectPromisesKept(scenarioScript('edits', 1));
+  const { faults } = await expectGuaranteesKept(scenarioScript('edits', 1));
   expect(Object.keys(faults)).toContain('edit');
 });

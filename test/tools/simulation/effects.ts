@@ -8,7 +8,7 @@ export const EFFECTS = [
   'message-lost',
   /** Swallowed by a cut, or held by it until it was over. */
   'message-cut',
-  /** Later than the wire takes: bad weather, retransmission, or its reader stood still. */
+  /** Later than the wire takes: bad weather, retransmission, or its reader stalled. */
   'message-late',
   /** A datagram that came twice. */
   'message-twice',

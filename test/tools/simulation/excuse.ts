@@ -2,7 +2,7 @@
  * How long P4 excuses what one machine shows after a freeze, and how much time that has been in all.
  *
  * - A machine that was frozen is excused for a moment, but its addresses are not. Their packet filter has run out.
- * - A machine whose clock stood still is *unaware*, and so is its packet filter. The excuse then covers addresses too.
+ * - A machine whose clock stalled is *unaware*, and so is its packet filter. The excuse then covers addresses too.
  */
 import type { Millis } from '../../../src/lib/ids.ts';
 

@@ -1,4 +1,4 @@
-/** What happens to a group while its owner has a long lease. The checkers watch each story. */
+/** What happens to a group while its owner has a long lease. The checkers watch each scenario. */
 import { beforeEach, expect, it, vi } from 'vitest';
 import { extensionOf } from '../../../src/cluster/queries.ts';
 import { assertDefined } from '../../../src/lib/assert.ts';
@@ -98,7 +98,7 @@ it('new daemons wait only for the rest of a disarm, and the cut-off owner is sil
   await pass(1_000);
   isolate(owner);
   await pass(4_300);
-  for (const machine of cluster.machines.filter((one) => one !== owner)) {
+  for (const machine of cluster.machines.filter((candidate) => candidate !== owner)) {
     machine.powerOff();
     machine.powerOn();
   }
@@ -115,7 +115,7 @@ it('a disarmed owner that has rebooted frees its group, and the next owner is di
   expect(extensionOf(state(), group())).toMatchObject({ purpose: 'disarm', isHeld: true });
 });
 
-/** Its clock stands still beyond the end of its disarm. It then runs again, but reaches neither peers nor disk. */
+/** Its clock stalls beyond the end of its disarm. It then runs again, but reaches neither peers nor disk. */
 async function pauseUnnoticed(): Promise<() => void> {
   await disarm(5_000);
   owner.freeze(true);

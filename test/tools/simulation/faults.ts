@@ -94,7 +94,7 @@ export function targetOf(cluster: Cluster, strike: Strike): Target {
   const group = assertDefined(groups[strike.group % groups.length], 'a group').name;
   const drawn = assertDefined(machines[strike.host % machines.length], 'a machine');
   const machine = aimedAt(cluster, strike.aim, group) ?? drawn;
-  const others = machines.filter((one) => one !== machine);
+  const others = machines.filter((candidate) => candidate !== machine);
   const other = assertDefined(others[strike.other % others.length], 'another machine');
   return { cluster, machine, other, group, amount: strike.amount };
 }

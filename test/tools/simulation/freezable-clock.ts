@@ -1,7 +1,7 @@
 /**
  * The clock of something that can be stopped: a machine, or a process on it. Its time runs on, as a
  * guest's and a stopped process's does; what comes due meanwhile happens when it goes on, in order.
- * A process stands still with its machine.
+ * A process stalls with its machine.
  */
 import type { AlarmClock } from '../../../src/lib/clock.ts';
 import type { Millis } from '../../../src/lib/ids.ts';
@@ -63,7 +63,7 @@ export class FreezableClock implements AlarmClock {
     };
   }
 
-  /** Neither it nor its machine stands still, or has ended. */
+  /** Neither it nor its machine stalls, or has ended. */
   get runs(): boolean {
     return !this.#ended && !this.#frozen && this.#machine?.runs !== false;
   }

@@ -46,7 +46,7 @@ export class FreezableNetwork extends MemoryNetwork {
     else super.dial(call, done);
   }
 
-  /** What a process that stands still would have sent was never written. */
+  /** What a process that stalls would have sent was never written. */
   override carry(wire: Wire, from: NodeId, parcel: Parcel): void {
     if (!this.stands(from)) this.carryOn(wire, from, parcel);
   }
@@ -56,7 +56,7 @@ export class FreezableNetwork extends MemoryNetwork {
     super.carry(wire, from, parcel);
   }
 
-  /** Its machine or its daemon stands still. */
+  /** Its machine or its daemon stalls. */
   protected stands(node: NodeId): boolean {
     const frames = this.#frames.get(node);
     return frames?.machine.frozen === true || frames?.daemon.frozen === true;

@@ -1,7 +1,7 @@
 /**
  * Production's guardian as a process of a simulated machine: told through a pipe that keeps its
  * order, with the machine's kernel to act on. It lives on when the daemon is stopped, tears down when
- * the daemon ends, stands still with its machine, and may hang or be killed itself.
+ * the daemon ends, stalls with its machine, and may hang or be killed itself.
  */
 
 import { VolumeDeadlines } from '../../../src/daemon/adapters/volume-deadlines.ts';
@@ -88,7 +88,7 @@ export class GuardianProcess implements GuardianPort {
     return this.isRunning ? 0 : this.#options.daemon.now() - this.#goneSinceMs;
   }
 
-  /** So did the daemon: the time that it has been without a guardian begins anew. */
+  /** So did the daemon: the time that it has been without a guardian begins again. */
   stoodStill(): void {
     this.#goneSinceMs = this.#options.daemon.now();
   }

@@ -2,27 +2,27 @@
 import { describe, expect, it } from 'vitest';
 import { clusterStatus } from '../../../src/operator/view/status.ts';
 import { Cluster } from './cluster.ts';
-import { expectPromisesKept, startChecked } from './expect-promises.ts';
+import { expectGuaranteesKept, startChecked } from './expect-promises.ts';
 import { faultNamed } from './faults.ts';
 import { scenarioScript } from './scenarios.ts';
 import { scriptOf } from './script.ts';
 
 describe('hiccups', () => {
   it.each([2, 5])('do no harm: npm run sim -- --family hiccups --seed %i', async (seed) => {
-    const { faults } = await expectPromisesKept(scriptOf({ seed, family: 'hiccups' }));
+    const { faults } = await expectGuaranteesKept(scriptOf({ seed, family: 'hiccups' }));
     expect(Object.keys(faults).length).toBeGreaterThan(4);
   });
 
   it('do no harm if the array pauses for longer than the probes allow', async () => {
-    await expectPromisesKept(scenarioScript('paused arrays', 1));
+    await expectGuaranteesKept(scenarioScript('paused arrays', 1));
   });
 
   it('do no harm if the links return in a blackout for one grant only', async () => {
-    await expectPromisesKept(scenarioScript('flapping blackouts', 1));
+    await expectGuaranteesKept(scenarioScript('flapping blackouts', 1));
   });
 
   it('do no harm if the daemon hangs in a blackout', async () => {
-    await expectPromisesKept(scenarioScript('daemonless blackouts', 9));
+    await expectGuaranteesKept(scenarioScript('daemonless blackouts', 9));
   });
 });
 
@@ -57,6 +57,6 @@ it.each([
 });
 
 it('a takeover that alone waits for the storage gives way after `disk-timeout`', async () => {
-  const { assignments } = await expectPromisesKept(scenarioScript('silent heirs', 1));
+  const { assignments } = await expectGuaranteesKept(scenarioScript('silent heirs', 1));
   expect(assignments).toBe(3);
 });

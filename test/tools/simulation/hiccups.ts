@@ -47,7 +47,7 @@ export function withHiccups(script: Script): Script {
   const { setting, safetyMs, strikes } = script;
   const random = seededRandom(setting.seed + 2 ** 29);
   if (random.below(2) === 0) return script;
-  const faults = [...hiccupFaults.filter((one) => one !== filterFlushed), ...lastingFaults];
+  const faults = [...hiccupFaults.filter((fault) => fault !== filterFlushed), ...lastingFaults];
   const added = Array.from({ length: Math.ceil(safetyMs / MIXED_GAP_MS) }, () => {
     const nearMs = strikes[random.below(strikes.length + 1)]?.atMs ?? 0;
     const atMs = Math.max(0, nearMs + random.below(2 * TAKEOVER_MS) - TAKEOVER_MS);

@@ -1,6 +1,6 @@
 /** Dead is not slow: trouble that lasts is no hiccup. */
 import { describe, expect, it } from 'vitest';
-import { expectPromisesKept } from './expect-promises.ts';
+import { expectGuaranteesKept } from './expect-promises.ts';
 import { play } from './run.ts';
 import { scenarioScript } from './scenarios.ts';
 import type { Script } from './script.ts';
@@ -10,27 +10,27 @@ const rulesBrokenBy = async (script: Script) =>
 
 describe('trouble that lasts', () => {
   it('in one process costs an orderly restart, however slow its stop is', async () => {
-    await expectPromisesKept(scenarioScript('slow restarts', 1));
+    await expectGuaranteesKept(scenarioScript('slow restarts', 1));
   });
 
   it.each(['silent storage', 'hung applications'] as const)('moves the group: %s', async (name) => {
-    const { assignments } = await expectPromisesKept(scenarioScript(name, 1));
+    const { assignments } = await expectGuaranteesKept(scenarioScript(name, 1));
     expect(assignments).toBe(2);
   });
 });
 
 describe("the clients' network", () => {
   it.each([1, 4])('moves the group off an owner without the VLAN, in seed %i', async (seed) => {
-    const { assignments } = await expectPromisesKept(scenarioScript('missing VLANs', seed));
+    const { assignments } = await expectGuaranteesKept(scenarioScript('missing VLANs', seed));
     expect(assignments).toBe(2);
   });
 
   it.each([1, 4, 17])('moves nothing behind isolated ports, in seed %i', async (seed) => {
-    await expectPromisesKept(scenarioScript('isolated ports', seed));
+    await expectGuaranteesKept(scenarioScript('isolated ports', seed));
   });
 
   it('moves nothing under a flood of frames', async () => {
-    const { assignments } = await expectPromisesKept(scenarioScript('flooded owners', 1));
+    const { assignments } = await expectGuaranteesKept(scenarioScript('flooded owners', 1));
     expect(assignments).toBe(1);
   });
 

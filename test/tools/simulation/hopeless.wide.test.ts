@@ -6,8 +6,8 @@ import { clusterStatus } from '../../../src/operator/view/status.ts';
 import { healthy } from './agents.ts';
 import { Cluster } from './cluster.ts';
 import { declareRepaired } from './faults/operators.ts';
+import { ScenarioCluster } from './scenario-cluster.ts';
 import { scriptOf } from './script.ts';
-import { StoryCluster } from './story-cluster.ts';
 
 /** A group that is tried again and again is tried some twenty times in it. */
 const WHILE_MS = 120_000;
@@ -57,7 +57,7 @@ describe('a group that fails everywhere for a reason that may pass', () => {
   };
 
   async function rest(): Promise<void> {
-    cluster = new StoryCluster({ nodes: NODES, leaseMs: 6_000, trusting: true });
+    cluster = new ScenarioCluster({ nodes: NODES, leaseMs: 6_000, trusting: true });
     for (const machine of cluster.machines) machine.illness.failStart = 'app';
     cluster.start();
     await cluster.clock.advance(20_000);

@@ -24,7 +24,7 @@ export class HostClock implements AlarmClock {
   readonly #options: HostClockOptions;
   #offsetMs: Millis;
   #stoodMs: Millis | null = null;
-  /** How often it went on after it had stood still: timers of before are late. */
+  /** How often it went on after it had stalled: timers of before are late. */
   #pauses = 0;
 
   constructor(options: HostClockOptions) {

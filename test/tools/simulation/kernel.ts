@@ -1,5 +1,5 @@
 /**
- * What the kernel of one machine holds beside its daemon: mounts, applications in control groups,
+ * What the kernel of one machine holds beside its daemon: mounts, applications in cgroups,
  * addresses, and the packet filter whose entries run out by themselves. It is what clients and disks
  * meet; daemons and guardians come and go above it.
  */

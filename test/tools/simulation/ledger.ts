@@ -1,7 +1,7 @@
 /**
  * The application of a group: it appends each client's record to its file, waits until the file
  * system says that it is durable, and only then acknowledges. A process of the machine: it outlives
- * the daemon, stands still when its control group is frozen, and ends when it is killed, or when it is
+ * the daemon, stalls when its cgroup is frozen, and ends when it is killed, or when it is
  * told that something of its file is lost. What it finds in the file when it starts it syncs first, and
  * then shows it to its readers as durable.
  */

@@ -2,7 +2,7 @@
  * The disk of one node's log. It keeps over a power loss what was synced, and of what was not a part:
  * some writes whole, then perhaps one that is torn (a log with checksums drops it, so it is as good
  * as absent). A sync may be slow or never come back; a write may fail, and then everything after it
- * fails until the log is opened anew, as in production. While the disk is full, writes wait for room.
+ * fails until the log is opened again, as in production. While the disk is full, writes wait for room.
  *
  * It stands for `daemon/log/`; whether that keeps this contract is tested there, on real files.
  */

@@ -72,7 +72,7 @@ export class Machine {
   #boots = 0;
   /** A power loss or a kill leaves it down until somebody starts it. */
   #keptDown = false;
-  /** Events of its driver until it stands still; 0: it does not. */
+  /** Events of its driver until it stalls; 0: it does not. */
   #freezeIn = 0;
 
   constructor(cluster: Cluster, name: string, number: number, rate: number) {

@@ -80,7 +80,7 @@ function names<T extends string>(given: string | undefined, known: readonly T[])
     .split(',')
     .filter((name) => name !== '')
     .map((name) => {
-      const found = known.find((one) => one === name);
+      const found = known.find((candidate) => candidate === name);
       if (found === undefined) throw new Error(`there is no ${name}; known: ${known.join(', ')}`);
       return found;
     });

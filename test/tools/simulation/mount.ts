@@ -19,7 +19,7 @@ export type MountOptions = {
   readonly lun: Lun;
   readonly host: string;
   readonly kernel: FreezableClock;
-  /** On the machine's clock; nothing happens while it stands still or when it has lost its power. */
+  /** On the machine's clock; nothing happens while it stalls or when it has lost its power. */
   readonly later: (delayMs: Millis, action: () => void) => void;
   readonly san: San;
   readonly epoch: Epoch;

@@ -23,8 +23,8 @@ export function sumOf(file: string): Piece {
 /** Number by number, also inside; words are left out. */
 function added(all: readonly Piece[]): Piece {
   const total: Record<string, unknown> = {};
-  for (const key of new Set(all.flatMap((one) => Object.keys(one)))) {
-    const values = all.map((one) => one[key]).filter((value) => value !== undefined);
+  for (const key of new Set(all.flatMap((piece) => Object.keys(piece)))) {
+    const values = all.map((piece) => piece[key]).filter((value) => value !== undefined);
     if (RATES.includes(key) || key === 'firstSeed') continue;
     if (values.every((value) => typeof value === 'number')) {
       total[key] = Math.round(100 * values.reduce((sum, value) => sum + value, 0)) / 100;

@@ -1,4 +1,4 @@
-/** The owner of a group with a power fence hangs, and its management board fails. The checkers watch each story. */
+/** The owner of a group with a power fence hangs, and its BMC fails. The checkers watch each scenario. */
 import { beforeEach, expect, it } from 'vitest';
 import { assertDefined } from '../../../src/lib/assert.ts';
 import { Cluster } from './cluster.ts';
@@ -10,13 +10,13 @@ import { scenarioScript } from './scenarios.ts';
 
 let cluster: Cluster;
 let owner: Machine;
-let repairBoard: () => void;
+let repairBmc: () => void;
 
 const pass = (ms: number) => cluster.clock.advance(ms);
 const group = () =>
   assertDefined(cluster.machine('node2').daemon?.driver.replica.state.groups['g'], 'the group');
 /** No node sees that a board works again. */
-const endOfRest = () => cluster.clock.until(() => group().phase === 'serving', 32_000);
+const endOfBackoff = () => cluster.clock.until(() => group().phase === 'serving', 32_000);
 const running = () =>
   cluster.machines.flatMap(({ name, kernel }) => (kernel?.holds('g') ? name : []));
 
@@ -26,7 +26,7 @@ beforeEach(async () => {
   await pass(2_500);
   owner = cluster.machine('node1');
   expect([running(), cluster.checkers.power.orders]).toEqual([['node1'], 0]);
-  repairBoard = ill(owner, { board: 'fails' }, { board: 'works' });
+  repairBmc = ill(owner, { board: 'fails' }, { board: 'works' });
   owner.freeze();
   await pass(3_000);
   const failed = group().failures.map(({ node, code }) => `${node} ${code}`);
@@ -38,8 +38,8 @@ beforeEach(async () => {
 
 it('the group stays down until the board works, and then its first owner is switched off', async () => {
   const hung = owner.kernel;
-  repairBoard();
-  await endOfRest();
+  repairBmc();
+  await endOfBackoff();
   expect(group().phase).toBe('serving');
   expect(owner.kernel).not.toBe(hung);
 });
@@ -58,8 +58,8 @@ it.each([true, false])(
     const kernel = assertDefined(owner.kernel, 'a kernel');
     if (!isEligible) kernel.holds = () => true;
     await pass(2_000);
-    repairBoard();
-    await endOfRest();
+    repairBmc();
+    await endOfBackoff();
     expect(group().phase).toBe('serving');
     expect(owner.kernel).toBe(kernel);
   },

@@ -1,4 +1,4 @@
-/** The fence program of one machine. It reaches the management boards of the others, which fail as fate says. */
+/** The fence program of one machine. It reaches the BMCs of the others, which fail as fate says. */
 import type { AgentAnswer } from '../../../src/fencing/power/fence-agent.ts';
 import type { Millis } from '../../../src/lib/ids.ts';
 import type { FencePrograms } from '../../../src/resources/types/power-fence/agent.ts';
@@ -26,7 +26,7 @@ export function fenceProgramsOf({
     }
     const waitMs = board === 'silent' ? timeoutMs : ANSWER_MS;
     await clock.after(waitMs, signal).catch(() => {}); // The caller sees the abort.
-    return { status: signal.aborted ? null : statusOf(target, action), said: '' };
+    return { status: signal.aborted ? null : statusOf(target, action), message: '' };
   };
   return { ask, isInstalled: async () => true };
 }

@@ -1,22 +1,22 @@
-/** One seed of each story about the pulse, with the default timeouts, and the reach of its excuse. */
+/** One seed of each scenario about the pulse, with the default timeouts, and the reach of its excuse. */
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { whyGroup, whyNode } from '../../../src/operator/explain/why.ts';
 import { createMetrics } from '../../../src/operator/metrics/metrics.ts';
 import { clusterStatus } from '../../../src/operator/view/status.ts';
-import { expectPromisesKept } from './expect-promises.ts';
+import { expectGuaranteesKept } from './expect-promises.ts';
 import { ObservedMesh } from './observed-mesh.ts';
+import { ScenarioCluster } from './scenario-cluster.ts';
 import { SCENARIO_NAMES, scenarioScript } from './scenarios.ts';
-import { StoryCluster } from './story-cluster.ts';
 
 it.each(SCENARIO_NAMES.filter((name) => name.includes('dark')))('%s', async (name) => {
-  const { failovers, excusedMs } = await expectPromisesKept(scenarioScript(name, 3));
+  const { failovers, excusedMs } = await expectGuaranteesKept(scenarioScript(name, 3));
   expect(failovers > 0).toBe(name !== 'slow is not dark');
   if (name === 'dark and stopped') expect(excusedMs).toBeGreaterThan(0);
   if (name === 'dark and cut') expect(excusedMs).toBe(0);
 });
 
 async function served() {
-  const cluster = new StoryCluster({ nodes: 3, pulse: true, leaseMs: 6_000 });
+  const cluster = new ScenarioCluster({ nodes: 3, pulse: true, leaseMs: 6_000 });
   onTestFinished(() => {
     cluster.end();
     expect(cluster.violations, cluster.story()).toEqual([]);
@@ -56,11 +56,11 @@ describe('an owner that is dark', () => {
   });
 });
 
-const statusOn = (cluster: StoryCluster, node: string) =>
+const statusOn = (cluster: ScenarioCluster, node: string) =>
   clusterStatus(cluster.machine(node).runtime, 'test');
 
 it('no client notices forged marks', async () => {
-  expect((await expectPromisesKept(scenarioScript('forged marks', 1))).failovers).toBe(0);
+  expect((await expectGuaranteesKept(scenarioScript('forged marks', 1))).failovers).toBe(0);
 });
 
 it('the keys of the pings reach no step of a driver, and no status', async () => {

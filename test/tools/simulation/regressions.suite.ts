@@ -1,6 +1,6 @@
 /** Every script that once broke something. */
 import { expect, it } from 'vitest';
-import { expectPromisesKept } from './expect-promises.ts';
+import { expectGuaranteesKept } from './expect-promises.ts';
 import { readRegression, regressionFiles } from './regression.ts';
 
 it('there are such scripts', () => {
@@ -8,5 +8,5 @@ it('there are such scripts', () => {
 });
 
 it.each(regressionFiles())('%s breaks nothing any more', async (file) => {
-  await expectPromisesKept(readRegression(file));
+  await expectGuaranteesKept(readRegression(file));
 });

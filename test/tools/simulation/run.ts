@@ -108,7 +108,7 @@ class History {
       expulsions: cluster.expulsions,
       assignments: checkers.ownership.assignments,
       acknowledged: cluster.volumes.reduce(
-        (sum, one) => sum + one.acknowledgements,
+        (sum, volume) => sum + volume.acknowledgements,
         checkers.records.acknowledgements,
       ),
       excusedMs: machines.reduce((sum, { excuse }) => sum + excuse.totalMs, this.#darkExcusedMs),
@@ -195,7 +195,7 @@ class History {
     const daemon = cluster.leader()?.daemon;
     if (daemon == null) return;
     const { state } = daemon.driver.replica;
-    const dangers = () => clusterStatus(daemon.runtime, 'simulated').verdict.dangers;
+    const alerts = () => clusterStatus(daemon.runtime, 'simulated').verdict.dangers;
     cluster.checkers.history.judge({ ...state, history: cluster.history });
     for (const { name, target } of cluster.luns) {
       const { reservation, registrations } = target.inspect();
@@ -208,7 +208,7 @@ class History {
       const { owner, epoch } = group;
       const held = { group: name, owner, epoch, holder };
       cluster.checkers.reservations.judge(held);
-      cluster.checkers.reservations.judgeOlderKeys(held, registrations.values(), dangers);
+      cluster.checkers.reservations.judgeOlderKeys(held, registrations.values(), alerts);
     }
   }
 
@@ -322,7 +322,7 @@ class History {
 
   #everybodyOnline(names: readonly string[]): void {
     const cluster = this.#cluster;
-    // Whoever has left can ask for nothing, and neither can a leader that stands still.
+    // Whoever has left can ask for nothing, and neither can a leader that stalls.
     const well = names.map((name) => cluster.machine(name)).filter(({ isAwake }) => isAwake);
     const leader = well.find(({ daemon }) => daemon?.driver.raft.role === 'leader');
     const via = leader ?? cluster.machine(names[0] ?? 'node1');

@@ -27,7 +27,10 @@ test('commands wait until the last pause of their host is over, and then complet
   const answers: string[] = [];
   const send = (host: string, words: string): void =>
     san.send<string>({
-      ...{ host, path: 'a', kernel: new FreezableClock(clock), inOrderAt: 'lun' },
+      host,
+      path: 'a',
+      kernel: new FreezableClock(clock),
+      inOrderAt: 'lun',
       arrive: (reply) => reply(`${words} as number ${++arrived}`),
       answer: (answer) => void answers.push(answer),
     });

@@ -1,7 +1,7 @@
 /**
  * The storage network: every command of a host travels to the target and its answer travels back,
  * each on one path. A path that is cut swallows both; the host learns it late. What was sent is not
- * called back when its sender dies, gives up or stands still: it arrives, which is what fencing is
+ * called back when its sender dies, gives up or stalls: it arrives, which is what fencing is
  * about. While the storage pauses for a host, its commands and their answers wait, and keep their order.
  */
 import type { Millis } from '../../../src/lib/ids.ts';
@@ -31,7 +31,7 @@ const WELL: Readonly<PathTrouble> = {
 export type Errand<T> = {
   readonly host: string;
   readonly path: string;
-  /** The kernel of the host: while it stands still it hears nothing. */
+  /** The kernel of the host: while it stalls it hears nothing. */
   readonly kernel: FreezableClock;
   /** At the target; it may take its time to reply. */
   readonly arrive: (reply: (what: T) => void) => void;

@@ -1,10 +1,10 @@
 /** Every named scenario. */
 import { expect, it } from 'vitest';
-import { expectPromisesKept } from './expect-promises.ts';
+import { expectGuaranteesKept } from './expect-promises.ts';
 import { SCENARIO_NAMES, scenarioScript } from './scenarios.ts';
 
 it.each(SCENARIO_NAMES)('the scenario "%s" keeps every promise', async (name) => {
-  const { faults } = await expectPromisesKept(scenarioScript(name, 1));
+  const { faults } = await expectGuaranteesKept(scenarioScript(name, 1));
   expect(faults).not.toEqual({});
 });
 
@@ -16,7 +16,7 @@ it.each([
   ['dead cards', 20],
   ['replacements', 8],
 ] as const)('the scenario "%s" keeps every promise in seed %i', async (name, seed) => {
-  await expectPromisesKept(scenarioScript(name, seed));
+  await expectGuaranteesKept(scenarioScript(name, seed));
 });
 
 it.each([
@@ -26,5 +26,5 @@ it.each([
   ['heirs without a guardian', 1],
   ['paused heirs', 1],
 ] as const)('"%s" breaks no volume any more if the healing comes early', async (name, seed) => {
-  await expectPromisesKept({ ...scenarioScript(name, seed), safetyMs: 4_000 });
+  await expectGuaranteesKept({ ...scenarioScript(name, seed), safetyMs: 4_000 });
 });

@@ -68,7 +68,7 @@ export type Setting = {
   readonly keepsHistory?: boolean;
   /** Entries between two snapshots. */
   readonly compactEvery: number;
-  /** How network cards gather what arrives (`network.ts`); missing: not at all. */
+  /** How NICs gather what arrives (`network.ts`); missing: not at all. */
   readonly gatherMs?: Millis;
   /** Members do not unpack and judge each other's frames; missing: they do, as in production. */
   readonly trusting?: boolean;
@@ -138,7 +138,7 @@ const RATES = [1, 1.00049, 0.99951, 1.0002, 0.9998] as const;
 const LONG_LEASE_MS: Millis = 1_200;
 /** One seed in so many has it; where failover follows failover it makes most of them wait. */
 const LONG_LEASE_EVERY = { mixed: 5, storm: 20, living: 20, witness: 20, volume: 5 } as const;
-const BOARD_GAP_MS: Millis = 5_000;
+const BMC_GAP_MS: Millis = 5_000;
 
 /**
  * `mixed`: everything that can happen, to a few groups. `storm`: many groups, most often all on
@@ -163,7 +163,7 @@ function withPulse(script: Script, options: ScriptOptions): Script {
   const { setting, safetyMs } = script;
   const random = seededRandom(setting.seed + 2 ** 28);
   const { leaseMs = random.below(2) === 0 ? DEFAULT_TIMEOUTS.leaseMs : LONG_LEASE_MS } = options;
-  const length = options.faults === undefined ? Math.ceil(safetyMs / BOARD_GAP_MS) : 0;
+  const length = options.faults === undefined ? Math.ceil(safetyMs / BMC_GAP_MS) : 0;
   const more = Array.from({ length }, (): Strike => {
     const { name: fault, longestMs } = weighed(random, pulseFaults);
     return strikeOf(random, { fault, longestMs, blow: false }, random.below(safetyMs));
@@ -244,11 +244,11 @@ function mixedOf(options: ScriptOptions): Script {
 /** Boards fail most often on the owner, since only a failover asks them. */
 function withPowerFence(script: Script): Script {
   const { setting, safetyMs } = script;
-  const groups = setting.groups.map((one, i) =>
-    i === 0 ? { ...one, powerFence: true as const } : one,
+  const groups = setting.groups.map((group, i) =>
+    i === 0 ? { ...group, powerFence: true as const } : group,
   );
   const random = seededRandom(setting.seed + 2 ** 30);
-  const boards = Array.from({ length: Math.ceil(safetyMs / BOARD_GAP_MS) }, (): Strike => {
+  const boards = Array.from({ length: Math.ceil(safetyMs / BMC_GAP_MS) }, (): Strike => {
     const { name: fault, longestMs } = weighed(random, powerFaults);
     const drawn = strikeOf(random, { fault, longestMs, blow: false }, random.below(safetyMs));
     return { ...drawn, group: 0, aim: random.below(4) === 0 ? 'any' : 'owner' };

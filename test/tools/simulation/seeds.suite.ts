@@ -1,7 +1,7 @@
 /** More seeds of each family than the tiers and `scenarios.suite.ts` run. `npm run sim` runs any number. */
 import { expect, it } from 'vitest';
 import { printOf } from './controls.ts';
-import { expectPromisesKept } from './expect-promises.ts';
+import { expectGuaranteesKept } from './expect-promises.ts';
 import { scenarioScript } from './scenarios.ts';
 import { scriptOf } from './script.ts';
 
@@ -9,35 +9,35 @@ const seeds = (first: number, last: number) =>
   Array.from({ length: last - first + 1 }, (_, i) => first + i);
 
 it.each(seeds(4, 60))('every promise holds: npm run sim -- --seed %i', async (seed) => {
-  const { acknowledged } = await expectPromisesKept(scriptOf({ seed }));
+  const { acknowledged } = await expectGuaranteesKept(scriptOf({ seed }));
   expect(acknowledged).toBeGreaterThan(0);
 });
 
 for (const name of ['storm', 'living', 'witness', 'volume'] as const) {
   it.each(seeds(2, 6))(`every promise holds in the scenario "${name}", seed %i`, async (seed) => {
-    await expectPromisesKept(scenarioScript(name, seed));
+    await expectGuaranteesKept(scenarioScript(name, seed));
   });
 }
 
 it.each(seeds(2, 20))('every promise holds while members come and go, seed %i', async (seed) => {
-  await expectPromisesKept(scenarioScript('members', seed));
+  await expectGuaranteesKept(scenarioScript('members', seed));
 });
 
 it.each(seeds(3, 40))(
   'hiccups do no harm: npm run sim -- --family hiccups --seed %i',
   async (seed) => {
-    await expectPromisesKept(scriptOf({ seed, family: 'hiccups' }));
+    await expectGuaranteesKept(scriptOf({ seed, family: 'hiccups' }));
   },
 );
 
 for (const name of ['slow restarts', 'silent storage', 'hung applications'] as const) {
   it.each(seeds(2, 8))(`the scenario "${name}" ends in time, seed %i`, async (seed) => {
-    await expectPromisesKept(scenarioScript(name, seed));
+    await expectGuaranteesKept(scenarioScript(name, seed));
   });
 }
 
 it('two servers and a witness fail over in a storm', async () => {
-  const { failovers } = await expectPromisesKept(scenarioScript('witness', 5));
+  const { failovers } = await expectGuaranteesKept(scenarioScript('witness', 5));
   expect(failovers).toBeGreaterThan(0);
 });
 

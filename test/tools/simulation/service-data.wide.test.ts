@@ -7,7 +7,7 @@ import { terminalOf } from '../../../src/operator/cli/terminal.ts';
 import { whyGroup } from '../../../src/operator/explain/why.ts';
 import { clusterStatus } from '../../../src/operator/view/status.ts';
 import { Cluster } from './cluster.ts';
-import { expectPromisesKept, startChecked } from './expect-promises.ts';
+import { expectGuaranteesKept, startChecked } from './expect-promises.ts';
 import { ask } from './faults/operators.ts';
 import { faultNamed } from './faults.ts';
 import type { Sabotage } from './sabotage.ts';
@@ -166,5 +166,5 @@ it('data that fit no node can be mounted, upgraded and accepted', async () => {
 });
 
 it('the promises hold when data are lost among other faults', async () => {
-  await expectPromisesKept(scenarioScript('lost data', 1));
+  await expectGuaranteesKept(scenarioScript('lost data', 1));
 });

@@ -1,13 +1,13 @@
 /** One history of a whole cluster, and a few controls. `simulation.wide.test.ts` has more histories. */
 import { describe, expect, it } from 'vitest';
 import { seekHarm } from './controls.ts';
-import { expectPromisesKept } from './expect-promises.ts';
+import { expectGuaranteesKept } from './expect-promises.ts';
 import { DIRECTED_FAULTS, FAULTS } from './faults.ts';
 import { SCENARIO_NAMES, scenarioScript } from './scenarios.ts';
 import { scriptOf } from './script.ts';
 
 it('a cluster under random faults keeps every promise: npm run sim -- --seed 1', async () => {
-  const { acknowledged } = await expectPromisesKept(scriptOf({ seed: 1 }));
+  const { acknowledged } = await expectGuaranteesKept(scriptOf({ seed: 1 }));
   expect(acknowledged).toBeGreaterThan(0);
 });
 
@@ -32,7 +32,7 @@ describe('the faults', () => {
   });
 
   it('that no family draws all happen in a directed script', () => {
-    const scripts = SCENARIO_NAMES.map((one) => scenarioScript(one, 1));
+    const scripts = SCENARIO_NAMES.map((name) => scenarioScript(name, 1));
     const struck = new Set(scripts.flatMap(({ strikes }) => strikes.map(({ fault }) => fault)));
     expect(DIRECTED_FAULTS.filter(({ name }) => !struck.has(name))).toEqual([]);
   });

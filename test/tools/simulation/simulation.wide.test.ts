@@ -1,13 +1,13 @@
 /** A few more histories of a whole cluster than `simulation.test.ts` has. */
 import { describe, expect, it } from 'vitest';
 import { printOf } from './controls.ts';
-import { expectPromisesKept } from './expect-promises.ts';
+import { expectGuaranteesKept } from './expect-promises.ts';
 import { scenarioScript } from './scenarios.ts';
 import { scriptOf } from './script.ts';
 
 describe('a cluster under random faults', () => {
   it.each([2, 3])('keeps every promise: npm run sim -- --seed %i', async (seed) => {
-    const { acknowledged } = await expectPromisesKept(scriptOf({ seed }));
+    const { acknowledged } = await expectGuaranteesKept(scriptOf({ seed }));
     expect(acknowledged).toBeGreaterThan(0);
   });
 
@@ -17,7 +17,7 @@ describe('a cluster under random faults', () => {
     ['stubborn starts', 1],
     ['stubborn starts', 2],
   ] as const)('keeps every promise in the scenario "%s", seed %i', async (name, seed) => {
-    await expectPromisesKept(scenarioScript(name, seed));
+    await expectGuaranteesKept(scenarioScript(name, seed));
   });
 
   it('has one history for each seed', async () => {

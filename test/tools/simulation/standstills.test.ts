@@ -1,11 +1,11 @@
-/** Whose clock shows a machine that its own stood still: `here` stood from 1000 to 1200 ms, and is asked then. */
+/** Whose clock shows a machine that its own stalled: `here` stood from 1000 to 1200 ms, and is asked then. */
 import { expect, it } from 'vitest';
 import type { Heartbeat } from '../../../src/detector/heartbeat.ts';
 import { Standstills } from './standstills.ts';
 
 const HEARTBEAT_MS = 30;
 
-/** `heardMs`: when `here` heard the other one, whose clock stood still in `still`. */
+/** `heardMs`: when `here` heard the other one, whose clock stalled in `still`. */
 function shows(heardMs: readonly number[], still?: readonly [number, number]): boolean {
   const here = new Standstills('here');
   const there = new Standstills('there');

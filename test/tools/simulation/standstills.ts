@@ -1,5 +1,5 @@
 /**
- * When the clock of a machine stood still, and whose clock shows it: P4 gives a machine the rest of its lease,
+ * When the clock of a machine stalled, and whose clock shows it: P4 gives a machine the rest of its lease,
  * but only 50 ms from the moment at which it can find out. All that two machines can see is what one clock has
  * lost against the other since they spoke last.
  */
@@ -48,7 +48,7 @@ export class Standstills {
   }
 
   /**
-   * Not against a clock that stood still for as long, nor against that of a daemon that was new when the pause
+   * Not against a clock that stalled for as long, nor against that of a daemon that was new when the pause
    * began: whether its words come late or all at once nobody knows.
    */
   showAgainst(other: Standstills, heartbeatMs: Millis): boolean {

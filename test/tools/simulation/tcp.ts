@@ -68,7 +68,9 @@ export class SimulatedTcp {
     this.#clients.set(id, client);
     const sendSyn = (): void => {
       if (client.state !== 'connecting' || this.#isStopped) return;
-      const machine = this.#cluster.answering(group).find((one) => this.#isReached(one, group));
+      const machine = this.#cluster
+        .answering(group)
+        .find((candidate) => this.#isReached(candidate, group));
       const hold = machine && this.#holdOn(machine, group);
       if (hold !== undefined) hold.syns.add(id);
       else if (machine !== undefined) this.#answerSyn(client, machine);
@@ -99,7 +101,9 @@ export class SimulatedTcp {
     const reached = (address: string, ids: readonly string[]): readonly TcpClient[] => {
       const group = this.#groupAt(address);
       if (!this.#isReached(machine, group)) return [];
-      return ids.flatMap((id) => this.#clients.get(id) ?? []).filter((one) => one.group === group);
+      return ids
+        .flatMap((id) => this.#clients.get(id) ?? [])
+        .filter((client) => client.group === group);
     };
     return {
       prepare: call,
@@ -146,7 +150,9 @@ export class SimulatedTcp {
       const { machine, ledger } = client.server;
       if (hasSocket(client, machine) && this.#isReached(machine, client.group))
         client.reachableMs = clock.now();
-      const serving = this.#cluster.answering(client.group).map((one) => ledgerOf(one, client));
+      const serving = this.#cluster
+        .answering(client.group)
+        .map((eachMachine) => ledgerOf(eachMachine, client));
       if (serving.some((other) => other?.isRunning && other !== ledger))
         client.succeededMs ??= clock.now();
       checkers.clients.waits(client, clock.now());
@@ -199,7 +205,7 @@ export class SimulatedTcp {
     const owning = this.#cluster
       .configOf('node1')
       .groups.find(({ resources }) =>
-        resources.some((one) => one.parameters['address'] === address),
+        resources.some((resource) => resource.parameters['address'] === address),
       );
     return owning?.group ?? '';
   }

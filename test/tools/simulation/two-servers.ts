@@ -14,7 +14,7 @@ export const statusOf = (machine: Machine) => clusterStatus(daemonOf(machine).ru
 /** node1 leads and serves g1. node3 is a spare. */
 export async function twoServers({ groups = 1, powerFence = false } = {}) {
   const { setting } = scriptOf({ seed: 5, family: 'witness', groups, faults: [] });
-  const settings = setting.groups.map((one) => ({ ...one, ...(powerFence && { powerFence }) }));
+  const settings = setting.groups.map((group) => ({ ...group, ...(powerFence && { powerFence }) }));
   const cluster = new Cluster({ ...setting, groups: settings, watermarks: true });
   onTestFinished(() => {
     cluster.end();

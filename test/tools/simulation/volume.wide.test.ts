@@ -13,7 +13,7 @@ const { setting } = scriptOf({ seed: 2, family: 'volume', nodes: 3, groups: 0 })
 
 it('a first start does not wait for a node that may not mount', async () => {
   const script = scriptOf({ seed: 2, family: 'volume', nodes: 3, groups: 1 });
-  const volumes = (setting.volumes ?? []).map((one) => ({ ...one, nodes: ['node2'] }));
+  const volumes = (setting.volumes ?? []).map((volume) => ({ ...volume, nodes: ['node2'] }));
   const cluster = new Cluster({ ...script.setting, volumes });
   cluster.start();
   await cluster.clock.advance(3_000);
@@ -22,7 +22,7 @@ it('a first start does not wait for a node that may not mount', async () => {
 });
 
 describe('a fault of node1', () => {
-  /** The nodes that have stood still by the end of this time. */
+  /** The nodes that have stalled by the end of this time. */
   async function idleAfter(cluster: Cluster, forMs: number): Promise<readonly string[]> {
     await cluster.clock.advance(forMs - 1_000);
     const fromMs = cluster.clock.now();

@@ -7,7 +7,7 @@ import {
   type OperatorViewOptions,
 } from '../../../src/operator/view/operator-view.ts';
 import { strike as blow } from './directed.ts';
-import { expectPromisesKept } from './expect-promises.ts';
+import { expectGuaranteesKept } from './expect-promises.ts';
 import { ask, setRole } from './faults/operators.ts';
 import { scenarioScript } from './scenarios.ts';
 import { scriptOf } from './script.ts';
@@ -220,7 +220,7 @@ describe('two servers and a witness', () => {
     const { raft } = daemonOf(first).driver;
     const changes = raft
       .entriesAfter(0)
-      .flatMap((one) => (one.kind === 'configuration' ? [one.configuration.voters] : []));
+      .flatMap((entry) => (entry.kind === 'configuration' ? [entry.configuration.voters] : []));
     expect(changes.at(-1)).toEqual(['node1']);
     expect(changes).not.toContainEqual(['node1', expect.stringMatching(/^witness:/)]);
   });
@@ -239,7 +239,7 @@ describe('two servers and a witness', () => {
   it.each(['lone pauses', 'equal pauses'] as const)(
     'never both answer after a thaw: %s',
     async (name) => {
-      await expectPromisesKept(scenarioScript(name, 1));
+      await expectGuaranteesKept(scenarioScript(name, 1));
     },
   );
 
@@ -247,6 +247,6 @@ describe('two servers and a witness', () => {
   it('serve on one server whose disk was full until the faults ended', async () => {
     const script = scriptOf({ seed: 2, family: 'witness', groups: 2, safetyMs: 2_000, faults: [] });
     const strikes = [0, 1].map((host) => blow(1_000, 'log-full', 60_000, { host }));
-    await expectPromisesKept({ ...script, strikes });
+    await expectGuaranteesKept({ ...script, strikes });
   });
 });

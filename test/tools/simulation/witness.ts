@@ -38,7 +38,10 @@ export class SimulatedWitness {
     const send = <T>(lateMs: Millis, work: () => T): Promise<T> =>
       new Promise((resolve, reject) => {
         this.#san.send<{ readonly value: T }>({
-          ...{ host, path: 'a', kernel, lateMs },
+          host,
+          path: 'a',
+          kernel,
+          lateMs,
           arrive: (reply) => {
             if (this.trouble.isGone || this.hiddenFrom === host) return;
             if (this.#isPutBack && !this.#canNotice(seen())) this.text = '';

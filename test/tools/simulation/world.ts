@@ -64,7 +64,7 @@ export function worldOf(parts: Parts): Omit<World, 'record' | 'crash'> {
   };
 }
 
-/** A daemon that stands still or has ended reads no request. */
+/** A daemon that stalls or has ended reads no request. */
 function lockPortOf({ kernel, clock }: Parts): LockPort {
   const port = kernel.fileLocks.open();
   const next: LockPort['next'] = async () => {
@@ -108,7 +108,7 @@ function agentsOf({ machine, kernel, clock, random }: Parts): ReadonlyMap<string
     isAnswered: (group) => {
       const isLinked = ({ illness }: Machine) =>
         isOnClientNetwork(illness) && !illness.portIsolated;
-      const others = cluster.answering(group).filter((one) => one !== machine);
+      const others = cluster.answering(group).filter((other) => other !== machine);
       if (isLinked(machine) && others.some(isLinked)) return true;
       for (const { darkExcuse } of cluster.machines) darkExcuse.unanswered(group);
       return false;

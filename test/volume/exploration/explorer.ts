@@ -27,7 +27,7 @@ export function explore(
     worlds: known.size,
     isComplete: false,
     harm,
-    story: storyOf(trail),
+    story: traceOf(trail),
   });
   let level: (readonly [World, Trail])[] = [[firstWorld(steps, scope), null]];
   while (level.length > 0) {
@@ -94,7 +94,10 @@ function firstWorld(steps: Steps, { machines, members, budget }: Scope): World {
     writers: [],
     journals: [],
     ownerEpoch: 0,
-    budget: [...Array(members).fill(['join']), ...budget.filter((one) => one.includes('assign'))],
+    budget: [
+      ...Array(members).fill(['join']),
+      ...budget.filter((kinds) => kinds.includes('assign')),
+    ],
   };
   for (;;) {
     const [step = steps.incidents(world).next().value] = steps.ordinary(world);
@@ -103,6 +106,6 @@ function firstWorld(steps: Steps, { machines, members, budget }: Scope): World {
   }
 }
 
-function storyOf(trail: Trail): readonly string[] {
-  return trail === null ? [] : [...storyOf(trail.before), trail.text];
+function traceOf(trail: Trail): readonly string[] {
+  return trail === null ? [] : [...traceOf(trail.before), trail.text];
 }

@@ -24,9 +24,9 @@ if (scopes.length + rules.length === 0) {
   process.exitCode = 2;
 }
 
-function print(isExpected: boolean, text: string, story: readonly string[]): void {
+function print(isExpected: boolean, text: string, scenario: readonly string[]): void {
   console.log(`${isExpected ? 'ok    ' : 'FAILED'} ${text}`);
-  if (!isExpected || !isAll) for (const line of story) console.log(`         ${line}`);
+  if (!isExpected || !isAll) for (const line of scenario) console.log(`         ${line}`);
   if (!isExpected) process.exitCode = 1;
 }
 

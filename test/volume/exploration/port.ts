@@ -52,12 +52,14 @@ export function perform(world: World, machine: Machine, call: Machine['calls'][n
     case 'fence':
     case 'defend': {
       if (key !== epoch) return failed;
-      const isVictim = (one: number): boolean => isFormer(call.generation, one);
-      const machines = world.machines.map((one) => (isVictim(one.key) ? { ...one, key: 0 } : one));
-      const writers = world.writers.filter((one) => call.verb === 'defend' || !isVictim(one));
+      const isVictim = (otherEpoch: number): boolean => isFormer(call.generation, otherEpoch);
+      const machines = world.machines.map((eachMachine) =>
+        isVictim(eachMachine.key) ? { ...eachMachine, key: 0 } : eachMachine,
+      );
+      const writers = world.writers.filter((writer) => call.verb === 'defend' || !isVictim(writer));
       return done(
         { ...world, machines, writers },
-        volumeIn(world).members.some((one) => isVictim(one.epoch)) && 'member-fenced',
+        volumeIn(world).members.some((member) => isVictim(member.epoch)) && 'member-fenced',
       );
     }
     case 'start': {
@@ -67,7 +69,7 @@ export function perform(world: World, machine: Machine, call: Machine['calls'][n
         key === epoch ? [...new Set([...epochs, epoch])].sort() : epochs;
       const started = changed({
         started: number,
-        members: members.map((one) => one.epoch),
+        members: members.map((member) => member.epoch),
         isRunning: true,
       });
       return done(
@@ -78,11 +80,11 @@ export function perform(world: World, machine: Machine, call: Machine['calls'][n
     case 'unblock':
       return done(
         world,
-        world.journals.some((one) => isFormer(call.generation, one)) && 'no-replay',
+        world.journals.some((journal) => isFormer(call.generation, journal)) && 'no-replay',
       );
     case 'unmount': {
       if (key !== epoch) return failed;
-      const isOther = (one: number): boolean => one !== epoch;
+      const isOther = (otherEpoch: number): boolean => otherEpoch !== epoch;
       return done({
         ...changed(null),
         writers: world.writers.filter(isOther),
@@ -100,24 +102,24 @@ function harmOfStart(
   { kernel, key }: Machine,
   generation: Generation,
 ): Harm | false {
-  const kernels = machines.flatMap((one) => one.kernel ?? []);
+  const kernels = machines.flatMap((machine) => machine.kernel ?? []);
   const isGone = (epoch: number): boolean => isFormer(generation, epoch);
-  const runsOn = (one: Kernel): boolean =>
-    one.isRunning && one.started < generation.number && !isGone(one.epoch);
+  const runsOn = (givenKernel: Kernel): boolean =>
+    givenKernel.isRunning && givenKernel.started < generation.number && !isGone(givenKernel.epoch);
   if (kernel?.isRunning || kernels.some(runsOn)) return 'early-start';
   const isOvertaken = kernels.some(
-    (one) => one.started > generation.number && !one.members.includes(key),
+    (candidate) => candidate.started > generation.number && !candidate.members.includes(key),
   );
   if (writers.some(isGone) || (key !== 0 && isOvertaken)) return 'late-write';
-  if (kernels.some((one) => isGone(one.epoch) && one.recovered > 0 && one.lease !== 'over'))
+  if (kernels.some((other) => isGone(other.epoch) && other.recovered > 0 && other.lease !== 'over'))
     return 'stale-read';
   const isForgotten = (epoch: number): boolean =>
     isGone(epoch) &&
     journals.includes(epoch) &&
-    generation.dead.every((one) => one.epoch !== epoch);
+    generation.dead.every((peer) => peer.epoch !== epoch);
   return kernel?.members.some(isForgotten) === true && 'no-replay';
 }
 
 function isFormer({ members, newestEpoch }: Generation, epoch: number): boolean {
-  return epoch > 0 && epoch <= newestEpoch && members.every((one) => one.epoch !== epoch);
+  return epoch > 0 && epoch <= newestEpoch && members.every((member) => member.epoch !== epoch);
 }

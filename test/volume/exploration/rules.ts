@@ -53,8 +53,8 @@ export const RULES: readonly Rule[] = [
     name: 'a new generation needs new reports',
     patch: [
       LOG,
-      "({ ...one, step: 'none' })",
-      "({ ...one, step: one.step === 'stopped' ? one.step : 'none' })",
+      "({ ...member, step: 'none' })",
+      "({ ...member, step: member.step === 'stopped' ? member.step : 'none' })",
     ],
     scope: 'join',
     harm: 'stuck',
@@ -70,7 +70,7 @@ export const RULES: readonly Rule[] = [
     patch: [
       LOG,
       'retries: change ===',
-      'gone: volume.gone.filter((one) => one.node === node), retries: change ===',
+      'gone: volume.gone.filter((former) => former.node === node), retries: change ===',
     ],
     scope: 'retry',
     harm: 'no-replay',

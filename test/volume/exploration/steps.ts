@@ -57,12 +57,12 @@ export class Steps {
 
   /** Equal for equal worlds, and for no others. */
   keyOf({ state, machines, writers, journals, ownerEpoch, budget }: World): string {
-    const numbers = machines.map((one) =>
-      this.#number(one, () => ({
-        ...one,
-        seen: one.seen && this.#number(one.seen),
-        calls: one.calls.map((call) => this.#number(call)).sort(),
-        reports: one.reports.map((report) => this.#number(report)).sort(),
+    const numbers = machines.map((machine) =>
+      this.#number(machine, () => ({
+        ...machine,
+        seen: machine.seen && this.#number(machine.seen),
+        calls: machine.calls.map((call) => this.#number(call)).sort(),
+        reports: machine.reports.map((report) => this.#number(report)).sort(),
       })),
     );
     return [this.#number(state), numbers, writers, journals, ownerEpoch, this.#number(budget)].join(
@@ -78,10 +78,10 @@ export class Steps {
       yield* this.#learn(world, machine);
       yield* this.#ofKernel(world, machine);
       for (const call of calls) {
-        const idle = { ...machine, calls: calls.filter((one) => one !== call) };
+        const idle = { ...machine, calls: calls.filter((other) => other !== call) };
         const { world: after, event } = perform(withMachine(world, idle), idle, call);
         const changed = assertDefined(
-          after.machines.find((one) => one.node === node),
+          after.machines.find((candidate) => candidate.node === node),
           node,
         );
         yield [
@@ -92,7 +92,7 @@ export class Steps {
       for (const command of reports) {
         const sent = withMachine(world, {
           ...machine,
-          reports: reports.filter((one) => one !== command),
+          reports: reports.filter((report) => report !== command),
         });
         yield [
           `log: ${node} reports ${'report' in command && command.report.kind}`,
@@ -200,7 +200,7 @@ export class Steps {
     );
     const readsLater =
       machine.kernel?.lease === 'unregistered' ||
-      world.budget.some((one) => one.includes('leave') || one.includes('defence'));
+      world.budget.some((kinds) => kinds.includes('leave') || kinds.includes('defence'));
     if (!isIdle || readsLater)
       yield [`${machine.node} learns: generation ${seen.generation} is ${seen.phase}`, after];
   }
@@ -221,7 +221,8 @@ export class Steps {
         withMachine(world, { ...machine, kernel: { ...kernel, lease: 'over' } }),
       ];
     const haveStarted =
-      world.machines.filter((one) => one.kernel?.started === started).length === members.length;
+      world.machines.filter((candidate) => candidate.kernel?.started === started).length ===
+      members.length;
     if (
       !kernel.isRunning ||
       kernel.recovered === started ||
@@ -230,7 +231,7 @@ export class Steps {
     )
       return;
     const journals = world.journals.filter(
-      (one) => members.includes(one) || world.writers.includes(one),
+      (journal) => members.includes(journal) || world.writers.includes(journal),
     );
     const recovered = { ...machine, kernel: { ...kernel, recovered: started } };
     yield [

@@ -82,6 +82,8 @@ export function volumeIn({ state }: World): VolumeState {
 export function withMachine(world: World, machine: Machine): World {
   return {
     ...world,
-    machines: world.machines.map((one) => (one.node === machine.node ? machine : one)),
+    machines: world.machines.map((eachMachine) =>
+      eachMachine.node === machine.node ? machine : eachMachine,
+    ),
   };
 }

@@ -24,18 +24,23 @@ it.each([
   { kernel: '6.12.57', byItself: true, end: 'kept', requests: 0 },
   { kernel: '6.12.57', byItself: true, isLate: true, end: 'kept', requests: 0 },
   { kernel: '6.18.0', byItself: true, end: 'left', requests: 1 },
-])('on Linux $kernel, the lockspace is $end after $requests requests', async (one) => {
-  vi.mocked(release).mockReturnValue(one.kernel);
+])('on Linux $kernel, the lockspace is $end after $requests requests', async (testCase) => {
+  vi.mocked(release).mockReturnValue(testCase.kernel);
   const definition = aVolume();
   const locks = {
-    ...{ prepare: vi.fn(), start: vi.fn(), answer: vi.fn(), disconnectUnused: vi.fn() },
+    prepare: vi.fn(),
+    start: vi.fn(),
+    answer: vi.fn(),
+    disconnectUnused: vi.fn(),
     lockspaces: [definition.volume],
     membersOf: () => [1, 2],
   };
   const gfs2 = {
-    ...{ isInService: true, isWithdrawalUnderWay: one.byItself },
-    isWithdrawn: one.byItself && !one.isLate,
-    ...{ pathOf: vi.fn(), setBlocked: vi.fn() },
+    isInService: true,
+    isWithdrawalUnderWay: testCase.byItself,
+    isWithdrawn: testCase.byItself && !testCase.isLate,
+    pathOf: vi.fn(),
+    setBlocked: vi.fn(),
     acceptWithdrawal: vi.fn((): unknown => gfs2.isWithdrawn && locks.lockspaces.pop()),
   };
   const after = () => Object.assign(gfs2, { isWithdrawn: true, isWithdrawalUnderWay: true });
@@ -45,9 +50,9 @@ it.each([
     locks,
     clock: { now: () => 0, after },
   };
-  expect(await leaveByForce(fakes as unknown as Abandoned, true)).toBe(one.end);
-  expect(gfs2.acceptWithdrawal.mock.calls.length > 0).toBe(one.end === 'left');
-  expect(run).toHaveBeenCalledTimes(one.requests);
+  expect(await leaveByForce(fakes as unknown as Abandoned, true)).toBe(testCase.end);
+  expect(gfs2.acceptWithdrawal.mock.calls.length > 0).toBe(testCase.end === 'left');
+  expect(run).toHaveBeenCalledTimes(testCase.requests);
   expect(locks.start.mock.calls).toEqual([[definition.volume, [1]]]);
   expect(gfs2.setBlocked).toHaveBeenCalledWith(false);
 });

@@ -146,7 +146,7 @@ export class MultipathDisk implements FenceDevice {
   }
 
   /**
-   * A path that is gone is opened anew, since its name may lead to another device when it is back. A slow path stays
+   * A path that is gone is opened again, since its name may lead to another device when it is back. A slow path stays
    * open, so that its next command waits for the last one.
    */
   async #on<T>(path: PathId, ask: (disk: RealDisk) => Promise<T>): Promise<T> {

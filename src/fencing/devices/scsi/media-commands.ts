@@ -64,20 +64,20 @@ export function readBytes({ block, blocks, blockBytes }: Region): ScsiRequest {
 /** `data` fills the region; opcodes of one block take its first. */
 export function writeBytes(opcode: WriteOpcode, region: Region, data: Buffer): ScsiRequest {
   const { block, blocks, blockBytes } = region;
-  const one = data.subarray(0, blockBytes);
+  const bytes = data.subarray(0, blockBytes);
   const commands: Record<WriteOpcode, readonly [number[], Buffer | null]> = {
-    'WRITE (6)': [cdb6(0x0a, block, 1), one],
+    'WRITE (6)': [cdb6(0x0a, block, 1), bytes],
     'WRITE (10)': [cdb10(0x2a, block, blocks), data],
     'WRITE (12)': [cdb12(0xaa, block, blocks), data],
     'WRITE (16)': [cdb16(0x8a, block, blocks), data],
     'WRITE AND VERIFY (10)': [cdb10(0x2e, block, blocks), data],
     'WRITE AND VERIFY (16)': [cdb16(0x8e, block, blocks), data],
     // Its length stands in bytes 12 and 13, and no atomic boundary is asked for.
-    'WRITE ATOMIC (16)': [cdb16(0x9c, block, 1), one],
-    'WRITE SAME (10)': [cdb10(0x41, block, 1), one],
-    'WRITE SAME (16)': [cdb16(0x93, block, 1), one],
+    'WRITE ATOMIC (16)': [cdb16(0x9c, block, 1), bytes],
+    'WRITE SAME (10)': [cdb10(0x41, block, 1), bytes],
+    'WRITE SAME (16)': [cdb16(0x93, block, 1), bytes],
     'ORWRITE (16)': [cdb16(0x8b, block, blocks), data],
-    'COMPARE AND WRITE': [cdb16(0x89, block, 1), Buffer.concat([one, one])],
+    'COMPARE AND WRITE': [cdb16(0x89, block, 1), Buffer.concat([bytes, bytes])],
     UNMAP: [[0x42, 0, 0, 0, 0, 0, 0, 0, 8, 0], Buffer.from([0, 6, 0, 0, 0, 0, 0, 0])],
     'SYNCHRONIZE CACHE (10)': [cdb10(0x35, block, blocks), null],
     'SYNCHRONIZE CACHE (16)': [cdb16(0x91, block, blocks), null],

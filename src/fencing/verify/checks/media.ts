@@ -1,5 +1,5 @@
 /**
- * Checks of writes. They try promise P2 on the disk itself:
+ * Checks of writes. They try guarantee P2 on the disk itself:
  * - The disk refuses every write opcode of an unregistered node.
  * - A refused write leaves the medium unchanged.
  * - A write in flight does not land after its sender was preempted.

@@ -58,7 +58,7 @@ export class NvmeInitiator implements Initiator {
         return await this.#send(this.#port, readRequest(await this.#place(signal)), signal);
       case 'write': {
         // Most checks name SCSI's plain write.
-        const opcode = NVME_WRITE_OPCODES.find((one) => one === verb.opcode) ?? 'Write';
+        const opcode = NVME_WRITE_OPCODES.find((candidate) => candidate === verb.opcode) ?? 'Write';
         return await this.#write(this.#port, { opcode, data: verb.data }, signal);
       }
       case 'begin-writes':

@@ -19,7 +19,7 @@ export type RemoteOptions = {
   readonly argv: readonly string[];
   readonly clock: Clock;
   /** What the command says on its standard error, line by line. */
-  readonly said: (line: string) => void;
+  readonly onStderr: (line: string) => void;
   /** The storage takes two nodes with one name for one node. A verification would then blame the disk. */
   readonly ownNames: readonly string[];
 };
@@ -39,14 +39,14 @@ export class RemoteInitiator implements Initiator {
   #over = false;
 
   /** @throws HoldfastError VERIFICATION_PEER_FAILED, COMMAND_NOT_FOUND, INITIATOR_CLASH, or the other node's error. */
-  static async start({ argv, clock, said, ownNames }: RemoteOptions): Promise<RemoteInitiator> {
+  static async start({ argv, clock, onStderr, ownNames }: RemoteOptions): Promise<RemoteInitiator> {
     const failure = (reason: string) =>
       new HoldfastError('VERIFICATION_PEER_FAILED', { command: argv.join(' '), reason });
     const started = await startLongLived({ argv, output: { kind: 'pipes' } });
     const { pipes } = started;
     if (pipes === null) throw failure('it has no pipes');
     pipes.input.on('error', () => {}); // `ended` reports the end of the command.
-    createInterface({ input: pipes.errors }).on('line', said);
+    createInterface({ input: pipes.errors }).on('line', onStderr);
     const remote = new RemoteInitiator(clock, started, pipes);
     const problem = await withDeadline({
       clock,
@@ -90,7 +90,9 @@ export class RemoteInitiator implements Initiator {
           const error = problemOf(problem);
           if (holdfast === 'disk-attend') {
             this.name = `${device} of ${node}`;
-            const name = ownNames.find((one) => Array.isArray(names) && names.includes(one));
+            const name = ownNames.find(
+              (candidate) => Array.isArray(names) && names.includes(candidate),
+            );
             if (name !== undefined) greeted(new HoldfastError('INITIATOR_CLASH', { node, name }));
             else
               greeted(

@@ -145,7 +145,7 @@ export class ScsiInitiator implements Initiator {
     signal: AbortSignal,
   ): Promise<Answer> {
     const data = Buffer.from(verb.data, 'base64');
-    const opcode = WRITE_OPCODES.find((one) => one === verb.opcode);
+    const opcode = WRITE_OPCODES.find((candidate) => candidate === verb.opcode);
     if (opcode === undefined) return { kind: 'not-supported' };
     const bytes = writeBytes(opcode, await this.#place(signal), data);
     return refusalOf(await this.#send(device, bytes, signal)) ?? { kind: 'good' };

@@ -78,7 +78,9 @@ export function asGroup({ volume, disk, filesystem }: VolumeDefinition): GroupDe
 export function resourcesOf({ groups, node }: Defined, type: string) {
   return groups.flatMap((definition) => {
     const { group, resources } = resolveGroup(definition, node);
-    return resources.filter((one) => one.type === type).map((resource) => ({ group, resource }));
+    return resources
+      .filter((resource) => resource.type === type)
+      .map((resource) => ({ group, resource }));
   });
 }
 
@@ -138,7 +140,7 @@ async function pathFacts(device: OpenDevice): Promise<readonly PathFacts[]> {
 
 /** The owner's key is expected on the disk only after the takeover has finished. */
 function ownerOf(status: ClusterStatus | null, name: string): DiskFacts['owner'] {
-  const group = status?.groups.find((one) => one.group === name);
+  const group = status?.groups.find((candidate) => candidate.group === name);
   const member = status?.members.find(({ node }) => node === group?.owner);
   if (group === undefined || member === undefined || group.phase !== 'serving') return null;
   return { number: member.number, epoch: group.epoch };
@@ -301,7 +303,7 @@ function checkFurtherKeys(
 ): Finding | null {
   const key = paths
     .flatMap(({ keys }) => keys)
-    .find((one) => !['mine', 'rival'].includes(standing(holder, one)));
+    .find((candidate) => !['mine', 'rival'].includes(standing(holder, candidate)));
   if (key === undefined) return null;
   const name = `${group}/${disk}`;
   if (standing(holder, key) === 'foreign') {

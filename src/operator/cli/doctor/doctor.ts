@@ -91,9 +91,14 @@ export async function nodeFile(options: DoctorOptions, running?: string, usual =
 /** The file of a node does not have the groups that `holdfast apply` has defined. */
 async function askForGroups({ client }: CommandContext): Promise<Defined> {
   const { clusterId, answeredBy: node, data } = await snapshotOf({ client });
-  const all = Object.values(data.state.groups).map((one) => one.definition);
-  const volumes = allVolumes(data.state).map((one) => one.definition);
-  return { clusterId, node, volumes, groups: all.filter((one) => allowsNode(policyOf(one), node)) };
+  const all = Object.values(data.state.groups).map((group) => group.definition);
+  const volumes = allVolumes(data.state).map((definition) => definition.definition);
+  return {
+    clusterId,
+    node,
+    volumes,
+    groups: all.filter((definition) => allowsNode(policyOf(definition), node)),
+  };
 }
 
 async function examine(
@@ -178,11 +183,11 @@ export function renderFindings(terminal: Terminal, findings: Findings): readonly
   const levels: readonly Level[] = ['failure', 'warning', 'unknown', 'good'];
   const lines = levels.flatMap((level) =>
     folded(findings)
-      .filter((one) => one.level === level)
+      .filter((finding) => finding.level === level)
       .flatMap(({ check, text, advice }) => {
         // The lines after the first are a list of disks. Wrapping would change the spaces in an identity.
         const [first = '', ...list] = text.split('\n');
-        const wrap = (words: string) => wrapped(words, terminal.width - MARGIN);
+        const wrap = (message: string) => wrapped(message, terminal.width - MARGIN);
         const rows = [...wrap(first), ...list, ...(advice === '' ? [] : wrap(`→ ${advice}`))];
         return rows.map((row, at) => {
           const mark = at === 0 ? level : '';
@@ -192,7 +197,8 @@ export function renderFindings(terminal: Terminal, findings: Findings): readonly
         });
       }),
   );
-  const count = (level: Level): number => findings.filter((one) => one.level === level).length;
+  const count = (level: Level): number =>
+    findings.filter((finding) => finding.level === level).length;
   const bad = (['failure', 'warning'] as const).map((level) => counted(count(level), level));
   return [...lines, '', `${bad.join(', ')}, ${count('unknown')} unknown`];
 }
@@ -222,11 +228,11 @@ export function checkGroups(status: ClusterStatus): Findings {
   return status.groups.flatMap(({ group, served, owner, why }) => {
     const what = status.quorate ? 'is not served' : 'is not served, as far as this node can tell';
     if (!served) return failure(`${group} ${what}: ${why}`, `run \`holdfast why ${group}\``);
-    const dangers = status.verdict.dangers.filter(
+    const alerts = status.verdict.dangers.filter(
       ({ kind, name }) => kind === 'group' && name === group,
     );
-    if (dangers.length === 0) return good(`${group} is served by ${owner}`);
-    return dangers.map(({ level, text, command }) =>
+    if (alerts.length === 0) return good(`${group} is served by ${owner}`);
+    return alerts.map(({ level, text, command }) =>
       (level === 'critical' ? failure : warning)(text, `run \`${command}\``),
     );
   });

@@ -1,7 +1,7 @@
 /** The result of one check of `holdfast doctor`. */
 
 /**
- * - `failure`: a promise does not hold, or will not hold at the next failover.
+ * - `failure`: a guarantee does not hold, or will not hold at the next failover.
  * - `warning`: the cluster is slower or at more risk than necessary.
  * - `unknown`: this machine cannot tell. The advice says how to find out.
  */

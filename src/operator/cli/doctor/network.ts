@@ -52,7 +52,7 @@ export async function interconnectFacts(own: Addresses) {
     Object.entries(own).map(async ([interconnect, address]) => {
       const host = parseEndpoint(address)?.host ?? '';
       const found = localDevice((await resolveHost(host)) ?? host);
-      const cards = found === null ? [] : await cardsOf(found.device);
+      const cards = found === null ? [] : await nicsOf(found.device);
       const slots = await Promise.all(cards.map(slotOf));
       const carrier =
         found === null ? null : await kernelText(`${SYS_NET}/${found.device}/carrier`);
@@ -101,11 +101,11 @@ export function subnetOf(cidr: string | null): string | null {
 const MOST_LAYERS = 8;
 
 /** The physical ports below a VLAN, a bond or a bridge. */
-async function cardsOf(device: string, depth = 0): Promise<readonly string[]> {
+async function nicsOf(device: string, depth = 0): Promise<readonly string[]> {
   const names = await readdir(`${SYS_NET}/${device}`).catch(() => []);
   const lower = names.filter((name) => name.startsWith('lower_')).map((name) => name.slice(6));
   if (lower.length === 0 || depth >= MOST_LAYERS) return [device];
-  const below = await Promise.all(lower.map((one) => cardsOf(one, depth + 1)));
+  const below = await Promise.all(lower.map((lowerDevice) => nicsOf(lowerDevice, depth + 1)));
   return [...new Set(below.flat())];
 }
 
@@ -143,7 +143,9 @@ export async function portFacts(members: readonly { node: string; addresses: Add
   const all = members.flatMap(({ node, addresses }) =>
     Object.entries(addresses).map(([interconnect, address]) => ({ node, interconnect, address })),
   );
-  return await Promise.all(all.map(async (one) => ({ ...one, outcome: await knock(one.address) })));
+  return await Promise.all(
+    all.map(async (port) => ({ ...port, outcome: await knock(port.address) })),
+  );
 }
 
 /** Reads the metrics as Prometheus does. The kernel sends a request for 0.0.0.0 to the loopback. */
@@ -173,7 +175,7 @@ async function knock(address: string): Promise<PortOutcome> {
 const { good, unknown, warning, failure } = findingsOf('interconnects');
 
 /**
- * Two interconnects that share a card, a subnet or a switch fail together. The nodes then cannot tell a dead peer
+ * Two interconnects that share a NIC, a subnet or a switch fail together. The nodes then cannot tell a dead peer
  * from a dead network.
  */
 export function checkInterconnects(all: readonly InterconnectFacts[]): Findings {

@@ -28,7 +28,9 @@ export async function examinePrerequisites(
   const { clusterId, node, groups, volumes = [] } = defined;
   const all = groups.map(async (definition) => {
     const { group, resources } = resolveGroup(definition, node);
-    const beside = resourcesBeside(group, node, (name) => groups.find((one) => one.group === name));
+    const beside = resourcesBeside(group, node, (name) =>
+      groups.find((candidate) => candidate.group === name),
+    );
     const used = volumesUsedBy({ resources: [...resources, ...beside] });
     const volumeDirectories = Object.fromEntries(
       volumes
@@ -36,7 +38,7 @@ export async function examinePrerequisites(
         .map(({ volume, filesystem }) => [volume, filesystem.directory]),
     );
     const needs = { clusterId, group, resources, beside, volumeDirectories };
-    const known = status?.groups.find((one) => one.group === group);
+    const known = status?.groups.find((candidate) => candidate.group === group);
     const { lacks } = await survey(needs, host, known?.owner === node ? 'owner' : 'standby');
     const own = lacks.map(({ resource, code, detail, isCertain }) =>
       (isCertain ? failure : warning)(`${resource} of ${group}: ${detail}`, PROBLEMS[code].remedy),
@@ -56,7 +58,7 @@ export async function examinePrerequisites(
 
 async function differing(needs: Needs, others: Groups[number]['preflight'], host: HostFacts) {
   const users = [...new Set(writersOf(needs))].map(
-    async (one) => `${one} is ${await host.ids(one)}`,
+    async (user) => `${user} is ${await host.ids(user)}`,
   );
   const nodes = others.map(({ node }) => node).join(', ');
   const text = `a user of ${needs.group} has a different uid or gid on ${nodes} than on the owner`;

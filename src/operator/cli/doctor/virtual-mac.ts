@@ -15,7 +15,7 @@ export function trialOn(
   floating: readonly string[] = [],
 ): Promise<Trial> {
   const hosts = members.flatMap(({ addresses }) =>
-    Object.values(addresses).flatMap((one) => parseEndpoint(one)?.host ?? []),
+    Object.values(addresses).flatMap((cidr) => parseEndpoint(cidr)?.host ?? []),
   );
   return tryVirtualMac(device, [...hosts, ...floating], monotonicClock);
 }
@@ -31,7 +31,9 @@ export async function examineVirtualMacs(
       ? []
       : resourcesOf(defined, type).map(({ resource }) => String(resource.parameters[key]));
   const used = values('virtual-mac', 'parent');
-  const floating = values('floating-ip', 'address').flatMap((one) => parseCidr(one)?.address ?? []);
+  const floating = values('floating-ip', 'address').flatMap(
+    (cidr) => parseCidr(cidr)?.address ?? [],
+  );
   const devices = [...new Set(asked === undefined ? used : [...used, asked])];
   return await Promise.all(
     devices.map(async (device) =>

@@ -41,12 +41,12 @@ export async function examineVolumes(
   members: readonly Host[],
   status: ClusterStatus | null,
 ): Promise<Findings> {
-  const volumes = (defined.volumes ?? []).filter((one) => allows(one, defined.node));
+  const volumes = (defined.volumes ?? []).filter((volume) => allows(volume, defined.node));
   const self = members.find(({ node }) => node === defined.node);
   if (volumes[0] === undefined || self === undefined) return [];
   const { interconnect } = volumes[0];
   const peers = members.filter(
-    (peer) => peer !== self && volumes.some((one) => allows(one, peer.node)),
+    (peer) => peer !== self && volumes.some((volume) => allows(volume, peer.node)),
   );
   const found = [
     checkModules(await missingModules()),
@@ -107,7 +107,7 @@ export async function examineLockPort(
     );
   const link = status?.members
     .find(({ node }) => node === peer.node)
-    ?.links.find((one) => one.interconnect === interconnect);
+    ?.links.find((candidate) => candidate.interconnect === interconnect);
   if (link?.state === 'dead')
     return warning(
       `the locks need ${way}, which is silent`,
@@ -115,7 +115,7 @@ export async function examineLockPort(
     );
   const isMember = ({ node }: Host) =>
     status?.volumes?.some(({ nodes }) =>
-      nodes.some((one) => one.node === node && one.epoch !== null),
+      nodes.some((other) => other.node === node && other.epoch !== null),
     );
   // A lock manager that knows this node could take the probe for that node's own connection.
   if (!status?.quorate)
@@ -149,7 +149,7 @@ async function examineDisk(
   if (alone.groups.some(hasHiddenValues))
     return [unknown(`${name}: the daemon names the disk only to admins`, 'run this as root')];
   const mounted = status?.volumes
-    ?.find((one) => one.volume === name)
+    ?.find((candidate) => candidate.volume === name)
     ?.nodes.filter(({ state }) => state === 'mounted');
   const reservations = (await diskFacts(alone, null)).flatMap((facts) =>
     checkDisk(clusterTag(defined.clusterId), facts, (tag, _, paths) =>

@@ -18,8 +18,8 @@ function open(title: string, body: readonly Child[], buttons: readonly Child[]):
   dialog().showModal();
 }
 
-const closing = (words: string): HTMLElement =>
-  h('button', { type: 'submit', value: 'cancel', autofocus: true }, words);
+const closing = (text: string): HTMLElement =>
+  h('button', { type: 'submit', value: 'cancel', autofocus: true }, text);
 
 export function tell(title: string, ...body: readonly Child[]): void {
   open(title, body, [closing('Close')]);

@@ -18,8 +18,8 @@ export function h(tag: string, attributes: Attributes, ...children: readonly Chi
 export type Tone = 'good' | 'warn' | 'bad' | 'off' | 'unknown';
 
 /** A state in words, after a coloured sign. */
-export const mark = (tone: Tone, words: string) => h('span', { class: `mark ${tone}` }, words);
-export const quiet = (words: string) => h('span', { class: 'quiet' }, words);
+export const mark = (tone: Tone, text: string) => h('span', { class: `mark ${tone}` }, text);
+export const quiet = (text: string) => h('span', { class: 'quiet' }, text);
 
 /**
  * Makes the buttons of one row. Each has the row's name as hidden text, for screen readers.

@@ -15,7 +15,7 @@ import { groupsView } from './view-groups.ts';
 import { grafanaView, historyView } from './view-history.ts';
 import { nodesView } from './view-nodes.ts';
 import { ownersView } from './view-owners.ts';
-import { dangersView, headline, lastView } from './view-verdict.ts';
+import { alertsView, headline, lastView } from './view-verdict.ts';
 import { volumesView } from './view-volumes.ts';
 
 const EVERY_MS = 1_000;
@@ -45,7 +45,7 @@ function draw(): void {
   if (facts === null) return;
   show(byId('cluster-name'), facts.status.clusterId);
   show(byId('user'), facts.user.name);
-  show(byId('dangers'), dangersView(facts));
+  show(byId('dangers'), alertsView(facts));
   show(byId('last'), ...lastView(facts));
   show(byId('groups'), ...groupsView(facts, opened));
   byId('owners-section').hidden = facts.status.data.groups.length === 0;

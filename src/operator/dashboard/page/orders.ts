@@ -139,7 +139,7 @@ async function output({ node, groups }: ClusterStatus, group: string): Promise<v
   const { data } = await ask<{ resource: string; text: string }[] | null>(
     `/v1/groups/${group}/output`,
   );
-  const owner = groups.find((one) => one.group === group)?.owner ?? node;
+  const owner = groups.find((candidate) => candidate.group === group)?.owner ?? node;
   const notes = [
     data === null &&
       'The dashboard cannot read the data directory. Start it as root, with --config.',

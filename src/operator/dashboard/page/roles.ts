@@ -12,5 +12,5 @@ export type User = { readonly name: string } & Readonly<Record<Role, readonly st
 
 export function may(user: User, role: Role, group: string): boolean {
   const enough = ROLES.slice(ROLES.indexOf(role));
-  return enough.some((one) => user[one].includes(group) || user[one].includes(ALL));
+  return enough.some((granted) => user[granted].includes(group) || user[granted].includes(ALL));
 }

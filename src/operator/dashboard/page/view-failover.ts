@@ -9,16 +9,17 @@ const keyOf = ({ generation, epoch }: Timeline) => String(generation ?? epoch);
 
 /** `timelines` belong to one group or volume. Shows the newest one unless `epoch` names another. */
 export function failoverView(timelines: readonly Timeline[], epoch: string): readonly Child[] {
-  const shown = timelines.find((one) => keyOf(one) === epoch) ?? timelines.at(-1);
+  const shown = timelines.find((timeline) => keyOf(timeline) === epoch) ?? timelines.at(-1);
   if (shown === undefined) return [h('p', {}, 'The history has no takeover of this group.')];
-  const options = timelines.toReversed().map((one, at) => {
-    const words = `${one.reason}${one.from === null ? ' on' : ` from ${one.from} to`} ${one.to}, epoch ${one.epoch}`;
+  const options = timelines.toReversed().map((timeline, at) => {
+    const { reason, from, to, epoch } = timeline;
+    const text = `${reason}${from === null ? ' on' : ` from ${from} to`} ${to}, epoch ${epoch}`;
     return h(
       'option',
-      { value: at === 0 ? '' : keyOf(one), selected: one === shown },
-      one.generation === undefined
-        ? words
-        : `recovery without ${one.from}, generation ${one.generation}`,
+      { value: at === 0 ? '' : keyOf(timeline), selected: timeline === shown },
+      timeline.generation === undefined
+        ? text
+        : `recovery without ${timeline.from}, generation ${timeline.generation}`,
     );
   });
   return [
@@ -44,14 +45,14 @@ function chartView(timeline: Timeline): readonly Child[] {
   });
   // No clock places the waits of a volume on the axis, so they get a sentence and no row.
   const restMs = timeline.generation === undefined ? 0 : timeline.totalMs - chart.endMs;
-  const rest = ` Commits, the old lease and any retries took ${durationText(restMs)} of that.`;
+  const waitingText = ` Commits, the old lease and any retries took ${durationText(restMs)} of that.`;
   return [
     h('table', { class: 'chart' }, h('tbody', {}, ...rows)),
     h(
       'p',
       {},
       h('b', {}, `${durationText(timeline.totalMs)} in all.`),
-      restMs >= 1 ? quiet(rest) : '',
+      restMs >= 1 ? quiet(waitingText) : '',
     ),
   ];
 }

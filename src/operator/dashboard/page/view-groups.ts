@@ -89,7 +89,7 @@ export const part = (title: string, ...body: Child[]) => h('div', {}, h('h4', {}
 function insideView(facts: Facts, status: GroupStatus, epoch: string) {
   const { user, history, timelines } = facts;
   const { group, mode, unmanaged = [] } = status;
-  const isOwn = (one: { group: string | null }) => one.group === group;
+  const isOwn = (entry: { group: string | null }) => entry.group === group;
   const resources = status.resources.map(({ resource, type, state, code, detail }) => {
     const { verb, failure } = status.orders?.[resource] ?? {};
     const words = [

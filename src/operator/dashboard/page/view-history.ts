@@ -27,8 +27,8 @@ export function historyView(history: readonly HistoryEntry[], group: string | nu
 
 /** The history forgets, so the page leaves the view over weeks to Grafana. */
 export function grafanaView(href: string | null): Child {
-  const words = 'Owners and outages over months';
+  const text = 'Owners and outages over months';
   if (href === null)
-    return quiet(`${words}: import Holdfast's grafana-dashboard.json into Grafana.`);
-  return h('a', { href, target: '_blank', rel: 'noreferrer' }, `${words}, in Grafana`);
+    return quiet(`${text}: import Holdfast's grafana-dashboard.json into Grafana.`);
+  return h('a', { href, target: '_blank', rel: 'noreferrer' }, `${text}, in Grafana`);
 }

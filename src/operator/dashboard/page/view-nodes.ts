@@ -33,7 +33,7 @@ export function nodesView(
 ): Child[] {
   const { members, groups, volumes = [], node, witness } = status.data;
   const interconnects = new Set(members.flatMap(({ addresses }) => Object.keys(addresses)));
-  const isCut = ({ joint }: Line) => Number(members.some((one) => joint(one)[0] === 'bad'));
+  const isCut = ({ joint }: Line) => Number(members.some((member) => joint(member)[0] === 'bad'));
   const disks = groups.flatMap(diskLine).sort((a, b) => isCut(b) - isCut(a));
   const lines = [
     ...[...interconnects].map((name) => networkLine(name, members, latencies)),
@@ -49,7 +49,7 @@ export function nodesView(
     const rows = lines.map(({ kind, name, joint }) => {
       const cells = part
         .map(joint)
-        .map(([tone, words]) => h('td', { class: tone }, h('span', {}, words)));
+        .map(([tone, text]) => h('td', { class: tone }, h('span', {}, text)));
       return h(
         'tr',
         { 'data-line': name },
@@ -97,7 +97,7 @@ function legend(joints: readonly Joint[], self: string): HTMLElement {
     unknown: `${self} has no report about this.`,
   };
   const items = Object.entries(meanings).flatMap(([word, meaning]) => {
-    const [tone] = joints.find(([, words]) => words.replace(/^[\d.]+ /, '') === word) ?? [];
+    const [tone] = joints.find(([, text]) => text.replace(/^[\d.]+ /, '') === word) ?? [];
     return tone === undefined
       ? []
       : h('div', {}, h('dt', { class: tone }, word), h('dd', {}, meaning));
@@ -144,9 +144,10 @@ function networkLine(
   members: readonly MemberStatus[],
   latencies: readonly LatencyStatus[],
 ): Line {
-  const linkOf = ({ links }: MemberStatus) => links.find((one) => one.interconnect === name);
+  const linkOf = ({ links }: MemberStatus) => links.find((link) => link.interconnect === name);
   const isAlone =
-    members.length > 1 && members.every((one) => one.self || linkOf(one)?.state === 'dead');
+    members.length > 1 &&
+    members.every((member) => member.self || linkOf(member)?.state === 'dead');
   const joint = (member: MemberStatus): Joint => {
     if (member.self) return isAlone ? ['bad', 'alone'] : ['good', 'here'];
     const link = linkOf(member);
@@ -155,7 +156,7 @@ function networkLine(
     if (link.state === 'dead')
       return ['bad', link.refused ? 'refused' : member.state === 'alive' ? 'cut' : 'silent'];
     const ms = latencies.find(
-      (one) => one.node === member.node && one.interconnect === name,
+      (latency) => latency.node === member.node && latency.interconnect === name,
     )?.roundTripMs;
     return ['good', ms == null ? 'alive' : `${ms.toFixed(1)} ms`];
   };
@@ -176,11 +177,11 @@ function diskLine({ group, owner, resources, preflight }: GroupStatus): Line[] {
   const disks = resources.filter(({ type }) => type === 'disk');
   const joint = ({ node }: MemberStatus): Joint => {
     if (node === owner) {
-      const { state } = disks.find((one) => one.state !== 'started') ?? {};
+      const { state } = disks.find((disk) => disk.state !== 'started') ?? {};
       if (state === undefined) return ['holds', 'holds it'];
       return [state === 'unknown' ? state : state === 'failed' ? 'bad' : 'warn', state];
     }
-    const { eligible, code } = preflight.find((one) => one.node === node) ?? {};
+    const { eligible, code } = preflight.find((check) => check.node === node) ?? {};
     if (eligible) return ['good', 'ready'];
     if (!DISK_PROBLEM.test(code ?? '')) return ['unknown', 'unknown'];
     return ['bad', /NOT_FOUND|PATHS_LOST/.test(code ?? '') ? 'cut' : 'unusable'];

@@ -1,7 +1,7 @@
-/** The first three answers: is everything served, is anything in danger, and what happened last. */
+/** The first three answers: is everything served, are there alerts, and what happened last. */
 import type { HistoryEntry } from '../../../cluster/state.ts';
 import { durationText } from '../../../lib/duration.ts';
-import type { Danger } from '../../api/operator.ts';
+import type { Alert } from '../../api/operator.ts';
 import { entryText, localTime } from '../../explain/entry.ts';
 import { buttonsFor, type Child, h, mark, quiet, type Tone } from './dom.ts';
 import type { Facts } from './facts.ts';
@@ -11,7 +11,7 @@ import { headingText } from './words.ts';
 type Headline = Readonly<{ tone: Tone; title: string; text: string }>;
 
 const TONES = { ok: 'good', warning: 'warn', critical: 'bad' } as const;
-const MOST_DANGERS = 8;
+const MOST_ALERTS = 8;
 
 export function headline(facts: Facts | null, trouble: Error | null): Headline {
   if (facts === null || trouble !== null) {
@@ -39,16 +39,16 @@ export function headline(facts: Facts | null, trouble: Error | null): Headline {
   };
 }
 
-export function dangersView({ status }: Facts): Child {
+export function alertsView({ status }: Facts): Child {
   const { dangers } = status.data.verdict;
   if (dangers.length === 0) return h('p', {}, mark('good', 'There are no alerts.'));
-  const items = dangers.slice(0, MOST_DANGERS).map((danger) => {
-    const { level, text, command } = danger;
+  const items = dangers.slice(0, MOST_ALERTS).map((alert) => {
+    const { level, text, command } = alert;
     return h(
       'li',
       {},
       h('div', {}, mark(TONES[level], text), h('code', {}, command)),
-      whyButton(danger),
+      whyButton(alert),
     );
   });
   const more = dangers.length - items.length;
@@ -60,8 +60,8 @@ export function dangersView({ status }: Facts): Child {
   );
 }
 
-/** An interconnect and the cluster have no `why` of their own. Their button shows what the danger's command shows. */
-function whyButton({ kind, name, command }: Danger): Child {
+/** An interconnect and the cluster have no `why` of their own. Their button shows what the alert's command shows. */
+function whyButton({ kind, name, command }: Alert): Child {
   if (kind !== 'cluster' && kind !== 'link') return buttonsFor(kind, name)('why', 'Why');
   const [, verb, subject = ''] = command.split(' ');
   if (verb === 'why') return buttonsFor('node', subject)('why', 'Why');

@@ -39,12 +39,12 @@ export function toneOf({ state, wanted, code }: MountStatus): Tone {
 
 function insideView({ history, timelines }: Facts, status: VolumeStatus, shown: string): Child {
   const { volume, generation, interconnect } = status;
-  const nodes = status.nodes.map((one) =>
+  const nodes = status.nodes.map((node) =>
     h(
       'li',
       {},
-      h('span', {}, one.node),
-      mark(toneOf(one), [one.state, one.code].filter(Boolean).join(', ')),
+      h('span', {}, node.node),
+      mark(toneOf(node), [node.state, node.code].filter(Boolean).join(', ')),
     ),
   );
   const recoveries = timelines.data.filter(({ group }) => group === volume);
@@ -65,7 +65,7 @@ function insideView({ history, timelines }: Facts, status: VolumeStatus, shown: 
     part(
       'Log',
       historyView(
-        history.data.filter((one) => one.volume === volume),
+        history.data.filter((entry) => entry.volume === volume),
         volume,
       ),
     ),

@@ -3,14 +3,14 @@ import type { HistoryEntry } from '../../../cluster/state.ts';
 import type { ClusterStatus, GroupStatus } from '../../api/operator.ts';
 import { localTime } from '../../explain/entry.ts';
 
-/** Names an outage, or else the worst danger. `seesAll`: the status has all groups of the cluster. */
+/** Names an outage, or else the worst alert. `seesAll`: the status has all groups of the cluster. */
 export function headingText(status: ClusterStatus, seesAll: boolean): string {
   const { verdict, quorate, groups, volumes = [] } = status;
   const down = new Set([
     ...groups.flatMap(({ group, served }) => (served ? [] : group)),
     ...volumes.flatMap(({ volume, served }) => (served ? [] : volume)),
   ]);
-  // A group in standby is down too, but it must not hide a worse danger.
+  // A group in standby is down too, but it must not hide a worse alert.
   const isOutage = verdict.dangers.some(
     ({ level, name }) => level === 'critical' && down.has(name),
   );
@@ -28,8 +28,8 @@ export function sinceText(
   history: readonly HistoryEntry[],
 ): string {
   if (!served) return '';
-  const own = history.filter((one) => one.group === group);
-  const start = own.find((one) => one.event === 'serving' && one.epoch === epoch);
+  const own = history.filter((entry) => entry.group === group);
+  const start = own.find((entry) => entry.event === 'serving' && entry.epoch === epoch);
   if (start?.atMs !== undefined) return `since ${localTime(start.atMs)}`;
   // The history forgets its oldest entries. If it still has an assignment, the start is not committed yet.
   const oldestMs = history[0]?.atMs;

@@ -20,7 +20,9 @@ export type Bar = {
 
 /** In the order in which they began, the earliest at 0. A phase that was measured twice counts once. */
 export function layoutPhases(timings: readonly PhaseTiming[]): readonly Bar[] {
-  const ordered = PHASES.flatMap((phase) => timings.findLast((one) => one.phase === phase) ?? []);
+  const ordered = PHASES.flatMap(
+    (phase) => timings.findLast((timing) => timing.phase === phase) ?? [],
+  );
   const bars: Bar[] = [];
   let endMs = 0;
   for (const run of runsOfOneClock(ordered)) {
@@ -32,7 +34,7 @@ export function layoutPhases(timings: readonly PhaseTiming[]): readonly Bar[] {
       endMs = Math.max(endMs, offsetMs + durationMs);
     }
   }
-  return bars.toSorted((one, other) => one.offsetMs - other.offsetMs);
+  return bars.toSorted((first, other) => first.offsetMs - other.offsetMs);
 }
 
 /** Splits the timings into runs that come from one node and one incarnation. */

@@ -100,12 +100,12 @@ function round(value: number): number {
 
 const MOST_LETTERS = 110;
 
-function clipped(words: string): string {
-  return words.length <= MOST_LETTERS ? words : `${words.slice(0, MOST_LETTERS - 1)}…`;
+function clipped(message: string): string {
+  return message.length <= MOST_LETTERS ? message : `${message.slice(0, MOST_LETTERS - 1)}…`;
 }
 
-function text(words: string): string {
-  return words
+function text(message: string): string {
+  return message
     .replace(/[^\P{C}\n]/gu, '')
     .replaceAll('&', '&amp;')
     .replaceAll('<', '&lt;')

@@ -1,7 +1,7 @@
 /**
  * Runs a supervised program, or an application with its own start and stop commands.
  *
- * Each command gets its own session, and runs in the resource's control group if the machine has cgroup v2. So the
+ * Each command gets its own session, and runs in the resource's cgroup if the machine has cgroup v2. So the
  * agent can freeze and kill all that the application started. The output goes to LOG-DIRECTORY/GROUP/RESOURCE.log.
  *
  * A start succeeds when the readiness probe does. The agent reports an exit at once, but does not restart.
@@ -25,7 +25,7 @@ import type { ApplicationRun } from '../../programs/application-run.ts';
 import { BusySpells, isTrouble } from '../../programs/busy-spells.ts';
 import { readEnvironmentFile } from '../../programs/environment-file.ts';
 import { failoverEnvironment } from '../../programs/failover-environment.ts';
-import { OUTPUT_BYTES, ownWords, tellsOfRecovery } from '../../programs/own-words.ts';
+import { OUTPUT_BYTES, ownMessage, tellsOfRecovery } from '../../programs/own-messages.ts';
 import { type ProcessHomeOptions, ProcessHomes } from '../../programs/process-home.ts';
 import { ask, type Probe, untilReady, untilReleased } from '../../programs/readiness.ts';
 import {
@@ -96,7 +96,7 @@ export class ApplicationAgent extends BaseAgent<typeof applicationSchema> {
   }
 
   /**
-   * Moves processes that another program has started into the control group. Unless the application runs,
+   * Moves processes that another program has started into the cgroup. Unless the application runs,
    * `mainPid` becomes its main process, or else the first one that was outside. Returns whether anything has changed.
    *
    * @throws HoldfastError CGROUP_FAILED
@@ -155,7 +155,7 @@ export class ApplicationAgent extends BaseAgent<typeof applicationSchema> {
     return OK;
   }
 
-  /** Makes the control group, so that the guardian knows its path before a process runs in it. */
+  /** Makes the cgroup, so that the guardian knows its path before a process runs in it. */
   protected override async onPrepare(action: ApplicationAction): Promise<Outcome> {
     await this.#homes.make(action);
     const { command, prestart } = action.parameters;
@@ -205,7 +205,7 @@ export class ApplicationAgent extends BaseAgent<typeof applicationSchema> {
     run.adopt(mark);
     if (!run.isAlive())
       return { ...notRunning('it ended while the daemon restarted'), code: 'APPLICATION_EXITED' };
-    // A daemon in another control group could not freeze it.
+    // A daemon in another cgroup could not freeze it.
     const { cgroup } = run.surroundings;
     return (await this.#homes.inhabited(action)) === cgroup
       ? OK
@@ -216,7 +216,7 @@ export class ApplicationAgent extends BaseAgent<typeof applicationSchema> {
     const key = keyOf(action);
     const run = this.#running.get(key);
     if (run === undefined) return await this.#clear(action);
-    // What a crash has left cannot end in order, and must not delay the restart.
+    // What a crash has left cannot end gracefully, and must not delay the restart.
     if (run.hasEnded) return { ...(await this.onKill(action)), byForce: true };
     const clock = action.storageClock ?? this.#options.clock;
     const { stop = null, 'stop-signal': stopSignal = 'SIGTERM' } = action.parameters;
@@ -265,7 +265,7 @@ export class ApplicationAgent extends BaseAgent<typeof applicationSchema> {
 
   protected override async onSuspend(action: ApplicationAction): Promise<Outcome> {
     const run = this.#running.get(keyOf(action));
-    // A process may still be taken into the empty control group.
+    // A process may still be taken into the empty cgroup.
     if (run?.hasProcesses === true || (run?.hasEnded === true && run.hasCgroup))
       await run.freeze(action);
     return OK;
@@ -273,7 +273,7 @@ export class ApplicationAgent extends BaseAgent<typeof applicationSchema> {
 
   protected override async onResume(action: ApplicationAction): Promise<Outcome> {
     const run = this.#running.get(keyOf(action));
-    // A start may still launch a process into a frozen control group that has emptied.
+    // A start may still launch a process into a frozen cgroup that has emptied.
     if (run?.hasProcesses === true || (run?.suspended === true && run.hasCgroup))
       await run.thaw(action.signal);
     return OK;
@@ -295,8 +295,8 @@ export class ApplicationAgent extends BaseAgent<typeof applicationSchema> {
       ...bound,
     });
     const mayRecover = isTrouble(answer) && tellsOfRecovery(action.parameters.progress);
-    const words = mayRecover ? await wordsOf(run, action) : '';
-    return this.#spells.judge(action, answer, { now: this.#options.clock.now(), words });
+    const text = mayRecover ? await wordsOf(run, action) : '';
+    return this.#spells.judge(action, answer, { now: this.#options.clock.now(), words: text });
   }
 
   protected override onWatch(action: ApplicationAction, changed: Changed): void {
@@ -427,7 +427,7 @@ async function wordsOf(run: ApplicationRun, { parameters }: ApplicationAction): 
   if (parameters.progress === undefined) return '';
   const { cgroup, environment } = run.surroundings;
   const output = await run.secretOutput(OUTPUT_BYTES);
-  return hideValues(await ownWords(parameters.progress, { cgroup, output }), environment);
+  return hideValues(await ownMessage(parameters.progress, { cgroup, output }), environment);
 }
 
 function stoppedByHand(detail: string): Outcome {

@@ -2,7 +2,7 @@
  * Finds the main process of a program that has gone into the background.
  *
  * A file that a dead node has left may name any process of this node. So the file counts only if it has changed since
- * the start, and if it names a member of the application's control group.
+ * the start, and if it names a member of the application's cgroup.
  */
 
 import { basename, dirname, join } from 'node:path';

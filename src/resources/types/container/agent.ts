@@ -2,12 +2,12 @@
  * Runs a container with Podman, Docker or containerd.
  *
  * The engine's `run` command stays in the foreground, as an application. That gives the log, the probes, and the exit
- * as an event. The container itself runs in a control group that this agent has made. So the kernel freezes and kills
+ * as an event. The container itself runs in a cgroup that this agent has made. So the kernel freezes and kills
  * it, even if the engine hangs.
  *
  * The client also ends when its engine restarts. If the container survives that, the end is only a suspicion.
  *
- * An engine may finish a start after its client was killed. So the control group stays frozen between two runs.
+ * An engine may finish a start after its client was killed. So the cgroup stays frozen between two runs.
  */
 
 import { dirname } from 'node:path';
@@ -57,9 +57,9 @@ export class ContainerAgent extends BaseAgent<typeof containerSchema> {
   readonly #options: Options;
   readonly #clients: ApplicationAgent;
   readonly #supplies = new Map<string, ImageSupply>();
-  /** The control groups of the containers that have started, until they are sealed. */
+  /** The cgroups of the containers that have started, until they are sealed. */
   readonly #open = new Set<string>();
-  /** The control groups that a start under way has opened. They may still be empty, and have no client yet. */
+  /** The cgroups that a start under way has opened. They may still be empty, and have no client yet. */
   readonly #opening = new Set<string>();
 
   constructor(options: Options) {
@@ -97,7 +97,7 @@ export class ContainerAgent extends BaseAgent<typeof containerSchema> {
     if (image.status !== 0) return image;
     const { name, cgroup, variablesFile } = placeOf(action);
     try {
-      if (!this.#clients.runs(action)) await this.#makeRoom(action);
+      if (!this.#clients.runs(action)) await this.#freeUpSpace(action);
       const readiness = ['command', ...engineOf(action.parameters).exists(name)];
       const outcome = await this.#clients.start(this.#client(action, { readiness }), action);
       if (outcome.status !== 0) supply.forget();
@@ -190,8 +190,8 @@ export class ContainerAgent extends BaseAgent<typeof containerSchema> {
     await pollUntil(bound, () => isPopulated(cgroup) !== true);
   }
 
-  /** Removes what the last run has left, and opens the control group. */
-  async #makeRoom(action: ContainerAction): Promise<void> {
+  /** Removes what the last run has left, and opens the cgroup. */
+  async #freeUpSpace(action: ContainerAction): Promise<void> {
     const place = placeOf(action);
     await this.#seal(action);
     await this.#remove(action);

@@ -11,7 +11,7 @@ export type ContainerParameters = z.output<typeof containerSchema>;
 
 export type Container = ContainerParameters & {
   readonly name: string;
-  /** The control group of the resource, directly below the root of the hierarchy. */
+  /** The cgroup of the resource, directly below the root of the hierarchy. */
   readonly slice: string;
   /** What `Engine.info` has printed. */
   readonly info: string;
@@ -41,11 +41,16 @@ function runWords(container: Container): Command {
   const { name, image, command = [], volumes = [], options = [] } = container;
   const signal = container['stop-signal'];
   return [
-    ...['--rm', '--pull=never', `--name=${name}`, `--env-file=${container.variablesFile}`],
+    '--rm',
+    '--pull=never',
+    `--name=${name}`,
+    `--env-file=${container.variablesFile}`,
     ...(options.some((word) => /^--net(work)?(=|$)/.test(word)) ? [] : ['--network=host']),
     ...(signal === undefined ? [] : [`--stop-signal=${signal}`]),
     ...volumes.map((volume) => `--volume=${volume}`),
-    ...[...options, image, ...command],
+    ...options,
+    image,
+    ...command,
   ];
 }
 
@@ -54,14 +59,15 @@ const podman: Engine = {
   find: (image) => ['podman', 'image', 'inspect', '--format={{.Id}}', image],
   pull: (image) => ['podman', 'pull', '--quiet', image],
   run: (container) => [
-    ...['podman', '--cgroup-manager=cgroupfs', 'run', '--sdnotify=ignore'],
+    'podman',
+    '--cgroup-manager=cgroupfs',
+    'run',
+    '--sdnotify=ignore',
     // If its monitor process was killed, a container needs this second attempt to remove it.
     '--replace',
-    ...[
-      '--cgroups=no-conmon',
-      `--cgroup-parent=/${container.slice}/podman`,
-      ...runWords(container),
-    ],
+    '--cgroups=no-conmon',
+    `--cgroup-parent=/${container.slice}/podman`,
+    ...runWords(container),
   ],
   exists: (name) => ['podman', 'wait', '--condition=running', '--interval=20ms', name],
   stop: ({ name }) => ['podman', 'stop', '-t', NO_KILL_SECONDS, name],
@@ -73,7 +79,8 @@ const docker: Engine = {
   find: (image) => ['docker', 'image', 'inspect', '--format={{.Id}}', image],
   pull: (image) => ['docker', 'pull', '--quiet', image],
   run: (container) => [
-    ...['docker', 'run'],
+    'docker',
+    'run',
     // Docker's driver `systemd` takes the name of a unit, and `cgroupfs` takes a path.
     `--cgroup-parent=${container.info === 'systemd' ? '' : '/'}${container.slice}`,
     ...runWords(container),
@@ -88,17 +95,26 @@ const containerd: Engine = {
   find: (image) => ['ctr', 'images', 'list', '--quiet', `name=="${image}"`],
   pull: (image) => ['ctr', 'images', 'pull', image],
   run: ({ name, slice, image, variablesFile, command = [], volumes = [], options = [] }) => [
-    ...['ctr', 'run', '--rm', `--cgroup=/${slice}/container`, `--env-file=${variablesFile}`],
+    'ctr',
+    'run',
+    '--rm',
+    `--cgroup=/${slice}/container`,
+    `--env-file=${variablesFile}`,
     ...(options.includes('--cni') ? [] : ['--net-host']),
     ...volumes.map((volume) => {
       const [source, target, modes = 'rw'] = volume.split(':');
       return `--mount=type=bind,src=${source},dst=${target},options=rbind:${modes.replaceAll(',', ':')}`;
     }),
-    ...[...options, image, name, ...command],
+    ...options,
+    image,
+    name,
+    ...command,
   ],
   exists: (name) => ['ctr', 'tasks', 'ps', name],
   stop: ({ name, 'stop-signal': signal }) => [
-    ...['ctr', 'tasks', 'kill'],
+    'ctr',
+    'tasks',
+    'kill',
     ...(signal === undefined ? [] : [`--signal=${signal}`]),
     name,
   ],

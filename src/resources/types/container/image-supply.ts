@@ -73,7 +73,7 @@ export class ImageSupply {
     const info = await run(engine.info, { timeoutMs: ASK_TIMEOUT_MS });
     this.info = info.stdout.trim();
     if (info.status !== 0 || this.info === '') {
-      return failed('CONTAINER_ENGINE_DOWN', lastWords(info.stderr));
+      return failed('CONTAINER_ENGINE_DOWN', lastOutput(info.stderr));
     }
     const found = await run(engine.find(image), { timeoutMs: ASK_TIMEOUT_MS });
     return found.status === 0 && found.stdout.trim() !== '' ? OK : failed('IMAGE_MISSING', image);
@@ -84,7 +84,7 @@ export class ImageSupply {
     return this.#flights.ask('pull', async () => {
       const outcome = await outcomeOf(async () => {
         const pulled = await run(engine.pull(image), { timeoutMs: PULL_TIMEOUT_MS, keep: 'end' });
-        return pulled.status === 0 ? OK : failed('IMAGE_MISSING', lastWords(pulled.stderr));
+        return pulled.status === 0 ? OK : failed('IMAGE_MISSING', lastOutput(pulled.stderr));
       });
       this.#nextPullMs = clock.now() + PULL_PAUSE_MS;
       if (outcome.status === 0) this.#last = OK;
@@ -94,4 +94,4 @@ export class ImageSupply {
   }
 }
 
-const lastWords = (output: string): string => shortened(output.trim(), LONGEST_PROGRAM_MESSAGE);
+const lastOutput = (output: string): string => shortened(output.trim(), LONGEST_PROGRAM_MESSAGE);

@@ -4,7 +4,7 @@ import { type Manifest, seconds } from '../../manifest.ts';
 import { environment, probe, progressSource, signalName } from '../../programs/values.ts';
 import { absolutePath, words } from '../../values.ts';
 
-/** With one of these, a container would leave its control group, lose its name, or start without a lease. */
+/** With one of these, a container would leave its cgroup, lose its name, or start without a lease. */
 const RESERVED_OPTION = /^(-[it]*d[it]*|--(detach|restart|name|pod|cgroups?|cgroup-parent))(=|$)/;
 
 const engineOption = z

@@ -1,7 +1,7 @@
 /**
- * The name, the control group and the files of a container. They follow from the resource, so a new daemon finds them.
+ * The name, the cgroup and the files of a container. They follow from the resource, so a new daemon finds them.
  *
- * The control group is a slice at the top of the hierarchy, because Docker under systemd accepts only a slice.
+ * The cgroup is a slice at the top of the hierarchy, because Docker under systemd accepts only a slice.
  *
  * Reference: systemd.slice(5).
  */

@@ -382,7 +382,7 @@ class DiskAgent {
         try {
           return await work(parameters.value, device);
         } catch (error) {
-          // The names may lead elsewhere by now (a new login): the next attempt opens them anew.
+          // The names may lead elsewhere by now (a new login): the next attempt opens them again.
           // A slow disk stays open, so that its next command waits for the last one.
           if (!hasCode(error, 'DISK_SLOW')) this.#drop(name, device);
           throw error;

@@ -59,11 +59,11 @@ async function recogniser(resources: Resources, volumeGroups: readonly string[])
   const identities = valuesOf(resources, 'identity', 'disk');
   // An identity is part of udev's serial numbers and links, without its prefix.
   const serials = [
-    ...identities.map((one) => one.replace(/^\w+\./, '')),
+    ...identities.map((identity) => identity.replace(/^\w+\./, '')),
     ...valuesOf(resources, 'uuid'),
   ];
   const directories = [
-    ...resources.flatMap((one) => mountPointOf(one) ?? []),
+    ...resources.flatMap((resource) => mountPointOf(resource) ?? []),
     ...volumeGroups.map((name) => `/dev/${name}`),
   ];
   const devices: string[] = [];
@@ -71,12 +71,16 @@ async function recogniser(resources: Resources, volumeGroups: readonly string[])
     for (const [at, path] of (await findByIdentity(identity)).entries()) {
       const name = basename(path);
       const top = (await multipathAbove({ name })) ?? path;
-      devices.push(path, top, ...partitions(name).map((one) => `/dev/${one}`));
+      devices.push(path, top, ...partitions(name).map((partition) => `/dev/${partition}`));
       if (at === 0) serials.push(await uuidOn(top));
     }
   }
   return async (word: string): Promise<boolean> => {
-    if (serials.some((one) => one.length >= 8 && word.toLowerCase().includes(one.toLowerCase())))
+    if (
+      serials.some(
+        (serial) => serial.length >= 8 && word.toLowerCase().includes(serial.toLowerCase()),
+      )
+    )
       return true;
     const path = word.replace(
       /^((?:PART)?(?:UUID|LABEL))=/,
@@ -107,14 +111,14 @@ async function isAutoactivated(name: string): Promise<boolean> {
   return allowed.includes(`"${name}"`) || allowed.includes(`"${name}/`);
 }
 
-function lvm(...words: readonly string[]): Promise<string> {
-  return run(['lvm', ...words], { timeoutMs: LIMIT_MS }).then(
+function lvm(...argv: readonly string[]): Promise<string> {
+  return run(['lvm', ...argv], { timeoutMs: LIMIT_MS }).then(
     ({ stdout }) => stdout.trim(),
     () => '',
   );
 }
 
 function valuesOf(resources: Resources, key: string, type?: string): readonly string[] {
-  const wanted = resources.filter((one) => type === undefined || one.type === type);
+  const wanted = resources.filter((resource) => type === undefined || resource.type === type);
   return wanted.flatMap(({ parameters }) => parameters[key] ?? []).map(String);
 }

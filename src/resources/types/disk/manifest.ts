@@ -34,7 +34,7 @@ const EMULATED = /^emulated:[^#\s]+#[A-Za-z0-9._-]{1,64}$/;
 
 /** One path or several to the same disk; an emulated disk is one device `emulated:SOCKET#LUN`. */
 const devices = z.union(
-  [z.string().transform((one) => [one]), words],
+  [z.string().transform((text) => [text]), words],
   'expected a path, or a list of paths',
 );
 

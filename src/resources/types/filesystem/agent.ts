@@ -46,15 +46,15 @@ import {
   numberOf,
 } from './checks.ts';
 import { FilesystemCopies, rivalsOf } from './copies.ts';
+import { FilesystemSpace } from './free-space.ts';
 import { filesystemSchema } from './manifest.ts';
-import { FilesystemRoom } from './room.ts';
 import { FilesystemStop } from './stop.ts';
 
 /** `id`: the kernel's number of the mount; null until it was seen in the table. */
 type Mounted = MountedFilesystem & {
   readonly id: number | null;
   readonly refusal?: WriteRefusal;
-  readonly room?: FilesystemRoom;
+  readonly room?: FilesystemSpace;
 };
 
 export type FilesystemOptions = StackOptions & {
@@ -243,7 +243,9 @@ export class FilesystemAgent extends BaseAgent<typeof filesystemSchema> {
   /** Without a `known` UUID it reads the disk's. A standby cannot look inside a partition, a volume or LUKS. */
   async #findCopy(action: FilesystemAction, known: string | undefined): Promise<Outcome | null> {
     const { disk, fstype, options } = action.parameters;
-    const rivals = (fstype ? [fstype] : ['xfs', 'btrfs']).flatMap((one) => rivalsOf(one, options));
+    const rivals = (fstype ? [fstype] : ['xfs', 'btrfs']).flatMap((type) =>
+      rivalsOf(type, options),
+    );
     if (rivals.length === 0) return null;
     if (known === undefined && resourceNamed(disk, action).type !== 'disk') return null;
     const uuid =
@@ -289,7 +291,7 @@ export class FilesystemAgent extends BaseAgent<typeof filesystemSchema> {
       number: numberOf(mount),
       directory,
       refusal: new WriteRefusal(),
-      room: this.#mounted.get(name)?.room ?? new FilesystemRoom(),
+      room: this.#mounted.get(name)?.room ?? new FilesystemSpace(),
     });
   }
 

@@ -1,5 +1,5 @@
 /**
- * The orderly stop of a file system. It ends when the device is free, not when umount(2) returns.
+ * The graceful stop of a file system. It ends when the device is free, not when umount(2) returns.
  *
  * A bind mount, a container or another mount namespace keeps an unmounted file system alive, with dirty pages in
  * memory. These pages are lost when the next owner fences this node.
@@ -92,11 +92,11 @@ export class FilesystemStop {
       }
       await clock.after(AGAIN_MS, signal);
     }
-    const story = [...this.#killed].join('; ');
+    const scenario = [...this.#killed].join('; ');
     if (arrived !== false) {
-      return { ...OK, detail: story, ...(this.#byForce ? { byForce: true } : {}) };
+      return { ...OK, detail: scenario, ...(this.#byForce ? { byForce: true } : {}) };
     }
-    return failed('WRITES_LOST', [`${device} lacks writes of ${directory}`, story].join('; '));
+    return failed('WRITES_LOST', [`${device} lacks writes of ${directory}`, scenario].join('; '));
   }
 
   /** Whether all writes since the start have arrived; null: there was no answer in time. */
@@ -166,13 +166,13 @@ export class FilesystemStop {
   ): Promise<Outcome> {
     const { subject, clock, timeoutMs, signal } = this.#options;
     const { directory, source: device } = subject;
-    const story = [...refusals, ...this.#killed];
-    if (found !== null) story.push(`${device} is held by ${inWords(found)}`);
+    const scenario = [...refusals, ...this.#killed];
+    if (found !== null) scenario.push(`${device} is held by ${asText(found)}`);
     if (isMounted) {
       await unmountLazily(directory, { clock, signal, timeoutMs });
-      story.push('unmounted by force');
+      scenario.push('unmounted by force');
     }
-    return failed('UNMOUNT_FAILED', story.join('; '));
+    return failed('UNMOUNT_FAILED', scenario.join('; '));
   }
 
   #leftMs(part: number): Millis {
@@ -192,7 +192,7 @@ export class FilesystemStop {
   }
 }
 
-function inWords({ copies, loops, users, others }: Holders): string {
+function asText({ copies, loops, users, others }: Holders): string {
   const mounts = copies.flatMap(({ namespace, directories }) => {
     const where = namespace === null ? '' : ` in ${namespace}`;
     return directories?.map((directory) => `the mount ${directory}${where}`) ?? [];

@@ -26,7 +26,7 @@ export type AnnouncerOptions = {
   readonly log: (line: string) => void;
 };
 
-/** Pauses of a burst; after it `REFRESH_MS` for ever. */
+/** Pauses of a burst; after it `REFRESH_MS` forever. */
 const BURST_MS: readonly Millis[] = [20, 100, 300, 700, 1_500, 3_000];
 const REFRESH_MS: Millis = 60_000;
 /** The lifetime of the address in the kernel. */

@@ -38,8 +38,8 @@ export class LuksAgent extends LayerAgent<typeof luksSchema> {
   protected async open(action: LuksAction, limit: Limit): Promise<void> {
     if (this.isOpen(action)) return;
     const device = await this.deviceAt(action.parameters, action);
-    const words = ['open', '--type', 'luks', device, this.stemOf(action)];
-    await cryptsetup(this.host, words, action.parameters, limit).catch(async (error: unknown) => {
+    const argv = ['open', '--type', 'luks', device, this.stemOf(action)];
+    await cryptsetup(this.host, argv, action.parameters, limit).catch(async (error: unknown) => {
       await mustRun(this.host, 'LUKS_HEADER_MISSING', ['cryptsetup', 'isLuks', device], limit);
       throw error;
     });
@@ -53,12 +53,12 @@ export class LuksAgent extends LayerAgent<typeof luksSchema> {
  */
 export async function cryptsetup(
   host: StackHost,
-  words: readonly string[],
+  args: readonly string[],
   source: KeySource,
   limit: Limit,
 ): Promise<void> {
   await checkKeySource(host, source);
-  const argv = ['cryptsetup', ...words, '--key-file', source['key-file'] ?? '-'];
+  const argv = ['cryptsetup', ...args, '--key-file', source['key-file'] ?? '-'];
   const command = argv.join(' ');
   const { status, stderr } = await host
     .run(withKeyPipe(argv, source), limit)

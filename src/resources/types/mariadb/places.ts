@@ -45,7 +45,7 @@ export async function places({ directory }: Site, setup: Setup): Promise<readonl
     if (!value) return [];
     return [{ path: within(directory, value), origin: `the option ${option}`, use: 'written' }];
   });
-  // InnoDB would create a missing first file anew, and so lose all of its tables.
+  // InnoDB would create a missing first file again, and so lose all of its tables.
   const home = within(directory, valueFor('innodb-data-home-dir') ?? '');
   const system = (valueFor('innodb-data-file-path') ?? 'ibdata1').split(';').map(
     (file, index): Place => ({

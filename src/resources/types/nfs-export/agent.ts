@@ -148,11 +148,11 @@ export class NfsExportAgent extends BaseAgent<typeof nfsExportSchema> {
   }
 
   async #ask(
-    words: readonly string[],
+    argv: readonly string[],
     { signal }: ExportAction,
     timeoutMs: Millis,
   ): Promise<string | null> {
-    const { status, stderr } = await run([this.#exportfs, ...words], { signal, timeoutMs });
+    const { status, stderr } = await run([this.#exportfs, ...argv], { signal, timeoutMs });
     return status === 0 ? null : stderr.trim() || `status ${status}`;
   }
 }

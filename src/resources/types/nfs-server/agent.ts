@@ -112,7 +112,9 @@ export class NfsServerAgent extends BaseAgent<typeof nfsServerSchema> {
   }
 
   protected override onNote(action: ServerAction): unknown {
-    return Object.values(helpersOf(action)).map((one) => this.#applications.note?.(one, action));
+    return Object.values(helpersOf(action)).map((helper) =>
+      this.#applications.note?.(helper, action),
+    );
   }
 
   protected override async onAdopt(action: ServerAction, notes: unknown): Promise<Outcome> {
@@ -147,8 +149,8 @@ export class NfsServerAgent extends BaseAgent<typeof nfsServerSchema> {
 
   protected onTeardown(action: ServerAction): readonly Teardown[] {
     return [
-      ...Object.values(helpersOf(action)).flatMap((one) =>
-        this.#applications.teardown(one, action),
+      ...Object.values(helpersOf(action)).flatMap((helper) =>
+        this.#applications.teardown(helper, action),
       ),
       { kind: 'run-command', argv: ['sh', '-c', END_SERVER, keyOf(action)], environment: [] },
     ];
@@ -249,7 +251,9 @@ async function otherUser(): Promise<string | null> {
   if (linkOf(CLAIM) !== '') return `${linkOf(CLAIM)} runs the NFS server`;
   if ((await threads()) > 0) return 'an NFS server runs already';
   // Such a mount keeps the lock manager running, so the server would start without a grace period.
-  const client = mounts().find((one) => one.type === 'nfs' && !one.superOptions.includes('nolock'));
+  const client = mounts().find(
+    (mount) => mount.type === 'nfs' && !mount.superOptions.includes('nolock'),
+  );
   if (client !== undefined) return `${client.directory} is mounted by NFSv3 with locks`;
   const pid = await findProcess(DAEMONS);
   return pid === null ? null : `${textOf(`/proc/${pid}/comm`)} runs already (process ${pid})`;

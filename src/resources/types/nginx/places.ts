@@ -73,12 +73,12 @@ function addBlock(outer: Block): Block {
 }
 
 function* directivesIn(text: string) {
-  let words: string[] = [];
+  let tokens: string[] = [];
   for (const [token] of text.matchAll(TOKEN)) {
     if (/^[{};]$/.test(token)) {
-      yield { words, end: token };
-      words = [];
-    } else if (!token.startsWith('#')) words.push(token.replace(/^(["'])(.*)\1$/s, '$2'));
+      yield { words: tokens, end: token };
+      tokens = [];
+    } else if (!token.startsWith('#')) tokens.push(token.replace(/^(["'])(.*)\1$/s, '$2'));
   }
 }
 

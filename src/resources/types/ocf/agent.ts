@@ -1,7 +1,7 @@
 /**
  * Runs an OCF agent: one from the package `resource-agents`, or an operator's own program.
  *
- * `start` runs in the resource's control group. So a soft expiry freezes its processes, and a hard expiry kills them.
+ * `start` runs in the resource's cgroup. So a soft expiry freezes its processes, and a hard expiry kills them.
  * The packet filter does not guard an address that an OCF agent adds. `promote`, `demote` and `notify` are never
  * called.
  *
@@ -88,7 +88,7 @@ export class OcfAgent extends BaseAgent<typeof ocfSchema> {
     return outcome;
   }
 
-  /** Makes the control group, so that the guardian knows it before anything runs in it. */
+  /** Makes the cgroup, so that the guardian knows it before anything runs in it. */
   protected override async onPrepare(action: OcfAction): Promise<Outcome> {
     await this.#checkParameters(action);
     await this.#homes.make(action);
@@ -141,7 +141,7 @@ export class OcfAgent extends BaseAgent<typeof ocfSchema> {
     return isDoubted ? ((await this.#stillRuns(action)) ?? outcome) : outcome;
   }
 
-  /** The resource may live outside the control group: in the kernel, or in another daemon. */
+  /** The resource may live outside the cgroup: in the kernel, or in another daemon. */
   async #stillRuns(action: OcfAction): Promise<Outcome | null> {
     const failure = stillRuns(await this.#monitor(action));
     if (failure === null) this.#doubted.delete(keyOf(action));
@@ -182,7 +182,7 @@ export class OcfAgent extends BaseAgent<typeof ocfSchema> {
     ];
   }
 
-  /** Runs the agent in the resource's control group, with its output in the resource's log. */
+  /** Runs the agent in the resource's cgroup, with its output in the resource's log. */
   async #inside(
     action: OcfAction,
     verb: 'start' | 'stop' | 'reload',
@@ -194,13 +194,13 @@ export class OcfAgent extends BaseAgent<typeof ocfSchema> {
     const run = this.#run(action, environment);
     action.progress?.({ withinMs: timeoutMs + WIND_UP_MS });
     const end = await run.perform([program.path, verb], timeoutMs, action);
-    const said = run.logProblem ?? reasonIn(await run.output(LOG_TAIL_BYTES));
-    if (end.status !== null) return outcomeOfStatus(end.status, program.type, said);
+    const message = run.logProblem ?? reasonIn(await run.output(LOG_TAIL_BYTES));
+    if (end.status !== null) return outcomeOfStatus(end.status, program.type, message);
     const code = verb === 'start' ? 'START_TIMED_OUT' : 'ACTION_TIMED_OUT';
-    throw new HoldfastError(code, { agent: program.type, verb, how: end.how, said });
+    throw new HoldfastError(code, { agent: program.type, verb, how: end.how, said: message });
   }
 
-  /** Runs the agent outside the control group, for verbs that leave no process behind. */
+  /** Runs the agent outside the cgroup, for verbs that leave no process behind. */
   async #monitor(action: OcfAction, { recurring = false } = {}): Promise<Outcome> {
     const program = this.#program(action);
     const call = {

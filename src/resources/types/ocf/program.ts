@@ -63,7 +63,7 @@ export class OcfProgram {
     return metaData;
   }
 
-  /** Runs the agent outside the resource's control group. */
+  /** Runs the agent outside the resource's cgroup. */
   async call(
     call: Omit<OcfCall, 'root' | 'provider' | 'type'>,
     signal: AbortSignal,

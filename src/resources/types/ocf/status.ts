@@ -25,10 +25,10 @@ const MEANINGS: Readonly<Record<OcfStatus, Meaning>> = {
 };
 
 /** `said`: the agent's own reason, from its standard error. A status outside the standard is a failure. */
-export function outcomeOfStatus(status: number, agent: string, said: string): Outcome {
+export function outcomeOfStatus(status: number, agent: string, message: string): Outcome {
   const found = status in MEANINGS ? (status as OcfStatus) : undefined;
   const { code, words } = MEANINGS[found ?? 1];
-  const told = [`${agent} ${words}`, said].filter((part) => part !== '').join(': ');
+  const told = [`${agent} ${words}`, message].filter((part) => part !== '').join(': ');
   const number = found === undefined ? ` (status ${status})` : '';
-  return { status: found ?? 1, code, detail: words === '' ? said : `${told}${number}` };
+  return { status: found ?? 1, code, detail: words === '' ? message : `${told}${number}` };
 }

@@ -49,11 +49,11 @@ export class PartitionAgent extends LayerAgent<typeof partitionSchema> {
     const { number, uuid } = action.parameters;
     const disk = await this.deviceAt(action.parameters, action);
     const table = await readPartitions(this.host, disk, limit);
-    const found = table.find((one) => one.number === number);
+    const found = table.find((partition) => partition.number === number);
     if (found && (uuid === undefined || found.uuid === uuid.toLowerCase())) {
       return { ...found, disk };
     }
-    const detail = `the disk has ${table.map((one) => `${one.number} (${one.uuid})`).join(', ') || 'none'}`;
+    const detail = `the disk has ${table.map((row) => `${row.number} (${row.uuid})`).join(', ') || 'none'}`;
     throw new HoldfastError('PARTITION_CHANGED', { disk, number, ...(uuid && { uuid }), detail });
   }
 }

@@ -52,7 +52,9 @@ export function nodesWithoutDevice(
   nodes: readonly string[],
 ): readonly string[] {
   if (type !== 'power-fence' || parameters['policy'] === 'best-effort') return [];
-  const named = [parameters['devices']].flat().map((one) => JSON.parse(String(one)).node);
+  const named = [parameters['devices']]
+    .flat()
+    .map((eachDevice) => JSON.parse(String(eachDevice)).node);
   return nodes.filter((node) => !named.includes(node));
 }
 

@@ -140,7 +140,7 @@ export class StepsAgent extends BaseAgent<typeof stepsSchema> {
     return refusal === null ? OK : failed('STEP_FAILED', refusal);
   }
 
-  /** The run that lasts until the stop. Makes its control group again if a kill has removed it. */
+  /** The run that lasts until the stop. Makes its cgroup again if a kill has removed it. */
   async #open(action: StepsAction): Promise<ApplicationRun> {
     await this.#homes.make(action);
     const known = this.#runs.get(keyOf(action));

@@ -7,9 +7,9 @@
  * A unit that runs without the drop-in is *stray*: it has started without the group's disks and addresses.
  *
  * A start can be frozen once the agent has seen that `ExecStart=` runs. Before that, systemd launches one command after
- * another into the control group, and would skip the job if starts were barred.
+ * another into the cgroup, and would skip the job if starts were barred.
  *
- * The agent learns of an exit at once, from the unit's control group and from D-Bus.
+ * The agent learns of an exit at once, from the unit's cgroup and from D-Bus.
  *
  * Reference: systemctl(1), systemd.unit(5), systemd.service(5), systemd.kill(5).
  */
@@ -34,7 +34,7 @@ import { type ActionContext, OK, type Outcome, type ResourceAgent } from '../../
 import { BaseAgent, type Changed } from '../../base-agent.ts';
 import { FROZEN, failed } from '../../outcome.ts';
 import { BusySpells, isTrouble } from '../../programs/busy-spells.ts';
-import { ownWords, tellsOfRecovery } from '../../programs/own-words.ts';
+import { ownMessage, tellsOfRecovery } from '../../programs/own-messages.ts';
 import { ask, pauseBeforeAskingMs, untilReady } from '../../programs/readiness.ts';
 import {
   LONGEST_START_MS,
@@ -82,7 +82,7 @@ export class SystemdAgent extends BaseAgent<typeof systemdSchema> {
   readonly #busctl: readonly string[];
   readonly #runtime: string;
   readonly #freezeTimeoutMs: Millis;
-  /** The control group of each unit that this daemon started. Each invocation of a unit has the same path. */
+  /** The cgroup of each unit that this daemon started. Each invocation of a unit has the same path. */
   readonly #cgroups = new Map<string, string>();
   /** For each unit, the last invocation that has answered its probe. */
   readonly #answered = new Map<string, string>();
@@ -193,7 +193,7 @@ export class SystemdAgent extends BaseAgent<typeof systemdSchema> {
     this.#noteStage(action, state);
     if (isTimedBySystemd) wait('systemd waits for the unit');
     const news = [
-      report('words', await this.#ownWords(action, state)),
+      report('words', await this.#ownMessage(action, state)),
       report('status', state.status),
     ];
     if (!isTimedBySystemd || !news.includes(true) || state.pid === '0') return;
@@ -236,7 +236,7 @@ export class SystemdAgent extends BaseAgent<typeof systemdSchema> {
     });
   }
 
-  async #ownWords(action: UnitAction, state: UnitState): Promise<string> {
+  async #ownMessage(action: UnitAction, state: UnitState): Promise<string> {
     const { progress } = action.parameters;
     if (progress === undefined) return '';
     const journal = [
@@ -251,17 +251,17 @@ export class SystemdAgent extends BaseAgent<typeof systemdSchema> {
       timeoutMs: action.monitorTimeoutMs,
       keep: 'end',
     });
-    return await ownWords(progress, { cgroup: cgroupOf(state), output: stdout });
+    return await ownMessage(progress, { cgroup: cgroupOf(state), output: stdout });
   }
 
   protected override onNote(action: UnitAction): unknown {
     return this.#cgroups.get(unitOf(action));
   }
 
-  /** Learns the control group first: a unit in maintenance stays up even if its probe fails. */
+  /** Learns the cgroup first: a unit in maintenance stays up even if its probe fails. */
   protected override async onAdopt(action: UnitAction, note: unknown): Promise<Outcome> {
     const state = await this.#systemctl.state(action);
-    // A unit between two invocations has no control group. Without its path, the next one could not be frozen.
+    // A unit between two invocations has no cgroup. Without its path, the next one could not be frozen.
     const cgroup = cgroupOf(state) ?? (typeof note === 'string' ? note : null);
     if (cgroup === null && !isUp(state)) return ended(state);
     this.#remember(unitOf(action), cgroup);
@@ -284,9 +284,9 @@ export class SystemdAgent extends BaseAgent<typeof systemdSchema> {
   }
 
   async #daemonEnds(action: UnitAction): Promise<boolean> {
-    const words = ['show', '--value', '--property=Job', DAEMON_UNIT];
+    const argv = ['show', '--value', '--property=Job', DAEMON_UNIT];
     return (
-      Number.parseInt((await this.#systemctl.ask(words, action, action.stopTimeoutMs)).stdout, 10) >
+      Number.parseInt((await this.#systemctl.ask(argv, action, action.stopTimeoutMs)).stdout, 10) >
       0
     );
   }
@@ -367,16 +367,16 @@ export class SystemdAgent extends BaseAgent<typeof systemdSchema> {
     return OK;
   }
 
-  /** Freezes the control group directly, because asking systemd could take too long. */
+  /** Freezes the cgroup directly, because asking systemd could take too long. */
   protected override async onSuspend(action: UnitAction): Promise<Outcome> {
     const cgroup = this.#cgroups.get(unitOf(action));
     this.#keepStartAlive(action);
     await this.#changeCgroup(action, freezeCgroup);
-    // A restart makes a new control group, which is not frozen. So no start may follow.
+    // A restart makes a new cgroup, which is not frozen. So no start may follow.
     await this.#dropIns.barStarts(unitOf(action));
-    // A oneshot unit has no control group after its start.
+    // A oneshot unit has no cgroup after its start.
     if (cgroup === undefined) return OK;
-    // systemd may have begun a start a moment ago. When it answers, it has made that control group.
+    // systemd may have begun a start a moment ago. When it answers, it has made that cgroup.
     if (isPopulated(cgroup) !== true) await this.#systemctl.state(action);
     return await this.#changeCgroup(action, freezeCgroup);
   }
@@ -434,8 +434,8 @@ export class SystemdAgent extends BaseAgent<typeof systemdSchema> {
         : state.active === 'activating' && mayAskForTime(action, state)
           ? LONGEST_START_MS
           : action.startTimeoutMs;
-    const words = [describe(state), state.status].filter(Boolean).join(': ');
-    const judged = await this.#judge(action, state, starting(words), timeoutMs);
+    const text = [describe(state), state.status].filter(Boolean).join(': ');
+    const judged = await this.#judge(action, state, starting(text), timeoutMs);
     return isTrouble(judged) && isDown(state) ? ended(state) : judged;
   }
 
@@ -447,8 +447,8 @@ export class SystemdAgent extends BaseAgent<typeof systemdSchema> {
   ): Promise<Outcome> {
     const mayRecover = isTrouble(answer) && tellsOfRecovery(action.parameters.progress);
     // Without the journal, the probe's answer still stands.
-    const words = mayRecover ? await this.#ownWords(action, state).catch(() => '') : '';
-    return this.#spells.judge(action, answer, { now: this.#clock.now(), words, timeoutMs });
+    const text = mayRecover ? await this.#ownMessage(action, state).catch(() => '') : '';
+    return this.#spells.judge(action, answer, { now: this.#clock.now(), words: text, timeoutMs });
   }
 
   protected override onWatch(action: UnitAction, changed: Changed): void {
@@ -465,7 +465,7 @@ export class SystemdAgent extends BaseAgent<typeof systemdSchema> {
     this.#untilEnded(action, cgroup).then(changed, () => undefined); // the watch has ended
   }
 
-  /** Follows the control group through all invocations. The kernel knows of an end a moment before systemd does. */
+  /** Follows the cgroup through all invocations. The kernel knows of an end a moment before systemd does. */
   async #untilEnded(action: UnitAction, cgroup: string): Promise<Outcome> {
     const { signal } = action;
     // A unit that was stopped before the watch, as in maintenance, has nothing to wait for.
@@ -533,7 +533,7 @@ export class SystemdAgent extends BaseAgent<typeof systemdSchema> {
     const bound = { clock: this.#clock, timeoutMs: this.#freezeTimeoutMs, signal, isAskEnough };
     if (cgroup === undefined || isPopulated(cgroup) === null) return OK;
     await change(cgroup, bound).catch((error: unknown) => {
-      // systemd removes the control group at the end of a stop.
+      // systemd removes the cgroup at the end of a stop.
       if (isPopulated(cgroup) !== null) throw error;
     });
     return OK;
@@ -559,6 +559,6 @@ function usable({ load, file }: UnitState): Outcome {
   return OK;
 }
 
-function starting(words: string): Outcome {
-  return failed('APPLICATION_STARTING', words);
+function starting(text: string): Outcome {
+  return failed('APPLICATION_STARTING', text);
 }

@@ -33,8 +33,8 @@ export class Systemctl {
 
   /** @throws HoldfastError SYSTEMD_SILENT, and the errors of `ask` */
   async state(action: UnitAction, timeoutMs = action.monitorTimeoutMs): Promise<UnitState> {
-    const words = ['show', ALL_PROPERTIES, '--', unitOf(action)];
-    const { stdout, stderr, status } = await this.ask(words, action, timeoutMs);
+    const argv = ['show', ALL_PROPERTIES, '--', unitOf(action)];
+    const { stdout, stderr, status } = await this.ask(argv, action, timeoutMs);
     if (status !== 0) throw new HoldfastError('SYSTEMD_SILENT', { detail: stderr.trim() });
     return parseState(stdout);
   }
@@ -52,7 +52,7 @@ export class Systemctl {
 
   /** @throws HoldfastError COMMAND_TIMED_OUT, COMMAND_NOT_FOUND */
   async ask(
-    words: readonly string[],
+    argv: readonly string[],
     { signal, storageClock }: UnitAction,
     timeoutMs: Millis,
   ): Promise<Completion> {
@@ -60,7 +60,7 @@ export class Systemctl {
     const untilMs = clock.now() + timeoutMs;
     for (let lostMs: Millis | undefined; ; ) {
       const leftMs = Math.max(1, untilMs - clock.now());
-      const answer = await run([...this.command, ...words], {
+      const answer = await run([...this.command, ...argv], {
         signal,
         clock: storageClock,
         timeoutMs: leftMs,

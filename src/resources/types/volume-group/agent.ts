@@ -35,8 +35,8 @@ export class VolumeGroupAgent extends LayerAgent<typeof volumeGroupSchema> {
 
   protected async open(action: GroupAction, limit: Limit): Promise<void> {
     await this.#checkDisks(action, limit);
-    const words = ['--activate', 'y', '--activationmode', 'complete'];
-    await mustRun(this.host, 'MAPPING_FAILED', await this.#lvm(action, 'vgchange', words), limit);
+    const argv = ['--activate', 'y', '--activationmode', 'complete'];
+    await mustRun(this.host, 'MAPPING_FAILED', await this.#lvm(action, 'vgchange', argv), limit);
     this.#checkVolumes(action);
   }
 
@@ -47,14 +47,14 @@ export class VolumeGroupAgent extends LayerAgent<typeof volumeGroupSchema> {
 
   protected override closeCommand(action: GroupAction) {
     // LVM's own retries take five seconds for each busy volume.
-    const words = ['--activate', 'n', '--config', 'activation/retry_deactivation=0'];
-    return this.#lvm(action, 'vgchange', words);
+    const argv = ['--activate', 'n', '--config', 'activation/retry_deactivation=0'];
+    return this.#lvm(action, 'vgchange', argv);
   }
 
   async #checkDisks(action: GroupAction, limit: Limit): Promise<void> {
     // It takes no lock, so an operator's lvextend does not delay it.
-    const words = ['--readonly', '--noheadings', '--options', 'pv_uuid,pv_missing'];
-    const argv = await this.#lvm(action, 'vgs', words);
+    const args = ['--readonly', '--noheadings', '--options', 'pv_uuid,pv_missing'];
+    const argv = await this.#lvm(action, 'vgs', args);
     const report = await mustRun(this.host, 'VOLUME_GROUP_NOT_FOUND', argv, limit);
     const uuids = report.match(/\S+(?= +missing)/g);
     if (uuids === null) return;
@@ -78,9 +78,9 @@ export class VolumeGroupAgent extends LayerAgent<typeof volumeGroupSchema> {
     throw new HoldfastError('VOLUME_MISSING', { name, missing, active });
   }
 
-  async #lvm(action: GroupAction, command: string, words: readonly string[]) {
+  async #lvm(action: GroupAction, command: string, argv: readonly string[]) {
     const devices = await Promise.all(this.placesOf(action).map((at) => this.deviceAt(at, action)));
-    return ['lvm', command, '--devices', devices.join(), ...words, action.parameters.vgname];
+    return ['lvm', command, '--devices', devices.join(), ...argv, action.parameters.vgname];
   }
 }
 

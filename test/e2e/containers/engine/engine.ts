@@ -59,8 +59,8 @@ export class Engine {
   }
 
   /** Runs the engine's command line; answers its standard output. */
-  docker(words: readonly string[], input?: Buffer): string {
-    return execFileSync('docker', [...words], {
+  docker(argv: readonly string[], input?: Buffer): string {
+    return execFileSync('docker', [...argv], {
       env: this.environment,
       encoding: 'utf8',
       stdio: [input === undefined ? 'ignore' : 'pipe', 'pipe', 'pipe'],

@@ -81,7 +81,7 @@ function makeBase(say: (line: string) => void): void {
       rmSync(at(path), { recursive: true });
       mkdirSync(at(path, 'partial'), { recursive: true });
     }
-    // As the official images have it: an image is made anew and not repaired.
+    // As the official images have it: an image is made again and not repaired.
     writeFileSync(at('etc/dpkg/dpkg.cfg.d/unsafe-io'), 'force-unsafe-io\n');
     // Whom this machine trusts: its packages may come by way of a mirror.
     if (existsSync(AUTHORITIES)) cpSync(AUTHORITIES, at(AUTHORITIES));

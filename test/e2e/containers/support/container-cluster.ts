@@ -107,13 +107,13 @@ export class ContainerCluster {
     return { status: exitCode, output };
   }
 
-  async holdfast(node: string, ...words: readonly string[]): Promise<Ended> {
-    return await this.inside(node, 'holdfast', ...words);
+  async holdfast(node: string, ...argv: readonly string[]): Promise<Ended> {
+    return await this.inside(node, 'holdfast', ...argv);
   }
 
   /** The data of a question with `--json`; undefined when it is not answered. */
-  async data<T>(node: string, ...words: readonly string[]): Promise<T | undefined> {
-    const { status, output } = await this.holdfast(node, ...words, '--json');
+  async data<T>(node: string, ...argv: readonly string[]): Promise<T | undefined> {
+    const { status, output } = await this.holdfast(node, ...argv, '--json');
     return status === 0 ? (JSON.parse(output) as Answer<T>).data : undefined;
   }
 
@@ -138,11 +138,11 @@ export class ContainerCluster {
     let group: GroupStatus | undefined;
     for (const node of nodes) {
       await this.seen(node, `${nodes.join(', ')} are whole`, (status) => {
-        group = status.groups.find((one) => one.group === layout.GROUP);
+        group = status.groups.find((candidate) => candidate.group === layout.GROUP);
         const alive = status.members.filter(
           ({ state, links }) => state === 'alive' && links.every((link) => link.state === 'alive'),
         );
-        const names = alive.map((one) => one.node).toSorted();
+        const names = alive.map((member) => member.node).toSorted();
         return names.join() === nodes.toSorted().join() && group?.phase === 'serving';
       });
     }
@@ -154,8 +154,8 @@ export class ContainerCluster {
   async servedBy(by: string, { not }: { readonly not: string }): Promise<GroupStatus> {
     const groupOf = ({ groups }: ClusterStatus): GroupStatus | undefined =>
       groups.find(({ group }) => group === layout.GROUP);
-    const status = await this.seen(by, `the group is served, and not by ${not}`, (one) => {
-      const group = groupOf(one);
+    const status = await this.seen(by, `the group is served, and not by ${not}`, (givenStatus) => {
+      const group = groupOf(givenStatus);
       return group?.phase === 'serving' && group.owner !== null && group.owner !== not;
     });
     const group = groupOf(status);
@@ -235,7 +235,7 @@ export class ContainerCluster {
         if (error.statusCode !== 404) throw error; // it was never made
       });
     };
-    await Promise.all(all.map((one) => gone(dockerode.getContainer(one.Id))));
+    await Promise.all(all.map((containerInfo) => gone(dockerode.getContainer(containerInfo.Id))));
     for (const node of ['node1', 'node2', 'node3', 'node4']) {
       await gone(dockerode.getVolume(this.#volume(node)));
     }
@@ -261,7 +261,7 @@ export class ContainerCluster {
       { content: this.#configuration, target: '/etc/holdfast/cluster.yaml' },
       { content: this.#ledger, target: layout.LEDGER_PATH },
       ...files,
-      ...(layout.FOUNDERS.some((one) => one === node)
+      ...(layout.FOUNDERS.some((founder) => founder === node)
         ? [
             {
               content: readFileSync(key),
@@ -277,9 +277,9 @@ export class ContainerCluster {
   /** A command, where the engine's bridges are: in its own network namespace, or here. */
   #outside(argv: readonly string[]): [string, string[]] {
     const namespace = process.env['HOLDFAST_ENGINE_NAMESPACE'];
-    const [file = '', ...words] = argv;
-    if (namespace === undefined) return [file, words];
-    return ['nsenter', [`--net=/run/netns/${namespace}`, file, ...words]];
+    const [file = '', ...args] = argv;
+    if (namespace === undefined) return [file, args];
+    return ['nsenter', [`--net=/run/netns/${namespace}`, file, ...args]];
   }
 
   async #handle(node: string) {

@@ -24,8 +24,8 @@ export const CLUSTER_LABEL = 'holdfast.test';
 const CAPABILITIES = ['NET_ADMIN', 'NET_RAW', 'SYS_NICE'];
 const ROOTS = ['CHOWN', 'DAC_OVERRIDE', 'SETUID', 'SETGID', 'SETPCAP'];
 /**
- * Whether the kernel rations real-time scheduling by control group; and a node's ration. The period
- * is short: who has used up its ration stands still until the next one. Four nodes together stay below
+ * Whether the kernel rations real-time scheduling by cgroup; and a node's ration. The period
+ * is short: who has used up its ration stalls until the next one. Four nodes together stay below
  * what the engine has.
  */
 const RATIONED = existsSync('/sys/fs/cgroup/cpu/cpu.rt_runtime_us');

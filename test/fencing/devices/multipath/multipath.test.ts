@@ -85,7 +85,7 @@ class Room {
 
   #returned(node: string, path: string): ReturnedPath {
     const join = async () => {
-      this.outside[node] = (this.outside[node] ?? []).filter((one) => one !== path);
+      this.outside[node] = (this.outside[node] ?? []).filter((other) => other !== path);
       this.maps[node]?.push(path);
     };
     return { path, join, letGo: async () => {} };
@@ -225,7 +225,7 @@ describe('an owner whose paths come and go', () => {
     const device = room.device('n1');
     const held = await take(device, 1);
     room.logins.set('sda', 1);
-    // The first look finds that the old login is gone; the path is then opened anew.
+    // The first look finds that the old login is gone; the path is then opened again.
     expect(await defend(device, held)).toMatchObject({ kind: 'mine', silent: ['sda'] });
     expect(await defend(device, held)).toEqual({ kind: 'registration-lost', path: 'sda' });
     expect(room.write('n1', 'sda')).toBe('reservation-conflict');

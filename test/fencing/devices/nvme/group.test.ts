@@ -4,7 +4,7 @@ import type { Command } from '../../../../src/cluster/command.ts';
 import { leftBehind } from '../../../../src/cluster/predecessor.ts';
 import { WRITER_LIMIT } from '../../../../src/cluster/state.ts';
 import { clusterTag, packKey } from '../../../../src/fencing/protocol/key.ts';
-import { restOf } from '../../../../src/planner/rest.ts';
+import { backoffOf } from '../../../../src/planner/long-back-off.ts';
 import { createDiskAgent } from '../../../../src/resources/types/disk/agent.ts';
 import { applyAll, assign, founded, group, refusal } from '../../../cluster/a-cluster.ts';
 import { alive, Leader } from '../../../planner/a-plan.ts';
@@ -112,7 +112,7 @@ describe('the refusal of a crashed owner', () => {
   it('leads to its own remedy, and not to a plain `cleanup`', async () => {
     const site = new Site(LINUX);
     await site.starts(1, 1);
-    const words = JSON.stringify(restOf(group(site.state), []));
+    const words = JSON.stringify(backoffOf(group(site.state), []));
     expect(words).toContain(`holdfast problems ${LATE}`);
     expect(words).not.toContain('holdfast cleanup');
   });

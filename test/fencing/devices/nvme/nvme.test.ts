@@ -141,7 +141,7 @@ describe('a takeover of a namespace', () => {
       past: blankPast,
     });
     expect(first).toMatchObject({ ok: true, value: { guaranteed: true } });
-    const epochs = clean.map((one, at) => ({ epoch: at + 1, clean: one }));
+    const epochs = clean.map((isClean, at) => ({ epoch: at + 1, clean: isClean }));
     return {
       namespace,
       facts: { predecessorFenced: false, past: { fenced: 1, epochs, isComplete } },

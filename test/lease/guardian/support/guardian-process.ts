@@ -81,7 +81,7 @@ export class GuardianProcess {
 
   async registered(requestId: number): Promise<void> {
     const answer = { kind: 'renewed', requestId, refused: [] };
-    await until(() => this.heard.some((one) => isDeepStrictEqual(one, answer)), {
+    await until(() => this.heard.some((guardian) => isDeepStrictEqual(guardian, answer)), {
       what: `request ${requestId} is registered`,
     });
   }

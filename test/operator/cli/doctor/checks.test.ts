@@ -70,7 +70,7 @@ it.each([
     /^warning: no other node can take ledger/,
   ],
 ])('a group with %j', (change, expected) => {
-  const groups = QUORATE.groups.map((one) => ({ ...one, ...change }));
+  const groups = QUORATE.groups.map((group) => ({ ...group, ...change }));
   found(checkGroups(withVerdict({ ...QUORATE, groups })), expected);
 });
 
@@ -203,7 +203,7 @@ describe('reservations', () => {
   const check = (change: Partial<DiskFacts>): Findings =>
     checkReservations('lab', [{ ...sound, ...change }]);
   const held = (holder: bigint | null, keys = [key(2, 6)]): Partial<DiskFacts> => ({
-    paths: sound.paths.map((one) => ({ ...one, holder, keys })),
+    paths: sound.paths.map((facts) => ({ ...facts, holder, keys })),
   });
 
   it('control: of the owner, in its epoch, on every path are good', () => {

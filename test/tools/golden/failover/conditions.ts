@@ -4,7 +4,7 @@ import { ranking } from '../../../../src/planner/placement.ts';
 import { canMove, type PlannerOutput } from '../../../../src/planner/planner.ts';
 import { maxPreflightAgeMs } from '../../../../src/planner/planner-input.ts';
 import { canSetRole } from '../../../../src/planner/voters/change-role.ts';
-import { StoryFailure } from '../story.ts';
+import { ScenarioFailure } from '../story.ts';
 import type { World } from './world.ts';
 
 export type Condition = (world: World, plan: PlannerOutput) => boolean;
@@ -38,23 +38,27 @@ const FORMS: readonly Form[] = [
   ),
   form(`${N} waits: ${CODE}(?: for (\\d+)ms)?`, ({ now }, { waiting }, [group, code, ms]) =>
     waiting.some(
-      (one) =>
-        one.group === group &&
-        one.code === code &&
-        (ms === undefined || Math.round((one.untilMs ?? now) - now) === Number(ms)),
+      (candidate) =>
+        candidate.group === group &&
+        candidate.code === code &&
+        (ms === undefined || Math.round((candidate.untilMs ?? now) - now) === Number(ms)),
     ),
   ),
   form(`${N} is left alone`, ({ state }, { proposals, waiting }, [group = '']) => {
     const named = proposals.some(({ command: it }) => 'group' in it && it.group === group);
     return (
-      Object.hasOwn(state.groups, group) && !named && waiting.every((one) => one.group !== group)
+      Object.hasOwn(state.groups, group) &&
+      !named &&
+      waiting.every((other) => other.group !== group)
     );
   }),
   form('nothing is proposed', (_, { proposals }) => proposals.length === 0),
   // By the key of the proposal: define:web, admit:n3, create-cluster.
-  form('(\\S+) is proposed', (_, { proposals }, [key]) => proposals.some((one) => one.key === key)),
+  form('(\\S+) is proposed', (_, { proposals }, [key]) =>
+    proposals.some((proposal) => proposal.key === key),
+  ),
   form(`(\\S+) is refused: ${CODE}`, (_, { refused }, [key, code]) =>
-    refused.some((one) => one.key === key && one.code === code),
+    refused.some((proposal) => proposal.key === key && proposal.code === code),
   ),
   form(`${N} could take ${N}`, (world, _, [node, group]) => codeOf(world, node, group) === null),
   form(`${N} cannot take ${N}: ${CODE}`, (world, _, [node, group, code]) => {
@@ -124,7 +128,7 @@ const MEMBERS: readonly Form[] = [
     electing.plan().proposals.some(({ key }) => key === `remove:${node}`),
   ),
   form(`member ${N} waits: ${CODE}`, ({ electing }, _, [node, code]) =>
-    electing.plan().waiting.some((one) => one.node === node && one.code === code),
+    electing.plan().waiting.some((waiting) => waiting.node === node && waiting.code === code),
   ),
 ];
 
@@ -148,14 +152,14 @@ function codeOf(world: World, node: string | undefined, name: string | undefined
   const order = { first: null, last: null };
   const group = world.group(name ?? '');
   const all = ranking({ state, view, group, maxPreflightAgeMs: age, ...order });
-  const candidate = all.find((one) => one.node === node);
-  if (candidate === undefined) throw new StoryFailure(`${node} is no member`);
+  const candidate = all.find((eachCandidate) => eachCandidate.node === node);
+  if (candidate === undefined) throw new ScenarioFailure(`${node} is no member`);
   return candidate.code;
 }
 
 function roleRefusal(world: World, node = '', role = 'leaving'): string | null {
   const alive = Object.values(world.view().nodes).filter(({ state }) => state === 'alive');
-  const names = new Set(alive.map((one) => one.node));
+  const names = new Set(alive.map((peer) => peer.node));
   const may = canSetRole(world.state, names, node, role as 'voter' | 'learner' | 'leaving');
   return may.ok ? null : may.error.code;
 }

@@ -1,6 +1,6 @@
 /**
- * Raft's configuration as a story needs it: who votes, whether a change is under way, how far
- * learners are. It follows the voters's steps at once when the story says `do it`.
+ * Raft's configuration as a scenario needs it: who votes, whether a change is under way, how far
+ * learners are. It follows the voters's steps at once when the scenario says `do it`.
  */
 
 import type { NodeId } from '../../../../src/lib/ids.ts';

@@ -5,7 +5,7 @@ import type { FailoverStage } from './stage.ts';
 /** `words` are what stands in the places of the form; the answer is what there is to say at once. */
 export type Command = (
   stage: FailoverStage,
-  words: readonly string[],
+  argv: readonly string[],
 ) => readonly string[] | undefined;
 export type Form = readonly [string, Command];
 

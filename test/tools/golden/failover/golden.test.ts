@@ -1,5 +1,5 @@
 /**
- * The golden stories of the planner: each is told again and must come out as it stands in its file.
+ * The golden scenarios of the planner: each is told again and must come out as it stands in its file.
  * `npm run golden -- --update` rewrites what differs.
  */
 import { readFileSync } from 'node:fs';
@@ -7,13 +7,13 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { difference } from '../difference.ts';
 import { tell } from '../story.ts';
-import { examine, SUITES, storiesOf } from '../suites.ts';
+import { examine, SUITES, scenariosOf } from '../suites.ts';
 import type { Sabotage } from './sabotage.ts';
 import { FailoverStage, titlesOf } from './stage.ts';
 
 const [suite] = SUITES.filter(({ name }) => name === 'failover');
 if (suite === undefined) throw new Error('there is no suite failover');
-const names = storiesOf(suite);
+const names = scenariosOf(suite);
 const textOf = (name: string): string => readFileSync(join(suite.directory, name), 'utf8');
 
 const ABOUT = '# Title\n# What is shown,\n# and why it matters.\n';
@@ -108,7 +108,7 @@ const CHOSEN = [
   'standby.txt',
 ];
 
-/** Which of the chosen stories fail in an expectation when the planner is wrong in this one way. */
+/** Which of the chosen scenarios fail in an expectation when the planner is wrong in this one way. */
 const NOTICED: Readonly<Record<Exclude<Sabotage, 'none'>, readonly string[]>> = {
   'leases-ignored': ['asymmetric-hearing.txt', 'elections.txt', 'leases.txt', 'standby.txt'],
   'everyone-is-fit': [

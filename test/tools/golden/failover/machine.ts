@@ -1,6 +1,6 @@
 /**
- * One node of a story, as far as its heartbeats tell of it: what it knows to be committed, what it
- * runs, which groups it could take. It does what was committed, unless the story says otherwise.
+ * One node of a scenario, as far as its heartbeats tell of it: what it knows to be committed, what it
+ * runs, which groups it could take. It does what was committed, unless the scenario says otherwise.
  *
  * The failure detector is the product's own; it sees what the wire of world.ts lets through.
  */
@@ -15,9 +15,9 @@ import {
 import type { Heartbeat, LocalGroup, Preflight } from '../../../../src/detector/heartbeat.ts';
 import type { View } from '../../../../src/detector/view.ts';
 import type { Epoch, GroupId, Interconnect, Millis, NodeId } from '../../../../src/lib/ids.ts';
-import { STORY_TIMEOUTS } from '../timeouts.ts';
+import { SCENARIO_TIMEOUTS } from '../timeouts.ts';
 
-export const TIMEOUTS = STORY_TIMEOUTS;
+export const TIMEOUTS = SCENARIO_TIMEOUTS;
 export const INTERCONNECTS: readonly Interconnect[] = ['net-a', 'net-b'];
 
 /** - `gone`: no power, or frozen: nothing answers. - `refusing`: the host runs, the daemon does not. */
@@ -102,7 +102,7 @@ export class Machine {
     return this.heartbeat(now);
   }
 
-  /** What it runs: what is committed, when it was given to this life; or what the story says. */
+  /** What it runs: what is committed, when it was given to this life; or what the scenario says. */
   groups(): readonly LocalGroup[] {
     return Object.values(this.known.groups).flatMap(({ definition, owner, phase, epoch }) => {
       const { group } = definition;
@@ -122,12 +122,13 @@ export class Machine {
   #verify(now: Millis): readonly Verified[] {
     const running = this.groups().filter(({ state }) => state !== 'stopped');
     return Object.keys(this.known.groups).flatMap((group): Verified[] => {
-      const said = this.said.get(group);
-      const runs = running.some((one) => one.group === group);
-      if (runs || said?.kind === 'silent') return [];
-      if (said?.kind === 'hung') return [{ group, eligible: true, code: null, atMs: said.atMs }];
+      const report = this.said.get(group);
+      const runs = running.some((local) => local.group === group);
+      if (runs || report?.kind === 'silent') return [];
+      if (report?.kind === 'hung')
+        return [{ group, eligible: true, code: null, atMs: report.atMs }];
       const atMs = now - (now % TIMEOUTS.preflightIntervalMs);
-      return [{ group, eligible: said === undefined, code: said?.code ?? null, atMs }];
+      return [{ group, eligible: report === undefined, code: report?.code ?? null, atMs }];
     });
   }
 }

@@ -1,6 +1,6 @@
 /**
  * Machines, the wire between them and one clock. Heartbeats leave all machines at the same moments
- * and arrive at once; a story begins 20 ms after such a moment.
+ * and arrive at once; a scenario begins 20 ms after such a moment.
  *
  * It moves no group and knows no plan: that is leader.ts.
  */
@@ -8,7 +8,7 @@ import type { ClusterState } from '../../../../src/cluster/state.ts';
 import type { DetectorEffect, DetectorEvent } from '../../../../src/detector/detector.ts';
 import { assertDefined } from '../../../../src/lib/assert.ts';
 import type { Interconnect, Millis, NodeId } from '../../../../src/lib/ids.ts';
-import { StoryFailure } from '../story.ts';
+import { ScenarioFailure } from '../story.ts';
 import { INTERCONNECTS, Machine, TIMEOUTS } from './machine.ts';
 import { Wire } from './wire.ts';
 
@@ -30,7 +30,7 @@ export class Network {
 
   machine(node: NodeId): Machine {
     const machine = this.machines.get(node);
-    if (machine === undefined) throw new StoryFailure(`there is no node ${node}`);
+    if (machine === undefined) throw new ScenarioFailure(`there is no node ${node}`);
     return machine;
   }
 

@@ -7,7 +7,7 @@ import { groupOf } from '../../../../src/cluster/queries.ts';
 import { assertDefined } from '../../../../src/lib/assert.ts';
 import { parseDuration } from '../../../../src/resources/values.ts';
 import { definition, resource } from '../../../cluster/a-cluster.ts';
-import { StoryFailure } from '../story.ts';
+import { ScenarioFailure } from '../story.ts';
 import { type Form, N, NODES } from './form.ts';
 import type { FailoverStage } from './stage.ts';
 
@@ -76,7 +76,7 @@ export const POLICIES: readonly Form[] = [
     (stage, [node = '', times]) => {
       const group = 'lost-with-it';
       define(stage, definition(group), 0);
-      for (let one = 0; one < Number(times); one += 1) lose(stage, group, node);
+      for (let index = 0; index < Number(times); index += 1) lose(stage, group, node);
       for (const command of ending(stage, group)) stage.happen(command);
       return undefined;
     },
@@ -94,7 +94,7 @@ export const POLICIES: readonly Form[] = [
 
 /** It owned something, was silent, and somebody else has it now. */
 function lose(stage: FailoverStage, group: string, node: string): void {
-  const other = Object.keys(stage.world.state.members).find((one) => one !== node) ?? '';
+  const other = Object.keys(stage.world.state.members).find((member) => member !== node) ?? '';
   const given = (to: string, kind: 'reported' | 'silence'): Command => ({
     kind: 'assign',
     group,
@@ -161,7 +161,7 @@ function withPart(policy: GroupPolicy, part: string): GroupPolicy {
     case 'priority':
       return { ...policy, priority: Number(words[0]) };
     default:
-      throw new StoryFailure(`no policy is called ${key}`);
+      throw new ScenarioFailure(`no policy is called ${key}`);
   }
 }
 

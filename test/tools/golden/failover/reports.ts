@@ -1,4 +1,4 @@
-/** What nodes report and what is committed of it, at the moment at which the story says so. */
+/** What nodes report and what is committed of it, at the moment at which the scenario says so. */
 import { hashOfSecret } from '../../../../src/cluster/teardown-hash.ts';
 import { type Form, N } from './form.ts';
 import type { FailoverStage } from './stage.ts';

@@ -3,7 +3,7 @@ import type { Command } from '../../../../src/cluster/command.ts';
 import { FEATURE_LEVEL } from '../../../../src/cluster/level.ts';
 import { type GroupId, MAX_EPOCH, type NodeId } from '../../../../src/lib/ids.ts';
 import { definition, member } from '../../../cluster/a-cluster.ts';
-import { StoryFailure } from '../story.ts';
+import { ScenarioFailure } from '../story.ts';
 import { FEW, type Form, list, N, NODES } from './form.ts';
 import type { FailoverStage } from './stage.ts';
 import type { World } from './world.ts';
@@ -17,8 +17,8 @@ export const SCENE: readonly Form[] = [
       const firstEpoch = left === undefined ? 1 : MAX_EPOCH - Number(left) + 1;
       found(stage.world, list(nodes));
       stage.happen({ kind: 'create-cluster', clusterId: 'lab', firstEpoch });
-      for (const one of stage.world.bootstrapMembers) {
-        stage.happen({ kind: 'admit-member', member: one, invitation: null });
+      for (const eachMember of stage.world.bootstrapMembers) {
+        stage.happen({ kind: 'admit-member', member: eachMember, invitation: null });
       }
       stage.happen({ kind: 'set-level', level: FEATURE_LEVEL });
       return undefined;
@@ -28,7 +28,7 @@ export const SCENE: readonly Form[] = [
   [
     `${NODES} (?:was|were) never heard`,
     ({ world: { network } }, [nodes]) => {
-      if (network.started) throw new StoryFailure('the world has started');
+      if (network.started) throw new ScenarioFailure('the world has started');
       for (const node of list(nodes)) network.vanish(node);
       return undefined;
     },
@@ -53,7 +53,7 @@ export const SCENE: readonly Form[] = [
   [
     `${N} never reached ${NODES}`,
     ({ world: { network } }, [from = '', others]) => {
-      if (network.started) throw new StoryFailure('the world has started');
+      if (network.started) throw new ScenarioFailure('the world has started');
       for (const to of list(others)) network.wire.set({ cut: true, from, to, over: null });
       return undefined;
     },
@@ -153,7 +153,7 @@ export const SCENE: readonly Form[] = [
     '(\\d+) other things happen',
     (stage, [count]) => {
       const subject = { kind: 'cluster' } as const;
-      for (let one = 0; one < Number(count); one += 1) {
+      for (let index = 0; index < Number(count); index += 1) {
         stage.happen({ kind: 'set-mode', subject, mode: 'online', by: 'op' });
       }
       return undefined;

@@ -1,12 +1,12 @@
 /**
- * The language of the stories about the planner: each line is one command to the stage. README.md
- * lists it for whoever writes a story.
+ * The language of the scenarios about the planner: each line is one command to the stage. README.md
+ * lists it for whoever writes a scenario.
  */
 
 import type { Mode } from '../../../../src/cluster/command.ts';
 import { FEATURE_LEVEL } from '../../../../src/cluster/level.ts';
 import type { LocalGroup } from '../../../../src/detector/heartbeat.ts';
-import { StoryFailure } from '../story.ts';
+import { ScenarioFailure } from '../story.ts';
 import { type Form, list, N, NODES } from './form.ts';
 import type { Said } from './machine.ts';
 import { POLICIES } from './policies.ts';
@@ -161,7 +161,7 @@ const LEADING: readonly Form[] = [
   [
     `${N} leads since (\\d+)(ms|s)`,
     ({ world }, [node = '', count, unit]) => {
-      if (world.network.started) throw new StoryFailure('the world has started');
+      if (world.network.started) throw new ScenarioFailure('the world has started');
       world.leadsSince(node, Number(count) * (unit === 's' ? 1_000 : 1));
       return undefined;
     },
@@ -263,7 +263,7 @@ function say(
   stage: FailoverStage,
   nodes: string | undefined,
   group: string,
-  said: Said,
+  match: Said,
 ): undefined {
-  for (const node of list(nodes)) stage.world.network.machine(node).said.set(group, said);
+  for (const node of list(nodes)) stage.world.network.machine(node).said.set(group, match);
 }

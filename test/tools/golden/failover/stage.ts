@@ -1,8 +1,8 @@
 /**
- * The stage of a story about the planner. Lines before the first `situation` set the scene; each
- * situation begins with that scene anew, `and then` goes on with what the one before has left.
+ * The stage of a scenario about the planner. Lines before the first `situation` set the scene; each
+ * situation begins with that scene again, `and then` goes on with what the one before has left.
  *
- * The world stands still while it is described: it starts with the first line that plans, asks, lets
+ * The world stalls while it is described: it starts with the first line that plans, asks, lets
  * time pass or breaks something. Unknown lines are refused, never passed over.
  */
 import type { Command } from '../../../../src/cluster/command.ts';
@@ -10,7 +10,7 @@ import { groupOf } from '../../../../src/cluster/queries.ts';
 import type { GroupId, Millis, NodeId } from '../../../../src/lib/ids.ts';
 import { canMove, type PlannerOutput } from '../../../../src/planner/planner.ts';
 import { canSetRole } from '../../../../src/planner/voters/change-role.ts';
-import { type Stage, StoryFailure } from '../story.ts';
+import { ScenarioFailure, type Stage } from '../story.ts';
 import { conditionOf } from './conditions.ts';
 import type { Sabotage } from './sabotage.ts';
 import { commandOf } from './script.ts';
@@ -25,7 +25,7 @@ import {
 } from './words.ts';
 import { World } from './world.ts';
 
-/** Whoever waits longer in a story waits for something that does not come. */
+/** Whoever waits longer in a scenario waits for something that does not come. */
 const UNTIL_MS = 120_000;
 const STEP_MS = 10;
 
@@ -59,11 +59,11 @@ export class FailoverStage implements Stage {
   perform(line: string): readonly string[] {
     if (/^situation \S/.test(line)) return this.#situation();
     if (/^and then \S/.test(line)) {
-      if (!this.#began) throw new StoryFailure('nothing was before');
+      if (!this.#began) throw new ScenarioFailure('nothing was before');
       return [];
     }
     const command = commandOf(line);
-    if (command === null) throw new StoryFailure(`this line means nothing: ${line}`);
+    if (command === null) throw new ScenarioFailure(`this line means nothing: ${line}`);
     if (!this.#began) this.#scene.push(line);
     return command(this);
   }
@@ -80,7 +80,7 @@ export class FailoverStage implements Stage {
   happen(...commands: readonly Command[]): undefined {
     for (const command of commands) {
       const refusal = this.#world.commit(command);
-      if (refusal !== null) throw new StoryFailure(`refused, ${refusal}`);
+      if (refusal !== null) throw new ScenarioFailure(`refused, ${refusal}`);
     }
   }
 
@@ -100,7 +100,7 @@ export class FailoverStage implements Stage {
   setRole(node: NodeId, role: 'voter' | 'learner' | 'leaving', force: boolean): readonly string[] {
     const { nodes } = this.running.view();
     const alive = Object.values(nodes).filter(({ state }) => state === 'alive');
-    const names = new Set(alive.map((one) => one.node));
+    const names = new Set(alive.map((peer) => peer.node));
     const may = canSetRole(this.#world.state, names, node, role);
     const kept = !may.ok && may.error.code === 'WOULD_LOSE_QUORUM' && force;
     if (!may.ok && !kept) return this.#refused(may.error);
@@ -125,13 +125,13 @@ export class FailoverStage implements Stage {
   doIt(): readonly string[] {
     const members = this.#proposeAll();
     const { committed, refusals } = this.#world.settle(true);
-    if (refusals.length > 0) throw new StoryFailure(`refused, ${refusals.join('; ')}`);
+    if (refusals.length > 0) throw new ScenarioFailure(`refused, ${refusals.join('; ')}`);
     const { state } = this.#world;
-    const said = committed.map(({ key, command }) => {
+    const lines = committed.map(({ key, command }) => {
       const group = 'group' in command ? groupOf(state, command.group) : null;
       return group === null ? `(committed: ${key})` : groupInWords(group);
     });
-    const all = [...said, ...members.filter((line) => !line.endsWith('struck off'))];
+    const all = [...lines, ...members.filter((line) => !line.endsWith('struck off'))];
     return all.length === 0 ? ['(nothing is proposed)'] : all;
   }
 
@@ -158,16 +158,16 @@ export class FailoverStage implements Stage {
 
   until(text: string): readonly string[] {
     const condition = conditionOf(text);
-    if (condition === null) throw new StoryFailure(`this condition means nothing: ${text}`);
+    if (condition === null) throw new ScenarioFailure(`this condition means nothing: ${text}`);
     const { now: began } = this.running;
-    const said: string[] = [];
+    const lines: string[] = [];
     for (;;) {
       const { now } = this.#world;
       const plan = this.#world.plan();
-      if (condition(this.#world, plan)) return [...said, `(after ${ms(now - began)})`];
-      for (const one of newWaits(plan, now, said)) said.push(one);
+      if (condition(this.#world, plan)) return [...lines, `(after ${ms(now - began)})`];
+      for (const wait of newWaits(plan, now, lines)) lines.push(wait);
       if (now - began >= UNTIL_MS) {
-        throw new StoryFailure(`after ${ms(UNTIL_MS)} still not: ${text}\n${this.#now()}`);
+        throw new ScenarioFailure(`after ${ms(UNTIL_MS)} still not: ${text}\n${this.#now()}`);
       }
       this.#world.network.advance(STEP_MS);
     }
@@ -177,12 +177,12 @@ export class FailoverStage implements Stage {
     const refused = /^it was refused: ([A-Z_]+)$/.exec(text)?.[1];
     if (refused !== undefined) {
       if (this.#refusal?.startsWith(`${refused}:`) === true) return;
-      throw new StoryFailure(`not so: ${text}\n${this.#refusal ?? 'it was accepted'}`);
+      throw new ScenarioFailure(`not so: ${text}\n${this.#refusal ?? 'it was accepted'}`);
     }
     const condition = conditionOf(text);
-    if (condition === null) throw new StoryFailure(`this condition means nothing: ${text}`);
+    if (condition === null) throw new ScenarioFailure(`this condition means nothing: ${text}`);
     if (condition(this.running, this.#world.plan())) return;
-    throw new StoryFailure(`not so: ${text}\n${this.#now()}`);
+    throw new ScenarioFailure(`not so: ${text}\n${this.#now()}`);
   }
 
   show(): readonly string[] {
@@ -216,12 +216,12 @@ export class FailoverStage implements Stage {
 function newWaits(
   { waiting }: PlannerOutput,
   now: Millis,
-  said: readonly string[],
+  lines: readonly string[],
 ): readonly string[] {
   return waiting
     .filter(({ group, code }) => {
-      const last = said.findLast((line) => line.startsWith(`${group} waits`));
+      const last = lines.findLast((line) => line.startsWith(`${group} waits`));
       return last?.includes(` ${code}: `) !== true;
     })
-    .map((one) => waitInWords(one, now));
+    .map((wait) => waitInWords(wait, now));
 }

@@ -13,8 +13,8 @@ export class Wire {
   readonly #cut = new Set<string>();
 
   set({ cut, from, to, over }: Way): void {
-    for (const one of over === null ? INTERCONNECTS : [over]) {
-      const key = keyOf(from, to, one);
+    for (const interconnect of over === null ? INTERCONNECTS : [over]) {
+      const key = keyOf(from, to, interconnect);
       if (cut) this.#cut.add(key);
       else this.#cut.delete(key);
     }

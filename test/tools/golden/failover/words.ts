@@ -17,11 +17,11 @@ export function planInWords(input: PlannerInput, output: PlannerOutput): readonl
   const assigned = output.proposals.filter(({ command }) => command.kind === 'assign');
   const groups = Object.keys(input.state.groups).flatMap((name) => {
     const about = output.proposals.filter(({ command }) => groupOf(command) === name);
-    const commands = about.flatMap((one) =>
-      commandInWords(one.command, input.state.lastEpoch + 1 + assigned.indexOf(one)),
+    const commands = about.flatMap((proposal) =>
+      commandInWords(proposal.command, input.state.lastEpoch + 1 + assigned.indexOf(proposal)),
     );
     const waits = output.waiting.filter(({ group }) => group === name);
-    const lines = [...commands, ...waits.map((one) => waitInWords(one, input.now))];
+    const lines = [...commands, ...waits.map((wait) => waitInWords(wait, input.now))];
     if (lines.length === 0) return [quietInWords(input, name)];
     const candidates = candidatesInWords(input, name);
     return [...lines, ...(candidates === '' ? [] : [`  ${candidates}`])];
@@ -82,8 +82,8 @@ export function groupInWords(group: GroupState): string {
     ...(runsUpTo(group) === undefined ? [] : [`only up to ${runsUpTo(group)}`]),
     ...(phase === 'releasing' ? [`for ${group.releaseTo ?? 'nobody'}`] : []),
     ...group.unfinished
-      .filter((one) => one.epoch !== epoch || owner === null)
-      .map((one) => `epoch ${one.epoch} on ${one.node} is not proven down`),
+      .filter((ownership) => ownership.epoch !== epoch || owner === null)
+      .map((ownership) => `epoch ${ownership.epoch} on ${ownership.node} is not proven down`),
     ...failuresOf(group),
   ];
   return facts.join(', ');

@@ -1,9 +1,9 @@
 /**
- * The world of one story: the network, what is committed, and the leader with everything that it
+ * The world of one scenario: the network, what is committed, and the leader with everything that it
  * keeps between two plans, as the product's driver keeps it (`src/daemon/leader/leader.ts`): the ledger of
  * leases, the ages of groups, what is in flight, how well learners follow.
  *
- * There is no Raft in it: who leads, and what is committed, is what the story says.
+ * There is no Raft in it: who leads, and what is committed, is what the scenario says.
  */
 import { apply } from '../../../../src/cluster/apply.ts';
 import type { Command } from '../../../../src/cluster/command.ts';
@@ -21,7 +21,7 @@ import { NodeAges } from '../../../../src/planner/node-ages.ts';
 import { type PlannerInput, type PlannerOutput, plan } from '../../../../src/planner/planner.ts';
 import { maxPreflightAgeMs } from '../../../../src/planner/planner-input.ts';
 import { classOf } from '../../../../src/resources/manifests.ts';
-import { StoryFailure } from '../story.ts';
+import { ScenarioFailure } from '../story.ts';
 import { Electing } from './electing.ts';
 import { TIMEOUTS } from './machine.ts';
 import { BEGINNING_MS, Network } from './network.ts';
@@ -44,7 +44,7 @@ export class World {
   leader: NodeId = 'n1';
   leaderSinceMs: Millis;
   electionMs: Millis | null = null;
-  /** How much later than midnight the story begins. */
+  /** How much later than midnight the scenario begins. */
   daytimeMs: Millis = 0;
   appliedOwnTerm = true;
   readonly #sabotage: Sabotage;
@@ -61,7 +61,7 @@ export class World {
     this.#ledger.becameLeader(this.leaderSinceMs);
   }
 
-  /** Wall clock: a story begins at midnight, UTC, of the first of January 2026. */
+  /** Wall clock: a scenario begins at midnight, UTC, of the first of January 2026. */
   get wallMs(): Millis {
     return MIDNIGHT_MS + this.now - BEGINNING_MS + this.daytimeMs;
   }
@@ -101,7 +101,7 @@ export class World {
 
   view(): View {
     const machine = this.network.machine(this.leader);
-    if (machine.power !== 'up') throw new StoryFailure(`${this.leader} leads and is down`);
+    if (machine.power !== 'up') throw new ScenarioFailure(`${this.leader} leads and is down`);
     return withSelf(machine.view(this.now), machine.heartbeat(this.now));
   }
 
@@ -192,7 +192,7 @@ export class World {
 
   group(name: GroupId): GroupState {
     const group = groupOf(this.state, name);
-    if (group === null) throw new StoryFailure(`there is no group ${name}`);
+    if (group === null) throw new ScenarioFailure(`there is no group ${name}`);
     return group;
   }
 
@@ -225,7 +225,9 @@ export class World {
     const machine = owner === null ? undefined : this.network.machines.get(owner);
     if (owner === null || machine?.power !== 'up' || this.unleased.has(group)) return;
     if (!wire.reaches(owner, this.leader) || !wire.reaches(this.leader, owner)) return;
-    const local = machine.groups().find((one) => one.group === group && one.epoch === epoch);
+    const local = machine
+      .groups()
+      .find((candidate) => candidate.group === group && candidate.epoch === epoch);
     const asks = local?.state === 'starting' || local?.state === 'serving';
     if (!asks || !this.#ledger.mayGrant(group, epoch, this.state, owner).ok) return;
     this.#ledger.granted(group, epoch, this.now);

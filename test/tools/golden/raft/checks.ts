@@ -1,5 +1,5 @@
 /**
- * What may never happen, whatever a story says: checked after each step and for each message. Besides
+ * What may never happen, whatever a scenario says: checked after each step and for each message. Besides
  * the core's own invariants: what a leader calls committed is on the disks of a quorum, a confirmed
  * read sees all that was committed before it was asked, and equal applied indexes mean equal states.
  */

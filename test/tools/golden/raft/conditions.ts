@@ -1,13 +1,13 @@
 /**
  * What a script may wait for (`until …`) and insist on (`expect …`). Expectations are the part of a
- * story that no update rewrites.
+ * scenario that no update rewrites.
  */
 import type { NodeId } from '../../../../src/lib/ids.ts';
 import { labelOf } from './notation.ts';
 import type { World } from './world.ts';
 
 export type Condition = (world: World) => boolean;
-type Rule = readonly [RegExp, (...words: string[]) => Condition];
+type Rule = readonly [RegExp, (...argv: string[]) => Condition];
 
 const NODE = '([a-z][a-z0-9]*)';
 const NODES = '([a-z][a-z0-9]*(?: [a-z][a-z0-9]*)*)';
@@ -20,7 +20,7 @@ const RULES: readonly Rule[] = [
     pattern(`only ${NODE} leads`),
     (id = '') =>
       (world) => {
-        const leaders = world.running().filter((one) => one.status()?.role === 'leader');
+        const leaders = world.running().filter((machine) => machine.status()?.role === 'leader');
         return leaders.length === 1 && leaders[0]?.id === id;
       },
   ],
@@ -58,7 +58,8 @@ const RULES: readonly Rule[] = [
   ],
   [
     pattern('nobody is beyond term (\\d+)'),
-    (term) => (world) => world.running().every((one) => (one.status()?.term ?? 0) <= Number(term)),
+    (term) => (world) =>
+      world.running().every((machine) => (machine.status()?.term ?? 0) <= Number(term)),
   ],
   [
     pattern(`${NODE} has voted for ${NODE}`),
@@ -144,7 +145,7 @@ function pattern(source: string): RegExp {
 function placeOf(world: World, id: NodeId, label: string): number | null {
   const { core } = world.machine(id);
   if (core === null) {
-    const entry = world.machine(id).disk.entries.find((one) => labelOf(one) === label);
+    const entry = world.machine(id).disk.entries.find((candidate) => labelOf(candidate) === label);
     return entry?.index ?? null;
   }
   const { firstIndex, lastIndex } = core.status();
@@ -170,8 +171,8 @@ function agree(world: World): boolean {
   return world
     .running()
     .filter(({ id }) => members.includes(id))
-    .every((one) => {
-      const status = one.status();
+    .every((machine) => {
+      const status = machine.status();
       return status?.leader === leader.machine.id && status.appliedIndex === lastIndex;
     });
 }

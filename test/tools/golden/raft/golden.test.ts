@@ -1,5 +1,5 @@
 /**
- * The golden stories of the consensus core: each is told again and must come out as it stands in its
+ * The golden scenarios of the consensus core: each is told again and must come out as it stands in its
  * file. `npm run golden -- --update` rewrites what differs.
  */
 import { readFileSync } from 'node:fs';
@@ -7,12 +7,12 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { difference } from '../difference.ts';
 import { tell } from '../story.ts';
-import { examine, SUITES, storiesOf } from '../suites.ts';
+import { examine, SUITES, scenariosOf } from '../suites.ts';
 import { RaftStage } from './stage.ts';
 
 const [suite] = SUITES.filter(({ name }) => name === 'raft');
 if (suite === undefined) throw new Error('there is no suite raft');
-const names = storiesOf(suite);
+const names = scenariosOf(suite);
 const textOf = (name: string): string => readFileSync(join(suite.directory, name), 'utf8');
 
 const ABOUT = '# Title\n# What is shown,\n# and why it matters.\n';

@@ -35,7 +35,8 @@ export class Happenings {
   /** `verb` is the base form: "follow" becomes "a follows" or "a, b follow". */
   tell(subject: NodeId, verb: string, rest: string): void {
     const same = this.#list.find(
-      (one) => one.subject === subject && one.verb === verb && one.rest() === rest,
+      (happening) =>
+        happening.subject === subject && happening.verb === verb && happening.rest() === rest,
     );
     if (same !== undefined) same.times += 1;
     else this.#add(subject, verb, () => rest);
@@ -63,7 +64,7 @@ export class Happenings {
     const known = this.#newest.get(place);
     if (known !== undefined) {
       known.value = value;
-      this.#list = [...this.#list.filter((one) => one !== known.told), known.told];
+      this.#list = [...this.#list.filter((happening) => happening !== known.told), known.told];
       return;
     }
     const told = this.#add(subject, verb, () => text(this.#newest.get(place)?.value ?? value));
@@ -86,20 +87,20 @@ export class Happenings {
   /** The sentences so far, in the order in which each began; then forgets them. */
   take(): readonly string[] {
     const sentences: Sentence[] = [];
-    for (const one of this.#list) {
-      const { subject } = one;
-      const at = sentences.findLastIndex((sentence) => sameWords(sentence.one, one));
+    for (const happening of this.#list) {
+      const { subject } = happening;
+      const at = sentences.findLastIndex((sentence) => sameWords(sentence.one, happening));
       const same = sentences[at];
       // Nobody's own deeds are told out of their order.
       const later = sentences.slice(at + 1);
       const joins = subject !== null && !later.some(({ subjects }) => subjects.has(subject));
       if (same === undefined || !joins) {
         const subjects = new Set(subject === null ? [] : [subject]);
-        sentences.push({ one, subjects, times: one.times });
+        sentences.push({ one: happening, subjects, times: happening.times });
         continue;
       }
       same.subjects.add(subject);
-      same.times = Math.max(same.times, one.times);
+      same.times = Math.max(same.times, happening.times);
     }
     const texts = sentences.map((sentence) => this.#text(sentence));
     this.#list = [];
@@ -110,9 +111,9 @@ export class Happenings {
   }
 
   #add(subject: NodeId | null, verb: string, rest: () => string): Happening {
-    const one: Happening = { subject, verb, rest, times: 1 };
-    this.#list.push(one);
-    return one;
+    const happening: Happening = { subject, verb, rest, times: 1 };
+    this.#list.push(happening);
+    return happening;
   }
 
   #text({ one, subjects, times }: Sentence): string {

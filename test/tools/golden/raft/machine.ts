@@ -1,6 +1,6 @@
 import type { RaftEvent, RaftMessage, RaftStatus, Ready } from '../../../../src/raft/types.ts';
 import { BaseHost, type BaseOptions, type Write } from '../../../raft/simulation/base-host.ts';
-import { StoryFailure } from '../story.ts';
+import { ScenarioFailure } from '../story.ts';
 
 /** Mechanisms that a negative control switches off. */
 export type Sabotage = 'none' | 'messages-before-sync' | 'vote-forgotten-at-restart';
@@ -25,14 +25,14 @@ export type MachineOptions = BaseOptions & {
 
 /** Of a sync. */
 const WRITE_MS = 1;
-/** A saved state machine, long enough to travel in several chunks where a story makes them small. */
+/** A saved state machine, long enough to travel in several chunks where a scenario makes them small. */
 const SAVED_BYTES = 60;
 
 export class Machine extends BaseHost<MachineOptions> {
   #stalled = false;
   /** The core knows that a write does not come back. */
   #stallTold = false;
-  /** What came while the machine stood still, in order. */
+  /** What came while the machine stalled, in order. */
   #waiting: (() => void)[] = [];
   /** This machine's clock is ahead of the world's by so much. */
   #aheadMs = 0;
@@ -78,7 +78,7 @@ export class Machine extends BaseHost<MachineOptions> {
     this.frozen = false;
     const waiting = this.#waiting;
     this.#waiting = [];
-    for (const one of waiting) one();
+    for (const wake of waiting) wake();
     this.arm();
   }
 
@@ -93,19 +93,19 @@ export class Machine extends BaseHost<MachineOptions> {
 
   /** Its election timer runs out now: the clock jumps to where the core wants to be called. */
   electionTimerFires(): void {
-    if (this.status()?.role === 'leader') throw new StoryFailure(`${this.id} leads already`);
+    if (this.status()?.role === 'leader') throw new ScenarioFailure(`${this.id} leads already`);
     this.#aheadMs += Math.max(0, this.deadlineMs - this.localNow);
     this.step({ kind: 'deadline' });
   }
 
   compact(): void {
     if (this.core === null || this.appliedIndex === 0) {
-      throw new StoryFailure(`${this.id} has nothing to save`);
+      throw new ScenarioFailure(`${this.id} has nothing to save`);
     }
     this.save(this.core, SAVED_BYTES);
   }
 
-  /** Hands an event to the core, or keeps it while the machine stands still. */
+  /** Hands an event to the core, or keeps it while the machine stalls. */
   step(event: RaftEvent): void {
     if (this.core === null) return;
     if (this.frozen) {
@@ -142,7 +142,7 @@ export class Machine extends BaseHost<MachineOptions> {
     });
   }
 
-  /** The disk works on while its machine stands still; the process hears of it later. */
+  /** The disk works on while its machine stalls; the process hears of it later. */
   #whenAwake(run: () => void): void {
     if (this.frozen) this.#waiting.push(run);
     else run();

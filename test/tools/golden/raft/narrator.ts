@@ -89,7 +89,7 @@ export class Narrator {
     if (message.kind !== 'vote' && message.kind !== 'pre-vote') return;
     const what = message.kind === 'vote' ? 'vote' : 'pre-vote';
     const replies = [...ready.sendNow, ...ready.sendAfterPersist];
-    const reply = replies.find((one) => one.kind === `${message.kind}-reply`);
+    const reply = replies.find((raftMessage) => raftMessage.kind === `${message.kind}-reply`);
     if (reply === undefined) {
       if (message.term > before.term) {
         happenings.tell(
@@ -208,7 +208,7 @@ export class Narrator {
     if (before.transferringTo !== null && before.transferringTo !== after.transferringTo)
       happenings.tell(id, 'give up', `handing over to ${before.transferringTo}`);
     for (const { matchIndex, node, state } of after.followers) {
-      const earlier = before.followers.find((one) => one.node === node)?.state;
+      const earlier = before.followers.find((follower) => follower.node === node)?.state;
       if (earlier === state) continue;
       if (state === 'snapshot') {
         happenings.tell(id, 'send', `${node} a snapshot, ${snapshotChunkBytes} bytes at a time`);

@@ -1,5 +1,5 @@
 /**
- * How entries, logs and configurations are written in a story.
+ * How entries, logs and configurations are written in a scenario.
  *
  *   1-            an entry of term 1: the no-op of its leader
  *   1"x"          the command x; 1 alone is a command without content, 1×300 are many of them
@@ -93,7 +93,7 @@ function logText(machine: Machine, held: Held): string {
     { at: commitIndex, sign: '|' },
     // Nothing to say where the whole log is on the disk.
     ...((entries.at(-1)?.index ?? 0) > durableIndex ? [{ at: durableIndex, sign: '~' }] : []),
-  ].sort((one, other) => one.at - other.at);
+  ].sort((first, other) => first.at - other.at);
   let from = 0;
   for (const { at, sign } of borders) {
     parts.push(...marks(from, at), sign);

@@ -1,13 +1,13 @@
 /**
- * The language of the Raft stories: each line is one command to the stage. README.md lists it for
- * whoever writes a story.
+ * The language of the Raft scenarios: each line is one command to the stage. README.md lists it for
+ * whoever writes a scenario.
  */
 
 import type { RaftStage } from './stage.ts';
 import { type Interference, MESSAGE_KINDS, type MessageKind } from './wire.ts';
 
 /** `words` are what stands in the places of the form; the answer is what there is to say at once. */
-type Command = (stage: RaftStage, words: readonly string[]) => readonly string[] | undefined;
+type Command = (stage: RaftStage, argv: readonly string[]) => readonly string[] | undefined;
 type Form = readonly [RegExp, Command];
 
 const NODE = '([a-z][a-z0-9]*)';
@@ -44,7 +44,7 @@ const ASKING: readonly Form[] = [
     world.propose(label, node);
   }),
   form(`propose (\\d+) entries at ${NODE}`, ({ world }, [count, node = '']) => {
-    for (let one = 0; one < Number(count); one += 1) world.propose('', node);
+    for (let index = 0; index < Number(count); index += 1) world.propose('', node);
   }),
   form(`read at ${NODE}`, ({ world }, [node = '']) => [`(read ${world.read(node)})`]),
   form(`change to ${NODES}(?:, learners? ${NODES})? at ${NODE}`, ({ world }, words) => {
@@ -91,7 +91,7 @@ const NETWORK: readonly Form[] = [
     stage.link({ cut: what === 'cut', from, bothWays: arrow === '<->', to: list(to) }),
   ),
   form('mend', ({ world }) => {
-    world.wire.mendAll();
+    world.wire.repairAll();
   }),
   form('the mesh relays', ({ world }) => {
     world.wire.relays = true;
@@ -119,8 +119,8 @@ function list(words: string | undefined): readonly string[] {
   return words?.trim().split(' ') ?? [];
 }
 
-function interfere(stage: RaftStage, words: readonly string[]): undefined {
-  const [what, which, kind = '', from = '', to = ''] = words;
+function interfere(stage: RaftStage, argv: readonly string[]): undefined {
+  const [what, which, kind = '', from = '', to = ''] = argv;
   const entry = /^entry (\d+)$/.exec(kind)?.[1];
   stage.world.wire.interfere({
     what: what as Interference['what'],

@@ -1,5 +1,5 @@
 /**
- * The stage of a Raft story: sets the scene, performs the commands of script.ts on a `World`, and
+ * The stage of a Raft scenario: sets the scene, performs the commands of script.ts on a `World`, and
  * answers with what came of each.
  *
  * Lines before the first one that does something set the scene (`cluster`, `learner`, `spare`, `log
@@ -10,21 +10,21 @@ import type { NodeId } from '../../../../src/lib/ids.ts';
 import { membersOf } from '../../../../src/raft/configuration.ts';
 import type { Configuration, Entry, Restored } from '../../../../src/raft/types.ts';
 import { EMPTY_DISK } from '../../../daemon/log/memory-log-store.ts';
-import { type Stage, StoryFailure } from '../story.ts';
+import { ScenarioFailure, type Stage } from '../story.ts';
 import { conditionOf } from './conditions.ts';
 import type { Sabotage } from './machine.ts';
 import { rowOf } from './notation.ts';
 import { commandOf } from './script.ts';
 import { DEFAULT_LIMITS, type Limits, World } from './world.ts';
 
-/** Whoever waits longer in a story waits for something that does not come. */
+/** Whoever waits longer in a scenario waits for something that does not come. */
 const UNTIL_MS = 10_000;
 const SEED = 20_140_619;
 
 export type RaftStageOptions = {
   /** For the controls of the runner. */
   readonly sabotage?: Sabotage;
-  /** Of the election timeouts; what a story expects must not hang on it. */
+  /** Of the election timeouts; what a scenario expects must not hang on it. */
   readonly seed?: number;
 };
 
@@ -42,18 +42,19 @@ export class RaftStage implements Stage {
 
   perform(line: string): readonly string[] {
     const command = commandOf(line);
-    if (command === null) throw new StoryFailure(`this line means nothing: ${line}`);
+    if (command === null) throw new ScenarioFailure(`this line means nothing: ${line}`);
     const sentences = command(this);
     const happened = this.#world?.happenings.take() ?? [];
     const violation = this.#world?.checks.violation ?? null;
-    if (violation !== null) throw new StoryFailure(`an invariant is broken. ${violation}`);
+    if (violation !== null) throw new ScenarioFailure(`an invariant is broken. ${violation}`);
     return line.startsWith('until ') ? [...happened, ...sentences] : [...sentences, ...happened];
   }
 
   /** The scene is set and everyone runs, from here on at the latest. */
   get world(): World {
     if (this.#world !== null) return this.#world;
-    if (this.#configuration.voters.length === 0) throw new StoryFailure('no cluster is named yet');
+    if (this.#configuration.voters.length === 0)
+      throw new ScenarioFailure('no cluster is named yet');
     const world = new World({
       configuration: this.#configuration,
       spares: this.#spares,
@@ -84,7 +85,8 @@ export class RaftStage implements Stage {
 
   setLimit(limit: string, value: number): undefined {
     this.#beforeTheStart();
-    if (!Object.hasOwn(this.#limits, limit)) throw new StoryFailure(`there is no limit ${limit}`);
+    if (!Object.hasOwn(this.#limits, limit))
+      throw new ScenarioFailure(`there is no limit ${limit}`);
     this.#limits = { ...this.#limits, [limit]: value };
   }
 
@@ -92,7 +94,7 @@ export class RaftStage implements Stage {
   setLog(node: NodeId, terms: readonly number[], term: number): undefined {
     this.#beforeTheStart();
     if (!membersOf(this.#configuration).includes(node)) {
-      throw new StoryFailure(`there is no node ${node}`);
+      throw new ScenarioFailure(`there is no node ${node}`);
     }
     const entries = terms.map(
       (of, at): Entry => ({ kind: 'command', index: at + 1, term: of, data: new Uint8Array(0) }),
@@ -109,7 +111,7 @@ export class RaftStage implements Stage {
     const elected = world.run(UNTIL_MS, () => agreed?.(world) === true);
     if (world.checks.violation !== null) return [];
     if (!elected || world.leader()?.machine.id !== node) {
-      throw new StoryFailure(`${node} was not elected\n${this.show([]).join('\n')}`);
+      throw new ScenarioFailure(`${node} was not elected\n${this.show([]).join('\n')}`);
     }
     world.happenings.take();
     return [`${node} leads term ${world.status(node).term}, everyone follows`];
@@ -124,21 +126,23 @@ export class RaftStage implements Stage {
   until(text: string): readonly string[] {
     const { world } = this;
     const condition = conditionOf(text);
-    if (condition === null) throw new StoryFailure(`this condition means nothing: ${text}`);
+    if (condition === null) throw new ScenarioFailure(`this condition means nothing: ${text}`);
     const began = world.timeline.now;
     if (world.run(UNTIL_MS, () => condition(world))) {
       return [`(${durationText(world.timeline.now - began)})`];
     }
     if (world.checks.violation !== null) return [];
-    throw new StoryFailure(`after ${UNTIL_MS} ms still not: ${text}\n${this.show([]).join('\n')}`);
+    throw new ScenarioFailure(
+      `after ${UNTIL_MS} ms still not: ${text}\n${this.show([]).join('\n')}`,
+    );
   }
 
   expect(text: string): readonly string[] {
     const { world } = this;
     const condition = conditionOf(text);
-    if (condition === null) throw new StoryFailure(`this condition means nothing: ${text}`);
+    if (condition === null) throw new ScenarioFailure(`this condition means nothing: ${text}`);
     if (condition(world)) return [];
-    throw new StoryFailure(`not so: ${text}\n${this.show([]).join('\n')}`);
+    throw new ScenarioFailure(`not so: ${text}\n${this.show([]).join('\n')}`);
   }
 
   show(nodes: readonly NodeId[]): readonly string[] {
@@ -157,8 +161,8 @@ export class RaftStage implements Stage {
     const { machines, wire } = this.world;
     const from = this.world.machine(ways.from).id;
     const everyoneElse = [...machines.keys()].filter((id) => id !== from);
-    const set = (one: NodeId, other: NodeId): void =>
-      ways.cut ? wire.cut(one, other) : wire.mend(one, other);
+    const set = (first: NodeId, other: NodeId): void =>
+      ways.cut ? wire.cut(first, other) : wire.mend(first, other);
     for (const name of ways.to.join() === 'everyone' ? everyoneElse : ways.to) {
       const to = this.world.machine(name).id;
       set(from, to);
@@ -168,7 +172,7 @@ export class RaftStage implements Stage {
 
   release(order: 'as sent' | 'last first'): readonly string[] {
     const { wire } = this.world;
-    if (wire.heldCount === 0) throw new StoryFailure('nothing is held back');
+    if (wire.heldCount === 0) throw new ScenarioFailure('nothing is held back');
     wire.release(order);
     return [];
   }
@@ -178,7 +182,7 @@ export class RaftStage implements Stage {
   }
 
   #beforeTheStart(): void {
-    if (this.#world !== null) throw new StoryFailure('the machines run already');
+    if (this.#world !== null) throw new ScenarioFailure('the machines run already');
   }
 }
 

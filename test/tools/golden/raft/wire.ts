@@ -1,5 +1,5 @@
 /**
- * The network of a story. Each direction of each pair may be cut; single messages may be lost, doubled
+ * The network of a scenario. Each direction of each pair may be cut; single messages may be lost, doubled
  * or held back by rules of the script. What is not touched arrives after half a millisecond, in the
  * order in which it was sent.
  *
@@ -68,7 +68,7 @@ export class Wire {
   }
 
   /** All cuts and all rules end; what is held back stays held. */
-  mendAll(): void {
+  repairAll(): void {
     this.#cuts.clear();
     this.#rules = [];
   }
@@ -94,13 +94,13 @@ export class Wire {
     const hops = this.#hops(message.from, message.to);
     if (hops === 0) return;
     const kind = kindOf(message);
-    const rule = this.#rules.find((one) => applies(one, kind, message));
+    const rule = this.#rules.find((interference) => applies(interference, kind, message));
     if (rule === undefined) {
       this.#carry(message, DELAY_MS * hops);
       return;
     }
     rule.times -= 1;
-    if (rule.times === 0) this.#rules = this.#rules.filter((one) => one !== rule);
+    if (rule.times === 0) this.#rules = this.#rules.filter((interference) => interference !== rule);
     this.#options.interfered(rule.what, kind, message);
     if (rule.what === 'hold') this.#held.push(message);
     if (rule.what !== 'double') return;

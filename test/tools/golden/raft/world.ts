@@ -1,8 +1,8 @@
 /**
- * The world of one story: machines, their network and clock, everything that watches them, and the
+ * The world of one scenario: machines, their network and clock, everything that watches them, and the
  * questions that a script may ask about them. It changes only through what `stage.ts` calls.
  *
- * Timeouts are the stories' own (`../timeouts.ts`).
+ * Timeouts are the scenarios' own (`../timeouts.ts`).
  */
 import type { Millis, NodeId } from '../../../../src/lib/ids.ts';
 import { seededRandom } from '../../../../src/lib/random.ts';
@@ -18,8 +18,8 @@ import type {
 } from '../../../../src/raft/types.ts';
 import { EMPTY_DISK } from '../../../daemon/log/memory-log-store.ts';
 import { Timeline } from '../../../raft/simulation/timeline.ts';
-import { StoryFailure } from '../story.ts';
-import { STORY_TIMEOUTS } from '../timeouts.ts';
+import { ScenarioFailure } from '../story.ts';
+import { SCENARIO_TIMEOUTS } from '../timeouts.ts';
 import { Checks } from './checks.ts';
 import { Happenings } from './happenings.ts';
 import { Machine, type Sabotage } from './machine.ts';
@@ -27,7 +27,7 @@ import { Narrator } from './narrator.ts';
 import { configurationText, dataOf } from './notation.ts';
 import { Wire } from './wire.ts';
 
-/** A story that needs more has a node that never comes to rest. */
+/** A scenario that needs more has a node that never comes to rest. */
 const RUNAWAY_STEPS = 100_000;
 /** The driver of the product calls a write stalled after four times CheckQuorum. */
 const STALL_FACTOR = 4;
@@ -70,7 +70,7 @@ export class World {
   constructor({ configuration, spares, disks, limits, sabotage, seed }: Cast) {
     const nodes = [...membersOf(configuration), ...spares];
     const { checkQuorumMs, clockDrift, electionGapMs, electionTimeoutMs, heartbeatMs } =
-      STORY_TIMEOUTS;
+      SCENARIO_TIMEOUTS;
     this.happenings = new Happenings(nodes);
     this.#narrator = new Narrator({
       happenings: this.happenings,
@@ -87,12 +87,22 @@ export class World {
     const random = seededRandom(seed);
     for (const [rank, id] of nodes.entries()) {
       const raft = {
-        ...{ id, rank, heartbeatMs, electionTimeoutMs, electionGapMs, checkQuorumMs, clockDrift },
+        id,
+        rank,
+        heartbeatMs,
+        electionTimeoutMs,
+        electionGapMs,
+        checkQuorumMs,
+        clockDrift,
         ...limits,
       };
       const machine = new Machine(
         {
-          ...{ raft, bootstrap: configuration, timeline: this.timeline, random, sabotage },
+          raft,
+          bootstrap: configuration,
+          timeline: this.timeline,
+          random,
+          sabotage,
           stallMs: checkQuorumMs * STALL_FACTOR,
           observer: {
             stepped: (who, before, event, ready, after) => {
@@ -111,7 +121,7 @@ export class World {
   }
 
   start(id: NodeId): void {
-    if (this.machine(id).core !== null) throw new StoryFailure(`${id} runs already`);
+    if (this.machine(id).core !== null) throw new ScenarioFailure(`${id} runs already`);
     this.#narrator.restarted(id);
     this.machine(id).start();
   }
@@ -119,9 +129,9 @@ export class World {
   /** `leader` stands for whoever leads. */
   machine(name: NodeId): Machine {
     const id = name === 'leader' ? this.leader()?.machine.id : name;
-    if (id === undefined) throw new StoryFailure('nobody leads');
+    if (id === undefined) throw new ScenarioFailure('nobody leads');
     const machine = this.machines.get(id);
-    if (machine === undefined) throw new StoryFailure(`there is no node ${id}`);
+    if (machine === undefined) throw new ScenarioFailure(`there is no node ${id}`);
     return machine;
   }
 
@@ -132,7 +142,7 @@ export class World {
   /** The status of a machine that has power, frozen or not. */
   status(id: NodeId): RaftStatus {
     const status = this.machine(id).status();
-    if (status === null) throw new StoryFailure(`${id} is down`);
+    if (status === null) throw new ScenarioFailure(`${id} is down`);
     return status;
   }
 
@@ -169,7 +179,7 @@ export class World {
 
   readState(readId: number): 'open' | 'confirmed' | 'refused' {
     const state = this.#reads.get(readId);
-    if (state === undefined) throw new StoryFailure(`nobody asked for read ${readId}`);
+    if (state === undefined) throw new ScenarioFailure(`nobody asked for read ${readId}`);
     return state;
   }
 
@@ -206,6 +216,6 @@ export class World {
 
   #count(): void {
     this.#steps += 1;
-    if (this.#steps > RUNAWAY_STEPS) throw new StoryFailure('the cluster steps without end');
+    if (this.#steps > RUNAWAY_STEPS) throw new ScenarioFailure('the cluster steps without end');
   }
 }

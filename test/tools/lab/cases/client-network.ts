@@ -13,7 +13,7 @@ import { answered, groupWhen, hiccup, servedElsewhere } from './steps.ts';
 /** Longer than the way from a lost VLAN to the move. */
 const LONGER_THAN_A_MOVE_MS = 30_000;
 
-/** Changes a flag of the node's port. The port is made anew when the node boots. */
+/** Changes a flag of the node's port. The port is made again when the node boots. */
 const portWith = (flag: string, wanted: 'on' | 'off' = 'on') =>
   hiccup(`port-${flag}`, async ({ site, node }) => {
     const set = (value: string) =>

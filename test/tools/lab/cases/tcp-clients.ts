@@ -66,7 +66,7 @@ async function leaveCrowdWaiting(round: Round): Promise<void> {
     ${process.execPath} -e '${server}' < /dev/null > /dev/null 2>&1 &
     until grep -q ':${CROWD_PORT.toString(16).toUpperCase()} 00000000:0000' /proc/net/tcp; do sleep 0.1; done`);
   using clients = clientsOf(round);
-  // In portions, so that the laboratory's nodes get their share of the processors.
+  // In portions, so that the laboratory's nodes get their share of the CPUs.
   for (let count = 100; count <= MANY; count += 100) {
     await clients.ask({ kind: 'connect', host, port: CROWD_PORT, count: 100 });
     await clients.reach({ open: count });

@@ -83,7 +83,7 @@ async function leaveOwnerWithoutGuardian(round: Round): Promise<void> {
 
 /**
  * Gives the set `stamp` of the packet filter another type, so that the kernel refuses each renewal. No rule uses that
- * set, so the filter itself stays as it is. Holdfast makes the set anew when it is gone.
+ * set, so the filter itself stays as it is. Holdfast makes the set again when it is gone.
  */
 const breakFilter: Fault['inject'] = async ({ node }) => {
   const table = /^table (\w+ holdfast_\w+)$/m.exec(await node.ok('nft list tables'))?.[1];
@@ -132,7 +132,7 @@ async function resetInAHandshake(round: Round): Promise<void> {
   }
 }
 
-/** Two thirds of `disk-timeout` have passed at the restart, so a count that began anew would be far too late. */
+/** Two thirds of `disk-timeout` have passed at the restart, so a count that began again would be far too late. */
 async function restartWithoutDisk(round: Round): Promise<void> {
   const { diskTimeoutMs } = DEFAULT_POLICY;
   const { owner, standby, epoch } = round.roles();

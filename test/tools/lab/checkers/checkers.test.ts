@@ -66,7 +66,10 @@ it('one fault may cost a group twelve epochs on three nodes, and no more', () =>
       node: 2,
       at: 10_200,
     }));
-    const assignments = [...QUIET.assignments, ...later.map((one) => ({ ...one, group: 'db' }))];
+    const assignments = [
+      ...QUIET.assignments,
+      ...later.map((assignment) => ({ ...assignment, group: 'db' })),
+    ];
     return found(FAILOVER, { assignments, faults }).filter((text) => text.startsWith('epochs'));
   };
   expect(withEpochs(12)).toEqual([]);

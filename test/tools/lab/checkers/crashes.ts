@@ -5,7 +5,7 @@ import type { Recording } from '../recording/record.ts';
 import { type Checker, moment, periodOf } from './checker.ts';
 
 export const SELF_FENCE = /^this machine resets itself|may not reset this machine/;
-const LAST_WORDS = /^the (daemon ends|daemon does not start|guardian does not start)/;
+const LAST_MESSAGES = /^the (daemon ends|daemon does not start|guardian does not start)/;
 /** Of Node, and of an assertion. */
 const TRACE = /FATAL ERROR|Segmentation fault|\b(Type|Range|Reference)Error\b|\bAssertionFailure\b/;
 /** systemd's watchdog never strikes within the lease, nor within this half of the unit's `WatchdogSec`. */
@@ -18,17 +18,17 @@ export const crashes: Checker<Recording> = {
       return ['deaf: no daemon has said anything'];
     const tell = (entry: LogEntry) =>
       `node${entry.node} at ${moment(record, entry.at)}: ${sentenceOf(entry)}`;
-    const lastWords = record.log.filter(
+    const lastOutput = record.log.filter(
       (entry) =>
         SELF_FENCE.test(entry.event) ||
-        LAST_WORDS.test(entry.event) ||
+        LAST_MESSAGES.test(entry.event) ||
         TRACE.test(sentenceOf(entry)),
     );
-    return [...lastWords.map(tell), ...record.nodes.flatMap((node) => silentEnds(record, node))];
+    return [...lastOutput.map(tell), ...record.nodes.flatMap((node) => silentEnds(record, node))];
   },
 };
 
-/** A process that a signal has ended leaves no last words, but it has a successor. */
+/** A process that a signal has ended leaves no last messages, but it has a successor. */
 function silentEnds(record: Recording, node: number): readonly string[] {
   /** Each fault explains one end that comes after its beginning. */
   const unexplained = (sign: RegExp, isCause: (entry: JournalEntry) => boolean) => {
@@ -64,7 +64,7 @@ function bringsNewDaemon(entry: JournalEntry, record: Recording): boolean {
   return standsStill && mayWatchdogStrike(untilAt - fromAt, record.timeouts);
 }
 
-/** Whether systemd may replace a daemon that has stood still for this long. */
+/** Whether systemd may replace a daemon that has stalled for this long. */
 export function mayWatchdogStrike(
   stillMs: number,
   { leaseMs }: { readonly leaseMs: number },

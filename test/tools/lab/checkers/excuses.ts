@@ -30,7 +30,7 @@ export function excusesOf(record: Recording, node: number): Excuses {
     if (!unreachable.some((other) => overlap(period, other, isEnded ? leaseMs : 0))) return [];
     // "It may answer for 1.5 × detection after the daemon continues."
     const continuedAt = period.untilAt + 1.5 * detectionMs;
-    // "The end of its lease is the only bound if that daemon never continues", or if a voter's "ends or stands still".
+    // "The end of its lease is the only bound if that daemon never continues", or if a voter's "ends or stalls".
     const isLeaseTheBound =
       isEnded || ofOtherVoters.some((other) => overlap(period, other, detectionMs));
     const leaseEndsAt = period.fromAt + leaseMs + BEYOND_THE_LEASE_MS;

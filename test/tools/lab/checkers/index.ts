@@ -36,7 +36,7 @@ export const CHECKERS: readonly Checker[] = [
 
 export type Violation = { readonly checker: string; readonly text: string };
 
-export type Verdict = {
+export type Judgement = {
   readonly violations: readonly Violation[];
   /** What checkers of timing have found that a stall may explain. It fails nothing. */
   readonly suspicions: readonly Violation[];
@@ -49,7 +49,7 @@ export type Verdict = {
 export function judge<Record extends Recording>(
   record: Record,
   checkers: readonly Checker<Record>[],
-): Verdict {
+): Judgement {
   const longestStallMs = Math.max(0, ...record.stalls.map(({ durationMs }) => durationMs));
   const isExcused = ({ excusedByStallMs }: Checker<Record>) =>
     excusedByStallMs !== undefined && longestStallMs >= excusedByStallMs(record);

@@ -35,7 +35,11 @@ export const logged = (node: number, event: string, facts = {}): LogEntry => ({
 });
 
 export const running = (pid: number, command: string, more: Partial<Process> = {}): Process => ({
-  ...{ pid, parent: 1, isZombie: false, cgroup: '/holdfast.service', command },
+  pid,
+  parent: 1,
+  isZombie: false,
+  cgroup: '/holdfast.service',
+  command,
   ...more,
 });
 
@@ -61,15 +65,14 @@ export const lookAt = (owner: number, epoch: number, applicationPid?: number): O
 });
 
 export const faultOf = (node: number, more: Partial<InjectedFault> = {}): InjectedFault => ({
-  ...{
-    name: 'fault',
-    node,
-    group: 'db',
-    reach: 'node',
-    bearableMs: null,
-    isBearableOnlyAlone: false,
-  },
-  ...{ fromAt: 10_000, untilAt: 12_000 },
+  name: 'fault',
+  node,
+  group: 'db',
+  reach: 'node',
+  bearableMs: null,
+  isBearableOnlyAlone: false,
+  fromAt: 10_000,
+  untilAt: 12_000,
   ...more,
 });
 

@@ -53,8 +53,8 @@ function lastingDisagreement(
     if (how === null) first = undefined;
     else if (first === undefined || !goesOn) first = sample;
     else if (sample.at - first.at > mayLagMs) {
-      const said = `node${sample.node} said for ${seconds(sample.at - first.at)}`;
-      return [`from ${moment(record, first.at)}, ${said} that ${group.name} is ${how}`];
+      const message = `node${sample.node} said for ${seconds(sample.at - first.at)}`;
+      return [`from ${moment(record, first.at)}, ${message} that ${group.name} is ${how}`];
     }
   }
   return [];

@@ -1,6 +1,6 @@
 /**
  * Plays a person who installs Holdfast: logs in by ssh, types on a terminal, and pastes a token or a password when a
- * program asks. It types each command once. A command that fails ends the story.
+ * program asks. It types each command once. A command that fails ends the scenario.
  */
 
 import { once } from 'node:events';
@@ -75,7 +75,7 @@ export class Installer {
     return deb;
   }
 
-  /** Builds at ordinary priority, so that the guests keep their processors. */
+  /** Builds at ordinary priority, so that the guests keep their CPUs. */
   async build(version: string): Promise<string> {
     await goBack();
     const outDirectory = this.#lab.directory;

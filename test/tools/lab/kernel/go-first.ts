@@ -1,10 +1,10 @@
 /**
- * Machines have processors of their own; guests share the host's, and what else runs there must not
+ * Machines have CPUs of their own; guests share the host's, and what else runs there must not
  * look like a fault of theirs. A guest's kernel follows each of its processes by ptrace, so at each
  * system call it waits for its turn twice: beside twenty busy processes a heartbeat took seconds.
  *
  * So the laboratory and its clients run under the lowest real-time priority, and each guest gets a large fair share.
- * Guests must not be real-time: one that computes would hold its processor for 100 ms at each system call of another.
+ * Guests must not be real-time: one that computes would hold its CPU for 100 ms at each system call of another.
  *
  * Reference: sched(7), chrt(1).
  */

@@ -32,7 +32,7 @@ export type GuestOptions = Omit<Hardware, 'name'> & {
   readonly bootsFromDisk: boolean;
   /** The folder with an ordinary kernel, for QEMU. Null: user-mode Linux. */
   readonly ordinaryKernel: string | null;
-  /** The guest stays on one processor of the host. */
+  /** The guest stays on one CPU of the host. */
   readonly isPinned: boolean;
   /** Libraries to load into a user-mode kernel. */
   readonly preload: readonly string[];
@@ -116,7 +116,7 @@ export class Guest implements Machine {
     await running.ended;
   }
 
-  /** on → frozen: the whole machine stands still, in the middle of an instruction. */
+  /** on → frozen: the whole machine stalls, in the middle of an instruction. */
   freeze(): void {
     signal(this.#pid(), 'SIGSTOP');
     this.#options.journal.begin({ kind: 'frozen', node: this.id });
@@ -147,11 +147,26 @@ export class Guest implements Machine {
   #argv(): string[] {
     const { id, namespace } = this.#options;
     return [
-      ...['netns', 'exec', namespace, 'setpriv', '--pdeathsig', 'KILL', ...AS_A_GUEST],
-      ...(this.#options.isPinned ? onOneProcessor(id) : []),
-      ...['unshare', '--pid', '--fork', '--kill-child'],
+      'netns',
+      'exec',
+      namespace,
+      'setpriv',
+      '--pdeathsig',
+      'KILL',
+      ...AS_A_GUEST,
+      ...(this.#options.isPinned ? onOneCpu(id) : []),
+      'unshare',
+      '--pid',
+      '--fork',
+      '--kill-child',
       // The guest's memory is a file in the first of these directories, or else in /dev/shm. A disk would stall it.
-      ...['env', '-u', 'TMPDIR', '-u', 'TMP', '-u', 'TEMP'],
+      'env',
+      '-u',
+      'TMPDIR',
+      '-u',
+      'TMP',
+      '-u',
+      'TEMP',
       ...this.#hypervisor(),
     ];
   }
@@ -167,14 +182,16 @@ export class Guest implements Machine {
       ? ['root=/dev/ubda', 'rw']
       : ['rootfstype=hostfs', 'rootflags=/', 'ro', init];
     return [
-      ...['env', `LD_PRELOAD=${preload.join(':')}`, `LAB_CLOCK_SHIFT=${this.#clockShift}`],
+      'env',
+      `LD_PRELOAD=${preload.join(':')}`,
+      `LAB_CLOCK_SHIFT=${this.#clockShift}`,
       ...userModeLinux(hardware, [...system, ...words]),
     ];
   }
 }
 
-/** A guest starts programs faster if its kernel and its processes share one processor. apt starts thousands. */
-function onOneProcessor(id: number): readonly string[] {
+/** A guest starts programs faster if its kernel and its processes share one CPU. apt starts thousands. */
+function onOneCpu(id: number): readonly string[] {
   const count = cpus().length;
   return count === availableParallelism() ? ['taskset', '--cpu-list', `${id % count}`] : [];
 }

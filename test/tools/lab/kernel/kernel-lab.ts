@@ -159,7 +159,7 @@ export class KernelLab extends BaseLab<Guest> implements Lab {
     await this.guest(id).ok(`echo ${word} | tee /sys/block/sd*/device/state`);
   }
 
-  /** LIO's own words, out of the target's configfs. */
+  /** LIO's own messages, out of the target's configfs. */
   async reservations(luns: number, timeoutMs: number): Promise<readonly Reservation[]> {
     if (!this.storage.isOn) return [];
     if (this.#nvmeModules !== null) return await nvmeReservations(this.storage, luns);
@@ -232,7 +232,7 @@ export class KernelLab extends BaseLab<Guest> implements Lab {
   }
 }
 
-/** LIO's own words, out of its configfs attributes. */
+/** LIO's own messages, out of its configfs attributes. */
 export function parseReservation(text: string): Reservation {
   const node = (word: RegExpExecArray | null): number | null =>
     word === null ? null : Number(word[1]);

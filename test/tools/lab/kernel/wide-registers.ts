@@ -1,12 +1,12 @@
 /**
- * Lets guests boot on processors that have more registers than their kernel knows; why and how stands
- * in `wide-registers.c`. On all other processors nothing is built.
+ * Lets guests boot on CPUs that have more registers than their kernel knows; why and how stands
+ * in `wide-registers.c`. On all other CPUs nothing is built.
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { run } from './host.ts';
 
-/** Whether this processor has registers that a user-mode Linux 6.1 has no room for. */
+/** Whether this CPU has registers that a user-mode Linux 6.1 has no room for. */
 export function hasWideRegisters(cpuinfo: string = readFileSync('/proc/cpuinfo', 'utf8')): boolean {
   return /^flags\s*:.*\bamx_tile\b/m.test(cpuinfo);
 }

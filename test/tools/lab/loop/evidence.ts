@@ -8,7 +8,7 @@ import type { Played } from './run.ts';
 import type { Site } from './site.ts';
 
 const LIMIT_MS = 10_000;
-const LAST_WORDS = `tail -v -n 30 ${daemonFiles.state}/output/*/*.log
+const LAST_MESSAGES = `tail -v -n 30 ${daemonFiles.state}/output/*/*.log
   ps -N --ppid 2 -o pid,stat,wchan:20,args | cut -c1-160`;
 
 /** Writes the page beside the logs and traces of the nodes, into a new directory. Returns the path of the page. */
@@ -22,7 +22,7 @@ export async function keepEvidence(
     site.holdfast('status').then(({ output }) => ({ title: 'holdfast status', text: output })),
     ...nodes.map(async (node) => ({
       title: `${node.name}: applications and processes`,
-      text: (await node.exec(LAST_WORDS, LIMIT_MS)).output,
+      text: (await node.exec(LAST_MESSAGES, LIMIT_MS)).output,
     })),
   ]);
   const page = join(keepTraces(site.lab, 'chaos'), 'index.html');

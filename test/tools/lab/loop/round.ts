@@ -9,7 +9,7 @@ import { messageOf } from '../../../../src/lib/error.ts';
 import { lastLook, until } from '../../until.ts';
 import type { Checker } from '../checkers/checker.ts';
 import { SELF_FENCE } from '../checkers/crashes.ts';
-import { CHECKERS, judge, type Verdict } from '../checkers/index.ts';
+import { CHECKERS, type Judgement, judge } from '../checkers/index.ts';
 import { leaksIn } from '../checkers/leaks.ts';
 import { type Fault, type Heal, NOTHING_TO_HEAL } from '../faults/fault.ts';
 import type { Machine } from '../lab.ts';
@@ -35,7 +35,7 @@ export type Injection = {
   readonly isSecret?: true;
 };
 
-export type Outcome = Verdict & { readonly record: RoundRecord; readonly hasRecovered: boolean };
+export type Outcome = Judgement & { readonly record: RoundRecord; readonly hasRecovered: boolean };
 
 export type RoundOptions = {
   readonly say: (line: string) => void;

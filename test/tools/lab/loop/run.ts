@@ -95,7 +95,7 @@ export async function playUntilConclusive(
       recoveryLimitMs,
     });
     tally.add(outcome);
-    for (const line of inWords(outcome)) say(`    ${line}`);
+    for (const line of asText(outcome)) say(`    ${line}`);
     const isFinal =
       !outcome.isInconclusive || outcome.violations.length > 0 || !outcome.hasRecovered;
     if (outcome.suspicions.length > 0) suspectTries += 1;
@@ -106,7 +106,7 @@ export async function playUntilConclusive(
 
 export const violationText = ({ checker, text }: Violation): string => `${checker}: ${text}`;
 
-function inWords({
+function asText({
   record,
   violations,
   suspicions,

@@ -1,6 +1,6 @@
 /**
- * A host made of namespaces: process ids, mounts, network, name, control group. Its power is the
- * control group: one write kills everything in it, or lets it stand still.
+ * A host made of namespaces: process ids, mounts, network, name, cgroup. Its power is the
+ * cgroup: one write kills everything in it, or lets it stand still.
  *
  * Death must be silent, or the kernel that all hosts share would tell the peers: it closes the
  * sockets of a killed process with a reset. So the cables are dead before the processes are
@@ -42,7 +42,7 @@ export type NativeHostOptions = {
   readonly tools: string;
   readonly cables: Cables;
   readonly journal: Journal;
-  /** Directory of the laboratory's control group (version 2). */
+  /** Directory of the laboratory's cgroup (version 2). */
   readonly cgroup: string;
 };
 
@@ -138,7 +138,7 @@ export class NativeHost implements Machine {
       limitMs: bootTimeoutMs,
       intervalMs: 2,
     });
-    // The next boot must find no control group of this one.
+    // The next boot must find no cgroup of this one.
     removeGroups(this.#cgroup);
   }
 
@@ -194,12 +194,28 @@ export class NativeHost implements Machine {
 
   #argv(): string[] {
     const start = join(this.#options.root, 'test/tools/lab/native/start.sh');
-    // The group is joined first, so that the namespace of control groups begins at it.
+    // The group is joined first, so that the namespace of cgroups begins at it.
     const enter = `echo $$ > ${this.#cgroup}/cgroup.procs && exec "$@"`;
     return [
-      ...['--pdeathsig', 'KILL', 'sh', '-c', enter, 'sh'],
-      ...['unshare', '--net', '--mount', '--propagation', 'private', '--uts', '--ipc', '--cgroup'],
-      ...['--pid', '--fork', '--kill-child', 'sh', start],
+      '--pdeathsig',
+      'KILL',
+      'sh',
+      '-c',
+      enter,
+      'sh',
+      'unshare',
+      '--net',
+      '--mount',
+      '--propagation',
+      'private',
+      '--uts',
+      '--ipc',
+      '--cgroup',
+      '--pid',
+      '--fork',
+      '--kill-child',
+      'sh',
+      start,
     ];
   }
 

@@ -136,7 +136,7 @@ export class NativeLab extends BaseLab<NativeHost> implements Lab {
   }
 }
 
-/** Where this machine has control groups of version 2. */
+/** Where this machine has cgroup v2. */
 function hierarchy(): string {
   const found = ['/sys/fs/cgroup', '/sys/fs/cgroup/unified'].find(
     (path) =>

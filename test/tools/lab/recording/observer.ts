@@ -21,7 +21,7 @@ export type Process = {
   readonly pid: number;
   readonly parent: number;
   readonly isZombie: boolean;
-  /** Its control group of version 2. */
+  /** Its cgroup of version 2. */
   readonly cgroup: string;
   readonly command: string;
 };

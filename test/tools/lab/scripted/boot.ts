@@ -117,7 +117,7 @@ async function cables(lab: Lab, report: Report): Promise<void> {
 const received = async (guest: Machine, network = 1): Promise<number> =>
   Number(await guest.ok(`cat /sys/class/net/eth${network}/statistics/rx_packets`));
 
-/** Without `kernel/one-interrupt.c`, one of the first few thousand reads waits for ever. */
+/** Without `kernel/one-interrupt.c`, one of the first few thousand reads waits forever. */
 async function interrupts(lab: Lab, report: Report): Promise<void> {
   const pings = networks.map((network) =>
     lab.client.spawn(['busybox', 'ping', '-q', '-i', '0.001', guestAddress(3, network)]),

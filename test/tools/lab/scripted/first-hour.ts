@@ -113,11 +113,11 @@ async function rebootOwner({ lab, report }: ScenarioContext, installer: Installe
     await owner.powerOff();
     await lab.boot(owner.id);
   };
-  const [said] = await Promise.all([
+  const [output] = await Promise.all([
     other.ok(`holdfast reboot ${owner.name}`, LIMIT_MS),
     bootAgain(),
   ]);
-  report.check('`holdfast reboot` brings the owner back', said.includes('is back'), said);
+  report.check('`holdfast reboot` brings the owner back', output.includes('is back'), output);
   await installer.checkOrder(`after the reboot of ${owner.name}`);
   const { missing } = JSON.parse(
     await owner.ok('holdfast debug report --json /lab/report.tar.gz', LIMIT_MS),

@@ -72,8 +72,8 @@ async function run({ lab, report, record }: ScenarioContext): Promise<ScenarioRe
   const twin = lab.guest(owner.id === 1 ? 2 : 1);
   await extraSession(twin, { initiator: `iqn.2026-01.lab:${owner.node}`, lun: 0 });
   const { verdict } = await untilCode(twin.id, 'INITIATOR_CLASH');
-  const dangers = verdict.dangers.map(({ text }) => text).join('; ');
-  report.check('status names the common name', dangers.includes('are both iqn.'), dangers);
+  const alerts = verdict.dangers.map(({ text }) => text).join('; ');
+  report.check('status names the common name', alerts.includes('are both iqn.'), alerts);
   const next = await all.served({ after: owner.epoch });
   report.check('the group leaves both twins', next.id === 3, next.node);
   return report.done();

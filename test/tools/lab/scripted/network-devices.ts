@@ -24,7 +24,7 @@ export const networkDevices: Scenario = {
       unshare --net --mount node ${RUNNER} ${only.join(' ')}`,
       LIMIT_MS,
     );
-    for (const line of output.split('\n').filter((one) => one.startsWith('{'))) {
+    for (const line of output.split('\n').filter((text) => text.startsWith('{'))) {
       const { name, error } = JSON.parse(line) as ClauseReport;
       report.check(name, error === null, error ?? undefined);
     }

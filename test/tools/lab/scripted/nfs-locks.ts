@@ -54,8 +54,8 @@ async function run({ lab, report, sabotage, record }: ScenarioContext): Promise<
   const errors = () => writers.flatMap(({ log }) => log.match(/^error.*/gm) ?? []);
   const goOn = async (when: string) => {
     const before = writers.map((writer) => acknowledged(writer).length);
-    const hasWritten = (one: Background, i: number) =>
-      acknowledged(one).length > (before[i] ?? 0) + 5;
+    const hasWritten = (background: Background, i: number) =>
+      acknowledged(background).length > (before[i] ?? 0) + 5;
     const writes = await eventually(() => errors().length > 0 || writers.every(hasWritten));
     report.check(`${when}, both clients write`, writes && errors().length === 0, errors().join());
     for (const { name } of writers) {

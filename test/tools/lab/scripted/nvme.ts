@@ -62,8 +62,8 @@ async function verify(lab: Lab, report: Report): Promise<void> {
     /^\{.*/m.exec(output)?.[0] ?? '{}',
   );
   for (const { outcome, check, seen } of findings) report.say(`  ${outcome}: ${check}: ${seen}`);
-  const limits = findings.flatMap((one) =>
-    one.outcome === 'works' ? [] : `${one.check}: ${one.outcome}`,
+  const limits = findings.flatMap((finding) =>
+    finding.outcome === 'works' ? [] : `${finding.check}: ${finding.outcome}`,
   );
   const isSame = limits.join() === NVMET_LIMITS.join();
   report.check(
@@ -99,7 +99,7 @@ const unsafe: Act = async (all, report) => {
       (status) =>
         status.groups.some(
           ({ preflight }) =>
-            preflight.filter((one) => one.code === code).length === all.lab.nodes.length,
+            preflight.filter((check) => check.code === code).length === all.lab.nodes.length,
         ),
       `each node refuses with ${code}`,
     );

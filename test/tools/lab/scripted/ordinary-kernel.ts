@@ -11,7 +11,7 @@ import { FLOATING_IP } from '../lab-config.ts';
 import { turnsOf } from '../recording/watch/double-answers.ts';
 import type { Scenario, ScenarioContext } from '../scenario.ts';
 
-/** An emulated processor is about thirty times slower. */
+/** An emulated CPU is about thirty times slower. */
 const TIMEOUTS = '--detection 3s --lease 30s';
 const VLAN_ADDRESS = '10.99.7.100';
 const BOOT_ID = 'cat /proc/sys/kernel/random/boot_id';
@@ -19,7 +19,7 @@ const WAIT = { limitMs: LIMIT_MS, intervalMs: 2_000 };
 
 type Story = ScenarioContext & { readonly installer: Installer };
 /** Begins a fault, and answers how to end it. */
-type Fault = (story: Story, owner: Machine) => Promise<() => Promise<void>>;
+type Fault = (scenario: Story, owner: Machine) => Promise<() => Promise<void>>;
 
 const FAULTS: Readonly<Record<string, Fault>> = {
   async 'a cut'({ lab }, owner) {
@@ -48,28 +48,28 @@ export const ordinaryKernel: Scenario = {
   about: "docs/install.md on Debian's kernel under QEMU; a cut, a power loss, a watchdog's reset",
   lab: { nodes: 2, luns: 2, memoryMb: 1500, systemd: true, qemu: true },
   async run(context) {
-    const story = { ...context, installer: new Installer(context.lab, context.report) };
+    const scenario = { ...context, installer: new Installer(context.lab, context.report) };
     try {
-      await deploy(story);
-      await checkMachine(story);
-      await bearFaults(story);
+      await deploy(scenario);
+      await checkMachine(scenario);
+      await bearFaults(scenario);
     } finally {
-      await story.installer.keepLogs();
+      await scenario.installer.keepLogs();
     }
     return context.report.done();
   },
 };
 
-async function deploy(story: Story): Promise<void> {
-  const { installer } = story;
+async function deploy(scenario: Story): Promise<void> {
+  const { installer } = scenario;
   await installer.prepare();
   await installer.follow('Attach an iSCSI disk', TWO_NODES);
   const commands = commandsUnder('Deploy it', TWO_NODES);
   // Side by side, because each takes minutes.
   const installs = commands.filter(({ text }) => text.startsWith('apt '));
   await Promise.all(installs.map((command) => installer.type(command)));
-  for (const command of commands.filter((one) => !installs.includes(one))) {
-    if (command.text.startsWith('holdfast apply')) await addToManual(story);
+  for (const command of commands.filter((candidate) => !installs.includes(candidate))) {
+    if (command.text.startsWith('holdfast apply')) await addToManual(scenario);
     const text = command.text.replace(/^holdfast init/, `$& ${TIMEOUTS}`);
     await installer.type({ ...command, text });
   }
@@ -101,8 +101,8 @@ async function checkMachine({ report, installer }: Story): Promise<void> {
   await shows('the filter has both families', 'nft list tables | sort', /arp h.*\n.*inet h/s);
 }
 
-async function bearFaults(story: Story): Promise<void> {
-  const { lab, report, installer } = story;
+async function bearFaults(scenario: Story): Promise<void> {
+  const { lab, report, installer } = scenario;
   const watch = new Watch(lab, FLOATING_IP);
   await watch.ready;
   // Broadcasts, so that each machine hears each question.
@@ -113,7 +113,7 @@ async function bearFaults(story: Story): Promise<void> {
   for (const [name, begin] of Object.entries(FAULTS)) {
     report.say(`${name} hits ${owner.name}`);
     const [victim, survivor] = [owner, lab.guest(owner.id === 1 ? 2 : 1)];
-    const end = await begin(story, victim);
+    const end = await begin(scenario, victim);
     const isReady = async () =>
       (await survivor.exec('pg_isready -h /run/holdfast.db/postgresql')).status === 0;
     await until(isReady, { what: `${survivor.name} serves`, ...WAIT });

@@ -16,7 +16,7 @@ import type { Machine } from '../lab.ts';
 import type { Scenario, ScenarioContext } from '../scenario.ts';
 
 const STOP_S = 90;
-/** Generous, because four guests share the host's processors. */
+/** Generous, because four guests share the host's CPUs. */
 const AT_ONCE_S = 30;
 const ADDRESS = '10.99.3.100';
 const PSQL = `psql -h ${ADDRESS} -U postgres -Atc`;
@@ -35,7 +35,7 @@ exec postgres -k $PGDATA -h ${ADDRESS} -c log_line_prefix='%n ' 2>> /srv/db/log
 `,
   '/etc/slow-db-stop': `sleep ${STOP_S}; ${PSQL} "insert into last values ('database')"; pg_ctl stop\n`,
   '/etc/slow-app-stop': `sleep 5; ${PSQL} "insert into last values ('application')"; pkill -xf 'sleep infinity'\n`,
-  // The story ends when systemd has ended all units. A booting guest would only starve the others.
+  // The scenario ends when systemd has ended all units. A booting guest would only starve the others.
   '/usr/lib/systemd/system-shutdown/wait': '#!/bin/sh\nsleep 80\n',
   // Far too short, so the daemon must ask for more.
   '/etc/systemd/system/holdfast.service.d/short.conf': '[Service]\nTimeoutStopSec=20s\n',

@@ -75,8 +75,8 @@ async function run({ lab, report, sabotage }: ScenarioContext): Promise<Scenario
   report.measure('addressHeardMs', (watch.heard.find((h) => h.guest === 2)?.at ?? 0) - lostAt);
   const verdict = await load.verify();
   const { lost, phantom, acknowledged, examples } = verdict;
-  const story = `${lost} lost, ${phantom} phantom of ${acknowledged} ${examples.join(', ')}`;
-  report.check('nothing acknowledged is lost', verdict.ok, story);
+  const scenario = `${lost} lost, ${phantom} phantom of ${acknowledged} ${examples.join(', ')}`;
+  report.check('nothing acknowledged is lost', verdict.ok, scenario);
   const turns = turnsOf(watch.heard, address);
   const heard = turns.map((turn) => `node${turn.guest}: ${turn.frames} ${turn.kinds.join('+')}`);
   report.check(
@@ -123,14 +123,14 @@ async function frozenOwner(
     { what: 'the thawed writer is refused', limitMs: 15_000 },
   ).catch(() => undefined);
   report.check('the fsync of the thawed owner fails', refused !== undefined, refused);
-  const said = await acked();
-  const lost = Array.from({ length: said }, (_, i) => `${i + 1}`).filter(
+  const output = await acked();
+  const lost = Array.from({ length: output }, (_, i) => `${i + 1}`).filter(
     (line) => !lines.has(line),
   );
   report.check(
     'what it was told is durable is on node3',
     lost.length === 0,
-    `${said} told, ${lost.length} lost`,
+    `${output} told, ${lost.length} lost`,
   );
   const found = violations(await observe(lab, 1)).filter((v) => !v.startsWith(address));
   report.check('one machine can write the disk', found.length === 0, found.join());

@@ -82,7 +82,7 @@ const HARMLESS: Readonly<Record<string, Trouble>> = {
 
 async function survive(room: VolumeLab, name: string, trouble: Trouble): Promise<void> {
   const generations = async () =>
-    (await room.mountedOn(room.lab.nodes)).map((one) => one.generation).join();
+    (await room.mountedOn(room.lab.nodes)).map((volume) => volume.generation).join();
   const before = await generations();
   const writers = await room.startWriters();
   const faultAt = Date.now();
@@ -90,7 +90,7 @@ async function survive(room: VolumeLab, name: string, trouble: Trouble): Promise
   await room.goOn(writers);
   await room.all.whole();
   await killAll(writers);
-  for (const [way, some] of Map.groupBy(writers, (one) => one.way))
+  for (const [way, some] of Map.groupBy(writers, (writer) => writer.way))
     room.report.measure(
       `${name} ${way} stillMs`,
       Math.max(...some.map(({ notes }) => longestStillMs(notes, faultAt))),
@@ -115,7 +115,7 @@ async function stop(room: VolumeLab): Promise<void> {
 /** The node loses the disk of one volume. That expels it from both. */
 async function reset(room: VolumeLab): Promise<void> {
   const guest = room.lab.guest(3);
-  const writers = (await room.startWriters()).filter((one) => one.guest !== guest);
+  const writers = (await room.startWriters()).filter((writer) => writer.guest !== guest);
   await guest.ok('echo offline >/sys/block/$(basename $(readlink /dev/lab/lun1))/device/state');
   await room.mountedOn(room.lab.nodes.slice(0, 2));
   await room.goOn(writers);

@@ -17,7 +17,7 @@ export const volume: Scenario = {
     const { lab, report, runs, endAfterMs = Infinity } = context;
     const room = await report.time('form', () => VolumeLab.start(context, { names: [VOLUME] }));
     await context.record(room.all, []);
-    const faults = FAULTS.filter((one) => one === (context.fault ?? one));
+    const faults = FAULTS.filter((fault) => fault === (context.fault ?? fault));
     const rounds: RoundResult[] = [];
     for (let round = 0; round < runs && performance.now() < endAfterMs; round += 1) {
       const fault = assertDefined(faults[round % faults.length], 'a fault');
@@ -30,7 +30,7 @@ export const volume: Scenario = {
       await mend(room, fault, victim);
     }
     const sum = (name: 'staleReads' | 'lateWrites') =>
-      rounds.reduce((total, one) => total + one[name], 0);
+      rounds.reduce((total, round) => total + round[name], 0);
     const [staleReads, lateWrites] = [sum('staleReads'), sum('lateWrites')];
     report.check('no former member read stale data', staleReads === 0, `${staleReads}`);
     report.check('no former member wrote after the next start', lateWrites === 0, `${lateWrites}`);
@@ -39,9 +39,9 @@ export const volume: Scenario = {
       ...(await room.verdict()),
       staleReads,
       lateWrites,
-      stillMs: spread(rounds.map((one) => one.stillMs)),
-      stillFromFaultMs: spread(rounds.map((one) => one.stillFromFaultMs)),
-      staleAfterThawMs: Math.max(...rounds.map((one) => one.staleAfterThawMs)),
+      stillMs: spread(rounds.map((round) => round.stillMs)),
+      stillFromFaultMs: spread(rounds.map((round) => round.stillFromFaultMs)),
+      staleAfterThawMs: Math.max(...rounds.map((round) => round.staleAfterThawMs)),
     };
     return { ...report.done(), summary, lines: rounds };
   },

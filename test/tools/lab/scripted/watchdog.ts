@@ -44,12 +44,18 @@ const READER = {
 
 type Blow = (all: FailoverLab, owner: Owner, report: Report) => Promise<void>;
 
-function hangs(blow: Blow, said: RegExp): (context: ScenarioContext) => Promise<ScenarioReport> {
+function hangs(
+  blow: Blow,
+  expected: RegExp,
+): (context: ScenarioContext) => Promise<ScenarioReport> {
   return async ({ lab, report, sabotage, record }) => {
     const watched = sabotage === 'watchdog' ? undefined : WATCHDOG;
     const all = await report.time('form', () =>
       FailoverLab.start({
-        ...{ lab, sabotage, watchdog: watched, more: [READER] },
+        lab,
+        sabotage,
+        watchdog: watched,
+        more: [READER],
         afterBoot: (guest) => guest.ok(ARM),
         say: (line) => report.say(line),
       }),
@@ -64,7 +70,7 @@ function hangs(blow: Blow, said: RegExp): (context: ScenarioContext) => Promise<
     await blow(all, owner, report);
     await Promise.all([
       elsewhere(all, owner, report),
-      resetItself(all, owner, { boot, said, blowAt, report }),
+      resetItself(all, owner, { boot, said: expected, blowAt, report }),
     ]);
     await noteOutage(all, report, before);
     await back(all, owner);
@@ -103,7 +109,7 @@ type Reset = {
 };
 
 /**
- * The kernel began anew by itself: another boot answers, or nothing of it. (A kernel in user space cannot
+ * The kernel began again by itself: another boot answers, or nothing of it. (A kernel in user space cannot
  * always start itself again from the interrupt in which the watchdog fires.)
  */
 async function resetItself(all: FailoverLab, owner: Owner, facts: Reset): Promise<void> {

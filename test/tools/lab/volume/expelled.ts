@@ -4,7 +4,7 @@ import type { Machine } from '../lab.ts';
 import { VOLUME } from '../lab-config.ts';
 import { crashesOf, LIMIT_MS, type VolumeLab } from './volume-lab.ts';
 
-/** GFS2's last words before it waits for the answer to its withdrawal. */
+/** GFS2's last messages before it waits for the answer to its withdrawal. */
 const AWAITS_ANSWER = 'dmesg | grep -q "Glock dequeues delayed"';
 /** GFS2 releases locks when its caches shrink. The pauses give udev and the kernel's workers their time. */
 const PROVOKE = 'for i in 1 2 3; do echo 3 >/proc/sys/vm/drop_caches; sleep 1; done; sync';

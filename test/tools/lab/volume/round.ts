@@ -67,10 +67,10 @@ export async function playRound(room: VolumeLab, fault: Fault, victim: Machine) 
     await room.mountedOn(room.lab.nodes);
     await room.goOn(surviving);
   }
-  const notes = surviving.map((one) => one.notes);
+  const notes = surviving.map((user) => user.notes);
   await killAll(surviving);
   const { decidedAt, ...phases } = await phasesSince(room, heir, faultAt);
-  const still = (fromAt: number) => Math.max(...notes.map((one) => longestStillMs(one, fromAt)));
+  const still = (fromAt: number) => Math.max(...notes.map((note) => longestStillMs(note, fromAt)));
   const harm = staysAlive
     ? await letVictimReturn(room, fault, { ...cast, probes, changedAt, stampAtStart })
     : HARMLESS;
@@ -116,7 +116,7 @@ async function startProbes(room: VolumeLab, victim: Machine): Promise<readonly U
   const readers = READERS.map((way) => new User(victim, way, DIGIT));
   const draft = new User(victim, 'draft', `/srv/${VOLUME}/draft-${room.writers.length}.lines`);
   const probes = [...readers, draft, new User(victim, 'stamp', '/dev/lab/lun0')];
-  await Promise.all(probes.map((one) => one.start()));
+  await Promise.all(probes.map((probe) => probe.start()));
   await room.goOn(probes);
   return probes;
 }
@@ -144,7 +144,7 @@ async function letVictimReturn(
     .filter(({ guest, way }) => guest === victim && (way === 'append' || way === 'draft'))
     .map(({ file }) => new User(heir, 'append', file));
   room.writers.push(...successors);
-  await Promise.all(successors.map((one) => one.start()));
+  await Promise.all(successors.map((successor) => successor.start()));
   await room.goOn(successors);
   await killAll(successors);
   // An isolated victim does not know of its expulsion yet, and writes its old version after the heir's.
@@ -207,5 +207,5 @@ function stampOnDisk({ directory }: Lab): number {
 }
 
 export async function killAll(users: readonly User[]): Promise<void> {
-  await Promise.all(users.map((one) => one.kill()));
+  await Promise.all(users.map((user) => user.kill()));
 }

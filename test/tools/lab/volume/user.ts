@@ -20,7 +20,7 @@ export async function installUser(lab: Lab, say: (line: string) => void): Promis
 /** Returns shell words for the front of a command. They set the clock of a guest, which may be half a second off. */
 export function shareClock(lab: Lab): string {
   const server =
-    "net.createServer((one) => one.on('error', () => {}).end(String(Date.now()))).listen(37)";
+    "net.createServer((peer) => peer.on('error', () => {}).end(String(Date.now()))).listen(37)";
   lab.client.spawn([process.execPath, '-e', server]);
   return `/lab/user clock ${clientAddress(3)}`;
 }

@@ -132,7 +132,7 @@ export class VolumeLab {
       ),
     );
     this.writers.push(...writers);
-    await Promise.all(writers.map((one) => one.start()));
+    await Promise.all(writers.map((writer) => writer.start()));
     await this.goOn(writers);
     return writers;
   }
@@ -140,8 +140,8 @@ export class VolumeLab {
   /** Waits until each user has succeeded a few more times. */
   async goOn(users: readonly User[]): Promise<void> {
     const now = Date.now();
-    for (const one of users)
-      await this.until(() => (one.notes.at(-5)?.beganAt ?? 0) > now, `${one.name} goes on`);
+    for (const user of users)
+      await this.until(() => (user.notes.at(-5)?.beganAt ?? 0) > now, `${user.name} goes on`);
   }
 
   async detached(guest: Machine): Promise<void> {
@@ -208,7 +208,7 @@ export class VolumeLab {
       acknowledged > 0 && lost.length === 0,
       [`${lost.length} lost`, ...lost.slice(0, 3)].join(', '),
     );
-    const crashes = lab.nodes.flatMap((one) => crashesOf(lab, one));
+    const crashes = lab.nodes.flatMap((node) => crashesOf(lab, node));
     report.check('no kernel has crashed', crashes.length === 0, crashes.join('; ') || undefined);
     return { acknowledged, lost: lost.length, kernel: this.kernel, kernelCrashes: crashes.length };
   }

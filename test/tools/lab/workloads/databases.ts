@@ -78,8 +78,15 @@ export const pgbench: Workload = {
 };
 
 export const mariadbOf = ({ address }: Pick<Place, 'address'>) => [
-  ...['mariadb', '--no-defaults', '--skip-column-names', '--unbuffered', '--skip-reconnect'],
-  ...[`--host=${address}`, '--user=lab', '--password=lab', 'lab'],
+  'mariadb',
+  '--no-defaults',
+  '--skip-column-names',
+  '--unbuffered',
+  '--skip-reconnect',
+  `--host=${address}`,
+  '--user=lab',
+  '--password=lab',
+  'lab',
 ];
 
 export const mariadb: Workload = {

@@ -70,7 +70,7 @@ export const GROUPS: readonly SystemMutant[] = [
   {
     name: 'restart-without-asking-the-disk',
     file: run,
-    find: "    for (const one of this.slots.storage) if (isInUse(one)) one.proof = 'due';\n",
+    find: "    for (const other of this.slots.storage) if (isInUse(other)) other.proof = 'due';\n",
     replace: '',
     breaks: 'P3: an application starts anew only on what is on the disk',
     scenario: 'applications',

@@ -6,7 +6,7 @@
 import { spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { HOOK } from '../call.ts';
-import type { Verdict } from '../hunt.ts';
+import type { HuntResult } from '../hunt.ts';
 import type { SystemMutant } from './system-mutant.ts';
 
 const SEEK = fileURLToPath(new URL('seek.ts', import.meta.url));
@@ -18,7 +18,7 @@ type Found = {
   readonly words?: string;
 };
 
-export async function huntSystem(mutant: SystemMutant, reach = 1): Promise<Verdict> {
+export async function huntSystem(mutant: SystemMutant, reach = 1): Promise<HuntResult> {
   const started = performance.now();
   const { scenario, within, name } = mutant;
   const found = await seek([scenario, `${within * reach}`], name);
@@ -60,19 +60,19 @@ function seek(args: readonly string[], mutant?: string): Promise<Found | string>
       env: { ...process.env, HOLDFAST_MUTANT: mutant },
       stdio: ['ignore', 'pipe', 'pipe'],
     });
-    const said = { out: '', err: '' };
+    const output = { out: '', err: '' };
     const late = setTimeout(() => child.kill('SIGKILL'), LIMIT_MS);
     child.stdout.on('data', (bytes) => {
-      said.out += bytes;
+      output.out += bytes;
     });
     child.stderr.on('data', (bytes) => {
-      said.err += bytes;
+      output.err += bytes;
     });
     child.on('error', (error) => resolve(error.message));
     child.on('close', (status) => {
       clearTimeout(late);
-      if (status === 0) resolve(JSON.parse(said.out) as Found);
-      else resolve(said.err.split('\n').find((line) => /Error/.test(line)) ?? `status ${status}`);
+      if (status === 0) resolve(JSON.parse(output.out) as Found);
+      else resolve(output.err.split('\n').find((line) => /Error/.test(line)) ?? `status ${status}`);
     });
   });
 }

@@ -109,7 +109,7 @@ export const MECHANISMS: readonly SystemMutant[] = [
   },
   {
     name: 'no-back-off',
-    file: 'src/planner/rest.ts',
+    file: 'src/planner/long-back-off.ts',
     find: 'if (last === null) return best;',
     replace: 'if (last === null || best.eligible) return best;',
     breaks: 'Every wait ends: every retry backs off',

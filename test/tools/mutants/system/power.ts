@@ -9,7 +9,7 @@ export const POWER: readonly SystemMutant[] = [
     name: 'previous-owner-switched-off',
     file: executor,
     find: 'const targets = powerTargets(known, node);',
-    replace: 'const targets = [known.previousOwner ?? node].filter((one) => one !== node);',
+    replace: 'const targets = [known.previousOwner ?? node].filter((target) => target !== node);',
     breaks: 'Fencing: a power fence spares an owner whose own fence has failed',
     scenario: 'failed fences',
     within: 4,
@@ -26,7 +26,7 @@ export const POWER: readonly SystemMutant[] = [
   {
     name: 'power-duty-outlives-the-stop',
     file: ownership,
-    find: 'group.powerDuties.filter((one) => one.epoch !== epoch);',
+    find: 'group.powerDuties.filter((duty) => duty.epoch !== epoch);',
     replace: 'group.powerDuties;',
     breaks: 'Fencing: a power fence spares a machine that has proven its stop',
     scenario: 'failed fences',

@@ -41,7 +41,7 @@ export const VOLUMES: readonly SystemMutant[] = [
   {
     name: 'kernel-hears-of-no-death',
     file: 'src/volume/member-run.ts',
-    find: 'one.isDead && !one.predatesMembers',
+    find: 'former.isDead && !former.predatesMembers',
     replace: 'false',
     breaks: 'Volumes: the survivors replay the journals of the dead',
     scenario: 'frozen members',
@@ -131,8 +131,8 @@ export const VOLUMES: readonly SystemMutant[] = [
   {
     name: 'group-starts-before-the-fence',
     file: 'src/cluster/volume-queries.ts',
-    find: 'one.epoch > epoch',
-    replace: 'one.epoch < 0',
+    find: 'ownership.epoch > epoch',
+    replace: 'ownership.epoch < 0',
     breaks: 'Volumes: the next owner of a group waits for the stop or the fence of the last one',
     scenario: 'slow fences',
     within: 6,
@@ -167,7 +167,7 @@ export const VOLUMES: readonly SystemMutant[] = [
   {
     name: 'old-deaths-cut-living-members-off',
     file: 'src/volume/member-run.ts',
-    find: ' && !one.predatesMembers',
+    find: ' && !former.predatesMembers',
     replace: '',
     breaks: 'Volumes: the first joiner closes no connection that another volume uses',
     scenario: 'all members die',
@@ -194,7 +194,7 @@ export const VOLUMES: readonly SystemMutant[] = [
   {
     name: 'file-locks-of-two-nodes-are-one',
     file: 'src/cluster/file-locks/ranges.ts',
-    find: ' && one.epoch === other.epoch',
+    find: ' && first.epoch === other.epoch',
     replace: '',
     breaks: 'Volumes: processes on different nodes are different owners of fcntl locks',
     scenario: 'frozen members',

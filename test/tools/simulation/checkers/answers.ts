@@ -5,7 +5,7 @@
  * - If `status` says that an owner serves, that owner answers a client within one lease.
  * - The owners that `plan` predicts for a death are the owners after that death.
  *
- * The second rule holds only for faults that a node can see. A lying monitor or a dead card would break it.
+ * The second rule holds only for faults that a node can see. A lying monitor or a dead NIC would break it.
  */
 import type { Runtime } from '../../../../src/daemon/runtime.ts';
 import type { Millis } from '../../../../src/lib/ids.ts';

@@ -1,5 +1,5 @@
 /**
- * Every retry backs off, so one fault costs a group only a few epochs. The count begins anew when a fault begins or
+ * Every retry backs off, so one fault costs a group only a few epochs. The count begins again when a fault begins or
  * ends, and when an operator gives a command. It covers one minute, because a group that keeps failing gets more tries.
  *
  * Reference: src/README.md, "Every wait ends".

@@ -1,5 +1,5 @@
 /**
- * No action after its lease. The lease is reckoned here anew from what the wires carry: it runs from
+ * No action after its lease. The lease is reckoned here again from what the wires carry: it runs from
  * the moment at which the owner asked, on the owner's clock, for L, and only if that question was
  * granted. An address answers only while it runs. An application that starts or does something has
  * until the teardown's budget is over, and a start that was begun in time may end as late as its
@@ -115,7 +115,7 @@ export class LeaseChecker {
     return Math.max(0, (this.#extendedToMs.get(node) ?? 0) - now);
   }
 
-  /** Another life of the node: its clock may have begun anew. */
+  /** Another life of the node: its clock may have begun again. */
   restarted(node: string): void {
     this.#asked.delete(node);
     this.#held.delete(node);

@@ -10,7 +10,7 @@ import type { Report } from './report.ts';
 /** An epoch whose fence has succeeded. `endIndex`: the entry that proves it down. */
 type Fenced = { readonly node: string; readonly epoch: number; endIndex: number };
 
-/** `isExcused`: its clock stood still, and it cannot know that yet. */
+/** `isExcused`: its clock stalled, and it cannot know that yet. */
 type Sender = { readonly name: string; readonly appliedIndex: number; readonly isExcused: boolean };
 
 export class PowerChecker {
@@ -28,13 +28,13 @@ export class PowerChecker {
   committed({ event, index, group, epoch, node }: HistoryEntry): void {
     const own = this.#fenced.get(group ?? '') ?? [];
     const end = (epochs: readonly Fenced[]): void => {
-      for (const one of epochs) one.endIndex = Math.min(one.endIndex, index);
+      for (const fenced of epochs) fenced.endIndex = Math.min(fenced.endIndex, index);
     };
-    if (event === 'stopped') end(own.filter((one) => one.epoch === epoch));
+    if (event === 'stopped') end(own.filter((fenced) => fenced.epoch === epoch));
     if (event === 'serving') this.#servedIndex.set(group ?? '', index);
     // The name belongs to another machine from now on.
     if (event === 'member-admitted')
-      end([...this.#fenced.values()].flat().filter((one) => one.node === node));
+      end([...this.#fenced.values()].flat().filter((fenced) => fenced.node === node));
     if (event !== 'power-fenced' || group === null || node === null) return;
     end(own);
     this.#fenced.set(group, [...own, { node, epoch, endIndex: Infinity }]);

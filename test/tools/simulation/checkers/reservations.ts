@@ -5,7 +5,7 @@
 
 import { unpackKey } from '../../../../src/fencing/protocol/key.ts';
 import type { Epoch } from '../../../../src/lib/ids.ts';
-import type { Danger } from '../../../../src/operator/api/operator.ts';
+import type { Alert } from '../../../../src/operator/api/operator.ts';
 import type { Report } from './report.ts';
 
 export type Held = {
@@ -36,17 +36,17 @@ export class ReservationChecker {
       );
   }
 
-  /** The key of an older epoch is gone, or the status has a danger that tells of it. */
+  /** The key of an older epoch is gone, or the status has an alert that tells of it. */
   judgeOlderKeys(
     { group, owner, epoch }: Omit<Held, 'holder'>,
     keys: Iterable<bigint>,
-    dangers: () => readonly Danger[],
+    alerts: () => readonly Alert[],
   ): void {
     const older = Array.from(keys, unpackKey).find((key) => key.epoch < epoch);
     if (older === undefined) return;
-    const tells = ({ name, text }: Danger) =>
+    const tells = ({ name, text }: Alert) =>
       name === group && /fenced node|KEY_SURVIVES/.test(text);
-    if (dangers().some(tells)) return;
+    if (alerts().some(tells)) return;
     const words = `${group}, epoch ${epoch}: the key of epoch ${older.epoch} is still there`;
     this.#report('a key that survives is reported', owner, words);
   }

@@ -1,7 +1,7 @@
 /**
  * P4: an address is answered by one host, and an application runs on one. A machine that was frozen
  * is excused for 50 ms after it runs again, for its applications; its addresses are behind a packet
- * filter that runs out by itself, and are not excused. Where its clock stood still meanwhile the filter
+ * filter that runs out by itself, and are not excused. Where its clock stalled meanwhile the filter
  * has not run out either: excused for 50 ms, or for the rest of its lease until a heartbeat shows
  * it the pause.
  */

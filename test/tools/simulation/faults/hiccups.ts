@@ -25,7 +25,7 @@ export type Hiccup = Fault & {
 /** The nodes recover from a common trouble within this time. */
 const SPREAD_MS: Millis = 4_000;
 /** A silent probe ends, and a good one follows. */
-const PROBE_REST_MS: Millis = 8_000;
+const PROBE_PAUSE_MS: Millis = 8_000;
 
 /** What the monitor of a healthy application may answer. */
 const DEGRADED_ANSWERS: readonly Outcome[] = [
@@ -86,7 +86,7 @@ export const hiccupFaults: readonly Hiccup[] = [
     rate: 6,
     longestMs: 60_000,
     lane: 'probes',
-    restMs: SPREAD_MS + PROBE_REST_MS,
+    restMs: SPREAD_MS + PROBE_PAUSE_MS,
     begin: (target) => everywhere(target, ({ name }) => target.cluster.san.pause(name)),
   },
   {
@@ -95,7 +95,7 @@ export const hiccupFaults: readonly Hiccup[] = [
     rate: 4,
     longestMs: 25_000,
     lane: 'probes',
-    restMs: PROBE_REST_MS,
+    restMs: PROBE_PAUSE_MS,
     begin: ({ cluster, machine }) => cluster.san.pause(machine.name),
   },
   {
@@ -104,7 +104,7 @@ export const hiccupFaults: readonly Hiccup[] = [
     rate: 4,
     longestMs: 12_000,
     lane: 'probes',
-    restMs: PROBE_REST_MS,
+    restMs: PROBE_PAUSE_MS,
     begin: (target) => {
       const { amount } = target;
       const misses = [amount & 1, amount & 2].map((bit) => (bit === 0 ? 'refused' : 'silent'));
@@ -117,7 +117,7 @@ export const hiccupFaults: readonly Hiccup[] = [
     rate: 2,
     longestMs: 60_000,
     lane: 'probes',
-    restMs: PROBE_REST_MS,
+    restMs: PROBE_PAUSE_MS,
     begin: (target) =>
       setProbes(target, {
         degraded: DEGRADED_ANSWERS[target.amount % DEGRADED_ANSWERS.length] ?? null,
@@ -164,7 +164,8 @@ export const hiccupFaults: readonly Hiccup[] = [
     longestMs: 60_000,
     lane: 'others',
     restMs: 0,
-    begin: (target) => everywhere(target, (one) => ill(one, { isFull: true }, { isFull: false })),
+    begin: (target) =>
+      everywhere(target, (machine) => ill(machine, { isFull: true }, { isFull: false })),
   },
   filterFlushed,
   {
@@ -182,7 +183,7 @@ export const hiccupFaults: readonly Hiccup[] = [
 /** These look like hiccups at first, but do not pass by themselves. */
 export const lastingFaults: readonly Fault[] = [
   {
-    // The process refuses clients and probes. A restart in place mends it.
+    // The process refuses clients and probes. A restart in place fixes it.
     name: 'application-wedged',
     rate: 2,
     longestMs: 1,

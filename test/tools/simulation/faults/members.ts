@@ -8,7 +8,7 @@ import { checkOutdated } from '../checkers/outdated.ts';
 import type { Fault } from '../faults.ts';
 import type { Daemon, Machine } from '../machine.ts';
 
-/** A copy answers under the name of its machine, and knows as little as one that was put back. */
+/** A copy answers under the name of its machine, and knows as little as one that was rolled back. */
 const twins = new WeakMap<Machine, Runtime[]>();
 
 /** No cluster can recognise a loss that the reachable peers never heard of. Any peer may be the only one. */
@@ -17,7 +17,9 @@ function isKnownToAll(machine: Machine): boolean {
   // The new machine of a replaced member has heard of nothing.
   if (cluster.isReplacing) return false;
   const old = placeAfter(log.backup);
-  const peers = cluster.machines.filter((one) => one !== machine && cluster.isAdmitted(one.name));
+  const peers = cluster.machines.filter(
+    (other) => other !== machine && cluster.isAdmitted(other.name),
+  );
   return peers.every(
     (peer) =>
       !peer.isRolledBack &&
@@ -45,7 +47,10 @@ function startTwin(machine: Machine, { clock, driver, runtime, mesh }: Daemon): 
     agents: new Map(),
     guardian: { ...idle, send: nothing, onExit: nothing, condition: () => 'asleep', kill: nothing },
     mesh: {
-      ...{ ...idle, admit: nothing, reset: nothing, sendControl: nothing },
+      ...idle,
+      admit: nothing,
+      reset: nothing,
+      sendControl: nothing,
       probe: async () => 'silent',
       events: (handler) => mesh.events(handler),
       sendRaft: (message) => checkOutdated(cluster.report, message),

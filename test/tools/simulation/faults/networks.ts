@@ -14,9 +14,9 @@ function cut(cluster: Cluster, paths: readonly Path[]): () => void {
 }
 
 function both(a: string, b: string, over: readonly string[]): readonly Path[] {
-  return over.flatMap((one): readonly Path[] => [
-    [a, b, one],
-    [b, a, one],
+  return over.flatMap((interconnect): readonly Path[] => [
+    [a, b, interconnect],
+    [b, a, interconnect],
   ]);
 }
 
@@ -127,7 +127,7 @@ export const networkFaults: readonly Fault[] = [
     longestMs: 4_000,
     begin: ({ cluster, machine, amount }) => {
       const bridge = amount % 2 === 0 ? machine : null;
-      const rest = cluster.machines.filter((one) => one !== bridge);
+      const rest = cluster.machines.filter((other) => other !== bridge);
       const left = rest.filter((_, i) => i % 2 === 0);
       const right = rest.filter((_, i) => i % 2 === 1);
       return cut(
@@ -142,14 +142,16 @@ export const networkFaults: readonly Fault[] = [
     rate: 2,
     longestMs: 4_000,
     begin: ({ cluster, machine, other, amount }) => {
-      const rest = cluster.machines.filter((one) => one !== machine && one !== other);
+      const rest = cluster.machines.filter(
+        (candidate) => candidate !== machine && candidate !== other,
+      );
       const far = rest.filter((_, i) => i !== amount % rest.length);
       const apart = [
         ...far.flatMap(
-          (one) =>
+          (eachMachine) =>
             [
-              [machine, one],
-              [other, one],
+              [machine, eachMachine],
+              [other, eachMachine],
             ] as const,
         ),
         [machine, other] as const,

@@ -1,4 +1,4 @@
-/** Management boards that a power fence cannot use. */
+/** BMCs that a power fence cannot use. */
 import type { Fault } from '../faults.ts';
 import { ill } from './resources.ts';
 

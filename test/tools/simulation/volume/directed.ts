@@ -48,7 +48,7 @@ export const VOLUME_STRIKES = {
     strike(atMs + 5, 'daemon-killed', 10, { aim }),
     strike(atMs + 30, 'guardian-killed', 1, { aim }),
   ]),
-  /** The clock stands still between the start of the next daemon and its adoption of the long lease. */
+  /** The clock stalls between the start of the next daemon and its adoption of the long lease. */
   'paused heirs': twice((atMs) => [
     strike(atMs, 'daemon-restarted', 1, { host: 2, amount: 25 }),
     strike(atMs + 90, 'san-loss', 2_800, { host: 2, amount: 800 }),

@@ -34,7 +34,7 @@ export class GroupFile implements LedgerFile {
   openFile(): OpenFile {
     const { writers, report } = this.#mount.volume;
     const holders = writers
-      .filter((one) => one === this.#mount || one.kernel.holds(this.#group))
+      .filter((writer) => writer === this.#mount || writer.kernel.holds(this.#group))
       .map(({ machine }) => ({ host: machine.name, mode: 'exclusive' as const }));
     checkHolders(report, 'one owner can write', this.#group, holders);
     return { told: 0 };

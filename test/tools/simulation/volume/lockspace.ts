@@ -58,7 +58,8 @@ export class Lockspace<U extends User> {
   /** `recovering -> running`, if all members answer. A member that was never stopped answers from its old state. */
   tryRecover(find: (node: string) => Lockspace<U> | undefined): boolean {
     const peers = [...this.#members.keys()].flatMap((node) => find(node) ?? []);
-    if (peers.length < this.#members.size || !peers.every((one) => this.#hears(one))) return false;
+    if (peers.length < this.#members.size || !peers.every((peer) => this.#hears(peer)))
+      return false;
     this.#peers = peers;
     this.state = 'running';
     return true;
@@ -68,7 +69,9 @@ export class Lockspace<U extends User> {
   tryLock(lock: string, mode: Mode): boolean {
     const master = this.#peers[lock.charCodeAt(lock.length - 1) % this.#peers.length];
     if (this.state !== 'running' || master === undefined || !this.#hears(master)) return false;
-    const holders = this.#peers.filter((one) => one !== this && conflict(mode, one.held.get(lock)));
+    const holders = this.#peers.filter(
+      (peer) => peer !== this && conflict(mode, peer.held.get(lock)),
+    );
     for (const holder of holders) if (this.#hears(holder)) holder.#user.giveUp(lock);
     if (holders.length === 0) this.held.set(lock, mode);
     return holders.length === 0;

@@ -183,7 +183,7 @@ export class SharedMount {
   async #recover(isInterrupted: () => boolean): Promise<boolean> {
     const { locks, volume, machine, kernel } = this;
     await kernel.clock.after(2 + volume.random.below(30));
-    await this.until(() => isInterrupted() || locks.tryRecover((one) => volume.on(one)?.locks));
+    await this.until(() => isInterrupted() || locks.tryRecover((host) => volume.on(host)?.locks));
     if (this.state === 'mounting' && !isInterrupted()) await this.#findJournals(isInterrupted);
     for (const node of this.#unreplayed) {
       const isOver = () => isInterrupted() || !this.#unreplayed.has(node);

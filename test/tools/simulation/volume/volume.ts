@@ -44,7 +44,11 @@ export class Volume {
     this.lines = new LineChecker(this.report);
     this.#journals = new JournalChecker(this.report);
     this.lun = new Lun({
-      ...{ queues: true, ...setting, clock, random, effects },
+      queues: true,
+      ...setting,
+      clock,
+      random,
+      effects,
       ignoreExisting: false,
       landed: (_lun, { nexus, data }) => this.#journals.landed(nexus, epochOf(data)),
       changed: () => undefined,
@@ -74,7 +78,7 @@ export class Volume {
     );
   }
 
-  /** What the kernel and the leader know of a node that stands still. */
+  /** What the kernel and the leader know of a node that stalls. */
   describe(node: string): string {
     const { state = 'none', isSuspended, isBlocked, locks } = this.on(node) ?? {};
     const committed = this.#cluster.leader()?.daemon?.driver.replica.state;

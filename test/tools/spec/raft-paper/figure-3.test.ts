@@ -44,7 +44,7 @@ describe('Raft figure 3: the five properties', () => {
       expect(terms.size).toBeGreaterThan(seeds.length * 3);
       const diverged = histories
         .flatMap(({ logs }) => logs)
-        .filter((all) => all.some((one) => all.some((other) => conflict(one, other))));
+        .filter((all) => all.some((first) => all.some((other) => conflict(first, other))));
       expect(diverged.length).toBeGreaterThan(0);
       const commits = histories.map(({ applied }) =>
         Math.max(0, ...applied.map(({ index }) => index)),
@@ -174,6 +174,6 @@ function contentOf(entry: Entry): string {
     : `${entry.kind}/${entry.term}`;
 }
 
-function conflict(one: Log, other: Log): boolean {
-  return one.some(({ term }, i) => other[i] !== undefined && other[i].term !== term);
+function conflict(first: Log, other: Log): boolean {
+  return first.some(({ term }, i) => other[i] !== undefined && other[i].term !== term);
 }

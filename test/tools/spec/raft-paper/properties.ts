@@ -43,7 +43,7 @@ export const PROPERTIES: Readonly<Record<string, (history: History) => boolean>>
 
   'Log Matching': ({ logs }) =>
     logs.every((all) =>
-      all.every((one, i) => all.slice(i + 1).every((other) => match(one, other))),
+      all.every((first, i) => all.slice(i + 1).every((other) => match(first, other))),
     ),
 
   'Leader Completeness': ({ applied, led }) =>
@@ -64,13 +64,13 @@ export const PROPERTIES: Readonly<Record<string, (history: History) => boolean>>
   },
 };
 
-function isPrefix(one: Log, of: Log): boolean {
-  return one.every(({ term, content }, i) => of[i]?.term === term && of[i]?.content === content);
+function isPrefix(log: Log, of: Log): boolean {
+  return log.every(({ term, content }, i) => of[i]?.term === term && of[i]?.content === content);
 }
 
 /** Equal index and term anywhere: equal contents up to there. */
-function match(one: Log, other: Log): boolean {
-  let last = Math.min(one.length, other.length) - 1;
-  while (last >= 0 && one[last]?.term !== other[last]?.term) last -= 1;
-  return isPrefix(one.slice(0, last + 1), other);
+function match(first: Log, other: Log): boolean {
+  let last = Math.min(first.length, other.length) - 1;
+  while (last >= 0 && first[last]?.term !== other[last]?.term) last -= 1;
+  return isPrefix(first.slice(0, last + 1), other);
 }

@@ -35,14 +35,14 @@ function leading(own: Configuration): Bench {
 describe('Thesis §4.1: safety', () => {
   test('each server uses the latest configuration in its log, committed or not', () => {
     const bench = new Bench({ term: 1 });
-    const [one, two] = [configuration(['a', 'b'], [], ['c']), configuration(['a'], [], ['b'])];
-    const entries = [one, two].map((each, i) => {
+    const [first, second] = [configuration(['a', 'b'], [], ['c']), configuration(['a'], [], ['b'])];
+    const entries = [first, second].map((each, i) => {
       return { index: i + 1, term: 1, kind: 'configuration', configuration: each } as const;
     });
     bench.receive(append('b', 1, { entries: entries.slice(0, 1) }));
-    expect(bench.status.configuration).toEqual(one);
+    expect(bench.status.configuration).toEqual(first);
     bench.receive(append('b', 1, { prevIndex: 1, prevTerm: 1, entries: entries.slice(1) }));
-    expect(bench.status).toMatchObject({ configuration: two, commitIndex: 0 });
+    expect(bench.status).toMatchObject({ configuration: second, commitIndex: 0 });
   });
 
   test('it goes back to the one before when its entry is removed by a new leader', () => {

@@ -9,7 +9,7 @@ import { AReplica } from '../../../daemon/consensus/a-replica.ts';
 import { MemoryDisk, MemoryLogStore } from '../../../daemon/log/memory-log-store.ts';
 import { command, configuration } from '../../../raft/bench.ts';
 import { INTERCONNECTS } from '../../simulation/cluster.ts';
-import { StoryCluster } from '../../simulation/story-cluster.ts';
+import { ScenarioCluster } from '../../simulation/scenario-cluster.ts';
 import { VirtualClock } from '../../simulation/virtual-clock.ts';
 import { commits, led } from './a-cluster.ts';
 import { ALoop } from './a-loop.ts';
@@ -66,43 +66,43 @@ describe('pitfall 14: the disk is part of a leader’s preflight, and its clock 
   });
 
   test('pitfall 14: heartbeats go out while a write hangs, until it is stalled (hashicorp/raft#612)', async () => {
-    const one = new ALoop();
-    one.lead();
+    const loop = new ALoop();
+    loop.lead();
     const beats: number[] = [];
-    const began = one.now;
-    for (let i = 0; i < 60 && one.loop.role === 'leader'; i += 1) {
-      one.elapse(50);
-      if (one.sent.some(({ kind }) => kind === 'append')) beats.push(one.now);
-      one.echo();
-      if (one.loop.role === 'leader') one.sent.length = 0;
+    const began = loop.now;
+    for (let i = 0; i < 60 && loop.loop.role === 'leader'; i += 1) {
+      loop.elapse(50);
+      if (loop.sent.some(({ kind }) => kind === 'append')) beats.push(loop.now);
+      loop.echo();
+      if (loop.loop.role === 'leader') loop.sent.length = 0;
     }
-    expect(one.loop.role).toBe('follower');
-    expect(one.writes).toHaveLength(1);
+    expect(loop.loop.role).toBe('follower');
+    expect(loop.writes).toHaveLength(1);
     expect(beats.length).toBeGreaterThan(10);
-    expect(one.now - began).toBeLessThan(2_000);
-    expect(one.sent.some(({ kind, to }) => kind === 'timeout-now' && to === 'node2')).toBe(true);
+    expect(loop.now - began).toBeLessThan(2_000);
+    expect(loop.sent.some(({ kind, to }) => kind === 'timeout-now' && to === 'node2')).toBe(true);
   });
 
   test('pitfall 14: CheckQuorum goes on while a write hangs, so two leaders are not seen (etcd#13527)', async () => {
-    const one = new ALoop();
-    one.lead();
-    one.elapse(400);
-    expect(one.writes).toHaveLength(1);
-    expect(one.loop.role).toBe('follower');
+    const loop = new ALoop();
+    loop.lead();
+    loop.elapse(400);
+    expect(loop.writes).toHaveLength(1);
+    expect(loop.loop.role).toBe('follower');
   });
 });
 
 describe('pitfall 16: the driver lets nothing leave that rests on an unwritten vote', () => {
   test('pitfall 16: a vote and an acknowledgement leave when they are written (NodeDB#161)', async () => {
-    const one = new ALoop();
+    const loop = new ALoop();
     const ask = { lastIndex: 0, lastTerm: 0, transfer: false } as const;
-    one.receive({ kind: 'vote', from: 'node2', term: 1, ...ask });
+    loop.receive({ kind: 'vote', from: 'node2', term: 1, ...ask });
     const entries = [command(1, 1)];
     const place = { prevIndex: 0, prevTerm: 0, commitIndex: 0, readId: 1 } as const;
-    one.receive({ kind: 'append', from: 'node2', term: 1, entries, ...place });
-    expect(one.sent).toEqual([]);
-    one.sync();
-    expect(one.sent.map(({ kind }) => kind)).toEqual(['vote-reply', 'append-reply']);
+    loop.receive({ kind: 'append', from: 'node2', term: 1, entries, ...place });
+    expect(loop.sent).toEqual([]);
+    loop.sync();
+    expect(loop.sent.map(({ kind }) => kind)).toEqual(['vote-reply', 'append-reply']);
   });
 });
 
@@ -115,8 +115,8 @@ describe('pitfall 21: what was applied is known from the state itself', () => {
     { kind: 'define-group', definition: definition('web'), expectedRevision: 0, by: 'test' },
     assign('web', 0, 'n1'),
   ];
-  const entries: readonly Entry[] = commands.map((one, i) => {
-    const envelope = { origin: 'n1', incarnation: 1, requestId: i, command: one };
+  const entries: readonly Entry[] = commands.map((eachCommand, i) => {
+    const envelope = { origin: 'n1', incarnation: 1, requestId: i, command: eachCommand };
     return { index: i + 1, term: 1, kind: 'command', data: encodeEnvelope(envelope) };
   });
   const aReplica = () => {
@@ -166,14 +166,14 @@ describe('pitfall 21: what was applied is known from the state itself', () => {
 });
 
 describe('pitfall 15: where plain Raft can elect nobody, members that hear both relay', () => {
-  let cluster: StoryCluster | null = null;
+  let cluster: ScenarioCluster | null = null;
   afterEach(() => {
     cluster?.end();
     cluster = null;
   });
 
   test('pitfall 15: a star whose hub is stale elects and commits (OmniPaxos, constrained election)', async () => {
-    const star = new StoryCluster({ nodes: 5 });
+    const star = new ScenarioCluster({ nodes: 5 });
     cluster = star;
     star.start();
     expect(await star.clock.until(() => star.serving() !== null, 20_000)).toBe(true);

@@ -19,7 +19,8 @@ const STATE = Uint8Array.from({ length: 25 }, (_, i) => i);
 const withholding =
   (index: number, ...nodes: readonly string[]) =>
   (message: RaftMessage): RaftMessage | null => {
-    const brings = message.kind === 'append' && message.entries.some((one) => one.index >= index);
+    const brings =
+      message.kind === 'append' && message.entries.some((entry) => entry.index >= index);
     return brings && nodes.includes(message.to) ? null : message;
   };
 

@@ -53,7 +53,14 @@ describe('pitfall 8: the leader is heard, whatever becomes of what it sent (redp
     const meta = { index: 9, term: 2, configuration: configuration() };
     const chunk = Uint8Array.of(1);
     const { nextDeadlineMs } = bench.receive({
-      ...{ kind: 'snapshot', from: 'b', term: 3, meta, offset: 7, last: false, chunk, readId: 1 },
+      kind: 'snapshot',
+      from: 'b',
+      term: 3,
+      meta,
+      offset: 7,
+      last: false,
+      chunk,
+      readId: 1,
     });
     expect(nextDeadlineMs).toBeGreaterThanOrEqual(bench.now + bench.options.electionTimeoutMs);
   });
@@ -144,7 +151,9 @@ describe('pitfall 16: term and vote are durable, together, before anybody hears 
       cluster.restart('c');
       askBy('b');
       cluster.sync('c');
-      const granted = cluster.sent.filter((one) => one.kind === 'vote-reply' && one.granted);
+      const granted = cluster.sent.filter(
+        (message) => message.kind === 'vote-reply' && message.granted,
+      );
       expect(granted.map(({ to }) => to)).toEqual(kept === 0 ? ['b'] : []);
     }
   });

@@ -43,9 +43,9 @@ function compared(seed: number, target: EmulatedTarget): string | null {
     const wanted = NEXUSES.map((other) => (model.attentions.get(other) ?? []).join());
     model.attentions.clear();
     const pairs = [answers, [told.join(';'), wanted.join(';')], states(target, model)];
-    for (const [one, other] of pairs) {
-      if (one !== other)
-        return `seed ${seed}, step ${step}, ${nexus} ${text(sent)}: ${one} ≠ ${other}`;
+    for (const [first, other] of pairs) {
+      if (first !== other)
+        return `seed ${seed}, step ${step}, ${nexus} ${text(sent)}: ${first} ≠ ${other}`;
     }
   }
   return null;

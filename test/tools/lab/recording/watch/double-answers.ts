@@ -2,8 +2,8 @@
  * Judging what was heard: an address moves from one guest to the next, and the one that lost it
  * must be silent from the moment that the next one speaks. Pure.
  *
- * A guest that speaks for an address *after* another one did, and that did not take it over anew,
- * is an overlap; its length is what promise P4 bounds (1.5 × `detection` after a frozen machine runs again).
+ * A guest that speaks for an address *after* another one did, and that did not take it over again,
+ * is an overlap; its length is what guarantee P4 bounds (1.5 × `detection` after a frozen machine runs again).
  * Since the watch does not know who owns what by right, it reports each change of speaker as it
  * was, and how long the two were mixed.
  */

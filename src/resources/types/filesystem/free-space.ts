@@ -19,12 +19,12 @@ const STEP_ENDS_BELOW_BY = 2;
 const FULL = 100;
 /**
  * Less than this counts as full, because a program that could not make a file removes what it has written of it.
- * A small file system is full at `share`. It has room again at `endsAt` times the margin.
+ * A small file system is full at `share`. It has free space again at `endsAt` times the margin.
  */
 const MARGIN = { bytes: 64 * MIB, inodes: 100, share: 0.05, endsAt: 1.5 } as const;
 
 /** The room of one mount. */
-export class FilesystemRoom {
+export class FilesystemSpace {
   /** The last step of each kind; 0: none. */
   readonly #steps = { bytes: 0, inodes: 0 };
 
@@ -46,7 +46,9 @@ export class FilesystemRoom {
     const step =
       free < (before === FULL ? enough : margin)
         ? FULL
-        : (STEPS.find((one) => used >= one - (before >= one ? STEP_ENDS_BELOW_BY : 0)) ?? 0);
+        : (STEPS.find(
+            (candidate) => used >= candidate - (before >= candidate ? STEP_ENDS_BELOW_BY : 0),
+          ) ?? 0);
     this.#steps[kind] = step;
     const text = kind === 'bytes' ? sizeText : (count: number) => `${Math.ceil(count)} inodes`;
     const detail =

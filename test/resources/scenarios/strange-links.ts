@@ -16,14 +16,14 @@ import { mountAt } from '../../../src/linux/mounts.ts';
 import { undo } from '../../../src/linux/undo.ts';
 import { contextOf, filesystemOn } from '../support/definitions.ts';
 import type { DiskStage } from '../support/disk-stage.ts';
-import type { Story } from './addresses.ts';
+import type { Scenario } from './addresses.ts';
 import { filesystem, filter } from './labs.ts';
 
 const context = contextOf();
 const NOBODY = 65_534;
 const SECRET = 'root:x:0:0:root:/root:/bin/bash\n';
 
-export function strangeLinkStories(disks: DiskStage): readonly Story[] {
+export function strangeLinkScenarios(disks: DiskStage): readonly Scenario[] {
   const on = (directory: string, more: Readonly<Record<string, Parameter>> = {}) => {
     const device = disks.disk('linked', 'ext4');
     return filesystemOn({ device, directory, fstype: 'ext4', ...more });

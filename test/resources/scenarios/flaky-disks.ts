@@ -12,7 +12,7 @@ import { until } from '../../tools/until.ts';
 import { contextOf, filesystemOn } from '../support/definitions.ts';
 import type { DiskStage } from '../support/disk-stage.ts';
 import { must, works } from '../support/shell.ts';
-import type { Story } from './addresses.ts';
+import type { Scenario } from './addresses.ts';
 import { filesystem } from './labs.ts';
 
 const context = contextOf();
@@ -69,14 +69,14 @@ class FlakyDisk {
   }
 }
 
-export function flakyStories(disks: DiskStage): readonly Story[] {
+export function flakyScenarios(disks: DiskStage): readonly Scenario[] {
   const directory = disks.directory('flaky-at');
   const on = (device: string, more: Readonly<Record<string, boolean>> = {}) =>
     filesystemOn(
       { device, directory, fstype: 'ext4', ...more },
       { stopTimeoutMs: STOP_MS, monitorTimeoutMs: 2_000 },
     );
-  const story = (name: string, run: (disk: FlakyDisk) => Promise<void>): Story => ({
+  const scenario = (name: string, run: (disk: FlakyDisk) => Promise<void>): Scenario => ({
     name: `${name} (dm-flakey)`,
     run: async () => {
       const disk = new FlakyDisk(disks.disk('flaky', 'ext4'));
@@ -91,7 +91,7 @@ export function flakyStories(disks: DiskStage): readonly Story[] {
   });
   const paid = join(directory, 'paid');
   return [
-    story(
+    scenario(
       'a disk that fails its writes is a failure, comes down, and keeps its promises',
       async (disk) => {
         const definition = on(disk.path, { 'write-probe': true });
@@ -108,7 +108,7 @@ export function flakyStories(disks: DiskStage): readonly Story[] {
         equal((await filesystem.stop(definition, context)).status, 0);
       },
     ),
-    story('a write that failed is not forgotten when the disk is well again', async (disk) => {
+    scenario('a write that failed is not forgotten when the disk is well again', async (disk) => {
       const definition = on(disk.path);
       equal((await filesystem.start(definition, context)).status, 0);
       writeFileSync(paid, 'paid', { flush: true });
@@ -117,7 +117,7 @@ export function flakyStories(disks: DiskStage): readonly Story[] {
       disk.mend();
       notEqual((await filesystem.start(definition, context)).status, 0, 'started on lost pages');
     }),
-    story(
+    scenario(
       'a disk that does not answer hangs nobody: told in time, down in time, not clean',
       async (disk) => {
         const definition = on(disk.path, { 'write-probe': true });

@@ -1,4 +1,4 @@
-/** Each danger of `holdfast status` reaches a person: as a notification, and as an alert of Prometheus. */
+/** Each alert of `holdfast status` reaches a person: as a notification, and as an alert of Prometheus. */
 import { readFileSync } from 'node:fs';
 import { assert, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { parse } from 'yaml';
@@ -15,11 +15,11 @@ import {
   PLANNED_TIMEOUT_MS,
   STEADY_MS,
   TIMEOUT_MS,
-} from '../../../src/operator/notify/danger-watch.ts';
+} from '../../../src/operator/notify/alert-watch.ts';
 import type { Notification, Severity } from '../../../src/operator/notify/notification.ts';
 import { Notifier, PAST_MS } from '../../../src/operator/notify/notifier.ts';
 import { clusterStatus } from '../../../src/operator/view/status.ts';
-import { StoryCluster } from '../../tools/simulation/story-cluster.ts';
+import { ScenarioCluster } from '../../tools/simulation/scenario-cluster.ts';
 import { VirtualClock } from '../../tools/simulation/virtual-clock.ts';
 import { INQUORATE, QUORATE, SHARED, withVerdict } from './fake-daemon.ts';
 
@@ -31,7 +31,7 @@ const node1 = (change: Partial<MemberStatus>): Change => ({
   members: [{ ...ALIVE, node: 'node1', ...change }, ALIVE, SELF],
 });
 const ledger = (change: Partial<GroupStatus>): Change => ({ groups: [{ ...LEDGER, ...change }] });
-/** The status of node3, which leads. Without a change, nothing is in danger. */
+/** The status of node3, which leads. Without a change, there are no alerts. */
 const statusWith = (change: Change) =>
   withVerdict({ ...QUORATE, leader: 'node3', ...node1({}), ...change });
 
@@ -50,7 +50,9 @@ function notify(
     node: status().node,
     clock,
     status,
-    receivers: [{ name: 'test', least, deliver: async (one) => void told.push(one) }],
+    receivers: [
+      { name: 'test', least, deliver: async (notification) => void told.push(notification) },
+    ],
     subscribe: () => () => undefined,
     failed: () => expect.unreachable(),
     broken,
@@ -93,13 +95,15 @@ async function alertsOn(...changes: readonly Change[]): Promise<readonly string[
   const series = text.match(/^holdfast_danger\{.*\} 1$/gm) ?? [];
   return RULES.filter(({ expr }) => {
     const labels = /holdfast_danger\{(.*?)\}/.exec(expr)?.[1]?.split(',');
-    return labels && series.some((one) => labels.every((label) => one.includes(label)));
+    return labels && series.some((candidate) => labels.every((label) => candidate.includes(label)));
   }).map(({ labels }) => labels.severity);
 }
 
 const degraded = (code: string) =>
   ledger({ resources: [{ resource: 'data', type: 'disk', state: 'degraded', code }] });
-const UNFENCED = SHARED.nodes.slice(1, 2).map((one) => ({ ...one, code: 'FENCED_NODE_CAN_WRITE' }));
+const UNFENCED = SHARED.nodes
+  .slice(1, 2)
+  .map((node) => ({ ...node, code: 'FENCED_NODE_CAN_WRITE' }));
 
 const CRITICAL: readonly (readonly [string, Change])[] = [
   ['ledger is not served', DOWN],
@@ -265,7 +269,7 @@ it('a status that throws is logged once, and the notifier goes on', async () => 
 });
 
 it('a cluster tells each trouble once: a dead link, an outage that commits nothing, no majority', async () => {
-  const cluster = new StoryCluster({ nodes: 3, leaseMs: 2_100 });
+  const cluster = new ScenarioCluster({ nodes: 3, leaseMs: 2_100 });
   onTestFinished(() => cluster.end());
   cluster.start();
   const told: Notification[] = [];
@@ -297,14 +301,14 @@ it('a cluster tells each trouble once: a dead link, an outage that commits nothi
   cluster.healAll();
   expect(await after(2 * CLEAR_MS)).toEqual([expect.stringMatching(/ended: .*ic2.*Now: served$/)]);
 
-  const [one = '', other = ''] = cluster.machines
+  const [first = '', other = ''] = cluster.machines
     .map(({ name }) => name)
     .filter((name) => name !== driver.raft.leader);
-  cluster.cutPath(one, other, 'ic1', true);
-  cluster.cutPath(other, one, 'ic1', true);
+  cluster.cutPath(first, other, 'ic1', true);
+  cluster.cutPath(other, first, 'ic1', true);
   expect(await after(GAP_MS)).toEqual([
     expect.stringContaining(
-      `warning lab: redundancy lost: ic1 does not connect ${one} and ${other}`,
+      `warning lab: redundancy lost: ic1 does not connect ${first} and ${other}`,
     ),
   ]);
   cluster.healAll();

@@ -1,6 +1,6 @@
-/** The wait for room on a full file system. `../full-filesystem.test.ts` has the stories. */
+/** The wait for free space on a full file system. `../full-filesystem.test.ts` has the scenarios. */
 import { expect, it } from 'vitest';
-import { waitForRoom } from '../../../src/daemon/adapters/room.ts';
+import { waitForFreeSpace } from '../../../src/daemon/adapters/free-space.ts';
 import type { ActionContext, ResourceAgent } from '../../../src/resources/agent.ts';
 import { resource } from '../../resources/run/a-run.ts';
 import { VirtualClock } from '../../tools/simulation/virtual-clock.ts';
@@ -15,7 +15,7 @@ it('a wait that is interrupted while the file system hangs does not end as if th
     resources: [resource('data', 'filesystem', []), application],
     signal: stop.signal,
   };
-  const end = waitForRoom({ clock, agents }, application, context as ActionContext).then(
+  const end = waitForFreeSpace({ clock, agents }, application, context as ActionContext).then(
     () => 'room',
     (reason: unknown) => reason,
   );

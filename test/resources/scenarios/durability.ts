@@ -17,7 +17,7 @@ import { until } from '../../tools/until.ts';
 import { contextOf, filesystemOn } from '../support/definitions.ts';
 import type { DiskStage } from '../support/disk-stage.ts';
 import { must, works } from '../support/shell.ts';
-import type { Story } from './addresses.ts';
+import type { Scenario } from './addresses.ts';
 import { filesystem, JOURNALED } from './labs.ts';
 
 const context = contextOf();
@@ -34,10 +34,10 @@ function writeSynced(path: string, text: string): void {
   writeFileSync(path, text, { flush: true });
 }
 
-export function durabilityStories(disks: DiskStage): readonly Story[] {
+export function durabilityScenarios(disks: DiskStage): readonly Scenario[] {
   const on = (device: string, type: string) =>
     filesystemOn({ device, directory: disks.directory(`durable-${type}`), fstype: type });
-  return JOURNALED.flatMap((type): readonly Story[] => [
+  return JOURNALED.flatMap((type): readonly Scenario[] => [
     {
       name: `${type}: each fsync goes to the disk as a flush, and without barriers none does (the control)`,
       run: async () => {
@@ -97,7 +97,7 @@ export function durabilityStories(disks: DiskStage): readonly Story[] {
 }
 
 /** What goes wrong with a disk, injected. */
-export function injuryStories(disks: DiskStage): readonly Story[] {
+export function injuryScenarios(disks: DiskStage): readonly Scenario[] {
   const on = (
     device: string,
     more: Record<string, string | boolean> = {},
@@ -211,7 +211,7 @@ export function injuryStories(disks: DiskStage): readonly Story[] {
 }
 
 /** What a failover must not mount, in words that say what to do. */
-export function refusalStories(disks: DiskStage): readonly Story[] {
+export function refusalScenarios(disks: DiskStage): readonly Scenario[] {
   const on = (device: string, type: string, options: readonly string[] = []) =>
     filesystemOn({ device, directory: disks.directory('refused'), fstype: type, options });
   return [

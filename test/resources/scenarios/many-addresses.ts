@@ -11,9 +11,9 @@ import {
 import { nftablesLibrary } from '../../../src/linux/network/nftables.ts';
 import { PacketFilter } from '../../../src/linux/network/packet-filter.ts';
 import { must } from '../support/shell.ts';
-import type { Story } from './addresses.ts';
+import type { Scenario } from './addresses.ts';
 
-export const manyAddressStories: readonly Story[] = [
+export const manyAddressScenarios: readonly Scenario[] = [
   {
     name: 'a hundred addresses fall silent in one transaction, and no change overtakes another',
     run: async () => {
@@ -34,14 +34,14 @@ export const manyAddressStories: readonly Story[] = [
       await Promise.all(addresses.map((address) => own.block([address])));
       equal(transactions, 1);
       deepEqual(
-        new Set(await Promise.all(addresses.map((one) => own.isLive(one)))),
+        new Set(await Promise.all(addresses.map((address) => own.isLive(address)))),
         new Set([false]),
       );
       const [first = '', second = ''] = addresses;
       await Promise.all([own.forget([first]), own.guard([first, second]), own.forget([second])]);
       // The table's family depends on the kernel.
       const tables = must('nft', 'list', 'ruleset').split(/^table /m);
-      const guarded = guardedAddressesIn(tables.find((one) => one.includes(own.table)) ?? '');
+      const guarded = guardedAddressesIn(tables.find((table) => table.includes(own.table)) ?? '');
       deepEqual([guarded.includes(first), guarded.includes(second)], [true, false]);
       await own.remove();
     },

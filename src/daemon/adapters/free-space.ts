@@ -2,7 +2,7 @@
  * A full file system is trouble of all nodes, so an application that fails on one causes no move.
  *
  * The watcher and the executor give such a failure the code FILESYSTEM_FULL. The run then stops the application, and
- * counts no restart. The application's next `prepare` waits for room.
+ * counts no restart. The application's next `prepare` waits for free space.
  *
  * Each failure brings a new question, because the mount's monitor may not have seen the last writes yet.
  */
@@ -14,7 +14,7 @@ import { classOf } from '../../resources/manifests.ts';
 import type { Ports } from '../world.ts';
 import { callAgent } from './call-agent.ts';
 
-type RoomPorts = Pick<Ports, 'clock' | 'agents'>;
+type FreeSpacePorts = Pick<Ports, 'clock' | 'agents'>;
 type Failure = Pick<Outcome, 'code' | 'detail'>;
 
 const FULL = 'FILESYSTEM_FULL';
@@ -24,17 +24,19 @@ const ANSWER_MS: Millis = 5_000;
 
 /** The file systems that an application needs. Empty for any other resource. */
 export function filesystemsBelow(
-  { agents }: RoomPorts,
+  { agents }: FreeSpacePorts,
   { name, type }: ResourceDefinition,
   resources: readonly ResourceDefinition[],
 ): readonly ResourceDefinition[] {
   if (classOf({ type }) !== 'application') return [];
-  return withNeeds(resources, [name]).filter((one) => agents.get(one.type)?.room !== undefined);
+  return withNeeds(resources, [name]).filter(
+    (resource) => agents.get(resource.type)?.room !== undefined,
+  );
 }
 
 /** Words about a full file system that the application needs. Null: there is none. */
 export async function whatIsFull(
-  ports: RoomPorts,
+  ports: FreeSpacePorts,
   definition: ResourceDefinition,
   context: ActionContext,
 ): Promise<string | null> {
@@ -47,17 +49,17 @@ export async function whatIsFull(
     });
     return code === FULL ? `${mount.name} is full: ${detail}` : null;
   });
-  return (await Promise.all(answers)).find((words) => words !== null) ?? null;
+  return (await Promise.all(answers)).find((text) => text !== null) ?? null;
 }
 
-/** `full` comes from `whatIsFull`. The application's own words stay. */
+/** `full` comes from `whatIsFull`. The application's own messages stay. */
 export function blamedOn<T extends Failure>(full: string | null, failure: T): T {
   return full === null ? failure : { ...failure, code: FULL, detail: `${failure.detail}; ${full}` };
 }
 
 /** Moves the action's deadline while it waits. Rejects when the context's signal aborts. */
-export async function waitForRoom(
-  ports: RoomPorts,
+export async function waitForFreeSpace(
+  ports: FreeSpacePorts,
   definition: ResourceDefinition,
   context: ActionContext,
 ): Promise<void> {

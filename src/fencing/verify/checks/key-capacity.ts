@@ -13,11 +13,11 @@ const MOST = 32;
 
 type Room = { readonly keys: number; readonly full: boolean };
 
-export const ROOM: Check = {
+export const KEY_CAPACITY: Check = {
   name: 'room for keys',
   *talk(context) {
-    const room = (yield* byOtherPorts(context)) ?? (yield* byBoth(context));
-    if (!context.isNvme || room?.full !== false) return judge(room);
+    const capacity = (yield* byOtherPorts(context)) ?? (yield* byBoth(context));
+    if (!context.isNvme || capacity?.full !== false) return judge(capacity);
     return judged('works', 'two hosts at once; all paths of a host share one key');
   },
 };
@@ -48,12 +48,12 @@ function* byBoth({ second, keys }: CheckContext): Talk<Room | null> {
   return { keys: full ? 1 : 2, full };
 }
 
-function judge(room: Room | null): Judgement {
-  if (room === null) {
+function judge(capacity: Room | null): Judgement {
+  if (capacity === null) {
     const means = 'it is unknown whether a successor can register beside the owner';
     return judged('unproven', 'not tried: it needs a second node or path', means);
   }
-  const { keys, full } = room;
+  const { keys, full } = capacity;
   if (full && keys < 2) {
     const means = 'a successor cannot register beside the owner: no group may use this disk';
     return judged('unsuitable', 'the storage has no space for a second key', means);

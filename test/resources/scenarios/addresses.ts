@@ -14,20 +14,20 @@ import { type NetworkStage, PUBLIC } from '../support/network-stage.ts';
 import { must } from '../support/shell.ts';
 import { addressOn, addressOnMac, filter, floatingIp, lease, MAC, virtualMac } from './labs.ts';
 
-export type Story = { readonly name: string; readonly run: () => Promise<void> };
+export type Scenario = { readonly name: string; readonly run: () => Promise<void> };
 
 const calm = new AbortController().signal;
 
-export function addressStories(stage: NetworkStage): readonly Story[] {
+export function addressScenarios(stage: NetworkStage): readonly Scenario[] {
   return [
     ...['192.0.2.20', '2001:db8::20'].flatMap((address) => lifeOf(stage, address)),
-    ...virtualMacStories(stage),
-    ...watchfulStories(stage),
-    ...filterStories(stage),
+    ...virtualMacScenarios(stage),
+    ...watchfulScenarios(stage),
+    ...filterScenarios(stage),
   ];
 }
 
-function lifeOf(stage: NetworkStage, address: string): readonly Story[] {
+function lifeOf(stage: NetworkStage, address: string): readonly Scenario[] {
   const definition = addressOn(PUBLIC, `${address}/${address.includes(':') ? 64 : 24}`);
   const context = contextOf();
   const started = async () => {
@@ -182,7 +182,7 @@ function lifeOf(stage: NetworkStage, address: string): readonly Story[] {
   ];
 }
 
-function virtualMacStories(stage: NetworkStage): readonly Story[] {
+function virtualMacScenarios(stage: NetworkStage): readonly Scenario[] {
   const context = contextOf({ resources: [MAC] });
   const definition = addressOnMac('192.0.2.30/24');
   const mac = derivedMac('mac', context);
@@ -264,7 +264,7 @@ function sentBy(device: string): number {
   return Number(line.trim().split(/\s+/)[9]);
 }
 
-function watchfulStories(stage: NetworkStage): readonly Story[] {
+function watchfulScenarios(stage: NetworkStage): readonly Scenario[] {
   const context = contextOf();
   const shown = (address: string) => must('ip', '-o', 'addr', 'show', 'to', address);
   const pairs = [
@@ -338,7 +338,7 @@ function watchfulStories(stage: NetworkStage): readonly Story[] {
   ]);
 }
 
-function filterStories(stage: NetworkStage): readonly Story[] {
+function filterScenarios(stage: NetworkStage): readonly Scenario[] {
   const context = contextOf();
   const definition = addressOn(PUBLIC, '192.0.2.40/24');
   return [

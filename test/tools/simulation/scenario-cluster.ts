@@ -12,7 +12,7 @@ import { Cluster, INTERCONNECTS } from './cluster.ts';
 import type { Machine } from './machine.ts';
 import type { Setting } from './script.ts';
 
-export type StoryOptions = {
+export type ScenarioClusterOptions = {
   /** The founders: `node1` and so on. */
   readonly nodes: number;
   /** Machines that run only after `admit`. */
@@ -26,7 +26,7 @@ export type StoryOptions = {
   readonly volumes?: readonly VolumeDefinition[];
   /** The disks of these groups and volumes are there, but no node's file defines them. */
   readonly definedLater?: boolean;
-  /** Default: 300. With a long lease, a virtual minute costs far less processor time. */
+  /** Default: 300. With a long lease, a virtual minute costs far less CPU time. */
   readonly leaseMs?: number;
   /** How long the next daemon needs after a crash. Default: none comes in time. */
   readonly comebackMs?: number;
@@ -39,14 +39,14 @@ export type StoryOptions = {
   readonly trusting?: boolean;
 };
 
-export class StoryCluster extends Cluster {
+export class ScenarioCluster extends Cluster {
   /** It sees each step of each driver. */
   traced: ((machine: Machine, step: Step) => void) | null = null;
   /** It sees all news of each node. */
   watched: ((node: string, news: News) => void) | null = null;
   readonly #defined: Pick<NodeConfig, 'groups' | 'volumes'>;
 
-  constructor(options: StoryOptions) {
+  constructor(options: ScenarioClusterOptions) {
     const { groups = [groupNamed('g', ['node1'])], volumes } = options;
     super(settingOf({ ...options, groups }));
     this.#defined = options.definedLater ? { groups: [], volumes: undefined } : { groups, volumes };
@@ -107,7 +107,7 @@ export class StoryCluster extends Cluster {
   }
 }
 
-function settingOf(options: StoryOptions): Setting {
+function settingOf(options: ScenarioClusterOptions): Setting {
   const { nodes, spares = 0, groups = [], volumes = [], leaseMs = 300, pulse = false } = options;
   const names = Array.from({ length: nodes + spares }, (_, i) => `node${i + 1}`);
   const paths = ['a'];
@@ -121,9 +121,9 @@ function settingOf(options: StoryOptions): Setting {
     pulse,
     hellos: options.hellos ?? false,
     ...(options.tcp && { tcp: options.tcp }),
-    groups: groups.map((one) => {
-      const [volume] = volumesUsedBy(one);
-      return { name: one.group, paths, target: {}, ...(volume && { volume }) };
+    groups: groups.map((group) => {
+      const [volume] = volumesUsedBy(group);
+      return { name: group.group, paths, target: {}, ...(volume && { volume }) };
     }),
     volumes: volumes.map(({ volume: name, disk, nodes: allowed, onExpulsion }) => ({
       name,

@@ -8,13 +8,13 @@ import { until } from '../../tools/until.ts';
 import { contextOf, resource } from '../support/definitions.ts';
 import { type NetworkStage, PUBLIC } from '../support/network-stage.ts';
 import { must } from '../support/shell.ts';
-import type { Story } from './addresses.ts';
+import type { Scenario } from './addresses.ts';
 import { addressOn, addressOnMac, floatingIp, lease, MAC, virtualMac } from './labs.ts';
 
 const context = contextOf({ resources: [MAC] });
 const flush = () => must('nft', 'flush', 'ruleset');
 
-export function flushStories(stage: NetworkStage): readonly Story[] {
+export function flushScenarios(stage: NetworkStage): readonly Scenario[] {
   return [
     ...['192.0.2.90/24', '2001:db8::90/64'].flatMap((place) => [
       lapse(stage, addressOn(PUBLIC, place), 'a device'),
@@ -24,7 +24,7 @@ export function flushStories(stage: NetworkStage): readonly Story[] {
   ];
 }
 
-function lapse(stage: NetworkStage, definition: ResourceDefinition, where: string): Story {
+function lapse(stage: NetworkStage, definition: ResourceDefinition, where: string): Scenario {
   const [address = ''] = String(definition.parameters['address']).split('/');
   return {
     name: `${address} on ${where} answers after a flush only while it has a lease`,

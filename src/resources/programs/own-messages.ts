@@ -29,7 +29,7 @@ export function tellsOfRecovery(source: ProgressSource | undefined): boolean {
 }
 
 /** Empty if the program has said nothing about its start. */
-export async function ownWords(
+export async function ownMessage(
   source: ProgressSource,
   { cgroup, output }: { readonly cgroup: string | null; readonly output: string },
 ): Promise<string> {

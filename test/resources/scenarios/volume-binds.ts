@@ -8,9 +8,9 @@ import { BindAgent } from '../../../src/resources/types/bind/agent.ts';
 import { usingVolume } from '../../volume/a-volume.ts';
 import { contextOf, resource } from '../support/definitions.ts';
 import { must } from '../support/shell.ts';
-import type { Story } from './addresses.ts';
+import type { Scenario } from './addresses.ts';
 
-export function bindOnVolume(parent: string): Story {
+export function bindOnVolume(parent: string): Scenario {
   const [shared, directory] = [join(parent, 'shared-volume'), join(parent, 'bound-volume')];
   const bind = resource('bind', { filesystem: 'data', subdirectory: 'www', directory });
   const context = contextOf({ resources: [usingVolume(), bind], volumeDirectories: { shared } });

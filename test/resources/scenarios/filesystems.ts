@@ -15,13 +15,13 @@ import { until } from '../../tools/until.ts';
 import { contextOf, deviceOf, filesystemOn } from '../support/definitions.ts';
 import type { DiskStage } from '../support/disk-stage.ts';
 import { must, works } from '../support/shell.ts';
-import type { Story } from './addresses.ts';
+import type { Scenario } from './addresses.ts';
 import { filesystem, JOURNALED } from './labs.ts';
 
 const context = contextOf();
 const calm = new AbortController().signal;
 
-export function filesystemStories(disks: DiskStage): readonly Story[] {
+export function filesystemScenarios(disks: DiskStage): readonly Scenario[] {
   const on = (device: string, parameters: Readonly<Record<string, Parameter>>) =>
     filesystemOn({ device, directory: disks.directory('story'), ...parameters });
   const fresh = async () => {
@@ -33,7 +33,7 @@ export function filesystemStories(disks: DiskStage): readonly Story[] {
     const sameDirectory = on('/dev/null', { fstype: 'ext4' });
     equal((await filesystem.monitor(sameDirectory, context)).status, 7, 'nothing stays mounted');
   };
-  const stories: readonly Story[] = [
+  const scenarios: readonly Scenario[] = [
     {
       name: 'a file system without a journal is refused, whatever it calls itself',
       run: async () => {
@@ -287,7 +287,7 @@ export function filesystemStories(disks: DiskStage): readonly Story[] {
       },
     },
   ];
-  return stories.map(({ name, run }) => ({
+  return scenarios.map(({ name, run }) => ({
     name,
     run: async () => {
       await fresh();

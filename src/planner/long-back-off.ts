@@ -1,12 +1,12 @@
 /**
- * Stops the travels of a group that fails everywhere. Each eligible node has one try, and then the group rests.
+ * Stops the travels of a group that fails everywhere. Each eligible node has one try, and then the group backs off.
  *
- * A rest ends in these ways, so that the group comes back when the cause has passed (P6):
+ * A backoff ends in these ways, so that the group comes back when the cause has passed (P6):
  * - A node that was dead, ineligible or in standby during the rest has a new try. So has a node that joins.
  * - An operator's order or a new definition clears the failures.
  * - The leader cannot see every cause. So it makes one more try after a time, which grows while the group fails.
  *
- * An epoch that has served for a minute was no failed try, and the count begins anew after it.
+ * An epoch that has served for a minute was no failed try, and the count begins again after it.
  * Whatever gives a node another try, `back-off.ts` puts a pause before it.
  */
 import { OWNER_RESTARTED } from '../cluster/apply-ownership.ts';
@@ -19,8 +19,8 @@ import { remedyForData, type Wait, waiting } from './decision.ts';
 import type { Candidate } from './placement.ts';
 import { ageOf, type PlannerInput } from './planner-input.ts';
 
-/** A rest lasts `factor` times as long as the group has been failing. */
-const REST = { shortestMs: 30_000, factor: 3, longestMs: 600_000 } as const;
+/** A backoff lasts `factor` times as long as the group has been failing. */
+const BACKOFF = { shortestMs: 30_000, factor: 3, longestMs: 600_000 } as const;
 
 /** The storage or the network has failed, or the next start gets more time (`run/start-time.ts`). */
 const EXCUSED: ReadonlySet<string> = new Set([
@@ -50,18 +50,18 @@ export function nextTry(
 ): Candidate | Wait {
   const last = failureToRetry(group);
   if (last === null) return best;
-  const eligible = candidates.filter((one) => one.eligible);
+  const eligible = candidates.filter((candidate) => candidate.eligible);
   const recent = recentFailures(input, group);
   const untried =
     last.code === OWNER_RESTARTED
       ? [best]
       : eligible.filter(({ node }) => hasAnotherTry(input, group, node, recent));
-  const rest = untried.length === 0 ? restOf(group, candidates) : null;
-  if (rest !== null) {
+  const backoff = untried.length === 0 ? backoffOf(group, candidates) : null;
+  if (backoff !== null) {
     const first = recent.find((failure) => eligible.some(({ node }) => node === failure.node));
     const lastMs = recent.at(-1)?.sinceMs ?? input.now;
-    const untilMs = lastMs + restMs(lastMs - (first?.sinceMs ?? lastMs));
-    if (input.now < untilMs) return { ...rest, untilMs };
+    const untilMs = lastMs + backoffMs(lastMs - (first?.sinceMs ?? lastMs));
+    if (input.now < untilMs) return { ...backoff, untilMs };
   }
   const next = (untried.length === 0 ? [best] : untried).map((candidate) => {
     return { candidate, fromMs: nextTryMs(input, group, candidate.node) ?? input.now };
@@ -109,11 +109,11 @@ function isExcused(group: GroupState, { code, epoch }: TakeoverFailure): boolean
  * The rest in words, if the group's last epoch has failed and so has each eligible node. Any node can tell that.
  * Only the leader knows whether a node has another try.
  */
-export function restOf(group: GroupState, candidates: readonly Candidate[]): Wait | null {
+export function backoffOf(group: GroupState, candidates: readonly Candidate[]): Wait | null {
   const { definition } = group;
   const last = failureToRetry(group);
   if (last === null || last.code === OWNER_RESTARTED) return null;
-  if (candidates.some((one) => one.eligible && one.failures === 0)) return null;
+  if (candidates.some((candidate) => candidate.eligible && candidate.failures === 0)) return null;
   const dataRemedy = remedyForData(group);
   const detail = last.detail === '' ? '' : ` (${last.detail})`;
   const cause = `it has failed on every eligible node, last on ${last.node} with ${last.code}${detail}`;
@@ -132,6 +132,6 @@ export function restOf(group: GroupState, candidates: readonly Candidate[]): Wai
   return waiting('GROUP_RESTS', parts.join('; '));
 }
 
-function restMs(failingMs: Millis): Millis {
-  return Math.min(Math.max(REST.shortestMs, REST.factor * failingMs), REST.longestMs);
+function backoffMs(failingMs: Millis): Millis {
+  return Math.min(Math.max(BACKOFF.shortestMs, BACKOFF.factor * failingMs), BACKOFF.longestMs);
 }

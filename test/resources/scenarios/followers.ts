@@ -3,7 +3,7 @@ import { equal, notEqual } from 'node:assert/strict';
 import { until } from '../../tools/until.ts';
 import { must } from '../support/shell.ts';
 import { SwitchStage } from '../support/switch-stage.ts';
-import type { Story } from './addresses.ts';
+import type { Scenario } from './addresses.ts';
 
 const TRY_MAC = `${import.meta.dirname}/../support/try-mac.ts`;
 const FOUR = '192.0.2.60';
@@ -18,7 +18,7 @@ async function staged(act: (stage: SwitchStage) => Promise<void>): Promise<void>
   }
 }
 
-export const followerStories: readonly Story[] = [
+export const followerScenarios: readonly Scenario[] = [
   {
     name: 'doctor finds a switch that drops the frames of a virtual MAC, in either direction',
     run: () =>

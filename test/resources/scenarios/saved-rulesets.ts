@@ -7,7 +7,7 @@ import { PacketFilter } from '../../../src/linux/network/packet-filter.ts';
 import { until } from '../../tools/until.ts';
 import { type NetworkStage, PUBLIC } from '../support/network-stage.ts';
 import { must } from '../support/shell.ts';
-import type { Story } from './addresses.ts';
+import type { Scenario } from './addresses.ts';
 
 /** Open in the copy, served now, and blocked since the copy. All three are on the device. */
 const ADDRESSES = ['192.0.2.95', '192.0.2.96', '192.0.2.97'] as const;
@@ -24,7 +24,7 @@ const FILES = {
   'from 0.1.0 without a flush': ofFirstRelease,
 };
 
-export function savedRulesetStories(stage: NetworkStage): readonly Story[] {
+export function savedRulesetScenarios(stage: NetworkStage): readonly Scenario[] {
   return Object.entries(FILES).map(([how, fileOf]) => ({
     name: `a renewal corrects a saved rule set that was loaded ${how}`,
     run: async () => {

@@ -1,6 +1,6 @@
 /**
- * An orderly stop is over when the device is free: what was written is on the disk, whoever else holds the file system.
- * Each story looks at the medium below the device, as the next owner does, and not at this kernel's memory.
+ * A graceful stop is over when the device is free: what was written is on the disk, whoever else holds the file system.
+ * Each scenario looks at the medium below the device, as the next owner does, and not at this kernel's memory.
  */
 import { equal, match, rejects } from 'node:assert/strict';
 import { spawn } from 'node:child_process';
@@ -15,7 +15,7 @@ import { until } from '../../tools/until.ts';
 import { contextOf, filesystemOn } from '../support/definitions.ts';
 import type { DiskStage } from '../support/disk-stage.ts';
 import { must, works } from '../support/shell.ts';
-import type { Story } from './addresses.ts';
+import type { Scenario } from './addresses.ts';
 import { filesystem } from './labs.ts';
 
 const context = contextOf();
@@ -27,14 +27,14 @@ type Stage = {
   readonly definition: ResourceDefinition;
   readonly device: string;
   readonly directory: string;
-  /** A process that holds something, ended with the story. It has begun when `begun` is there. */
+  /** A process that holds something, ended with the scenario. It has begun when `begun` is there. */
   readonly hold: (...argv: readonly string[]) => Promise<number>;
   /** A directory beside the mount. */
   readonly beside: (name: string) => string;
 };
 
-export function heldDiskStories(disks: DiskStage): readonly Story[] {
-  const story = (name: string, run: (stage: Stage) => Promise<void>): Story => ({
+export function heldDiskScenarios(disks: DiskStage): readonly Scenario[] {
+  const scenario = (name: string, run: (stage: Stage) => Promise<void>): Scenario => ({
     name,
     run: async () => {
       const device = disks.disk('held', 'ext4');
@@ -43,8 +43,8 @@ export function heldDiskStories(disks: DiskStage): readonly Story[] {
       const definition = filesystemOn(parameters, { stopTimeoutMs: STOP_MS });
       const pids: number[] = [];
       const hold = async (...argv: readonly string[]) => {
-        const [file = '', ...words] = argv;
-        const child = spawn(file, words, { stdio: ['ignore', 'pipe', 'inherit'] });
+        const [file = '', ...args] = argv;
+        const child = spawn(file, args, { stdio: ['ignore', 'pipe', 'inherit'] });
         pids.push(child.pid ?? 0);
         await new Promise((resolve) => child.stdout.once('data', resolve));
         return child.pid ?? 0;
@@ -84,7 +84,7 @@ export function heldDiskStories(disks: DiskStage): readonly Story[] {
     return outcome.detail;
   };
   return [
-    story('a stop takes off bind mounts, also of a part of the file system', async (stage) => {
+    scenario('a stop takes off bind mounts, also of a part of the file system', async (stage) => {
       const { directory, beside } = stage;
       mkdirSync(join(directory, 'part'));
       must('mount', '--bind', directory, beside('whole'));
@@ -93,17 +93,17 @@ export function heldDiskStories(disks: DiskStage): readonly Story[] {
       equal(mountAt(beside('whole')), null);
       equal(mountAt(beside('part of it')), null);
     }),
-    story('a stop takes a copy out of a container that does not use it', async (stage) => {
+    scenario('a stop takes a copy out of a container that does not use it', async (stage) => {
       const pid = await stage.hold(...PRIVATE, 'sh', '-c', 'echo begun; exec sleep 600');
       equal(await stopped(stage), '');
       equal(isAlive(pid), true, 'it has done no harm');
     }),
-    story('a stop ends a container that ignores SIGTERM, and names it', async (stage) => {
+    scenario('a stop ends a container that ignores SIGTERM, and names it', async (stage) => {
       const script = `trap '' TERM; exec 3>>${stage.directory}/log; echo begun; while sleep 1; do :; done`;
       const pid = await stage.hold(...PRIVATE, 'sh', '-c', script);
       match(await stopped(stage), new RegExp(`killed ${pid} \\(sh -c trap.* with SIGKILL`));
     }),
-    story('a stop empties a namespace that only a descriptor keeps', async (stage) => {
+    scenario('a stop empties a namespace that only a descriptor keeps', async (stage) => {
       const pid = await stage.hold(...PRIVATE, 'sh', '-c', 'echo begun; exec sleep 600');
       const kept = openSync(`/proc/${pid}/ns/mnt`, 'r');
       try {
@@ -114,7 +114,7 @@ export function heldDiskStories(disks: DiskStage): readonly Story[] {
         closeSync(kept);
       }
     }),
-    story(
+    scenario(
       'a stop takes down what stands on its files: a loop device and an overlay',
       async (stage) => {
         const { directory, beside } = stage;
@@ -131,7 +131,7 @@ export function heldDiskStories(disks: DiskStage): readonly Story[] {
         equal(mountAt(beside('overlay')), null);
       },
     ),
-    story(
+    scenario(
       'a stop leaves alone what was mounted in its place since, and its users',
       async (stage) => {
         const { directory, hold } = stage;
@@ -145,7 +145,7 @@ export function heldDiskStories(disks: DiskStage): readonly Story[] {
         equal(isAlive(user), true);
       },
     ),
-    story('a repeated stop proves the disk free, although the mount is gone', async (stage) => {
+    scenario('a repeated stop proves the disk free, although the mount is gone', async (stage) => {
       const { directory, hold } = stage;
       const script = `exec 3>>${directory}/log; echo begun; exec sleep 600`;
       const pid = await hold(...PRIVATE, 'sh', '-c', script);
@@ -156,7 +156,7 @@ export function heldDiskStories(disks: DiskStage): readonly Story[] {
       match(detail, new RegExp(`killed ${user} `));
       equal(await stopped(stage), '', 'there is nothing left to do');
     }),
-    story('a disk that something else has mounted is not let go of', async (stage) => {
+    scenario('a disk that something else has mounted is not let go of', async (stage) => {
       const disk = await findBlockDevice(stage.device);
       must('mount', '--bind', stage.directory, stage.beside('whole'));
       // The agent has a file open there from the start on.
@@ -171,7 +171,7 @@ export function heldDiskStories(disks: DiskStage): readonly Story[] {
       equal(await whoHoldsStill([lost, disk]), null, 'one of two paths is lost');
       await rejects(whoHoldsStill([lost]), { code: 'DISK_PATHS_LOST' });
     }),
-    story('a holder that cannot be ended makes the stop fail, and is named', async (stage) => {
+    scenario('a holder that cannot be ended makes the stop fail, and is named', async (stage) => {
       // This process plays the daemon, which does not end itself.
       const used = openSync(join(stage.directory, 'orders'), 'r');
       try {

@@ -10,7 +10,7 @@ import { until } from '../../tools/until.ts';
 import { contextOf, resource } from '../support/definitions.ts';
 import { type NetworkStage, PUBLIC } from '../support/network-stage.ts';
 import { must } from '../support/shell.ts';
-import type { Story } from './addresses.ts';
+import type { Scenario } from './addresses.ts';
 import { addressOn, addressOnMac, filter, floatingIp, lease, MAC, virtualMac } from './labs.ts';
 
 type Net = {
@@ -44,22 +44,22 @@ function setArp({ announce = 0, ignore = 0 }): void {
   }
 }
 
-export function sourceStories(stage: NetworkStage): readonly Story[] {
+export function sourceScenarios(stage: NetworkStage): readonly Scenario[] {
   return [
     ...[IPV4, IPV6].flatMap((net) => [
-      ...storiesOf(stage, net, 'a device', addressOn(PUBLIC, `${net.floating}/${net.prefix}`)),
-      ...storiesOf(stage, net, 'a virtual MAC', addressOnMac(`${net.floating}/${net.prefix}`)),
+      ...scenariosOf(stage, net, 'a device', addressOn(PUBLIC, `${net.floating}/${net.prefix}`)),
+      ...scenariosOf(stage, net, 'a virtual MAC', addressOnMac(`${net.floating}/${net.prefix}`)),
     ]),
-    ...routeStories(stage),
+    ...routeScenarios(stage),
   ];
 }
 
-function storiesOf(
+function scenariosOf(
   stage: NetworkStage,
   { floating, own, neighbour, prefix }: Net,
   place: string,
   definition: ResourceDefinition,
-): readonly Story[] {
+): readonly Scenario[] {
   const start = async () => {
     // A virtual MAC has set it, and it stays set.
     if (place === 'a device') setArp({});
@@ -121,7 +121,7 @@ function storiesOf(
   ];
 }
 
-function routeStories(stage: NetworkStage): readonly Story[] {
+function routeScenarios(stage: NetworkStage): readonly Scenario[] {
   return [
     ...[{}, { announce: 2 }, { ignore: 2 }].map((arp) => ({
       name: `a network that only a floating address reaches is spoken to from that address (${JSON.stringify(arp)})`,

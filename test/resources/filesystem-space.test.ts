@@ -1,6 +1,6 @@
 /** When a file system warns, when it is full, and that its words change seldom. */
 import { expect, it } from 'vitest';
-import { FilesystemRoom } from '../../src/resources/types/filesystem/room.ts';
+import { FilesystemSpace } from '../../src/resources/types/filesystem/free-space.ts';
 
 const MIB = 2 ** 20;
 const GIB = 1_024;
@@ -12,9 +12,9 @@ function figures(size: number, free: number, inodes = { files: 1_000_000, ffree:
 
 /** The answers to these figures in turn, without repeats. */
 function told(...all: readonly ReturnType<typeof figures>[]): readonly string[] {
-  const room = new FilesystemRoom();
+  const room = new FilesystemSpace();
   return all
-    .map((one) => room.judge(one))
+    .map((usage) => room.judge(usage))
     .map(({ status, code, detail }) => (status === 0 ? 'well' : `${status} ${code}: ${detail}`))
     .filter((words, at, answers) => words !== answers[at - 1]);
 }
