@@ -16,7 +16,8 @@ export const edited: GroupRule<'edited'> = (state, group, command) => {
     const line = { event: 'edited', node, detail: `revision ${revision} is in force` } as const;
     return acceptGroup(state, withoutAddedAddresses(withoutEdit(group)), line);
   }
-  const edit = { former: hasLeftovers ? group.edit.former : [], failure: shortened(failure) };
+  const former = hasLeftovers ? group.edit.former : [];
+  const edit = { ...group.edit, former, failure: shortened(failure) };
   const detail = `revision ${revision} has failed: ${failureText(failure)}`;
   const line = { event: 'edited', node, detail } as const;
   return acceptGroup(state, { ...group, edit }, group.edit.failure === null ? line : undefined);

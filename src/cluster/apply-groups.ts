@@ -95,7 +95,8 @@ function withEdit(group: GroupState, isEdit: boolean): GroupState {
   if (!isInUse(group)) return withoutEdit(group);
   if (!isEdit) return group;
   const former = [...formerDefinitions(group), group.definition];
-  return { ...group, edit: { former, failure: null } };
+  const proven = group.edit?.proven ?? group.definition;
+  return { ...group, edit: { former, proven, failure: null } };
 }
 
 function redefined(

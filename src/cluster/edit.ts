@@ -6,6 +6,7 @@
  */
 import { isEqual } from '../lib/equal.ts';
 import type { NodeId } from '../lib/ids.ts';
+import type { ResourceFailure } from './command.ts';
 import { servicesOf } from './data-past.ts';
 import type { GroupDefinition, ResourceDefinition } from './definition.ts';
 import { resolveGroup } from './parameters.ts';
@@ -131,6 +132,48 @@ export function optionalIn(resources: Resources): readonly string[] {
   );
   const needed = withNeeds(resources, namesOf(critical));
   return namesOf(resources.filter((resource) => !needed.includes(resource)));
+}
+
+/** Whether an added resource takes the place of one that the same edit removes, as after a change of its name. */
+export function mayReplace(added: ResourceDefinition, removed: ResourceDefinition): boolean {
+  if (added.type === removed.type) return true;
+  const pair = [added, removed];
+  return (
+    servicesOf({ resources: pair }).length > 0 && pair.every(({ type }) => type !== 'floating-ip')
+  );
+}
+
+/**
+ * The resources that have come since the last definition that worked, and that the group can do without: they replace
+ * nothing, and no other critical resource needs them. A new owner retries them, and does not give the group up for them.
+ */
+export function newcomersOf({ edit, definition: { resources } }: GroupState): readonly string[] {
+  if (edit === undefined) return [];
+  const proven = edit.proven.resources;
+  const provenOptional = optionalIn(proven);
+  const removed = proven.filter(
+    ({ name }) => !namesOf(resources).includes(name) && !provenOptional.includes(name),
+  );
+  const optional = optionalIn(resources);
+  const established = resources.filter((resource) => {
+    const { name, type } = resource;
+    if (optional.includes(name)) return false;
+    const isKnown = namesOf(proven).includes(name) && !provenOptional.includes(name);
+    return (
+      isKnown || STORAGE_TYPES.includes(type) || removed.some((old) => mayReplace(resource, old))
+    );
+  });
+  const needed = withNeeds(resources, namesOf(established));
+  return namesOf(resources.filter((resource) => !needed.includes(resource)));
+}
+
+/** The failure of the group's last edit, if it would keep the whole group down after a restart. */
+export function fatalFailureOf(group: GroupState): ResourceFailure | null {
+  const failure = group.edit?.failure;
+  // A start falls back on the probe that has worked.
+  if (!failure || failure.code === 'PROBE_UNPROVEN') return null;
+  const isDefined = namesOf(group.definition.resources).includes(failure.resource);
+  return isDefined && !newcomersOf(group).includes(failure.resource) ? failure : null;
 }
 
 /** What a start has fixed. A service listens on the addresses that it needs. */

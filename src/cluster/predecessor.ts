@@ -39,7 +39,9 @@ export function inNextEpoch(group: GroupState, epoch: Epoch): GroupState {
   const { mayLackEpochs, epochUpTo: _, orders: __, edit, ...known } = group;
   return {
     ...known,
-    ...(edit !== undefined && { edit: { former: formerDefinitions(group), failure: null } }),
+    ...(edit !== undefined && {
+      edit: { ...edit, former: formerDefinitions(group), failure: null },
+    }),
     ...(group.upTo !== undefined && { epochUpTo: group.upTo }),
     epoch,
     previousEpoch: mayLackEpochs ? 0 : group.epoch,

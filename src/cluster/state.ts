@@ -209,6 +209,8 @@ export const groupStateSchema = fields({
   edit: fields({
     /** Their resources may still run, so their claims still count. */
     former: list(groupDefinitionSchema, FORMER_LIMIT),
+    /** The definition before the first of these edits. */
+    proven: groupDefinitionSchema,
     failure: resourceFailureSchema.nullable(),
   }).optional(),
   /** By resource, for the current epoch. Missing: none. */

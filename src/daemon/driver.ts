@@ -301,6 +301,7 @@ export class Driver implements NodeContext {
       case 'flushed':
       case 'probe-tried':
       case 'reloaded':
+      case 'writes-checked':
       case 'recovery-estimate':
       case 'progress':
         this.tell(event, this.groups);

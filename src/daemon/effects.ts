@@ -206,6 +206,8 @@ export type Output =
   /** In place of a `start`, and answered like one. */
   | (OnResource & { readonly kind: 'adopt'; readonly timeoutMs: Millis })
   | (OnResource & { readonly kind: 'watch'; readonly trial?: ProbeTrial })
+  /** It is answered by `writes-checked`. */
+  | { readonly kind: 'check-writes'; readonly resource: string; readonly context: GroupContext }
   /** It is answered by `reloaded`. */
   | (OnResource & { readonly kind: 'reload'; readonly orderId: number })
   | { readonly kind: 'unwatch'; readonly group: GroupId; readonly resource: string }

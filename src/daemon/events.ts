@@ -90,6 +90,7 @@ export type OwnershipEvent = Ownership &
         readonly code: string | null;
         readonly detail: string;
       }
+    | OfKind<RunEvent, 'writes-checked'>
     /** `detail` names the resources that have failed to flush, or is empty. */
     | { readonly kind: 'flushed'; readonly detail: string }
     /** The guardian holds a secret with this hash. The secret itself never reaches the driver. */

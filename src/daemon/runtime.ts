@@ -300,6 +300,9 @@ export class Runtime {
       case 'flush':
         void this.#flusher.flush(output);
         break;
+      case 'check-writes':
+        void this.#flusher.checkWrites(output);
+        break;
       case 'cancel-flush':
         this.#flusher.cancel(output.group);
         break;

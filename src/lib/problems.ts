@@ -1142,7 +1142,7 @@ export const PROBLEMS = {
       'run `holdfast restart GROUP`; if the resource keeps no data there, `holdfast restart GROUP RESOURCE` is enough',
   },
   PROBE_UNPROVEN: {
-    cause: 'a new probe has never succeeded; it restarts nothing, but the next start would fail',
+    cause: 'a new probe has never succeeded; it restarts nothing, and a start uses the old probe',
     remedy: 'correct `readiness` or `monitor`, or run `holdfast apply --rollback GROUP`',
   },
   EDIT_FAILED: {

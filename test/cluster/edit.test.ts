@@ -2,10 +2,11 @@ import { describe, expect, it } from 'vitest';
 import { apply } from '../../src/cluster/apply.ts';
 import type { Command } from '../../src/cluster/command.ts';
 import type { ResourceDefinition } from '../../src/cluster/definition.ts';
-import { editOf, optionalIn, STORAGE_TYPES } from '../../src/cluster/edit.ts';
+import { editOf, newcomersOf, optionalIn, STORAGE_TYPES } from '../../src/cluster/edit.ts';
 import type { ClusterState } from '../../src/cluster/state.ts';
 import { changesFor } from '../../src/cluster/wanted.ts';
 import { assertDefined } from '../../src/lib/assert.ts';
+import { whyDataForbidRestart, whyRestartIsUnsafe } from '../../src/planner/unsafe-restart.ts';
 import { MANIFESTS } from '../../src/resources/manifests.ts';
 import { resource } from '../resources/run/a-run.ts';
 import { applyAll, assign, founded } from './a-cluster.ts';
@@ -108,6 +109,38 @@ describe('a group that serves', () => {
     expect(codeOf(applyAll(editing, { ...report, revision: 1 }), rival)).toBe('DUPLICATE_ADDRESS');
     expect(codeOf(applyAll(editing, { ...report, revision: 2 }), rival)).toBeNull();
   });
+
+  const WEB = resource('web', 'application', ['db']);
+  it.each<[string, Resources, string, boolean]>([
+    ['a changed critical resource', changed('db', { parameters: { port: 1 } }), 'db', true],
+    ['a renamed one', [LUN, IP, { ...DB, name: 'main' }], 'main', true],
+    ['an added one', [...ALL, WEB], 'web', false],
+    [
+      'an added one that another needs',
+      [...changed('db', { needs: ['lun', 'ip', 'web'] }), { ...WEB, needs: [] }],
+      'web',
+      true,
+    ],
+    ['an optional one', changed('exporter', { parameters: { command: ['x'] } }), 'exporter', false],
+    ['a removed one', [LUN, IP, DB], 'second', false],
+  ])(
+    'knows whether the failure of %s would keep it down after a move',
+    (_, after, name, isFatal) => {
+      const failure = { resource: name, code: 'START_FAILED', detail: '' };
+      const report = {
+        kind: 'edited',
+        ...guard,
+        revision: 2,
+        failure,
+        hasLeftovers: false,
+      } as const;
+      const state = applyAll(serving, changeTo(serving, after).command, report);
+      const group = assertDefined(state.groups['shop'], 'the group');
+      expect(whyRestartIsUnsafe(state, group)?.includes('--rollback shop') ?? false).toBe(isFatal);
+      expect(whyDataForbidRestart(state, group)).toBeNull();
+      if (isFatal) expect(newcomersOf(group)).not.toContain(name);
+    },
+  );
 
   it('restarts no storage on its own, and no resource in maintenance', () => {
     const order = { kind: 'order-resource', group: 'shop', verb: 'restart', by: 't' } as const;

@@ -11,7 +11,7 @@ import type { ResourceClass, ResourceDefinition } from '../../cluster/definition
 import { WITHDRAWN } from '../../lib/clock.ts';
 import { messageOf } from '../../lib/error.ts';
 import type { GroupId, Millis } from '../../lib/ids.ts';
-import { type ActionContext, OK } from '../../resources/agent.ts';
+import { type ActionContext, OK, type Outcome } from '../../resources/agent.ts';
 import { classOf } from '../../resources/manifests.ts';
 import type { Output } from '../effects.ts';
 import type { OfKind } from '../events.ts';
@@ -28,6 +28,7 @@ const QUICK_ROUND_MS: Millis = 200;
 export class Flusher {
   readonly #ports: FlusherPorts;
   readonly #running = new Map<GroupId, AbortController>();
+  readonly #stopped = new AbortController();
 
   constructor(ports: FlusherPorts) {
     this.#ports = ports;
@@ -48,8 +49,11 @@ export class Flusher {
         );
         await Promise.all(
           due.map(async (resource) => {
-            const failure = await this.#flushOne(resource, { ...context, signal: abort.signal });
-            if (failure !== null) failures.set(resource, failure);
+            const { status, detail } = await this.#flushOne(resource, {
+              ...context,
+              signal: abort.signal,
+            });
+            if (status !== 0) failures.set(resource, `${resource.name}: ${detail}`);
           }),
         );
         if (abort.signal.aborted) return;
@@ -60,22 +64,33 @@ export class Flusher {
     post({ kind: 'flushed', group, epoch, detail: [...failures.values()].join('; ') });
   }
 
+  /** Syncs each mount once, and says whether a write was lost. It has no timeout, because the monitors report a stall. */
+  async checkWrites({ context, resource }: OfKind<Output, 'check-writes'>): Promise<void> {
+    const { signal } = this.#stopped;
+    const mounts = context.resources.filter((candidate) => classOf(candidate) === 'mount');
+    const outcomes = await Promise.all(
+      mounts.map((mount) => this.#flushOne(mount, { ...context, signal })),
+    );
+    if (signal.aborted) return;
+    const { code, detail } = outcomes.find(({ status }) => status !== 0) ?? OK;
+    const { group, epoch } = context;
+    this.#ports.post({ kind: 'writes-checked', group, epoch, resource, code, detail });
+  }
+
   cancel(group: GroupId): void {
     this.#running.get(group)?.abort(WITHDRAWN);
     this.#running.delete(group);
   }
 
   stop(): void {
+    this.#stopped.abort(WITHDRAWN);
     for (const group of this.#running.keys()) this.cancel(group);
   }
 
-  /** Null if it has succeeded, or if the agent has no such step. */
-  async #flushOne(resource: ResourceDefinition, context: ActionContext): Promise<string | null> {
+  /** An agent without such a step succeeds. */
+  async #flushOne(resource: ResourceDefinition, context: ActionContext): Promise<Outcome> {
     const agent = this.#ports.agents.get(resource.type);
     const flush = async () => (await agent?.flush?.(resource, context)) ?? OK;
-    const { status, detail } = await flush().catch((error: unknown) =>
-      failed('INTERNAL', messageOf(error)),
-    );
-    return status === 0 ? null : `${resource.name}: ${detail}`;
+    return await flush().catch((error: unknown) => failed('INTERNAL', messageOf(error)));
   }
 }

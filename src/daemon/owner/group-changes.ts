@@ -62,6 +62,25 @@ export class GroupChanges {
     }
   }
 
+  /** A new daemon knows only the names of the unproven probes. `proven` is the last definition that has worked. */
+  recallProbes(proven: Resources, current: Resources): void {
+    const { restarts } = editOf(proven, current);
+    for (const old of proven.filter(({ name }) => !restarts.includes(name))) {
+      const unproven = this.unproven.get(old.name);
+      if (unproven?.proven === null) this.unproven.set(old.name, { ...unproven, proven: old });
+    }
+  }
+
+  /** A start waits for the readiness probe that has worked, so that a wrong new one keeps nothing down. */
+  forStart(definition: ResourceDefinition): ResourceDefinition {
+    const proven = this.unproven.get(definition.name)?.proven;
+    if (!proven) return definition;
+    const { readiness: _, ...parameters } = definition.parameters;
+    const { readiness } = proven.parameters;
+    if (readiness === undefined) return { ...definition, parameters };
+    return { ...definition, parameters: { ...parameters, readiness } };
+  }
+
   /** `detail` says why the probe has failed. Null: it has succeeded. */
   probeTried(resource: string, detail: string | null): void {
     const unproven = this.unproven.get(resource);

@@ -22,6 +22,7 @@
 
 import { OWNER_RESTARTED } from '../../cluster/apply-ownership.ts';
 import type { Command } from '../../cluster/command.ts';
+import { newcomersOf } from '../../cluster/edit.ts';
 import { RECOVERY_LEVEL } from '../../cluster/level.ts';
 import { newAddressesOf } from '../../cluster/new-addresses.ts';
 import { resolveGroup } from '../../cluster/parameters.ts';
@@ -107,6 +108,8 @@ export class OwnedGroup extends Part<keyof Node> {
   private committed: GroupState | null = null;
   /** Heartbeats name the resources by their position in this list. */
   private reportedNames: readonly string[];
+  /** The resources of an earlier epoch's edit that have not worked yet. */
+  private readonly newcomers: readonly string[];
   private readonly effects: Effect[] = [];
   /** The end of the short wait. Null: this epoch waits for the earlier leases. */
   private readonly shortWaitEndMs: Millis | null;
@@ -171,6 +174,12 @@ export class OwnedGroup extends Part<keyof Node> {
     });
     const revision = inherited ? null : group.revision;
     this.changes = new GroupChanges(this.guard, revision, inherited?.unproven);
+    this.newcomers = newcomersOf(group);
+    if (!inherited && group.edit !== undefined)
+      this.changes.doubtNewProbes(
+        resolveGroup(group.edit.proven, config.node).resources,
+        resources,
+      );
   }
 
   step(event: OwnedGroupEvent, now: Millis): readonly Effect[] {
@@ -199,7 +208,7 @@ export class OwnedGroup extends Part<keyof Node> {
         break;
       }
       case 'begin':
-        this.stepRun(event, now);
+        this.stepRun({ kind: 'begin', dispensable: this.newcomers }, now);
         this.probeAddresses();
         break;
       case 'addresses-probed':
@@ -407,9 +416,12 @@ export class OwnedGroup extends Part<keyof Node> {
     this.reportedNames = resources.map(({ name }) => name);
     this.state = { ...this.state, definition };
     this.isHandoverStale = true;
-    if (group.edit !== undefined)
-      this.context = { ...this.context, newAddresses: newAddressesOf(group) };
     if (this.run.hasServed) this.changes.doubtNewProbes(this.run.definitions, resources);
+    if (group.edit !== undefined) {
+      this.context = { ...this.context, newAddresses: newAddressesOf(group) };
+      const proven = resolveGroup(group.edit.proven, this.context.node).resources;
+      this.changes.recallProbes(proven, resources);
+    }
     this.stepRun({ kind: 'edit', resources, restarts: policyOf(definition).restarts }, now);
   }
 
@@ -683,6 +695,12 @@ export class OwnedGroup extends Part<keyof Node> {
         const adopts = this.adoption !== null && !isRemoved;
         if (adopts && effect.kind === 'act' && effect.verb === 'start') {
           effects.push({ kind: 'adopt', timeoutMs: effect.timeoutMs, ...subject });
+        } else if (
+          effect.kind === 'act' &&
+          (effect.verb === 'start' || effect.verb === 'prepare')
+        ) {
+          const definition = this.changes.forStart(subject.definition);
+          effects.push({ ...effect, ...subject, definition });
         } else effects.push({ ...effect, ...subject, ...(trial && { trial }) });
         // Only a renewal opens the packet filter for an address that starts in the middle of an epoch.
         const isStart = effect.kind === 'act' && effect.verb === 'start' && !adopts;
@@ -694,6 +712,9 @@ export class OwnedGroup extends Part<keyof Node> {
           effects.push({ kind: 'lease', event: { kind: 'due' } });
         break;
       }
+      case 'check-writes':
+        effects.push({ ...effect, context: this.context });
+        break;
       case 'hold-action':
         effects.push({ ...effect, group: ownership.group });
         break;

@@ -61,7 +61,6 @@ export function reportOn(
       const text = resource.failure.detail.replace(/[^ -~]+/g, ' ');
       return { state: 'failed', code: resource.failure.code, warning: text || undefined };
     }
-    if (resource.isProving) return { state: 'started', code: null };
     const { code = null, detail = '' } = health.get(resource.name) ?? {};
     const warning = WARNING.exec(detail)?.[1]?.replace(/[^ -~]/g, '?');
     if (code !== null) return { state: 'degraded', code, warning };

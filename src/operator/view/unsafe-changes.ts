@@ -16,7 +16,7 @@ import type { Runtime } from '../../daemon/runtime.ts';
 import { isEqual } from '../../lib/equal.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { GroupId, Millis } from '../../lib/ids.ts';
-import { whyRestartIsUnsafe } from '../../planner/unsafe-restart.ts';
+import { whyDataForbidRestart } from '../../planner/unsafe-restart.ts';
 import { OK } from '../../resources/agent.ts';
 import { isStorage } from '../../resources/verdict.ts';
 
@@ -47,7 +47,7 @@ export async function refuseUnsafeChanges(
 function refuseUnsafeRestarts({ driver }: Runtime, restarts: readonly Restart[]): void {
   for (const { group, definition, edit } of restarts) {
     if (edit !== undefined && !includesService(group, edit.restarts)) continue;
-    const detail = whyRestartIsUnsafe(driver.replica.state, group);
+    const detail = whyDataForbidRestart(driver.replica.state, group);
     if (detail !== null && isEqual(storageOf(group.definition), storageOf(definition)))
       throw new HoldfastError('RESTART_UNSAFE', { detail });
   }
@@ -57,7 +57,7 @@ function refuseUnsafeRestarts({ driver }: Runtime, restarts: readonly Restart[])
 export function refuseResourceRestart(state: ClusterState, name: GroupId, resource: string): void {
   const group = groupOf(state, name);
   if (group === null) return;
-  const unsafe = whyRestartIsUnsafe(state, group);
+  const unsafe = whyDataForbidRestart(state, group);
   if (unsafe !== null && includesService(group, dependentsOf(group, resource)))
     throw new HoldfastError('RESTART_UNSAFE', { detail: unsafe });
 }

@@ -24,8 +24,10 @@
  * Each resource waits for one answer at a time and ignores late ones. The driver performs the effects.
  */
 import { OWNER_RESTARTED } from '../../cluster/apply-ownership.ts';
+import { servicesOf } from '../../cluster/data-past.ts';
 import type { ResourceDefinition } from '../../cluster/definition.ts';
 import { isPowerFence } from '../../cluster/power-duty.ts';
+import { withNeeds } from '../../cluster/up-to.ts';
 import { isEqual } from '../../lib/equal.ts';
 import type { Epoch, GroupId, Millis } from '../../lib/ids.ts';
 import type { PhaseTiming } from '../../lib/phases.ts';
@@ -136,6 +138,11 @@ export class GroupRun {
     return this.runs ? undefined : this.kills.blocker?.definition.name;
   }
 
+  /** It has crashed or was killed, and has not started since. */
+  hasFailed(resource: string): boolean {
+    return this.slots.has(resource) && this.slots.named(resource).unclean;
+  }
+
   resources(): readonly RunResource[] {
     return this.slots.all.map((slot) => {
       const { definition, state, code, detail, unmanaged, failure } = slot;
@@ -148,7 +155,6 @@ export class GroupRun {
         ...(detail !== null && { detail }),
         ...(!isRequired(slot) && { isDispensable: true }),
         ...(failure !== null && { failure }),
-        ...(slot.proof !== 'given' && this.phase === 'serving' && { isProving: true }),
       };
     });
   }
@@ -203,6 +209,7 @@ export class GroupRun {
     passTime(this.slots, now);
     switch (event.kind) {
       case 'begin':
+        this.slots.putOnTrial(event.dispensable ?? []);
         if (event.adopts) this.slots.adopt(event);
         this.effects.push({ kind: 'lease', verb: 'begin' });
         break;
@@ -215,6 +222,9 @@ export class GroupRun {
         break;
       case 'action-done':
         this.actionDone(this.slots.named(event.resource), event.verb, event.end);
+        break;
+      case 'writes-checked':
+        this.writesChecked(this.slots.named(event.resource), event);
         break;
       case 'progress':
         this.slots.named(event.resource).detail = event.detail;
@@ -292,10 +302,30 @@ export class GroupRun {
     }
     succeed(mount, 'start', end);
     this.started(mount, end);
-    for (const slot of doubted.filter((user) => this.slots.isFenced(user))) {
-      slot.failure = { resource: slot.definition.name, code: MOUNT_ADOPTED, detail: end.detail };
+  }
+
+  private writesChecked(
+    slot: Slot,
+    { code, detail }: Extract<RunEvent, { kind: 'writes-checked' }>,
+  ): void {
+    if (slot.writeCheck !== 'asked' || !this.runs) return;
+    slot.writeCheck = code === null ? 'none' : 'failed';
+    slot.wantsProof = code !== null;
+    if (code === 'WRITES_LOST') this.kill(code, detail);
+    else if (code !== null) this.setBack(slot, code, detail);
+    else if (this.mayHaveLostData(slot)) {
+      const why = 'an earlier daemon has mounted its file system';
+      slot.failure = { resource: slot.definition.name, code: MOUNT_ADOPTED, detail: why };
       slot.retryMs = Infinity;
     }
+  }
+
+  /** A service keeps data on its mount, and the check covers only the time since the adoption of that mount. */
+  private mayHaveLostData({ definition, origin, unclean }: Slot): boolean {
+    const isService = servicesOf({ resources: [definition] }).length > 0;
+    const needs = withNeeds(this.definitions, definition.needs);
+    const isOnMount = needs.some(({ type }) => type === 'filesystem');
+    return origin === 'adopted' && unclean && isService && isOnMount;
   }
 
   private actionFailed(slot: Slot, verb: ActionVerb, end: ActionEnd): void {
@@ -340,6 +370,7 @@ export class GroupRun {
     slot.proof = 'due';
     for (const user of this.slots.withDependents(slot)) {
       forgetSetbacks(user);
+      if (!isRequired(user)) user.origin = 'own';
       if (user.state !== 'stopped') user.owed = 'stop';
     }
   }
@@ -610,9 +641,9 @@ export class GroupRun {
       if (isNextTry) this.act(slot, 'kill');
     }
     if (ending.some(isRequired)) return;
-    this.askForProof();
     if (completeEdit(this.slots, classOf))
       this.effects.push({ kind: 'redefined', resources: this.definitions });
+    this.askForProof();
     this.proveStorage();
     const proven = this.slots.storage.every(({ proof }) => proof === 'given');
     for (const slot of this.slots.all) {
@@ -635,13 +666,24 @@ export class GroupRun {
     if (isReady && this.phase === 'starting') this.serving();
   }
 
-  /** An adoption comes first. It would mistake the `start` of the proof for its own. */
+  /**
+   * The proof for a required application may end the run. For any other one, the storage stays in service and only
+   * syncs: a slow or full disk then delays that application, and harms no other.
+   */
   private askForProof(): void {
-    const ended = this.slots.all.filter((slot) => slot.wantsProof && slot.state === 'stopped');
-    if (ended.length === 0 || this.slots.awaitsAdoption) return;
-    for (const slot of ended) slot.wantsProof = false;
-    if (ended.every(({ next }) => next === 'removed')) return;
-    for (const slot of this.slots.storage) if (isInUse(slot)) slot.proof = 'due';
+    // An adoption would mistake the `start` of the proof for its own.
+    if (this.slots.awaitsAdoption) return;
+    for (const slot of this.slots.all) {
+      if (!slot.wantsProof || slot.state !== 'stopped' || slot.next === 'removed') continue;
+      if (slot.writeCheck === 'asked') continue;
+      if (isRequired(slot)) {
+        slot.wantsProof = false;
+        for (const storage of this.slots.storage) if (isInUse(storage)) storage.proof = 'due';
+      } else if (slot.writeCheck === 'none' || slot.retryMs === null) {
+        slot.writeCheck = 'asked';
+        this.effects.push({ kind: 'check-writes', resource: slot.definition.name });
+      }
+    }
   }
 
   private serving(): void {

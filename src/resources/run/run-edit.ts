@@ -6,10 +6,12 @@
  * 3. When all of them have stopped, they are replaced in one step. So a new resource never meets an old one that has
  *    its address or its port.
  *
+ * A critical resource that is renamed or replaced counts as changed: the group does not serve until the new one is up.
+ *
  * Each edit is compared with what runs, not with the last edit. So it may overtake or take back an earlier one.
  */
 import type { ResourceDefinition } from '../../cluster/definition.ts';
-import { editOf, optionalIn, touchedBy } from '../../cluster/edit.ts';
+import { editOf, mayReplace, optionalIn, touchedBy } from '../../cluster/edit.ts';
 import { isEqual } from '../../lib/equal.ts';
 import { isOver, isRequired, newSlot, type Slot, type Slots } from './run-slots.ts';
 import type { RunOptions } from './run-types.ts';
@@ -49,6 +51,10 @@ export function takeSettings(slots: Slots, wanted: Resources): void {
 export function beginEdit(slots: Slots, wanted: Resources, options: EditOptions): void {
   const { starts, restarts } = editOf(definitionsOf(slots), wanted);
   const optional = optionalIn(wanted);
+  const outgoing = slots.all.filter(isRequired).map(({ definition }) => definition);
+  const removed = outgoing.filter(({ name }) => !wanted.some((kept) => kept.name === name));
+  const isUnstarted = (name: string) => !slots.has(name) || !slots.named(name).touched;
+  const incoming = wanted.filter(({ name }) => isUnstarted(name) && !optional.includes(name));
   for (const slot of slots.all) {
     const { name } = slot.definition;
     const definition = wanted.find((candidate) => candidate.name === name);
@@ -60,6 +66,7 @@ export function beginEdit(slots: Slots, wanted: Resources, options: EditOptions)
     } else {
       if (slot.next === null) forgetSetbacks(slot);
       slot.next = definition ?? 'removed';
+      slot.isReplaced = wasRequired && incoming.some((heir) => mayReplace(heir, slot.definition));
       demandStop(slot, slots);
       if (options.hasServed) slot.trial = wasRequired ? 'changed' : 'added';
     }
@@ -71,7 +78,8 @@ export function beginEdit(slots: Slots, wanted: Resources, options: EditOptions)
     .map((definition): Slot => {
       const slot = newSlot(definition, options.classOf(definition));
       slot.isOptional = optional.includes(definition.name);
-      if (options.hasServed) slot.trial = 'added';
+      const replaces = !slot.isOptional && removed.some((old) => mayReplace(definition, old));
+      if (options.hasServed) slot.trial = replaces ? 'changed' : 'added';
       return slot;
     });
   slots.all = [...slots.all, ...added];
@@ -88,6 +96,7 @@ export function completeEdit(slots: Slots, classOf: RunOptions['classOf']): bool
   );
   slots.all = slots.all.filter((slot) => slot.next !== 'removed' || !done.includes(slot));
   for (const slot of done) {
+    if (slot.next === 'removed') passOnDoubt(slot, slots);
     if (slot.next === null || slot.next === 'removed') continue;
     slot.definition = slot.next;
     slot.class = classOf(slot.next);
@@ -95,6 +104,17 @@ export function completeEdit(slots: Slots, classOf: RunOptions['classOf']): bool
     forgetSetbacks(slot);
   }
   return done.length > 0;
+}
+
+/** An application in the place of a removed one may read its data, and so needs the same proof of the storage (P3). */
+function passOnDoubt(removed: Slot, slots: Slots): void {
+  if (!removed.wantsProof) return;
+  for (const slot of slots.all) {
+    if (slot.touched || slot.class !== 'application') continue;
+    if (!mayReplace(slot.definition, removed.definition)) continue;
+    slot.wantsProof = true;
+    if (removed.origin === 'adopted') Object.assign(slot, { origin: 'adopted', unclean: true });
+  }
 }
 
 export function definitionsOf({ all }: Slots): Resources {

@@ -21,6 +21,8 @@ export type Slot = {
   class: ResourceClass;
   /** What an edit wants of it, once it has stopped. */
   next: ResourceDefinition | 'removed' | null;
+  /** The edit that removes it adds another resource in its place, so the group needs one of the two. */
+  isReplaced: boolean;
   /** It has `critical: false`, and no critical resource needs it. */
   isOptional: boolean;
   /** An edit has brought it, and it has not run for `TRIAL_MS` yet (`setbacks.ts`). */
@@ -37,6 +39,8 @@ export type Slot = {
   origin: 'own' | 'adopting' | 'adopted';
   /** Applications only: the storage must give its proof when this one has ended. */
   wantsProof: boolean;
+  /** That proof, for an application that the group can do without (`GroupRun.askForProof`). */
+  writeCheck: 'none' | 'asked' | 'failed';
   state: RunResourceState;
   /** Already prepared, or in need of no preparation. */
   prepared: boolean;
@@ -122,13 +126,16 @@ export class Slots {
     for (const slot of this.all) slot.isOptional = optional.includes(slot.definition.name);
   }
 
-  adopt({ dispensable = [], idle = [] }: Inheritance): void {
+  putOnTrial(names: readonly string[]): void {
+    for (const slot of this.all)
+      if (names.includes(slot.definition.name) && !slot.isOptional) slot.trial = 'added';
+  }
+
+  adopt({ idle = [] }: Inheritance): void {
     this.awaitsPowerFenced = false;
     this.awaitsAdoption = true;
     for (const slot of this.all) {
-      const { name } = slot.definition;
-      if (dispensable.includes(name) && !slot.isOptional) slot.trial = 'added';
-      if (idle.includes(name)) continue;
+      if (idle.includes(slot.definition.name)) continue;
       slot.origin = 'adopting';
       slot.prepared = true;
       slot.touched = true;
@@ -150,7 +157,7 @@ export class Slots {
     if (slot.state !== 'stopped' && slot.state !== 'prepared') return false;
     if (slot.next !== null || slot.owed === 'stop' || slot.retryMs !== null) return false;
     if (this.awaitsAdoption) return slot.origin === 'adopting';
-    if (slot.unmanaged && slot.failure !== null) return false;
+    if (slot.wantsProof || (slot.unmanaged && slot.failure !== null)) return false;
     return slot.touched || this.all.every(({ next }) => next === null);
   }
 
@@ -339,6 +346,7 @@ export function newSlot(definition: ResourceDefinition, kind: ResourceClass): Sl
     definition,
     class: kind,
     next: null,
+    isReplaced: false,
     isOptional: false,
     trial: null,
     failure: null,
@@ -347,6 +355,7 @@ export function newSlot(definition: ResourceDefinition, kind: ResourceClass): Sl
     startedMs: null,
     origin: 'own',
     wantsProof: false,
+    writeCheck: 'none',
     state: 'stopped',
     prepared: !needsPreparation(kind),
     touched: false,
@@ -392,8 +401,8 @@ export function succeed(slot: Slot, verb: ActionVerb, { byForce = false }: Actio
 }
 
 /** The group does not serve while this resource is down. */
-export function isRequired({ isOptional, trial, next }: Slot): boolean {
-  return !isOptional && trial !== 'added' && next !== 'removed';
+export function isRequired({ isOptional, trial, next, isReplaced }: Slot): boolean {
+  return !isOptional && trial !== 'added' && (next !== 'removed' || isReplaced);
 }
 
 export function isVisible(slot: Slot): boolean {

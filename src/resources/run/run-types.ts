@@ -52,7 +52,10 @@ export type RunOutcome =
   | { readonly kind: 'failed'; readonly failure: ResourceFailure };
 
 export type RunEvent =
-  /** `adopts`: an earlier daemon has started the resources. None needs preparation, and a kill covers all. */
+  /**
+   * `adopts`: an earlier daemon has started the resources. None needs preparation, and a kill covers all.
+   * Without it, `dispensable` names the resources that an edit has added, and that have never worked.
+   */
   | ({ readonly kind: 'begin'; readonly adopts?: true } & Inheritance)
   /** The group has a new definition with the same storage. */
   | {
@@ -67,6 +70,13 @@ export type RunEvent =
       readonly resource: string;
       readonly verb: ActionVerb;
       readonly end: ActionEnd;
+    }
+  /** The answer to `check-writes`. `code` null: every write has arrived. */
+  | {
+      readonly kind: 'writes-checked';
+      readonly resource: string;
+      readonly code: string | null;
+      readonly detail: string;
     }
   /** The running action of a resource has advanced. */
   | { readonly kind: 'progress'; readonly resource: string; readonly detail: string }
@@ -112,6 +122,8 @@ export type RunEffect =
    * A hold ends with its action.
    */
   | { readonly kind: 'hold-action'; readonly resource: string; readonly isHeld: boolean }
+  /** Syncs the mounts before this application starts again. It takes as long as the disk does, and changes nothing. */
+  | { readonly kind: 'check-writes'; readonly resource: string }
   /** `GroupRun.definitions` has changed. It comes before the first action that relies on the change. */
   | { readonly kind: 'redefined'; readonly resources: readonly ResourceDefinition[] }
   /** Each resource of the earlier daemon is adopted or down. From here on, a `start` is a real one. */
@@ -156,6 +168,4 @@ export type RunResource = {
   readonly isDispensable?: true;
   /** Why it is down and waits for its next try. */
   readonly failure?: ResourceFailure;
-  /** Storage only: it is in use, and checks its writes before an application starts again. */
-  readonly isProving?: true;
 };

@@ -38,7 +38,7 @@ export function begin(
   visibleFromMs = 0,
   resources: readonly ResourceDefinition[] = RESOURCES,
   restarts = 1,
-  how: { readonly adopts?: true } = {},
+  how: { readonly adopts?: true; readonly dispensable?: readonly string[] } = {},
 ): { run: GroupRun; effects: readonly RunEffect[] } {
   const run = new GroupRun({
     group: 'g',
@@ -84,6 +84,10 @@ export function done(run: GroupRun, verb: ActionVerb, name: string, now = 0, ok 
   return run.step({ kind: 'action-done', resource: name, verb, end }, now);
 }
 
+export function writesChecked(run: GroupRun, name: string, code: string | null, now = 0) {
+  return run.step({ kind: 'writes-checked', resource: name, code, detail: '' }, now);
+}
+
 /** Plays every action to its end but `stop`, which stays under way. */
 export function playUntil(
   run: GroupRun,
@@ -94,6 +98,8 @@ export function playUntil(
   const all: RunEffect[] = [...effects];
   for (let i = 0; i < all.length; i += 1) {
     const effect = all[i];
+    if (effect?.kind === 'check-writes' && stop !== 'check-writes')
+      all.push(...writesChecked(run, effect.resource, null, now));
     if (effect?.kind !== 'act' || `${effect.verb} ${effect.resource}` === stop) continue;
     all.push(...done(run, effect.verb, effect.resource, now));
   }

@@ -15,6 +15,7 @@ import {
   serving,
   states,
   watching,
+  writesChecked,
 } from './a-run.ts';
 
 const CRITICAL_EXPORTER = resource('exporter', 'application', ['ledger']);
@@ -65,7 +66,7 @@ describe('an edit', () => {
     const wanted = changed([...RESOURCES, helper], 'ledger', { needs: ['helper', 'ip'] });
     playUntil(run, edit(run, wanted), 'start helper');
     const effects = play(run, done(run, 'start', 'helper', 0, false));
-    expect(acts(effects)).toEqual(['stop helper', ...PROOF]);
+    expect(acts(effects)).toEqual(['stop helper']);
     expect([run.phase, states(run)['ledger']]).toEqual(['serving', 'started']);
     expect(run.editOutcome).toMatchObject({ kind: 'failed', failure: { resource: 'helper' } });
   });
@@ -96,7 +97,35 @@ describe('an edit', () => {
     const run = serving(WITH_EXPORTER);
     const effects = edit(run, [...RESOURCES, { ...EXPORTER, name: 'metrics' }]);
     expect(acts(effects)).toEqual(['stop exporter']);
-    expect(acts(done(run, 'stop', 'exporter'))).toEqual(['prepare metrics']);
+    expect(done(run, 'stop', 'exporter')).toContainEqual({
+      kind: 'check-writes',
+      resource: 'metrics',
+    });
+    expect(acts(writesChecked(run, 'metrics', null))).toEqual(['prepare metrics']);
+    expect(run.phase).toBe('serving');
+  });
+
+  test('that renames a critical resource serves again only when the new one is up', () => {
+    const run = serving();
+    const effects = edit(run, changed(RESOURCES, 'ledger', { name: 'books' }));
+    expect(run.phase).toBe('starting');
+    expect(acts(playUntil(run, effects, 'start books'))).toEqual(expect.arrayContaining(PROOF));
+    play(run, done(run, 'start', 'books', 0, false));
+    expect([run.phase, run.editOutcome.kind]).toEqual(['starting', 'failed']);
+    play(run, edit(run, RESOURCES));
+    expect([run.phase, states(run)['ledger']]).toEqual(['serving', 'started']);
+  });
+
+  test('of an earlier epoch does not keep the group down with a resource that has never worked', () => {
+    const all = [...RESOURCES, CRITICAL_EXPORTER];
+    const { run, effects } = begin(0, all, 1, { dispensable: ['exporter'] });
+    playUntil(
+      run,
+      [...effects, ...run.step({ kind: 'lease', state: 'serve' }, 0)],
+      'start exporter',
+    );
+    play(run, done(run, 'start', 'exporter', 0, false));
+    expect([run.phase, run.editOutcome.kind]).toEqual(['serving', 'failed']);
   });
 
   test('of the order alone stops nothing, also later', () => {
@@ -135,7 +164,7 @@ describe('an optional resource', () => {
   test('is stopped after a failure, and retried with pauses that double', () => {
     const run = serving(WITH_EXPORTER);
     const first = play(run, crash(run, 'exporter'));
-    expect([acts(first), proposed(first)]).toEqual([['stop exporter', ...PROOF], ['repair']]);
+    expect([acts(first), proposed(first)]).toEqual([['stop exporter'], ['repair']]);
     const pausesMs = [];
     for (let now = 0; pausesMs.length < 8; ) {
       pausesMs.push(run.nextDeadlineMs - now);
@@ -165,10 +194,19 @@ describe('an optional resource', () => {
 
   test('does not start again on a mount that has lost writes', () => {
     const run = serving(WITH_EXPORTER);
-    playUntil(run, crash(run, 'exporter'), 'start data');
-    expect(acts(wait(run))).not.toContain('start exporter');
-    fail(run, 'data', 'WRITES_LOST');
+    playUntil(run, crash(run, 'exporter'), 'check-writes');
+    expect(acts(wait(run))).toEqual([]);
+    writesChecked(run, 'exporter', 'WRITES_LOST');
     expect(run.phase).toBe('killing');
+  });
+
+  test('leaves the storage in service while its writes are checked, and if that check fails', () => {
+    const run = serving(WITH_EXPORTER);
+    playUntil(run, crash(run, 'exporter'), 'check-writes');
+    expect(states(run)).toMatchObject({ lun: 'started', data: 'started' });
+    expect(acts(play(run, writesChecked(run, 'exporter', 'INTERNAL')))).toEqual([]);
+    expect(acts(play(run, wait(run), 2_000))).toEqual(['prepare exporter', 'start exporter']);
+    expect(run.phase).toBe('serving');
   });
 
   test('that ignores its stop does not hold back the restart after a crash', () => {
@@ -210,8 +248,8 @@ describe('an optional resource', () => {
 });
 
 describe('after an adoption', () => {
-  function adopted(): GroupRun {
-    const { run } = begin(0, WITH_EXPORTER, 1, { adopts: true });
+  function adopted(resources = WITH_EXPORTER): GroupRun {
+    const { run } = begin(0, resources, 1, { adopts: true });
     play(run, [...done(run, 'start', 'lun'), ...run.step({ kind: 'lease', state: 'serve' }, 0)]);
     expect(run.phase).toBe('serving');
     return run;
@@ -245,16 +283,20 @@ describe('after an adoption', () => {
     );
   });
 
-  test('a crashed optional resource spares the group, and waits for the operator', () => {
+  test('a crashed optional application is retried', () => {
     const run = adopted();
-    playUntil(run, crash(run, 'exporter'), 'start data');
-    fail(run, 'data', 'MOUNT_ADOPTED');
+    play(run, crash(run, 'exporter'));
+    expect(acts(play(run, wait(run), 1_000))).toContain('start exporter');
+  });
+
+  test('a crashed optional service spares the group, and waits for the operator', () => {
+    const run = adopted(changed(WITH_EXPORTER, 'exporter', { type: 'redis' }));
+    play(run, crash(run, 'exporter'));
     expect([run.phase, run.nextDeadlineMs]).toEqual(['serving', Infinity]);
     expect(run.resources().at(-1)?.failure?.code).toBe('MOUNT_ADOPTED');
     play(run, run.step({ kind: 'restart-resource', resource: 'exporter' }, 0));
     // This process has only written under the new daemon.
-    playUntil(run, crash(run, 'exporter'), 'start data');
-    fail(run, 'data', 'MOUNT_ADOPTED');
+    play(run, crash(run, 'exporter'));
     expect(acts(play(run, wait(run), 1_000))).toContain('start exporter');
   });
 });

@@ -98,6 +98,35 @@ it('a new probe that never succeeds is reported, and restarts nothing', async ()
   expectSameProcess(app);
 });
 
+it('a failover serves without an added resource that has never worked', async () => {
+  await serve();
+  for (const { illness } of cluster.machines) illness.failStart = 'exporter';
+  await apply([...GROUP.resources, SIDECAR]);
+  await until(() => group().edit?.failure);
+  owner().killDaemon();
+  await until(() => group().epoch > 1 && group().phase === 'serving' && group().edit?.failure);
+  await cluster.clock.advance(10_000);
+  expect([group().epoch, group().phase]).toEqual([2, 'serving']);
+});
+
+it('a daemon that dies while a failed exporter waits for the disk leaves the application alone', async () => {
+  const app = await serve(EXPORTER);
+  const mounts = owner().runtime.world.agents.get('filesystem');
+  let isSyncing = false;
+  const flush = () => {
+    isSyncing = true;
+    return new Promise(() => {});
+  };
+  Object.assign(assertDefined(mounts, 'the agent'), { flush });
+  owner().kernel?.kill('g/exporter');
+  await until(() => isSyncing);
+  owner().killDaemon();
+  await cluster.clock.advance(50);
+  owner().start();
+  await cluster.clock.advance(5_000);
+  expectSameProcess(app);
+});
+
 it('the next daemon completes a removal that its predecessor has begun', async () => {
   const app = await serve(SIDECAR);
   owner().illness.hangStop = 'exporter';

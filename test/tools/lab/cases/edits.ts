@@ -4,6 +4,7 @@
  */
 import { powerLoss } from '../faults/machine.ts';
 import { restart as daemonRestart } from '../faults/operator.ts';
+import { storagePause } from '../faults/storage.ts';
 import type { Answer } from '../lab.ts';
 import type { Round } from '../loop/round.ts';
 import { growing } from '../setups/growing.ts';
@@ -15,6 +16,7 @@ import { afterWrites } from './services.ts';
 import { groupWhen, servedElsewhere, severe } from './steps.ts';
 
 const UNDER_PGBENCH = { site: { setup: growing, workloads: [pgbench] }, tier: 'long' } as const;
+const BROKEN = { name: 'broken', type: 'application', command: ['sh', '-c', 'echo oops; exit 3'] };
 const SECOND = { name: 'second', type: 'floating-ip', address: '10.99.3.150/24', needs: [] };
 
 /** It ends when the file `expired` appears, and does not start again while that is there. */
@@ -109,12 +111,7 @@ async function applyMistakes(round: Round): Promise<void> {
   const { resources } = round.group.definition;
   const typo = withDatabase(round, { readiness: { tcp: '127.0.0.1:1' } });
   await fails(round, apply(round, typo), /PROBE_UNPROVEN.*still served.*--rollback/s);
-  const broken = {
-    name: 'broken',
-    type: 'application',
-    command: ['sh', '-c', 'echo oops; exit 3'],
-  };
-  await fails(round, apply(round, [...resources, broken]), /oops.*still served/s);
+  await fails(round, apply(round, [...resources, BROKEN]), /oops.*still served/s);
 
   const steps = { name: 'steps', type: 'steps', start: ['true'], stop: ['false'] };
   await succeeds(round, apply(round, [...resources, steps]), /stops broken; starts steps/);
@@ -177,6 +174,54 @@ async function failOverInEdit(round: Round): Promise<void> {
   await boot();
 }
 
+async function failOverAfterMistakes(round: Round): Promise<void> {
+  const { owner, epoch } = round.roles();
+  const typo = withDatabase(round, { readiness: { tcp: '127.0.0.1:1' } });
+  await fails(round, apply(round, [...typo, BROKEN]), /still served/);
+  const boot = await round.inject(powerLoss, owner);
+  const next = await servedElsewhere(round, owner, epoch);
+  await groupWhen(
+    round,
+    next,
+    'the mistake is reported again',
+    ({ served, edit }) => served && edit?.failure != null,
+  );
+  await succeeds(round, round.site.apply([round.group.definition], '', next), /stops broken/);
+  await boot();
+}
+
+async function renameDatabase(round: Round): Promise<void> {
+  const { owner, epoch } = round.roles();
+  const rename = severe('rename of the database', async () => {
+    const mistaken = { name: 'main', readiness: { tcp: '127.0.0.1:1' }, 'start-timeout': '3s' };
+    await fails(round, apply(round, withDatabase(round, mistaken)), /is not served/);
+    await succeeds(round, apply(round, round.group.definition.resources), /stops main/);
+    return async () => {};
+  });
+  await round.inject(rename, owner);
+  round.check('the group keeps its epoch', round.roles().epoch === epoch);
+}
+
+async function loseExporterInPause(round: Round): Promise<void> {
+  const { resources } = round.group.definition;
+  const { owner } = round.roles();
+  const exporter = {
+    name: 'exporter',
+    type: 'application',
+    critical: false,
+    command: ['sh', '-c', 'echo $$ > /run/exporter.pid; exec sleep 4243'],
+  };
+  await succeeds(round, apply(round, [...resources, exporter]), /starts exporter/);
+  await (await round.inject(daemonRestart, owner))();
+  await exporterIs(round, 'started');
+  const resume = await round.inject(storagePause, owner);
+  await owner.ok('kill -KILL $(cat /run/exporter.pid)');
+  await exporterIs(round, 'failed');
+  await resume();
+  await exporterIs(round, 'started');
+  await succeeds(round, apply(round, resources), /stops exporter/);
+}
+
 export const EDIT_CASES: readonly Case[] = [
   {
     ...UNDER_PGBENCH,
@@ -207,5 +252,23 @@ export const EDIT_CASES: readonly Case[] = [
     name: 'failover-in-an-edit',
     about: 'the owner loses its power while a removed resource stops',
     play: failOverInEdit,
+  },
+  {
+    ...UNDER_PGBENCH,
+    name: 'failover-after-mistaken-edits',
+    about: 'a wrong probe and a broken new resource do not keep the database down on the next node',
+    play: failOverAfterMistakes,
+  },
+  {
+    ...UNDER_PGBENCH,
+    name: 'renamed-database',
+    about: 'a renamed database that cannot start counts as an outage, and a rollback ends it',
+    play: renameDatabase,
+  },
+  {
+    ...UNDER_PGBENCH,
+    name: 'exporter-dies-in-a-storage-pause',
+    about: 'an adopted exporter is retried after the pause, and the database keeps its process',
+    play: loseExporterInPause,
   },
 ];
