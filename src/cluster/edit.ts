@@ -145,7 +145,7 @@ export function mayReplace(added: ResourceDefinition, removed: ResourceDefinitio
 
 /**
  * The resources that have come since the last definition that worked, and that the group can do without: they replace
- * nothing, and no other critical resource needs them. A new owner retries them, and does not give the group up for them.
+ * nothing, and no other critical resource needs them. A new owner only retries them.
  */
 export function newcomersOf({ edit, definition: { resources } }: GroupState): readonly string[] {
   if (edit === undefined) return [];

@@ -53,6 +53,8 @@ export type Manifest = Form & {
   readonly provesStop?: boolean;
   /** Set for the types of `service/`. */
   readonly service?: {
+    /** The default of `port`. */
+    readonly port: number;
     /** Some programs lose acknowledged data without the mount option `sync`. */
     readonly needsSyncMount: boolean;
     /** For a database: the default of `recovery-rate`. */

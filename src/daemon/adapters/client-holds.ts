@@ -22,6 +22,7 @@ import {
   isRetry,
   isStarted,
   leadMsOf,
+  portsInRestart,
   servesOthers,
 } from '../clients/hold-rule.ts';
 import type { GroupContext, News, Output } from '../effects.ts';
@@ -33,13 +34,17 @@ type HoldPorts = Pick<Ports, 'clock' | 'node' | 'agents' | 'mesh' | 'logger'>;
 type Syns = readonly Uint8Array[];
 type Ending = 'serving' | 'down' | 'time-over';
 
+/** Null: it holds the clients of every port. Otherwise it spares the listeners, except at these ports. */
+type Sparing = { readonly exceptPorts: readonly number[] } | null;
+
 type Hold = {
   readonly context: GroupContext;
   readonly definition: ResourceDefinition;
   readonly address: string;
-  readonly askedMs: Millis;
+  /** When it was begun or last renewed. */
+  askedMs: Millis;
   readonly untilMs: Millis;
-  sparesListeners: boolean;
+  sparing: Sparing;
   /** Resolves when the kernel holds, or has refused. */
   begun: Promise<void>;
   /** The first ending counts. */
@@ -91,12 +96,13 @@ export class ClientHolds {
     if (addresses.length === 0) return null;
     const holds = getOrInsert(this.#holds, context.epoch, () => new Map<string, Hold>());
     const spares = hasServed && servesOthers(action, run);
+    const sparing = spares ? { exceptPorts: portsInRestart(action, run) } : null;
     const needed = addresses.flatMap((address) => {
       const known = holds.get(address.name);
-      const hold = known ?? this.#begin(context, address, spares);
+      const hold = known ?? this.#begin(context, address, sparing);
       if (hold === null) return [];
       // Each step of a restart may have opened or closed a port.
-      if (known?.sparesListeners) this.#renew(known, spares);
+      if (known?.sparing) this.#renew(known, sparing);
       holds.set(address.name, hold);
       return [hold];
     });
@@ -108,8 +114,8 @@ export class ClientHolds {
       work,
       late: () => {},
     });
-    // A restart in place usually follows a crash, which has left no login to wait for.
-    if (run.phase === 'starting') return begun;
+    // A crash has left no login to wait for.
+    if (run.phase === 'starting' && run.hasFailed(action.definition.name)) return begun;
     const leadMs =
       Math.max(...needed.map(({ askedMs }) => askedMs)) + leadMsOf(action) - clock.now();
     return leadMs > 0 ? begun.then(() => clock.after(leadMs)) : begun;
@@ -143,18 +149,14 @@ export class ClientHolds {
   }
 
   /** Null: earlier tries to start the group have used up the time. */
-  #begin(
-    context: GroupContext,
-    definition: ResourceDefinition,
-    sparesListeners: boolean,
-  ): Hold | null {
+  #begin(context: GroupContext, definition: ResourceDefinition, sparing: Sparing): Hold | null {
     const askedMs = this.#ports.clock.now();
     const group = groupOf(this.#ports.node.replica.state, context.group);
     const continues = group !== null && isRetry(group) && !this.#served.has(context.epoch);
     const fromMs = continues ? (this.#firstTryMs.get(context.group) ?? -Infinity) : askedMs;
     const untilMs = fromMs + holdMsOf(definition);
     if (untilMs <= askedMs) return null;
-    const order = { context, definition, untilMs, sparesListeners };
+    const order = { context, definition, untilMs, sparing };
     const hold: Hold = {
       ...order,
       address: addressOf(definition),
@@ -167,17 +169,18 @@ export class ClientHolds {
     return hold;
   }
 
-  #renew(hold: Hold, sparesListeners: boolean): void {
+  #renew(hold: Hold, sparing: Sparing): void {
     if (this.#ports.clock.now() >= hold.untilMs) return;
-    hold.sparesListeners = sparesListeners;
+    hold.sparing = sparing;
+    hold.askedMs = this.#ports.clock.now();
     hold.begun = this.#attempt(hold.begun.then(() => this.#holdInKernel(hold)));
   }
 
   async #holdInKernel(
-    hold: Pick<Hold, 'context' | 'definition' | 'untilMs' | 'sparesListeners'>,
+    hold: Pick<Hold, 'context' | 'definition' | 'untilMs' | 'sparing'>,
   ): Promise<void> {
     const { agents, clock } = this.#ports;
-    const { context, definition, untilMs, sparesListeners } = hold;
+    const { context, definition, untilMs, sparing } = hold;
     const place = await agents.get(definition.type)?.clientPlace?.(definition, context);
     if (place === undefined) return;
     const { device, virtualDevice } = place;
@@ -185,7 +188,8 @@ export class ClientHolds {
       devices: virtualDevice === undefined ? [device] : [device, virtualDevice],
       // To the kernel, 0 means no timeout.
       forMs: Math.max(1, untilMs - clock.now()),
-      sparesListeners,
+      sparesListeners: sparing !== null,
+      ...sparing,
     });
   }
 

@@ -64,7 +64,7 @@ export class Flusher {
     post({ kind: 'flushed', group, epoch, detail: [...failures.values()].join('; ') });
   }
 
-  /** Syncs each mount once, and says whether a write was lost. It has no timeout, because the monitors report a stall. */
+  /** Syncs each mount once, and says whether a write was lost. It has no timeout: the monitors report a stall. */
   async checkWrites({ context, resource }: OfKind<Output, 'check-writes'>): Promise<void> {
     const { signal } = this.#stopped;
     const mounts = context.resources.filter((candidate) => classOf(candidate) === 'mount');

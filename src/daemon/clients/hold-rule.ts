@@ -21,6 +21,7 @@ type Run = Pick<GroupRun, 'phase' | 'resources'>;
 export const isFloatingIp = ({ type }: ResourceDefinition): boolean => type === 'floating-ip';
 export const addressOf = ({ parameters }: ResourceDefinition): string =>
   String(parameters['address']);
+const isService = ({ type }: ResourceDefinition) => MANIFESTS.get(type)?.service !== undefined;
 const isApplication = (resource: ResourceDefinition) => classOf(resource) === 'application';
 
 /** `hasServed`: this epoch has served, so the phase `starting` is a restart in place. */
@@ -58,6 +59,18 @@ export function servesOthers({ verb, definition }: OfKind<Output, 'act'>, run: R
   );
 }
 
+/**
+ * The ports of the services that are not up. A hold that spares listeners must still cover them, because a server
+ * listens during its shutdown and its recovery, and turns each client away.
+ */
+export function portsInRestart({ context }: OfKind<Output, 'act'>, run: Run): readonly number[] {
+  return context.resources
+    .filter((resource) => isService(resource) && !isStarted(run, resource))
+    .map(({ type, parameters }) =>
+      Number(parameters['port'] ?? MANIFESTS.get(type)?.service?.port),
+    );
+}
+
 /** A start has failed since the group last served. All tries share the time of one hold. */
 export function isRetry({ failedStarts }: Pick<GroupState, 'failedStarts'>): boolean {
   return Object.keys(failedStarts).length > 0;
@@ -68,7 +81,7 @@ export function leadMsOf({
   verb,
   definition,
 }: Pick<OfKind<Output, 'act'>, 'verb' | 'definition'>): Millis {
-  return verb === 'stop' && MANIFESTS.get(definition.type)?.service !== undefined ? LOGIN_MS : 0;
+  return verb === 'stop' && isService(definition) ? LOGIN_MS : 0;
 }
 
 /** 0: the address holds no client. */

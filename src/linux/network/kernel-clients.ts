@@ -48,6 +48,8 @@ export type HoldOrder = {
   readonly forMs: Millis;
   /** Ports at which a program listens now are not held, and neither are translated ones. */
   readonly sparesListeners?: boolean;
+  /** These ports are held even if a program listens at them. */
+  readonly exceptPorts?: readonly number[];
 };
 
 type Hold = Entrance & {
@@ -110,9 +112,11 @@ export class KernelClients {
     }
   }
 
-  async hold(text: string, { devices, forMs, sparesListeners }: HoldOrder): Promise<void> {
+  async hold(text: string, order: HoldOrder): Promise<void> {
+    const { devices, forMs, sparesListeners, exceptPorts = [] } = order;
     const address = parseAddress(text);
-    const spared = sparesListeners && { sparedPorts: await portsOpenAt(address.text) };
+    const open = sparesListeners ? await portsOpenAt(address.text) : null;
+    const spared = open && { sparedPorts: open.filter((port) => !exceptPorts.includes(port)) };
     const earlier = this.#holds.get(keyOf(address.bytes));
     const hold: Hold = { address, devices, ...spared, syns: earlier?.syns ?? new Map() };
     this.#holds.set(keyOf(address.bytes), hold);

@@ -11,6 +11,7 @@ export type FoundProcess = ProcessMark & {
   readonly program: string;
   /** Its working directory, without links. */
   readonly directory: string;
+  readonly uid: number;
 };
 
 /**
@@ -26,12 +27,14 @@ export async function findProcesses(programs: readonly string[]): Promise<readon
     const program = textOf(`/proc/${pid}/comm`);
     if (!programs.includes(program) || linkOf(`/proc/${pid}/ns/mnt`) !== namespace) continue;
     const mark = markOf(pid);
-    if (mark !== null && parentOf(pid) !== process.pid)
-      found.push({ ...mark, program, directory: linkOf(`/proc/${pid}/cwd`) });
+    if (mark === null || statusOf(pid, 'PPid') === process.pid) continue;
+    const directory = linkOf(`/proc/${pid}/cwd`);
+    found.push({ ...mark, program, directory, uid: statusOf(pid, 'Uid') });
   }
   return found.sort((a, b) => a.startTicks - b.startTicks || a.pid - b.pid);
 }
 
-function parentOf(pid: number): number {
-  return Number(/^PPid:\s*(\d+)/m.exec(textOf(`/proc/${pid}/status`))?.[1]);
+function statusOf(pid: number, field: 'PPid' | 'Uid'): number {
+  const line = new RegExp(`^${field}:\\s*(\\d+)`, 'm');
+  return Number(line.exec(textOf(`/proc/${pid}/status`))?.[1]);
 }

@@ -74,7 +74,7 @@ export function serviceManifest(options: Options): Manifest {
         'recovery-rate': `The MiB of log that a crash recovery replays in a second. Default: ${recoveryRate}.`,
       }),
     },
-    service: { needsSyncMount, ...(recoveryRate && { recoveryRate }) },
+    service: { port: options.port, needsSyncMount, ...(recoveryRate && { recoveryRate }) },
     provesStop: true,
     createAgent: async (tools) => {
       const { ServiceAgent } = await import('./service-agent.ts');

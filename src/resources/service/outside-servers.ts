@@ -12,8 +12,9 @@ import type { ResourceDefinition } from '../../cluster/definition.ts';
 import { type Clock, WITHDRAWN } from '../../lib/clock.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { realpath } from '../../linux/files.ts';
+import { localUsers } from '../../linux/host/accounts.ts';
 import { KeyedMutex } from '../../linux/keyed-mutex.ts';
-import { findProcesses } from '../../linux/process/find.ts';
+import { type FoundProcess, findProcesses } from '../../linux/process/find.ts';
 import type { ActionContext } from '../agent.ts';
 import { keyOf } from '../base-agent.ts';
 import type { ApplicationAgent } from '../types/application/agent.ts';
@@ -36,15 +37,17 @@ export type Subject = {
 export class OutsideServers {
   readonly #applications: ApplicationAgent;
   readonly #programs: Service['byHand'];
+  readonly #user: Service['user'];
   readonly #clock: Clock;
   readonly #turns = new KeyedMutex();
   readonly #searches = new Map<string, AbortController>();
   /** Each directory without links, as /proc names it. */
   readonly #realPaths = new Map<string, string>();
 
-  constructor(applications: ApplicationAgent, { byHand }: Service, clock: Clock) {
+  constructor(applications: ApplicationAgent, { byHand, user }: Service, clock: Clock) {
     this.#applications = applications;
     this.#programs = byHand;
+    this.#user = user;
     this.#clock = clock;
   }
 
@@ -106,7 +109,8 @@ export class OutsideServers {
       const path = this.#realPaths.get(directory) ?? directory;
       for (let pass = 0; pass < MOST_PASSES; pass += 1) {
         const found = await findProcesses(tool === undefined ? [server] : [server, tool]);
-        look.isToolRunning = found.some(({ program }) => program === tool);
+        const tools = found.filter(({ program }) => program === tool);
+        look.isToolRunning = await includesProcessOf(this.#user, tools);
         // Beside a running server, a second one fails at its lock and ends by itself.
         if (!look.hasTakenIn && this.#applications.runs(application)) break;
         const servers = found.filter(
@@ -120,4 +124,15 @@ export class OutsideServers {
       return look;
     });
   }
+}
+
+/** Any user can give a process the tool's name, but only the service's user can start a server on its data. */
+export async function includesProcessOf(
+  user: Service['user'],
+  processes: readonly Pick<FoundProcess, 'uid'>[],
+): Promise<boolean> {
+  if (processes.length === 0) return false;
+  const users = await localUsers().catch(() => []);
+  const account = users.find(({ name }) => name === (user ?? 'root'));
+  return account === undefined || processes.some(({ uid }) => uid === Number(account.uid));
 }

@@ -108,6 +108,8 @@ export type Service = {
    * tool with which operators restart it.
    */
   readonly byHand?: { readonly server: string; readonly tool?: string };
+  /** Whether the running server has begun to shut down. It is asked only after the server has turned a probe away. */
+  isShuttingDown?(site: Site): Promise<boolean>;
   /** Fills the empty directory `draft` with new data. */
   create(draft: string, site: Site, setup: Setup): Promise<void>;
   /** Refuses content that the server would ignore or harm, and says how to convert it. Changes nothing. */

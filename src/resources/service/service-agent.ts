@@ -40,6 +40,7 @@ import type { Service, Site } from './port.ts';
 import { givenProbes } from './probe.ts';
 import { logLimitBytes, recoveryMs } from './recovery.ts';
 import { Setup } from './setup.ts';
+import { judgeShutdown } from './shutdown.ts';
 import { type StampOptions, sealData } from './stamp.ts';
 
 type ServiceAction = Action<typeof serviceSchema>;
@@ -157,7 +158,8 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
   /** Trouble with the data of a running server is only a warning, because a restart would be refused. */
   protected async onMonitor(action: ServiceAction): Promise<Outcome> {
     const untilMs = this.#clock.now() + action.monitorTimeoutMs * MONITOR_SHARE;
-    const health = await this.#applications.monitor(...this.#asApplication(action));
+    const answer = await this.#applications.monitor(...this.#asApplication(action));
+    const health = await judgeShutdown(answer, this.#service, siteOf(action));
     const isAnswering = health.status === 0 ? health !== FROZEN : DEGRADED.has(health.status);
     if (!isAnswering) return health;
     const finding = await this.#audits.finding(

@@ -4,6 +4,7 @@ import {
   addressesToHold,
   LOGIN_MS,
   leadMsOf,
+  portsInRestart,
   servesOthers,
 } from '../../../src/daemon/clients/hold-rule.ts';
 import type { GroupContext } from '../../../src/daemon/effects.ts';
@@ -85,6 +86,24 @@ it('a restart in place spares the listeners while another application serves', (
   };
   expect(spares('started', 'starting')).toBe(true);
   expect([spares('stopped', 'starting'), spares('started', 'stopping')]).toEqual([false, false]);
+});
+
+it('a hold that spares listeners still covers the ports of the services that restart', () => {
+  const services = [
+    { name: 'db', type: 'postgresql', parameters: {}, state: 'stopping' },
+    { name: 'cache', type: 'redis', parameters: { port: 7_000 }, state: 'starting' },
+    { name: 'web', type: 'nginx', parameters: {}, state: 'started' },
+  ] as const;
+  const resources: readonly ResourceDefinition[] = services.map((service) => ({
+    ...SECOND,
+    ...service,
+  }));
+  const slots = services.map((service) => ({ ...service, code: null, unmanaged: false }));
+  const context = { resources } as GroupContext;
+  const action = { kind: 'act', verb: 'stop', definition: SECOND, context, timeoutMs: 1 } as const;
+  expect(portsInRestart(action, { phase: 'starting', resources: () => slots })).toEqual([
+    5_432, 7_000,
+  ]);
 });
 
 it('a suspended address holds too, because the lease may return during the stop', () => {

@@ -462,11 +462,14 @@ const PORTS: Scenarios = {
     await it.connect();
     await it.connect(1, it.port + 1_000);
     await clients.reach({ open: 1, connecting: 1 });
-    await it.hold();
+    await it.hold({ sparesListeners: true, exceptPorts: [it.port] });
     await it.connect();
     deepEqual(await clients.states(), { open: 1, connecting: 2 });
+    await it.hold();
+    await it.connect();
+    deepEqual(await clients.states(), { open: 1, connecting: 3 });
     await it.letIn();
-    await clients.reach({ open: 2, ECONNREFUSED: 1 });
+    await clients.reach({ open: 3, ECONNREFUSED: 1 });
   },
 };
 

@@ -73,6 +73,21 @@ describe('PostgreSQL', () => {
     expect(markOf(last)).toBeNull();
   });
 
+  it('that waits for a session in its shutdown has not failed, and stops gracefully', async () => {
+    const service = await runService('postgresql');
+    const { act, shell } = service;
+    const psql = `${AS_POSTGRES} $run+bin/psql -h $run -p $(sed -n 4p $data/postmaster.pid) -Atc`;
+    await shell(`${psql} 'select pg_sleep(170)' >/dev/null 2>&1 &`);
+    const sleepers = `${psql} "select count(*) from pg_stat_activity where wait_event = 'PgSleep'"`;
+    await until(async () => Number(await shell(sleepers)) === 1, { what: 'the session is there' });
+    await shell(`${PG_CTL} -W -m smart stop`);
+    const isTold = async () => (await act('monitor')).code === BY_HAND.code;
+    await until(isTold, { what: 'the monitor finds the shutdown' });
+    expect(await act('monitor')).toMatchObject({ status: 1 });
+    expect(await act('stop')).toMatchObject(WELL);
+    expect(await stateOf(service)).toBe('shut down\n');
+  });
+
   it('that an earlier daemon has started is told from a crash too', async () => {
     const service = await runService('postgresql');
     const { agent, definition, context, home, shell } = service;

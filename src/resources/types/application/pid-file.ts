@@ -60,6 +60,11 @@ export async function pidIn(path: string): Promise<number> {
   return Number.parseInt(await firstBytes(path).catch(() => ''), 10);
 }
 
+/** Empty if the file is missing. */
+export async function linesOfPidFile(path: string): Promise<readonly string[]> {
+  return (await firstBytes(path).catch(() => '')).split('\n').map((line) => line.trim());
+}
+
 /** The program's user can replace the file by a link or a pipe at any moment. */
 async function firstBytes(path: string): Promise<string> {
   const flags = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK;

@@ -3,6 +3,7 @@ import { HoldfastError } from '../../../lib/error.ts';
 import { compareVersions, versionOf } from '../../service/installation.ts';
 import type { Service, Site } from '../../service/port.ts';
 import { type Setup, unsuitable } from '../../service/setup.ts';
+import { hasClosedPort } from '../../service/shutdown.ts';
 import { flush, pendingLogQuery } from './checkpoint.ts';
 import { places } from './places.ts';
 import { probe } from './probe.ts';
@@ -50,6 +51,7 @@ export const service: Service = {
 
   pidFile: ({ run }) => `${run}/pid`,
   byHand: { server: 'mariadbd' },
+  isShuttingDown: hasClosedPort,
 
   /**
    * The system tables take about 20,000 small writes, and the mount option `sync` would wait for each of them. So they

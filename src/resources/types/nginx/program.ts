@@ -4,6 +4,7 @@ import { requireProtectedIncludes } from '../../service/includes.ts';
 import { essentials, requireSettings } from '../../service/places.ts';
 import type { Service, Site } from '../../service/port.ts';
 import { type Setup, unsuitable } from '../../service/setup.ts';
+import { hasClosedPort } from '../../service/shutdown.ts';
 import { directoriesIn, includesIn } from './places.ts';
 import { probe } from './probe.ts';
 import { incomingOf, mountIncoming, reportUnprotected, unmountIncoming } from './uploads.ts';
@@ -65,6 +66,7 @@ export const service: Service = {
 
   cleanUp: unmountIncoming,
 
+  isShuttingDown: hasClosedPort,
   probe,
 };
 

@@ -3,6 +3,7 @@ import { HoldfastError } from '../../../lib/error.ts';
 import type { Service, Site } from '../../service/port.ts';
 import type { RestartVerdict } from '../../service/restart-finding.ts';
 import { type Setup, setupFailure, unsuitable } from '../../service/setup.ts';
+import { linesOfPidFile } from '../application/pid-file.ts';
 import { launchOptions } from './launch-options.ts';
 import { loginFiles, places } from './places.ts';
 import { probe } from './probe.ts';
@@ -44,6 +45,9 @@ export const service: Service = {
 
   pidFile: socketLockOf,
   byHand: { server: 'postgres', tool: 'pg_ctl' },
+  // The eighth line has the server's state, in every language.
+  isShuttingDown: async ({ directory }) =>
+    (await linesOfPidFile(`${directory}/postmaster.pid`))[7] === 'stopping',
 
   /** The system identifier that initdb has chosen is the first field of the control file. */
   async identifier({ directory }, setup) {
