@@ -167,7 +167,7 @@ export function newcomersOf({ edit, definition: { resources } }: GroupState): re
   return namesOf(resources.filter((resource) => !needed.includes(resource)));
 }
 
-/** The failure of the group's last edit, if it would keep the whole group down after a restart. */
+/** The failure of the group's last edit, if the group cannot serve without that resource. It outlasts the epoch. */
 export function fatalFailureOf(group: GroupState): ResourceFailure | null {
   const failure = group.edit?.failure;
   // A start falls back on the probe that has worked.

@@ -7,7 +7,7 @@ import {
   withUnknownWriters,
   withWriter,
 } from './disk-past.ts';
-import { formerDefinitions } from './edit.ts';
+import { fatalFailureOf, formerDefinitions } from './edit.ts';
 import { lookup } from './queries.ts';
 import type { GroupState } from './state.ts';
 
@@ -40,7 +40,7 @@ export function inNextEpoch(group: GroupState, epoch: Epoch): GroupState {
   return {
     ...known,
     ...(edit !== undefined && {
-      edit: { ...edit, former: formerDefinitions(group), failure: null },
+      edit: { ...edit, former: formerDefinitions(group), failure: fatalFailureOf(group) },
     }),
     ...(group.upTo !== undefined && { epochUpTo: group.upTo }),
     epoch,

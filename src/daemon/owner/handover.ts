@@ -33,6 +33,8 @@ export const handoverSchema = z.object({
   /** The resources without which the group serves, and those of them that are down. Missing: none. */
   dispensable: list(name).optional(),
   idle: list(name).optional(),
+  /** The required resources that have not worked since an edit changed them. Missing: none. */
+  changed: list(name).optional(),
   /** The resources whose new probe has not succeeded yet. Missing: none. */
   unproven: list(name).optional(),
 });

@@ -22,7 +22,7 @@
 
 import { OWNER_RESTARTED } from '../../cluster/apply-ownership.ts';
 import type { Command } from '../../cluster/command.ts';
-import { newcomersOf } from '../../cluster/edit.ts';
+import { fatalFailureOf, newcomersOf } from '../../cluster/edit.ts';
 import { RECOVERY_LEVEL } from '../../cluster/level.ts';
 import { newAddressesOf } from '../../cluster/new-addresses.ts';
 import { resolveGroup } from '../../cluster/parameters.ts';
@@ -41,6 +41,7 @@ import { classOf } from '../../resources/manifests.ts';
 import { GroupRun } from '../../resources/run/group-run.ts';
 import type {
   ActionEnd,
+  Inheritance,
   RunEffect,
   RunEvent,
   RunResourceState,
@@ -85,7 +86,7 @@ type Cover =
 const QUICK_RESTART_MS: Millis = 200;
 /** One lost frame must not end the wait for an owner that has just answered. */
 const PROBES_AFTER_AN_ANSWER = 3;
-const SPARED_LISTS = ['dispensable', 'idle', 'unproven'] as const;
+const SPARED_LISTS = ['dispensable', 'idle', 'changed', 'unproven'] as const;
 const UP_OR_SUSPENDED: readonly RunResourceState[] = ['started', 'suspending', 'suspended'];
 
 export class OwnedGroup extends Part<keyof Node> {
@@ -109,7 +110,7 @@ export class OwnedGroup extends Part<keyof Node> {
   /** Heartbeats name the resources by their position in this list. */
   private reportedNames: readonly string[];
   /** The resources of an earlier epoch's edit that have not worked yet. */
-  private readonly newcomers: readonly string[];
+  private readonly onTrial: Inheritance;
   private readonly effects: Effect[] = [];
   /** The end of the short wait. Null: this epoch waits for the earlier leases. */
   private readonly shortWaitEndMs: Millis | null;
@@ -174,7 +175,8 @@ export class OwnedGroup extends Part<keyof Node> {
     });
     const revision = inherited ? null : group.revision;
     this.changes = new GroupChanges(this.guard, revision, inherited?.unproven);
-    this.newcomers = newcomersOf(group);
+    const failure = fatalFailureOf(group);
+    this.onTrial = { dispensable: newcomersOf(group), changed: failure ? [failure.resource] : [] };
     if (!inherited && group.edit !== undefined)
       this.changes.doubtNewProbes(
         resolveGroup(group.edit.proven, config.node).resources,
@@ -208,7 +210,7 @@ export class OwnedGroup extends Part<keyof Node> {
         break;
       }
       case 'begin':
-        this.stepRun({ kind: 'begin', dispensable: this.newcomers }, now);
+        this.stepRun({ kind: 'begin', ...this.onTrial }, now);
         this.probeAddresses();
         break;
       case 'addresses-probed':
@@ -480,10 +482,11 @@ export class OwnedGroup extends Part<keyof Node> {
 
   private inherit(event: OfKind<NodeEvent, 'inherited'>, now: Millis): void {
     const { serveUntilMs, downByMs } = event;
-    const { state, awaitsDaemon, isExtended, isRepairing, dispensable, idle } = event.handover;
+    const { state, awaitsDaemon, isExtended, isRepairing, dispensable, idle, changed } =
+      event.handover;
     this.adoption = 'running';
     this.awaitsDaemon = awaitsDaemon;
-    this.stepRun({ kind: 'begin', adopts: true, dispensable, idle }, now);
+    this.stepRun({ kind: 'begin', adopts: true, dispensable, idle, changed }, now);
     this.stepRun({ kind: 'unmanaged', resources: state.unmanaged }, now);
     const inherited = { epoch: state.epoch, serveUntilMs, downByMs, isExtended };
     if (event.canFreeze) this.inheritedFreeze = 'possible';
@@ -584,7 +587,7 @@ export class OwnedGroup extends Part<keyof Node> {
 
   /** The lists of a handover that are not empty. */
   private get sparedResources(): Pick<Handover, (typeof SPARED_LISTS)[number]> {
-    const { idle } = this.run;
+    const { idle, changed } = this.run;
     const unproven = this.changes.unprovenNames;
     const dispensable = this.run
       .resources()
@@ -592,6 +595,7 @@ export class OwnedGroup extends Part<keyof Node> {
     return {
       ...(dispensable.length > 0 && { dispensable }),
       ...(idle.length > 0 && { idle }),
+      ...(changed.length > 0 && { changed }),
       ...(unproven.length > 0 && { unproven }),
     };
   }

@@ -103,6 +103,8 @@ export function whyNotServed(seen: SeenGroups, group: GroupState): string {
     const more = `${progressOf(seen.view, group)}${lackOfHeir(seen, group)}`;
     return `its owner, ${owner}, does not report that it serves${more}`;
   }
+  if (phase === 'taking-over' && group.edit?.failure)
+    return `EDIT_FAILED: ${failureText(group.edit.failure)}`;
   const failure = group.failures.at(-1);
   const last = failure === undefined ? '' : `; last failure on ${failure.node}: ${failure.code}`;
   if (phase === 'taking-over')

@@ -171,6 +171,13 @@ export class GroupRun {
       .map(({ definition }) => definition.name);
   }
 
+  /** See `Inheritance.changed`. */
+  get changed(): readonly string[] {
+    return this.slots.all
+      .filter(({ trial }) => trial === 'changed')
+      .map(({ definition }) => definition.name);
+  }
+
   /** A resource of an earlier definition may still run. */
   get hasLeftovers(): boolean {
     return this.deferredEdit !== null || this.slots.all.some(({ next }) => next !== null);
@@ -209,7 +216,7 @@ export class GroupRun {
     passTime(this.slots, now);
     switch (event.kind) {
       case 'begin':
-        this.slots.putOnTrial(event.dispensable ?? []);
+        this.slots.putOnTrial(event);
         if (event.adopts) this.slots.adopt(event);
         this.effects.push({ kind: 'lease', verb: 'begin' });
         break;

@@ -126,9 +126,11 @@ export class Slots {
     for (const slot of this.all) slot.isOptional = optional.includes(slot.definition.name);
   }
 
-  putOnTrial(names: readonly string[]): void {
-    for (const slot of this.all)
-      if (names.includes(slot.definition.name) && !slot.isOptional) slot.trial = 'added';
+  putOnTrial({ dispensable = [], changed = [] }: Inheritance): void {
+    for (const slot of this.all.filter(({ isOptional }) => !isOptional)) {
+      if (dispensable.includes(slot.definition.name)) slot.trial = 'added';
+      if (changed.includes(slot.definition.name)) slot.trial = 'changed';
+    }
   }
 
   adopt({ idle = [] }: Inheritance): void {

@@ -39,11 +39,13 @@ export type ActionEnd = {
   readonly isFrozen?: true;
 };
 
-/** What an earlier daemon knew of the resources without which the group serves. Missing: there are none. */
+/** What an earlier daemon or epoch knew of the spared resources. Missing: there are none. */
 export type Inheritance = {
   readonly dispensable?: readonly string[] | undefined;
   /** Those of them that were down. */
   readonly idle?: readonly string[] | undefined;
+  /** The required resources that have not worked since an edit changed them. Their failure spares the rest. */
+  readonly changed?: readonly string[] | undefined;
 };
 
 /** How far an edit or a restart has come. */

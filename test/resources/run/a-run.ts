@@ -38,7 +38,11 @@ export function begin(
   visibleFromMs = 0,
   resources: readonly ResourceDefinition[] = RESOURCES,
   restarts = 1,
-  how: { readonly adopts?: true; readonly dispensable?: readonly string[] } = {},
+  how: {
+    readonly adopts?: true;
+    readonly dispensable?: readonly string[];
+    readonly changed?: readonly string[];
+  } = {},
 ): { run: GroupRun; effects: readonly RunEffect[] } {
   const run = new GroupRun({
     group: 'g',

@@ -283,6 +283,17 @@ describe('after an adoption', () => {
     );
   });
 
+  test('a changed resource is still on trial, so its failures never give the group up', () => {
+    const { run } = begin(0, [...RESOURCES, CRITICAL_EXPORTER], 0, {
+      adopts: true,
+      changed: ['exporter'],
+    });
+    play(run, [...done(run, 'start', 'lun'), ...run.step({ kind: 'lease', state: 'serve' }, 0)]);
+    expect(run.changed).toEqual(['exporter']);
+    play(run, crash(run, 'exporter'));
+    expect([run.phase, states(run)['ledger']]).toEqual(['starting', 'started']);
+  });
+
   test('a crashed optional application is retried', () => {
     const run = adopted();
     play(run, crash(run, 'exporter'));

@@ -109,6 +109,22 @@ it('a failover serves without an added resource that has never worked', async ()
   expect([group().epoch, group().phase]).toEqual([2, 'serving']);
 });
 
+it('a changed resource that fails does not keep the application down on the next owner', async () => {
+  await serve(SIDECAR);
+  for (const { illness } of cluster.machines) illness.failStart = 'exporter';
+  await apply([...GROUP.resources, { ...SIDECAR, parameters: { command: ['typo'] } }]);
+  await until(() => group().edit?.failure);
+  owner().killDaemon();
+  const appOfHeir = () => cluster.owner('g')?.kernel?.applications.get('g/app');
+  await until(() => group().epoch > 1 && appOfHeir()?.isRunning);
+  await cluster.clock.advance(15_000);
+  expect([group().epoch, appOfHeir()?.isRunning]).toEqual([2, true]);
+  expect(status().groups[0]?.why).toMatch(/^EDIT_FAILED: exporter/);
+  for (const { illness } of cluster.machines) illness.failStart = null;
+  await apply([...GROUP.resources, SIDECAR]);
+  await until(() => group().phase === 'serving' && group().edit === undefined);
+});
+
 it('a daemon that dies while a failed exporter waits for the disk leaves the application alone', async () => {
   const app = await serve(EXPORTER);
   const mounts = owner().runtime.world.agents.get('filesystem');
