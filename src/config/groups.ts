@@ -1,10 +1,12 @@
 /** Reads `groups:`. */
+import { servicesOf } from '../cluster/data-past.ts';
 import type { GroupDefinition, Parameter } from '../cluster/definition.ts';
 import { faultOfGroupCycle } from '../cluster/dependencies.ts';
 import { optionalIn, STORAGE_TYPES } from '../cluster/edit.ts';
 import { excessOfGroups } from '../cluster/group-limit.ts';
 import { allowsNode, DEFAULT_POLICY, policyOf } from '../cluster/policy.ts';
 import { isPowerFence } from '../cluster/power-duty.ts';
+import { withNeeds } from '../cluster/up-to.ts';
 import { PROBLEMS } from '../lib/problems.ts';
 import { classOf } from '../resources/manifests.ts';
 import { nodesWithoutDevice } from '../resources/types/power-fence/manifest.ts';
@@ -170,7 +172,9 @@ function readResources(
   checkNfs(source, resources);
   warnOfEarlyStart(source, resources);
   warnOfNeededOptions(source, resources);
-  return fitServices(source, resources);
+  const fitted = fitServices(source, resources);
+  warnOfUnusedAddresses(source, fitted);
+  return fitted;
 }
 
 /** Such a program would write into the bare directory, or run beside its former self. */
@@ -207,5 +211,19 @@ function warnOfNeededOptions(source: Source, resources: readonly PlacedResource[
       ? ['storage is always critical', 'remove this key']
       : ['a critical resource needs it', 'list it last, or set `needs` of the resources after it'];
     source.warn([...path, 'critical'], `${definition.name} stays critical: ${why}`, remedy);
+  }
+}
+
+/** A service listens only on the addresses that it needs. */
+function warnOfUnusedAddresses(source: Source, placed: readonly PlacedResource[]): void {
+  const resources = placed.map(({ definition }) => definition);
+  const [service] = servicesOf({ resources });
+  if (service === undefined) return;
+  const users = resources.filter(({ type }) => type !== 'floating-ip').map(({ name }) => name);
+  const used = withNeeds(resources, users);
+  for (const { path, definition } of placed.filter((entry) => !used.includes(entry.definition))) {
+    const detail = `${service.name} does not listen on ${definition.name}, because it does not need that address`;
+    const remedy = `to serve clients there, list it before ${service.name}; that change restarts ${service.name}`;
+    source.warn(path, detail, remedy);
   }
 }

@@ -1,6 +1,7 @@
 /** Says how far each group and volume has followed an order. `await-result.ts` waits for these goals. */
 import { failureText } from '../../cluster/apply-edits.ts';
 import type { Mode, ResourceFailure, ResourceVerb } from '../../cluster/command.ts';
+import { STORAGE_TYPES } from '../../cluster/edit.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { ClusterStatus, GroupStatus, OrderAnswer, VolumeStatus } from '../api/operator.ts';
 
@@ -82,7 +83,11 @@ export function groupsFollowFile(names: readonly string[]): Goal {
       .map((group) => {
         const { group: name, edit, phase } = group;
         if (edit === undefined || phase !== 'serving') return settles(status, group);
-        if (edit.failure === null) return waits(group, `${name}: ${stepsOf(group)}`);
+        if (edit.failure === null)
+          return waits(
+            group,
+            `${name}: ${stepsOf(group) || `${group.owner} checks that the new definition works`}`,
+          );
         const remedy = `correct the file, or run \`holdfast apply --rollback ${name}\``;
         const rest = group.served ? `${name} is still served` : `${name} is not served`;
         const text = `${failureText(edit.failure)}\n    ${rest}, and keeps the new definition; ${remedy}`;
@@ -109,7 +114,11 @@ export function orderEnds(name: string, resource: string, { epoch, id }: OrderAn
         }
         if (order.id !== id)
           return overtaken(name, `another command for ${resource} has come since`);
-        if (!order.isDone) return waits(group, `${name}: ${stepsOf(group)}`);
+        if (!order.isDone)
+          return waits(
+            group,
+            `${name}: ${stepsOf(group) || `waiting for ${group.owner} to confirm`}`,
+          );
         if (order.failure !== null) throw errorOf(order.verb, order.failure);
         if (order.verb === 'restart' && !isUp(group)) return settles(status, group);
         return reached(name, `${resource} of ${name} is ${order.verb}ed on ${group.owner}`);
@@ -123,11 +132,15 @@ function errorOf(verb: ResourceVerb, failure: ResourceFailure): HoldfastError {
   return new HoldfastError(code, { detail: `${failure.resource}: ${failure.detail}` });
 }
 
-function stepsOf({ owner, resources }: GroupStatus): string {
+/** Storage does not start within an epoch. It only proves that it has lost no write. */
+function stepsOf({ resources }: GroupStatus): string {
   const steps = resources
     .filter(({ state }) => state === 'starting' || state === 'stopping')
-    .map(({ state, resource }) => `${state} ${resource}`);
-  return steps.join(', ') || `waiting for ${owner} to confirm`;
+    .map(({ state, resource, type }) => {
+      const isProof = state === 'starting' && STORAGE_TYPES.includes(type);
+      return `${isProof ? 'checking' : state} ${resource}`;
+    });
+  return steps.join(', ');
 }
 
 /** The groups have stopped, and the cluster has forgotten them. */

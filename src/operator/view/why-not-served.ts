@@ -101,6 +101,8 @@ export function whyNotServed(seen: SeenGroups, group: GroupState): string {
     if (isServed(seen, group)) return '';
     if (group.edit?.failure) return `EDIT_FAILED: ${failureText(group.edit.failure)}`;
     const more = `${progressOf(seen.view, group)}${lackOfHeir(seen, group)}`;
+    const isAlive = owner !== null && nodeView(seen.view, owner)?.state === 'alive';
+    if (isAlive && report?.state === 'starting') return `${owner} is restarting a resource${more}`;
     return `its owner, ${owner}, does not report that it serves${more}`;
   }
   if (phase === 'taking-over' && group.edit?.failure)

@@ -9,6 +9,7 @@ import {
   groupRestarts,
   groupStarts,
   groupStops,
+  groupsFollowFile,
   groupsVanish,
   nodeEmpties,
 } from '../../../src/operator/cli/goals.ts';
@@ -33,6 +34,19 @@ function wait(change: Change, untilMs = Infinity, goal: Goal = allSettles()) {
 it('a slow start is awaited, and each step is printed once', async () => {
   const { result, progress } = wait(starting, 50_000);
   expect([await result, progress]).toEqual([SERVED, ['ledger: it recovers']]);
+});
+
+it('the trial of a new definition, and the proof of the storage, are told as what they are', async () => {
+  const goal = groupsFollowFile(['ledger']);
+  const edit = { failure: null };
+  const trial = wait({ edit }, 1_000, goal);
+  const resources = [{ resource: 'lun0', type: 'disk', state: 'starting', code: null }];
+  const proof = wait({ edit, resources }, 1_000, goal);
+  await Promise.all([trial.result, proof.result]);
+  expect([trial.progress, proof.progress]).toEqual([
+    ['ledger: node2 checks that the new definition works'],
+    ['ledger: checking lun0'],
+  ]);
 });
 
 it('a restart is not complete while the old epoch still serves', async () => {
