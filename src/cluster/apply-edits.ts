@@ -3,7 +3,7 @@ import { acceptGroup, clipped, type GroupRule, refuse } from './apply-result.ts'
 import type { ResourceFailure } from './command.ts';
 import { STORAGE_TYPES, withoutEdit } from './edit.ts';
 import { withoutAddedAddresses } from './new-addresses.ts';
-import { lookup, unmanagedIn } from './queries.ts';
+import { lookup, modeOf, unmanagedIn } from './queries.ts';
 import type { ClusterState, GroupState } from './state.ts';
 import { runDefinition, withNeeds } from './up-to.ts';
 
@@ -32,6 +32,7 @@ export const orderResource: GroupRule<'order-resource'> = (state, group, command
     const detail = `group ${name} runs no resource ${resource}; it has ${names.join(', ') || 'none'}`;
     return refuse('UNKNOWN_RESOURCE', detail);
   }
+  if (modeOf(state, group) === 'standby') return refuse('GROUP_STANDBY', `group ${name}`);
   if (group.phase !== 'serving') return refuse('WRONG_PHASE', `group ${name} is not served`);
   const affected = verb === 'restart' ? dependentsOf(group, resource) : [resource];
   const storage = resources.find(

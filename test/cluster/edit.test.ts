@@ -151,6 +151,13 @@ describe('a group that serves', () => {
       mode: 'maintenance',
       by: 't',
     });
+    const stopped = applyAll(serving, {
+      kind: 'set-mode',
+      subject: { kind: 'group', group: 'shop' },
+      mode: 'standby',
+      by: 't',
+    });
+    expect(codeOf(stopped, { ...order, resource: 'db' })).toBe('GROUP_STANDBY');
     expect(codeOf(serving, { ...order, resource: 'db' })).toBeNull();
     expect(codeOf(serving, { ...order, resource: 'lun' })).toBe('STORAGE_NEEDS_EPOCH');
     expect(codeOf(serving, { ...order, resource: 'typo' })).toBe('UNKNOWN_RESOURCE');

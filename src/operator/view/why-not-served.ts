@@ -3,6 +3,7 @@
  * A follower applies the planner's rules to its own view.
  */
 import { failureText } from '../../cluster/apply-edits.ts';
+import { fatalFailureOf } from '../../cluster/edit.ts';
 import { extensionOf, inMaintenance, modeOf } from '../../cluster/queries.ts';
 import type { GroupState } from '../../cluster/state.ts';
 import { runDefinition, runsUpTo } from '../../cluster/up-to.ts';
@@ -97,16 +98,17 @@ export function whyNotServed(seen: SeenGroups, group: GroupState): string {
     const { code, why } = waitForLease(owner, others);
     if (waitsForLease(report)) return `${code}: ${why}`;
   }
+  const editFailure = fatalFailureOf(group);
   if (phase === 'serving' && !isMaintained) {
     if (isServed(seen, group)) return '';
-    if (group.edit?.failure) return `EDIT_FAILED: ${failureText(group.edit.failure)}`;
+    if (editFailure !== null) return `EDIT_FAILED: ${failureText(editFailure)}`;
     const more = `${progressOf(seen.view, group)}${lackOfHeir(seen, group)}`;
     const isAlive = owner !== null && nodeView(seen.view, owner)?.state === 'alive';
     if (isAlive && report?.state === 'starting') return `${owner} is restarting a resource${more}`;
     return `its owner, ${owner}, does not report that it serves${more}`;
   }
-  if (phase === 'taking-over' && group.edit?.failure)
-    return `EDIT_FAILED: ${failureText(group.edit.failure)}`;
+  if (phase === 'taking-over' && editFailure !== null)
+    return `EDIT_FAILED: ${failureText(editFailure)}`;
   const failure = group.failures.at(-1);
   const last = failure === undefined ? '' : `; last failure on ${failure.node}: ${failure.code}`;
   if (phase === 'taking-over')

@@ -8,12 +8,14 @@
  *
  * The search runs only while the resource's own server is down. It goes on in maintenance, when no monitor asks.
  */
+import { join, relative } from 'node:path';
 import type { ResourceDefinition } from '../../cluster/definition.ts';
 import { type Clock, WITHDRAWN } from '../../lib/clock.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { realpath } from '../../linux/files.ts';
 import { localUsers } from '../../linux/host/accounts.ts';
 import { KeyedMutex } from '../../linux/keyed-mutex.ts';
+import { isWithin, mountAt, mountOver, mounts } from '../../linux/mounts.ts';
 import { type FoundProcess, findProcesses } from '../../linux/process/find.ts';
 import type { ActionContext } from '../agent.ts';
 import { keyOf } from '../base-agent.ts';
@@ -69,6 +71,11 @@ export class OutsideServers {
 
   isSearching({ application }: Subject): boolean {
     return this.#searches.has(keyOf(application));
+  }
+
+  async isToolRunning(): Promise<boolean> {
+    const tool = this.#programs?.tool;
+    return tool !== undefined && (await includesProcessOf(this.#user, await findProcesses([tool])));
   }
 
   /** Looks once. Returns whether a server was taken in. @throws HoldfastError CGROUP_FAILED */
@@ -135,4 +142,26 @@ export async function includesProcessOf(
   const users = await localUsers().catch(() => []);
   const account = users.find(({ name }) => name === (user ?? 'root'));
   return account === undefined || processes.some(({ uid }) => uid === Number(account.uid));
+}
+
+/**
+ * After the guardian's lazy unmount, /proc names a working directory from the root of the detached file system. Null:
+ * the directory is still mounted, or that name also exists on this machine, where another server may use it.
+ */
+export async function detachedPathOf(
+  directory: string,
+  mountPoints: readonly string[],
+): Promise<string | null> {
+  const [point] = mountPoints
+    .filter((candidate) => isWithin(directory, candidate))
+    .sort((a, b) => b.length - a.length);
+  if (point === undefined || mountAt(point) !== null) return null;
+  const path = join('/', relative(point, directory));
+  // Only the root file system is asked, because another one may hang.
+  if (mountOver(path, mounts())?.directory !== '/') return null;
+  const exists = await realpath(path).then(
+    () => true,
+    (error: NodeJS.ErrnoException) => error.code !== 'ENOENT',
+  );
+  return exists ? null : path;
 }

@@ -35,7 +35,7 @@ import {
   readInstallation,
 } from './installation.ts';
 import { serviceSchema } from './manifest.ts';
-import { OutsideServers, type Subject, TOOL_WAIT_MS } from './outside-servers.ts';
+import { detachedPathOf, OutsideServers, type Subject, TOOL_WAIT_MS } from './outside-servers.ts';
 import type { Service, Site } from './port.ts';
 import { givenProbes } from './probe.ts';
 import { logLimitBytes, recoveryMs } from './recovery.ts';
@@ -196,6 +196,8 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
     this.#outside.endSearch(this.#subjectOf(action));
     const stop = () => this.#applications.stop(...this.#asApplication(action));
     const isOwnRunning = this.#applications.runs(action) && !this.#applications.runsForeign(action);
+    // A tool that waits for this server's end starts another one, perhaps too late for the search below.
+    const isToolWaiting = await this.#outside.isToolRunning();
     const own = isOwnRunning ? await stop() : null;
     if (own !== null && own.status !== 0) return own;
     // Also after the stop of its own server: a `pg_ctl restart` may have waited for just that.
@@ -203,7 +205,7 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
     const stopped = foreign ?? own ?? (await stop());
     if (stopped.status !== 0) return stopped;
     // The operator may start another server, which would break the seal.
-    const wasGraceful = stopped === own && !stopped.byForce;
+    const wasGraceful = stopped === own && !stopped.byForce && !isToolWaiting;
     action.progress?.({ withinMs: 2 * AFTER_STOP_TIMEOUT_MS });
     const { detail } = await withDeadline({
       clock: this.#clock,
@@ -226,6 +228,8 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
     const killed = await kill();
     if (killed.status !== 0) return killed;
     await this.#outside.takeIn(subject);
+    const detached = await detachedPathOf(subject.directory, mountsOf(action));
+    if (detached !== null) await this.#outside.takeIn({ ...subject, directory: detached });
     return await kill();
   }
 

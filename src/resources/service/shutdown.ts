@@ -1,6 +1,6 @@
 /**
  * Tells a slow shutdown by the program's own tool from a failure. Such a server turns its probe away, as a broken one
- * does. The restart in place still waits for the `failure-threshold`, but it does not count against the node.
+ * does. Holdfast completes the shutdown with a restart in place, which does not count against the node.
  */
 import { portsOpenAt } from '../../linux/network/listening.ts';
 import type { Outcome } from '../agent.ts';
@@ -17,7 +17,9 @@ export async function judgeShutdown(
   site: Site,
 ): Promise<Outcome> {
   if (!TURNED_AWAY.includes(health.code) || !(await service.isShuttingDown?.(site))) return health;
-  return failed('APPLICATION_STOPPED', 'it is being shut down outside Holdfast');
+  const stopped = failed('APPLICATION_STOPPED', 'it is being shut down outside Holdfast');
+  // The server itself has said so, and may wait forever for its sessions while it admits no new one.
+  return health.code === 'RESOURCE_BUSY' ? { ...stopped, status: 7 } : stopped;
 }
 
 /** For a server whose shutdown begins by closing its port, and that never closes it otherwise. */

@@ -83,7 +83,7 @@ describe('PostgreSQL', () => {
     await shell(`${PG_CTL} -W -m smart stop`);
     const isTold = async () => (await act('monitor')).code === BY_HAND.code;
     await until(isTold, { what: 'the monitor finds the shutdown' });
-    expect(await act('monitor')).toMatchObject({ status: 1 });
+    expect(await act('monitor')).toMatchObject(BY_HAND);
     expect(await act('stop')).toMatchObject(WELL);
     expect(await stateOf(service)).toBe('shut down\n');
   });

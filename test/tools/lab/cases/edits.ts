@@ -147,6 +147,23 @@ async function restartDatabase(round: Round): Promise<void> {
   round.check('the group keeps its epoch', round.roles().epoch === epoch);
 }
 
+const PG_CTL =
+  'cd /; setpriv --reuid=postgres --regid=postgres --init-groups /run/holdfast.pgbench/postgresql+bin/pg_ctl';
+
+async function restartSmartly(round: Round): Promise<void> {
+  const { owner, other, epoch } = round.roles();
+  await afterWrites(round, 20);
+  const data = `${round.group.directories[0]}/data`;
+  const order = severe('pg_ctl -m smart restart', async () => {
+    await owner.ok(`${PG_CTL} -D ${data} -l /tmp/by-hand.log -W -m smart restart`);
+    return async () => {};
+  });
+  await round.inject(order, owner);
+  await afterWrites(round, 20);
+  await groupWhen(round, other, 'the group is served', ({ served }) => served);
+  round.check('the group keeps its epoch', round.roles().epoch === epoch);
+}
+
 async function failOverInEdit(round: Round): Promise<void> {
   const { resources } = round.group.definition;
   const { owner, other, epoch } = round.roles();
@@ -252,6 +269,12 @@ export const EDIT_CASES: readonly Case[] = [
     name: 'failover-in-an-edit',
     about: 'the owner loses its power while a removed resource stops',
     play: failOverInEdit,
+  },
+  {
+    ...UNDER_PGBENCH,
+    name: 'smart-restart-by-hand',
+    about: 'pg_ctl waits for open sessions, and then starts a server without waiting for it',
+    play: restartSmartly,
   },
   {
     ...UNDER_PGBENCH,
