@@ -256,16 +256,18 @@ describe('PostgreSQL', () => {
     await expectServed(service);
   });
 
-  it("removes a dead node's lock, but not the lock of a server that was started by hand", async () => {
+  it("removes a dead node's lock, but stops a server that was started by hand gracefully", async () => {
     const service = await stoppedService('postgresql');
     // Otherwise the start is refused earlier, because that server changes the data.
     service.records.accept('postgresql');
     const control = `${AS_POSTGRES} ${POSTGRESQL_BIN}/pg_ctl -D $data -l $data/by-hand.log`;
     await service.shell(`${control} -o "-h '' -k $run -p 1" start`);
     try {
-      expect((await service.act('start')).detail).toMatch(/another postmaster|already exists/);
+      await expectServed(service);
+      expect(await service.shell('cat $data/by-hand.log')).toMatch(/database system is shut down/);
+      expect(await service.act('stop')).toMatchObject({ status: 0 });
     } finally {
-      await service.shell(`${control} stop`);
+      await service.shell(`test ! -e $data/postmaster.pid || ${control} stop`);
     }
     service.client(`${AS_POSTGRES} sh -c 'echo $$ > ${service.data}/postmaster.pid; exec cat'`);
     await expect
