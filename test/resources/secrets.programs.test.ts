@@ -157,7 +157,7 @@ describe('what is told of a failure repeats no value:', () => {
     });
     const device = { program, options: parameters, timeoutMs };
     expect(await askAgent(device, 'off', context.signal)).toMatchObject({
-      said: 'no: password=(hidden)',
+      message: 'no: password=(hidden)',
     });
   });
 
