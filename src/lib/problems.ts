@@ -1204,13 +1204,15 @@ export const PROBLEMS = {
   },
   FILESYSTEM_FILLING: {
     cause: 'a shared file system has used 90 % or more of its blocks or its inodes',
-    remedy: 'delete files on the owner, or enlarge the file system; compare `df -h` and `df -i`',
+    remedy:
+      'delete files on the owner, or enlarge the LUN and run `holdfast disk grow GROUP`; compare `df -h` and `df -i`',
   },
   FILESYSTEM_FULL: {
     cause:
       'a shared file system is full; a failover would not help, because every node sees the same disk',
     remedy:
-      'delete files on the owner; an application that has failed is then restarted automatically',
+      'delete files on the owner, or enlarge the LUN and run `holdfast disk grow GROUP`; ' +
+      'a failed application then restarts automatically',
   },
   FILESYSTEM_GONE: {
     cause: 'Linux 6.13 removed ReiserFS, so current kernels cannot replay its journal',
