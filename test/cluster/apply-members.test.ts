@@ -62,7 +62,7 @@ describe('members', () => {
   });
 
   test('those of the bootstrap list vote', () => {
-    expect(Object.values(founded.members).map((eachMember) => eachMember.role)).toEqual(
+    expect(Object.values(founded.members).map((member) => member.role)).toEqual(
       Array(3).fill('voter'),
     );
   });

@@ -22,10 +22,10 @@ const define = (what: typeof web, expectedRevision: number, more = {}): Command 
 };
 const withOwn = (node: string) => ({
   ...web,
-  resources: web.resources.map((eachResource) =>
-    eachResource.name === 'ip'
-      ? { ...eachResource, parameters: { [parameterOnNode('device', node)]: 'eth1' } }
-      : eachResource,
+  resources: web.resources.map((resource) =>
+    resource.name === 'ip'
+      ? { ...resource, parameters: { [parameterOnNode('device', node)]: 'eth1' } }
+      : resource,
   ),
 });
 

@@ -54,9 +54,7 @@ export async function timeline(
   if (svg !== undefined) return await draw(context, svg, all.data.at(-1));
   return printAnswer(context, { ...all, data: all.data.slice(-last) }, (terminal, timelines) => {
     if (timelines.length === 0) return ['the history has no failover'];
-    return timelines
-      .flatMap((eachTimeline) => ['', ...renderTimeline(terminal, eachTimeline)])
-      .slice(1);
+    return timelines.flatMap((timeline) => ['', ...renderTimeline(terminal, timeline)]).slice(1);
   });
 }
 

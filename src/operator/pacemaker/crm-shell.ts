@@ -45,9 +45,9 @@ export function parseCrmShell(text: string): Element {
     .map((line) => line.trim());
   const all = lines.filter((line) => !NO_STATEMENT.test(line)).flatMap(statement);
   if (all.length === 0) throw unreadable('the file is empty');
-  const sections = nest(all).map((eachStatement) => {
-    const section = SECTIONS.find(([tags]) => tags.test(eachStatement.tag))?.[1];
-    return section === undefined ? eachStatement : element(section, {}, [eachStatement]);
+  const sections = nest(all).map((statement) => {
+    const section = SECTIONS.find(([tags]) => tags.test(statement.tag))?.[1];
+    return section === undefined ? statement : element(section, {}, [statement]);
   });
   return element('configuration', {}, sections);
 }
@@ -55,7 +55,7 @@ export function parseCrmShell(text: string): Element {
 /** The shell names the members of a group or clone. The XML holds them inside. */
 function nest(all: readonly Element[]): readonly Element[] {
   // A bundle that is printed as XML repeats its primitive.
-  const held = all.flatMap((eachStatement) => below(eachStatement, 'primitive')).map(idOf);
+  const held = all.flatMap((statement) => below(statement, 'primitive')).map(idOf);
   const loose = new Set(all.filter((candidate) => !held.includes(idOf(candidate))));
   const isGroup = ({ tag }: Element) => Number(tag === 'group');
   const fill = (parent: Element): Element => {
@@ -80,7 +80,7 @@ function nest(all: readonly Element[]): readonly Element[] {
   for (const eachStatement of all.toSorted((a, b) => isGroup(a) - isGroup(b))) {
     if (loose.has(eachStatement)) filled.set(eachStatement, fill(eachStatement));
   }
-  return [...loose].flatMap((eachStatement) => filled.get(eachStatement) ?? []);
+  return [...loose].flatMap((statement) => filled.get(statement) ?? []);
 }
 
 function statement(line: string): Element | readonly Element[] {

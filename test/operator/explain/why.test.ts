@@ -78,8 +78,8 @@ describe('why a group', () => {
       { ...on, phase: 'mount', startedMs: 120, durationMs: 80 },
       { ...on, phase: 'address', startedMs: 4_500, durationMs: 10 },
     ] as const;
-    const history = HISTORY.map((eachEntry) =>
-      eachEntry.event === 'serving' ? { ...eachEntry, timings } : eachEntry,
+    const history = HISTORY.map((entry) =>
+      entry.event === 'serving' ? { ...entry, timings } : entry,
     );
     const words = told(whyGroup(QUORATE, history, 'ledger')).join(' ');
     expect(words).toMatch(

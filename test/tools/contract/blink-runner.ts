@@ -54,8 +54,8 @@ function begin(below: readonly ResourceDefinition[], isCutOff: boolean) {
   const resources = [
     ...below,
     resource('application', { command: ['sleep', '600'] }, { name: 'db' }),
-  ].map((eachResource, at) => ({
-    ...eachResource,
+  ].map((resource, at) => ({
+    ...resource,
     monitorIntervalMs: 300,
     needs: below.slice(0, at).map(({ name }) => name),
   }));

@@ -220,7 +220,7 @@ try {
       ...on(name),
       startTimeoutMs: 4_000,
     }));
-    const outcomes = await Promise.all(units.map((eachUnit) => agent.start(eachUnit, listening)));
+    const outcomes = await Promise.all(units.map((unit) => agent.start(unit, listening)));
     for (const eachUnit of units) await agent.kill(eachUnit, context);
     deepEqual(
       outcomes.map(({ code }) => code),

@@ -84,12 +84,12 @@ export function groupOf(
       resource('app', setting.service ? 'postgresql' : 'application', [
         'data',
         'ip',
-        ...power.map((eachResource) => eachResource.name),
+        ...power.map((resource) => resource.name),
       ]),
       ...power,
-    ].map((eachResource) => ({
-      ...eachResource,
-      ...(defaults && MANIFESTS.get(eachResource.type)?.timeouts),
+    ].map((resource) => ({
+      ...resource,
+      ...(defaults && MANIFESTS.get(resource.type)?.timeouts),
     })),
   };
 }

@@ -132,7 +132,7 @@ describe('Raft §7: when a leader sends one', () => {
       [10, false],
       [20, true],
     ]);
-    expect(chunks.flatMap((eachChunk) => [...eachChunk.chunk])).toEqual([...STATE]);
+    expect(chunks.flatMap((chunk) => [...chunk.chunk])).toEqual([...STATE]);
     expect(
       chunks.every(({ term, meta }) => term === 3 && meta.index === 9 && meta.term === 2),
     ).toBe(true);

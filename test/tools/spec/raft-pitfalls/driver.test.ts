@@ -115,8 +115,8 @@ describe('pitfall 21: what was applied is known from the state itself', () => {
     { kind: 'define-group', definition: definition('web'), expectedRevision: 0, by: 'test' },
     assign('web', 0, 'n1'),
   ];
-  const entries: readonly Entry[] = commands.map((eachCommand, i) => {
-    const envelope = { origin: 'n1', incarnation: 1, requestId: i, command: eachCommand };
+  const entries: readonly Entry[] = commands.map((command, i) => {
+    const envelope = { origin: 'n1', incarnation: 1, requestId: i, command: command };
     return { index: i + 1, term: 1, kind: 'command', data: encodeEnvelope(envelope) };
   });
   const aReplica = () => {
