@@ -23,6 +23,7 @@ afterAll(() => server.stop());
 
 const BODIES: Readonly<Record<string, unknown>> = {
   '/v1/groups/{group}/move': { to: 'node1' },
+  '/v1/groups/{group}/orders': { verb: 'reload', resource: 'server' },
   '/v1/members/{node}/role': { role: 'leaving' },
   '/v1/groups/{group}/output': { node: 'node1', resource: 'server' },
   '/v1/confirm-off': { nodes: ['node1'] },
