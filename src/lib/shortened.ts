@@ -1,6 +1,7 @@
 /** Fits a program's message into a field of limited size, without hiding that something is missing. */
 
 const GAP = ' [...] ';
+const END = '...';
 
 /**
  * Returns at most `limit` characters. A longer message keeps its beginning and its end, because programs usually name
@@ -10,6 +11,11 @@ export function shortened(message: string, limit: number): string {
   if (message.length <= limit) return message;
   const half = Math.floor((limit - GAP.length) / 2);
   return message.slice(0, half) + GAP + message.slice(-half);
+}
+
+/** Returns at most `limit` characters. In a very small field, two halves would both be too short to name the cause. */
+export function beginningOf(message: string, limit: number): string {
+  return message.length <= limit ? message : `${message.slice(0, limit - END.length)}${END}`;
 }
 
 /** The log keeps 1000 characters about a failure. This leaves space for the names of the resource and of its log. */

@@ -6,7 +6,7 @@
 
 import type { LocalGroup } from '../../detector/heartbeat.ts';
 import type { Millis } from '../../lib/ids.ts';
-import { shortened } from '../../lib/shortened.ts';
+import { beginningOf } from '../../lib/shortened.ts';
 import type { RunResource } from '../../resources/run/run-types.ts';
 import { timeThatSuffices } from '../../resources/run/start-time.ts';
 import { isStorage } from '../../resources/verdict.ts';
@@ -109,7 +109,7 @@ export function packResources(resources: readonly Reported[]): Pick<LocalGroup, 
     codes.length === 1 && resources.every((resource) => resource.detail === undefined);
   const [note] = resources.flatMap(({ detail, warning }, at) => {
     const text = detail ?? (isAlone ? warning : undefined);
-    return text === undefined ? [] : { at, detail: shortened(text, LONGEST_DETAIL) };
+    return text === undefined ? [] : { at, detail: beginningOf(text, LONGEST_DETAIL) };
   });
   if (note === undefined) return { resources: { states, codes: codes.slice(0, MAX.codes) } };
   // The note takes its room from the other fields.
