@@ -19,6 +19,7 @@ import { IcmpPings } from './daemon/adapters/icmp-pings.ts';
 import { inspect } from './daemon/adapters/inspect.ts';
 import { lostLargePings } from './daemon/adapters/large-pings.ts';
 import { MtuWatch } from './daemon/adapters/mtu-watch.ts';
+import { checkNextStart } from './daemon/adapters/next-start.ts';
 import { productionAgents } from './daemon/adapters/production-agents.ts';
 import { selfFence } from './daemon/adapters/self-fence.ts';
 import { commandsIn } from './daemon/consensus/replica.ts';
@@ -205,6 +206,7 @@ export async function startDaemon(options: DaemonOptions): Promise<RunningDaemon
     inspect(question) {
       if (question.kind === 'grow') return growths.grow(question);
       if (question.kind === 'rescan') return growths.rescan(question.group);
+      if (question.kind === 'next-start') return checkNextStart(runtime, question);
       return inspect(driver, output, question);
     },
     secret: () => randomBytes(32).toString('hex'),

@@ -25,6 +25,7 @@ export const questionSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('output'), group: id, resource: id, cursor: cursorSchema }),
   z.object({ kind: z.literal('rescan'), group: id }),
   z.object({ kind: z.literal('grow'), group: id, ...growFields }),
+  z.object({ kind: z.literal('next-start'), group: id, resources: list(id) }),
 ]);
 export type Question = z.infer<typeof questionSchema>;
 
@@ -51,6 +52,7 @@ export const replySchema = z.discriminatedUnion('kind', [
     ...growthFields,
     problem: z.object({ code: text, detail: text }).nullable(),
   }),
+  z.object({ kind: z.literal('next-start'), refusal: text.nullable() }),
   z.object({ kind: z.literal('failed'), detail: text }),
 ]);
 export type Reply = z.infer<typeof replySchema>;

@@ -166,6 +166,8 @@ export type ResourceAgent = {
    * signal has aborted.
    */
   flush?(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;
+  /** Services only: whether the running server would start again. Changes nothing. RESTART_UNSAFE: it would not. */
+  checkNextStart?(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;
   /** Makes the running resource read its settings again, as an operator has asked. It must not end the resource. */
   reload?(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;
   stop(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;

@@ -5,8 +5,10 @@
  * becomes a `command` event, and waits until the command is applied.
  */
 
+import { dependentsOf } from '../../cluster/apply-edits.ts';
 import { checkCommand } from '../../cluster/codec.ts';
 import type { Command } from '../../cluster/command.ts';
+import { servicesOf } from '../../cluster/data-past.ts';
 import { formerDefinitions } from '../../cluster/edit.ts';
 import { GROW_LEVEL, isTooNew } from '../../cluster/level.ts';
 import { policyOf } from '../../cluster/policy.ts';
@@ -173,6 +175,8 @@ export class OperatorView implements Daemon {
   readonly restartGroup: Daemon['restartGroup'] = async (group, by) => {
     const may = canRestart(await this.#currentState(), group);
     if (!may.ok) throw refusal(may.error, { group });
+    const detail = await this.#whyNoNextStart(may.value, () => true);
+    if (detail !== null) throw new HoldfastError('RESTART_UNSAFE', { group, detail });
     const { epoch } = may.value;
     const guard = { group, expectedEpoch: epoch };
     await this.#order({ kind: 'release', ...guard, to: null, reason: 'restart', by }, { group });
@@ -191,6 +195,13 @@ export class OperatorView implements Daemon {
     const { group, resource, verb } = request;
     const state = await this.#currentState();
     if (verb === 'restart') refuseResourceRestart(state, group, resource);
+    const known = groupOf(state, group);
+    if (known !== null) {
+      const affected = verb === 'restart' ? dependentsOf(known, resource) : [resource];
+      const detail = await this.#whyNoNextStart(known, (name) => affected.includes(name));
+      const code = verb === 'restart' ? 'RESTART_UNSAFE' : 'RELOAD_FAILED';
+      if (detail !== null) throw new HoldfastError(code, { group, detail });
+    }
     await this.#order({ kind: 'order-resource', ...request, by }, { group });
     const { epoch = 0, orders } = groupOf(this.#state, group) ?? {};
     return this.#answer({ epoch, id: orders?.[resource]?.id ?? 0 });
@@ -437,6 +448,22 @@ export class OperatorView implements Daemon {
     if (seen?.state === 'dead' && !seen.heardByOthers)
       throw new HoldfastError('NODE_UNANSWERED', { node, detail: 'it is not heard' });
     return await questions.ask(node, question);
+  }
+
+  /** Has the owner check the affected services now. An owner that does not answer refuses nothing. */
+  async #whyNoNextStart(
+    { definition, owner }: GroupState,
+    isAffected: (resource: string) => boolean,
+  ): Promise<string | null> {
+    const services = servicesOf(definition).map(({ name }) => name);
+    const resources = services.filter(isAffected);
+    // A release that cannot grow a disk does not know this question either.
+    if (owner === null || resources.length === 0 || this.#state.level < GROW_LEVEL) return null;
+    const question = { kind: 'next-start', group: definition.group, resources } as const;
+    return await this.#ask(owner, question).then(
+      (reply) => reply.refusal,
+      () => null,
+    );
   }
 
   #view(): View {

@@ -69,6 +69,7 @@ import type {
 import {
   demandStop,
   forgetSetbacks,
+  isEdited,
   isSpared,
   MAKE_WAY_MS,
   nextTimeMs,
@@ -174,7 +175,7 @@ export class GroupRun {
   /** See `Inheritance.changed`. */
   get changed(): readonly string[] {
     return this.slots.all
-      .filter(({ trial }) => trial === 'changed')
+      .filter(({ trial }) => trial === 'changed' || trial === 'restarted')
       .map(({ definition }) => definition.name);
   }
 
@@ -185,7 +186,7 @@ export class GroupRun {
 
   get editOutcome(): RunOutcome {
     if (!this.runs || !this.hasServed || this.deferredEdit !== null) return { kind: 'pending' };
-    const edited = this.slots.all.filter(({ trial, next }) => trial !== null || next !== null);
+    const edited = this.slots.all.filter(isEdited);
     return outcomeOf(edited, this.slots);
   }
 
@@ -452,6 +453,7 @@ export class GroupRun {
     for (const user of this.slots.withDependents(slot)) {
       forgetSetbacks(user);
       demandStop(user, this.slots);
+      if (user.class === 'application' && isRequired(user)) user.trial ??= 'restarted';
     }
     // The operator knows whether it keeps data on an adopted mount.
     if (!isRequired(slot) && slot.state === 'stopped') slot.origin = 'own';

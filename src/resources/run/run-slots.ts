@@ -25,8 +25,8 @@ export type Slot = {
   isReplaced: boolean;
   /** It has `critical: false`, and no critical resource needs it. */
   isOptional: boolean;
-  /** An edit has brought it, and it has not run for `TRIAL_MS` yet (`setbacks.ts`). */
-  trial: 'added' | 'changed' | null;
+  /** An edit has brought it or an operator has restarted it, and it has not run for `TRIAL_MS` yet (`setbacks.ts`). */
+  trial: 'added' | 'changed' | 'restarted' | null;
   /** Its last failure that has spared the rest of the group. A start ends it. */
   failure: ResourceFailure | null;
   /** Such failures in a row. */

@@ -1,10 +1,12 @@
 /**
  * A *setback* is a failure that spares the rest of the group. The resource stops with the spared resources that need
- * it, and starts again after a pause that doubles. Three kinds of resources are spared:
+ * it, and starts again after a pause that doubles. Four kinds of resources are spared:
  *
  * - An optional one (`critical: false`).
  * - One that an edit has added or changed, until it has run for a few seconds. The cause is then likely the new
  *   definition, which would fail on every other node too.
+ * - An application that an operator has restarted, for the same time. Its own configuration may be new, and can only
+ *   be corrected while its file system is mounted.
  * - One that an edit removes.
  *
  * Compare Pacemaker's `critical`, and the kubelet's CrashLoopBackOff.
@@ -23,6 +25,11 @@ export const MAKE_WAY_MS = { planned: 5_000, afterFailure: 500 } as const;
 
 export function isSpared(slot: Slot): boolean {
   return !isRequired(slot) || slot.trial !== null;
+}
+
+/** An edit still waits for it. */
+export function isEdited({ trial, next }: Slot): boolean {
+  return trial === 'added' || trial === 'changed' || next !== null;
 }
 
 /** Notes the failure, and the time of the next try. */
@@ -63,8 +70,7 @@ export function nextTimeMs({ all }: Slots): Millis {
 /** Whether these resources run, or which failure keeps one of them down. */
 export function outcomeOf(wanted: readonly Slot[], slots: Slots): RunOutcome {
   const open = wanted.filter(
-    ({ state, owed, trial, next }) =>
-      state !== 'started' || owed === 'stop' || trial !== null || next !== null,
+    (slot) => slot.state !== 'started' || slot.owed === 'stop' || isEdited(slot),
   );
   const isCause = (slot: Slot) =>
     (slot.next === null || isGivenUp(slot)) &&

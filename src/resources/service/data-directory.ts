@@ -137,6 +137,18 @@ export async function withdrawRepairedFinding(options: DataOptions): Promise<voi
   await judgeNextStart({ ...options, judgeRestart });
 }
 
+/** Why the running service would not start again, by a check that begins now. Null: no reason is known. */
+export async function findingOfNextStart(options: DataOptions): Promise<string | null> {
+  let finding: string | null = null;
+  const judgeRestart = (unsafe: string | null) => {
+    finding = unsafe;
+  };
+  await judgeNextStart({ ...options, judgeRestart }).catch((error: unknown) => {
+    if (finding === null) throw error;
+  });
+  return finding;
+}
+
 async function judgeNextStart(options: DataOptions) {
   const { restartFinding, judgeRestart } = options;
   const findingAfter = (error: unknown): string | null => {

@@ -10,7 +10,7 @@ import { asServiceUser } from '../../linux/process/user.ts';
 import { OK, type Outcome, type ResourceAgent } from '../agent.ts';
 import { type Action, BaseAgent, type Changed, keyOf } from '../base-agent.ts';
 import { MANIFESTS } from '../manifests.ts';
-import { FROZEN, noProgram, outcomeOf } from '../outcome.ts';
+import { FROZEN, failed, noProgram, outcomeOf } from '../outcome.ts';
 import { misconfigured, reused } from '../parameters.ts';
 import { mountsOf } from '../prerequisites/survey.ts';
 import type { ProcessHomeOptions } from '../programs/process-home.ts';
@@ -24,6 +24,7 @@ import { Audits } from './audits.ts';
 import {
   auditData,
   type DataOptions,
+  findingOfNextStart,
   prepareData,
   withdrawRepairedFinding,
 } from './data-directory.ts';
@@ -175,6 +176,15 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
       health.status === 0 ? finding.detail : `${finding.detail}; also: ${health.detail}`;
     return { ...finding, status: 190, detail };
   }
+
+  readonly checkNextStart = this.verb(async (action) => {
+    const installed = await this.#installation.get();
+    // The checks may fail only because this node no longer fits the data.
+    if (installed === null || this.#judgeFit(action, installed).status !== 0) return OK;
+    const setup = await this.#setupOutsideStart(action);
+    const finding = await findingOfNextStart(this.#dataOptions(action, setup, installed));
+    return finding === null ? OK : failed('RESTART_UNSAFE', finding);
+  });
 
   readonly reload = this.verb(async (action) => {
     const [definition, context] = this.#asApplication(action);

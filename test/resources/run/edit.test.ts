@@ -247,6 +247,30 @@ describe('an optional resource', () => {
   });
 });
 
+describe('an ordered restart', () => {
+  const order = (run: GroupRun) => run.step({ kind: 'restart-resource', resource: 'ledger' }, 0);
+
+  test('that fails keeps the storage mounted, and is tried again', () => {
+    const run = serving();
+    playUntil(run, order(run), 'start ledger');
+    const effects = play(run, done(run, 'start', 'ledger', 0, false));
+    expect(proposed(effects)).toEqual(['repair']);
+    expect([run.phase, states(run)['data']]).toEqual(['starting', 'started']);
+    expect([run.restartOutcome('ledger').kind, run.editOutcome.kind]).toEqual(['failed', 'done']);
+    play(run, wait(run), 1_000);
+    expect(run.phase).toBe('serving');
+  });
+
+  test('that has worked for a while no longer keeps a failing group in place', () => {
+    const run = serving();
+    play(run, order(run));
+    expect(run.restartOutcome('ledger').kind).toBe('done');
+    playUntil(run, crash(run, 'ledger', TRIAL_MS), 'start ledger', TRIAL_MS);
+    const effects = play(run, done(run, 'start', 'ledger', TRIAL_MS, false), TRIAL_MS);
+    expect(proposed(effects)).toContain('takeover-failed');
+  });
+});
+
 describe('after an adoption', () => {
   function adopted(resources = WITH_EXPORTER): GroupRun {
     const { run } = begin(0, resources, 1, { adopts: true });

@@ -3,6 +3,7 @@ import { afterEach, expect, it } from 'vitest';
 import type { ResourceDefinition } from '../../../src/cluster/definition.ts';
 import { groupOf } from '../../../src/cluster/queries.ts';
 import { changesFor } from '../../../src/cluster/wanted.ts';
+import { checkNextStart } from '../../../src/daemon/adapters/next-start.ts';
 import { assertDefined } from '../../../src/lib/assert.ts';
 import { clusterStatus } from '../../../src/operator/view/status.ts';
 import { groupNamed } from '../../daemon/a-group.ts';
@@ -180,6 +181,19 @@ it('the guardian freezes a removed resource that is still stopping, and the next
   expect(processOf('exporter')?.isRunning).toBe(false);
   owner().start();
   await until(() => cluster.machines.every(({ kernel }) => !kernel?.running().has('g/exporter')));
+});
+
+it.each([
+  ['RESTART_UNSAFE', 'app of g would not survive a restart: a typo'],
+  ['MONITOR_TIMED_OUT', null],
+])('the owner answers a check of the next start that ends with %s', async (code, refusal) => {
+  await serve();
+  const { runtime } = owner();
+  const agent = assertDefined(runtime.world.agents.get(APP.type), 'the agent');
+  Object.assign(agent, { checkNextStart: async () => ({ status: 1, code, detail: 'a typo' }) });
+  const ask = (resource: string) =>
+    checkNextStart(runtime, { kind: 'next-start', group: 'g', resources: [resource] });
+  expect([(await ask('app')).refusal, (await ask('ip')).refusal]).toEqual([refusal, null]);
 });
 
 it('edits among faults end in the new definition', async () => {

@@ -239,6 +239,30 @@ async function loseExporterInPause(round: Round): Promise<void> {
   await succeeds(round, apply(round, resources), /stops exporter/);
 }
 
+async function restartAfterTypo(round: Round): Promise<void> {
+  const { site, group } = round;
+  const { owner, other, epoch } = round.roles();
+  const settings = `${group.directories[0]}/data/postgresql.conf`;
+  const restart = `restart ${group.name} postgresql`;
+  await owner.ok(`echo 'shared_bufers = 1GB' >> ${settings}`);
+  const reload = site.holdfast(`reload ${group.name} postgresql`, other);
+  await fails(round, reload, /RELOAD_FAILED.*shared_bufers/s);
+  for (const command of [restart, `restart ${group.name}`])
+    await fails(round, site.holdfast(command, other), /RESTART_UNSAFE.*shared_bufers/s);
+
+  // Only a start finds this mistake.
+  await owner.ok(`sed -i "s/^shared_bufers.*/shared_preload_libraries = 'typo'/" ${settings}`);
+  await groupWhen(round, other, 'no finding is left', ({ unsafeRestart }) => !unsafeRestart);
+  const order = severe('restart of the database', async () => {
+    await fails(round, site.holdfast(restart, other), /RESTART_FAILED.*typo/s);
+    await owner.ok(`sed -i /typo/d ${settings}`);
+    await succeeds(round, site.holdfast(restart, other), /is restarted/);
+    return async () => {};
+  });
+  await round.inject(order, owner);
+  round.check('the group keeps its epoch', round.roles().epoch === epoch);
+}
+
 export const EDIT_CASES: readonly Case[] = [
   {
     ...UNDER_PGBENCH,
@@ -293,5 +317,11 @@ export const EDIT_CASES: readonly Case[] = [
     name: 'exporter-dies-in-a-storage-pause',
     about: 'an adopted exporter is retried after the pause, and the database keeps its process',
     play: loseExporterInPause,
+  },
+  {
+    ...UNDER_PGBENCH,
+    name: 'restart-after-a-typo',
+    about: 'a faulty configuration refuses a restart, and a restart that fails stays mounted',
+    play: restartAfterTypo,
   },
 ];
