@@ -5,6 +5,7 @@
  * What outlives three kills gets the gentlest answer that is safe:
  *
  * - It is left behind if it can do no harm: storage, a route, or an application whose disk the next owner fences.
+ *   So are optional steps that need nothing of their group. The node's preflight check then warns of them.
  * - Another application blocks the group. The owner keeps its lease, so no other node starts the group.
  *   The machine resets only if the owner loses that lease.
  * - An address resets the machine, because it may still answer (P4).
@@ -13,7 +14,7 @@
  */
 import type { Millis } from '../../lib/ids.ts';
 import { MAX_KILLS } from '../../planner/stop-budget.ts';
-import { isGivenUp, type Slot, type Slots } from './run-slots.ts';
+import { isGivenUp, mayStayUndone, type Slot, type Slots } from './run-slots.ts';
 
 /** The pause between two kills of an application that blocks its group. */
 export const BLOCKED_RETRY_MS: Millis = 10_000;
@@ -112,6 +113,7 @@ export class Kills {
   private fateOf(slot: Slot): keyof typeof FATES {
     if (slot.class === 'address') return MUTE.includes(slot.definition.type) ? 'mute' : 'resets';
     if (slot.class !== 'application' || this.slots.isFenced(slot)) return 'left';
+    if (mayStayUndone(slot)) return 'mute';
     return this.isLeaseLost ? 'resets' : 'blocks';
   }
 }

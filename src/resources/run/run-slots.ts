@@ -251,7 +251,7 @@ export class Slots {
   get areHarmless(): boolean {
     const isSpared = this.sparesAFence;
     const harmful = this.all.filter(
-      (other) => isVisible(other) && (isSpared || !this.isFenced(other)),
+      (other) => isVisible(other) && !mayStayUndone(other) && (isSpared || !this.isFenced(other)),
     );
     return harmful.every(({ state }) => state === 'stopped');
   }
@@ -405,6 +405,15 @@ export function succeed(slot: Slot, verb: ActionVerb, { byForce = false }: Actio
 /** The group does not serve while this resource is down. */
 export function isRequired({ isOptional, trial, next, isReplaced }: Slot): boolean {
   return !isOptional && trial !== 'added' && (next !== 'removed' || isReplaced);
+}
+
+/**
+ * Optional steps whose stop command fails, and that need neither an address nor storage. Other types do not count:
+ * their process may live on, and an OCF agent or a unit may hold an address or a disk of its own.
+ */
+export function mayStayUndone({ isOptional, definition, code }: Slot): boolean {
+  const isDetached = isOptional && definition.needs.length === 0;
+  return isDetached && definition.type === 'steps' && code === 'STEP_FAILED';
 }
 
 export function isVisible(slot: Slot): boolean {

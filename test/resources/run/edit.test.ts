@@ -247,6 +247,37 @@ describe('an optional resource', () => {
   });
 });
 
+describe('a stop command that fails in a move', () => {
+  const NOTIFY = { ...resource('notify', 'steps', []), critical: false } as const;
+
+  function move(extra: ResourceDefinition, code = 'STEP_FAILED') {
+    const run = serving([...RESOURCES, extra]);
+    const end = { ok: false, code, detail: '', startedMs: 0, endedMs: 0, spawnedMs: null };
+    const others = run
+      .step({ kind: 'stop' }, 0)
+      .filter((effect) => effect.kind !== 'act' || effect.resource !== 'notify');
+    const failures = (['stop', 'kill', 'kill', 'kill'] as const).flatMap((verb) =>
+      run.step({ kind: 'action-done', resource: 'notify', verb, end }, 0),
+    );
+    const rest = failures.filter((effect) => effect.kind !== 'act' || effect.resource !== 'notify');
+    const reports = proposed(play(run, [...others, ...rest]));
+    return [run.blockedBy, reports.includes('stopped')];
+  }
+
+  test('is left behind for optional steps that need nothing', () => {
+    expect(move(NOTIFY)).toEqual([undefined, true]);
+  });
+
+  test.each([
+    ['critical steps', resource('notify', 'steps', []), undefined],
+    ['steps that use an address', { ...NOTIFY, needs: ['ip'] }, undefined],
+    ['steps whose process does not end', NOTIFY, 'STOP_FAILED'],
+    ['an OCF agent', { ...NOTIFY, type: 'ocf' }, undefined],
+  ])('blocks the group for %s', (_, extra, code) => {
+    expect(move(extra, code)).toEqual(['notify', false]);
+  });
+});
+
 describe('an ordered restart', () => {
   const order = (run: GroupRun) => run.step({ kind: 'restart-resource', resource: 'ledger' }, 0);
 

@@ -263,6 +263,33 @@ async function restartAfterTypo(round: Round): Promise<void> {
   round.check('the group keeps its epoch', round.roles().epoch === epoch);
 }
 
+async function moveWithFailingStop(round: Round): Promise<void> {
+  const { site, group } = round;
+  const { resources } = group.definition;
+  const { owner } = round.roles();
+  const notify = {
+    name: 'notify',
+    type: 'steps',
+    critical: false,
+    needs: [],
+    start: ['true'],
+    stop: ['test', '!', '-e', '/run/no-stop'],
+  };
+  await succeeds(round, apply(round, [...resources, notify]), /starts notify/);
+  await owner.ok('touch /run/no-stop');
+  const move = severe('move', async () => {
+    await succeeds(round, site.holdfast(`move ${group.name} --timeout 20s`), /is served/);
+    return async () => {};
+  });
+  await round.inject(move, owner);
+  round.check('the group has moved', round.roles().owner !== owner);
+  await groupWhen(round, owner, 'the former owner warns', ({ preflight }) =>
+    preflight.some(({ node, code }) => node === owner.name && code === 'RESOURCE_HELD'),
+  );
+  await owner.ok('rm /run/no-stop');
+  await succeeds(round, apply(round, resources), /stops notify/);
+}
+
 export const EDIT_CASES: readonly Case[] = [
   {
     ...UNDER_PGBENCH,
@@ -323,5 +350,11 @@ export const EDIT_CASES: readonly Case[] = [
     name: 'restart-after-a-typo',
     about: 'a faulty configuration refuses a restart, and a restart that fails stays mounted',
     play: restartAfterTypo,
+  },
+  {
+    ...UNDER_PGBENCH,
+    name: 'optional-stop-fails',
+    about: 'optional steps whose stop command fails do not keep the database down in a move',
+    play: moveWithFailingStop,
   },
 ];
