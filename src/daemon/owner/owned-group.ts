@@ -223,6 +223,7 @@ export class OwnedGroup extends Part<keyof Node> {
         break;
       case 'restart':
         this.restartWithinMs = event.withinMs;
+        if (this.run.changed.length > 0) this.stepRun({ kind: 'daemon-restarts' }, now);
         break;
       case 'stop':
         if (!this.isReadyForRestart) this.planStop('release', now);
@@ -545,7 +546,7 @@ export class OwnedGroup extends Part<keyof Node> {
     const staysFrozen = freezes && this.isOnlySuspended;
     // The next daemon takes a repair for a lapse, and a lapse would cost the group its extension.
     const isRepairing = freezes && !isExtended && this.isOnlyRepairing;
-    const isWhole = this.isCompletelyUp || isRepairing;
+    const isWhole = this.isCompletelyUp || isRepairing || this.run.lacksOnlyTrials;
     const servesOn = (isExtended || (awaitsDaemon && comesBackInTime(this.node))) && isWhole;
     const hasTime = restartWithinMs !== null && lease.remainingMs(now) > restartWithinMs / 2;
     this.isReadyForRestart = staysFrozen

@@ -45,7 +45,9 @@ import {
 import { type Report, type Reporter, repairOf, reportOf, timingsOf } from './run-report.ts';
 import {
   begin,
+  isFailingOnTrial,
   isGivenUp,
+  isIdle,
   isInUse,
   isOver,
   isRequired,
@@ -68,6 +70,7 @@ import type {
 } from './run-types.ts';
 import {
   demandStop,
+  FIRST_PAUSE_MS,
   forgetSetbacks,
   isEdited,
   isSpared,
@@ -167,9 +170,12 @@ export class GroupRun {
 
   /** The resources that are down, and of which nothing is left to stop or to doubt. */
   get idle(): readonly string[] {
-    return this.slots.all
-      .filter((slot) => slot.state === 'stopped' && slot.origin === 'own' && !slot.wantsProof)
-      .map(({ definition }) => definition.name);
+    return this.slots.all.filter(isIdle).map(({ definition }) => definition.name);
+  }
+
+  /** The group has served, and lacks only applications on trial that wait for their next try. */
+  get lacksOnlyTrials(): boolean {
+    return this.phase === 'starting' && this.hasServed && this.slots.areUpButForTrials;
   }
 
   /** See `Inheritance.changed`. */
@@ -227,6 +233,9 @@ export class GroupRun {
         break;
       case 'restart-resource':
         if (this.runs) this.restartAsOrdered(this.slots.named(event.resource));
+        break;
+      case 'daemon-restarts':
+        this.deferRetries();
         break;
       case 'action-done':
         this.actionDone(this.slots.named(event.resource), event.verb, event.end);
@@ -460,6 +469,19 @@ export class GroupRun {
     this.announce(`restart of ${slot.definition.name}, as ordered`);
   }
 
+  /** A try that has only just begun would probably fail between two daemons, which would cost the whole group. */
+  private deferRetries(): void {
+    this.slots.defersRetries = true;
+    if (!this.runs || this.slots.awaitsAdoption) return;
+    for (const slot of this.slots.all.filter(isFailingOnTrial)) {
+      const hasLasted = this.now >= (slot.startedMs ?? Infinity) + FIRST_PAUSE_MS;
+      if (hasLasted || slot.state === 'stopped' || slot.unmanaged) continue;
+      for (const user of this.slots.withDependents(slot).filter(isSpared))
+        demandStop(user, this.slots);
+      this.announce(`the next daemon tries ${slot.definition.name} again`);
+    }
+  }
+
   /** serving -> starting, if a required resource has to stop. */
   private announce(detail: string): void {
     const isEnding = ({ owed, state }: Slot) => owed === 'stop' || state === 'stopped';
@@ -673,6 +695,8 @@ export class GroupRun {
     }
     const isReady = this.slots.areUp && this.mayShow() && !this.slots.awaitsPowerFenced;
     if (isReady && this.phase === 'starting') this.serving();
+    else if (this.slots.awaitsAdoption && this.mayShow() && this.slots.areUpButForTrials)
+      this.endAdoption();
   }
 
   /**
@@ -700,7 +724,11 @@ export class GroupRun {
     this.budget.beginService(this.now);
     this.enter('serving', '');
     this.report({ kind: 'serving', timings: [...this.timings.values()].flat() });
-    if (!this.slots.awaitsAdoption) return;
+    if (this.slots.awaitsAdoption) this.endAdoption();
+  }
+
+  private endAdoption(): void {
+    this.hasServed = true;
     this.slots.awaitsAdoption = false;
     this.effects.push({ kind: 'adopted' });
     this.startWhatMay();

@@ -116,6 +116,8 @@ export class Slots {
   awaitsPowerFenced: boolean;
   /** Until the group serves again, only what an earlier daemon has started may get a `start`, which adopts it. */
   awaitsAdoption = false;
+  /** The next daemon retries what is failing on trial. */
+  defersRetries = false;
   private readonly group: string;
 
   constructor({ group, resources, classOf }: SlotsOptions) {
@@ -137,7 +139,10 @@ export class Slots {
     this.awaitsPowerFenced = false;
     this.awaitsAdoption = true;
     for (const slot of this.all) {
-      if (idle.includes(slot.definition.name)) continue;
+      if (idle.includes(slot.definition.name)) {
+        slot.unclean = slot.trial === 'changed';
+        continue;
+      }
       slot.origin = 'adopting';
       slot.prepared = true;
       slot.touched = true;
@@ -159,6 +164,7 @@ export class Slots {
     if (slot.state !== 'stopped' && slot.state !== 'prepared') return false;
     if (slot.next !== null || slot.owed === 'stop' || slot.retryMs !== null) return false;
     if (this.awaitsAdoption) return slot.origin === 'adopting';
+    if (this.defersRetries && isFailingOnTrial(slot)) return false;
     if (slot.wantsProof || (slot.unmanaged && slot.failure !== null)) return false;
     return slot.touched || this.all.every(({ next }) => next === null);
   }
@@ -175,6 +181,20 @@ export class Slots {
     return this.all.every(
       (slot) =>
         (isUp(slot) || !isRequired(slot)) && (slot.origin !== 'adopting' || isGivenUp(slot)),
+    );
+  }
+
+  /** As `areUp`, except for applications on trial of which nothing is left, nor of anything that needs them. */
+  get areUpButForTrials(): boolean {
+    const rests = (slot: Slot) =>
+      isOnTrial(slot) && slot.next === null && this.withDependents(slot).every(isIdle);
+    const isUp = ({ state, owed, proof }: Slot) =>
+      state === 'started' && owed === null && proof === 'given';
+    const required = this.all.filter(isRequired);
+    return (
+      required.some(rests) &&
+      required.every((slot) => isUp(slot) || rests(slot)) &&
+      this.all.every((slot) => slot.origin !== 'adopting' || isGivenUp(slot))
     );
   }
 
@@ -400,6 +420,20 @@ export function succeed(slot: Slot, verb: ActionVerb, { byForce = false }: Actio
   // A lapse has cut its adoption short, and the applications that need it are still to be adopted.
   if (slot.origin === 'adopting' && isRequired(slot)) return;
   slot.origin = slot.origin !== 'own' && slot.unclean ? 'adopted' : 'own';
+}
+
+/** It is down, and nothing of it is left to stop or to doubt. */
+export function isIdle({ state, origin, wantsProof }: Slot): boolean {
+  return state === 'stopped' && origin === 'own' && !wantsProof;
+}
+
+function isOnTrial(slot: Slot): boolean {
+  return slot.class === 'application' && slot.trial !== null && isRequired(slot);
+}
+
+/** A required application that has failed since it was changed or restarted, and has not proven itself since. */
+export function isFailingOnTrial(slot: Slot): boolean {
+  return isOnTrial(slot) && slot.setbacks > 0;
 }
 
 /** The group does not serve while this resource is down. */

@@ -65,6 +65,8 @@ export type RunEvent =
       readonly resources: readonly ResourceDefinition[];
       readonly restarts: RunOptions['restarts'];
     }
+  /** The daemon is about to restart. It leaves the next try of a failing resource on trial to its successor. */
+  | { readonly kind: 'daemon-restarts' }
   /** An operator wants this resource restarted, with all that needs it. */
   | { readonly kind: 'restart-resource'; readonly resource: string }
   | {

@@ -302,6 +302,18 @@ describe('an ordered restart', () => {
   });
 });
 
+test('a restart of the daemon ends the fresh try of a failing resource, and begins no other', () => {
+  const all = [...RESOURCES, CRITICAL_EXPORTER];
+  const run = serving(all);
+  play(run, edit(run, changed(all, 'exporter', { parameters: { command: ['typo'] } })));
+  play(run, crash(run, 'exporter'));
+  play(run, wait(run), 1_000);
+  expect([run.phase, run.lacksOnlyTrials]).toEqual(['serving', false]);
+  const effects = play(run, run.step({ kind: 'daemon-restarts' }, 1_050), 1_050);
+  expect(acts(effects)).toEqual(['stop exporter', ...PROOF]);
+  expect([run.lacksOnlyTrials, run.idle]).toEqual([true, ['exporter']]);
+});
+
 describe('after an adoption', () => {
   function adopted(resources = WITH_EXPORTER): GroupRun {
     const { run } = begin(0, resources, 1, { adopts: true });

@@ -183,6 +183,26 @@ it('the guardian freezes a removed resource that is still stopping, and the next
   await until(() => cluster.machines.every(({ kernel }) => !kernel?.running().has('g/exporter')));
 });
 
+it.each([0, 700, 950, 1_000, 1_050, 3_000])(
+  'a daemon that restarts %i ms after a changed resource has failed leaves the application alone',
+  async (afterMs) => {
+    const app = await serve(SIDECAR);
+    owner().illness.failStart = 'exporter';
+    await apply([...GROUP.resources, { ...SIDECAR, parameters: { command: ['typo'] } }]);
+    await until(() => group().edit?.failure);
+    for (let restarts = 0; restarts < 2; restarts += 1) {
+      await cluster.clock.advance(afterMs);
+      void owner().restartDaemon(300);
+      await cluster.clock.advance(8_000);
+      expectSameProcess(app);
+    }
+    owner().illness.failStart = null;
+    await apply([...GROUP.resources, SIDECAR]);
+    await until(() => group().edit === undefined && status().verdict.level === 'ok');
+    expectSameProcess(app);
+  },
+);
+
 it.each([
   ['RESTART_UNSAFE', 'app of g would not survive a restart: a typo'],
   ['MONITOR_TIMED_OUT', null],

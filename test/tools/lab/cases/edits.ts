@@ -290,6 +290,18 @@ async function moveWithFailingStop(round: Round): Promise<void> {
   await succeeds(round, apply(round, resources), /stops notify/);
 }
 
+async function restartDaemonInFailedEdit(round: Round): Promise<void> {
+  const { resources } = round.group.definition;
+  const { owner, epoch } = round.roles();
+  const web = { name: 'web', type: 'application', command: ['sleep', '4244'] };
+  await succeeds(round, apply(round, [...resources, web]), /starts web/);
+  await fails(round, apply(round, [...resources, { ...BROKEN, name: 'web' }]), /oops/);
+  await (await round.inject(daemonRestart, owner))();
+  await afterWrites(round, 20);
+  await succeeds(round, apply(round, resources), /stops web/);
+  round.check('the group keeps its epoch', round.roles().epoch === epoch);
+}
+
 export const EDIT_CASES: readonly Case[] = [
   {
     ...UNDER_PGBENCH,
@@ -356,5 +368,11 @@ export const EDIT_CASES: readonly Case[] = [
     name: 'optional-stop-fails',
     about: 'optional steps whose stop command fails do not keep the database down in a move',
     play: moveWithFailingStop,
+  },
+  {
+    ...UNDER_PGBENCH,
+    name: 'daemon-restart-in-a-failed-edit',
+    about: 'the daemon restarts while a changed second application fails, and the database runs on',
+    play: unnoticed(restartDaemonInFailedEdit),
   },
 ];
