@@ -259,8 +259,16 @@ function settles(status: ClusterStatus, group: GroupStatus): Progress {
     starting.length === 0
       ? ''
       : `; starting ${starting.map((resource) => resource.resource).join(', ')}`;
+  if (isUnchecked(group))
+    return waits(group, `${name}: waiting for the nodes to check that they can run it`);
   const news = withoutUsualCode(why) || `${owner} is about to stop it`;
   return waits(group, `${name}: ${news}${step}`);
+}
+
+/** No node is eligible, but only because none has checked the new definition yet. */
+function isUnchecked({ why, candidates }: GroupStatus): boolean {
+  const codes = new Set(candidates.map(({ code }) => code));
+  return why.startsWith('NO_ELIGIBLE_NODE') && codes.size === 1 && codes.has('PREFLIGHT_UNKNOWN');
 }
 
 function withoutUsualCode(why: string): string {

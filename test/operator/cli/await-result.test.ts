@@ -49,6 +49,15 @@ it('the trial of a new definition, and the proof of the storage, are told as wha
   ]);
 });
 
+it.each([
+  ['PREFLIGHT_UNKNOWN', 'ledger: waiting for the nodes to check that they can run it'],
+  ['DISK_NOT_FOUND', 'ledger: NO_ELIGIBLE_NODE: node1: no'],
+])('the progress while the only node has %s', async (code, expected) => {
+  const candidates = [{ node: 'node1', code, why: 'no' }];
+  const { result, progress } = wait({ ...down('NO_ELIGIBLE_NODE: node1: no'), candidates }, 500);
+  expect([await result, progress]).toEqual([SERVED, [expected]]);
+});
+
 it('a restart is not complete while the old epoch still serves', async () => {
   const { result, progress } = wait({ epoch: 1 }, 1_000, groupRestarts('ledger', 1));
   expect([await result, progress]).toEqual([SERVED, ['ledger has not restarted yet']]);
