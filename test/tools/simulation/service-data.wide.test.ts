@@ -83,7 +83,8 @@ describe.each([
       printedStatus(),
       JSON.stringify(whyGroup(status(), cluster.history, 'g')),
     ]) {
-      expect(text).toContain(`${REFUSAL} (${code}`);
+      expect(text).toContain(REFUSAL);
+      expect(text).toContain(code);
       expect(text).toContain('`holdfast data accept g');
     }
     expect(group()?.why).toContain(REFUSAL);
