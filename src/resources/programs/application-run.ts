@@ -28,6 +28,7 @@ import {
 import { prepareLog, tailOf } from '../../linux/process/program-log.ts';
 import { commandEnvironment } from '../../linux/process/run.ts';
 import type { ActionContext } from '../agent.ts';
+import { lastMessage, OUTPUT_BYTES } from './own-messages.ts';
 
 type Command = readonly string[];
 type Caller = Pick<ActionContext, 'signal' | 'storageClock'>;
@@ -46,8 +47,6 @@ export type Surroundings = {
 export type CommandEnd = { readonly status: number | null; readonly how: string };
 
 const BEGIN = 'start\n';
-/** An entry of the history has room for so much. */
-const LAST_LINE_BYTES = 300;
 /** So much more output is read, because a secret that is cut in two would not be found. */
 const LONGEST_SECRET_BYTES = 4_096;
 const NOWHERE = '/dev/null';
@@ -184,7 +183,7 @@ export class ApplicationRun {
   /** Runs a command to its end, or to its deadline. Null when its status was 0, else why not. */
   async command(argv: Command, timeoutMs: Millis, caller: Caller): Promise<string | null> {
     const { status, how } = await this.perform(argv, timeoutMs, caller);
-    return status === 0 ? null : `${argv[0]} ${how}${await this.lastLine()}`;
+    return status === 0 ? null : `${argv[0]} ${how}${await this.lastOutput()}`;
   }
 
   /** The end of what the newest program printed, without the values of its environment. */
@@ -199,10 +198,10 @@ export class ApplicationRun {
     return await tailOf(this.surroundings.logPath, this.#logOffset, mostBytes);
   }
 
-  /** The last line of the newest program, worded to follow how it ended. Empty if it printed nothing. */
-  async lastLine(): Promise<string> {
-    const line = (await this.output(LAST_LINE_BYTES)).trim().split('\n').at(-1)?.trim();
-    return line ? `, its last output: ${line} (${this.surroundings.logPath})` : '';
+  /** Why the newest program has ended, in its own words and worded to follow how. Empty if it printed nothing. */
+  async lastOutput(): Promise<string> {
+    const quote = lastMessage(await this.output(OUTPUT_BYTES));
+    return quote === '' ? '' : `, its last output: ${quote} (${this.surroundings.logPath})`;
   }
 
   /** Runs a command and returns its status. Kills it at the deadline. */

@@ -1,10 +1,11 @@
 /**
- * Reads how far a starting program has come, from what the program says anyway (the parameter `progress`).
+ * Reads why a program has ended, and how far a starting one has come (the parameter `progress`), from its own output.
  * A refused login also writes a line into a database's log, so only the lines about recovery count.
  *
  * Reference: PostgreSQL's `log_startup_progress_interval` and `update_process_title`; proc(5).
  */
 
+import { shortened } from '../../lib/shortened.ts';
 import { readFile } from '../../linux/files.ts';
 import { processesBelow } from '../../linux/process/cgroup.ts';
 import type { ProgressSource } from './values.ts';
@@ -22,6 +23,31 @@ const LINES: Readonly<Record<ProgressSource, RegExp>> = {
 const RECOVERY_TITLE =
   /^postgres: (?:.*: )?(?:startup (recovering \w+)|checkpointer (performing end-of-recovery checkpoint))/;
 const MIB = 2 ** 20;
+
+/** The severities of PostgreSQL, MariaDB, nginx and most logging libraries, the worst first. */
+const SEVERITIES = [/\bPANIC\b/, /\bFATAL\b|\[emerg\]/, /\bERROR\b/];
+/** An error further back is probably about a client, and not about the program's end. */
+const LAST_LINES = 5;
+/** Two such lines fit into an entry of the history. */
+const LINE_LENGTH = 300;
+
+/**
+ * The last line of `output`, behind the error that has led to it. A server's last line often says only "database
+ * system is shut down" or "Aborting". Empty if there is no output.
+ */
+export function lastMessage(output: string): string {
+  const lines = output
+    .split('\n')
+    .map((line) => line.trim())
+    .filter((line) => line !== '')
+    .slice(-LAST_LINES);
+  const [cause] = SEVERITIES.flatMap((severity) => lines.filter((line) => severity.test(line)));
+  const causeAt = cause === undefined ? -1 : lines.indexOf(cause);
+  return lines
+    .filter((_, at) => at === causeAt || at === lines.length - 1)
+    .map((line) => shortened(line, LINE_LENGTH))
+    .join(' | ');
+}
 
 /** Whether the words also show progress after the start. A hung program may print any line, at each probe. */
 export function tellsOfRecovery(source: ProgressSource | undefined): boolean {

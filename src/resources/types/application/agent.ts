@@ -442,5 +442,5 @@ async function ended(run: ApplicationRun, { isGracefulExit }: OwnLogic): Promise
   if (await isGracefulExit?.(ending, run.mainMark?.pid ?? 0))
     return stoppedByHand('it was shut down outside Holdfast');
   const how = ending.signal ?? `status ${ending.status ?? 'unknown'}`;
-  return { ...notRunning(`the process ended with ${how}${await run.lastLine()}`), code };
+  return { ...notRunning(`the process ended with ${how}${await run.lastOutput()}`), code };
 }

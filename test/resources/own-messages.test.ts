@@ -1,0 +1,27 @@
+import { expect, it } from 'vitest';
+import { lastMessage } from '../../src/resources/programs/own-messages.ts';
+
+it.each([
+  ['nothing', '\n', ''],
+  ['only the last line of ordinary output', 'one\ntwo\n', 'two'],
+  ['an error in the last line once', 'one\nFATAL:  typo\n', 'FATAL:  typo'],
+  [
+    'the cause before the farewell of PostgreSQL',
+    'ERROR:  of a client\nFATAL:  typo\nHINT:  fix it\nLOG:  database system is shut down\n',
+    'FATAL:  typo | LOG:  database system is shut down',
+  ],
+  [
+    'the first error of MariaDB',
+    "[ERROR] unknown variable 'typo'\n[ERROR] Aborting\n",
+    "[ERROR] unknown variable 'typo' | [ERROR] Aborting",
+  ],
+  ['no error from long before the end', `FATAL:  wrong password\n${'fine\n'.repeat(5)}`, 'fine'],
+])('the last message has %s', (_, output, quote) => {
+  expect(lastMessage(output)).toBe(quote);
+});
+
+it('a very long line keeps its beginning and its end', () => {
+  const quote = lastMessage(`cause ${'x'.repeat(1_000)} remedy`);
+  expect(quote).toMatch(/^cause x+ \[\.\.\.\] x+ remedy$/);
+  expect(quote.length).toBeLessThanOrEqual(300);
+});
