@@ -6,9 +6,11 @@ import { dependentsOf } from '../../cluster/apply-edits.ts';
 import { KINDS } from '../../cluster/claims/kinds.ts';
 import { claimsIn } from '../../cluster/claims/rule.ts';
 import { servicesOf } from '../../cluster/data-past.ts';
-import type { GroupDefinition } from '../../cluster/definition.ts';
+import type { GroupDefinition, ResourceDefinition } from '../../cluster/definition.ts';
+import { optionalIn } from '../../cluster/edit.ts';
 import { groupOf } from '../../cluster/queries.ts';
 import type { ClusterState, GroupState } from '../../cluster/state.ts';
+import { runDefinition } from '../../cluster/up-to.ts';
 import type { Change } from '../../cluster/wanted.ts';
 import { callAgent } from '../../daemon/adapters/call-agent.ts';
 import { contextOf } from '../../daemon/owner/owned-group.ts';
@@ -16,19 +18,20 @@ import type { Runtime } from '../../daemon/runtime.ts';
 import { isEqual } from '../../lib/equal.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { GroupId, Millis } from '../../lib/ids.ts';
-import { whyDataForbidRestart } from '../../planner/unsafe-restart.ts';
+import { whyDataForbidRestart, whyRestartIsUnsafe } from '../../planner/unsafe-restart.ts';
 import { OK } from '../../resources/agent.ts';
 import { isStorage } from '../../resources/verdict.ts';
 
 const PROBE_LIMIT_MS: Millis = 3_000;
 
+type Resources = readonly ResourceDefinition[];
 /** A running group, and the definition for which it would stop. */
 type Restart = Pick<Change, 'edit'> & {
   readonly group: GroupState;
   readonly definition: GroupDefinition;
 };
 
-/** @throws HoldfastError RESTART_UNSAFE, ADDRESS_TAKEN */
+/** @throws HoldfastError RESTART_UNSAFE, SERVICE_RUNNING, ADDRESS_TAKEN */
 export async function refuseUnsafeChanges(
   runtime: Runtime,
   changes: readonly Change[],
@@ -40,6 +43,7 @@ export async function refuseUnsafeChanges(
   });
   if (restarts.length === 0) return;
   refuseUnsafeRestarts(runtime, restarts);
+  for (const restart of restarts) refuseOtherDirectory(runtime.driver.replica.state, restart);
   await refuseTakenAddresses(runtime, restarts);
 }
 
@@ -51,6 +55,36 @@ function refuseUnsafeRestarts({ driver }: Runtime, restarts: readonly Restart[])
     if (detail !== null && isEqual(storageOf(group.definition), storageOf(definition)))
       throw new HoldfastError('RESTART_UNSAFE', { detail });
   }
+}
+
+/**
+ * A healthy service has its newest data in the directory that it runs on. Another directory on the same storage is a
+ * typing error, or holds a copy that lacks the latest writes. A service that is known to be in trouble may get one.
+ */
+function refuseOtherDirectory(state: ClusterState, { group, definition }: Restart): void {
+  const isHealthy = group.phase === 'serving' && whyRestartIsUnsafe(state, group) === null;
+  const [before, after] = [group.definition, definition].map(({ resources }) =>
+    placesOf(resources.filter(isStorage)),
+  );
+  if (!isHealthy || !isEqual(before, after)) return;
+  const running = servicesOf(runDefinition(group));
+  // The log does not know whether an optional service runs.
+  const optional = optionalIn(group.definition.resources);
+  for (const service of running.filter(({ name }) => !optional.includes(name))) {
+    const successor = successorOf(service, running, servicesOf(definition));
+    const [old, wanted] = [service, successor].map((resource) => resource?.parameters['directory']);
+    if (successor === undefined || old === wanted) continue;
+    const detail = `${service.name} of ${definition.group} runs on ${old}, but the new definition names ${wanted}`;
+    throw new HoldfastError('SERVICE_RUNNING', { detail });
+  }
+}
+
+/** The service that inherits this one's data: it has the same type, and the same name or a new one. */
+function successorOf(service: ResourceDefinition, before: Resources, after: Resources) {
+  const ofType = after.filter(({ type }) => type === service.type);
+  const added = ofType.filter(({ name }) => !before.some((old) => old.name === name));
+  const sameName = ofType.find(({ name }) => name === service.name);
+  return sameName ?? (added.length === 1 ? added[0] : undefined);
 }
 
 /** @throws HoldfastError RESTART_UNSAFE */
@@ -67,9 +101,15 @@ function includesService({ definition }: GroupState, names: readonly string[]): 
 }
 
 function storageOf(definition: GroupDefinition): readonly unknown[] {
-  return [...definition.resources.filter(isStorage), ...servicesOf(definition)].map(
-    ({ parameters }) => [parameters['identity'], parameters['volume'], parameters['directory']],
-  );
+  return placesOf([...definition.resources.filter(isStorage), ...servicesOf(definition)]);
+}
+
+function placesOf(resources: Resources): readonly unknown[] {
+  return resources.map(({ parameters }) => [
+    parameters['identity'],
+    parameters['volume'],
+    parameters['directory'],
+  ]);
 }
 
 /** A probe that cannot run refuses nothing, because this node need not be on the clients' network. */
