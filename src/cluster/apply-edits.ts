@@ -1,7 +1,7 @@
-/** Changes within an epoch: the owner reports an edit, or an operator restarts or reloads a resource. */
+/** Changes within an epoch: the owner reports an edit or abandons a resource; an operator restarts or reloads one. */
 import { acceptGroup, clipped, type GroupRule, refuse } from './apply-result.ts';
 import type { ResourceFailure } from './command.ts';
-import { STORAGE_TYPES, withoutEdit } from './edit.ts';
+import { formerDefinitions, STORAGE_TYPES, withoutEdit } from './edit.ts';
 import { withoutAddedAddresses } from './new-addresses.ts';
 import { lookup, modeOf, unmanagedIn } from './queries.ts';
 import type { ClusterState, GroupState } from './state.ts';
@@ -33,7 +33,10 @@ export const orderResource: GroupRule<'order-resource'> = (state, group, command
     return refuse('UNKNOWN_RESOURCE', detail);
   }
   if (modeOf(state, group) === 'standby') return refuse('GROUP_STANDBY', `group ${name}`);
-  if (group.phase !== 'serving') return refuse('WRONG_PHASE', `group ${name} is not served`);
+  const isConfirmation = verb === 'restart' && wasAbandonedEarlier(group, resource);
+  // An edit may have made the abandoned resource critical, and the start of the group then waits for this order.
+  if (group.phase !== 'serving' && !(isConfirmation && group.phase === 'taking-over'))
+    return refuse('WRONG_PHASE', `group ${name} is not served`);
   const affected = verb === 'restart' ? dependentsOf(group, resource) : [resource];
   const storage = resources.find(
     (known) => affected.includes(known.name) && STORAGE_TYPES.includes(known.type),
@@ -47,8 +50,35 @@ export const orderResource: GroupRule<'order-resource'> = (state, group, command
   const order = { id, verb, isDone: false, failure: null };
   const orders = { ...Object.fromEntries(others), [resource]: order };
   const detail = `${verb} of ${resource}, by ${by}`;
-  return acceptGroup(state, { ...group, orders }, { event: 'ordered', node: group.owner, detail });
+  const line = { event: 'ordered', node: group.owner, detail } as const;
+  const reclaimed = isConfirmation ? withoutAbandoned(group, resource) : group;
+  return acceptGroup(state, { ...reclaimed, orders }, line);
 };
+
+/** Entries of resources that the group no longer has are dropped, which bounds the table. */
+export const abandon: GroupRule<'abandon'> = (state, group, { node, resource, ...command }) => {
+  if (group.owner !== node) return refuse('NOT_OWNER', `${node} does not own ${command.group}`);
+  const names = [group.definition, ...formerDefinitions(group)]
+    .flatMap(({ resources }) => resources)
+    .map(({ name }) => name);
+  const others = Object.entries(group.abandoned ?? {}).filter(([name]) => names.includes(name));
+  const abandoned = { ...Object.fromEntries(others), [resource]: { node, epoch: group.epoch } };
+  const line = { event: 'abandoned', node, detail: resource } as const;
+  return acceptGroup(state, { ...group, abandoned }, line);
+};
+
+/**
+ * With a restart, the operator confirms that the abandoned instance is gone. An order in the epoch that abandons the
+ * resource confirms nothing, because the operator cannot have known of it.
+ */
+function wasAbandonedEarlier({ abandoned = {}, epoch }: GroupState, resource: string): boolean {
+  return (lookup(abandoned, resource)?.epoch ?? epoch) < epoch;
+}
+
+function withoutAbandoned({ abandoned = {}, ...rest }: GroupState, resource: string): GroupState {
+  const kept = Object.entries(abandoned).filter(([name]) => name !== resource);
+  return kept.length === 0 ? rest : { ...rest, abandoned: Object.fromEntries(kept) };
+}
 
 export const orderDone: GroupRule<'order-done'> = (state, group, { resource, id, failure }) => {
   const order = lookup(group.orders ?? {}, resource);

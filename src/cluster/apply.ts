@@ -10,7 +10,7 @@
 import { isEqual } from '../lib/equal.ts';
 import type { Epoch } from '../lib/ids.ts';
 import { acceptData, judgeRestart, recordData, stampData } from './apply-data.ts';
-import { edited, orderDone, orderResource } from './apply-edits.ts';
+import { abandon, edited, orderDone, orderResource } from './apply-edits.ts';
 import * as extension from './apply-extension.ts';
 import * as groups from './apply-groups.ts';
 import * as members from './apply-members.ts';
@@ -119,6 +119,7 @@ const GROUP_RULES: { readonly [K in GroupCommand['kind']]: GroupRule<K> } = {
   edited,
   'order-resource': orderResource,
   'order-done': orderDone,
+  abandon,
   report,
   repair,
   'takeover-failed': ownership.takeoverFailed,

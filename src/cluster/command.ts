@@ -183,6 +183,9 @@ export const commandSchema = z.discriminatedUnion('kind', [
     id: counter,
     failure: resourceFailureSchema.nullable(),
   }),
+  // The owner cannot stop this optional resource. It gives the group up only after this entry, which keeps every
+  // later owner from starting a second instance.
+  kind('abandon', { ...guard, node: name, resource: name }),
   kind('delete-group', { group: name, by }),
   // Gives the group to a new owner, in the cluster's next epoch.
   kind('assign', {

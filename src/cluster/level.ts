@@ -46,6 +46,7 @@ const SINCE_LEVEL: Partial<Record<Command['kind'], number>> = {
   edited: EDIT_LEVEL,
   'order-resource': EDIT_LEVEL,
   'order-done': EDIT_LEVEL,
+  abandon: EDIT_LEVEL,
 };
 
 /** The level that a release must know to apply the command. */

@@ -215,6 +215,8 @@ export const groupStateSchema = fields({
   }).optional(),
   /** By resource, for the current epoch. Missing: none. */
   orders: table(resourceOrderSchema).optional(),
+  /** By resource: where an optional one could not be stopped. No owner starts it until an operator restarts it. */
+  abandoned: table(fields({ node: name, epoch })).optional(),
   /** The resources in maintenance. */
   unmanaged: list(name),
   /** An operator wants only this resource and what it needs (`up-to.ts`). */
@@ -332,6 +334,7 @@ export const historyEntrySchema = fields({
     'to-be-defined',
     'edited',
     'ordered',
+    'abandoned',
     'extended',
     'extension-ended',
     'owner-silent',

@@ -1141,6 +1141,12 @@ export const PROBLEMS = {
     remedy:
       'run `holdfast restart GROUP`; if the resource keeps no data there, `holdfast restart GROUP RESOURCE` is enough',
   },
+  RESOURCE_ABANDONED: {
+    cause:
+      'a former owner could not stop this resource, which is not critical, so no other node starts a second instance',
+    remedy:
+      'stop the resource by hand on that node, or reboot the node; then run `holdfast restart GROUP RESOURCE`',
+  },
   PROBE_UNPROVEN: {
     cause: 'a new probe has never succeeded; it restarts nothing, and a start uses the old probe',
     remedy: 'correct `readiness` or `monitor`, or run `holdfast apply --rollback GROUP`',

@@ -142,6 +142,34 @@ describe('a group that serves', () => {
     },
   );
 
+  it('keeps an abandoned resource down until an operator restarts it in a later epoch', () => {
+    const abandon = { kind: 'abandon', ...guard, resource: 'exporter' } as const;
+    const order = { kind: 'order-resource', group: 'shop', verb: 'restart', by: 't' } as const;
+    const restart = { ...order, resource: 'exporter' } as const;
+    const abandonedIn = ({ groups }: ClusterState) => groups['shop']?.abandoned;
+    const entry = { exporter: { node: 'n1', epoch: 1 } };
+    expect(codeOf(serving, { ...abandon, node: 'n2' })).toBe('NOT_OWNER');
+    expect(abandonedIn(applyAll(serving, abandon, restart))).toEqual(entry);
+    const starting = applyAll(
+      serving,
+      abandon,
+      { kind: 'stopped', ...guard, clean: true, proof: 'owner', secret: null },
+      assign('shop', 1, 'n2'),
+    );
+    expect(abandonedIn(applyAll(starting, restart))).toBeUndefined();
+    const served = {
+      kind: 'serving',
+      ...guard,
+      expectedEpoch: 2,
+      node: 'n2',
+      timings: [],
+    } as const;
+    const moved = applyAll(starting, served);
+    expect(abandonedIn(applyAll(moved, { ...order, resource: 'db' }))).toEqual(entry);
+    expect(abandonedIn(applyAll(moved, { ...restart, verb: 'reload' }))).toEqual(entry);
+    expect(abandonedIn(applyAll(moved, restart))).toBeUndefined();
+  });
+
   it('restarts no storage on its own, and no resource in maintenance', () => {
     const order = { kind: 'order-resource', group: 'shop', verb: 'restart', by: 't' } as const;
     const subject = { kind: 'resource', group: 'shop', resource: 'exporter' } as const;

@@ -172,6 +172,7 @@ export class OwnedGroup extends Part<keyof Node> {
       visibleFromMs: now + group.leaseRemainderMs,
       restarts: policyOf(group.definition).restarts,
       killTimeoutMs: killTimeoutMs(config.timeouts.leaseMs),
+      abandoned: inherited ? null : (group.abandoned ?? {}),
     });
     const revision = inherited ? null : group.revision;
     this.changes = new GroupChanges(this.guard, revision, inherited?.unproven);
@@ -197,9 +198,13 @@ export class OwnedGroup extends Part<keyof Node> {
         break;
       case 'timeouts':
         break;
-      case 'committed':
+      case 'committed': {
         this.committed = event.group;
+        const { abandoned = {} } = event.group;
+        if (!isEqual(abandoned, this.run.abandoned))
+          this.stepRun({ kind: 'abandoned', resources: abandoned }, now);
         break;
+      }
       case 'probe-tried':
         this.changes.probeTried(event.resource, event.detail);
         break;

@@ -74,6 +74,8 @@ export function entryText(entry: HistoryEntry): string {
       return `${who} reported that ${detail}`;
     case 'ordered':
       return `${who} was asked for a ${detail}`;
+    case 'abandoned':
+      return `${who} could not stop ${detail}, and gave the group up without that resource`;
     case 'repair':
       return `${who} ${REPAIR_TEXTS[entry.repair?.action ?? 'restart']} ${entry.repair?.resource}${more}`;
     case 'takeover-failed':

@@ -59,6 +59,7 @@ import {
   WAITING_FOR,
 } from './run-slots.ts';
 import type {
+  Abandoned,
   ActionEnd,
   ActionVerb,
   RunEffect,
@@ -149,7 +150,8 @@ export class GroupRun {
 
   resources(): readonly RunResource[] {
     return this.slots.all.map((slot) => {
-      const { definition, state, code, detail, unmanaged, failure } = slot;
+      const { definition, state, code, detail, unmanaged } = slot;
+      const failure = this.slots.failureOf(slot);
       return {
         name: definition.name,
         type: definition.type,
@@ -176,6 +178,10 @@ export class GroupRun {
   /** The group has served, and lacks only applications on trial that wait for their next try. */
   get lacksOnlyTrials(): boolean {
     return this.phase === 'starting' && this.hasServed && this.slots.areUpButForTrials;
+  }
+
+  get abandoned(): Abandoned | null {
+    return this.slots.abandoned;
   }
 
   /** See `Inheritance.changed`. */
@@ -267,6 +273,9 @@ export class GroupRun {
         break;
       case 'power-fenced':
         this.slots.awaitsPowerFenced = false;
+        break;
+      case 'abandoned':
+        this.slots.abandoned = event.resources;
         break;
       case 'deadline':
         break;
@@ -622,7 +631,9 @@ export class GroupRun {
     if (this.phase === 'killing') this.killWhatMay();
     if (this.runs || this.phase === 'down') return;
     for (const slot of this.kills.retries(this.now)) this.act(slot, 'kill');
-    if (this.slots.all.every(isOver) && this.blockedBy === undefined) this.down();
+    for (const { definition } of this.kills.takeAbandoned())
+      this.report({ kind: 'abandon', resource: definition.name });
+    if (this.slots.all.every(isOver) && this.kills.survivor === undefined) this.down();
   }
 
   /**
@@ -786,9 +797,9 @@ export class GroupRun {
 
   /** Another node may start the group now, so a block protects nothing any more. */
   private lose(code: string, detail: string): void {
-    const { blocker } = this.kills;
+    const { survivor } = this.kills;
     this.kills.isLeaseLost = true;
-    if (blocker !== undefined) this.reset(blocker, `it has blocked its group, and ${detail}`);
+    if (survivor !== undefined) this.reset(survivor, `it has blocked its group, and ${detail}`);
     this.kill(code, detail);
   }
 

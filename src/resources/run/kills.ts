@@ -5,16 +5,18 @@
  * What outlives three kills gets the gentlest answer that is safe:
  *
  * - It is left behind if it can do no harm: storage, a route, or an application whose disk the next owner fences.
- *   So are optional steps that need nothing of their group. The node's preflight check then warns of them.
+ * - An optional application is *abandoned*: the log notes that it may still run here, and no later owner starts it.
+ *   Until that entry is committed, it counts as the next kind.
  * - Another application blocks the group. The owner keeps its lease, so no other node starts the group.
  *   The machine resets only if the owner loses that lease.
  * - An address resets the machine, because it may still answer (P4).
  *
  * Compare Pacemaker's `on-fail=block` and `on-fail=fence`.
  */
+import { isPowerFence } from '../../cluster/power-duty.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { MAX_KILLS } from '../../planner/stop-budget.ts';
-import { isGivenUp, mayStayUndone, type Slot, type Slots } from './run-slots.ts';
+import { isGivenUp, type Slot, type Slots } from './run-slots.ts';
 
 /** The pause between two kills of an application that blocks its group. */
 export const BLOCKED_RETRY_MS: Millis = 10_000;
@@ -25,6 +27,7 @@ const MUTE: readonly string[] = ['route', 'routing-rule'];
 const FATES = {
   left: 'it is left behind, and the next owner fences its disk',
   mute: 'it is left behind',
+  abandons: 'the group goes on without it',
   blocks: 'the group stays blocked on this node',
   resets: 'the machine is reset',
 } as const;
@@ -40,6 +43,7 @@ export class Kills {
   /** Until then, a group that is being killed waits for the applications that a fence makes harmless. */
   private waitsUntilMs: Millis = Infinity;
   private retryMs: Millis = Infinity;
+  private readonly reported = new Set<Slot>();
 
   constructor(slots: Slots, briefMs: Millis) {
     this.slots = slots;
@@ -53,6 +57,18 @@ export class Kills {
   /** An application that keeps the group on this node. */
   get blocker(): Slot | undefined {
     return this.givenUp('blocks')[0];
+  }
+
+  /** An application that must not get a second instance. If the lease is lost, only a reset prevents that. */
+  get survivor(): Slot | undefined {
+    return this.blocker ?? this.givenUp('abandons')[0];
+  }
+
+  /** The optional applications that the run must report as abandoned now. Each is returned once. */
+  takeAbandoned(): readonly Slot[] {
+    const due = this.givenUp('abandons').filter((slot) => !this.reported.has(slot));
+    for (const slot of due) this.reported.add(slot);
+    return due;
   }
 
   /** The resources that only a reset makes safe. */
@@ -113,7 +129,14 @@ export class Kills {
   private fateOf(slot: Slot): keyof typeof FATES {
     if (slot.class === 'address') return MUTE.includes(slot.definition.type) ? 'mute' : 'resets';
     if (slot.class !== 'application' || this.slots.isFenced(slot)) return 'left';
-    if (mayStayUndone(slot)) return 'mute';
-    return this.isLeaseLost ? 'resets' : 'blocks';
+    if (this.slots.isAbandoned(slot)) return 'mute';
+    if (this.isLeaseLost) return 'resets';
+    return slot.isOptional && !this.needsPowerFence(slot) ? 'abandons' : 'blocks';
+  }
+
+  /** Such an application may write to storage that it shares with the rest of the group. */
+  private needsPowerFence(slot: Slot): boolean {
+    const fences = this.slots.all.filter(({ definition }) => isPowerFence(definition));
+    return fences.some((fence) => this.slots.withDependents(fence).includes(slot));
   }
 }

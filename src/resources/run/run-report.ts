@@ -13,6 +13,7 @@ export type Reporter = Pick<RunOptions, 'group' | 'epoch' | 'node' | 'incarnatio
 export type Report =
   | { readonly kind: 'fenced'; readonly disk: string }
   | { readonly kind: 'power-fenced'; readonly bootId: string }
+  | { readonly kind: 'abandon'; readonly resource: string }
   | { readonly kind: 'serving'; readonly timings: readonly PhaseTiming[] }
   | Pick<CommandOf<'repair'>, 'kind' | 'resource' | 'action' | 'code' | 'detail'>
   | { readonly kind: 'stopped'; readonly clean: boolean }

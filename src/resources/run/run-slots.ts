@@ -3,11 +3,13 @@ import type { ResourceFailure } from '../../cluster/command.ts';
 import type { ResourceClass, ResourceDefinition } from '../../cluster/definition.ts';
 import { optionalIn } from '../../cluster/edit.ts';
 import { isPowerFence } from '../../cluster/power-duty.ts';
+import { lookup } from '../../cluster/queries.ts';
 import { needsFencedStorage } from '../../cluster/up-to.ts';
 import { assert } from '../../lib/assert.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { MAX_KILLS } from '../../planner/stop-budget.ts';
 import type {
+  Abandoned,
   ActionEnd,
   ActionVerb,
   Inheritance,
@@ -104,7 +106,7 @@ const LOSS_RANK: Readonly<Record<ResourceClass, number>> = {
 /** Addresses and applications go at the same moment: neither helps the other to come down. */
 const LAST_VISIBLE_RANK = LOSS_RANK.application;
 
-type SlotsOptions = Pick<RunOptions, 'group' | 'resources' | 'classOf'>;
+type SlotsOptions = Pick<RunOptions, 'group' | 'resources' | 'classOf' | 'abandoned'>;
 
 type EndingOptions = Record<'afterFailure' | 'mayThaw', boolean> & {
   readonly waitsFor: (user: Slot) => boolean;
@@ -118,10 +120,13 @@ export class Slots {
   awaitsAdoption = false;
   /** The next daemon retries what is failing on trial. */
   defersRetries = false;
+  /** See `RunOptions.abandoned`. */
+  abandoned: Abandoned | null;
   private readonly group: string;
 
-  constructor({ group, resources, classOf }: SlotsOptions) {
+  constructor({ group, resources, classOf, abandoned = {} }: SlotsOptions) {
     this.group = group;
+    this.abandoned = abandoned;
     this.awaitsPowerFenced = resources.some(isPowerFence);
     this.all = resources.map((definition) => newSlot(definition, classOf(definition)));
     const optional = optionalIn(resources);
@@ -164,9 +169,21 @@ export class Slots {
     if (slot.state !== 'stopped' && slot.state !== 'prepared') return false;
     if (slot.next !== null || slot.owed === 'stop' || slot.retryMs !== null) return false;
     if (this.awaitsAdoption) return slot.origin === 'adopting';
+    if (this.abandoned === null ? slot.isOptional : this.isAbandoned(slot)) return false;
     if (this.defersRetries && isFailingOnTrial(slot)) return false;
     if (slot.wantsProof || (slot.unmanaged && slot.failure !== null)) return false;
     return slot.touched || this.all.every(({ next }) => next === null);
+  }
+
+  isAbandoned({ definition }: Slot): boolean {
+    return lookup(this.abandoned ?? {}, definition.name) !== null;
+  }
+
+  /** Why the resource is down. Null: it has not failed. */
+  failureOf({ definition: { name }, failure }: Slot): ResourceFailure | null {
+    const { node } = lookup(this.abandoned ?? {}, name) ?? {};
+    if (node === undefined) return failure;
+    return { resource: name, code: 'RESOURCE_ABANDONED', detail: `it may still run on ${node}` };
   }
 
   named(name: string): Slot {
@@ -271,7 +288,8 @@ export class Slots {
   get areHarmless(): boolean {
     const isSpared = this.sparesAFence;
     const harmful = this.all.filter(
-      (other) => isVisible(other) && !mayStayUndone(other) && (isSpared || !this.isFenced(other)),
+      (other) =>
+        isVisible(other) && !this.isAbandoned(other) && (isSpared || !this.isFenced(other)),
     );
     return harmful.every(({ state }) => state === 'stopped');
   }
@@ -439,15 +457,6 @@ export function isFailingOnTrial(slot: Slot): boolean {
 /** The group does not serve while this resource is down. */
 export function isRequired({ isOptional, trial, next, isReplaced }: Slot): boolean {
   return !isOptional && trial !== 'added' && (next !== 'removed' || isReplaced);
-}
-
-/**
- * Optional steps whose stop command fails, and that need neither an address nor storage. Other types do not count:
- * their process may live on, and an OCF agent or a unit may hold an address or a disk of its own.
- */
-export function mayStayUndone({ isOptional, definition, code }: Slot): boolean {
-  const isDetached = isOptional && definition.needs.length === 0;
-  return isDetached && definition.type === 'steps' && code === 'STEP_FAILED';
 }
 
 export function isVisible(slot: Slot): boolean {

@@ -48,6 +48,9 @@ export type Inheritance = {
   readonly changed?: readonly string[] | undefined;
 };
 
+/** By resource: the node on which an optional resource could not be stopped, and may still run. */
+export type Abandoned = Readonly<Record<string, { readonly node: NodeId }>>;
+
 /** How far an edit or a restart has come. */
 export type RunOutcome =
   | { readonly kind: 'pending' | 'done' }
@@ -108,6 +111,8 @@ export type RunEvent =
   | { readonly kind: 'predecessors'; readonly untilMs: Millis }
   /** The report `power-fenced` of this epoch is committed. */
   | { readonly kind: 'power-fenced' }
+  /** The log has another list of abandoned resources. */
+  | { readonly kind: 'abandoned'; readonly resources: Abandoned }
   | { readonly kind: 'deadline' };
 
 export type RunEffect =
@@ -156,6 +161,8 @@ export type RunOptions = {
   /** How often a broken resource is repaired here before the group is given away. */
   readonly restarts: { readonly count: number; readonly windowMs: Millis };
   readonly killTimeoutMs: Millis;
+  /** Missing: none. Null: a new daemon has not read the log yet, so no optional resource may start. */
+  readonly abandoned?: Abandoned | null;
 };
 
 export type RunResource = {

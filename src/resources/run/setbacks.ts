@@ -75,7 +75,8 @@ export function outcomeOf(wanted: readonly Slot[], slots: Slots): RunOutcome {
   const isCause = (slot: Slot) =>
     (slot.next === null || isGivenUp(slot)) &&
     slots.withDependents(slot).some((user) => open.includes(user));
-  const failure = slots.all.find((slot) => slot.failure !== null && isCause(slot))?.failure;
+  const cause = slots.all.find((slot) => slots.failureOf(slot) !== null && isCause(slot));
+  const failure = cause && slots.failureOf(cause);
   if (failure) return { kind: 'failed', failure };
   return { kind: open.length === 0 ? 'done' : 'pending' };
 }

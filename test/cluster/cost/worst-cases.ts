@@ -192,6 +192,7 @@ export const WORST_CASES: Cases = {
   edited: [[recorded, { ...editor, revision: 1, failure: null, hasLeftovers: false }]],
   'order-resource': [[servingData, { ...service, verb: 'restart', by }]],
   'order-done': [[recorded, { ...service, expectedEpoch: 2, id: 1, failure: null }]],
+  abandon: [[recorded, { ...editor, resource: 'exporter' }]],
   'accept-data': [[recording, { ...service, mayBeEmpty: true, by }]],
   'forget-failures': [[busy, { subject: { kind: 'node', node: 'n1' }, throughEpoch: 1, by }]],
   'clear-location-preference': [[busy, { group: 'g1', by }]],

@@ -165,6 +165,7 @@ export function everyCommand(): readonly Command[] {
     },
     { kind: 'order-resource', group: 'ledger', resource: 'db', verb: 'reload', by: 'root' },
     { kind: 'order-done', group: 'ledger', expectedEpoch: 3, resource: 'db', id: 1, failure: null },
+    { ...guard, kind: 'abandon', node: 'b', resource: 'exporter' },
     { kind: 'set-up-to', group: 'ledger', resource: 'data', by: 'root' },
     {
       kind: 'forget-failures',

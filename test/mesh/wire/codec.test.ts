@@ -82,6 +82,7 @@ const COMMAND_KINDS: Readonly<Record<Command['kind'], true>> = {
   edited: true,
   'order-resource': true,
   'order-done': true,
+  abandon: true,
   serving: true,
   report: true,
   repair: true,

@@ -2,6 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import type { ResourceDefinition } from '../../../src/cluster/definition.ts';
 import type { GroupRun } from '../../../src/resources/run/group-run.ts';
+import type { RunEffect } from '../../../src/resources/run/run-types.ts';
 import { MAKE_WAY_MS, TRIAL_MS } from '../../../src/resources/run/setbacks.ts';
 import {
   acts,
@@ -247,34 +248,49 @@ describe('an optional resource', () => {
   });
 });
 
-describe('a stop command that fails in a move', () => {
-  const NOTIFY = { ...resource('notify', 'steps', []), critical: false } as const;
+describe('a resource that cannot be stopped in a move', () => {
+  const NOTIFY = { ...resource('notify', 'ocf', ['ip']), critical: false } as const;
+  const ABANDONED = { notify: { node: 'n9' } };
+  const isAboutOthers = (effect: RunEffect) =>
+    effect.kind !== 'act' || effect.resource !== 'notify';
 
-  function move(extra: ResourceDefinition, code = 'STEP_FAILED') {
+  function move(extra: ResourceDefinition) {
     const run = serving([...RESOURCES, extra]);
-    const end = { ok: false, code, detail: '', startedMs: 0, endedMs: 0, spawnedMs: null };
-    const others = run
-      .step({ kind: 'stop' }, 0)
-      .filter((effect) => effect.kind !== 'act' || effect.resource !== 'notify');
+    const end = { ok: false, code: null, detail: '', startedMs: 0, endedMs: 0, spawnedMs: null };
+    const stop = run.step({ kind: 'stop' }, 0);
     const failures = (['stop', 'kill', 'kill', 'kill'] as const).flatMap((verb) =>
       run.step({ kind: 'action-done', resource: 'notify', verb, end }, 0),
     );
-    const rest = failures.filter((effect) => effect.kind !== 'act' || effect.resource !== 'notify');
-    const reports = proposed(play(run, [...others, ...rest]));
-    return [run.blockedBy, reports.includes('stopped')];
+    return { run, reports: proposed(play(run, [...stop, ...failures].filter(isAboutOthers))) };
   }
 
-  test('is left behind for optional steps that need nothing', () => {
-    expect(move(NOTIFY)).toEqual([undefined, true]);
+  test('blocks the group if it is critical', () => {
+    const { run, reports } = move(resource('notify', 'ocf', ['ip']));
+    expect([run.blockedBy, reports]).toEqual(['notify', []]);
   });
 
-  test.each([
-    ['critical steps', resource('notify', 'steps', []), undefined],
-    ['steps that use an address', { ...NOTIFY, needs: ['ip'] }, undefined],
-    ['steps whose process does not end', NOTIFY, 'STOP_FAILED'],
-    ['an OCF agent', { ...NOTIFY, type: 'ocf' }, undefined],
-  ])('blocks the group for %s', (_, extra, code) => {
-    expect(move(extra, code)).toEqual(['notify', false]);
+  test('is abandoned if it is optional, and the group stops once the log says so', () => {
+    const { run, reports } = move(NOTIFY);
+    expect([run.blockedBy, run.phase, reports]).toEqual([undefined, 'stopping', ['abandon']]);
+    expect(proposed(run.step({ kind: 'abandoned', resources: ABANDONED }, 0))).toEqual(['stopped']);
+  });
+
+  test('resets the machine if the lease is lost before that', () => {
+    const effects = move(NOTIFY).run.step({ kind: 'lease', state: 'lost' }, 0);
+    expect(effects).toContainEqual(expect.objectContaining({ kind: 'self-fence' }));
+  });
+
+  test('stays down on the next owner until the log releases it', () => {
+    const run = serving(RESOURCES);
+    run.step({ kind: 'abandoned', resources: ABANDONED }, 0);
+    expect(acts(play(run, edit(run, [...RESOURCES, NOTIFY])))).toEqual([]);
+    const failure = { code: 'RESOURCE_ABANDONED', detail: 'it may still run on n9' };
+    expect(run.resources().at(-1)).toMatchObject({ failure });
+    expect(run.editOutcome).toMatchObject({ failure });
+    const restart = run.step({ kind: 'restart-resource', resource: 'ip' }, 0);
+    expect(acts(play(run, restart))).not.toContain('start notify');
+    const release = run.step({ kind: 'abandoned', resources: {} }, 0);
+    expect(acts(play(run, release))).toContain('start notify');
   });
 });
 

@@ -30,6 +30,8 @@ export type Illness = {
   /** Its start takes long, and ignores its signal. */
   stubbornStart: string | null;
   hangStop: string | null;
+  /** Its stop and its kill fail, and it runs on. */
+  failStop: string | null;
   /** The flush of an application before a planned stop. One that hangs ignores its signal. */
   flush: 'works' | 'fails' | 'hangs';
   /** The graceful stop of an application takes this share of its `stop-timeout`. */
@@ -77,6 +79,7 @@ export function healthy(): Illness {
     hangStart: null,
     stubbornStart: null,
     hangStop: null,
+    failStop: null,
     flush: 'works',
     stopShare: 0,
     hangs: false,
@@ -125,6 +128,7 @@ export type AgentOptions = {
 };
 
 const STOP_MS = 2;
+const UNSTOPPABLE = failed('STOP_FAILED', 'fate says no');
 const REMOVAL_MS = 20;
 const FREEZE_TIMEOUT_MS = 500;
 const STUBBORN_MS = 9_000;
@@ -178,11 +182,13 @@ abstract class SimulatedAgent implements ResourceAgent {
   async stop(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
     const hangs = this.options.illness().hangStop === definition.name;
     await this.options.clock.after(hangs ? FOREVER_MS : STOP_MS, context.signal);
+    if (this.options.illness().failStop === definition.name) return UNSTOPPABLE;
     return await this.down(definition, context, false);
   }
 
   async kill(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
     await this.options.clock.after(STOP_MS, context.signal);
+    if (this.options.illness().failStop === definition.name) return UNSTOPPABLE;
     return await this.down(definition, context, true);
   }
 

@@ -1,5 +1,6 @@
 /** Edits in place on a whole cluster, with faults in the middle of them. */
 import { afterEach, expect, it } from 'vitest';
+import type { Command } from '../../../src/cluster/command.ts';
 import type { ResourceDefinition } from '../../../src/cluster/definition.ts';
 import { groupOf } from '../../../src/cluster/queries.ts';
 import { changesFor } from '../../../src/cluster/wanted.ts';
@@ -77,6 +78,30 @@ it('an exporter comes, fails with an alert, returns and goes, and the applicatio
   await until(() => group().edit === undefined);
   expect(processOf('exporter')?.isAlive).toBe(false);
   expectSameProcess(app);
+});
+
+it('an optional resource that cannot be stopped delays no move, and gets no second instance', async () => {
+  await serve({ ...EXPORTER, needs: [] });
+  await until(() => processOf('exporter')?.isRunning);
+  const next = cluster.machine('node2');
+  const copy = () => next.kernel?.applications.get('g/exporter');
+  const order = (command: Command) => void cluster.machine('node3').runtime.submit(command, 1_000);
+  owner().illness.failStop = 'exporter';
+  order({ kind: 'release', group: 'g', expectedEpoch: 1, to: 'node2', reason: 'move', by: 'test' });
+  const alerts = () => status().verdict.dangers.map(({ text }) => text);
+  await until(() => group().epoch === 2 && status().verdict.served === 'served');
+  await cluster.clock.advance(3_000);
+  expect(alerts()).toContain(
+    'exporter of g is failed: RESOURCE_ABANDONED: it may still run on node1',
+  );
+  void next.restartDaemon(300);
+  await cluster.clock.advance(10_000);
+  expect([group().owner, group().epoch, copy()]).toEqual(['node2', 2, undefined]);
+  expect(processOf('exporter')?.isRunning).toBe(true);
+
+  owner().kernel?.kill('g/exporter');
+  order({ kind: 'order-resource', group: 'g', resource: 'exporter', verb: 'restart', by: 'test' });
+  await until(() => copy()?.isRunning && status().verdict.level === 'ok');
 });
 
 it('an added resource that cannot start is reported, and a rollback ends that', async () => {

@@ -244,6 +244,8 @@ async function restartAfterTypo(round: Round): Promise<void> {
   const { owner, other, epoch } = round.roles();
   const settings = `${group.directories[0]}/data/postgresql.conf`;
   const restart = `restart ${group.name} postgresql`;
+  const mistyped = withDatabase(round, { directory: `${group.directories[0]}/dta` });
+  await fails(round, apply(round, mistyped, '--yes'), /SERVICE_RUNNING.*dta/s);
   await owner.ok(`echo 'shared_bufers = 1GB' >> ${settings}`);
   const reload = site.holdfast(`reload ${group.name} postgresql`, other);
   await fails(round, reload, /RELOAD_FAILED.*shared_bufers/s);
@@ -271,9 +273,9 @@ async function moveWithFailingStop(round: Round): Promise<void> {
     name: 'notify',
     type: 'steps',
     critical: false,
-    needs: [],
-    start: ['true'],
-    stop: ['test', '!', '-e', '/run/no-stop'],
+    needs: ['floating-ip'],
+    start: ['touch', '/run/notified'],
+    stop: ['sh', '-c', 'test ! -e /run/no-stop && rm -f /run/notified'],
   };
   await succeeds(round, apply(round, [...resources, notify]), /starts notify/);
   await owner.ok('touch /run/no-stop');
@@ -286,7 +288,13 @@ async function moveWithFailingStop(round: Round): Promise<void> {
   await groupWhen(round, owner, 'the former owner warns', ({ preflight }) =>
     preflight.some(({ node, code }) => node === owner.name && code === 'RESOURCE_HELD'),
   );
-  await owner.ok('rm /run/no-stop');
+  await groupWhen(round, owner, 'the steps are abandoned', (status) =>
+    status.resources.some(({ code }) => code === 'RESOURCE_ABANDONED'),
+  );
+  await round.roles().owner.ok('test ! -e /run/notified');
+  await owner.ok('rm /run/no-stop /run/notified');
+  await succeeds(round, site.holdfast(`restart ${group.name} notify`), /is restarted/);
+  await round.roles().owner.ok('test -e /run/notified');
   await succeeds(round, apply(round, resources), /stops notify/);
 }
 
