@@ -2,13 +2,13 @@
  * An embedded cluster that runs bundles, as an installed package does. From the sources, Node would need most of each
  * takeover just to load the ledger's modules.
  */
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { build } from 'esbuild';
 import { bundle, packageVersion } from '../../../config/package/bundle.ts';
 import { EmbeddedCluster } from './embedded-cluster.ts';
 import { type EmbeddedOptions, LEDGER } from './embedded-config.ts';
+import { ownDirectory, removeAbandoned } from './leftovers.ts';
 import { removeOnInterrupt } from './processes.ts';
 
 export type BundledCluster = {
@@ -19,13 +19,14 @@ export type BundledCluster = {
 
 /**
  * Builds everything into a new temporary directory, and starts nothing. From now on, Ctrl-C removes the cluster and
- * ends this process with `exitCode`.
+ * ends this process with `exitCode`. After a SIGKILL, another process removes the cluster (`leftovers.ts`).
  */
 export async function layBundled(
-  options: EmbeddedOptions,
+  options: EmbeddedOptions & { readonly clusterId: string },
   exitCode: number,
 ): Promise<BundledCluster> {
-  const directory = mkdtempSync(join(tmpdir(), 'holdfast-'));
+  await removeAbandoned();
+  const directory = await ownDirectory(options.clusterId);
   const [outDirectory, ledger] = [join(directory, 'program'), join(directory, 'ledger.mjs')];
   const laid = Promise.all([
     EmbeddedCluster.lay(directory, { ...options, ledger }),

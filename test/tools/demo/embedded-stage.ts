@@ -28,7 +28,8 @@ export async function embeddedStage(
   say: (line: string) => void,
   timeouts: Timeouts,
 ): Promise<Stage> {
-  const { cluster, program } = await layBundled({ timeouts }, INTERRUPTED);
+  const clusterId = `embedded-${process.pid}`;
+  const { cluster, program } = await layBundled({ timeouts, clusterId }, INTERRUPTED);
   try {
     say('starting three daemons on loopback, with an emulated disk and network');
     await cluster.start(program);

@@ -14,6 +14,9 @@ import { until } from '../until.ts';
 /** The variable that carries the mark; its value is chosen by whoever starts the processes. */
 export const MARK = 'HOLDFAST_STAGE_MARK';
 
+const FIRST_PARENT = process.ppid;
+const PARENT_CHECK_MS = 500;
+
 export type Running = { readonly pid: number; readonly argv: readonly string[] };
 
 /** The process and all of its descendants, whatever sessions they have made for themselves. */
@@ -105,10 +108,14 @@ function entriesOfProc(): readonly number[] {
   }
 }
 
-/** On Ctrl-C, SIGTERM or a closed terminal, runs `remove` once and then exits. Further signals do not cut it short. */
+/**
+ * On Ctrl-C, SIGTERM, a closed terminal or the end of the parent process, runs `remove` once and then exits. Further
+ * signals do not cut it short. The parent is npm, which cannot pass on a SIGKILL.
+ */
 export function removeOnInterrupt(remove: () => Promise<void>, exitCode: number): void {
   const interrupted = new Promise((resolve) => {
     for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, resolve);
+    setInterval(() => process.ppid !== FIRST_PARENT && resolve(null), PARENT_CHECK_MS).unref();
   });
   void interrupted.then(remove).then(() => process.exit(exitCode));
 }

@@ -1,5 +1,6 @@
 /** `npm start`: a local cluster to play with. It needs only Node, and runs until Ctrl-C removes it. */
 import { messageOf } from '../../../src/lib/error.ts';
+import { EchoSocket } from '../../../src/linux/network/echo-socket.ts';
 import { GROUP } from '../demo/embedded-config.ts';
 import { Playground } from './playground.ts';
 import { offerCommands } from './shell.ts';
@@ -11,6 +12,14 @@ if (process.argv.length > 2) {
 
 // After the terminal has closed, a failed write must not end the process before the cleanup.
 process.stdout.on('error', () => {});
+
+/** The daemons have the privileges of this process. */
+function pulseNote(): string {
+  const socket = process.platform === 'linux' ? EchoSocket.open(4) : null;
+  socket?.close();
+  if (socket !== null) return '';
+  return '`status` will note NO_PULSE, because the nodes may not ping each other without root. That is harmless here.\n';
+}
 
 const say = (line: string) => console.log(`${new Date().toTimeString().slice(0, 8)}  ${line}`);
 const playground = await Playground.create(say);
@@ -35,7 +44,7 @@ Try these commands in a second terminal:
   holdfast move ${GROUP}     # a switchover
   curl --unix-socket "$HOLDFAST_SOCKET" http://localhost/v1/status
 
-The client reports each outage below. The logs are in ${playground.cluster.directory}.
+${pulseNote()}The client reports each outage below. The logs are in ${playground.cluster.directory}.
 Ctrl-C stops the cluster and removes its files.
 `);
 } catch (error) {

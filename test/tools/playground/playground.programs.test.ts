@@ -4,16 +4,18 @@ import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import type { Browser, Page } from 'playwright-core';
-import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { launch, misfitsOf, violationsOf, WIDTHS } from '../../e2e/dashboard/browser.ts';
 import { endOf, LIMIT_MS } from '../../e2e/support/workspace.ts';
 import { PATIENCE_MS } from '../demo/embedded-cluster.ts';
-import { marked } from '../demo/processes.ts';
+import { marked, signalAll } from '../demo/processes.ts';
 import { CURL } from '../sandbox/needs.ts';
 import { provide } from '../sandbox/packages.ts';
 import { until } from '../until.ts';
 
 vi.setConfig({ testTimeout: LIMIT_MS, hookTimeout: LIMIT_MS });
+
+const MAIN = join(import.meta.dirname, 'main.ts');
 
 let playground: ChildProcess;
 let output = '';
@@ -34,15 +36,21 @@ async function shell(command: string): Promise<string> {
 }
 
 /** Runs the suggested command that begins like this, exactly as it is printed. */
-const typeSuggested = async (start: string) =>
-  await shell(await printed(new RegExp(`^ {2}${start}.*`, 'm')));
+const typeSuggested = async (prefix: string) =>
+  await shell(await printed(new RegExp(`^ {2}${prefix}.*`, 'm')));
+
+/** Its own process group stands for the terminal, which sends Ctrl-C to all of it. */
+function start(file: string, argv: readonly string[]): ChildProcess {
+  output = '';
+  const child = spawn(file, argv, { detached: true });
+  for (const stream of [child.stdout, child.stderr])
+    stream?.on('data', (chunk) => (output += chunk));
+  return child;
+}
 
 beforeAll(async () => {
   provide(CURL);
-  // Its own process group stands for the terminal, which sends Ctrl-C to all of it.
-  playground = spawn(process.execPath, [join(import.meta.dirname, 'main.ts')], { detached: true });
-  for (const stream of [playground.stdout, playground.stderr])
-    stream?.on('data', (chunk) => (output += chunk));
+  playground = start(process.execPath, [MAIN]);
   const link = await printed(/http:\/\/127\S+/);
   browser = await launch();
   page = await browser.newPage({ viewport: { width: WIDTHS.desktop, height: 740 } });
@@ -86,6 +94,14 @@ test('an unknown node is refused with the names of the real ones', async () => {
   await expect(shell('revive-node node9')).rejects.toThrow('name one of node1, node2, node3');
 });
 
+test('NO_PULSE is explained if, and only if, the status has it', async () => {
+  const isExplained = output.includes('`status` will note NO_PULSE');
+  await until(async () => (await shell('holdfast status')).includes('NO_PULSE') === isExplained, {
+    what: `the status ${isExplained ? 'has' : 'lacks'} NO_PULSE`,
+    limitMs: PATIENCE_MS,
+  });
+});
+
 test('Ctrl-C leaves no process and no file', async () => {
   const directory = dirname(await environmentFile());
   expect(marked(directory)).not.toEqual([]);
@@ -93,4 +109,18 @@ test('Ctrl-C leaves no process and no file', async () => {
   expect(await endOf(playground)).toBe(0);
   await until(() => marked(directory).length === 0, { what: 'all its processes have ended' });
   expect(existsSync(directory)).toBe(false);
+});
+
+test.each([
+  { victim: 'the playground', script: 'exec "$@"' },
+  { victim: 'only its parent, such as npm,', script: '"$@"; exit' },
+])('a SIGKILL for $victim leaves no process and no file', async ({ script }) => {
+  const child = start('sh', ['-c', script, 'sh', process.execPath, MAIN]);
+  onTestFinished(() => signalAll([-Number(child.pid)], 'SIGKILL'));
+  const directory = dirname(await environmentFile());
+  expect(marked(directory)).not.toEqual([]);
+  child.kill('SIGKILL');
+  await until(() => !existsSync(directory) && marked(directory).length === 0, {
+    what: 'its files and processes are gone',
+  });
 });
