@@ -12,9 +12,20 @@ export type Bound = {
   readonly intervalMs?: number;
 };
 
+export class TimedOut extends Error {
+  readonly what: string;
+  readonly limitMs: number;
+
+  constructor(what: string, limitMs: number, details: string) {
+    super(`not within ${limitMs} ms: ${what} ${details}`);
+    this.what = what;
+    this.limitMs = limitMs;
+  }
+}
+
 /**
  * Looks until `look` answers something other than `undefined`, `null` or `false`, and answers that. 0 and '' count.
- * @throws Error after the limit, with what `describe` says then.
+ * @throws TimedOut after the limit, with what `describe` says then.
  */
 export async function until<T>(
   look: () => Promise<T | undefined | null | false> | T | undefined | null | false,
@@ -25,8 +36,7 @@ export async function until<T>(
   for (;;) {
     const found = await look();
     if (found !== undefined && found !== null && found !== false) return found;
-    if (performance.now() >= end)
-      throw new Error(`not within ${limitMs} ms: ${what} ${describe()}`);
+    if (performance.now() >= end) throw new TimedOut(what, limitMs, describe());
     await pause(intervalMs);
   }
 }

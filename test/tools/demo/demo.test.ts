@@ -2,6 +2,8 @@
 import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
+import { until } from '../until.ts';
+import { failureLines } from './failure.ts';
 import type { DemoReport } from './scenario.ts';
 import { readShop } from './shop-file.ts';
 
@@ -18,8 +20,8 @@ it('without root, the demo says so and runs embedded', LIMIT, async ({ signal })
       resolve({ failure, stdout, stderr }),
     );
   });
-  // Its message has the whole output.
-  expect(failure).toBeNull();
+  // Its message has the progress, and the report has the logs.
+  expect(failure, String(stdout)).toBeNull();
   expect(stderr).toMatch(/embedded demo: .* need root on Debian 12 or 13, but .+\n/);
   expect(stderr).not.toMatch(/power/i);
   const report = JSON.parse(String(stdout)) as DemoReport;
@@ -31,6 +33,20 @@ it('without root, the demo says so and runs embedded', LIMIT, async ({ signal })
     'switchover',
   ]);
   for (const { from, to } of report.takeovers) expect(to.node).not.toBe(from.node);
+});
+
+it('after a timeout, the demo says what it waited for and what to do, and prints no log', async () => {
+  const bound = { what: 'the group is served', limitMs: 0 };
+  const logs = () => '--- node1\n{"level":40}';
+  const error = await until(() => false, bound, logs).catch((thrown: unknown) => thrown);
+  const text = failureLines(error, { patient: false }).join('\n');
+  expect(text).toContain('It was waiting for this: the group is served.');
+  expect(text).toContain('npm run demo -- --patient');
+  expect(text).not.toContain('{');
+  expect(failureLines(error, { patient: true }).join()).not.toContain('--patient');
+  expect(failureLines(new Error('no disk'), { patient: false })).toEqual([
+    'the demo failed: no disk',
+  ]);
 });
 
 it("the demo changes only the disk of the README's shop.yaml", () => {

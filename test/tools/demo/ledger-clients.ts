@@ -47,7 +47,7 @@ export class LedgerClients implements Clients {
         return newestEpoch(status) > epoch && status;
       },
       {
-        what: `clients get answers in an epoch after ${epoch}`,
+        what: `the clients get answers from ${epoch === 0 ? 'the' : 'the next'} owner`,
         limitMs: LIMIT_MS,
         intervalMs: 100,
       },

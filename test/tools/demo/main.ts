@@ -15,6 +15,7 @@ import { enterSandbox, whyNoSandbox } from '../sandbox/sandbox.ts';
 import { isSystem, SYSTEMS } from '../sandbox/systems.ts';
 import { BRISK_TIMEOUTS, PATIENT_TIMEOUTS } from './embedded-config.ts';
 import { embeddedStage } from './embedded-stage.ts';
+import { failureLines } from './failure.ts';
 import { kernelStage } from './kernel-stage.ts';
 import { nativeStage } from './native-stage.ts';
 import { INDENT, type Output, runScenario } from './scenario.ts';
@@ -111,7 +112,7 @@ try {
   }
   say('To try a cluster yourself, run `npm start`.');
 } catch (error) {
-  say(`the demo failed: ${messageOf(error)}`);
+  for (const line of failureLines(error, { patient })) say(line);
   if (json) process.stdout.write(`${JSON.stringify({ ok: false, error: String(error) })}\n`);
   process.exitCode = 1;
 }

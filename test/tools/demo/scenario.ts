@@ -108,7 +108,7 @@ async function timelineOf(stage: Stage, epoch: number): Promise<Timeline> {
   const isComplete = (timeline: Timeline) =>
     timeline.epoch === epoch && timeline.phasesMs.serve !== undefined;
   return await until(async () => (await stage.timelines()).find(isComplete), {
-    what: `the timeline of epoch ${epoch}`,
+    what: `the nodes report the phases of the takeover in epoch ${epoch}`,
     limitMs: TIMELINE_LIMIT_MS,
     intervalMs: 200,
   });
