@@ -29,7 +29,7 @@ const PREFIX = 'holdfast-';
 const OWNER_SOCKET = 'local-cluster.sock';
 const CLUSTER_ID = 'cluster-id';
 
-/** Makes a temporary directory. When this process ends, it is removed with all processes that carry it as their mark. */
+/** Makes a temporary directory. When this process ends, it is removed with all processes marked with it. */
 export async function ownDirectory(clusterId: string): Promise<string> {
   const directory = mkdtempSync(join(tmpdir(), PREFIX));
   // In a session of its own, the sweeper survives a signal to the whole process group.
@@ -57,7 +57,7 @@ export async function removeCluster(directory: string): Promise<void> {
   rmSync(directory, { recursive: true, force: true, maxRetries: 5 });
 }
 
-/** Removes this user's clusters whose owner is dead. A failure is only printed, because a new cluster can still start. */
+/** Removes this user's clusters whose owner is dead. A failure is printed, and does not stop the start. */
 export async function removeAbandoned(parent = tmpdir()): Promise<void> {
   for (const name of readdirSync(parent).filter((entry) => entry.startsWith(PREFIX))) {
     const directory = join(parent, name);

@@ -18,7 +18,7 @@ function pulseNote(): string {
   const socket = process.platform === 'linux' ? EchoSocket.open(4) : null;
   socket?.close();
   if (socket !== null) return '';
-  return '`status` will note NO_PULSE, because the nodes may not ping each other without root. That is harmless here.\n';
+  return '`status` will note NO_PULSE, because the nodes cannot ping without root. That is harmless here.\n';
 }
 
 const say = (line: string) => console.log(`${new Date().toTimeString().slice(0, 8)}  ${line}`);
