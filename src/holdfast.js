@@ -33,7 +33,7 @@ const DAEMON_OPTIONS = [
   // Keeps the code of a takeover compiled, even if it has not run for months.
   '--no-flush-bytecode',
   // V8's threads have the daemon's priority. So only one of them compiles, and none collects garbage.
-  // Otherwise a full collection takes two processors from the applications.
+  // Otherwise a full collection takes two CPUs from the applications.
   '--v8-pool-size=1',
   '--single-threaded-gc',
   // A small young generation keeps the pauses of the garbage collector short.

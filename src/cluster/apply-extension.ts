@@ -55,7 +55,7 @@ export const ownerSilent: Rule<'owner-silent'> = (state, { node, isSilent }) => 
   return accept(withExtension(state, node, { ...extension, isSilent }), line);
 };
 
-/** A late copy names a longer rest, and changes nothing. */
+/** A late copy names a longer remaining time, and changes nothing. */
 export const extensionsCounted: Rule<'extensions-counted'> = (before, { left }) => {
   let state = before;
   for (const { node, id, leftMs } of left) {
@@ -88,7 +88,7 @@ export const vouch: Rule<'vouch'> = (before, command) => {
   for (const name of command.groups) {
     const group = groupOf(state, name);
     if (group === null) return refuse('UNKNOWN_GROUP', `group ${name}`);
-    // The next start needs no power fence, so the group must not rest for it.
+    // The next start needs no power fence, so the group must not back off for it.
     const failures = group.failures.filter(({ code }) => code !== 'POWER_FENCE_FAILED');
     groups[name] = withoutFormerOwners({ ...group, failures });
   }

@@ -193,7 +193,7 @@ export const commandSchema = z.discriminatedUnion('kind', [
     node: name,
     reason: reasonSchema,
     evidence: evidenceSchema,
-    /** The new owner waits so long, counted from receipt. 0: every earlier epoch is proven down. */
+    /** The new owner waits this long, counted from receipt. 0: every earlier epoch is proven down. */
     leaseRemainderMs: finite,
     /** The earlier owners are dark. This wait suffices, unless a machine still answers for an address. */
     shortWaitMs: finite.optional(),

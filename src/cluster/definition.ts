@@ -19,7 +19,7 @@ export const resourceDefinitionSchema = fields({
   stopTimeoutMs: finite,
   monitorIntervalMs: finite,
   monitorTimeoutMs: finite,
-  /** So many failed checks in a row mean that the resource is broken. Missing: `DEFAULT_FAILURE_THRESHOLD`. */
+  /** This many failed checks in a row mean that the resource is broken. Missing: `DEFAULT_FAILURE_THRESHOLD`. */
   failureThreshold: z.int().min(1).optional(),
   /** Missing: its failure may move the group. See `optionalIn` of `edit.ts`. */
   critical: z.literal(false).optional(),

@@ -1,5 +1,5 @@
 /**
- * What members and groups may be called. Names become keys of tables, parts of paths and words on a
+ * What members and groups may be called. Names become keys of tables, parts of paths and arguments on a
  * command line, so they are kept to what is harmless in all three.
  */
 const NAME = /^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$/;

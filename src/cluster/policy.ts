@@ -40,7 +40,7 @@ export const policySchema = fields({
   after: list(name),
   /** What the group takes of a node's capacity, by kind (`memory`, `cores`, …), in the operator's units. */
   uses: table(finite),
-  /** Groups with a higher priority are placed first when there is not room for all. */
+  /** Groups with a higher priority are placed first when capacity is short. */
   priority: z.int().min(-1_000_000).max(1_000_000),
   /** How long a failover may take, by phase and in total. */
   budgetsMs: z.partialRecord(z.enum([...PHASES, 'total']), finite),

@@ -61,7 +61,7 @@ const memberStateSchema = fields({
   role: roleSchema,
   /** The cluster's newest epoch at each death of this node as an owner. Oldest first. */
   losses: list(epoch, LOSS_LIMIT),
-  /** What the node has room for, by kind; null: no limit. */
+  /** The node's capacity, by kind; null: no limit. */
   capacity: table(finite).nullable(),
   /** Its names at the storage. Missing: it has reported none. */
   initiators: list(text).optional(),
@@ -99,7 +99,7 @@ export const extensionSchema = fields({
   ...extensionFields,
   isHeld: z.boolean(),
   isSilent: z.boolean(),
-  /** It ends at most so long after the entry that noted this. Missing: `forMs` after its `extend`. */
+  /** It ends at most this long after the entry that noted this. Missing: `forMs` after its `extend`. */
   leftMs: finite.optional(),
 });
 export type Extension = z.infer<typeof extensionSchema>;

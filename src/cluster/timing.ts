@@ -58,7 +58,7 @@ export function deriveTimeouts({ detectionMs, leaseMs }: Timeouts, shortestLease
     shortWaitMs: detectionMs / 2,
     /** Each heartbeat also renews the lease. */
     heartbeatMs,
-    /** A daemon that sends no heartbeat for so long is suspect. */
+    /** A daemon that sends no heartbeat for this long is suspect. */
     silenceMs,
     electionTimeoutMs: silenceMs,
     electionGapMs: Math.floor(Math.min(0.3 * detectionMs, teardownMs / 4)),
@@ -74,7 +74,7 @@ export function deriveTimeouts({ detectionMs, leaseMs }: Timeouts, shortestLease
   };
 }
 
-/** News and repeated requests wait so long, and not for the next heartbeat. */
+/** News and repeated requests wait this long, and not for the next heartbeat. */
 export function soonMs({ heartbeatMs }: Pick<DerivedTimeouts, 'heartbeatMs'>): Millis {
   return Math.min(200, heartbeatMs);
 }

@@ -76,11 +76,11 @@ export class Source {
     // The parser loses its way at the first error. Most later errors only follow from that one.
     const first = this.#document.errors[0] ?? this.#document.warnings[0];
     if (comparisons > MAX_KEY_COMPARISONS) {
-      const words = {
+      const message = {
         detail: 'it has thousands of keys in one map',
         remedy: 'name the right file',
       };
-      this.#report('CONFIG_SYNTAX', [], 0, { ...words, subject: '' });
+      this.#report('CONFIG_SYNTAX', [], 0, { ...message, subject: '' });
     } else if (first !== undefined) {
       this.#report('CONFIG_SYNTAX', [], first.pos[0], syntaxFault(text, first));
     }
@@ -142,10 +142,10 @@ export class Source {
     code: ProblemCode,
     path: Path,
     offset: number | null,
-    words: { detail: string; remedy?: string | undefined; subject?: string },
+    message: { detail: string; remedy?: string | undefined; subject?: string },
   ): void {
-    const { detail, remedy = PROBLEMS[code].remedy } = words;
-    const subject = words.subject ?? subjectAt(this.#document, path);
+    const { detail, remedy = PROBLEMS[code].remedy } = message;
+    const subject = message.subject ?? subjectAt(this.#document, path);
     const severity = code === 'CONFIG_UNWISE' ? 'warning' : 'error';
     const at = offset === null ? { line: 0, col: 0 } : this.#lines.linePos(offset);
     const place = { file: this.file, line: at.line, column: at.col };

@@ -70,7 +70,7 @@ export type NodeContext = {
   readonly config: DriverConfig;
   /** Tells this run of the daemon from earlier ones. */
   readonly incarnation: number;
-  /** After a crash, a new daemon needs at least so long. Infinity: no service manager starts one. */
+  /** After a crash, a new daemon needs at least this long. Infinity: no service manager starts one. */
   readonly comebackMs: Millis;
   /** Differs after each boot of this machine. Empty: unknown. */
   readonly bootId: string;

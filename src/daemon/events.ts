@@ -54,7 +54,7 @@ type RequestEvent =
     }
   /** Asks a majority whether the replica is current. */
   | { readonly kind: 'confirm-read'; readonly requestId: number; readonly deadlineMs: Millis }
-  /** A new daemon follows within this time. The node gets a lease that lasts so long. */
+  /** A new daemon follows within this time. The node gets a lease that lasts this long. */
   | { readonly kind: 'restart'; readonly withinMs: Millis }
   /** The daemon is about to end. Its groups stop gracefully, unless they are ready for a restart. */
   | { readonly kind: 'leave' };

@@ -36,7 +36,7 @@ export type DetectorEvent =
   | (OnLink<'probe'> & { readonly result: 'connected' | 'refused' | 'silent' })
   | { readonly kind: 'dark'; readonly node: NodeId; readonly silentMs: Millis }
   | { readonly kind: 'timeouts'; readonly timeouts: LinkOptions }
-  /** Our own loop did not run for so long. */
+  /** Our own loop did not run for this long. */
   | { readonly kind: 'woke-late'; readonly byMs: Millis }
   | { readonly kind: 'deadline' };
 
@@ -73,7 +73,7 @@ type Reported = {
   readonly links: Map<Interconnect, LinkState>;
 };
 
-/** A peer's clock that ran ahead by more than so many times `soonMs` shows a pause. */
+/** A peer's clock that ran ahead by more than this many times `soonMs` shows a pause. */
 const PAUSE_INTERVALS = 3;
 /** After a gap: time for every living peer to be heard once, wherever in its interval it is. */
 const HOLD_INTERVALS = 2;

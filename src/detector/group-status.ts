@@ -41,7 +41,7 @@ export function beatsBetweenLooks(beats: number, groups: number, timeouts: Round
   return Math.max(1, Math.min(beats * piecesFor(groups), mostBeats));
 }
 
-/** How many heartbeats a report about so many groups takes. */
+/** How many heartbeats a report about this many groups takes. */
 export function piecesFor(groups: number): number {
   return Math.max(1, Math.ceil(groups / PIECE_LENGTH));
 }
@@ -174,7 +174,7 @@ export class GroupStatusReceiver {
   }
 
   /** `only`: leaves the other groups out. */
-  words(now: Millis, only?: readonly GroupId[]): GroupStatus {
+  report(now: Millis, only?: readonly GroupId[]): GroupStatus {
     const entries = valuesAt(this.known, only);
     return {
       preflight: entries.flatMap(({ preflight }) =>

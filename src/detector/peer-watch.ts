@@ -116,7 +116,7 @@ export class PeerWatch {
       ...this.ending(now),
       heardByOthers,
       hears: this.newest?.hears,
-      ...this.groups.words(now, only),
+      ...this.groups.report(now, only),
       lateMs: this.newest?.lateMs ?? 0,
       ...(this.newest?.witnessProblem && { witnessProblem: this.newest.witnessProblem }),
       ...(this.newest?.lapses && { lapses: this.newest.lapses }),

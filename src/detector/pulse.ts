@@ -49,7 +49,7 @@ export type PulseEffect =
 export const TICKS_IN_A_DETECTION = 10;
 /** Between two pings to a peer that answers. Any other peer is asked at each tick, on all its addresses. */
 const BEAT_TICKS = 4;
-/** A peer that stays silent for so long is asked only at each beat again. */
+/** A peer that stays silent for this long is asked only at each beat again. */
 const HURRIED_TICKS = 600;
 
 type Watch = {

@@ -38,7 +38,7 @@ type Step =
   | { readonly kind: 'suspend-volume'; readonly table: string }
   /** Removes the maps of a partition, volume group or LUKS device from these disks (`disk/maps.ts`). */
   | { readonly kind: 'remove-maps'; readonly stem: string; readonly disks: readonly string[] }
-  /** A command that exits with 0 when the resource is down. `environment` holds NAME=value words. */
+  /** A command that exits with 0 when the resource is down. `environment` holds NAME=value strings. */
   | {
       readonly kind: 'run-command';
       readonly argv: readonly string[];

@@ -1,11 +1,11 @@
 /**
  * Chooses the groups that the next plan looks at. With it, a plan for one event costs no work for the other groups.
  *
- * Most groups are *at rest*: they serve, or wait for an operator. A plan leaves such a group out, unless the group has
+ * Most groups are *idle*: they serve, or wait for an operator. A plan leaves such a group out, unless the group has
  * changed, or is tied to a group in the plan by `with`, `apart` or `after`.
  *
  * A *whole* plan looks at every group. It follows each event that is not about single groups, and it comes at regular
- * times. So a group at rest notices the passing of time, or new room on another node, only at the next whole plan.
+ * times. So an idle group notices the passing of time, or new capacity on another node, only at the next whole plan.
  */
 import { groupOf, isInUse } from '../cluster/queries.ts';
 import type { ClusterState } from '../cluster/state.ts';
@@ -23,7 +23,7 @@ export class Focus {
   readonly waits = new Map<GroupId, Waiting>();
   /** Since when each of them has waited with its code. */
   private readonly sinceMs = new Map<GroupId, Millis>();
-  /** The groups that have changed or are not at rest. */
+  /** The groups that have changed or are not idle. */
   private readonly due = new Set<GroupId>();
   /** From the last whole plan. A new definition brings a whole plan, so the ties and the order still hold. */
   private known: {

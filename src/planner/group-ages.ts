@@ -41,7 +41,7 @@ type Known = GroupAge & {
 };
 
 const WELL_MS: Millis = 60_000;
-/** For so long after a failure, the remains of the group may make a node ineligible. That is no news. */
+/** For this long after a failure, the remains of the group may make a node ineligible. That is no news. */
 const REMAINS_MS: Millis = 5_000;
 
 export class GroupAges {

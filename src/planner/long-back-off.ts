@@ -2,7 +2,7 @@
  * Stops the travels of a group that fails everywhere. Each eligible node has one try, and then the group backs off.
  *
  * A backoff ends in these ways, so that the group comes back when the cause has passed (P6):
- * - A node that was dead, ineligible or in standby during the rest has a new try. So has a node that joins.
+ * - A node that was dead, ineligible or in standby during the backoff has a new try. So has a node that joins.
  * - An operator's order or a new definition clears the failures.
  * - The leader cannot see every cause. So it makes one more try after a time, which grows while the group fails.
  *
@@ -36,7 +36,7 @@ const EXCUSED: ReadonlySet<string> = new Set([
   'TAKEOVER_TIMED_OUT',
   'WRITES_LOST',
 ]);
-/** So many excused failures count as one try. Otherwise a node that calls itself eligible could fail without end. */
+/** This many excused failures count as one try. Otherwise a node that calls itself eligible could fail without end. */
 const EXCUSES = 3;
 
 type DatedFailure = TakeoverFailure & { readonly sinceMs: Millis };
@@ -106,7 +106,7 @@ function isExcused(group: GroupState, { code, epoch }: TakeoverFailure): boolean
 }
 
 /**
- * The rest in words, if the group's last epoch has failed and so has each eligible node. Any node can tell that.
+ * Describes the backoff, if the group's last epoch has failed and so has each eligible node. Any node can tell that.
  * Only the leader knows whether a node has another try.
  */
 export function backoffOf(group: GroupState, candidates: readonly Candidate[]): Wait | null {

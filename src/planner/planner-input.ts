@@ -73,7 +73,7 @@ export function groupsInFocus({
   return focus?.flatMap((name) => groupOf(state, name) ?? []) ?? Object.values(state.groups);
 }
 
-/** After so long, a leader stops waiting for nodes that it has never heard. */
+/** After this long, a leader stops waiting for nodes that it has never heard. */
 export function unheardGraceMs({ silenceMs }: PlannerTimeouts): Millis {
   return Math.min(10 * silenceMs, Math.max(10_000, silenceMs));
 }

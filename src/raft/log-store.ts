@@ -7,7 +7,7 @@ import type { Persist, Restored, SnapshotMeta } from './types.ts';
 
 /**
  * What is wrong with the disk of the log, while the log can be trusted all the same. `DATA_DISK_FULL`: each
- * `append` waits until there is room again.
+ * `append` waits until there is free space again.
  */
 export const LOG_PROBLEMS = [
   'DATA_DISK_FILLING',

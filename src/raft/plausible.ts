@@ -39,7 +39,7 @@ export function isPlausible(message: RaftMessage): boolean {
   }
 }
 
-/** Below 2^53, with room for one more: terms and indexes are counted up. */
+/** Below 2^53, even after adding one: terms and indexes are counted up. */
 function isCounter(value: number): boolean {
   return Number.isInteger(value) && value >= 0 && value < Number.MAX_SAFE_INTEGER;
 }

@@ -1,7 +1,7 @@
 /**
  * What a leader sends to a follower: entries, heartbeats, new commit indexes, chunks of a snapshot.
  *
- * `flush` runs at the end of each step, so that the result of the step (new entries, a new commit index, room in a
+ * `flush` runs at the end of each step, so that the result of the step (new entries, a new commit index, space in a
  * window) leaves at once and in one place. Heartbeats carry no entries: a follower answers them without waiting for
  * its disk, which keeps CheckQuorum and reads apart from slow writes.
  *
@@ -23,7 +23,7 @@ import type { Entry } from './types.ts';
 import { askWitness, signableIndex } from './witness/signing.ts';
 import { isWitness } from './witness/voter.ts';
 
-/** Chunks of snapshots to all followers together: so many in a heartbeat interval, and more in a long one. */
+/** Chunks of snapshots to all followers together: this many in a heartbeat interval, and more in a long one. */
 const CHUNKS_PER_HEARTBEAT = 4;
 const CHUNK_EVERY_MS = 50;
 /** Unanswered appends to a follower that still needs entries which are committed already. */

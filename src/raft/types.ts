@@ -193,7 +193,7 @@ export type RaftOptions = {
   readonly rank: number;
   /** The node never campaigns. The voter with its name in its log may be an earlier machine. */
   readonly abstains?: boolean;
-  /** A leader that has not heard a quorum for so long steps down and falls silent. */
+  /** A leader that has not heard a quorum for this long steps down and falls silent. */
   readonly checkQuorumMs: Millis;
   /** Drift bound ρ of any two clocks, for `horizonMs`. */
   readonly clockDrift: number;

@@ -185,7 +185,7 @@ export type ResourceAgent = {
   repair?(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;
   monitor(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;
   /** File systems only: the answer of `monitor` about free space, without any I/O. FILESYSTEM_FULL: there is none. */
-  room?(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;
+  checkFreeSpace?(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;
   /** Reports a change at once (a process exit, a lost key), until the context's signal aborts. */
   watch(
     definition: ResourceDefinition,

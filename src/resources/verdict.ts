@@ -48,7 +48,7 @@ const SILENCE: ReadonlySet<string | null> = new Set<ProblemCode>([
 /** OCF 1.1: running, yet not as it should be (190), also as the promoted one (191). */
 export const DEGRADED: ReadonlySet<number> = new Set([190, 191]);
 
-/** Two tries never begin closer together, or one hiccup would count several times. */
+/** Two tries never begin closer together, or one transient fault would count several times. */
 export const BETWEEN_TRIES_MS: Millis = 1_000;
 
 /** Judges the newest answer. `failures` comes from the last judgement, and is 0 at first. */

@@ -41,16 +41,16 @@ const DAEMON_TIMEOUT_MS: Millis = 30_000;
 const OWNER_TIMEOUT_MS: Millis = 5_000;
 export const REPORT_LIMIT_MS: Millis = 15_000;
 export const UNMOUNT_LIMIT_MS: Millis = 60_000;
-/** A member may wait so long for its disk while another member reaches it. */
+/** A member may wait this long for its disk while another member reaches it. */
 const SLOW_DISK_LIMIT_MS: Millis = 30_000;
 /** Doubles with each retry, because a large journal takes its time. */
 const RECOVERY_LIMIT_MS: Millis = 5_000;
-/** About so long before the end of a silent member's lease, the others begin to stop and to fence. */
+/** About this long before the end of a silent member's lease, the others begin to stop and to fence. */
 const STOP_AND_FENCE_MS: Millis = 20;
 const MOST_RETRIES = 3;
 /** The nodes do not all come back from an outage of the network at the same moment. */
 const LEAST_RETURN_GRACE_MS: Millis = 3_000;
-/** A living owner proves within so many preflight checks that its group is down. */
+/** A living owner proves within this many preflight checks that its group is down. */
 const PROOF_INTERVALS = 3;
 
 export type VolumePlanInput = Omit<
@@ -173,7 +173,7 @@ function deathOf(
     const isOver = hasLasted(planning, `away ${member.epoch}`, limitMs);
     return isOver ? dead('proof-of-death', 'its daemon has ended, and no new one has come') : null;
   }
-  // Without a leader for so long, every mount is suspended already.
+  // Without a leader for this long, every mount is suspended already.
   const followsOutage = leaderSinceMs - (now - (seen.silentMs ?? Infinity)) > ledger.longestLeaseMs;
   const graceMs = Math.max(LEAST_RETURN_GRACE_MS, unheardGraceMs(timeouts));
   if (followsOutage && !hasCome(planning, leaderSinceMs + graceMs)) return null;
@@ -281,7 +281,7 @@ function reported({ self }: VolumePlanInput, node: NodeId, detail: string): Caus
   };
 }
 
-/** Whether each plan for so long has asked about this condition. */
+/** Whether each plan for this long has asked about this condition. */
 function hasLasted(planning: Planning, condition: string, limitMs: Millis): boolean {
   const sinceMs = planning.since.get(condition) ?? planning.now;
   planning.next.since.set(condition, sinceMs);

@@ -104,7 +104,7 @@ export type VolumePort = {
    */
   register(mount: Mount, end: LeaseEnd): Promise<void>;
   /**
-   * Ends the users of the mount and unmounts in order, even if it is suspended. Resolves as soon as the kernel has left
+   * Ends the users of the mount and unmounts gracefully, even if it is suspended. Resolves once the kernel has left
    * the lockspace. `stop` and `start` must work until then, and do nothing afterwards.
    */
   unmount(mount: Mount, signal: AbortSignal): Promise<void>;

@@ -10,7 +10,7 @@ import { encodeHeartbeat } from '../../src/mesh/wire/codec.ts';
 
 const BEAT_MS = 20;
 
-function words(count: number, epoch = 1): GroupStatus {
+function statusOf(count: number, epoch = 1): GroupStatus {
   const names = Array.from({ length: count }, (_, i) => `group${i}`);
   return {
     preflight: names.map((group) => ({ group, eligible: true, code: null, ageMs: 0 })),
@@ -49,21 +49,21 @@ describe('what heartbeats say of the groups', () => {
   ])('is not collected from %s', (_what, of, length) => {
     const receiver = new GroupStatusReceiver();
     for (let at = 0; at < of; at += 1) {
-      receiver.hear(beat({ ...words(length), piece: { round: 1, at, of } }), 0);
+      receiver.hear(beat({ ...statusOf(length), piece: { round: 1, at, of } }), 0);
       expect(receiver).toEqual(new GroupStatusReceiver());
     }
   });
 
   it('is said twice, and then now and then', () => {
     const teller = new GroupStatusSender();
-    const report = Array.from({ length: 25 }, (_, i) => next(teller, words(3), i * BEAT_MS));
+    const report = Array.from({ length: 25 }, (_, i) => next(teller, statusOf(3), i * BEAT_MS));
     const spoken = report.flatMap(({ groups }, i) => (groups.length > 0 ? [i] : []));
     expect(spoken).toEqual([0, 1, 11, 21]);
   });
 
   it('is repeated less often if it is long, but once in each preflight interval', () => {
     const teller = new GroupStatusSender();
-    const status = words(1000);
+    const status = statusOf(1000);
     const report = Array.from({ length: 200 }, (_, i) => next(teller, status, i * BEAT_MS));
     const begun = report.flatMap(({ piece }, i) => (piece.of > 0 && piece.at === 0 ? [i] : []));
     expect(begun).toEqual([0, 10, 60, 110, 160]);
@@ -71,15 +71,15 @@ describe('what heartbeats say of the groups', () => {
 
   it('is said at once when it changes, or when somebody has come', () => {
     const teller = new GroupStatusSender();
-    for (let i = 0; i < 5; i += 1) next(teller, words(3), 0);
-    expect(next(teller, words(3, 2), 0).groups).toHaveLength(3);
-    for (let i = 0; i < 5; i += 1) next(teller, words(3, 2), 0);
+    for (let i = 0; i < 5; i += 1) next(teller, statusOf(3), 0);
+    expect(next(teller, statusOf(3, 2), 0).groups).toHaveLength(3);
+    for (let i = 0; i < 5; i += 1) next(teller, statusOf(3, 2), 0);
     teller.again();
-    expect(next(teller, words(3, 2), 0).groups).toHaveLength(3);
+    expect(next(teller, statusOf(3, 2), 0).groups).toHaveLength(3);
   });
 
   it('a thousand groups with long names eligible, piece by piece', () => {
-    const long = words(1000);
+    const long = statusOf(1000);
     const named = <T extends { readonly group: string }>(entry: T): T => ({
       ...entry,
       group: entry.group.padEnd(63, '-'),
@@ -92,23 +92,23 @@ describe('what heartbeats say of the groups', () => {
       expect(encodeHeartbeat(heartbeat).byteLength).toBeLessThan(32_768);
       listener.hear(heartbeat, i * BEAT_MS);
     }
-    expect(listener.words(9 * BEAT_MS).groups).toEqual(report.groups);
+    expect(listener.report(9 * BEAT_MS).groups).toEqual(report.groups);
   });
 
-  it('ages go on between the words', () => {
+  it('ages go on between the reports', () => {
     const teller = new GroupStatusSender();
     const listener = new GroupStatusReceiver();
     const old = { groups: [], preflight: [{ group: 'a', eligible: true, code: null, ageMs: 100 }] };
     listener.hear(beat(next(teller, old, 0)), 5_000);
     listener.hear(beat(teller.nothing()), 5_040);
-    expect(listener.words(5_050).preflight).toEqual([{ ...old.preflight[0], ageMs: 150 }]);
+    expect(listener.report(5_050).preflight).toEqual([{ ...old.preflight[0], ageMs: 150 }]);
   });
 
   it('a release that says everything each time is understood', () => {
     const listener = new GroupStatusReceiver();
-    listener.hear(beat(words(2)), 0);
+    listener.hear(beat(statusOf(2)), 0);
     listener.hear(beat({}), 0);
-    expect(listener.words(0).groups).toEqual([]);
+    expect(listener.report(0).groups).toEqual([]);
   });
 
   it('whatever is lost, what is known was said once, and in the end it is the newest', () => {
@@ -124,9 +124,9 @@ describe('what heartbeats say of the groups', () => {
           let now = 0;
           const turn = (lost: boolean) => {
             now += BEAT_MS;
-            const report = beat(next(teller, words(n, epoch), now));
+            const report = beat(next(teller, statusOf(n, epoch), now));
             if (!lost) listener.hear(report, now);
-            const known = listener.words(now);
+            const known = listener.report(now);
             expect(epochs(known).length).toBeLessThanOrEqual(1);
             expect([0, n]).toContain(known.groups.length);
           };
@@ -135,7 +135,7 @@ describe('what heartbeats say of the groups', () => {
             turn(lost);
           }
           for (let i = 0; i < 45; i += 1) turn(false);
-          expect(epochs(listener.words(now))).toEqual([epoch]);
+          expect(epochs(listener.report(now))).toEqual([epoch]);
         },
       ),
     );
@@ -146,7 +146,7 @@ describe('the news about a group', () => {
   /** A sender and a receiver. Each group is in epoch 1 until `change` is called. */
   function pair(count: number) {
     const [sender, receiver] = [new GroupStatusSender(), new GroupStatusReceiver()];
-    const running = new Map(words(count).groups.map((group) => [group.group, group]));
+    const running = new Map(statusOf(count).groups.map((group) => [group.group, group]));
     const read = (only: readonly string[] = [...running.keys()]) => ({
       preflight: [],
       groups: only.flatMap((group) => running.get(group) ?? []),
@@ -160,7 +160,7 @@ describe('the news about a group', () => {
       else running.set(group, { group, epoch, state: 'serving' });
       sender.changed(group);
     };
-    const epochOf = (group: string) => receiver.words(0, [group]).groups[0]?.epoch ?? null;
+    const epochOf = (group: string) => receiver.report(0, [group]).groups[0]?.epoch ?? null;
     return { send, pass, change, epochOf };
   }
 
@@ -193,13 +193,13 @@ describe('the news about a group', () => {
 
   it('cannot fill the memory of the receiver', () => {
     const receiver = new GroupStatusReceiver();
-    const { groups } = words(8_000);
+    const { groups } = statusOf(8_000);
     for (const local of groups) {
       receiver.hear(
         beat({ piece: { round: 1, at: 0, of: 0 }, news: [{ group: local.group, local }] }),
         0,
       );
     }
-    expect(receiver.words(0).groups).toHaveLength(6_400);
+    expect(receiver.report(0).groups).toHaveLength(6_400);
   });
 });

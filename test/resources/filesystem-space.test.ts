@@ -12,9 +12,9 @@ function figures(size: number, free: number, inodes = { files: 1_000_000, ffree:
 
 /** The answers to these figures in turn, without repeats. */
 function told(...all: readonly ReturnType<typeof figures>[]): readonly string[] {
-  const room = new FilesystemSpace();
+  const space = new FilesystemSpace();
   return all
-    .map((usage) => room.judge(usage))
+    .map((usage) => space.judge(usage))
     .map(({ status, code, detail }) => (status === 0 ? 'well' : `${status} ${code}: ${detail}`))
     .filter((words, at, answers) => words !== answers[at - 1]);
 }
@@ -31,7 +31,7 @@ it('warns once for each step, also while the figure goes up and down', () => {
   ]);
 });
 
-it('is full below 64 MiB, and has room again at 96 MiB', () => {
+it('is full below 64 MiB, and has free space again at 96 MiB', () => {
   expect(told(...[65, 63, 0, 95, 96].map((free) => figures(100 * GIB, free)))).toEqual([
     '190 FILESYSTEM_FILLING: it has reached 98 % of 100 GiB',
     '190 FILESYSTEM_FULL: less than 96 MiB of 100 GiB are free',

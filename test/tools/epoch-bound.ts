@@ -2,7 +2,7 @@
 
 /** A node has three tries if its storage or network fails. */
 const TRIES_OF_A_NODE = 3;
-/** The failover itself, and the tries after the first two rests. */
+/** The failover itself, and the tries after the first two backoffs. */
 const OTHER_TRIES = 3;
 
 export function mostEpochsOfOneFault(nodes: number): number {

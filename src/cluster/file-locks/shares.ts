@@ -1,14 +1,14 @@
 /**
- * Divides the room of a volume's table, so that no process, user or member can take all of it.
+ * Divides the capacity of a volume's table, so that no process, user or member can take all of it.
  *
- * Each of the three may use a multiple of the room that is still free. So one alone gets much, and the next one always
- * finds a rest. The user's share spans all members, and stops a user who forks many processes.
+ * Each of the three may use a multiple of the capacity that is still free. So one alone gets much, and the next one
+ * always finds some left. The user's share spans all members, and stops a user who forks many processes.
  *
  * Reference: Choudhury and Hahne, "Dynamic queue length thresholds for shared-memory packet switches" (1998).
  */
 import { type HeldLock, LOCK_LIMIT, type LockedFile } from './schema.ts';
 
-/** Alone on a volume, an owner gets 1/2 of the room, a user 3/4, and a member 7/8. */
+/** Alone on a volume, an owner gets 1/2 of the capacity, a user 3/4, and a member 7/8. */
 const TIMES_THE_FREE_CAPACITY = { owner: 1, user: 3, member: 7 };
 /** The grant of a wait may also split a lock. */
 const WEIGHT_OF_A_WAIT = 2;

@@ -334,7 +334,7 @@ export class Executor {
       renew(withinMs);
       if (text === told) return;
       told = text;
-      // A program's words reach terminals and heartbeats.
+      // A program's output reaches terminals and heartbeats.
       const detail = text.replace(/[^!-~]+/g, ' ').slice(0, LONGEST_DETAIL);
       this.#ports.post({
         kind: 'progress',

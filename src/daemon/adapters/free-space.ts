@@ -30,11 +30,11 @@ export function filesystemsBelow(
 ): readonly ResourceDefinition[] {
   if (classOf({ type }) !== 'application') return [];
   return withNeeds(resources, [name]).filter(
-    (resource) => agents.get(resource.type)?.room !== undefined,
+    (resource) => agents.get(resource.type)?.checkFreeSpace !== undefined,
   );
 }
 
-/** Words about a full file system that the application needs. Null: there is none. */
+/** Describes a full file system that the application needs. Null: there is none. */
 export async function whatIsFull(
   ports: FreeSpacePorts,
   definition: ResourceDefinition,
@@ -45,7 +45,8 @@ export async function whatIsFull(
       type: mount.type,
       timeoutMs: ANSWER_MS,
       outer: context.signal,
-      work: async (agent, signal) => (await agent.room?.(mount, { ...context, signal })) ?? OK,
+      work: async (agent, signal) =>
+        (await agent.checkFreeSpace?.(mount, { ...context, signal })) ?? OK,
     });
     return code === FULL ? `${mount.name} is full: ${detail}` : null;
   });

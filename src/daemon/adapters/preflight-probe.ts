@@ -21,7 +21,7 @@ import type { Executor } from './executor.ts';
 
 /** A check may take this many intervals. Then the node counts as ineligible. */
 const TIMEOUT = 5;
-/** Of a missing user or program. A heartbeat must have room for one in each of its groups. */
+/** Of a missing user or program. A heartbeat must fit one such name for each of its groups. */
 const MOST_NAME_BYTES = 60;
 const HELD = failed('RESOURCE_HELD', 'an action still runs');
 const SLOW_DISK = failed('DISK_SLOW', 'the disk has not answered its check');

@@ -8,7 +8,7 @@ import type { Output } from '../effects.ts';
 import type { OfKind } from '../events.ts';
 import type { Ports, RollbackPorts } from '../world.ts';
 
-/** A condemned daemon shows its watermark so long, so that `status` on every peer can say why it ended. */
+/** A condemned daemon shows its watermark this long, so that `status` on every peer can say why it ended. */
 const LINGER_MS: Millis = 1_000;
 const REMEMBERED = 128;
 

@@ -57,7 +57,7 @@ const TOO_MANY: Objection = {
 export class Proposals extends Part<'config' | 'incarnation' | 'replica' | 'raft' | 'detection'> {
   /** This node's commands, by `keyOf` their request. */
   private readonly pending = new Map<string, Pending>();
-  /** Reports of owners that found no room in `pending`. Oldest first. */
+  /** Reports of owners that did not fit into `pending`. Oldest first. */
   private readonly backlog: Submitted[] = [];
   /** Commands of other nodes that arrived in this turn. */
   private readonly forwarded: CommandEnvelope[] = [];

@@ -39,7 +39,7 @@ const PIECE_BYTES = 1024 * 1024;
 const LOOK_EVERY_MS: Millis = 1_000;
 /** An attempt writes as much as the reserve has: with a quota in the way, or no inodes, that must not go on and on. */
 const LONGEST_PAUSE_MS: Millis = 3_600_000;
-/** While the log waits for room, its node takes no part in the cluster: there the wear of the disk counts less. */
+/** While the log waits for free space, its node takes no part in the cluster, so disk wear matters less. */
 const LONGEST_PAUSE_WHILE_FULL_MS: Millis = 60_000;
 
 export class LogReserve {
@@ -70,7 +70,7 @@ export class LogReserve {
 
   /**
    * After a write that found the disk full: does `work` in the space of the reserve, or waits until there is
-   * room. Repeats this while `work` finds the disk full.
+   * free space. Repeats this while `work` finds the disk full.
    * @throws any other error of `work`; the reason of the abort when the reserve is closed meanwhile
    */
   async lend(work: () => Promise<void>): Promise<void> {
@@ -180,7 +180,7 @@ export async function releaseReserve(directory: string): Promise<void> {
   await syncPath(directory);
 }
 
-/** LevelDB says it in words only. */
+/** LevelDB reports it only in the error message. */
 export function isDiskFull(error: unknown): boolean {
   if (!(error instanceof Error)) return false;
   const code = 'code' in error ? error.code : null;

@@ -30,7 +30,7 @@ export type Survey = {
   readonly term: number;
   readonly lastIndex: number;
   readonly lastTerm: number;
-  /** At least so much was committed; the rest may have been. */
+  /** The log was committed at least up to here; later entries may have been. */
   readonly commitIndex: number;
   readonly configuration: Configuration;
   /** With every entry applied. */

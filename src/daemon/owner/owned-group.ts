@@ -82,7 +82,7 @@ type Cover =
       readonly hasGrace: boolean;
     };
 
-/** The commit of a restart's report would slow the restart down. So it waits for the next report, or for so long. */
+/** The commit of a restart's report would slow the restart down. So it waits for the next report, or for this long. */
 const QUICK_RESTART_MS: Millis = 200;
 /** One lost frame must not end the wait for an owner that has just answered. */
 const PROBES_AFTER_AN_ANSWER = 3;

@@ -85,14 +85,14 @@ export function recoveryOf(
   resources: readonly unknown[],
   estimatesMs: ReadonlyMap<string, Millis>,
 ): ResourceReport {
-  // The states of a very large group leave no room for it.
+  // The states of a very large group leave no space for it.
   if (estimatesMs.size === 0 || resources.length > MAX.states / 2) return {};
   const recoveryMs = estimatesMs.values().reduce((sum, ms) => sum + ms, 0);
   // A peer refuses the whole heartbeat if this is no such number.
   return recoveryMs >= 0 && Number.isFinite(recoveryMs) ? { recoveryMs } : {};
 }
 
-/** No monitor watches a disk yet while it starts. Its agent has words for the operator only while it waits. */
+/** No monitor watches a disk yet while it starts. Its agent has a message for the operator only while it waits. */
 function isSlowTakeover({ type, state, detail }: RunResource): boolean {
   return type === 'disk' && (state === 'preparing' || state === 'starting') && detail !== undefined;
 }
@@ -112,7 +112,7 @@ export function packResources(resources: readonly Reported[]): Pick<LocalGroup, 
     return text === undefined ? [] : { at, detail: beginningOf(text, LONGEST_DETAIL) };
   });
   if (note === undefined) return { resources: { states, codes: codes.slice(0, MAX.codes) } };
-  // The note takes its room from the other fields.
+  // The note takes its space from the other fields.
   return { resources: { states: states.slice(0, MAX.states / 2), codes: codes.slice(0, 1), note } };
 }
 

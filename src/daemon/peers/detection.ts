@@ -26,7 +26,7 @@ type Node = Context<
 
 /** A peer that has not heard a daemon by this age is probably down. */
 const NEW_FOR_MS: Millis = 5_000;
-/** So many fit into a frame that a third node relays. */
+/** This many fit into a frame that a third node relays. */
 const MOST_STALLED = 8;
 
 export class Detection extends Part<keyof Node> {

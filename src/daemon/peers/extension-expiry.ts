@@ -26,7 +26,7 @@ type Known = {
   readonly node: NodeId;
   /** Infinity once the end is submitted. */
   endsMs: Millis;
-  /** How often its rest is committed. Infinity for a restart, which is short. */
+  /** How often its remaining time is committed. Infinity for a restart, which is short. */
   readonly noteEveryMs: Millis;
   noteAtMs: Millis;
 };
@@ -63,7 +63,7 @@ export class ExtensionExpiry extends Part<
     return next;
   }
 
-  /** Each committed rest gives a safe end, so the earliest one holds. */
+  /** Each committed remaining time gives a safe end, so the earliest one holds. */
   private counted(node: NodeId, extension: Extension, now: Millis): Known {
     const { id, purpose, forMs, leftMs = forMs } = extension;
     const lastsMs = leftMs * (1 + 2 * this.node.config.timeouts.clockDrift) + EPSILON_MS;

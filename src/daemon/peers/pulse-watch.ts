@@ -61,7 +61,7 @@ export class PulseWatch extends Part<
     return this.voter.nextDeadlineMs;
   }
 
-  /** So many lost servers leave no majority of them. */
+  /** This many lost servers leave no majority of them. */
   get tooMany(): number {
     return Math.max(1, Math.ceil(this.servers.length / 2));
   }

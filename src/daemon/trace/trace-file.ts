@@ -169,7 +169,7 @@ export class TraceRing implements TraceSink {
     const left = { ...this.#limits };
     for (const name of (await namesIn(directory)).reverse()) {
       const budget = name.includes('.quiet.') ? 'quietBytes' : 'notableBytes';
-      // An empty file takes room too.
+      // An empty file takes disk space too.
       left[budget] -= Math.max(4_096, (await stat(join(directory, name))).size);
       if (left[budget] < 0) await rm(join(directory, name));
     }

@@ -27,9 +27,9 @@ export type MembershipEvent =
   /** The committed state or `mustLeave` has changed. */
   | { readonly kind: 'follow'; readonly mustLeave: boolean };
 
-/** With `on-expulsion: reset`, a clearing may take so long. A node that holds no mount needs far less. */
+/** With `on-expulsion: reset`, a clearing may take this long. A node that holds no mount needs far less. */
 const RESET_AFTER_MS: Millis = 3_000;
-/** The locks may wait so long for a link between two members. */
+/** The locks may wait this long for a link between two members. */
 const ROUTE_LIMIT_MS: Millis = 10_000;
 /** A path that flaps must not fill the history. */
 const WARNING_EVERY_MS: Millis = 30_000;

@@ -8,7 +8,7 @@ import { HoldfastError } from '../../lib/error.ts';
 import { decodeLine, encodeLine } from '../json-lines.ts';
 import { isVerificationKey } from './keys.ts';
 import { ask, keysOn, runTalk } from './talk.ts';
-import type { Initiator, Talk, Verb } from './words.ts';
+import type { Initiator, Talk, Verb } from './types.ts';
 
 export type AttendOptions = {
   readonly initiator: Initiator;

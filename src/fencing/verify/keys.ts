@@ -3,7 +3,7 @@
  * disk. The highest bit is set, which exposes a target that keeps fewer than 64 bits.
  */
 import type { ReservationKey } from '../fence-device.ts';
-import type { VerificationKeys } from './words.ts';
+import type { VerificationKeys } from './types.ts';
 
 const PREFIX = 0xf846_5646n;
 

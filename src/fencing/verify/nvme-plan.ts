@@ -17,7 +17,7 @@ import {
   type Step,
   write,
 } from './talk.ts';
-import type { Check, Finding } from './words.ts';
+import type { Check, Finding } from './types.ts';
 
 const CONFLICT = 'reservation-conflict';
 const UNSAFE = 'a fenced machine could write: no group may use this disk';

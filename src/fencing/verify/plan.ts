@@ -15,7 +15,7 @@ import {
   SELF_PREEMPT,
 } from './checks/taking.ts';
 import { TYPES } from './checks/types.ts';
-import type { Check, Finding } from './words.ts';
+import type { Check, Finding } from './types.ts';
 
 export const CHECKS: readonly Check[] = [
   REGISTRATION,

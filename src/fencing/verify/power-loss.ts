@@ -9,7 +9,7 @@ import { VOLATILE } from './checks/registration.ts';
 import { isVerificationKey } from './keys.ts';
 import { look, release } from './release.ts';
 import { judged, register, reserve } from './talk.ts';
-import type { Finding, Talk } from './words.ts';
+import type { Finding, Talk } from './types.ts';
 
 const check = 'power loss (tried)';
 

@@ -9,7 +9,7 @@ import { HoldfastError } from '../../lib/error.ts';
 import type { ReservationKey } from '../fence-device.ts';
 import { SHARED_TYPE } from '../protocol/registrants.ts';
 import { type Holding, holdingOn, keysOn, preempt, register, runTalk, take } from './talk.ts';
-import type { Initiator, Talk } from './words.ts';
+import type { Initiator, Talk } from './types.ts';
 
 export type OnDisk = Holding & { readonly keys: readonly ReservationKey[] };
 

@@ -16,7 +16,7 @@ import { type IdleProof, proveIdle } from '../idle-proof.ts';
 import { EmulatedInitiator } from './initiators/emulated.ts';
 import { NvmeInitiator } from './initiators/nvme.ts';
 import { ScsiInitiator } from './initiators/scsi.ts';
-import type { Initiator } from './words.ts';
+import type { Initiator } from './types.ts';
 
 export type Subject = {
   readonly initiator: Initiator;

@@ -10,7 +10,7 @@ import type {
   Verb,
   Who,
   WriteOpcode,
-} from './words.ts';
+} from './types.ts';
 
 const MAX_REPEATS = 20;
 

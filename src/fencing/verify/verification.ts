@@ -12,7 +12,7 @@ import { isVerificationKey, verificationKeys } from './keys.ts';
 import { inNvmeTerms, NVME_CHECKS } from './nvme-plan.ts';
 import { CHECKS, type Suitability, verdictOf } from './plan.ts';
 import { ask, judged, preempt, register, runTalk, write } from './talk.ts';
-import type { Check, Finding, Initiator, Judgement, Talk, Who } from './words.ts';
+import type { Check, Finding, Initiator, Judgement, Talk, Who } from './types.ts';
 
 export type VerificationOptions = {
   readonly first: Initiator;

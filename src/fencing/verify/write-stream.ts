@@ -1,5 +1,5 @@
 /** Keeps several writes in flight until the disk refuses them, so that PREEMPT AND ABORT has writes to abort. */
-import type { Answer } from './words.ts';
+import type { Answer } from './types.ts';
 
 /** Each has a thread of the pool while it is in the kernel; one is left for the rest. */
 export const WRITERS = 2;

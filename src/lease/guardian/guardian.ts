@@ -57,7 +57,7 @@ export type GuardianOptions = {
   readonly remember?: (groups: readonly LeftOverGroup[]) => void;
 };
 
-/** So many renewals in a row may fail in the packet filter before the guardian refuses. A lease outlasts four. */
+/** This many renewals in a row may fail in the packet filter before the guardian refuses. A lease outlasts four. */
 const FORGIVEN_FAILURES = 2;
 
 export class Guardian {
@@ -347,14 +347,14 @@ export class Guardian {
   trouble(graceMs: Millis): string | null {
     const now = this.#options.clock.now();
     const isLate = (deadlineMs: Millis) => deadlineMs + graceMs < now;
-    const words = ({ group, epoch }: Registration | Overdue, what: string) =>
+    const describe = ({ group, epoch }: Registration | Overdue, what: string) =>
       `group ${group} epoch ${epoch} had to be down: ${what}`;
     for (const overdue of this.#overdue.values()) {
       const late = [...overdue.left].filter(([, ms]) => isLate(overdue.downByMs + ms));
-      if (late.length > 0) return words(overdue, late.map(([{ kind }]) => kind).join(', '));
+      if (late.length > 0) return describe(overdue, late.map(([{ kind }]) => kind).join(', '));
     }
     const late = this.groups.find((registration) => isLate(deadlineOf(registration)));
-    return late === undefined ? null : words(late, 'it is not down yet');
+    return late === undefined ? null : describe(late, 'it is not down yet');
   }
 
   #unregister({ group, epoch, keepsBlocked }: Unregister): void {

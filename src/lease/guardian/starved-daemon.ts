@@ -33,7 +33,7 @@ export class StarvedDaemon {
   readonly #options: StarvedDaemonOptions;
   #progress: string | null = null;
   #sinceMs: Millis = 0;
-  /** The longest time that this process itself stalled since the daemon was last seen at rest. */
+  /** The longest time that this process itself stalled since the daemon was last seen idle. */
   #gapMs: Millis = 0;
   #backAtMs: Millis = Infinity;
 

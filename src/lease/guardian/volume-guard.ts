@@ -20,7 +20,7 @@ export type VolumeGuardOptions = {
 
 /** The kernel undoes a suspension at the end of a recovery, so the guard repeats it. */
 const REPEAT_MS: Millis = 25;
-/** The search for users pauses so many times as long as it has run, and at least so long. */
+/** The search for users pauses this many times as long as it has run, and at least this long. */
 const PAUSE_FACTOR = 100;
 const SHORTEST_PAUSE_MS: Millis = 1_000;
 

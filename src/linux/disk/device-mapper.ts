@@ -66,10 +66,10 @@ export async function isQueueing(map: string, options: MapOptions): Promise<bool
  * arguments as those before it, and the same.
  */
 export function withPath(table: string, device: string): string | null {
-  const words = table.trim().split(/\s+/);
-  assert(words[2] === 'multipath', `a multipath table: ${table}`);
+  const fields = table.trim().split(/\s+/);
+  assert(fields[2] === 'multipath', `a multipath table: ${table}`);
   let at = 3;
-  const number = (): number => Number(words[at]);
+  const number = (): number => Number(fields[at]);
   at += 1 + number(); // features
   at += 1 + number(); // hardware handler
   const groups = number();
@@ -80,16 +80,16 @@ export function withPath(table: string, device: string): string | null {
     at += 1; // the selector
     at += 1 + number();
     countAt = at;
-    const [paths, size] = [number(), 1 + Number(words[at + 1])];
+    const [paths, size] = [number(), 1 + Number(fields[at + 1])];
     at += 2;
     for (let path = 0; path < paths; path += 1) {
-      lastPath = words.slice(at, at + size);
+      lastPath = fields.slice(at, at + size);
       if (lastPath[0] === device) return null;
       at += size;
     }
   }
-  const more = [...words.slice(0, at), device, ...lastPath.slice(1), ...words.slice(at)];
-  more[countAt] = String(Number(words[countAt]) + 1);
+  const more = [...fields.slice(0, at), device, ...lastPath.slice(1), ...fields.slice(at)];
+  more[countAt] = String(Number(fields[countAt]) + 1);
   return more.join(' ');
 }
 

@@ -40,7 +40,7 @@ import type { Gfs2 } from './gfs2.ts';
 import { linkOf, namesIn, textOf } from './kernel-files.ts';
 
 const COMPLETE = 'complete';
-/** The scan loses the CPU each time it waits for a list of mappings. So many processes share one wait. */
+/** The scan loses the CPU each time it waits for a list of mappings. This many processes share one wait. */
 const AT_ONCE = 16;
 const O_PATH = 0o10_000_000;
 

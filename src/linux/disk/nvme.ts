@@ -17,7 +17,7 @@ export type NvmeCommand = {
   readonly cdw10: number;
   readonly cdw11: number;
   readonly cdw12?: number;
-  /** Bytes for the controller, or room for its answer; null for neither. */
+  /** Bytes for the controller, or a buffer for its answer; null for neither. */
   readonly out: Uint8Array | null;
   readonly inLength: number;
   /** For the kernel, which resets the controller at its end. Default: `KERNEL_TIMEOUT_MS`. */

@@ -18,7 +18,7 @@ import { numberIn } from './superblock.ts';
 
 export type ScsiRequest = {
   readonly cdb: readonly number[];
-  /** Bytes for the device, or room for its answer; null for neither. */
+  /** Bytes for the device, or a buffer for its answer; null for neither. */
   readonly out: Uint8Array | null;
   readonly inLength: number;
 };

@@ -32,7 +32,7 @@ export function avoidOutOfMemoryKill(score: number): Permission {
   }
 }
 
-/** The words that must stand before a child's command. Empty if this process is not protected. */
+/** The arguments that must stand before a child's command. Empty if this process is not protected. */
 export function withoutProtection(): readonly string[] {
   return prefix;
 }

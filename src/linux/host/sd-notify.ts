@@ -23,7 +23,7 @@ export type SupervisedState =
 
 export class Supervisor {
   readonly #address: Buffer;
-  /** Without a sign of life for so long the manager ends the daemon; null: it does not watch. */
+  /** Without a sign of life for this long the manager ends the daemon; null: it does not watch. */
   readonly watchdogMs: Millis | null;
   /** Why the last message was not delivered; empty if it was. */
   fault = '';

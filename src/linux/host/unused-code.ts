@@ -1,6 +1,6 @@
 /**
  * Gives back the pages of Node's binary that only the start has used. They stay in the page cache while the machine has
- * room, and the kernel maps a page again when it is needed.
+ * memory, and the kernel maps a page again when it is needed.
  *
  * Reference: madvise(2), proc_pid_smaps(5).
  */

@@ -11,7 +11,7 @@ import { checksum } from './announcement-frames.ts';
 
 const RAW_NONBLOCK_CLOEXEC = 3 | 0o4000 | 0o2000000;
 const [SO_ATTACH_FILTER, SO_SNDBUFFORCE, SO_RCVBUFFORCE] = [26, 32, 33];
-/** Requests to a dead neighbour wait in this buffer for seconds. They must leave room for the others. */
+/** Requests to a dead neighbour wait in this buffer for seconds. They must leave space for the others. */
 const SEND_BUFFER_BYTES = 8 * 1024 * 1024;
 /** It fills while this process stalls. */
 const RECEIVE_BUFFER_BYTES = 1024 * 1024;

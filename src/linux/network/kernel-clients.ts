@@ -60,7 +60,7 @@ type Hold = Entrance & {
 const RAW_NONBLOCK_CLOEXEC = 3 | 0o4000 | 0o2000000;
 const IPPROTO_RAW = 255;
 const [SO_PRIORITY, SO_SNDBUFFORCE] = [12, 32];
-/** Packets to a dead neighbour wait in this buffer for seconds. They must leave room for the others. */
+/** Packets to a dead neighbour wait in this buffer for seconds. They must leave space for the others. */
 const SEND_BUFFER_BYTES = 8 * 1024 * 1024;
 /** A few milliseconds of work. */
 const PACKETS_A_TURN = 128;

@@ -10,7 +10,7 @@ import { attributes } from './netlink.ts';
 
 const PAUSE_MS: Millis = 10;
 const AGAIN_MS: Millis = 2_000;
-/** A look costs work for each listener. So many listeners look less often. */
+/** A look costs work for each listener. So the more listeners there are, the less often they look. */
 const PAUSE_PER_LISTENER_MS: Millis = 0.5;
 const [RTM_NEWLINK, IFLA_EVENT] = [16, 44];
 /** IFLA_EVENT_BONDING_FAILOVER and IFLA_EVENT_NOTIFY_PEERS, of linux/if_link.h. */

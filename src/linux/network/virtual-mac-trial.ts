@@ -43,14 +43,14 @@ export async function tryVirtualMac(
     return false;
   };
   try {
-    const card = await link(device);
+    const nic = await link(device);
     const known = [members.filter((member) => isIP(member) !== 0), await neighboursOn(device)];
     const partners = known.flatMap((some) => some.slice(0, MOST_PARTNERS));
     const answered = await Promise.all(partners.map((eachPartner) => answers(device, eachPartner)));
     const partner = partners[answered.indexOf(true)];
     if (partner === undefined)
       return { result: 'unknown', detail: 'no other machine answers there' };
-    const works = await withMacvlan(device, card.mac, (name) => answers(name, partner));
+    const works = await withMacvlan(device, nic.mac, (name) => answers(name, partner));
     return { result: works ? 'works' : 'dropped', partner };
   } catch (error) {
     if (!(error instanceof HoldfastError)) throw error;

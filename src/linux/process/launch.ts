@@ -160,10 +160,10 @@ async function byKernel(calls: SpawnCalls, path: string, options: Launch): Promi
     errors: errors?.write ?? file,
   };
   const [, ...rest] = argv;
-  const words = assignments(environment);
+  const variables = assignments(environment);
   const start = (program: string, args: readonly string[]) =>
     trackFork(
-      calls.spawn({ program, argv: args, environment: words, directory, signal, ...theirs }),
+      calls.spawn({ program, argv: args, environment: variables, directory, signal, ...theirs }),
     );
   let answer = await start(path, argv);
   // The shell runs a script that has no `#!` line.

@@ -62,7 +62,7 @@ async function begin({ argv, ...options }: LongLivedOptions): Promise<Launched> 
   const { cgroup = null, output, directory = null, signal } = options;
   const environment = { ...commandEnvironment(), ...options.environment };
   const wanted = { environment, directory, signal };
-  const words =
+  const command =
     cgroup === null ? argv : ['/bin/sh', '-c', ENTER_CGROUP, join(cgroup, 'cgroup.procs'), ...argv];
   const input = output.kind === 'pipes' ? 'pipe' : (output.input ?? 'nothing');
   const opening = output.kind === 'pipes' ? null : open(output.path, 'a', 0o640);
@@ -70,7 +70,7 @@ async function begin({ argv, ...options }: LongLivedOptions): Promise<Launched> 
   const checking = cgroup === null ? null : requireProgram({ argv, ...wanted });
   try {
     const [log] = await Promise.all([opening, checking]);
-    return await launch({ argv: words, ...wanted, input, output: log?.fd ?? 'pipes' });
+    return await launch({ argv: command, ...wanted, input, output: log?.fd ?? 'pipes' });
   } finally {
     // The program may run already, so its caller must not wait for a disk now.
     opening?.then((log) => log.close()).catch(() => undefined);

@@ -89,7 +89,7 @@ export async function boundLog(path: string, mostBytes: number = MOST_BYTES): Pr
 async function shorten(path: string, mostBytes: number): Promise<void> {
   if ((await stat(path)).size <= mostBytes) return;
   const older = `${path}.1`;
-  // No room for both: the newer part is the one to lose, before the disk is full.
+  // No free space for both: the newer part is the one to lose, before the disk is full.
   await copyFile(path, older, constants.COPYFILE_FICLONE).catch(() => rm(older, { force: true }));
   await truncate(path, 0);
 }

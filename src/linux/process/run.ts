@@ -44,7 +44,7 @@ export type Completion = {
 
 /** The limit of both outputs together, with `keep: 'all'`. */
 const ALL_BYTES = 4 * 1024 * 1024;
-/** So much is kept of each output, with `keep: 'end'`. */
+/** How much of each output is kept, with `keep: 'end'`. */
 const END_BYTES = 64 * 1024;
 /** Output beyond `ALL_BYTES` is read slowly, so that it cannot starve the event loop. */
 const LISTEN_EVERY_MS: Millis = 5;

@@ -109,7 +109,7 @@ function bind() {
       const { environment, directory, input, output, errors } = request;
       const { program, argv } = addDirectory === null ? throughShell(request) : request;
       const args = [...argv, null];
-      const words = [...environment, null];
+      const envp = [...environment, null];
       const share = directory === null ? 'machine' : shareOf(directory);
       const actions = Buffer.alloc(STRUCT_BYTES);
       const pid = Buffer.alloc(4);
@@ -130,7 +130,7 @@ function bind() {
           actions,
           attributes,
           args,
-          words,
+          envp,
         );
         return { error, pid: pid.readInt32LE() };
       } finally {

@@ -1,11 +1,11 @@
-/** Environment variables in their two forms: a map, and a list of `NAME=value` words. */
+/** Environment variables in their two forms: a map, and a list of `NAME=value` strings. */
 export type Variables = Readonly<Record<string, string>>;
 
-/** A word without `=` gets the empty name, which no schema accepts. */
-export function variablesIn(words: readonly string[] = []): Variables {
-  const entries = words.map((word) => {
-    const at = word.indexOf('=');
-    return [word.slice(0, Math.max(0, at)), word.slice(at + 1)];
+/** An assignment without `=` gets the empty name, which no schema accepts. */
+export function variablesIn(strings: readonly string[] = []): Variables {
+  const entries = strings.map((assignment) => {
+    const at = assignment.indexOf('=');
+    return [assignment.slice(0, Math.max(0, at)), assignment.slice(at + 1)];
   });
   return Object.fromEntries(entries);
 }

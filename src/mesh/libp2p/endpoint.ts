@@ -196,7 +196,7 @@ export class Endpoint {
   }
 }
 
-/** Whether a dial failed because another key answered. Noise says so in words only. */
+/** Whether a dial failed because another key answered. Noise reports that only in the error message. */
 export function isForeignKey(error: unknown): boolean {
   return (
     error instanceof Error && error.message.includes('does not match expected remote identity')

@@ -1,5 +1,5 @@
 /**
- * Frames over one stream of libp2p, in both directions: each frame is a varint length and so many bytes.
+ * Frames over one stream of libp2p, in both directions: each frame is a varint length and that many bytes.
  *
  * Frames for a slow peer wait in libp2p's write buffer. This class bounds that buffer by dropping new
  * frames: Raft repeats what it needs, and a link that does not drain is about to be reset.

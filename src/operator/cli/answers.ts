@@ -70,7 +70,7 @@ export async function askAddresses(interconnects: readonly string[], known: Addr
 }
 
 /**
- * Adds words such as `lan-a=10.1.0.1:7400` to `known`, and tries to listen on each address.
+ * Adds arguments such as `lan-a=10.1.0.1:7400` to `known`, and tries to listen on each address.
  * @throws {HoldfastError} ADDRESS_*, NAME_*, DUPLICATE_*, PORT_IN_USE, LISTEN_FAILED
  */
 export async function addressesOf(argv: readonly string[], known: Addresses = {}) {

@@ -12,7 +12,7 @@ import { verificationKeys } from '../../fencing/verify/keys.ts';
 import { converse, look, type OnDisk, release } from '../../fencing/verify/release.ts';
 import { openSubject, type Subject } from '../../fencing/verify/subject.ts';
 import { ask } from '../../fencing/verify/talk.ts';
-import type { Initiator, Verb } from '../../fencing/verify/words.ts';
+import type { Initiator, Verb } from '../../fencing/verify/types.ts';
 import { HoldfastError, hasCode } from '../../lib/error.ts';
 import { contentOf, type FilesystemType, format, sizeOf } from '../../linux/disk/format.ts';
 import { readSuperblock } from '../../linux/disk/superblock.ts';

@@ -124,7 +124,7 @@ export function renderVolumes(terminal: Terminal, volumes: readonly VolumeStatus
   const rows = volumes.map((status): readonly Cell[] => {
     const { volume, phase, served, generation, mode, directory } = status;
     // The members only stop their locks, but "stopping" reads as if the volume went down.
-    const words = {
+    const labels = {
       unmounted: phase,
       stopping: 'changing',
       recovering: phase,
@@ -132,7 +132,7 @@ export function renderVolumes(terminal: Terminal, volumes: readonly VolumeStatus
     };
     return [
       volume,
-      { text: words[phase], style: served ? 'green' : 'yellow' },
+      { text: labels[phase], style: served ? 'green' : 'yellow' },
       String(generation),
       { text: mode, style: mode === 'online' ? null : 'yellow' },
       directory,

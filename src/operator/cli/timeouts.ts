@@ -19,8 +19,8 @@ export async function findHypervisor(): Promise<string | null> {
   const result = await run(['systemd-detect-virt', '--vm'], { timeoutMs: 5_000 }).catch(() => null);
   const name = result?.stdout.trim() ?? '';
   if (name !== '') return name === 'none' ? null : name;
-  const processors = await readFile('/proc/cpuinfo', 'utf8').catch(() => '');
-  return /^flags.* hypervisor\b|User Mode Linux/m.test(processors) ? 'unknown hypervisor' : null;
+  const cpuinfo = await readFile('/proc/cpuinfo', 'utf8').catch(() => '');
+  return /^flags.* hypervisor\b|User Mode Linux/m.test(cpuinfo) ? 'unknown hypervisor' : null;
 }
 
 /** @throws {HoldfastError} TIMEOUTS_INVALID */

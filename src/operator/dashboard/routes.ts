@@ -99,7 +99,7 @@ async function status({ daemon, user }: Asked) {
   if (may(user, 'look', ALL)) return whole;
   const groups = whole.data.groups
     .filter((group) => isVisible(user, group))
-    // The planner's words may name any group.
+    // The planner's explanation may name any group.
     .map((group) => ({
       ...group,
       candidates: group.candidates.map((candidate) => ({

@@ -27,7 +27,7 @@ export const PLANNED_TIMEOUT_MS: Millis = 120_000;
 export const CLEAR_MS: Millis = 10_000;
 /** Between two reports of one sort. */
 export const GAP_MS: Millis = 30_000;
-/** Between two reports of one alert in other words. An alert that returns within this time also ends this late. */
+/** Between two reports of an alert whose text changes. An alert that returns within this time also ends this late. */
 export const STEADY_MS: Millis = 300_000;
 
 const SORTS = [
@@ -41,7 +41,7 @@ type Watched = {
   /** As last seen. */
   danger: Alert;
   seenMs: Millis;
-  /** How long the status has shown the alert in words that were not told. */
+  /** How long the status has shown the alert with a text that was not sent. */
   untoldMs: Millis;
   /** The part of `untoldMs` that was not planned. */
   unplannedMs: Millis;

@@ -65,7 +65,7 @@ export function limitsOf(cib: Cib, unit: Unit) {
 
 export function capacityOf(cib: Cib): object | undefined {
   const all = cib.nodes.map(({ name, utilization }) => [name, total(cib, [utilization])] as const);
-  return all.some(([, room]) => room) ? Object.fromEntries(all) : undefined;
+  return all.some(([, capacity]) => capacity) ? Object.fromEntries(all) : undefined;
 }
 
 /** With its default strategy, Pacemaker ignores utilization. */

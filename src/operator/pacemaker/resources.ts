@@ -33,9 +33,9 @@ export function translatePrimitive(primitive: Primitive, around: Surroundings): 
 
 function translateAgent(primitive: Primitive, around: Surroundings): Translation {
   const { id, agent, parameters, operations } = primitive;
-  const [standard, ...words] = agent.split(':');
+  const [standard, ...parts] = agent.split(':');
   const name = nameFor(id);
-  const own = words[0] === 'heartbeat' ? ownType(words[1], name, parameters, around) : null;
+  const own = parts[0] === 'heartbeat' ? ownType(parts[1], name, parameters, around) : null;
   if (own !== null) return own;
   const monitor = operations
     .filter(
@@ -54,7 +54,7 @@ function translateAgent(primitive: Primitive, around: Surroundings): Translation
     'monitor-interval': duration(monitor?.['interval']),
     'monitor-timeout': duration(monitor?.['timeout']),
   };
-  const [script] = words;
+  const [script] = parts;
   if (script?.startsWith('/')) {
     const commands = {
       start: [script, 'start'],
@@ -64,10 +64,10 @@ function translateAgent(primitive: Primitive, around: Surroundings): Translation
     return translation({ name, type: 'application', ...commands, ...timeouts }, parameters);
   }
   if (standard !== 'ocf') {
-    return translation({ name, type: 'systemd', unit: words.join(':'), ...timeouts }, parameters);
+    return translation({ name, type: 'systemd', unit: parts.join(':'), ...timeouts }, parameters);
   }
   const ocf = {
-    agent: words.join(':'),
+    agent: parts.join(':'),
     parameters: Object.keys(parameters).length > 0 ? withoutStars(parameters) : undefined,
     'check-level': Number(monitor?.['OCF_CHECK_LEVEL']) || undefined,
   };

@@ -17,7 +17,7 @@ type Step = {
 };
 
 const CONNECT_LIMIT_MS = 6_000;
-/** After so many heartbeats the old links are closed, or the new ones are old enough to keep leases valid. */
+/** After this many heartbeats the old links are closed, or the new ones are old enough to keep leases valid. */
 const SETTLE_BEATS = 3;
 
 /** @throws {HoldfastError} WOULD_CUT_OFF, INTERCONNECT_SILENT, and what `commit` throws */

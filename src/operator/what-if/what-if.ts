@@ -187,7 +187,7 @@ function inputOf(
   };
 }
 
-/** No failure expires and no rest ends, or a group that fails everywhere would seem to come up. */
+/** No failure expires and no backoff ends, or a group that fails everywhere would seem to come up. */
 function withFreshFailures(ages: GroupAgesAt, actual: ClusterState): GroupAgesAt {
   const fresh = [...ages].map(([name, age]) => {
     const group = groupOf(actual, name);

@@ -7,7 +7,7 @@
  * less than an election timeout says that the learner keeps up with the load of the moment, and that
  * the cluster would not wait longer for it than for an election.
  *
- * It does not give up after so many rounds, as the thesis proposes: the operator sees that the
+ * It does not give up after a fixed number of rounds, as the thesis proposes: the operator sees that the
  * learner is behind, and what is slow today may be quick tomorrow.
  *
  * Reference: Ongaro's thesis §4.2.1.
@@ -20,7 +20,7 @@ export type CatchUpTimeouts = {
   readonly shortestRoundMs: Millis;
   /** A round that takes longer says that the learner is behind. */
   readonly longestRoundMs: Millis;
-  /** A learner that was not heard for so long begins again. */
+  /** A learner that was not heard for this long begins again. */
   readonly freshMs: Millis;
 };
 

@@ -62,7 +62,7 @@ export type VotersOutput = {
   readonly waiting: readonly MemberWaiting[];
 };
 
-/** After so many attempts a leader that is to go removes itself; it steps down when that is committed. */
+/** After this many attempts a leader that is to go removes itself; it steps down when that is committed. */
 const MAX_TRANSFERS = 3;
 
 const NOTHING: VotersStep = { kind: 'nothing' };

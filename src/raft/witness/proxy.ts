@@ -53,7 +53,7 @@ export class WitnessProxy {
   isLost = false;
   /** At the last read, the record may have changed within `stickyMs`. */
   isMoving = false;
-  /** The election timeout: a record that stalls for so long has no leader. */
+  /** The election timeout: a record that stalls for this long has no leader. */
   stickyMs: Millis = 0;
   private readonly generation: string;
   /** When this server first saw `known`. */

@@ -2,7 +2,7 @@
  * Keeps a recent survey of each group, for the eligibility of a standby and for the monitor of an address.
  *
  * A survey starts programs and may wait for a name service. So it is repeated seldom, and in the background. Peers
- * learn only the code of a lack, so the log has the words.
+ * learn only the code of a lack, so the log has the details.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { Clock } from '../../lib/clock.ts';

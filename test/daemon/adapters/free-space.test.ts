@@ -5,9 +5,9 @@ import type { ActionContext, ResourceAgent } from '../../../src/resources/agent.
 import { resource } from '../../resources/run/a-run.ts';
 import { VirtualClock } from '../../tools/simulation/virtual-clock.ts';
 
-it('a wait that is interrupted while the file system hangs does not end as if there were room', async () => {
+it('a wait that is interrupted while the file system hangs does not end as if there were free space', async () => {
   const clock = new VirtualClock();
-  const hanging: Partial<ResourceAgent> = { room: () => new Promise(() => {}) };
+  const hanging: Partial<ResourceAgent> = { checkFreeSpace: () => new Promise(() => {}) };
   const agents = new Map([['filesystem', hanging as ResourceAgent]]);
   const application = resource('app', 'application', ['data']);
   const stop = new AbortController();
@@ -16,7 +16,7 @@ it('a wait that is interrupted while the file system hangs does not end as if th
     signal: stop.signal,
   };
   const end = waitForFreeSpace({ clock, agents }, application, context as ActionContext).then(
-    () => 'room',
+    () => 'free space',
     (reason: unknown) => reason,
   );
   stop.abort('interrupted');

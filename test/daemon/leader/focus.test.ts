@@ -96,13 +96,13 @@ test('a group that waits for a time stays in the plans', async () => {
   const found = comparePlans();
   const cluster = aCluster();
   for (const machine of cluster.machines) machine.illness.failStart = 'data';
-  const rests = () => cluster.leader()?.driver.leader.waiting[0]?.code === 'GROUP_RESTS';
-  expect(await cluster.clock.until(rests, 20_000)).toBe(true);
+  const backsOff = () => cluster.leader()?.driver.leader.waiting[0]?.code === 'GROUP_RESTS';
+  expect(await cluster.clock.until(backsOff, 20_000)).toBe(true);
   await cluster.clock.advance(8_000);
   expect(found.differences).toEqual([]);
 });
 
-test('a group at rest comes into the plan when its owner reports a change', async () => {
+test('an idle group comes into the plan when its owner reports a change', async () => {
   const found = comparePlans();
   const cluster = aCluster([groupNamed('g', ['node3'])]);
   await cluster.clock.advance(3_000);
@@ -114,7 +114,7 @@ test('a group at rest comes into the plan when its owner reports a change', asyn
   expect(found.differences).toEqual([]);
 });
 
-test('a group at rest notices the passing of time', async () => {
+test('an idle group notices the passing of time', async () => {
   const cluster = aCluster();
   expect(await cluster.clock.until(() => cluster.serving() !== null, 20_000)).toBe(true);
   const { runtime } = cluster.machine('node1');

@@ -4,7 +4,7 @@
  */
 
 import type { PrCommand } from '../../../src/fencing/fence-device.ts';
-import type { Answer, Initiator, Verb, Who } from '../../../src/fencing/verify/words.ts';
+import type { Answer, Initiator, Verb, Who } from '../../../src/fencing/verify/types.ts';
 import { DEFAULT_TARGET, type TargetOptions } from '../emulated/commands.ts';
 import { EmulatedTarget } from '../emulated/target.ts';
 import { execute, word } from '../emulated/verbs.ts';

@@ -4,8 +4,8 @@
  */
 import { describe, expect, it } from 'vitest';
 import { CHECKS } from '../../../src/fencing/verify/plan.ts';
+import type { Finding, Verb, WriteOpcode } from '../../../src/fencing/verify/types.ts';
 import { type Report, verify } from '../../../src/fencing/verify/verification.ts';
-import type { Finding, Verb, WriteOpcode } from '../../../src/fencing/verify/words.ts';
 import type { EmulatedTarget } from '../emulated/target.ts';
 import { BEFORE, type Fault, type Storage, storage } from './model-initiator.ts';
 

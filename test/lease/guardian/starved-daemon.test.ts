@@ -37,25 +37,25 @@ async function watch(looks: readonly Look[], wasRealTime = true) {
 }
 
 const times = (count: number, look: Look) => Array.from({ length: count }, () => look);
-const RESTS = { progress: null };
+const SLEEPS = { progress: null };
 const STARVES = { progress: 'the same' };
 
 describe('a daemon that wants to run and is not let', () => {
   it('for an hour after an hour of standing still is an ordinary one until that is paid back', async () => {
-    const looks = [...times(8, RESTS), { ...STARVES, gapMs: 3_600_000 }, ...times(6, STARVES)];
+    const looks = [...times(8, SLEEPS), { ...STARVES, gapMs: 3_600_000 }, ...times(6, STARVES)];
     const seconds = 3_600 / 0.95 + 20;
-    const changes = await watch([...looks, ...times((seconds * 1000) / LOOK_MS, RESTS)]);
+    const changes = await watch([...looks, ...times((seconds * 1000) / LOOK_MS, SLEEPS)]);
     expect(changes).toEqual(['3603 s: ordinary', '7403 s: real-time']);
   });
 
-  it('is left alone while it runs, rests, or has waited for less than a second', async () => {
+  it('is left alone while it runs, sleeps, or has waited for less than a second', async () => {
     const computes = Array.from({ length: 40 }, (_, index) => ({ progress: `${index}` }));
-    const hesitates = Array.from({ length: 10 }, () => [...times(4, STARVES), RESTS]).flat();
-    expect(await watch([...computes, ...hesitates, ...times(40, RESTS)])).toEqual([]);
+    const hesitates = Array.from({ length: 10 }, () => [...times(4, STARVES), SLEEPS]).flat();
+    expect(await watch([...computes, ...hesitates, ...times(40, SLEEPS)])).toEqual([]);
   });
 
   it('is not judged by what was seen before a gap', async () => {
-    const looks = [STARVES, { ...STARVES, gapMs: 60_000 }, ...times(3, STARVES), RESTS];
+    const looks = [STARVES, { ...STARVES, gapMs: 60_000 }, ...times(3, STARVES), SLEEPS];
     expect(await watch(looks)).toEqual([]);
   });
 

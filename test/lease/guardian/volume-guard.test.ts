@@ -20,7 +20,7 @@ it('suspends from the latest deadline until the next lease, even after a failure
   expect(remember.mock.calls).toEqual([[['shop:data']], [[]]]);
 });
 
-it('looks for users under a lease, and rests longer after a slow search', async () => {
+it('looks for users under a lease, and pauses longer after a slow search', async () => {
   vi.useFakeTimers({ now: 0 });
   onTestFinished(() => void vi.useRealTimers());
   const { register, noteUsers } = aGuard();

@@ -92,7 +92,7 @@ describe('a group of processes', () => {
 });
 
 describe('a process that wants to run', () => {
-  it('shows whether it was let; one that rests does not want to', async () => {
+  it('shows whether it was let; one that sleeps does not want to', async () => {
     const busy = await start('sh', '-c', 'while :; do :; done');
     const seen = new Set<string | null>();
     await until(
@@ -104,9 +104,9 @@ describe('a process that wants to run', () => {
     );
     await killGroup(busy.mark, bound);
     expect(waitingToRun(busy.mark.pid)).toBeNull();
-    const resting = await start('sleep', '60');
-    await until(() => waitingToRun(resting.mark.pid) === null, { what: 'it rests' });
-    await killGroup(resting.mark, bound);
+    const sleeping = await start('sleep', '60');
+    await until(() => waitingToRun(sleeping.mark.pid) === null, { what: 'it sleeps' });
+    await killGroup(sleeping.mark, bound);
   });
 });
 

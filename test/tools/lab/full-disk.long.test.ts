@@ -21,7 +21,7 @@ async function database(lab: Lab): Promise<object> {
   return { name: GROUP, preferred: ['node1'], resources };
 }
 
-it('a full disk moves nothing, and a group that fails everywhere rests until it is repaired', async () => {
+it('a full disk moves nothing, and a group that fails everywhere backs off until it is repaired', async () => {
   const say = (): void => undefined;
   const lab = await openLab('native', { nodes: 3, luns: 1, needs: POSTGRESQL, say });
   onTestFinished(() => lab.down());
@@ -62,12 +62,12 @@ it('a full disk moves nothing, and a group that fails everywhere rests until it 
   await owner.ok(
     `echo nonsense here >> ${settings}; kill -INT $(head -n 1 ${DIRECTORY}/data/postmaster.pid)`,
   );
-  const resting = await told(
+  const backingOff = await told(
     /is not served, and is backing off: it has failed on every eligible node/,
   );
   // The first owner has a second try if it had served for a minute.
-  expect(resting?.epoch).toBeLessThanOrEqual(epoch + 3);
-  const order = /`holdfast (maintenance [^`]+)`/.exec(resting?.why ?? '')?.[1] ?? '';
+  expect(backingOff?.epoch).toBeLessThanOrEqual(epoch + 3);
+  const order = /`holdfast (maintenance [^`]+)`/.exec(backingOff?.why ?? '')?.[1] ?? '';
   const [, repairer] = /is up to \S+ on node(\d)/.exec(await holdfast(order)) ?? [];
   expect(await told(/is in maintenance, up to/)).toMatchObject({ served: false });
   await lab.guest(Number(repairer)).ok(`sed -i /^nonsense/d ${settings}`);

@@ -44,7 +44,7 @@ export type Illness = {
   /** The name that it shares with another machine at the storage. */
   initiator: string | null;
   linkDown: boolean;
-  /** The file systems have no room. That alone harms no application. */
+  /** The file systems have no free space. That alone harms no application. */
   isFull: boolean;
   /** The major version of the services' program. */
   serviceVersion: string;
@@ -242,7 +242,7 @@ abstract class SimulatedAgent implements ResourceAgent {
 }
 
 export class FilesystemAgent extends SimulatedAgent {
-  async room(): Promise<Outcome> {
+  async checkFreeSpace(): Promise<Outcome> {
     return this.options.illness().isFull ? FULL : OK;
   }
 

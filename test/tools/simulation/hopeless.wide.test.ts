@@ -64,7 +64,7 @@ describe('a group that fails everywhere for a reason that may pass', () => {
     expect(tries()).toBe(NODES);
   }
 
-  it('rests, and every node says so, with the last failure and the commands', async () => {
+  it('backs off, and every node says so, with the last failure and the commands', async () => {
     await rest();
     for (const node of ['node1', 'node2', 'node3']) {
       expect(statusOn(node).verdict.dangers, node).toMatchObject([

@@ -7,7 +7,7 @@ import { KERNEL_DISKS, RECORD_BLOCK, SwapPath, TEST_BLOCK } from './swap-path.ts
 export type WitnessDisk = {
   readonly paths: readonly string[];
   readonly hasRecord: boolean;
-  /** So often, two swaps on each path competed, and exactly one of all won. */
+  /** This often, two swaps on each path competed, and exactly one of all won. */
   readonly races: number;
   readonly slowestMs: Millis;
 };

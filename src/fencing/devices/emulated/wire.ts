@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { type PrCommand, RESERVATION_TYPES } from '../../fence-device.ts';
 
 export const BLOCK_BYTES = 4096;
-/** Room for one block in base64 and the fields around it. */
+/** Space for one block in base64 and the fields around it. */
 export const MAX_LINE_BYTES = 16 * 1024;
 
 export type Operation =

@@ -1,7 +1,7 @@
 /**
  * Keeps multipathd from using a path of an owned disk until `protocol/admission.ts` has registered it.
  *
- * The owner has a folder for the disk in /run. Each path that waits has a ticket there, a file with these words:
+ * The owner has a folder for the disk in /run. Each path that waits has a ticket there, a file with these fields:
  * - `new`: a udev rule holds the path's event back until the ticket is gone (`config/udev`).
  * - `removed`: the path was silent during the takeover, so the owner took it away from multipathd.
  * - `tried`: an admission has begun, so the path may be registered although this node is fenced.

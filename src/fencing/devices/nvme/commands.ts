@@ -26,7 +26,7 @@ const ACQUIRE_ACTION = { reserve: 0, preempt: 1, 'preempt-and-abort': 2 } as con
 const PERSIST = 3 << 30;
 const EXTENDED = 1;
 
-/** Room for 500 controllers, in dwords. */
+/** Space for 500 controllers, in dwords. */
 const REPORT_BYTES = 64 + 64 * 500;
 
 /** Null for LOGICAL UNIT RESET, which NVMe lacks. `nothing` for a command that would change nothing. */

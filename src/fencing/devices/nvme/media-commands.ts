@@ -10,7 +10,7 @@ import type { NvmeRequest } from './commands.ts';
 export const NVME_WRITE_OPCODES = ['Write', 'Dataset Management', 'Write Zeroes'] as const;
 export type NvmeWriteOpcode = (typeof NVME_WRITE_OPCODES)[number];
 
-/** From Identify Namespace. Null if the blocks carry metadata, for which a command would need more room. */
+/** From Identify Namespace. Null if the blocks carry metadata, for which a command would need a larger buffer. */
 export function parseFormat(namespace: Buffer): { blocks: bigint; blockBytes: number } | null {
   const flbas = namespace.readUInt8(26);
   const format = 128 + 4 * ((flbas & 0x0f) | ((flbas & 0x60) >> 1));

@@ -24,7 +24,7 @@ const SERVICE_ACTION = {
 } as const;
 
 export const APTPL = 0x01;
-/** Room for 2000 registered nexuses. */
+/** Space for 2000 registered nexuses. */
 const KEYS_LENGTH = 8 + 8 * 2000;
 
 /** Null for LOGICAL UNIT RESET, which is no command but a task management function. */
@@ -139,7 +139,7 @@ export function isNotReady(result: ScsiResult): boolean {
   return result.kind === 'completed' && result.sense?.key === 0x2;
 }
 
-/** Status and sense in the words of the port; `good` when the command was carried out. */
+/** Status and sense in the terms of the port; `good` when the command was carried out. */
 export function outcomeOf(result: ScsiResult): PrStatus {
   if (result.kind === 'transport') return result.timedOut ? 'timeout' : 'path-lost';
   switch (result.status) {

@@ -5,13 +5,13 @@
  * check uses the two real initiators. Reference: SPC-4 §6.16.3 (SPEC_I_PT).
  */
 import { ask, judged, type Kind, keysOn, preempt, register } from '../talk.ts';
-import type { Check, CheckContext, Judgement, Talk } from '../words.ts';
+import type { Check, CheckContext, Judgement, Talk } from '../types.ts';
 
 /** Two nodes with eight paths each. */
 const ENOUGH = 16;
 const MOST = 32;
 
-type Room = { readonly keys: number; readonly full: boolean };
+type KeyCapacity = { readonly keys: number; readonly full: boolean };
 
 export const KEY_CAPACITY: Check = {
   name: 'room for keys',
@@ -23,7 +23,7 @@ export const KEY_CAPACITY: Check = {
 };
 
 /** Null: the storage does not register a port that it has not heard of. */
-function* byOtherPorts({ keys: { first, other } }: CheckContext): Talk<Room | null> {
+function* byOtherPorts({ keys: { first, other } }: CheckContext): Talk<KeyCapacity | null> {
   let full = false;
   for (let wanted = MOST; wanted > 1; wanted /= 2) {
     const verb = { kind: 'register-others', key: first, count: wanted - 1, aptpl: true } as const;
@@ -41,14 +41,14 @@ function* byOtherPorts({ keys: { first, other } }: CheckContext): Talk<Room | nu
   return { keys: 1, full };
 }
 
-function* byBoth({ second, keys }: CheckContext): Talk<Room | null> {
+function* byBoth({ second, keys }: CheckContext): Talk<KeyCapacity | null> {
   if (!second) return null;
   yield* register('first', 0n, keys.first);
   const full = (yield* register('second', 0n, keys.second)) === 'no-room';
   return { keys: full ? 1 : 2, full };
 }
 
-function judge(capacity: Room | null): Judgement {
+function judge(capacity: KeyCapacity | null): Judgement {
   if (capacity === null) {
     const means = 'it is unknown whether a successor can register beside the owner';
     return judged('unproven', 'not tried: it needs a second node or path', means);

@@ -11,7 +11,7 @@
 import { NVME_WRITE_OPCODES } from '../../devices/nvme/media-commands.ts';
 import { WRITE_OPCODES } from '../../devices/scsi/media-commands.ts';
 import { ask, hold, judged, type Kind, preempt, read, register, write } from '../talk.ts';
-import type { Check, Finding, Judgement, WriteOpcode } from '../words.ts';
+import type { Check, Finding, Judgement, WriteOpcode } from '../types.ts';
 
 const SCRATCH = 'run it with --scratch on a disk whose data do not matter';
 

@@ -3,7 +3,7 @@
  * Reference: SPC-4 §5.13.5; SAM-5 §7.7, §6.3.
  */
 import { ask, deviation, hasKeys, hold, holdingOn, judged, register, type Step } from '../talk.ts';
-import type { Check } from '../words.ts';
+import type { Check } from '../types.ts';
 
 export const RESET: Check = {
   name: 'LOGICAL UNIT RESET',

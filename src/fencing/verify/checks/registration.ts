@@ -14,7 +14,7 @@ import {
   reserve,
   type Step,
 } from '../talk.ts';
-import type { Check, Talk } from '../words.ts';
+import type { Check, Talk } from '../types.ts';
 
 const CONFLICT = 'reservation-conflict';
 const UNSUITABLE =

@@ -17,7 +17,7 @@ import {
   take,
   write,
 } from '../talk.ts';
-import type { Check } from '../words.ts';
+import type { Check } from '../types.ts';
 
 const CONFLICT = 'reservation-conflict';
 const UNPROVEN = 'it is unknown whether the disk keeps a fenced node out';

@@ -14,7 +14,7 @@ import {
   type Step,
   write,
 } from '../talk.ts';
-import type { Check, CheckContext, Outcome, Talk } from '../words.ts';
+import type { Check, CheckContext, Outcome, Talk } from '../types.ts';
 
 const NAMES: Readonly<Record<ReservationType, string>> = {
   1: 'Write Exclusive',

@@ -5,7 +5,7 @@ import {
   type EmulatedOptions,
 } from '../../devices/emulated/client.ts';
 import { BLOCK_BYTES, type Operation } from '../../devices/emulated/wire.ts';
-import type { Answer, Initiator, Verb, WriteOpcode } from '../words.ts';
+import type { Answer, Initiator, Verb, WriteOpcode } from '../types.ts';
 import { WriteStream } from '../write-stream.ts';
 
 const BLOCK = 1;

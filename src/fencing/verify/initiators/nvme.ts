@@ -15,7 +15,7 @@ import {
 } from '../../devices/nvme/media-commands.ts';
 import { NvmePath } from '../../devices/nvme/nvme-path.ts';
 import { type Region, regionOf } from '../../devices/scsi/media-commands.ts';
-import type { Answer, Initiator, Verb } from '../words.ts';
+import type { Answer, Initiator, Verb } from '../types.ts';
 import { WRITERS, WriteStream } from '../write-stream.ts';
 
 export type NvmeInitiatorOptions = {

@@ -12,7 +12,7 @@ import { withDeadline } from '../../../linux/deadline.ts';
 import { type LongLived, type Pipes, startLongLived } from '../../../linux/process/long-lived.ts';
 import { decodeLine, PendingRequests } from '../../json-lines.ts';
 import { VERSION } from '../attend.ts';
-import type { Answer, Initiator, Verb } from '../words.ts';
+import type { Answer, Initiator, Verb } from '../types.ts';
 
 export type RemoteOptions = {
   /** Runs `holdfast disk attend` on the other node. */

@@ -35,7 +35,7 @@ import {
   writeBytes,
 } from '../../devices/scsi/media-commands.ts';
 import type { PrVerb } from '../../fence-device.ts';
-import type { Answer, Initiator, Verb } from '../words.ts';
+import type { Answer, Initiator, Verb } from '../types.ts';
 import { WRITERS, WriteStream } from '../write-stream.ts';
 
 export type ScsiInitiatorOptions = {

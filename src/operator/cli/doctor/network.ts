@@ -52,8 +52,8 @@ export async function interconnectFacts(own: Addresses) {
     Object.entries(own).map(async ([interconnect, address]) => {
       const host = parseEndpoint(address)?.host ?? '';
       const found = localDevice((await resolveHost(host)) ?? host);
-      const cards = found === null ? [] : await nicsOf(found.device);
-      const slots = await Promise.all(cards.map(slotOf));
+      const nics = found === null ? [] : await nicsOf(found.device);
+      const slots = await Promise.all(nics.map(slotOf));
       const carrier =
         found === null ? null : await kernelText(`${SYS_NET}/${found.device}/carrier`);
       return {
@@ -63,9 +63,9 @@ export async function interconnectFacts(own: Addresses) {
         subnet: found?.subnet ?? null,
         loopback: found?.loopback ?? false,
         carrier: carrier === null ? null : carrier === '1',
-        cards,
+        nics,
         slots: slots.filter((slot) => slot !== null),
-        switches: cards.flatMap((card) => switches.get(card) ?? []),
+        switches: nics.flatMap((nic) => switches.get(nic) ?? []),
       };
     }),
   );
@@ -109,7 +109,7 @@ async function nicsOf(device: string, depth = 0): Promise<readonly string[]> {
   return [...new Set(below.flat())];
 }
 
-/** `0000:03:00.1` sits in slot `0000:03:00`; null: not a PCI card. */
+/** `0000:03:00.1` sits in slot `0000:03:00`; null: not a PCI device. */
 async function slotOf(device: string): Promise<string | null> {
   const path = await realpath(`${SYS_NET}/${device}/device`).catch(() => '');
   const match = /^([0-9a-f]{4}:[0-9a-f]{2}:[0-9a-f]{2})\.\d$/.exec(basename(path));
@@ -207,9 +207,9 @@ function pair(a: InterconnectFacts, b: InterconnectFacts): Finding {
   if (a.device !== null && a.device === b.device) {
     return failure(`${names} share the device ${a.device}: they fail together`, APART);
   }
-  const card = shared(a.cards, b.cards);
-  if (card !== undefined) {
-    return failure(`${names} share the port ${card}: they fail together`, APART);
+  const nic = shared(a.nics, b.nics);
+  if (nic !== undefined) {
+    return failure(`${names} share the port ${nic}: they fail together`, APART);
   }
   if (a.subnet !== null && a.subnet === b.subnet) {
     const text = `${names} are in one subnet, ${a.subnet}: the kernel may send both over one device`;

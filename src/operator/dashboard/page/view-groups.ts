@@ -92,7 +92,7 @@ function insideView(facts: Facts, status: GroupStatus, epoch: string) {
   const isOwn = (entry: { group: string | null }) => entry.group === group;
   const resources = status.resources.map(({ resource, type, state, code, detail }) => {
     const { verb, failure } = status.orders?.[resource] ?? {};
-    const words = [
+    const labels = [
       state,
       code,
       detail,
@@ -103,7 +103,7 @@ function insideView(facts: Facts, status: GroupStatus, epoch: string) {
       'li',
       {},
       h('span', {}, resource, resource === type ? '' : quiet(` (${type})`)),
-      mark(TONES[state] ?? 'warn', words.join(', ')),
+      mark(TONES[state] ?? 'warn', labels.join(', ')),
     );
   });
   const spares = status.candidates.map(({ node, code, why }) => {

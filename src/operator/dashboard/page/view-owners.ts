@@ -5,7 +5,7 @@ import { type Child, h, mark, quiet } from './dom.ts';
 import type { Facts } from './facts.ts';
 import { axisFor, type Outage, outageName, type Period, periodsOf } from './owner-periods.ts';
 
-/** `owners.css` has so many tints. */
+/** `owners.css` has this many tints. */
 const TINTS = 4;
 const LISTED_OUTAGES = 3;
 

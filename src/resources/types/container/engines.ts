@@ -36,8 +36,8 @@ export type Engine = {
 
 const NO_KILL_SECONDS = '1000000';
 
-/** Podman and Docker share these words. */
-function runWords(container: Container): Command {
+/** Podman and Docker share these arguments. */
+function runArguments(container: Container): Command {
   const { name, image, command = [], volumes = [], options = [] } = container;
   const signal = container['stop-signal'];
   return [
@@ -67,7 +67,7 @@ const podman: Engine = {
     '--replace',
     '--cgroups=no-conmon',
     `--cgroup-parent=/${container.slice}/podman`,
-    ...runWords(container),
+    ...runArguments(container),
   ],
   exists: (name) => ['podman', 'wait', '--condition=running', '--interval=20ms', name],
   stop: ({ name }) => ['podman', 'stop', '-t', NO_KILL_SECONDS, name],
@@ -83,7 +83,7 @@ const docker: Engine = {
     'run',
     // Docker's driver `systemd` takes the name of a unit, and `cgroupfs` takes a path.
     `--cgroup-parent=${container.info === 'systemd' ? '' : '/'}${container.slice}`,
-    ...runWords(container),
+    ...runArguments(container),
   ],
   exists: (name) => ['docker', 'top', name],
   stop: ({ name }) => ['docker', 'stop', '-t', NO_KILL_SECONDS, name],

@@ -25,9 +25,9 @@ let hierarchy: string | null = null;
 
 export function placeOf(resource: Parameters<typeof homeOf>[0]) {
   // A dash would nest the slice, and containerd limits the length. The hash keeps all resources apart.
-  const words = `${resource.group}_${resource.name}`.slice(0, 48);
+  const readable = `${resource.group}_${resource.name}`.slice(0, 48);
   const unique = hash('sha256', homeOf(resource).cgroup).slice(0, 12);
-  const name = `holdfast_${words}_${unique}`.replace(/[\W_]+/g, '_');
+  const name = `holdfast_${readable}_${unique}`.replace(/[\W_]+/g, '_');
   const slice = `${name}.slice`;
   hierarchy ??= mountedHierarchy();
   const cgroup = join(hierarchy ?? '/sys/fs/cgroup', slice);

@@ -1,6 +1,6 @@
 /**
  * Adds `boot-users.ts` to the preflight of real disks. Only the first search for a group is awaited. Later ones run
- * in the background, because a node's boot settings rarely change. Peers learn only the code, so the log has the words.
+ * in the background, because a node's boot settings rarely change. Peers learn only the code; the log has the details.
  */
 import type { Clock } from '../../../lib/clock.ts';
 import type { GroupId, Millis } from '../../../lib/ids.ts';

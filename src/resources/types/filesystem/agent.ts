@@ -54,7 +54,7 @@ import { FilesystemStop } from './stop.ts';
 type Mounted = MountedFilesystem & {
   readonly id: number | null;
   readonly refusal?: WriteRefusal;
-  readonly room?: FilesystemSpace;
+  readonly space?: FilesystemSpace;
 };
 
 export type FilesystemOptions = StackOptions & {
@@ -204,16 +204,16 @@ export class FilesystemAgent extends BaseAgent<typeof filesystemSchema> {
     }
     const outcome = await this.#ask(mount, action);
     if (outcome.status !== 0) return outcome;
-    if (errors === 0) return await this.room(action);
+    if (errors === 0) return await this.checkFreeSpace(action);
     // It is only "degraded", because every node would mount the same errors.
     const detail = `${describe(mount)} needs \`e2fsck -f ${mount.source}\``;
     return { status: 190, code: 'FILESYSTEM_HAS_ERRORS', detail };
   }
 
-  async room(resource: Named): Promise<Outcome> {
-    const { room } = this.#mounted.get(String(resource.parameters.directory)) ?? {};
+  async checkFreeSpace(resource: Named): Promise<Outcome> {
+    const { space } = this.#mounted.get(String(resource.parameters.directory)) ?? {};
     const place = await this.#placeOf(resource);
-    return room && mountAt(place) !== null ? room.judge(await statfs(place)) : OK;
+    return space && mountAt(place) !== null ? space.judge(await statfs(place)) : OK;
   }
 
   protected onTeardown(action: FilesystemAction): readonly Teardown[] {
@@ -291,7 +291,7 @@ export class FilesystemAgent extends BaseAgent<typeof filesystemSchema> {
       number: numberOf(mount),
       directory,
       refusal: new WriteRefusal(),
-      room: this.#mounted.get(name)?.room ?? new FilesystemSpace(),
+      space: this.#mounted.get(name)?.space ?? new FilesystemSpace(),
     });
   }
 

@@ -2,7 +2,7 @@
  * Judges how full a file system is, in blocks and in inodes. A full disk is only "degraded", because every node would
  * see the same disk.
  *
- * The words name a step, not the exact figure, and a step ends only well below its beginning. So the log and the
+ * The message names a step, not the exact figure, and a step ends only well below its beginning. So the log and the
  * notifications get one message for each step.
  *
  * Reference: statfs(2). The share is that of df(1), which leaves out the blocks that are reserved for root.
@@ -23,7 +23,7 @@ const FULL = 100;
  */
 const MARGIN = { bytes: 64 * MIB, inodes: 100, share: 0.05, endsAt: 1.5 } as const;
 
-/** The room of one mount. */
+/** The free space of one mount. */
 export class FilesystemSpace {
   /** The last step of each kind; 0: none. */
   readonly #steps = { bytes: 0, inodes: 0 };

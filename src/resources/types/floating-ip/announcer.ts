@@ -32,7 +32,7 @@ const REFRESH_MS: Millis = 60_000;
 /** The lifetime of the address in the kernel. */
 export const LIFETIME_S = 60;
 const RENEW_MS: Millis = (LIFETIME_S * 1_000) / 3;
-/** After the burst, an announcement waits for a full second. So many addresses share one query of the filter. */
+/** After the burst, an announcement waits for a full second. That way, many addresses share one query of the filter. */
 const TOGETHER_MS: Millis = 1_000;
 /** The first and the longest pause while an announcement waits for the check of the lease. */
 const RETRY_AFTER_MS: Millis = 2;

@@ -78,7 +78,7 @@ function withKeyPipe(reader: readonly string[], source: KeySource): readonly str
     ? ['keyctl', 'session', '-', 'sh', '-c', READ_KEYRING, description]
     : command;
   if (writer === undefined) return reader;
-  // The shell gets both commands as arguments, so it interprets none of their words.
+  // The shell gets both commands as arguments, so it interprets nothing in them.
   const failure = 'echo "the key command ended with status $?" >&2';
   const write = `shift ${reader.length}; "$@" 2>/dev/null || ${failure}`;
   const read = reader.map((_, index) => `"\${${index + 1}}"`).join(' ');

@@ -34,7 +34,7 @@ export type OcfOptions = ProcessHomeOptions & { readonly places?: OcfPlaces };
 /** The share of a timeout that the agent gets. The rest leaves time to kill it. */
 const PART = 0.9;
 const LOG_TAIL_BYTES = 4_096;
-/** The result of a probe is reused for so long, because a shell agent costs tens of milliseconds. */
+/** The result of a probe is reused for this long, because a shell agent costs tens of milliseconds. */
 const PROBE_LASTS_MS: Millis = 5_000;
 
 type Probed = { readonly atMs: Millis; readonly outcome: Outcome };

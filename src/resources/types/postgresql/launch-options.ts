@@ -39,7 +39,7 @@ async function syncMethod(site: Site, setup: Setup): Promise<readonly string[]> 
 
 /**
  * PostgreSQL times its checkpoints so that a recovery replays at most `max_wal_size`. The user's own value is never
- * raised, because the disk may have no room for more.
+ * raised, because the disk may have no free space for more.
  */
 async function boundedLog(
   site: Site,

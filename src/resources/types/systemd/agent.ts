@@ -197,7 +197,7 @@ export class SystemdAgent extends BaseAgent<typeof systemdSchema> {
       report('status', state.status),
     ];
     if (!isTimedBySystemd || !news.includes(true) || state.pid === '0') return;
-    // systemd does not count these words as progress.
+    // systemd does not count these messages as progress.
     await this.#askForTime(action, state.pid);
   }
 

@@ -62,7 +62,7 @@ it('the report begins with what is wrong, and folds what is good', () => {
 
 it.each([
   [{}, /^$/],
-  [{ served: false, why: 'it rests' }, /^failure: ledger is not served: it rests$/],
+  [{ served: false, why: 'it backs off' }, /^failure: ledger is not served: it backs off$/],
   [{ served: false, mode: 'standby' as const }, /^failure: ledger is not served/],
   [{ stalled: 'storage' as const }, /^failure: ledger waits for its storage/],
   [
@@ -108,7 +108,7 @@ describe('interconnects', () => {
     subnet: '10.1.0.0/24',
     loopback: false,
     carrier: true,
-    cards: ['eth0'],
+    nics: ['eth0'],
     slots: ['0000:03:00'],
     switches: ['sw1'],
     ...change,
@@ -118,12 +118,12 @@ describe('interconnects', () => {
     interconnect: 'lan-b',
     device: 'eth1',
     subnet: '10.2.0.0/24',
-    cards: ['eth1'],
+    nics: ['eth1'],
     slots: ['0000:04:00'],
     switches: ['sw2'],
   });
 
-  it('control: with separate cards, subnets and switches are good', () => {
+  it('control: with separate NICs, subnets and switches are good', () => {
     expect(troubles(checkInterconnects([a, b]))).toEqual([]);
   });
 
@@ -134,7 +134,7 @@ describe('interconnects', () => {
       [a, { ...b, device: 'eth0' }],
       /^failure: lan-a and lan-b share the device eth0/,
     ],
-    ['two VLANs of one port', [a, { ...b, cards: ['eth0'] }], /^failure: .* share the port eth0/],
+    ['two VLANs of one port', [a, { ...b, nics: ['eth0'] }], /^failure: .* share the port eth0/],
     ['one subnet', [a, { ...b, subnet: a.subnet }], /^failure: .* in one subnet, 10.1.0.0\/24/],
     ['one card', [a, { ...b, slots: a.slots }], /^warning: .* two ports of one NIC/],
     ['one switch', [a, { ...b, switches: ['sw1'] }], /^failure: .* end at one switch/],
@@ -355,6 +355,6 @@ describe('addresses', () => {
     expect(troubles(checkAddresses({ floating: false, arpIgnore: 0 }))).toEqual([]);
   });
 
-  it('that two cards answer for are found', () =>
+  it('that two NICs answer for are found', () =>
     found(checkAddresses({ floating: true, arpIgnore: 0 }), /^warning: net.ipv4.conf.all/));
 });

@@ -1,4 +1,4 @@
-import type { Finding } from '../../../../src/fencing/verify/words.ts';
+import type { Finding } from '../../../../src/fencing/verify/types.ts';
 import { NVMET_LIMITS } from '../../../fencing/devices/nvme/controller.ts';
 import { FENCE_DEVICE_CONTRACT } from '../../contract/fence-device.ts';
 import type { ClauseReport } from '../../contract/report-line.ts';
