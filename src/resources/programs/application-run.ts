@@ -39,7 +39,7 @@ export type Surroundings = {
   readonly logPath: string;
   readonly directory: string | null;
   readonly environment: Readonly<Record<string, string>>;
-  /** Words before each command. They set its user and capabilities. */
+  /** The arguments before each command. They set its user and capabilities. */
   readonly prefix: readonly string[];
 };
 
@@ -47,7 +47,7 @@ export type Surroundings = {
 export type CommandEnd = { readonly status: number | null; readonly how: string };
 
 const BEGIN = 'start\n';
-/** So much more output is read, because a secret that is cut in two would not be found. */
+/** This much more output is read, because a secret that is cut in two would not be found. */
 const LONGEST_SECRET_BYTES = 4_096;
 const NOWHERE = '/dev/null';
 const LOOK_EVERY_MS: Millis = 5;

@@ -12,7 +12,7 @@ import { busy, failed } from '../outcome.ts';
 import { DEGRADED } from '../verdict.ts';
 import { LONGEST_START_MS } from './start-progress.ts';
 
-/** The time since the last good answer. `probe` and `own` are the newest words of each source. */
+/** The time since the last good answer. `probe` and `own` are the newest messages of each source. */
 type Spell = {
   readonly sinceMs: Millis;
   readonly progressMs: Millis;

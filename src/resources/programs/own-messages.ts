@@ -10,7 +10,7 @@ import { readFile } from '../../linux/files.ts';
 import { processesBelow } from '../../linux/process/cgroup.ts';
 import type { ProgressSource } from './values.ts';
 
-/** So much of the end of a program's output is searched. */
+/** This much of the end of a program's output is searched. */
 export const OUTPUT_BYTES = 16_384;
 
 const LINES: Readonly<Record<ProgressSource, RegExp>> = {
@@ -49,7 +49,7 @@ export function lastMessage(output: string): string {
     .join(' | ');
 }
 
-/** Whether the words also show progress after the start. A hung program may print any line, at each probe. */
+/** Whether the messages also show progress after the start. A hung program may print any line, at each probe. */
 export function tellsOfRecovery(source: ProgressSource | undefined): boolean {
   return source !== undefined && source !== 'output';
 }

@@ -2,7 +2,7 @@
  * Asks whether an application answers. A probe is one of:
  * - `['tcp', 'host:port']`: the connection succeeds;
  * - `['http', URL]`: the status is 2xx or 3xx, or 401, 403 or 429 for "degraded";
- * - `['command', …words]`: the exit status is 0, or 190 for "degraded" as in OCF 1.1. Status 75 means "starting
+ * - `['command', …argv]`: the exit status is 0, or 190 for "degraded" as in OCF 1.1. Status 75 means "starting
  *   or busy", and the last line of the output says how far the application has come;
  * - a function (`service/probe.ts`).
  *

@@ -21,7 +21,7 @@ const LOOK_EVERY_MS: Millis = 500;
 export type Start = {
   /** Aborts when the time has run out, or when the action is interrupted. */
   readonly signal: AbortSignal;
-  /** Returns whether these words are progress. Empty words never are. */
+  /** Returns whether this message is progress. An empty message never is. */
   readonly report: (source: 'probe' | 'status' | 'words', detail: string) => boolean;
   /** Takes an answer of the readiness probe. */
   readonly heard: (answer: Outcome) => void;

@@ -14,8 +14,8 @@
  *
  * It repairs a broken resource in place, as often as the group allows. Then it stops, and gives the group back.
  * - An address is restored, and no application is touched.
- * - An application stops and starts again, with all that needs it. On a full file system it waits for room, at no cost.
- *   A start that fails after a lapse has frozen it is repeated at no cost too.
+ * - An application stops and starts again, with all that needs it. On a full file system it waits for free space,
+ *   at no cost. A start that fails after a lapse has frozen it is repeated at no cost too.
  * - A mount that has vanished stops and starts again. Its applications have lost their storage, so they are killed.
  *
  * The failure of an optional resource spares the rest (`setbacks.ts`). A new definition touches only the resources that

@@ -85,7 +85,7 @@ export class Kills {
     return Math.max(0, (this.untilMs.get(slot) ?? now) - now) + this.briefMs;
   }
 
-  /** Counts a failed attempt. Returns words for the log, or null for a repetition while the group is blocked. */
+  /** Counts a failed attempt. Returns a line for the log, or null for a repetition while the group is blocked. */
   failed(slot: Slot, now: Millis): string | null {
     slot.failures += 1;
     if (this.blocker !== undefined) this.retryMs = Math.min(this.retryMs, now + BLOCKED_RETRY_MS);

@@ -26,7 +26,7 @@ export function reportOf({ group, epoch, node }: Reporter, report: Report): Comm
     : { ...guard, ...report };
 }
 
-/** `words` come from a probe or a program, and reach terminals and mails. So they become one short line. */
+/** The message of a probe or a program reaches terminals and mails. So it becomes one short line. */
 export function repairOf(slot: Slot, code: string, text: string): Report {
   const action =
     slot.class === 'address' ? 'put-back' : slot.class === 'application' ? 'restart' : 'remount';

@@ -23,7 +23,7 @@ export function logLimitBytes(database: Database): number {
   return targetMs === undefined ? Infinity : Math.floor(targetMs * bytesPerMs(database));
 }
 
-/** How long the replay of so much log takes. */
+/** How long the replay of this much log takes. */
 export function recoveryMs(database: Database, logBytes: number): Millis {
   return STEP_MS * Math.round(logBytes / bytesPerMs(database) / STEP_MS);
 }
