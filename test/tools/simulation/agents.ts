@@ -141,6 +141,12 @@ const NO_GATEWAY = failed('GATEWAY_SILENT', 'the gateway is gone');
 const REFUSED = failed('APPLICATION_NOT_ANSWERING', 'the probe is refused');
 const FULL: Outcome = { status: 190, code: 'FILESYSTEM_FULL', detail: 'no block is free' };
 
+function endOf(application: Ledger | undefined): Outcome {
+  return application?.isStoppedByHand
+    ? { ...NOT_RUNNING, code: 'APPLICATION_STOPPED' }
+    : NOT_RUNNING;
+}
+
 abstract class SimulatedAgent implements ResourceAgent {
   protected readonly options: AgentOptions;
   /** By group/resource: a start that is under way makes no progress. */
@@ -472,7 +478,7 @@ export class ApplicationAgent extends SimulatedAgent {
     const application = this.options.kernel.applications.get(`${group}/${name}`);
     application?.onExit(() => {
       this.options.clock.run(() => {
-        if (!signal.aborted) changed(NOT_RUNNING);
+        if (!signal.aborted) changed(endOf(application));
       });
     });
   }
@@ -523,7 +529,7 @@ export class ApplicationAgent extends SimulatedAgent {
 
   protected look({ name }: ResourceDefinition, { group }: ActionContext): Outcome {
     const application = this.options.kernel.applications.get(`${group}/${name}`);
-    return application?.isAlive === true ? OK : NOT_RUNNING;
+    return application?.isAlive === true ? OK : endOf(application);
   }
 
   /** The probe goes to the group's address, and reads from its disk. */

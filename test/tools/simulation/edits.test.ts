@@ -241,6 +241,17 @@ it.each([
   expect([(await ask('app')).refusal, (await ask('ip')).refusal]).toEqual([refusal, null]);
 });
 
+it('an application that its own tools stop again and again restarts in its epoch', async () => {
+  await serve();
+  for (let stops = 0; stops < 5; stops += 1) {
+    const stopped = processOf('app');
+    stopped?.stopByHand();
+    await until(() => processOf('app') !== stopped && status().verdict.level === 'ok');
+  }
+  expect([cluster.serving(), group().epoch]).toEqual(['node1', 1]);
+  expect(JSON.stringify(cluster.history)).toContain('APPLICATION_STOPPED');
+});
+
 it('edits among faults end in the new definition', async () => {
   const { faults } = await expectGuaranteesKept(scenarioScript('edits', 1));
   expect(Object.keys(faults)).toContain('edit');

@@ -39,6 +39,8 @@ export class Ledger {
   };
   /** It was told to stop gracefully. */
   isStopping = false;
+  /** Its own tools have shut it down, as `pg_ctl stop` does. */
+  isStoppedByHand = false;
   readonly #options: LedgerOptions;
   readonly #file: OpenFile;
   #state: 'running' | 'frozen' | 'dead' = 'running';
@@ -102,6 +104,13 @@ export class Ledger {
   beginStop(): void {
     this.isStopping = true;
     this.thaw();
+  }
+
+  /** A frozen process does not hear its tools. */
+  stopByHand(): void {
+    if (!this.isRunning) return;
+    this.isStoppedByHand = true;
+    this.kill('stopped');
   }
 
   kill(how: Ending = 'killed'): void {

@@ -395,6 +395,7 @@ const SCENARIOS = {
     faults: [
       'edit',
       'resource-restarted',
+      'application-stopped',
       'helper-dies',
       'application-dies',
       'power-loss',

@@ -1,4 +1,7 @@
-/** An operator changes a running group in place, or restarts one of its resources. Its optional exporter may die. */
+/**
+ * An operator changes a running group in place, restarts one of its resources, or stops the application with its own
+ * tools. The optional exporter may die.
+ */
 import type { ResourceDefinition } from '../../../../src/cluster/definition.ts';
 import { changesFor } from '../../../../src/cluster/wanted.ts';
 import type { Fault } from '../faults.ts';
@@ -55,6 +58,15 @@ export const editFaults: readonly Fault[] = [
     begin: ({ machine, group, amount }) => {
       const resource = ['app', 'ip', 'exporter'][amount % 3] ?? 'app';
       ask(machine, { kind: 'order-resource', group, resource, verb: 'restart', by });
+      return undefined;
+    },
+  },
+  {
+    name: 'application-stopped',
+    rate: 5,
+    longestMs: 1,
+    begin: ({ cluster, group }) => {
+      cluster.owner(group)?.kernel?.applications.get(`${group}/app`)?.stopByHand();
       return undefined;
     },
   },
