@@ -140,7 +140,7 @@ function withinOf({ tag }: Element, meta: Values): Primitive['within'] {
   return tag === 'clone' || tag === 'bundle' ? tag : null;
 }
 
-/** The written operations come first. A start and a stop with the defaults follow. */
+/** The written operations come first. A start and a stop with the defaults follow, unless they are written. */
 function operationsOf(configuration: Element, owners: readonly Element[]): readonly Values[] {
   const defaults = valuesOf(below(configuration, 'op_defaults'), 'meta_attributes');
   const written = owners
@@ -150,7 +150,8 @@ function operationsOf(configuration: Element, owners: readonly Element[]): reado
       ...valuesOf([op], 'meta_attributes'),
       ...op.attributes,
     }));
-  return [...written, { name: 'start' }, { name: 'stop' }].map((operation) => ({
+  const implied = ['start', 'stop'].filter((name) => !written.some((op) => op['name'] === name));
+  return [...written, ...implied.map((name) => ({ name }))].map((operation) => ({
     ...defaults,
     ...operation,
   }));

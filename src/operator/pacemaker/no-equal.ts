@@ -1,5 +1,5 @@
 /** What Holdfast does not have, and what to use instead. */
-import { type Cib, isFalse, isTrue, type Primitive } from './cib.ts';
+import { type Cib, isFalse, isTrue, millisOf, type Primitive } from './cib.ts';
 import { below, idOf } from './element.ts';
 
 /** Advice about one constraint, option or resource. */
@@ -109,11 +109,28 @@ function leftOut(meta: Primitive['meta'], operations: Primitive['operations']): 
   return [...Object.keys(meta).filter((name) => !carried.includes(name)), ...new Set(ofOperations)];
 }
 
-/** Settings of a translated primitive that the file does not carry. */
-export function notesFor({ id, meta, operations, hasRules }: Primitive): readonly Note[] {
+function timesOf(operations: Primitive['operations']): readonly string[] {
+  const names = operations
+    .filter((op) => !isFalse(op['enabled']))
+    .flatMap((op) =>
+      ['interval', 'timeout']
+        .filter((key) => millisOf(op[key]))
+        .map((key) => `op ${op['name']} ${key}`),
+    );
+  return [...new Set(names)];
+}
+
+/** Settings of a translated primitive that the file does not carry. It carries the times of the operations `timed`. */
+export function notesFor(
+  { id, meta, operations, hasRules }: Primitive,
+  timed: Primitive['operations'],
+): readonly Note[] {
   const stopped =
     'Pacemaker keeps it stopped, but `apply` starts it. Delete it, or use `holdfast stop`.';
-  const left = leftOut(meta, operations);
+  const left = [
+    ...leftOut(meta, operations),
+    ...timesOf(operations.filter((op) => !timed.includes(op))),
+  ];
   const all = [
     /^stopped$/i.test(meta['target-role'] ?? '') && stopped,
     (isFalse(meta['is-managed']) || isTrue(meta['maintenance'])) &&

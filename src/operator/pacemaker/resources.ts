@@ -16,6 +16,8 @@ export type Translation = {
   readonly beneath: readonly WrittenResource[];
   /** Names of the parameters that it leaves out. */
   readonly dropped: readonly string[];
+  /** The operations whose timeout and interval it keeps. Holdfast's own types keep none. */
+  readonly timed: readonly Values[];
 };
 
 type Surroundings = {
@@ -46,11 +48,13 @@ function translateAgent(primitive: Primitive, around: Surroundings): Translation
         op['role'] !== 'Stopped',
     )
     .toSorted((a, b) => (millisOf(a['interval']) ?? 0) - (millisOf(b['interval']) ?? 0))[0];
-  const timeoutOf = (action: string) =>
-    duration(operations.find((op) => op['name'] === action)?.['timeout']);
+  const [start, stop] = ['start', 'stop'].map((action) =>
+    operations.find((op) => op['name'] === action),
+  );
+  const timed = [start, stop, monitor].filter((op) => op !== undefined);
   const timeouts = {
-    'start-timeout': timeoutOf('start'),
-    'stop-timeout': timeoutOf('stop'),
+    'start-timeout': duration(start?.['timeout']),
+    'stop-timeout': duration(stop?.['timeout']),
     'monitor-interval': duration(monitor?.['interval']),
     'monitor-timeout': duration(monitor?.['timeout']),
   };
@@ -61,17 +65,21 @@ function translateAgent(primitive: Primitive, around: Surroundings): Translation
       stop: [script, 'stop'],
       readiness: { command: [script, 'status'] },
     };
-    return translation({ name, type: 'application', ...commands, ...timeouts }, parameters);
+    return {
+      ...translation({ name, type: 'application', ...commands, ...timeouts }, parameters),
+      timed,
+    };
   }
   if (standard !== 'ocf') {
-    return translation({ name, type: 'systemd', unit: parts.join(':'), ...timeouts }, parameters);
+    const unit = parts.join(':');
+    return { ...translation({ name, type: 'systemd', unit, ...timeouts }, parameters), timed };
   }
   const ocf = {
     agent: parts.join(':'),
     parameters: Object.keys(parameters).length > 0 ? withoutStars(parameters) : undefined,
     'check-level': Number(monitor?.['OCF_CHECK_LEVEL']) || undefined,
   };
-  return translation({ name, type: 'ocf', ...ocf, ...timeouts }, {});
+  return { ...translation({ name, type: 'ocf', ...ocf, ...timeouts }, {}), timed };
 }
 
 /** The crm shell prints stars in place of a password. */
@@ -90,7 +98,7 @@ function translation(
   unused: Values,
   beneath: readonly WrittenResource[] = [],
 ): Translation {
-  return { resource, beneath, dropped: Object.keys(unused) };
+  return { resource, beneath, dropped: Object.keys(unused), timed: [] };
 }
 
 function ownType(type = '', name: string, given: Values, around: Surroundings): Translation | null {

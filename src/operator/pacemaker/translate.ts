@@ -65,7 +65,7 @@ export function translate(text: string, device?: string): Imported {
       })),
     notes: [
       ...kept.flatMap(({ primitive }) => [
-        ...notesFor(primitive),
+        ...notesFor(primitive, translations.get(primitive)?.timed ?? []),
         ...droppedParameters(primitive, translations.get(primitive)),
       ]),
       ...draft.notes,

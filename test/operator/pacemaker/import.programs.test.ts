@@ -25,7 +25,15 @@ describe('a shop with a database and a web server', () => {
   test('becomes the groups of shop.yaml', async () => {
     await expect(shop.text).toMatchFileSnapshot('shop.yaml');
     expect(ids(shop.listed)).toEqual(['gateway']);
-    expect(ids(shop.notes)).toEqual(['db-vg', 'web-connected']);
+    expect(ids(shop.notes)).toEqual([
+      'web-ip',
+      'pdu',
+      'db-vg',
+      'db-vg',
+      'db-fs',
+      'db-ip',
+      'web-connected',
+    ]);
     expect(shop.text).not.toContain('hunter2');
   });
 

@@ -1,0 +1,20 @@
+/** The import names the times of operations that the file does not carry. */
+import { expect, it } from 'vitest';
+import { translate } from '../../../src/operator/pacemaker/translate.ts';
+
+const TIMES = 'op start timeout=90s interval=0 op monitor interval=10s timeout=20s';
+const ALL = 'op start timeout, op monitor interval, op monitor timeout';
+
+it.each([
+  [`IPaddr2 params ip=192.0.2.1 ${TIMES}`, ALL],
+  [`Filesystem params device=/dev/sdb directory=/srv/a fstype=ext4 ${TIMES}`, ALL],
+  ['IPaddr2 params ip=192.0.2.1\nop_defaults timeout=45', 'op start timeout, op stop timeout'],
+  [`Dummy ${TIMES} op reload timeout=5s`, 'op reload timeout'],
+  [`Dummy ${TIMES} op monitor interval=5min`, 'op monitor interval'],
+  [`Dummy ${TIMES}\nop_defaults timeout=45`, null],
+  ['IPaddr2 params ip=192.0.2.1', null],
+])('primitive p %s leaves out: %s', (primitive, names) => {
+  const { notes } = translate(`node a\nnode b\nnode c\nprimitive p ${primitive}`, 'eth0');
+  const advice = `These attributes are not carried over: ${names}.`;
+  expect(notes).toEqual(names === null ? [] : [{ id: 'p', advice }]);
+});
