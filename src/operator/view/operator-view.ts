@@ -570,5 +570,7 @@ function refusal(
   { code, detail }: { readonly code: string; readonly detail: string },
   about: object,
 ) {
-  return new HoldfastError(isProblemCode(code) ? code : 'INTERNAL', { ...about, detail, code });
+  if (isProblemCode(code)) return new HoldfastError(code, { ...about, detail });
+  // A leader of a newer release may refuse with a code that this release does not know.
+  return new HoldfastError('INTERNAL', { ...about, detail, code });
 }

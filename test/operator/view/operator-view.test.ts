@@ -28,3 +28,13 @@ it('a difference of many groups is worked out in turns, and the last of them can
   await expect(refused).rejects.toMatchObject({ context: { name: 'bad' } });
   expect(command).not.toHaveBeenCalled();
 });
+
+it('a refusal does not repeat its code among its facts', async () => {
+  const driver = aNode({ replica: { state: serving } });
+  const runtime = { driver, confirmRead: async () => true } as unknown as Runtime;
+  const view = new OperatorView(runtime, {} as OperatorViewOptions);
+  await expect(view.stopGroup('nothing', 'ada')).rejects.toHaveProperty(
+    'message',
+    expect.stringMatching(/^UNKNOWN_GROUP: .* \(group=nothing, detail=group nothing\)$/),
+  );
+});
