@@ -163,9 +163,9 @@ function releasedLater(input: PlannerInput, group: GroupState, owner: NodeId): G
 function wantedOff(input: PlannerInput, group: GroupState, owner: NodeId): Decision {
   if (modeOf(input.state, group) === 'standby') {
     // When the group is set online again, its next assignment is a fresh start.
-    const own = group.mode === 'standby' ? 'the group' : 'its volume';
-    const whose = input.state.mode === 'standby' ? 'the cluster' : own;
-    return release(group, null, 'boot', `standby of ${whose}`);
+    const own = group.mode === 'standby' ? 'a stop of the group' : 'standby of its volume';
+    const by = input.state.mode === 'standby' ? 'standby of the cluster' : own;
+    return release(group, null, 'boot', by);
   }
   if (group.pending !== null) {
     return release(group, null, 'restart', `${group.pending.by}, for a new definition`);

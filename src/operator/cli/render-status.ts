@@ -16,10 +16,12 @@ import { conditionText, mtuMismatches } from '../api/verdict.ts';
 import {
   estimateText,
   failureText,
+  groupModeText,
   inParentheses,
   linkTroubles,
   mountedOn,
   mountText,
+  stoppedText,
   waitText,
   witnessText,
 } from '../explain/entry.ts';
@@ -165,7 +167,7 @@ export function renderGroups(terminal: Terminal, groups: readonly GroupStatus[])
       },
       owner ?? '-',
       String(epoch),
-      { text: mode, style: mode === 'online' ? null : 'yellow' },
+      { text: groupModeText(mode), style: mode === 'online' ? null : 'yellow' },
       reason,
     ],
   );
@@ -189,7 +191,7 @@ function detail(terminal: Terminal, status: GroupStatus): Lines {
       : ` (lease ${durationText(local.leaseRemainingMs)})`;
   const isBehind = local.state !== 'stopped' && local.epoch !== epoch;
   const notes = [
-    ...(why === '' ? [] : [`${served ? 'waits' : 'not served'}: ${why}`]),
+    ...(why === '' ? [] : [stoppedText(status) ?? `${served ? 'waits' : 'not served'}: ${why}`]),
     ...waitSentences(status),
     ...(isBehind ? [`epoch ${local.epoch} is still ${local.state} on this node`] : []),
     ...preflight.flatMap(({ node, eligible, code, detail = '' }) =>

@@ -19,6 +19,19 @@ const REPAIR_TEXTS = {
   'put-back': 'put back',
 } as const;
 
+/** The log and the API call the mode of a stopped group `standby`. The manual keeps that word for nodes. */
+const STOP_DETAIL = 'standby, ';
+
+export function groupModeText(mode: GroupStatus['mode']): string {
+  return mode === 'standby' ? 'stopped' : mode;
+}
+
+/** Null unless the group is down because of `holdfast stop`, and its stop is complete. */
+export function stoppedText({ group, mode, why }: GroupStatus): string | null {
+  if (mode !== 'standby' || why !== 'GROUP_STANDBY: stopped on purpose') return null;
+  return `stopped on purpose; \`holdfast start ${group}\` starts it`;
+}
+
 export function entryText(entry: HistoryEntry): string {
   const { event, node, from, reason, detail } = entry;
   const who = node ?? 'no node';
@@ -82,6 +95,8 @@ export function entryText(entry: HistoryEntry): string {
       if (isGiveBack(entry)) return `${who} no longer ran the group, and gave it back${more}`;
       return `the group failed on ${who}${more}`;
     case 'mode':
+      if (entry.group !== null && detail.startsWith(STOP_DETAIL))
+        return `${entry.group} was told to stop, ${detail.slice(STOP_DETAIL.length)}`;
       return `${node ?? entry.group ?? 'the cluster'} was set to ${detail}`;
     case 'level':
       return `the feature level rose to ${detail}`;

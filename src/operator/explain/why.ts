@@ -20,6 +20,7 @@ import {
   isSwitchover,
   linkTroubles,
   mountText,
+  stoppedText,
   waitText,
   witnessText,
 } from './entry.ts';
@@ -87,7 +88,7 @@ export function whyGroup(
       .slice(group.why === '' && !group.unsafeRestart ? 1 : 0)
       .map(now),
     ...lapsesOf(status, group.owner),
-    ...unusualMode(name, group.mode, own),
+    ...(group.mode === 'standby' ? stopOrder(own) : unusualMode(name, group.mode, own)),
     ...unusualMode('The whole cluster', status.mode, ofCluster),
     ...objections(group).map(({ text }) => now(text)),
   ];
@@ -152,6 +153,7 @@ function outlook(status: ClusterStatus, group: GroupStatus): string {
     ...status.members.filter(({ node }) => node === owner),
   ].map(({ mode }) => mode);
   if (modes.includes('maintenance')) return `Maintenance keeps it there while ${owner} runs.`;
+  if (group.mode === 'standby') return `It is due to stop on ${owner}.`;
   if (modes.includes('standby') || group.phase === 'releasing')
     return `It is due to move away from ${owner}.`;
   const eligible = candidates.flatMap(({ node, code }) => (code === null ? node : []));
@@ -187,6 +189,8 @@ function outageAnswer(
       `${node} has no quorum, so it cannot tell whether another node serves ${group}.`,
       `Cause: ${why}.`,
     ];
+  const stopped = stoppedText(status);
+  if (stopped !== null) return [`${group} is ${stopped}.`];
   const last = failureEvidence([], status, failing).at(-1);
   if (last === undefined) return [`${group} is not served: ${why}.`];
   const nodes = [...new Set(failing.map((failure) => failure.node))].sort().join(', ');
@@ -218,11 +222,13 @@ function groupRemedies(
     group.served && WANTED.includes(code) ? [] : code,
   );
   if (group.mayBeUnreachable || group.stalled === 'network') codes.unshift('CLIENT_NETWORK_SILENT');
+  // The alert of a stopped group names its remedy, unless the cluster is in standby too.
+  const why = stoppedText(group) !== null && status.mode !== 'standby' ? '' : group.why;
   const remedies = [
     ...(codes.some((code) => OF_PROGRAMS.test(code))
       ? ["Read the application's output: `holdfast logs GROUP`."]
       : []),
-    ...remediesIn([...codes, group.why, isOwnerDead ? 'NODE_DEAD' : '', ...bars]),
+    ...remediesIn([...codes, why, isOwnerDead ? 'NODE_DEAD' : '', ...bars]),
     ...ordersFor(status, 'group', group.group),
   ];
   const needsCleanup =
@@ -246,6 +252,13 @@ function lapsesOf({ members }: ClusterStatus, node: string | null): readonly Sen
         `The last lapse began ${durationText(agoMs)} ago, because ${cause}.${length}`,
     ),
   ];
+}
+
+function stopOrder(own: History): readonly Sentence[] {
+  const order = own.findLast(
+    ({ event, detail }) => event === 'mode' && detail.startsWith('standby'),
+  );
+  return order === undefined ? [] : [quoted(order)];
 }
 
 function unusualMode(subject: string, mode: string, own: History): readonly Sentence[] {

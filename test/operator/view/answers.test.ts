@@ -60,6 +60,17 @@ it('each node says that a group in standby is stopped on purpose', async () => {
   expect(history()).not.toMatch(/\bboot\b/);
 });
 
+it('status, why and history call a stopped group stopped, and say how to start it', async () => {
+  await start();
+  setMode(cluster.machine('node1'), { kind: 'group', group: 'g' }, 'standby');
+  await cluster.clock.advance(1_000);
+  const table = renderGroups(terminalOf({}, {}), status().groups).join('\n');
+  expect(table).toMatch(/^g .* stopped .*stopped on purpose; `holdfast start g` starts it/ms);
+  expect(why()?.answer).toEqual(['g is stopped on purpose; `holdfast start g` starts it.']);
+  expect(history()).toMatch(/g was told to stop, by .*\(by a stop of the group\)/s);
+  expect(table + JSON.stringify(why()) + history()).not.toMatch(/standby/i);
+});
+
 it('neither why nor plan promises a node to a group that fails everywhere', async () => {
   await start('app');
   expect(why()?.answer[0]).toBe('g is not served: it has failed on node1, node2, node3.');
