@@ -414,7 +414,8 @@ export const PROBLEMS = {
     remedy: 'set it online when it may run groups again',
   },
   GROUP_STANDBY: {
-    cause: 'the group or the whole cluster is in standby, so it is stopped on purpose',
+    cause:
+      'the group is stopped on purpose, by `holdfast stop` or together with its volume or cluster',
     remedy: 'run `holdfast start GROUP`, or `holdfast online --cluster` for the whole cluster',
   },
   OWNER_HEARD_BY_OTHERS: {
@@ -1294,6 +1295,11 @@ export const PROBLEMS = {
   GROW_NOT_RUNNING: {
     cause: 'storage can grow only while it runs on the owner of its group',
     remedy: 'repeat the command when the group runs; it continues where it stopped',
+  },
+  GROW_INTERRUPTED: {
+    cause: 'a daemon has stopped answering, so the storage may have grown only in part',
+    remedy:
+      'repeat the command when the daemon is back and the group runs; it continues where it stopped',
   },
   GROW_FAILED: {
     cause: 'a layer has not grown; the group keeps running',

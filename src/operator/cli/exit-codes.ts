@@ -71,6 +71,7 @@ const CODES: Partial<Readonly<Record<ProblemCode, ExitCode>>> = {
   REQUEST_TIMED_OUT: EXIT.tryAgain,
   WAIT_TIMED_OUT: EXIT.tryAgain,
   NODE_UNANSWERED: EXIT.tryAgain,
+  GROW_INTERRUPTED: EXIT.tryAgain,
   JOIN_UNREACHABLE: EXIT.tryAgain,
   VERIFICATION_ENDED: EXIT.tryAgain,
   WITNESS_UNREACHABLE: EXIT.tryAgain,

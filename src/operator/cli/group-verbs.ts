@@ -1,8 +1,9 @@
 /** `holdfast start`, `stop`, `restart` and `delete`. Each sends its command, and waits for the result. */
 
+import { groupsNeededBy } from '../../cluster/policy.ts';
 import { groupOf } from '../../cluster/queries.ts';
+import type { ClusterState } from '../../cluster/state.ts';
 import { HoldfastError } from '../../lib/error.ts';
-import { dependentsOf } from '../../planner/neighbours.ts';
 import type { RestartAnswer } from '../api/operator.ts';
 import { ask } from './answers.ts';
 import { awaitResult, type WaitOptions } from './await-result.ts';
@@ -18,6 +19,19 @@ const pathOf = (group: string, verb: string) => `/v1/groups/${encodeURIComponent
 function orAccepted(results: Lines, group: string, verb: string): Lines {
   if (results.length > 0) return results;
   return [`${group} will ${verb}; \`holdfast status\` shows the result`];
+}
+
+/** `with` and `after` hold back only a start, so the planner stops no group because another one is down. */
+function dependentsTexts(state: ClusterState, group: string, until: string): Lines {
+  return Object.values(state.groups)
+    .filter(({ definition }) => groupsNeededBy(definition).includes(group))
+    .map(({ definition, owner }) => {
+      const fate =
+        owner === null
+          ? 'It cannot start'
+          : `It keeps running on ${owner}, but cannot start again or fail over`;
+      return `${definition.group} depends on ${group}. ${fate} until ${until}.`;
+    });
 }
 
 export async function start(
@@ -36,6 +50,8 @@ export async function stop(
   options: WaitOptions,
 ): Promise<ExitCode> {
   const answer = await context.client.post(pathOf(group, 'stop'), {});
+  for (const text of dependentsTexts(await stateOf(context), group, `${group} runs`))
+    context.notice(text);
   const results = await awaitResult(context, options, groupStops(group), 0);
   return printResult(context, answer, [
     ...orAccepted(results, group, 'stop'),
@@ -65,13 +81,18 @@ export async function deleteGroup(
   const state = await stateOf(context);
   const known = groupOf(state, group);
   if (known === null) throw new HoldfastError('UNKNOWN_GROUP', { group });
-  if (!yes) {
-    const dependents = dependentsOf(state, group).map(({ definition }) => definition.group);
+  const dependents = dependentsTexts(
+    state,
+    group,
+    `you remove ${group} from its \`with\` and \`after\``,
+  );
+  if (yes) for (const text of dependents) context.notice(text);
+  else {
     await confirm(group, [
       known.owner === null
         ? `This deletes the definition of ${group}.`
         : `This stops ${group} on ${known.owner}, and deletes its definition.`,
-      ...(dependents.length > 0 ? [`These groups depend on it: ${dependents.join(', ')}.`] : []),
+      ...dependents,
       'The data on its disks are not touched.',
     ]);
   }

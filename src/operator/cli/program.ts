@@ -9,6 +9,7 @@ import { Command, Option } from 'commander';
 import { WITNESS_OPTIONS } from '../../daemon/witness/network/argv.ts';
 import { type CommandContext, contextOf } from './command.ts';
 import type { ExitCode } from './exit-codes.ts';
+import { addGuesses } from './guesses.ts';
 import { addLongHelp } from './help.ts';
 import type { LoadDaemon } from './local.ts';
 import { addMovedCommands } from './moved.ts';
@@ -71,6 +72,7 @@ export function createProgram(
   addNouns(program.commandsGroup('More commands (see `holdfast NOUN --help`):'), act);
   addHelp(program.commandsGroup('Get help:'), act);
   addMovedCommands(program);
+  addGuesses(program);
   addLongHelp(program);
   return program;
 }

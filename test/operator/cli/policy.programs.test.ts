@@ -324,11 +324,11 @@ describe('a command of release 0.1.0', () => {
     ['inherit node1', 'member inherit', 'inherit'],
     ['leave node1 --force', 'member remove', 'setRole'],
     ['disarm --for 1min', 'cluster disarm', 'disarm'],
-    ['standby --group ledger --no-wait', 'stop GROUP', 'stopGroup'],
-  ])('%s says that it is now %s, and still works', async (before, now, asked) => {
+    ['standby --group ledger --no-wait', 'stop GROUP', 'stopGroup', 'snapshot'],
+  ])('%s says that it is now %s, and still works', async (before, now, ...asked) => {
     const { code, stderr } = await ask(...before.split(' '));
     expect(stderr).toContain(`is now \`holdfast ${now}\``);
-    expect([code, verbs()]).toEqual([0, [asked]]);
+    expect([code, verbs()]).toEqual([0, asked]);
   });
 
   it.each(Object.entries(MOVED))('%s leads to the help of %j', async (before, now) => {
