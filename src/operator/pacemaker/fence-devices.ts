@@ -74,10 +74,21 @@ function reaches(device: Primitive, node: string): boolean {
   return plug === undefined ? !BMC.test(typeOf(device)) : plug === node;
 }
 
+/** Pacemaker reads these itself, and does not pass them to the agent. */
+const OF_PACEMAKER = /^(pcmk_|stonith-timeout$)/;
+const TRANSLATED = /^pcmk_(host_(list|map|argument)|(off|reboot)_timeout)$/;
+
+/** The names of the device's parameters that its entries leave out. */
+export function droppedFenceParameters({ parameters }: Primitive): readonly string[] {
+  return Object.keys(parameters).filter(
+    (key) => key === 'action' || (OF_PACEMAKER.test(key) && !TRANSLATED.test(key)),
+  );
+}
+
 function entry(device: Primitive, node: string, level: number) {
   const { action: _, port, plug = port, ...parameters } = device.parameters;
   const options = Object.entries(parameters)
-    .filter(([key]) => !/^(pcmk_|stonith-timeout$)/.test(key))
+    .filter(([key]) => !OF_PACEMAKER.test(key))
     .map(([key, value]) =>
       PASSWORDS.includes(key)
         ? [`${key}_script`, new Blank('a program that prints the password', '/')]

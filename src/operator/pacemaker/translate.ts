@@ -9,6 +9,7 @@ import { type Cib, type Primitive, readCib } from './cib.ts';
 import { readConstraints } from './constraints.ts';
 import { Draft } from './draft.ts';
 import { unreadable } from './element.ts';
+import { droppedFenceParameters } from './fence-devices.ts';
 import { adviceFor, clusterNotes, isFenceDevice, type Note, notesFor } from './no-equal.ts';
 import { type Translation, translatePrimitive } from './resources.ts';
 import { textWithBlanks, textWithSamples } from './written.ts';
@@ -121,15 +122,14 @@ function whyUnused(primitive: Primitive): string {
     : 'No node may run this clone. Define a group with `only` for each node that shall run it.';
 }
 
-function droppedParameters(
-  { id }: Primitive,
-  translation: Translation | undefined,
-): readonly Note[] {
-  if (translation === undefined || translation.dropped.length === 0) return [];
-  return [
-    {
-      id,
-      advice: `A ${translation.resource.type} does not take ${translation.dropped.join(', ')}.`,
-    },
+/** A primitive without a translation is a fence device. */
+function droppedParameters(primitive: Primitive, translation?: Translation): readonly Note[] {
+  const type = translation?.resource.type ?? 'power-fence';
+  const hasCheckLevel = primitive.operations.some((op) => Number(op['OCF_CHECK_LEVEL']) > 0);
+  const dropped = [
+    ...(translation?.dropped ?? droppedFenceParameters(primitive)),
+    ...(hasCheckLevel && type !== 'ocf' ? ['OCF_CHECK_LEVEL'] : []),
   ];
+  if (dropped.length === 0) return [];
+  return [{ id: primitive.id, advice: `A ${type} does not take ${dropped.join(', ')}.` }];
 }

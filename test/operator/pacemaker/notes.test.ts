@@ -18,3 +18,15 @@ it.each([
   const advice = `These attributes are not carried over: ${names}.`;
   expect(notes).toEqual(names === null ? [] : [{ id: 'p', advice }]);
 });
+
+it('names the parameters of a fence device and the check level that it leaves out', () => {
+  const crm = [
+    'node a\nnode b\nnode c',
+    'primitive p IPaddr2 params ip=192.0.2.1 op monitor OCF_CHECK_LEVEL=10',
+    'primitive pdu stonith:fence_apc params ip=192.0.2.9 action=reboot pcmk_delay_max=5 pcmk_host_list="a b c"',
+  ];
+  expect(translate(crm.join('\n'), 'eth0').notes).toEqual([
+    { id: 'p', advice: 'A floating-ip does not take OCF_CHECK_LEVEL.' },
+    { id: 'pdu', advice: 'A power-fence does not take action, pcmk_delay_max.' },
+  ]);
+});
