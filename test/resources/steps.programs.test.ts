@@ -80,6 +80,16 @@ describe('steps', () => {
     expect(await agent.preflight(stuck, context)).toMatchObject({ code: 'RESOURCE_HELD' });
   });
 
+  it('run their start command again after a failed stop was made up for by hand', async () => {
+    const stuck = steps({ stop: ['false'] });
+    await agent.start(stuck, context);
+    await agent.stop(stuck, context);
+    rmSync(join(directory, 'flag'), { recursive: true });
+    for (const verb of ['prepare', 'start'] as const)
+      expect(await agent[verb](stuck, context)).toMatchObject({ status: 0 });
+    expect(scenario()).toEqual(['start 7', 'start 7']);
+  });
+
   it('are asked again after a refusal, which proves nothing', async () => {
     const watched = steps({ monitor: ['command', 'test', '!', '-e', 'hiccup'] });
     expect((await agent.start(watched, context)).status).toBe(0);

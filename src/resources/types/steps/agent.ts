@@ -61,6 +61,8 @@ export class StepsAgent extends BaseAgent<typeof stepsSchema> {
   /** Lets the guardian learn the stop command before the start command runs. */
   protected override async onPrepare(action: StepsAction): Promise<Outcome> {
     await this.#open(action);
+    // An earlier stop has failed, and an operator may have undone the start by hand since.
+    if ((await this.#stage(action)) === 'done') await this.#note(action, 'begun');
     return OK;
   }
 
