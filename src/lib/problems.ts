@@ -1563,7 +1563,7 @@ export const PROBLEMS = {
   SERVICE_RUNNING: {
     cause: 'the service is running, and its data can be replaced only while it is stopped',
     remedy:
-      'stop it with `holdfast maintenance --group GROUP --up-to FILESYSTEM`, change the data, and try again',
+      'check its `directory`; to replace the data, first run `holdfast maintenance --group GROUP --up-to FILESYSTEM`',
   },
   SERVICE_SETUP_FAILED: {
     cause: 'a step that sets up or checks the service has failed',

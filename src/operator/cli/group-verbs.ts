@@ -34,6 +34,15 @@ function dependentsTexts(state: ClusterState, group: string, until: string): Lin
     });
 }
 
+/** A stop succeeds without an optional resource that cannot be stopped. */
+async function warnOfAbandoned(context: CommandContext, group: string): Promise<void> {
+  const { abandoned = {} } = groupOf(await stateOf(context), group) ?? {};
+  for (const [resource, { node }] of Object.entries(abandoned))
+    context.notice(
+      `${resource} could not be stopped, and may still run on ${node}. Stop it by hand there.`,
+    );
+}
+
 export async function start(
   context: CommandContext,
   group: string,
@@ -53,6 +62,7 @@ export async function stop(
   for (const text of dependentsTexts(await stateOf(context), group, `${group} runs`))
     context.notice(text);
   const results = await awaitResult(context, options, groupStops(group), 0);
+  if (options.wait) await warnOfAbandoned(context, group);
   return printResult(context, answer, [
     ...orAccepted(results, group, 'stop'),
     `it stays stopped, also after a reboot, until you run \`holdfast start ${group}\``,
@@ -99,6 +109,7 @@ export async function deleteGroup(
   // A graceful stop may take longer than one request to the daemon may last.
   await context.client.post(pathOf(group, 'stop'), {});
   await awaitResult(context, { wait: true, timeout }, groupStops(group), 0);
+  await warnOfAbandoned(context, group);
   const answer = await context.client.post(pathOf(group, 'delete'), {});
   return printResult(context, answer, [
     `${group} is deleted; the data on its disks are not touched`,

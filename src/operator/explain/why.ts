@@ -105,11 +105,14 @@ const volumesOf = ({ volumes = [] }: ClusterStatus, group: GroupStatus) =>
 /** The problem code with which the planner waits. */
 const waitOf = ({ why }: GroupStatus) => /^([A-Z_]+): /.exec(why)?.[1];
 
+/** With these codes, a resource waits for an operator. */
+const NOT_RETRIED: readonly unknown[] = ['MOUNT_ADOPTED', 'RESOURCE_ABANDONED'];
+
 function unwell({ served, resources, edit }: GroupStatus): readonly string[] {
   const conditions = resources
     .filter(({ code, detail }) => served && (code ?? detail))
     .map((resource) => {
-      const isRetried = resource.state === 'failed' && resource.code !== 'MOUNT_ADOPTED';
+      const isRetried = resource.state === 'failed' && !NOT_RETRIED.includes(resource.code);
       const outlook = isRetried ? ' Holdfast retries it, and the rest of the group runs on.' : '';
       return `${resource.resource} is ${conditionText(resource)}.${outlook}`;
     });
