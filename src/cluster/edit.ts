@@ -4,12 +4,14 @@
  * `holdfast apply` prints this, the state machine checks it, and the owner carries it out. All three must agree, so a
  * change of these rules needs a new feature level.
  */
+
 import { isEqual } from '../lib/equal.ts';
 import type { NodeId } from '../lib/ids.ts';
 import type { ResourceFailure } from './command.ts';
 import { servicesOf } from './data-past.ts';
 import type { GroupDefinition, ResourceDefinition } from './definition.ts';
 import { resolveGroup } from './parameters.ts';
+import { isPowerFence } from './power-duty.ts';
 import { isInUse, lookup } from './queries.ts';
 import { FORMER_LIMIT, type GroupState } from './state.ts';
 import { withNeeds } from './up-to.ts';
@@ -132,6 +134,20 @@ export function optionalIn(resources: Resources): readonly string[] {
   );
   const needed = withNeeds(resources, namesOf(critical));
   return namesOf(resources.filter((resource) => !needed.includes(resource)));
+}
+
+/** Such an application may write to storage that it shares with the rest of the group. */
+export function needsPowerFence({ needs }: ResourceDefinition, resources: Resources): boolean {
+  return withNeeds(resources, needs).some(isPowerFence);
+}
+
+/**
+ * Optional steps are not worth a reset. It ends the machine's other groups, and does not run the stop command either.
+ * That command often needs the very network whose loss has cost the lease.
+ */
+export function mayStayUndone(resource: ResourceDefinition, resources: Resources): boolean {
+  const isOptional = optionalIn(resources).includes(resource.name);
+  return resource.type === 'steps' && isOptional && !needsPowerFence(resource, resources);
 }
 
 /** Whether an added resource takes the place of one that the same edit removes, as after a change of its name. */

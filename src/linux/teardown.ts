@@ -4,7 +4,7 @@ import type { Route } from './network/route-message.ts';
 import type { Rule } from './network/rules.ts';
 
 export type Teardown = Step & {
-  /** The next owner fences the disk of this resource. So a failure of this step needs no reset. */
+  /** A failure of this step needs no reset, usually because the next owner fences the disk of this resource. */
   readonly isFenced?: boolean;
 };
 

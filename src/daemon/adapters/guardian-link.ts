@@ -8,6 +8,7 @@
  */
 import { z } from 'zod';
 import type { ResourceClass, ResourceDefinition } from '../../cluster/definition.ts';
+import { mayStayUndone } from '../../cluster/edit.ts';
 import { isPowerFence } from '../../cluster/power-duty.ts';
 import { hashOfSecret } from '../../cluster/teardown-hash.ts';
 import { needsFencedStorage } from '../../cluster/up-to.ts';
@@ -324,7 +325,9 @@ export class GuardianLink {
     kind: ResourceClass,
   ): readonly Teardown[] {
     const steps = this.#ports.agents.get(resource.type)?.teardown(resource, context) ?? [];
-    const isFenced = kind === 'application' && needsFencedStorage(resource, context.resources);
+    const isFenced =
+      (kind === 'application' && needsFencedStorage(resource, context.resources)) ||
+      mayStayUndone(resource, context.resources);
     return steps.map((step) => ({
       ...(step.kind === 'run-command' && { timeoutMs: resource.stopTimeoutMs }),
       ...step,

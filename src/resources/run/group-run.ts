@@ -797,8 +797,7 @@ export class GroupRun {
 
   /** Another node may start the group now, so a block protects nothing any more. */
   private lose(code: string, detail: string): void {
-    const { survivor } = this.kills;
-    this.kills.isLeaseLost = true;
+    const survivor = this.kills.loseLease();
     if (survivor !== undefined) this.reset(survivor, `it has blocked its group, and ${detail}`);
     this.kill(code, detail);
   }

@@ -6,14 +6,14 @@
  *
  * - It is left behind if it can do no harm: storage, a route, or an application whose disk the next owner fences.
  * - An optional application is *abandoned*: the log notes that it may still run here, and no later owner starts it.
- *   Until that entry is committed, it counts as the next kind.
+ *   Until that entry is committed, it counts as the next kind. Only steps are never worth a reset (`mayStayUndone`).
  * - Another application blocks the group. The owner keeps its lease, so no other node starts the group.
  *   The machine resets only if the owner loses that lease.
  * - An address resets the machine, because it may still answer (P4).
  *
  * Compare Pacemaker's `on-fail=block` and `on-fail=fence`.
  */
-import { isPowerFence } from '../../cluster/power-duty.ts';
+import { mayStayUndone, needsPowerFence } from '../../cluster/edit.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { MAX_KILLS } from '../../planner/stop-budget.ts';
 import { isGivenUp, type Slot, type Slots } from './run-slots.ts';
@@ -34,7 +34,7 @@ const FATES = {
 
 export class Kills {
   /** Another node may start the group, even if this run reports a block. */
-  isLeaseLost = false;
+  private isLeaseLost = false;
   /** The time for an action that waits for no program. */
   readonly briefMs: Millis;
   private readonly slots: Slots;
@@ -59,7 +59,7 @@ export class Kills {
     return this.givenUp('blocks')[0];
   }
 
-  /** An application that must not get a second instance. If the lease is lost, only a reset prevents that. */
+  /** An application that must not get a second instance. The run does not end while there is one. */
   get survivor(): Slot | undefined {
     return this.blocker ?? this.givenUp('abandons')[0];
   }
@@ -74,6 +74,13 @@ export class Kills {
   /** The resources that only a reset makes safe. */
   get dangers(): readonly Slot[] {
     return this.givenUp('resets');
+  }
+
+  /** Notes that the lease is lost. Returns an application that only a reset makes safe from now on. */
+  loseLease(): Slot | undefined {
+    const before = this.dangers;
+    this.isLeaseLost = true;
+    return this.dangers.find((slot) => !before.includes(slot));
   }
 
   /** The timeout of the attempt that begins now. */
@@ -130,13 +137,8 @@ export class Kills {
     if (slot.class === 'address') return MUTE.includes(slot.definition.type) ? 'mute' : 'resets';
     if (slot.class !== 'application' || this.slots.isFenced(slot)) return 'left';
     if (this.slots.isAbandoned(slot)) return 'mute';
-    if (this.isLeaseLost) return 'resets';
-    return slot.isOptional && !this.needsPowerFence(slot) ? 'abandons' : 'blocks';
-  }
-
-  /** Such an application may write to storage that it shares with the rest of the group. */
-  private needsPowerFence(slot: Slot): boolean {
-    const fences = this.slots.all.filter(({ definition }) => isPowerFence(definition));
-    return fences.some((fence) => this.slots.withDependents(fence).includes(slot));
+    const resources = this.slots.all.map(({ definition }) => definition);
+    if (this.isLeaseLost) return mayStayUndone(slot.definition, resources) ? 'mute' : 'resets';
+    return slot.isOptional && !needsPowerFence(slot.definition, resources) ? 'abandons' : 'blocks';
   }
 }

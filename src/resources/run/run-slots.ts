@@ -169,7 +169,7 @@ export class Slots {
     if (slot.state !== 'stopped' && slot.state !== 'prepared') return false;
     if (slot.next !== null || slot.owed === 'stop' || slot.retryMs !== null) return false;
     if (this.awaitsAdoption) return slot.origin === 'adopting';
-    if (this.abandoned === null ? slot.isOptional : this.isAbandoned(slot)) return false;
+    if (this.abandoned === null ? !isRequired(slot) : this.isAbandoned(slot)) return false;
     if (this.defersRetries && isFailingOnTrial(slot)) return false;
     if (slot.wantsProof || (slot.unmanaged && slot.failure !== null)) return false;
     return slot.touched || this.all.every(({ next }) => next === null);

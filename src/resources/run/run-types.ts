@@ -161,7 +161,7 @@ export type RunOptions = {
   /** How often a broken resource is repaired here before the group is given away. */
   readonly restarts: { readonly count: number; readonly windowMs: Millis };
   readonly killTimeoutMs: Millis;
-  /** Missing: none. Null: a new daemon has not read the log yet, so no optional resource may start. */
+  /** Missing: none. Null: a new daemon has not read the log yet, so only a required resource may start. */
   readonly abandoned?: Abandoned | null;
 };
 

@@ -6,6 +6,7 @@ import { GuardianLink } from '../../../src/daemon/adapters/guardian-link.ts';
 import type { NodeEvent } from '../../../src/daemon/events.ts';
 import { contextOf } from '../../../src/daemon/owner/owned-group.ts';
 import type { ToGuardian } from '../../../src/lease/guardian/messages.ts';
+import { isVital } from '../../../src/lease/guardian/undo-steps.ts';
 import type { ResourceAgent } from '../../../src/resources/agent.ts';
 import { groupNamed } from '../a-group.ts';
 import { aNode } from '../a-node.ts';
@@ -120,6 +121,26 @@ it('the guardian learns the stop timeout of a command, and whether a fence makes
     { ...step, timeoutMs: 2_000 },
     { ...step, timeoutMs: 2_000, isFenced: true },
   ]);
+});
+
+it('the guardian resets no machine for optional steps', () => {
+  const agent = { teardown: () => [{ kind: 'run-command' }] } as unknown as ResourceAgent;
+  const sent: ToGuardian[] = [];
+  const link = new GuardianLink({
+    agents: new Map(['steps', 'ocf'].map((type) => [type, agent])),
+    guardian: { send: (message) => sent.push(message) },
+    secret: () => 'the secret',
+    post: () => {},
+  });
+  const context = contextOf(aNode(), firstState(groupNamed('db', [])));
+  const resources = context.resources.slice(0, 1).flatMap((any) => [
+    { ...any, name: 'optional', type: 'steps', critical: false as const },
+    { ...any, name: 'critical', type: 'steps' },
+    { ...any, name: 'agent', type: 'ocf', critical: false as const },
+  ]);
+  link.perform({ kind: 'guard', context: { ...context, resources }, publishTo: [] });
+  const steps = sent.flatMap((message) => (message.kind === 'register' ? message.teardown : []));
+  expect(steps.map(isVital)).toEqual([false, true, true]);
 });
 
 it('a new guardian repeats the teardown of an inherited group, until one has finished it', () => {

@@ -38,7 +38,12 @@ export function begin(
   visibleFromMs = 0,
   resources: readonly ResourceDefinition[] = RESOURCES,
   restarts = 1,
-  how: {
+  {
+    abandoned,
+    ...how
+  }: {
+    readonly abandoned?: null;
+    readonly idle?: readonly string[];
     readonly adopts?: true;
     readonly dispensable?: readonly string[];
     readonly changed?: readonly string[];
@@ -54,6 +59,7 @@ export function begin(
     visibleFromMs,
     restarts: { count: restarts, windowMs: 1_000 },
     killTimeoutMs: 1_000,
+    ...(abandoned === null && { abandoned }),
   });
   return { run, effects: run.step({ kind: 'begin', ...how }, 0) };
 }

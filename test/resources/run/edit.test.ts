@@ -280,6 +280,30 @@ describe('a resource that cannot be stopped in a move', () => {
     expect(effects).toContainEqual(expect.objectContaining({ kind: 'self-fence' }));
   });
 
+  test('resets no machine if it is only steps', () => {
+    const { run } = move({ ...NOTIFY, type: 'steps' });
+    const lost = run.step({ kind: 'lease', state: 'lost' }, 0);
+    expect(lost.map(({ kind }) => kind)).not.toContain('self-fence');
+    expect(proposed(play(run, lost))).not.toContain('stopped');
+    expect(run.phase).toBe('down');
+  });
+
+  test.each([NOTIFY, resource('notify', 'ocf', ['ip'])])(
+    'is not started by a new daemon that has not read the log (critical: $critical)',
+    (notify) => {
+      const inherited = { adopts: true, dispensable: ['notify'], idle: ['notify'] } as const;
+      const { run } = begin(0, [...RESOURCES, notify], 1, { ...inherited, abandoned: null });
+      const adoption = [
+        ...done(run, 'start', 'lun'),
+        ...run.step({ kind: 'lease', state: 'serve' }, 0),
+      ];
+      play(run, adoption);
+      expect([run.phase, states(run)['notify']]).toEqual(['serving', 'stopped']);
+      play(run, run.step({ kind: 'abandoned', resources: {} }, 0));
+      expect(states(run)['notify']).toBe('started');
+    },
+  );
+
   test('stays down on the next owner until the log releases it', () => {
     const run = serving(RESOURCES);
     run.step({ kind: 'abandoned', resources: ABANDONED }, 0);

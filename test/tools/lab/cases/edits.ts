@@ -3,6 +3,7 @@
  * checker `needless-harm` proves that the application keeps its process and its epoch.
  */
 import { powerLoss } from '../faults/machine.ts';
+import { isolate } from '../faults/network.ts';
 import { restart as daemonRestart } from '../faults/operator.ts';
 import { storagePause } from '../faults/storage.ts';
 import type { Answer } from '../lab.ts';
@@ -13,11 +14,19 @@ import type { Resource } from '../workloads/workload.ts';
 import type { Case } from './case.ts';
 import { growDisk } from './growth.ts';
 import { afterWrites } from './services.ts';
-import { groupWhen, servedElsewhere, severe } from './steps.ts';
+import { groupWhen, said, servedElsewhere, severe } from './steps.ts';
 
 const UNDER_PGBENCH = { site: { setup: growing, workloads: [pgbench] }, tier: 'long' } as const;
 const BROKEN = { name: 'broken', type: 'application', command: ['sh', '-c', 'echo oops; exit 3'] };
 const SECOND = { name: 'second', type: 'floating-ip', address: '10.99.3.150/24', needs: [] };
+const NOTIFY = {
+  name: 'notify',
+  type: 'steps',
+  critical: false,
+  needs: ['floating-ip'],
+  start: ['touch', '/run/notified'],
+  stop: ['sh', '-c', 'test ! -e /run/no-stop && rm -f /run/notified'],
+};
 
 /** It ends when the file `expired` appears, and does not start again while that is there. */
 function exporterOf({ group }: Round): Resource {
@@ -269,15 +278,7 @@ async function moveWithFailingStop(round: Round): Promise<void> {
   const { site, group } = round;
   const { resources } = group.definition;
   const { owner } = round.roles();
-  const notify = {
-    name: 'notify',
-    type: 'steps',
-    critical: false,
-    needs: ['floating-ip'],
-    start: ['touch', '/run/notified'],
-    stop: ['sh', '-c', 'test ! -e /run/no-stop && rm -f /run/notified'],
-  };
-  await succeeds(round, apply(round, [...resources, notify]), /starts notify/);
+  await succeeds(round, apply(round, [...resources, NOTIFY]), /starts notify/);
   await owner.ok('touch /run/no-stop');
   const move = severe('move', async () => {
     await succeeds(round, site.holdfast(`move ${group.name} --timeout 20s`), /is served/);
@@ -291,11 +292,31 @@ async function moveWithFailingStop(round: Round): Promise<void> {
   await groupWhen(round, owner, 'the steps are abandoned', (status) =>
     status.resources.some(({ code }) => code === 'RESOURCE_ABANDONED'),
   );
+  await succeeds(round, site.holdfast(`why ${group.name}`), /may still run on \w+\.\n/);
+  const bounce = severe('stop and start', async () => {
+    await succeeds(round, site.holdfast(`stop ${group.name}`), /notify could not be stopped/);
+    await succeeds(round, site.holdfast(`start ${group.name}`), /is served/);
+    return async () => {};
+  });
+  await round.inject(bounce, round.roles().owner);
   await round.roles().owner.ok('test ! -e /run/notified');
   await owner.ok('rm /run/no-stop /run/notified');
   await succeeds(round, site.holdfast(`restart ${group.name} notify`), /is restarted/);
   await round.roles().owner.ok('test -e /run/notified');
   await succeeds(round, apply(round, resources), /stops notify/);
+}
+
+async function failOverWithFailingStop(round: Round): Promise<void> {
+  const { resources } = round.group.definition;
+  const { owner, epoch } = round.roles();
+  await succeeds(round, apply(round, [...resources, NOTIFY]), /starts notify/);
+  await owner.ok('touch /run/no-stop');
+  const heal = await round.inject(isolate, owner);
+  const next = await servedElsewhere(round, owner, epoch);
+  await heal();
+  await said(round, owner, /is down here/);
+  await owner.ok('rm /run/no-stop /run/notified');
+  await succeeds(round, round.site.apply([round.group.definition], '', next), /stops notify/);
 }
 
 async function restartDaemonInFailedEdit(round: Round): Promise<void> {
@@ -376,6 +397,12 @@ export const EDIT_CASES: readonly Case[] = [
     name: 'optional-stop-fails',
     about: 'optional steps whose stop command fails do not keep the database down in a move',
     play: moveWithFailingStop,
+  },
+  {
+    ...UNDER_PGBENCH,
+    name: 'optional-stop-fails-in-a-partition',
+    about: 'optional steps whose stop command fails reset no isolated owner',
+    play: failOverWithFailingStop,
   },
   {
     ...UNDER_PGBENCH,
