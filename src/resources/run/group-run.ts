@@ -627,7 +627,7 @@ export class GroupRun {
     if (this.isRepairing && this.runs) this.repairWhatMay();
     if (this.followsLease) this.makeWay();
     if (this.runs) this.startWhatMay();
-    if (this.phase === 'stopping') this.stopWhatMay(this.slots.all);
+    if (this.phase === 'stopping') this.stopWhatMay(this.nextToStop);
     if (this.phase === 'killing') this.killWhatMay();
     if (this.runs || this.phase === 'down') return;
     for (const slot of this.kills.retries(this.now)) this.act(slot, 'kill');
@@ -747,6 +747,15 @@ export class GroupRun {
 
   private mayShow(): boolean {
     return this.leaseValid && !this.suspended && this.mayBeSeen;
+  }
+
+  /** An optional application may take long to end. In a planned stop, the rest of the group serves until then. */
+  private get nextToStop(): readonly Slot[] {
+    const { all } = this.slots;
+    const lingers = (slot: Slot) =>
+      slot.isOptional && slot.class === 'application' && !isOver(slot);
+    if (this.ending !== null || !all.some(lingers)) return all;
+    return all.filter((slot) => !isRequired(slot) || slot.owed === 'stop');
   }
 
   private stopWhatMay(slots: readonly Slot[]): void {

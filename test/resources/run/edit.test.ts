@@ -264,6 +264,13 @@ describe('a resource that cannot be stopped in a move', () => {
     return { run, reports: proposed(play(run, [...stop, ...failures].filter(isAboutOthers))) };
   }
 
+  test('leaves the rest of the group in service while its stop and its kills last', () => {
+    const run = serving([...RESOURCES, { ...NOTIFY, needs: [] }]);
+    expect(acts(run.step({ kind: 'stop' }, 0))).toEqual(['stop notify']);
+    expect(acts(wait(run))).toEqual(['kill notify']);
+    expect(acts(done(run, 'kill', 'notify', MAKE_WAY_MS.planned))).toEqual(['stop ledger']);
+  });
+
   test('blocks the group if it is critical', () => {
     const { run, reports } = move(resource('notify', 'ocf', ['ip']));
     expect([run.blockedBy, reports]).toEqual(['notify', []]);
