@@ -172,7 +172,7 @@ function enterSystem(system: string | undefined): void {
 
 function listing(): string {
   const lines = (list: readonly { name: string; about: string }[]) =>
-    list.map(({ name, about }) => `  ${name.padEnd(28)}${about}`);
+    list.map(({ name, about }) => `  ${name.padEnd(36)}${about}`);
   return [
     'set-ups:',
     ...lines(SETUPS),
