@@ -256,6 +256,31 @@ describe('the dashboard', () => {
     await page.getByRole('heading', { name: 'Everything is served' }).waitFor();
   });
 
+  test('restarts a resource, and restarts, stops, starts and deletes a group', async () => {
+    const press = (name: string) => page.getByRole('button', { name, exact: true }).click();
+    const order = async (verb: string) => {
+      await press(`${verb} ${GROUP}`);
+      await press(`${verb} it`);
+    };
+    const { epoch } = await calmOf(cluster);
+    if ((await page.locator('.inside').count()) === 0) await toggleGroup();
+    await press(`One resource… ${GROUP}`);
+    await page.getByRole('combobox', { name: 'Resource' }).selectOption('server');
+    await page.getByRole('combobox', { name: 'Action' }).selectOption('restart');
+    await press('Do it');
+    await page.locator('.inside li', { hasText: 'was asked for a restart of server' }).waitFor();
+    expect((await calmOf(cluster)).epoch).toBe(epoch);
+
+    await order('Restart');
+    const restarted = await cluster.served({ after: epoch });
+    await order('Stop');
+    await page.locator('.group .line', { hasText: /not served.*stopped/ }).waitFor();
+    await order('Start');
+    await cluster.served({ after: restarted.epoch });
+    await order('Delete');
+    await page.getByText('No groups.').first().waitFor();
+  });
+
   test('ends when it is interrupted', async () => {
     served.kill('SIGINT');
     expect(await endOf(served)).toBe(0);
