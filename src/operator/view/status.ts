@@ -282,7 +282,10 @@ function groupStatus(facts: GroupFacts, group: GroupState): GroupStatus {
   const extension = extensionOf(driver.replica.state, group);
   const isCovered = owned !== undefined && driver.lease.covers(owned.run.epoch, now);
   const { upTo } = group;
-  const wait = facts.noQuorum === '' ? facts.waitTimes.get(name) : undefined;
+  const leadersWait = facts.noQuorum === '' ? facts.waitTimes.get(name) : undefined;
+  // A follower may hear from the owner before the leader's next heartbeat takes this wait back.
+  const isWaitOver = leadersWait?.code === 'OWNER_NOT_RUNNING' && report?.state === 'serving';
+  const wait = isWaitOver ? undefined : leadersWait;
   const ownerWait = ownerWaitOf(view, facts.ownWaits, group);
   const unsafeRestart = whyRestartIsUnsafe(driver.replica.state, group);
   const optional = optionalIn(group.definition.resources);

@@ -28,6 +28,20 @@ async function start(failStart: string | null = null): Promise<void> {
   await cluster.clock.advance(3_000);
 }
 
+it('a new owner that serves does not say that the leader waits for it', async () => {
+  await start();
+  setMode(cluster.machine('node1'), { kind: 'node', node: 'node1' }, 'standby');
+  const groups = [];
+  for (let step = 0; step < 400; step++) {
+    await cluster.clock.advance(5);
+    groups.push(...cluster.machines.flatMap(({ name }) => status(name).groups));
+  }
+  const waits = groups
+    .filter(({ local }) => local.state === 'serving')
+    .map(({ wait }) => wait?.code);
+  expect([...new Set(waits)]).toEqual([undefined]);
+});
+
 it('the history tells a reboot from a restart of the daemon', async () => {
   await start();
   cluster.machine('node2').killDaemon();
