@@ -25,7 +25,7 @@ const DAY_MINUTES = 1_440;
 export function goElsewhere(input: PlannerInput, group: GroupState, owner: NodeId): Decision {
   if (group.phase !== 'serving') return nothing;
   // A graceful stop cannot end without the storage, so `stall.ts` moves such a group.
-  const hangs = ageOf(input, group.definition.group).stall?.cause === 'storage';
+  const hangs = ageOf(input, group.definition.group).stall?.waitsFor === 'storage';
   // No policy takes the mount away from an operator who repairs the data.
   const stays = hangs || group.upTo !== undefined;
   const policies = stays ? [] : [leaveExcluded, follow, keepApart, failBack];

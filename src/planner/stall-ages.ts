@@ -13,7 +13,7 @@ import type { Epoch, GroupId, Millis, NodeId } from '../lib/ids.ts';
 /** One stall of an owner, without a break. All times are on this node's clock. */
 export type Stall = {
   readonly epoch: Epoch;
-  readonly cause: Stalled;
+  readonly waitsFor: Stalled;
   readonly sinceMs: Millis;
   /** Of the owner's daemon that has reported it last. */
   readonly incarnation: number | null;
@@ -72,9 +72,9 @@ function stallAfter(
   const reported = local?.epoch === group.epoch ? stallOf(view, name, owner.node) : undefined;
   const last = before?.epoch === group.epoch ? before : undefined;
   const isAdopting = owner.incarnation !== last?.incarnation && local?.state !== 'serving';
-  const cause = reported ?? (isAdopting ? last?.cause : undefined);
+  const cause = reported ?? (isAdopting ? last?.waitsFor : undefined);
   if (cause === undefined) return undefined;
-  const earlier = last?.cause === cause ? last : undefined;
+  const earlier = last?.waitsFor === cause ? last : undefined;
   const isReported = reported !== undefined;
   const incarnation = isReported ? owner.incarnation : (last?.incarnation ?? null);
   const sinceMs = earlier?.sinceMs ?? now;
@@ -92,7 +92,7 @@ function stallAfter(
   });
   return {
     epoch: group.epoch,
-    cause,
+    waitsFor: cause,
     sinceMs,
     incarnation,
     isReported,

@@ -28,7 +28,7 @@ const DEFAULT_LINK_GRACE_MS: Millis = 5_000;
 
 /** Moves the group off its stalled owner, or says why it stays. */
 export function planStalled(input: PlannerInput, group: GroupState, stall: Stall): Decision {
-  const { cause, eligible: spans } = stall;
+  const { waitsFor: cause, eligible: spans } = stall;
   const timeoutMs = timeoutOf(group, cause);
   const candidates = candidatesFor(input, group, { first: preferredLocation(group) });
   const bestAfter = (leastMs: Millis) =>
@@ -69,7 +69,7 @@ export function planStalled(input: PlannerInput, group: GroupState, stall: Stall
 /** Says what a stalled group waits for. `candidates`: all members, the best one first. */
 export function waitForStall(
   group: GroupState,
-  cause: Stall['cause'],
+  cause: Stall['waitsFor'],
   candidates: readonly Candidate[],
 ): Wait {
   const others = candidates.filter(({ node }) => node !== group.owner);
@@ -82,7 +82,7 @@ export function waitForStall(
   return waiting('OWNER_STALLED', `${troubleOf(group, cause)}; ${outlook}`);
 }
 
-function troubleOf({ owner }: GroupState, cause: Stall['cause']): string {
+function troubleOf({ owner }: GroupState, cause: Stall['waitsFor']): string {
   if (cause === 'network') return `${owner} is cut off from the clients' network`;
   return `${owner} waits for its ${cause}`;
 }
@@ -93,7 +93,7 @@ export function linkGraceMs(resources: readonly ResourceDefinition[]): Millis {
   return given.length === 0 ? DEFAULT_LINK_GRACE_MS : Math.max(...given.map(Number));
 }
 
-function timeoutOf({ definition }: GroupState, cause: Stall['cause']): Millis {
+function timeoutOf({ definition }: GroupState, cause: Stall['waitsFor']): Millis {
   if (cause === 'link') return linkGraceMs(definition.resources);
   return cause === 'storage' ? policyOf(definition).diskTimeoutMs : NETWORK_TIMEOUT_MS;
 }

@@ -334,7 +334,7 @@ export class OwnedGroup extends Part<keyof Node> {
 
   /** The group starts or serves, and is not about to stop because this daemon ends. */
   get staysUp(): boolean {
-    return this.run.runs && this.plannedStop.request?.cause !== 'leave';
+    return this.run.runs && this.plannedStop.request?.trigger !== 'leave';
   }
 
   /** Null: the group is not on its way to a graceful stop. */
@@ -443,14 +443,14 @@ export class OwnedGroup extends Part<keyof Node> {
     this.effects.push(report(this.changes.orderDone(resource, orderId, failure)));
   }
 
-  private planStop(cause: StopRequest['cause'], now: Millis): void {
+  private planStop(trigger: StopRequest['trigger'], now: Millis): void {
     if (!this.isWorthFlushing) {
       this.beginStop('', now);
       return;
     }
     const { definition } = groupOf(this.node.replica.state, this.ownership.group) ?? this.state;
     const isNew = this.plannedStop.request === null;
-    this.plannedStop.ask({ cause, byMs: now + beforeStopMs(definition) });
+    this.plannedStop.ask({ trigger, byMs: now + beforeStopMs(definition) });
     if (isNew) this.beginFlush(now);
   }
 

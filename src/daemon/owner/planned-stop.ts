@@ -14,7 +14,7 @@ type Flush =
   | { readonly kind: 'ended'; readonly atMs: Millis };
 
 /** `release`: the log has ordered the stop, so the next daemon would know of it too. `leave`: this daemon ends. */
-export type StopRequest = { readonly cause: 'release' | 'leave'; readonly byMs: Millis };
+export type StopRequest = { readonly trigger: 'release' | 'leave'; readonly byMs: Millis };
 
 /** A flush that has ended this recently is not repeated, because other groups may be down and wait for this one. */
 export const FLUSH_LASTS_MS: Millis = 30_000;
@@ -43,8 +43,9 @@ export class PlannedStop {
   }
 
   /** The first deadline counts, and a `leave` cannot be taken back. */
-  ask({ cause, byMs }: StopRequest): void {
-    if (this.request?.cause !== 'leave') this.request = { cause, byMs: this.request?.byMs ?? byMs };
+  ask({ trigger, byMs }: StopRequest): void {
+    if (this.request?.trigger !== 'leave')
+      this.request = { trigger, byMs: this.request?.byMs ?? byMs };
   }
 
   /** none | ended long ago -> running. `leftOut` names the resources that are down or in maintenance. */

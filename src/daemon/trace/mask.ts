@@ -10,7 +10,7 @@
  */
 import { encode, tryDecode } from '../../lib/codec.ts';
 
-/** No decision may depend on the text in these fields. */
+/** No decision may depend on the text in these fields. So no state of the driver may use their names for a keyword. */
 const FREE_TEXT: ReadonlySet<string> = new Set(['detail', 'why', 'cause']);
 /** One character for each length in UTF-8. */
 const STARS = ['*', '·', '…', '🞶'];
