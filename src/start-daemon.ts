@@ -37,6 +37,7 @@ import { Recorder } from './daemon/trace/recorder.ts';
 import { TraceRing } from './daemon/trace/trace-file.ts';
 import type { World } from './daemon/world.ts';
 import { successionPathOf } from './lease/guardian/argv.ts';
+import { assert } from './lib/assert.ts';
 import { HoldfastError } from './lib/error.ts';
 import type { Millis } from './lib/ids.ts';
 import { monotonicClock as clock, wallMs } from './linux/clock.ts';
@@ -207,6 +208,7 @@ export async function startDaemon(options: DaemonOptions): Promise<RunningDaemon
       if (question.kind === 'grow') return growths.grow(question);
       if (question.kind === 'rescan') return growths.rescan(question.group);
       if (question.kind === 'next-start') return checkNextStart(runtime, question);
+      assert(question.kind === 'disks' || question.kind === 'output', 'the runtime answers it');
       return inspect(driver, output, question);
     },
     secret: () => randomBytes(32).toString('hex'),

@@ -24,6 +24,7 @@ const LAYERS: readonly string[] = [
   'fencing',
   'resources',
   'volume',
+  'mirror',
   'config',
   'mesh',
   'daemon',
@@ -47,6 +48,7 @@ const IMPURITIES: readonly (readonly [RegExp, string])[] = [
 /** Files whose purpose is a port that adapters implement asynchronously. */
 const PORTS: ReadonlySet<string> = new Set([
   'src/lib/clock.ts',
+  'src/mirror/port.ts',
   'src/raft/log-store.ts',
   'src/volume/lock-port.ts',
   'src/volume/port.ts',

@@ -8,6 +8,7 @@ import { MAX_EPOCH, type NodeId } from '../lib/ids.ts';
 import { mapValues } from '../lib/map.ts';
 import { withExtension } from './apply-extension.ts';
 import { withoutMemberships } from './apply-generation.ts';
+import { withStaleLegs } from './apply-mirrors.ts';
 import { disowned } from './apply-ownership.ts';
 import {
   accept,
@@ -234,7 +235,7 @@ export const recover: Rule<'recover'> = (state, command) => {
   const lost = membersInOrder(state).filter(({ member }) => !survivors.includes(member.node));
   const names = lost.map(({ member }) => member.node);
   const isLost = (name: NodeId | null): boolean => name !== null && names.includes(name);
-  const reduced = lost.reduce(withTombstone, withoutMemberships(state));
+  const reduced = lost.reduce(withTombstone, withStaleLegs(withoutMemberships(state), 'all'));
   const lastEpoch = state.lastEpoch + epochJump;
   const recovered: ClusterState = {
     ...reduced,
@@ -256,5 +257,6 @@ export const recover: Rule<'recover'> = (state, command) => {
 
 function withTombstone(state: ClusterState, member: MemberState): ClusterState {
   const removed = [...state.removed, tombstoneOf(member)].slice(-TOMBSTONE_LIMIT);
-  return { ...state, members: without(state.members, member.member.node), removed };
+  const { node } = member.member;
+  return { ...withStaleLegs(state, [node]), members: without(state.members, node), removed };
 }

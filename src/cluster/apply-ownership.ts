@@ -18,6 +18,7 @@ import {
 import type { Mode } from './command.ts';
 import { withServedData } from './data-past.ts';
 import { clashFor } from './initiators.ts';
+import { mirrorObjection } from './mirror.ts';
 import { withServedAddresses } from './new-addresses.ts';
 import { hasPowerFence, powerDutyOf, powerTargets } from './power-duty.ts';
 import { afterCleanStop, inNextEpoch } from './predecessor.ts';
@@ -43,6 +44,8 @@ export const assign: GroupRule<'assign'> = (state, group, command) => {
   if (clash !== null) return refuse('INITIATOR_CLASH', clash);
   const missing = missingVolume(state, group, node);
   if (missing !== null) return refuse('VOLUME_NOT_MOUNTED', `${missing} on ${node}`);
+  const stale = mirrorObjection(state, group.definition, node);
+  if (stale !== null) return refuse(stale.code, `${node}: ${stale.why}`);
   if (isMaintained && home === null) return refuse('IN_MAINTENANCE', command.group);
   if (state.lastEpoch >= MAX_EPOCH) {
     return refuse('EPOCHS_EXHAUSTED', `epoch ${state.lastEpoch} was the last one`);

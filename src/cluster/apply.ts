@@ -14,6 +14,7 @@ import { abandon, edited, orderDone, orderResource } from './apply-edits.ts';
 import * as extension from './apply-extension.ts';
 import * as groups from './apply-groups.ts';
 import * as members from './apply-members.ts';
+import * as mirrors from './apply-mirrors.ts';
 import * as ownership from './apply-ownership.ts';
 import * as policy from './apply-policy.ts';
 import { booted, reboot } from './apply-reboot.ts';
@@ -115,6 +116,13 @@ const GROUP_RULES: { readonly [K in GroupCommand['kind']]: GroupRule<K> } = {
   'stamp-data': stampData,
   'judge-restart': judgeRestart,
   'accept-data': acceptData,
+  'mirror-create': mirrors.createMirror,
+  'mirror-alone': mirrors.goAlone,
+  'mirror-join': mirrors.joinMirror,
+  'mirror-synced': mirrors.mirrorSynced,
+  'mirror-forget': mirrors.forgetMark,
+  'mirror-replace': mirrors.replaceLeg,
+  'mirror-trust': mirrors.trustLeg,
   serving: ownership.serving,
   edited,
   'order-resource': orderResource,

@@ -13,6 +13,7 @@ import {
   volumeDefinitionSchema,
 } from './definition.ts';
 import { lockRequestSchema } from './file-locks/schema.ts';
+import { mirrorFields } from './mirror.ts';
 import { dataRecordSchema, dataStampSchema } from './service-data.ts';
 import { timeoutsSchema } from './timing.ts';
 
@@ -110,6 +111,9 @@ function kind<K extends string, S extends z.ZodRawShape>(word: K, shape: S) {
 const aNode = kind('node', { node: name });
 const aGroup = kind('group', { group: name });
 const aResource = kind('resource', { group: name, resource: name });
+
+/** The leg of one node. */
+const aLeg = { group: name, resource: name, node: name };
 
 const volumeGuard = { volume: name, expectedGeneration: counter };
 const generation = counter;
@@ -255,6 +259,23 @@ export const commandSchema = z.discriminatedUnion('kind', [
     /** Null: the group's only service. */
     resource: name.nullable(),
     mayBeEmpty: z.boolean(),
+    by,
+  }),
+  // The commands about a mirror (`apply-mirrors.ts`).
+  kind('mirror-create', { ...aLeg, ...mirrorFields, legIds: table(name), by }),
+  kind('mirror-alone', { ...aLeg, expectedEpoch: epoch, forgetsMark: z.boolean(), detail: text }),
+  // `era` is the newest one on the joining leg. Null: it has none.
+  kind('mirror-join', { ...aLeg, legId: name, pairing: counter, era: counter.nullable() }),
+  kind('mirror-synced', { ...aLeg, pairing: counter, mark: counter }),
+  kind('mirror-forget', { ...aLeg, detail: text }),
+  kind('mirror-replace', { ...aLeg, legId: name, by }),
+  kind('mirror-trust', {
+    ...aLeg,
+    ...mirrorFields,
+    legId: name,
+    /** From the label of the other leg. Null: its node has not answered, or it has no such label. */
+    peerLegId: name.nullable(),
+    mayBeIncomplete: z.boolean(),
     by,
   }),
   // The owner answers clients.

@@ -29,6 +29,11 @@ export type ResourceDefinition = z.infer<typeof resourceDefinitionSchema>;
 /** Decides when a resource may start: `address` and `application` wait until the old lease has run out. */
 export type ResourceClass = 'disk' | 'mount' | 'address' | 'application';
 
+/** Whether the class is `disk`: after a takeover, no write of an earlier owner reaches it (P2). */
+export function isDisk({ type }: Pick<ResourceDefinition, 'type'>): boolean {
+  return type === 'disk' || type === 'mirror';
+}
+
 export const DEFAULT_FAILURE_THRESHOLD = 3;
 
 export const groupDefinitionSchema = fields({

@@ -32,6 +32,7 @@ export const STORAGE_TYPES: readonly string[] = [
   'disk',
   'filesystem',
   'luks',
+  'mirror',
   'partition',
   'power-fence',
   'volume',
@@ -60,6 +61,8 @@ const SETTINGS: Readonly<Record<string, readonly string[]>> = {
     'link-grace',
     'ports',
   ],
+  // The label says which disk is a leg, so a running mirror does not depend on its path.
+  mirror: ['legs'],
   'virtual-mac': ['link-grace'],
 };
 

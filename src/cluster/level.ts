@@ -8,6 +8,7 @@
  */
 import type { Command, CommandOf } from './command.ts';
 import type { ResourceDefinition } from './definition.ts';
+import { isMirror } from './mirror.ts';
 
 export const FIRST_LEVEL = 1;
 
@@ -38,6 +39,9 @@ export const GROW_LEVEL = 2;
 /** From this level on, a running group changes in place, and a resource may have `critical: false` (`edit.ts`). */
 export const EDIT_LEVEL = 2;
 
+/** From this level on, a group may have a mirror (`mirror.ts`). */
+export const MIRROR_LEVEL = 2;
+
 const SINCE_LEVEL: Partial<Record<Command['kind'], number>> = {
   'record-data': DATA_LEVEL,
   'stamp-data': DATA_LEVEL,
@@ -47,6 +51,13 @@ const SINCE_LEVEL: Partial<Record<Command['kind'], number>> = {
   'order-resource': EDIT_LEVEL,
   'order-done': EDIT_LEVEL,
   abandon: EDIT_LEVEL,
+  'mirror-create': MIRROR_LEVEL,
+  'mirror-alone': MIRROR_LEVEL,
+  'mirror-join': MIRROR_LEVEL,
+  'mirror-synced': MIRROR_LEVEL,
+  'mirror-forget': MIRROR_LEVEL,
+  'mirror-replace': MIRROR_LEVEL,
+  'mirror-trust': MIRROR_LEVEL,
 };
 
 /** The level that a release must know to apply the command. */
@@ -54,6 +65,8 @@ export function levelNeeded(command: Command): number {
   if (command.kind === 'define-group' && command.definition.resources.some(replacesProbe)) return 2;
   if (command.kind === 'define-group' && command.definition.resources.some(setsHold))
     return CLIENTS_LEVEL;
+  if (command.kind === 'define-group' && command.definition.resources.some(isMirror))
+    return MIRROR_LEVEL;
   if (command.kind === 'release' && command.flushAhead !== undefined) return FLUSH_AHEAD_LEVEL;
   if (command.kind === 'define-group' && usesEdits(command)) return EDIT_LEVEL;
   if (namesRecovery(command)) return RECOVERY_LEVEL;

@@ -33,6 +33,7 @@ import {
 } from './definition.ts';
 import { fileLocksSchema } from './file-locks/schema.ts';
 import { FIRST_LEVEL } from './level.ts';
+import { mirrorStateSchema } from './mirror.ts';
 import { serviceDataSchema } from './service-data.ts';
 import { timingSchema } from './timing.ts';
 
@@ -340,6 +341,12 @@ export const historyEntrySchema = fields({
     'owner-silent',
     'disarmed',
     'armed',
+    'mirror-created',
+    'mirror-alone',
+    'mirror-synced',
+    'mirror-forgot',
+    'mirror-replaced',
+    'mirror-trusted',
     'volume-defined',
     'volume-deleted',
     'volume-mode',
@@ -402,6 +409,8 @@ export const stateSchema = fields({
   groups: table(groupStateSchema),
   /** Missing: there never was one. */
   volumes: table(volumeStateSchema).optional(),
+  /** By `mirrorKey`. A record outlives its group, as the disks do. Missing: there never was one. */
+  mirrors: table(mirrorStateSchema).optional(),
   /** For people only: it forgets, so no decision may read it. */
   history: list(historyEntrySchema, HISTORY_LIMIT),
   /** The committed feature level (`level.ts`). */

@@ -4,10 +4,10 @@
  *
  * The resources that fence always run. The earlier owners are thus locked out as in any other epoch (P2).
  */
-import type { GroupDefinition, ResourceDefinition } from './definition.ts';
+import { type GroupDefinition, isDisk, type ResourceDefinition } from './definition.ts';
 import type { GroupState } from './state.ts';
 
-const FENCING: readonly string[] = ['disk', 'volume', 'power-fence'];
+const FENCING: readonly string[] = ['volume', 'power-fence'];
 
 /** The resource up to which the owner runs the group. Undefined: it runs all of it, or there is no owner. */
 export function runsUpTo({ owner, epochUpTo }: GroupState): string | undefined {
@@ -28,7 +28,7 @@ export function definitionUpTo(
   if (last === undefined) return definition;
   // A disk may lie beyond the resource, as an image on its mount does.
   const fences = resources
-    .filter(({ type }) => FENCING.includes(type))
+    .filter((resource) => isDisk(resource) || FENCING.includes(resource.type))
     .map(({ name }) => name)
     .filter((name) => !withNeeds(resources, [name]).some((resource) => resource.name === last));
   return { ...definition, resources: withNeeds(resources, [last, ...fences]) };
@@ -53,5 +53,5 @@ export function needsFencedStorage(
   { needs }: ResourceDefinition,
   all: readonly ResourceDefinition[],
 ): boolean {
-  return withNeeds(all, needs).some(({ type }) => type === 'disk' || type === 'volume');
+  return withNeeds(all, needs).some((need) => isDisk(need) || need.type === 'volume');
 }

@@ -46,7 +46,7 @@ function nearest(resource: Resource, earlier: readonly ResourceDefinition[]): re
 function mayDependOn(later: Resource, earlier: Resource): boolean {
   if (earlier.type === 'power-fence') return true;
   // The run starts no application before it has fenced each disk, unless the disk needs that application.
-  if (later.type === 'disk') return false;
+  if (classOf(later) === 'disk') return false;
   if (classOf(later) === 'application' || classOf(earlier) === 'application') return true;
   return ['route', 'routing-rule'].includes(later.type) && classOf(earlier) === 'address';
 }

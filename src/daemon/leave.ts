@@ -28,6 +28,8 @@ export async function leave(
     supervisor?.tell({ EXTEND_TIMEOUT_USEC: (UNMOUNT_LIMIT_MS + REST_MS) * 1_000 });
     await leaveVolumes(runtime);
   }
+  runtime.mirrors.end();
+  await runtime.until(() => runtime.mirrors.haveEnded, config.timeouts.leaseMs);
   await runtime.until(() => proposals.idle, config.timeouts.leaseMs);
 }
 

@@ -13,6 +13,7 @@ import type { Epoch, Millis } from '../lib/ids.ts';
 import { withDeadline } from '../linux/deadline.ts';
 import type { ControlMessage } from '../mesh/control.ts';
 import type { MeshEvent } from '../mesh/mesh.ts';
+import { mirrorAgent } from '../resources/types/mirror/agent.ts';
 import { volumeAgent } from '../resources/types/volume/agent.ts';
 import { probeAddresses } from './adapters/address-probe.ts';
 import { ClientHolds } from './adapters/client-holds.ts';
@@ -37,6 +38,7 @@ import { WitnessCaller } from './adapters/witness-caller.ts';
 import type { Driver } from './driver.ts';
 import type { Output } from './effects.ts';
 import type { NodeEvent, OfKind } from './events.ts';
+import { LocalMirrors } from './mirrors/local-mirrors.ts';
 import { Reactor } from './reactor.ts';
 import type { Ports, World } from './world.ts';
 
@@ -50,6 +52,7 @@ export class Runtime {
   readonly watcher: Watcher;
   readonly witness: WitnessCaller;
   readonly questions: Questions;
+  readonly mirrors: LocalMirrors;
   readonly #guardianWatch: GuardianWatch;
   readonly #signer: WatermarkSigner | undefined;
   readonly #pingKeys: PingKeys;
@@ -73,7 +76,17 @@ export class Runtime {
     this.driver = driver;
     this.world = world;
     const volume = volumeAgent(driver.volumes);
-    const agents = new Map([['volume', volume], ...world.agents]);
+    const crash = (error: unknown) => this.#reactor.fail(error);
+    this.mirrors = new LocalMirrors({
+      ...world,
+      node: driver,
+      crash,
+      submit: this.submit.bind(this),
+      confirmRead: this.confirmRead.bind(this),
+      ask: (to, question) => this.questions.ask(to, question),
+    });
+    const mirror = mirrorAgent(this.mirrors, world.clock);
+    const agents = new Map([['volume', volume], ['mirror', mirror], ...world.agents]);
     const log = { state: () => driver.replica.state, submit: this.submit.bind(this) };
     const ports: Ports = {
       ...world,
@@ -91,7 +104,6 @@ export class Runtime {
       unfinishedWork: (group) => this.#executor.unfinishedWork(group),
     });
     this.watcher = new Watcher(ports);
-    const crash = (error: unknown) => this.#reactor.fail(error);
     this.#signer = world.rollback && new WatermarkSigner({ ...ports, crash, ...world.rollback });
     this.#pingKeys = new PingKeys(world.secret);
     this.#pulse = world.pings && new PulseTimer(ports, world.pings, this.#pingKeys);
@@ -112,7 +124,7 @@ export class Runtime {
     this.#reloader = new Reloader(ports);
     this.#preflight = new PreflightProbe(ports, this.#executor);
     this.witness = new WitnessCaller(ports);
-    this.questions = new Questions(ports);
+    this.questions = new Questions(ports, this.mirrors);
     this.#volumes = new VolumeCaller(ports);
     this.#reactor = new Reactor({
       ...world,
@@ -136,6 +148,7 @@ export class Runtime {
     this.#guardianWatch.start();
     this.#hellos?.start();
     this.#resets?.start();
+    this.mirrors.look();
     this.guardian.announceInherited(this.driver.config.node);
   }
 
@@ -152,6 +165,7 @@ export class Runtime {
     this.#reloader.stop();
     this.watcher.stop();
     this.#volumes.stop();
+    this.mirrors.stop();
     this.witness.use(null);
   }
 
@@ -159,6 +173,7 @@ export class Runtime {
     // The answer must hold for a moment after the question, also if this process has stalled.
     if (event.kind === 'dark-poll') this.#pulse?.read();
     this.#reactor.post(event);
+    if (event.kind === 'pulse' && event.level === 'dark') this.mirrors.look();
   }
 
   /** Resolves with the state machine's answer. Null: no majority answered, and the result is unknown. */
@@ -338,6 +353,7 @@ export class Runtime {
         break;
       case 'applied':
         this.#holds?.applied(output);
+        this.mirrors.look();
         this.world.observe(output);
         break;
       case 'local':

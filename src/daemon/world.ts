@@ -12,6 +12,7 @@ import type { Logger } from '../linux/logger/logger.ts';
 import type { HoldOrder } from '../linux/network/kernel-clients.ts';
 import type { Mesh, Signer } from '../mesh/mesh.ts';
 import type { Question, Reply } from '../mesh/question.ts';
+import type { MirrorPorts } from '../mirror/port.ts';
 import type { LogStore } from '../raft/log-store.ts';
 import type { DataRecords, ResourceAgent } from '../resources/agent.ts';
 import type { Prerequisites } from '../resources/prerequisites/prerequisites.ts';
@@ -138,6 +139,8 @@ export type World = {
   readonly openVolumes?: (notify: Notify) => Promise<VolumePort>;
   /** Called once the cluster has a volume. Missing: this world has no fcntl locks. */
   readonly openLocks?: () => Promise<LockPort>;
+  /** Missing: this world has no mirrors. */
+  readonly mirrors?: MirrorPorts;
   /** Missing: no disk of this world is ever rolled back. */
   readonly rollback?: RollbackPorts;
   readonly agents: ReadonlyMap<string, ResourceAgent>;

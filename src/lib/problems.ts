@@ -1811,6 +1811,83 @@ export const PROBLEMS = {
     remedy:
       'repair an interconnect between the two nodes; `holdfast status` on this node shows its links',
   },
+  // mirror
+  MIRROR_NOT_CREATED: {
+    cause: 'the disks of this mirror have no labels that the cluster knows',
+    remedy:
+      'for empty disks, run `holdfast mirror create GROUP`; for disks that were a mirror, `holdfast mirror trust GROUP NODE`',
+  },
+  MIRROR_EXISTS: {
+    cause: 'this mirror is created already, and nothing was changed',
+    remedy: '`holdfast mirror replace GROUP NODE` replaces one of its disks',
+  },
+  MIRROR_DISK_HAS_DATA: {
+    cause: 'the disk holds data, so it gets no label, and nothing was changed',
+    remedy:
+      'check the path; to give the data up, run `dd if=/dev/zero of=DEVICE bs=1M count=2 conv=fsync`',
+  },
+  MIRROR_DISK_UNFIT: {
+    cause: 'the disks of a mirror need the same size and the same logical block size',
+    remedy:
+      'compare them with `lsblk -b -o NAME,SIZE,LOG-SEC`, and choose other disks or partitions',
+  },
+  MIRROR_NO_LEG: {
+    cause: 'the node has no leg of this mirror',
+    remedy: 'only the two nodes in `legs` can run the group',
+  },
+  MIRROR_LEG_STALE: {
+    cause: 'the leg of this node may lack acknowledged writes, so it must not serve',
+    remedy:
+      'wait for the copy, or bring back the node with the current leg; if that disk is lost, see `holdfast mirror trust --help`',
+  },
+  MIRROR_LEG_INCOMPLETE: {
+    cause: 'a copy to this leg has not ended, so it holds a mixture of old and new data',
+    remedy:
+      'bring back the other leg; if it is lost, restore a backup, or add `--incomplete` and check the file system',
+  },
+  MIRROR_CHANGED: {
+    cause: 'the state of the mirror has changed since this step was planned',
+    remedy: 'nothing to do; the node plans again',
+  },
+  MIRROR_WRONG_DISK: {
+    cause: 'the disk does not have the label of this leg, so Holdfast does not write to it',
+    remedy: 'check the path in `legs`; for a new disk, run `holdfast mirror replace GROUP NODE`',
+  },
+  MIRROR_LEG_ROLLED_BACK: {
+    cause: 'this leg is older than it has been, as after the restore of a snapshot',
+    remedy:
+      'bring back the other leg, which then overwrites this one; keep the legs out of snapshots',
+  },
+  MIRROR_LEG_FAILED: {
+    cause: 'the disk of this node has failed a request of the mirror',
+    remedy:
+      'check the kernel log and the disk; replace it with `holdfast mirror replace GROUP NODE`',
+  },
+  MIRROR_LEG_UNREADABLE: {
+    cause: 'the disk of this leg is missing, or cannot be read or flushed',
+    remedy:
+      'check the path in `legs`, and the kernel log; a new disk needs `holdfast mirror replace GROUP NODE`',
+  },
+  MIRROR_METADATA_DAMAGED: {
+    cause: 'the record of changed chunks cannot be read',
+    remedy: 'nothing to do; the next copy is a full one',
+  },
+  MIRROR_UNSUPPORTED: {
+    cause: 'this machine lacks a program or a kernel module that a mirror needs',
+    remedy: 'install qemu-utils and dmsetup; `holdfast doctor` names what is missing',
+  },
+  MIRROR_LINK_FAILED: {
+    cause: 'the two legs of the mirror could not be connected',
+    remedy: 'open TCP ports 7900 to 7999 between the two nodes on the interconnects',
+  },
+  MIRROR_STEP_FAILED: {
+    cause: 'the kernel has refused a change of the mirror',
+    remedy: 'check the kernel log; Holdfast repeats the step',
+  },
+  MIRROR_BUSY: {
+    cause: 'the other node cannot export its leg yet',
+    remedy: 'nothing to do; Holdfast asks again',
+  },
   // local faults
   INTERNAL: {
     cause: 'the program reached a state that should be impossible',

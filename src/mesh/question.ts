@@ -1,6 +1,7 @@
-/** An operator's questions about one machine, and their replies. No decision of the cluster depends on them. */
+/** Questions about one machine, and their replies. They come from an operator, or from the other node of a mirror. */
 import { z } from 'zod';
 import { counter, id, list, text } from '../lib/schema.ts';
+import { labelSchema } from '../mirror/label.ts';
 
 /** A place in a resource's output. Only the node that wrote it knows its meaning. Empty: near the end. */
 export const cursorSchema = z.string().regex(/^[\w=;]{0,255}$/);
@@ -20,12 +21,34 @@ export const growthFields = {
   isDone: z.boolean(),
 };
 
+const aMirror = { group: id, resource: id };
+/** The request was refused. The other fields of the reply are null then. */
+const problem = z.object({ code: text, detail: text }).nullable();
+
 export const questionSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('disks') }),
   z.object({ kind: z.literal('output'), group: id, resource: id, cursor: cursorSchema }),
   z.object({ kind: z.literal('rescan'), group: id }),
   z.object({ kind: z.literal('grow'), group: id, ...growFields }),
   z.object({ kind: z.literal('next-start'), group: id, resources: list(id) }),
+  /** Asks for the export of a leg on this interconnect. The secret is valid for one connection. */
+  z.object({
+    kind: z.literal('mirror-export'),
+    ...aMirror,
+    over: id,
+    secret: z.string().length(64),
+  }),
+  /** Reads a disk. `device` null: the one that the definition names. */
+  z.object({ kind: z.literal('mirror-disk'), ...aMirror, device: text.nullable() }),
+  /** Writes a label, unless the disk holds data. */
+  z.object({
+    kind: z.literal('mirror-label'),
+    ...aMirror,
+    device: text.nullable(),
+    label: labelSchema,
+  }),
+  /** Begins a comparison of the legs, or only asks how far it has come. */
+  z.object({ kind: z.literal('mirror-compare'), ...aMirror, begins: z.boolean() }),
 ]);
 export type Question = z.infer<typeof questionSchema>;
 
@@ -50,7 +73,37 @@ export const replySchema = z.discriminatedUnion('kind', [
   z.object({
     kind: z.literal('grow'),
     ...growthFields,
-    problem: z.object({ code: text, detail: text }).nullable(),
+    problem,
+  }),
+  z.object({
+    kind: z.literal('mirror-export'),
+    offer: z.object({ pairing: counter, port: counter }).nullable(),
+    problem,
+  }),
+  z.object({
+    kind: z.literal('mirror-disk'),
+    disk: z
+      .object({
+        bytes: counter,
+        blockBytes: counter,
+        label: labelSchema.nullable(),
+        isBlank: z.boolean(),
+      })
+      .nullable(),
+    problem,
+  }),
+  z.object({ kind: z.literal('mirror-label'), problem }),
+  z.object({
+    kind: z.literal('mirror-compare'),
+    comparison: z
+      .object({
+        state: z.enum(['running', 'complete', 'interrupted']),
+        doneBytes: counter,
+        differingRegions: counter,
+        firstDifference: counter.nullable(),
+      })
+      .nullable(),
+    problem,
   }),
   z.object({ kind: z.literal('next-start'), refusal: text.nullable() }),
   z.object({ kind: z.literal('failed'), detail: text }),

@@ -8,6 +8,7 @@
 
 import { OWNER_RESTARTED } from '../cluster/apply-ownership.ts';
 import { clashFor } from '../cluster/initiators.ts';
+import { mirrorObjection } from '../cluster/mirror.ts';
 import { allowsNode, policyOf } from '../cluster/policy.ts';
 import { homeOf, inMaintenance, memberOf, membersInOrder } from '../cluster/queries.ts';
 import type { ClusterState, GroupState, MemberState, TakeoverFailure } from '../cluster/state.ts';
@@ -122,6 +123,8 @@ function judge(question: PlacementQuestion, { member, mode, role }: MemberState)
   if (clash !== null) return no('INITIATOR_CLASH', clash);
   const missing = missingVolume(state, group, node);
   if (missing !== null) return no('VOLUME_NOT_MOUNTED', `has not mounted volume ${missing}`);
+  const stale = mirrorObjection(state, group.definition, node);
+  if (stale !== null) return no(stale.code, stale.why);
   const ineligible = ineligibility(question, seen);
   if (ineligible !== null) return no(ineligible.code, ineligible.why);
   const against = objection(question.state, question.group, node);

@@ -28,6 +28,7 @@ const PROOF: ReadonlySet<string | null> = new Set<ProblemCode>([
   'DISK_REGISTRATION_LOST',
   'DISK_PATHS_LOST',
   'DISK_IDENTITY_MISMATCH',
+  'MIRROR_LEG_FAILED',
   'FILESYSTEM_READ_ONLY',
   'WRITES_LOST',
   'VOLUME_NOT_MOUNTED',

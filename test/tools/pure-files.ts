@@ -2,7 +2,7 @@
 
 export const GUARDIAN = 'src/lease/guardian/';
 /** Adapters inside a pure folder. */
-export const IMPURE: readonly string[] = [GUARDIAN, 'src/volume/gfs2/'];
+export const IMPURE: readonly string[] = [GUARDIAN, 'src/volume/gfs2/', 'src/mirror/kernel/'];
 
 const PURE: readonly string[] = [
   'src/lib/',
@@ -12,6 +12,7 @@ const PURE: readonly string[] = [
   'src/lease/',
   'src/planner/',
   'src/volume/',
+  'src/mirror/',
   'src/operator/what-if/',
   'src/fencing/protocol/',
   'src/resources/run/',

@@ -9,6 +9,7 @@ import { withDeadline } from '../../linux/deadline.ts';
 import type { QuestionMessage } from '../../mesh/control.ts';
 import type { Question, Reply } from '../../mesh/question.ts';
 import type { OfKind } from '../events.ts';
+import { isAboutMirror, type LocalMirrors } from '../mirrors/local-mirrors.ts';
 import type { Ports } from '../world.ts';
 
 const REPLY_LIMIT_MS: Millis = 5_000;
@@ -19,14 +20,16 @@ const failed = (detail: string): Reply => ({ kind: 'failed', detail });
 
 export class Questions {
   readonly #ports: Ports;
+  readonly #mirrors: Pick<LocalMirrors, 'answer'> | undefined;
   /** The key is the asked node and the request id. */
   readonly #asked = new Map<string, (reply: Reply) => void>();
   /** Equal questions share one answer. */
   readonly #answering = new Map<string, Promise<Reply>>();
   #lastRequestId = 0;
 
-  constructor(ports: Ports) {
+  constructor(ports: Ports, mirrors?: Pick<LocalMirrors, 'answer'>) {
     this.#ports = ports;
+    this.#mirrors = mirrors;
   }
 
   /** `to` may be this node. @throws {HoldfastError} NODE_UNANSWERED */
@@ -67,6 +70,8 @@ export class Questions {
 
   async #answer(question: Question): Promise<Reply> {
     const { inspect } = this.#ports;
+    if (this.#mirrors !== undefined && isAboutMirror(question))
+      return await this.#mirrors.answer(question).catch((error) => failed(messageOf(error)));
     if (inspect === undefined) return failed('it answers no questions');
     const key = JSON.stringify(question);
     if (this.#answering.size >= MOST_AT_ONCE && !this.#answering.has(key))

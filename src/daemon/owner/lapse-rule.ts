@@ -38,11 +38,10 @@ export function lapseRuleOf(
 }
 
 function isFencedByItsDisk(resources: readonly ResourceDefinition[]): boolean {
-  const has = (type: string) => resources.some((resource) => resource.type === type);
   const applications = resources.filter((resource) => classOf(resource) === 'application');
   return (
-    has('disk') &&
-    !has('volume') &&
+    resources.some((resource) => classOf(resource) === 'disk') &&
+    resources.every(({ type }) => type !== 'volume') &&
     applications.every((application) => needsFencedStorage(application, resources))
   );
 }

@@ -1,5 +1,5 @@
 /** Follows a resource down its stack: to the device directly below it, and to the shared disks at the bottom. */
-import type { ResourceDefinition } from '../../cluster/definition.ts';
+import { isDisk, type ResourceDefinition } from '../../cluster/definition.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import { mapName, ownMapName } from '../../linux/disk/map-names.ts';
@@ -34,7 +34,7 @@ export async function deviceAt(
   { deviceOf, host = LINUX }: StackOptions,
 ): Promise<string> {
   const below = resourceNamed(disk, asker);
-  if (below.type === 'disk') return await deviceOf(below, asker);
+  if (isDisk(below)) return await deviceOf(below, asker);
   const wanted =
     below.type === 'volume-group'
       ? mapName(String(below.parameters['vgname']), volume)

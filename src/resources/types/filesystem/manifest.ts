@@ -23,7 +23,7 @@ export const manifest: Manifest = {
   class: 'mount',
   claims: [{ parameter: 'directory', kind: 'mount point' }],
   schema: filesystemSchema,
-  refersTo: { disk: ['disk', 'partition', 'volume-group', 'luks'] },
+  refersTo: { disk: ['disk', 'mirror', 'partition', 'volume-group', 'luks'] },
   timeouts: seconds({ start: 60, stop: 15, interval: 2, monitor: 5 }),
   descriptions: {
     directory: 'The mount point. A symbolic link on the way must belong to root.',

@@ -24,7 +24,7 @@ export const manifest: Manifest = {
   claims: [],
   schema: luksSchema,
   perNode: ['key-file', 'key-command', 'key-keyring'],
-  refersTo: { disk: ['disk', 'partition', 'volume-group'] },
+  refersTo: { disk: ['disk', 'mirror', 'partition', 'volume-group'] },
   timeouts: seconds({ start: 60, stop: 15, interval: 5, monitor: 5 }),
   descriptions: {
     'key-file': 'A file with the key on each node, owned by root, mode 0600.',

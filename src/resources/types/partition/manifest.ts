@@ -19,7 +19,7 @@ export const manifest: Manifest = {
   class: 'mount',
   claims: [],
   schema: partitionSchema,
-  refersTo: { disk: 'disk' },
+  refersTo: { disk: ['disk', 'mirror'] },
   timeouts: seconds({ start: 30, stop: 15, interval: 30, monitor: 20 }),
   descriptions: {
     number: 'The number in the partition table.',

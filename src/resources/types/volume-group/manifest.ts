@@ -14,7 +14,7 @@ export const manifest: Manifest = {
   class: 'mount',
   claims: [{ parameter: 'vgname', kind: 'volume group' }],
   schema: volumeGroupSchema,
-  refersTo: { disks: ['disk', 'partition', 'luks'] },
+  refersTo: { disks: ['disk', 'mirror', 'partition', 'luks'] },
   timeouts: seconds({ start: 60, stop: 30, interval: 30, monitor: 20 }),
   descriptions: {
     vgname: 'The name of the volume group in LVM.',

@@ -1,0 +1,216 @@
+/**
+ * The commands about a mirror. They keep one rule: a leg is `current` only if it has every acknowledged write.
+ *
+ * A leg stops being current before a write is acknowledged without it (`mirror-alone`). It becomes current only through
+ * the pairing that it has joined (`mirror-synced`), or on an operator's word (`mirror-trust`). Each command that could
+ * make a running copy worthless ends the pairing, so a late `mirror-synced` is refused.
+ *
+ * Reference: src/mirror/README.md, "Why it is safe".
+ */
+import type { NodeId } from '../lib/ids.ts';
+import { mapValues } from '../lib/map.ts';
+import { type ApplyResult, acceptGroup, type GroupRule, refuse } from './apply-result.ts';
+import {
+  currentLegs,
+  isMirror,
+  type Leg,
+  legDevices,
+  legOf,
+  type MirrorName,
+  type MirrorState,
+  mirrorKey,
+  mirrorOf,
+  peerOf,
+} from './mirror.ts';
+import { memberOf } from './queries.ts';
+import type { ClusterState, GroupState, HistoryEntry } from './state.ts';
+
+type Named = MirrorName & { readonly node: NodeId };
+type Line = { readonly event: HistoryEntry['event']; readonly detail: string };
+
+/** Both disks have their labels. The leg of `node` is the source of the first copy. */
+export const createMirror: GroupRule<'mirror-create'> = (state, group, command) => {
+  const { id, legBytes, blockBytes, legIds, node, by } = command;
+  if (mirrorOf(state, command) !== null) return refuse('MIRROR_EXISTS', mirrorKey(command));
+  const nodes = definedNodes(group, command);
+  const hasBothLegs = nodes.length === 2 && nodes.every((each) => Object.hasOwn(legIds, each));
+  if (!hasBothLegs || !nodes.includes(node)) return noLeg(command);
+  const legs = nodes.map((each): [NodeId, Leg] => [
+    each,
+    { id: legIds[each] ?? '', state: each === node ? 'current' : 'incomplete' },
+  ]);
+  const mirror = {
+    id,
+    legBytes,
+    blockBytes,
+    legs: Object.fromEntries(legs),
+    ...UNPAIRED,
+    pairings: 0,
+  };
+  return change(state, group, command, mirror, { event: 'mirror-created', detail: `by ${by}` });
+};
+
+/**
+ * The other leg gets no more writes. The owner of the group may ask for that, and so may the node with the only current
+ * leg. It is refused once the group has another owner, because that node may have ended its export already (P2).
+ */
+export const goAlone: GroupRule<'mirror-alone'> = (state, group, command) => {
+  const { node, forgetsMark } = command;
+  const mirror = mirrorOf(state, command);
+  if (mirror === null || legOf(mirror, node)?.state !== 'current') return staleLeg(command);
+  const peer = peerOf(mirror, node);
+  const wasRedundant = legOf(mirror, peer)?.state === 'current';
+  if (wasRedundant && group.owner !== node)
+    return refuse('NOT_OWNER', `${node} does not own ${command.group}`);
+  const alone = {
+    ...outdated(mirror, peer),
+    pairing: null,
+    mark: forgetsMark ? null : mirror.mark,
+  };
+  const line = { event: 'mirror-alone', detail: `without ${peer}: ${command.detail}` } as const;
+  return change(state, group, command, alone, wasRedundant ? line : null);
+};
+
+/** `node` is about to export its leg to the other node, which overwrites it. */
+export const joinMirror: GroupRule<'mirror-join'> = (state, group, command) => {
+  const { node, legId, pairing, era } = command;
+  const mirror = mirrorOf(state, command);
+  const leg = mirror && legOf(mirror, node);
+  if (mirror === null || leg?.id !== legId) return noLeg(command);
+  const source = peerOf(mirror, node);
+  if (leg.state === 'current' || pairing !== mirror.pairings + 1)
+    return refuse('MIRROR_CHANGED', `pairing ${pairing} of ${mirrorKey(command)}`);
+  if (legOf(mirror, source)?.state !== 'current') return staleLeg({ ...command, node: source });
+  if (memberOf(state, node) === null) return refuse('UNKNOWN_NODE', `node ${node}`);
+  // Without a majority, the owner could not go on alone. A disarm promises that it needs none.
+  if (state.disarmed !== undefined) return refuse('LEASE_EXTENDED', 'the cluster is disarmed');
+  const hasSeenMark = era !== null && mirror.mark !== null && era >= mirror.mark;
+  const joined: MirrorState = {
+    ...withLeg(mirror, node, { ...leg, state: 'incomplete' }),
+    pairing: { id: pairing, source },
+    pairings: pairing,
+    mark: hasSeenMark ? mirror.mark : null,
+  };
+  return change(state, group, command, joined, null);
+};
+
+/** The source writes to both legs, and has flushed all writes of the eras before `mark`. */
+export const mirrorSynced: GroupRule<'mirror-synced'> = (state, group, command) => {
+  const { node, pairing, mark } = command;
+  const mirror = mirrorOf(state, command);
+  if (mirror?.pairing?.id !== pairing || mirror.pairing.source !== node)
+    return refuse('MIRROR_CHANGED', `pairing ${pairing} of ${mirrorKey(command)} has ended`);
+  const legs = mapValues(mirror.legs, (leg): Leg => ({ ...leg, state: 'current' }));
+  const synced = { ...mirror, legs, mark: Math.max(mark, mirror.mark ?? 0) };
+  const line = { event: 'mirror-synced', detail: `with ${peerOf(mirror, node)}` } as const;
+  return change(state, group, command, synced, currentLegs(mirror).length < 2 ? line : null);
+};
+
+/** The record of changed chunks cannot be trusted, so the next copy is a full one. */
+export const forgetMark: GroupRule<'mirror-forget'> = (state, group, command) => {
+  const mirror = mirrorOf(state, command);
+  if (mirror === null) return refuse('MIRROR_NOT_CREATED', mirrorKey(command));
+  const line = { event: 'mirror-forgot', detail: command.detail } as const;
+  return change(
+    state,
+    group,
+    command,
+    { ...mirror, ...UNPAIRED },
+    mirror.mark === null ? null : line,
+  );
+};
+
+/** A new disk has its label. The definition says which leg stays, so the new one may be on another node. */
+export const replaceLeg: GroupRule<'mirror-replace'> = (state, group, command) => {
+  const { node, legId, by } = command;
+  const mirror = mirrorOf(state, command);
+  if (mirror === null) return refuse('MIRROR_NOT_CREATED', mirrorKey(command));
+  const nodes = definedNodes(group, command);
+  const source = nodes.find((other) => other !== node);
+  if (source === undefined || !nodes.includes(node)) return noLeg(command);
+  const kept = legOf(mirror, source);
+  if (kept?.state !== 'current') return staleLeg({ ...command, node: source });
+  if (group.owner === node) return refuse('GROUP_OWNED', `${node} owns ${command.group}`);
+  const legs = { [source]: kept, [node]: { id: legId, state: 'incomplete' } as const };
+  const line = { event: 'mirror-replaced', detail: `by ${by}` } as const;
+  return change(state, group, command, { ...mirror, legs, ...UNPAIRED }, line);
+};
+
+/**
+ * An operator declares the leg of `node` current, and gives up all writes that only the other leg has. The command
+ * carries what the label says, because the log may be older than the disk after `recover` or `restore`.
+ */
+export const trustLeg: GroupRule<'mirror-trust'> = (state, group, command) => {
+  const { id, legBytes, blockBytes, node, legId, peerLegId, mayBeIncomplete, by } = command;
+  const nodes = definedNodes(group, command);
+  const peer = nodes.find((other) => other !== node);
+  if (peer === undefined || !nodes.includes(node)) return noLeg(command);
+  const before = mirrorOf(state, command);
+  const known = before?.id === id ? before : null;
+  const leg = known && legOf(known, node);
+  if (leg?.id === legId && leg.state === 'incomplete' && !mayBeIncomplete)
+    return refuse('MIRROR_LEG_INCOMPLETE', `the leg of ${node}`);
+  const peerLeg = known && legOf(known, peer);
+  const legs: MirrorState['legs'] = {
+    [node]: { id: legId, state: 'current' },
+    [peer]: {
+      id: peerLegId ?? peerLeg?.id ?? '',
+      state: peerLeg?.state === 'incomplete' ? 'incomplete' : 'stale',
+    },
+  };
+  const mirror = { id, legBytes, blockBytes, legs, ...UNPAIRED, pairings: before?.pairings ?? 0 };
+  // The same disks may have had another name, and that record says nothing true any more.
+  const others = Object.entries(state.mirrors ?? {}).filter(([, other]) => other.id !== id);
+  const rest = { ...state, mirrors: Object.fromEntries(others) };
+  const line = { event: 'mirror-trusted', detail: `by ${by}` } as const;
+  return change(rest, { ...group, failures: [] }, command, mirror, line);
+};
+
+/** These nodes have left the cluster, or the log may be older than their disks. */
+export function withStaleLegs(state: ClusterState, nodes: readonly NodeId[] | 'all'): ClusterState {
+  if (state.mirrors === undefined) return state;
+  const mirrors = mapValues(state.mirrors, (mirror) => {
+    const affected = Object.keys(mirror.legs).filter(
+      (node) => nodes === 'all' || nodes.includes(node),
+    );
+    return affected.length === 0 ? mirror : { ...affected.reduce(outdated, mirror), ...UNPAIRED };
+  });
+  return { ...state, mirrors };
+}
+
+const UNPAIRED = { pairing: null, mark: null } as const;
+
+function outdated(mirror: MirrorState, node: NodeId): MirrorState {
+  const leg = legOf(mirror, node);
+  return leg?.state === 'current' ? withLeg(mirror, node, { ...leg, state: 'stale' }) : mirror;
+}
+
+function withLeg(mirror: MirrorState, node: NodeId, leg: Leg): MirrorState {
+  return { ...mirror, legs: { ...mirror.legs, [node]: leg } };
+}
+
+function definedNodes({ definition }: GroupState, { resource }: MirrorName): readonly NodeId[] {
+  const found = definition.resources.find(({ name }) => name === resource);
+  return found !== undefined && isMirror(found) ? [...legDevices(found).keys()] : [];
+}
+
+function change(
+  state: ClusterState,
+  group: GroupState,
+  command: Named,
+  mirror: MirrorState,
+  line: Line | null,
+): ApplyResult {
+  const after = { ...state, mirrors: { ...state.mirrors, [mirrorKey(command)]: mirror } };
+  if (line === null) return acceptGroup(after, group);
+  const detail = `${command.resource}, ${line.detail}`;
+  return acceptGroup(after, group, { ...line, node: command.node, detail });
+}
+
+function noLeg(command: Named): ApplyResult {
+  return refuse('MIRROR_NO_LEG', `${command.node} has no such leg of ${mirrorKey(command)}`);
+}
+
+function staleLeg(command: Named): ApplyResult {
+  return refuse('MIRROR_LEG_STALE', `the leg of ${mirrorKey(command)} on ${command.node}`);
+}

@@ -1,0 +1,104 @@
+/**
+ * What the log knows about a mirror: which of its two legs have all acknowledged writes. Only such a *current* leg may
+ * serve. The rules are in `apply-mirrors.ts`. Reference: src/mirror/README.md.
+ */
+import { z } from 'zod';
+import type { GroupId, NodeId } from '../lib/ids.ts';
+import type { ProblemCode } from '../lib/problems.ts';
+import { counter, fields, name, table } from '../lib/schema.ts';
+import type { GroupDefinition, ResourceDefinition } from './definition.ts';
+
+export const mirrorFields = {
+  /** Random. The labels of both legs have it. */
+  id: name,
+  /** The size of the smaller disk when the mirror was created. */
+  legBytes: counter,
+  /** The logical block size of both disks. */
+  blockBytes: counter,
+};
+
+const legSchema = fields({
+  /** Random, and new for each disk that gets a label. So a replaced disk cannot come back. */
+  id: name,
+  /**
+   * - `current`: it has every acknowledged write.
+   * - `stale`: it has the data of an earlier moment.
+   * - `incomplete`: it is new, or a copy to it has begun. It holds no usable file system.
+   */
+  state: z.enum(['current', 'stale', 'incomplete']),
+});
+export type Leg = z.infer<typeof legSchema>;
+
+export const mirrorStateSchema = fields({
+  ...mirrorFields,
+  /** By node. There are two. */
+  legs: table(legSchema),
+  /** The node that writes to both legs, or is about to. Only this pairing can make the other leg current. */
+  pairing: fields({ id: counter, source: name }).nullable(),
+  /** The id of the newest pairing. */
+  pairings: counter,
+  /** The legs differ only in chunks that were written in this era or later. Null: they may differ anywhere. */
+  mark: counter.nullable(),
+});
+export type MirrorState = z.infer<typeof mirrorStateSchema>;
+
+type HasMirrors = { readonly mirrors?: Readonly<Record<string, MirrorState>> | undefined };
+export type MirrorName = { readonly group: GroupId; readonly resource: string };
+
+/** No name of a group or resource contains a slash. */
+export function mirrorKey({ group, resource }: MirrorName): string {
+  return `${group}/${resource}`;
+}
+
+export function mirrorNameOf(key: string): MirrorName {
+  const [group = '', resource = ''] = key.split('/');
+  return { group, resource };
+}
+
+/** Null: no operator has created it. */
+export function mirrorOf({ mirrors }: HasMirrors, mirror: MirrorName): MirrorState | null {
+  return mirrors?.[mirrorKey(mirror)] ?? null;
+}
+
+export function isMirror({ type }: Pick<ResourceDefinition, 'type'>): boolean {
+  return type === 'mirror';
+}
+
+/** The device of each leg, by node. A definition has them as a list of `NODE=DEVICE`. */
+export function legDevices({ parameters }: ResourceDefinition): ReadonlyMap<NodeId, string> {
+  const legs = [parameters['legs'] ?? []].flat().map(String);
+  return new Map(
+    legs.map((leg) => [leg.slice(0, leg.indexOf('=')), leg.slice(leg.indexOf('=') + 1)]),
+  );
+}
+
+export function legOf({ legs }: MirrorState, node: NodeId): Leg | null {
+  return Object.hasOwn(legs, node) ? (legs[node] ?? null) : null;
+}
+
+/** The node of the other leg. */
+export function peerOf({ legs }: MirrorState, node: NodeId): NodeId {
+  return Object.keys(legs).find((other) => other !== node) ?? node;
+}
+
+export function currentLegs({ legs }: MirrorState): readonly NodeId[] {
+  return Object.keys(legs).filter((node) => legs[node]?.state === 'current');
+}
+
+/** Why the mirrors of this group cannot serve on that node. Null: they can, or the group has none. */
+export function mirrorObjection(
+  state: HasMirrors,
+  { group, resources }: GroupDefinition,
+  node: NodeId,
+): { readonly code: ProblemCode; readonly why: string } | null {
+  for (const resource of resources.filter(isMirror)) {
+    const { name } = resource;
+    if (!legDevices(resource).has(node))
+      return { code: 'MIRROR_NO_LEG', why: `has no leg of ${name}` };
+    const mirror = mirrorOf(state, { group, resource: name });
+    if (mirror === null) return { code: 'MIRROR_NOT_CREATED', why: `${name} is not created yet` };
+    const leg = legOf(mirror, node)?.state ?? 'without a label';
+    if (leg !== 'current') return { code: 'MIRROR_LEG_STALE', why: `its leg of ${name} is ${leg}` };
+  }
+  return null;
+}

@@ -1,0 +1,247 @@
+/** Drives `mirror/leg-run.ts` for one mirror: it gathers the situation, begins the tasks, and reports their ends. */
+import type { MirrorName } from '../../cluster/mirror.ts';
+import { HoldfastError } from '../../lib/error.ts';
+import type { Millis } from '../../lib/ids.ts';
+import { beginningOf } from '../../lib/shortened.ts';
+import { SingleFlight } from '../../linux/single-flight.ts';
+import { faultOfLeg, isServing, step } from '../../mirror/leg-run.ts';
+import {
+  type Comparison,
+  FIRST_LEG_STATE,
+  LANE_OF,
+  type LegEvent,
+  type LegState,
+  type MirrorProblem,
+  type Task,
+} from '../../mirror/leg-state.ts';
+import type { MirrorPort } from '../../mirror/port.ts';
+import { LONGEST_REPORT_DETAIL, type MirrorReport } from '../../mirror/report.ts';
+import { type Situation, type Standing, standingOf } from '../../mirror/situation.ts';
+import type { LocalMirror } from '../../resources/types/mirror/agent.ts';
+import { type ExportRequest, LegTasks } from './leg-tasks.ts';
+import { type MirrorWorld, problemOf } from './mirror-world.ts';
+
+type Options = {
+  readonly name: MirrorName;
+  readonly port: MirrorPort;
+  /** `waiting`: the log is not confirmed yet. */
+  readonly phase: () => 'waiting' | 'running' | 'ending' | 'stopped';
+};
+
+/** A write that the kernel holds waits this long at most before the node knows of it. */
+const LOOK_EVERY_MS = { withStack: 100, without: 1_000 } as const;
+/** After these, a start would fail again. Each other failure is repeated until the start's timeout. */
+const FAILS_A_START: readonly Task['kind'][] = ['check-leg', 'up'];
+
+export class LegRunner implements LocalMirror {
+  readonly port: MirrorPort;
+  readonly #world: MirrorWorld;
+  readonly #options: Options;
+  readonly #tasks: LegTasks;
+  /** A disk that hangs must hold only one thread. */
+  readonly #reads = new SingleFlight<MirrorProblem | null>();
+  #state: LegState = FIRST_LEG_STATE;
+  #last: Situation | null = null;
+  #alarm: { readonly atMs: Millis; readonly cancel: () => void } | null = null;
+  #start: PromiseWithResolvers<MirrorProblem | null> | null = null;
+  #copy: { readonly sinceMs: Millis; readonly totalBytes: number } | null = null;
+
+  constructor(world: MirrorWorld, options: Options) {
+    this.#world = world;
+    this.#options = options;
+    this.port = options.port;
+    this.#tasks = new LegTasks(world, options.name, options.port);
+  }
+
+  lookSoon(): void {
+    this.#lookIn(0);
+  }
+
+  stop(): void {
+    this.#alarm?.cancel();
+  }
+
+  get hasEnded(): boolean {
+    const isIdle = Object.values(this.#state.running).every((task) => task === null);
+    return (
+      this.#standing() === null ||
+      (this.#last?.demand === 'end' && isIdle && !this.#last.facts.hasRemains)
+    );
+  }
+
+  async take(signal: AbortSignal): Promise<MirrorProblem | null> {
+    const start = Promise.withResolvers<MirrorProblem | null>();
+    const abort = () => start.reject(signal.reason);
+    signal.throwIfAborted();
+    signal.addEventListener('abort', abort);
+    this.#start = start;
+    this.lookSoon();
+    try {
+      return await start.promise;
+    } finally {
+      signal.removeEventListener('abort', abort);
+      if (this.#start === start) this.#start = null;
+    }
+  }
+
+  loss(): MirrorProblem | null {
+    const { stack } = this.#last?.facts ?? this.port.look();
+    if (this.#state.hasFailed)
+      return { code: 'MIRROR_LEG_FAILED', detail: 'the disk of this node has failed a request' };
+    const serves =
+      this.#last === null
+        ? stack?.top === 'tracking' && stack.table !== 'refusing'
+        : isServing(this.#state, this.#last);
+    return serves ? null : { code: 'DISK_FENCED', detail: 'this node no longer runs the mirror' };
+  }
+
+  isOpen(): boolean {
+    return this.port.look().stack?.isOpen === true;
+  }
+
+  /** The planner knows which legs are current. So a leg is eligible as soon as its copy has ended. */
+  checkLeg(): Promise<MirrorProblem | null> {
+    return this.#read('check', async () => {
+      const standing = this.#standing();
+      if (standing?.leg == null) return null;
+      const lacks = await this.port.lacks();
+      if (lacks !== null) return { code: 'MIRROR_UNSUPPORTED', detail: lacks };
+      return faultOfLeg(await this.port.readLeg(standing.leg.device, { flushes: false }), standing);
+    });
+  }
+
+  probe(): Promise<MirrorProblem | null> {
+    return this.#read('probe', () => this.port.probe().then(() => null));
+  }
+
+  /** Exports the leg for the other node. @throws HoldfastError */
+  async offer({ over, secret }: Pick<ExportRequest, 'over' | 'secret'>) {
+    const request = { ...Promise.withResolvers<{ pairing: number; port: number }>(), over, secret };
+    const isFree = this.#tasks.request === null && this.#options.phase() === 'running';
+    if (!isFree) throw new HoldfastError('MIRROR_BUSY', { detail: 'it is not ready' });
+    this.#tasks.request = request;
+    this.#state = { ...this.#state, problem: null };
+    try {
+      this.#step({ kind: 'asked' });
+      return await request.promise;
+    } finally {
+      this.#tasks.request = null;
+    }
+  }
+
+  compare(begins: boolean): Comparison | null {
+    if (begins) this.#step({ kind: 'compare' });
+    return this.#state.comparison;
+  }
+
+  /** Null: there is nothing to say. */
+  report(): MirrorReport | null {
+    if (this.#last === null) return null;
+    const { facts, standing, now } = this.#last;
+    if (standing.isCurrent && standing.isPeerCurrent) return null;
+    const { name } = this.#options;
+    if (this.#copy !== null && facts.stack !== null) {
+      const { totalBytes, sinceMs } = this.#copy;
+      const doneBytes = Math.max(0, totalBytes - facts.stack.uncopiedBytes);
+      const leftMs =
+        doneBytes === 0 ? null : ((now - sinceMs) * facts.stack.uncopiedBytes) / doneBytes;
+      return { ...name, copy: { doneBytes, totalBytes, leftMs } };
+    }
+    const { problem } = this.#state;
+    if (problem === null) return null;
+    return {
+      ...name,
+      problem: { ...problem, detail: beginningOf(problem.detail, LONGEST_REPORT_DETAIL) },
+    };
+  }
+
+  #read(name: string, read: () => Promise<MirrorProblem | null>) {
+    return this.#reads.ask(name, () => read().catch(problemOf));
+  }
+
+  #standing(): Standing | null {
+    const { replica, config } = this.#world.node;
+    return standingOf(replica.state, this.#options.name, config.node);
+  }
+
+  #lookIn(delayMs: Millis): void {
+    const { clock, crash } = this.#world;
+    const atMs = clock.now() + delayMs;
+    if (this.#options.phase() === 'stopped' || (this.#alarm?.atMs ?? Infinity) <= atMs) return;
+    this.#alarm?.cancel();
+    const cancel = clock.alarm(delayMs, () => {
+      this.#alarm = null;
+      try {
+        this.#step({ kind: 'look' });
+      } catch (error) {
+        crash(error);
+      }
+    });
+    this.#alarm = { atMs, cancel };
+  }
+
+  #step(event: LegEvent): void {
+    const phase = this.#options.phase();
+    if (phase === 'waiting' || phase === 'stopped') return;
+    // A mirror that has changed its name keeps its last standing, without a leg. So its stack ends.
+    const gone = this.#last && { ...this.#last.standing, leg: null };
+    const standing = this.#standing() ?? gone;
+    if (standing === null) return this.#endRequest();
+    const situation = this.#situation(standing);
+    const { state, tasks } = step(this.#state, event, situation);
+    this.#state = state;
+    this.#noteCopy(situation);
+    this.#last = situation;
+    for (const task of tasks) this.#perform(task, standing).catch(this.#world.crash);
+    if (isServing(state, situation)) this.#start?.resolve(null);
+    if (state.role.kind === 'none' && state.running.stack?.kind !== 'export') this.#endRequest();
+    const isBusy =
+      situation.facts.hasRemains || situation.demand !== 'none' || event.kind === 'ended';
+    this.#lookIn(isBusy ? LOOK_EVERY_MS.withStack : LOOK_EVERY_MS.without);
+  }
+
+  #situation(standing: Standing): Situation {
+    const { node, clock } = this.#world;
+    const facts = this.port.look();
+    const isDark = node.pulse.darknessOf(standing.peer).kind === 'dark';
+    // The view is costly, and an open link needs no heartbeats.
+    const isHeard = facts.link?.isOpen || this.#tasks.waysTo(standing.peer).length > 0;
+    return {
+      standing,
+      facts,
+      peer: isDark ? 'dark' : isHeard ? 'heard' : 'silent',
+      demand: this.#options.phase() === 'ending' ? 'end' : this.#start === null ? 'none' : 'start',
+      detectionMs: node.config.timeouts.detectionMs,
+      now: clock.now(),
+    };
+  }
+
+  #noteCopy({ facts: { stack }, now }: Situation): void {
+    if (stack?.table !== 'copying') this.#copy = null;
+    else this.#copy ??= { sinceMs: now, totalBytes: stack.uncopiedBytes };
+  }
+
+  /** A request that has its export is resolved already. */
+  #endRequest(): void {
+    const { code = 'MIRROR_BUSY', detail = 'it is not ready' } = this.#state.problem ?? {};
+    this.#tasks.request?.reject(new HoldfastError(code, { detail }));
+  }
+
+  async #perform(task: Task, standing: Standing): Promise<void> {
+    const { logger, clock } = this.#world;
+    const { problem: before } = this.#state;
+    const beganMs = clock.now();
+    const end = await this.#tasks
+      .perform(task, standing)
+      .catch((error: unknown) => ({ kind: 'failed', ...problemOf(error) }) as const);
+    const facts = { ...this.#options.name, task: task.kind, ms: Math.round(clock.now() - beganMs) };
+    const why = task.kind === 'hang-up' && { why: this.#state.linkLoss };
+    if (end.kind !== 'failed' && task.kind !== 'compare' && task.kind !== 'check-leg')
+      logger.info('mirror', { ...facts, ...why });
+    this.#step({ kind: 'ended', lane: LANE_OF[task.kind], end });
+    const { problem } = this.#state;
+    if (problem === null || problem === before) return;
+    if (problem.detail !== before?.detail) logger.warn('mirror', { ...facts, ...problem });
+    if (FAILS_A_START.includes(task.kind)) this.#start?.resolve(problem);
+  }
+}

@@ -1,0 +1,250 @@
+/**
+ * Runs one mirror on one node: `step(state, event, situation)` returns the next state and the tasks to begin.
+ *
+ * The rules are in `next-task.ts`. This file keeps the little that neither the log nor the kernel knows: which tasks
+ * run, what they have found, and how long to wait after a failure. A new daemon begins with `FIRST_LEG_STATE`.
+ */
+import { assertDefined } from '../lib/assert.ts';
+import type { Millis } from '../lib/ids.ts';
+import { geometryOf } from './geometry.ts';
+import { whyOtherLeg } from './label.ts';
+import type {
+  Comparison,
+  Lane,
+  LegEvent,
+  LegState,
+  MirrorProblem,
+  Task,
+  TaskEnd,
+} from './leg-state.ts';
+import { isEnding, NEXT_TASK, purposeOfCheck, whyHangUp } from './next-task.ts';
+import type { LegReading } from './port.ts';
+import type { Situation, Standing } from './situation.ts';
+
+/** In this order, each lane sees what the more urgent ones have begun. */
+const LANES: readonly Lane[] = ['link', 'log', 'table', 'stack'];
+const PAUSE_AFTER_FAILURE_MS: Millis = 200;
+/** Each link that breaks stalls the application, so a sick leg is tried less and less often. */
+const BACKOFF = { firstMs: 500, longestMs: 60_000, afterRefusalMs: 1_000 } as const;
+
+export function step(
+  before: LegState,
+  event: LegEvent,
+  situation: Situation,
+): { readonly state: LegState; readonly tasks: readonly Task[] } {
+  let state = observe(receive(before, event, situation), situation);
+  const tasks: Task[] = [];
+  for (const lane of LANES) {
+    if (state.running[lane] !== null || situation.now < state.pausedUntilMs[lane]) continue;
+    const task = NEXT_TASK[lane](state, situation);
+    if (task === null) continue;
+    state = { ...begin(state, task, situation), running: { ...state.running, [lane]: task } };
+    tasks.push(task);
+  }
+  return { state, tasks };
+}
+
+/** The group may use the top device. */
+export function isServing(state: LegState, situation: Situation): boolean {
+  const isBuilt = situation.facts.stack !== null && state.running.stack?.kind !== 'up';
+  return isBuilt && state.running.stack?.kind !== 'down' && !isEnding(state, situation);
+}
+
+/** Why this disk must not serve as the node's leg. Null: it may. */
+export function faultOfLeg({ label, era }: LegReading, standing: Standing): MirrorProblem | null {
+  if (standing.leg === null) return { code: 'MIRROR_NO_LEG', detail: 'this node has no leg' };
+  const { device } = standing.leg;
+  const other = whyOtherLeg(label, standing.leg.label);
+  if (other !== null) return { code: 'MIRROR_WRONG_DISK', detail: `${device} ${other}` };
+  if (!standing.isCurrent || standing.mark === null || (era ?? 0) >= standing.mark) return null;
+  const detail = `${device} is in era ${era ?? 'none'}, and has been in era ${standing.mark}`;
+  return { code: 'MIRROR_LEG_ROLLED_BACK', detail };
+}
+
+function receive(state: LegState, event: LegEvent, situation: Situation): LegState {
+  switch (event.kind) {
+    case 'look':
+      return state;
+    case 'asked': {
+      const isIdle =
+        state.role.kind === 'none' && LANES.every((lane) => state.running[lane] === null);
+      return isIdle ? { ...state, role: { kind: 'joining' }, reading: null } : state;
+    }
+    case 'compare':
+      return state.comparison?.state === 'running'
+        ? state
+        : { ...state, comparison: NEW_COMPARISON };
+    case 'ended': {
+      const task = assertDefined(state.running[event.lane], 'the task that has ended');
+      const idle = { ...state, running: { ...state.running, [event.lane]: null } };
+      if (event.end.kind !== 'failed') return succeed(idle, task, event.end, situation);
+      return fail(idle, event.lane, task, event.end, situation);
+    }
+  }
+}
+
+const NEW_COMPARISON: Comparison = {
+  state: 'running',
+  doneBytes: 0,
+  differingRegions: 0,
+  firstDifference: null,
+};
+
+/** Drops what the log or the kernel has made untrue, and notes what the kernel will forget. */
+function observe(before: LegState, situation: Situation): LegState {
+  const { standing, facts, now } = situation;
+  const { stack, link } = facts;
+  const { offer, comparison, progress } = before;
+  const failsNow = stack !== null && (stack.hasOwnLegFailed || stack.guard === 'holding');
+  // A table that refuses makes the guard fail too, which says nothing about the disk.
+  const isNewFailure = failsNow && stack.table !== 'refusing' && !before.hasFailed;
+  const isStalled = link !== null && link.inFlight > 0 && link.finished === progress?.finished;
+  const isPaired = stack?.table === 'paired' && link?.isOpen === true && standing.isPeerCurrent;
+  const state: LegState = {
+    ...before,
+    role: mayKeepRole(before, situation) ? before.role : { kind: 'none' },
+    offer:
+      offer !== null && offer <= standing.pairings && offer !== standing.pairing ? null : offer,
+    hasFailed: stack !== null && (before.hasFailed || isNewFailure),
+    doubt: isNewFailure ? 'a leg has failed a request' : before.doubt,
+    progress: isStalled ? progress : link && { finished: link.finished, atMs: now },
+    lastMark: isPaired ? (before.lastMark ?? { atMs: now, writes: -1 }) : null,
+    comparison:
+      comparison?.state === 'running' && !isPaired
+        ? { ...comparison, state: 'interrupted' }
+        : comparison,
+    // A node that was away gets its chance at once.
+    ...(situation.peer === 'dark' && { attempts: { count: 0, nextMs: 0 } }),
+  };
+  return purposeOfCheck(state, situation) === null ? { ...state, reading: null } : state;
+}
+
+function mayKeepRole({ role }: LegState, { standing, facts, demand }: Situation): boolean {
+  if (standing.leg === null || facts.stack !== null || demand === 'end') return false;
+  if (role.kind === 'source') return standing.isCurrent && !standing.isPeerCurrent;
+  if (role.kind === 'joined') return standing.pairing === role.pairing && !standing.isCurrent;
+  return !standing.isCurrent && standing.isPeerCurrent;
+}
+
+/** Each finding and each permission is used once. */
+function begin(state: LegState, task: Task, situation: Situation): LegState {
+  switch (task.kind) {
+    case 'hang-up':
+      return { ...state, linkLoss: whyHangUp(state, situation) };
+    case 'commit-alone':
+    case 'commit-join':
+      return { ...state, reading: null };
+    case 'up':
+    case 'export':
+      return { ...state, role: { kind: 'none' } };
+    case 'connect': {
+      const { count } = state.attempts;
+      return { ...state, offer: null, linkLoss: null, attempts: { count: count + 1, nextMs: 0 } };
+    }
+    case 'mark':
+      return {
+        ...state,
+        lastMark: { atMs: situation.now, writes: situation.facts.stack?.writes ?? 0 },
+      };
+    default:
+      return state;
+  }
+}
+
+function succeed(state: LegState, task: Task, end: TaskEnd, situation: Situation): LegState {
+  if (end.kind === 'offered') return { ...state, offer: end.pairing };
+  if (end.kind === 'compared' && task.kind === 'compare')
+    return compared(state, task.from + task.bytes, end.differing, situation);
+  if (end.kind === 'marked' && task.kind === 'mark')
+    return { ...state, newMark: { pairing: task.pairing, era: end.era } };
+  if (end.kind === 'checked') {
+    const fault = faultOfLeg(end.reading, situation.standing);
+    return fault === null
+      ? { ...state, reading: end.reading }
+      : fail(state, 'log', task, fault, situation);
+  }
+  switch (task.kind) {
+    case 'commit-alone':
+      return situation.facts.stack === null ? { ...state, role: { kind: 'source' } } : state;
+    case 'commit-join':
+      return state.role.kind === 'joining'
+        ? { ...state, role: { kind: 'joined', pairing: task.pairing } }
+        : state;
+    case 'commit-synced':
+      return { ...state, newMark: null, problem: null, attempts: afterMark(state) };
+    case 'commit-forget':
+      return { ...state, doubt: null };
+    case 'remove-link':
+      return backOff(state, situation.now);
+    case 'up':
+    case 'export':
+      return { ...state, problem: null };
+    default:
+      return state;
+  }
+}
+
+function fail(
+  before: LegState,
+  lane: Lane,
+  task: Task,
+  { code, detail }: MirrorProblem,
+  { now }: Situation,
+): LegState {
+  const state: LegState = {
+    ...before,
+    pausedUntilMs: { ...before.pausedUntilMs, [lane]: now + PAUSE_AFTER_FAILURE_MS },
+    role: before.role.kind === 'joining' ? { kind: 'none' } : before.role,
+    problem: { code, detail },
+  };
+  switch (task.kind) {
+    case 'ask':
+      return { ...state, attempts: { ...state.attempts, nextMs: now + BACKOFF.afterRefusalMs } };
+    case 'connect':
+      return backOff(state, now);
+    case 'commit-synced':
+      return { ...state, newMark: null };
+    case 'copy':
+      if (code === 'MIRROR_METADATA_DAMAGED') return { ...state, doubt: detail };
+      return { ...state, linkLoss: detail };
+    case 'pause':
+    case 'settle':
+    case 'mark':
+      return { ...state, linkLoss: detail };
+    case 'compare':
+      return {
+        ...state,
+        comparison: state.comparison && { ...state.comparison, state: 'interrupted' },
+      };
+    default:
+      return state;
+  }
+}
+
+function backOff(state: LegState, now: Millis): LegState {
+  const { count } = state.attempts;
+  const waitMs = count === 0 ? 0 : Math.min(BACKOFF.firstMs * 2 ** (count - 1), BACKOFF.longestMs);
+  return { ...state, attempts: { count, nextMs: now + waitMs } };
+}
+
+/** Each mark halves the count, so a leg that breaks soon after each copy still backs off. */
+function afterMark({ attempts }: LegState): LegState['attempts'] {
+  return { ...attempts, count: Math.floor(attempts.count / 2) };
+}
+
+function compared(
+  state: LegState,
+  doneBytes: number,
+  differing: readonly number[],
+  { standing }: Situation,
+): LegState {
+  const before = state.comparison;
+  if (before?.state !== 'running') return state;
+  const comparison: Comparison = {
+    state: doneBytes < geometryOf(standing.legBytes).dataBytes ? 'running' : 'complete',
+    doneBytes,
+    differingRegions: before.differingRegions + differing.length,
+    firstDifference: before.firstDifference ?? differing[0] ?? null,
+  };
+  return { ...state, comparison };
+}

@@ -1,0 +1,138 @@
+/** The state, the events and the tasks of `leg-run.ts`. All of them are plain data. */
+import type { Millis } from '../lib/ids.ts';
+import type { ProblemCode } from '../lib/problems.ts';
+import type { LegReading } from './port.ts';
+
+/**
+ * Each lane runs one task at a time. There are four, because a task may wait for a write that only a task of another
+ * lane can release: `stack` waits for `table`, which waits for `log` and for `link`.
+ */
+export type Lane = 'link' | 'log' | 'table' | 'stack';
+
+/** Most of them call the method of `MirrorPort` with the same name. */
+export type Task =
+  | { readonly kind: 'hang-up' }
+  /** Flushes and reads the own leg. */
+  | { readonly kind: 'check-leg' }
+  | { readonly kind: 'commit-alone'; readonly forgetsMark: boolean; readonly detail: string }
+  | { readonly kind: 'commit-join'; readonly pairing: number; readonly era: number | null }
+  | { readonly kind: 'commit-synced'; readonly pairing: number; readonly mark: number }
+  | { readonly kind: 'commit-forget'; readonly detail: string }
+  | { readonly kind: 'copy'; readonly mark: number | null }
+  | { readonly kind: 'settle' | 'drop-leg' | 'refuse' | 'unguard' | 'resume-table' }
+  | { readonly kind: 'fence' | 'down' | 'remove-link' | 'pause' | 'resume' | 'untrack' }
+  | { readonly kind: 'up'; readonly wipesMetadata: boolean }
+  /** Asks the other node for its export. */
+  | { readonly kind: 'ask' }
+  /** Exports the own leg, and answers the other node. */
+  | { readonly kind: 'export'; readonly pairing: number }
+  | { readonly kind: 'connect'; readonly pairing: number }
+  | { readonly kind: 'mark'; readonly pairing: number }
+  | { readonly kind: 'compare'; readonly from: number; readonly bytes: number };
+
+export const LANE_OF: Readonly<Record<Task['kind'], Lane>> = {
+  'hang-up': 'link',
+  'check-leg': 'log',
+  'commit-alone': 'log',
+  'commit-join': 'log',
+  'commit-synced': 'log',
+  'commit-forget': 'log',
+  copy: 'table',
+  settle: 'table',
+  'drop-leg': 'table',
+  refuse: 'table',
+  unguard: 'table',
+  'resume-table': 'table',
+  fence: 'stack',
+  up: 'stack',
+  down: 'stack',
+  'remove-link': 'stack',
+  pause: 'stack',
+  resume: 'stack',
+  untrack: 'stack',
+  ask: 'stack',
+  export: 'stack',
+  connect: 'stack',
+  mark: 'stack',
+  compare: 'stack',
+};
+
+export type MirrorProblem = { readonly code: ProblemCode; readonly detail: string };
+
+/** How a task has ended. A commit that is `done` is applied on this node. */
+export type TaskEnd =
+  | { readonly kind: 'done' }
+  | { readonly kind: 'checked'; readonly reading: LegReading }
+  | { readonly kind: 'offered'; readonly pairing: number }
+  | { readonly kind: 'marked'; readonly era: number }
+  | { readonly kind: 'compared'; readonly differing: readonly number[] }
+  | ({ readonly kind: 'failed' } & MirrorProblem);
+
+export type LegEvent =
+  /** The time, the log or the kernel may have changed. */
+  | { readonly kind: 'look' }
+  | { readonly kind: 'ended'; readonly lane: Lane; readonly end: TaskEnd }
+  /** The other node asks for an export. It is refused unless `role` is `joining` afterwards. */
+  | { readonly kind: 'asked' }
+  /** An operator wants the legs compared. */
+  | { readonly kind: 'compare' };
+
+/** The steps that precede a stack or an export. The kernel cannot tell how far they have come. */
+export type Role =
+  | { readonly kind: 'none' }
+  /** It has no export, and the log has accepted its `mirror-alone` since. So it may build a stack. */
+  | { readonly kind: 'source' }
+  | { readonly kind: 'joining' }
+  | { readonly kind: 'joined'; readonly pairing: number };
+
+export type Comparison = {
+  readonly state: 'running' | 'complete' | 'interrupted';
+  readonly doneBytes: number;
+  readonly differingRegions: number;
+  /** The offset of the first one. */
+  readonly firstDifference: number | null;
+};
+
+export type LegState = {
+  readonly running: Readonly<Record<Lane, Task | null>>;
+  /** By lane: after a failure, its next task waits until then. */
+  readonly pausedUntilMs: Readonly<Record<Lane, Millis>>;
+  readonly role: Role;
+  /** A check of the own leg that no commit has used yet. */
+  readonly reading: LegReading | null;
+  /** The pairing that the other node has exported its leg for. It serves one attempt to connect. */
+  readonly offer: number | null;
+  /** A mark that is not committed yet. */
+  readonly newMark: { readonly pairing: number; readonly era: number } | null;
+  readonly lastMark: { readonly atMs: Millis; readonly writes: number } | null;
+  /** Why the mark must be forgotten. Null: it need not. */
+  readonly doubt: string | null;
+  /** The own leg has failed below the present stack. */
+  readonly hasFailed: boolean;
+  /** When the link was last seen idle, or had finished a request. */
+  readonly progress: { readonly finished: number; readonly atMs: Millis } | null;
+  /** Why the present or the last link must be hung up. */
+  readonly linkLoss: string | null;
+  /** The links since the mirror was last stable, and when the next one may be asked for. */
+  readonly attempts: { readonly count: number; readonly nextMs: Millis };
+  readonly comparison: Comparison | null;
+  /** The last failure of a task, until a later step has made it pointless. */
+  readonly problem: MirrorProblem | null;
+};
+
+export const FIRST_LEG_STATE: LegState = {
+  running: { link: null, log: null, table: null, stack: null },
+  pausedUntilMs: { link: 0, log: 0, table: 0, stack: 0 },
+  role: { kind: 'none' },
+  reading: null,
+  offer: null,
+  newMark: null,
+  lastMark: null,
+  doubt: null,
+  hasFailed: false,
+  progress: null,
+  linkLoss: null,
+  attempts: { count: 0, nextMs: 0 },
+  comparison: null,
+  problem: null,
+};

@@ -1,0 +1,187 @@
+/**
+ * Decides what each lane does next. Each rule compares the log with the kernel, so it does not matter how the node got
+ * into its situation. That is why a crash of the daemon needs no rules of its own.
+ *
+ * Reference: README.md, "The rules".
+ */
+import type { Millis } from '../lib/ids.ts';
+import { geometryOf, MIB } from './geometry.ts';
+import type { Lane, LegState, Task } from './leg-state.ts';
+import type { StackFacts } from './port.ts';
+import type { Situation } from './situation.ts';
+
+/** The next copy has to cover the writes of about this long. Each mark makes the first write to a chunk slower. */
+export const MARK_EVERY_MS: Millis = 60_000;
+/** The pulse does not see a disk that hangs. A busy disk finishes some request in this time. */
+export const LINK_STALL_MS: Millis = 3_000;
+const COMPARED_AT_ONCE = 16 * MIB;
+
+type Rule = (state: LegState, situation: Situation) => Task | null;
+
+export const NEXT_TASK: Readonly<Record<Lane, Rule>> = {
+  link: (state, situation) => (whyHangUp(state, situation) === null ? null : { kind: 'hang-up' }),
+  log: nextCommit,
+  table: nextTable,
+  stack: (state, situation) => {
+    const { stack } = situation.facts;
+    if (stack === null) return withoutStack(state, situation);
+    if (isEnding(state, situation)) return endStack(state, situation, stack);
+    return tendStack(state, situation, stack);
+  },
+};
+
+/** The owner needs a stack. So does the node with the only current leg, even while the group is down, for the copy. */
+function needsStack({ standing, demand }: Situation): boolean {
+  if (standing.leg === null || !standing.isCurrent || demand === 'end') return false;
+  return standing.owner === 'self' || !standing.isPeerCurrent;
+}
+
+/** An owner makes the other leg stale only if it really starts the group. */
+function wantsNewStack(situation: Situation): boolean {
+  const { standing, demand, facts } = situation;
+  if (facts.stack !== null || !needsStack(situation)) return false;
+  return demand === 'start' || (!standing.isPeerCurrent && situation.peer === 'heard');
+}
+
+/** The stack that exists will never serve again. */
+export function isEnding({ hasFailed, running }: LegState, situation: Situation): boolean {
+  const { stack } = situation.facts;
+  if (stack === null) return false;
+  if (hasFailed || stack.table === 'refusing' || !needsStack(situation)) return true;
+  return running.stack?.kind !== 'up' && (stack.guard !== 'on' || stack.top !== 'tracking');
+}
+
+/** The link is open, and its pairing has not ended. */
+function hasLiveLink({ facts: { link }, standing }: Situation): boolean {
+  return link?.isOpen === true && link.pairing === standing.pairing;
+}
+
+/** The other leg is not current, and no `mirror-synced` that is under way can make it so. */
+function mayWriteAlone({ standing, facts }: Situation): boolean {
+  const hasEnded = standing.pairing === null || standing.pairing !== facts.link?.pairing;
+  return standing.isCurrent && !standing.isPeerCurrent && hasEnded;
+}
+
+/** Each trouble with the other leg leads here first. All further rules only ask whether the link is open. */
+export function whyHangUp(state: LegState, situation: Situation): string | null {
+  const { facts, standing, peer, detectionMs, now } = situation;
+  const { link, stack } = facts;
+  if (link === null || !link.isOpen || state.running.stack?.kind === 'connect') return null;
+  if (state.linkLoss !== null) return state.linkLoss;
+  if (stack?.hasOtherLegFailed) return 'its disk has failed a request';
+  if (peer === 'dark') return 'its machine does not answer';
+  if (link.unansweredMs >= detectionMs) return 'the interconnect loses all packets';
+  if (now - (state.progress?.atMs ?? now) >= Math.max(LINK_STALL_MS, 2 * detectionMs))
+    return 'its disk does not answer';
+  if (standing.isDisarmed) return 'the cluster is disarmed';
+  if (link.pairing !== standing.pairing) return 'its pairing has ended';
+  if (stack === null || !isEnding(state, situation)) return null;
+  // Otherwise the last writes of dm-era still reach both legs.
+  return stack.isOpen || state.hasFailed ? 'this node gives the mirror up' : null;
+}
+
+function nextCommit(state: LegState, situation: Situation): Task | null {
+  const { standing, facts } = situation;
+  const { reading, role, doubt, newMark } = state;
+  if (doubt !== null) return { kind: 'commit-forget', detail: doubt };
+  if (newMark !== null)
+    return { kind: 'commit-synced', pairing: newMark.pairing, mark: newMark.era };
+  const purpose = purposeOfCheck(state, situation);
+  if (purpose === null) return null;
+  if (reading === null) return { kind: 'check-leg' };
+  if (role.kind === 'joining')
+    return { kind: 'commit-join', pairing: standing.pairings + 1, era: reading.era };
+  const forgetsMark = facts.stack === null && !reading.isSound;
+  const detail = purpose === 'take' ? 'a takeover' : (state.linkLoss ?? 'its export has ended');
+  return { kind: 'commit-alone', forgetsMark, detail };
+}
+
+/** Which commit is due that needs a check of the own leg first. */
+export function purposeOfCheck(
+  state: LegState,
+  situation: Situation,
+): 'join' | 'take' | 'drop' | null {
+  const { facts } = situation;
+  if (facts.stack !== null) {
+    const hasLostLeg = facts.stack.table === 'paired' && facts.link?.isOpen !== true;
+    return hasLostLeg && !isEnding(state, situation) && !mayWriteAlone(situation) ? 'drop' : null;
+  }
+  // The export must have ended before the commit, because the old owner writes through it (P2).
+  if (facts.export !== 'none' || facts.hasRemains || state.running.stack !== null) return null;
+  if (state.role.kind === 'joining') return 'join';
+  return state.role.kind === 'none' && wantsNewStack(situation) ? 'take' : null;
+}
+
+function nextTable(state: LegState, situation: Situation): Task | null {
+  const { standing, facts } = situation;
+  const { stack, link } = facts;
+  if (stack === null) return null;
+  const ends = isEnding(state, situation);
+  if (link?.isOpen !== true) {
+    // The other leg is never current during a copy, so this needs no commit.
+    if (stack.table === 'copying') return { kind: 'drop-leg' };
+    if (stack.table === 'paired' && ends) return { kind: 'refuse' };
+    if (stack.table === 'paired' && mayWriteAlone(situation)) return { kind: 'drop-leg' };
+  }
+  // After a failed write, dm-era may leave chunks out. No later copy may rely on it then.
+  const isMarkForgotten = standing.mark === null && standing.pairing === null;
+  const mayUnguard = stack.table === 'refusing' || (stack.guard === 'holding' && isMarkForgotten);
+  if (mayUnguard && (stack.guard === 'on' || stack.guard === 'holding')) return { kind: 'unguard' };
+  if (stack.isSuspended) return { kind: 'resume-table' };
+  if (ends || !hasLiveLink(situation)) return null;
+  if (stack.table === 'copying' && stack.uncopiedBytes === 0) return { kind: 'settle' };
+  const isStill = stack.isPaused && state.running.stack === null;
+  return stack.table === 'alone' && isStill && state.doubt === null
+    ? { kind: 'copy', mark: standing.mark }
+    : null;
+}
+
+function withoutStack(state: LegState, situation: Situation): Task | null {
+  const { standing, facts, demand } = situation;
+  const { role } = state;
+  if (facts.hasRemains) return { kind: 'down' };
+  if (role.kind === 'joined') return { kind: 'export', pairing: role.pairing };
+  if (facts.export === 'none')
+    return role.kind === 'source' ? { kind: 'up', wipesMetadata: standing.mark === null } : null;
+  // The export of a current leg outlives its daemon, so that the owner can still finish its own stop.
+  const isUseless = !standing.isCurrent && (standing.pairing === null || demand === 'end');
+  const isInTheWay = role.kind === 'joining' || wantsNewStack(situation);
+  const mustEnd = facts.export === 'ended' || standing.leg === null || isUseless || isInTheWay;
+  return mustEnd ? { kind: 'fence' } : null;
+}
+
+function endStack(state: LegState, { facts }: Situation, stack: StackFacts): Task | null {
+  const isTableDue = stack.table !== 'alone' && stack.table !== 'refusing' && !facts.link?.isOpen;
+  if (state.running.table !== null || isTableDue || stack.guard === 'holding') return null;
+  if (stack.table === 'refusing' && stack.guard === 'on') return null;
+  if (stack.top === 'tracking' && stack.guard === 'off') return { kind: 'untrack' };
+  if (stack.isPaused) return { kind: 'resume' };
+  return stack.isOpen ? null : { kind: 'down' };
+}
+
+function tendStack(state: LegState, situation: Situation, stack: StackFacts): Task | null {
+  const { standing, facts, now } = situation;
+  const { link } = facts;
+  if (state.running.table !== null) return null;
+  const wantsCopy = stack.table === 'alone' && hasLiveLink(situation) && state.doubt === null;
+  if (stack.isPaused !== wantsCopy) return { kind: wantsCopy ? 'pause' : 'resume' };
+  if (link === null) {
+    if (state.offer !== null)
+      return state.offer === standing.pairing ? { kind: 'connect', pairing: state.offer } : null;
+    const mayAsk = situation.peer === 'heard' && !standing.isDisarmed && state.doubt === null;
+    return mayAsk && now >= state.attempts.nextMs ? { kind: 'ask' } : null;
+  }
+  if (!link.isOpen) return stack.table === 'alone' ? { kind: 'remove-link' } : null;
+  if (stack.table !== 'paired' || !hasLiveLink(situation) || state.newMark !== null) return null;
+  const { lastMark, comparison } = state;
+  const isMarkDue =
+    lastMark !== null && now >= lastMark.atMs + MARK_EVERY_MS && stack.writes !== lastMark.writes;
+  if (!standing.isPeerCurrent || isMarkDue) return { kind: 'mark', pairing: link.pairing };
+  if (comparison?.state !== 'running') return null;
+  const leftBytes = geometryOf(standing.legBytes).dataBytes - comparison.doneBytes;
+  return {
+    kind: 'compare',
+    from: comparison.doneBytes,
+    bytes: Math.min(leftBytes, COMPARED_AT_ONCE),
+  };
+}

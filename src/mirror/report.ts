@@ -1,0 +1,15 @@
+/** What a node tells operators about its leg, beyond what the log says. No decision depends on it. */
+import { z } from 'zod';
+import { counter, id, millis } from '../lib/schema.ts';
+
+export const LONGEST_REPORT_DETAIL = 200;
+
+export const mirrorReportSchema = z.object({
+  group: id,
+  resource: id,
+  /** This node copies to the other leg. `leftMs` null: too early to tell. */
+  copy: z.object({ doneBytes: counter, totalBytes: counter, leftMs: millis.nullable() }).optional(),
+  /** Why the legs are not paired, as far as this node knows. */
+  problem: z.object({ code: id, detail: z.string().max(LONGEST_REPORT_DETAIL) }).optional(),
+});
+export type MirrorReport = Readonly<z.infer<typeof mirrorReportSchema>>;

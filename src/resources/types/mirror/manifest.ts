@@ -1,0 +1,34 @@
+/** The parameters of a `mirror`. `docs/mirror.md` explains them. */
+import { z } from 'zod';
+import { isName } from '../../../cluster/name.ts';
+import { isComposite } from '../../../lib/equal.ts';
+import { type Manifest, seconds } from '../../manifest.ts';
+import { parsed } from '../../values.ts';
+
+const LEG = /^([^=]+)=\/dev\/[^\0\s]+$/;
+
+/** A file has a map, and a committed definition has the list that `legDevices` reads. */
+const legs = parsed(
+  (value) => {
+    if (!isComposite(value)) return null;
+    const written = Array.isArray(value)
+      ? value.map(String)
+      : Object.entries(value).map(([node, device]) => `${node}=${device}`);
+    const nodes = written.map((leg) => LEG.exec(leg)?.[1] ?? '');
+    const areTwo = nodes.length === 2 && nodes[0] !== nodes[1] && nodes.every(isName);
+    return areTwo ? written.toSorted() : null;
+  },
+  'two nodes, each with its disk: { node1: /dev/disk/by-id/…, node2: /dev/disk/by-id/… }',
+  { type: ['object', 'array'] },
+);
+
+export const manifest: Manifest = {
+  summary: 'Two local disks on two nodes that hold the same data. It needs no shared storage.',
+  class: 'disk',
+  // A label keeps two mirrors from using one disk.
+  claims: [],
+  schema: z.strictObject({ legs }),
+  timeouts: seconds({ start: 15, stop: 5, interval: 2, monitor: 4 }),
+  descriptions: { legs: 'The disk of each of the two nodes that can run the group.' },
+  createAgent: null,
+};
