@@ -131,6 +131,18 @@ export function entryText(entry: HistoryEntry): string {
       return `${entry.group ?? 'the cluster'} was ${entry.event}${more}`;
     case 'to-be-defined':
       return `the group will get a new definition${more}`;
+    case 'mirror-created':
+      return `a mirror was created, with its first current leg on ${who}${more}`;
+    case 'mirror-alone':
+      return `${who} has the only current leg${more}`;
+    case 'mirror-synced':
+      return `${who} has finished its copy, and both legs are current${more}`;
+    case 'mirror-forgot':
+      return `${who} has dropped the record of changed chunks, so the next copy is a full one${more}`;
+    case 'mirror-replaced':
+      return `${who} got a new disk for its leg${more}`;
+    case 'mirror-trusted':
+      return `an operator declared the leg of ${who} current${more}`;
     case 'volume-defined':
       return `the volume was defined${more}`;
     case 'volume-deleted':

@@ -3,6 +3,7 @@ import type { Command, CommandOf } from '../../../src/cluster/command.ts';
 import type { FileLocks } from '../../../src/cluster/file-locks/schema.ts';
 import { MOST_GROUPS } from '../../../src/cluster/group-limit.ts';
 import { FEATURE_LEVEL } from '../../../src/cluster/level.ts';
+import type { Leg } from '../../../src/cluster/mirror.ts';
 import { DEFAULT_POLICY } from '../../../src/cluster/policy.ts';
 import {
   type ClusterState,
@@ -117,6 +118,34 @@ const recorded = applyAll(recording, {
   node: 'n2',
   record,
 });
+const leg = { group: 'g1', resource: 'mirror', node: 'n1' };
+const disks = { id: 'new', legBytes: 2 ** 40, blockBytes: 512 };
+const mirrorResource = {
+  ...resource('mirror', 'mirror'),
+  parameters: { legs: ['n1=/dev/a', 'n2=/dev/a'] },
+};
+
+/** Each group has a mirror, and `n1` has a current leg of each. */
+function mirrored(other: Leg['state'], keys = names.map((name) => `${name}/mirror`)): ClusterState {
+  const legs = { n1: { id: 'a', state: 'current' }, n2: { id: 'b', state: other } } as const;
+  const mirror = { ...disks, legs, pairing: { id: 1, source: 'n1' }, pairings: 1, mark: 1 };
+  return {
+    ...busy,
+    level: FEATURE_LEVEL,
+    groups: mapValues(busy.groups, (known) => ({
+      ...known,
+      definition: { ...known.definition, resources: [mirrorResource] },
+    })),
+    mirrors: Object.fromEntries(keys.map((key) => [key, { ...mirror, id: key }])),
+  };
+}
+
+const paired = mirrored('current');
+const copying = mirrored('incomplete');
+const uncreated = mirrored(
+  'current',
+  names.slice(1).map((name) => `${name}/mirror`),
+);
 const invitation = { peerId: 'key', node: null, role: 'voter', expiresAtMs: 1, by } as const;
 const invited = applyAll(busy, { kind: 'invite', ...invitation });
 const leaving = applyAll(idle, { kind: 'set-role', node: 'n2', role: 'leaving', by });
@@ -194,6 +223,15 @@ export const WORST_CASES: Cases = {
   'order-done': [[recorded, { ...service, expectedEpoch: 2, id: 1, failure: null }]],
   abandon: [[recorded, { ...editor, resource: 'exporter' }]],
   'accept-data': [[recording, { ...service, mayBeEmpty: true, by }]],
+  'mirror-create': [[uncreated, { ...leg, ...disks, legIds: { n1: 'a', n2: 'b' }, by }]],
+  'mirror-alone': [[paired, { ...leg, expectedEpoch: 1, forgetsMark: false, detail: '' }]],
+  'mirror-join': [[copying, { ...leg, node: 'n2', legId: 'b', pairing: 2, era: 1 }]],
+  'mirror-synced': [[copying, { ...leg, pairing: 1, mark: 2 }]],
+  'mirror-forget': [[paired, { ...leg, detail: '' }]],
+  'mirror-replace': [[paired, { ...leg, node: 'n2', legId: 'c', by }]],
+  'mirror-trust': [
+    [paired, { ...leg, ...disks, legId: 'a', peerLegId: null, mayBeIncomplete: false, by }],
+  ],
   'forget-failures': [[busy, { subject: { kind: 'node', node: 'n1' }, throughEpoch: 1, by }]],
   'clear-location-preference': [[busy, { group: 'g1', by }]],
   booted: [[busy, { node: 'n1', bootId: 'a' }]],

@@ -68,6 +68,8 @@ export function everyRaftMessage(pair: Pair): readonly RaftMessage[] {
 
 export function everyCommand(): readonly Command[] {
   const guard = { group: 'db', expectedEpoch: 0xffff_ffff };
+  const leg = { group: 'db', resource: 'mirror', node: 'a' };
+  const mirror = { id: 'f00d', legBytes: 2 ** 44, blockBytes: 4_096 };
   const timings = [
     { phase: 'detect', node: 'a', startedMs: 1.5, durationMs: 200.25, incarnation: 5 },
   ] as const;
@@ -166,6 +168,21 @@ export function everyCommand(): readonly Command[] {
     { kind: 'order-resource', group: 'ledger', resource: 'db', verb: 'reload', by: 'root' },
     { kind: 'order-done', group: 'ledger', expectedEpoch: 3, resource: 'db', id: 1, failure: null },
     { ...guard, kind: 'abandon', node: 'b', resource: 'exporter' },
+    { ...leg, ...mirror, kind: 'mirror-create', legIds: { a: '1', b: '2' }, by: 'root' },
+    { ...leg, kind: 'mirror-alone', expectedEpoch: 3, forgetsMark: false, detail: 'a takeover' },
+    { ...leg, kind: 'mirror-join', legId: '1', pairing: 2, era: null },
+    { ...leg, kind: 'mirror-synced', pairing: 2, mark: 7 },
+    { ...leg, kind: 'mirror-forget', detail: 'a leg has failed a request' },
+    { ...leg, kind: 'mirror-replace', legId: '3', by: 'root' },
+    {
+      ...leg,
+      ...mirror,
+      kind: 'mirror-trust',
+      legId: '1',
+      peerLegId: null,
+      mayBeIncomplete: false,
+      by: 'root',
+    },
     { kind: 'set-up-to', group: 'ledger', resource: 'data', by: 'root' },
     {
       kind: 'forget-failures',
@@ -236,6 +253,7 @@ export function everyCommand(): readonly Command[] {
 
 export function everyControlMessage(pair: Pair): readonly ControlMessage[] {
   const asked = { ...pair, requestId: 8, incarnation: 2 ** 53 - 1 };
+  const mirror = { group: 'db', resource: 'mirror' };
   return [
     { ...asked, kind: 'lease-round', subjects: [['db', 3]] },
     {
@@ -256,6 +274,49 @@ export function everyControlMessage(pair: Pair): readonly ControlMessage[] {
     { ...asked, kind: 'propose-refused', code: 'NOT_LEADER', detail: 'node1 does not lead' },
     { ...asked, kind: 'question', question: { kind: 'disks' } },
     { ...asked, kind: 'question-reply', reply: { kind: 'disks', disks: [] } },
+    {
+      ...asked,
+      kind: 'question',
+      question: { kind: 'mirror-export', ...mirror, over: 'red', secret: 'ab'.repeat(32) },
+    },
+    {
+      ...asked,
+      kind: 'question-reply',
+      reply: { kind: 'mirror-export', offer: { pairing: 2, port: 7_900 }, problem: null },
+    },
+    { ...asked, kind: 'question', question: { kind: 'mirror-disk', ...mirror, device: null } },
+    {
+      ...asked,
+      kind: 'question-reply',
+      reply: {
+        kind: 'mirror-disk',
+        disk: { bytes: 2 ** 44, blockBytes: 512, label: null, isBlank: true },
+        problem: null,
+      },
+    },
+    {
+      ...asked,
+      kind: 'question-reply',
+      reply: {
+        kind: 'mirror-label',
+        problem: { code: 'MIRROR_DISK_HAS_DATA', detail: '/dev/sdb' },
+      },
+    },
+    { ...asked, kind: 'question', question: { kind: 'mirror-compare', ...mirror, begins: true } },
+    {
+      ...asked,
+      kind: 'question-reply',
+      reply: {
+        kind: 'mirror-compare',
+        comparison: {
+          state: 'complete',
+          doneBytes: 2 ** 44,
+          differingRegions: 0,
+          firstDifference: null,
+        },
+        problem: null,
+      },
+    },
     {
       ...asked,
       kind: 'connections',
