@@ -53,6 +53,7 @@ import { loadIdentity } from './mesh/identity.ts';
 import { Libp2pMesh } from './mesh/libp2p/libp2p-mesh.ts';
 import { signerOf } from './mesh/signer.ts';
 import { encodeToken, type JoinToken } from './mesh/wire/join-token.ts';
+import { KERNEL_MIRRORS } from './mirror/kernel/kernel-mirror.ts';
 import { createMetrics } from './operator/metrics/metrics.ts';
 import { AdmissionServer } from './operator/view/admission-server.ts';
 import { observe } from './operator/view/observe.ts';
@@ -201,6 +202,7 @@ export async function startDaemon(options: DaemonOptions): Promise<RunningDaemon
       }),
     openVolumes: (notify) => openVolumes(driver, guardian, { logger, notify }),
     openLocks: async () => (await import('./volume/gfs2/plock-device.ts')).openPlockDevice(),
+    mirrors: KERNEL_MIRRORS,
     ...(await productionAgents(config, logger)),
     guardian,
     logger,

@@ -1880,8 +1880,8 @@ export const PROBLEMS = {
     cause: 'the two legs of the mirror could not be connected',
     remedy: 'open TCP ports 7900 to 7999 between the two nodes on the interconnects',
   },
-  MIRROR_STEP_FAILED: {
-    cause: 'the kernel has refused a change of the mirror',
+  MAP_REFUSED: {
+    cause: 'the device mapper has refused a change of a map of the mirror',
     remedy: 'check the kernel log; Holdfast repeats the step',
   },
   MIRROR_BUSY: {

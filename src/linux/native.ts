@@ -101,6 +101,10 @@ function bind() {
     socket: call('int socket(int domain, int type, int protocol)'),
     bind: call('int bind(int fd, const void *address, uint length)'),
     connect: call('int connect(int fd, const void *address, uint length)'),
+    listen: call('int listen(int fd, int backlog)'),
+    shutdown: call('int shutdown(int fd, int how)'),
+    /** Only for calls that wait for nothing, and that glibc has no function for. */
+    syscall: call('long syscall(long number, long first, long second, long third)'),
     send: call('long send(int fd, const void *data, size_t length, int flags)'),
     sendto: call(
       'long sendto(int fd, const void *data, size_t n, int flags, const void *to, uint m)',

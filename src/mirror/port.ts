@@ -67,7 +67,7 @@ export type LegReading = {
   readonly label: Label | null;
   /** The newest era in its metadata. Null: it has none. */
   readonly era: number | null;
-  /** All of the metadata can be read. That means something only while no stack writes to the leg. */
+  /** All of the metadata can be read. That means something only with `flushes`, and while no stack exists. */
   readonly isSound: boolean;
 };
 
@@ -101,8 +101,6 @@ export type MirrorPort = {
   up(device: string, label: Label, options: { readonly wipesMetadata: boolean }): Promise<void>;
   /** Removes the stack and the link. Rejects while the top device is open. */
   down(): Promise<void>;
-  /** The path of the top device. Null: there is none. */
-  device(): string | null;
 
   connect(
     geometry: Geometry,

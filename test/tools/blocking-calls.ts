@@ -51,6 +51,7 @@ export const EXCEPTIONS: Readonly<Record<string, Readonly<Record<string, number>
     'volume/gfs2/plock-device.ts': 5,
     'linux/disk/device-opens.ts': 1,
     'linux/disk/gfs2.ts': 7,
+    'linux/disk/map-control.ts': 1,
     'linux/disk/sg-io.ts': 2,
     'linux/host/kernel-log.ts': 1,
     'linux/host/watchdog.ts': 4,
@@ -97,7 +98,7 @@ const SYNCHRONOUS = new RegExp(
 const QUICK = new Set(
   `socket bind send sendto recv recvfrom setsockopt getsockopt close fcntl pipe2 waitpid adjtimex _exit mmap mlock2
   madvise connect mallopt malloc_trim sigfillset pthread_sigmask sched_setscheduler sched_getscheduler
-  fanotify_init fanotify_mark name_to_handle_at`.split(/\s+/),
+  listen shutdown syscall fanotify_init fanotify_mark name_to_handle_at`.split(/\s+/),
 );
 const QUICK_FAMILIES = /^(nft_|posix_spawn_file_actions_|posix_spawnattr_)/;
 const ON_A_THREAD = ['mount', 'umount2', 'syncfs', 'ioctl', 'posix_fadvise', 'posix_spawn'];

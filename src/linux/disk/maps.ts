@@ -56,7 +56,10 @@ async function kernelNamesOf(disks: readonly string[]): Promise<ReadonlySet<stri
   const paths = await Promise.all(
     disks.map((disk) => (disk.startsWith('/') ? [disk] : findByIdentity(disk))),
   );
-  return new Set(paths.flat().filter(existsSync).map(kernelName).flatMap(disksBelow));
+  const named = paths.flat().filter(existsSync).map(kernelName);
+  // Without udev, a map has no path in /dev/mapper.
+  const maps = allMaps().filter(({ name }) => disks.includes(`/dev/mapper/${name}`));
+  return new Set([...named, ...maps.map(({ device }) => device)].flatMap(disksBelow));
 }
 
 export type LayerMaps = { readonly stem: string; readonly disks: readonly string[] };

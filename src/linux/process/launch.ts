@@ -4,7 +4,7 @@
  * Node's `spawn` forks on the main thread and waits for the exec. On a busy machine that stops the heartbeats long
  * enough to lose the leadership. So a thread of the pool calls posix_spawn(3). Node's `spawn` is the fallback.
  *
- * The child gets its own session, default signals and only three descriptors. SIGCHLD reports its exit, and a poll
+ * The child gets its own session, default signals and only the descriptors that it is given. SIGCHLD reports its exit, and a poll
  * each second covers a lost signal.
  *
  * Reference: posix_spawn(3), waitpid(2), signal(7), pipe(2).
@@ -42,6 +42,8 @@ export type Launch = Program & {
   readonly input: 'pipe' | 'nothing';
   /** Pipes to this process, or a descriptor for both outputs, which stays the caller's. */
   readonly output: 'pipes' | number;
+  /** They become its descriptors 3, 4 and so on, and stay the caller's. */
+  readonly descriptors?: readonly number[];
   /** A launch may wait for a disk. If this signal aborts meanwhile, the program does not start. */
   readonly signal?: AbortSignal | undefined;
 };
@@ -158,6 +160,7 @@ async function byKernel(calls: SpawnCalls, path: string, options: Launch): Promi
     input: input?.read ?? null,
     output: output?.write ?? file,
     errors: errors?.write ?? file,
+    descriptors: options.descriptors ?? [],
   };
   const [, ...rest] = argv;
   const variables = assignments(environment);
@@ -250,7 +253,7 @@ async function byNode(options: Launch): Promise<Launched> {
   const out = output === 'pipes' ? 'pipe' : output;
   const child = spawn(file, args, {
     detached: true,
-    stdio: [options.input === 'pipe' ? 'pipe' : 'ignore', out, out],
+    stdio: [options.input === 'pipe' ? 'pipe' : 'ignore', out, out, ...(options.descriptors ?? [])],
     env: environment,
     ...(directory === null ? {} : { cwd: directory }),
   });

@@ -21,6 +21,8 @@ export type SpawnRequest = {
   readonly input: number | null;
   readonly output: number;
   readonly errors: number;
+  /** They become 3, 4 and so on. Each must have a higher number than those. */
+  readonly descriptors?: readonly number[];
   readonly signal?: AbortSignal | undefined;
 };
 
@@ -98,15 +100,15 @@ function bind() {
   setMask(attributes, Buffer.alloc(STRUCT_BYTES));
 
   /** LevelDB opens the Raft log without O_CLOEXEC. With those descriptors, any user's program could write to it. */
-  const closeOthers = (actions: Buffer): void => {
-    if (addCloseFrom !== null) addCloseFrom(actions, FIRST_OTHER_FD);
-    else for (const fd of otherDescriptors()) addClose(actions, fd);
+  const closeOthers = (actions: Buffer, first: number): void => {
+    if (addCloseFrom !== null) addCloseFrom(actions, first);
+    else for (const fd of otherDescriptors()) if (fd >= first) addClose(actions, fd);
   };
 
   return {
     /** Runs on a thread of the pool. `error` is an errno, 0, or `NOT_CALLED` after an abort. */
     spawn: async (request: SpawnRequest) => {
-      const { environment, directory, input, output, errors } = request;
+      const { environment, directory, input, output, errors, descriptors = [] } = request;
       const { program, argv } = addDirectory === null ? throughShell(request) : request;
       const args = [...argv, null];
       const envp = [...environment, null];
@@ -119,8 +121,10 @@ function bind() {
         else addDup(actions, input, 0);
         addDup(actions, output, 1);
         addDup(actions, errors, 2);
+        for (const [index, fd] of descriptors.entries())
+          addDup(actions, fd, FIRST_OTHER_FD + index);
         // This comes first, because the child may hang in its directory with the daemon's disks and pipes open.
-        closeOthers(actions);
+        closeOthers(actions, FIRST_OTHER_FD + descriptors.length);
         if (directory !== null) addDirectory?.(actions, directory);
         const error = await callInThreadPool(
           { share, signal: request.signal },

@@ -1,5 +1,6 @@
 /** Follows a resource down its stack: to the device directly below it, and to the shared disks at the bottom. */
-import { isDisk, type ResourceDefinition } from '../../cluster/definition.ts';
+import type { ResourceDefinition } from '../../cluster/definition.ts';
+import { isMirror } from '../../cluster/mirror.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import { mapName, ownMapName } from '../../linux/disk/map-names.ts';
@@ -34,7 +35,8 @@ export async function deviceAt(
   { deviceOf, host = LINUX }: StackOptions,
 ): Promise<string> {
   const below = resourceNamed(disk, asker);
-  if (isDisk(below)) return await deviceOf(below, asker);
+  // Each other kind of storage is a map.
+  if (below.type === 'disk') return await deviceOf(below, asker);
   const wanted =
     below.type === 'volume-group'
       ? mapName(String(below.parameters['vgname']), volume)
@@ -44,10 +46,10 @@ export async function deviceAt(
   return host.pathOfMap(map);
 }
 
-/** The identities and device paths of the `disk` resources at or below these resources. */
+/** The identities and device paths of the disks at or below these resources. */
 export function sharedDisks(
   names: readonly string[],
-  resources: readonly ResourceDefinition[],
+  { group, resources }: Pick<ActionContext, 'group' | 'resources'>,
 ): readonly string[] {
   const reached = new Set(names);
   const disks: string[] = [];
@@ -57,6 +59,7 @@ export function sharedDisks(
     for (const lower of namesBelow(resource)) reached.add(lower);
     const { identity = [], device = [] } = resource.parameters;
     if (resource.type === 'disk') disks.push(...[identity, device].flat().map(String));
+    if (isMirror(resource)) disks.push(`/dev/mapper/${ownMapName(group, name)}`);
   }
   return disks;
 }

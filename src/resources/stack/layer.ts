@@ -137,7 +137,7 @@ export abstract class LayerAgent<S extends ParameterSchema> extends BaseAgent<S>
 
   #layerOf(action: Planned<S>): LayerMaps {
     const names = this.placesOf(action).map(({ disk }) => disk);
-    return { stem: this.stemOf(action), disks: sharedDisks(names, action.resources) };
+    return { stem: this.stemOf(action), disks: sharedDisks(names, action) };
   }
 }
 

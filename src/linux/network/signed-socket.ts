@@ -1,0 +1,132 @@
+/**
+ * TCP sockets on which each packet carries a signature. The kernel drops every packet without it, also a SYN. So a
+ * program that knows nothing of the secret can use the socket. The data are not encrypted.
+ *
+ * Reference: RFC 2385; tcp(7), TCP_MD5SIG and TCP_INFO.
+ */
+import { HoldfastError } from '../../lib/error.ts';
+import type { Millis } from '../../lib/ids.ts';
+import { type Bound, pollUntil } from '../deadline.ts';
+import { cLibrary, lastError } from '../native.ts';
+import { SOCK_CLOEXEC, SOL_SOCKET } from '../socket-constants.ts';
+import { type Address, familyNumber, socketAddress } from './address.ts';
+
+const SOCK_STREAM = 1;
+const SOCK_NONBLOCK = 0o4_000;
+const SO_REUSEADDR = 2;
+const IPPROTO_TCP = 6;
+const TCP_NODELAY = 1;
+const TCP_INFO = 11;
+const TCP_MD5SIG_EXT = 32;
+const SHUT_RDWR = 2;
+const MSG_NOSIGNAL = 0x4000;
+const TCP_ESTABLISHED = 1;
+/** struct tcp_md5sig. With a prefix of length 0, the key holds for every peer. */
+const SIGNATURE = { bytes: 216, flagsAt: 128, hasPrefix: 1, lengthAt: 130, keyAt: 136 } as const;
+/** struct tcp_info */
+const INFO = { bytes: 64, stateAt: 0, retransmitsAt: 2, sinceAckAt: 56 } as const;
+const ON = Uint8Array.of(1, 0, 0, 0);
+
+/**
+ * Listens on the first free port of the range. The caller closes the descriptor.
+ *
+ * @throws HoldfastError MIRROR_LINK_FAILED
+ */
+export function listenSigned(
+  address: Address,
+  secret: string,
+  ports: { readonly first: number; readonly last: number },
+): { readonly fd: number; readonly port: number } {
+  const libc = cLibrary();
+  let reason = '';
+  for (let port = ports.first; port <= ports.last; port += 1) {
+    const fd = signedSocket(address, secret);
+    const place = withPort(address, port);
+    libc.setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, ON, ON.length);
+    if (libc.bind(fd, place, place.length) === 0 && libc.listen(fd, 1) === 0) return { fd, port };
+    reason = lastError();
+    libc.close(fd);
+    if (reason !== 'EADDRINUSE') break;
+  }
+  throw failure(`listen on ${address.text}`, reason);
+}
+
+/** Begins to connect. The caller closes the descriptor. @throws HoldfastError MIRROR_LINK_FAILED */
+export function connectSigned(address: Address, port: number, secret: string): number {
+  const fd = signedSocket(address, secret);
+  const place = withPort(address, port);
+  const reason = cLibrary().connect(fd, place, place.length) === 0 ? 'EINPROGRESS' : lastError();
+  if (reason === 'EINPROGRESS') return fd;
+  cLibrary().close(fd);
+  throw failure(`connect to ${address.text}`, reason);
+}
+
+/** Sends a few bytes as soon as the socket is connected, and reads an answer of this length. */
+export async function exchange(
+  fd: number,
+  request: Uint8Array,
+  bytes: number,
+  bound: Bound,
+): Promise<Buffer> {
+  const libc = cLibrary();
+  const answer = Buffer.alloc(bytes);
+  let [sent, received] = [0, 0];
+  const counted = (count: number): number => {
+    if (count > 0) return count;
+    const reason = count === 0 ? 'the peer has closed it' : lastError();
+    if (reason === 'EAGAIN') return 0;
+    throw failure('connection', reason);
+  };
+  const isComplete = await pollUntil(bound, () => {
+    if (sent < request.length)
+      sent += counted(libc.send(fd, request.subarray(sent), request.length - sent, MSG_NOSIGNAL));
+    received += counted(libc.recv(fd, answer.subarray(received), bytes - received, 0));
+    return received === bytes;
+  });
+  if (!isComplete) throw failure('connection', 'no answer');
+  return answer;
+}
+
+/** `unansweredMs` is 0 unless a packet has been repeated twice in vain. */
+export function connectionState(fd: number): {
+  readonly isOpen: boolean;
+  readonly unansweredMs: Millis;
+} {
+  const [info, length] = [Buffer.alloc(INFO.bytes), Buffer.alloc(4)];
+  length.writeUInt32LE(INFO.bytes);
+  cLibrary().getsockopt(fd, IPPROTO_TCP, TCP_INFO, info, length);
+  return {
+    isOpen: info.readUInt8(INFO.stateAt) === TCP_ESTABLISHED,
+    unansweredMs: info.readUInt8(INFO.retransmitsAt) < 2 ? 0 : info.readUInt32LE(INFO.sinceAckAt),
+  };
+}
+
+/** Also wakes a part of the kernel that waits to send on this socket. */
+export function shutDown(fd: number): void {
+  cLibrary().shutdown(fd, SHUT_RDWR);
+}
+
+function signedSocket(address: Address, secret: string): number {
+  const libc = cLibrary();
+  const fd = libc.socket(familyNumber(address), SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+  if (fd < 0) throw failure('socket', lastError());
+  const option = Buffer.alloc(SIGNATURE.bytes);
+  option.writeUInt16LE(familyNumber(address));
+  option.writeUInt8(SIGNATURE.hasPrefix, SIGNATURE.flagsAt);
+  option.writeUInt16LE(option.write(secret, SIGNATURE.keyAt), SIGNATURE.lengthAt);
+  libc.setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, ON, ON.length);
+  if (libc.setsockopt(fd, IPPROTO_TCP, TCP_MD5SIG_EXT, option, option.length) === 0) return fd;
+  const reason = lastError();
+  libc.close(fd);
+  throw failure('TCP_MD5SIG', reason);
+}
+
+function withPort(address: Address, port: number): Buffer {
+  const place = socketAddress(address);
+  place.writeUInt16BE(port, 2);
+  return place;
+}
+
+function failure(what: string, reason: string): HoldfastError {
+  return new HoldfastError('MIRROR_LINK_FAILED', { detail: `${what}: ${reason}` });
+}

@@ -1,0 +1,62 @@
+/**
+ * A program that has a socket as its descriptor 3, and a block device as its descriptor 4. It outlives the daemon, and
+ * the next daemon finds it by that device. So no file has to keep its pid.
+ *
+ * Reference: proc_pid_fd(5), pidfd_getfd(2).
+ */
+import { linkOf, namesIn, textOf } from '../disk/kernel-files.ts';
+import { constants, open } from '../files.ts';
+import { cLibrary } from '../native.ts';
+import { launch } from './launch.ts';
+import { markOf, type ProcessMark } from './process.ts';
+import { commandEnvironment } from './run.ts';
+
+/** The same on x86-64 and arm64. */
+const SYS_PIDFD_OPEN = 434;
+const SYS_PIDFD_GETFD = 438;
+/** The programs that a holder may still be before its last exec. */
+const STARTERS = ['choom', 'sh'];
+
+/**
+ * The device is open from before the program exists until it has ended.
+ *
+ * @throws HoldfastError COMMAND_NOT_FOUND, COMMAND_NOT_STARTED; the errors of the system
+ */
+export async function startHolder(
+  argv: readonly string[],
+  { socket, device }: { readonly socket: number; readonly device: string },
+): Promise<ProcessMark> {
+  await using held = await open(`/dev/${device}`, constants.O_RDONLY);
+  await using nowhere = await open('/dev/null', constants.O_WRONLY);
+  const { mark, unref } = await launch({
+    argv,
+    environment: commandEnvironment(),
+    directory: null,
+    input: 'nothing',
+    output: nowhere.fd,
+    descriptors: [socket, held.fd],
+  });
+  unref();
+  return mark;
+}
+
+/** @param device such as `nbd0`. Null: no process of this program holds it. */
+export function findHolder(program: string, device: string): ProcessMark | null {
+  const pid = namesIn('/proc').find(
+    (name) =>
+      [program, ...STARTERS].includes(textOf(`/proc/${name}/comm`)) &&
+      linkOf(`/proc/${name}/fd/4`) === `/dev/${device}` &&
+      linkOf(`/proc/${name}/fd/3`).startsWith('socket:'),
+  );
+  return pid === undefined ? null : markOf(Number(pid));
+}
+
+/** A copy of its socket, which the caller closes. Null: the process has ended. */
+export function socketOf({ pid }: ProcessMark): number | null {
+  const libc = cLibrary();
+  const process = libc.syscall(SYS_PIDFD_OPEN, pid, 0, 0);
+  if (process < 0) return null;
+  const socket = libc.syscall(SYS_PIDFD_GETFD, process, 3, 0);
+  libc.close(process);
+  return socket < 0 ? null : socket;
+}

@@ -1,0 +1,351 @@
+/** `MirrorPort` on Linux. The kernel moves all data. `port.ts` says what each step promises, and `tables.ts` how. */
+import { basename } from 'node:path';
+import type { MirrorName } from '../../cluster/mirror.ts';
+import { HoldfastError, messageOf } from '../../lib/error.ts';
+import { linkOf, textOf } from '../../linux/disk/kernel-files.ts';
+import { clearTable, loadTable, type MapStatus } from '../../linux/disk/map-control.ts';
+import { withMemoryDevice } from '../../linux/disk/memory-device.ts';
+import { readFile, writeFile } from '../../linux/files.ts';
+import { chunkCount, copyPlan } from '../copy-plan.ts';
+import { chunksWrittenSince, ERA_BLOCK_BYTES, eraOf } from '../era-metadata.ts';
+import { type Geometry, geometryOf, LABEL_BYTES, MIB } from '../geometry.ts';
+import { LABEL_BLOCK_BYTES, type Label } from '../label.ts';
+import type { Facts, LinkEnd, MirrorPort, MirrorPorts, StackFacts } from '../port.ts';
+import {
+  readDisk,
+  readLeg,
+  readMetadata,
+  verifiedLeg,
+  wipeMetadata,
+  withDisk,
+  writeLabel,
+} from './leg-disk.ts';
+import { LegExport } from './leg-export.ts';
+import { Link } from './link.ts';
+import { Maps, type Role, runToItsEnd } from './maps.ts';
+import { whatIsMissing } from './requirements.ts';
+import { healthOf, TABLES, tableOf } from './tables.ts';
+
+/** The share of the time in which the kernel may copy, in percent. It holds for all mirrors, also for those of LVM. */
+const THROTTLE = {
+  path: '/sys/module/dm_mirror/parameters/raid1_resync_throttle',
+  off: '100',
+  ours: '50',
+} as const;
+
+export const KERNEL_MIRRORS: MirrorPorts = { open: (name) => new KernelMirror(name) };
+
+class KernelMirror implements MirrorPort {
+  readonly readDisk = readDisk;
+  readonly writeLabel = writeLabel;
+  readonly #maps: Maps;
+  readonly #export: LegExport;
+  #link: Link | null;
+  #hasAll = false;
+
+  constructor(name: MirrorName) {
+    this.#maps = new Maps(name);
+    this.#export = new LegExport(this.#maps);
+    this.#link = Link.find(this.#maps.nameOf('top'));
+  }
+
+  look(): Facts {
+    const pair = this.#withTable('pair');
+    return {
+      export: pair === null ? this.#export.look() : 'none',
+      stack: pair && this.#stackAbove(pair),
+      link: this.#link?.look() ?? null,
+      // `sink` comes first and goes last.
+      hasRemains: pair !== null || this.#link !== null || this.#maps.read('sink') !== null,
+    };
+  }
+
+  async lacks(): Promise<string | null> {
+    const missing = this.#hasAll ? null : await whatIsMissing();
+    this.#hasAll = missing === null;
+    return missing;
+  }
+
+  async readLeg(device: string, { flushes }: { readonly flushes: boolean }) {
+    const hasStack = this.#withTable('near') !== null;
+    return await readLeg(hasStack ? this.#diskPath : device, {
+      flushes,
+      readsAll: flushes && !hasStack,
+    });
+  }
+
+  async probe(): Promise<void> {
+    await withDisk(this.#diskPath, 'read', (disk) => disk.read(0, LABEL_BLOCK_BYTES));
+  }
+
+  export(device: string, label: Label, end: LinkEnd): Promise<number> {
+    return reportingErrors(async () => {
+      await this.#requireAll();
+      return await this.#export.start(device, label, end);
+    });
+  }
+
+  fence(): Promise<void> {
+    return this.#export.fence();
+  }
+
+  up(
+    device: string,
+    label: Label,
+    { wipesMetadata }: { readonly wipesMetadata: boolean },
+  ): Promise<void> {
+    return reportingErrors(async () => {
+      await this.#requireAll();
+      const maps = this.#maps;
+      const geometry = geometryOf(label.legBytes);
+      const disk = await verifiedLeg(
+        device,
+        label,
+        wipesMetadata ? (leg) => wipeMetadata(leg, geometry) : null,
+      );
+      const sink = await maps.create('sink', TABLES.sink(geometry));
+      await maps.create('near', TABLES.leg(geometry, disk, { sink }));
+      const pair = await maps.create('pair', TABLES.alone(geometry, { disk }));
+      // `top` inherits both. dm-era notes only the first chunk of a discard, and a page that changes on its way to the
+      // legs would leave them different.
+      await this.#setQueue('pair', 'discard_max_bytes', '0');
+      await this.#setQueue('pair', 'stable_writes', '1');
+      const guard = await maps.create('guard', TABLES.guarded(geometry, { pair, sink }));
+      await maps.create('top', TABLES.tracking(geometry, { guard, pair }));
+    });
+  }
+
+  async down(): Promise<void> {
+    for (const role of ['top', 'guard', 'pair'] as const) await this.#maps.remove(role);
+    await this.removeLink();
+    for (const role of ['near', 'sink'] as const) await this.#maps.remove(role);
+  }
+
+  connect(
+    geometry: Geometry,
+    pairing: number,
+    end: LinkEnd & { readonly port: number },
+  ): Promise<void> {
+    return reportingErrors(async () => {
+      const blockBytes = Number(await readFile(this.#queue('near', 'logical_block_size'), 'utf8'));
+      const link = await Link.connect(this.#maps.nameOf('top'), { pairing, blockBytes }, end);
+      this.#link = link;
+      try {
+        await link.hold();
+        await this.#maps.create('far', TABLES.leg(geometry, link.number, this.#numbers('sink')));
+      } catch (error) {
+        await link.hangUp();
+        throw error;
+      }
+    });
+  }
+
+  async hangUp(): Promise<void> {
+    await this.#link?.hangUp();
+  }
+
+  async removeLink(): Promise<void> {
+    await this.hangUp();
+    // A daemon that died may have loaded a table with this link.
+    if (this.#maps.read('pair') !== null) await clearTable(this.#maps.nameOf('pair'));
+    await this.#maps.remove('far');
+    this.#link = null;
+  }
+
+  pause(): Promise<void> {
+    return this.#maps.suspend('top');
+  }
+
+  resume(): Promise<void> {
+    return this.#maps.resume('top');
+  }
+
+  async mark(geometry: Geometry): Promise<number> {
+    await this.pause();
+    await this.resume();
+    await runToItsEnd(['sync', `/dev/${this.#maps.get('pair').device}`]);
+    const era = eraOf(
+      await withDisk(this.#diskPath, 'read', (disk) =>
+        readMetadata(disk, geometry, ERA_BLOCK_BYTES),
+      ),
+    );
+    if (era !== null) return era;
+    throw new HoldfastError('MIRROR_METADATA_DAMAGED', {
+      detail: 'the era metadata have no superblock',
+    });
+  }
+
+  async untrack(geometry: Geometry): Promise<void> {
+    await loadTable(this.#maps.nameOf('top'), TABLES.untracked(geometry, this.#numbers('pair')));
+    await this.resume();
+  }
+
+  async compare({ from, bytes }: { readonly from: number; readonly bytes: number }) {
+    const suspects = await this.#differing(
+      Array.from({ length: bytes / MIB }, (_, index) => from + index * MIB),
+    );
+    if (suspects.length === 0) return suspects;
+    // A write may have reached one leg and not yet the other.
+    await this.pause();
+    return await this.#differing(suspects).finally(() => this.resume());
+  }
+
+  copy(geometry: Geometry, mark: number | null): Promise<void> {
+    return reportingErrors(async () => {
+      const plan = copyPlan(
+        geometry,
+        mark === null ? 'all' : await this.#writtenSince(geometry, mark),
+      );
+      if (textOf(THROTTLE.path) === THROTTLE.off) await writeFile(THROTTLE.path, THROTTLE.ours);
+      const devices = { disk: this.#disk, ...this.#numbers('near', 'far') };
+      await withMemoryDevice(plan, (log) =>
+        this.#maps.change('pair', TABLES.copying(geometry, log, devices)),
+      );
+    });
+  }
+
+  settle(geometry: Geometry): Promise<void> {
+    return reportingErrors(async () => {
+      await this.#passFlushesOn(geometry);
+      const devices = {
+        disk: this.#disk,
+        link: this.#openLink.number,
+        ...this.#numbers('near', 'far', 'sink'),
+      };
+      // A new table forgets each failure, so look for one while nothing moves.
+      await this.#maps.change('pair', TABLES.paired(geometry, devices), ({ targets }) => {
+        const { uncopiedBytes, hasFirstFailed, hasSecondFailed } = healthOf(targets[0]);
+        return uncopiedBytes === 0 && !hasFirstFailed && !hasSecondFailed;
+      });
+    });
+  }
+
+  async dropLeg(geometry: Geometry): Promise<void> {
+    await this.hangUp();
+    await this.#maps.change('pair', TABLES.alone(geometry, { disk: this.#disk }));
+  }
+
+  async refuse(geometry: Geometry): Promise<void> {
+    await this.hangUp();
+    await this.#maps.change('pair', TABLES.refusing(geometry, { link: this.#openLink.number }));
+  }
+
+  async unguard(geometry: Geometry): Promise<void> {
+    await this.#maps.change('guard', TABLES.unguarded(geometry, this.#numbers('pair')));
+  }
+
+  async resumeTable(): Promise<void> {
+    for (const role of ['pair', 'guard'] as const)
+      if (this.#withTable(role)?.isSuspended) await this.#maps.resumeUnchanged(role);
+  }
+
+  #stackAbove(pair: MapStatus): StackFacts {
+    const [guard, top] = [this.#withTable('guard'), this.#withTable('top')];
+    const table = tableOf(pair.targets);
+    const data = healthOf(pair.targets[0]);
+    const hasFailedFlush =
+      table === 'paired' &&
+      (healthOf(pair.targets[2]).hasSecondFailed || this.#maps.hasHiddenFailure('pair', pair));
+    return {
+      table,
+      isSuspended: pair.isSuspended || guard?.isSuspended === true,
+      uncopiedBytes: data.uncopiedBytes,
+      hasOwnLegFailed: data.hasFirstFailed,
+      hasOtherLegFailed: data.hasSecondFailed || hasFailedFlush,
+      guard: this.#stateOf(guard),
+      top: top === null ? 'missing' : top.targets[0]?.type === 'era' ? 'tracking' : 'untracked',
+      isPaused: top?.isSuspended === true,
+      isOpen: top?.isOpen === true,
+      writes: top === null ? 0 : Number(textOf(`/sys/block/${top.device}/stat`).split(/\s+/)[4]),
+    };
+  }
+
+  #stateOf(guard: MapStatus | null): StackFacts['guard'] {
+    if (guard === null) return 'missing';
+    if (guard.targets[0]?.type !== 'mirror') return 'off';
+    const hasFailed =
+      healthOf(guard.targets[0]).hasFirstFailed || this.#maps.hasHiddenFailure('guard', guard);
+    return hasFailed ? 'holding' : 'on';
+  }
+
+  #withTable(role: Role): MapStatus | null {
+    const map = this.#maps.read(role);
+    return map !== null && map.targets.length > 0 ? map : null;
+  }
+
+  #numbers<R extends Role>(...roles: readonly R[]): Record<R, string> {
+    return Object.fromEntries(roles.map((role) => [role, this.#maps.get(role).number])) as Record<
+      R,
+      string
+    >;
+  }
+
+  /** The number of the disk below the stack. */
+  get #disk(): string {
+    return this.#maps.get('near').targets[0]?.text.split(' ')[0] ?? '';
+  }
+
+  get #diskPath(): string {
+    return `/dev/${basename(linkOf(`/sys/dev/block/${this.#disk}`)).replaceAll('!', '/')}`;
+  }
+
+  get #openLink(): Link {
+    if (this.#link !== null) return this.#link;
+    throw new HoldfastError('MIRROR_LINK_FAILED', { detail: 'the link is gone' });
+  }
+
+  async #requireAll(): Promise<void> {
+    const missing = await this.lacks();
+    if (missing !== null) throw new HoldfastError('MIRROR_UNSUPPORTED', { detail: missing });
+  }
+
+  async #writtenSince(geometry: Geometry, mark: number): Promise<readonly number[]> {
+    const metadata = await withDisk(this.#diskPath, 'read', (disk) => readMetadata(disk, geometry));
+    const chunks = chunksWrittenSince(metadata, mark, chunkCount(geometry));
+    if (chunks.ok) return chunks.value;
+    throw new HoldfastError(chunks.error.code, { detail: chunks.error.detail });
+  }
+
+  /** A map drops each flush if no device below it had a cache when its table was loaded. The link has one. */
+  async #passFlushesOn(geometry: Geometry): Promise<void> {
+    if ((await readFile(this.#queue('guard', 'write_cache'), 'utf8')).trim() === 'write back')
+      return;
+    const table = TABLES.guarded(geometry, this.#numbers('pair', 'sink'));
+    await this.#maps.change('guard', table, (guard) => this.#stateOf(guard) === 'on');
+  }
+
+  /** The offsets in the data, each of one MiB, at which the legs differ now. */
+  #differing(offsets: readonly number[]): Promise<readonly number[]> {
+    return withDisk(this.#diskPath, 'read', (own) =>
+      withDisk(`/dev/${this.#openLink.device}`, 'read', async (other) => {
+        const differing: number[] = [];
+        for (const offset of offsets) {
+          const at = LABEL_BYTES + offset;
+          const [here, there] = await Promise.all([own.read(at, MIB), other.read(at, MIB)]);
+          if (!here.equals(there)) differing.push(offset);
+        }
+        return differing;
+      }),
+    );
+  }
+
+  #queue(role: Role, attribute: string): string {
+    return `/sys/block/${this.#maps.get(role).device}/queue/${attribute}`;
+  }
+
+  /** The kernel refuses some values even if they are in force already. */
+  async #setQueue(role: Role, attribute: string, value: string): Promise<void> {
+    const path = this.#queue(role, attribute);
+    if ((await readFile(path, 'utf8')).trim() !== value) await writeFile(path, value);
+  }
+}
+
+/** Turns an error of the system into an operating error. */
+async function reportingErrors<T>(step: () => Promise<T>): Promise<T> {
+  try {
+    return await step();
+  } catch (cause) {
+    if (!(cause instanceof Error && 'errno' in cause)) throw cause;
+    throw new HoldfastError('MAP_REFUSED', { detail: messageOf(cause) }, { cause });
+  }
+}

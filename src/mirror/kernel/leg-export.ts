@@ -1,0 +1,73 @@
+/**
+ * The standby's end of a link: qemu-nbd, which serves the leg to one connection and then ends.
+ *
+ * It opens the leg through a map of its own. That map claims the disk, and the kernel removes it only when its last user
+ * has ended and its last write too. So "the map is gone" is the fence, whichever daemon has started the export.
+ */
+import type { Millis } from '../../lib/ids.ts';
+import { monotonicClock as clock } from '../../linux/clock.ts';
+import { cLibrary } from '../../linux/native.ts';
+import { listenSigned } from '../../linux/network/signed-socket.ts';
+import { isRunning, type ProcessMark, signalIfRunning } from '../../linux/process/process.ts';
+import { findHolder, startHolder } from '../../linux/process/socket-holder.ts';
+import { geometryOf } from '../geometry.ts';
+import type { Label } from '../label.ts';
+import type { Facts, LinkEnd } from '../port.ts';
+import { verifiedLeg } from './leg-disk.ts';
+import { addressOf } from './link.ts';
+import type { Maps } from './maps.ts';
+import { TABLES } from './tables.ts';
+
+const PORTS = { first: 7_900, last: 7_999 } as const;
+const LONGEST_PAUSE_MS: Millis = 100;
+/** The owner's writes wait for this program, so a lack of memory must not end it. Reference: sd_listen_fds(3). */
+const QEMU_NBD = [
+  'echo -1000 > /proc/self/oom_score_adj',
+  'export LISTEN_PID=$$ LISTEN_FDS=1',
+  'exec qemu-nbd --format=raw --cache=none --aio=native /proc/self/fd/4',
+].join('; ');
+
+export class LegExport {
+  readonly #maps: Maps;
+  /** `unknown`: an earlier daemon may have started one. */
+  #process: ProcessMark | 'none' | 'unknown' = 'unknown';
+
+  constructor(maps: Maps) {
+    this.#maps = maps;
+  }
+
+  look(): Facts['export'] {
+    const map = this.#maps.read('export');
+    if (map === null) return 'none';
+    if (this.#process === 'unknown') this.#process = findHolder('qemu-nbd', map.device) ?? 'none';
+    return this.#process !== 'none' && isRunning(this.#process) ? 'running' : 'ended';
+  }
+
+  async start(path: string, label: Label, { host, secret }: LinkEnd): Promise<number> {
+    const disk = await verifiedLeg(path, label);
+    const { fd, port } = listenSigned(await addressOf(host), secret, PORTS);
+    try {
+      this.#process = 'none';
+      await this.#maps.create('export', TABLES.export(geometryOf(label.legBytes), { disk }));
+      const { device } = this.#maps.get('export');
+      this.#process = await startHolder(['sh', '-c', QEMU_NBD], { socket: fd, device });
+      return port;
+    } finally {
+      cLibrary().close(fd);
+    }
+  }
+
+  async fence(): Promise<void> {
+    for (
+      let pauseMs = 1;
+      this.look() !== 'none';
+      pauseMs = Math.min(1.5 * pauseMs, LONGEST_PAUSE_MS)
+    ) {
+      if (typeof this.#process === 'object') signalIfRunning(this.#process, 'SIGKILL');
+      if (await this.#maps.tryToRemove('export')) return;
+      await clock.after(pauseMs);
+      // A program that was still starting may have been overlooked.
+      if (pauseMs === LONGEST_PAUSE_MS && this.#process === 'none') this.#process = 'unknown';
+    }
+  }
+}

@@ -1,0 +1,122 @@
+/**
+ * The owner's end of a link: a network block device on one signed TCP connection.
+ *
+ * The kernel has the socket, but cannot be told to drop it while it is full. Only shutdown(2) ends that wait. So a
+ * sleeping process holds the socket too, and the next daemon gets its copy from there.
+ */
+import { HoldfastError } from '../../lib/error.ts';
+import type { Millis } from '../../lib/ids.ts';
+import { monotonicClock as clock } from '../../linux/clock.ts';
+import { numberOf } from '../../linux/disk/block-device.ts';
+import { textOf } from '../../linux/disk/kernel-files.ts';
+import {
+  connectDevice,
+  connectedDevices,
+  disconnectDevice,
+  negotiate,
+} from '../../linux/disk/nbd.ts';
+import { cLibrary } from '../../linux/native.ts';
+import { type Address, parseAddress } from '../../linux/network/address.ts';
+import { resolveHost } from '../../linux/network/name-lookup.ts';
+import { connectionState, connectSigned, shutDown } from '../../linux/network/signed-socket.ts';
+import { type ProcessMark, signalIfRunning } from '../../linux/process/process.ts';
+import { findHolder, socketOf, startHolder } from '../../linux/process/socket-holder.ts';
+import type { LinkEnd, LinkFacts } from '../port.ts';
+
+const CONNECT_WITHIN_MS: Millis = 5_000;
+
+export class Link {
+  /** Such as `nbd0`. */
+  readonly device: string;
+  readonly #name: string;
+  readonly #pairing: number;
+  #socket: number | null;
+  #holder: ProcessMark | null;
+
+  private constructor(
+    name: string,
+    pairing: number,
+    device: string,
+    socket: number | null,
+    holder: ProcessMark | null,
+  ) {
+    this.#name = name;
+    this.#pairing = pairing;
+    this.device = device;
+    this.#socket = socket;
+    this.#holder = holder;
+  }
+
+  /** The link with this name that an earlier daemon has left. */
+  static find(name: string): Link | null {
+    const found = connectedDevices().find(({ backend }) => backend.startsWith(`${name} `));
+    if (found === undefined) return null;
+    const holder = findHolder('sleep', found.device);
+    const pairing = Number(found.backend.slice(name.length));
+    return new Link(name, pairing, found.device, holder && socketOf(holder), holder);
+  }
+
+  /** Call `hold` next. @throws HoldfastError MIRROR_LINK_FAILED */
+  static async connect(
+    name: string,
+    { pairing, blockBytes }: { readonly pairing: number; readonly blockBytes: number },
+    { host, port, secret }: LinkEnd & { readonly port: number },
+  ): Promise<Link> {
+    const socket = connectSigned(await addressOf(host), port, secret);
+    try {
+      const bytes = await negotiate(socket, { clock, timeoutMs: CONNECT_WITHIN_MS });
+      const device = await connectDevice(socket, {
+        bytes,
+        blockBytes,
+        backend: `${name} ${pairing}`,
+      });
+      return new Link(name, pairing, device, socket, null);
+    } catch (error) {
+      cLibrary().close(socket);
+      throw error;
+    }
+  }
+
+  /** Such as `43:0`. */
+  get number(): string {
+    return numberOf(this.device);
+  }
+
+  async hold(): Promise<void> {
+    if (this.#socket === null) return;
+    this.#holder = await startHolder(['sleep', 'infinity'], {
+      socket: this.#socket,
+      device: this.device,
+    });
+  }
+
+  look(): LinkFacts {
+    // Reference: Linux Documentation/block/stat.rst.
+    const counts = textOf(`/sys/block/${this.device}/stat`).split(/\s+/).map(Number);
+    const [reads = 0, writes = 0, inFlight = 0, flushes = 0] = [0, 4, 8, 15].map(
+      (at) => counts[at],
+    );
+    const state =
+      this.#socket === null ? { isOpen: false, unansweredMs: 0 } : connectionState(this.#socket);
+    return { pairing: this.#pairing, ...state, inFlight, finished: reads + writes + flushes };
+  }
+
+  async hangUp(): Promise<void> {
+    if (this.#socket !== null) {
+      shutDown(this.#socket);
+      cLibrary().close(this.#socket);
+      this.#socket = null;
+    }
+    // Once nothing has it open, the device may serve another mirror.
+    const isOurs = textOf(`/sys/block/${this.device}/backend`) === `${this.#name} ${this.#pairing}`;
+    if (isOurs) await disconnectDevice(this.device);
+    if (this.#holder !== null) signalIfRunning(this.#holder, 'SIGKILL');
+  }
+}
+
+/** @throws HoldfastError MIRROR_LINK_FAILED */
+export async function addressOf(host: string): Promise<Address> {
+  const found = await resolveHost(host);
+  if (found !== null) return parseAddress(found);
+  throw new HoldfastError('MIRROR_LINK_FAILED', { detail: `the name ${host} is unknown` });
+}
