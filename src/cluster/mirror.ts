@@ -64,6 +64,12 @@ export function isMirror({ type }: Pick<ResourceDefinition, 'type'>): boolean {
   return type === 'mirror';
 }
 
+/** The names of the group's mirrors that no operator has created. */
+export function uncreatedMirrors(state: HasMirrors, { group, resources }: GroupDefinition) {
+  const names = resources.filter(isMirror).map(({ name }) => name);
+  return names.filter((resource) => mirrorOf(state, { group, resource }) === null);
+}
+
 /** The device of each leg, by node. A definition has them as a list of `NODE=DEVICE`. */
 export function legDevices({ parameters }: ResourceDefinition): ReadonlyMap<NodeId, string> {
   const legs = [parameters['legs'] ?? []].flat().map(String);

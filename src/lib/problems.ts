@@ -1845,6 +1845,19 @@ export const PROBLEMS = {
     remedy:
       'bring back the other leg; if it is lost, restore a backup, or add `--incomplete` and check the file system',
   },
+  MIRROR_TRUST_NEEDLESS: {
+    cause: 'the other leg is current and readable, so no write has to be given up',
+    remedy: 'let the group run on that node; `holdfast why GROUP` says what keeps it from starting',
+  },
+  MIRROR_NOT_PAIRED: {
+    cause: 'the legs can be compared only while the group runs and writes to both',
+    remedy: 'start the group, wait until `holdfast status` shows no copy, and repeat the command',
+  },
+  MIRROR_LEGS_DIFFER: {
+    cause: 'the two legs hold different data, so a disk has lost or changed a write',
+    remedy:
+      'check both disks and the data; `holdfast mirror verify GROUP --repair` keeps the leg of the owner',
+  },
   MIRROR_CHANGED: {
     cause: 'the state of the mirror has changed since this step was planned',
     remedy: 'nothing to do; the node plans again',

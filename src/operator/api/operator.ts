@@ -43,6 +43,13 @@ export type Daemon = {
   disks(): Answered<readonly answers.NodeDisks[]>;
   output(request: requests.OutputRequest): Answered<answers.OutputPiece>;
   grow(request: requests.GrowRequest): Answered<answers.GrowAnswer>;
+  createMirror(request: requests.CreateMirrorRequest, by: string): Answered<answers.MirrorAnswer>;
+  replaceLeg(request: requests.ReplaceLegRequest, by: string): Answered<answers.MirrorAnswer>;
+  trustLeg(request: requests.TrustLegRequest, by: string): Answered<answers.TrustAnswer>;
+  verifyMirror(
+    request: requests.VerifyMirrorRequest,
+    by: string,
+  ): Answered<answers.MirrorComparison>;
   setRole(request: requests.RoleRequest, by: string): Answered<answers.RoleAnswer>;
   setWitness(address: string | null, by: string): Answered<null>;
   invite(request: requests.InviteRequest, by: string): Answered<answers.InviteAnswer>;

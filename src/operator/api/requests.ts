@@ -65,6 +65,50 @@ export const growBody = z.strictObject({
 });
 export type GrowRequest = z.infer<typeof growBody> & { readonly group: string };
 
+const mirror = name.nullable().default(null).describe("null: the group's only mirror");
+type OfGroup<Body extends z.ZodType> = z.infer<Body> & { readonly group: string };
+
+export const createMirrorBody = z.strictObject({
+  resource: mirror,
+  source: name
+    .nullable()
+    .default(null)
+    .describe('the node whose leg is current first; null: the preferred one'),
+  maintenance: flag('first put the group in maintenance up to the mirror, for formatting'),
+  dryRun: flag('only check the disks'),
+});
+export type CreateMirrorRequest = OfGroup<typeof createMirrorBody>;
+
+export const replaceLegBody = z.strictObject({
+  resource: mirror,
+  node: name,
+  device: z
+    .string()
+    .max(255)
+    .regex(/^\/dev\/[^\0\s]+$/, 'expected a path such as /dev/disk/by-id/…')
+    .nullable()
+    .default(null)
+    .describe('the new disk; null: the path in `legs`'),
+});
+export type ReplaceLegRequest = OfGroup<typeof replaceLegBody>;
+
+export const trustLegBody = z.strictObject({
+  resource: mirror,
+  node: name,
+  incomplete: flag('even if a copy to this leg has not ended'),
+  yes: flag('give up the writes that only the other leg has; without it, nothing is changed'),
+});
+export type TrustLegRequest = OfGroup<typeof trustLegBody>;
+
+export const verifyMirrorBody = z.strictObject({
+  resource: mirror,
+  step: z
+    .enum(['begin', 'look', 'repair'])
+    .default('begin')
+    .describe('`look` asks for the progress; `repair` begins a full copy if the legs differ'),
+});
+export type VerifyMirrorRequest = OfGroup<typeof verifyMirrorBody>;
+
 export const roleBody = z.strictObject({
   role: roleSchema,
   force: flag('accept it even if no majority of the remaining voters is reachable'),

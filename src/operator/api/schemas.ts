@@ -324,6 +324,34 @@ const growAnswer = fields({
 });
 export type GrowAnswer = z.infer<typeof growAnswer>;
 
+const mirrorAnswerFields = {
+  resource: name,
+  source: name.describe('the node whose leg is copied to the other one'),
+  dataBytes: counter.describe('the size of the device that the group uses'),
+};
+const legs = table(text).describe('the disk of each node');
+
+const mirrorAnswer = fields({ ...mirrorAnswerFields, legs });
+export type MirrorAnswer = z.infer<typeof mirrorAnswer>;
+
+const trustAnswer = fields({
+  ...mirrorAnswerFields,
+  legs,
+  was: z.enum(['current', 'stale', 'incomplete', 'unknown']).describe('the trusted leg, until now'),
+  isOtherLegFound: z.boolean(),
+});
+export type TrustAnswer = z.infer<typeof trustAnswer>;
+
+const mirrorComparison = fields({
+  ...mirrorAnswerFields,
+  isDone: z.boolean(),
+  doneBytes: counter,
+  regionBytes: counter,
+  differingRegions: counter,
+  firstDifference: counter.nullable().describe('the offset of the first region that differs'),
+});
+export type MirrorComparison = z.infer<typeof mirrorComparison>;
+
 const moveAnswer = fields({ group: name, from: name.nullable(), to: name.nullable() });
 export type MoveAnswer = z.infer<typeof moveAnswer>;
 
@@ -406,6 +434,9 @@ export const SCHEMAS = {
   NodeDisks: nodeDisks,
   OutputPiece: outputPiece,
   GrowAnswer: growAnswer,
+  MirrorAnswer: mirrorAnswer,
+  TrustAnswer: trustAnswer,
+  MirrorComparison: mirrorComparison,
   MoveAnswer: moveAnswer,
   RestartAnswer: restartAnswer,
   ConfirmOffAnswer: confirmOffAnswer,

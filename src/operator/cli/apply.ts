@@ -1,6 +1,7 @@
 /** `holdfast apply` changes groups, volumes and the cluster's settings. It prints the changes before it makes them. */
 
 import { editText } from '../../cluster/edit.ts';
+import { isMirror, uncreatedMirrors } from '../../cluster/mirror.ts';
 import { checkGroupsFile, type WantedGroups } from '../../config/groups-file.ts';
 import { valueAt } from '../../config/shape.ts';
 import { readConfigText, Source } from '../../config/source.ts';
@@ -31,13 +32,30 @@ export async function apply(context: CommandContext, options: ApplyOptions): Pro
   }
   if (rollback !== undefined) {
     const path = `/v1/groups/${encodeURIComponent(rollback)}/rollback`;
-    return await make(context, path, { revision: revision ?? null }, [rollback], options);
+    return await make(
+      context,
+      path,
+      { revision: revision ?? null },
+      { groups: [rollback] },
+      options,
+    );
   }
   const wanted = await read(context, file ?? '');
   if (wanted === null) return EXIT.configuration;
   await warnOfMissingDisks(context, wanted);
   const groups = wanted.groups.map(({ group }) => group);
-  return await make(context, '/v1/apply', { ...wanted, prune, cutOff }, groups, options);
+  const unready = await withUncreatedMirrors(context, wanted);
+  const body = { ...wanted, prune, cutOff };
+  return await make(context, '/v1/apply', body, { groups, unready }, options);
+}
+
+/** These groups cannot start before `holdfast mirror create`. */
+async function withUncreatedMirrors(context: CommandContext, { groups }: WantedGroups) {
+  if (!groups.some(({ resources }) => resources.some(isMirror))) return [];
+  const state = await stateOf(context);
+  return groups
+    .filter((definition) => uncreatedMirrors(state, definition).length > 0)
+    .map(({ group }) => group);
 }
 
 async function read(context: CommandContext, file: string): Promise<WantedGroups | null> {
@@ -72,12 +90,15 @@ async function warnOfMissingDisks(context: CommandContext, { groups, volumes = [
   if (lines.length > 0) context.progress([...lines, describeDisks(disks)].join('\n'));
 }
 
-/** Asks twice: first as a dry run, to print the changes, and then to make them. Then waits for `groups`. */
+/**
+ * Asks twice: first as a dry run, to print the changes, and then to make them. Then waits for `groups`,
+ * except for those that are `unready`.
+ */
 async function make(
   context: CommandContext,
   path: string,
   body: object,
-  groups: readonly string[],
+  { groups, unready = [] }: { groups: readonly string[]; unready?: readonly string[] },
   { yes = false, dryRun = false, ...options }: ApplyOptions,
 ): Promise<ExitCode> {
   const asked = await context.client.post<ApplyAnswer>(path, { ...body, dryRun: true });
@@ -86,17 +107,21 @@ async function make(
   if (!context.json) context.print(renderChanges(terminal, asked));
   if (dryRun) return printResult(context, asked, []);
   const gone = changes.filter(({ subject, what }) => subject === 'group' && what === 'delete');
+  const follows = groups.filter((group) => !unready.includes(group));
+  const next = unready.map(
+    (group) => `${group} waits for its mirror; next: holdfast mirror create ${group}`,
+  );
   const goal: Goal = (status) => [
-    ...groupsFollowFile(groups)(status),
+    ...groupsFollowFile(follows)(status),
     ...groupsVanish(gone.map(({ name }) => name))(status),
   ];
   if (changes.length === 0) {
     // A file that has failed must not succeed only because it is applied again.
     await awaitResult(context, options, goal);
-    return printResult(context, asked, []);
+    return printResult(context, asked, next);
   }
   const answer = await context.client.post<ApplyAnswer>(path, { ...body, yes });
-  const results = await awaitResult(context, options, goal);
+  const results = [...(await awaitResult(context, options, goal)), ...next];
   const accepted = 'accepted; `holdfast status` shows the result';
   return printResult(context, answer, results.length > 0 ? results : [accepted]);
 }

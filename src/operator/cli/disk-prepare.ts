@@ -4,6 +4,7 @@
  */
 import { hostname } from 'node:os';
 import type { GroupDefinition, ResourceDefinition } from '../../cluster/definition.ts';
+import { isMirror } from '../../cluster/mirror.ts';
 import { resolveGroup } from '../../cluster/parameters.ts';
 import { checkGroupsFile } from '../../config/groups-file.ts';
 import { readConfigText } from '../../config/source.ts';
@@ -20,7 +21,7 @@ import { renderFaults } from './render-faults.ts';
 type PrepareOptions = { file: string; node?: string; yes?: boolean; force?: boolean };
 
 /** The agents run outside of any ownership here. */
-const UNOWNED = {
+export const UNOWNED = {
   nodeNumber: 0,
   clusterId: '',
   epoch: 0,
@@ -42,6 +43,10 @@ export async function prepareDisks(
     return EXIT.configuration;
   }
   const { group, resources } = resolveGroup(choose(wanted.groups, name), node);
+  if (resources.some(isMirror))
+    throw usage(
+      `${group} has a mirror; run \`holdfast apply -f ${file}\`, and then \`holdfast mirror create ${group}\`, which formats it`,
+    );
   const steps = planStack(resources);
   const plan = steps.map(({ resource, makes }) => `${resource.name}: ${makes}`);
   if (!context.json) context.print([`the plan for ${group}:`, ...plan.map((line) => `  ${line}`)]);

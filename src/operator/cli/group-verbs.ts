@@ -5,9 +5,9 @@ import { groupOf } from '../../cluster/queries.ts';
 import type { ClusterState } from '../../cluster/state.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { RestartAnswer } from '../api/operator.ts';
-import { ask } from './answers.ts';
 import { awaitResult, type WaitOptions } from './await-result.ts';
 import { type CommandContext, printResult, stateOf } from './command.ts';
+import { confirm } from './confirm.ts';
 import type { ExitCode } from './exit-codes.ts';
 import { groupRestarts, groupStarts, groupStops } from './goals.ts';
 import { orderResource } from './resource-verbs.ts';
@@ -98,7 +98,7 @@ export async function deleteGroup(
   );
   if (yes) for (const text of dependents) context.notice(text);
   else {
-    await confirm(group, [
+    await confirm(group, `Delete ${group}?`, [
       known.owner === null
         ? `This deletes the definition of ${group}.`
         : `This stops ${group} on ${known.owner}, and deletes its definition.`,
@@ -115,14 +115,4 @@ export async function deleteGroup(
     `${group} is deleted; the data on its disks are not touched`,
     `\`holdfast apply --rollback ${group}\` brings the group back`,
   ]);
-}
-
-async function confirm(group: string, consequences: Lines): Promise<void> {
-  const detail = consequences.join(' ');
-  if (process.stdin.isTTY !== true) throw new HoldfastError('NOT_CONFIRMED', { detail });
-  process.stderr.write(`${detail}\n`);
-  const isConfirmed = await ask(`Delete ${group}? (yes/no)`, 'no', (answer) =>
-    /^y(es)?$/i.test(answer),
-  );
-  if (!isConfirmed) throw new HoldfastError('NOT_CONFIRMED', { group });
 }

@@ -159,6 +159,33 @@ To find the cause of a failover, read the output on the previous owner:
   'disk list': `The column USED BY covers only this cluster: a disk with "-" may still hold data, or the operating
 system. "?" means unknown, because no daemon is running, you are not an administrator, or a
 definition does not name its disk by identity.`,
+  'mirror create': `Run this as root on a node with a leg, after \`holdfast apply\`. Both disks must be empty and have
+the same size; otherwise nothing is changed. The command labels them, makes the partitions, LVM,
+LUKS and file systems of the definition, and starts the group on this node. The first copy runs in
+the background, and the group can fail over when that copy has ended.
+
+If the command is interrupted, the group stays in maintenance; repeat the command. It formats only
+an empty mirror, or with --force the mirror of a group that has never been served.
+
+  holdfast mirror create shop`,
+  'mirror replace': `The new disk must be empty, and at least as large as the old one. It gets a full copy from the other
+leg, which must be current. If the group runs on NODE, move it first. Use this command also after
+\`holdfast join --replace\`, if the new machine has a new disk. To put the leg on another node,
+first change \`legs\` with \`holdfast apply\`.
+
+  holdfast mirror replace shop node2 --device /dev/disk/by-id/virtio-new`,
+  'mirror verify': `Reads both legs completely. The exit status is 1 if they differ and you have not passed --repair.
+Holdfast cannot tell which leg is right, so check the data on the owner before a repair. The group
+cannot fail over during the copy. The comparison continues if you interrupt this command.
+
+  holdfast mirror verify shop`,
+  'mirror trust': `Declares the leg of NODE current. All writes that only the other leg has are lost, because that leg
+is overwritten. Use this command only if the current leg is lost for good, or after \`holdfast
+cluster recover\` or \`holdfast cluster restore\`, when the cluster cannot know which leg is newer.
+Then choose the node that ran the group last. The command refuses while the other leg is current
+and readable. It asks before it does anything; in a script, pass --yes.
+
+  holdfast mirror trust shop node2 --because 'node1 has burnt'`,
   maintenance: `Holdfast does not monitor, stop or move the groups, even if they fail. A resource that you stop by
 hand stays down. \`holdfast online\` ends the maintenance.
 

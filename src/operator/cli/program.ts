@@ -97,6 +97,7 @@ function addNouns(program: Command, act: Act): void {
     ['member', 'Change the role of a node, or remove it', addMember],
     ['cluster', 'Tasks for the whole cluster, and disaster recovery', addCluster],
     ['disk', 'List, test and prepare the shared disks', addDisk],
+    ['mirror', 'Create, check and repair a mirrored disk', addMirror],
     ['data', 'Accept restored, upgraded or new data for a service', addData],
     ['witness', 'Run or choose the tie-breaker of a two-node cluster', addWitness],
     ['config', 'Check a configuration file', addConfig],
@@ -525,6 +526,29 @@ function addDisk(disk: Command, act: Act): void {
     .option('--force', 'overwrite disks that hold data')
     .option('--node <name>', 'this node, for `per-node` values (default: the host name)')
     .action(act(() => import('./disk-prepare.ts'), 'prepareDisks'));
+}
+
+function addMirror(mirror: Command, act: Act): void {
+  const load = () => import('./mirror-verbs.ts');
+  const resource = ['--resource <name>', 'the mirror, if the group has several'] as const;
+  waiting(mirror.command('create <group> [resource]'))
+    .description('make a mirror of two empty disks, and format it')
+    .option('--no-format', 'leave the group in maintenance, to format the mirror by hand')
+    .option('--force', 'overwrite what an interrupted `mirror create` has formatted')
+    .action(act(() => import('./mirror-create.ts'), 'create'));
+  command(mirror, 'replace <group> <node>', "replace a node's disk, while the group runs")
+    .option('--device <path>', 'the new disk (default: the path in `legs`)')
+    .option(...resource)
+    .action(act(load, 'replace'));
+  command(mirror, 'verify <group>', 'compare the two legs, while the group runs')
+    .option('--repair', "if they differ, copy the owner's leg to the other one")
+    .option(...resource)
+    .action(act(load, 'verify'));
+  command(mirror, 'trust <group> <node>', 'let a stale leg serve; this may lose writes')
+    .option('--incomplete', 'even if a copy to this leg has not ended')
+    .option('--yes', 'do not ask for confirmation')
+    .option(...resource)
+    .action(act(load, 'trust'));
 }
 
 function addHelp(program: Command, act: Act): void {

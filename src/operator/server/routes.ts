@@ -293,6 +293,30 @@ export const ROUTES: readonly Route[] = [
     body: requests.growBody,
     run: (daemon, { name, body }) => daemon.grow({ group: name, ...body }),
   }),
+  route('POST', '/v1/groups/{group}/mirror/create', {
+    summary: 'Labels the two empty disks of a mirror. It does not format them',
+    data: 'MirrorAnswer',
+    body: requests.createMirrorBody,
+    run: (daemon, { name, body, by }) => daemon.createMirror({ group: name, ...body }, by),
+  }),
+  route('POST', '/v1/groups/{group}/mirror/replace', {
+    summary: 'Makes an empty disk the new leg of a node, while the group runs',
+    data: 'MirrorAnswer',
+    body: requests.replaceLegBody,
+    run: (daemon, { name, body, by }) => daemon.replaceLeg({ group: name, ...body }, by),
+  }),
+  route('POST', '/v1/groups/{group}/mirror/trust', {
+    summary: 'Declares a leg current, and gives up the writes that only the other leg has',
+    data: 'TrustAnswer',
+    body: requests.trustLegBody,
+    run: (daemon, { name, body, by }) => daemon.trustLeg({ group: name, ...body }, by),
+  }),
+  route('POST', '/v1/groups/{group}/mirror/verify', {
+    summary: 'Compares the legs of a running mirror',
+    data: 'MirrorComparison',
+    body: requests.verifyMirrorBody,
+    run: (daemon, { name, body, by }) => daemon.verifyMirror({ group: name, ...body }, by),
+  }),
 ];
 
 function partOfStatus(part: 'members' | 'groups' | 'volumes') {

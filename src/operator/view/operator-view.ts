@@ -53,6 +53,7 @@ import type {
 } from '../api/operator.ts';
 import type { Metrics } from '../metrics/metrics.ts';
 import { changeInterconnect } from './interconnect-change.ts';
+import { MirrorCommands } from './mirror-commands.ts';
 import { eventsOf } from './observe.ts';
 import { clusterStatus } from './status.ts';
 import { refuseResourceRestart, refuseUnsafeChanges } from './unsafe-changes.ts';
@@ -70,6 +71,7 @@ const CONFIRM_LIMIT_MS = 5_000;
 const COMMAND_LIMIT_MS = 10_000;
 /** A group must stop before it is deleted. If it takes longer, the operator repeats the command. */
 const STOP_LIMIT_MS = 12_000;
+const MIRROR_ID_DIGITS = 24;
 const UNCONFIRMED =
   'the command is not confirmed, but it may still take effect when quorum returns; see `holdfast history` then';
 /** Each change is checked against all groups. Heartbeats get their turn after this many. */
@@ -82,6 +84,17 @@ export class OperatorView implements Daemon {
   readonly #options: OperatorViewOptions;
   readonly #confirmedReads = new Turns();
   readonly #listeners = new Set<(event: ClusterEvent) => void>();
+  readonly #mirrors = new MirrorCommands({
+    currentState: () => this.#currentState(),
+    ask: (node, question) => this.#ask(node, question),
+    order: (command) => this.#order(command),
+    redefine: (definition, by) => {
+      const wanted = { groups: [definition], gone: [], capacities: {}, prune: false };
+      return this.apply({ ...wanted, dryRun: false, yes: false }, by);
+    },
+    randomId: () => this.#runtime.world.secret().slice(-MIRROR_ID_DIGITS),
+    pause: (ms) => this.#runtime.world.clock.after(ms),
+  });
 
   constructor(runtime: Runtime, options: OperatorViewOptions) {
     this.#runtime = runtime;
@@ -315,6 +328,18 @@ export class OperatorView implements Daemon {
     const { code, detail } = problem;
     throw new HoldfastError(isProblemCode(code) ? code : 'GROW_FAILED', { detail });
   };
+
+  readonly createMirror: Daemon['createMirror'] = async (request, by) =>
+    this.#answer(await this.#mirrors.create(request, by));
+
+  readonly replaceLeg: Daemon['replaceLeg'] = async (request, by) =>
+    this.#answer(await this.#mirrors.replace(request, by));
+
+  readonly trustLeg: Daemon['trustLeg'] = async (request, by) =>
+    this.#answer(await this.#mirrors.trust(request, by));
+
+  readonly verifyMirror: Daemon['verifyMirror'] = async (request, by) =>
+    this.#answer(await this.#mirrors.verify(request, by));
 
   readonly setRole: Daemon['setRole'] = async ({ node, role, force }, by) => {
     const isCurrent = await this.#runtime.confirmRead(READ_LIMIT_MS);

@@ -1,6 +1,7 @@
 /**
- * Plans and makes the storage stack of a group on empty disks, for `holdfast disk prepare`. The agents of a takeover
- * open each new layer, which also proves that the definition works. The caller reserves the disks.
+ * Plans and makes the storage stack of a group on empty disks, for `holdfast disk prepare` and `holdfast mirror
+ * create`. The agents of a takeover open each new layer, which also proves that the definition works. The caller keeps
+ * other nodes from the disks.
  */
 import type { ResourceDefinition } from '../../cluster/definition.ts';
 import { HoldfastError, isProblemCode } from '../../lib/error.ts';
@@ -63,6 +64,8 @@ function asText(resource: ResourceDefinition, parts: readonly ResourceDefinition
   switch (resource.type) {
     case 'disk':
       return `overwrite ${identity}${parts.length > 0 ? ' with a partition table (GPT)' : ''}`;
+    case 'mirror':
+      return parts.length > 0 ? 'a partition table (GPT)' : 'an empty device';
     case 'partition':
       return `partition ${number} of ${below} (${sizeIn(resource)})`;
     case 'volume-group': {
@@ -120,6 +123,7 @@ export class StackMaker {
     const at = (place: Place) => deviceAt(place, { ...this.#context, ...resource }, this.#options);
     switch (resource.type) {
       case 'disk':
+      case 'mirror':
         await this.#makeDisk(await at({ disk: resource.name }), parts);
         return undefined;
       case 'partition': {

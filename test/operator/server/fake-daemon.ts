@@ -160,6 +160,9 @@ function servedSnapshot(): ClusterSnapshot {
   return { state: { ...serving, timing }, view, timeouts: TIMEOUTS, wallMs: null };
 }
 
+const MIRROR = { resource: 'mirror', source: 'node1', dataBytes: 1 << 30 };
+const LEGS = { node1: '/dev/vdb', node2: '/dev/vdb' };
+
 export class FakeDaemon implements Daemon {
   readonly asked: Asked[] = [];
   clusterStatus: ClusterStatus = QUORATE;
@@ -289,6 +292,23 @@ export class FakeDaemon implements Daemon {
 
   grow(): ReturnType<Daemon['grow']> {
     return this.#answer({ node: 'node1', job: 'job', steps: [], isDone: true, notRescanned: [] });
+  }
+
+  createMirror(): ReturnType<Daemon['createMirror']> {
+    return this.#answer({ ...MIRROR, legs: LEGS });
+  }
+
+  replaceLeg(): ReturnType<Daemon['replaceLeg']> {
+    return this.#answer({ ...MIRROR, legs: LEGS });
+  }
+
+  trustLeg(): ReturnType<Daemon['trustLeg']> {
+    return this.#answer({ ...MIRROR, legs: LEGS, was: 'stale' as const, isOtherLegFound: false });
+  }
+
+  verifyMirror(): ReturnType<Daemon['verifyMirror']> {
+    const found = { regionBytes: 1 << 20, differingRegions: 0, firstDifference: null };
+    return this.#answer({ ...MIRROR, ...found, isDone: true, doneBytes: MIRROR.dataBytes });
   }
 
   snapshot(): ReturnType<Daemon['snapshot']> {

@@ -26,6 +26,8 @@ const BODIES: Readonly<Record<string, unknown>> = {
   '/v1/groups/{group}/orders': { verb: 'reload', resource: 'server' },
   '/v1/members/{node}/role': { role: 'leaving' },
   '/v1/groups/{group}/output': { node: 'node1', resource: 'server' },
+  '/v1/groups/{group}/mirror/replace': { node: 'node2' },
+  '/v1/groups/{group}/mirror/trust': { node: 'node2' },
   '/v1/confirm-off': { nodes: ['node1'] },
   '/v1/witness': { address: null },
   '/v1/disarm': { forMs: 60_000 },

@@ -1,0 +1,393 @@
+/**
+ * The operator's commands for a mirror. Each one reads the disks and tries its log entry on a copy of the state before
+ * it changes anything. A label comes before the entry that names it: a label that the log does not know harms nothing,
+ * so an interrupted command can be repeated.
+ *
+ * It does not format. That takes longer than a request, so the command line does it (`cli/mirror-create.ts`).
+ */
+import { apply } from '../../cluster/apply.ts';
+import type { Command } from '../../cluster/command.ts';
+import type { GroupDefinition } from '../../cluster/definition.ts';
+import {
+  currentLegs,
+  isMirror,
+  legDevices,
+  legOf,
+  type MirrorName,
+  type MirrorState,
+  mirrorKey,
+  mirrorNameOf,
+  mirrorOf,
+} from '../../cluster/mirror.ts';
+import { allowsNode, policyOf } from '../../cluster/policy.ts';
+import { groupOf, memberOf } from '../../cluster/queries.ts';
+import type { ClusterState, GroupState } from '../../cluster/state.ts';
+import type { OfKind } from '../../daemon/events.ts';
+import { assertDefined } from '../../lib/assert.ts';
+import { HoldfastError, hasCode, isProblemCode } from '../../lib/error.ts';
+import type { Millis, NodeId } from '../../lib/ids.ts';
+import type { Question, Reply } from '../../mesh/question.ts';
+import { geometryOf } from '../../mirror/geometry.ts';
+import { type Label, labelOf, whyOtherLeg } from '../../mirror/label.ts';
+import { refusalOfLabel } from '../../mirror/labelling.ts';
+import type { Disk } from '../../mirror/port.ts';
+import type {
+  CreateMirrorRequest,
+  MirrorAnswer,
+  MirrorComparison,
+  ReplaceLegRequest,
+  TrustAnswer,
+  TrustLegRequest,
+  VerifyMirrorRequest,
+} from '../api/operator.ts';
+
+/** Each call rejects with a HoldfastError if it is refused. */
+export type MirrorCluster = {
+  /** The state, with everything that was committed before this call. */
+  currentState(): Promise<ClusterState>;
+  ask<Q extends Question>(node: NodeId, question: Q): Promise<OfKind<Reply, Q['kind']>>;
+  order(command: Command): Promise<unknown>;
+  /** Never stops the group. */
+  redefine(definition: GroupDefinition, by: string): Promise<unknown>;
+  randomId(): string;
+  pause(ms: Millis): Promise<void>;
+};
+
+/** The mirror that a request means. */
+type Subject = {
+  readonly state: ClusterState;
+  readonly group: GroupState;
+  readonly name: MirrorName;
+  /** From the definition. */
+  readonly devices: ReadonlyMap<NodeId, string>;
+  readonly mirror: MirrorState | null;
+};
+
+type Place = { readonly node: NodeId; readonly device: string };
+type Problem = { readonly code: string; readonly detail: string };
+
+/** A node ends an export soon after its pairing has ended. */
+const EXPORT_END = { tries: 10, pauseMs: 500 } as const;
+
+export class MirrorCommands {
+  readonly #cluster: MirrorCluster;
+
+  constructor(cluster: MirrorCluster) {
+    this.#cluster = cluster;
+  }
+
+  async create(request: CreateMirrorRequest, by: string): Promise<MirrorAnswer> {
+    const subject = await this.#find(request);
+    const { state, name, devices } = subject;
+    if (subject.mirror !== null)
+      throw new HoldfastError('MIRROR_EXISTS', { detail: mirrorKey(name) });
+    const source = placeOf(subject, request.source ?? preferredNode(subject));
+    const target = otherPlace(subject, source.node);
+    const [first, second] = await Promise.all([
+      this.#read(subject, source),
+      this.#read(subject, target),
+    ]);
+    if (first.bytes !== second.bytes) {
+      const detail = `${textOf(source)} has ${first.bytes} bytes, and ${textOf(target)} has ${second.bytes}`;
+      throw new HoldfastError('MIRROR_DISK_UNFIT', { detail });
+    }
+    const id = this.#cluster.randomId();
+    const sizes = { legBytes: first.bytes, blockBytes: first.blockBytes };
+    const legs = [
+      { place: source, disk: first, label: this.#newLabel(state, { id, ...sizes }, source) },
+      { place: target, disk: second, label: this.#newLabel(state, { id, ...sizes }, target) },
+    ];
+    for (const { place, disk, label } of legs) checkLabel(state, place, disk, label);
+    const legIds = Object.fromEntries(legs.map(({ label }) => [label.node, label.leg]));
+    const { node } = source;
+    const commands: Command[] = [
+      { kind: 'mirror-create', ...name, node, id, ...sizes, legIds, by },
+    ];
+    // The maintenance comes first, or the group would start on a device without a file system.
+    if (request.maintenance) commands.unshift({ kind: 'set-up-to', ...name, by });
+    tryOut(state, commands);
+    if (!request.dryRun) {
+      for (const { place, label } of legs) await this.#label(subject, place, label);
+      for (const { place, label } of legs) await this.#checkKeptLabel(subject, place, label);
+      for (const command of commands) await this.#cluster.order(command);
+    }
+    return answerOf(name, devices, node, sizes.legBytes);
+  }
+
+  async replace(request: ReplaceLegRequest, by: string): Promise<MirrorAnswer> {
+    const subject = await this.#find(request);
+    const { state, group, name } = subject;
+    const mirror = createdMirror(subject);
+    const defined = placeOf(subject, request.node);
+    const { node } = defined;
+    const place = { node, device: request.device ?? defined.device };
+    const kept = otherPlace(subject, node);
+    if (group.owner === node) {
+      const detail = `${name.group} runs on the leg of ${node}; \`holdfast move ${name.group}\` is enough`;
+      throw new HoldfastError('GROUP_OWNED', { detail });
+    }
+    const label = this.#newLabel(state, mirror, place);
+    const command: Command = { kind: 'mirror-replace', ...name, node, legId: label.leg, by };
+    tryOut(state, [command]);
+    // The old disk may be current, and must not be given up for a leg that is lost.
+    const [disk, fault] = await Promise.all([
+      this.#read(subject, place),
+      this.#faultOfLeg(subject, kept),
+    ]);
+    if (fault !== null) throw fault;
+    if (disk.label !== null && disk.label.leg === legOf(mirror, node)?.id) {
+      const detail = `${textOf(place)} is the present leg, which Holdfast brings up to date by itself`;
+      throw new HoldfastError('MIRROR_DISK_HAS_DATA', { detail });
+    }
+    checkLabel(state, place, disk, label);
+    const devices = new Map([...subject.devices, [node, place.device]]);
+    if (place.device === defined.device) await this.#labelInPlace(subject, place, label, by);
+    else {
+      if (group.pending !== null) {
+        const detail = `a new definition of ${name.group} is not in force yet`;
+        throw new HoldfastError('GROUP_OWNED', { detail });
+      }
+      await this.#label(subject, place, label);
+      // Once the log knows the new leg, a repetition would refuse its disk. So that entry is the last one.
+      await this.#cluster.redefine(withLegs(group.definition, name, devices), by);
+    }
+    await this.#cluster.order(command);
+    return answerOf(name, devices, kept.node, mirror.legBytes);
+  }
+
+  async trust(request: TrustLegRequest, by: string): Promise<TrustAnswer> {
+    const subject = await this.#find(request);
+    const { state, name, devices } = subject;
+    const place = placeOf(subject, request.node);
+    const peer = otherPlace(subject, place.node);
+    const [disk, peerDisk] = await Promise.all([
+      this.#read(subject, place),
+      this.#read(subject, peer).catch(unreadable),
+    ]);
+    const label = ownLabel(subject, place, disk);
+    const found = peerDisk?.label ?? null;
+    if (isCurrentLeg(subject, peer.node, found)) {
+      const detail = `${textOf(peer)} has all acknowledged writes, and answers`;
+      throw new HoldfastError('MIRROR_TRUST_NEEDLESS', { detail });
+    }
+    const { cluster, mirror: id, legBytes, blockBytes, leg: legId, node } = label;
+    const isPeerLeg = found?.cluster === cluster && found.mirror === id && found.node === peer.node;
+    const command: Command = {
+      kind: 'mirror-trust',
+      ...name,
+      node,
+      id,
+      legBytes,
+      blockBytes,
+      legId,
+      peerLegId: isPeerLeg ? found.leg : null,
+      mayBeIncomplete: request.incomplete,
+      by,
+    };
+    tryOut(state, [command]);
+    if (request.yes) await this.#cluster.order(command);
+    const known = subject.mirror && legOf(subject.mirror, node);
+    return {
+      ...answerOf(name, devices, node, legBytes),
+      was: known?.id === legId ? known.state : 'unknown',
+      isOtherLegFound: isPeerLeg,
+    };
+  }
+
+  async verify(request: VerifyMirrorRequest, by: string): Promise<MirrorComparison> {
+    const subject = await this.#find(request);
+    const { name } = subject;
+    const mirror = createdMirror(subject);
+    const current = currentLegs(mirror);
+    if (mirror.pairing === null || current.length < 2) {
+      const detail =
+        current.length < 2
+          ? `not both legs of ${mirrorKey(name)} are current`
+          : `${name.group} is not running`;
+      throw new HoldfastError('MIRROR_NOT_PAIRED', { detail });
+    }
+    const node = mirror.pairing.source;
+    const question = { kind: 'mirror-compare', ...name, begins: request.step === 'begin' } as const;
+    const { comparison, problem } = await this.#cluster.ask(node, question);
+    if (problem !== null) throw errorOf(problem, node);
+    if (comparison === null || comparison.state === 'interrupted')
+      throw new HoldfastError('MIRROR_NOT_PAIRED', { detail: 'the comparison was interrupted' });
+    const { state, ...found } = comparison;
+    if (request.step === 'repair' && found.differingRegions > 0) {
+      const detail = `the legs differ, by ${by}`;
+      await this.#cluster.order({ kind: 'mirror-forget', ...name, node, detail });
+    }
+    const { dataBytes, regionBytes } = geometryOf(mirror.legBytes);
+    const isDone = state === 'complete';
+    return { resource: name.resource, source: node, dataBytes, regionBytes, isDone, ...found };
+  }
+
+  async #find(request: { readonly group: string; readonly resource: string | null }) {
+    const state = await this.#cluster.currentState();
+    const group = groupOf(state, request.group);
+    if (group === null) throw new HoldfastError('UNKNOWN_GROUP', { group: request.group });
+    const mirrors = group.definition.resources.filter(isMirror);
+    const [only, another] = mirrors.filter(({ name }) => name === (request.resource ?? name));
+    if (only === undefined || another !== undefined) {
+      const names = mirrors.map(({ name }) => name).join(', ');
+      const detail = names ? `name one of these mirrors: ${names}` : 'the group has no mirror';
+      throw new HoldfastError('UNKNOWN_RESOURCE', { group: request.group, detail });
+    }
+    const name = { group: request.group, resource: only.name };
+    return { state, group, name, devices: legDevices(only), mirror: mirrorOf(state, name) };
+  }
+
+  #newLabel(
+    { clusterId }: ClusterState,
+    { id, legBytes, blockBytes }: Pick<MirrorState, 'id' | 'legBytes' | 'blockBytes'>,
+    { node }: Place,
+  ): Label {
+    const leg = this.#cluster.randomId();
+    return { cluster: clusterId ?? '', mirror: id, node, leg, legBytes, blockBytes };
+  }
+
+  async #read({ state, name }: Subject, { node, device }: Place): Promise<Disk> {
+    if (memberOf(state, node) === null) throw new HoldfastError('UNKNOWN_NODE', { node });
+    const question = { kind: 'mirror-disk', ...name, device } as const;
+    const { disk, problem } = await this.#cluster.ask(node, question);
+    if (problem !== null) throw errorOf(problem, node);
+    return assertDefined(disk, 'the disk of a reply without a problem');
+  }
+
+  async #label({ name }: Subject, { node, device }: Place, label: Label): Promise<void> {
+    const question = { kind: 'mirror-label', ...name, device, label } as const;
+    const { problem } = await this.#cluster.ask(node, question);
+    if (problem !== null) throw errorOf(problem, node);
+  }
+
+  /** If the operator has wiped the old disk to use it again, its export may still claim it. */
+  async #labelInPlace(subject: Subject, place: Place, label: Label, by: string): Promise<void> {
+    const { name, mirror } = subject;
+    if (!mirror?.pairing) return await this.#label(subject, place, label);
+    const detail = `the disk of ${place.node} is replaced, by ${by}`;
+    await this.#cluster.order({ kind: 'mirror-forget', ...name, node: place.node, detail });
+    for (let tries = 1; ; tries++) {
+      try {
+        return await this.#label(subject, place, label);
+      } catch (error) {
+        if (tries === EXPORT_END.tries || hasCode(error, 'NODE_UNANSWERED')) throw error;
+      }
+      await this.#cluster.pause(EXPORT_END.pauseMs);
+    }
+  }
+
+  /** If both nodes see one disk, the second label has overwritten the first. */
+  async #checkKeptLabel(subject: Subject, place: Place, label: Label): Promise<void> {
+    const why = whyOtherLeg((await this.#read(subject, place)).label, label);
+    if (why === null) return;
+    const detail = `${textOf(place)} has lost its new label, and ${why}; each node needs a disk of its own`;
+    throw new HoldfastError('MIRROR_DISK_UNFIT', { detail });
+  }
+
+  async #faultOfLeg(subject: Subject, place: Place): Promise<HoldfastError | null> {
+    const { label } = await this.#read(subject, place);
+    if (isCurrentLeg(subject, place.node, label)) return null;
+    return new HoldfastError('MIRROR_WRONG_DISK', {
+      detail: `${textOf(place)} is not the current leg, from which the new disk would be copied`,
+    });
+  }
+}
+
+function textOf({ node, device }: Place): string {
+  return `${device} on ${node}`;
+}
+
+function placeOf({ name, devices }: Subject, node: NodeId): Place {
+  const device = devices.get(node);
+  if (device !== undefined) return { node, device };
+  const nodes = [...devices.keys()].join(' and ');
+  const detail = `the legs of ${mirrorKey(name)} are on ${nodes}; to use ${node}, first change \`legs\` with \`holdfast apply\``;
+  throw new HoldfastError('MIRROR_NO_LEG', { detail });
+}
+
+function otherPlace(subject: Subject, node: NodeId): Place {
+  const other = [...subject.devices.keys()].find((each) => each !== node);
+  return placeOf(subject, assertDefined(other, 'the second leg of a checked definition'));
+}
+
+/** The group can start only on this node until the first copy has ended. */
+function preferredNode({ group: { definition }, devices }: Subject): NodeId {
+  const nodes = [...definition.preferred, ...devices.keys()].filter((node) => devices.has(node));
+  return nodes.find((node) => allowsNode(policyOf(definition), node)) ?? nodes[0] ?? '';
+}
+
+function createdMirror({ mirror, name }: Subject): MirrorState {
+  if (mirror !== null) return mirror;
+  throw new HoldfastError('MIRROR_NOT_CREATED', { detail: mirrorKey(name) });
+}
+
+function isCurrentLeg({ state, mirror }: Subject, node: NodeId, found: Label | null): boolean {
+  if (mirror === null || legOf(mirror, node)?.state !== 'current') return false;
+  const expected = labelOf(state.clusterId ?? '', mirror, node);
+  return expected !== null && whyOtherLeg(found, expected) === null;
+}
+
+/** @throws {HoldfastError} MIRROR_WRONG_DISK unless the disk is a leg of this node that no other mirror uses */
+function ownLabel({ state, name }: Subject, place: Place, { label }: Disk): Label {
+  const wrong = (why: string) =>
+    new HoldfastError('MIRROR_WRONG_DISK', { detail: `${textOf(place)} ${why}` });
+  if (label === null) throw wrong('has no label');
+  if (label.cluster !== state.clusterId) throw wrong(`belongs to cluster ${label.cluster}`);
+  if (label.node !== place.node) throw wrong(`is the leg of ${label.node}`);
+  for (const [key, { id }] of Object.entries(state.mirrors ?? {})) {
+    const isOther = id === label.mirror && key !== mirrorKey(name);
+    if (isOther && isDefined(state, mirrorNameOf(key))) throw wrong(`is a leg of ${key}`);
+  }
+  return label;
+}
+
+function isDefined(state: ClusterState, { group, resource }: MirrorName): boolean {
+  const resources = groupOf(state, group)?.definition.resources ?? [];
+  return resources.some((each) => each.name === resource && isMirror(each));
+}
+
+function checkLabel(state: ClusterState, place: Place, disk: Disk, label: Label): void {
+  const problem = refusalOfLabel(place.device, disk, label, Object.values(state.mirrors ?? {}));
+  if (problem !== null) throw errorOf(problem, place.node);
+}
+
+/** @throws {HoldfastError} the refusal of the first command that the log would refuse */
+function tryOut(before: ClusterState, commands: readonly Command[]): void {
+  let state = before;
+  for (const command of commands) {
+    const { state: after, outcome } = apply(state, 0, command);
+    if (!outcome.ok) throw new HoldfastError(outcome.code, { detail: outcome.detail });
+    state = after;
+  }
+}
+
+function withLegs(
+  definition: GroupDefinition,
+  { resource }: MirrorName,
+  devices: Subject['devices'],
+): GroupDefinition {
+  const legs = [...devices].map(([node, device]) => `${node}=${device}`).toSorted();
+  const resources = definition.resources.map((each) =>
+    each.name === resource ? { ...each, parameters: { ...each.parameters, legs } } : each,
+  );
+  return { ...definition, resources };
+}
+
+function answerOf(
+  { resource }: MirrorName,
+  devices: Subject['devices'],
+  source: NodeId,
+  legBytes: number,
+): MirrorAnswer {
+  const { dataBytes } = geometryOf(legBytes);
+  return { resource, source, dataBytes, legs: Object.fromEntries(devices) };
+}
+
+function errorOf({ code, detail }: Problem, node: NodeId): HoldfastError {
+  return new HoldfastError(isProblemCode(code) ? code : 'MIRROR_STEP_FAILED', { node, detail });
+}
+
+function unreadable(error: unknown): null {
+  if (error instanceof HoldfastError) return null;
+  throw error;
+}
