@@ -45,7 +45,7 @@ export async function prepareDisks(
   const { group, resources } = resolveGroup(choose(wanted.groups, name), node);
   if (resources.some(isMirror))
     throw usage(
-      `${group} has a mirror; run \`holdfast apply -f ${file}\`, and then \`holdfast mirror create ${group}\`, which formats it`,
+      `${group} has a mirror; apply the file, and then format it with \`holdfast mirror create ${group}\``,
     );
   const steps = planStack(resources);
   const plan = steps.map(({ resource, makes }) => `${resource.name}: ${makes}`);

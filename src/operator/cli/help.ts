@@ -159,10 +159,10 @@ To find the cause of a failover, read the output on the previous owner:
   'disk list': `The column USED BY covers only this cluster: a disk with "-" may still hold data, or the operating
 system. "?" means unknown, because no daemon is running, you are not an administrator, or a
 definition does not name its disk by identity.`,
-  'mirror create': `Run this as root on a node with a leg, after \`holdfast apply\`. Both disks must be empty and have
-the same size; otherwise nothing is changed. The command labels them, makes the partitions, LVM,
-LUKS and file systems of the definition, and starts the group on this node. The first copy runs in
-the background, and the group can fail over when that copy has ended.
+  'mirror create': `Run this as root on a node with a leg, after \`holdfast apply\`. Both disks must be empty and
+have the same size; otherwise nothing is changed. The command labels them, makes the partitions,
+LVM, LUKS and file systems of the definition, and starts the group. The first copy runs in the
+background, and the group can fail over when that copy has ended.
 
 If the command is interrupted, the group stays in maintenance; repeat the command. It formats only
 an empty mirror, or with --force the mirror of a group that has never been served.

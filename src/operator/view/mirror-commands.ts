@@ -301,7 +301,7 @@ function placeOf({ name, devices }: Subject, node: NodeId): Place {
   const device = devices.get(node);
   if (device !== undefined) return { node, device };
   const nodes = [...devices.keys()].join(' and ');
-  const detail = `the legs of ${mirrorKey(name)} are on ${nodes}; to use ${node}, first change \`legs\` with \`holdfast apply\``;
+  const detail = `the legs of ${mirrorKey(name)} are on ${nodes}; to use ${node}, first change \`legs\``;
   throw new HoldfastError('MIRROR_NO_LEG', { detail });
 }
 

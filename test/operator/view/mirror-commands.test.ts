@@ -1,0 +1,209 @@
+/** What the daemon checks and does for `holdfast mirror`. */
+import { describe, expect, it } from 'vitest';
+import { withStaleLegs } from '../../../src/cluster/apply-mirrors.ts';
+import { currentLegs } from '../../../src/cluster/mirror.ts';
+import { labelOf } from '../../../src/mirror/label.ts';
+import type { Disk } from '../../../src/mirror/port.ts';
+import { group } from '../../cluster/a-cluster.ts';
+import { BLANK, CREATE, GIB, MirrorStage, mirrorResource, SHOP } from './a-mirror.ts';
+
+async function expectRefusal(stage: MirrorStage, work: Promise<unknown>, code: string) {
+  await expect(work).rejects.toMatchObject({ code });
+  expect(stage.changes).toEqual([]);
+}
+
+const withLabel = (disk: Disk, change: object): Disk => ({
+  ...disk,
+  label: disk.label && { ...disk.label, ...change },
+});
+
+describe('create', () => {
+  it('labels both disks, then begins the maintenance, and makes the preferred leg current', async () => {
+    const stage = new MirrorStage();
+    await stage.commands.create({ ...CREATE, resource: null, maintenance: true }, 'ada');
+    const labels = ['label n2 /dev/vdb', 'label n1 /dev/vdb'];
+    expect(stage.changes).toEqual([...labels, 'set-up-to', 'mirror-create']);
+    expect(currentLegs(stage.mirror)).toEqual(['n2']);
+    for (const node of ['n1', 'n2'])
+      expect(stage.disk(`${node} /dev/vdb`).label).toEqual(labelOf('lab', stage.mirror, node));
+  });
+
+  it.each([
+    ['another size', { bytes: 2 * GIB }, 'MIRROR_DISK_UNFIT'],
+    ['other blocks', { blockBytes: 4096 }, 'MIRROR_DISK_UNFIT'],
+    ['data', { isBlank: false }, 'MIRROR_DISK_HAS_DATA'],
+  ])('writes nothing if the second disk has %s', async (_, change, code) => {
+    const stage = new MirrorStage();
+    stage.disks.set('n1 /dev/vdb', { ...BLANK, ...change });
+    await expectRefusal(stage, stage.commands.create(CREATE, 'ada'), code);
+  });
+
+  it('writes nothing if a node is silent', async () => {
+    const stage = new MirrorStage();
+    stage.silent.add('n1');
+    await expectRefusal(stage, stage.commands.create(CREATE, 'ada'), 'NODE_UNANSWERED');
+  });
+
+  it('writes nothing if the log would refuse the maintenance', async () => {
+    const stage = new MirrorStage();
+    stage.state = { ...stage.state, mode: 'maintenance' };
+    const created = stage.commands.create({ ...CREATE, maintenance: true }, 'ada');
+    await expectRefusal(stage, created, 'IN_MAINTENANCE');
+  });
+
+  it('refuses a mirror that exists, and its disks for another mirror', async () => {
+    const stage = await new MirrorStage().pair();
+    stage.define({ group: 'mail', resources: [mirrorResource('m', '/dev/vdb')], preferred: [] });
+    stage.changes.length = 0;
+    await expectRefusal(stage, stage.commands.create(CREATE, 'ada'), 'MIRROR_EXISTS');
+    const other = stage.commands.create({ ...CREATE, group: 'mail', resource: null }, 'ada');
+    await expectRefusal(stage, other, 'MIRROR_DISK_HAS_DATA');
+  });
+
+  it('can be repeated after only one disk has got its label', async () => {
+    const stage = new MirrorStage();
+    stage.afterLabel = () => void stage.silent.add('n1');
+    await expect(stage.commands.create(CREATE, 'ada')).rejects.toThrow('NODE_UNANSWERED');
+    stage.afterLabel = () => {};
+    stage.silent.clear();
+    await stage.commands.create(CREATE, 'ada');
+    expect(stage.disk('n2 /dev/vdb').label).toEqual(labelOf('lab', stage.mirror, 'n2'));
+  });
+
+  it('notices that both nodes see one disk', async () => {
+    const stage = new MirrorStage();
+    stage.afterLabel = () => void stage.disks.set('n2 /dev/vdb', stage.disk('n1 /dev/vdb'));
+    await expect(stage.commands.create(CREATE, 'ada')).rejects.toThrow('a disk of its own');
+    expect(stage.state.mirrors).toBeUndefined();
+  });
+});
+
+describe('replace', () => {
+  const N2 = { ...SHOP, node: 'n2', device: null };
+
+  it('changes the path before the log learns of the new leg, and keeps the owner', async () => {
+    const stage = await new MirrorStage().pair();
+    await stage.commands.replace({ ...N2, device: '/dev/vdc' }, 'ada');
+    expect(stage.changes).toEqual(['label n2 /dev/vdc', 'define-group', 'mirror-replace']);
+    const { definition, owner } = group(stage.state, 'shop');
+    expect(definition.resources[0]?.parameters).toEqual({ legs: ['n1=/dev/vdb', 'n2=/dev/vdc'] });
+    expect(owner).toBe('n1');
+    expect(stage.disk('n2 /dev/vdc').label).toEqual(labelOf('lab', stage.mirror, 'n2'));
+    expect(stage.mirror.legs['n2']?.state).toBe('incomplete');
+  });
+
+  it('ends the export of a wiped disk before it labels that disk', async () => {
+    const stage = await new MirrorStage().pair();
+    stage.disks.set('n2 /dev/vdb', { ...BLANK, bytes: 2 * GIB });
+    stage.claimedFor = 3;
+    await stage.commands.replace(N2, 'ada');
+    expect(stage.changes).toEqual(['mirror-forget', 'label n2 /dev/vdb', 'mirror-replace']);
+  });
+
+  it.each([
+    ['the present leg', N2, 'MIRROR_DISK_HAS_DATA'],
+    ['a missing disk', { ...N2, device: '/dev/vdz' }, 'MIRROR_LEG_UNREADABLE'],
+    ['the leg of the owner', { ...N2, node: 'n1', device: '/dev/vdc' }, 'GROUP_OWNED'],
+    ['a node without a leg', { ...N2, node: 'n3' }, 'MIRROR_NO_LEG'],
+  ])('refuses %s', async (_, request, code) => {
+    const stage = await new MirrorStage().pair();
+    await expectRefusal(stage, stage.commands.replace(request, 'ada'), code);
+  });
+
+  it('refuses a smaller disk', async () => {
+    const stage = await new MirrorStage().pair();
+    stage.disks.set('n2 /dev/vdb', { ...BLANK, bytes: GIB / 2 });
+    await expectRefusal(stage, stage.commands.replace(N2, 'ada'), 'MIRROR_DISK_UNFIT');
+  });
+
+  it('gives up no leg while the other one is lost', async () => {
+    const stage = await new MirrorStage().pair();
+    const request = { ...N2, device: '/dev/vdc' };
+    stage.disks.set('n1 /dev/vdb', BLANK);
+    await expectRefusal(stage, stage.commands.replace(request, 'ada'), 'MIRROR_WRONG_DISK');
+    stage.silent.add('n1');
+    await expectRefusal(stage, stage.commands.replace(request, 'ada'), 'NODE_UNANSWERED');
+  });
+});
+
+describe('trust', () => {
+  const N2 = { ...SHOP, node: 'n2', incomplete: false, yes: true };
+  const withStaleN2 = async () => {
+    const stage = await new MirrorStage().pair();
+    stage.state = withStaleLegs(stage.state, ['n2']);
+    return stage;
+  };
+
+  it('refuses while the current leg can be read', async () => {
+    const stage = await withStaleN2();
+    await expectRefusal(stage, stage.commands.trust(N2, 'ada'), 'MIRROR_TRUST_NEEDLESS');
+  });
+
+  it('changes nothing without `yes`, and makes the stale leg the only current one with it', async () => {
+    const stage = await withStaleN2();
+    stage.silent.add('n1');
+    const answer = await stage.commands.trust({ ...N2, yes: false }, 'ada');
+    expect(answer).toMatchObject({ was: 'stale', isOtherLegFound: false });
+    expect(stage.changes).toEqual([]);
+    await stage.commands.trust(N2, 'ada');
+    expect(currentLegs(stage.mirror)).toEqual(['n2']);
+  });
+
+  it('needs `incomplete` for the target of an unfinished copy', async () => {
+    const stage = new MirrorStage();
+    await stage.commands.create({ ...CREATE, source: 'n1' }, 'ada');
+    stage.disks.delete('n1 /dev/vdb');
+    stage.changes.length = 0;
+    await expectRefusal(stage, stage.commands.trust(N2, 'ada'), 'MIRROR_LEG_INCOMPLETE');
+    await stage.commands.trust({ ...N2, incomplete: true }, 'ada');
+    expect(currentLegs(stage.mirror)).toEqual(['n2']);
+  });
+
+  it('takes all ids from the labels if the log is older than the mirror', async () => {
+    const stage = await new MirrorStage().pair();
+    stage.state = { ...stage.state, mirrors: {} };
+    expect(await stage.commands.trust(N2, 'ada')).toMatchObject({ was: 'unknown' });
+    for (const node of ['n1', 'n2'])
+      expect(labelOf('lab', stage.mirror, node)).toEqual(stage.disk(`${node} /dev/vdb`).label);
+  });
+
+  it.each([{ cluster: 'other' }, { node: 'n1' }])('refuses a label with %o', async (change) => {
+    const stage = await withStaleN2();
+    stage.silent.add('n1');
+    stage.disks.set('n2 /dev/vdb', withLabel(stage.disk('n2 /dev/vdb'), change));
+    await expectRefusal(stage, stage.commands.trust(N2, 'ada'), 'MIRROR_WRONG_DISK');
+  });
+
+  it('refuses the leg of another group', async () => {
+    const stage = await new MirrorStage().pair();
+    stage.define({ group: 'mail', resources: [mirrorResource('m', '/dev/vdb')], preferred: [] });
+    stage.changes.length = 0;
+    const trusted = stage.commands.trust({ ...N2, group: 'mail', resource: null }, 'ada');
+    await expectRefusal(stage, trusted, 'MIRROR_WRONG_DISK');
+  });
+});
+
+describe('verify', () => {
+  const EQUAL = { doneBytes: GIB, differingRegions: 0, firstDifference: null };
+
+  it('refuses during a copy, and after an interruption', async () => {
+    const stage = await new MirrorStage().pair();
+    const look = () => stage.commands.verify({ ...SHOP, step: 'look' }, 'ada');
+    stage.comparison = { ...EQUAL, state: 'interrupted' };
+    await expectRefusal(stage, look(), 'MIRROR_NOT_PAIRED');
+    stage.comparison = { ...EQUAL, state: 'complete' };
+    stage.state = withStaleLegs(stage.state, ['n2']);
+    await expectRefusal(stage, look(), 'MIRROR_NOT_PAIRED');
+  });
+
+  it('repairs only legs that differ', async () => {
+    const stage = await new MirrorStage().pair();
+    const repair = () => stage.commands.verify({ ...SHOP, step: 'repair' }, 'ada');
+    stage.comparison = { ...EQUAL, state: 'complete' };
+    expect(await repair()).toMatchObject({ source: 'n1', isDone: true });
+    expect(stage.changes).toEqual([]);
+    stage.comparison = { ...stage.comparison, differingRegions: 1, firstDifference: 0 };
+    await repair();
+    expect(stage.mirror).toMatchObject({ pairing: null, mark: null });
+  });
+});
