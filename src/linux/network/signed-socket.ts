@@ -4,10 +4,11 @@
  *
  * Reference: RFC 2385; tcp(7), TCP_MD5SIG and TCP_INFO.
  */
+import { constants } from 'node:os';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { type Bound, pollUntil } from '../deadline.ts';
-import { cLibrary, lastError } from '../native.ts';
+import { cLibrary, lastError, nativeModule } from '../native.ts';
 import { SOCK_CLOEXEC, SOL_SOCKET } from '../socket-constants.ts';
 import { type Address, familyNumber, socketAddress } from './address.ts';
 
@@ -55,8 +56,9 @@ export function listenSigned(
 export function connectSigned(address: Address, port: number, secret: string): number {
   const fd = signedSocket(address, secret);
   const place = withPort(address, port);
-  const reason = cLibrary().connect(fd, place, place.length) === 0 ? 'EINPROGRESS' : lastError();
-  if (reason === 'EINPROGRESS') return fd;
+  const isConnected = cLibrary().connect(fd, place, place.length) === 0;
+  if (isConnected || nativeModule().errno() === constants.errno.EINPROGRESS) return fd;
+  const reason = lastError();
   cLibrary().close(fd);
   throw failure(`connect to ${address.text}`, reason);
 }
