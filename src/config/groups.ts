@@ -1,6 +1,11 @@
 /** Reads `groups:`. */
 import { servicesOf } from '../cluster/data-past.ts';
-import type { GroupDefinition, Parameter } from '../cluster/definition.ts';
+import {
+  type GroupDefinition,
+  isDisk,
+  type Parameter,
+  type ResourceDefinition,
+} from '../cluster/definition.ts';
 import { faultOfGroupCycle } from '../cluster/dependencies.ts';
 import { optionalIn, STORAGE_TYPES } from '../cluster/edit.ts';
 import { excessOfGroups } from '../cluster/group-limit.ts';
@@ -12,6 +17,7 @@ import { classOf } from '../resources/manifests.ts';
 import { nodesWithoutDevice } from '../resources/types/power-fence/manifest.ts';
 import type { Path } from './fault.ts';
 import { checkNode, type Nodes } from './members.ts';
+import { checkLegs } from './mirror.ts';
 import { checkNfs } from './nfs.ts';
 import { readPolicy } from './policy.ts';
 import {
@@ -71,9 +77,9 @@ export function checkGroupCount(source: Source, count: number): void {
 
 /** Whether only the lease keeps two owners of the group apart. */
 export function isUnfenced({ resources }: GroupDefinition): boolean {
-  return (
-    resources.length > 0 && !resources.some(({ type }) => /^(disk|volume|power-fence)$/.test(type))
-  );
+  const fences = (resource: ResourceDefinition) =>
+    isDisk(resource) || resource.type === 'volume' || isPowerFence(resource);
+  return resources.length > 0 && !resources.some(fences);
 }
 
 /** Checks `preferred`, `only` and `never`. */
@@ -169,6 +175,7 @@ function readResources(
       );
   }
   if (!isSound) return resources;
+  checkLegs(source, resources, hosts);
   checkNfs(source, resources);
   warnOfEarlyStart(source, resources);
   warnOfNeededOptions(source, resources);

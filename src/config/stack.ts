@@ -1,10 +1,18 @@
 /** Checks that the layers on the disks of a group fit together. */
 import type { ResourceDefinition } from '../cluster/definition.ts';
+import { isMirror } from '../cluster/mirror.ts';
 import { MAX_MAP_NAME, ownMapName } from '../linux/disk/map-names.ts';
 import { LAYERS, namesBelow } from '../resources/stack/below.ts';
 import type { PlacedResource } from './resources.ts';
 import type { Source } from './source.ts';
 import { Uses } from './uses.ts';
+
+/** The types that name their maps after group and resource, each with its longest suffix. */
+const MAP_SUFFIXES = new Map([
+  ['partition', ''],
+  ['luks', ''],
+  ['mirror', '+export'],
+]);
 
 export function checkStack(
   source: Source,
@@ -19,10 +27,8 @@ export function checkStack(
   }
   for (const placed of resources) {
     const { name, type } = placed.definition;
-    if (
-      (type === 'partition' || type === 'luks') &&
-      ownMapName(group, name).length > MAX_MAP_NAME
-    ) {
+    const suffix = MAP_SUFFIXES.get(type);
+    if (suffix !== undefined && ownMapName(group, name).length + suffix.length > MAX_MAP_NAME) {
       const detail = 'the names of group and resource are too long for a device name';
       source.error('CONFIG_INVALID', [...placed.path, 'name'], detail, 'shorten one of them');
     }
@@ -60,7 +66,8 @@ function checkPlace(
     uses.use('DUPLICATE_ADDRESS', 'volume', `${volume} of ${below.name}`, at('volume'));
   }
   const refusesCopies = parameters['fstype'] === 'xfs' || parameters['fstype'] === 'btrfs';
-  if (refusesCopies && uuid === undefined && LAYERS.includes(below.type)) {
+  const isHiddenFromStandby = LAYERS.includes(below.type) || isMirror(below);
+  if (refusesCopies && uuid === undefined && isHiddenFromStandby) {
     const detail = 'a standby cannot read this UUID, so it would overlook a mounted snapshot';
     source.warn(at('fstype'), detail, 'add `uuid:` as `blkid` prints it on the owner');
   }

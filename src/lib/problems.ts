@@ -1819,7 +1819,8 @@ export const PROBLEMS = {
   },
   MIRROR_EXISTS: {
     cause: 'this mirror is created already, and nothing was changed',
-    remedy: '`holdfast mirror replace GROUP NODE` replaces one of its disks',
+    remedy:
+      '`holdfast mirror replace GROUP NODE` replaces one disk; if both are lost, give the mirror a new `name`',
   },
   MIRROR_DISK_HAS_DATA: {
     cause: 'the disk holds data, so it gets no label, and nothing was changed',

@@ -4,6 +4,7 @@
  * for the next round of `group-status.ts`.
  */
 
+import { isDisk } from '../../cluster/definition.ts';
 import type { LocalGroup } from '../../detector/heartbeat.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { beginningOf } from '../../lib/shortened.ts';
@@ -94,7 +95,9 @@ export function recoveryOf(
 
 /** No monitor watches a disk yet while it starts. Its agent has a message for the operator only while it waits. */
 function isSlowTakeover({ type, state, detail }: RunResource): boolean {
-  return type === 'disk' && (state === 'preparing' || state === 'starting') && detail !== undefined;
+  return (
+    isDisk({ type }) && (state === 'preparing' || state === 'starting') && detail !== undefined
+  );
 }
 
 /** `resources` are in the order of the group's definition. */

@@ -89,7 +89,8 @@ definition stays in place; --rollback restores the previous one.`,
   recipe: `The group has a disk, a file system, a floating IP address and the service. Without a name, the
 command lists the recipes. On a terminal, it asks for missing values.
 
-  holdfast recipe redis --disk naa.6001405… --address 192.0.2.10/24 > redis.yaml`,
+  holdfast recipe redis --disk naa.6001405… --address 192.0.2.10/24 > redis.yaml
+  holdfast recipe postgresql --mirror node1=/dev/vdb,node2=/dev/vdb --address 192.0.2.10/24`,
   'group import': `Reads cib.xml, or the output of \`pcs cluster cib\` or \`crm configure show\`; - means stdin.
 It lists the settings that have no equivalent in Holdfast, and what to use instead.
 It never overwrites a file.
@@ -102,7 +103,8 @@ and the port of the lock manager. A group that is not served counts as a failure
 pass share one row; --json has their details. The exit status is 1 if a check fails.
 
 To test a virtual MAC, the command sends a few frames from a second MAC address. A switch with port
-security may then shut the port down. The command changes nothing else.`,
+security may then shut the port down. For a mirror, the command loads the kernel modules, and reads
+the label of this node's leg. It changes nothing else.`,
   timeline: `Draws one bar for each phase of a failover. The clocks of two nodes are never compared: the first
 phase on another node is drawn where the previous phase ended. For a volume, the chart shows the
 recovery after a node was expelled.
@@ -159,8 +161,8 @@ To find the cause of a failover, read the output on the previous owner:
   'disk list': `The column USED BY covers only this cluster: a disk with "-" may still hold data, or the operating
 system. "?" means unknown, because no daemon is running, you are not an administrator, or a
 definition does not name its disk by identity.`,
-  'mirror create': `Run this as root on a node with a leg, after \`holdfast apply\`. Both disks must be empty and
-have the same size; otherwise nothing is changed. The command labels them, makes the partitions,
+  'mirror create': `Run this as root on a node with a leg, after \`holdfast apply\`. Both disks must be empty
+and have the same size; otherwise nothing is changed. The command labels them, makes the partitions,
 LVM, LUKS and file systems of the definition, and starts the group. The first copy runs in the
 background, and the group can fail over when that copy has ended.
 

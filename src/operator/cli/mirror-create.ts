@@ -14,11 +14,11 @@ import { monotonicClock as clock } from '../../linux/clock.ts';
 import { sizeText } from '../../linux/disk/block-device.ts';
 import { contentOf } from '../../linux/disk/format.ts';
 import { ownMapName } from '../../linux/disk/map-names.ts';
-import { mapsOf } from '../../linux/disk/maps.ts';
 import type { ActionContext } from '../../resources/agent.ts';
 import { namesBelow } from '../../resources/stack/below.ts';
-import { LINUX } from '../../resources/stack/host.ts';
+import { deviceAt } from '../../resources/stack/devices.ts';
 import { planStack, StackMaker } from '../../resources/stack/prepare.ts';
+import { deviceOfDisk } from '../../resources/types/disk/whereabouts.ts';
 import type { MirrorAnswer } from '../api/operator.ts';
 import { awaitResult, type WaitOptions } from './await-result.ts';
 import {
@@ -39,24 +39,17 @@ type CreateOptions = WaitOptions & { readonly format: boolean; readonly force?: 
 /** What the command needs from this machine. */
 export type Formatting = {
   isRoot(): boolean;
-  deviceOf(group: string, mirror: string): string;
+  deviceOf(mirror: ResourceDefinition, context: ActionContext): Promise<string>;
   contentOf(device: string, signal: AbortSignal): Promise<readonly string[]>;
   makerFor(context: ActionContext): Pick<StackMaker, 'check' | 'make'>;
 };
 
+const STACK = { clock, deviceOf: deviceOfDisk };
 const THIS_MACHINE: Formatting = {
   isRoot: () => process.getuid?.() === 0,
-  deviceOf(group, mirror) {
-    const wanted = ownMapName(group, mirror);
-    const map = mapsOf(wanted, LINUX).find(({ name }) => name === wanted);
-    if (map === undefined) throw new HoldfastError('VOLUME_MISSING', { device: wanted });
-    return LINUX.pathOfMap(map);
-  },
+  deviceOf: (mirror, context) => deviceAt({ disk: mirror.name }, { ...context, ...mirror }, STACK),
   contentOf,
-  makerFor(context) {
-    const deviceOf = async ({ name }: ResourceDefinition) => this.deviceOf(context.group, name);
-    return new StackMaker({ clock, deviceOf }, context);
-  },
+  makerFor: (context) => new StackMaker(STACK, context),
 };
 
 export function create(
@@ -112,15 +105,17 @@ export async function createOn(
     const { owner } = await groupStatusOf(context, group);
     if (owner !== node) throw usage(`${group} is up on ${owner}; repeat the command there`);
     result.uuids = await interruptible(async (signal) => {
-      for (const name of names)
-        await checkEmpty(machine, known, name, { force: options.force === true, signal });
+      for (const mirror of mirrors) {
+        const device = await machine.deviceOf(mirror, { ...local, signal });
+        checkEmpty(known, device, await machine.contentOf(device, signal), options);
+      }
       const maker = machine.makerFor({ ...local, signal });
       return await maker.make(steps, ({ resource: { name }, makes }) =>
         context.progress(`${name}: ${makes}`),
       );
     });
+    await context.client.post(`/v1/groups/${encodeURIComponent(group)}/start`, {});
   }
-  if (formats) await context.client.post(`/v1/groups/${encodeURIComponent(group)}/start`, {});
   return printResult(context, result, [
     ...(await awaitResult(context, options, groupStarts(group))),
     `${group} can fail over when the first copy has ended; \`holdfast status\` shows its progress`,
@@ -184,14 +179,12 @@ async function createAll(
   return created;
 }
 
-async function checkEmpty(
-  machine: Formatting,
+function checkEmpty(
   { definition: { group }, servedEpoch }: GroupState,
-  mirror: string,
-  { force, signal }: { readonly force: boolean; readonly signal: AbortSignal },
-): Promise<void> {
-  const device = machine.deviceOf(group, mirror);
-  const content = await machine.contentOf(device, signal);
+  device: string,
+  content: readonly string[],
+  { force }: CreateOptions,
+): void {
   if (content.length === 0) return;
   const hasServed = servedEpoch > 0;
   if (force && !hasServed) return;

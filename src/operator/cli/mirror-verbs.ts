@@ -1,4 +1,6 @@
 /** `holdfast mirror replace`, `trust` and `verify`. The daemon checks and acts (`view/mirror-commands.ts`). */
+import { isMirror } from '../../cluster/mirror.ts';
+import type { ClusterState } from '../../cluster/state.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import { sizeText } from '../../linux/disk/block-device.ts';
 import type {
@@ -19,6 +21,20 @@ const PROGRESS_STEP_PERCENT = 5;
 
 export function mirrorPath(group: string, verb: string): string {
   return `/v1/groups/${encodeURIComponent(group)}/mirror/${verb}`;
+}
+
+/** For `cluster recover` and `cluster restore`, which make all legs stale. */
+export function renderTrustSteps({ groups }: Pick<ClusterState, 'groups'>): Lines {
+  const commands = Object.values(groups).flatMap(({ definition: { group, resources } }) => {
+    const mirrors = resources.filter(isMirror);
+    const option = (name: string) => (mirrors.length > 1 ? ` --resource ${name}` : '');
+    return mirrors.map(({ name }) => `  holdfast mirror trust ${group} NODE${option(name)}`);
+  });
+  if (commands.length === 0) return [];
+  return [
+    'A mirror serves again only when you name its newest leg, where it ran last:',
+    ...commands,
+  ];
 }
 
 export async function replace(

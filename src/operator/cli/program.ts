@@ -263,6 +263,11 @@ function addRecipe(program: Command, act: Act): void {
   const engines = ['podman', 'docker', 'containerd'];
   command(program, 'recipe [name]', 'print a ready-made group for a common service')
     .option('--disk <identity>', 'the shared disk, such as naa.6001405…')
+    .addOption(
+      new Option('--mirror <legs>', 'two local disks instead: node1=/dev/…,node2=/dev/…').conflicts(
+        'disk',
+      ),
+    )
     .option('--address <ip/prefix>', "a free address in the clients' network")
     .option('--device <device>', 'the network interface (default: the one in that network)')
     .option('--virtual-mac', 'move a MAC address too (default: if a test on --device succeeds)')

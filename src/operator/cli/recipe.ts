@@ -7,8 +7,11 @@ import { checkVirtualMac, trialOn } from './doctor/virtual-mac.ts';
 import type { ExitCode } from './exit-codes.ts';
 import { type Choices, groupsFile, RECIPES, type Recipe } from './recipes.ts';
 
-export type RecipeOptions = Partial<Omit<Choices, 'macReason'>> &
-  Pick<Choices, 'engine' | 'port' | 'volume'>;
+export type RecipeOptions = Partial<Omit<Choices, 'macReason' | 'storage'>> &
+  Pick<Choices, 'engine' | 'port' | 'volume'> & {
+    readonly disk?: string | undefined;
+    readonly mirror?: string;
+  };
 
 /** @throws {HoldfastError} USAGE, NAME_INVALID */
 export async function recipe(
@@ -48,11 +51,11 @@ async function choose(
   if (directory !== (chosen.directory ?? directory))
     throw usage(`this service needs ${chosen.directory}; leave out --directory`);
   expectAnswers({
-    '--disk': options.disk,
+    '--disk': options.disk ?? options.mirror,
     '--address': options.address,
     ...(hasImage ? { '--image': options.image } : {}),
   });
-  const disk = await answer(options.disk, 'Identity of the shared disk', JSON.stringify);
+  const storage = await chooseStorage(options);
   const address = await answer(
     options.address,
     'Floating address, such as 192.0.2.10/24',
@@ -65,13 +68,25 @@ async function choose(
     ...options,
     ...mac,
     group,
-    disk,
+    storage,
     address,
     device,
     directory,
     image,
     volume: word(options.volume),
   };
+}
+
+async function chooseStorage({ disk, mirror }: RecipeOptions): Promise<Choices['storage']> {
+  if (mirror === undefined) {
+    const identity = await answer(disk, 'Identity of the shared disk', JSON.stringify);
+    return { type: 'disk', identity };
+  }
+  const legs = mirror.split(',').map((leg) => leg.split('='));
+  if (legs.length !== 2 || legs.some((leg) => leg.length !== 2))
+    throw usage('--mirror takes two nodes with their disks, such as node1=/dev/vdb,node2=/dev/vdb');
+  const written = legs.map(([node = '', device = '']) => `"${checkName(node)}": ${word(device)}`);
+  return { type: 'mirror', legs: `{ ${written.join(', ')} }` };
 }
 
 async function chooseMac({ client }: CommandContext, device?: string, wanted?: boolean) {

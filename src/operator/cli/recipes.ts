@@ -3,8 +3,10 @@
 /** The operator's choices. Each value is safe as a word in YAML. */
 export type Choices = {
   readonly group: string;
-  /** The identity of the disk, in quotes. */
-  readonly disk: string;
+  /** The identity is in quotes, and the legs are a map in YAML. */
+  readonly storage:
+    | { readonly type: 'disk'; readonly identity: string }
+    | { readonly type: 'mirror'; readonly legs: string };
   /** The floating address with its prefix length. */
   readonly address: string;
   /** Undefined: the device that has the address's network. */
@@ -133,13 +135,15 @@ export const RECIPES: ReadonlyMap<string, Recipe> = new Map(
     },
     container: {
       about: 'A container with its data on the shared disk',
-      write: ({ data, disk, host, image, engine, port, volume }) => ({
+      write: ({ data, storage, host, image, engine, port, volume }) => ({
         install: `apt install ${engine === 'docker' ? 'docker.io' : engine}`,
         notes: [
           `The container uses the node's network. Only its files in ${volume} move with the group.`,
           'If the program syncs its own data, remove the mount option `sync`: it makes writes slow.',
           'If it does not, use XFS, because ext4 hides an I/O error in a rename. For a new disk, run once:',
-          `  holdfast disk format --type xfs ${disk}`,
+          storage.type === 'disk'
+            ? `  holdfast disk format --type xfs ${storage.identity}`
+            : '  holdfast mirror create GROUP, after you have added `fstype: xfs` to the file system',
         ],
         ofFilesystem: ', options: [sync]',
         afterAddress: [
@@ -158,16 +162,23 @@ export const RECIPES: ReadonlyMap<string, Recipe> = new Map(
 );
 
 export function groupsFile(name: string, recipe: Recipe, choices: Choices): string {
-  const { group, disk, address, device, directory, virtualMac, macReason } = choices;
+  const { group, storage, address, device, directory, virtualMac, macReason } = choices;
   const [ip = ''] = address.split('/');
   const [data, run] = [`${directory}/data`, `/run/holdfast.${group}/${name}`];
   const own = recipe.write({ ...choices, ip, host: ip.includes(':') ? `[${ip}]` : ip, data, run });
   const { ofGroup = '', ofFilesystem = '', ofAddress = '' } = own;
   const header = [`${recipe.about}. Prepare every node:`, `  ${own.install}`, ...own.notes];
+  if (storage.type === 'mirror')
+    header.push(
+      'Both disks must be empty. After `holdfast apply`, run this once on a node with a leg:',
+      `  holdfast mirror create ${group}`,
+    );
   const choice = `# ${virtualMac ? 'With' : 'Without'} a virtual MAC, because ${macReason}.`;
   const onDevice = device === undefined || virtualMac ? '' : `, device: "${device}"`;
   const resources = [
-    `- { type: disk, identity: ${disk} }`,
+    storage.type === 'disk'
+      ? `- { type: disk, identity: ${storage.identity} }`
+      : `- { type: mirror, legs: ${storage.legs} }`,
     `- { type: filesystem, directory: ${directory}${ofFilesystem} }`,
     ...(device === undefined ? [] : [choice.replace(/\s+/g, ' ')]),
     ...(virtualMac ? [`- { type: virtual-mac, parent: "${device}" }`] : []),

@@ -16,6 +16,7 @@ import { operatorName } from './client.ts';
 import { type CommandContext, printResult } from './command.ts';
 import { planEpochJump, renderUnread } from './epoch-jump.ts';
 import type { ExitCode } from './exit-codes.ts';
+import { renderTrustSteps } from './mirror-verbs.ts';
 import { renderTable } from './table.ts';
 import { type Lines, paint, type Terminal } from './terminal.ts';
 
@@ -134,6 +135,7 @@ function renderDone(terminal: Terminal, before: Survey, after: Survey): Lines {
     'next: start its daemon, and check `holdfast status`. If it is correct, run:',
     '  holdfast online --cluster',
     'then bring new nodes in: `holdfast invite` here, `holdfast join` there',
+    ...renderTrustSteps(state),
   ];
 }
 

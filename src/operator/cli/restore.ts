@@ -18,6 +18,7 @@ import { type CommandContext, printResult } from './command.ts';
 import { planEpochJump, renderUnread } from './epoch-jump.ts';
 import { begin, nextSteps } from './init.ts';
 import type { JoinOptions } from './join.ts';
+import { renderTrustSteps } from './mirror-verbs.ts';
 import { placeOf, prepare } from './new-node.ts';
 import type { Lines } from './terminal.ts';
 
@@ -78,6 +79,7 @@ export async function restore(context: CommandContext, file: string, options: Re
     '',
     'Last, check `holdfast status`, and start the groups:',
     '  holdfast online --cluster',
+    ...renderTrustSteps(state),
   ]);
 }
 

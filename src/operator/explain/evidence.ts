@@ -5,6 +5,7 @@
  */
 
 import { OWNER_RESTARTED } from '../../cluster/apply-ownership.ts';
+import { isDisk } from '../../cluster/definition.ts';
 import type { HistoryEntry } from '../../cluster/state.ts';
 import { durationText } from '../../lib/duration.ts';
 import { isProblemCode } from '../../lib/error.ts';
@@ -154,9 +155,10 @@ function unconfirmed(
     ];
   const doubt = `${last.node} may still be running.`;
   if (!servedEpochs(own).get(assigned.epoch)) return [now(doubt)];
-  const protection = has(group, 'disk', 'volume')
-    ? 'It can do no harm: the disk rejects its writes'
-    : 'Its lease has run out';
+  const protection =
+    group.resources.some(isDisk) || has(group, 'volume')
+      ? 'It can do no harm: the disk rejects its writes'
+      : 'Its lease has run out';
   return [now(`${doubt} ${protection}${hasAddress(group) ? ', and its address is blocked' : ''}.`)];
 }
 

@@ -384,7 +384,7 @@ function answerOf(
 }
 
 function errorOf({ code, detail }: Problem, node: NodeId): HoldfastError {
-  return new HoldfastError(isProblemCode(code) ? code : 'MIRROR_STEP_FAILED', { node, detail });
+  return new HoldfastError(isProblemCode(code) ? code : 'INTERNAL', { node, detail });
 }
 
 function unreadable(error: unknown): null {

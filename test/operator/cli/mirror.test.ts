@@ -1,12 +1,23 @@
 /** `holdfast mirror` against the daemon's real commands. The machine and the planner are stand-ins. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import type { ResourceDefinition } from '../../../src/cluster/definition.ts';
-import { currentLegs } from '../../../src/cluster/mirror.ts';
+import { currentLegs, legDevices } from '../../../src/cluster/mirror.ts';
 import * as requests from '../../../src/operator/api/requests.ts';
+import { apply } from '../../../src/operator/cli/apply.ts';
 import type { CommandContext } from '../../../src/operator/cli/command.ts';
+import { prepareDisks } from '../../../src/operator/cli/disk-prepare.ts';
 import { createOn, type Formatting } from '../../../src/operator/cli/mirror-create.ts';
-import { replace, trust, verify } from '../../../src/operator/cli/mirror-verbs.ts';
+import {
+  renderTrustSteps,
+  replace,
+  trust,
+  verify,
+} from '../../../src/operator/cli/mirror-verbs.ts';
+import { writerFor } from '../../../src/operator/server/disclosure.ts';
 import { group, mode } from '../../cluster/a-cluster.ts';
+import { scratch } from '../../tools/scratch.ts';
 import { filesystemOn, GIB, MirrorStage, mirrorResource } from '../view/a-mirror.ts';
 import { aContext } from './a-context.ts';
 
@@ -23,6 +34,8 @@ function aCommandLine(resources?: ResourceDefinition[], node = 'n1') {
     snapshot: () => ({ state: stage.state }),
     status: () => ({ groups: groups(), members: [] }),
     groups,
+    members: () => [{ node: 'n1' }, { node: 'n2' }],
+    apply: () => ({ changes: [] }),
     start: () => stage.commit(mode({ kind: 'group', ...shop }, 'online')),
     create: (body) => commands.create({ ...shop, ...requests.createMirrorBody.parse(body) }, 'ada'),
     replace: (body) => commands.replace({ ...shop, ...requests.replaceLegBody.parse(body) }, 'ada'),
@@ -44,7 +57,7 @@ function aCommandLine(resources?: ResourceDefinition[], node = 'n1') {
   };
   const formatting: Formatting = {
     isRoot: () => true,
-    deviceOf: (_, mirror) => `/dev/mapper/${mirror}`,
+    deviceOf: async ({ name }) => `/dev/mapper/${name}`,
     contentOf: async () => machine.content,
     makerFor: () => ({
       check: async () => {
@@ -174,4 +187,32 @@ it('verify shows its progress, fails on a difference, and repairs only if asked'
   expect(stage.changes).toEqual([]);
   await verify(waiting, 'shop', { repair: true });
   expect(stage.changes).toEqual(['mirror-forget']);
+});
+
+it('apply and disk prepare lead to `mirror create`, until the mirror exists', async () => {
+  const { stage, context, printed } = aCommandLine();
+  const file = join(scratch('holdfast-mirror-'), 'shop.yaml');
+  const resources = [
+    { type: 'mirror', legs: { n1: '/dev/vdb', n2: '/dev/vdb' } },
+    { type: 'filesystem', directory: '/srv/shop' },
+  ];
+  writeFileSync(file, JSON.stringify({ groups: [{ name: 'shop', resources }] }));
+  await expect(prepareDisks(context, 'shop', { file })).rejects.toThrow('mirror create shop');
+  await apply(context, { file, wait: true, timeout: 1_000 });
+  expect(printed.at(-1)).toBe('shop waits for its mirror; next: holdfast mirror create shop');
+  await stage.pair();
+  await apply(context, { file, wait: true, timeout: 1_000 });
+  expect(printed.at(-1)).toBe('nothing differs');
+});
+
+it('recover and restore name `mirror trust` only if a group has a mirror', () => {
+  const { state } = new MirrorStage();
+  expect(renderTrustSteps(state).slice(1)).toEqual(['  holdfast mirror trust shop NODE']);
+  expect(renderTrustSteps({ groups: { web: group(state) } })).toEqual([]);
+});
+
+it('a read-only user sees the nodes of the legs, and not their disks', () => {
+  const shown = writerFor('read-only')(mirrorResource('mirror', '/dev/vdb'));
+  expect([...legDevices(JSON.parse(shown)).keys()]).toEqual(['n1', 'n2']);
+  expect(shown).not.toContain('vdb');
 });

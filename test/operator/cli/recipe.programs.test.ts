@@ -29,6 +29,17 @@ describe.each([...RECIPES.keys()])('the recipe %s', (name) => {
     expect(resources[0]?.parameters['identity']).toBe('t10.ACME  disk #1');
     expect(resources.some(({ type }) => type === 'virtual-mac')).toBe(options === other);
   });
+
+  it('has no fault on a mirror, and names the next command', async () => {
+    const text = await printed(name, { disk: undefined, mirror: 'a=/dev/vdb,b=/dev/vdc' });
+    const { wanted, faults } = checkGroupsFile(name, text, ['a', 'b']);
+    expect(faults).toEqual([]);
+    expect(wanted?.groups[0]?.resources[0]?.parameters['legs']).toEqual([
+      'a=/dev/vdb',
+      'b=/dev/vdc',
+    ]);
+    expect(text).toContain(`holdfast mirror create ${name}`);
+  });
 });
 
 describe('holdfast recipe', () => {
@@ -41,6 +52,7 @@ describe('holdfast recipe', () => {
     ['redis', { address: '192.0.2.10' }, 'with its prefix'],
     ['redis', { disk: '/dev/sda' }, 'never a device name'],
     ['redis', { directory: '/srv/a b' }, 'use only letters'],
+    ['redis', { mirror: 'a=/dev/vdb' }, 'takes two nodes'],
     ['redis', { virtualMac: true }, 'needs --device'],
     ['opensmtpd', { directory: '/srv/mail' }, 'needs /var/spool/smtpd'],
   ])('refuses %s with %j', async (name, options, words) => {

@@ -81,3 +81,26 @@ it('a step that fails ends the work, and leaves no map', async () => {
   expect(host.calls.join()).not.toContain('luksFormat');
   expect(host.maps.size).toBe(0);
 });
+
+it('a stack on a mirror is checked before its device exists, and is made on that device', async () => {
+  const mirror = '/dev/mapper/holdfast+db+m';
+  const resources = [
+    named('m', 'mirror', { legs: ['a=/dev/vdb', 'b=/dev/vdb'] }),
+    { ...named('part', 'partition', { disk: 'm', number: 1 }), needs: ['m'] },
+    { ...named('pool', 'volume-group', { vgname: 'shop', disks: ['part'] }), needs: ['part'] },
+    { ...named('x', 'luks', { disk: 'pool', volume: 'x', ...KEY }), needs: ['pool'] },
+  ];
+  const host = new Host(...resources)
+    .on(/^partx --raw/, { stdout: '1 2048 4096 0123abcd-01\n' })
+    .on(/^dmsetup create/, ([, , name = '']) => host.map(name, ['vdb']));
+  const maker = new StackMaker(host.options, host.context);
+  const steps = planStack(resources);
+  await maker.check(steps);
+  host.map('holdfast+db+m', ['vdb']);
+  await maker.make(steps.slice(0, 2), () => {});
+  expect(host.calls.filter((call) => /wipefs|sfdisk/.test(call))).toEqual([
+    `wipefs --all ${mirror}`,
+    `sfdisk --quiet --no-reread --no-tell-kernel ${mirror} < label: gpt\npart1 : size=+\n`,
+  ]);
+  expect([...host.maps.keys()]).toEqual(['holdfast+db+m']);
+});

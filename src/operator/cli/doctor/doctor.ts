@@ -17,10 +17,11 @@ import { HoldfastError } from '../../../lib/error.ts';
 import { PROBLEMS } from '../../../lib/problems.ts';
 import { peerCredentials } from '../../../linux/host/peer-credentials.ts';
 import { releaseVersion } from '../../../linux/host/release.ts';
-import type { ClusterStatus } from '../../api/operator.ts';
+import type { Answer, ClusterStatus } from '../../api/operator.ts';
 import { votesOf } from '../../api/verdict.ts';
 import { witnessText } from '../../explain/entry.ts';
 import { pauseAdvice } from '../../explain/why-timeouts.ts';
+import type { ClusterSnapshot } from '../../what-if/what-if.ts';
 import { type CommandContext, snapshotOf, statusOf } from '../command.ts';
 import { EXIT, type ExitCode } from '../exit-codes.ts';
 import { counted } from '../render-faults.ts';
@@ -41,6 +42,7 @@ import {
   versionFacts,
   watchdogFacts,
 } from './machine.ts';
+import { examineMirrors } from './mirrors.ts';
 import { checkAddresses, checkMetrics, checkMtu, examineNetwork, metricsFacts } from './network.ts';
 import { examinePrerequisites } from './prerequisites.ts';
 import { examineVirtualMacs } from './virtual-mac.ts';
@@ -57,10 +59,13 @@ export async function doctor(context: CommandContext, options: DoctorOptions): P
   const answer = await statusOf(context).catch(() => null);
   const status = answer?.data ?? null;
   const { config, found } = await nodeFile({ node: status?.node, ...options }, answer?.clusterId);
-  const defined = status === null ? config : await askForGroups(context);
+  const snapshot = status === null ? null : await snapshotOf(context);
+  const defined = snapshot === null ? config : definedIn(snapshot);
   const pid = status === null ? null : await daemonPid(context.client.socketPath);
   const macs = await examineVirtualMacs(defined, (status ?? config)?.members ?? [], options.public);
   const findings = [...found, ...(await examine(status, config, defined, pid)), ...macs];
+  if (defined !== null)
+    findings.push(...(await examineMirrors(defined, snapshot?.data.state ?? null)));
   if (status !== null) {
     const history = await context.client.get<HistoryEntry[]>(`/v1/history?limit=${HISTORY_LIMIT}`);
     findings.push(...checkPulse(status, history.data));
@@ -89,8 +94,7 @@ export async function nodeFile(options: DoctorOptions, running?: string, usual =
 }
 
 /** The file of a node does not have the groups that `holdfast apply` has defined. */
-async function askForGroups({ client }: CommandContext): Promise<Defined> {
-  const { clusterId, answeredBy: node, data } = await snapshotOf({ client });
+function definedIn({ clusterId, answeredBy: node, data }: Answer<ClusterSnapshot>): Defined {
   const all = Object.values(data.state.groups).map((group) => group.definition);
   const volumes = allVolumes(data.state).map((definition) => definition.definition);
   return {

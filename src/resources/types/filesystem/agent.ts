@@ -240,7 +240,7 @@ export class FilesystemAgent extends BaseAgent<typeof filesystemSchema> {
       : failed('WRITES_LOST', `${directory} has data that did not reach its disk`);
   }
 
-  /** Without a `known` UUID it reads the disk's. A standby cannot look inside a partition, a volume or LUKS. */
+  /** Without a `known` UUID it reads the disk's. A standby can read only a shared disk, and no layer or mirror. */
   async #findCopy(action: FilesystemAction, known: string | undefined): Promise<Outcome | null> {
     const { disk, fstype, options } = action.parameters;
     const rivals = (fstype ? [fstype] : ['xfs', 'btrfs']).flatMap((type) =>
