@@ -26,6 +26,9 @@ const LANES: readonly Lane[] = ['link', 'log', 'table', 'stack'];
 const PAUSE_AFTER_FAILURE_MS: Millis = 200;
 /** Each link that breaks stalls the application, so a sick leg is tried less and less often. */
 const BACKOFF = { firstMs: 500, longestMs: 60_000, afterRefusalMs: 1_000 } as const;
+/** Each attempt to build a stack adds an entry to the log. A start of the group does not wait for this. */
+const NEXT_STACK_AFTER_MS: Millis = 5_000;
+const NO_ATTEMPTS: LegState['attempts'] = { count: 0, nextMs: 0 };
 
 export function step(
   before: LegState,
@@ -47,7 +50,7 @@ export function step(
 /** The group may use the top device. */
 export function isServing(state: LegState, situation: Situation): boolean {
   const isBuilt = situation.facts.stack !== null && state.running.stack?.kind !== 'up';
-  return isBuilt && state.running.stack?.kind !== 'down' && !isEnding(state, situation);
+  return isBuilt && !isEnding(state, situation);
 }
 
 /** Why this disk must not serve as the node's leg. Null: it may. */
@@ -94,11 +97,10 @@ const NEW_COMPARISON: Comparison = {
 function observe(before: LegState, situation: Situation): LegState {
   const { standing, facts, now } = situation;
   const { stack, link } = facts;
-  const { offer, comparison, progress } = before;
+  const { offer, comparison } = before;
   const failsNow = stack !== null && (stack.hasOwnLegFailed || stack.guard === 'holding');
   // A table that refuses makes the guard fail too, which says nothing about the disk.
   const isNewFailure = failsNow && stack.table !== 'refusing' && !before.hasFailed;
-  const isStalled = link !== null && link.inFlight > 0 && link.finished === progress?.finished;
   const isPaired = stack?.table === 'paired' && link?.isOpen === true && standing.isPeerCurrent;
   const state: LegState = {
     ...before,
@@ -107,16 +109,25 @@ function observe(before: LegState, situation: Situation): LegState {
       offer !== null && offer <= standing.pairings && offer !== standing.pairing ? null : offer,
     hasFailed: stack !== null && (before.hasFailed || isNewFailure),
     doubt: isNewFailure ? 'a leg has failed a request' : before.doubt,
-    progress: isStalled ? progress : link && { finished: link.finished, atMs: now },
+    progress: progressOf(before, situation),
+    // The next stack begins with the own leg alone.
+    newMark: stack === null ? null : before.newMark,
     lastMark: isPaired ? (before.lastMark ?? { atMs: now, writes: -1 }) : null,
     comparison:
       comparison?.state === 'running' && !isPaired
         ? { ...comparison, state: 'interrupted' }
         : comparison,
     // A node that was away gets its chance at once.
-    ...(situation.peer === 'dark' && { attempts: { count: 0, nextMs: 0 } }),
+    ...(situation.peer === 'dark' && { attempts: NO_ATTEMPTS }),
   };
   return purposeOfCheck(state, situation) === null ? { ...state, reading: null } : state;
+}
+
+/** A stall counts from the first look that sees a request, because this daemon may have been frozen before it. */
+function progressOf({ progress }: LegState, { facts, now }: Situation): LegState['progress'] {
+  const { link } = facts;
+  if (link === null || link.inFlight === 0) return null;
+  return link.finished === progress?.finished ? progress : { finished: link.finished, atMs: now };
 }
 
 function mayKeepRole({ role }: LegState, { standing, facts, demand }: Situation): boolean {
@@ -135,6 +146,7 @@ function begin(state: LegState, task: Task, situation: Situation): LegState {
     case 'commit-join':
       return { ...state, reading: null };
     case 'up':
+      return { ...state, role: { kind: 'none' }, attempts: NO_ATTEMPTS };
     case 'export':
       return { ...state, role: { kind: 'none' } };
     case 'connect': {
@@ -145,6 +157,8 @@ function begin(state: LegState, task: Task, situation: Situation): LegState {
       return {
         ...state,
         lastMark: { atMs: situation.now, writes: situation.facts.stack?.writes ?? 0 },
+        // Only a pairing that has lasted until its second mark counts as stable.
+        attempts: situation.standing.isPeerCurrent ? NO_ATTEMPTS : state.attempts,
       };
     default:
       return state;
@@ -171,7 +185,7 @@ function succeed(state: LegState, task: Task, end: TaskEnd, situation: Situation
         ? { ...state, role: { kind: 'joined', pairing: task.pairing } }
         : state;
     case 'commit-synced':
-      return { ...state, newMark: null, problem: null, attempts: afterMark(state) };
+      return { ...state, newMark: null, problem: null };
     case 'commit-forget':
       return { ...state, doubt: null };
     case 'remove-link':
@@ -189,7 +203,7 @@ function fail(
   lane: Lane,
   task: Task,
   { code, detail }: MirrorProblem,
-  { now }: Situation,
+  { facts, now }: Situation,
 ): LegState {
   const state: LegState = {
     ...before,
@@ -198,8 +212,14 @@ function fail(
     problem: { code, detail },
   };
   switch (task.kind) {
+    case 'check-leg':
+      // The held writes can reach neither leg. They must fail, or the group could not stop and move.
+      if (facts.stack !== null) return { ...state, hasFailed: true, doubt: detail };
+      return waitUntil(state, now + NEXT_STACK_AFTER_MS);
+    case 'up':
+      return waitUntil(state, now + NEXT_STACK_AFTER_MS);
     case 'ask':
-      return { ...state, attempts: { ...state.attempts, nextMs: now + BACKOFF.afterRefusalMs } };
+      return waitUntil(state, now + BACKOFF.afterRefusalMs);
     case 'connect':
       return backOff(state, now);
     case 'commit-synced':
@@ -221,15 +241,15 @@ function fail(
   }
 }
 
+/** The first link that breaks is replaced at once. */
 function backOff(state: LegState, now: Millis): LegState {
   const { count } = state.attempts;
-  const waitMs = count === 0 ? 0 : Math.min(BACKOFF.firstMs * 2 ** (count - 1), BACKOFF.longestMs);
-  return { ...state, attempts: { count, nextMs: now + waitMs } };
+  const waitMs = count < 2 ? 0 : Math.min(BACKOFF.firstMs * 2 ** (count - 2), BACKOFF.longestMs);
+  return waitUntil(state, now + waitMs);
 }
 
-/** Each mark halves the count, so a leg that breaks soon after each copy still backs off. */
-function afterMark({ attempts }: LegState): LegState['attempts'] {
-  return { ...attempts, count: Math.floor(attempts.count / 2) };
+function waitUntil(state: LegState, nextMs: Millis): LegState {
+  return { ...state, attempts: { ...state.attempts, nextMs } };
 }
 
 function compared(

@@ -109,11 +109,11 @@ export type LegState = {
   readonly doubt: string | null;
   /** The own leg has failed below the present stack. */
   readonly hasFailed: boolean;
-  /** When the link was last seen idle, or had finished a request. */
+  /** Since when the link has had requests and finished none. Null: it is idle. */
   readonly progress: { readonly finished: number; readonly atMs: Millis } | null;
   /** Why the present or the last link must be hung up. */
   readonly linkLoss: string | null;
-  /** The links since the mirror was last stable, and when the next one may be asked for. */
+  /** The links since the mirror was last stable, and when the next link, or a stack for it, may be tried. */
   readonly attempts: { readonly count: number; readonly nextMs: Millis };
   readonly comparison: Comparison | null;
   /** The last failure of a task, until a later step has made it pointless. */

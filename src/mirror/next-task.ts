@@ -37,10 +37,11 @@ function needsStack({ standing, demand }: Situation): boolean {
 }
 
 /** An owner makes the other leg stale only if it really starts the group. */
-function wantsNewStack(situation: Situation): boolean {
-  const { standing, demand, facts } = situation;
+function wantsNewStack({ attempts }: LegState, situation: Situation): boolean {
+  const { standing, demand, facts, peer, now } = situation;
   if (facts.stack !== null || !needsStack(situation)) return false;
-  return demand === 'start' || (!standing.isPeerCurrent && situation.peer === 'heard');
+  if (demand === 'start') return true;
+  return !standing.isPeerCurrent && peer === 'heard' && now >= attempts.nextMs;
 }
 
 /** The stack that exists will never serve again. */
@@ -48,6 +49,8 @@ export function isEnding({ hasFailed, running }: LegState, situation: Situation)
   const { stack } = situation.facts;
   if (stack === null) return false;
   if (hasFailed || stack.table === 'refusing' || !needsStack(situation)) return true;
+  // The group may come back to this node after these have begun.
+  if (running.table?.kind === 'refuse' || running.stack?.kind === 'down') return true;
   return running.stack?.kind !== 'up' && (stack.guard !== 'on' || stack.top !== 'tracking');
 }
 
@@ -56,10 +59,15 @@ function hasLiveLink({ facts: { link }, standing }: Situation): boolean {
   return link?.isOpen === true && link.pairing === standing.pairing;
 }
 
-/** The other leg is not current, and no `mirror-synced` that is under way can make it so. */
-function mayWriteAlone({ standing, facts }: Situation): boolean {
-  const hasEnded = standing.pairing === null || standing.pairing !== facts.link?.pairing;
-  return standing.isCurrent && !standing.isPeerCurrent && hasEnded;
+/** No `mirror-synced` that is under way can be accepted. The other node may have begun a newer pairing already. */
+function hasPairingEnded({ standing, facts }: Situation): boolean {
+  return standing.pairing === null || standing.pairing !== facts.link?.pairing;
+}
+
+/** The other leg is not current, and cannot become so. */
+function mayWriteAlone(situation: Situation): boolean {
+  const { isCurrent, isPeerCurrent } = situation.standing;
+  return isCurrent && !isPeerCurrent && hasPairingEnded(situation);
 }
 
 /** Each trouble with the other leg leads here first. All further rules only ask whether the link is open. */
@@ -109,7 +117,7 @@ export function purposeOfCheck(
   // The export must have ended before the commit, because the old owner writes through it (P2).
   if (facts.export !== 'none' || facts.hasRemains || state.running.stack !== null) return null;
   if (state.role.kind === 'joining') return 'join';
-  return state.role.kind === 'none' && wantsNewStack(situation) ? 'take' : null;
+  return state.role.kind === 'none' && wantsNewStack(state, situation) ? 'take' : null;
 }
 
 function nextTable(state: LegState, situation: Situation): Task | null {
@@ -124,7 +132,7 @@ function nextTable(state: LegState, situation: Situation): Task | null {
     if (stack.table === 'paired' && mayWriteAlone(situation)) return { kind: 'drop-leg' };
   }
   // After a failed write, dm-era may leave chunks out. No later copy may rely on it then.
-  const isMarkForgotten = standing.mark === null && standing.pairing === null;
+  const isMarkForgotten = standing.mark === null && hasPairingEnded(situation);
   const mayUnguard = stack.table === 'refusing' || (stack.guard === 'holding' && isMarkForgotten);
   if (mayUnguard && (stack.guard === 'on' || stack.guard === 'holding')) return { kind: 'unguard' };
   if (stack.isSuspended) return { kind: 'resume-table' };
@@ -145,7 +153,7 @@ function withoutStack(state: LegState, situation: Situation): Task | null {
     return role.kind === 'source' ? { kind: 'up', wipesMetadata: standing.mark === null } : null;
   // The export of a current leg outlives its daemon, so that the owner can still finish its own stop.
   const isUseless = !standing.isCurrent && (standing.pairing === null || demand === 'end');
-  const isInTheWay = role.kind === 'joining' || wantsNewStack(situation);
+  const isInTheWay = role.kind === 'joining' || wantsNewStack(state, situation);
   const mustEnd = facts.export === 'ended' || standing.leg === null || isUseless || isInTheWay;
   return mustEnd ? { kind: 'fence' } : null;
 }

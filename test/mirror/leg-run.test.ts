@@ -1,0 +1,609 @@
+/** The rules one by one. `exploration/` tries their interleavings. */
+import { describe, expect, it } from 'vitest';
+import type { ClusterState } from '../../src/cluster/state.ts';
+import { assertDefined } from '../../src/lib/assert.ts';
+import type { ProblemCode } from '../../src/lib/problems.ts';
+import { MIB } from '../../src/mirror/geometry.ts';
+import { faultOfLeg, isServing, step } from '../../src/mirror/leg-run.ts';
+import {
+  FIRST_LEG_STATE,
+  LANE_OF,
+  type LegEvent,
+  type Task,
+  type TaskEnd,
+} from '../../src/mirror/leg-state.ts';
+import { LINK_STALL_MS, MARK_EVERY_MS } from '../../src/mirror/next-task.ts';
+import type { Facts, LegReading, LinkFacts, StackFacts } from '../../src/mirror/port.ts';
+import { type Situation, standingOf } from '../../src/mirror/situation.ts';
+import { applyAll, assign } from '../cluster/a-cluster.ts';
+import {
+  alone,
+  created,
+  defined,
+  degraded,
+  disarm,
+  forget,
+  join,
+  paired,
+  rejoined,
+  SHOP,
+  synced,
+  withLegsOn,
+} from './mirrored-cluster.ts';
+
+const STACK: StackFacts = {
+  table: 'paired',
+  isSuspended: false,
+  uncopiedBytes: 0,
+  hasOwnLegFailed: false,
+  hasOtherLegFailed: false,
+  guard: 'on',
+  top: 'tracking',
+  isPaused: false,
+  isOpen: true,
+  writes: 0,
+};
+const LINK: LinkFacts = { pairing: 1, isOpen: true, inFlight: 0, finished: 0, unansweredMs: 0 };
+const DETECTION_MS = 500;
+const CLOSED = { isOpen: false } as const;
+
+const moved = applyAll(paired, assign('shop', 1, 'n2'));
+const standing = (log: ClusterState, node: string) =>
+  assertDefined(standingOf(log, SHOP, node), 'a standing');
+
+/** What has changed around the node. `stack` and `link` are merged into what exists. */
+type Change = Partial<Pick<Situation, 'peer' | 'demand' | 'detectionMs'>> & {
+  readonly log?: ClusterState;
+  readonly stack?: Partial<StackFacts> | null;
+  readonly link?: Partial<LinkFacts> | null;
+  readonly export?: Facts['export'];
+  readonly afterMs?: number;
+};
+
+/** One node with a new daemon. Each method returns the kinds of the tasks that begin. */
+class Leg {
+  state = FIRST_LEG_STATE;
+  situation: Situation;
+  readonly #node: string;
+
+  constructor(node: string, log: ClusterState, change: Change = {}) {
+    this.#node = node;
+    this.situation = {
+      standing: standing(log, node),
+      facts: { export: 'none', stack: null, link: null, hasRemains: false },
+      peer: 'heard',
+      demand: 'none',
+      detectionMs: DETECTION_MS,
+      now: 0,
+    };
+    this.#change(change);
+  }
+
+  get isServing(): boolean {
+    return isServing(this.state, this.situation);
+  }
+
+  get reading(): LegReading {
+    return { label: this.situation.standing.leg?.label ?? null, era: 5, isSound: true };
+  }
+
+  look(change: Change = {}) {
+    return this.receive({ kind: 'look' }, change);
+  }
+
+  receive(event: LegEvent, change: Change = {}) {
+    this.#change(change);
+    const { state, tasks } = step(this.state, event, this.situation);
+    this.state = state;
+    return tasks.map(({ kind }) => kind);
+  }
+
+  ends(kind: Task['kind'], change: Change = {}, end: TaskEnd = { kind: 'done' }) {
+    expect(this.state.running[LANE_OF[kind]]?.kind).toBe(kind);
+    return this.receive({ kind: 'ended', lane: LANE_OF[kind], end }, change);
+  }
+
+  fails(kind: Task['kind'], change: Change = {}, code: ProblemCode = 'MIRROR_LEG_FAILED') {
+    return this.ends(kind, change, { kind: 'failed', code, detail: `${kind} has failed` });
+  }
+
+  checks(reading: Partial<LegReading> = {}) {
+    return this.ends(
+      'check-leg',
+      {},
+      { kind: 'checked', reading: { ...this.reading, ...reading } },
+    );
+  }
+
+  #change({ log, stack, link, export: exported, afterMs = 0, ...rest }: Change): void {
+    const before = this.situation;
+    const facts = {
+      export: exported ?? before.facts.export,
+      stack: merged(STACK, before.facts.stack, stack),
+      link: merged(LINK, before.facts.link, link),
+    };
+    this.situation = {
+      ...before,
+      ...rest,
+      standing: log ? standing(log, this.#node) : before.standing,
+      facts: { ...facts, hasRemains: facts.stack !== null || facts.link !== null },
+      now: before.now + afterMs,
+    };
+  }
+}
+
+function merged<T>(usual: T, before: T | null, change: Partial<T> | null | undefined): T | null {
+  return change === undefined ? before : change && { ...(before ?? usual), ...change };
+}
+
+/** n1 serves, and writes to both legs. */
+function owner(change: Change = {}): Leg {
+  const leg = new Leg('n1', paired, { stack: {}, link: {}, ...change });
+  expect(leg.look()).toEqual([]);
+  return leg;
+}
+
+/** n1 serves alone, and has a link for pairing 2. */
+const connected = () =>
+  new Leg('n1', rejoined, { stack: { table: 'alone' }, link: { pairing: 2 } });
+
+describe('the standing', () => {
+  it('is null before the mirror is created', () => {
+    expect(standingOf(defined, SHOP, 'n1')).toBeNull();
+  });
+
+  it('shows the log as one node sees it', () => {
+    expect(standing(rejoined, 'n2')).toMatchObject({
+      leg: { device: '/dev/n2-disk', label: { cluster: 'lab', leg: 'leg-n2' } },
+      peer: 'n1',
+      isCurrent: false,
+      isPeerCurrent: true,
+      pairing: 2,
+      mark: 5,
+      owner: 'other',
+      epoch: 1,
+    });
+  });
+
+  it('has a leg only if both the definition and the record name the node', () => {
+    const redefined = withLegsOn(paired, ['n1', 'n3']);
+    expect(standing(redefined, 'n2').leg).toBeNull();
+    expect(standing(redefined, 'n3').leg).toBeNull();
+    expect(standing({ ...paired, groups: {} }, 'n1')).toMatchObject({ leg: null, owner: 'none' });
+  });
+});
+
+describe('a takeover', () => {
+  it('ends the export, checks the leg and commits, and only then builds a stack', () => {
+    const leg = new Leg('n2', moved, { export: 'running' });
+    expect(leg.look()).toEqual([]);
+    expect(leg.look({ demand: 'start' })).toEqual(['fence']);
+    expect(leg.look({ export: 'none' })).toEqual([]);
+    expect(leg.ends('fence')).toEqual(['check-leg']);
+    expect(leg.checks()).toEqual(['commit-alone']);
+    expect(leg.look({ log: applyAll(moved, alone('n2', 2)) })).toEqual([]);
+    expect(leg.ends('commit-alone')).toEqual(['up']);
+    expect(leg.state.running.stack).toEqual({ kind: 'up', wipesMetadata: false });
+    expect(leg.look({ stack: { table: 'alone', isOpen: false } })).toEqual([]);
+    expect(leg.isServing).toBe(false);
+    expect(leg.ends('up')).toEqual(['ask']);
+    expect(leg.isServing).toBe(true);
+  });
+
+  it('forgets the mark and wipes the metadata if they are damaged', () => {
+    const leg = new Leg('n2', moved, { demand: 'start' });
+    leg.look();
+    leg.checks({ isSound: false });
+    expect(leg.state.running.log).toMatchObject({ kind: 'commit-alone', forgetsMark: true });
+    leg.ends('commit-alone', { log: applyAll(moved, { ...alone('n2', 2), forgetsMark: true }) });
+    expect(leg.state.running.stack).toEqual({ kind: 'up', wipesMetadata: true });
+  });
+
+  it.each([
+    ['has no label', { label: null }, 'MIRROR_WRONG_DISK'],
+    ['is older than the mark', { era: 4 }, 'MIRROR_LEG_ROLLED_BACK'],
+    ['has no metadata', { era: null }, 'MIRROR_LEG_ROLLED_BACK'],
+  ])('leaves the other leg current if the own disk %s', (_, reading, code) => {
+    const leg = new Leg('n2', moved, { demand: 'start' });
+    leg.look();
+    expect(leg.checks(reading)).toEqual([]);
+    expect(leg.state.problem?.code).toBe(code);
+    expect(leg.look({ afterMs: 199 })).toEqual([]);
+    expect(leg.look({ afterMs: 1 })).toEqual(['check-leg']);
+  });
+
+  it('checks the leg again after a commit has failed', () => {
+    const leg = new Leg('n2', moved, { demand: 'start' });
+    leg.look();
+    leg.checks();
+    expect(leg.fails('commit-alone', {}, 'NO_QUORUM')).toEqual([]);
+    expect(leg.look({ afterMs: 200 })).toEqual(['check-leg']);
+  });
+
+  it('does not begin on a stale leg, or on a node that does not own the group', () => {
+    expect(new Leg('n2', degraded, { demand: 'start' }).look()).toEqual([]);
+    expect(new Leg('n2', paired, { demand: 'start' }).look()).toEqual([]);
+  });
+
+  it('first removes what an earlier daemon has left half built', () => {
+    const leg = new Leg('n1', degraded, { demand: 'start' });
+    expect(leg.look({ stack: { table: 'alone', top: 'missing', isOpen: false } })).toEqual([
+      'down',
+    ]);
+    expect(leg.ends('down', { stack: null })).toEqual(['check-leg']);
+  });
+});
+
+describe('the only current leg of a group that is down', () => {
+  it('gets a stack for the copy once the other node is heard', () => {
+    const leg = new Leg('n1', created);
+    expect(leg.look({ peer: 'silent' })).toEqual([]);
+    expect(leg.look({ peer: 'heard' })).toEqual(['check-leg']);
+  });
+
+  it('loses its stack when the copy has ended', () => {
+    const log = applyAll(created, join('n2', 1, null), synced('n1', 1, 2));
+    expect(new Leg('n1', log, { stack: CLOSED, link: {} }).look()).toEqual(['down']);
+  });
+
+  it.each([
+    ['five seconds', { afterMs: 1 }],
+    ['a start of the group', { demand: 'start' }],
+  ] as const)('waits for %s if the stack cannot be built', (_, change) => {
+    const leg = new Leg('n1', created);
+    leg.look();
+    leg.checks();
+    leg.ends('commit-alone');
+    expect(leg.fails('up')).toEqual([]);
+    expect(leg.look({ afterMs: 4_999 })).toEqual([]);
+    expect(leg.look(change)).toEqual(['check-leg']);
+  });
+});
+
+describe('the owner hangs up', () => {
+  it.each<[string, Change]>([
+    ['its disk has failed a request', { stack: { hasOtherLegFailed: true } }],
+    ['its machine does not answer', { peer: 'dark' }],
+    ['the interconnect loses all packets', { link: { unansweredMs: DETECTION_MS } }],
+    ['the cluster is disarmed', { log: applyAll(paired, disarm) }],
+    ['its pairing has ended', { log: applyAll(paired, forget('n2')) }],
+    ['this node gives the mirror up', { log: moved }],
+    ['this node gives the mirror up', { demand: 'end' }],
+  ])('with the reason "%s"', (why, change) => {
+    const leg = owner();
+    expect(leg.look(change)).toEqual(['hang-up']);
+    expect(leg.state.linkLoss).toBe(why);
+  });
+
+  it.each([
+    [DETECTION_MS, LINK_STALL_MS],
+    [4_000, 8_000],
+  ])('with a detection of %i ms, if no request ends for %i ms', (detectionMs, stallMs) => {
+    const leg = owner({ detectionMs, link: { inFlight: 1 } });
+    expect(leg.look({ afterMs: stallMs - 1, link: { finished: 1 } })).toEqual([]);
+    expect(leg.look({ afterMs: stallMs - 1 })).toEqual([]);
+    expect(leg.look({ afterMs: 1 })).toEqual(['hang-up']);
+    expect(leg.state.linkLoss).toBe('its disk does not answer');
+  });
+
+  it('not for a new request that it sees after a freeze of its own', () => {
+    expect(owner().look({ afterMs: 2 * LINK_STALL_MS, link: { inFlight: 1 } })).toEqual([]);
+  });
+
+  it('not because the daemon of the other node is silent, or a packet is late', () => {
+    expect(owner().look({ peer: 'silent', link: { unansweredMs: DETECTION_MS - 1 } })).toEqual([]);
+  });
+
+  it('not before an orderly end of its stack', () => {
+    expect(owner().look({ log: moved, stack: CLOSED })).toEqual(['down']);
+  });
+
+  it.each([
+    ['pause', {}],
+    ['copy', { isPaused: true }],
+    ['settle', { table: 'copying' }],
+    ['mark', { table: 'paired' }],
+  ] as const)('if %s fails', (kind, stack) => {
+    const leg = connected();
+    leg.look({ stack });
+    expect(leg.fails(kind)).toEqual(['hang-up']);
+    expect(leg.state.linkLoss).toBe(`${kind} has failed`);
+  });
+});
+
+describe('the loss of the other leg', () => {
+  it('releases the held writes only after the commit', () => {
+    const leg = owner();
+    leg.look({ peer: 'dark' });
+    expect(leg.ends('hang-up', { link: CLOSED })).toEqual(['check-leg']);
+    expect(leg.checks()).toEqual(['commit-alone']);
+    expect(leg.state.running.log).toMatchObject({ detail: 'its machine does not answer' });
+    expect(leg.ends('commit-alone', { log: degraded })).toEqual(['drop-leg']);
+    expect(leg.ends('drop-leg', { stack: { table: 'alone' } })).toEqual(['remove-link']);
+    expect(leg.ends('remove-link', { link: null })).toEqual([]);
+    expect(leg.isServing).toBe(true);
+    expect(leg.look({ peer: 'heard' })).toEqual(['ask']);
+  });
+
+  it('needs the commit before the first mark too, which may still be under way', () => {
+    const leg = connected();
+    expect(leg.look({ stack: { table: 'paired' }, link: CLOSED })).toEqual(['check-leg']);
+  });
+
+  it('needs no commit during a copy', () => {
+    expect(connected().look({ stack: { table: 'copying' }, link: CLOSED })).toEqual(['drop-leg']);
+  });
+
+  it('fails the held writes if the own disk fails its check', () => {
+    const leg = owner();
+    leg.look({ link: CLOSED });
+    expect(leg.fails('check-leg')).toEqual(['refuse']);
+    expect(leg.isServing).toBe(false);
+    expect(leg.look({ afterMs: 200 })).toEqual(['commit-forget']);
+  });
+});
+
+describe('the end of a stack', () => {
+  it('fails the held writes of an old owner, and waits until nothing has the device open', () => {
+    const leg = owner();
+    expect(leg.look({ log: moved, link: CLOSED })).toEqual(['refuse']);
+    expect(leg.ends('refuse', { stack: { table: 'refusing', guard: 'holding' } })).toEqual([
+      'unguard',
+    ]);
+    expect(leg.ends('unguard', { stack: { guard: 'off' } })).toEqual(['untrack']);
+    expect(leg.ends('untrack', { stack: { top: 'untracked' } })).toEqual([]);
+    expect(leg.look({ stack: CLOSED })).toEqual(['down']);
+    expect(leg.state.doubt).toBeNull();
+  });
+
+  it.each<[string, Change]>([
+    ['refuse', { link: CLOSED }],
+    ['down', { stack: CLOSED }],
+  ])('goes on if the group comes back during %s', (kind, change) => {
+    const leg = owner();
+    expect(leg.look({ log: moved, ...change })).toEqual([kind]);
+    expect(leg.look({ log: applyAll(moved, assign('shop', 2, 'n1')), demand: 'start' })).toEqual(
+      [],
+    );
+    expect(leg.isServing).toBe(false);
+  });
+
+  it('follows a failure of the own leg, and the mark is forgotten', () => {
+    const leg = owner();
+    expect(leg.look({ stack: { hasOwnLegFailed: true } })).toEqual(['hang-up', 'commit-forget']);
+    expect(leg.ends('hang-up', { link: CLOSED })).toEqual(['refuse']);
+    expect(leg.ends('commit-forget', { log: applyAll(paired, forget('n1')) })).toEqual([]);
+  });
+
+  it.each([
+    ['', [forget('n1')]],
+    [', even if the other node has joined since', [forget('n1'), join('n2', 2, 5)]],
+  ])('lets a failed write of the metadata through once the mark is forgotten%s', (_, commands) => {
+    const leg = new Leg('n1', degraded, { stack: { table: 'alone', guard: 'holding' } });
+    expect(leg.look()).toEqual(['commit-forget']);
+    expect(leg.ends('commit-forget', { log: applyAll(degraded, ...commands) })).toEqual([
+      'unguard',
+    ]);
+  });
+
+  it('drops a mark that is not committed yet', () => {
+    const leg = connected();
+    leg.look({ stack: { table: 'paired' } });
+    expect(leg.ends('mark', { stack: null, link: null }, { kind: 'marked', era: 7 })).toEqual([
+      'check-leg',
+    ]);
+  });
+
+  it('follows when the definition drops the leg', () => {
+    const leg = owner({ stack: CLOSED });
+    expect(leg.look({ log: withLegsOn(paired, ['n2', 'n3']) })).toEqual(['down']);
+    expect(leg.ends('down', { stack: null, link: null, demand: 'start' })).toEqual([]);
+  });
+});
+
+describe('a copy', () => {
+  it('goes from the question to the commit of the first mark', () => {
+    const leg = new Leg('n1', degraded, { stack: { table: 'alone' } });
+    expect(leg.look()).toEqual(['ask']);
+    expect(leg.ends('ask', {}, { kind: 'offered', pairing: 2 })).toEqual([]);
+    expect(leg.look({ log: rejoined })).toEqual(['connect']);
+    expect(leg.ends('connect', { link: { pairing: 2 } })).toEqual(['pause']);
+    expect(leg.look({ stack: { isPaused: true } })).toEqual([]);
+    expect(leg.ends('pause')).toEqual(['copy']);
+    expect(leg.state.running.table).toEqual({ kind: 'copy', mark: 5 });
+    expect(leg.ends('copy', { stack: { table: 'copying', uncopiedBytes: MIB } })).toEqual([
+      'resume',
+    ]);
+    expect(leg.ends('resume', { stack: { isPaused: false } })).toEqual([]);
+    expect(leg.look({ stack: { uncopiedBytes: 0 } })).toEqual(['settle']);
+    expect(leg.ends('settle', { stack: { table: 'paired' } })).toEqual(['mark']);
+    expect(leg.ends('mark', {}, { kind: 'marked', era: 7 })).toEqual(['commit-synced']);
+    expect(leg.state.running.log).toEqual({ kind: 'commit-synced', pairing: 2, mark: 7 });
+    expect(leg.ends('commit-synced', { log: applyAll(rejoined, synced('n1', 2, 7)) })).toEqual([]);
+  });
+
+  it('asks again if the offered pairing has ended', () => {
+    const leg = new Leg('n1', degraded, { stack: { table: 'alone' } });
+    leg.look();
+    const log = applyAll(rejoined, forget('n2'));
+    expect(leg.ends('ask', { log }, { kind: 'offered', pairing: 2 })).toEqual(['ask']);
+  });
+
+  it('is not asked for while the cluster is disarmed', () => {
+    const log = applyAll(degraded, disarm);
+    expect(new Leg('n1', log, { stack: { table: 'alone' } }).look()).toEqual([]);
+  });
+
+  it('resumes the writes and forgets the mark if the metadata are damaged', () => {
+    const leg = connected();
+    leg.look({ stack: { isPaused: true } });
+    expect(leg.fails('copy', {}, 'MIRROR_METADATA_DAMAGED')).toEqual(['commit-forget', 'resume']);
+  });
+
+  it('is resumed by a new daemon', () => {
+    const stack = {
+      table: 'copying',
+      uncopiedBytes: MIB,
+      isPaused: true,
+      isSuspended: true,
+    } as const;
+    const leg = connected();
+    expect(leg.look({ stack })).toEqual(['resume-table']);
+    expect(leg.ends('resume-table', { stack: { isSuspended: false } })).toEqual(['resume']);
+  });
+});
+
+describe('the owner backs off', () => {
+  /** Pairs the legs, keeps them so for `pairedMs`, and breaks the link. Returns how long the next question waits. */
+  function waitAfter(leg: Leg, pairedMs: number): number {
+    leg.ends('ask', { log: rejoined }, { kind: 'offered', pairing: 2 });
+    leg.ends('connect', { stack: { table: 'paired' }, link: { pairing: 2 } });
+    leg.ends('mark', {}, { kind: 'marked', era: 7 });
+    leg.ends('commit-synced', { log: applyAll(rejoined, synced('n1', 2, 7)) });
+    if (leg.look({ afterMs: pairedMs }).includes('mark')) leg.fails('mark', { link: CLOSED });
+    leg.look({ afterMs: 200, log: degraded, stack: { table: 'alone' }, link: CLOSED });
+    if (leg.state.running.log !== null) leg.checks();
+    leg.ends('remove-link', { link: null });
+    const sinceMs = leg.situation.now;
+    while (leg.state.running.stack === null) leg.look({ afterMs: 500 });
+    return leg.situation.now - sinceMs;
+  }
+
+  function asking(): Leg {
+    const leg = new Leg('n1', degraded, { stack: { table: 'alone' } });
+    expect(leg.look()).toEqual(['ask']);
+    return leg;
+  }
+
+  it('from a leg that breaks soon after each copy, until a pairing has lasted', () => {
+    const leg = asking();
+    const waits = Array.from({ length: 10 }, () => waitAfter(leg, 1_000));
+    expect(waits).toEqual([0, 500, 1_000, 2_000, 4_000, 8_000, 16_000, 32_000, 60_000, 60_000]);
+    expect(waitAfter(leg, MARK_EVERY_MS)).toBe(0);
+  });
+
+  it('for one second after a refusal', () => {
+    const leg = asking();
+    leg.fails('ask', {}, 'MIRROR_BUSY');
+    expect(leg.look({ afterMs: 999 })).toEqual([]);
+    expect(leg.look({ afterMs: 1 })).toEqual(['ask']);
+  });
+
+  it('not from a node that was away', () => {
+    const leg = asking();
+    leg.fails('ask', {}, 'MIRROR_BUSY');
+    leg.look({ peer: 'dark' });
+    expect(leg.look({ afterMs: 200, peer: 'heard' })).toEqual(['ask']);
+  });
+});
+
+describe('the other node', () => {
+  const ASKED = { kind: 'asked' } as const;
+
+  it('ends its old export, checks its leg and commits, and only then exports', () => {
+    const leg = new Leg('n2', rejoined, { export: 'running' });
+    expect(leg.look()).toEqual([]);
+    expect(leg.receive(ASKED)).toEqual(['fence']);
+    expect(leg.ends('fence', { export: 'none' })).toEqual(['check-leg']);
+    expect(leg.checks({ era: 3 })).toEqual(['commit-join']);
+    expect(leg.state.running.log).toEqual({ kind: 'commit-join', pairing: 3, era: 3 });
+    expect(leg.ends('commit-join', { log: applyAll(rejoined, join('n2', 3, 3)) })).toEqual([
+      'export',
+    ]);
+    expect(leg.ends('export', { export: 'running' })).toEqual([]);
+  });
+
+  it.each<[string, ClusterState, Change]>([
+    ['its leg is current', paired, {}],
+    ['it has no leg', withLegsOn(degraded, ['n1', 'n3']), {}],
+    [
+      'it still has a stack',
+      degraded,
+      { stack: { table: 'refusing', guard: 'off', top: 'untracked' } },
+    ],
+    ['its daemon ends', degraded, { demand: 'end' }],
+  ])('refuses to join while %s', (_, log, change) => {
+    const leg = new Leg('n2', log, change);
+    expect(leg.receive(ASKED)).toEqual([]);
+    expect(leg.state.role).toEqual({ kind: 'none' });
+  });
+
+  it('does not export a disk without its label', () => {
+    const leg = new Leg('n2', degraded);
+    leg.receive(ASKED);
+    expect(leg.checks({ label: null })).toEqual([]);
+    expect(leg.look({ afterMs: 200 })).toEqual([]);
+  });
+
+  it.each<[string, ClusterState, Change]>([
+    ['whose program has gone', paired, { export: 'ended' }],
+    ['whose pairing has ended', degraded, {}],
+    ['of an incomplete leg when the daemon ends', rejoined, { demand: 'end' }],
+    ['of a leg that the definition has dropped', withLegsOn(paired, ['n1', 'n3']), {}],
+  ])('ends an export %s', (_, log, change) => {
+    expect(new Leg('n2', log, { export: 'running', ...change }).look()).toEqual(['fence']);
+  });
+
+  it('keeps the export of a current leg when the daemon ends', () => {
+    expect(new Leg('n2', paired, { export: 'running', demand: 'end' }).look()).toEqual([]);
+  });
+
+  it('has a fault without a leg', () => {
+    const without = standing(withLegsOn(paired, ['n1', 'n3']), 'n2');
+    expect(faultOfLeg({ label: null, era: 5, isSound: true }, without)?.code).toBe('MIRROR_NO_LEG');
+  });
+});
+
+describe('a mark', () => {
+  it('is repeated after its interval, but only if something was written', () => {
+    const leg = owner();
+    expect(leg.look({ afterMs: MARK_EVERY_MS - 1 })).toEqual([]);
+    expect(leg.look({ afterMs: 1 })).toEqual(['mark']);
+    leg.ends('mark', {}, { kind: 'marked', era: 6 });
+    leg.ends('commit-synced');
+    expect(leg.look({ afterMs: MARK_EVERY_MS })).toEqual([]);
+    expect(leg.look({ stack: { writes: 1 } })).toEqual(['mark']);
+  });
+
+  it('is made anew if the commit of the first one has failed', () => {
+    const leg = connected();
+    leg.look({ stack: { table: 'paired' } });
+    leg.ends('mark', {}, { kind: 'marked', era: 7 });
+    expect(leg.fails('commit-synced', {}, 'NO_QUORUM')).toEqual(['mark']);
+  });
+});
+
+describe('a comparison', () => {
+  const COMPARE = { kind: 'compare' } as const;
+
+  it('goes through the data in pieces, and counts the differences', () => {
+    const leg = owner();
+    leg.receive(COMPARE);
+    expect(leg.state.running.stack).toEqual({ kind: 'compare', from: 0, bytes: 16 * MIB });
+    leg.ends('compare', {}, { kind: 'compared', differing: [MIB, 3 * MIB] });
+    expect(leg.state.running.stack).toEqual({ kind: 'compare', from: 16 * MIB, bytes: 16 * MIB });
+    expect(leg.receive(COMPARE)).toEqual([]);
+    expect(leg.ends('compare', {}, { kind: 'compared', differing: [20 * MIB] })).toEqual([]);
+    expect(leg.state.comparison).toEqual({
+      state: 'complete',
+      doneBytes: 32 * MIB,
+      differingRegions: 3,
+      firstDifference: MIB,
+    });
+  });
+
+  it('is interrupted by a failed read, which leaves the link open', () => {
+    const leg = owner();
+    leg.receive(COMPARE);
+    expect(leg.fails('compare')).toEqual([]);
+    expect(leg.state.comparison?.state).toBe('interrupted');
+  });
+
+  it('is interrupted by the loss of the link, and ignores a late result', () => {
+    const leg = owner();
+    leg.receive(COMPARE);
+    leg.look({ link: CLOSED });
+    leg.ends('compare', {}, { kind: 'compared', differing: [0] });
+    expect(leg.state.comparison).toMatchObject({ state: 'interrupted', differingRegions: 0 });
+  });
+});
