@@ -91,6 +91,32 @@ export function currentLegs({ legs }: MirrorState): readonly NodeId[] {
   return Object.keys(legs).filter((node) => legs[node]?.state === 'current');
 }
 
+/** The records of the group's mirrors, by `mirrorKey`. */
+function mirrorsIn(state: HasMirrors, { group, resources }: GroupDefinition) {
+  return resources.filter(isMirror).flatMap(({ name: resource }) => {
+    const mirror = mirrorOf(state, { group, resource });
+    return mirror === null ? [] : { key: mirrorKey({ group, resource }), mirror };
+  });
+}
+
+export function hasRedundantMirror(state: HasMirrors, definition: GroupDefinition): boolean {
+  return mirrorsIn(state, definition).some(({ mirror }) => currentLegs(mirror).length === 2);
+}
+
+/** Why the cluster would lose data with this node. Null: it would not. The mirror of a deleted group does not count. */
+export function whyLegIsNeeded(
+  state: HasMirrors & {
+    readonly groups: Readonly<Record<GroupId, { readonly definition: GroupDefinition }>>;
+  },
+  node: NodeId,
+): string | null {
+  if (state.mirrors === undefined) return null;
+  const needed = Object.values(state.groups)
+    .flatMap(({ definition }) => mirrorsIn(state, definition))
+    .find(({ mirror }) => currentLegs(mirror).length === 1 && currentLegs(mirror)[0] === node);
+  return needed === undefined ? null : `${node} has the only current leg of ${needed.key}`;
+}
+
 /** Why the mirrors of this group cannot serve on that node. Null: they can, or the group has none. */
 export function mirrorObjection(
   state: HasMirrors,

@@ -9,6 +9,7 @@ import type { Applied } from '../cluster/apply.ts';
 import type { Command } from '../cluster/command.ts';
 import { soonMs } from '../cluster/timing.ts';
 import { MOST_WAITS, type OwnerWait } from '../detector/heartbeat.ts';
+import { MOST_MIRROR_REPORTS } from '../detector/mirror-report.ts';
 import type { Epoch, Millis } from '../lib/ids.ts';
 import { withDeadline } from '../linux/deadline.ts';
 import type { ControlMessage } from '../mesh/control.ts';
@@ -374,7 +375,12 @@ export class Runtime {
   #sendHeartbeat(output: OfKind<Output, 'send-heartbeat'>): void {
     const signed = this.#signer?.signed(output) ?? output.heartbeat;
     const ownerWaits = this.ownerWaits().slice(0, MOST_WAITS);
-    const heartbeat = ownerWaits.length === 0 ? signed : { ...signed, ownerWaits };
+    const mirrors = this.mirrors.reports().slice(0, MOST_MIRROR_REPORTS);
+    const heartbeat = {
+      ...signed,
+      ...(ownerWaits.length > 0 && { ownerWaits }),
+      ...(mirrors.length > 0 && { mirrors }),
+    };
     for (const to of output.to) {
       const withKey = this.#pingKeys.withKey(heartbeat, to);
       for (const over of output.over) this.world.mesh.sendHeartbeat(to, over, withKey);

@@ -1,6 +1,7 @@
 /** A heartbeat says that its sender is alive, which peers it hears, and which groups it could take. */
 import { z } from 'zod';
 import { bytes, counter, epoch, finite, id, list, millis, name } from '../lib/schema.ts';
+import { mirrorReportSchema } from './mirror-report.ts';
 
 export type LinkState = 'alive' | 'suspect' | 'dead';
 
@@ -140,6 +141,8 @@ export const heartbeatSchema = z.object({
   waits: list(waitTimeSchema).optional(),
   /** Only for `why`: the first few groups that wait on the sender (`daemon/adapters/owner-waits.ts`). */
   ownerWaits: list(ownerWaitSchema).optional(),
+  /** Only for operators: the first few mirrors of the sender that are not redundant. */
+  mirrors: list(mirrorReportSchema).optional(),
   /** The code of the problem that the sender has with the witness. */
   witnessProblem: id.optional(),
   /** Which part of `preflight` and `groups` this is. Missing: both are complete. */

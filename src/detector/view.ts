@@ -42,6 +42,8 @@ export type NodeView = {
   readonly waits?: Heartbeat['waits'];
   /** As last reported. */
   readonly ownerWaits?: Heartbeat['ownerWaits'];
+  /** As last reported. */
+  readonly mirrors?: Heartbeat['mirrors'];
   /** The highest feature level that it knows; undefined: it was never heard. */
   readonly level?: number | undefined;
 };

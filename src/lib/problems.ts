@@ -1682,7 +1682,8 @@ export const PROBLEMS = {
       'wait until the lease expires; if the machine really is powered off, run `holdfast member confirm-off NODE`',
   },
   DISARM_UNCONFIRMED: {
-    cause: 'the owners of these groups have no long lease yet, so the groups still need a majority',
+    cause:
+      'these groups still need a majority: an owner has no long lease yet, or mirrors to two legs',
     remedy: 'cut no cable; wait until they are served, check the clocks, and repeat the command',
   },
   OWNER_RESTARTING: {
@@ -1897,6 +1898,15 @@ export const PROBLEMS = {
   MAP_REFUSED: {
     cause: 'the device mapper has refused a change of a map of the mirror',
     remedy: 'check the kernel log; Holdfast repeats the step',
+  },
+  MIRROR_SUSPENDED: {
+    cause: 'a disarmed cluster writes to one leg only, because dropping a leg needs a majority',
+    remedy: 'run `holdfast cluster arm`; the other leg then gets a copy of the changes',
+  },
+  MIRROR_LAST_LEG: {
+    cause: 'the member has the only current leg of a mirror, so its removal would lose data',
+    remedy:
+      'wait until both legs are current; if its disk is lost, see `holdfast mirror trust --help`',
   },
   MIRROR_BUSY: {
     cause: 'the other node cannot export its leg yet',

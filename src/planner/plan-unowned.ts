@@ -2,6 +2,7 @@
 
 import { OWNER_RESTARTED } from '../cluster/apply-ownership.ts';
 import type { Evidence, Reason } from '../cluster/command.ts';
+import { mirrorObjection } from '../cluster/mirror.ts';
 import { allowsNode, policyOf } from '../cluster/policy.ts';
 import type { ClusterState, GroupState } from '../cluster/state.ts';
 import { nodeView, preflightFor } from '../detector/view.ts';
@@ -68,8 +69,10 @@ function bootGraceMs(
   const untilMs = isNew ? changedMs + toAppearMs(input) : everybodyMs;
   if (now >= untilMs) return null;
   const policy = policyOf(group.definition);
-  const wanted = placementOrder(state, group).filter(({ member }) =>
-    allowsNode(policy, member.node),
+  const wanted = placementOrder(state, group).filter(
+    ({ member }) =>
+      allowsNode(policy, member.node) &&
+      mirrorObjection(state, group.definition, member.node) === null,
   );
   if (best?.eligible && best.node === wanted[0]?.member.node) return null;
   const spoken = wanted.every(({ member, mode, role }) => {

@@ -1,5 +1,6 @@
 /** Drives `mirror/leg-run.ts` for one mirror: it gathers the situation, begins the tasks, and reports their ends. */
 import type { MirrorName } from '../../cluster/mirror.ts';
+import { LONGEST_REPORT_DETAIL, type MirrorReport } from '../../detector/mirror-report.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { beginningOf } from '../../lib/shortened.ts';
@@ -15,7 +16,6 @@ import {
   type Task,
 } from '../../mirror/leg-state.ts';
 import type { MirrorPort } from '../../mirror/port.ts';
-import { LONGEST_REPORT_DETAIL, type MirrorReport } from '../../mirror/report.ts';
 import { type Situation, type Standing, standingOf } from '../../mirror/situation.ts';
 import type { LocalMirror } from '../../resources/types/mirror/agent.ts';
 import { type ExportRequest, LegTasks } from './leg-tasks.ts';

@@ -13,12 +13,12 @@ import {
   mirrorNameOf,
 } from '../../cluster/mirror.ts';
 import { groupOf } from '../../cluster/queries.ts';
+import type { MirrorReport } from '../../detector/mirror-report.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { getOrInsert } from '../../lib/map.ts';
 import type { Question, Reply } from '../../mesh/question.ts';
 import { refusalOfLabel } from '../../mirror/labelling.ts';
-import type { MirrorReport } from '../../mirror/report.ts';
 import type { OfKind } from '../events.ts';
 import { LegRunner } from './leg-runner.ts';
 import { type MirrorWorld, problemOf } from './mirror-world.ts';

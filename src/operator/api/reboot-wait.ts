@@ -5,6 +5,7 @@ import { memberOf, modeOf } from '../../cluster/queries.ts';
 import type { ClusterState } from '../../cluster/state.ts';
 import { allVolumes, groupsOn, membershipOf, unwantedOn } from '../../cluster/volume-queries.ts';
 import type { NodeId } from '../../lib/ids.ts';
+import { awaitedCopyText, isCatchingUp, unequalLegs } from '../explain/mirror-text.ts';
 import type { ClusterStatus } from './operator.ts';
 
 /** Null: the node may take its next step. */
@@ -24,6 +25,8 @@ export function rebootWaitsFor(
   const helping = witness?.problem || witness?.countedBy === node ? 0 : witnesses;
   if (!status.quorate || (staying.length + helping) * 2 <= voters.length + witnesses)
     return 'a majority of the voters without this node';
+  const copy = awaitedCopy(status, node);
+  if (copy !== null) return copy;
   if (turn === null) return awaitedMount(state, node);
   const owned = groupsToMove(state, node);
   if (owned.length > 0) return `${owned.join(', ')} to move away`;
@@ -41,6 +44,21 @@ export function rebootWaitsFor(
       modeOf(state, group) === 'online',
   );
   return starting === undefined ? null : `${starting.definition.group} to be served again`;
+}
+
+/**
+ * A reboot must not take down the only current leg, nor interrupt a copy. A leg that gets no copy is of no use anyway,
+ * and the reboot may be its cure.
+ */
+function awaitedCopy({ groups }: ClusterStatus, node: NodeId): string | null {
+  for (const { group, mirrors = [] } of groups) {
+    for (const mirror of mirrors) {
+      const legs = unequalLegs(mirror);
+      if (legs?.source.node === node || (legs?.target.node === node && isCatchingUp(mirror)))
+        return awaitedCopyText(group, mirror);
+    }
+  }
+  return null;
 }
 
 /** The node that rebooted before this one may not have mounted again yet, or its new kernel cannot. */

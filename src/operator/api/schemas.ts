@@ -103,6 +103,33 @@ const failoverEstimate = fields({
 });
 export type FailoverEstimate = z.infer<typeof failoverEstimate>;
 
+const mirrorStatus = fields({
+  resource: name,
+  state: z
+    .enum(['redundant', 'pairing', 'copying', 'degraded', 'no-current-leg', 'not-created'])
+    .describe(
+      'one leg is current in `pairing` (a copy is about to begin), `copying` and `degraded` (see `problem`)',
+    ),
+  legs: list(
+    fields({
+      node: name,
+      state: z
+        .enum(['current', 'stale', 'incomplete'])
+        .describe(
+          '`stale`: it has older data; `incomplete`: it is new, or a copy to it has not ended',
+        ),
+      isNodeAlive: z.boolean(),
+    }),
+  ),
+  copy: fields({
+    doneBytes: counter,
+    totalBytes: counter,
+    leftMs: millis.nullable().describe('an estimate; null: too early to tell'),
+  }).optional(),
+  problem: fields({ node: name, code: text, detail: text }).optional().describe('why no copy runs'),
+});
+export type MirrorStatus = z.infer<typeof mirrorStatus>;
+
 const groupStatus = fields({
   group: name,
   mode: modeSchema,
@@ -168,6 +195,7 @@ const groupStatus = fields({
     .describe('by resource: the last restart or reload that was asked for in this epoch'),
   pinned: z.boolean().optional().describe('`only` or `never` allows no node but the owner'),
   volumes: list(name).optional().describe('the volumes that it uses'),
+  mirrors: list(mirrorStatus).optional().describe('missing: it has none'),
   upTo: fields({ resource: name, isUp: z.boolean() })
     .optional()
     .describe('in maintenance, only this resource and what it needs shall run'),
@@ -210,7 +238,10 @@ const alert = fields({
   ),
   text,
   command: text.describe('what to type next'),
-  isPlanned: z.boolean().optional().describe('the group moves or starts as planned'),
+  isPlanned: z
+    .boolean()
+    .optional()
+    .describe('the group moves or starts as planned, or its mirror is catching up'),
   isLocal: z.boolean().optional().describe('the other nodes do not see this danger'),
 });
 export type Alert = z.infer<typeof alert>;

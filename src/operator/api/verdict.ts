@@ -6,11 +6,13 @@
  *
  * Notifications and alerts follow these alerts. The leader tells them, so mark one that it cannot see as `isLocal`.
  */
+import { isCatchingUp, unequalLegs } from '../explain/mirror-text.ts';
 import type {
   Alert,
   ClusterStatus,
   GroupStatus,
   MemberStatus,
+  MirrorStatus,
   Verdict,
   VolumeStatus,
 } from './operator.ts';
@@ -33,6 +35,7 @@ export function verdictOf(status: Facts): Verdict {
     ...disarmed,
     ...(quorate ? volumes.flatMap((volume) => volumeAlerts(volume, status)) : []),
     ...(quorate ? groups.flatMap((group) => groupAlerts(group, status)) : []),
+    ...(quorate ? groups.flatMap((group) => redundancyAlerts(group)) : []),
   ].sort((a, b) => Number(b.level === 'critical') - Number(a.level === 'critical'));
   const served = servedText(status);
   // In an outage, `served` already says what is critical.
@@ -233,6 +236,7 @@ const NO_LOST_STANDBY = [
   'IMAGE_MISSING',
   'VOLUME_NOT_MOUNTED',
   'INITIATOR_CLASH',
+  'MIRROR_LEG_STALE',
 ];
 const BACKS_OFF = 'GROUP_RESTS: ';
 
@@ -242,8 +246,40 @@ function isLostStandby({ candidates }: GroupStatus, node: string, code: string |
   return candidates.some((candidate) => candidate.node === node && candidate.code === code);
 }
 
+/**
+ * Each takeover is followed by a short copy. So a leg that is catching up counts as planned, and is told only if that
+ * takes long. The text has no progress, because each new text is told again.
+ */
+function redundancyAlerts({ group, mirrors = [] }: GroupStatus): Alert[] {
+  return mirrors.flatMap((mirror) => {
+    const legs = unequalLegs(mirror);
+    if (legs === null) return [];
+    const cause = mirror.problem?.code ?? `${legs.target.node} is catching up`;
+    const text = `redundancy lost: only ${legs.source.node} has a current leg of ${group}/${mirror.resource}: ${cause}`;
+    const marks = isCatchingUp(mirror) && { isPlanned: true };
+    return about('group', group)(text, `why ${group}`).map((raised) => ({ ...raised, ...marks }));
+  });
+}
+
+/** Empty unless this mirror keeps its group down on every node. */
+function mirrorOutageAlerts(group: string, mirror: MirrorStatus): Alert[] {
+  const alert = (cause: string, command: string) =>
+    about('group', group)(`${group} is not served: ${cause}`, command, 'critical');
+  const { resource, state } = mirror;
+  if (state === 'not-created')
+    return alert(`${resource} is not created yet`, `mirror create ${group}`);
+  if (state === 'no-current-leg')
+    return alert(`no leg of ${resource} is known to be current`, `mirror trust ${group} NODE`);
+  const source = unequalLegs(mirror)?.source;
+  if (source === undefined || source.isNodeAlive) return [];
+  return alert(
+    `the only current leg of ${resource} is on ${source.node}, which is dead`,
+    `why ${group}`,
+  );
+}
+
 function groupAlerts(status: GroupStatus, { members, volumes, mode: clusterMode }: Facts) {
-  const { group, mode, served, owner, preflight, resources, unmanaged = [] } = status;
+  const { group, mode, served, owner, preflight, resources, unmanaged = [], mirrors = [] } = status;
   const alert = about('group', group);
   const [why, online] = [`why ${group}`, `online --group ${group}`];
   const unusual = {
@@ -264,6 +300,8 @@ function groupAlerts(status: GroupStatus, { members, volumes, mode: clusterMode 
   if (!served && status.extension?.isSilent === true) {
     return alert(`${group} may be down: ${owner} is silent, and has a long lease`, why, 'critical');
   }
+  const ofMirrors = served ? [] : mirrors.flatMap((mirror) => mirrorOutageAlerts(group, mirror));
+  if (ofMirrors.length > 0) return [...ofMirrors, ...unusual];
   const full = resources.find(({ type, code }) => type === 'filesystem' && code === FULL);
   if (!served && full !== undefined) {
     const text = `${group} is not served, and ${full.resource} is full: delete files on ${owner}`;
@@ -297,6 +335,8 @@ function groupAlerts(status: GroupStatus, { members, volumes, mode: clusterMode 
     const text = `${group} waits for its ${status.stalled} on ${owner}; ${outlook}`;
     return [...alert(text, why, 'critical'), ...unusual];
   }
+  // `redundancyAlerts` names the cause then.
+  const lacksLeg = mirrors.some((mirror) => unequalLegs(mirror) !== null);
   return [
     ...unusual,
     ...(status.edit?.failure
@@ -317,7 +357,7 @@ function groupAlerts(status: GroupStatus, { members, volumes, mode: clusterMode 
     ...(status.unsafeRestart
       ? alert(`${group} would not survive a restart or a failover`, why)
       : []),
-    ...(hasSpare || status.pinned ? [] : alert(`no other node can take ${group}`, why)),
+    ...(hasSpare || status.pinned || lacksLeg ? [] : alert(`no other node can take ${group}`, why)),
     ...preflight.flatMap(({ node, eligible, code }) =>
       eligible && code !== null ? alert(`${group} may not work on ${node}: ${code}`, why) : [],
     ),

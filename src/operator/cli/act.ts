@@ -4,15 +4,16 @@ import type { MemberRole, Mode } from '../../cluster/command.ts';
 import { policyOf } from '../../cluster/policy.ts';
 import { groupOf } from '../../cluster/queries.ts';
 import { durationText } from '../../lib/duration.ts';
-import type {
-  ConfirmOffAnswer,
-  GroupStatus,
-  ModeSubject,
-  MoveAnswer,
-  RoleAnswer,
-} from '../api/operator.ts';
+import type { ConfirmOffAnswer, GroupStatus, ModeSubject, RoleAnswer } from '../api/operator.ts';
 import { awaitResult, STEADY_MS, type WaitOptions } from './await-result.ts';
-import { type CommandContext, groupStatusOf, printResult, stateOf, usage } from './command.ts';
+import {
+  type CommandContext,
+  groupStatusOf,
+  printResult,
+  stateOf,
+  statusOf,
+  usage,
+} from './command.ts';
 import type { ExitCode } from './exit-codes.ts';
 import {
   allSettles,
@@ -25,6 +26,7 @@ import {
 } from './goals.ts';
 import { stop } from './group-verbs.ts';
 import { movedText } from './moved.ts';
+import { orderMove } from './order-move.ts';
 
 export async function move(
   context: CommandContext,
@@ -32,8 +34,7 @@ export async function move(
   node: string | undefined,
   { for: locationPreferenceMs, ...options }: WaitOptions & { readonly for: number },
 ): Promise<ExitCode> {
-  const path = `/v1/groups/${encodeURIComponent(group)}/move`;
-  const answer = await context.client.post<MoveAnswer>(path, { to: node, locationPreferenceMs });
+  const answer = await orderMove(context, { group, to: node, locationPreferenceMs }, options);
   const { from, to } = answer.data;
   const source = from === null ? '' : ` from ${from}`;
   const lines = options.wait
@@ -66,9 +67,16 @@ export async function disarm(
   { for: forMs }: { readonly for: number },
 ): Promise<ExitCode> {
   const answer = await context.client.post('/v1/disarm', { forMs });
+  const { groups } = (await statusOf(context)).data;
+  const mirrored = groups.flatMap(({ group, mirrors }) => (mirrors === undefined ? [] : group));
   return printResult(context, answer, [
     `every group is disarmed for ${durationText(forMs)}: it runs on without a majority`,
     'if its owner dies, no other node takes over; `holdfast cluster arm` ends the disarm early',
+    ...(mirrored.length === 0
+      ? []
+      : [
+          `redundancy is suspended for ${mirrored.join(', ')}: until then, only the owner's leg gets the writes`,
+        ]),
   ]);
 }
 

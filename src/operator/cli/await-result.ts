@@ -60,7 +60,11 @@ export async function awaitResult(
 
 function patienceFor(status: ClusterStatus, open: readonly Progress[]): number {
   if (open.every(({ state }) => state === 'failed')) return FAILED_MS;
-  if (isBusy(status)) return Infinity;
+  const isCopying = status.groups.some(
+    ({ group, mirrors }) =>
+      mirrors?.some(({ state }) => state === 'copying') && open.some(({ name }) => name === group),
+  );
+  if (isCopying || isBusy(status)) return Infinity;
   return Math.max(IDLE.leastMs, IDLE.leases * (status.timeouts?.leaseMs ?? 0));
 }
 

@@ -3,10 +3,11 @@
 import type { GroupPolicy } from '../../cluster/policy.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import { overruns } from '../../planner/budget.ts';
-import type { MoveAnswer, Timeline } from '../api/operator.ts';
+import type { Timeline } from '../api/operator.ts';
 import { renderTimeline } from './chart.ts';
 import { type CommandContext, groupStatusOf, printResult, snapshotOf } from './command.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
+import { orderMove } from './order-move.ts';
 import { waitFor } from './wait-for.ts';
 
 type DrillOptions = { readonly within?: number; readonly back?: boolean; readonly timeout: number };
@@ -41,9 +42,12 @@ async function failOver(
   { group, to, budgets, limitMs }: Failover,
 ): Promise<Timeline> {
   const { epoch } = await groupStatusOf(context, group);
-  const path = `/v1/groups/${encodeURIComponent(group)}`;
   // A drill leaves no location preference behind.
-  await context.client.post<MoveAnswer>(`${path}/move`, { to, locationPreferenceMs: 0 });
+  await orderMove(
+    context,
+    { group, to, locationPreferenceMs: 0 },
+    { wait: true, timeout: limitMs },
+  );
   await waitFor(
     context,
     async () => {

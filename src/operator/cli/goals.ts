@@ -4,6 +4,7 @@ import type { Mode, ResourceFailure, ResourceVerb } from '../../cluster/command.
 import { STORAGE_TYPES } from '../../cluster/edit.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { ClusterStatus, GroupStatus, OrderAnswer, VolumeStatus } from '../api/operator.ts';
+import { awaitedCopyText, isCatchingUp, mirrorText, unequalLegs } from '../explain/mirror-text.ts';
 
 export type Progress = {
   readonly name: string;
@@ -19,6 +20,9 @@ const USUAL_STEP =
   /^(BOOT_GRACE|OWNER_NOT_RUNNING|OWNER_STOPPING|PREFLIGHT_UNKNOWN|GROUP_STANDBY|VOLUME_NOT_MOUNTED): /;
 /** While a node has not yet checked a new group, the planner lists that as the node's objection. */
 const NOT_CHECKED = /: [^:]+: PREFLIGHT_UNKNOWN.*$/;
+
+/** A node that has just given a group up checks its eligibility again. */
+const ENDS_WITH_COPY: readonly (string | null)[] = [null, 'MIRROR_LEG_STALE', 'PREFLIGHT_UNKNOWN'];
 
 /** The chosen groups are served, or stopped, as their modes demand. */
 export function groupsSettle(isChosen: (group: GroupStatus) => boolean): Goal {
@@ -82,6 +86,11 @@ export function groupsFollowFile(names: readonly string[]): Goal {
       .filter(({ group }) => names.includes(group))
       .map((group) => {
         const { group: name, edit, phase } = group;
+        if (!group.pending && group.mirrors?.some(({ state }) => state === 'not-created'))
+          return reached(
+            name,
+            `${name} starts when its mirror exists: \`holdfast mirror create ${name}\``,
+          );
         if (edit === undefined || phase !== 'serving') return settles(status, group);
         if (edit.failure === null)
           return waits(
@@ -171,6 +180,51 @@ export function groupMoves(name: string, from: string | null, to: string | null)
       });
 }
 
+/** Only a copy keeps the group off `to`, or the copy has just ended. With null, any other node will do. */
+export function mayMoveAfterCopy(
+  { mirrors = [], candidates }: GroupStatus,
+  to: string | null,
+): boolean {
+  const mayEnd = mirrors.every((mirror) => mirror.state === 'redundant' || isCatchingUp(mirror));
+  const hasTarget = candidates.some(
+    ({ node, code }) => node === (to ?? node) && ENDS_WITH_COPY.includes(code),
+  );
+  return mirrors.length > 0 && mayEnd && hasTarget;
+}
+
+/** `to` can take the group, because the copy to its leg has ended. */
+export function legsLetMove(name: string, to: string | null): Goal {
+  return goalOfGroup(name, (_status, group) => {
+    const asked = group.candidates.filter(({ node }) => node === (to ?? node));
+    // If the group has failed over to `to` meanwhile, the next order says so.
+    if (asked.length === 0 || asked.some(({ code }) => code === null))
+      return reached(name, `${name} can move`);
+    const cause =
+      awaitedCopyOf(group) ?? asked.map(({ node, why }) => `${node}: ${why}`).join('; ');
+    return waits(group, `${name} has not moved yet: ${cause}`);
+  });
+}
+
+function awaitedCopyOf({ group, mirrors = [] }: GroupStatus): string | null {
+  const lagging = mirrors.find((mirror) => unequalLegs(mirror) !== null);
+  return lagging === undefined ? null : `waiting for ${awaitedCopyText(group, lagging)}`;
+}
+
+/** An operator switches a node in standby off next. That must not interrupt a copy, nor take the last leg unawares. */
+function legsRelease(
+  node: string,
+  { group: name, mirrors = [] }: GroupStatus,
+): readonly Progress[] {
+  return mirrors
+    .filter(({ legs }) => legs.some((leg) => leg.node === node))
+    .flatMap((mirror): Progress[] => {
+      if (isCatchingUp(mirror))
+        return [{ name, state: 'waiting', text: `waiting for ${awaitedCopyText(name, mirror)}` }];
+      if (unequalLegs(mirror)?.source.node !== node) return [];
+      return [reached(name, `${name} cannot run without ${node}: ${mirrorText(mirror)}`)];
+    });
+}
+
 /** The groups that the node `had` are up elsewhere, and it has unmounted. A pinned group stays, with its volumes. */
 export function nodeEmpties(node: string, had: readonly string[]): Goal {
   const leaves = (status: ClusterStatus, group: GroupStatus): Progress => {
@@ -185,7 +239,7 @@ export function nodeEmpties(node: string, had: readonly string[]): Goal {
     if (!pinned)
       return waits(
         group,
-        `${name} is still on ${node}: ${withoutUsualCode(why) || 'no node has taken it yet'}`,
+        `${name} is still on ${node}: ${awaitedCopyOf(group) ?? (withoutUsualCode(why) || 'no node has taken it yet')}`,
       );
     return reached(
       name,
@@ -204,7 +258,10 @@ export function nodeEmpties(node: string, had: readonly string[]): Goal {
         ? reached(volume.volume, `volume ${volume.volume} stays mounted on ${node}`)
         : unmounts(volume, node),
     );
-    return [...groups.map((group) => leaves(status, group)), ...volumes];
+    const legs = status.groups
+      .filter(({ owner, pinned }) => owner !== node || pinned)
+      .flatMap((group) => legsRelease(node, group));
+    return [...groups.map((group) => leaves(status, group)), ...legs, ...volumes];
   };
 }
 

@@ -125,11 +125,13 @@ and uid, and with the reason from --because.
 interrupted briefly. If you name no node, the cluster chooses one. The move is refused if no node
 can take the group. The command waits until the group is served there, and fails if it ends up on
 another node. \`holdfast group unmove\` clears the preference for that node early.
+If that node's leg of a mirror is catching up, the command first waits for the copy.
 
   holdfast move ledger node2 --because 'new firmware on node1'`,
   standby: `A node in standby moves its groups to other nodes, unmounts its volumes, and takes no new groups.
 The command waits until the groups are served elsewhere. A group that may run on no other node
 stays, and the command names it. \`holdfast online\` ends the standby.
+The command also waits for each copy to or from the node's leg of a mirror.
 A volume in standby is unmounted everywhere, and its groups stop. To stop one group, use
 \`holdfast stop\`.
 
@@ -210,6 +212,7 @@ Holdfast raises an alert but starts no failover; see \`holdfast member confirm-o
 is powered off, run \`holdfast member confirm-off NODE\`.`,
   reboot: `Nodes reboot one at a time, and only if the others keep quorum. If a node does not come back, the
 others wait. The reboot continues if you interrupt this command; use --cancel to cancel it.
+A node with a leg of a mirror waits for a running copy, and while it has the only current leg.
 It is safe to run this line from cron on all nodes at the same time:
 
   test ! -e /run/reboot-required || holdfast reboot NODE --no-wait`,

@@ -25,12 +25,15 @@ import {
   waitText,
   witnessText,
 } from '../explain/entry.ts';
+import { mirrorText } from '../explain/mirror-text.ts';
 import { waitSentences } from '../explain/wait-times.ts';
 import { renderStaleness } from './command.ts';
 import { type Cell, renderTable } from './table.ts';
 import { type Lines, paint, type Style, type Terminal, wrapped } from './terminal.ts';
 
 const PIPE_WIDTH = 80;
+/** The line about a mirror's legs says this already. */
+const TOLD_BY_LEGS: readonly (string | null)[] = ['MIRROR_LEG_STALE', 'MIRROR_NOT_CREATED'];
 const LEVEL_STYLES = { ok: 'green', warning: 'yellow', critical: 'red' } as const;
 const STATE_STYLES = { alive: 'green', suspect: 'yellow', dead: 'red' } as const;
 
@@ -179,7 +182,7 @@ export function renderGroups(terminal: Terminal, groups: readonly GroupStatus[])
 
 /** The details below the table: why the group is not served, its failures, and its resources. */
 function detail(terminal: Terminal, status: GroupStatus): Lines {
-  const { group, owner, epoch, served, why, local, preflight, resources } = status;
+  const { group, owner, epoch, served, why, local, preflight, resources, mirrors = [] } = status;
   const rows = resources.map(({ resource, type, state, code, detail }): readonly Cell[] => [
     resource,
     type,
@@ -194,8 +197,9 @@ function detail(terminal: Terminal, status: GroupStatus): Lines {
     ...(why === '' ? [] : [stoppedText(status) ?? `${served ? 'waits' : 'not served'}: ${why}`]),
     ...waitSentences(status),
     ...(isBehind ? [`epoch ${local.epoch} is still ${local.state} on this node`] : []),
+    ...mirrors.map((mirror) => `legs of ${mirror.resource}: ${mirrorText(mirror)}`),
     ...preflight.flatMap(({ node, eligible, code, detail = '' }) =>
-      eligible && code === null
+      (eligible && code === null) || TOLD_BY_LEGS.includes(code)
         ? []
         : `${node} ${eligible ? 'may fail with' : 'cannot take'} it: ${code ?? 'unknown'}${inParentheses(detail)}`,
     ),

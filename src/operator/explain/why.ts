@@ -46,7 +46,9 @@ import {
   quoted,
   remediesIn,
 } from './explanation.ts';
+import { mirrorText } from './mirror-text.ts';
 import { waitSentences } from './wait-times.ts';
+import { mirrorEvidence, mirrorOutage } from './why-mirror.ts';
 import { pauseAdvice } from './why-timeouts.ts';
 
 const NODE_EVENTS = ['member-admitted', 'member-removed', 'role', 'mode', 'rebooted'];
@@ -59,6 +61,7 @@ const WANTED = [
   'APART_FROM_GROUP',
   'NODE_STANDBY',
   'IN_MAINTENANCE',
+  'MIRROR_NO_LEG',
 ];
 /** The output of a program says more than these codes do. */
 const OF_PROGRAMS = /^(APPLICATION_|START_TIMED_OUT|RECOVERY_FAILED|STEP_FAILED)/;
@@ -84,6 +87,7 @@ export function whyGroup(
     ...volumesOf(status, group).map(({ volume, served, why }) =>
       now(`Its data is on volume ${volume}${served ? '' : `, which is not served: ${why}`}.`),
     ),
+    ...mirrorEvidence(group, own),
     ...unwell(group)
       .slice(group.why === '' && !group.unsafeRestart ? 1 : 0)
       .map(now),
@@ -92,6 +96,11 @@ export function whyGroup(
     ...unusualMode('The whole cluster', status.mode, ofCluster),
     ...objections(group).map(({ text }) => now(text)),
   ];
+  // An operator must end a standby or a long lease first, and the usual answer says so.
+  const isWanted =
+    group.mode !== 'standby' && status.mode !== 'standby' && group.extension === undefined;
+  const outage = status.quorate && isWanted ? mirrorOutage(group, own) : null;
+  if (outage !== null) return explanation({ kind: 'group', name, ...outage, sentences });
   const answer = group.served
     ? servedAnswer(status, own, group)
     : outageAnswer(status, group, failing);
@@ -168,6 +177,8 @@ function outlook(status: ClusterStatus, group: GroupStatus): string {
   }
   if (eligible.length > 0)
     return `Only ${eligible.join(' or ')} could try it, and it has failed there before.`;
+  const lagging = group.mirrors?.find(({ state }) => state !== 'redundant');
+  if (lagging !== undefined) return `It cannot fail over now: ${mirrorText(lagging)}.`;
   const follows = candidates.some(({ code }) => code === 'NOT_WITH_GROUP');
   return follows ? 'It follows the group that it runs with.' : 'No other node can take it now.';
 }
@@ -220,9 +231,13 @@ function groupRemedies(
   const isOwnerDead = status.members.some(
     ({ node, state }) => node === group.owner && state === 'dead',
   );
-  const codes = [...failures.toReversed(), ...group.resources].map(({ code }) => code ?? '');
+  const ofMirrors = (group.mirrors ?? []).flatMap(({ problem }) => problem ?? []);
+  const codes = [...failures.toReversed(), ...group.resources, ...ofMirrors].map(
+    ({ code }) => code ?? '',
+  );
+  // The problem of a mirror says more than its stale leg does.
   const bars = objections(group).flatMap(({ code }) =>
-    group.served && WANTED.includes(code) ? [] : code,
+    group.served && (WANTED.includes(code) || code === 'MIRROR_LEG_STALE') ? [] : code,
   );
   if (group.mayBeUnreachable || group.stalled === 'network') codes.unshift('CLIENT_NETWORK_SILENT');
   // The alert of a stopped group names its remedy, unless the cluster is in standby too.
@@ -296,6 +311,11 @@ export function whyNode(status: ClusterStatus, history: History, name: string): 
     ...pauseAdvice(own, status.timeouts),
     ...failed.flatMap(({ group, failures }) => failureEvidence(own, group, failures)),
     ...mounts.map((mount) => now(`${mountText(mount.volume, mount)}.`)),
+    ...status.groups.flatMap(({ group, mirrors = [] }) =>
+      mirrors
+        .filter(({ legs }) => legs.some(({ node }) => node === name))
+        .map((mirror) => now(`The legs of ${group}/${mirror.resource}: ${mirrorText(mirror)}.`)),
+    ),
     ...bars.map(({ text }) => now(text)),
   ];
   if (member === undefined) {

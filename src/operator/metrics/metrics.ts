@@ -1,12 +1,13 @@
 /**
- * The metrics for Prometheus: Raft, groups, volumes, failover phases, interconnects, leases and the lateness of the
- * event loop. Gauges show the status at the scrape. Counters and histograms follow the node's news.
+ * The metrics for Prometheus: Raft, groups, mirrors, volumes, failover phases, interconnects, leases and the lateness
+ * of the event loop. Gauges show the status at the scrape. Counters and histograms follow the node's news.
  *
  * A state is a one-hot gauge: 1 for the current state, 0 for the others. Names follow the rules of Prometheus.
  */
 
 import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from 'prom-client';
 import { repairFields } from '../../cluster/command.ts';
+import type { Leg } from '../../cluster/mirror.ts';
 import type { GroupPhase, HistoryEntry } from '../../cluster/state.ts';
 import type { News } from '../../daemon/effects.ts';
 import type { LinkState } from '../../detector/heartbeat.ts';
@@ -21,6 +22,7 @@ export const EXPOSITION_TYPE: string = Registry.PROMETHEUS_CONTENT_TYPE;
 const ROLES: readonly Role[] = ['follower', 'pre-candidate', 'candidate', 'leader'];
 const GROUP_PHASES: readonly GroupPhase[] = ['unowned', 'taking-over', 'serving', 'releasing'];
 const LINK_STATES: readonly LinkState[] = ['alive', 'suspect', 'dead'];
+const LEG_STATES: readonly Leg['state'][] = ['current', 'stale', 'incomplete'];
 /** In seconds, from one SCSI command to the start of a slow application. */
 const PHASE_BUCKETS = [0.001, 0.003, 0.01, 0.03, 0.1, 0.2, 0.4, 0.8, 1.5, 3, 6, 12, 30, 60];
 const LATENESS_BUCKETS = [0.001, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 5];
@@ -47,6 +49,7 @@ export function createMetrics({ build, processMetrics = true }: Options = {}) {
     showNode(gauge, status, appliedIndex);
     showLapses(scrape, status);
     showGroups(gauge, status);
+    showMirrors(gauge, status);
     showVolumes(gauge, status);
     return scrape;
   };
@@ -185,6 +188,28 @@ function showGroups(gauge: Gauges, { groups }: ClusterStatus): void {
     for (const { resource: name, type, code } of resources) {
       const state = /^FILESYSTEM_(FILLING|FULL)$/.exec(code ?? '')?.[1]?.toLowerCase();
       if (type === 'filesystem' && state !== undefined) short.set({ group, name, state }, 1);
+    }
+  }
+}
+
+function showMirrors(gauge: Gauges, { groups }: ClusterStatus): void {
+  const each: Gauges = (name, help, ...more) =>
+    gauge(`mirror_${name}`, help, 'group', 'name', ...more);
+  const current = each('current_legs', 'How many legs of the mirror have all writes; 2 is healthy');
+  const legState = each('leg_state', '1 for the state of the leg on the node', 'node', 'state');
+  const size = each('copy_size_bytes', 'How much the running copy has to copy in all');
+  const done = each('copy_done_bytes', 'How much the running copy has copied');
+  const left = each('copy_remaining_seconds', 'Estimated time until the running copy ends');
+  for (const { group, mirrors = [] } of groups) {
+    for (const { resource: name, legs, copy } of mirrors) {
+      current.set({ group, name }, legs.filter(({ state }) => state === 'current').length);
+      for (const { node, state: now } of legs)
+        for (const state of LEG_STATES)
+          legState.set({ group, name, node, state }, Number(state === now));
+      if (copy === undefined) continue;
+      size.set({ group, name }, copy.totalBytes);
+      done.set({ group, name }, copy.doneBytes);
+      if (copy.leftMs !== null) left.set({ group, name }, copy.leftMs / 1000);
     }
   }
 }

@@ -22,8 +22,8 @@ export function hasHiddenValues({ resources }: Pick<GroupDefinition, 'resources'
 /** A replacer for JSON.stringify. */
 function withoutValues(this: { readonly type?: unknown }, key: string, value: unknown): unknown {
   if (key !== 'parameters' || typeof value !== 'object' || value === null) return value;
-  // The only parameter of a `volume` is a name, and `holdfast cluster plan` needs it.
-  if (Array.isArray(value) || this.type === 'volume') return value;
+  // A `volume` has only a name, and a `mirror` only its legs. `holdfast cluster plan` needs both.
+  if (Array.isArray(value) || this.type === 'volume' || this.type === 'mirror') return value;
   return Object.fromEntries(
     Object.entries(value).map(([name, child]) => [name, hidden(name, child)]),
   );

@@ -70,7 +70,11 @@ export function observe(news: News, metrics: Metrics, logger: Logger): void {
 
 function levelOf(entry: HistoryEntry): LogLevel {
   const { event, reason } = entry;
-  if (['repair', 'volume-expelled', 'volume-retried', 'volume-degraded'].includes(event))
+  if (
+    ['repair', 'mirror-trusted', 'volume-expelled', 'volume-retried', 'volume-degraded'].includes(
+      event,
+    )
+  )
     return 'warn';
   if (event === 'takeover-failed') return isGiveBack(entry) ? 'warn' : 'error';
   return event === 'recovered' || (event === 'assigned' && reason === 'failover') ? 'warn' : 'info';

@@ -11,6 +11,7 @@ import type { Command } from '../../cluster/command.ts';
 import { servicesOf } from '../../cluster/data-past.ts';
 import { formerDefinitions } from '../../cluster/edit.ts';
 import { GROW_LEVEL, isTooNew } from '../../cluster/level.ts';
+import { hasRedundantMirror } from '../../cluster/mirror.ts';
 import { policyOf } from '../../cluster/policy.ts';
 import {
   extensionOf,
@@ -244,7 +245,12 @@ export class OperatorView implements Daemon {
     await this.#order({ kind: 'disarm', forMs, expiresAtMs, by });
     return await this.#confirmed(groups, 'DISARM_UNCONFIRMED', (groupState) => {
       const extension = extensionOf(this.#state, groupState);
-      return groupState.owner === null || (extension?.purpose === 'disarm' && extension.isHeld);
+      const isExtended = extension?.purpose === 'disarm' && extension.isHeld;
+      // An owner that still writes to both legs needs a majority to drop one.
+      return (
+        groupState.owner === null ||
+        (isExtended && !hasRedundantMirror(this.#state, groupState.definition))
+      );
     });
   };
 

@@ -7,6 +7,7 @@
 import type { Member } from '../../cluster/definition.ts';
 import { optionalIn } from '../../cluster/edit.ts';
 import { clashFor, clashOf } from '../../cluster/initiators.ts';
+import { mirrorObjection } from '../../cluster/mirror.ts';
 import { allowsNode, policyOf } from '../../cluster/policy.ts';
 import { extensionOf } from '../../cluster/queries.ts';
 import type { GroupState, HistoryEntry } from '../../cluster/state.ts';
@@ -31,6 +32,7 @@ import type { ClusterStatus, GroupStatus, LinkStatus, MemberStatus } from '../ap
 import { verdictOf } from '../api/verdict.ts';
 import { reasonText, servedEpochs } from '../explain/entry.ts';
 import { failoverEstimate, lastTakeovers } from './failover-estimate.ts';
+import { mirrorStatuses, reportsByLeg, type SeenMirrors } from './mirror-status.ts';
 import { volumeStatuses } from './volume-status.ts';
 import {
   isAdopting,
@@ -67,6 +69,7 @@ export function clusterStatus(runtime: Runtime, version: string): ClusterStatus 
     waiting,
     waitTimes: byGroup(waitTimesOf(driver, view, now)),
     ownWaits: byGroup(runtime.ownerWaits()),
+    mirrors: { state, view, reports: reportsByLeg(view, runtime.mirrors.reports()) },
     epochs: servedEpochs(state.history),
     takeovers: lastTakeovers(state.history),
     noPulse: driver.pulse.missing(now),
@@ -234,6 +237,7 @@ type GroupFacts = SeenGroups & {
   readonly noPulse: readonly NodeId[];
   readonly retries: ReadonlySet<Epoch>;
   readonly ownWaits: ReadonlyMap<GroupId, OwnerWait>;
+  readonly mirrors: SeenMirrors;
   readonly local: ReadonlyMap<GroupId, LocalGroup>;
   readonly preflight: ReadonlyMap<GroupId, Pick<Preflight, 'eligible' | 'code' | 'detail'>>;
 };
@@ -272,7 +276,12 @@ function groupStatus(facts: GroupFacts, group: GroupState): GroupStatus {
     const told = seen?.state === 'dead' ? null : preflightFor(seen, name);
     return told === null ? [] : [{ ...told, node }];
   });
-  const verified = [...(mine ? [{ ...mine, node: driver.config.node }] : []), ...preflight];
+  const legTrouble = (node: NodeId) =>
+    mirrorObjection(driver.replica.state, group.definition, node)?.code;
+  const verified = [...(mine ? [{ ...mine, node: driver.config.node }] : []), ...preflight].filter(
+    ({ node }) => legTrouble(node) !== 'MIRROR_NO_LEG',
+  );
+  const mirrors = mirrorStatuses(facts.mirrors, group.definition);
   const volumes = volumesUsedBy(group.definition);
   const report = ownersReport(view, group);
   const stalled = ownersStall(view, group);
@@ -350,6 +359,7 @@ function groupStatus(facts: GroupFacts, group: GroupState): GroupStatus {
     ...(unsafeRestart !== null && { unsafeRestart }),
     ...(isPinned(driver, group) && { pinned: true }),
     ...(volumes.length > 0 && { volumes }),
+    ...(mirrors.length > 0 && { mirrors }),
     unmanaged: group.unmanaged,
     candidates: otherNodes(facts, group),
     preflight: verified.map(({ node, eligible, code, detail }) => {
@@ -357,6 +367,8 @@ function groupStatus(facts: GroupFacts, group: GroupState): GroupStatus {
       if (clashFor(driver.replica.state, group, node) !== null) return barred('INITIATOR_CLASH');
       if (missingVolume(driver.replica.state, group, node) !== null)
         return barred('VOLUME_NOT_MOUNTED');
+      const ofLeg = legTrouble(node);
+      if (eligible && ofLeg !== undefined) return barred(ofLeg);
       if (eligible && lastingFailure(group, node) !== null) return barred('GIVEN_UP');
       return { node, eligible, code: code ?? warningAbout(view, group, node), detail };
     }),

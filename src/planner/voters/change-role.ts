@@ -3,6 +3,7 @@
  * followed them yet. The leader checks again before each change.
  */
 import type { MemberRole } from '../../cluster/command.ts';
+import { whyLegIsNeeded } from '../../cluster/mirror.ts';
 import { memberOf, membersInOrder } from '../../cluster/queries.ts';
 import type { ClusterState } from '../../cluster/state.ts';
 import type { NodeId } from '../../lib/ids.ts';
@@ -11,7 +12,10 @@ import { failure, type Result, success } from '../../lib/result.ts';
 import { isMajority } from './plan-membership.ts';
 
 export type RoleRefused = {
-  readonly code: Extract<ProblemCode, 'UNKNOWN_NODE' | 'LAST_VOTER' | 'WOULD_LOSE_QUORUM'>;
+  readonly code: Extract<
+    ProblemCode,
+    'UNKNOWN_NODE' | 'LAST_VOTER' | 'MIRROR_LAST_LEG' | 'WOULD_LOSE_QUORUM'
+  >;
   readonly detail: string;
 };
 
@@ -25,6 +29,8 @@ export function canSetRole(
   if (memberOf(state, node) === null) {
     return failure({ code: 'UNKNOWN_NODE', detail: `node ${node}` });
   }
+  const leg = role === 'leaving' ? whyLegIsNeeded(state, node) : null;
+  if (leg !== null) return failure({ code: 'MIRROR_LAST_LEG', detail: leg });
   const voters = membersInOrder(state)
     .filter((member) => (member.member.node === node ? role : member.role) === 'voter')
     .map((member) => member.member.node);

@@ -13,6 +13,7 @@
  * Reference: Raft §6; thesis §4.2 (availability), §3.10 (transfer).
  */
 
+import { whyLegIsNeeded } from '../../cluster/mirror.ts';
 import { heldBy, memberOf, membersInOrder } from '../../cluster/queries.ts';
 import type { ClusterState } from '../../cluster/state.ts';
 import { volumeHeldBy } from '../../cluster/volume-queries.ts';
@@ -146,8 +147,14 @@ function chosen(input: VotersInput, attempts: readonly Attempt[]): VotersStep {
 function isToGo(state: ClusterState, node: NodeId): boolean {
   const member = memberOf(state, node);
   if (member === null) return state.usedNames.includes(node);
+  return member.role === 'leaving' && holdsNothing(state, node);
+}
+
+function holdsNothing(state: ClusterState, node: NodeId): boolean {
   return (
-    member.role === 'leaving' && heldBy(state, node) === null && volumeHeldBy(state, node) === null
+    heldBy(state, node) === null &&
+    volumeHeldBy(state, node) === null &&
+    whyLegIsNeeded(state, node) === null
   );
 }
 
@@ -160,7 +167,7 @@ function removals({ state, configuration, inFlight }: VotersInput): readonly Pro
   const { voters, learners } = configuration;
   return leavers(state)
     .filter((node) => !voters.includes(node) && !learners.includes(node))
-    .filter((node) => heldBy(state, node) === null && volumeHeldBy(state, node) === null)
+    .filter((node) => holdsNothing(state, node))
     .map((node) => ({ key: `remove:${node}`, command: { kind: 'remove-member', node } as const }))
     .filter(({ key }) => !inFlight.has(key));
 }
@@ -175,6 +182,8 @@ function holding({ state }: VotersInput): readonly MemberWaiting[] {
   return leavers(state).flatMap((node): MemberWaiting[] => {
     const held = heldBy(state, node)?.definition.group;
     const volume = volumeHeldBy(state, node)?.definition.volume;
+    const leg = whyLegIsNeeded(state, node);
+    if (leg !== null) return [{ node, code: 'MIRROR_LAST_LEG', why: leg }];
     if (held === undefined && volume === undefined) return [];
     const what =
       held === undefined ? `has mounted volume ${volume}` : `may still run group ${held}`;

@@ -323,7 +323,7 @@ describe('a command of release 0.1.0', () => {
   it.each([
     ['inherit node1', 'member inherit', 'inherit'],
     ['leave node1 --force', 'member remove', 'setRole'],
-    ['disarm --for 1min', 'cluster disarm', 'disarm'],
+    ['disarm --for 1min', 'cluster disarm', 'disarm', 'status'],
     ['standby --group ledger --no-wait', 'stop GROUP', 'stopGroup', 'snapshot'],
   ])('%s says that it is now %s, and still works', async (before, now, ...asked) => {
     const { code, stderr } = await ask(...before.split(' '));

@@ -1,6 +1,7 @@
 /** One line for each group. An open group also shows its resources, its measured times and its log. */
 import type { GroupStatus } from '../../api/operator.ts';
 import { estimateText } from '../../explain/entry.ts';
+import { mirrorText } from '../../explain/mirror-text.ts';
 import { buttonsFor, type Child, h, mark, quiet, type Tone } from './dom.ts';
 import type { Facts } from './facts.ts';
 import { refusalOfMove, refusalOfOrders } from './offers.ts';
@@ -42,6 +43,7 @@ export function groupsView(facts: Facts, opened: ReadonlyMap<string, string>): r
     const notes = [
       sinceText(status, facts.history.data),
       { online: why, standby: 'stopped', maintenance: `in maintenance${reach}` }[mode],
+      ...(status.mirrors ?? []).map((mirror) => `${mirror.resource}: ${mirrorText(mirror)}`),
     ];
     return foldedLine(group, {
       state: served ? mark('good', `served by ${owner}`) : down,

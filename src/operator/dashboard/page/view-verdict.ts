@@ -80,6 +80,9 @@ const MINOR: readonly HistoryEntry['event'][] = [
   'location-preference',
   'extended',
   'extension-ended',
+  'mirror-alone',
+  'mirror-synced',
+  'mirror-forgot',
   'volume-fenced',
   'volume-started',
 ];

@@ -2,6 +2,8 @@
 import { z } from 'zod';
 import { counter, id, millis } from '../lib/schema.ts';
 
+/** A heartbeat carries this many. Of further mirrors, only their own nodes know the progress. */
+export const MOST_MIRROR_REPORTS = 8;
 export const LONGEST_REPORT_DETAIL = 200;
 
 export const mirrorReportSchema = z.object({

@@ -1,0 +1,70 @@
+/** The state of a mirror as text, for the command line, the alerts and the dashboard. */
+import { durationText } from '../../lib/duration.ts';
+import type { Millis } from '../../lib/ids.ts';
+import type { MirrorStatus } from '../api/operator.ts';
+
+type Leg = MirrorStatus['legs'][number];
+type Copy = NonNullable<MirrorStatus['copy']>;
+
+/** The only current leg, and the one that needs a copy. Null: both legs are current, or none is. */
+export function unequalLegs({
+  legs,
+}: MirrorStatus): { readonly source: Leg; readonly target: Leg } | null {
+  const source = legs.find(({ state }) => state === 'current');
+  const target = legs.find(({ state }) => state !== 'current');
+  return source && target ? { source, target } : null;
+}
+
+/** Both legs will be current without an operator's help. */
+export function isCatchingUp({ state }: MirrorStatus): boolean {
+  return state === 'pairing' || state === 'copying';
+}
+
+/** Such as `node1 current, node2 incomplete; copying to node2: 42 %, 3 min 10 s left`. */
+export function mirrorText(mirror: MirrorStatus): string {
+  if (mirror.state === 'not-created') return 'not created';
+  const legs = mirror.legs.map(({ node, state }) => `${node} ${state}`).join(', ');
+  const repair = repairText(mirror, exactProgress);
+  return repair === null ? legs : `${legs}; ${repair}`;
+}
+
+/** For a command that waits, and prints each new text. So the figures change only now and then. */
+export function awaitedCopyText(group: string, mirror: MirrorStatus): string {
+  const repair = repairText(mirror, roughProgress) ?? 'no leg is current';
+  return `both legs of ${group}/${mirror.resource} to be current (${repair})`;
+}
+
+function repairText(mirror: MirrorStatus, progressText: (copy: Copy) => string): string | null {
+  const { copy, problem } = mirror;
+  const target = unequalLegs(mirror)?.target.node;
+  if (target === undefined) return null;
+  if (problem !== undefined) return `no copy, because ${problemText(problem)}`;
+  return copy === undefined
+    ? `a copy to ${target} is about to begin`
+    : `copying to ${target}: ${progressText(copy)}`;
+}
+
+function problemText({ node, code, detail }: NonNullable<MirrorStatus['problem']>): string {
+  if (code === 'NODE_DEAD') return `${node} is dead`;
+  if (code === 'MIRROR_SUSPENDED') return detail;
+  return `of ${code} on ${node}${detail === '' ? '' : `: ${detail}`}`;
+}
+
+function percentOf({ doneBytes, totalBytes }: Copy): number {
+  return totalBytes === 0 ? 100 : Math.floor((100 * doneBytes) / totalBytes);
+}
+
+function exactProgress(copy: Copy): string {
+  return `${percentOf(copy)} %${copy.leftMs === null ? '' : `, ${durationText(copy.leftMs)} left`}`;
+}
+
+function roughProgress(copy: Copy): string {
+  const percent = 10 * Math.floor(percentOf(copy) / 10);
+  return `${percent} %${copy.leftMs === null ? '' : `, less than ${roundedUp(copy.leftMs)} left`}`;
+}
+
+function roundedUp(ms: Millis): string {
+  const minutes = Math.floor(ms / 60_000) + 1;
+  if (minutes > 120) return `${Math.ceil(minutes / 60)} h`;
+  return `${minutes > 10 ? 10 * Math.ceil(minutes / 10) : minutes} min`;
+}

@@ -1,0 +1,83 @@
+/** What `holdfast why GROUP` says about the group's mirrors. */
+import type { GroupStatus, MirrorStatus, Sentence } from '../api/operator.ts';
+import { localTime } from './entry.ts';
+import { type History, NEWEST, now, quoted } from './explanation.ts';
+import { mirrorText, unequalLegs } from './mirror-text.ts';
+
+type Outage = { readonly answer: readonly string[]; readonly remedies: readonly string[] };
+
+/** `own`: the history of the group. */
+export function mirrorEvidence({ mirrors = [] }: GroupStatus, own: History): readonly Sentence[] {
+  return [
+    ...own
+      .filter(({ event }) => event.startsWith('mirror-'))
+      .slice(-NEWEST)
+      .map(quoted),
+    ...mirrors.map((mirror) => now(`The legs of ${mirror.resource}: ${mirrorText(mirror)}.`)),
+  ];
+}
+
+/** Null: no mirror keeps the group down. */
+export function mirrorOutage(
+  { group, served, mirrors = [] }: GroupStatus,
+  own: History,
+): Outage | null {
+  if (served) return null;
+  return (
+    mirrors.map((mirror) => outageOf(group, mirror, own)).find((outage) => outage !== null) ?? null
+  );
+}
+
+function outageOf(group: string, mirror: MirrorStatus, own: History): Outage | null {
+  const { resource, state } = mirror;
+  if (state === 'not-created')
+    return {
+      answer: [`${group} is not served: ${resource} is not created yet.`],
+      remedies: [
+        `If both disks are empty, run \`holdfast mirror create ${group}\`.`,
+        `If they were a mirror before, name the node with the newest data: \`holdfast mirror trust ${group} NODE\`.`,
+      ],
+    };
+  if (state === 'no-current-leg')
+    return {
+      answer: [
+        `${group} is not served: no leg of ${resource} is known to be current.`,
+        'The cluster cannot tell which disk has the newest data, so an operator must choose.',
+      ],
+      remedies: [
+        `Name the node that served last: \`holdfast mirror trust ${group} NODE\`. Its leg overwrites the other one.`,
+      ],
+    };
+  const legs = unequalLegs(mirror);
+  if (legs === null || legs.source.isNodeAlive) return null;
+  const [source, target] = [legs.source.node, legs.target.node];
+  const trust = `holdfast mirror trust ${group} ${target}`;
+  const isStale = legs.target.state === 'stale';
+  const lastResort = isStale
+    ? `\`${trust}\` starts ${group} on the older data. That loses all writes since ${staleSince(mirror, own)}.`
+    : `restore a backup. \`${trust} --incomplete\` uses the half-copied leg, whose file system is probably damaged.`;
+  return {
+    answer: [
+      `${group} is not served: the only current leg of ${resource} is on ${source}, which is dead.`,
+      isStale
+        ? `The leg on ${target} is stale: it may lack acknowledged writes, so it must not serve.`
+        : `The leg on ${target} is incomplete: the copy to it has not ended, so it cannot serve.`,
+    ],
+    remedies: [
+      `Bring ${source} back: check its power, its daemon and its interconnects. Then ${group} starts by itself, and no data are lost.`,
+      `Only if the disk of ${source} is lost for good: ${lastResort}`,
+    ],
+  };
+}
+
+/** A leg that is stale now has not been current since the newest `mirror-alone`, unless an operator has stepped in. */
+function staleSince({ resource }: MirrorStatus, own: History): string {
+  const last = own.findLast(
+    ({ event, detail }) =>
+      (event === 'mirror-alone' || event === 'mirror-trusted') &&
+      detail.startsWith(`${resource}, `),
+  );
+  return last?.event === 'mirror-alone' && last.atMs !== undefined
+    ? localTime(last.atMs)
+    : 'that leg became stale';
+}
