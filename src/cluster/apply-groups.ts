@@ -79,7 +79,8 @@ export const deleteGroup: GroupRule<'delete-group'> = (state, group, { group: na
   const deleted = [...state.deleted, name].slice(-DELETED_LIMIT);
   const defined = { revision, definition };
   const records = state.level >= DATA_LEVEL && { serviceData: group.serviceData ?? [] };
-  const past = { leftClean, fencedEpoch, diskWriters, ...records };
+  const leftovers = group.abandoned && { abandoned: group.abandoned };
+  const past = { leftClean, fencedEpoch, diskWriters, ...records, ...leftovers };
   const restorable = [...state.restorable, { ...defined, past }].slice(-RESTORABLE_LIMIT);
   const after = { ...state, groups: without(state.groups, name), deleted, restorable };
   return accept(after, { event: 'deleted', group: name, epoch, detail: `by ${by}`, defined });

@@ -143,7 +143,7 @@ const revisionFields = { revision: counter, definition: groupDefinitionSchema };
 const revisionSchema = fields(revisionFields);
 export type Revision = z.infer<typeof revisionSchema>;
 
-/** What a group knows about its data. The data outlive the group, so this comes back with its name. */
+/** What a group knows about its data and its leftovers. They outlive the group, so this comes back with its name. */
 const dataPastFields = {
   /** Whether the next epoch finds the data in order; null: unknown. False until the newest one has stopped cleanly. */
   leftClean: z.boolean().nullable(),
@@ -153,6 +153,8 @@ const dataPastFields = {
   diskWriters: list(diskWritersSchema),
   /** For the present and the removed services (`data-past.ts`). Missing: there are none, or the level is too low. */
   serviceData: list(serviceDataSchema).optional(),
+  /** By resource: where an optional one could not be stopped. No owner starts it until an operator restarts it. */
+  abandoned: table(fields({ node: name, epoch })).optional(),
 };
 
 /**
@@ -216,8 +218,6 @@ export const groupStateSchema = fields({
   }).optional(),
   /** By resource, for the current epoch. Missing: none. */
   orders: table(resourceOrderSchema).optional(),
-  /** By resource: where an optional one could not be stopped. No owner starts it until an operator restarts it. */
-  abandoned: table(fields({ node: name, epoch })).optional(),
   /** The resources in maintenance. */
   unmanaged: list(name),
   /** An operator wants only this resource and what it needs (`up-to.ts`). */

@@ -170,6 +170,18 @@ describe('a group that serves', () => {
     expect(abandonedIn(applyAll(moved, restart))).toBeUndefined();
   });
 
+  it('remembers an abandoned resource when its group is deleted and defined again', () => {
+    const definition = assertDefined(serving.groups['shop'], 'the group').definition;
+    const again = applyAll(
+      serving,
+      { kind: 'abandon', ...guard, resource: 'exporter' },
+      { kind: 'stopped', ...guard, clean: true, proof: 'owner', secret: null },
+      { kind: 'delete-group', group: 'shop', by: 't' },
+      { kind: 'define-group', definition, expectedRevision: 0, by: 't' },
+    );
+    expect(again.groups['shop']?.abandoned).toEqual({ exporter: { node: 'n1', epoch: 1 } });
+  });
+
   it('restarts no storage on its own, and no resource in maintenance', () => {
     const order = { kind: 'order-resource', group: 'shop', verb: 'restart', by: 't' } as const;
     const subject = { kind: 'resource', group: 'shop', resource: 'exporter' } as const;
