@@ -1840,7 +1840,7 @@ export const PROBLEMS = {
   MIRROR_LEG_STALE: {
     cause: 'the leg of this node may lack acknowledged writes, so it must not serve',
     remedy:
-      'wait for the copy, or bring back the node with the current leg; if that disk is lost, see `holdfast mirror trust --help`',
+      'wait for the copy, or bring the current leg back; if that disk is lost, see `holdfast mirror trust --help`',
   },
   MIRROR_LEG_INCOMPLETE: {
     cause: 'a copy to this leg has not ended, so it holds a mixture of old and new data',

@@ -85,8 +85,8 @@ export type MirrorPort = {
   /** Rejects unless nothing on this machine claims the disk. Also erases the era metadata. */
   writeLabel(device: string, label: Label): Promise<void>;
   /**
-   * With `flushes`, it first makes the disk's cache durable, which proves that the disk still works. While a stack exists,
-   * it reads the disk below that stack, whatever `device` says.
+   * With `flushes`, it first makes the disk's cache durable, which proves that the disk still works. While a stack
+   * exists, it reads the disk below that stack, whatever `device` says.
    */
   readLeg(device: string, options: { readonly flushes: boolean }): Promise<LegReading>;
   /** Reads from the disk below the stack. */

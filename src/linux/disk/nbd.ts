@@ -23,7 +23,7 @@ const ATTRIBUTE = {
   backend: 10,
 } as const;
 const NESTED = 0x8000;
-/** HAS_FLAGS and SEND_FLUSH. qemu-nbd acknowledges a write with FUA too early, so the kernel must flush in its place. */
+/** HAS_FLAGS and SEND_FLUSH. qemu-nbd acknowledges a write with FUA too early, so the kernel must flush. */
 const FLUSH_ONLY = 0b101;
 /** The kernel ends the connection if a request takes this long. It matters only while no daemon watches. */
 const TIMEOUT_S = 30;

@@ -4,8 +4,8 @@
  * Node's `spawn` forks on the main thread and waits for the exec. On a busy machine that stops the heartbeats long
  * enough to lose the leadership. So a thread of the pool calls posix_spawn(3). Node's `spawn` is the fallback.
  *
- * The child gets its own session, default signals and only the descriptors that it is given. SIGCHLD reports its exit, and a poll
- * each second covers a lost signal.
+ * The child gets its own session, default signals and only the descriptors that it is given. SIGCHLD reports its exit,
+ * and a poll each second covers a lost signal.
  *
  * Reference: posix_spawn(3), waitpid(2), signal(7), pipe(2).
  */

@@ -196,7 +196,8 @@ class KernelMirror implements MirrorPort {
         geometry,
         mark === null ? 'all' : await this.#writtenSince(geometry, mark),
       );
-      if (textOf(THROTTLE.path) === THROTTLE.off) await writeFile(THROTTLE.path, THROTTLE.ours);
+      if ((await readFile(THROTTLE.path, 'utf8')).trim() === THROTTLE.off)
+        await writeFile(THROTTLE.path, THROTTLE.ours);
       const devices = { disk: this.#disk, ...this.#numbers('near', 'far') };
       await withMemoryDevice(plan, (log) =>
         this.#maps.change('pair', TABLES.copying(geometry, log, devices)),

@@ -1,8 +1,8 @@
 /**
  * The standby's end of a link: qemu-nbd, which serves the leg to one connection and then ends.
  *
- * It opens the leg through a map of its own. That map claims the disk, and the kernel removes it only when its last user
- * has ended and its last write too. So "the map is gone" is the fence, whichever daemon has started the export.
+ * It opens the leg through a map of its own. That map claims the disk, and the kernel removes it only when its last
+ * user and its last write have ended. So "the map is gone" is the fence, whichever daemon has started the export.
  */
 import type { Millis } from '../../lib/ids.ts';
 import { monotonicClock as clock } from '../../linux/clock.ts';

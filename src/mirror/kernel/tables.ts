@@ -30,7 +30,7 @@ const mirror = (length: number, log: string, first: string, second: string): Tar
   type: 'mirror',
   text: `${log} 2 ${first} ${second} ${HOLDS}`,
 });
-const inSync = (regionSectors: number): string => `core 2 ${regionSectors} nosync`;
+const cleanLog = (regionSectors: number): string => `core 2 ${regionSectors} nosync`;
 
 export type Devices = Readonly<
   Record<'disk' | 'link' | 'near' | 'far' | 'sink' | 'pair' | 'guard', string>
@@ -80,12 +80,12 @@ export const TABLES = {
   ) => [
     mirror(
       sectors(geometry.mirroredBytes),
-      inSync(sectors(geometry.regionBytes)),
+      cleanLog(sectors(geometry.regionBytes)),
       `${near} 0`,
       `${far} 0`,
     ),
     linear(TAIL, disk, TAIL_AT),
-    mirror(TAIL, inSync(TAIL), `${sink} 0`, `${link} ${TAIL_AT}`),
+    mirror(TAIL, cleanLog(TAIL), `${sink} 0`, `${link} ${TAIL_AT}`),
   ],
   /** The dead link fails writes and flushes. The target `error` would report a flush as done. */
   refusing: (geometry: Geometry, { link }: Some<'link'>) => [
@@ -94,7 +94,7 @@ export const TABLES = {
   ],
   /** Holds a failed write of the metadata, which dm-era would not survive. */
   guarded: ({ dataBytes }: Geometry, { pair, sink }: Some<'pair' | 'sink'>) => [
-    mirror(sectors(METADATA_BYTES), inSync(TAIL), `${pair} ${sectors(dataBytes)}`, `${sink} 0`),
+    mirror(sectors(METADATA_BYTES), cleanLog(TAIL), `${pair} ${sectors(dataBytes)}`, `${sink} 0`),
   ],
   unguarded: ({ dataBytes }: Geometry, { pair }: Some<'pair'>) => [
     linear(sectors(METADATA_BYTES), pair, sectors(dataBytes)),
@@ -124,10 +124,12 @@ export type MirrorHealth = {
 
 /** Reads a status such as `2 253:1 253:5 1023/1024 1 AD 3 disk 7:0 A`. Any other target is healthy. */
 export function healthOf(target: Target | undefined): MirrorHealth {
-  const status = target?.type === 'mirror' ? target.text : '';
-  const [, copied = 1, all = 1, first = 'A', second = 'A', log = 'A'] =
-    /(\d+)\/(\d+) 1 (\w)(\w) (?:1 core|3 disk \S+ (\w))/.exec(status) ?? [];
-  const bytes = (target?.sectors ?? 0) * SECTOR_BYTES;
+  if (target?.type !== 'mirror')
+    return { uncopiedBytes: 0, hasFirstFailed: false, hasSecondFailed: false };
+  // A status that cannot be read must never look like the end of a copy.
+  const [, copied = 0, all = 1, first = 'A', second = '?', log = 'A'] =
+    /(\d+)\/(\d+) 1 (\w)(\w) (?:1 core|3 disk \S+ (\w))/.exec(target.text) ?? [];
+  const bytes = target.sectors * SECTOR_BYTES;
   return {
     uncopiedBytes: Math.ceil(bytes * (1 - Number(copied) / Number(all))),
     hasFirstFailed: first !== 'A',
