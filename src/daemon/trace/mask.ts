@@ -2,7 +2,7 @@
  * Keeps passwords and the output of programs out of a trace, also inside log entries and snapshots.
  *
  * - Each text in a parameter of a resource becomes a numbered alias. Equal texts get equal aliases, so a
- *   replay sees the same differences between definitions. IP addresses and names of volumes stay.
+ *   replay sees the same differences between definitions. IP addresses, names of volumes and legs of mirrors stay.
  * - Free text becomes stars, because it may quote a program or a parameter. Problem codes stay.
  * - A chunk of a snapshot becomes zeros, because it cannot be decoded alone.
  *
@@ -12,6 +12,8 @@ import { encode, tryDecode } from '../../lib/codec.ts';
 
 /** No decision may depend on the text in these fields. So no state of the driver may use their names for a keyword. */
 const FREE_TEXT: ReadonlySet<string> = new Set(['detail', 'why', 'cause']);
+/** The state machine looks these parameters up among its volumes and members. */
+const KEPT: ReadonlySet<string> = new Set(['volume', 'legs']);
 /** One character for each length in UTF-8. */
 const STARS = ['*', '·', '…', '🞶'];
 
@@ -44,7 +46,7 @@ export class Mask {
     if (key !== 'parameters' || !isTable(value)) return value;
     // A group or a node may be named "parameters" too. Each of those has a nested object.
     if (Object.values(value).some(isTable)) return value;
-    return mapFields(value, (name, child) => (name === 'volume' ? child : this.#alias(child)));
+    return mapFields(value, (name, child) => (KEPT.has(name) ? child : this.#alias(child)));
   }
 
   /** A log entry or a snapshot, masked, in base64. Other bytes become zeros. */
