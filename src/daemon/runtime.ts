@@ -174,7 +174,6 @@ export class Runtime {
     // The answer must hold for a moment after the question, also if this process has stalled.
     if (event.kind === 'dark-poll') this.#pulse?.read();
     this.#reactor.post(event);
-    if (event.kind === 'pulse' && event.level === 'dark') this.mirrors.look();
   }
 
   /** Resolves with the state machine's answer. Null: no majority answered, and the result is unknown. */
@@ -231,6 +230,8 @@ export class Runtime {
       this.world.record({ atMs, event, outputs });
     }
     for (const output of outputs) if (this.isRunning) this.#perform(output);
+    // The kernel holds the writes to a mirror until the runner has seen the darkness.
+    if (event.kind === 'pulse' && event.level === 'dark') this.mirrors.look();
   }
 
   #perform(output: Output): void {

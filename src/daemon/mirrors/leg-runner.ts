@@ -186,7 +186,10 @@ export class LegRunner implements LocalMirror {
     // A mirror that has changed its name keeps its last standing, without a leg. So its stack ends.
     const gone = this.#last && { ...this.#last.standing, leg: null };
     const standing = this.#standing() ?? gone;
-    if (standing === null) return this.#endRequest();
+    if (standing === null) {
+      this.#endRequest();
+      return;
+    }
     const situation = this.#situation(standing);
     const { state, tasks } = step(this.#state, event, situation);
     this.#state = state;
