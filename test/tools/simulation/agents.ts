@@ -18,7 +18,7 @@ import type { FreezableClock } from './freezable-clock.ts';
 import { CLIENT_DEVICE } from './hellos.ts';
 import type { Kernel } from './kernel.ts';
 import { type Ending, Ledger, type LedgerFile } from './ledger.ts';
-import type { Mount } from './mount.ts';
+import type { GroupMount } from './mount.ts';
 
 /** What is wrong with one machine's resources at the moment: names of resources. */
 export type Illness = {
@@ -108,13 +108,13 @@ export type AgentOptions = {
   readonly clock: FreezableClock;
   readonly kernel: Kernel;
   readonly illness: () => Illness;
-  readonly mount: (group: string, epoch: number) => Mount;
+  readonly mount: (group: string, epoch: number) => GroupMount;
   /** Where the group's application writes: on its own mount, or on a volume. */
   readonly fileOf: (group: string, epoch: number) => LedgerFile | undefined;
   readonly isStoragePaused: () => boolean;
   readonly ended: (group: string, how: Ending, isWedged: boolean) => void;
   /** A mount is through, and what it found. */
-  readonly mounted: (group: string, mount: Mount) => void;
+  readonly mounted: (group: string, mount: GroupMount) => void;
   /** Readers of the group are shown these records. */
   readonly read: (group: string, mount: LedgerFile, records: readonly string[]) => void;
   readonly acts: (act: Act) => void;
@@ -280,7 +280,7 @@ export class FilesystemAgent extends SimulatedAgent {
   }
 
   /** Nothing that was written since it was mounted is lost: what can be read is on the disk. */
-  async #proven(mount: Mount): Promise<Outcome> {
+  async #proven(mount: GroupMount): Promise<Outcome> {
     const isSynced = await this.answer<boolean>((done) => mount.sync(mount.openFile(), done));
     if (!isSynced || !mount.isWritable)
       return failed('FILESYSTEM_READ_ONLY', 'it cannot be synced');

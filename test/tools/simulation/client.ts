@@ -72,6 +72,7 @@ export class Client {
         // The answer leaves through the same filter.
         if (machine.kernel !== kernel || kernel?.answers(`${this.group}/ip`) !== true) return;
         this.#cluster.checkers.records.acknowledged(this.group, record);
+        this.#cluster.mirrorUnder(this.group)?.checker.acknowledged(record);
         this.servedBy = machine.name;
         this.#cluster.served(this.group, ledger.mount.epoch, machine.name);
         this.#cluster.clock.schedule(TRAVEL_MS, () => this.#acknowledged(record, sentMs));

@@ -27,7 +27,8 @@ import { Effects } from './effects.ts';
 import type { LedgerFile } from './ledger.ts';
 import { epochOf, Lun } from './lun.ts';
 import { Machine } from './machine.ts';
-import type { Mount } from './mount.ts';
+import { SimulatedMirror } from './mirror/mirror.ts';
+import type { GroupMount } from './mount.ts';
 import { SimulatedNetwork } from './network.ts';
 import type { Sabotage } from './sabotage.ts';
 import { San } from './san.ts';
@@ -72,6 +73,7 @@ export class Cluster {
   readonly machines: readonly Machine[];
   readonly luns: readonly Lun[];
   readonly volumes: readonly Volume[];
+  readonly mirrors: readonly SimulatedMirror[];
   readonly clients: readonly Client[];
   readonly tcp = new SimulatedTcp(this);
   /** By group: the data in the directory of its service. Missing: there are none. */
@@ -110,7 +112,9 @@ export class Cluster {
     this.san = new San(clock, fork(), effects);
     this.witness = new SimulatedWitness(this.san);
     this.checkers = new Checkers((...what) => this.report(...what), this.timeouts);
-    const withDisks = options.groups.filter(({ volume }) => volume === undefined);
+    const withDisks = options.groups.filter(
+      ({ volume, mirror }) => volume === undefined && !mirror,
+    );
     const luns = withDisks.map(({ name, paths, target, queues = true }) => {
       const ignoreExisting = this.sabotage.has('register-and-ignore');
       const common = { clock, random: fork(), ignoreExisting, effects };
@@ -130,6 +134,9 @@ export class Cluster {
     );
     this.clients = options.groups.map(({ name }) => new Client(this, name, fork()));
     this.volumes = (options.volumes ?? []).map((volume) => new Volume(this, volume, fork()));
+    this.mirrors = options.groups
+      .filter(({ mirror }) => mirror)
+      .map(({ name }) => new SimulatedMirror(this, name, fork()));
     this.luns = [...luns, ...this.volumes.map(({ lun }) => lun)];
   }
 
@@ -137,6 +144,7 @@ export class Cluster {
     for (const { name } of this.founders) this.#admitted.add(name);
     for (const machine of this.machines) machine.powerOn();
     for (const client of this.clients) client.start();
+    for (const mirror of this.mirrors) void mirror.create();
     this.tcp.start();
   }
 
@@ -184,6 +192,16 @@ export class Cluster {
 
   volumeUnder(group: string): Volume | undefined {
     return this.volumes.find(({ files }) => files.includes(group));
+  }
+
+  mirrorUnder(group: string): SimulatedMirror | undefined {
+    return this.mirrors.find((mirror) => mirror.group === group);
+  }
+
+  /** How far the takeovers of the group's storage have come. */
+  #fenceOf(group: string): Pick<Lun, 'takenBy' | 'unfencedSince'> {
+    const takenBy = this.mirrorUnder(group)?.checker.takenBy;
+    return takenBy === undefined ? this.lun(group) : { takenBy, unfencedSince: null };
   }
 
   openVolumes(parts: Parts, notify: Notify): VolumePort {
@@ -374,8 +392,8 @@ export class Cluster {
     );
   }
 
-  mounted(machine: Machine, group: string, mount: Mount): void {
-    const lun = this.lun(group);
+  mounted(machine: Machine, group: string, mount: GroupMount): void {
+    const lun = this.#fenceOf(group);
     // A machine that was frozen hears of its mount when another one has the disk: it owns nothing.
     if (mount.epoch < lun.takenBy) return;
     if (lun.unfencedSince === null) {
@@ -393,7 +411,7 @@ export class Cluster {
 
   /** What readers were shown as durable is as good as acknowledged; an owner of old shows nothing. */
   wasRead(group: string, mount: LedgerFile, records: readonly string[]): void {
-    const lun = this.lun(group);
+    const lun = this.#fenceOf(group);
     if (mount.epoch < lun.takenBy || lun.unfencedSince !== null) return;
     for (const record of records) this.checkers.records.shown(group, record);
   }
@@ -409,6 +427,8 @@ export class Cluster {
   }
 
   judgeMounts(group: string): void {
+    // An old owner keeps its mount of a mirror, whose writes are held.
+    if (this.mirrorUnder(group) !== undefined) return;
     const { target } = this.lun(group);
     const { reservation, registrations } = target.inspect();
     const mounts = this.machines.flatMap(({ name, kernel }) => {
@@ -465,12 +485,15 @@ export class Cluster {
     this.#committedIndex = index;
     this.checkers.lease.committed(after, (node) => this.machine(node).hostNow);
     this.checkers.claims.committed(Object.values(after.groups));
+    for (const mirror of this.mirrors) mirror.committed(after);
     this.history.push(...history);
     for (const line of history) {
       this.checkers.power.committed(line);
       this.checkers.epochs.committed(line, { now: this.clock.now(), nodes: this.machines.length });
       this.checkers.serviceData.committed(line);
       this.checkers.harm.committed(line);
+      if (line.event.startsWith('mirror-'))
+        this.score.note('log', `${line.group} ${line.event} ${line.node} ${line.detail}`);
     }
     for (const line of history.filter(({ volume }) => volume)) {
       const { volume, generation, event, node, detail } = line;

@@ -35,6 +35,11 @@ const MUTANTS: readonly (readonly [string, RegExp, ScenarioName])[] = [
 const CONTROLS: readonly (readonly [Sabotage, RegExp, ScenarioName])[] = [
   ['log-forgets', /Raft|one owner|one state|epochs grow/, 'forgetful voters'],
   ['full-log', /Raft|one owner|one state|epochs grow/, 'full voters'],
+  ['mirror-ignores-errors', /a current leg has every record/, 'mirror'],
+  ['mirror-returns-errors', /no needless (kill|restart)/, 'sick standbys'],
+  ['export-survives', /no late write/, 'isolated mirrors'],
+  ['copy-skips-a-chunk', /the legs are equal/, 'mirror'],
+  ['export-refuses', /the mirror heals/, 'mirror'],
   ['fsync', /acknowledged/, 'applications'],
 ];
 /** Power loss of the target takes keys and reservation away. */

@@ -1,4 +1,4 @@
-/** The volumes and groups of a simulated cluster. A group has a disk or a volume, an address and a ledger. */
+/** The volumes and groups of a simulated cluster. A group has a disk, a mirror or a volume, an address and a ledger. */
 import type {
   GroupDefinition,
   Parameter,
@@ -8,6 +8,7 @@ import type {
 import { DEFAULT_POLICY } from '../../../src/cluster/policy.ts';
 import { MANIFESTS } from '../../../src/resources/manifests.ts';
 import { VOLUME_DISK } from '../../../src/resources/types/disk/manifest.ts';
+import { LEG_NODES, legDeviceOf, MIRROR_RESOURCE } from './mirror/mirror.ts';
 import type { DiskSetting, GroupSetting, VolumeSetting } from './script.ts';
 
 type Parameters = Readonly<Record<string, Parameter>>;
@@ -42,6 +43,11 @@ function diskOf({ name, paths, target }: DiskSetting): ResourceDefinition {
   });
 }
 
+function mirrorOf({ name }: DiskSetting): ResourceDefinition {
+  const legs = LEG_NODES.map((node) => `${node}=${legDeviceOf(name)}`);
+  return resource(MIRROR_RESOURCE, 'mirror', [], { legs });
+}
+
 export function volumeOf(setting: VolumeSetting, defaults = false): VolumeDefinition {
   const { name: volume, nodes, onExpulsion } = setting;
   const filesystem = { type: 'gfs2', directory: `/srv/${volume}`, options: [] } as const;
@@ -70,9 +76,10 @@ export function groupOf(
 ): GroupDefinition {
   const { name, volume, policy = DEFAULT_POLICY } = setting;
   const power = setting.powerFence ? [powerFenceOf(name, nodes)] : [];
+  const disk = setting.mirror ? mirrorOf(setting) : diskOf(setting);
   const storage =
     volume === undefined
-      ? [diskOf(setting), resource('data', 'filesystem', ['lun'], { directory: `/srv/${name}` })]
+      ? [disk, resource('data', 'filesystem', [disk.name], { directory: `/srv/${name}` })]
       : [resource('data', 'volume', [], { volume })];
   return {
     group: name,

@@ -13,6 +13,7 @@ import { daemonlessBlackout, flappingBlackout } from './faults/guardians.ts';
 import { hiccupFaults, lastingFaults } from './faults/hiccups.ts';
 import { hostFaults } from './faults/hosts.ts';
 import { livingFaults } from './faults/living.ts';
+import { mirrorFaults, standbyFaults } from './faults/mirrors.ts';
 import { networkFaults } from './faults/networks.ts';
 import { hastyFaults, operatorFaults } from './faults/operators.ts';
 import { powerFaults } from './faults/power.ts';
@@ -73,6 +74,8 @@ export const FAULTS: readonly Fault[] = [
   ...livingFaults,
   ...witnessFaults,
   ...volumeFaults,
+  ...mirrorFaults,
+  ...standbyFaults,
   ...powerFaults,
   ...pulseFaults,
   ...hiccupFaults,

@@ -4,6 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { Cluster, INTERCONNECTS } from './cluster.ts';
 import { claimTaken } from './faults/claims.ts';
 import { editFaults } from './faults/edits.ts';
+import { mirrorFaults, standbyFaults } from './faults/mirrors.ts';
 import { serviceDataFaults } from './faults/service-data.ts';
 import { volumeFaults } from './faults/volumes.ts';
 import { witnessFaults } from './faults/witness.ts';
@@ -83,10 +84,12 @@ describe('a calm cluster', () => {
 });
 
 describe('a fault', () => {
-  // The tests of the witness, of volumes, of service data, edits and claims show the effects of the other faults.
+  // The tests of the witness, of volumes, of mirrors, of service data, edits and claims show the effects of the other faults.
   const others = [
     ...witnessFaults,
     ...volumeFaults,
+    ...mirrorFaults,
+    ...standbyFaults,
     ...serviceDataFaults,
     ...editFaults,
     claimTaken,

@@ -11,7 +11,7 @@ import { LockKernel } from '../../volume/lock-kernel.ts';
 import type { FreezableClock } from './freezable-clock.ts';
 import type { HostClock } from './host-clock.ts';
 import type { Ledger } from './ledger.ts';
-import type { Mount } from './mount.ts';
+import type { GroupMount } from './mount.ts';
 import type { SharedMount } from './volume/shared-mount.ts';
 
 export type KernelOptions = {
@@ -25,9 +25,9 @@ export class Kernel {
   readonly clock: FreezableClock;
   readonly #options: KernelOptions;
   /** By group, the newest one. */
-  readonly mounts = new Map<string, Mount>();
+  readonly mounts = new Map<string, GroupMount>();
   /** By group: taken off the tree, and not gone before the last page is written. */
-  readonly #lingering = new Map<string, readonly Mount[]>();
+  readonly #lingering = new Map<string, readonly GroupMount[]>();
   /** By group/resource. */
   readonly applications = new Map<string, Ledger>();
   /** By group/resource: the command of its last start. */
@@ -95,14 +95,14 @@ export class Kernel {
     return isLive || !this.isGuarded(address);
   }
 
-  mount(group: string, mount: Mount): void {
+  mount(group: string, mount: GroupMount): void {
     const before = this.mounts.get(group);
     this.#lingering.set(group, before === undefined ? [] : [...this.unwritten(group), before]);
     this.mounts.set(group, mount);
   }
 
   /** Mounts that still keep the disk busy, whether or not anybody sees them. */
-  unwritten(group: string): readonly Mount[] {
+  unwritten(group: string): readonly GroupMount[] {
     const newest = this.mounts.get(group);
     const all = [...(this.#lingering.get(group) ?? []), ...(newest === undefined ? [] : [newest])];
     return all.filter(({ isGone }) => !isGone);

@@ -196,6 +196,7 @@ export class Machine {
     this.excuse.end();
     this.darkExcuse.end();
     this.cluster.network.powerOff(this.name);
+    for (const mirror of this.cluster.mirrors) mirror.lostPower(this.name);
     this.#end(kept);
     kernel.clock.end();
   }

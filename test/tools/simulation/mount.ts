@@ -35,6 +35,9 @@ const WRITEBACK_MS: Millis = 40;
 /** A file that is open: errors up to here were told to it. */
 export type OpenFile = { told: number };
 
+/** What a kernel and its agents need of a group's file system, whatever disk it is on. */
+export type GroupMount = Omit<Mount, 'lun'>;
+
 export class Mount {
   readonly epoch: Epoch;
   readonly lun: Lun;

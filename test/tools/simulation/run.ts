@@ -82,6 +82,7 @@ class History {
     const all = cluster.options.groups.map(({ name }) => name);
     if (!(await this.#served(all, BOOT_LIMIT_MS))) this.#broken('was never served');
     await this.#volumesWork();
+    await this.#mirrorsHeal();
     if (this.#script.maintained) {
       setMode(cluster.leader() ?? cluster.machine('node1'), { kind: 'cluster' }, 'maintenance');
     }
@@ -185,6 +186,7 @@ class History {
     await this.#membersSettle();
     if (!(await this.#served(groups, LIVE_LIMIT_MS))) this.#broken('is not served in the end');
     await this.#editsSettle();
+    await this.#mirrorsHeal();
     const before = this.#epochs();
     await this.#pass(() => false, CALM_MS);
     const after = this.#epochs();
@@ -228,6 +230,15 @@ class History {
     const limitMs = LIVE_LIMIT_MS + LONGEST_PAUSE_MS;
     if ((await this.#pass(() => why() === undefined, limitMs)) || this.#isBroken) return;
     this.#cluster.report('edits settle', 'world', why() ?? '');
+  }
+
+  /** No operator helps. A leg that has often failed may be in its longest pause. */
+  async #mirrorsHeal(): Promise<void> {
+    for (const mirror of this.#cluster.mirrors) {
+      if (await this.#pass(() => mirror.isRedundant, 2 * LIVE_LIMIT_MS)) mirror.judgeLegs();
+      else if (!this.#isBroken)
+        this.#cluster.report('the mirror heals', 'world', `${mirror.group} has one leg`);
+    }
   }
 
   async #membersSettle(): Promise<void> {
@@ -309,6 +320,7 @@ class History {
       Object.assign(machine.log, { syncMs: 1, nextFails: 'no' });
       if (machine.log.full) machine.setLogFull(false);
       cluster.san.heal(name);
+      for (const mirror of cluster.mirrors) mirror.heal(name);
       machine.setSlow(0);
       machine.continueDaemon();
       machine.thaw();

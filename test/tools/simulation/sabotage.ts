@@ -23,6 +23,16 @@ export const ALL_SABOTAGES = [
   'long-lease',
   /** A service adopts any data, and creates missing ones. */
   'ignore-data-record',
+  /** A mirror acknowledges a write that one leg has failed. */
+  'mirror-ignores-errors',
+  /** A mirror fails such a write, and does not hold it. */
+  'mirror-returns-errors',
+  /** The fence of a mirror leaves its export running. */
+  'export-survives',
+  /** The export of a mirror accepts no connection. */
+  'export-refuses',
+  /** The copy of a mirror leaves out its last chunk. */
+  'copy-skips-a-chunk',
 ] as const;
 
 export type Sabotage = (typeof ALL_SABOTAGES)[number];

@@ -3,6 +3,7 @@
  * and watches the drivers. Clocks do not drift, disks have no quirks, and all checkers watch as ever.
  */
 import type { GroupDefinition, VolumeDefinition } from '../../../src/cluster/definition.ts';
+import { isMirror } from '../../../src/cluster/mirror.ts';
 import { volumesUsedBy } from '../../../src/cluster/volume-queries.ts';
 import type { NodeConfig } from '../../../src/config/types.ts';
 import type { News } from '../../../src/daemon/effects.ts';
@@ -123,7 +124,14 @@ function settingOf(options: ScenarioClusterOptions): Setting {
     ...(options.tcp && { tcp: options.tcp }),
     groups: groups.map((group) => {
       const [volume] = volumesUsedBy(group);
-      return { name: group.group, paths, target: {}, ...(volume && { volume }) };
+      const mirror = group.resources.some(isMirror);
+      return {
+        name: group.group,
+        paths,
+        target: {},
+        ...(volume && { volume }),
+        ...(mirror && { mirror }),
+      };
     }),
     volumes: volumes.map(({ volume: name, disk, nodes: allowed, onExpulsion }) => ({
       name,

@@ -10,12 +10,13 @@ import type { Millis } from '../../../src/lib/ids.ts';
 import { type Random, seededRandom } from '../../../src/lib/random.ts';
 import type { TargetOptions } from '../../fencing/emulated/commands.ts';
 import { AIMS, strikeOf, weighed } from './drawing.ts';
+import { standbyFaults } from './faults/mirrors.ts';
 import { powerFaults } from './faults/power.ts';
 import { pulseFaults } from './faults/pulse.ts';
 import { FAULTS, type FaultName, MIXED_FAULTS } from './faults.ts';
 import { hiccupStrikes, withHiccups } from './hiccups.ts';
 import type { Sabotage } from './sabotage.ts';
-import { LIVING, SHARING, STORM, type StormFault, WITNESSED } from './storm.ts';
+import { LIVING, MIRRORED, SHARING, STORM, type StormFault, WITNESSED } from './storm.ts';
 
 export type DiskSetting = {
   readonly name: string;
@@ -29,6 +30,8 @@ export type DiskSetting = {
 /** A group with a `volume` has no disk of its own. */
 export type GroupSetting = DiskSetting & {
   readonly volume?: string;
+  /** Its disk is a mirror, with legs on node1 and node2. */
+  readonly mirror?: true;
   readonly powerFence?: true;
   /** Its application is a service, with a record of its data. */
   readonly service?: true;
@@ -131,27 +134,47 @@ export type ScriptOptions = {
   readonly powerFence?: boolean;
   /** `mixed` only: each application is a service. */
   readonly services?: true;
+  /** `mirror` only: all faults strike the standby, and must do no harm. Default: in each fifth seed. */
+  readonly sickStandby?: boolean;
 };
 
 /** ρ is the difference of any two clocks; each may have half of it. */
 const RATES = [1, 1.00049, 0.99951, 1.0002, 0.9998] as const;
 const LONG_LEASE_MS: Millis = 1_200;
 /** One seed in so many has it; where failover follows failover it makes most of them wait. */
-const LONG_LEASE_EVERY = { mixed: 5, storm: 20, living: 20, witness: 20, volume: 5 } as const;
+const LONG_LEASE_EVERY = {
+  mixed: 5,
+  storm: 20,
+  living: 20,
+  witness: 20,
+  volume: 5,
+  mirror: 5,
+} as const;
 const BMC_GAP_MS: Millis = 5_000;
 
 /**
  * `mixed`: everything that can happen, to a few groups. `storm`: many groups, most often all on
  * one node, and whoever owns most of them is struck down as soon as it serves. `living`: a
  * storm with the faults of `faults/living.ts` as well. `witness`: a storm on two servers and a witness.
- * `volume`: a storm on one or two volumes, and on the groups that use them. `hiccups`: no real fault, and the default
- * settings. Unless `faults` are chosen, half of the seeds of the other families have hiccups too.
+ * `volume`: a storm on one or two volumes, and on the groups that use them. `mirror`: a storm on one or two mirrors.
+ * `hiccups`: no real fault, and the default settings.
+ * Unless `faults` are chosen, half of the seeds of the other families have hiccups too.
  */
-export const FAMILIES = ['mixed', 'storm', 'living', 'witness', 'volume', 'hiccups'] as const;
+export const FAMILIES = [
+  'mixed',
+  'storm',
+  'living',
+  'witness',
+  'volume',
+  'mirror',
+  'hiccups',
+] as const;
 export type Family = (typeof FAMILIES)[number];
 
 export function scriptOf(options: ScriptOptions): Script {
   if (options.family === 'hiccups') return hiccupsOf(options);
+  const { sickStandby = options.seed % 5 === 4 } = options;
+  if (options.family === 'mirror' && sickStandby) return sickStandbyOf(options);
   const script = realFaultsOf(options);
   const { faults, seed, pulse = faults === undefined && Math.floor(seed / 2) % 3 > 0 } = options;
   const whole = pulse ? withPulse(script, options) : script;
@@ -205,6 +228,7 @@ function realFaultsOf(options: ScriptOptions): Script {
   if (family === 'mixed') return powerFence ? withPowerFence(mixedOf(options)) : mixedOf(options);
   if (family === 'witness') return witnessedOf(options);
   if (family === 'volume') return sharingOf(options);
+  if (family === 'mirror') return mirroredOf(options);
   return stormOf(options, family === 'living' ? LIVING : STORM);
 }
 
@@ -324,6 +348,45 @@ function sharingOf(options: ScriptOptions): Script {
   };
 }
 
+/** Even seeds have two servers and a witness. Most of these storms leave time for a copy between two blows. */
+function mirroredOf(options: ScriptOptions): Script {
+  const random = seededRandom(options.seed + 2 ** 30);
+  const {
+    nodes = 2 + (options.seed % 2),
+    groups = 1 + random.below(2),
+    safetyMs = 30_000,
+  } = options;
+  const script = stormOf({ ...options, nodes, groups, safetyMs }, MIRRORED);
+  const mirrored = script.setting.groups.map((group) => ({ ...group, mirror: true as const }));
+  const stretch = 1 + random.below(8);
+  const strikes = script.strikes.map((strike) => ({ ...strike, atMs: strike.atMs * stretch }));
+  return {
+    ...script,
+    setting: { ...script.setting, groups: mirrored, witness: nodes === 2, thinkMs: 30 },
+    strikes: strikes.filter(({ atMs }) => atMs < safetyMs),
+    // A group waits for the node that has its only current leg.
+    quorum: script.setting.clockRates.map((_, i) => `node${i + 1}`),
+  };
+}
+
+/** With the default settings, one fault after the other strikes the standby of a mirror. */
+function sickStandbyOf(options: ScriptOptions): Script {
+  const { seed, safetyMs = 60_000 } = options;
+  const script = mirroredOf({ ...options, groups: 1, safetyMs, faults: [] });
+  const random = seededRandom(seed + 2 ** 29);
+  const allowed = standbyFaults.filter(({ name }) => options.faults?.includes(name) ?? true);
+  const strikes: Strike[] = [];
+  for (let atMs = 0; atMs < safetyMs && allowed.length > 0; ) {
+    const { name: fault, longestMs } = weighed(random, allowed);
+    const strike = strikeOf(random, { fault, longestMs, blow: false }, atMs);
+    strikes.push(strike);
+    atMs += strike.forMs + random.below(4_000);
+  }
+  const { leaseMs } = DEFAULT_TIMEOUTS;
+  const setting = { ...script.setting, leaseMs, pulse: true, defaults: true };
+  return { ...script, setting, strikes, harmless: true };
+}
+
 /** A lease that is long beside the detection of failures leaves room between the two. */
 function leaseOf({ seed, leaseMs, family = 'mixed' }: ScriptOptions): Pick<Setting, 'leaseMs'> {
   if (leaseMs !== undefined) return { leaseMs };
@@ -332,10 +395,11 @@ function leaseOf({ seed, leaseMs, family = 'mixed' }: ScriptOptions): Pick<Setti
     : {};
 }
 
-/** In each fifth history of `living` and `volume`, a daemon that comes back soon after a crash adopts its groups. */
+/** In each fifth history of these families, a daemon that comes back soon after a crash adopts its groups. */
 function comebackOf({ seed, comebackMs, family }: ScriptOptions): Pick<Setting, 'comebackMs'> {
   if (comebackMs !== undefined) return { comebackMs };
-  return (family === 'living' || family === 'volume') && seed % 5 === 0 ? { comebackMs: 100 } : {};
+  const comesBack = family === 'living' || family === 'volume' || family === 'mirror';
+  return comesBack && seed % 5 === 0 ? { comebackMs: 100 } : {};
 }
 
 /** Blow after blow, each a little after the groups of the one before serve again; weather between. */

@@ -5,6 +5,7 @@
 
 import type { Millis } from '../../../src/lib/ids.ts';
 import { livingFaults } from './faults/living.ts';
+import { mirrorFaults } from './faults/mirrors.ts';
 import { volumeFaults } from './faults/volumes.ts';
 import { witnessFaults } from './faults/witness.ts';
 import type { Fault } from './faults.ts';
@@ -80,6 +81,19 @@ export const SHARING: readonly StormFault[] = [
   { fault: 'san-partition', rate: 1, longestMs: 2_000, blow: false },
   { fault: 'log-full', rate: 1, longestMs: 900, blow: false },
   ...volumeFaults.map(betweenBlows),
+];
+
+const OF_SHARED_STORAGE = /^(san-|target-|late-|write-error)/;
+
+/** A storm on mirrors, which use no storage network. */
+export const MIRRORED: readonly StormFault[] = [
+  ...SHARING.filter(
+    ({ fault }) =>
+      !OF_SHARED_STORAGE.test(fault) && !volumeFaults.some(({ name }) => name === fault),
+  ),
+  { fault: 'daemon-shut-down', rate: 4, longestMs: 1, blow: false },
+  { fault: 'maintenance', rate: 2, longestMs: 2_000, blow: false },
+  ...mirrorFaults.map(betweenBlows),
 ];
 
 function betweenBlows({ name, rate, longestMs }: Fault): StormFault {

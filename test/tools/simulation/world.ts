@@ -2,6 +2,7 @@
 
 import type { World } from '../../../src/daemon/world.ts';
 import { IdleProof } from '../../../src/fencing/idle-proof.ts';
+import { assertDefined } from '../../../src/lib/assert.ts';
 import type { Random } from '../../../src/lib/random.ts';
 import { failure, success } from '../../../src/lib/result.ts';
 import type { Mesh } from '../../../src/mesh/mesh.ts';
@@ -15,6 +16,7 @@ import type { GuardianProcess } from './guardian-process.ts';
 import { isOnClientNetwork } from './hellos.ts';
 import type { Kernel } from './kernel.ts';
 import type { Machine } from './machine.ts';
+import { SimulatedMirrorPort } from './mirror/port.ts';
 import { Mount } from './mount.ts';
 import { fenceProgramsOf } from './power.ts';
 import { SanDevice } from './san-device.ts';
@@ -42,6 +44,8 @@ export function worldOf(parts: Parts): Omit<World, 'record' | 'crash'> {
   const quiet = (): void => undefined;
   const say = (event: string, facts: object = {}): void => cluster.score.note(name, event, facts);
   let secrets = 0;
+  // The codec checks the length of a mirror's secret.
+  const secretLength = cluster.mirrors.length > 0 ? 64 : 0;
   return {
     clock,
     log: machine.log.open(clock),
@@ -54,10 +58,14 @@ export function worldOf(parts: Parts): Omit<World, 'record' | 'crash'> {
     openVolumes: async (notify) => cluster.openVolumes(parts, notify),
     openLocks: async () => lockPortOf(parts),
     ...(cluster.options.tcp && { clientTcp: cluster.tcp.portOf(machine, parts.kernel, clock) }),
+    mirrors: {
+      open: ({ group }) =>
+        new SimulatedMirrorPort(assertDefined(cluster.mirrorUnder(group), 'a mirror'), parts),
+    },
     agents: agentsOf(parts),
     guardian,
     logger: { debug: quiet, info: say, warn: say, error: say, flush: () => Promise.resolve() },
-    secret: () => `${name}-${life}-${++secrets}`,
+    secret: () => `${name}-${life}-${++secrets}`.padEnd(secretLength, '.'),
     wallMs: () => EPOCH_MS + cluster.clock.now() + cluster.wallSkewMs,
     observe: (news) => cluster.heard(machine, news),
     selfFence: (cause) => machine.selfFence(cause),
@@ -82,6 +90,8 @@ function agentsOf({ machine, kernel, clock, random }: Parts): ReadonlyMap<string
     kernel,
     illness: () => machine.illness,
     mount: (group, epoch) => {
+      const mirror = cluster.mirrorUnder(group);
+      if (mirror !== undefined) return mirror.mount(kernel, name, epoch);
       cluster.checkers.mounts.opened(group, name, epoch, cluster.lun(group).takenBy);
       return new Mount({
         lun: cluster.lun(group),

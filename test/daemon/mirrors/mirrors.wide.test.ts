@@ -1,0 +1,369 @@
+/** A group on a mirror in a whole cluster, on the virtual clock and with the default settings. */
+import { describe, expect, it } from 'vitest';
+import type { Command } from '../../../src/cluster/command.ts';
+import { mirrorOf } from '../../../src/cluster/mirror.ts';
+import { DEFAULT_TIMEOUTS } from '../../../src/cluster/timing.ts';
+import { assertDefined } from '../../../src/lib/assert.ts';
+import { LINK_STALL_MS } from '../../../src/mirror/next-task.ts';
+import { Cluster, INTERCONNECTS } from '../../tools/simulation/cluster.ts';
+import { startChecked } from '../../tools/simulation/expect-promises.ts';
+import { faultNamed } from '../../tools/simulation/faults.ts';
+import { LEG_NODES } from '../../tools/simulation/mirror/mirror.ts';
+import type { Setting } from '../../tools/simulation/script.ts';
+import { replayed } from '../trace/a-trace.ts';
+
+const { detectionMs, leaseMs } = DEFAULT_TIMEOUTS;
+const by = 'test';
+const WITH_WITNESS = { clockRates: [1, 1], witness: true };
+let cluster: Cluster;
+
+const node = (number: number) => cluster.machine(`node${number}`);
+const mirror = () => assertDefined(cluster.mirrorUnder('g'), 'the mirror');
+const client = () => assertDefined(cluster.clients[0], 'the client');
+const leader = () => assertDefined(cluster.leader(), 'a leader');
+const committed = () => mirrorOf(leader().driver.replica.state, mirror().name);
+const lines = (event: string) => cluster.history.filter((line) => line.event === event);
+const application = () => node(1).kernel?.applications.get('g/app');
+const story = () => cluster.score.draw(['node1', 'node2', 'node3'], 70);
+const strike = (fault: string, machine = node(1)) =>
+  faultNamed(fault).begin({ cluster, machine, other: node(2), group: 'g', amount: 1 });
+
+async function until(holds: () => boolean, limitMs = 20_000): Promise<void> {
+  expect(await cluster.clock.until(holds, limitMs), story()).toBe(true);
+}
+
+/** A request from now on is acknowledged by that node. */
+function servedBy(name: string, limitMs?: number): Promise<void> {
+  const fromMs = cluster.clock.now();
+  return until(() => client().servedMs >= fromMs && client().servedBy === name, limitMs);
+}
+
+async function healed(limitMs?: number): Promise<void> {
+  await until(() => mirror().isRedundant, limitMs);
+  expect(mirror().differingChunks()).toEqual([]);
+}
+
+async function submit(command: Command): Promise<void> {
+  const answer = leader().runtime.submit(command, 1_000);
+  await cluster.clock.advance(20);
+  expect(await answer).toMatchObject({ ok: true });
+}
+
+/** The longest time without an acknowledgement. */
+async function longestStallWithin(durationMs: number): Promise<number> {
+  const { clock, checkers } = cluster;
+  let last = { atMs: clock.now(), count: checkers.records.acknowledgements };
+  let longestMs = 0;
+  for (const endMs = clock.now() + durationMs; clock.now() < endMs; ) {
+    await clock.advance(5);
+    longestMs = Math.max(longestMs, clock.now() - last.atMs);
+    const count = checkers.records.acknowledgements;
+    if (count > last.count) last = { atMs: clock.now(), count };
+  }
+  return longestMs;
+}
+
+function cut(from: string, to: string, overs: readonly string[] = INTERCONNECTS): () => void {
+  const change = (count: 1 | -1): void => {
+    for (const over of overs) {
+      cluster.network.addCut(from, to, over, count);
+      cluster.network.addCut(to, from, over, count);
+    }
+  };
+  change(1);
+  return () => change(-1);
+}
+
+function start(setting: Partial<Setting> = {}, trace: ((line: string) => void) | null = null) {
+  cluster = new Cluster({
+    seed: 1,
+    clockRates: [1, 1, 1],
+    groups: [{ name: 'g', paths: [], target: {}, mirror: true }],
+    compactEvery: 2_000,
+    leaseMs,
+    pulse: true,
+    defaults: true,
+    thinkMs: 10,
+    ...setting,
+  });
+  cluster.score.trace = trace;
+  startChecked(cluster);
+}
+
+/** node1 serves, and both legs are current. */
+async function boot(...options: Parameters<typeof start>): Promise<void> {
+  start(...options);
+  await healed();
+  await servedBy('node1');
+  await cluster.clock.advance(2_000);
+}
+
+/** From now on, a kill, a restart or a move fails the test. */
+async function bootAndForbidHarm(setting: Partial<Setting> = {}): Promise<void> {
+  await boot(setting);
+  cluster.checkers.harm.isWatching = true;
+}
+
+describe('a new mirror', () => {
+  it('serves from its first leg, copies all of it, and then has two current legs', async () => {
+    start();
+    const reports = () => node(1).runtime.mirrors.reports();
+    await until(() => reports().some(({ copy }) => (copy?.doneBytes ?? 0) > 0));
+    expect(reports()[0]?.copy?.totalBytes).toBeGreaterThan(25 * 2 ** 20);
+    expect(committed()?.legs['node2']?.state).toBe('incomplete');
+    await healed();
+    await servedBy('node1');
+    expect(reports()).toEqual([]);
+    expect(lines('mirror-synced')).toHaveLength(1);
+  });
+
+  it('leaves its secret in no trace and no log, and the trace replays', async () => {
+    const trace: string[] = [];
+    await boot({ thinkMs: 200 }, (line) => trace.push(line));
+    node(1).powerOff();
+    await servedBy('node2');
+    node(1).powerOn();
+    await healed();
+    const secrets = [...mirror().secrets];
+    expect(secrets).toHaveLength(2);
+    expect(trace.filter((line) => secrets.some((secret) => line.includes(secret)))).toEqual([]);
+    expect(replayed(trace).steps).toBeGreaterThan(300);
+  });
+});
+
+describe.each([
+  ['three servers', {}],
+  ['two servers and a witness', WITH_WITNESS],
+])('with %s', (_, setting) => {
+  it('the group fails over, and a short copy heals the leg of the old owner', async () => {
+    await boot(setting);
+    node(1).powerOff();
+    await servedBy('node2', 1_000);
+    expect(committed()?.legs['node1']?.state).toBe('stale');
+    node(1).powerOn();
+    await until(() => mirror().on('node2')?.stack?.pair.loaded.table === 'copying');
+    expect(committed()?.mark).not.toBe(null);
+    await healed();
+    node(2).powerOff();
+    await servedBy('node1');
+  });
+
+  it('the death of the standby stalls the writes for at most twice the detection', async () => {
+    await bootAndForbidHarm(setting);
+    node(2).powerOff();
+    expect(await longestStallWithin(1_000), story()).toBeLessThanOrEqual(2 * detectionMs);
+    expect(mirror().checker.current).toEqual(['node1']);
+    node(2).powerOn();
+    await healed();
+  });
+
+  it('the group starts again after both machines have lost their power', async () => {
+    await boot(setting);
+    strike('both-lose-power')?.();
+    await servedBy('node1');
+    await healed();
+  });
+
+  it('the group waits for the node that has its only current leg', async () => {
+    await boot(setting);
+    node(2).powerOff();
+    await until(() => mirror().checker.current.length === 1);
+    await servedBy('node1');
+    node(1).powerOff();
+    node(2).powerOn();
+    await cluster.clock.advance(3 * leaseMs);
+    expect(cluster.running('g')).toEqual([]);
+    node(1).powerOn();
+    await servedBy('node1');
+    await healed();
+  });
+});
+
+describe('the application lives on', () => {
+  it.each([
+    ['standby-leg-hangs', LINK_STALL_MS + 3 * detectionMs],
+    ['standby-leg-fails', 2 * detectionMs],
+    ['export-killed', 2 * detectionMs],
+  ])('after %s, and stalls for at most %i ms', async (fault, mostMs) => {
+    await bootAndForbidHarm();
+    const end = strike(fault);
+    expect(await longestStallWithin(8_000), story()).toBeLessThanOrEqual(mostMs);
+    expect(lines('mirror-alone')).toHaveLength(1);
+    end?.();
+    await healed();
+  });
+
+  it.each([
+    ['a restart', 1],
+    ['a restart', 2],
+    ['a crash', 1],
+    ['a crash', 2],
+  ])('after %s of the daemon of node%i, and so does the mirror', async (how, number) => {
+    await bootAndForbidHarm({ comebackMs: 100 });
+    const before = { life: node(number).life, link: mirror().on('node1')?.link };
+    if (how === 'a restart') void node(number).restartDaemon(50);
+    else {
+      node(number).killDaemon();
+      cluster.clock.schedule(50, () => node(number).start());
+    }
+    const stallMs = await longestStallWithin(2 * leaseMs);
+    expect(node(number).life).toBe(before.life + 1);
+    expect(lines('mirror-alone'), story()).toEqual([]);
+    expect(mirror().on('node1')?.link).toBe(before.link);
+    // A guardian silences the groups of a daemon that has crashed.
+    if (how === 'a restart' || number === 2) expect(stallMs).toBeLessThan(detectionMs);
+    await servedBy('node1');
+  });
+
+  it('after the death of a standby that leads, and stalls for at most twice the detection', async () => {
+    await bootAndForbidHarm();
+    leader().runtime.post({ kind: 'transfer', to: 'node2', timeoutMs: 500 });
+    await until(() => cluster.leader() === node(2));
+    await cluster.clock.advance(detectionMs);
+    expect(leader().name).toBe('node2');
+    node(2).powerOff();
+    expect(await longestStallWithin(2_000), story()).toBeLessThanOrEqual(2 * detectionMs);
+  });
+
+  it('without a majority, whose return releases the held writes', async () => {
+    await bootAndForbidHarm();
+    node(3).powerOff();
+    await servedBy('node1');
+    node(2).powerOff();
+    await cluster.clock.advance(5);
+    const acknowledged = cluster.checkers.records.acknowledgements;
+    await cluster.clock.advance(3 * leaseMs);
+    expect(cluster.checkers.records.acknowledgements).toBe(acknowledged);
+    expect(application()?.waitsForDisk).toBe(true);
+    node(3).powerOn();
+    await servedBy('node1');
+    expect(mirror().checker.current).toEqual(['node1']);
+  });
+
+  it.each(INTERCONNECTS)('when %s is cut, and the legs pair on the other one', async (over) => {
+    await bootAndForbidHarm();
+    cut('node1', 'node2', [over]);
+    expect(await longestStallWithin(2_000), story()).toBeLessThanOrEqual(4 * detectionMs);
+    await healed(3_000);
+    expect(mirror().on('node1')?.link?.options.over).not.toBe(over);
+  });
+
+  it('in a disarm, during which the owner writes alone', async () => {
+    await bootAndForbidHarm();
+    const arm = strike('disarm');
+    await cluster.clock.advance(300);
+    expect(mirror().checker.current).toEqual(['node1']);
+    arm?.();
+    await healed();
+  });
+});
+
+describe('the group moves', () => {
+  it('when the disk of the owner fails', async () => {
+    await boot();
+    const repair = strike('leg-fails');
+    await servedBy('node2');
+    repair?.();
+    await healed();
+  });
+
+  it('away from an owner that is cut off, whose held writes fail', async () => {
+    await boot();
+    const mends = [cut('node1', 'node2'), cut('node1', 'node3')];
+    await servedBy('node2');
+    for (const mend of mends) mend();
+    await healed();
+    expect(application()?.isAlive).toBe(false);
+  });
+
+  it('back when it cannot start on the new owner, because the copy goes on', async () => {
+    await boot();
+    node(2).illness.failStart = 'app';
+    const expectedEpoch = mirror().checker.takenBy;
+    await submit({ kind: 'release', group: 'g', expectedEpoch, to: 'node2', reason: 'move', by });
+    await until(() => lines('takeover-failed').length > 0);
+    expect(lines('mirror-alone')[0]?.node).toBe('node2');
+    await servedBy('node1');
+    await healed();
+  });
+});
+
+describe('nothing stays in the kernel', () => {
+  const NOTHING = { stack: null, link: null, export: null };
+
+  it('of an owner whose daemon stops gracefully', async () => {
+    await boot();
+    void node(1).shutDaemonDown(60_000);
+    await servedBy('node2');
+    await until(() => node(1).daemon === null, 1_000);
+    expect(mirror().on('node1')).toEqual(NOTHING);
+  });
+
+  it('after all daemons have stopped gracefully', async () => {
+    await boot();
+    for (const machine of cluster.machines) void machine.shutDaemonDown(60_000);
+    await until(() => cluster.machines.every(({ daemon }) => daemon === null));
+    for (const name of LEG_NODES)
+      expect(mirror().on(name)).toMatchObject({ stack: null, link: null });
+    expect(mirror().exports.filter(({ isRunning }) => isRunning)).toEqual([]);
+  });
+
+  it('of a group that is deleted', async () => {
+    await boot();
+    await submit({ kind: 'set-mode', subject: { kind: 'group', group: 'g' }, mode: 'standby', by });
+    await until(() => cluster.owner('g') === null);
+    await submit({ kind: 'delete-group', group: 'g', by });
+    await cluster.clock.advance(2_000);
+    for (const name of LEG_NODES) expect(mirror().on(name)).toEqual(NOTHING);
+  });
+});
+
+describe('a wrong disk', () => {
+  it('gets no write, and the copy begins when the leg is back', async () => {
+    await bootAndForbidHarm();
+    node(2).powerOff();
+    await until(() => mirror().checker.current.length === 1);
+    const putBack = mirror().swapDisk('node2');
+    node(2).powerOn();
+    const problem = () => node(1).runtime.mirrors.reports()[0]?.problem?.code;
+    await until(() => problem() === 'MIRROR_WRONG_DISK');
+    expect(mirror().disk('node2').metadata).toBe(null);
+    putBack();
+    await healed();
+  });
+
+  it('does not serve, and does not make the other leg stale', async () => {
+    await boot();
+    for (const number of [1, 2]) node(number).powerOff();
+    mirror().disk('node1').label = null;
+    node(1).powerOn();
+    await cluster.clock.advance(2 * leaseMs);
+    expect(cluster.running('g')).toEqual([]);
+    expect(mirror().checker.current).toEqual(LEG_NODES);
+    node(2).powerOn();
+    await servedBy('node2');
+  });
+});
+
+it('after a recovery, nothing serves until an operator trusts a leg', async () => {
+  await boot();
+  await submit({ kind: 'recover', survivors: ['node1', 'node2', 'node3'], epochJump: 100, by });
+  await submit({ kind: 'set-mode', subject: { kind: 'cluster' }, mode: 'online', by });
+  await cluster.clock.advance(1_000);
+  expect(await longestStallWithin(3 * leaseMs), story()).toBeGreaterThanOrEqual(3 * leaseMs);
+  const { id, legBytes, blockBytes, legs } = assertDefined(committed(), 'the record');
+  await submit({
+    kind: 'mirror-trust',
+    ...mirror().name,
+    node: 'node2',
+    id,
+    legBytes,
+    blockBytes,
+    legId: legs['node2']?.id ?? '',
+    peerLegId: null,
+    mayBeIncomplete: false,
+    by,
+  });
+  await servedBy('node2');
+  await healed();
+});

@@ -1,0 +1,98 @@
+/** A local disk with a volatile cache. The unit of a write is one chunk, which a power loss never tears. */
+import type { Epoch, Millis } from '../../../../src/lib/ids.ts';
+import type { Random } from '../../../../src/lib/random.ts';
+import { geometryOf, MIB, SMALLEST_LEG_BYTES } from '../../../../src/mirror/geometry.ts';
+import type { Label } from '../../../../src/mirror/label.ts';
+import type { FreezableClock } from '../freezable-clock.ts';
+import { Condition } from './condition.ts';
+
+export const LEG_BYTES = SMALLEST_LEG_BYTES;
+export const BLOCK_BYTES = 512;
+/** The era metadata follow the chunks of the data. */
+export const METADATA = geometryOf(LEG_BYTES).dataBytes / MIB;
+export const DATA_CHUNKS = Array.from({ length: METADATA }, (_, chunk) => chunk);
+
+export type Page = { readonly epoch: Epoch; readonly records: readonly string[] };
+/** `written` has the era of the last write, by chunk. */
+export type Metadata = { readonly era: number; readonly written: Readonly<Record<number, number>> };
+/** Null: zeros. */
+export type Content = Page | Metadata | null;
+
+export type Request =
+  | { readonly kind: 'write' | 'copy'; readonly chunk: number; readonly content: Content }
+  | { readonly kind: 'flush' | 'read' };
+export const FLUSH: Request = { kind: 'flush' };
+export const READ: Request = { kind: 'read' };
+
+export type DiskTrouble = 'none' | 'fails' | 'hangs';
+
+const SERVICE_MS: Millis = 0.25;
+
+export class LegDisk {
+  label: Label | null = null;
+  #trouble: DiskTrouble = 'none';
+  readonly #medium = new Map<number, Content>();
+  readonly #cache = new Map<number, Content>();
+  readonly #condition = new Condition();
+  readonly #landed: (page: Page) => void;
+
+  /** `landed` hears of each write of a file system. */
+  constructor(landed: (page: Page) => void) {
+    this.#landed = landed;
+  }
+
+  setTrouble(trouble: DiskTrouble): void {
+    this.#trouble = trouble;
+    this.#condition.changed();
+  }
+
+  /** False: an I/O error. It never returns if the machine loses its power. */
+  async perform(request: Request, kernel: FreezableClock): Promise<boolean> {
+    await kernel.after(SERVICE_MS);
+    while (this.#trouble === 'hangs') {
+      await this.#condition.until(() => this.#trouble !== 'hangs');
+      await kernel.after(SERVICE_MS);
+    }
+    if (this.#trouble === 'fails') return false;
+    if (request.kind === 'flush') this.#destage(() => true);
+    if ('chunk' in request) this.#cache.set(request.chunk, request.content);
+    if (request.kind === 'write' && isPage(request.content)) this.#landed(request.content);
+    return true;
+  }
+
+  /** What a read would find now. */
+  content(chunk: number): Content {
+    return (this.#cache.has(chunk) ? this.#cache : this.#medium).get(chunk) ?? null;
+  }
+
+  get metadata(): Metadata | null {
+    const content = this.content(METADATA);
+    return isPage(content) ? null : content;
+  }
+
+  /** The records that survive any power loss. */
+  get durableRecords(): readonly string[] {
+    return [...this.#medium.values()].flatMap((content) =>
+      isPage(content) ? content.records : [],
+    );
+  }
+
+  /** Changes the medium behind the back of the kernel. */
+  put(chunk: number, content: Content): void {
+    this.#cache.delete(chunk);
+    this.#medium.set(chunk, content);
+  }
+
+  losePower(random: Random): void {
+    this.#destage(() => random.below(2) === 0);
+  }
+
+  #destage(isKept: () => boolean): void {
+    for (const [chunk, content] of this.#cache) if (isKept()) this.#medium.set(chunk, content);
+    this.#cache.clear();
+  }
+}
+
+export function isPage(content: Content): content is Page {
+  return content !== null && 'records' in content;
+}

@@ -1,0 +1,157 @@
+/** The mirror of one group: its disks, what each kernel holds of it, and the operator who creates it. */
+import { currentLegs, type MirrorName, mirrorOf } from '../../../../src/cluster/mirror.ts';
+import type { ClusterState } from '../../../../src/cluster/state.ts';
+import type { Epoch, Millis } from '../../../../src/lib/ids.ts';
+import { getOrInsert } from '../../../../src/lib/map.ts';
+import type { Random } from '../../../../src/lib/random.ts';
+import { MirrorChecker } from '../checkers/mirror.ts';
+import type { Cluster } from '../cluster.ts';
+import type { Kernel } from '../kernel.ts';
+import type { Machine } from '../machine.ts';
+import { BLOCK_BYTES, DATA_CHUNKS, LEG_BYTES, LegDisk, METADATA } from './leg-disk.ts';
+import type { Export, Link } from './link.ts';
+import { MirrorMount } from './mirror-mount.ts';
+import type { Stack } from './stack.ts';
+
+export const LEG_NODES = ['node1', 'node2'] as const;
+export const MIRROR_RESOURCE = 'disk';
+
+export function legDeviceOf(group: string): string {
+  return `/dev/leg-${group}`;
+}
+
+export type KernelMirror = { stack: Stack | null; link: Link | null; export: Export | null };
+
+const RETRY_MS: Millis = 200;
+
+export class SimulatedMirror {
+  readonly cluster: Cluster;
+  readonly group: string;
+  readonly name: MirrorName;
+  readonly checker: MirrorChecker;
+  /** Each secret that an export has had. */
+  readonly secrets = new Set<string>();
+  /** By node and device. Each path has a blank disk at first. */
+  readonly #disks = new Map<string, Map<string, LegDisk>>();
+  readonly #kernels = new WeakMap<Kernel, KernelMirror>();
+  readonly #random: Random;
+
+  constructor(cluster: Cluster, group: string, random: Random) {
+    this.cluster = cluster;
+    this.group = group;
+    this.name = { group, resource: MIRROR_RESOURCE };
+    this.#random = random;
+    this.checker = new MirrorChecker(
+      cluster.report,
+      group,
+      (node) => this.disk(node).durableRecords,
+    );
+    // A disk is blank only at its start, so the first copy must be a full one.
+    this.disk(LEG_NODES[1]).put(METADATA - 1, { epoch: 0, records: ['of an earlier use'] });
+  }
+
+  disk(node: string, device = legDeviceOf(this.group)): LegDisk {
+    const disks = getOrInsert(this.#disks, node, () => new Map<string, LegDisk>());
+    return getOrInsert(
+      disks,
+      device,
+      () => new LegDisk(({ epoch }) => this.checker.landed(node, epoch)),
+    );
+  }
+
+  /** Another disk gets the path of the leg. Returns what puts the leg back. */
+  swapDisk(node: string): () => void {
+    const device = legDeviceOf(this.group);
+    const leg = this.disk(node);
+    this.#disks.get(node)?.delete(device);
+    return () => this.#disks.get(node)?.set(device, leg);
+  }
+
+  inKernel(kernel: Kernel): KernelMirror {
+    const held = this.#kernels.get(kernel) ?? { stack: null, link: null, export: null };
+    this.#kernels.set(kernel, held);
+    return held;
+  }
+
+  /** Null: the machine has no power. */
+  on(node: string): KernelMirror | null {
+    const { kernel } = this.cluster.machine(node);
+    return kernel && this.inKernel(kernel);
+  }
+
+  get exports(): readonly Export[] {
+    return LEG_NODES.flatMap((node) => this.on(node)?.export ?? []);
+  }
+
+  /** The machine that has a leg, and does not own the group. */
+  get standby(): Machine {
+    const [first, second] = LEG_NODES;
+    return this.cluster.machine(this.cluster.owner(this.group)?.name === second ? first : second);
+  }
+
+  get isRedundant(): boolean {
+    return this.checker.current.length === 2 && this.differingChunks() !== null;
+  }
+
+  mount(kernel: Kernel, node: string, epoch: Epoch): MirrorMount {
+    this.checker.opened(node, epoch);
+    return new MirrorMount(this.inKernel(kernel).stack, epoch);
+  }
+
+  committed(state: ClusterState): void {
+    const mirror = mirrorOf(state, this.name);
+    this.checker.committed(mirror ? currentLegs(mirror) : [], state.groups[this.group]);
+  }
+
+  lostPower(node: string): void {
+    for (const disk of this.#disks.get(node)?.values() ?? []) disk.losePower(this.#random);
+  }
+
+  heal(node: string): void {
+    for (const disk of this.#disks.get(node)?.values() ?? []) disk.setTrouble('none');
+  }
+
+  /** Leaves out the chunks that are being written. Null: no kernel writes to both legs. */
+  differingChunks(): readonly number[] | null {
+    for (const node of LEG_NODES) {
+      const pair = this.on(node)?.stack?.pair;
+      const link = pair?.loaded.table === 'paired' && !pair.hasFailedLeg ? pair.loaded.link : null;
+      const far = link?.isOpen ? link.options.far : null;
+      if (!pair || !far?.isRunning || far.options.host.kernel.clock.ended) continue;
+      const differs = (chunk: number) =>
+        pair.options.disk.content(chunk) !== far.options.disk.content(chunk);
+      return DATA_CHUNKS.filter((chunk) => differs(chunk) && !pair.isWriting(chunk));
+    }
+    return null;
+  }
+
+  judgeLegs(): void {
+    this.checker.compared(this.differingChunks() ?? []);
+  }
+
+  /** The operator repeats `holdfast mirror create` on the first node until it succeeds. */
+  async create(): Promise<void> {
+    const via = this.cluster.machine(LEG_NODES[0]);
+    for (;;) {
+      await this.cluster.clock.after(RETRY_MS);
+      const state = via.daemon?.driver.replica.state;
+      if (state?.groups[this.group] === undefined) continue;
+      if (mirrorOf(state, this.name) !== null) return;
+      await this.#tryToCreate(via, state.clusterId ?? '').catch(() => undefined); // A node has not answered.
+    }
+  }
+
+  async #tryToCreate({ runtime, name: source }: Machine, cluster: string): Promise<void> {
+    const id = `mirror-${this.group}`;
+    const size = { legBytes: LEG_BYTES, blockBytes: BLOCK_BYTES };
+    const legIds: Record<string, string> = {};
+    for (const node of LEG_NODES) {
+      const label = { cluster, mirror: id, node, leg: `leg-${this.group}-${node}`, ...size };
+      const question = { kind: 'mirror-label', ...this.name, device: null, label } as const;
+      if ((await runtime.questions.ask(node, question)).problem !== null) return;
+      legIds[node] = label.leg;
+    }
+    const leg = { ...this.name, node: source, by: 'simulation' };
+    await runtime.submit({ kind: 'mirror-create', ...leg, id, ...size, legIds }, RETRY_MS);
+  }
+}
