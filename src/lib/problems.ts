@@ -1816,7 +1816,7 @@ export const PROBLEMS = {
   MIRROR_NOT_CREATED: {
     cause: 'the disks of this mirror have no labels that the cluster knows',
     remedy:
-      'for empty disks, run `holdfast mirror create GROUP`; for disks that were a mirror, `holdfast mirror trust GROUP NODE`',
+      'for empty disks, run `holdfast mirror create GROUP`; for former legs, `holdfast mirror trust GROUP NODE`',
   },
   MIRROR_EXISTS: {
     cause: 'this mirror is created already, and nothing was changed',

@@ -6,8 +6,10 @@ import { formsOf, HIDDEN, hideWords } from '../../lib/secrets.ts';
 /** Any value below these keys may be a password. */
 const PRIVATE = /^(parameters|webhook|command)$|^x-|secret|password|token/;
 /** These parameters name parts of a machine. A log would be useless without them. */
-const HARMLESS =
-  /^(address|device|directory|disks?|identity|vgname|(fs)?type|port|unit|agent|parent|on|user|volume|filesystem)(@|$)/;
+const HARMLESS = new RegExp(
+  '^(address|device|directory|disks?|identity|legs|vgname|(fs)?type|port|unit|agent|parent|on|user|volume' +
+    '|filesystem)(@|$)',
+);
 /** An anchor below an `x-` key may hold these. They name resources, nodes and groups. */
 const NAMES = /^(name|needs|preferred|only|never|with|after|apart)$/;
 const FREE_TEXT = /^(detail|why|text|line|cause)$/;

@@ -80,7 +80,8 @@ export class Host {
       allMaps: () => [...this.maps.keys()].map((name) => ({ name, device: name })),
       uuidOf: (device) => this.maps.get(device)?.uuid ?? '',
       disksBelow: (device) => this.maps.get(device)?.disks ?? [],
-      kernelNamesOf: async (disks) => new Set(disks.map((path) => basename(path))),
+      kernelNamesOf: async (disks) =>
+        new Set(disks.flatMap((path) => this.maps.get(basename(path))?.disks ?? basename(path))),
       pathOfMap: ({ name }) => `/dev/mapper/${name}`,
       describeHolders: async (devices) => devices.map((device) => `${device} (used by /srv)`),
       isInstalled: async (program) => !this.notInstalled.has(program),
