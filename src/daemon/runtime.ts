@@ -192,6 +192,7 @@ export class Runtime {
 
   /** Resolves when the daemon may end, and leave its groups to a daemon that follows within this time. */
   prepareRestart(withinMs: Millis): Promise<void> {
+    this.mirrors.keepForNextDaemon();
     this.post({ kind: 'restart', withinMs });
     return this.#restartReady.promise;
   }

@@ -36,6 +36,7 @@ export class LocalMirrors {
   readonly #runners = new Map<string, LegRunner>();
   #log: 'unconfirmed' | 'confirming' | 'confirmed' = 'unconfirmed';
   #phase: 'running' | 'ending' | 'stopped' = 'running';
+  #isRestarting = false;
 
   constructor(world: MirrorWorld) {
     this.#world = world;
@@ -64,13 +65,20 @@ export class LocalMirrors {
     for (const runner of this.#runners.values()) runner.lookSoon();
   }
 
+  /** The groups keep running through a restart. So `end` must leave each stack, link and export as it is. */
+  keepForNextDaemon(): void {
+    this.#isRestarting = true;
+  }
+
   /** The daemon ends, and its groups are down. */
   end(): void {
+    if (this.#isRestarting) return;
     this.#phase = 'ending';
     this.look();
   }
 
   get haveEnded(): boolean {
+    if (this.#isRestarting) return true;
     return (
       this.#log !== 'confirmed' || [...this.#runners.values()].every((runner) => runner.hasEnded)
     );

@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import type { Command } from '../../../src/cluster/command.ts';
 import { mirrorOf } from '../../../src/cluster/mirror.ts';
 import { DEFAULT_TIMEOUTS } from '../../../src/cluster/timing.ts';
+import { leave } from '../../../src/daemon/leave.ts';
 import { assertDefined } from '../../../src/lib/assert.ts';
 import { LINK_STALL_MS } from '../../../src/mirror/next-task.ts';
 import { Cluster, INTERCONNECTS } from '../../tools/simulation/cluster.ts';
@@ -213,6 +214,20 @@ describe('the application lives on', () => {
     // A guardian silences the groups of a daemon that has crashed.
     if (how === 'a restart' || number === 2) expect(stallMs).toBeLessThan(detectionMs);
     await servedBy('node1');
+  });
+
+  it('while a daemon that restarts takes the steps of each end', async () => {
+    await bootAndForbidHarm();
+    const { runtime } = node(1);
+    const link = mirror().on('node1')?.link;
+    let hasLeft = false;
+    void runtime.prepareRestart(10_000).then(async () => {
+      await leave(runtime, null);
+      hasLeft = true;
+    });
+    expect(await longestStallWithin(1_000), story()).toBeLessThan(detectionMs);
+    expect(hasLeft).toBe(true);
+    expect(mirror().on('node1')?.link).toBe(link);
   });
 
   it('after the death of a standby that leads, and stalls for at most twice the detection', async () => {
