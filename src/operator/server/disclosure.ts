@@ -33,9 +33,6 @@ function withoutValues(this: { readonly type?: unknown }, key: string, value: un
 const NAMED = /^(environment|parameters)(@|$)/;
 
 function hidden(parameter: string, value: unknown): unknown {
-  // `holdfast cluster plan` needs the nodes of a mirror.
-  if (parameter === 'legs' && Array.isArray(value))
-    return value.map((leg) => `${String(leg).split('=')[0]}=${HIDDEN}`);
   if (!Array.isArray(value) || !NAMED.test(parameter)) return HIDDEN;
   return value.map((word) => `${/^[A-Za-z_][\w-]*=/.exec(String(word))?.[0] ?? ''}${HIDDEN}`);
 }

@@ -211,8 +211,7 @@ it('recover and restore name `mirror trust` only if a group has a mirror', () =>
   expect(renderTrustSteps({ groups: { web: group(state) } })).toEqual([]);
 });
 
-it('a read-only user sees the nodes of the legs, and not their disks', () => {
+it('a read-only user sees the legs, which `cluster plan` needs', () => {
   const shown = writerFor('read-only')(mirrorResource('mirror', '/dev/vdb'));
   expect([...legDevices(JSON.parse(shown)).keys()]).toEqual(['n1', 'n2']);
-  expect(shown).not.toContain('vdb');
 });
