@@ -5,7 +5,10 @@ import { mirrorOf } from '../../../src/cluster/mirror.ts';
 import { DEFAULT_TIMEOUTS } from '../../../src/cluster/timing.ts';
 import { leave } from '../../../src/daemon/leave.ts';
 import { assertDefined } from '../../../src/lib/assert.ts';
+import type { Question } from '../../../src/mesh/question.ts';
+import { MIB } from '../../../src/mirror/geometry.ts';
 import { LINK_STALL_MS } from '../../../src/mirror/next-task.ts';
+import { MirrorCommands } from '../../../src/operator/view/mirror-commands.ts';
 import { Cluster, INTERCONNECTS } from '../../tools/simulation/cluster.ts';
 import { startChecked } from '../../tools/simulation/expect-promises.ts';
 import { faultNamed } from '../../tools/simulation/faults.ts';
@@ -44,10 +47,33 @@ async function healed(limitMs?: number): Promise<void> {
   expect(mirror().differingChunks()).toEqual([]);
 }
 
+async function finish<T>(work: Promise<T>): Promise<T> {
+  let isDone = false;
+  const note = (): void => {
+    isDone = true;
+  };
+  work.then(note, note);
+  await until(() => isDone);
+  return await work;
+}
+
 async function submit(command: Command): Promise<void> {
-  const answer = leader().runtime.submit(command, 1_000);
-  await cluster.clock.advance(20);
-  expect(await answer).toMatchObject({ ok: true });
+  expect(await finish(leader().runtime.submit(command, 1_000))).toMatchObject({ ok: true });
+}
+
+/** The operator's commands, given on node3. */
+function operator(): MirrorCommands {
+  const { runtime, driver } = node(3);
+  return new MirrorCommands({
+    currentState: async () => driver.replica.state,
+    ask: (to, question) => runtime.questions.ask(to, question),
+    order: async (command) => {
+      expect(await runtime.submit(command, 1_000)).toMatchObject({ ok: true });
+    },
+    redefine: () => expect.unreachable(),
+    randomId: () => 'new-leg',
+    pause: (ms) => cluster.clock.after(ms),
+  });
 }
 
 /** The longest time without an acknowledgement. */
@@ -110,7 +136,7 @@ describe('a new mirror', () => {
     start();
     const reports = () => node(1).runtime.mirrors.reports();
     await until(() => reports().some(({ copy }) => (copy?.doneBytes ?? 0) > 0));
-    expect(reports()[0]?.copy?.totalBytes).toBeGreaterThan(25 * 2 ** 20);
+    expect(reports()[0]?.copy?.totalBytes).toBeGreaterThan(25 * MIB);
     expect(committed()?.legs['node2']?.state).toBe('incomplete');
     await healed();
     await servedBy('node1');
@@ -263,6 +289,21 @@ describe('the application lives on', () => {
     expect(mirror().on('node1')?.link?.options.over).not.toBe(over);
   });
 
+  it('when the standby dies under maintenance', async () => {
+    await bootAndForbidHarm();
+    await submit({ kind: 'set-mode', subject: { kind: 'cluster' }, mode: 'maintenance', by });
+    node(2).powerOff();
+    expect(await longestStallWithin(1_000), story()).toBeLessThanOrEqual(2 * detectionMs);
+  });
+
+  it('when the standby dies while the daemon of the owner restarts', async () => {
+    await bootAndForbidHarm();
+    void node(1).restartDaemon(300);
+    await until(() => node(1).daemon === null);
+    node(2).powerOff();
+    await servedBy('node1', 2_000);
+  });
+
   it('in a disarm, during which the owner writes alone', async () => {
     await bootAndForbidHarm();
     const arm = strike('disarm');
@@ -280,6 +321,12 @@ describe('the group moves', () => {
     await servedBy('node2');
     repair?.();
     await healed();
+  });
+
+  it('when the disk of the owner hangs for good', async () => {
+    await boot({ thinkMs: 200 });
+    strike('leg-hangs');
+    await servedBy('node2', 120_000);
   });
 
   it('away from an owner that is cut off, whose held writes fail', async () => {
@@ -300,6 +347,105 @@ describe('the group moves', () => {
     expect(lines('mirror-alone')[0]?.node).toBe('node2');
     await servedBy('node1');
     await healed();
+  });
+});
+
+describe('a new daemon', () => {
+  const DROP = ['commit-alone', 'drop-leg'];
+  const COPY = ['ask', 'connect', 'pause', 'copy', 'resume', 'settle', 'mark'];
+
+  /** Kills the daemon of node1 in the middle of the step that follows this one. */
+  function crashAfter(task: string): void {
+    cluster.score.trace = (line) => {
+      if (!line.includes(`\\"task\\":\\"${task}\\"`)) return;
+      cluster.score.trace = null;
+      cluster.clock.schedule(0.6, () => node(1).killDaemon());
+      cluster.clock.schedule(50, () => node(1).start());
+    };
+  }
+
+  it.each([...DROP, ...COPY])('finishes what its predecessor has begun after %s', async (task) => {
+    await bootAndForbidHarm({ comebackMs: 100 });
+    const { life } = node(1);
+    crashAfter(task);
+    strike('export-killed');
+    await until(() => node(1).life > life);
+    await servedBy('node1', 1_000);
+    await healed(5_000);
+  });
+
+  it('changes nothing until a majority has confirmed its log', async () => {
+    await boot();
+    const { export: exported } = assertDefined(mirror().on('node2'), 'a kernel');
+    for (const number of [1, 3]) node(number).powerOff();
+    exported?.kill();
+    node(2).killDaemon();
+    node(2).start();
+    await cluster.clock.advance(leaseMs);
+    expect(mirror().on('node2')?.export).toBe(exported);
+    node(3).powerOn();
+    await servedBy('node2');
+  });
+});
+
+describe('an operator', () => {
+  const request = { group: 'g', resource: null } as const;
+
+  it('replaces the disk of the standby, which then serves', async () => {
+    await boot();
+    node(2).powerOff();
+    mirror().swapDisk('node2');
+    node(2).powerOn();
+    await cluster.clock.advance(2_000);
+    await finish(operator().replace({ ...request, node: 'node2', device: null }, by));
+    await healed();
+    node(1).powerOff();
+    await servedBy('node2');
+  });
+
+  it('compares the legs, and finds a region that differs', async () => {
+    await boot();
+    mirror().disk('node2').put(20, { epoch: 0, records: [] });
+    const compare = (begins: boolean) =>
+      finish(
+        node(3).runtime.questions.ask('node1', {
+          kind: 'mirror-compare',
+          ...mirror().name,
+          begins,
+        }),
+      );
+    await compare(true);
+    await cluster.clock.advance(100);
+    expect((await compare(false)).comparison).toMatchObject({
+      state: 'complete',
+      differingRegions: 1,
+      firstDifference: 20 * MIB,
+    });
+  });
+});
+
+describe('a node refuses', () => {
+  const ask = <Q extends Question>(question: Q) =>
+    finish(node(3).runtime.questions.ask('node2', question));
+  const request = { kind: 'mirror-export', over: 'ic1', secret: 's'.repeat(64) } as const;
+
+  it('to export a current leg, or a mirror that the log does not know', async () => {
+    await bootAndForbidHarm();
+    const { link } = assertDefined(mirror().on('node1'), 'a kernel');
+    expect(await ask({ ...request, ...mirror().name })).toMatchObject({
+      offer: null,
+      problem: { code: 'MIRROR_BUSY' },
+    });
+    const { problem } = await ask({ ...request, group: 'g', resource: 'other' });
+    expect(problem?.code).toBe('MIRROR_NOT_CREATED');
+    expect(link?.isOpen).toBe(true);
+  });
+
+  it('a new label for a leg', async () => {
+    await boot();
+    const label = { ...assertDefined(mirror().disk('node2').label, 'a label'), leg: 'other' };
+    const { problem } = await ask({ kind: 'mirror-label', ...mirror().name, device: null, label });
+    expect(problem?.code).toBe('MIRROR_DISK_HAS_DATA');
   });
 });
 

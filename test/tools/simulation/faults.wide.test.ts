@@ -84,7 +84,7 @@ describe('a calm cluster', () => {
 });
 
 describe('a fault', () => {
-  // The tests of the witness, of volumes, of mirrors, of service data, edits and claims show the effects of the other faults.
+  // The tests of the witness, volumes, mirrors, service data, edits and claims show the effects of the other faults.
   const others = [
     ...witnessFaults,
     ...volumeFaults,

@@ -93,6 +93,9 @@ export const MIRRORED: readonly StormFault[] = [
   ),
   { fault: 'daemon-shut-down', rate: 4, longestMs: 1, blow: false },
   { fault: 'maintenance', rate: 2, longestMs: 2_000, blow: false },
+  { fault: 'log-error', rate: 2, longestMs: 1, blow: false },
+  { fault: 'start-hangs', rate: 1, longestMs: 800, blow: false },
+  { fault: 'patchwork', rate: 2, longestMs: 2_000, blow: false },
   ...mirrorFaults.map(betweenBlows),
 ];
 

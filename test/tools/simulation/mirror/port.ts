@@ -1,6 +1,6 @@
 /**
- * `MirrorPort` on a simulated machine. The stack, the link and the export belong to the kernel, so they outlive a daemon.
- * Each call has steps, and a daemon that dies between two of them leaves the call half done.
+ * `MirrorPort` on a simulated machine. The stack, the link and the export belong to the kernel, so they outlive a
+ * daemon. Each call has steps, and a daemon that dies between two of them leaves the call half done.
  */
 import { assert, assertDefined } from '../../../../src/lib/assert.ts';
 import { HoldfastError } from '../../../../src/lib/error.ts';
