@@ -115,7 +115,9 @@ export function purposeOfCheck(
     return hasLostLeg && !isEnding(state, situation) && !mayWriteAlone(situation) ? 'drop' : null;
   }
   // The export must have ended before the commit, because the old owner writes through it (P2).
-  if (facts.export !== 'none' || facts.hasRemains || state.running.stack !== null) return null;
+  if (facts.export !== 'none' || facts.hasRemains) return null;
+  // A change of table that `down` has overtaken must not meet the next stack.
+  if (state.running.stack !== null || state.running.table !== null) return null;
   if (state.role.kind === 'joining') return 'join';
   return state.role.kind === 'none' && wantsNewStack(state, situation) ? 'take' : null;
 }

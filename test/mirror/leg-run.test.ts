@@ -368,6 +368,15 @@ describe('the end of a stack', () => {
     expect(leg.isServing).toBe(false);
   });
 
+  it('waits for a change of table that it has overtaken, before the next stack begins', () => {
+    const leg = owner();
+    expect(leg.look({ log: moved, stack: CLOSED })).toEqual(['down']);
+    expect(leg.look({ link: CLOSED })).toEqual(['refuse']);
+    const log = applyAll(moved, assign('shop', 2, 'n1'));
+    expect(leg.ends('down', { log, stack: null, link: null, demand: 'start' })).toEqual([]);
+    expect(leg.fails('refuse')).toEqual(['check-leg']);
+  });
+
   it('follows a failure of the own leg, and the mark is forgotten', () => {
     const leg = owner();
     expect(leg.look({ stack: { hasOwnLegFailed: true } })).toEqual(['hang-up', 'commit-forget']);

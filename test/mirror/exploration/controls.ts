@@ -1,0 +1,99 @@
+/** Negative controls. Each takes one rule away, and names the harm that the search must then find. */
+import { mirrorOf } from '../../../src/cluster/mirror.ts';
+import type { Situation } from '../../../src/mirror/situation.ts';
+import { SHOP } from '../mirrored-cluster.ts';
+import { REAL, type Rules } from './core.ts';
+import type { Scope } from './explorer.ts';
+import { QUIET } from './scopes.ts';
+import type { Harm } from './world.ts';
+
+type Control = { readonly rules: Rules; readonly scope: Scope; readonly harm: Harm };
+
+/** The core takes a rule as met, because it is shown a false situation. */
+function deceived(change: (situation: Situation) => Situation): Rules {
+  return { ...REAL, step: (state, event, situation) => REAL.step(state, event, change(situation)) };
+}
+
+const dropsBeforeCommit = deceived((situation) => {
+  const { standing, facts } = situation;
+  if (facts.link?.isOpen !== false) return situation;
+  return { ...situation, standing: { ...standing, isPeerCurrent: false, pairing: null } };
+});
+
+const skipsFence = deceived((situation) =>
+  situation.demand === 'start'
+    ? { ...situation, facts: { ...situation.facts, export: 'none' } }
+    : situation,
+);
+
+/** It sees an owner where there is none any more, so it never fails its held writes. */
+const neverGivesUp = deceived((situation) => {
+  const { standing, facts } = situation;
+  if (facts.stack === null) return situation;
+  return { ...situation, standing: { ...standing, owner: 'self', isCurrent: true } };
+});
+
+const acceptsEndedPairing: Rules = {
+  ...REAL,
+  apply: (state, index, { command }) => {
+    const mirror = mirrorOf(state, SHOP);
+    if (command.kind !== 'mirror-synced' || mirror === null)
+      return REAL.apply(state, index, { command });
+    const pairing = { id: command.pairing, source: command.node };
+    return REAL.apply({ ...state, mirrors: { 'shop/mirror': { ...mirror, pairing } } }, index, {
+      command,
+    });
+  },
+};
+
+const ONE_BREAK: Scope = { ...QUIET, writes: 1, faults: 1, kinds: ['link'] };
+const TAKEOVER: Scope = { ...QUIET, writes: 1, assigns: 1 };
+
+export const CONTROLS: Readonly<Record<string, Control>> = {
+  'a write that one leg fails is held': {
+    rules: { ...REAL, flaw: 'no-hold' },
+    scope: ONE_BREAK,
+    harm: 'lostWrite',
+  },
+  'a leg is dropped only after the commit': {
+    rules: dropsBeforeCommit,
+    scope: ONE_BREAK,
+    harm: 'lostWrite',
+  },
+  'an old owner cannot drop the leg of the new one': {
+    rules: dropsBeforeCommit,
+    scope: TAKEOVER,
+    harm: 'lateAcknowledgement',
+  },
+  'a stale leg has no table that writes to it alone': {
+    rules: dropsBeforeCommit,
+    scope: TAKEOVER,
+    harm: 'staleServes',
+  },
+  'the export ends before the takeover': { rules: skipsFence, scope: TAKEOVER, harm: 'lateWrite' },
+  'a mark flushes what the copy has written': {
+    rules: { ...REAL, flaw: 'no-flush' },
+    scope: ONE_BREAK,
+    harm: 'lostWrite',
+  },
+  'the copy covers the era of the mark': {
+    rules: { ...REAL, flaw: 'half-plan' },
+    scope: ONE_BREAK,
+    harm: 'unequal',
+  },
+  'the guard holds a failed note': {
+    rules: { ...REAL, flaw: 'no-guard' },
+    scope: { ...QUIET, writes: 1, faults: 2, kinds: ['link', 'disk'] },
+    harm: 'unequal',
+  },
+  'a late mirror-synced is refused': {
+    rules: acceptsEndedPairing,
+    scope: { ...QUIET, marks: 1, faults: 2, kinds: ['link', 'task'] },
+    harm: 'leftOut',
+  },
+  'an old owner gives its stack up': {
+    rules: neverGivesUp,
+    scope: { ...QUIET, assigns: 1 },
+    harm: 'stuck',
+  },
+};

@@ -1,0 +1,109 @@
+/**
+ * The real rules, behind caches: `applyEntry`, `standingOf` and `step`. A world holds only the numbers of their states.
+ *
+ * The time is always 0. So each wait lasts until the move "time passes", and the back-off does not grow.
+ */
+import { applyEntry } from '../../../src/cluster/apply.ts';
+import type { Command } from '../../../src/cluster/command.ts';
+import type { ClusterState } from '../../../src/cluster/state.ts';
+import { assertDefined } from '../../../src/lib/assert.ts';
+import type { NodeId } from '../../../src/lib/ids.ts';
+import { mapValues } from '../../../src/lib/map.ts';
+import { isServing, step } from '../../../src/mirror/leg-run.ts';
+import type { LegEvent, LegState, Task } from '../../../src/mirror/leg-state.ts';
+import { type Situation, type Standing, standingOf } from '../../../src/mirror/situation.ts';
+import { Interned } from '../../tools/exploration/tables.ts';
+import { SHOP, shopMirror } from '../mirrored-cluster.ts';
+import { ValueMap } from './value-map.ts';
+import type { LogId, StateId } from './world.ts';
+
+/** A negative control replaces a part of this. */
+export type Rules = {
+  readonly step: typeof step;
+  readonly apply: typeof applyEntry;
+  /** What the kernel does wrong. */
+  readonly flaw: 'no-hold' | 'no-flush' | 'half-plan' | 'no-guard' | null;
+};
+
+export const REAL: Rules = { step, apply: applyEntry, flaw: null };
+export const DETECTION_MS = 500;
+
+type Log = { readonly state: ClusterState; readonly standings: Record<NodeId, Standing> };
+type Stepped = {
+  readonly state: StateId;
+  readonly tasks: readonly Task[];
+  readonly isServing: boolean;
+};
+export type View = Pick<Situation, 'facts' | 'peer' | 'demand'> & {
+  readonly node: NodeId;
+  readonly log: LogId;
+};
+
+export class Core {
+  readonly rules: Rules;
+  readonly #logs = new Interned<Log>();
+  readonly #states = new Interned<LegState>();
+  readonly #steps = { keys: new ValueMap(), results: [] as Stepped[] };
+  readonly #commits = { keys: new ValueMap(), results: [] as (LogId | 'refused')[] };
+
+  constructor(rules: Rules) {
+    this.rules = rules;
+  }
+
+  /** Logs that differ only in their history count as one. */
+  logOf(state: ClusterState): LogId {
+    const seenBy = (node: NodeId) => assertDefined(standingOf(state, SHOP, node), 'a standing');
+    const standings = { n1: seenBy('n1'), n2: seenBy('n2') };
+    const key = JSON.stringify([shopMirror(state), standings]);
+    return this.#logs.add(key, () => ({ state, standings }));
+  }
+
+  cluster(log: LogId): ClusterState {
+    return this.#logs.at(log).state;
+  }
+
+  standing(log: LogId, node: NodeId): Standing {
+    return assertDefined(this.#logs.at(log).standings[node], node);
+  }
+
+  commit(log: LogId, command: Command): LogId | 'refused' {
+    const { keys, results } = this.#commits;
+    const at = keys.numberOf([log, command]);
+    if (at === results.length) {
+      const { state, outcome } = this.rules.apply(this.cluster(log), 1, { command });
+      results.push(outcome.ok ? this.logOf(state) : 'refused');
+    }
+    return assertDefined(results[at], 'a result');
+  }
+
+  /** States that differ only in texts, or in the length of a wait, count as one. */
+  idOf(state: LegState): StateId {
+    const plain: LegState = {
+      ...state,
+      pausedUntilMs: mapValues(state.pausedUntilMs, Math.sign) as LegState['pausedUntilMs'],
+      attempts: { count: 0, nextMs: Math.sign(state.attempts.nextMs) },
+      lastMark: state.lastMark && { atMs: state.lastMark.atMs, writes: -1 },
+      doubt: state.doubt === null ? null : 'a doubt',
+      linkLoss: state.linkLoss === null ? null : 'a loss',
+      problem: null,
+    };
+    return this.#states.add(JSON.stringify(plain), () => plain);
+  }
+
+  state(id: StateId): LegState {
+    return this.#states.at(id);
+  }
+
+  step(id: StateId, event: LegEvent, view: View): Stepped {
+    const { keys, results } = this.#steps;
+    const at = keys.numberOf([id, event, view]);
+    if (at === results.length) {
+      const { facts, peer, demand } = view;
+      const standing = this.standing(view.log, view.node);
+      const situation = { standing, facts, peer, demand, detectionMs: DETECTION_MS, now: 0 };
+      const { state, tasks } = this.rules.step(this.state(id), event, situation);
+      results.push({ state: this.idOf(state), tasks, isServing: isServing(state, situation) });
+    }
+    return assertDefined(results[at], 'a result');
+  }
+}

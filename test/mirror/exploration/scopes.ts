@@ -1,0 +1,34 @@
+/** The bounds of each search. Each further write or fault multiplies the worlds by ten or more. */
+import type { Scope } from './explorer.ts';
+import { FAULTS } from './moves.ts';
+
+export const QUIET: Scope = {
+  start: 'paired',
+  writes: 0,
+  marks: 0,
+  assigns: 0,
+  faults: 0,
+  kinds: FAULTS,
+};
+
+export const SMALL_SCOPES: Readonly<Record<string, Scope>> = {
+  'the first copy, with a write': { ...QUIET, start: 'created', writes: 1 },
+  'a wrong suspicion, with a write and a mark': { ...QUIET, writes: 1, marks: 1, assigns: 1 },
+  'two wrong suspicions': { ...QUIET, assigns: 2 },
+  'any fault, with a write': { ...QUIET, writes: 1, faults: 1 },
+  'any fault and a wrong suspicion': { ...QUIET, assigns: 1, faults: 1 },
+  'two power losses, with a write': { ...QUIET, writes: 1, faults: 2, kinds: ['power'] },
+};
+
+export const LARGE_SCOPES: Readonly<Record<string, Scope>> = {
+  'two power losses and a takeover, with a write': {
+    ...QUIET,
+    writes: 1,
+    assigns: 1,
+    faults: 2,
+    kinds: ['power'],
+  },
+  'any fault and a takeover, with a write': { ...QUIET, writes: 1, assigns: 1, faults: 1 },
+  'any two faults': { ...QUIET, faults: 2 },
+  'any fault during the first copy': { ...QUIET, start: 'created', faults: 1 },
+};
