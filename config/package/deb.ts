@@ -34,11 +34,14 @@ const HOLDFAST = {
   fields: [
     'Depends: libc6 (>= 2.28), libstdc++6, libnftables1, mount',
     'Recommends: e2fsprogs, iproute2, nftables, openssl',
-    'Suggests: xfsprogs, gfs2-utils, lvm2, cryptsetup-bin, multipath-tools, open-iscsi',
+    'Suggests: xfsprogs, gfs2-utils, lvm2, cryptsetup-bin, multipath-tools, open-iscsi, dmsetup, qemu-utils',
     'Description: high-availability failover cluster',
     ' Keeps disks, addresses and applications running on one of several nodes. Disks',
     ' are owned by SCSI-3 persistent reservations, so a node that is frozen or cut',
     ' off cannot write any more. Agreement is by Raft over encrypted interconnects.',
+    ' .',
+    ' Without shared storage, it mirrors two local disks. That needs the packages',
+    ' dmsetup and qemu-utils.',
   ],
 };
 type Content = typeof HOLDFAST;

@@ -9,12 +9,15 @@ AutoReqProv: no
 Requires: libc.so.6(GLIBC_2.28)(64bit), libstdc++.so.6()(64bit), libnftables.so.1()(64bit)
 Requires: coreutils, util-linux
 Recommends: e2fsprogs, nftables, openssl, (iproute or iproute2)
-Suggests: xfsprogs, gfs2-utils, lvm2, cryptsetup
+Suggests: xfsprogs, gfs2-utils, lvm2, cryptsetup, device-mapper, qemu-img
 
 %description
 Keeps disks, addresses and applications running on one of several nodes. Disks
 are owned by SCSI-3 persistent reservations, so a node that is frozen or cut
 off cannot write any more. Agreement is by Raft over encrypted interconnects.
+
+Without shared storage, it mirrors two local disks. That needs the packages
+device-mapper and qemu-img.
 
 %install
 mkdir -p "%{buildroot}"
