@@ -25,7 +25,12 @@ import type { Situation, Standing } from './situation.ts';
 const LANES: readonly Lane[] = ['link', 'log', 'table', 'stack'];
 const PAUSE_AFTER_FAILURE_MS: Millis = 200;
 /** Each link that breaks stalls the application, so a sick leg is tried less and less often. */
-const BACKOFF = { firstMs: 500, longestMs: 60_000, afterRefusalMs: 1_000 } as const;
+const BACKOFF = {
+  firstMs: 500,
+  longestMs: 60_000,
+  afterRefusalMs: 1_000,
+  afterBadSectorMs: 3_600_000,
+} as const;
 /** Each attempt to build a stack adds an entry to the log. A start of the group does not wait for this. */
 const NEXT_STACK_AFTER_MS: Millis = 5_000;
 const NO_ATTEMPTS: LegState['attempts'] = { count: 0, nextMs: 0 };
@@ -125,9 +130,11 @@ function observe(before: LegState, situation: Situation): LegState {
 
 /** A stall counts from the first look that sees a request, because this daemon may have been frozen before it. */
 function progressOf({ progress }: LegState, { facts, now }: Situation): LegState['progress'] {
-  const { link } = facts;
-  if (link === null || link.inFlight === 0) return null;
-  return link.finished === progress?.finished ? progress : { finished: link.finished, atMs: now };
+  const { link, stack } = facts;
+  if (link === null || (link.inFlight === 0 && stack?.table !== 'copying')) return null;
+  const { finished, inFlight } = link;
+  const isSame = finished === progress?.finished && inFlight > 0 === progress.isBusy;
+  return isSame ? progress : { finished, isBusy: inFlight > 0, atMs: now };
 }
 
 function mayKeepRole({ role }: LegState, { standing, facts, demand }: Situation): boolean {
@@ -141,7 +148,9 @@ function mayKeepRole({ role }: LegState, { standing, facts, demand }: Situation)
 function begin(state: LegState, task: Task, situation: Situation): LegState {
   switch (task.kind) {
     case 'hang-up':
-      return { ...state, linkLoss: whyHangUp(state, situation) };
+      return situation.facts.stack?.isSourceUnreadable
+        ? giveUpCopy(state, situation)
+        : { ...state, linkLoss: whyHangUp(state, situation) };
     case 'commit-alone':
     case 'commit-join':
       return { ...state, reading: null };
@@ -241,11 +250,21 @@ function fail(
   }
 }
 
+/** After a failed read, dm-mirror fails the group's reads too, until the next table. So the next try must be rare. */
+function giveUpCopy(state: LegState, situation: Situation): LegState {
+  const detail = whyHangUp(state, situation) ?? '';
+  const problem = { code: 'MIRROR_LEG_UNREADABLE', detail } as const;
+  return waitUntil(
+    { ...state, linkLoss: detail, problem },
+    situation.now + BACKOFF.afterBadSectorMs,
+  );
+}
+
 /** The first link that breaks is replaced at once. */
 function backOff(state: LegState, now: Millis): LegState {
   const { count } = state.attempts;
   const waitMs = count < 2 ? 0 : Math.min(BACKOFF.firstMs * 2 ** (count - 2), BACKOFF.longestMs);
-  return waitUntil(state, now + waitMs);
+  return waitUntil(state, Math.max(now + waitMs, state.attempts.nextMs));
 }
 
 function waitUntil(state: LegState, nextMs: Millis): LegState {

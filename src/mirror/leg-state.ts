@@ -110,7 +110,11 @@ export type LegState = {
   /** The own leg has failed below the present stack. */
   readonly hasFailed: boolean;
   /** Since when the link has had requests and finished none. Null: it is idle. */
-  readonly progress: { readonly finished: number; readonly atMs: Millis } | null;
+  readonly progress: {
+    readonly finished: number;
+    readonly isBusy: boolean;
+    readonly atMs: Millis;
+  } | null;
   /** Why the present or the last link must be hung up. */
   readonly linkLoss: string | null;
   /** The links since the mirror was last stable, and when the next link, or a stack for it, may be tried. */

@@ -14,6 +14,8 @@ import type { Situation } from './situation.ts';
 export const MARK_EVERY_MS: Millis = 60_000;
 /** The pulse does not see a disk that hangs. A busy disk finishes some request in this time. */
 export const LINK_STALL_MS: Millis = 3_000;
+/** dm-mirror may forget a failure at the very end of a copy, and then holds a write for ever. */
+const COPY_STALL_MS: Millis = 30_000;
 const COMPARED_AT_ONCE = 16 * MIB;
 
 type Rule = (state: LegState, situation: Situation) => Task | null;
@@ -77,10 +79,13 @@ export function whyHangUp(state: LegState, situation: Situation): string | null 
   if (link === null || !link.isOpen || state.running.stack?.kind === 'connect') return null;
   if (state.linkLoss !== null) return state.linkLoss;
   if (stack?.hasOtherLegFailed) return 'its disk has failed a request';
+  if (stack?.isSourceUnreadable) return 'the copy cannot read the disk of this node';
   if (peer === 'dark') return 'its machine does not answer';
   if (link.unansweredMs >= detectionMs) return 'the interconnect loses all packets';
-  if (now - (state.progress?.atMs ?? now) >= Math.max(LINK_STALL_MS, 2 * detectionMs))
+  const stalledMs = now - (state.progress?.atMs ?? now);
+  if (link.inFlight > 0 && stalledMs >= Math.max(LINK_STALL_MS, 2 * detectionMs))
     return 'its disk does not answer';
+  if (stalledMs >= COPY_STALL_MS && link.inFlight === 0) return 'the copy does not advance';
   if (standing.isDisarmed) return 'the cluster is disarmed';
   if (link.pairing !== standing.pairing) return 'its pairing has ended';
   if (stack === null || !isEnding(state, situation)) return null;
@@ -153,8 +158,8 @@ function withoutStack(state: LegState, situation: Situation): Task | null {
   if (role.kind === 'joined') return { kind: 'export', pairing: role.pairing };
   if (facts.export === 'none')
     return role.kind === 'source' ? { kind: 'up', wipesMetadata: standing.mark === null } : null;
-  // The export of a current leg outlives its daemon, so that the owner can still finish its own stop.
-  const isUseless = !standing.isCurrent && (standing.pairing === null || demand === 'end');
+  // A daemon that ends can still vote for the owner's `mirror-alone`. Its machine may be gone a moment later.
+  const isUseless = demand === 'end' || (!standing.isCurrent && standing.pairing === null);
   const isInTheWay = role.kind === 'joining' || wantsNewStack(state, situation);
   const mustEnd = facts.export === 'ended' || standing.leg === null || isUseless || isInTheWay;
   return mustEnd ? { kind: 'fence' } : null;

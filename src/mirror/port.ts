@@ -24,6 +24,8 @@ export type StackFacts = {
   readonly uncopiedBytes: number;
   readonly hasOwnLegFailed: boolean;
   readonly hasOtherLegFailed: boolean;
+  /** With the table `copying`: a read of the own leg has failed. That is not `hasOwnLegFailed`. */
+  readonly isSourceUnreadable?: true;
   /** The map below the era metadata. `holding`: it has caught a failed write. `off`: it lets errors through. */
   readonly guard: 'missing' | 'on' | 'holding' | 'off';
   /** The device that the group uses. `untracked`: it no longer notes which chunks are written. */

@@ -83,22 +83,29 @@ describe('the tables of a mirror', () => {
     expect(new Set(sizes).size).toBe(1);
   });
 
-  it.each([
-    ['2 253:1 253:2 4/4 1 AA 1 core', 0, false, false],
-    ['2 253:1 253:2 3/4 1 AD 1 core', MIB, false, true],
-    ['2 253:1 253:2 4/4 1 RA 1 core', 0, true, false],
-    ['2 253:1 253:2 0/4 1 AA 3 disk 7:0 D', 4 * MIB, false, true],
-  ])('read the status %s', (text, uncopiedBytes, hasFirstFailed, hasSecondFailed) => {
-    const health = healthOf({ sectors: 8_192, type: 'mirror', text });
-    expect(health).toEqual({ uncopiedBytes, hasFirstFailed, hasSecondFailed });
-  });
+  const FLUSHES = '4 253:3 253:3 8:0 43:0 0/1 1';
+  const status = (data: string, flushes: string | null) =>
+    healthOf([
+      { sectors: 8_192, type: 'mirror', text: `2 253:1 253:2 ${data}` },
+      {
+        sectors: 128,
+        type: flushes === null ? 'linear' : 'mirror',
+        text: `${FLUSHES} ${flushes} 1 core`,
+      },
+    ]);
 
-  it('take a status that they cannot read as a copy that has failed', () => {
-    const health = healthOf({ sectors: 8_192, type: 'mirror', text: 'another format' });
-    expect(health).toEqual({
-      uncopiedBytes: 4 * MIB,
-      hasFirstFailed: false,
-      hasSecondFailed: true,
-    });
+  it.each([
+    ['4/4 1 AA 1 core', 'ASAA', {}],
+    ['3/4 1 AD 1 core', 'ASAA', { uncopiedBytes: MIB, hasOtherLegFailed: true }],
+    ['4/4 1 AA 1 core', 'ASAD', { hasOtherLegFailed: true }],
+    ['4/4 1 AA 1 core', 'ASDA', { hasOwnLegFailed: true }],
+    ['4/4 1 RA 1 core', 'ASAA', { hasOwnLegFailed: true }],
+    ['4/4 1 SA 3 disk 7:0 A', null, { isSourceUnreadable: true }],
+    ['4/4 1 DA 3 disk 7:0 A', null, { hasOwnLegFailed: true }],
+    ['0/4 1 AA 3 disk 7:0 D', null, { uncopiedBytes: 4 * MIB, hasOtherLegFailed: true }],
+    ['in another format', null, { uncopiedBytes: 4 * MIB, hasOtherLegFailed: true }],
+  ])('read the status %s, with flushes %s', (data, flushes, expected) => {
+    const healthy = { uncopiedBytes: 0, hasOwnLegFailed: false, hasOtherLegFailed: false };
+    expect(status(data, flushes)).toEqual({ ...healthy, ...expected });
   });
 });

@@ -286,6 +286,28 @@ describe('the owner hangs up', () => {
     expect(leg.state.linkLoss).toBe('its disk does not answer');
   });
 
+  const copying = { log: rejoined, stack: { table: 'copying', uncopiedBytes: 1 } } as const;
+  const copier = () =>
+    owner({ ...copying, link: { pairing: standing(rejoined, 'n1').pairing ?? 0 } });
+
+  it('if a copy sends nothing for half a minute', () => {
+    const leg = copier();
+    expect(leg.look({ afterMs: 29_999 })).toEqual([]);
+    expect(leg.look({ afterMs: 1 })).toEqual(['hang-up']);
+    expect(leg.state.linkLoss).toBe('the copy does not advance');
+  });
+
+  it('if a copy cannot read its source, and serves on for an hour before the next one', () => {
+    const leg = copier();
+    expect(leg.look({ stack: { isSourceUnreadable: true } })).toEqual(['hang-up']);
+    expect(leg.ends('hang-up', { link: CLOSED })).toEqual(['drop-leg']);
+    expect(leg.ends('drop-leg', { stack: { table: 'alone' } })).toEqual(['remove-link']);
+    expect(leg.ends('remove-link', { link: null })).toEqual([]);
+    expect(leg.look({ afterMs: 3_599_999 })).toEqual([]);
+    expect([leg.isServing, leg.state.problem?.code]).toEqual([true, 'MIRROR_LEG_UNREADABLE']);
+    expect(leg.look({ afterMs: 1 })).toEqual(['ask']);
+  });
+
   it('not for a new request that it sees after a freeze of its own', () => {
     expect(owner().look({ afterMs: 2 * LINK_STALL_MS, link: { inFlight: 1 } })).toEqual([]);
   });
@@ -548,13 +570,10 @@ describe('the other node', () => {
     ['whose program has gone', paired, { export: 'ended' }],
     ['whose pairing has ended', degraded, {}],
     ['of an incomplete leg when the daemon ends', rejoined, { demand: 'end' }],
+    ['of a current leg when the daemon ends', paired, { demand: 'end' }],
     ['of a leg that the definition has dropped', withLegsOn(paired, ['n1', 'n3']), {}],
   ])('ends an export %s', (_, log, change) => {
     expect(new Leg('n2', log, { export: 'running', ...change }).look()).toEqual(['fence']);
-  });
-
-  it('keeps the export of a current leg when the daemon ends', () => {
-    expect(new Leg('n2', paired, { export: 'running', demand: 'end' }).look()).toEqual([]);
   });
 
   it('has a fault without a leg', () => {

@@ -61,12 +61,13 @@ export class LegRunner implements LocalMirror {
     this.#alarm?.cancel();
   }
 
+  /** Also waits until another owner needs this node no longer, because the majority may end with this daemon. */
   get hasEnded(): boolean {
+    if (this.#standing() === null) return true;
+    if (this.#last?.demand !== 'end') return false;
+    const { facts, standing } = this.#last;
     const isIdle = Object.values(this.#state.running).every((task) => task === null);
-    return (
-      this.#standing() === null ||
-      (this.#last?.demand === 'end' && isIdle && !this.#last.facts.hasRemains)
-    );
+    return isIdle && !facts.hasRemains && !(standing.isCurrent && standing.owner === 'other');
   }
 
   async take(signal: AbortSignal): Promise<MirrorProblem | null> {

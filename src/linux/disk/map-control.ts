@@ -5,9 +5,8 @@
 import { openSync } from 'node:fs';
 import { getSystemErrorName } from 'node:util';
 import { HoldfastError } from '../../lib/error.ts';
-import { cLibrary, lastError } from '../native.ts';
+import { callInThreadPool, cLibrary, lastError } from '../native.ts';
 import { quietly } from './kernel-files.ts';
-import { ioctl } from './sg-io.ts';
 
 /** One line of a table. Its start follows from the lines before it. */
 export type Target = { readonly sectors: number; readonly type: string; readonly text: string };
@@ -134,7 +133,14 @@ async function send(command: keyof typeof COMMANDS, name: string, buffer: Buffer
 async function call(command: keyof typeof COMMANDS, buffer: Buffer): Promise<string | null> {
   const fd = controlDevice();
   if (fd === null) return 'ENODEV';
-  const answer = await ioctl(fd, FIRST_REQUEST + COMMANDS[command], buffer);
+  // Calls that wait for held writes may have taken all threads for storage, and only a new table ends that.
+  const answer = await callInThreadPool(
+    'machine',
+    cLibrary().ioctl,
+    fd,
+    FIRST_REQUEST + COMMANDS[command],
+    buffer,
+  );
   return answer < 0 ? getSystemErrorName(answer) : null;
 }
 

@@ -11,8 +11,9 @@
 import { once } from 'node:events';
 import { type Clock, WITHDRAWN } from '../../lib/clock.ts';
 import type { Millis } from '../../lib/ids.ts';
-import { type FileHandle, open } from '../files.ts';
+import { type FileHandle, open, writeFile } from '../files.ts';
 import { callInThreadPool, cLibrary } from '../native.ts';
+import { kernelName } from './block-device.ts';
 import { ioctl } from './sg-io.ts';
 import { type Extent, readBlock } from './superblock.ts';
 
@@ -159,4 +160,17 @@ export function showsEnd(piece: Buffer, { blockBytes, sequence }: Log): boolean 
     if (((piece.readUInt32BE(at + 8) - sequence) | 0) < 0) return true;
   }
   return false;
+}
+
+const DEFAULT_READ_AHEAD_KIB = 128;
+
+/**
+ * Gives a whole device the kernel's usual read-ahead. dm-era calls its chunk the best size of a request, so the kernel
+ * would read twice that ahead, also on each map above it. That is 512 MiB on a disk of 1 TiB.
+ */
+export async function resetReadAhead(device: string): Promise<void> {
+  await writeFile(
+    `/sys/block/${kernelName(device)}/queue/read_ahead_kb`,
+    `${DEFAULT_READ_AHEAD_KIB}`,
+  );
 }

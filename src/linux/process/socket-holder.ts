@@ -40,13 +40,15 @@ export async function startHolder(
   return mark;
 }
 
-/** @param device such as `nbd0`. Null: no process of this program holds it. */
+/** @param device such as `nbd0`. Null: root runs no such program that holds it. */
 export function findHolder(program: string, device: string): ProcessMark | null {
   const pid = namesIn('/proc').find(
     (name) =>
       [program, ...STARTERS].includes(textOf(`/proc/${name}/comm`)) &&
       linkOf(`/proc/${name}/fd/4`) === `/dev/${device}` &&
-      linkOf(`/proc/${name}/fd/3`).startsWith('socket:'),
+      linkOf(`/proc/${name}/fd/3`).startsWith('socket:') &&
+      // Any user can make a process that looks the same.
+      /^Uid:\s+0\s/m.test(textOf(`/proc/${name}/status`)),
   );
   return pid === undefined ? null : markOf(Number(pid));
 }

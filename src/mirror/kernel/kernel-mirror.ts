@@ -5,6 +5,7 @@ import { HoldfastError, messageOf } from '../../lib/error.ts';
 import { linkOf, textOf } from '../../linux/disk/kernel-files.ts';
 import { clearTable, loadTable, type MapStatus } from '../../linux/disk/map-control.ts';
 import { withMemoryDevice } from '../../linux/disk/memory-device.ts';
+import { resetReadAhead } from '../../linux/disk/read-ahead.ts';
 import { readFile, writeFile } from '../../linux/files.ts';
 import { chunkCount, copyPlan } from '../copy-plan.ts';
 import { chunksWrittenSince, ERA_BLOCK_BYTES, eraOf } from '../era-metadata.ts';
@@ -24,7 +25,7 @@ import { LegExport } from './leg-export.ts';
 import { Link } from './link.ts';
 import { Maps, type Role, runToItsEnd } from './maps.ts';
 import { whatIsMissing } from './requirements.ts';
-import { healthOf, TABLES, tableOf } from './tables.ts';
+import { hasCaughtFailure, healthOf, TABLES, tableOf } from './tables.ts';
 
 /** The share of the time in which the kernel may copy, in percent. It holds for all mirrors, also for those of LVM. */
 const THROTTLE = {
@@ -112,6 +113,7 @@ class KernelMirror implements MirrorPort {
       await this.#setQueue('pair', 'stable_writes', '1');
       const guard = await maps.create('guard', TABLES.guarded(geometry, { pair, sink }));
       await maps.create('top', TABLES.tracking(geometry, { guard, pair }));
+      await resetReadAhead(`/dev/${maps.get('top').device}`);
     });
   }
 
@@ -161,8 +163,7 @@ class KernelMirror implements MirrorPort {
   }
 
   async mark(geometry: Geometry): Promise<number> {
-    await this.pause();
-    await this.resume();
+    await this.#maps.drainTop();
     await runToItsEnd(['sync', `/dev/${this.#maps.get('pair').device}`]);
     const era = eraOf(
       await withDisk(this.#diskPath, 'read', (disk) =>
@@ -202,12 +203,20 @@ class KernelMirror implements MirrorPort {
       await withMemoryDevice(plan, (log) =>
         this.#maps.change('pair', TABLES.copying(geometry, log, devices)),
       );
+      // This waits for no held write, because `top` is paused.
+      if (!(await this.#guardPassesFlushes()))
+        await this.#maps.change(
+          'guard',
+          TABLES.guarded(geometry, this.#numbers('pair', 'sink')),
+          (guard) => this.#stateOf(guard) === 'on',
+        );
     });
   }
 
   settle(geometry: Geometry): Promise<void> {
     return reportingErrors(async () => {
-      await this.#passFlushesOn(geometry);
+      if (!(await this.#guardPassesFlushes()))
+        throw new HoldfastError('MAP_REFUSED', { detail: 'the start of the copy was interrupted' });
       const devices = {
         disk: this.#disk,
         link: this.#openLink.number,
@@ -215,8 +224,8 @@ class KernelMirror implements MirrorPort {
       };
       // A new table forgets each failure, so look for one while nothing moves.
       await this.#maps.change('pair', TABLES.paired(geometry, devices), ({ targets }) => {
-        const { uncopiedBytes, hasFirstFailed, hasSecondFailed } = healthOf(targets[0]);
-        return uncopiedBytes === 0 && !hasFirstFailed && !hasSecondFailed;
+        const { uncopiedBytes, ...failures } = healthOf(targets);
+        return uncopiedBytes === 0 && !Object.values(failures).includes(true);
       });
     });
   }
@@ -242,17 +251,10 @@ class KernelMirror implements MirrorPort {
 
   #stackAbove(pair: MapStatus): StackFacts {
     const [guard, top] = [this.#withTable('guard'), this.#withTable('top')];
-    const table = tableOf(pair.targets);
-    const data = healthOf(pair.targets[0]);
-    const hasFailedFlush =
-      table === 'paired' &&
-      (healthOf(pair.targets[2]).hasSecondFailed || this.#maps.hasHiddenFailure('pair', pair));
     return {
-      table,
+      table: tableOf(pair.targets),
       isSuspended: pair.isSuspended || guard?.isSuspended === true,
-      uncopiedBytes: data.uncopiedBytes,
-      hasOwnLegFailed: data.hasFirstFailed,
-      hasOtherLegFailed: data.hasSecondFailed || hasFailedFlush,
+      ...healthOf(pair.targets),
       guard: this.#stateOf(guard),
       top: top === null ? 'missing' : top.targets[0]?.type === 'era' ? 'tracking' : 'untracked',
       isPaused: top?.isSuspended === true,
@@ -265,7 +267,7 @@ class KernelMirror implements MirrorPort {
     if (guard === null) return 'missing';
     if (guard.targets[0]?.type !== 'mirror') return 'off';
     const hasFailed =
-      healthOf(guard.targets[0]).hasFirstFailed || this.#maps.hasHiddenFailure('guard', guard);
+      hasCaughtFailure(guard.targets) || this.#maps.hasHiddenFailure('guard', guard);
     return hasFailed ? 'holding' : 'on';
   }
 
@@ -308,11 +310,8 @@ class KernelMirror implements MirrorPort {
   }
 
   /** A map drops each flush if no device below it had a cache when its table was loaded. The link has one. */
-  async #passFlushesOn(geometry: Geometry): Promise<void> {
-    if ((await readFile(this.#queue('guard', 'write_cache'), 'utf8')).trim() === 'write back')
-      return;
-    const table = TABLES.guarded(geometry, this.#numbers('pair', 'sink'));
-    await this.#maps.change('guard', table, (guard) => this.#stateOf(guard) === 'on');
+  async #guardPassesFlushes(): Promise<boolean> {
+    return (await readFile(this.#queue('guard', 'write_cache'), 'utf8')).trim() === 'write back';
   }
 
   /** The offsets in the data, each of one MiB, at which the legs differ now. */

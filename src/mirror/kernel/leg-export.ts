@@ -4,8 +4,10 @@
  * It opens the leg through a map of its own. That map claims the disk, and the kernel removes it only when its last
  * user and its last write have ended. So "the map is gone" is the fence, whichever daemon has started the export.
  */
+import { HoldfastError, messageOf } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { monotonicClock as clock } from '../../linux/clock.ts';
+import { hiddenCache } from '../../linux/disk/write-cache.ts';
 import { cLibrary } from '../../linux/native.ts';
 import { listenSigned } from '../../linux/network/signed-socket.ts';
 import { isRunning, type ProcessMark, signalIfRunning } from '../../linux/process/process.ts';
@@ -19,6 +21,7 @@ import type { Maps } from './maps.ts';
 import { TABLES } from './tables.ts';
 
 const PORTS = { first: 7_900, last: 7_999 } as const;
+const ASK_DISK_WITHIN_MS: Millis = 5_000;
 const LONGEST_PAUSE_MS: Millis = 100;
 /** The owner's writes wait for this program, so a lack of memory must not end it. Reference: sd_listen_fds(3). */
 const QEMU_NBD = [
@@ -45,6 +48,16 @@ export class LegExport {
 
   async start(path: string, label: Label, { host, secret }: LinkEnd): Promise<number> {
     const disk = await verifiedLeg(path, label);
+    const hidden = await hiddenCache(path, AbortSignal.timeout(ASK_DISK_WITHIN_MS)).catch(
+      (cause: unknown) => {
+        throw new HoldfastError(
+          'MIRROR_LEG_UNREADABLE',
+          { detail: `${path}: ${messageOf(cause)}` },
+          { cause },
+        );
+      },
+    );
+    if (hidden !== null) throw new HoldfastError('WRITE_CACHE_HIDDEN', { detail: hidden });
     const { fd, port } = listenSigned(await addressOf(host), secret, PORTS);
     try {
       this.#process = 'none';
@@ -67,7 +80,7 @@ export class LegExport {
       if (await this.#maps.tryToRemove('export')) return;
       await clock.after(pauseMs);
       // A program that was still starting may have been overlooked.
-      if (pauseMs === LONGEST_PAUSE_MS && this.#process === 'none') this.#process = 'unknown';
+      if (pauseMs === LONGEST_PAUSE_MS && this.look() === 'ended') this.#process = 'unknown';
     }
   }
 }

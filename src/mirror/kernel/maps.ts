@@ -107,6 +107,14 @@ export class Maps {
       : resumeHidden(this.nameOf(role));
   }
 
+  /** Suspends and resumes `top` in one process, so that no death of the daemon leaves it suspended. */
+  drainTop(): Promise<void> {
+    const script = ['suspend', 'resume']
+      .map((verb) => `dmsetup ${verb} --noudevsync --nolockfs "$0"`)
+      .join(' && ');
+    return runToItsEnd(['sh', '-c', script, this.#top]);
+  }
+
   /** A loaded table may be one that nothing has approved. */
   async resumeUnchanged(role: Role): Promise<void> {
     await clearTable(this.nameOf(role));

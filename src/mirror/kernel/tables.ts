@@ -6,16 +6,16 @@
  */
 import type { Target } from '../../linux/disk/map-control.ts';
 import { type Geometry, LABEL_BYTES, METADATA_BYTES } from '../geometry.ts';
-import type { Table } from '../port.ts';
+import type { StackFacts, Table } from '../port.ts';
 
 export const SECTOR_BYTES = 512;
 const sectors = (bytes: number): number => bytes / SECTOR_BYTES;
 
 const DATA_AT = sectors(LABEL_BYTES);
-/** `pair` ends with two segments of this size. Nothing writes to them: they exist to receive its flushes. */
+/** `pair` ends with a segment of this size. Nothing writes to it: it exists to receive the flushes. */
 const TAIL = 128;
-/** They point to an unused part of the label's MiB. */
-const TAIL_AT = DATA_AT - 2 * TAIL;
+/** It points to an unused part of the label's MiB. */
+const TAIL_AT = DATA_AT - TAIL;
 /** A write that one leg fails is held until the next table. */
 const HOLDS = '1 handle_errors';
 
@@ -25,10 +25,10 @@ const linear = (length: number, device: string, offset: number): Target => ({
   text: `${device} ${offset}`,
 });
 const zero = (length: number): Target => ({ sectors: length, type: 'zero', text: '' });
-const mirror = (length: number, log: string, first: string, second: string): Target => ({
+const mirror = (length: number, log: string, ...legs: readonly string[]): Target => ({
   sectors: length,
   type: 'mirror',
-  text: `${log} 2 ${first} ${second} ${HOLDS}`,
+  text: `${log} ${legs.length} ${legs.join(' ')} ${HOLDS}`,
 });
 const cleanLog = (regionSectors: number): string => `core 2 ${regionSectors} nosync`;
 
@@ -42,7 +42,11 @@ export const TABLES = {
   export: (geometry: Geometry, { disk }: Some<'disk'>) => [
     linear(DATA_AT + sectors(geometry.mirroredBytes), disk, 0),
   ],
-  sink: (geometry: Geometry) => [zero(sectors(geometry.mirroredBytes))],
+  /** It takes any request and does nothing. Only its last segment fails them. */
+  sink: (geometry: Geometry): readonly Target[] => [
+    zero(sectors(geometry.mirroredBytes)),
+    { sectors: TAIL, type: 'error', text: '' },
+  ],
   /**
    * `near` and `far`: a leg whose flushes go to `sink`. dm-mirror must never see a flush of these fail. It would then
    * acknowledge writes from one leg, or hang.
@@ -56,7 +60,7 @@ export const TABLES = {
   ],
   alone: (geometry: Geometry, { disk }: Some<'disk'>) => [
     linear(sectors(geometry.mirroredBytes), disk, DATA_AT),
-    zero(2 * TAIL),
+    zero(TAIL),
   ],
   /** The other leg needs no flush until it is paired. `plan` is a device with a log of dm-mirror. */
   copying: (
@@ -71,9 +75,11 @@ export const TABLES = {
       `${far} 0`,
     ),
     linear(TAIL, disk, TAIL_AT),
-    zero(TAIL),
   ],
-  /** The last segment holds a flush that the link fails. It gets no writes, so that does no harm there. */
+  /**
+   * The second segment holds a flush that the disk or the link fails. It gets no writes, so that does no harm there.
+   * dm-mirror forgets such a failure if it is in sync. So this one has a leg that always fails its first copy.
+   */
   paired: (
     geometry: Geometry,
     { disk, link, near, far, sink }: Omit<Devices, 'pair' | 'guard'>,
@@ -84,13 +90,19 @@ export const TABLES = {
       `${near} 0`,
       `${far} 0`,
     ),
-    linear(TAIL, disk, TAIL_AT),
-    mirror(TAIL, cleanLog(TAIL), `${sink} 0`, `${link} ${TAIL_AT}`),
+    mirror(
+      TAIL,
+      `core 1 ${TAIL}`,
+      `${sink} 0`,
+      `${sink} ${sectors(geometry.mirroredBytes)}`,
+      `${disk} ${TAIL_AT}`,
+      `${link} ${TAIL_AT}`,
+    ),
   ],
   /** The dead link fails writes and flushes. The target `error` would report a flush as done. */
   refusing: (geometry: Geometry, { link }: Some<'link'>) => [
     linear(sectors(geometry.mirroredBytes), link, DATA_AT),
-    linear(2 * TAIL, link, TAIL_AT),
+    linear(TAIL, link, TAIL_AT),
   ],
   /** Holds a failed write of the metadata, which dm-era would not survive. */
   guarded: ({ dataBytes }: Geometry, { pair, sink }: Some<'pair' | 'sink'>) => [
@@ -110,29 +122,48 @@ export const TABLES = {
   ],
 } as const;
 
-export function tableOf([first, second, third]: readonly Target[]): Table {
-  if (first?.type === 'mirror') return third?.type === 'mirror' ? 'paired' : 'copying';
+export function tableOf([first, second]: readonly Target[]): Table {
+  if (first?.type === 'mirror') return second?.type === 'mirror' ? 'paired' : 'copying';
   return second?.type === 'zero' ? 'alone' : 'refusing';
 }
 
-export type MirrorHealth = {
-  readonly uncopiedBytes: number;
-  readonly hasFirstFailed: boolean;
-  /** The second leg or the log has failed. */
-  readonly hasSecondFailed: boolean;
-};
+type Health = Pick<
+  StackFacts,
+  'uncopiedBytes' | 'hasOwnLegFailed' | 'hasOtherLegFailed' | 'isSourceUnreadable'
+>;
 
-/** Reads a status such as `2 253:1 253:5 1023/1024 1 AD 3 disk 7:0 A`. Any other target is healthy. */
-export function healthOf(target: Target | undefined): MirrorHealth {
-  if (target?.type !== 'mirror')
-    return { uncopiedBytes: 0, hasFirstFailed: false, hasSecondFailed: false };
-  // A status that cannot be read must never look like the end of a copy.
-  const [, copied = 0, all = 1, first = 'A', second = '?', log = 'A'] =
-    /(\d+)\/(\d+) 1 (\w)(\w) (?:1 core|3 disk \S+ (\w))/.exec(target.text) ?? [];
-  const bytes = target.sectors * SECTOR_BYTES;
+/** Reads the status of `pair`. */
+export function healthOf([data, flushes]: readonly Target[]): Health {
+  const { uncopiedBytes, legs, isLogAlive } = mirrorStatusOf(data);
+  const [own = ALIVE, other = ALIVE] = legs;
+  const [, , ownFlush = ALIVE, otherFlush = ALIVE] = mirrorStatusOf(flushes).legs;
+  // The only current leg may have a bad sector that the group never reads. To give that leg up would help nobody.
+  const isSourceUnreadable = flushes?.type === 'linear' && READ_FAILURES.includes(own);
   return {
-    uncopiedBytes: Math.ceil(bytes * (1 - Number(copied) / Number(all))),
-    hasFirstFailed: first !== 'A',
-    hasSecondFailed: second !== 'A' || log !== 'A',
+    uncopiedBytes,
+    hasOwnLegFailed: (own !== ALIVE && !isSourceUnreadable) || ownFlush !== ALIVE,
+    hasOtherLegFailed: other !== ALIVE || otherFlush !== ALIVE || !isLogAlive,
+    ...(isSourceUnreadable && { isSourceUnreadable }),
   };
+}
+
+/** Reads the status of `guard`. */
+export function hasCaughtFailure([target]: readonly Target[]): boolean {
+  return (mirrorStatusOf(target).legs[0] ?? ALIVE) !== ALIVE;
+}
+
+/** dm-mirror has one letter for each leg. */
+const ALIVE = 'A';
+const READ_FAILURES = ['R', 'S'];
+
+/** Reads a status such as `2 253:1 253:5 1023/1024 1 AD 3 disk 7:0 A`. Any other target has no legs. */
+function mirrorStatusOf(target: Target | undefined) {
+  if (target?.type !== 'mirror') return { uncopiedBytes: 0, legs: '', isLogAlive: true };
+  // A status that cannot be read must never look like the end of a copy.
+  const [, copied = 0, all = 1, legs = 'A?A?', log = ALIVE] =
+    /(\d+)\/(\d+) 1 (\w+) (?:1 core|3 disk \S+ (\w))/.exec(target.text) ?? [];
+  const uncopiedBytes = Math.ceil(
+    target.sectors * SECTOR_BYTES * (1 - Number(copied) / Number(all)),
+  );
+  return { uncopiedBytes, legs, isLogAlive: log === ALIVE };
 }

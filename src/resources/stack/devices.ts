@@ -51,15 +51,26 @@ export function sharedDisks(
   names: readonly string[],
   { group, resources }: Pick<ActionContext, 'group' | 'resources'>,
 ): readonly string[] {
+  return atOrBelow(names, resources).flatMap((resource) => {
+    if (isMirror(resource)) return `/dev/mapper/${ownMapName(group, resource.name)}`;
+    const { identity = [], device = [] } = resource.parameters;
+    return resource.type === 'disk' ? [identity, device].flat().map(String) : [];
+  });
+}
+
+export function liesOnMirror({ name, resources }: Pick<Asker, 'name' | 'resources'>): boolean {
+  return atOrBelow([name], resources).some(isMirror);
+}
+
+function atOrBelow(names: readonly string[], resources: readonly ResourceDefinition[]) {
   const reached = new Set(names);
-  const disks: string[] = [];
+  const found: ResourceDefinition[] = [];
+  // The loop also reaches the names that it adds.
   for (const name of reached) {
     const resource = resources.find((candidate) => candidate.name === name);
     if (resource === undefined) continue;
+    found.push(resource);
     for (const lower of namesBelow(resource)) reached.add(lower);
-    const { identity = [], device = [] } = resource.parameters;
-    if (resource.type === 'disk') disks.push(...[identity, device].flat().map(String));
-    if (isMirror(resource)) disks.push(`/dev/mapper/${ownMapName(group, name)}`);
   }
-  return disks;
+  return found;
 }

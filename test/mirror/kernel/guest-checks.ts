@@ -1,6 +1,6 @@
 /**
  * Runs in one guest, and prints the name of each check that holds. Two ports of one kernel play the two nodes, over the
- * loopback interface. Each disk is a loop device on a file, below a map that can fail its writes or its flushes.
+ * loopback interface. Each disk is a loop device on a file, below a map that can fail one kind of request.
  */
 import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
@@ -51,7 +51,7 @@ class Side {
     this.port = KERNEL_MIRRORS.open({ group: 'g', resource: this.#node });
   }
 
-  fails(what: 'nothing' | 'writes' | 'flushes'): void {
+  fails(what: 'nothing' | 'reads' | 'writes' | 'flushes'): void {
     sh(
       `dmsetup load ${this.#node} --table '${this.#table(what)}'; dmsetup resume --nolockfs ${this.#node}`,
     );
@@ -63,7 +63,7 @@ class Side {
     return sh(`${block} | tr -d '\\0'`);
   }
 
-  #table(fails: 'nothing' | 'writes' | 'flushes'): string {
+  #table(fails: 'nothing' | 'reads' | 'writes' | 'flushes'): string {
     const to = (what: string) =>
       `${what === fails ? `/dev/mapper/${this.#node}-bad` : this.#loop} 0 0`;
     return `0 ${LEG_BYTES / 512} delay ${to('reads')} ${to('writes')} ${to('flushes')}`;
@@ -118,7 +118,11 @@ async function pair(mark: number | null): Promise<number> {
   await owner.port.resume();
   await until('the copy', () => facts().stack?.uncopiedBytes === 0);
   await owner.port.settle(GEOMETRY);
-  assert.equal(facts().stack?.table, 'paired');
+  assert.partialDeepStrictEqual(facts().stack, {
+    table: 'paired',
+    hasOwnLegFailed: false,
+    hasOtherLegFailed: false,
+  });
   return Math.round(bytes / MIB);
 }
 
@@ -168,7 +172,11 @@ const CHECKS: Readonly<Record<string, () => Promise<void>>> = {
     assert.equal(await write(1, 'first').ended, 'acknowledged');
     const queue = (name: string) =>
       readFileSync(`/sys/block/${top().slice(5)}/queue/${name}`, 'utf8').trim();
-    assert.deepEqual([queue('discard_max_bytes'), queue('stable_writes')], ['0', '1']);
+    assert.deepEqual(['discard_max_bytes', 'stable_writes', 'read_ahead_kb'].map(queue), [
+      '0',
+      '1',
+      '128',
+    ]);
     await assert.rejects(owner.port.writeLabel(owner.device, owner.label), { code: 'DISK_IN_USE' });
   },
   async 'an export does not answer a wrong secret'() {
@@ -232,14 +240,20 @@ const CHECKS: Readonly<Record<string, () => Promise<void>>> = {
     await goAlone();
     assert.equal(await failed.ended, 'acknowledged');
   },
-  async 'a flush that the own disk fails is an error, and writes still reach both legs'() {
+  async 'a flush that the own disk fails is held too, and a new daemon still knows of it'() {
     await pair(null);
     assert.equal(await write(4, 'before').ended, 'acknowledged');
     owner.fails('flushes');
-    assert.equal(await flush().ended, 'failed');
+    const failed = flush();
+    await until('the failed flush', () => facts().stack?.hasOwnLegFailed === true);
     owner.fails('nothing');
     for (const text of ['then', 'last']) assert.equal(await write(4, text).ended, 'acknowledged');
-    assert.deepEqual([owner.textAt(4), standby.textAt(4)], ['last', 'last']);
+    assert.deepEqual([owner.textAt(4), standby.textAt(4), failed.end], ['last', 'last', 'held']);
+    owner.forget();
+    assert.partialDeepStrictEqual(facts().stack, {
+      hasOwnLegFailed: true,
+      hasOtherLegFailed: false,
+    });
   },
   async 'a table that refuses fails the held write and the held flush, and the stack goes'() {
     await owner.port.hangUp();
@@ -258,8 +272,19 @@ const CHECKS: Readonly<Record<string, () => Promise<void>>> = {
     assert.deepEqual(facts(), { export: 'none', stack: null, link: null, hasRemains: false });
     assert.equal((await owner.port.readLeg(owner.device, { flushes: true })).isSound, true);
   },
-  async 'the guard holds a failed write of the metadata'() {
+  async 'a copy that cannot read its source does not fail that leg'() {
     await owner.port.up(owner.device, owner.label, { wipesMetadata: false });
+    await connect();
+    await owner.port.pause();
+    owner.fails('reads');
+    await owner.port.copy(GEOMETRY, null);
+    await until('the failed read', () => facts().stack?.isSourceUnreadable === true);
+    assert.equal(facts().stack?.hasOwnLegFailed, false);
+    owner.fails('nothing');
+    await goAlone();
+    await owner.port.resume();
+  },
+  async 'the guard holds a failed write of the metadata'() {
     owner.fails('writes');
     const held = write(6, 'lost');
     await until('the guard', () => facts().stack?.guard === 'holding');

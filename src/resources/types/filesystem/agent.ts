@@ -19,7 +19,7 @@ import { extErrorCount, openNameless, WriteRefusal } from '../../../linux/disk/e
 import type { MountedFilesystem } from '../../../linux/disk/filesystem-holders.ts';
 import { type MountCall, mountDirectly } from '../../../linux/disk/mount-call.ts';
 import { MountWrites } from '../../../linux/disk/mount-writes.ts';
-import { withJournalInMemory } from '../../../linux/disk/read-ahead.ts';
+import { resetReadAhead, withJournalInMemory } from '../../../linux/disk/read-ahead.ts';
 import { deviceNumber } from '../../../linux/disk/superblock.ts';
 import { hiddenCache } from '../../../linux/disk/write-cache.ts';
 import { mkdir, opendir, statfs } from '../../../linux/files.ts';
@@ -33,7 +33,7 @@ import { OK, type Outcome } from '../../agent.ts';
 import { type Action, BaseAgent } from '../../base-agent.ts';
 import { failed, notRunning } from '../../outcome.ts';
 import { allowPause } from '../../pause-allowance.ts';
-import { deviceAt, resourceNamed, type StackOptions } from '../../stack/devices.ts';
+import { deviceAt, liesOnMirror, resourceNamed, type StackOptions } from '../../stack/devices.ts';
 import type { Limit } from '../../stack/layer.ts';
 import { GIVES_UP_BARRIERS } from '../../stack/mount-options.ts';
 import {
@@ -116,6 +116,7 @@ export class FilesystemAgent extends BaseAgent<typeof filesystemSchema> {
     // The file system may have grown on another node. If that is only in its journal, a mount would not notice that
     // this node's disk is too short. A rescan also resets the cache mode, so it follows the check of that.
     if ((await hiding) === null) await abortable(refreshCapacity(device, limit), action.signal);
+    if (liesOnMirror(action)) await resetReadAhead(device);
     this.#mounted.set(wanted.directory, { source: device, number, directory, id: null });
     const refusal = await withJournalInMemory(device, replay, this.#options.clock, () =>
       mount({ device, directory, type: fstype, options: wanted.options ?? [] }, limit),
