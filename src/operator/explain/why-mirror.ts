@@ -64,7 +64,7 @@ function outageOf(group: string, mirror: MirrorStatus, own: History): Outage | n
         : `The leg on ${target} is incomplete: the copy to it has not ended, so it cannot serve.`,
     ],
     remedies: [
-      `Bring ${source} back: check its power, its daemon and its interconnects. Then ${group} starts by itself, and no data are lost.`,
+      `Bring ${source} back: check its power, daemon and network. Then ${group} starts, and no data are lost.`,
       `Only if the disk of ${source} is lost for good: ${lastResort}`,
     ],
   };
