@@ -136,7 +136,9 @@ describe('defined groups', () => {
       const { stdout } = await ask('show', groups[0]?.group ?? '');
       expect((await ask('show')).stdout).toBe(stdout);
       expect((await ask('apply', '-f', file('g.yaml', stdout))).stdout).toMatch(
-        /nothing differs\n$/,
+        name === 'mirror.yaml'
+          ? /nothing differs\n.* next: holdfast mirror create mirrored\n$/
+          : /nothing differs\n$/,
       );
       expect((await ask('config', 'check', file('g.yaml', stdout))).stdout).toContain(
         'good, 1 group;',

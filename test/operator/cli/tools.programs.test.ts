@@ -82,9 +82,9 @@ describe('the help', () => {
   });
 });
 
-it("the README's commands are accepted as they are written", () => {
-  const page = source('../README.md').replaceAll('\\\n', '');
-  const lines = page.match(/(?<=^\w+# holdfast ).*/gm) ?? [];
+it.each(['README.md', 'docs/mirror.md'])('the commands of %s are accepted as written', (path) => {
+  const page = source(`../${path}`).replaceAll('\\\n', '');
+  const lines = page.match(/(?<=^(\w+# )?holdfast )[^>#\n]*[^>#\s]/gm) ?? [];
   const accepted = lines.filter((line) => {
     let isAccepted = false;
     const onlyParsing = (command: Command): Command => {

@@ -2,12 +2,15 @@ import { describe, expect, it } from 'vitest';
 import { leftBehind } from './inventory.ts';
 import { commandsUnder, TWO_NODES } from './manual.ts';
 
-describe('"Deploy it" in the manual', () => {
-  const commands = commandsUnder('Deploy it', TWO_NODES);
+describe.each([
+  ['Deploy it', TWO_NODES],
+  ['Deploy it on a mirror', ['witness', ...TWO_NODES]],
+])('"%s" in the manual', (heading, machines) => {
+  const commands = commandsUnder(heading, TWO_NODES);
 
   it('leads from apt on two nodes to a database in at most ten commands', () => {
     const installing = commands.filter(({ text }) => text.startsWith('apt install'));
-    expect(installing.map(({ on }) => on)).toEqual(TWO_NODES);
+    expect(installing.map(({ on }) => on)).toEqual(machines);
     expect(commands.at(-1)?.shows.join()).toContain('accepting connections');
     expect(commands.length).toBeLessThanOrEqual(10);
   });
