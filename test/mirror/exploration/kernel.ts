@@ -39,6 +39,7 @@ export function factsOf(scene: Scene): Facts {
       uncopiedBytes: stack.uncopied.length,
       hasOwnLegFailed: stack.hasOwnLegFailed,
       hasOtherLegFailed: stack.hasOtherLegFailed,
+      ...(stack.isUnreadable && { isSourceUnreadable: true }),
       guard: stack.guard,
       top: stack.top,
       isPaused: stack.isPaused,
@@ -100,7 +101,7 @@ export function reachOwnLeg(scene: Scene): boolean {
   const { stack, operation, io } = request;
   const works = scene.me.disk.health === 'good' && stack.table !== 'refusing';
   const holdsErrors =
-    (stack.table === 'paired' || stack.table === 'copying') && io.kind !== 'flush';
+    stack.table === 'paired' || (stack.table === 'copying' && io.kind !== 'flush');
   if (!works && !holdsErrors) return failRequest(scene, stack, operation);
   if (works) store(scene.me.disk, io);
   else stack.hasOwnLegFailed = operation.isHeld = true;
@@ -155,17 +156,21 @@ function sendAgain(operation: Operation): void {
 /** The new table gets the held request, and forgets each failure. */
 export function changeTable(stack: Stack, table: Stack['table'], uncopied: readonly Part[] = []) {
   Object.assign(stack, { table, uncopied, isSuspended: false });
-  stack.hasOwnLegFailed = stack.hasOtherLegFailed = false;
+  stack.hasOwnLegFailed = stack.hasOtherLegFailed = stack.isUnreadable = false;
   if (stack.operation !== null) sendAgain(stack.operation);
+}
+
+export function hasFailure(stack: Stack): boolean {
+  return stack.hasOwnLegFailed || stack.hasOtherLegFailed || stack.isUnreadable;
 }
 
 /** The copy of a region goes only into the cache of the other disk. It waits for a write to that region. */
 export function copyPart(scene: Scene, part: Part): boolean {
   const { stack, disk } = scene.me;
   if (!stack?.uncopied.includes(part) || stack.isSuspended || !isLinkWorking(scene)) return false;
-  if (stack.hasOwnLegFailed || stack.hasOtherLegFailed) return false;
+  if (hasFailure(stack)) return false;
   const other = otherOf(scene.world, scene.me).disk;
-  if (disk.health !== 'good') stack.hasOwnLegFailed = true;
+  if (disk.health !== 'good') stack.isUnreadable = true;
   else if (other.health !== 'good') stack.hasOtherLegFailed = true;
   else {
     other.cached = { ...other.cached, [part]: disk.cached[part] };

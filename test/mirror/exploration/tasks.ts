@@ -1,7 +1,7 @@
 /** What each task does, by the contract in `port.ts`. A task that waits for writes has several phases. */
 import { assertDefined } from '../../../src/lib/assert.ts';
 import type { Task, TaskEnd } from '../../../src/mirror/leg-state.ts';
-import { beginOperation, changeTable, hangUp, type Scene, store } from './kernel.ts';
+import { beginOperation, changeTable, hangUp, hasFailure, type Scene, store } from './kernel.ts';
 import { answer, DONE, FAILED, receiveQuestion } from './runner.ts';
 import { type Io, otherOf, type Stack, type Work } from './world.ts';
 
@@ -105,6 +105,7 @@ function up(scene: Scene, phase: number, wipesMetadata: boolean): Progress {
     top: 'missing',
     isPaused: false,
     uncopied: [],
+    isUnreadable: false,
     operation: null,
     hasError: false,
     openedIn: null,
@@ -188,8 +189,7 @@ function loadTable(scene: Scene, stack: Stack, task: Task): TaskEnd {
     const isNoted = me.disk.cached.notes.chunkEra >= since;
     changeTable(stack, 'copying', isNoted ? ['data', 'notes'] : ['notes']);
   } else if (task.kind === 'settle' && table === 'copying') {
-    if (stack.uncopied.length > 0 || stack.hasOwnLegFailed || stack.hasOtherLegFailed)
-      return FAILED;
+    if (stack.uncopied.length > 0 || hasFailure(stack)) return FAILED;
     changeTable(stack, 'paired');
   } else if (task.kind === 'drop-leg' && (table === 'copying' || table === 'paired')) {
     changeTable(stack, 'alone');

@@ -44,8 +44,12 @@ export type Operation = {
 
 type Mutable<T> = { -readonly [Key in keyof T]: T[Key] };
 
-export type Stack = Mutable<Omit<StackFacts, 'uncopiedBytes' | 'isOpen' | 'writes'>> & {
+export type Stack = Mutable<
+  Omit<StackFacts, 'uncopiedBytes' | 'isSourceUnreadable' | 'isOpen' | 'writes'>
+> & {
   uncopied: readonly Part[];
+  /** The copy has failed to read the own leg. */
+  isUnreadable: boolean;
   operation: Operation | null;
   /** The operation of a task has ended with an error, which that task has not seen yet. */
   hasError: boolean;
