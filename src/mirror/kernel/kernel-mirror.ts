@@ -112,7 +112,7 @@ class KernelMirror implements MirrorPort {
       await this.#setQueue('pair', 'discard_max_bytes', '0');
       await this.#setQueue('pair', 'stable_writes', '1');
       const guard = await maps.create('guard', TABLES.guarded(geometry, { pair, sink }));
-      await maps.create('top', TABLES.tracking(geometry, { guard, pair }));
+      await maps.createTop(TABLES.tracking(geometry, { guard, pair }));
       await resetReadAhead(`/dev/${maps.get('top').device}`);
     });
   }

@@ -63,14 +63,18 @@ export class Maps {
   }
 
   /** Returns its number. */
-  async create(role: Role, targets: readonly Target[]): Promise<string> {
+  async create(role: Exclude<Role, 'top'>, targets: readonly Target[]): Promise<string> {
     const name = this.nameOf(role);
-    const hash = createHash('sha256').update(name).digest('hex');
     this.#events.delete(role);
-    await createMap(name, `${role === 'top' ? 'holdfast-' : PRIVATE}${hash}`);
+    await createMap(name, `${PRIVATE}${createHash('sha256').update(name).digest('hex')}`);
     await loadTable(name, targets);
     await this.resume(role);
     return this.get(role).number;
+  }
+
+  /** dm-era writes its metadata already while the table is loaded. */
+  createTop({ sectors, type, text }: Target): Promise<void> {
+    return this.#dmsetup('create', 'top', '--table', `0 ${sectors} ${type} ${text}`);
   }
 
   /**

@@ -114,9 +114,11 @@ export const TABLES = {
   tracking: (
     { dataBytes, chunkBytes }: Geometry,
     { guard, pair }: Some<'guard' | 'pair'>,
-  ): readonly Target[] => [
-    { sectors: sectors(dataBytes), type: 'era', text: `${guard} ${pair} ${sectors(chunkBytes)}` },
-  ],
+  ): Target => ({
+    sectors: sectors(dataBytes),
+    type: 'era',
+    text: `${guard} ${pair} ${sectors(chunkBytes)}`,
+  }),
   untracked: ({ dataBytes }: Geometry, { pair }: Some<'pair'>) => [
     linear(sectors(dataBytes), pair, 0),
   ],
