@@ -129,6 +129,7 @@ export class FailoverLab {
   readonly cluster: LabCluster;
   readonly timeouts: Timeouts;
   readonly hasWitness: boolean;
+  readonly hasDiskWitness: boolean;
   readonly groupName: string;
   #load: Load | undefined;
 
@@ -137,6 +138,7 @@ export class FailoverLab {
     this.cluster = cluster;
     this.timeouts = timeouts;
     this.hasWitness = options.witness !== undefined;
+    this.hasDiskWitness = options.witness?.startsWith('disk:') ?? false;
     this.groupName = options.groupName ?? GROUP;
   }
 

@@ -9,13 +9,20 @@ import { DAEMON_PATTERN } from '../daemon-command.ts';
 import { move } from '../faults/operator.ts';
 import { applicationKill } from '../faults/process.ts';
 import { LEDGER_PORT, LEDGER_PROGRAM } from '../lab-config.ts';
-import type { Round } from '../loop/round.ts';
+import { RECOVERY_LIMIT_MS, type Round } from '../loop/round.ts';
 import type { SiteChoice } from '../loop/site.ts';
 import { growing } from '../setups/growing.ts';
 import { twoDisks, twoServers } from '../setups/plain.ts';
 import { carelessServer } from '../workloads/careless-server.ts';
 import { container } from '../workloads/file-services.ts';
 import { type Case, schedule } from './case.ts';
+import {
+  loseLegWithoutLog,
+  ON_A_MIRROR,
+  plantDifference,
+  standbyReturnsFirst,
+  writeBehindTakeover,
+} from './mirrors.ts';
 import { killUnsupervisedDaemon, loseMajority } from './owners.ts';
 import { WITH_MULTIPATHD } from './paths.ts';
 import { afterWrites, ON_A_STACK, ON_A_VOLUME } from './services.ts';
@@ -140,6 +147,15 @@ const OF_THE_CHECKERS = [
     /^leaks: .* still has a mount/,
   ),
   control(
+    'equal-legs',
+    {
+      about: "a block of the standby's leg changes in secret",
+      site: ON_A_MIRROR,
+      play: plantDifference,
+    },
+    /^equal-legs: .* differ in 1 blocks/,
+  ),
+  control(
     'crashes',
     {
       about: 'a daemon aborts',
@@ -174,6 +190,7 @@ const ON_EACH_SETUP = (
     [withLongLease(WITH_MULTIPATHD), 'long'],
     [withLongLease(ON_A_STACK), 'long'],
     [withLongLease(ON_A_VOLUME), 'long'],
+    [withLongLease(ON_A_MIRROR), 'long'],
     [withLongLease(ON_NVME), 'release'],
   ] as const
 ).map(([site, tier]) =>
@@ -261,8 +278,38 @@ const OF_THE_MECHANISMS = [
   ),
 ];
 
+/** The checkers read the data only after a recovery, and that includes a boot and a copy. */
+const OF_THE_MIRROR = (
+  [
+    [
+      'hold',
+      'the kernel acknowledges a write that one leg has failed',
+      loseLegWithoutLog,
+      LOST_WRITES,
+    ],
+    ['commit', 'the owner drops a leg before the log knows', loseLegWithoutLog, LOST_WRITES],
+    ['flush', "no flush reaches the standby's disk", standbyReturnsFirst, LOST_WRITES],
+    [
+      'fence',
+      'the new owner keeps its export',
+      writeBehindTakeover,
+      /^case: .* no write of the old owner/,
+    ],
+  ] as const
+).map(
+  ([rule, about, play, violation]): Case => ({
+    ...control(
+      `mirror-${rule}`,
+      { about, site: without(`mirror-${rule}`, ON_A_MIRROR), tier: 'long', play },
+      violation,
+    ),
+    ...(violation === LOST_WRITES && { recoveryLimitMs: RECOVERY_LIMIT_MS.kernel }),
+  }),
+);
+
 export const CONTROLS: readonly Case[] = [
   ...OF_THE_CHECKERS,
   ...ON_EACH_SETUP,
   ...OF_THE_MECHANISMS,
+  ...OF_THE_MIRROR,
 ];

@@ -9,6 +9,7 @@ import { GROWTH_CASES } from './growth.ts';
 import { HICCUP_CASES } from './hiccups.ts';
 import { LAPSE_CASES } from './lapses.ts';
 import { LONG_LEASE_CASES } from './long-leases.ts';
+import { MIRROR_CASES } from './mirrors.ts';
 import { OUTAGE_CASES } from './outages.ts';
 import { OWN_TOOL_CASES } from './own-tools.ts';
 import { OWNER_CASES } from './owners.ts';
@@ -36,6 +37,7 @@ export const CASES: readonly Case[] = [
   ...RESERVATION_CASES,
   ...PATH_CASES,
   ...TWO_SERVER_CASES,
+  ...MIRROR_CASES,
   ...SERVICE_CASES,
   ...OWN_TOOL_CASES,
   ...GROWTH_CASES,

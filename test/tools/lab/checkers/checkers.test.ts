@@ -348,6 +348,39 @@ describe('needless-harm', () => {
   });
 });
 
+describe('a mirror', () => {
+  const exporting = {
+    ...viewOf(2, false),
+    processes: [...viewOf(2, false).processes, running(40, 'qemu-nbd --fork')],
+  };
+  const equal = { group: 'db', differing: [], problem: null };
+  const MIRRORED: RoundRecord = {
+    ...QUIET,
+    groups: QUIET.groups.map((group) => ({ ...group, luns: [], hasStamper: false, legs: [0, 0] })),
+    comparisons: [equal],
+    last: { ...lookAt(1, 1), guests: [viewOf(1, true), exporting] },
+  };
+
+  it('with equal legs and one export is well', () => {
+    expect(found(MIRRORED, {})).toEqual([]);
+  });
+
+  it.each<[Change, RegExp]>([
+    [
+      { comparisons: [{ ...equal, differing: [8_192] }] },
+      /^equal-legs: .* in 1 blocks, at the bytes 8192/,
+    ],
+    [{ comparisons: [{ ...equal, problem: 'no answer' }] }, /^equal-legs: deaf: .* no answer/],
+    [{ comparisons: [] }, /^equal-legs: deaf/],
+    [
+      { last: { ...lookAt(1, 1), guests: [viewOf(1, true), viewOf(2, false)] } },
+      /^leaks: node2 has 0 exports/,
+    ],
+  ])('is reported: %#', (change, text) => {
+    expect(found(MIRRORED, change)).toEqual(only(text));
+  });
+});
+
 describe('leaks', () => {
   const standby = viewOf(2, false);
   const withProcess = (...more: Parameters<typeof running>) => ({

@@ -3,6 +3,7 @@ import type { Recording } from '../recording/record.ts';
 import type { Checker } from './checker.ts';
 import { crashes } from './crashes.ts';
 import { epochs } from './epochs.ts';
+import { equalLegs } from './equal-legs.ts';
 import { hungClients } from './hung-clients.ts';
 import { lateWrites } from './late-writes.ts';
 import { leaks } from './leaks.ts';
@@ -26,6 +27,7 @@ export const RECORDING_CHECKERS: readonly Checker<Recording>[] = [
 export const CHECKERS: readonly Checker[] = [
   lostWrites,
   ...RECORDING_CHECKERS,
+  equalLegs,
   leaks,
   epochs,
   recovery,

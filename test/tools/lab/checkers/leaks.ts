@@ -4,6 +4,7 @@
  */
 import { DAEMON_PATTERN, GUARDIAN_PATTERN } from '../daemon-command.ts';
 import type { Reservation } from '../lab.ts';
+import { EXPORT_PATTERN } from '../local-disks.ts';
 import type { GuestView, Observation, Process } from '../recording/observer.ts';
 import {
   type Assignment,
@@ -16,6 +17,7 @@ import type { Checker } from './checker.ts';
 type Ownership = Pick<Recording, 'groups' | 'assignments'>;
 
 const [DAEMON, GUARDIAN] = [new RegExp(DAEMON_PATTERN), new RegExp(GUARDIAN_PATTERN)];
+const isExport = ({ command }: Process): boolean => new RegExp(EXPORT_PATTERN).test(command);
 
 export const leaks: Checker = {
   name: 'leaks',
@@ -38,6 +40,10 @@ export function leaksIn(
     const findings = [
       ...owned.flatMap(({ group, owner }) => partsOf(group, view, isOwner(owner))),
       ...strayProcesses(view, groupCount > 0),
+      ...wrongExports(
+        view,
+        owned.filter(({ group, owner }) => group.legs && !isOwner(owner)).length,
+      ),
       ...(view.virtualMacs > groupCount
         ? [`has ${view.virtualMacs} virtual MACs for ${groupCount} groups`]
         : []),
@@ -97,13 +103,23 @@ function strayProcesses({ processes }: GuestView, ownsGroups: boolean): readonly
       isZombie && processes.some((process) => process.pid === parent && isHoldfast(process)),
   );
   const strangers = processes.filter(
-    (process) => !ownsGroups && process.cgroup.includes('holdfast.service') && !isHoldfast(process),
+    (process) =>
+      !ownsGroups &&
+      process.cgroup.includes('holdfast.service') &&
+      !isHoldfast(process) &&
+      !isExport(process),
   );
   return [
     ...counts,
     ...zombies.map(({ command }) => `has the zombie ${command}`),
     ...strangers.map(({ command }) => `owns nothing, and runs ${command}`),
   ];
+}
+
+/** A node exports the leg of each mirror that the other node owns. */
+function wrongExports({ processes }: GuestView, expected: number): readonly string[] {
+  const { length } = processes.filter(isExport);
+  return length === expected ? [] : [`has ${length} exports, and should have ${expected}`];
 }
 
 function wrongHolder(

@@ -12,14 +12,15 @@ import { type Checker, moment } from './checker.ts';
 export const oneWriter: Checker<Recording> = {
   name: 'one-writer',
   lacks: ({ groups }) =>
-    groups.some(({ directories }) => directories.length > 0)
-      ? null
-      : 'no group mounts a disk of its own',
+    groups.some(mountsSharedDisk) ? null : 'no group mounts a disk of its own',
   check: (record) =>
-    record.groups
-      .filter(({ directories }) => directories.length > 0)
-      .flatMap((group) => checkGroup(record, group)),
+    record.groups.filter(mountsSharedDisk).flatMap((group) => checkGroup(record, group)),
 };
+
+/** No target stands between a node and a mirror. There, `lost-writes` and `equal-legs` show a second writer. */
+function mountsSharedDisk({ directories, legs }: WatchedGroup): boolean {
+  return directories.length > 0 && legs === undefined;
+}
 
 function checkGroup(record: Recording, group: WatchedGroup): readonly string[] {
   const looks = record.observations.map((look) => ({ at: look.at, nodes: writers(look, group) }));

@@ -106,6 +106,7 @@ export const QUIET: RoundRecord = {
   writes: ticks(0, END_AT).map((at) => ({ group: 'db', sentAt: at - 1, answeredAt: at })),
   waits: [{ group: 'db', connectedAt: 0, endedAt: null }],
   audits: [{ group: 'db', lost: [], phantoms: [], problem: null }],
+  comparisons: [],
   recoveries: [{ when: 'after all faults have ended', waitedMs: 0, troubles: [] }],
   first: lookAt(1, 1),
   last: lookAt(1, 1),

@@ -2,6 +2,7 @@
 import type { DerivedTimeouts } from '../../../../src/cluster/timing.ts';
 import type { Machine } from '../lab.ts';
 import type { Site, SiteGroup } from '../loop/site.ts';
+import type { LogEntry } from '../recording/log-tail.ts';
 import type { InjectedFault } from '../recording/record.ts';
 
 /** What the logs show at the moments that a fault can aim at. */
@@ -17,13 +18,22 @@ export const MOMENTS = {
   'daemon-ends': /^asked to end/,
   'daemon-starts': /^starting$/,
   'daemon-runs': /^running$/,
+  alone: /^history: mirror-alone/,
+  copying: /^mirror: copy$/,
+  copied: /^mirror: settle$/,
 } as const;
 export type Moment = keyof typeof MOMENTS;
+
+/** All tasks of a mirror have the same event, so the task counts as a part of it. */
+export const isAt = (moment: Moment, { event, facts }: LogEntry): boolean =>
+  MOMENTS[moment].test(event === 'mirror' ? `mirror: ${facts['task']}` : event);
 
 /** The moments that follow when a group loses its owner, when it moves, and when a daemon is replaced. */
 export const IN_A_FAILOVER: readonly Moment[] = ['assigned', 'assigned', 'fenced', 'serving'];
 export const IN_A_MOVE: readonly Moment[] = ['stopping', 'stopping', 'assigned', 'fenced'];
 export const IN_A_RESTART: readonly Moment[] = ['daemon-starts', 'daemon-runs'];
+/** The moments that follow when a mirror loses a leg, and gets it back. */
+export const IN_A_RESYNC: readonly Moment[] = ['alone', 'copying', 'copying', 'copied'];
 
 export type Target = { readonly site: Site; readonly node: Machine; readonly group: SiteGroup };
 
@@ -36,7 +46,11 @@ export type Fault = {
   /** `link`: the interconnects of its node. Of two servers, that hits both. */
   readonly reach: InjectedFault['reach'] | 'link';
   /** Whether it makes sense in a cluster. By default it does. */
-  readonly fits?: (cluster: { readonly nodes: number; readonly spareMb?: number }) => boolean;
+  readonly fits?: (cluster: {
+    readonly nodes: number;
+    readonly spareMb?: number;
+    readonly localDisks?: number;
+  }) => boolean;
   /** How often it is drawn, compared with the others. The default is 1. */
   readonly weight?: number;
   /** It has no effect on another node. */

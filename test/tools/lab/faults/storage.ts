@@ -60,22 +60,22 @@ export const witnessLoss: Fault = {
   isBearableOnlyAlone: true,
   fits: ({ nodes }) => nodes === 2,
   async inject({ site }) {
-    const { storage, kind, journal } = site.lab;
+    const { storage, journal } = site.lab;
     const lost = { kind: 'witness-lost', node: storage.id } as const;
     if (site.power.isAway(storage) || journal.lasts(lost)) return null;
     const lun = `lun_${site.groups.length}`;
     const forEachNode = (command: string) =>
       `for l in ${PORTAL_GROUP}/acls/*/${lun}; do ${command}; done`;
     const commands = {
-      native: {
+      network: {
         begin: "pkill -STOP -f 'witness[.]js'",
         end: "pkill -CONT -f 'witness[.]js'",
       },
-      kernel: {
+      disk: {
         begin: forEachNode('rm -f $l/lun'),
         end: forEachNode(`[ -e $l/lun ] || ln -s ${PORTAL_GROUP}/lun/${lun} $l/lun`),
       },
-    }[kind];
+    }[site.all.hasDiskWitness ? 'disk' : 'network'];
     await storage.ok(commands.begin);
     journal.begin(lost);
     return site.power.inThisBoot(storage, () => {

@@ -14,6 +14,7 @@ import { identityOf } from '../../../../src/linux/disk/block-device.ts';
 import { type Needs, provide } from '../../sandbox/packages.ts';
 import { BaseLab } from '../base-lab.ts';
 import type { Lab, Reservation } from '../lab.ts';
+import { LOCAL_DISK_MB } from '../local-disks.ts';
 import { Client } from './client.ts';
 import { debianImage } from './debian-image.ts';
 import { goBack, goFirst } from './go-first.ts';
@@ -32,6 +33,8 @@ export type LabOptions = {
   readonly lunSizeMb?: number;
   /** By this much each LUN can be enlarged. Not with NVMe. */
   readonly spareMb?: number;
+  /** Each node gets this many more disks: see `../local-disks.ts`. */
+  readonly localDisks?: number;
   /** `nvme` needs the system debian-testing: see `nvme.ts`. */
   readonly transport?: 'iscsi' | 'nvme';
   readonly memoryMb?: number;
@@ -80,6 +83,7 @@ export class KernelLab extends BaseLab<Guest> implements Lab {
       luns: 1,
       lunSizeMb: 512,
       spareMb: 0,
+      localDisks: 0,
       transport: 'iscsi' as const,
       memoryMb: 512,
       needs: {},
@@ -207,6 +211,8 @@ export class KernelLab extends BaseLab<Guest> implements Lab {
     const luns = Array.from({ length: all.luns }, (_, i) =>
       image(`lun${i}`, all.lunSizeMb + all.spareMb),
     );
+    const localDisksOf = (id: number) =>
+      Array.from({ length: all.localDisks }, (_, i) => image(`local${id}-${i}`, LOCAL_DISK_MB));
     return Promise.all(
       Array.from({ length: all.nodes + 1 }, async (_, id) => {
         const own = image(`state${id}`, stateDiskMb);
@@ -221,7 +227,7 @@ export class KernelLab extends BaseLab<Guest> implements Lab {
           directory: directory.path,
           root: repositoryRoot,
           memoryMb: id === 0 ? storageMemoryMb : all.memoryMb,
-          disks: id === 0 ? [own, ...luns] : [own],
+          disks: id === 0 ? [own, ...luns] : [own, ...localDisksOf(id)],
           bootsFromDisk,
           ordinaryKernel: bootsFromDisk && all.qemu ? dirname(system) : null,
           isPinned: !all.qemu && (bootsFromDisk || all.nodes === 1),

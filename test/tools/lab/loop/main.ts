@@ -28,7 +28,7 @@ const names = (list: readonly { readonly name: string }[]) =>
 
 const USAGE = `usage: npm run chaos -- [OPTION…]
   --setup NAME         default three-nodes
-  --workload NAME,…    one group for each; default postgresql
+  --workload NAME,…    one group for each; default postgresql, and on a mirror also ledger
   --seed N             default 1
   --minutes N          begin no round after this time; default 5
   --rounds N           or after this many
@@ -49,7 +49,7 @@ const text = { type: 'string' } as const;
 const flag = { type: 'boolean', default: false } as const;
 const OPTIONS = {
   setup: { ...text, default: 'three-nodes' },
-  workload: { ...text, default: 'postgresql' },
+  workload: text,
   seed: { ...text, default: '1' },
   minutes: text,
   rounds: text,
@@ -104,9 +104,10 @@ function positive(
 function choiceOf(values: Values): SiteChoice {
   const kinds = labKinds.map((name) => ({ name }));
   const sabotages = SABOTAGES.map((name) => ({ name }));
+  const setup = named('set-up', SETUPS, values.setup);
   const choice = {
-    setup: named('set-up', SETUPS, values.setup),
-    workloads: allNamed('workload', WORKLOADS, values.workload),
+    setup,
+    workloads: allNamed('workload', WORKLOADS, values.workload ?? setup.workloads ?? 'postgresql'),
     lab: values.lab === undefined ? undefined : named('back end', kinds, values.lab).name,
     sabotage:
       values.sabotage === undefined
@@ -126,15 +127,16 @@ function searchOf(values: Values, command: string): Search {
   const { setup, workloads } = choice;
   if (!/^\d{1,9}$/.test(values.seed))
     throw new LabError('USAGE', `--seed needs a whole number, and not "${values.seed}"`);
-  const { nodes = 3, spareMb = 0 } = setup.machines(workloads.length, labOf(choice));
-  const wanted = allNamed(
-    'fault',
-    FAULTS,
-    values.faults ?? (setup.faults ?? FAULTS.map(({ name }) => name)).join(),
-  );
+  const {
+    nodes = 3,
+    spareMb = 0,
+    localDisks = 0,
+  } = setup.machines(workloads.length, labOf(choice));
+  const usual = FAULTS.map(({ name }) => name).filter((name) => !setup.except?.includes(name));
+  const wanted = allNamed('fault', FAULTS, values.faults ?? (setup.faults ?? usual).join());
   const unwanted = values.except === undefined ? [] : allNamed('fault', FAULTS, values.except);
   const faults = wanted.filter(
-    (fault) => !unwanted.includes(fault) && (fault.fits?.({ nodes, spareMb }) ?? true),
+    (fault) => !unwanted.includes(fault) && (fault.fits?.({ nodes, spareMb, localDisks }) ?? true),
   );
   const table = {
     faults,

@@ -1,6 +1,6 @@
 /** Plays the steps of a schedule in a round. */
 import { setTimeout as pause } from 'node:timers/promises';
-import { MOMENTS, type Moment } from '../faults/fault.ts';
+import { isAt, type Moment } from '../faults/fault.ts';
 import type { Machine } from '../lab.ts';
 import { isReplayed } from '../recording/log-tail.ts';
 import { nodeNumber } from '../recording/record.ts';
@@ -36,7 +36,7 @@ export async function playSchedule(round: Round, schedule: Schedule): Promise<vo
 async function nodeAt(round: Round, moment: Moment): Promise<Machine | null> {
   const { lab, all } = round.site;
   const entry = await round.nextEntry(
-    (next) => MOMENTS[moment].test(next.event) && !isReplayed(next),
+    (next) => isAt(moment, next) && !isReplayed(next),
     all.timeouts.leaseMs,
   );
   if (entry === null) {

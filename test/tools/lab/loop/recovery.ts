@@ -1,15 +1,35 @@
 /** When a cluster has recovered. Each function lists what still speaks against that. */
 import { deriveTimeouts } from '../../../../src/cluster/timing.ts';
 import type { ClusterStatus } from '../../../../src/operator/api/operator.ts';
+import { isReplayed } from '../recording/log-tail.ts';
+import { nodeNumber } from '../recording/record.ts';
 import { needsFsck, wordOf } from '../recording/recorder.ts';
 import type { Site, SiteGroup } from './site.ts';
 
 /**
  * Each group takes a write that begins more than a lease after `sinceAt`. Until then, a failing owner may still serve.
+ * A group whose only current leg is on a node of `away` rightly waits for that node.
  */
-export function lackOfService({ groups, all }: Site, sinceAt: number): readonly string[] {
-  const { leaseMs, heartbeatMs } = deriveTimeouts(all.timeouts);
-  return groups.flatMap((group) => unanswered(group, sinceAt + leaseMs + heartbeatMs));
+export function lackOfService(
+  site: Site,
+  sinceAt: number,
+  away: readonly number[] = [],
+): readonly string[] {
+  const { leaseMs, heartbeatMs } = deriveTimeouts(site.all.timeouts);
+  return site.groups
+    .filter((group) => !away.includes(onlyLegOf(site, group) ?? 0))
+    .flatMap((group) => unanswered(group, sinceAt + leaseMs + heartbeatMs));
+}
+
+/** The node that the logs of this round last showed with the only current leg. Null: there is none. */
+function onlyLegOf({ recorder }: Site, { name }: SiteGroup): number | null {
+  const last = recorder.log.findLast(
+    (entry) =>
+      /^history: mirror-(alone|synced)/.test(entry.event) &&
+      entry.facts['group'] === name &&
+      !isReplayed(entry),
+  );
+  return last?.event.includes('alone') ? nodeNumber(String(last.facts['node'])) : null;
 }
 
 const unanswered = ({ name, clients }: SiteGroup, sinceAt: number): readonly string[] =>
@@ -72,6 +92,11 @@ function troublesIn(status: ClusterStatus, site: Site): readonly string[] {
         ...(group.resources.some(needsFsck) && !site.hasHadIoErrors
           ? [`the file system of ${name} has errors, although no path has failed`]
           : []),
+        ...(group.mirrors ?? []).flatMap(({ state, problem }) =>
+          state === 'redundant'
+            ? []
+            : `the mirror of ${name} is ${state}${problem ? `: ${problem.detail}` : ''}`,
+        ),
         ...(isBehind ? [`${node} lacks the newest epoch of ${name}`] : []),
         ...(group.extension === undefined ? [] : [`${name} has a long lease`]),
         ...(group.edit ? [`the edit of ${name} is not complete`] : []),

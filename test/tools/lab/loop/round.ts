@@ -13,9 +13,10 @@ import { CHECKERS, type Judgement, judge } from '../checkers/index.ts';
 import { leaksIn } from '../checkers/leaks.ts';
 import { type Fault, type Heal, NOTHING_TO_HEAL } from '../faults/fault.ts';
 import type { Machine } from '../lab.ts';
+import { compareLegs } from '../recording/legs.ts';
 import type { LogEntry } from '../recording/log-tail.ts';
 import type { Observation } from '../recording/observer.ts';
-import type { InjectedFault, Recovery, RoundRecord } from '../recording/record.ts';
+import type { InjectedFault, LegComparison, Recovery, RoundRecord } from '../recording/record.ts';
 import { lackOfService, troubles } from './recovery.ts';
 import type { Site, SiteGroup } from './site.ts';
 
@@ -43,6 +44,7 @@ export type RoundOptions = {
 };
 
 type Lasting = {
+  readonly node: Machine;
   readonly lasts: Injection['lasts'];
   readonly heal: Heal;
   readonly begun: Promise<unknown>;
@@ -128,7 +130,7 @@ export class Round {
     };
     const begun =
       typeof lasts === 'number' ? pause(lasts).then(() => void heal()) : Promise.resolve();
-    this.#lasting.push({ lasts, heal, begun });
+    this.#lasting.push({ node, lasts, heal, begun });
     return heal;
   }
 
@@ -157,10 +159,13 @@ export class Round {
     await Promise.all(this.#lasting.map(({ begun }) => begun));
     // A heal may have to wait for the fault that stays, so none is awaited yet.
     for (const { lasts, heal } of this.#lasting) if (lasts !== 'stays') void heal();
-    if (this.#lasting.some(({ lasts }) => lasts === 'stays')) {
+    const staying = this.#lasting.filter(({ lasts }) => lasts === 'stays');
+    if (staying.length > 0) {
       const sinceAt = Date.now();
+      // A round begins with two current legs. Only a second fault may leave the last one on a node that stays away.
+      const away = this.#lasting.length > 1 ? staying.map(({ node }) => node.id) : [];
       recoveries.push(
-        await this.#waitFor('while one fault stays', () => lackOfService(this.site, sinceAt)),
+        await this.#waitFor('while one fault stays', () => lackOfService(this.site, sinceAt, away)),
       );
     }
     for (const { heal } of this.#lasting) void heal();
@@ -233,12 +238,14 @@ export async function playRound(
   const last = hasRecovered ? await lookAtRest(site) : null;
   const audit = (group: SiteGroup) => group.clients.audit(site.lab.guest(site.ownerOf(group).node));
   const audits = hasRecovered ? await Promise.all(site.groups.map(audit)) : [];
+  const comparisons = hasRecovered ? await compareAllLegs(site) : [];
   if (hasRecovered) await forgetFailures(round);
   const record = {
     ...(await takeRecord(site)),
     faults: round.faults,
     waits: waiting.flatMap((end) => end()),
     audits,
+    comparisons,
     recoveries,
     first,
     last,
@@ -259,6 +266,13 @@ export async function takeRecord(site: Site) {
   const recording = await site.recorder.take();
   const writes = site.groups.flatMap(({ clients }) => clients.writes.splice(0));
   return { ...recording, stalls: site.stalls.take(), writes };
+}
+
+async function compareAllLegs(site: Site): Promise<readonly LegComparison[]> {
+  const comparisons: LegComparison[] = [];
+  for (const group of site.groups.filter(({ legs }) => legs !== undefined))
+    comparisons.push(await compareLegs(site.lab, group, site.lab.guest(site.ownerOf(group).node)));
+  return comparisons;
 }
 
 /** A busy guest may miss the time of one look. */

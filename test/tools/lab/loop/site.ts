@@ -47,6 +47,8 @@ export type SiteChoice = {
 
 type Definition = { readonly name: string; readonly resources: readonly Resource[] };
 export type SiteGroup = WatchedGroup & {
+  /** A case that replaces a leg changes this. */
+  readonly legs?: number[];
   readonly clients: Clients;
   readonly definition: Definition;
 };
@@ -261,7 +263,10 @@ async function startGroups(
     const directory = setup.directory ?? workload.fixedDirectory ?? `/srv/${name}`;
     const place = { lab, group: name, index, address: floatingAddress(index), directory };
     const { keys, mountOptions = [], resources } = await workload.define(place);
-    const { stamps, luns, directories, ...storage } = await setup.storage(place, mountOptions);
+    const { stamps, luns, directories, mirror, ...storage } = await setup.storage(
+      place,
+      mountOptions,
+    );
     const stampers = (stamps === null ? [] : [stamps]).map(({ needs, at, devices }) => ({
       name: 'stamper',
       type: 'application',
@@ -274,7 +279,7 @@ async function startGroups(
       preferred: ['node1'],
       resources: [...storage.resources, ...resources, ...stampers],
     };
-    const secret = await startGroup(all, definition, workload, place);
+    const secret = await startGroup(all, definition, workload, place, mirror?.create);
     const { address } = place;
     const clients = new Clients(workload, { ...place, secret });
     const program = workload.program(place);
@@ -282,6 +287,7 @@ async function startGroups(
       name,
       address,
       luns,
+      ...(mirror && { legs: lab.nodes.map(() => mirror.disk) }),
       directories,
       program,
       hasStamper: stamps !== null,
@@ -299,15 +305,17 @@ function monitorMsOf({ type }: Resource): number {
   return timeouts.monitorIntervalMs + timeouts.monitorTimeoutMs;
 }
 
-/** Returns the secret of the clients. */
+/** Returns the secret of the clients. @param afterApply the arguments of a `holdfast` command that the start needs */
 export async function startGroup(
   all: FailoverLab,
   definition: Definition,
   workload: Workload,
   place: Place,
+  afterApply?: string,
 ): Promise<string> {
   const first = all.lab.guest(1);
   await first.ok(await applyCommand(first, [definition], '--no-wait'), START_LIMIT_MS);
+  if (afterApply !== undefined) await first.ok(await holdfastCommand(afterApply), START_LIMIT_MS);
   let last = '';
   const ownerIfServed = async () => {
     const group = (await all.status(2))?.groups.find(({ group: name }) => name === definition.name);

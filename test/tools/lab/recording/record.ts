@@ -15,6 +15,8 @@ export type WatchedGroup = {
   readonly address: string;
   /** The LUNs that only its owner may write. */
   readonly luns: readonly number[];
+  /** With a mirror: the number of the local disk that is its leg, for each node in turn. */
+  readonly legs?: readonly number[];
   /** Where its owner mounts them. */
   readonly directories: readonly string[];
   /** Matches the command line of its application's first process. Null: it has none, as the kernel's NFS server. */
@@ -118,6 +120,15 @@ export type Audit = {
   readonly problem: string | null;
 };
 
+/** The legs of a group's mirror after the round. */
+export type LegComparison = {
+  readonly group: string;
+  /** The offsets of the blocks in which they differ. */
+  readonly differing: readonly number[];
+  /** Why they could not be compared. Null: they could. */
+  readonly problem: string | null;
+};
+
 /** How a wait for the cluster ended. `troubles` is empty if the cluster recovered. */
 export type Recovery = {
   readonly when: 'while one fault stays' | 'after all faults have ended';
@@ -130,6 +141,7 @@ export type RoundRecord = Recording & {
   readonly writes: readonly Write[];
   readonly waits: readonly Wait[];
   readonly audits: readonly Audit[];
+  readonly comparisons: readonly LegComparison[];
   readonly recoveries: readonly Recovery[];
   /** The machines before the first fault. */
   readonly first: Observation;

@@ -1,5 +1,6 @@
 /** All set-ups. A new one is one entry. */
 import { growing } from './growing.ts';
+import { mirror } from './mirror.ts';
 import { multipath } from './multipath.ts';
 import { nvme, threeNodes, twoDisks, twoServers } from './plain.ts';
 import type { Setup } from './setup.ts';
@@ -15,4 +16,5 @@ export const SETUPS: readonly Setup[] = [
   nvme,
   volume,
   growing,
+  mirror,
 ];

@@ -21,6 +21,8 @@ export type Storage = {
     readonly at: number;
     readonly needs: readonly string[];
   } | null;
+  /** Its local disk on each node, and the arguments of the `holdfast` command that creates and formats it. */
+  readonly mirror?: { readonly disk: number; readonly create: string };
 };
 
 export type Setup = {
@@ -32,6 +34,10 @@ export type Setup = {
   readonly system?: System;
   /** Only these faults are drawn. Without it, all are. */
   readonly faults?: readonly string[];
+  /** These faults are not drawn, unless the command names them. */
+  readonly except?: readonly string[];
+  /** The default of `--workload`, if it is not PostgreSQL alone. */
+  readonly workloads?: string;
   /** It has storage for only one group. */
   readonly hasOneGroup?: true;
   /** Where a workload has its data, if not in /srv/GROUP. */

@@ -10,7 +10,7 @@ import { holdfastCommand } from '../program.ts';
 import { AREA_AT } from '../recording/stamp.ts';
 import { FORMAT_LIMIT_MS, type Setup } from './setup.ts';
 
-const KEY = `${daemonFiles.state}/log.key`;
+export const KEY = `${daemonFiles.state}/log.key`;
 /** More than half of a LUN, so that LVM puts the two volumes on different LUNs. */
 const VOLUME_SIZE = '600MiB';
 /** These extents of 4 MiB hold the area of the stamps, wherever in the first MiBs LVM begins its extents. */

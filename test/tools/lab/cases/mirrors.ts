@@ -1,0 +1,262 @@
+/** A mirrored disk on two guests. Their disks lose all that was not flushed when the power fails. */
+import { readFileSync } from 'node:fs';
+import { setTimeout as pause } from 'node:timers/promises';
+import { geometryOf, LABEL_BYTES, MIB } from '../../../../src/mirror/geometry.ts';
+import { type Fault, isAt } from '../faults/fault.ts';
+import { powerLoss } from '../faults/machine.ts';
+import { diskErrors, diskHang, exportKill, flushErrors } from '../faults/mirror.ts';
+import { rollingRestart } from '../faults/operator.ts';
+import { daemonHang } from '../faults/process.ts';
+import type { Machine } from '../lab.ts';
+import { MESH_PORT } from '../lab-config.ts';
+import { flushLocalDisks, LOCAL_DISK_MB, localDevice, localImage } from '../local-disks.ts';
+import type { Round } from '../loop/round.ts';
+import type { SiteChoice } from '../loop/site.ts';
+import { isReplayed } from '../recording/log-tail.ts';
+import { MIRROR, mirror, stackOnMirror } from '../setups/mirror.ts';
+import { ledger } from '../workloads/ledger.ts';
+import { type Case, schedule } from './case.ts';
+import { afterWrites } from './services.ts';
+import { answered, hiccup, said, servedElsewhere, severe } from './steps.ts';
+
+export const ON_A_MIRROR: SiteChoice = { setup: mirror, workloads: [ledger] };
+
+const BLOCK_BYTES = 4_096;
+/** The last block of the mirror's device, which the small file system above it never uses. */
+const FREE_BLOCK = geometryOf(LOCAL_DISK_MB * MIB).dataBytes / BLOCK_BYTES - 1;
+const FREE_BLOCK_OF_LEG = FREE_BLOCK + LABEL_BYTES / BLOCK_BYTES;
+const EXPORT_PORTS = '7900-7999';
+
+const scribble = (device: string, block: number) =>
+  `dd if=/dev/urandom of=${device} bs=${BLOCK_BYTES} seek=${block} count=1 oflag=direct conv=nocreat,fsync status=none`;
+
+const legOf = ({ group }: Round, { id }: Machine): number => group.legs?.[id - 1] ?? 0;
+
+/** Loads rules into a hook of the node's packet filter, until the heal. */
+const filtering =
+  (hook: 'input' | 'output', rules: string): Fault['inject'] =>
+  async ({ site, node }) => {
+    await node.ok(
+      `nft 'table inet wall { chain c { type filter hook ${hook} priority 0; ${rules}; }; }'`,
+    );
+    return site.power.inThisBoot(node, () => node.ok('nft delete table inet wall'));
+  };
+
+/** Changes a block of the standby's leg behind the mirror's back. */
+export async function plantDifference(round: Round): Promise<void> {
+  const { standby } = round.roles();
+  await standby.ok(scribble(localDevice(legOf(round, standby)), FREE_BLOCK_OF_LEG));
+}
+
+/** The fault must stall the clients only briefly. `needless-harm` checks that it kills nothing. */
+const standbyHas =
+  (fault: Fault, mostDetections: number): Case['play'] =>
+  async (round) => {
+    const { owner, standby } = round.roles();
+    await afterWrites(round, 10);
+    await round.inject(fault, standby);
+    await said(round, owner, /^history: mirror-alone/);
+    await answered(round);
+    const answers = round.group.clients.writes.map(({ answeredAt }) => answeredAt);
+    const stallMs = Math.max(...answers.map((at, index) => at - (answers[index - 1] ?? at)));
+    const mostMs = mostDetections * round.site.all.timeouts.detectionMs;
+    round.say(`the writes stalled for ${stallMs} ms`);
+    if (stallMs > mostMs)
+      round.findings.timing.push(`the writes stalled for ${stallMs} ms, and may for ${mostMs} ms`);
+  };
+
+const ownerHas =
+  (fault: Fault): Case['play'] =>
+  async (round) => {
+    const { owner, epoch } = round.roles();
+    await afterWrites(round, 10);
+    await round.inject(fault, owner);
+    await servedElsewhere(round, owner, epoch);
+  };
+
+/** The owner loses the other leg while it cannot tell the log, and then loses its power. */
+export async function loseLegWithoutLog(round: Round): Promise<void> {
+  const { owner, epoch } = round.roles();
+  const ports = `{ ${MESH_PORT}, ${MESH_PORT + 1} }`;
+  await round.inject(
+    severe('mesh-cut', filtering('output', `tcp dport ${ports} drop; tcp sport ${ports} drop`)),
+    owner,
+  );
+  await round.inject(exportKill, owner);
+  await pause(1_500);
+  await round.inject(powerLoss, owner);
+  await servedElsewhere(round, owner, epoch);
+}
+
+/** Both caches are lost, and the leg of the former standby serves. */
+export async function standbyReturnsFirst(round: Round): Promise<void> {
+  const { owner, standby, epoch } = round.roles();
+  await afterWrites(round, 50);
+  const [boot] = await Promise.all([
+    round.inject(powerLoss, standby),
+    round.inject(powerLoss, owner),
+  ]);
+  await boot();
+  await servedElsewhere(round, owner, epoch);
+}
+
+/** P2: the kernel of the old owner goes on writing, while its daemon hangs. */
+export async function writeBehindTakeover(round: Round): Promise<void> {
+  const { site, group } = round;
+  const { owner, standby } = round.roles();
+  const freeBlock = async () => {
+    await flushLocalDisks(standby);
+    const image = readFileSync(localImage(site.lab, standby.id, legOf(round, standby)));
+    return image.subarray(FREE_BLOCK_OF_LEG * BLOCK_BYTES, (FREE_BLOCK_OF_LEG + 1) * BLOCK_BYTES);
+  };
+  const write = scribble(`/dev/mapper/holdfast+${group.name}+${MIRROR}`, FREE_BLOCK);
+  const before = await freeBlock();
+  await owner.ok(
+    `touch /run/scribble; while [ -e /run/scribble ] && ${write}; do sleep 0.1; done >/dev/null 2>&1 &`,
+  );
+  await round.until(
+    'the writes reach the other leg',
+    async () => !before.equals(await freeBlock()),
+  );
+  await round.inject(daemonHang, owner);
+  await said(round, standby, /^history: mirror-alone/);
+  const atTakeover = await freeBlock();
+  await pause(1_000);
+  round.check(
+    'no write of the old owner lands after the takeover',
+    atTakeover.equals(await freeBlock()),
+  );
+  await owner.ok('rm /run/scribble');
+}
+
+async function restartDaemons(round: Round): Promise<void> {
+  const { owner } = round.roles();
+  await (await round.inject(rollingRestart, owner))();
+  await afterWrites(round, 100);
+  const tasks = round.site.recorder.log
+    .filter(
+      ({ event, facts }) =>
+        event === 'mirror' && !/^(mark|commit-synced)$/.test(`${facts['task']}`),
+    )
+    .map(({ facts }) => facts['task']);
+  round.check('the pairing goes on', tasks.length === 0, tasks.join(', '));
+}
+
+async function replaceDisk(round: Round): Promise<void> {
+  const { site, group } = round;
+  const { owner, standby } = round.roles();
+  const spare = site.groups.length;
+  const { status, output } = await site.holdfast(
+    `mirror replace ${group.name} ${standby.name} --device ${localDevice(spare)}`,
+  );
+  round.check('the command succeeds', status === 0, output);
+  group.legs?.splice(standby.id - 1, 1, spare);
+  await said(round, standby, /^history: mirror-synced/);
+  round.check('the group has not moved', round.roles().owner === owner);
+  await ownerHas(powerLoss)(round);
+}
+
+async function verifyLegs(round: Round): Promise<void> {
+  const verify = (flags = '') => round.site.holdfast(`mirror verify ${round.group.name} ${flags}`);
+  const equal = await verify();
+  round.check('legs that are written to are equal', equal.status === 0, equal.output.slice(-200));
+  await plantDifference(round);
+  const { status, output } = await verify();
+  round.check(
+    'it finds the difference',
+    status === 1 && /differ in 1 region/.test(output),
+    output.slice(-300),
+  );
+  const repaired = await verify('--repair');
+  round.check('the repair begins', repaired.status === 0, repaired.output.slice(-200));
+  await said(round, round.roles().owner, /^history: mirror-synced/);
+}
+
+/** A firewall keeps the owner's daemon from the new export, so that the export waits for its one connection. */
+async function connectAsStranger(round: Round): Promise<void> {
+  const { owner, standby } = round.roles();
+  const firstPort = 4_200;
+  const rule = `tcp sport != ${firstPort}-${firstPort + 99} tcp dport ${EXPORT_PORTS} drop`;
+  await round.inject(hiccup('export-firewall', filtering('input', rule)), standby);
+  await round.inject(exportKill, standby);
+  const listeners = () => standby.ok(`ss -Hltn 'sport >= 7900 and sport <= 7999'`);
+  for (const [index, stranger] of [owner, standby].entries()) {
+    const [, host, port] = await round.until('an export listens', async () =>
+      /([\d.]+):(79\d\d)/.exec(await listeners()),
+    );
+    const { output } = await stranger.exec(
+      `sleep 1 | busybox nc -w 2 -p ${firstPort + index} ${host} ${port}`,
+    );
+    round.check(
+      `the export does not answer a program on ${stranger.name}`,
+      /timed out/.test(output),
+      output.trim(),
+    );
+  }
+}
+
+/** The standby misses many writes, so that the copy is long enough to be hit. */
+const losePowerInCopy =
+  (victim: 'owner' | 'standby'): Case['play'] =>
+  async (round) => {
+    const roles = round.roles();
+    const repair = await round.inject(diskErrors, roles.standby);
+    await said(round, roles.owner, /^history: mirror-alone/);
+    const noise = `${round.group.directories[0]}/noise`;
+    await roles.owner.ok(
+      `dd if=/dev/urandom of=${noise} bs=1M count=48 conv=fsync status=none; rm ${noise}`,
+    );
+    const from = round.site.recorder.log.length;
+    const copying = round.nextEntry((entry) => isAt('copying', entry), round.limitMs);
+    await repair();
+    await copying;
+    await pause(300);
+    await round.inject(powerLoss, roles[victim], { lasts: 1_000 });
+    const since = round.site.recorder.log.slice(from).filter((entry) => !isReplayed(entry));
+    round.check(
+      'the power fails during the copy',
+      since.some((entry) => isAt('copying', entry)) &&
+        !since.some((entry) => isAt('copied', entry)),
+    );
+  };
+
+const onMirror = (name: string, about: string, play: Case['play'], site = ON_A_MIRROR): Case => ({
+  name: `mirror-${name}`,
+  about,
+  site,
+  tier: 'long',
+  play,
+});
+
+export const MIRROR_CASES: readonly Case[] = [
+  onMirror('restart', 'a restart of both daemons keeps the pairing', restartDaemons),
+  onMirror('export-kill', 'the export is killed', standbyHas(exportKill, 2)),
+  onMirror('standby-errors', "the standby's disk fails", standbyHas(diskErrors, 2)),
+  onMirror('standby-flush', "the standby's disk fails its flushes", standbyHas(flushErrors, 2)),
+  onMirror('standby-hang', "the standby's disk hangs", standbyHas(diskHang, 3)),
+  onMirror('standby-dies', "the standby's death is a short stall", standbyHas(powerLoss, 2)),
+  onMirror('owner-dies', 'the owner loses its power', ownerHas(powerLoss)),
+  onMirror('owner-errors', "the owner's disk fails", ownerHas(diskErrors)),
+  onMirror('owner-flush', "the owner's disk fails its flushes", ownerHas(flushErrors)),
+  onMirror(
+    'owner-hang',
+    "the owner's disk hangs for a while",
+    schedule('disk-hang owner for 10000'),
+  ),
+  onMirror('held-writes', 'without the log, one leg acknowledges nothing', loseLegWithoutLog),
+  onMirror('late-writes', "an old owner cannot write to the new one's leg", writeBehindTakeover),
+  onMirror('blackout', 'both lose their power, and the standby returns first', standbyReturnsFirst),
+  onMirror(
+    'copy-target-dies',
+    'the standby loses its power during a copy',
+    losePowerInCopy('standby'),
+  ),
+  onMirror('copy-source-dies', 'the owner loses its power during a copy', losePowerInCopy('owner')),
+  onMirror('stranger', 'an export answers nobody who lacks the secret', connectAsStranger),
+  onMirror('verify', '`mirror verify` finds and repairs a difference', verifyLegs),
+  onMirror('replace', 'a disk is replaced while the group serves', replaceDisk),
+  onMirror('stack', 'a partition, LVM and LUKS on a mirror fail over', ownerHas(powerLoss), {
+    ...ON_A_MIRROR,
+    setup: stackOnMirror,
+  }),
+];

@@ -1,0 +1,17 @@
+/** After the recovery, both legs of each mirror are equal byte for byte, apart from their labels. */
+import type { Checker } from './checker.ts';
+
+export const equalLegs: Checker = {
+  name: 'equal-legs',
+  check: ({ groups, comparisons, last }) =>
+    groups.flatMap(({ name, legs }) => {
+      // `recovery` reports a cluster whose legs have not paired.
+      if (legs === undefined || last === null) return [];
+      const comparison = comparisons.find(({ group }) => group === name);
+      if (comparison === undefined || comparison.problem !== null)
+        return `deaf: the legs of ${name} were not compared: ${comparison?.problem ?? 'nobody tried'}`;
+      const { differing } = comparison;
+      if (differing.length === 0) return [];
+      return `the legs of ${name} differ in ${differing.length} blocks, at the bytes ${differing.slice(0, 5).join(', ')}`;
+    }),
+};

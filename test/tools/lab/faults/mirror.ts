@@ -1,0 +1,66 @@
+/** Faults of the local disks below a mirror, and of its export. */
+import type { Machine } from '../lab.ts';
+import { type DiskState, EXPORT_PATTERN, setLocalDisks } from '../local-disks.ts';
+import { ALWAYS, type Fault, IN_A_RESYNC, NOTHING_TO_HEAL } from './fault.ts';
+
+const ofMirrors = {
+  reach: 'node',
+  fits: ({ localDisks }) => localDisks !== 0,
+} satisfies Partial<Fault>;
+
+/** The first heal would end both of two faults of the same disks. */
+const withFaultyDisks = new WeakSet<Machine>();
+
+const disksAre =
+  (state: DiskState): Fault['inject'] =>
+  async ({ site, node, group }) => {
+    if (group.legs === undefined || site.power.isAway(node) || withFaultyDisks.has(node))
+      return null;
+    withFaultyDisks.add(node);
+    if (state !== 'hanging') site.hasHadIoErrors = true;
+    const repair = site.power.inThisBoot(node, () => setLocalDisks(node, 'working'));
+    await site.power.whileOn(node, () => setLocalDisks(node, state));
+    return () => repair().finally(() => withFaultyDisks.delete(node));
+  };
+
+export const diskErrors: Fault = {
+  ...ofMirrors,
+  name: 'disk-errors',
+  weight: 3,
+  canStay: true,
+  leadsTo: ['assigned', ...IN_A_RESYNC],
+  inject: disksAre('failing'),
+};
+
+/** Reads and writes still succeed. */
+export const flushErrors: Fault = {
+  ...diskErrors,
+  name: 'flush-errors',
+  inject: disksAre('failing-flushes'),
+};
+
+export const diskHang: Fault = {
+  ...diskErrors,
+  name: 'disk-hang',
+  leadsTo: IN_A_RESYNC,
+  inject: disksAre('hanging'),
+};
+
+/** Kills the exports of all mirrors, wherever they run. */
+export const exportKill: Fault = {
+  ...ofMirrors,
+  name: 'export-kill',
+  reach: 'cluster',
+  weight: 4,
+  isInstant: true,
+  bearableMs: ALWAYS,
+  isBearableOnlyAlone: true,
+  leadsTo: IN_A_RESYNC,
+  async inject({ site }) {
+    const nodes = site.lab.nodes.filter((node) => !site.power.isAway(node));
+    const answers = await Promise.all(
+      nodes.map((node) => node.exec(`pkill -KILL -f '${EXPORT_PATTERN}'`)),
+    );
+    return answers.some(({ status }) => status === 0) ? NOTHING_TO_HEAL : null;
+  },
+};

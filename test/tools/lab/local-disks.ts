@@ -1,0 +1,57 @@
+/**
+ * The local disks of a guest, which serve as the legs of mirrors.
+ *
+ *     /dev/mapper/localN (can fail or hang) -> /dev/loopN (the volatile cache) -> /dev/ubdX (a file of the host)
+ *
+ * A loop device keeps its writes in the guest's memory until a flush, so a power loss takes all that was not flushed.
+ */
+import { join } from 'node:path';
+import type { Lab, Machine } from './lab.ts';
+
+export type DiskState = 'working' | 'failing' | 'failing-flushes' | 'hanging';
+
+export const LOCAL_DISK_MB = 256;
+/** Matches the command line of a leg's export. */
+export const EXPORT_PATTERN = '^[^ ]*qemu-nbd ';
+const SECTORS = LOCAL_DISK_MB * 2_048;
+/** The mirror above must not notice that a table changes. */
+const UNNOTICED = '--nolockfs --noflush';
+
+export const localDevice = (disk: number): string => `/dev/mapper/local${disk}`;
+
+/** What has reached the medium. */
+export const localImage = (lab: Pick<Lab, 'directory'>, node: number, disk: number): string =>
+  join(lab.directory, 'disks', `local${node}-${disk}`);
+
+/** Runs `commands` for each local disk, with its number in `$n` and its medium in `$medium`. */
+const forEachDisk = (commands: string): string => `set -e; export DM_DISABLE_UDEV=1; n=0
+  for medium in /dev/ubd[b-z]; do ${commands}; n=$((n + 1)); done`;
+
+/** The target `error` would drop a flush, and report it as done. */
+const TARGETS = {
+  working: 'linear /dev/loop$n 0',
+  failing: 'flakey /dev/loop$n 0 0 1',
+  'failing-flushes': 'delay /dev/loop$n 0 0 /dev/loop$n 0 0 /dev/mapper/broken$n 0 0',
+};
+
+/** Call it after each boot. */
+export async function attachLocalDisks(node: Machine): Promise<void> {
+  await node.ok(`modprobe -a loop dm-mod dm-delay dm-flakey
+    ${forEachDisk(`losetup /dev/loop$n $medium
+      dmsetup create broken$n --table "0 ${SECTORS} ${TARGETS.failing}"
+      dmsetup create local$n --table "0 ${SECTORS} ${TARGETS.working}"`)}`);
+}
+
+/** Changes all local disks of a node, until its next boot. */
+export async function setLocalDisks(node: Machine, state: DiskState): Promise<void> {
+  const commands =
+    state === 'hanging'
+      ? `dmsetup suspend ${UNNOTICED} local$n`
+      : `dmsetup load local$n --table "0 ${SECTORS} ${TARGETS[state]}"; dmsetup resume ${UNNOTICED} local$n`;
+  await node.ok(forEachDisk(commands));
+}
+
+/** Writes the volatile caches to the images. */
+export async function flushLocalDisks(node: Machine): Promise<void> {
+  await node.ok('sync /dev/ubd[b-z]');
+}
