@@ -72,4 +72,38 @@ export const LAB_ONLY: readonly Mutant[] = [
     breaks: 'an owner that has lost its majority falls silent at once',
     caughtBy: { file: 'test/tools/lab/cases/cases.machines.test.ts', test: 'control-one-speaker' },
   })),
+  ...[
+    {
+      rule: 'hold',
+      file: 'src/mirror/kernel/tables.ts',
+      find: "'1 handle_errors'",
+      replace: "'0'",
+      breaks: 'the kernel holds a write that one leg has failed',
+    },
+    {
+      rule: 'commit',
+      file: 'src/mirror/next-task.ts',
+      find: "stack.table === 'paired' && mayWriteAlone(situation)",
+      replace: "stack.table === 'paired'",
+      breaks: 'a leg is stale in the log before a write is acknowledged without it',
+    },
+    {
+      rule: 'flush',
+      file: 'src/mirror/kernel/tables.ts',
+      find: 'mirror(TAIL, inSync(TAIL), ',
+      replace: "mirror(TAIL, inSync(TAIL), sink + ' 0', sink + ' 0', ",
+      breaks: 'each flush reaches both legs',
+    },
+    {
+      rule: 'fence',
+      file: 'src/mirror/kernel/kernel-mirror.ts',
+      find: 'return this.#export.fence();',
+      replace: "this.#export.look = () => 'none'; return Promise.resolve();",
+      breaks: 'a new owner ends its export before it takes the mirror',
+    },
+  ].map(({ rule, ...edit }) => ({
+    name: `no-mirror-${rule}`,
+    ...edit,
+    caughtBy: { file: 'test/tools/lab/cases/cases.long.test.ts', test: `control-mirror-${rule}` },
+  })),
 ];
