@@ -5,7 +5,6 @@
  * Reference: koffi (https://koffi.dev), errno(3).
  */
 import { createRequire } from 'node:module';
-import { constants } from 'node:os';
 import { getSystemErrorName } from 'node:util';
 import type { KoffiFunc, LibraryHandle } from 'koffi';
 import { HoldfastError } from '../lib/error.ts';
@@ -86,8 +85,6 @@ export function closeOnExec(fd: number): void {
 /** The name of the last call's error ("EPERM"). Only right directly after the call that failed. */
 export function lastError(): string {
   const number = nativeModule().errno();
-  // libuv has no name for this one.
-  if (number === constants.errno.EINPROGRESS) return 'EINPROGRESS';
   return number === 0 ? 'no error' : getSystemErrorName(-number);
 }
 
