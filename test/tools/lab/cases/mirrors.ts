@@ -25,6 +25,7 @@ const BLOCK_BYTES = 4_096;
 /** The last block of the mirror's device, which the small file system above it never uses. */
 const FREE_BLOCK = geometryOf(LOCAL_DISK_MB * MIB).dataBytes / BLOCK_BYTES - 1;
 const FREE_BLOCK_OF_LEG = FREE_BLOCK + LABEL_BYTES / BLOCK_BYTES;
+const WITNESS_PORT = 7_401;
 const EXPORT_PORTS = '7900-7999';
 
 const scribble = (device: string, block: number) =>
@@ -32,14 +33,18 @@ const scribble = (device: string, block: number) =>
 
 const legOf = ({ group }: Round, { id }: Machine): number => group.legs?.[id - 1] ?? 0;
 
-/** Loads rules into a hook of the node's packet filter, until the heal. */
-const filtering =
-  (hook: 'input' | 'output', rules: string): Fault['inject'] =>
+/** Routing rules for the node's own TCP packets, in this order. The kernel of a guest has no nftables for IPv4. */
+const routing =
+  (...rules: readonly string[]): Fault['inject'] =>
   async ({ site, node }) => {
-    await node.ok(
-      `nft 'table inet wall { chain c { type filter hook ${hook} priority 0; ${rules}; }; }'`,
-    );
-    return site.power.inThisBoot(node, () => node.ok('nft delete table inet wall'));
+    const change = (verb: string) =>
+      node.ok(
+        rules
+          .map((rule, index) => `ip rule ${verb} priority ${1 + index} ipproto tcp ${rule}`)
+          .join(' && '),
+      );
+    await change('add');
+    return site.power.inThisBoot(node, () => change('delete'));
   };
 
 /** Changes a block of the standby's leg behind the mirror's back. */
@@ -77,9 +82,9 @@ const ownerHas =
 /** The owner loses the other leg while it cannot tell the log, and then loses its power. */
 export async function loseLegWithoutLog(round: Round): Promise<void> {
   const { owner, epoch } = round.roles();
-  const ports = `{ ${MESH_PORT}, ${MESH_PORT + 1} }`;
+  const ports = `${MESH_PORT}-${WITNESS_PORT}`;
   await round.inject(
-    severe('mesh-cut', filtering('output', `tcp dport ${ports} drop; tcp sport ${ports} drop`)),
+    severe('mesh-cut', routing(`dport ${ports} blackhole`, `sport ${ports} blackhole`)),
     owner,
   );
   await round.inject(exportKill, owner);
@@ -176,8 +181,11 @@ async function verifyLegs(round: Round): Promise<void> {
 async function connectAsStranger(round: Round): Promise<void> {
   const { owner, standby } = round.roles();
   const firstPort = 4_200;
-  const rule = `tcp sport != ${firstPort}-${firstPort + 99} tcp dport ${EXPORT_PORTS} drop`;
-  await round.inject(hiccup('export-firewall', filtering('input', rule)), standby);
+  const rules = routing(
+    `dport ${firstPort}-${firstPort + 1} lookup main`,
+    `sport ${EXPORT_PORTS} blackhole`,
+  );
+  await round.inject(hiccup('export-firewall', rules), standby);
   await round.inject(exportKill, standby);
   const listeners = () => standby.ok(`ss -Hltn 'sport >= 7900 and sport <= 7999'`);
   for (const [index, stranger] of [owner, standby].entries()) {
