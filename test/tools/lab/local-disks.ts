@@ -10,10 +10,8 @@ import type { Lab, Machine } from './lab.ts';
 
 export type DiskState = 'working' | 'failing' | 'failing-flushes' | 'hanging';
 
-export const LOCAL_DISK_MB = 256;
 /** Matches the command line of a leg's export. */
 export const EXPORT_PATTERN = '^[^ ]*qemu-nbd ';
-const SECTORS = LOCAL_DISK_MB * 2_048;
 /** The mirror above must not notice that a table changes. */
 const UNNOTICED = '--nolockfs --noflush';
 
@@ -23,9 +21,9 @@ export const localDevice = (disk: number): string => `/dev/mapper/local${disk}`;
 export const localImage = (lab: Pick<Lab, 'directory'>, node: number, disk: number): string =>
   join(lab.directory, 'disks', `local${node}-${disk}`);
 
-/** Runs `commands` for each local disk, with its number in `$n` and its medium in `$medium`. */
+/** Runs `commands` for each local disk, with `$n` for its number, its `$medium` and its `$sectors`. */
 const forEachDisk = (commands: string): string => `set -e; export DM_DISABLE_UDEV=1; n=0
-  for medium in /dev/ubd[b-z]; do ${commands}; n=$((n + 1)); done`;
+  for medium in /dev/ubd[b-z]; do read -r sectors </sys/block/\${medium##*/}/size; ${commands}; n=$((n + 1)); done`;
 
 /** The target `error` would drop a flush, and report it as done. */
 const TARGETS = {
@@ -38,8 +36,8 @@ const TARGETS = {
 export async function attachLocalDisks(node: Machine): Promise<void> {
   await node.ok(`modprobe -a loop dm-mod dm-delay dm-flakey
     ${forEachDisk(`losetup /dev/loop$n $medium
-      dmsetup create broken$n --table "0 ${SECTORS} ${TARGETS.failing}"
-      dmsetup create local$n --table "0 ${SECTORS} ${TARGETS.working}"`)}`);
+      dmsetup create broken$n --table "0 $sectors ${TARGETS.failing}"
+      dmsetup create local$n --table "0 $sectors ${TARGETS.working}"`)}`);
 }
 
 /** Changes all local disks of a node, until its next boot. */
@@ -47,7 +45,7 @@ export async function setLocalDisks(node: Machine, state: DiskState): Promise<vo
   const commands =
     state === 'hanging'
       ? `dmsetup suspend ${UNNOTICED} local$n`
-      : `dmsetup load local$n --table "0 ${SECTORS} ${TARGETS[state]}"; dmsetup resume ${UNNOTICED} local$n`;
+      : `dmsetup load local$n --table "0 $sectors ${TARGETS[state]}"; dmsetup resume ${UNNOTICED} local$n`;
   await node.ok(forEachDisk(commands));
 }
 

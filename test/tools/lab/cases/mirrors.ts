@@ -9,7 +9,7 @@ import { rollingRestart } from '../faults/operator.ts';
 import { daemonHang } from '../faults/process.ts';
 import type { Machine } from '../lab.ts';
 import { MESH_PORT } from '../lab-config.ts';
-import { flushLocalDisks, LOCAL_DISK_MB, localDevice, localImage } from '../local-disks.ts';
+import { flushLocalDisks, localDevice, localImage } from '../local-disks.ts';
 import type { Round } from '../loop/round.ts';
 import type { SiteChoice } from '../loop/site.ts';
 import { isReplayed } from '../recording/log-tail.ts';
@@ -19,11 +19,19 @@ import { type Case, schedule } from './case.ts';
 import { afterWrites } from './services.ts';
 import { answered, hiccup, said, servedElsewhere, severe } from './steps.ts';
 
-export const ON_A_MIRROR: SiteChoice = { setup: mirror, workloads: [ledger] };
+/** Small, because the first copy is a full one. */
+const DISK_MB = 64;
+export const ON_A_MIRROR: SiteChoice = {
+  setup: {
+    ...mirror,
+    machines: (...args) => ({ ...mirror.machines(...args), localDiskMb: DISK_MB }),
+  },
+  workloads: [ledger],
+};
 
 const BLOCK_BYTES = 4_096;
 /** The last block of the mirror's device, which the small file system above it never uses. */
-const FREE_BLOCK = geometryOf(LOCAL_DISK_MB * MIB).dataBytes / BLOCK_BYTES - 1;
+const FREE_BLOCK = geometryOf(DISK_MB * MIB).dataBytes / BLOCK_BYTES - 1;
 const FREE_BLOCK_OF_LEG = FREE_BLOCK + LABEL_BYTES / BLOCK_BYTES;
 const WITNESS_PORT = 7_401;
 const EXPORT_PORTS = '7900-7999';
@@ -212,7 +220,7 @@ const losePowerInCopy =
     await said(round, roles.owner, /^history: mirror-alone/);
     const noise = `${round.group.directories[0]}/noise`;
     await roles.owner.ok(
-      `dd if=/dev/urandom of=${noise} bs=1M count=48 conv=fsync status=none; rm ${noise}`,
+      `dd if=/dev/urandom of=${noise} bs=1M count=32 conv=fsync status=none; rm ${noise}`,
     );
     const from = round.site.recorder.log.length;
     const copying = round.nextEntry((entry) => isAt('copying', entry), round.limitMs);

@@ -14,7 +14,6 @@ import { identityOf } from '../../../../src/linux/disk/block-device.ts';
 import { type Needs, provide } from '../../sandbox/packages.ts';
 import { BaseLab } from '../base-lab.ts';
 import type { Lab, Reservation } from '../lab.ts';
-import { LOCAL_DISK_MB } from '../local-disks.ts';
 import { Client } from './client.ts';
 import { debianImage } from './debian-image.ts';
 import { goBack, goFirst } from './go-first.ts';
@@ -35,6 +34,7 @@ export type LabOptions = {
   readonly spareMb?: number;
   /** Each node gets this many more disks: see `../local-disks.ts`. */
   readonly localDisks?: number;
+  readonly localDiskMb?: number;
   /** `nvme` needs the system debian-testing: see `nvme.ts`. */
   readonly transport?: 'iscsi' | 'nvme';
   readonly memoryMb?: number;
@@ -84,6 +84,7 @@ export class KernelLab extends BaseLab<Guest> implements Lab {
       lunSizeMb: 512,
       spareMb: 0,
       localDisks: 0,
+      localDiskMb: 256,
       transport: 'iscsi' as const,
       memoryMb: 512,
       needs: {},
@@ -212,7 +213,7 @@ export class KernelLab extends BaseLab<Guest> implements Lab {
       image(`lun${i}`, all.lunSizeMb + all.spareMb),
     );
     const localDisksOf = (id: number) =>
-      Array.from({ length: all.localDisks }, (_, i) => image(`local${id}-${i}`, LOCAL_DISK_MB));
+      Array.from({ length: all.localDisks }, (_, i) => image(`local${id}-${i}`, all.localDiskMb));
     return Promise.all(
       Array.from({ length: all.nodes + 1 }, async (_, id) => {
         const own = image(`state${id}`, stateDiskMb);
@@ -230,7 +231,7 @@ export class KernelLab extends BaseLab<Guest> implements Lab {
           disks: id === 0 ? [own, ...luns] : [own, ...localDisksOf(id)],
           bootsFromDisk,
           ordinaryKernel: bootsFromDisk && all.qemu ? dirname(system) : null,
-          isPinned: !all.qemu && (bootsFromDisk || all.nodes === 1),
+          isPinned: !all.qemu && (bootsFromDisk || all.nodes === 1 || all.localDisks > 0),
           preload,
         });
       }),

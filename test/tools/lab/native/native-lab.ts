@@ -22,7 +22,7 @@ import { buildTools, ensureNativePackages } from './tools.ts';
 
 export type NativeLabOptions = Omit<
   LabOptions,
-  'transport' | 'localDisks' | 'memoryMb' | 'clocks' | 'systemd' | 'qemu'
+  'transport' | 'localDisks' | 'localDiskMb' | 'memoryMb' | 'clocks' | 'systemd' | 'qemu'
 >;
 
 const scripts = join(repositoryRoot, 'test/tools/lab/native');

@@ -3,7 +3,7 @@ import { open } from 'node:fs/promises';
 import { messageOf } from '../../../../src/lib/error.ts';
 import { LABEL_BYTES, MIB } from '../../../../src/mirror/geometry.ts';
 import type { Lab, Machine } from '../lab.ts';
-import { flushLocalDisks, LOCAL_DISK_MB, localImage } from '../local-disks.ts';
+import { flushLocalDisks, localImage } from '../local-disks.ts';
 import type { LegComparison, WatchedGroup } from './record.ts';
 
 const BLOCK_BYTES = 4_096;
@@ -44,8 +44,9 @@ async function differingBlocks([first = '', second = '']: readonly string[]): Pr
   await using left = await open(first);
   await using right = await open(second);
   const [a, b] = [Buffer.alloc(MIB), Buffer.alloc(MIB)];
+  const { size } = await left.stat();
   const offsets: number[] = [];
-  for (let from = LABEL_BYTES; from < LOCAL_DISK_MB * MIB; from += MIB) {
+  for (let from = LABEL_BYTES; from < size; from += MIB) {
     await Promise.all([left.read(a, 0, MIB, from), right.read(b, 0, MIB, from)]);
     if (a.equals(b)) continue;
     for (let at = 0; at < MIB; at += BLOCK_BYTES)
