@@ -7,6 +7,7 @@ it.for([
   '--setup two-disks --workload mariadb,nginx',
   '--workload samba,opensmtpd',
   '--workload pgbench --hiccup-pairs',
+  '--setup mirror',
   '--setup growing --workload pgbench --faults grow,edit,apply,power-loss,daemon-kill,isolate',
 ])('two minutes of faults find no violation: %s', LIMIT, async (site, { signal }) => {
   const result = await chaos(`${site} --seed 1 --minutes 2`, signal);
