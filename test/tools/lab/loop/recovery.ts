@@ -97,6 +97,7 @@ function troublesIn(status: ClusterStatus, site: Site): readonly string[] {
             ? []
             : `the mirror of ${name} is ${state}${problem ? `: ${problem.detail}` : ''}`,
         ),
+        ...(group.phase === 'releasing' ? [`${name} is about to stop`] : []),
         ...(isBehind ? [`${node} lacks the newest epoch of ${name}`] : []),
         ...(group.extension === undefined ? [] : [`${name} has a long lease`]),
         ...(group.edit ? [`the edit of ${name} is not complete`] : []),
