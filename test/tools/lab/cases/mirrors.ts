@@ -89,15 +89,17 @@ const ownerHas =
 
 /** The owner loses the other leg while it cannot tell the log, and then loses its power. */
 export async function loseLegWithoutLog(round: Round): Promise<void> {
-  const { owner, epoch } = round.roles();
+  const { owner, standby, epoch } = round.roles();
   const ports = `${MESH_PORT}-${WITNESS_PORT}`;
   await round.inject(
     severe('mesh-cut', routing(`dport ${ports} blackhole`, `sport ${ports} blackhole`)),
     owner,
   );
-  await round.inject(exportKill, owner);
+  // A killed export would not do, because its last request stays unanswered.
+  const repair = await round.inject(diskErrors, standby);
   await pause(1_500);
   await round.inject(powerLoss, owner);
+  await repair();
   await servedElsewhere(round, owner, epoch);
 }
 
