@@ -89,9 +89,9 @@ export const LAB_ONLY: readonly Mutant[] = [
     },
     {
       rule: 'flush',
-      file: 'src/mirror/kernel/tables.ts',
-      find: 'mirror(TAIL, inSync(TAIL), ',
-      replace: "mirror(TAIL, inSync(TAIL), sink + ' 0', sink + ' 0', ",
+      file: 'src/linux/disk/nbd.ts',
+      find: 'uint64(FLUSH_ONLY)',
+      replace: 'uint64(1)',
       breaks: 'each flush reaches both legs',
     },
     {
