@@ -32,7 +32,27 @@ export async function search(
   tally: Tally,
   say: (line: string) => void,
 ): Promise<Result> {
-  const site = await openSite(wish.choice, say);
+  const { roundsOfACluster = Number.POSITIVE_INFINITY } = wish.choice.setup;
+  let endAt: number | undefined;
+  for (let first = 1; ; first += roundsOfACluster) {
+    const site = await openSite(wish.choice, say);
+    endAt ??= Date.now() + wish.durationMs;
+    const last = Math.min(wish.rounds, first + roundsOfACluster - 1);
+    const result = await searchOn(site, { ...wish, first, last, endAt }, tally, say);
+    if (result.findings.length > 0 || last >= wish.rounds || Date.now() >= endAt) return result;
+  }
+}
+
+/** The rounds that one cluster plays. */
+type Part = Search & { readonly first: number; readonly last: number; readonly endAt: number };
+
+/** Closes the site. */
+async function searchOn(
+  site: Site,
+  wish: Part,
+  tally: Tally,
+  say: (line: string) => void,
+): Promise<Result> {
   try {
     const rounds: Rounds = { failed: [], last: undefined };
     // The findings so far still count if the laboratory itself fails.
@@ -57,13 +77,12 @@ type Rounds = { readonly failed: Played[]; last: Played | undefined };
 
 async function playRounds(
   site: Site,
-  wish: Search,
+  wish: Part,
   rounds: Rounds,
   { tally, say }: { tally: Tally; say: (line: string) => void },
 ): Promise<void> {
-  const endAt = Date.now() + wish.durationMs;
-  const hasTime = () => Date.now() < endAt;
-  for (let number = 1; number <= wish.rounds && hasTime(); number += 1) {
+  const hasTime = () => Date.now() < wish.endAt;
+  for (let number = wish.first; number <= wish.last && hasTime(); number += 1) {
     const schedule = wish.scheduleOf(number);
     const title = scheduleText(schedule);
     const again = `${wish.siteArguments} --schedule '${title}'`;

@@ -20,6 +20,7 @@ export const mirror: Setup = {
   about: 'two servers and a network witness, and for each group a mirror of two local disks',
   labs: ['kernel'],
   workloads: 'postgresql,ledger',
+  roundsOfACluster: 40,
   except: ['io-errors', 'io-errors-everywhere', 'storage-pause'],
   // Without udev, dmsetup makes the device nodes.
   environment: { DM_DISABLE_UDEV: '1' },

@@ -38,6 +38,8 @@ export type Setup = {
   readonly except?: readonly string[];
   /** The default of `--workload`, if it is not PostgreSQL alone. */
   readonly workloads?: string;
+  /** Its disks are small. So after this many rounds, a run goes on with a new cluster. */
+  readonly roundsOfACluster?: number;
   /** It has storage for only one group. */
   readonly hasOneGroup?: true;
   /** Where a workload has its data, if not in /srv/GROUP. */
