@@ -106,6 +106,8 @@ export async function loseLegWithoutLog(round: Round): Promise<void> {
 /** Both caches are lost, and the leg of the former standby serves. */
 export async function standbyReturnsFirst(round: Round): Promise<void> {
   const { owner, standby, epoch } = round.roles();
+  // In the control, the leg would otherwise lose its newest era too, and Holdfast would refuse it as rolled back.
+  await flushLocalDisks(standby);
   await afterWrites(round, 50);
   const [boot] = await Promise.all([
     round.inject(powerLoss, standby),

@@ -12,6 +12,7 @@ export const equalLegs: Checker = {
         return `deaf: the legs of ${name} were not compared: ${comparison?.problem ?? 'nobody tried'}`;
       const { differing } = comparison;
       if (differing.length === 0) return [];
-      return `the legs of ${name} differ in ${differing.length} blocks, at the bytes ${differing.slice(0, 5).join(', ')}`;
+      const places = differing.slice(0, 5).join(', ');
+      return `the legs of ${name} differ in ${differing.length} blocks, at the bytes ${places}`;
     }),
 };
