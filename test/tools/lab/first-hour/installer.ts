@@ -1,6 +1,6 @@
 /**
- * Plays a person who installs Holdfast: logs in by ssh, types on a terminal, and pastes a token or a password when a
- * program asks. It types each command once. A command that fails ends the scenario.
+ * Plays a person who installs Holdfast: logs in by ssh, types on a terminal, and pastes a token, a secret or a password
+ * when a program asks. It types each command once. A command that fails ends the scenario.
  */
 
 import { once } from 'node:events';
@@ -8,7 +8,8 @@ import { appendFileSync, copyFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 import { packageVersion } from '../../../../config/package/bundle.ts';
-import { buildDeb } from '../../../../config/package/deb.ts';
+import { buildDeb, type buildWitnessDeb } from '../../../../config/package/deb.ts';
+import { SECRET } from '../../../../src/daemon/witness/network/wire.ts';
 import type { ClusterStatus } from '../../../../src/operator/api/operator.ts';
 import { provide } from '../../sandbox/packages.ts';
 import { askSocket } from '../daemon-command.ts';
@@ -35,6 +36,8 @@ export class Installer {
   readonly #report: Report;
   /** Printed and not pasted yet, oldest first. */
   readonly #tokens: string[] = [];
+  /** That of the network witness, once a command has printed it. */
+  #secret = '';
   /** The machines that have taken the name of a dead one. */
   readonly #standIns = new Map<string | null, Machine>();
 
@@ -45,14 +48,15 @@ export class Installer {
     this.sshConfig = join(lab.directory, 'ssh-config');
   }
 
-  /** Gives each machine ssh, an apt source and the package. Answers the package's path. */
-  async prepare(): Promise<string> {
+  /** Gives each machine ssh, an apt source and the package. The source also has `more`. Answers the package's path. */
+  async prepare(more: readonly string[] = []): Promise<string> {
     const say = (line: string) => this.#report.say(line);
     provide({ ssh: 'openssh-client' }, say);
     const deb = await this.build(packageVersion());
     const needs = await run(['dpkg-deb', '--field', deb, 'Depends', 'Recommends']);
     const wanted = [
       ...FROM_DEBIAN,
+      ...more,
       ...needs
         .replace(/^\w+: /gm, '')
         .trim()
@@ -76,10 +80,10 @@ export class Installer {
   }
 
   /** Builds at ordinary priority, so that the guests keep their CPUs. */
-  async build(version: string): Promise<string> {
+  async build(version: string, buildPackage: typeof buildWitnessDeb = buildDeb): Promise<string> {
     await goBack();
     const outDirectory = this.#lab.directory;
-    return await buildDeb({ version, outDirectory, compression: 1 }).finally(goFirst);
+    return await buildPackage({ version, outDirectory, compression: 1 }).finally(goFirst);
   }
 
   /** Gives a new machine the addresses of a dead one, and its prompt in the manual. */
@@ -104,6 +108,7 @@ export class Installer {
     }
     if (output !== '' && !text.startsWith('apt ')) this.#report.say(`it says:\n${output}`);
     this.#tokens.push(...(output.match(TOKEN) ?? []));
+    this.#secret = SECRET.exec(output)?.[0] ?? this.#secret;
     this.typed.push(command);
   }
 
@@ -173,6 +178,7 @@ export class Installer {
     const hear = (data: string): void => {
       output += stripVTControlCharacters(data).replaceAll('\r\n', '\n');
       if (/token.*: $/i.test(output)) child.stdin.write(`${this.#tokens.shift()}\r`);
+      else if (/secret.*: $/i.test(output)) child.stdin.write(`${this.#secret}\r`);
       else if (/(password.*|again): $/i.test(output)) child.stdin.write(`${PASSWORD}\r`);
     };
     for (const stream of [child.stdout, child.stderr]) stream.setEncoding('utf8').on('data', hear);

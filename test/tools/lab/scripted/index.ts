@@ -3,6 +3,7 @@
 import type { Scenario } from '../scenario.ts';
 import { boot } from './boot.ts';
 import { firstHour } from './first-hour.ts';
+import { firstMirror } from './first-mirror.ts';
 import { halfSentWrite } from './half-sent-write.ts';
 import { ineligibleNodes } from './ineligible-nodes.ts';
 import { leftovers } from './leftovers.ts';
@@ -28,6 +29,7 @@ export const scenarios: readonly Scenario[] = [
   nfsLocks,
   ineligibleNodes,
   firstHour,
+  firstMirror,
   ordinaryKernel,
   networkDevices,
   secondDay,
