@@ -103,7 +103,7 @@ export function labConfig(
     witness: options.witness,
     volumes: options.volumes,
     groups: options.groups ?? [
-      { name: GROUP, preferred: ['node1'], ...options.policy, resources: resources(options) },
+      ledgerGroup(options),
       ...Array.from({ length: options.emptyGroups ?? 0 }, (_, i) => ({
         name: `spare${i}`,
         resources: [],
@@ -113,7 +113,14 @@ export function labConfig(
   return (node) => stringify({ node: `node${node}`, ...file });
 }
 
-function resources({ disk, volumes, application, more = [] }: LabConfigOptions): readonly object[] {
+type GroupOptions = Pick<LabConfigOptions, 'disk' | 'volumes' | 'application' | 'more' | 'policy'>;
+
+/** The usual group. */
+export function ledgerGroup(options: GroupOptions): object {
+  return { name: GROUP, preferred: ['node1'], ...options.policy, resources: resources(options) };
+}
+
+function resources({ disk, volumes, application, more = [] }: GroupOptions): readonly object[] {
   const ownDisk = [
     { name: 'lun', type: 'disk', ...disk },
     { name: 'data', type: 'filesystem', disk: 'lun', fstype: 'ext4', directory: MOUNT_POINT },
