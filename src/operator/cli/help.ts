@@ -173,7 +173,7 @@ an empty mirror, or with --force the mirror of a group that has never been serve
 
   holdfast mirror create shop`,
   'mirror replace': `The new disk must be empty, and at least as large as the old one. It gets a full copy from
-the other leg, which must be current. If the group runs on NODE, move it first. Use this command also
+the other leg, which must be current. If the group runs on NODE, move it first. Also use this
 after \`holdfast join --replace\`, if the new machine has a new disk. To put the leg on another node,
 first change \`legs\` with \`holdfast apply\`.
 
