@@ -4,14 +4,18 @@
  */
 import { mkdirSync, readdirSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
+import { textOf } from '../../../src/linux/disk/kernel-files.ts';
 import { must, works } from './shell.ts';
 
 /** mkfs.xfs refuses less than 300 MiB; the files are sparse. */
 const BYTES = 320 * 1024 * 1024;
 
+/** The kernel counts this number up whenever the device gets or loses a file. */
+const attachmentOf = (device: string): string => textOf(`/sys/block/${basename(device)}/diskseq`);
+
 export class DiskStage {
   readonly #directory: string;
-  readonly #devices: string[] = [];
+  readonly #devices: { readonly device: string; readonly attachment: string }[] = [];
   readonly #media: string[] = [];
 
   constructor(directory: string) {
@@ -43,8 +47,7 @@ export class DiskStage {
     // The journal is written in full here, so that only data can fail.
     const whole = 'nodiscard,lazy_itable_init=0,lazy_journal_init=0';
     must('mkfs.ext4', '-q', '-E', whole, '-J', 'size=4', file);
-    const device = must('losetup', '--find', '--show', file).trim();
-    this.#devices.push(device);
+    const device = this.attach(file);
     const ballast = join(medium, 'ballast');
     return {
       device,
@@ -61,7 +64,7 @@ export class DiskStage {
   /** A device for a file that is there. */
   attach(file: string): string {
     const device = must('losetup', '--find', '--show', file).trim();
-    this.#devices.push(device);
+    this.#devices.push({ device, attachment: attachmentOf(device) });
     return device;
   }
 
@@ -73,7 +76,9 @@ export class DiskStage {
 
   /** All devices and files gone: a guest keeps its files in memory and has little of it. */
   destroy(): void {
-    for (const device of this.#devices.splice(0)) works('losetup', '--detach', device);
+    // A device that was detached meanwhile may belong to another test by now.
+    for (const { device, attachment } of this.#devices.splice(0))
+      if (attachmentOf(device) === attachment) works('losetup', '--detach', device);
     for (const medium of this.#media.splice(0)) works('umount', '--lazy', medium);
     for (const name of readdirSync(this.#directory)) {
       if (name.endsWith('.img')) rmSync(join(this.#directory, name));
