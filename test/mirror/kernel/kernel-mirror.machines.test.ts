@@ -1,4 +1,4 @@
-/** The contract of `MirrorPort` on a real kernel. `guest-checks.ts` has the checks. */
+/** The contract of `MirrorPort` on a real kernel. `guest-checks.ts` runs the checks. */
 import { afterAll, expect, it } from 'vitest';
 import { KernelLab } from '../../tools/lab/kernel/index.ts';
 

@@ -24,7 +24,20 @@ export type Request =
 export const FLUSH: Request = { kind: 'flush' };
 export const READ: Request = { kind: 'read' };
 
-export type DiskTrouble = 'none' | 'fails' | 'hangs';
+export type DiskTrouble =
+  | 'none'
+  | 'fails'
+  | 'fails-reads'
+  | 'fails-writes'
+  | 'fails-flushes'
+  | 'hangs';
+
+const FAILED_BY: Readonly<Record<Request['kind'], DiskTrouble>> = {
+  read: 'fails-reads',
+  write: 'fails-writes',
+  copy: 'fails-writes',
+  flush: 'fails-flushes',
+};
 
 const SERVICE_MS: Millis = 0.25;
 
@@ -53,7 +66,7 @@ export class LegDisk {
       await this.#condition.until(() => this.#trouble !== 'hangs');
       await kernel.after(SERVICE_MS);
     }
-    if (this.#trouble === 'fails') return false;
+    if (this.#trouble === 'fails' || this.#trouble === FAILED_BY[request.kind]) return false;
     if (request.kind === 'flush') this.#destage(() => true);
     if ('chunk' in request) this.#cache.set(request.chunk, request.content);
     if (request.kind === 'write' && isPage(request.content)) this.#landed(request.content);

@@ -16,6 +16,7 @@ type Loaded = {
   readonly uncopied: Set<number>;
   hasOwnLegFailed: boolean;
   hasOtherLegFailed: boolean;
+  hasCopyFailedToRead: boolean;
 };
 
 type Options = {
@@ -41,7 +42,8 @@ export class PairMap {
   }
 
   get hasFailedLeg(): boolean {
-    return this.loaded.hasOwnLegFailed || this.loaded.hasOtherLegFailed;
+    const { hasOwnLegFailed, hasOtherLegFailed, hasCopyFailedToRead } = this.loaded;
+    return hasOwnLegFailed || hasOtherLegFailed || hasCopyFailedToRead;
   }
 
   isWriting(chunk: number): boolean {
@@ -98,10 +100,11 @@ export class PairMap {
       disk.perform(request, kernel),
       staysHere || link.perform(request),
     ]);
-    if (!own && request.kind === 'flush') return 'failed';
+    if (staysHere && request.kind === 'flush') return own ? 'done' : 'failed';
     loaded.hasOwnLegFailed ||= !own;
     loaded.hasOtherLegFailed ||= !other;
-    if (!this.hasFailedLeg) return 'done';
+    // After a failure, a request still returns if both legs have done it.
+    if (staysHere ? !this.hasFailedLeg : own && other) return 'done';
     if (sabotage.has('mirror-ignores-errors')) return 'done';
     return sabotage.has('mirror-returns-errors') ? 'failed' : 'held';
   }
@@ -114,7 +117,7 @@ export class PairMap {
       while (mustWait()) await this.#condition.until(() => !mustWait());
       if (this.loaded !== loaded || this.hasFailedLeg) return;
       this.#copiedChunk = chunk;
-      if (!(await disk.perform(READ, kernel))) loaded.hasOwnLegFailed = true;
+      if (!(await disk.perform(READ, kernel))) loaded.hasCopyFailedToRead = true;
       else if (await loaded.link?.perform({ kind: 'copy', chunk, content: disk.content(chunk) }))
         loaded.uncopied.delete(chunk);
       else loaded.hasOtherLegFailed = true;
@@ -131,6 +134,7 @@ function loadedOf(table: Table, link: Link | null, uncopied: readonly number[]):
     uncopied: new Set(uncopied),
     hasOwnLegFailed: false,
     hasOtherLegFailed: false,
+    hasCopyFailedToRead: false,
   };
 }
 

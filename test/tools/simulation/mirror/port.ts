@@ -28,12 +28,14 @@ const STEP_MS: Millis = 1;
 const CONNECT_TIMEOUT_MS: Millis = 1_000;
 const FIRST_PORT = 7_900;
 
+type PortParts = Pick<Parts, 'machine' | 'kernel' | 'clock'>;
+
 export class SimulatedMirrorPort implements MirrorPort {
   readonly #mirror: SimulatedMirror;
-  readonly #parts: Parts;
+  readonly #parts: PortParts;
   readonly #held: KernelMirror;
 
-  constructor(mirror: SimulatedMirror, parts: Parts) {
+  constructor(mirror: SimulatedMirror, parts: PortParts) {
     this.#mirror = mirror;
     this.#parts = parts;
     this.#held = mirror.inKernel(parts.kernel);
@@ -129,7 +131,7 @@ export class SimulatedMirrorPort implements MirrorPort {
     const link = far && isReached ? new Link({ network, host, over, far, pairing }) : null;
     if (link === null || sabotage.has('export-refuses') || !far?.accept(link)) {
       await this.#parts.clock.after(CONNECT_TIMEOUT_MS);
-      throw new HoldfastError('MIRROR_LINK_FAILED', { detail: `${end.host} does not answer` });
+      throw new HoldfastError('MIRROR_LINK_FAILED', { detail: `no answer from ${end.host}` });
     }
     this.#held.link = link;
     await this.#step();
@@ -194,10 +196,12 @@ export class SimulatedMirrorPort implements MirrorPort {
   }
 
   dropLeg(): Promise<void> {
+    this.#held.link?.hangUp();
     return this.#changeTable('alone');
   }
 
   refuse(): Promise<void> {
+    this.#held.link?.hangUp();
     return this.#changeTable('refusing');
   }
 

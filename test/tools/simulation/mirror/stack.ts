@@ -1,5 +1,5 @@
 /** The maps above the pair: dm-era, and the guard below its metadata. The metadata lie inside the mirror. */
-import { MIB } from '../../../../src/mirror/geometry.ts';
+import { METADATA_BYTES, MIB } from '../../../../src/mirror/geometry.ts';
 import type { StackFacts } from '../../../../src/mirror/port.ts';
 import { Condition } from './condition.ts';
 import { DATA_CHUNKS, FLUSH, METADATA, type Metadata, type Request } from './leg-disk.ts';
@@ -23,13 +23,15 @@ export class Stack {
   }
 
   facts(isOpen: boolean): StackFacts {
-    const { table, uncopied, hasOwnLegFailed, hasOtherLegFailed } = this.pair.loaded;
+    const { table, uncopied, hasOwnLegFailed, hasOtherLegFailed, hasCopyFailedToRead } =
+      this.pair.loaded;
     return {
       table,
       isSuspended: this.pair.isSuspended,
-      uncopiedBytes: uncopied.size * MIB,
+      uncopiedBytes: uncopied.size * MIB + (uncopied.has(METADATA) ? METADATA_BYTES - MIB : 0),
       hasOwnLegFailed,
       hasOtherLegFailed,
+      ...(hasCopyFailedToRead && !hasOwnLegFailed && { isSourceUnreadable: true }),
       guard: this.#guard,
       top: this.#top,
       isPaused: this.#flow === 'paused',
