@@ -9,7 +9,7 @@
  */
 import type { NodeId } from '../lib/ids.ts';
 import { mapValues } from '../lib/map.ts';
-import { type ApplyResult, acceptGroup, type GroupRule, refuse } from './apply-result.ts';
+import { type ApplyResult, acceptGroup, type GroupRule, refuse, without } from './apply-result.ts';
 import {
   currentLegs,
   isMirror,
@@ -164,6 +164,16 @@ export const trustLeg: GroupRule<'mirror-trust'> = (state, group, command) => {
   const rest = { ...state, mirrors: Object.fromEntries(others) };
   const line = { event: 'mirror-trusted', detail: `by ${by}` } as const;
   return change(rest, { ...group, failures: [] }, command, mirror, line);
+};
+
+/** The name becomes free for a new mirror. The disks keep their labels, so `mirror-trust` can undo this. */
+export const deleteMirror: GroupRule<'mirror-delete'> = (state, group, command) => {
+  const key = mirrorKey(command);
+  if (mirrorOf(state, command)?.id !== command.id) return refuse('MIRROR_CHANGED', key);
+  if (group.owner !== null) return refuse('GROUP_OWNED', `${group.owner} owns ${command.group}`);
+  const after = { ...state, mirrors: without(state.mirrors ?? {}, key) };
+  const detail = `${command.resource}, by ${command.by}`;
+  return acceptGroup(after, { ...group, failures: [] }, { event: 'mirror-deleted', detail });
 };
 
 /** These nodes have left the cluster, or the log may be older than their disks. */

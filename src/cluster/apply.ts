@@ -123,6 +123,7 @@ const GROUP_RULES: { readonly [K in GroupCommand['kind']]: GroupRule<K> } = {
   'mirror-forget': mirrors.forgetMark,
   'mirror-replace': mirrors.replaceLeg,
   'mirror-trust': mirrors.trustLeg,
+  'mirror-delete': mirrors.deleteMirror,
   serving: ownership.serving,
   edited,
   'order-resource': orderResource,

@@ -278,6 +278,8 @@ export const commandSchema = z.discriminatedUnion('kind', [
     mayBeIncomplete: z.boolean(),
     by,
   }),
+  // `id` is that of the mirror which the operator has confirmed.
+  kind('mirror-delete', { group: name, resource: name, id: mirrorFields.id, by }),
   // The owner answers clients.
   kind('serving', { ...guard, node: name, timings }),
   // Adds phases that were measured after the `assign`, such as the leader's `decide`.

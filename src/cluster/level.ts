@@ -58,6 +58,7 @@ const SINCE_LEVEL: Partial<Record<Command['kind'], number>> = {
   'mirror-forget': MIRROR_LEVEL,
   'mirror-replace': MIRROR_LEVEL,
   'mirror-trust': MIRROR_LEVEL,
+  'mirror-delete': MIRROR_LEVEL,
 };
 
 /** The level that a release must know to apply the command. */

@@ -347,6 +347,7 @@ export const historyEntrySchema = fields({
     'mirror-forgot',
     'mirror-replaced',
     'mirror-trusted',
+    'mirror-deleted',
     'volume-defined',
     'volume-deleted',
     'volume-mode',

@@ -1821,7 +1821,7 @@ export const PROBLEMS = {
   MIRROR_EXISTS: {
     cause: 'this mirror is created already, and nothing was changed',
     remedy:
-      '`holdfast mirror replace GROUP NODE` replaces one disk; if both are lost, give the mirror a new `name`',
+      '`holdfast mirror replace GROUP NODE` replaces one disk; if both are new, run `holdfast mirror delete GROUP`',
   },
   MIRROR_DISK_HAS_DATA: {
     cause: 'the disk holds data, so it gets no label, and nothing was changed',

@@ -229,6 +229,21 @@ describe('mirror-replace', () => {
   });
 });
 
+describe('mirror-delete', () => {
+  const deletion = { kind: 'mirror-delete', ...SHOP, id: create.id, by: 'op' } as const;
+
+  it('frees the name', () => {
+    const after = applyAll(created, deletion);
+    expect(newLines(created, after)).toEqual(['mirror-deleted: mirror, by op']);
+    expect(shopMirror(applyAll(after, { ...create, id: 'mirror-2' })).id).toBe('mirror-2');
+  });
+
+  it('is refused while the group has an owner, and for another mirror of that name', () => {
+    expect(refusal(paired, deletion)).toBe('GROUP_OWNED');
+    expect(refusal(created, { ...deletion, id: 'mirror-0' })).toBe('MIRROR_CHANGED');
+  });
+});
+
 describe('mirror-trust', () => {
   it('makes a stale leg the only current one, and the next copy a full one', () => {
     const after = applyAll(degraded, trust('n2'));

@@ -11,6 +11,7 @@ import {
   type MirrorName,
   mirrorKey,
   mirrorNameOf,
+  mirrorOf,
 } from '../../cluster/mirror.ts';
 import { groupOf } from '../../cluster/queries.ts';
 import type { MirrorReport } from '../../detector/mirror-report.ts';
@@ -128,6 +129,12 @@ export class LocalMirrors {
     if (question.kind === 'mirror-disk') return { kind: question.kind, disk, problem: null };
     // An old log may not know that this disk is a leg.
     if (!(await this.#world.confirmRead(CONFIRM_WITHIN_MS))) throw new HoldfastError('NO_QUORUM');
+    // A new mirror would take the maps of a deleted one for its own, although they lie on another disk.
+    const { hasRemains, export: exported } = port.look();
+    if (mirrorOf(replica.state, question) === null && (hasRemains || exported !== 'none'))
+      throw new HoldfastError('DISK_IN_USE', {
+        detail: 'the maps of a deleted mirror still exist',
+      });
     const mirrors = Object.values(replica.state.mirrors ?? {});
     const problem = refusalOfLabel(device, disk, question.label, mirrors);
     if (problem === null) await port.writeLabel(device, question.label);

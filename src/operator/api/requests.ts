@@ -100,6 +100,12 @@ export const trustLegBody = z.strictObject({
 });
 export type TrustLegRequest = OfGroup<typeof trustLegBody>;
 
+export const deleteMirrorBody = z.strictObject({
+  resource: mirror,
+  yes: flag('forget which legs are current; without it, nothing is changed'),
+});
+export type DeleteMirrorRequest = OfGroup<typeof deleteMirrorBody>;
+
 export const verifyMirrorBody = z.strictObject({
   resource: mirror,
   step: z

@@ -373,6 +373,12 @@ const trustAnswer = fields({
 });
 export type TrustAnswer = z.infer<typeof trustAnswer>;
 
+const deletedMirror = fields({
+  resource: name,
+  current: z.array(name).describe('the nodes whose legs were current'),
+});
+export type DeletedMirror = z.infer<typeof deletedMirror>;
+
 const mirrorComparison = fields({
   ...mirrorAnswerFields,
   isDone: z.boolean(),
@@ -467,6 +473,7 @@ export const SCHEMAS = {
   GrowAnswer: growAnswer,
   MirrorAnswer: mirrorAnswer,
   TrustAnswer: trustAnswer,
+  DeletedMirror: deletedMirror,
   MirrorComparison: mirrorComparison,
   MoveAnswer: moveAnswer,
   RestartAnswer: restartAnswer,

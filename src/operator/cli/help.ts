@@ -190,6 +190,12 @@ Then choose the node that ran the group last. The command refuses while the othe
 and readable. It asks before it does anything; in a script, pass --yes.
 
   holdfast mirror trust shop node2 --because 'node1 has burnt'`,
+  'mirror delete': `Makes the cluster forget the mirror, so that \`holdfast mirror create\` accepts its name again. Use
+it if both disks are lost or wiped. The group must be stopped. The disks are not changed, and
+\`holdfast mirror trust\` brings their data back. It asks before it does anything; in a script, pass
+--yes.
+
+  holdfast mirror delete shop`,
   maintenance: `Holdfast does not monitor, stop or move the groups, even if they fail. A resource that you stop by
 hand stays down. \`holdfast online\` ends the maintenance.
 

@@ -1,9 +1,10 @@
-/** `holdfast mirror replace`, `trust` and `verify`. The daemon checks and acts (`view/mirror-commands.ts`). */
+/** `holdfast mirror replace`, `trust`, `verify` and `delete`. The daemon acts (`view/mirror-commands.ts`). */
 import { isMirror } from '../../cluster/mirror.ts';
 import type { ClusterState } from '../../cluster/state.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import { sizeText } from '../../linux/disk/block-device.ts';
 import type {
+  DeletedMirror,
   MirrorAnswer,
   MirrorComparison,
   TrustAnswer,
@@ -120,5 +121,28 @@ export async function verify(
   return printResult(context, await ask('repair'), [
     detail,
     `${source} copies all data to the other leg; \`holdfast status\` shows the progress`,
+  ]);
+}
+
+/** @throws {HoldfastError} NOT_CONFIRMED, before anything is changed */
+export async function deleteMirror(
+  context: CommandContext,
+  group: string,
+  { resource, yes }: Named & { readonly yes?: boolean },
+): Promise<ExitCode> {
+  const path = mirrorPath(group, 'delete');
+  if (!yes) {
+    const { data } = await context.client.post<DeletedMirror>(path, { resource });
+    await confirm(group, `Delete ${group}/${data.resource}?`, [
+      'The cluster forgets which disks are the legs of this mirror, and which of them are current.',
+      `${group} then no longer starts on their data. If only a path in \`legs\` is wrong, correct it instead.`,
+    ]);
+  }
+  const answer = await context.client.post<DeletedMirror>(path, { resource, yes: true });
+  const { resource: name, current } = answer.data;
+  const undo = `to use their data again, run \`holdfast mirror trust ${group} ${current[0] ?? 'NODE'}\``;
+  return printResult(context, answer, [
+    `${group}/${name} is deleted, and its disks are unchanged; ${undo}`,
+    `next: holdfast mirror create ${group}`,
   ]);
 }

@@ -554,6 +554,10 @@ function addMirror(mirror: Command, act: Act): void {
     .option('--yes', 'do not ask for confirmation')
     .option(...resource)
     .action(act(load, 'trust'));
+  command(mirror, 'delete <group>', "forget a stopped group's mirror, to create a new one")
+    .option('--yes', 'do not ask for confirmation')
+    .option(...resource)
+    .action(act(load, 'deleteMirror'));
 }
 
 function addHelp(program: Command, act: Act): void {

@@ -311,6 +311,12 @@ export const ROUTES: readonly Route[] = [
     body: requests.trustLegBody,
     run: (daemon, { name, body, by }) => daemon.trustLeg({ group: name, ...body }, by),
   }),
+  route('POST', '/v1/groups/{group}/mirror/delete', {
+    summary: 'Forgets the mirror of a stopped group, and leaves its disks as they are',
+    data: 'DeletedMirror',
+    body: requests.deleteMirrorBody,
+    run: (daemon, { name, body, by }) => daemon.deleteMirror({ group: name, ...body }, by),
+  }),
   route('POST', '/v1/groups/{group}/mirror/verify', {
     summary: 'Compares the legs of a running mirror',
     data: 'MirrorComparison',

@@ -33,6 +33,8 @@ import { refusalOfLabel } from '../../mirror/labelling.ts';
 import type { Disk } from '../../mirror/port.ts';
 import type {
   CreateMirrorRequest,
+  DeletedMirror,
+  DeleteMirrorRequest,
   MirrorAnswer,
   MirrorComparison,
   ReplaceLegRequest,
@@ -192,6 +194,21 @@ export class MirrorCommands {
       was: known?.id === legId ? known.state : 'unknown',
       isOtherLegFound: isPeerLeg,
     };
+  }
+
+  /** It reads no disk, because both may be lost. */
+  async delete(request: DeleteMirrorRequest, by: string): Promise<DeletedMirror> {
+    const subject = await this.#find(request);
+    const { state, group, name } = subject;
+    const mirror = createdMirror(subject);
+    if (group.owner !== null) {
+      const detail = `${name.group} runs on ${group.owner}; \`holdfast stop ${name.group}\` is enough`;
+      throw new HoldfastError('GROUP_OWNED', { detail });
+    }
+    const command: Command = { kind: 'mirror-delete', ...name, id: mirror.id, by };
+    tryOut(state, [command]);
+    if (request.yes) await this.#cluster.order(command);
+    return { resource: name.resource, current: [...currentLegs(mirror)] };
   }
 
   async verify(request: VerifyMirrorRequest, by: string): Promise<MirrorComparison> {

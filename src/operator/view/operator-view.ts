@@ -344,6 +344,9 @@ export class OperatorView implements Daemon {
   readonly trustLeg: Daemon['trustLeg'] = async (request, by) =>
     this.#answer(await this.#mirrors.trust(request, by));
 
+  readonly deleteMirror: Daemon['deleteMirror'] = async (request, by) =>
+    this.#answer(await this.#mirrors.delete(request, by));
+
   readonly verifyMirror: Daemon['verifyMirror'] = async (request, by) =>
     this.#answer(await this.#mirrors.verify(request, by));
 

@@ -142,6 +142,10 @@ function mirrored(other: Leg['state'], keys = names.map((name) => `${name}/mirro
 
 const paired = mirrored('current');
 const copying = mirrored('incomplete');
+const unowned = {
+  ...paired,
+  groups: { ...paired.groups, [leg.group]: { ...group(paired, leg.group), owner: null } },
+};
 const uncreated = mirrored(
   'current',
   names.slice(1).map((name) => `${name}/mirror`),
@@ -229,6 +233,7 @@ export const WORST_CASES: Cases = {
   'mirror-synced': [[copying, { ...leg, pairing: 1, mark: 2 }]],
   'mirror-forget': [[paired, { ...leg, detail: '' }]],
   'mirror-replace': [[paired, { ...leg, node: 'n2', legId: 'c', by }]],
+  'mirror-delete': [[unowned, { group: leg.group, resource: leg.resource, id: disks.id, by }]],
   'mirror-trust': [
     [paired, { ...leg, ...disks, legId: 'a', peerLegId: null, mayBeIncomplete: false, by }],
   ],

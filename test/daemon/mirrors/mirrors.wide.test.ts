@@ -61,6 +61,10 @@ async function submit(command: Command): Promise<void> {
   expect(await finish(leader().runtime.submit(command, 1_000))).toMatchObject({ ok: true });
 }
 
+function setMode(mode: 'online' | 'standby'): Promise<void> {
+  return submit({ kind: 'set-mode', subject: { kind: 'group', group: 'g' }, mode, by });
+}
+
 /** The operator's commands, given on node3. */
 function operator(): MirrorCommands {
   const { runtime, driver } = node(3);
@@ -403,6 +407,25 @@ describe('an operator', () => {
     await servedBy('node2');
   });
 
+  it('deletes a mirror, and creates one with its name on new disks', async () => {
+    start();
+    // The checkers would miss its records on the new disks.
+    client().stop();
+    await healed();
+    await setMode('standby');
+    await until(() => cluster.owner('g') === null);
+    await cluster.clock.advance(2_000);
+    for (const name of LEG_NODES) mirror().swapDisk(name);
+    await setMode('online');
+    await cluster.clock.advance(10_000);
+    expect(cluster.running('g')).toEqual([]);
+    await finish(operator().delete({ ...request, yes: true }, by));
+    const creation = { ...request, source: null, maintenance: false, dryRun: false };
+    await finish(operator().create(creation, by));
+    await until(() => cluster.running('g').length === 1);
+    await healed();
+  });
+
   it('compares the legs, and finds a region that differs', async () => {
     await boot();
     mirror().disk('node2').put(20, { epoch: 0, records: [] });
@@ -441,6 +464,27 @@ describe('a node refuses', () => {
     expect(link?.isOpen).toBe(true);
   });
 
+  it('the label of a new mirror while the stack of the deleted one exists', async () => {
+    await boot();
+    node(1).powerOff();
+    await servedBy('node2');
+    await setMode('standby');
+    await until(() => cluster.owner('g') === null);
+    const { disk } = assertDefined(mirror().on('node2')?.stack, 'a stack').pair.options;
+    const label = { ...assertDefined(disk.label, 'a label'), mirror: 'new', leg: 'new' };
+    disk.setTrouble('hangs');
+    await finish(operator().delete({ group: 'g', resource: null, yes: true }, by));
+    const { problem } = await ask({
+      kind: 'mirror-label',
+      ...mirror().name,
+      device: '/dev/new',
+      label,
+    });
+    expect(problem?.detail).toBe('the maps of a deleted mirror still exist');
+    disk.setTrouble('none');
+    await until(() => mirror().on('node2')?.stack === null);
+  });
+
   it('a new label for a leg', async () => {
     await boot();
     const label = { ...assertDefined(mirror().disk('node2').label, 'a label'), leg: 'other' };
@@ -471,7 +515,7 @@ describe('nothing stays in the kernel', () => {
 
   it('of a group that is deleted', async () => {
     await boot();
-    await submit({ kind: 'set-mode', subject: { kind: 'group', group: 'g' }, mode: 'standby', by });
+    await setMode('standby');
     await until(() => cluster.owner('g') === null);
     await submit({ kind: 'delete-group', group: 'g', by });
     await cluster.clock.advance(2_000);

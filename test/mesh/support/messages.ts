@@ -174,6 +174,7 @@ export function everyCommand(): readonly Command[] {
     { ...leg, kind: 'mirror-synced', pairing: 2, mark: 7 },
     { ...leg, kind: 'mirror-forget', detail: 'a leg has failed a request' },
     { ...leg, kind: 'mirror-replace', legId: '3', by: 'root' },
+    { kind: 'mirror-delete', group: 'g', resource: 'm', id: '1', by: 'root' },
     {
       ...leg,
       ...mirror,

@@ -86,6 +86,7 @@ const COMMAND_KINDS: Readonly<Record<Command['kind'], true>> = {
   'mirror-forget': true,
   'mirror-replace': true,
   'mirror-trust': true,
+  'mirror-delete': true,
   edited: true,
   'order-resource': true,
   'order-done': true,

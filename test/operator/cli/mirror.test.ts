@@ -10,6 +10,7 @@ import type { CommandContext } from '../../../src/operator/cli/command.ts';
 import { prepareDisks } from '../../../src/operator/cli/disk-prepare.ts';
 import { createOn, type Formatting } from '../../../src/operator/cli/mirror-create.ts';
 import {
+  deleteMirror,
   renderTrustSteps,
   replace,
   trust,
@@ -18,7 +19,7 @@ import {
 import { writerFor } from '../../../src/operator/server/disclosure.ts';
 import { group, mode } from '../../cluster/a-cluster.ts';
 import { scratch } from '../../tools/scratch.ts';
-import { filesystemOn, GIB, MirrorStage, mirrorResource } from '../view/a-mirror.ts';
+import { BLANK, filesystemOn, GIB, MirrorStage, mirrorResource } from '../view/a-mirror.ts';
 import { aContext } from './a-context.ts';
 
 function aCommandLine(resources?: ResourceDefinition[], node = 'n1') {
@@ -40,6 +41,7 @@ function aCommandLine(resources?: ResourceDefinition[], node = 'n1') {
     create: (body) => commands.create({ ...shop, ...requests.createMirrorBody.parse(body) }, 'ada'),
     replace: (body) => commands.replace({ ...shop, ...requests.replaceLegBody.parse(body) }, 'ada'),
     trust: (body) => commands.trust({ ...shop, ...requests.trustLegBody.parse(body) }, 'ada'),
+    delete: (body) => commands.delete({ ...shop, ...requests.deleteMirrorBody.parse(body) }, 'ada'),
     verify: (body) => commands.verify({ ...shop, ...requests.verifyMirrorBody.parse(body) }, 'ada'),
   };
   const ask = async (path: string, body: object) => ({
@@ -171,6 +173,19 @@ it('trust says what is given up, and changes nothing without a confirmation', as
   await trust(context, 'shop', 'n2', { yes: true });
   expect(progress.at(-1)).toContain('only the leg of n1 has');
   expect(stage.changes).toEqual(['mirror-trust']);
+});
+
+it('a name that the cluster remembers takes new disks only after a confirmed delete', async () => {
+  const { stage, context, printed, create } = aCommandLine();
+  (await stage.pair()).stop();
+  for (const node of ['n1', 'n2']) stage.disks.set(`${node} /dev/vdb`, BLANK);
+  await expect(create()).rejects.toThrow('MIRROR_EXISTS');
+  await expect(deleteMirror(context, 'shop', {})).rejects.toThrow(/NOT_CONFIRMED.*forgets/);
+  expect(stage.changes).toEqual([]);
+  await deleteMirror(context, 'shop', { yes: true });
+  expect(printed[0]).toContain('holdfast mirror trust shop n1');
+  await create();
+  expect(stage.changes).toContain('make mirror data');
 });
 
 it('verify shows its progress, fails on a difference, and repairs only if asked', async () => {

@@ -306,6 +306,10 @@ export class FakeDaemon implements Daemon {
     return this.#answer({ ...MIRROR, legs: LEGS, was: 'stale' as const, isOtherLegFound: false });
   }
 
+  deleteMirror(): ReturnType<Daemon['deleteMirror']> {
+    return this.#answer({ resource: MIRROR.resource, current: ['node1'] });
+  }
+
   verifyMirror(): ReturnType<Daemon['verifyMirror']> {
     const found = { regionBytes: 1 << 20, differingRegions: 0, firstDifference: null };
     return this.#answer({ ...MIRROR, ...found, isDone: true, doneBytes: MIRROR.dataBytes });

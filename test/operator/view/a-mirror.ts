@@ -89,6 +89,15 @@ export class MirrorStage {
     return this;
   }
 
+  /** The group has no owner any more. */
+  stop(): this {
+    this.state = {
+      ...this.state,
+      groups: { ...this.state.groups, shop: { ...group(this.state, 'shop'), owner: null } },
+    };
+    return this;
+  }
+
   #answer(node: string, question: Question): Reply {
     if (this.silent.has(node)) throw new HoldfastError('NODE_UNANSWERED', { node });
     const { kind } = question;

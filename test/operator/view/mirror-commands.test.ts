@@ -183,6 +183,25 @@ describe('trust', () => {
   });
 });
 
+describe('delete', () => {
+  const DELETE = { ...SHOP, yes: true };
+
+  it('refuses while the group has an owner', async () => {
+    const stage = await new MirrorStage().pair();
+    await expectRefusal(stage, stage.commands.delete(DELETE, 'ada'), 'GROUP_OWNED');
+  });
+
+  it('leaves the data safe from `create`, and `trust` undoes it', async () => {
+    const stage = (await new MirrorStage().pair()).stop();
+    const { id } = stage.mirror;
+    await stage.commands.delete(DELETE, 'ada');
+    expect(stage.changes.splice(0)).toEqual(['mirror-delete']);
+    await expectRefusal(stage, stage.commands.create(CREATE, 'ada'), 'MIRROR_DISK_HAS_DATA');
+    await stage.commands.trust({ ...SHOP, node: 'n1', incomplete: false, yes: true }, 'ada');
+    expect(stage.mirror.id).toBe(id);
+  });
+});
+
 describe('verify', () => {
   const EQUAL = { doneBytes: GIB, differingRegions: 0, firstDifference: null };
 
