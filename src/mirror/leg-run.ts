@@ -106,6 +106,10 @@ function observe(before: LegState, situation: Situation): LegState {
   const failsNow = stack !== null && (stack.hasOwnLegFailed || stack.guard === 'holding');
   // A table that refuses makes the guard fail too, which says nothing about the disk.
   const isNewFailure = failsNow && stack.table !== 'refusing' && !before.hasFailed;
+  const doubt = isNewFailure ? 'a leg has failed a request' : before.doubt;
+  // The log would refuse each `mirror-forget` about a mirror that it does not know.
+  const hasNothingToForget =
+    standing.leg === null && standing.mark === null && standing.pairing === null;
   const isPaired = stack?.table === 'paired' && link?.isOpen === true && standing.isPeerCurrent;
   const state: LegState = {
     ...before,
@@ -113,7 +117,7 @@ function observe(before: LegState, situation: Situation): LegState {
     offer:
       offer !== null && offer <= standing.pairings && offer !== standing.pairing ? null : offer,
     hasFailed: stack !== null && (before.hasFailed || isNewFailure),
-    doubt: isNewFailure ? 'a leg has failed a request' : before.doubt,
+    doubt: hasNothingToForget ? null : doubt,
     progress: progressOf(before, situation),
     // The next stack begins with the own leg alone.
     newMark: stack === null ? null : before.newMark,

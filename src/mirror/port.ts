@@ -141,7 +141,15 @@ export type MirrorPort = {
   resumeTable(): Promise<void>;
 };
 
+/** Several clusters may have a node on one machine. */
+export type LegHolder = Pick<Label, 'cluster' | 'node'>;
+
+/** `legBytes` gives the same geometry as the label does. */
+export type HeldMirror = { readonly name: MirrorName; readonly legBytes: number };
+
 /** Port: the mirrors of this machine. */
 export type MirrorPorts = {
   open(mirror: MirrorName): MirrorPort;
+  /** The mirrors of which the kernel has a stack, a link or an export for this node. Waits for no disk. */
+  held(holder: LegHolder): readonly HeldMirror[];
 };

@@ -65,3 +65,20 @@ export function standingOf(state: ClusterState, name: MirrorName, node: NodeId):
     isDisarmed: state.disarmed !== undefined,
   };
 }
+
+/** For a mirror that is in the kernel, and that the log does not know by that name. Its maps can only end. */
+export function standingOfUnknown(legBytes: number, node: NodeId): Standing {
+  return {
+    leg: null,
+    legBytes,
+    peer: node,
+    isCurrent: false,
+    isPeerCurrent: false,
+    pairing: null,
+    pairings: 0,
+    mark: null,
+    owner: 'none',
+    epoch: 0,
+    isDisarmed: false,
+  };
+}

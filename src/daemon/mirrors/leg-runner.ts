@@ -16,7 +16,12 @@ import {
   type Task,
 } from '../../mirror/leg-state.ts';
 import type { MirrorPort } from '../../mirror/port.ts';
-import { type Situation, type Standing, standingOf } from '../../mirror/situation.ts';
+import {
+  type Situation,
+  type Standing,
+  standingOf,
+  standingOfUnknown,
+} from '../../mirror/situation.ts';
 import type { LocalMirror } from '../../resources/types/mirror/agent.ts';
 import { type ExportRequest, LegTasks } from './leg-tasks.ts';
 import { type MirrorWorld, problemOf } from './mirror-world.ts';
@@ -24,6 +29,8 @@ import { type MirrorWorld, problemOf } from './mirror-world.ts';
 type Options = {
   readonly name: MirrorName;
   readonly port: MirrorPort;
+  /** The size of a leg, if an earlier daemon has left maps of this mirror. */
+  readonly leftLegBytes: number | null;
   /** `waiting`: the log is not confirmed yet. */
   readonly phase: () => 'waiting' | 'running' | 'ending' | 'stopped';
 };
@@ -165,6 +172,12 @@ export class LegRunner implements LocalMirror {
     return standingOf(replica.state, this.#options.name, config.node);
   }
 
+  /** The mirror is deleted, or has another name now. Null: this node has never run it. */
+  #standingWithoutRecord(): Standing | null {
+    const legBytes = this.#last?.standing.legBytes ?? this.#options.leftLegBytes;
+    return legBytes === null ? null : standingOfUnknown(legBytes, this.#world.node.config.node);
+  }
+
   #lookIn(delayMs: Millis): void {
     const { clock, crash } = this.#world;
     const atMs = clock.now() + delayMs;
@@ -184,9 +197,7 @@ export class LegRunner implements LocalMirror {
   #step(event: LegEvent): void {
     const phase = this.#options.phase();
     if (phase === 'waiting' || phase === 'stopped') return;
-    // A mirror that has changed its name keeps its last standing, without a leg. So its stack ends.
-    const gone = this.#last && { ...this.#last.standing, leg: null };
-    const standing = this.#standing() ?? gone;
+    const standing = this.#standing() ?? this.#standingWithoutRecord();
     if (standing === null) {
       this.#endRequest();
       return;

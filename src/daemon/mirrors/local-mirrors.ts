@@ -20,6 +20,7 @@ import type { Millis } from '../../lib/ids.ts';
 import { getOrInsert } from '../../lib/map.ts';
 import type { Question, Reply } from '../../mesh/question.ts';
 import { refusalOfLabel } from '../../mirror/labelling.ts';
+import type { HeldMirror } from '../../mirror/port.ts';
 import type { OfKind } from '../events.ts';
 import { LegRunner } from './leg-runner.ts';
 import { type MirrorWorld, problemOf } from './mirror-world.ts';
@@ -38,6 +39,7 @@ export class LocalMirrors {
   #log: 'unconfirmed' | 'confirming' | 'confirmed' = 'unconfirmed';
   #phase: 'running' | 'ending' | 'stopped' = 'running';
   #isRestarting = false;
+  #left: readonly HeldMirror[] | null = null;
 
   constructor(world: MirrorWorld) {
     this.#world = world;
@@ -49,17 +51,22 @@ export class LocalMirrors {
       if (port === undefined) throw new HoldfastError('MIRROR_UNSUPPORTED');
       const phase = () =>
         this.#phase !== 'stopped' && this.#log !== 'confirmed' ? 'waiting' : this.#phase;
-      return new LegRunner(this.#world, { name, port, phase });
+      const left = this.#leftMirrors().find((held) => mirrorKey(held.name) === mirrorKey(name));
+      return new LegRunner(this.#world, {
+        name,
+        port,
+        leftLegBytes: left?.legBytes ?? null,
+        phase,
+      });
     });
   }
 
   /** The log or a peer has changed. Each runner looks soon, and never within the caller's step. */
   look(): void {
     const { replica, config } = this.#world.node;
-    const { mirrors } = replica.state;
-    if (mirrors === undefined || this.#world.mirrors === undefined || this.#phase === 'stopped')
-      return;
-    for (const [key, mirror] of Object.entries(mirrors))
+    if (this.#world.mirrors === undefined || this.#phase === 'stopped') return;
+    for (const { name } of this.#leftMirrors()) this.of(name);
+    for (const [key, mirror] of Object.entries(replica.state.mirrors ?? {}))
       if (legOf(mirror, config.node) !== null) this.of(mirrorNameOf(key));
     if (this.#log === 'unconfirmed' && this.#runners.size > 0)
       this.#confirm().catch(this.#world.crash);
@@ -98,7 +105,7 @@ export class LocalMirrors {
     const { kind } = question;
     try {
       if (kind === 'mirror-disk' || kind === 'mirror-label') return await this.#aboutDisk(question);
-      // Only a mirror of the log gets a runner, whatever a peer asks.
+      // Only a mirror of the log or of the kernel gets a runner, whatever a peer asks.
       const runner = this.#runners.get(mirrorKey(question));
       if (runner === undefined)
         throw new HoldfastError('MIRROR_NOT_CREATED', { detail: mirrorKey(question) });
@@ -111,6 +118,13 @@ export class LocalMirrors {
       if (kind === 'mirror-export') return { kind, offer: null, problem };
       return kind === 'mirror-compare' ? { kind, comparison: null, problem } : { kind, problem };
     }
+  }
+
+  /** What an earlier daemon has left in the kernel. The log may no longer give this node a leg of that name. */
+  #leftMirrors(): readonly HeldMirror[] {
+    const { clusterId: cluster, node } = this.#world.node.config;
+    this.#left ??= this.#world.mirrors?.held({ cluster, node }) ?? [];
+    return this.#left;
   }
 
   async #aboutDisk(question: OfKind<Question, 'mirror-disk' | 'mirror-label'>): Promise<Reply> {

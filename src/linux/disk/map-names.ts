@@ -11,6 +11,12 @@ export function ownMapName(group: string, resource: string): string {
   return mapName(`holdfast+${group}+${resource}`);
 }
 
+/** Reads the name of a map that begins with an `ownMapName`. Null: Holdfast has not made that name. */
+export function partsOfOwnMap(map: string): readonly string[] | null {
+  const [maker, ...parts] = map.replaceAll('--', '-').split('+');
+  return maker === 'holdfast' ? parts : null;
+}
+
 /** Whether the map is `stem` itself, or a volume of the volume group `stem`. */
 export function hasStem(map: string, stem: string): boolean {
   return map === stem || (map.startsWith(`${stem}-`) && !map.startsWith(`${stem}--`));

@@ -23,9 +23,9 @@ import {
 } from './leg-disk.ts';
 import { LegExport } from './leg-export.ts';
 import { Link } from './link.ts';
-import { Maps, type Role, runToItsEnd } from './maps.ts';
+import { Maps, mapsHeldBy, type Role, runToItsEnd } from './maps.ts';
 import { whatIsMissing } from './requirements.ts';
-import { hasCaughtFailure, healthOf, TABLES, tableOf } from './tables.ts';
+import { hasCaughtFailure, healthOf, SECTOR_BYTES, TABLES, tableOf } from './tables.ts';
 
 /** The share of the time in which the kernel may copy, in percent. It holds for all mirrors, also for those of LVM. */
 const THROTTLE = {
@@ -34,7 +34,15 @@ const THROTTLE = {
   ours: '50',
 } as const;
 
-export const KERNEL_MIRRORS: MirrorPorts = { open: (name) => new KernelMirror(name) };
+export const KERNEL_MIRRORS: MirrorPorts = {
+  open: (name) => new KernelMirror(name),
+  held: (holder) =>
+    mapsHeldBy(holder).map(({ name, role }) => {
+      const bytes = (new Maps(name).read(role)?.targets[0]?.sectors ?? 0) * SECTOR_BYTES;
+      // `export` covers the label too, and `sink` does not.
+      return { name, legBytes: role === 'sink' ? LABEL_BYTES + bytes : bytes };
+    }),
+};
 
 class KernelMirror implements MirrorPort {
   readonly readDisk = readDisk;
@@ -104,7 +112,7 @@ class KernelMirror implements MirrorPort {
         label,
         wipesMetadata ? (leg) => wipeMetadata(leg, geometry) : null,
       );
-      const sink = await maps.create('sink', TABLES.sink(geometry));
+      const sink = await maps.create('sink', TABLES.sink(geometry), label);
       await maps.create('near', TABLES.leg(geometry, disk, { sink }));
       const pair = await maps.create('pair', TABLES.alone(geometry, { disk }));
       // `top` inherits both. dm-era notes only the first chunk of a discard, and a page that changes on its way to the

@@ -61,7 +61,7 @@ export class LegExport {
     const { fd, port } = listenSigned(await addressOf(host), secret, PORTS);
     try {
       this.#process = 'none';
-      await this.#maps.create('export', TABLES.export(geometryOf(label.legBytes), { disk }));
+      await this.#maps.create('export', TABLES.export(geometryOf(label.legBytes), { disk }), label);
       const { device } = this.#maps.get('export');
       this.#process = await startHolder(['sh', '-c', QEMU_NBD], { socket: fd, device });
       return port;

@@ -20,13 +20,32 @@ import {
   resumeHidden,
   type Target,
 } from '../../linux/disk/map-control.ts';
-import { ownMapName } from '../../linux/disk/map-names.ts';
+import { ownMapName, partsOfOwnMap } from '../../linux/disk/map-names.ts';
+import { DEVICE_MAPPER } from '../../linux/disk/maps.ts';
 import { run } from '../../linux/process/run.ts';
+import type { LegHolder } from '../port.ts';
 
 export type Role = 'top' | 'guard' | 'pair' | 'near' | 'far' | 'sink' | 'export';
 
 /** Several maps show the group's data. LVM and blkid skip a map whose UUID begins like that of Stratis' inner maps. */
 const PRIVATE = 'stratis-1-private-holdfast-';
+
+function uuidOf(name: string, holder: LegHolder | null): string {
+  const text = holder === null ? name : `${name} ${holder.cluster} ${holder.node}`;
+  return `${PRIVATE}${createHash('sha256').update(text).digest('hex')}`;
+}
+
+/** The maps that were created with this holder. */
+export function mapsHeldBy(
+  holder: LegHolder,
+): readonly { readonly name: MirrorName; readonly role: Role }[] {
+  return DEVICE_MAPPER.allMaps().flatMap(({ name, device }) => {
+    const [group, resource, role] = partsOfOwnMap(name) ?? [];
+    if (group === undefined || resource === undefined) return [];
+    const isHeld = DEVICE_MAPPER.uuidOf(device) === uuidOf(name, holder);
+    return isHeld ? [{ name: { group, resource }, role: role as Role }] : [];
+  });
+}
 
 export class Maps {
   readonly #top: string;
@@ -62,11 +81,15 @@ export class Maps {
     return events >= (this.#events.get(role) ?? events) + 2;
   }
 
-  /** Returns its number. */
-  async create(role: Exclude<Role, 'top'>, targets: readonly Target[]): Promise<string> {
+  /** Returns its number. The first map of a stack or an export names its `holder`, for `mapsHeldBy`. */
+  async create(
+    role: Exclude<Role, 'top'>,
+    targets: readonly Target[],
+    holder: LegHolder | null = null,
+  ): Promise<string> {
     const name = this.nameOf(role);
     this.#events.delete(role);
-    await createMap(name, `${PRIVATE}${createHash('sha256').update(name).digest('hex')}`);
+    await createMap(name, uuidOf(name, holder));
     await loadTable(name, targets);
     await this.resume(role);
     return this.get(role).number;

@@ -13,6 +13,7 @@ import { Cluster, INTERCONNECTS } from '../../tools/simulation/cluster.ts';
 import { startChecked } from '../../tools/simulation/expect-promises.ts';
 import { faultNamed } from '../../tools/simulation/faults.ts';
 import { LEG_NODES } from '../../tools/simulation/mirror/mirror.ts';
+import { MirrorMount } from '../../tools/simulation/mirror/mirror-mount.ts';
 import type { Setting } from '../../tools/simulation/script.ts';
 import { replayed } from '../trace/a-trace.ts';
 
@@ -520,6 +521,75 @@ describe('nothing stays in the kernel', () => {
     await submit({ kind: 'delete-group', group: 'g', by });
     await cluster.clock.advance(2_000);
     for (const name of LEG_NODES) expect(mirror().on(name)).toEqual(NOTHING);
+  });
+
+  describe('of a node whose daemon was down', () => {
+    async function killDaemonAndStopGroup(number: number): Promise<void> {
+      await boot();
+      node(number).killDaemon();
+      await servedBy(number === 1 ? 'node2' : 'node1');
+      await until(() => cluster.leader() !== null);
+      await setMode('standby');
+      await until(() => cluster.owner('g') === null);
+    }
+    const deleteMirror = () =>
+      finish(operator().delete({ group: 'g', resource: null, yes: true }, by));
+
+    /** The node with the only current leg keeps its stack while the group is down. */
+    async function leaveIdleStackOnNode1(): Promise<void> {
+      await boot();
+      mirror().disk('node2').setTrouble('fails');
+      await until(() => mirror().checker.current.length === 1);
+      await setMode('standby');
+      await until(() => cluster.owner('g') === null);
+      node(1).killDaemon();
+      await until(() => cluster.leader() !== null);
+    }
+
+    async function startAndExpectNothing(number: number): Promise<void> {
+      const { name } = node(number);
+      expect(mirror().on(name)).not.toEqual(NOTHING);
+      node(number).start();
+      await cluster.clock.advance(5_000);
+      expect(mirror().on(name)).toEqual(NOTHING);
+    }
+
+    it.each([1, 2])('while the mirror was deleted (node%i)', async (number) => {
+      await killDaemonAndStopGroup(number);
+      await deleteMirror();
+      await startAndExpectNothing(number);
+    });
+
+    it.each([1, 2])('while the group was deleted (node%i)', async (number) => {
+      await killDaemonAndStopGroup(number);
+      await cluster.clock.advance(2 * leaseMs);
+      await submit({ kind: 'delete-group', group: 'g', by });
+      await startAndExpectNothing(number);
+    });
+
+    it('whose disk has failed meanwhile, and the log gets no entries about it', async () => {
+      await leaveIdleStackOnNode1();
+      await deleteMirror();
+      mirror().disk('node1').setTrouble('fails');
+      await startAndExpectNothing(1);
+      const { commitIndex } = leader().driver.raft;
+      await cluster.clock.advance(2_000);
+      expect(leader().driver.raft.commitIndex).toBe(commitIndex);
+    });
+
+    it('but a stack stays while its device is open', async () => {
+      await leaveIdleStackOnNode1();
+      await deleteMirror();
+      const kernel = assertDefined(node(1).kernel, 'a kernel');
+      const { stack } = mirror().inKernel(kernel);
+      const mount = new MirrorMount(stack, 0);
+      kernel.mount('g', mount);
+      node(1).start();
+      await cluster.clock.advance(5_000);
+      expect(mirror().inKernel(kernel).stack).toBe(stack);
+      mount.unmount(() => undefined);
+      await until(() => mirror().inKernel(kernel).stack === null);
+    });
   });
 });
 

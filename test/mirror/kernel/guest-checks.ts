@@ -8,6 +8,7 @@ import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
+import type { MirrorName } from '../../../src/cluster/mirror.ts';
 import { LABEL_BYTES, MIB } from '../../../src/mirror/geometry.ts';
 import { KERNEL_MIRRORS } from '../../../src/mirror/kernel/kernel-mirror.ts';
 import type { Label } from '../../../src/mirror/label.ts';
@@ -34,6 +35,7 @@ const writeCommand = (device: string, offset: number, text: string): string =>
 const offsetOnLeg = (mib: number): number => LABEL_BYTES + mib * MIB;
 
 class KernelSide implements Side {
+  readonly name: MirrorName;
   readonly device: string;
   readonly label: Label;
   readonly #node: string;
@@ -54,11 +56,16 @@ class KernelSide implements Side {
       legBytes: LEG_BYTES,
       blockBytes: 512,
     };
-    this.port = KERNEL_MIRRORS.open({ group: 'g', resource: node });
+    this.name = { group: 'g', resource: node };
+    this.port = KERNEL_MIRRORS.open(this.name);
   }
 
   startNewDaemon(): void {
-    this.port = KERNEL_MIRRORS.open({ group: 'g', resource: this.#node });
+    this.port = KERNEL_MIRRORS.open(this.name);
+  }
+
+  held() {
+    return KERNEL_MIRRORS.held(this.label);
   }
 
   fails(what: FailingRequests): void {
@@ -123,6 +130,16 @@ const LINUX_CHECKS: typeof MIRROR_PORT_CHECKS = {
       '128',
     ]);
     await owner.port.down();
+  },
+  async 'a node finds a name with dashes, and no mirror of another cluster on its machine'({
+    owner,
+  }) {
+    const name = { group: 'a-b', resource: 'c--d' };
+    const port = KERNEL_MIRRORS.open(name);
+    await port.up(owner.device, owner.label, { wipesMetadata: true });
+    assert.deepEqual(owner.held(), [{ name, legBytes: LEG_BYTES }]);
+    assert.deepEqual(KERNEL_MIRRORS.held({ ...owner.label, cluster: 'other' }), []);
+    await port.down();
   },
   async 'no map is left'() {
     assert.equal(sh('dmsetup ls | grep -c holdfast || true'), '0');

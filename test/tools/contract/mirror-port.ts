@@ -3,19 +3,23 @@
  * `test/tools/simulation/mirror/port.test.ts` on the emulation.
  */
 import assert from 'node:assert/strict';
+import type { MirrorName } from '../../../src/cluster/mirror.ts';
 import { type Geometry, geometryOf, MIB } from '../../../src/mirror/geometry.ts';
 import type { Label } from '../../../src/mirror/label.ts';
-import type { Facts, LinkEnd, MirrorPort } from '../../../src/mirror/port.ts';
+import type { Facts, HeldMirror, LinkEnd, MirrorPort } from '../../../src/mirror/port.ts';
 
 export type FailingRequests = 'nothing' | 'reads' | 'writes' | 'flushes';
 
 /** One node, whose disk is blank at first. Each `mib` is an offset in the data of the mirror. */
 export type Side = {
   readonly port: MirrorPort;
+  readonly name: MirrorName;
   readonly device: string;
   readonly label: Label;
   /** Replaces `port`. */
   startNewDaemon(): void;
+  /** Asks `MirrorPorts`. */
+  held(): readonly HeldMirror[];
   fails(what: FailingRequests): void;
   /** Reads the disk itself. */
   textAt(mib: number): string;
@@ -161,6 +165,8 @@ export const MIRROR_PORT_CHECKS: Readonly<Record<string, (trial: Trial) => Promi
     const { owner, standby } = trial;
     owner.startNewDaemon();
     standby.startNewDaemon();
+    for (const side of [owner, standby])
+      assert.deepEqual(side.held(), [{ name: side.name, legBytes: side.label.legBytes }]);
     assert.partialDeepStrictEqual(owner.port.look(), {
       link: { pairing: trial.pairing, isOpen: true },
       stack: { table: 'paired' },
@@ -288,5 +294,6 @@ export const MIRROR_PORT_CHECKS: Readonly<Record<string, (trial: Trial) => Promi
     owner.fails('nothing');
     await standby.port.fence();
     assert.deepEqual([owner.port.look(), standby.port.look()], [NOTHING, NOTHING]);
+    assert.deepEqual([owner.held(), standby.held()], [[], []]);
   },
 };

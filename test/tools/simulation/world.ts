@@ -61,6 +61,7 @@ export function worldOf(parts: Parts): Omit<World, 'record' | 'crash'> {
     mirrors: {
       open: ({ group }) =>
         new SimulatedMirrorPort(assertDefined(cluster.mirrorUnder(group), 'a mirror'), parts),
+      held: () => cluster.mirrors.flatMap((mirror) => mirror.heldBy(parts.kernel)),
     },
     agents: agentsOf(parts),
     guardian,

@@ -4,6 +4,7 @@ import type { ClusterState } from '../../../../src/cluster/state.ts';
 import type { Epoch, Millis } from '../../../../src/lib/ids.ts';
 import { getOrInsert } from '../../../../src/lib/map.ts';
 import type { Random } from '../../../../src/lib/random.ts';
+import type { HeldMirror } from '../../../../src/mirror/port.ts';
 import { MirrorChecker } from '../checkers/mirror.ts';
 import type { Cluster } from '../cluster.ts';
 import type { Kernel } from '../kernel.ts';
@@ -71,6 +72,11 @@ export class SimulatedMirror {
     const held = this.#kernels.get(kernel) ?? { stack: null, link: null, export: null };
     this.#kernels.set(kernel, held);
     return held;
+  }
+
+  heldBy(kernel: Kernel): readonly HeldMirror[] {
+    const isHeld = Object.values(this.inKernel(kernel)).some((part) => part !== null);
+    return isHeld ? [{ name: this.name, legBytes: LEG_BYTES }] : [];
   }
 
   /** Null: the machine has no power. */

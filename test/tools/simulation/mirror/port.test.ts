@@ -34,6 +34,7 @@ afterAll(() => cluster.end());
 const pageOf = (text: string): Page => ({ epoch: 0, records: [text] });
 
 class SimulatedSide implements Side {
+  readonly name = mirror.name;
   readonly device = legDeviceOf(mirror.group);
   readonly label: Label;
   readonly disk: LegDisk;
@@ -56,6 +57,10 @@ class SimulatedSide implements Side {
 
   startNewDaemon(): void {
     this.port = this.#openPort();
+  }
+
+  held() {
+    return mirror.heldBy(assertDefined(cluster.machine(this.label.node).kernel, 'a kernel'));
   }
 
   fails(what: FailingRequests): void {
