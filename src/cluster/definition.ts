@@ -29,9 +29,17 @@ export type ResourceDefinition = z.infer<typeof resourceDefinitionSchema>;
 /** Decides when a resource may start: `address` and `application` wait until the old lease has run out. */
 export type ResourceClass = 'disk' | 'mount' | 'address' | 'application';
 
+/** The types of the class `disk`. A test compares them with the manifests, which this layer cannot import. */
+export const DISK_TYPES: readonly string[] = ['disk', 'mirror'];
+
 /** Whether the class is `disk`: after a takeover, no write of an earlier owner reaches it (P2). */
 export function isDisk({ type }: Pick<ResourceDefinition, 'type'>): boolean {
-  return type === 'disk' || type === 'mirror';
+  return DISK_TYPES.includes(type);
+}
+
+/** Only for what needs a disk that all nodes see: its identity, paths or reservations. Otherwise ask `isDisk`. */
+export function isSharedDisk({ type }: Pick<ResourceDefinition, 'type'>): boolean {
+  return type === 'disk';
 }
 
 export const DEFAULT_FAILURE_THRESHOLD = 3;

@@ -5,7 +5,7 @@
 import type { Epoch } from '../lib/ids.ts';
 import { type ApplyResult, acceptGroup, refuse } from './apply-result.ts';
 import type { CommandOf } from './command.ts';
-import type { GroupDefinition, ResourceDefinition } from './definition.ts';
+import { type GroupDefinition, isSharedDisk, type ResourceDefinition } from './definition.ts';
 import { lookup } from './queries.ts';
 import { type ClusterState, type DiskWriters, type GroupState, WRITER_LIMIT } from './state.ts';
 
@@ -113,5 +113,5 @@ function fencedIn({ fencedEpoch }: GroupState, disk: ResourceDefinition): Epoch 
 }
 
 function disksOf({ resources }: GroupDefinition): readonly ResourceDefinition[] {
-  return resources.filter(({ type }) => type === 'disk');
+  return resources.filter(isSharedDisk);
 }

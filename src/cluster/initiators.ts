@@ -5,8 +5,10 @@
  * The names are committed, because the dangerous twin is the one that is frozen or cut off. A removed machine may
  * also thaw. So its names stay in its tombstone, until an operator lets a member inherit them.
  */
+
 import type { NodeId } from '../lib/ids.ts';
 import { accept, type MemberRule, refuse, withMember } from './apply-result.ts';
+import { isSharedDisk } from './definition.ts';
 import { memberOf } from './queries.ts';
 import type { ClusterState, GroupState } from './state.ts';
 
@@ -53,6 +55,6 @@ export const inheritInitiators: MemberRule<'inherit-initiators'> = (
 
 /** The clash that bars the node from this group, or null. */
 export function clashFor(state: ClusterState, group: GroupState, node: NodeId): string | null {
-  const hasDisk = group.definition.resources.some(({ type }) => type === 'disk');
+  const hasDisk = group.definition.resources.some(isSharedDisk);
   return hasDisk ? clashOf(state, node) : null;
 }

@@ -2,7 +2,7 @@
 
 import type { NodeId } from '../lib/ids.ts';
 import type { ProblemCode } from '../lib/problems.ts';
-import type { GroupDefinition, ResourceDefinition } from './definition.ts';
+import { type GroupDefinition, isSharedDisk, type ResourceDefinition } from './definition.ts';
 import { lookup, memberOf } from './queries.ts';
 import type { ClusterState, GroupState, VolumeMember, VolumeState } from './state.ts';
 
@@ -111,5 +111,5 @@ export function diskNames({
   type,
   parameters: { identity, device },
 }: ResourceDefinition): string[] {
-  return type === 'disk' ? [identity ?? [], device ?? []].flat().map(String) : [];
+  return isSharedDisk({ type }) ? [identity ?? [], device ?? []].flat().map(String) : [];
 }

@@ -1,5 +1,5 @@
 /** A witness needs a disk of its own. A group's reservation would stop the other server's swaps. */
-import type { ResourceDefinition } from './definition.ts';
+import { isSharedDisk, type ResourceDefinition } from './definition.ts';
 import { parseWitnessAddress } from './witness-address.ts';
 
 /** udev makes these links from an NAA identity. */
@@ -15,6 +15,6 @@ export function onWitnessDisk(
   const names: readonly unknown[] = [address.disk, address.disk.replace(NAA_LINK, 'naa.')];
   return resources.find(({ type, parameters }) => {
     const values = Object.values(parameters).flat();
-    return type === 'disk' && values.some((value) => names.includes(value));
+    return isSharedDisk({ type }) && values.some((value) => names.includes(value));
   });
 }

@@ -3,6 +3,7 @@ import { servicesOf } from '../cluster/data-past.ts';
 import {
   type GroupDefinition,
   isDisk,
+  isSharedDisk,
   type Parameter,
   type ResourceDefinition,
 } from '../cluster/definition.ts';
@@ -162,7 +163,7 @@ function readResources(
   checkDependencies(source, resources, written);
   const isSound = source.faults.length === mark;
   for (const { path: at, definition } of resources) {
-    if (definition.type === 'disk') warnOfWeakFence(source, at, definition.parameters);
+    if (isSharedDisk(definition)) warnOfWeakFence(source, at, definition.parameters);
     // One entry in the log says that the group's fence has succeeded.
     if (isPowerFence(definition)) own.use('DUPLICATE_NAME', 'type', definition.type, at);
     const missing = nodesWithoutDevice(definition, hosts.owners ?? []).join(', ');

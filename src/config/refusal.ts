@@ -1,9 +1,10 @@
 /** Checks a definition that comes from no file, as its agents will. It asks nothing of this machine. */
 
-import type {
-  GroupDefinition,
-  ResourceDefinition,
-  VolumeDefinition,
+import {
+  type GroupDefinition,
+  isSharedDisk,
+  type ResourceDefinition,
+  type VolumeDefinition,
 } from '../cluster/definition.ts';
 import { resolveParameters } from '../cluster/parameters.ts';
 import { clusterFilesystemSchema } from '../config/schema.ts';
@@ -23,11 +24,10 @@ export function refusalOf({ group, resources }: GroupDefinition): string | null 
 }
 
 export function refusalOfVolume({ volume, disk, filesystem }: VolumeDefinition): string | null {
-  const why =
-    disk.type === 'disk'
-      ? (clusterFilesystemSchema.safeParse(filesystem).error?.issues[0]?.message ??
-        whyRefused(disk, [], VOLUME_DISK))
-      : 'its disk must have the type disk';
+  const why = isSharedDisk(disk)
+    ? (clusterFilesystemSchema.safeParse(filesystem).error?.issues[0]?.message ??
+      whyRefused(disk, [], VOLUME_DISK))
+    : 'its disk must have the type disk';
   return why && `volume ${volume}: ${why}`;
 }
 

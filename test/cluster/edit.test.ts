@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { apply } from '../../src/cluster/apply.ts';
 import type { Command } from '../../src/cluster/command.ts';
-import type { ResourceDefinition } from '../../src/cluster/definition.ts';
+import { DISK_TYPES, type ResourceDefinition } from '../../src/cluster/definition.ts';
 import { editOf, newcomersOf, optionalIn, STORAGE_TYPES } from '../../src/cluster/edit.ts';
 import type { ClusterState } from '../../src/cluster/state.ts';
 import { changesFor } from '../../src/cluster/wanted.ts';
@@ -26,6 +26,11 @@ const ALL = [LUN, IP, SECOND, DB, EXPORTER];
 
 const changed = (name: string, change: Partial<ResourceDefinition>): Resources =>
   ALL.map((known) => (known.name === name ? { ...known, ...change } : known));
+
+it('the types of disks are those of the manifests', () => {
+  const disks = [...MANIFESTS].filter(([, type]) => type.class === 'disk');
+  expect(DISK_TYPES).toEqual(disks.map(([name]) => name));
+});
 
 it('the types of storage are those of the manifests', () => {
   const storage = [...MANIFESTS].filter(([, type]) => ['disk', 'mount'].includes(type.class));

@@ -5,7 +5,9 @@
  * Each change needs the job's epoch, a valid lease and running storage. If a command outlasts them, the next owner's
  * reservation refuses its writes.
  */
+
 import { randomUUID } from 'node:crypto';
+import { isSharedDisk } from '../../cluster/definition.ts';
 import { groupOf } from '../../cluster/queries.ts';
 import { HoldfastError, messageOf } from '../../lib/error.ts';
 import type { GroupId, Millis } from '../../lib/ids.ts';
@@ -49,7 +51,7 @@ export class Growths {
   async rescan(group: GroupId): Promise<Reply> {
     const context = this.#contextOf(group);
     const { deviceOf, host = LINUX } = this.#options;
-    for (const disk of context.resources.filter(({ type }) => type === 'disk'))
+    for (const disk of context.resources.filter(isSharedDisk))
       await host.refreshCapacity(await deviceOf(disk, context), { timeoutMs: RESCAN_TIMEOUT_MS });
     return { kind: 'rescan' };
   }

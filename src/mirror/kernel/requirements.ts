@@ -5,7 +5,11 @@ import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { isInstalled, run } from '../../linux/process/run.ts';
 
-const PROGRAMS = { 'qemu-nbd': 'qemu-utils', dmsetup: 'dmsetup' } as const;
+/** With their packages in Debian and in RHEL. */
+const PROGRAMS = {
+  'qemu-nbd': 'qemu-utils or qemu-img',
+  dmsetup: 'dmsetup or device-mapper',
+} as const;
 const MODULES = ['dm_mirror', 'dm_era', 'dm_delay', 'dm_zero', 'loop', 'nbd'];
 /** From this release on, a network block device can carry a name. */
 const OLDEST_KERNEL = { major: 5, minor: 14 } as const;

@@ -1,5 +1,7 @@
 /** `holdfast disk list` shows the disks of all nodes. Without a daemon, as before `init`, it shows this machine's. */
+
 import { hostname } from 'node:os';
+import { isSharedDisk } from '../../cluster/definition.ts';
 import type { ClusterState } from '../../cluster/state.ts';
 import { allVolumes } from '../../cluster/volume-queries.ts';
 import { parseWitnessAddress } from '../../cluster/witness-address.ts';
@@ -63,7 +65,7 @@ function usersIn(state: ClusterState): readonly User[] {
   return [
     ...Object.values(state.groups).flatMap(({ definition: { group, resources }, pending }) =>
       [...resources, ...(pending?.definition.resources ?? [])]
-        .filter(({ type }) => type === 'disk')
+        .filter(isSharedDisk)
         .map(({ parameters }) => ({ name: `group ${group}`, identity: parameters['identity'] })),
     ),
     ...allVolumes(state).map(({ definition: { volume, disk } }) => ({

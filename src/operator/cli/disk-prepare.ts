@@ -3,7 +3,11 @@
  * describes. It prints its plan, and acts only with `--yes`. It reserves all disks before it writes to one.
  */
 import { hostname } from 'node:os';
-import type { GroupDefinition, ResourceDefinition } from '../../cluster/definition.ts';
+import {
+  type GroupDefinition,
+  isSharedDisk,
+  type ResourceDefinition,
+} from '../../cluster/definition.ts';
 import { isMirror } from '../../cluster/mirror.ts';
 import { resolveGroup } from '../../cluster/parameters.ts';
 import { checkGroupsFile } from '../../config/groups-file.ts';
@@ -54,7 +58,7 @@ export async function prepareDisks(
     const subjects: Subject[] = [];
     const paths = new Map<string, string>();
     try {
-      for (const { resource } of steps.filter((step) => step.resource.type === 'disk')) {
+      for (const { resource } of steps.filter((step) => isSharedDisk(step.resource))) {
         // Never by `device`, which may lead to another disk.
         const device = String(resource.parameters['identity'] ?? resource.parameters['device']);
         const subject = await openSubject({ device, initiator: 'prepare' });

@@ -1,5 +1,5 @@
 /** Follows a resource down its stack: to the device directly below it, and to the shared disks at the bottom. */
-import type { ResourceDefinition } from '../../cluster/definition.ts';
+import { isSharedDisk, type ResourceDefinition } from '../../cluster/definition.ts';
 import { isMirror } from '../../cluster/mirror.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { HoldfastError } from '../../lib/error.ts';
@@ -36,7 +36,7 @@ export async function deviceAt(
 ): Promise<string> {
   const below = resourceNamed(disk, asker);
   // Each other kind of storage is a map.
-  if (below.type === 'disk') return await deviceOf(below, asker);
+  if (isSharedDisk(below)) return await deviceOf(below, asker);
   const wanted =
     below.type === 'volume-group'
       ? mapName(String(below.parameters['vgname']), volume)
@@ -54,7 +54,7 @@ export function sharedDisks(
   return atOrBelow(names, resources).flatMap((resource) => {
     if (isMirror(resource)) return `/dev/mapper/${ownMapName(group, resource.name)}`;
     const { identity = [], device = [] } = resource.parameters;
-    return resource.type === 'disk' ? [identity, device].flat().map(String) : [];
+    return isSharedDisk(resource) ? [identity, device].flat().map(String) : [];
   });
 }
 

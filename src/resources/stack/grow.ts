@@ -9,7 +9,7 @@
  *
  * Reference: sfdisk(8), pvresize(8), lvextend(8), cryptsetup(8), resize2fs(8), xfs_growfs(8), btrfs(8).
  */
-import type { ResourceDefinition } from '../../cluster/definition.ts';
+import { isSharedDisk, type ResourceDefinition } from '../../cluster/definition.ts';
 import { isMirror } from '../../cluster/mirror.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
@@ -122,7 +122,7 @@ export class StackGrower {
     const stack = resourcesToGrow(this.#context.resources, this.#wish);
     for (const resource of stack.filter((each) => !isMirror(each))) {
       this.#caller.requireOwnership();
-      if (resource.type === 'disk') await this.#rescan(resource);
+      if (isSharedDisk(resource)) await this.#rescan(resource);
       else if (resource.type === 'partition') await this.#growPartition(resource);
       else if (resource.type === 'volume-group') await this.#growVolumeGroup(resource, stack);
       else if (resource.type === 'luks') await this.#growLuks(resource);

@@ -3,7 +3,7 @@
  * create`. The agents of a takeover open each new layer, which also proves that the definition works. The caller keeps
  * other nodes from the disks.
  */
-import type { ResourceDefinition } from '../../cluster/definition.ts';
+import { isDisk, isSharedDisk, type ResourceDefinition } from '../../cluster/definition.ts';
 import { HoldfastError, isProblemCode } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { format, sizeOf } from '../../linux/disk/format.ts';
@@ -61,11 +61,10 @@ function asText(resource: ResourceDefinition, parts: readonly ResourceDefinition
   const { volume, number, vgname, fstype = NEW_FILESYSTEM, identity } = resource.parameters;
   const below = `${volume === undefined ? '' : `volume ${volume} of `}${namesBelow(resource).join(' and ')}`;
   const sizeIn = ({ parameters }: ResourceDefinition) => parameters['size'] ?? 'the rest';
+  if (isSharedDisk(resource))
+    return `overwrite ${identity}${parts.length > 0 ? ' with a partition table (GPT)' : ''}`;
+  if (isDisk(resource)) return parts.length > 0 ? 'a partition table (GPT)' : 'an empty device';
   switch (resource.type) {
-    case 'disk':
-      return `overwrite ${identity}${parts.length > 0 ? ' with a partition table (GPT)' : ''}`;
-    case 'mirror':
-      return parts.length > 0 ? 'a partition table (GPT)' : 'an empty device';
     case 'partition':
       return `partition ${number} of ${below} (${sizeIn(resource)})`;
     case 'volume-group': {
@@ -121,11 +120,11 @@ export class StackMaker {
 
   async #make({ resource, parts }: Step): Promise<string | undefined> {
     const at = (place: Place) => deviceAt(place, { ...this.#context, ...resource }, this.#options);
+    if (isDisk(resource)) {
+      await this.#makeDisk(await at({ disk: resource.name }), parts);
+      return undefined;
+    }
     switch (resource.type) {
-      case 'disk':
-      case 'mirror':
-        await this.#makeDisk(await at({ disk: resource.name }), parts);
-        return undefined;
       case 'partition': {
         const wanted = parametersOf(resource, partitionSchema);
         const table = await readPartitions(this.#host, await at(wanted), this.#limit);

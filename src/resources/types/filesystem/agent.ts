@@ -12,6 +12,7 @@
  * Reference: mount(8), umount(8), ext4(5), xfs(5).
  */
 
+import { isSharedDisk } from '../../../cluster/definition.ts';
 import { getOrInsert } from '../../../lib/map.ts';
 import { abortable, withDeadline } from '../../../linux/deadline.ts';
 import { refreshCapacity } from '../../../linux/disk/capacity.ts';
@@ -248,7 +249,7 @@ export class FilesystemAgent extends BaseAgent<typeof filesystemSchema> {
       rivalsOf(type, options),
     );
     if (rivals.length === 0) return null;
-    if (known === undefined && resourceNamed(disk, action).type !== 'disk') return null;
+    if (known === undefined && !isSharedDisk(resourceNamed(disk, action))) return null;
     const uuid =
       known ?? (await this.#copies.uuidOn(await deviceAt({ disk }, action, this.#options)));
     const copy = await this.#copies.among(rivals, uuid);

@@ -1,5 +1,7 @@
 /** The type `filesystem`. */
+
 import { z } from 'zod';
+import { DISK_TYPES } from '../../../cluster/definition.ts';
 import { type Manifest, seconds } from '../../manifest.ts';
 import { filesystemType, mountOptions } from '../../stack/mount-options.ts';
 import { matching, mountPoint, place } from '../../stack/values.ts';
@@ -23,7 +25,7 @@ export const manifest: Manifest = {
   class: 'mount',
   claims: [{ parameter: 'directory', kind: 'mount point' }],
   schema: filesystemSchema,
-  refersTo: { disk: ['disk', 'mirror', 'partition', 'volume-group', 'luks'] },
+  refersTo: { disk: [...DISK_TYPES, 'partition', 'volume-group', 'luks'] },
   timeouts: seconds({ start: 60, stop: 15, interval: 2, monitor: 5 }),
   descriptions: {
     directory: 'The mount point. A symbolic link on the way must belong to root.',

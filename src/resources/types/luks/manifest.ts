@@ -1,5 +1,7 @@
 /** The type `luks`. */
+
 import { z } from 'zod';
+import { DISK_TYPES } from '../../../cluster/definition.ts';
 import { type Manifest, seconds } from '../../manifest.ts';
 import { matching, place } from '../../stack/values.ts';
 import { absolutePath } from '../../values.ts';
@@ -24,7 +26,7 @@ export const manifest: Manifest = {
   claims: [],
   schema: luksSchema,
   perNode: ['key-file', 'key-command', 'key-keyring'],
-  refersTo: { disk: ['disk', 'mirror', 'partition', 'volume-group'] },
+  refersTo: { disk: [...DISK_TYPES, 'partition', 'volume-group'] },
   timeouts: seconds({ start: 60, stop: 15, interval: 5, monitor: 5 }),
   descriptions: {
     'key-file': 'A file with the key on each node, owned by root, mode 0600.',

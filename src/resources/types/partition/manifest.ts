@@ -1,5 +1,7 @@
 /** The type `partition`. */
+
 import { z } from 'zod';
+import { DISK_TYPES } from '../../../cluster/definition.ts';
 import { type Manifest, seconds } from '../../manifest.ts';
 import { matching, size } from '../../stack/values.ts';
 import { name } from '../../values.ts';
@@ -19,7 +21,7 @@ export const manifest: Manifest = {
   class: 'mount',
   claims: [],
   schema: partitionSchema,
-  refersTo: { disk: ['disk', 'mirror'] },
+  refersTo: { disk: DISK_TYPES },
   timeouts: seconds({ start: 30, stop: 15, interval: 30, monitor: 20 }),
   descriptions: {
     number: 'The number in the partition table.',

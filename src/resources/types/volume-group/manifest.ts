@@ -1,5 +1,7 @@
 /** The type `volume-group`. */
+
 import { z } from 'zod';
+import { DISK_TYPES } from '../../../cluster/definition.ts';
 import { type Manifest, seconds } from '../../manifest.ts';
 import { lvmName } from '../../stack/values.ts';
 import { name } from '../../values.ts';
@@ -14,7 +16,7 @@ export const manifest: Manifest = {
   class: 'mount',
   claims: [{ parameter: 'vgname', kind: 'volume group' }],
   schema: volumeGroupSchema,
-  refersTo: { disks: ['disk', 'mirror', 'partition', 'luks'] },
+  refersTo: { disks: [...DISK_TYPES, 'partition', 'luks'] },
   timeouts: seconds({ start: 60, stop: 30, interval: 30, monitor: 20 }),
   descriptions: {
     vgname: 'The name of the volume group in LVM.',
