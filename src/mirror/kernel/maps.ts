@@ -29,10 +29,14 @@ export type Role = 'top' | 'guard' | 'pair' | 'near' | 'far' | 'sink' | 'export'
 
 /** Several maps show the group's data. LVM and blkid skip a map whose UUID begins like that of Stratis' inner maps. */
 const PRIVATE = 'stratis-1-private-holdfast-';
+/** config/udev/10-holdfast.rules recognises `top` by this beginning of its UUID. */
+const TOP = 'holdfast-mirror-';
+
+const hashOf = (text: string): string => createHash('sha256').update(text).digest('hex');
 
 function uuidOf(name: string, holder: LegHolder | null): string {
   const text = holder === null ? name : `${name} ${holder.cluster} ${holder.node}`;
-  return `${PRIVATE}${createHash('sha256').update(text).digest('hex')}`;
+  return `${PRIVATE}${hashOf(text)}`;
 }
 
 /** The maps that were created with this holder. */
@@ -97,7 +101,9 @@ export class Maps {
 
   /** dm-era writes its metadata already while the table is loaded. */
   createTop({ sectors, type, text }: Target): Promise<void> {
-    return this.#dmsetup('create', 'top', '--table', `0 ${sectors} ${type} ${text}`);
+    const uuid = `${TOP}${hashOf(this.#top)}`;
+    const table = `0 ${sectors} ${type} ${text}`;
+    return this.#dmsetup('create', 'top', '--uuid', uuid, '--table', table);
   }
 
   /**
