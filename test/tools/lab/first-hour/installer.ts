@@ -32,12 +32,12 @@ const SSH_CONFIG = 'StrictHostKeyChecking no\nUserKnownHostsFile /dev/null\nLogL
 export class Installer {
   readonly typed: Command[] = [];
   readonly sshConfig: string;
+  /** That of the network witness. A command that prints one sets it. */
+  secret = '';
   readonly #lab: Lab;
   readonly #report: Report;
   /** Printed and not pasted yet, oldest first. */
   readonly #tokens: string[] = [];
-  /** That of the network witness, once a command has printed it. */
-  #secret = '';
   /** The machines that have taken the name of a dead one. */
   readonly #standIns = new Map<string | null, Machine>();
 
@@ -108,7 +108,7 @@ export class Installer {
     }
     if (output !== '' && !text.startsWith('apt ')) this.#report.say(`it says:\n${output}`);
     this.#tokens.push(...(output.match(TOKEN) ?? []));
-    this.#secret = SECRET.exec(output)?.[0] ?? this.#secret;
+    this.secret = SECRET.exec(output)?.[0] ?? this.secret;
     this.typed.push(command);
   }
 
@@ -132,6 +132,14 @@ export class Installer {
         members.every(
           ({ node, state, raft }) => nodes.includes(node) && state === 'alive' && raft === 'voter',
         ),
+    );
+  }
+
+  /** Waits until both legs of the group's mirror are current. */
+  async redundant(): Promise<void> {
+    await this.until(
+      'both legs are current',
+      ({ groups: [group] }) => group?.mirrors?.[0]?.state === 'redundant',
     );
   }
 
@@ -178,7 +186,7 @@ export class Installer {
     const hear = (data: string): void => {
       output += stripVTControlCharacters(data).replaceAll('\r\n', '\n');
       if (/token.*: $/i.test(output)) child.stdin.write(`${this.#tokens.shift()}\r`);
-      else if (/secret.*: $/i.test(output)) child.stdin.write(`${this.#secret}\r`);
+      else if (/secret.*: $/i.test(output)) child.stdin.write(`${this.secret}\r`);
       else if (/(password.*|again): $/i.test(output)) child.stdin.write(`${PASSWORD}\r`);
     };
     for (const stream of [child.stdout, child.stderr]) stream.setEncoding('utf8').on('data', hear);

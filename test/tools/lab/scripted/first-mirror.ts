@@ -1,6 +1,6 @@
 /**
  * A new user follows docs/mirror.md on two fresh machines, with node3 as the witness, up to a served PostgreSQL. Then
- * the daemons restart, and each node loses its power while it owns the group.
+ * the daemons restart, each node loses its power while it owns the group, and the standby and the owner shut down.
  */
 import { packageVersion } from '../../../../config/package/bundle.ts';
 import { buildWitnessDeb } from '../../../../config/package/deb.ts';
@@ -14,10 +14,16 @@ const WITNESS = 3;
 /** Gives the second disk of a guest the name that it has in the guide. */
 const NAME_THE_DISK = `echo 'KERNEL=="ubdb", SYMLINK+="disk/by-id/virtio-db"' > /etc/udev/rules.d/70-lab.rules
   udevadm control --reload; udevadm trigger --settle /dev/ubdb; test -b /dev/disk/by-id/virtio-db`;
+/** When the unit has stopped, this writes its result, and then each map and each program of a mirror that is left. */
+const NOTE_LEFTOVERS = `mkdir -p /run/systemd/system/holdfast.service.d
+  echo '{ echo $SERVICE_RESULT; cat /sys/block/dm-*/dm/name /sys/block/nbd*/backend 2>/dev/null
+    pgrep -a qemu-nbd; pgrep -afx "sleep infinity"; } > /root/leftovers; true' > /run/note-leftovers
+  printf '[Service]\\nExecStopPost=sh /run/note-leftovers\\n' > /run/systemd/system/holdfast.service.d/lab.conf
+  systemctl daemon-reload`;
 
 export const firstMirror: Scenario = {
   name: 'first-mirror',
-  about: 'docs/mirror.md on fresh machines; a restart of the daemons, and a power loss of each',
+  about: 'docs/mirror.md on fresh machines; a restart, a power loss and a shutdown of each',
   lab: { systemd: true, memoryMb: 900, localDisks: 1 },
   async run(context) {
     const installer = new Installer(context.lab, context.report);
@@ -25,6 +31,8 @@ export const firstMirror: Scenario = {
       await deploy(context, installer);
       await restartDaemons(context, installer);
       await losePower(context, installer);
+      await shutDown(context, installer);
+      await (await installer.served()).ok('holdfast mirror verify db', LIMIT_MS);
     } finally {
       await installer.keepLogs();
     }
@@ -49,7 +57,7 @@ async function deploy(context: ScenarioContext, installer: Installer): Promise<v
       await until(listens, { what: 'the witness listens', limitMs: LIMIT_MS, intervalMs: 1_000 });
     }
   }
-  await redundant(installer);
+  await installer.redundant();
   await installer.follow('Use it, and break it', TWO_NODES);
   // The reader of the guide has not synced the packages, which a power loss would then take.
   for (const server of serversOf(context)) await server.ok('sync', LIMIT_MS);
@@ -57,7 +65,7 @@ async function deploy(context: ScenarioContext, installer: Installer): Promise<v
 
 /** The unit must neither end the export, nor keep the next daemon from adopting the link. */
 async function restartDaemons(context: ScenarioContext, installer: Installer): Promise<void> {
-  await redundant(installer);
+  await installer.redundant();
   const standby = context.lab.guest((await installer.served()).id === 1 ? 2 : 1);
   const exportPid = async () => (await standby.ok('pidof qemu-nbd')).trim();
   const before = await exportPid();
@@ -69,7 +77,7 @@ async function restartDaemons(context: ScenarioContext, installer: Installer): P
     );
   }
   await installer.checkOrder('after a restart of both daemons');
-  await redundant(installer);
+  await installer.redundant();
   context.report.check('the same export still runs', (await exportPid()) === before);
 }
 
@@ -81,14 +89,23 @@ async function losePower(context: ScenarioContext, installer: Installer): Promis
     await installer.checkOrder(`after ${owner.name} lost its power`);
     await context.lab.boot(owner.id);
     await installer.voting(TWO_NODES);
-    await redundant(installer);
+    await installer.redundant();
   }
-  await (await installer.served()).ok('holdfast mirror verify db', LIMIT_MS);
 }
 
-async function redundant(installer: Installer): Promise<void> {
-  await installer.until(
-    'both legs are current',
-    ({ groups: [group] }) => group?.mirrors?.[0]?.state === 'redundant',
-  );
+/** The daemon must remove its maps and end its programs while the network is still there. */
+async function shutDown(context: ScenarioContext, installer: Installer): Promise<void> {
+  const owner = await installer.served();
+  const standby = context.lab.guest(owner.id === 1 ? 2 : 1);
+  for (const server of [standby, owner]) {
+    await server.ok(NOTE_LEFTOVERS, LIMIT_MS);
+    await server.exec('systemctl poweroff');
+    await until(() => !server.isOn, { what: `${server.name} is off`, limitMs: LIMIT_MS });
+    await installer.checkOrder(`after the shutdown of ${server.name}`);
+    await context.lab.boot(server.id);
+    const left = (await server.ok('cat /root/leftovers')).trim();
+    context.report.check('its daemon had left nothing', left === 'success', left);
+    await installer.voting(TWO_NODES);
+    await installer.redundant();
+  }
 }
