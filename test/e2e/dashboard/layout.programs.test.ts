@@ -1,9 +1,13 @@
 /** The page on a bad day, at three widths. A fake daemon provides more faults than one real scenario has time for. */
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
-import type { GroupStatus, MemberStatus } from '../../../src/operator/api/operator.ts';
+import type {
+  GroupStatus,
+  MemberStatus,
+  MirrorStatus,
+} from '../../../src/operator/api/operator.ts';
 import { aDashboard, GRAFANA, PASSWORD } from '../../operator/dashboard/a-dashboard.ts';
-import { INQUORATE, QUORATE, SHARED } from '../../operator/server/fake-daemon.ts';
+import { INQUORATE, QUORATE, SHARED, withVerdict } from '../../operator/server/fake-daemon.ts';
 import { LIMIT_MS } from '../support/workspace.ts';
 import { launch, misfitsOf, picture, signIn, violationsOf, WIDTHS } from './browser.ts';
 
@@ -36,6 +40,33 @@ const BAD_DAY = {
     },
   ],
 };
+
+function onMirror(
+  group: string,
+  otherLeg: MirrorStatus['legs'][number],
+  mirror: Omit<MirrorStatus, 'resource' | 'legs'>,
+): GroupStatus {
+  const legs = [{ node: 'node2', state: 'current', isNodeAlive: true } as const, otherLeg];
+  const resources = [{ resource: 'mirror', type: 'mirror', state: 'started', code: null }];
+  return { ...ledger, group, resources, mirrors: [{ resource: 'mirror', legs, ...mirror }] };
+}
+const MIRRORED = [
+  onMirror(
+    'paired',
+    { node: 'node3', state: 'current', isNodeAlive: true },
+    { state: 'redundant' },
+  ),
+  onMirror(
+    'copying',
+    { node: 'node3', state: 'incomplete', isNodeAlive: true },
+    { state: 'copying', copy: { doneBytes: 42, totalBytes: 100, leftMs: 190_000 } },
+  ),
+  onMirror(
+    'stale',
+    { node: 'node1', state: 'stale', isNodeAlive: false },
+    { state: 'degraded', problem: { node: 'node1', code: 'NODE_DEAD', detail: 'it is not heard' } },
+  ),
+];
 
 describe('the dashboard on a bad day', () => {
   let the: Awaited<ReturnType<typeof aDashboard>>;
@@ -110,6 +141,20 @@ describe('the dashboard on a bad day', () => {
     await card.getByRole('button').click();
     await page.getByText('keep both servers running').waitFor();
     await page.keyboard.press('Escape');
+  });
+
+  test('shows the legs of each mirror, and the progress of a copy or why none runs', async () => {
+    the.daemon.clusterStatus = withVerdict({ ...QUORATE, groups: MIRRORED });
+    await page.getByRole('button', { name: 'paired', exact: true }).waitFor();
+    expect(await page.locator('.legs .good').allTextContents()).toEqual([
+      'legs of mirror: node2 current, node3 current',
+    ]);
+    expect(await page.locator('.legs .warn').allTextContents()).toEqual([
+      'legs of mirror: node2 current, node3 incomplete; copying to node3: 42 %, 3 min 10 s left',
+      'legs of mirror: node2 current, node1 stale; no copy, because node1 is dead',
+    ]);
+    expect(await misfitsOf(page, WIDTHS.phone)).toEqual([]);
+    expect(await violationsOf(page)).toEqual([]);
   });
 
   test('offers no order without a majority, and explains that', async () => {

@@ -1,5 +1,5 @@
 /** One line for each group. An open group also shows its resources, its measured times and its log. */
-import type { GroupStatus } from '../../api/operator.ts';
+import type { GroupStatus, MirrorStatus } from '../../api/operator.ts';
 import { estimateText } from '../../explain/entry.ts';
 import { mirrorText } from '../../explain/mirror-text.ts';
 import { buttonsFor, type Child, h, mark, quiet, type Tone } from './dom.ts';
@@ -15,6 +15,15 @@ const TONES: Readonly<Record<string, Tone>> = {
   failed: 'bad',
   stopped: 'off',
   unknown: 'unknown',
+};
+
+const MIRROR_TONES: Readonly<Record<MirrorStatus['state'], Tone>> = {
+  'not-created': 'off',
+  redundant: 'good',
+  pairing: 'warn',
+  copying: 'warn',
+  degraded: 'warn',
+  'no-current-leg': 'bad',
 };
 
 const BACK_TO_SERVICE = {
@@ -43,11 +52,11 @@ export function groupsView(facts: Facts, opened: ReadonlyMap<string, string>): r
     const notes = [
       sinceText(status, facts.history.data),
       { online: why, standby: 'stopped', maintenance: `in maintenance${reach}` }[mode],
-      ...(status.mirrors ?? []).map((mirror) => `${mirror.resource}: ${mirrorText(mirror)}`),
     ];
     return foldedLine(group, {
       state: served ? mark('good', `served by ${owner}`) : down,
       note: notes.filter(Boolean).join(' · '),
+      below: (status.mirrors ?? []).map(mirrorLine),
       place: status.resources.flatMap(({ address }) => address ?? []).join(', '),
       buttons: [button('why', 'Why'), may(facts.user, 'move', group) ? next : ''],
       inside: epoch === undefined ? null : insideView(facts, status, epoch),
@@ -55,9 +64,16 @@ export function groupsView(facts: Facts, opened: ReadonlyMap<string, string>): r
   });
 }
 
+function mirrorLine(mirror: MirrorStatus): Child {
+  const text = `legs of ${mirror.resource}: ${mirrorText(mirror)}`;
+  return h('div', { class: 'legs' }, mark(MIRROR_TONES[mirror.state], text));
+}
+
 type Line = Readonly<{
   state: Child;
   note: string;
+  /** Further lines under the state. */
+  below?: readonly Child[];
   /** Where clients find it: its addresses, or its directory. */
   place: string;
   buttons: readonly Child[];
@@ -65,7 +81,10 @@ type Line = Readonly<{
 }>;
 
 /** The line of a group or a volume. Its name opens and closes `inside`. */
-export function foldedLine(name: string, { state, note, place, buttons, inside }: Line): Child {
+export function foldedLine(
+  name: string,
+  { state, note, below = [], place, buttons, inside }: Line,
+): Child {
   const opener = {
     type: 'button',
     'data-action': 'open',
@@ -74,7 +93,7 @@ export function foldedLine(name: string, { state, note, place, buttons, inside }
   };
   const line = [
     h('h3', {}, h('button', opener, name)),
-    h('div', {}, state, ' ', quiet(note)),
+    h('div', {}, state, ' ', quiet(note), ...below),
     h('div', { class: 'place' }, place),
     h('div', { class: 'buttons' }, ...buttons),
   ];
