@@ -26,6 +26,7 @@ import { memberOf } from './queries.ts';
 import type { ClusterState, GroupState, HistoryEntry } from './state.ts';
 
 type Named = MirrorName & { readonly node: NodeId };
+type Paired = Named & { readonly pairing: number };
 type Line = { readonly event: HistoryEntry['event']; readonly detail: string };
 
 /** Both disks have their labels. The leg of `node` is the source of the first copy. */
@@ -62,11 +63,7 @@ export const goAlone: GroupRule<'mirror-alone'> = (state, group, command) => {
   const wasRedundant = legOf(mirror, peer)?.state === 'current';
   if (wasRedundant && group.owner !== node)
     return refuse('NOT_OWNER', `${node} does not own ${command.group}`);
-  const alone = {
-    ...outdated(mirror, peer),
-    pairing: null,
-    mark: forgetsMark ? null : mirror.mark,
-  };
+  const alone = { ...outdated(mirror, peer), pairing: null, ...(forgetsMark && UNMARKED) };
   const line = { event: 'mirror-alone', detail: `without ${peer}: ${command.detail}` } as const;
   return change(state, group, command, alone, wasRedundant ? line : null);
 };
@@ -89,19 +86,31 @@ export const joinMirror: GroupRule<'mirror-join'> = (state, group, command) => {
     ...withLeg(mirror, node, { ...leg, state: 'incomplete' }),
     pairing: { id: pairing, source },
     pairings: pairing,
-    mark: hasSeenMark ? mirror.mark : null,
+    ...(!hasSeenMark && UNMARKED),
   };
   return change(state, group, command, joined, null);
 };
 
+/** The copy has reached `copiedBytes`. Before that offset, both legs have flushed all writes of the eras before `mark`. */
+export const checkpointCopy: GroupRule<'mirror-checkpoint'> = (state, group, command) => {
+  const { mark, copiedBytes } = command;
+  const mirror = mirrorOf(state, command);
+  if (mirror === null || !isPairing(mirror, command)) return pairingEnded(command);
+  const before = mirror.backlog ?? { fromBytes: 0, since: mirror.mark };
+  // A copy that has resumed first repeats what was written meanwhile.
+  if (copiedBytes <= before.fromBytes || currentLegs(mirror).length === 2)
+    return acceptGroup(state, group);
+  const backlog = { fromBytes: copiedBytes, since: before.since };
+  return change(state, group, command, { ...mirror, mark, backlog }, null);
+};
+
 /** The source writes to both legs, and has flushed all writes of the eras before `mark`. */
 export const mirrorSynced: GroupRule<'mirror-synced'> = (state, group, command) => {
-  const { node, pairing, mark } = command;
+  const { node, mark } = command;
   const mirror = mirrorOf(state, command);
-  if (mirror?.pairing?.id !== pairing || mirror.pairing.source !== node)
-    return refuse('MIRROR_CHANGED', `pairing ${pairing} of ${mirrorKey(command)} has ended`);
+  if (mirror === null || !isPairing(mirror, command)) return pairingEnded(command);
   const legs = mapValues(mirror.legs, (leg): Leg => ({ ...leg, state: 'current' }));
-  const synced = { ...mirror, legs, mark: Math.max(mark, mirror.mark ?? 0) };
+  const synced = { ...mirror, legs, mark: Math.max(mark, mirror.mark ?? 0), backlog: null };
   const line = { event: 'mirror-synced', detail: `with ${peerOf(mirror, node)}` } as const;
   return change(state, group, command, synced, currentLegs(mirror).length < 2 ? line : null);
 };
@@ -188,7 +197,12 @@ export function withStaleLegs(state: ClusterState, nodes: readonly NodeId[] | 'a
   return { ...state, mirrors };
 }
 
-const UNPAIRED = { pairing: null, mark: null } as const;
+const UNMARKED = { mark: null, backlog: null } as const;
+const UNPAIRED = { pairing: null, ...UNMARKED } as const;
+
+function isPairing({ pairing }: MirrorState, command: Paired): boolean {
+  return pairing?.id === command.pairing && pairing.source === command.node;
+}
 
 function outdated(mirror: MirrorState, node: NodeId): MirrorState {
   const leg = legOf(mirror, node);
@@ -215,6 +229,10 @@ function change(
   if (line === null) return acceptGroup(after, group);
   const detail = `${command.resource}, ${line.detail}`;
   return acceptGroup(after, group, { ...line, node: command.node, detail });
+}
+
+function pairingEnded(command: Paired): ApplyResult {
+  return refuse('MIRROR_CHANGED', `pairing ${command.pairing} of ${mirrorKey(command)} has ended`);
 }
 
 function noLeg(command: Named): ApplyResult {

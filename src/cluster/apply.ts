@@ -119,6 +119,7 @@ const GROUP_RULES: { readonly [K in GroupCommand['kind']]: GroupRule<K> } = {
   'mirror-create': mirrors.createMirror,
   'mirror-alone': mirrors.goAlone,
   'mirror-join': mirrors.joinMirror,
+  'mirror-checkpoint': mirrors.checkpointCopy,
   'mirror-synced': mirrors.mirrorSynced,
   'mirror-forget': mirrors.forgetMark,
   'mirror-replace': mirrors.replaceLeg,

@@ -266,6 +266,7 @@ export const commandSchema = z.discriminatedUnion('kind', [
   kind('mirror-alone', { ...aLeg, expectedEpoch: epoch, forgetsMark: z.boolean(), detail: text }),
   // `era` is the newest one on the joining leg. Null: it has none.
   kind('mirror-join', { ...aLeg, legId: name, pairing: counter, era: counter.nullable() }),
+  kind('mirror-checkpoint', { ...aLeg, pairing: counter, mark: counter, copiedBytes: counter }),
   kind('mirror-synced', { ...aLeg, pairing: counter, mark: counter }),
   kind('mirror-forget', { ...aLeg, detail: text }),
   kind('mirror-replace', { ...aLeg, legId: name, by }),

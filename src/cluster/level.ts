@@ -54,6 +54,7 @@ const SINCE_LEVEL: Partial<Record<Command['kind'], number>> = {
   'mirror-create': MIRROR_LEVEL,
   'mirror-alone': MIRROR_LEVEL,
   'mirror-join': MIRROR_LEVEL,
+  'mirror-checkpoint': MIRROR_LEVEL,
   'mirror-synced': MIRROR_LEVEL,
   'mirror-forget': MIRROR_LEVEL,
   'mirror-replace': MIRROR_LEVEL,

@@ -111,6 +111,7 @@ function observe(before: LegState, situation: Situation): LegState {
   const hasNothingToForget =
     standing.leg === null && standing.mark === null && standing.pairing === null;
   const isPaired = stack?.table === 'paired' && link?.isOpen === true && standing.isPeerCurrent;
+  const setsMarks = isPaired || stack?.table === 'copying';
   const state: LegState = {
     ...before,
     role: mayKeepRole(before, situation) ? before.role : { kind: 'none' },
@@ -121,7 +122,7 @@ function observe(before: LegState, situation: Situation): LegState {
     progress: progressOf(before, situation),
     // The next stack begins with the own leg alone.
     newMark: stack === null ? null : before.newMark,
-    lastMark: isPaired ? (before.lastMark ?? { atMs: now, writes: -1 }) : null,
+    lastMark: setsMarks ? (before.lastMark ?? { atMs: now, writes: -1 }) : null,
     comparison:
       comparison?.state === 'running' && !isPaired
         ? { ...comparison, state: 'interrupted' }
@@ -167,6 +168,7 @@ function begin(state: LegState, task: Task, situation: Situation): LegState {
       return { ...state, offer: null, linkLoss: null, attempts: { count: count + 1, nextMs: 0 } };
     }
     case 'mark':
+    case 'checkpoint':
       return {
         ...state,
         lastMark: { atMs: situation.now, writes: situation.facts.stack?.writes ?? 0 },
@@ -183,7 +185,16 @@ function succeed(state: LegState, task: Task, end: TaskEnd, situation: Situation
   if (end.kind === 'compared' && task.kind === 'compare')
     return compared(state, task.from + task.bytes, end.differing, situation);
   if (end.kind === 'marked' && task.kind === 'mark')
-    return { ...state, newMark: { pairing: task.pairing, era: end.era } };
+    return { ...state, newMark: { kind: 'commit-synced', pairing: task.pairing, mark: end.era } };
+  if (end.kind === 'checkpointed' && task.kind === 'checkpoint') {
+    // A copy loses its other leg without a commit. The flush may then have reached only the own leg.
+    if (situation.facts.stack?.table !== 'copying') return state;
+    const { era: mark, copiedBytes } = end;
+    return {
+      ...state,
+      newMark: { kind: 'commit-checkpoint', pairing: task.pairing, mark, copiedBytes },
+    };
+  }
   if (end.kind === 'checked') {
     const fault = faultOfLeg(end.reading, situation.standing);
     return fault === null
@@ -197,6 +208,7 @@ function succeed(state: LegState, task: Task, end: TaskEnd, situation: Situation
       return state.role.kind === 'joining'
         ? { ...state, role: { kind: 'joined', pairing: task.pairing } }
         : state;
+    case 'commit-checkpoint':
     case 'commit-synced':
       return { ...state, newMark: null, problem: null };
     case 'commit-forget':
@@ -235,6 +247,7 @@ function fail(
       return waitUntil(state, now + BACKOFF.afterRefusalMs);
     case 'connect':
       return backOff(state, now);
+    case 'commit-checkpoint':
     case 'commit-synced':
       return { ...state, newMark: null };
     case 'copy':

@@ -1,13 +1,19 @@
 /** The state, the events and the tasks of `leg-run.ts`. All of them are plain data. */
+import type { Differences } from '../cluster/mirror.ts';
 import type { Millis } from '../lib/ids.ts';
 import type { ProblemCode } from '../lib/problems.ts';
-import type { LegReading } from './port.ts';
+import type { Checkpoint, LegReading } from './port.ts';
 
 /**
  * Each lane runs one task at a time. There are four, because a task may wait for a write that only a task of another
  * lane can release: `stack` waits for `table`, which waits for `log` and for `link`.
  */
 export type Lane = 'link' | 'log' | 'table' | 'stack';
+
+export type MarkCommit = { readonly pairing: number; readonly mark: number } & (
+  | { readonly kind: 'commit-synced' }
+  | { readonly kind: 'commit-checkpoint'; readonly copiedBytes: number }
+);
 
 /** Most of them call the method of `MirrorPort` with the same name. */
 export type Task =
@@ -16,9 +22,9 @@ export type Task =
   | { readonly kind: 'check-leg' }
   | { readonly kind: 'commit-alone'; readonly forgetsMark: boolean; readonly detail: string }
   | { readonly kind: 'commit-join'; readonly pairing: number; readonly era: number | null }
-  | { readonly kind: 'commit-synced'; readonly pairing: number; readonly mark: number }
+  | MarkCommit
   | { readonly kind: 'commit-forget'; readonly detail: string }
-  | { readonly kind: 'copy'; readonly mark: number | null }
+  | ({ readonly kind: 'copy' } & Differences)
   | { readonly kind: 'settle' | 'drop-leg' | 'refuse' | 'unguard' | 'resume-table' }
   | { readonly kind: 'fence' | 'down' | 'remove-link' | 'pause' | 'resume' | 'untrack' }
   | { readonly kind: 'up'; readonly wipesMetadata: boolean }
@@ -27,7 +33,7 @@ export type Task =
   /** Exports the own leg, and answers the other node. */
   | { readonly kind: 'export'; readonly pairing: number }
   | { readonly kind: 'connect'; readonly pairing: number }
-  | { readonly kind: 'mark'; readonly pairing: number }
+  | { readonly kind: 'mark' | 'checkpoint'; readonly pairing: number }
   | { readonly kind: 'compare'; readonly from: number; readonly bytes: number };
 
 export const LANE_OF: Readonly<Record<Task['kind'], Lane>> = {
@@ -35,6 +41,7 @@ export const LANE_OF: Readonly<Record<Task['kind'], Lane>> = {
   'check-leg': 'log',
   'commit-alone': 'log',
   'commit-join': 'log',
+  'commit-checkpoint': 'log',
   'commit-synced': 'log',
   'commit-forget': 'log',
   copy: 'table',
@@ -54,6 +61,7 @@ export const LANE_OF: Readonly<Record<Task['kind'], Lane>> = {
   export: 'stack',
   connect: 'stack',
   mark: 'stack',
+  checkpoint: 'stack',
   compare: 'stack',
 };
 
@@ -65,6 +73,7 @@ export type TaskEnd =
   | { readonly kind: 'checked'; readonly reading: LegReading }
   | { readonly kind: 'offered'; readonly pairing: number }
   | { readonly kind: 'marked'; readonly era: number }
+  | ({ readonly kind: 'checkpointed' } & Checkpoint)
   | { readonly kind: 'compared'; readonly differing: readonly number[] }
   | ({ readonly kind: 'failed' } & MirrorProblem);
 
@@ -103,7 +112,7 @@ export type LegState = {
   /** The pairing that the other node has exported its leg for. It serves one attempt to connect. */
   readonly offer: number | null;
   /** A mark that is not committed yet. */
-  readonly newMark: { readonly pairing: number; readonly era: number } | null;
+  readonly newMark: MarkCommit | null;
   readonly lastMark: { readonly atMs: Millis; readonly writes: number } | null;
   /** Why the mark must be forgotten. Null: it need not. */
   readonly doubt: string | null;

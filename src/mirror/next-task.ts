@@ -12,6 +12,8 @@ import type { Situation } from './situation.ts';
 
 /** The next copy has to cover the writes of about this long. Each mark makes the first write to a chunk slower. */
 export const MARK_EVERY_MS: Millis = 60_000;
+/** A copy that is interrupted repeats the work of at most this long. */
+export const CHECKPOINT_EVERY_MS: Millis = 10_000;
 /** The pulse does not see a disk that hangs. A busy disk finishes some request in this time. */
 export const LINK_STALL_MS: Millis = 3_000;
 /** dm-mirror may forget a failure at the very end of a copy, and then holds a write for ever. */
@@ -97,8 +99,7 @@ function nextCommit(state: LegState, situation: Situation): Task | null {
   const { standing, facts } = situation;
   const { reading, role, doubt, newMark } = state;
   if (doubt !== null) return { kind: 'commit-forget', detail: doubt };
-  if (newMark !== null)
-    return { kind: 'commit-synced', pairing: newMark.pairing, mark: newMark.era };
+  if (newMark !== null) return newMark;
   const purpose = purposeOfCheck(state, situation);
   if (purpose === null) return null;
   if (reading === null) return { kind: 'check-leg' };
@@ -138,17 +139,23 @@ function nextTable(state: LegState, situation: Situation): Task | null {
     if (stack.table === 'paired' && ends) return { kind: 'refuse' };
     if (stack.table === 'paired' && mayWriteAlone(situation)) return { kind: 'drop-leg' };
   }
+  if (holdsOwnFlush(stack)) return { kind: 'refuse' };
   // After a failed write, dm-era may leave chunks out. No later copy may rely on it then.
   const isMarkForgotten = standing.mark === null && hasPairingEnded(situation);
   const mayUnguard = stack.table === 'refusing' || (stack.guard === 'holding' && isMarkForgotten);
   if (mayUnguard && (stack.guard === 'on' || stack.guard === 'holding')) return { kind: 'unguard' };
   if (stack.isSuspended) return { kind: 'resume-table' };
   if (ends || !hasLiveLink(situation)) return null;
+  if (state.running.stack !== null) return null;
   if (stack.table === 'copying' && stack.uncopiedBytes === 0) return { kind: 'settle' };
-  const isStill = stack.isPaused && state.running.stack === null;
-  return stack.table === 'alone' && isStill && state.doubt === null
-    ? { kind: 'copy', mark: standing.mark }
+  return stack.table === 'alone' && stack.isPaused && state.doubt === null
+    ? { kind: 'copy', mark: standing.mark, backlog: standing.backlog }
     : null;
+}
+
+/** The only leg has failed a flush. No write that waits for this flush may follow it. */
+function holdsOwnFlush({ table, hasOwnLegFailed }: StackFacts): boolean {
+  return table === 'alone' && hasOwnLegFailed;
 }
 
 function withoutStack(state: LegState, situation: Situation): Task | null {
@@ -168,7 +175,7 @@ function withoutStack(state: LegState, situation: Situation): Task | null {
 function endStack(state: LegState, { facts }: Situation, stack: StackFacts): Task | null {
   const isTableDue = stack.table !== 'alone' && stack.table !== 'refusing' && !facts.link?.isOpen;
   if (state.running.table !== null || isTableDue || stack.guard === 'holding') return null;
-  if (stack.table === 'refusing' && stack.guard === 'on') return null;
+  if (holdsOwnFlush(stack) || (stack.table === 'refusing' && stack.guard === 'on')) return null;
   if (stack.top === 'tracking' && stack.guard === 'off') return { kind: 'untrack' };
   if (stack.isPaused) return { kind: 'resume' };
   return stack.isOpen ? null : { kind: 'down' };
@@ -187,8 +194,12 @@ function tendStack(state: LegState, situation: Situation, stack: StackFacts): Ta
     return mayAsk && now >= state.attempts.nextMs ? { kind: 'ask' } : null;
   }
   if (!link.isOpen) return stack.table === 'alone' ? { kind: 'remove-link' } : null;
-  if (stack.table !== 'paired' || !hasLiveLink(situation) || state.newMark !== null) return null;
+  if (stack.table === 'alone' || !hasLiveLink(situation) || state.newMark !== null) return null;
   const { lastMark, comparison } = state;
+  if (stack.table === 'copying') {
+    const isDue = lastMark !== null && now >= lastMark.atMs + CHECKPOINT_EVERY_MS;
+    return isDue ? { kind: 'checkpoint', pairing: link.pairing } : null;
+  }
   const isMarkDue =
     lastMark !== null && now >= lastMark.atMs + MARK_EVERY_MS && stack.writes !== lastMark.writes;
   if (!standing.isPeerCurrent || isMarkDue) return { kind: 'mark', pairing: link.pairing };

@@ -2,17 +2,17 @@
  * Port: one mirror on this machine. It has no policy, and keeps nothing that it cannot read from the kernel again.
  * So a new daemon goes on where the last one has ended. README.md explains the maps and the tables.
  */
-import type { MirrorName } from '../cluster/mirror.ts';
+import type { Differences, MirrorName } from '../cluster/mirror.ts';
 import type { Millis } from '../lib/ids.ts';
 import type { Geometry } from './geometry.ts';
 import type { Label } from './label.ts';
 
 /**
  * The table that carries the writes.
- * - `alone`: the own leg acknowledges them.
- * - `copying`: the own leg acknowledges them, and the kernel copies to the other one.
- * - `paired`: both legs acknowledge them. A write that one leg fails is held.
- * - `refusing`: all writes and flushes fail.
+ * - `alone`: the own leg acknowledges them. A flush that it fails is held.
+ * - `copying`: like `paired`, but the kernel still copies some regions, and writes to those reach only the own leg.
+ * - `paired`: both legs acknowledge them. A write or a flush that one leg fails is held.
+ * - `refusing`: all writes fail. So do all flushes, unless the table before was `alone`.
  */
 export type Table = 'alone' | 'copying' | 'paired' | 'refusing';
 
@@ -73,6 +73,9 @@ export type LegReading = {
   readonly isSound: boolean;
 };
 
+/** The copy had reached this offset in the data before this era began. */
+export type Checkpoint = { readonly era: number; readonly copiedBytes: number };
+
 /** `host` is an address or a name. Each packet of the link is signed with `secret`. */
 export type LinkEnd = { readonly host: string; readonly secret: string };
 
@@ -119,21 +122,23 @@ export type MirrorPort = {
   resume(): Promise<void>;
   /** Begins a new era and returns it. All writes of earlier eras are then durable on each leg of the table. */
   mark(geometry: Geometry): Promise<number>;
+  /** Like `mark`, with the table `copying`. It pauses briefly. */
+  checkpoint(geometry: Geometry): Promise<Checkpoint>;
   /** Takes dm-era out of the top device, and resumes it. */
   untrack(geometry: Geometry): Promise<void>;
   /** Returns the offsets of the regions in this range of the data in which the legs differ. It may pause briefly. */
   compare(range: { readonly from: number; readonly bytes: number }): Promise<readonly number[]>;
 
   /**
-   * alone -> copying, while paused: copies the chunks that were written since `mark`, or all of them.
+   * alone -> copying, while paused: copies the chunks in which the legs may differ.
    * Rejects with MIRROR_METADATA_DAMAGED, and changes nothing, if it cannot tell which chunks those are.
    */
-  copy(geometry: Geometry, mark: number | null): Promise<void>;
+  copy(geometry: Geometry, differences: Differences): Promise<void>;
   /** copying -> paired. Rejects, and stays `copying`, unless the copy is complete and no leg has failed. */
   settle(geometry: Geometry): Promise<void>;
   /** copying | paired -> alone. Held writes go to the own leg. */
   dropLeg(geometry: Geometry): Promise<void>;
-  /** paired -> refusing, after `hangUp`. Held writes fail. */
+  /** alone | paired -> refusing, after `hangUp`. Held writes fail. */
   refuse(geometry: Geometry): Promise<void>;
   /** Lets the guard pass errors on. */
   unguard(geometry: Geometry): Promise<void>;

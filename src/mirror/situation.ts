@@ -1,5 +1,6 @@
 /** What one node knows about one mirror at one moment: the committed state, and what its kernel shows. */
 import {
+  type Differences,
   isMirror,
   legDevices,
   legOf,
@@ -14,7 +15,7 @@ import { type Label, labelOf } from './label.ts';
 import type { Facts } from './port.ts';
 
 /** The committed state of a mirror, as one node sees it. */
-export type Standing = {
+export type Standing = Differences & {
   /** The disk of this node, and its label. Null: the definition or the log gives this node no leg. */
   readonly leg: { readonly device: string; readonly label: Label } | null;
   readonly legBytes: number;
@@ -23,7 +24,6 @@ export type Standing = {
   readonly isPeerCurrent: boolean;
   readonly pairing: number | null;
   readonly pairings: number;
-  readonly mark: number | null;
   readonly owner: 'self' | 'other' | 'none';
   readonly epoch: Epoch;
   readonly isDisarmed: boolean;
@@ -60,6 +60,7 @@ export function standingOf(state: ClusterState, name: MirrorName, node: NodeId):
     pairing: mirror.pairing?.id ?? null,
     pairings: mirror.pairings,
     mark: mirror.mark,
+    backlog: mirror.backlog,
     owner: owner === null ? 'none' : owner === node ? 'self' : 'other',
     epoch: group?.epoch ?? 0,
     isDisarmed: state.disarmed !== undefined,
@@ -77,6 +78,7 @@ export function standingOfUnknown(legBytes: number, node: NodeId): Standing {
     pairing: null,
     pairings: 0,
     mark: null,
+    backlog: null,
     owner: 'none',
     epoch: 0,
     isDisarmed: false,

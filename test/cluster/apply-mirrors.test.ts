@@ -4,8 +4,10 @@ import { currentLegs, mirrorKey, mirrorNameOf } from '../../src/cluster/mirror.t
 import { restoredState } from '../../src/cluster/restored.ts';
 import { type ClusterState, stateSchema } from '../../src/cluster/state.ts';
 import { mapValues } from '../../src/lib/map.ts';
+import { MIB } from '../../src/mirror/geometry.ts';
 import {
   alone,
+  checkpoint,
   create,
   created,
   defined,
@@ -49,7 +51,7 @@ const leave = (node: string): readonly Command[] => [
 ];
 
 const recover: Command = { kind: 'recover', survivors: ['n1', 'n2'], epochJump: 100, by: 'op' };
-const UNPAIRED = { pairing: null, mark: null };
+const UNPAIRED = { pairing: null, mark: null, backlog: null };
 
 describe('mirror-create', () => {
   it('makes only the leg of the source current', () => {
@@ -160,6 +162,57 @@ describe('mirror-join', () => {
 
   it('is refused while the cluster is disarmed', () => {
     expect(refusal(applyAll(degraded, disarm), join('n2', 2, 5))).toBe('LEASE_EXTENDED');
+  });
+});
+
+describe('mirror-checkpoint', () => {
+  const halfCopied = applyAll(rejoined, checkpoint(2, 7, 10));
+  const differences = (state: ClusterState, ...commands: readonly Command[]) => {
+    const { mark, backlog } = shopMirror(applyAll(state, ...commands));
+    return [mark, backlog && backlog.fromBytes / MIB, backlog?.since];
+  };
+
+  it('sets the mark, keeps the old one for the rest, and makes no leg current', () => {
+    expect(differences(halfCopied)).toEqual([7, 10, 5]);
+    expect(differences(halfCopied, checkpoint(2, 8, 20))).toEqual([8, 20, 5]);
+    expect(currentLegs(shopMirror(halfCopied))).toEqual(['n1']);
+    expect(newLines(rejoined, halfCopied)).toEqual([]);
+  });
+
+  it('of a full copy leaves all of the rest to copy', () => {
+    const steps = [
+      join('n2', 1, null),
+      checkpoint(1, 2, 10),
+      join('n2', 2, 2),
+      checkpoint(2, 4, 20),
+    ];
+    expect(differences(created, ...steps)).toEqual([4, 20, null]);
+  });
+
+  it('changes nothing unless it has come further, or after the copy has ended', () => {
+    expect(differences(halfCopied, join('n2', 3, 7), checkpoint(3, 9, 4))).toEqual([7, 10, 5]);
+    expect(differences(halfCopied, synced('n1', 2, 9), checkpoint(2, 8, 20))).toEqual([
+      9,
+      null,
+      undefined,
+    ]);
+  });
+
+  it('is refused after its pairing', () => {
+    expect(refusal(applyAll(halfCopied, join('n2', 3, 7)), checkpoint(2, 8, 20))).toBe(
+      'MIRROR_CHANGED',
+    );
+  });
+
+  it.each<[string, readonly Command[]]>([
+    ['a join of a leg that is older than it', [join('n2', 3, 6)]],
+    ['a takeover with damaged metadata', [{ ...alone('n1', 1), forgetsMark: true }]],
+    ['mirror-forget', [forget('n1')]],
+    ['mirror-replace', [replace('n2')]],
+    ['mirror-trust', [trust('n1')]],
+    ['recover', [recover]],
+  ])('is forgotten after %s', (_, commands) => {
+    expect(differences(halfCopied, ...commands)).toEqual([null, null, undefined]);
   });
 });
 

@@ -1,10 +1,11 @@
 import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
-import { copyPlan } from '../../src/mirror/copy-plan.ts';
+import type { Differences } from '../../src/cluster/mirror.ts';
+import { chunksToCopy, copiedBytesIn, copyPlan } from '../../src/mirror/copy-plan.ts';
 import { chunksWrittenSince, ERA_BLOCK_BYTES, eraOf } from '../../src/mirror/era-metadata.ts';
 import { geometryOf, MIB } from '../../src/mirror/geometry.ts';
-import { healthOf, TABLES, tableOf } from '../../src/mirror/kernel/tables.ts';
+import { healthOf, planDeviceOf, TABLES, tableOf } from '../../src/mirror/kernel/tables.ts';
 
 /** Written by Linux 6.12 below XFS, through several crashes. It has 3068 chunks, and is in era 33. */
 const METADATA = gunzipSync(readFileSync(`${import.meta.dirname}/era-metadata.gz`));
@@ -41,7 +42,7 @@ describe('the metadata of dm-era', () => {
 });
 
 describe('the plan of a copy', () => {
-  function regionsToCopy(legBytes: number, chunks: readonly number[] | 'all'): readonly number[] {
+  function regionsToCopy(legBytes: number, chunks: readonly number[]): readonly number[] {
     const plan = Buffer.from(copyPlan(geometryOf(legBytes), chunks));
     const isInSync = (region: number) =>
       (plan.readUInt8(1_024 + (region >> 3)) >> (region & 7)) & 1;
@@ -49,19 +50,35 @@ describe('the plan of a copy', () => {
     return regions.filter((region) => !isInSync(region));
   }
 
-  it('has the written chunks and the era metadata', () => {
-    expect(regionsToCopy(33 * MIB, [0, 9])).toEqual([0, 9, 30, 31]);
-    expect(regionsToCopy(33 * MIB, 'all')).toHaveLength(32);
+  it('has each region of the written chunks', () => {
+    expect(regionsToCopy(33 * MIB, [0, 9])).toEqual([0, 9]);
+    expect(regionsToCopy(10_001 * MIB, [1])).toEqual([4, 5, 6, 7]);
+    expect(regionsToCopy(10_001 * MIB, [2_499])).toEqual([9_996, 9_997]);
   });
 
-  it('has each region of a large chunk', () => {
-    expect(regionsToCopy(10_001 * MIB, [1])).toEqual([4, 5, 6, 7, 9_998, 9_999]);
+  it('shows that the copy has come as far as the first region that is not in sync', () => {
+    const geometry = geometryOf((4 * 200_000 + 2) * MIB);
+    const copiedBytes = (...chunks: number[]) =>
+      copiedBytesIn(geometry, copyPlan(geometry, chunks));
+    expect([copiedBytes(0, 7), copiedBytes(3, 7), copiedBytes()]).toEqual([
+      0,
+      3 * geometry.chunkBytes,
+      geometry.dataBytes,
+    ]);
   });
 
-  it('has a region that holds both data and metadata', () => {
-    const legBytes = (4 * 200_000 + 2) * MIB;
-    expect(geometryOf(legBytes).regionBytes).toBe(4 * MIB);
-    expect(regionsToCopy(legBytes, [])).toEqual([199_999, 200_000]);
+  it.each<[string, Differences, readonly number[]]>([
+    ['everything without a mark', { mark: null, backlog: null }, [0, 1, 2, 3, 4, 5]],
+    ['what was written since the mark', { mark: 7, backlog: null }, [0, 5]],
+    ['the rest of a full copy', { mark: 7, backlog: { fromBytes: 12, since: null } }, [0, 3, 4, 5]],
+    ['the rest of a short copy', { mark: 7, backlog: { fromBytes: 12, since: 5 } }, [0, 3, 5]],
+    ['a chunk that is half copied', { mark: 7, backlog: { fromBytes: 7, since: 5 } }, [0, 1, 3, 5]],
+  ])('covers %s', (_, differences, expected) => {
+    const geometry = { dataBytes: 24, mirroredBytes: 26, chunkBytes: 4, regionBytes: 1 };
+    const lastEras = [7, 6, 4, 5, 4, 8];
+    const writtenSince = (era: number) =>
+      lastEras.flatMap((last, chunk) => (last >= era ? chunk : []));
+    expect(chunksToCopy(geometry, differences, writtenSince)).toEqual(expected);
   });
 });
 
@@ -72,7 +89,7 @@ describe('the tables of a mirror', () => {
     alone: TABLES.alone(geometry, devices),
     copying: TABLES.copying(geometry, '7:0', devices),
     paired: TABLES.paired(geometry, devices),
-    refusing: TABLES.refusing(geometry, devices),
+    refusing: TABLES.refusing(geometry, devices.link),
   };
 
   it('are told apart, and all have one size', () => {
@@ -83,29 +100,50 @@ describe('the tables of a mirror', () => {
     expect(new Set(sizes).size).toBe(1);
   });
 
-  const FLUSHES = '4 253:3 253:3 8:0 43:0 0/1 1';
-  const status = (data: string, flushes: string | null) =>
-    healthOf([
-      { sectors: 8_192, type: 'mirror', text: `2 253:1 253:2 ${data}` },
-      {
-        sectors: 128,
-        type: flushes === null ? 'linear' : 'mirror',
-        text: `${FLUSHES} ${flushes} 1 core`,
-      },
-    ]);
+  const segment = (text: string) => ({ sectors: 8_192, type: 'mirror', text });
+  const legs = (status: string) => segment(`2 253:1 253:2 ${status}`);
+  const flushes = (letters: string) => segment(`4 253:3 253:3 8:0 43:0 0/1 1 ${letters} 1 core`);
+  const paired = (data: string, letters = 'ASAA') => [legs(`${data} 1 core`), flushes(letters)];
+  const copying = (data: string, metadata = '1/1 1 AA', letters = 'ASAA') => [
+    legs(data),
+    legs(`${metadata} 1 core`),
+    flushes(letters),
+  ];
+  const alone = (letters: string) => [
+    { sectors: 8_192, type: 'linear', text: '' },
+    flushes(letters),
+  ];
+  const COPIED = '4/4 1 AA 3 disk 7:0 A';
 
   it.each([
-    ['4/4 1 AA 1 core', 'ASAA', {}],
-    ['3/4 1 AD 1 core', 'ASAA', { uncopiedBytes: MIB, hasOtherLegFailed: true }],
-    ['4/4 1 AA 1 core', 'ASAD', { hasOtherLegFailed: true }],
-    ['4/4 1 AA 1 core', 'ASDA', { hasOwnLegFailed: true }],
-    ['4/4 1 RA 1 core', 'ASAA', { hasOwnLegFailed: true }],
-    ['4/4 1 SA 3 disk 7:0 A', null, { isSourceUnreadable: true }],
-    ['4/4 1 DA 3 disk 7:0 A', null, { hasOwnLegFailed: true }],
-    ['0/4 1 AA 3 disk 7:0 D', null, { uncopiedBytes: 4 * MIB, hasOtherLegFailed: true }],
-    ['in another format', null, { uncopiedBytes: 4 * MIB, hasOtherLegFailed: true }],
-  ])('read the status %s, with flushes %s', (data, flushes, expected) => {
+    [alone('ASA'), {}],
+    [alone('ASD'), { hasOwnLegFailed: true }],
+    [paired('4/4 1 AA'), {}],
+    [paired('3/4 1 AD'), { uncopiedBytes: MIB, hasOtherLegFailed: true }],
+    [paired('4/4 1 AA', 'ASAD'), { hasOtherLegFailed: true }],
+    [paired('4/4 1 AA', 'ASDA'), { hasOwnLegFailed: true }],
+    [paired('4/4 1 RA'), { hasOwnLegFailed: true }],
+    [copying('4/4 1 SA 3 disk 7:0 A'), { isSourceUnreadable: true }],
+    [
+      copying('4/4 1 SA 3 disk 7:0 A', '1/1 1 DA'),
+      { isSourceUnreadable: true, hasOwnLegFailed: true },
+    ],
+    [copying(COPIED, '0/1 1 AS'), { uncopiedBytes: 4 * MIB, hasOtherLegFailed: true }],
+    [copying(COPIED, '1/1 1 AA', 'ASAD'), { hasOtherLegFailed: true }],
+    [copying('0/4 1 AA 3 disk 7:0 D'), { uncopiedBytes: 4 * MIB, hasOtherLegFailed: true }],
+    [copying('in another format'), { uncopiedBytes: 4 * MIB, hasOtherLegFailed: true }],
+  ])('read status %#', (segments, expected) => {
     const healthy = { uncopiedBytes: 0, hasOwnLegFailed: false, hasOtherLegFailed: false };
-    expect(status(data, flushes)).toEqual({ ...healthy, ...expected });
+    expect(healthOf(segments)).toEqual({ ...healthy, ...expected });
+  });
+
+  it('name the plan only after the era metadata are copied', () => {
+    const statuses = [
+      copying(COPIED),
+      copying(COPIED, '0/1 1 AA'),
+      paired('4/4 1 AA'),
+      alone('ASA'),
+    ];
+    expect(statuses.map(planDeviceOf)).toEqual(['7:0', null, null, null]);
   });
 });

@@ -12,7 +12,7 @@ import {
   type Task,
   type TaskEnd,
 } from '../../src/mirror/leg-state.ts';
-import { LINK_STALL_MS, MARK_EVERY_MS } from '../../src/mirror/next-task.ts';
+import { CHECKPOINT_EVERY_MS, LINK_STALL_MS, MARK_EVERY_MS } from '../../src/mirror/next-task.ts';
 import type { Facts, LegReading, LinkFacts, StackFacts } from '../../src/mirror/port.ts';
 import { type Situation, standingOf } from '../../src/mirror/situation.ts';
 import { applyAll, assign } from '../cluster/a-cluster.ts';
@@ -292,7 +292,7 @@ describe('the owner hangs up', () => {
 
   it('if a copy sends nothing for half a minute', () => {
     const leg = copier();
-    expect(leg.look({ afterMs: 29_999 })).toEqual([]);
+    expect(leg.look({ afterMs: 29_999 })).toEqual(['checkpoint']);
     expect(leg.look({ afterMs: 1 })).toEqual(['hang-up']);
     expect(leg.state.linkLoss).toBe('the copy does not advance');
   });
@@ -366,6 +366,12 @@ describe('the loss of the other leg', () => {
 });
 
 describe('the end of a stack', () => {
+  it('refuses all writes after the only leg has failed a flush', () => {
+    const leg = new Leg('n1', degraded, { stack: { table: 'alone', hasOwnLegFailed: true } });
+    expect(leg.look()).toEqual(['commit-forget', 'refuse']);
+    expect(leg.isServing).toBe(false);
+  });
+
   it('fails the held writes of an old owner, and waits until nothing has the device open', () => {
     const leg = owner();
     expect(leg.look({ log: moved, link: CLOSED })).toEqual(['refuse']);
@@ -441,7 +447,7 @@ describe('a copy', () => {
     expect(leg.ends('connect', { link: { pairing: 2 } })).toEqual(['pause']);
     expect(leg.look({ stack: { isPaused: true } })).toEqual([]);
     expect(leg.ends('pause')).toEqual(['copy']);
-    expect(leg.state.running.table).toEqual({ kind: 'copy', mark: 5 });
+    expect(leg.state.running.table).toEqual({ kind: 'copy', mark: 5, backlog: null });
     expect(leg.ends('copy', { stack: { table: 'copying', uncopiedBytes: MIB } })).toEqual([
       'resume',
     ]);
@@ -481,6 +487,40 @@ describe('a copy', () => {
     const leg = connected();
     expect(leg.look({ stack })).toEqual(['resume-table']);
     expect(leg.ends('resume-table', { stack: { isSuspended: false } })).toEqual(['resume']);
+  });
+});
+
+describe('a checkpoint', () => {
+  const REACHED = { kind: 'checkpointed', era: 7, copiedBytes: MIB } as const;
+
+  function checkpointing(): Leg {
+    const stack = { table: 'copying', uncopiedBytes: MIB } as const;
+    const leg = new Leg('n1', rejoined, { stack, link: { pairing: 2 } });
+    expect(leg.look()).toEqual([]);
+    expect(leg.look({ afterMs: CHECKPOINT_EVERY_MS - 1 })).toEqual([]);
+    expect(leg.look({ afterMs: 1 })).toEqual(['checkpoint']);
+    return leg;
+  }
+
+  it('commits how far a copy has come, again and again', () => {
+    const leg = checkpointing();
+    expect(leg.ends('checkpoint', {}, REACHED)).toEqual(['commit-checkpoint']);
+    expect(leg.state.running.log).toMatchObject({ pairing: 2, mark: 7, copiedBytes: MIB });
+    expect(leg.ends('commit-checkpoint')).toEqual([]);
+    expect(leg.look({ afterMs: CHECKPOINT_EVERY_MS })).toEqual(['checkpoint']);
+  });
+
+  it('ends before the copy does', () => {
+    const leg = checkpointing();
+    expect(leg.look({ stack: { uncopiedBytes: 0 } })).toEqual([]);
+    expect(leg.ends('checkpoint', {}, REACHED)).toEqual(['commit-checkpoint', 'settle']);
+  });
+
+  it('does not count if the other leg was dropped meanwhile', () => {
+    const leg = checkpointing();
+    expect(leg.look({ link: CLOSED })).toEqual(['drop-leg']);
+    leg.ends('drop-leg', { stack: { table: 'alone' } });
+    expect(leg.ends('checkpoint', {}, REACHED)).toEqual(['remove-link']);
   });
 });
 

@@ -43,6 +43,15 @@ export function join(node: NodeId, pairing: number, era: number | null): Of<'mir
   return { kind: 'mirror-join', ...SHOP, node, legId: `leg-${node}`, pairing, era };
 }
 
+export function checkpoint(
+  pairing: number,
+  mark: number,
+  copiedMib: number,
+): Of<'mirror-checkpoint'> {
+  const copiedBytes = copiedMib * MIB;
+  return { kind: 'mirror-checkpoint', ...SHOP, node: 'n1', pairing, mark, copiedBytes };
+}
+
 export function synced(node: NodeId, pairing: number, mark: number): Of<'mirror-synced'> {
   return { kind: 'mirror-synced', ...SHOP, node, pairing, mark };
 }

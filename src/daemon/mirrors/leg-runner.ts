@@ -251,8 +251,9 @@ export class LegRunner implements LocalMirror {
       .catch((error: unknown) => ({ kind: 'failed', ...problemOf(error) }) as const);
     const facts = { ...this.#options.name, task: task.kind, ms: Math.round(clock.now() - beganMs) };
     const why = task.kind === 'hang-up' && { why: this.#state.linkLoss };
+    const resumed = task.kind === 'copy' && task.backlog && { resumesAt: task.backlog.fromBytes };
     if (end.kind !== 'failed' && task.kind !== 'compare' && task.kind !== 'check-leg')
-      logger.info('mirror', { ...facts, ...why });
+      logger.info('mirror', { ...facts, ...why, ...resumed });
     this.#step({ kind: 'ended', lane: LANE_OF[task.kind], end });
     const { problem } = this.#state;
     if (problem === null || problem === before) return;

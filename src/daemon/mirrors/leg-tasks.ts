@@ -56,6 +56,8 @@ export class LegTasks {
         return { kind: 'offered', pairing: await this.#ask(standing.peer) };
       case 'mark':
         return { kind: 'marked', era: await port.mark(geometryOf(standing.legBytes)) };
+      case 'checkpoint':
+        return { kind: 'checkpointed', ...(await port.checkpoint(geometryOf(standing.legBytes))) };
       case 'compare':
         return { kind: 'compared', differing: await port.compare(task) };
       default:
@@ -65,7 +67,7 @@ export class LegTasks {
   }
 
   #change(
-    task: Exclude<Task, { kind: 'check-leg' | 'ask' | 'mark' | 'compare' }>,
+    task: Exclude<Task, { kind: 'check-leg' | 'ask' | 'mark' | 'checkpoint' | 'compare' }>,
     standing: Standing,
   ) {
     const port = this.#port;
@@ -86,6 +88,8 @@ export class LegTasks {
           kind: 'mirror-join',
           legId: legOf(standing).label.leg,
         });
+      case 'commit-checkpoint':
+        return this.#commit({ ...task, ...leg, kind: 'mirror-checkpoint' });
       case 'commit-synced':
         return this.#commit({ ...task, ...leg, kind: 'mirror-synced' });
       case 'commit-forget':
@@ -97,7 +101,7 @@ export class LegTasks {
       case 'connect':
         return port.connect(geometry, task.pairing, assertDefined(this.#offered, 'an offer'));
       case 'copy':
-        return port.copy(geometry, task.mark);
+        return port.copy(geometry, task);
       case 'hang-up':
         return port.hangUp();
       case 'drop-leg':

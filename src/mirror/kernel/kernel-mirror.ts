@@ -1,17 +1,17 @@
 /** `MirrorPort` on Linux. The kernel moves all data. `port.ts` says what each step promises, and `tables.ts` how. */
 import { basename } from 'node:path';
-import type { MirrorName } from '../../cluster/mirror.ts';
+import type { Differences, MirrorName } from '../../cluster/mirror.ts';
 import { HoldfastError, messageOf } from '../../lib/error.ts';
 import { linkOf, textOf } from '../../linux/disk/kernel-files.ts';
 import { clearTable, loadTable, type MapStatus } from '../../linux/disk/map-control.ts';
 import { withMemoryDevice } from '../../linux/disk/memory-device.ts';
 import { resetReadAhead } from '../../linux/disk/read-ahead.ts';
 import { readFile, writeFile } from '../../linux/files.ts';
-import { chunkCount, copyPlan } from '../copy-plan.ts';
+import { chunkCount, chunksToCopy, copiedBytesIn, copyPlan, planBytes } from '../copy-plan.ts';
 import { chunksWrittenSince, ERA_BLOCK_BYTES, eraOf } from '../era-metadata.ts';
 import { type Geometry, geometryOf, LABEL_BYTES, MIB } from '../geometry.ts';
 import { LABEL_BLOCK_BYTES, type Label } from '../label.ts';
-import type { Facts, LinkEnd, MirrorPort, MirrorPorts, StackFacts } from '../port.ts';
+import type { Checkpoint, Facts, LinkEnd, MirrorPort, MirrorPorts, StackFacts } from '../port.ts';
 import {
   readDisk,
   readLeg,
@@ -25,7 +25,14 @@ import { LegExport } from './leg-export.ts';
 import { Link } from './link.ts';
 import { Maps, mapsHeldBy, type Role, runToItsEnd } from './maps.ts';
 import { whatIsMissing } from './requirements.ts';
-import { hasCaughtFailure, healthOf, SECTOR_BYTES, TABLES, tableOf } from './tables.ts';
+import {
+  hasCaughtFailure,
+  healthOf,
+  planDeviceOf,
+  SECTOR_BYTES,
+  TABLES,
+  tableOf,
+} from './tables.ts';
 
 /** The share of the time in which the kernel may copy, in percent. It holds for all mirrors, also for those of LVM. */
 const THROTTLE = {
@@ -114,7 +121,7 @@ class KernelMirror implements MirrorPort {
       );
       const sink = await maps.create('sink', TABLES.sink(geometry), label);
       await maps.create('near', TABLES.leg(geometry, disk, { sink }));
-      const pair = await maps.create('pair', TABLES.alone(geometry, { disk }));
+      const pair = await maps.create('pair', TABLES.alone(geometry, { disk, sink }));
       // `top` inherits both. dm-era notes only the first chunk of a discard, and a page that changes on its way to the
       // legs would leave them different.
       await this.#setQueue('pair', 'discard_max_bytes', '0');
@@ -172,6 +179,26 @@ class KernelMirror implements MirrorPort {
 
   async mark(geometry: Geometry): Promise<number> {
     await this.#maps.drainTop();
+    return await this.#flushedEra(geometry);
+  }
+
+  async checkpoint(geometry: Geometry): Promise<Checkpoint> {
+    // The plan does not tell a region that is being written from one that is not copied yet.
+    await this.pause();
+    const copiedBytes = await this.#copiedBytes(geometry).finally(() => this.resume());
+    return { era: await this.#flushedEra(geometry), copiedBytes };
+  }
+
+  async #copiedBytes(geometry: Geometry): Promise<number> {
+    const plan = planDeviceOf(this.#maps.get('pair').targets);
+    if (plan === null) return 0;
+    const log = await withDisk(pathOf(plan), 'read', (device) =>
+      device.read(0, planBytes(geometry)),
+    );
+    return copiedBytesIn(geometry, log);
+  }
+
+  async #flushedEra(geometry: Geometry): Promise<number> {
     await runToItsEnd(['sync', `/dev/${this.#maps.get('pair').device}`]);
     const era = eraOf(
       await withDisk(this.#diskPath, 'read', (disk) =>
@@ -199,17 +226,13 @@ class KernelMirror implements MirrorPort {
     return await this.#differing(suspects).finally(() => this.resume());
   }
 
-  copy(geometry: Geometry, mark: number | null): Promise<void> {
+  copy(geometry: Geometry, differences: Differences): Promise<void> {
     return reportingErrors(async () => {
-      const plan = copyPlan(
-        geometry,
-        mark === null ? 'all' : await this.#writtenSince(geometry, mark),
-      );
+      const plan = copyPlan(geometry, await this.#chunksToCopy(geometry, differences));
       if ((await readFile(THROTTLE.path, 'utf8')).trim() === THROTTLE.off)
         await writeFile(THROTTLE.path, THROTTLE.ours);
-      const devices = { disk: this.#disk, ...this.#numbers('near', 'far') };
       await withMemoryDevice(plan, (log) =>
-        this.#maps.change('pair', TABLES.copying(geometry, log, devices)),
+        this.#maps.change('pair', TABLES.copying(geometry, log, this.#bothLegs)),
       );
       // This waits for no held write, because `top` is paused.
       if (!(await this.#guardPassesFlushes()))
@@ -225,13 +248,8 @@ class KernelMirror implements MirrorPort {
     return reportingErrors(async () => {
       if (!(await this.#guardPassesFlushes()))
         throw new HoldfastError('MAP_REFUSED', { detail: 'the start of the copy was interrupted' });
-      const devices = {
-        disk: this.#disk,
-        link: this.#openLink.number,
-        ...this.#numbers('near', 'far', 'sink'),
-      };
       // A new table forgets each failure, so look for one while nothing moves.
-      await this.#maps.change('pair', TABLES.paired(geometry, devices), ({ targets }) => {
+      await this.#maps.change('pair', TABLES.paired(geometry, this.#bothLegs), ({ targets }) => {
         const { uncopiedBytes, ...failures } = healthOf(targets);
         return uncopiedBytes === 0 && !Object.values(failures).includes(true);
       });
@@ -240,12 +258,15 @@ class KernelMirror implements MirrorPort {
 
   async dropLeg(geometry: Geometry): Promise<void> {
     await this.hangUp();
-    await this.#maps.change('pair', TABLES.alone(geometry, { disk: this.#disk }));
+    const devices = { disk: this.#disk, ...this.#numbers('sink') };
+    await this.#maps.change('pair', TABLES.alone(geometry, devices));
   }
 
   async refuse(geometry: Geometry): Promise<void> {
     await this.hangUp();
-    await this.#maps.change('pair', TABLES.refusing(geometry, { link: this.#openLink.number }));
+    const wasAlone = tableOf(this.#maps.get('pair').targets) === 'alone';
+    const flushed = wasAlone ? this.#disk : this.#openLink.number;
+    await this.#maps.change('pair', TABLES.refusing(geometry, flushed));
   }
 
   async unguard(geometry: Geometry): Promise<void> {
@@ -297,7 +318,12 @@ class KernelMirror implements MirrorPort {
   }
 
   get #diskPath(): string {
-    return `/dev/${basename(linkOf(`/sys/dev/block/${this.#disk}`)).replaceAll('!', '/')}`;
+    return pathOf(this.#disk);
+  }
+
+  get #bothLegs() {
+    const link = this.#openLink.number;
+    return { disk: this.#disk, link, ...this.#numbers('near', 'far', 'sink') };
   }
 
   get #openLink(): Link {
@@ -310,11 +336,16 @@ class KernelMirror implements MirrorPort {
     if (missing !== null) throw new HoldfastError('MIRROR_UNSUPPORTED', { detail: missing });
   }
 
-  async #writtenSince(geometry: Geometry, mark: number): Promise<readonly number[]> {
-    const metadata = await withDisk(this.#diskPath, 'read', (disk) => readMetadata(disk, geometry));
-    const chunks = chunksWrittenSince(metadata, mark, chunkCount(geometry));
-    if (chunks.ok) return chunks.value;
-    throw new HoldfastError(chunks.error.code, { detail: chunks.error.detail });
+  async #chunksToCopy(geometry: Geometry, differences: Differences): Promise<readonly number[]> {
+    const metadata =
+      differences.mark === null
+        ? new Uint8Array()
+        : await withDisk(this.#diskPath, 'read', (disk) => readMetadata(disk, geometry));
+    return chunksToCopy(geometry, differences, (era) => {
+      const chunks = chunksWrittenSince(metadata, era, chunkCount(geometry));
+      if (chunks.ok) return chunks.value;
+      throw new HoldfastError(chunks.error.code, { detail: chunks.error.detail });
+    });
   }
 
   /** A map drops each flush if no device below it had a cache when its table was loaded. The link has one. */
@@ -346,6 +377,11 @@ class KernelMirror implements MirrorPort {
     const path = this.#queue(role, attribute);
     if ((await readFile(path, 'utf8')).trim() !== value) await writeFile(path, value);
   }
+}
+
+/** The path of a device with a number such as `8:16`. */
+function pathOf(number: string): string {
+  return `/dev/${basename(linkOf(`/sys/dev/block/${number}`)).replaceAll('!', '/')}`;
 }
 
 /** Turns an error of the system into an operating error. */

@@ -25,6 +25,7 @@ const linear = (length: number, device: string, offset: number): Target => ({
   text: `${device} ${offset}`,
 });
 const zero = (length: number): Target => ({ sectors: length, type: 'zero', text: '' });
+const error = (length: number): Target => ({ sectors: length, type: 'error', text: '' });
 const mirror = (length: number, log: string, ...legs: readonly string[]): Target => ({
   sectors: length,
   type: 'mirror',
@@ -36,6 +37,21 @@ export type Devices = Readonly<
   Record<'disk' | 'link' | 'near' | 'far' | 'sink' | 'pair' | 'guard', string>
 >;
 type Some<K extends keyof Devices> = Pick<Devices, K>;
+type BothLegs = Omit<Devices, 'pair' | 'guard'>;
+
+/**
+ * The last segment holds a flush that one of these devices fails. It gets no writes, so that does no harm there.
+ * dm-mirror forgets such a failure if it is in sync. So this one has a leg that always fails its first copy.
+ */
+function flushesTo(geometry: Geometry, sink: string, ...devices: readonly string[]): Target {
+  return mirror(
+    TAIL,
+    `core 1 ${TAIL}`,
+    `${sink} 0`,
+    `${sink} ${sectors(geometry.mirroredBytes)}`,
+    ...devices.map((device) => `${device} ${TAIL_AT}`),
+  );
+}
 
 export const TABLES = {
   /** Claims the disk for the export. */
@@ -45,7 +61,7 @@ export const TABLES = {
   /** It takes any request and does nothing. Only its last segment fails them. */
   sink: (geometry: Geometry): readonly Target[] => [
     zero(sectors(geometry.mirroredBytes)),
-    { sectors: TAIL, type: 'error', text: '' },
+    error(TAIL),
   ],
   /**
    * `near` and `far`: a leg whose flushes go to `sink`. dm-mirror must never see a flush of these fail. It would then
@@ -58,51 +74,35 @@ export const TABLES = {
       text: `${device} ${DATA_AT} 0 ${device} ${DATA_AT} 0 ${sink} 0 0`,
     },
   ],
-  alone: (geometry: Geometry, { disk }: Some<'disk'>) => [
+  alone: (geometry: Geometry, { disk, sink }: Some<'disk' | 'sink'>) => [
     linear(sectors(geometry.mirroredBytes), disk, DATA_AT),
-    zero(TAIL),
-  ],
-  /** The other leg needs no flush until it is paired. `plan` is a device with a log of dm-mirror. */
-  copying: (
-    geometry: Geometry,
-    plan: string,
-    { disk, near, far }: Some<'disk' | 'near' | 'far'>,
-  ) => [
-    mirror(
-      sectors(geometry.mirroredBytes),
-      `disk 2 ${plan} ${sectors(geometry.regionBytes)}`,
-      `${near} 0`,
-      `${far} 0`,
-    ),
-    linear(TAIL, disk, TAIL_AT),
+    flushesTo(geometry, sink, disk),
   ],
   /**
-   * The second segment holds a flush that the disk or the link fails. It gets no writes, so that does no harm there.
-   * dm-mirror forgets such a failure if it is in sync. So this one has a leg that always fails its first copy.
+   * `plan` is a device with a log of dm-mirror. The era metadata do not note their own changes, so they are always
+   * copied. They have their own segment and do not wait for the data, because they tell how old a half-copied leg is.
    */
-  paired: (
-    geometry: Geometry,
-    { disk, link, near, far, sink }: Omit<Devices, 'pair' | 'guard'>,
-  ) => [
+  copying: (geometry: Geometry, plan: string, { disk, link, near, far, sink }: BothLegs) => {
+    const [data, metadata] = [sectors(geometry.dataBytes), sectors(METADATA_BYTES)];
+    return [
+      mirror(data, `disk 2 ${plan} ${sectors(geometry.regionBytes)}`, `${near} 0`, `${far} 0`),
+      mirror(metadata, `core 1 ${metadata}`, `${near} ${data}`, `${far} ${data}`),
+      flushesTo(geometry, sink, disk, link),
+    ];
+  },
+  paired: (geometry: Geometry, { disk, link, near, far, sink }: BothLegs) => [
     mirror(
       sectors(geometry.mirroredBytes),
       cleanLog(sectors(geometry.regionBytes)),
       `${near} 0`,
       `${far} 0`,
     ),
-    mirror(
-      TAIL,
-      `core 1 ${TAIL}`,
-      `${sink} 0`,
-      `${sink} ${sectors(geometry.mirroredBytes)}`,
-      `${disk} ${TAIL_AT}`,
-      `${link} ${TAIL_AT}`,
-    ),
+    flushesTo(geometry, sink, disk, link),
   ],
-  /** The dead link fails writes and flushes. The target `error` would report a flush as done. */
-  refusing: (geometry: Geometry, { link }: Some<'link'>) => [
-    linear(sectors(geometry.mirroredBytes), link, DATA_AT),
-    linear(TAIL, link, TAIL_AT),
+  /** The flushes go to a device, because the target `error` would report them as done. A dead link fails them all. */
+  refusing: (geometry: Geometry, flushedDevice: string) => [
+    error(sectors(geometry.mirroredBytes)),
+    linear(TAIL, flushedDevice, TAIL_AT),
   ],
   /** Holds a failed write of the metadata, which dm-era would not survive. */
   guarded: ({ dataBytes }: Geometry, { pair, sink }: Some<'pair' | 'sink'>) => [
@@ -124,9 +124,10 @@ export const TABLES = {
   ],
 } as const;
 
-export function tableOf([first, second]: readonly Target[]): Table {
-  if (first?.type === 'mirror') return second?.type === 'mirror' ? 'paired' : 'copying';
-  return second?.type === 'zero' ? 'alone' : 'refusing';
+export function tableOf(segments: readonly Target[]): Table {
+  const type = segments[0]?.type;
+  if (type === 'mirror') return segments.length === 3 ? 'copying' : 'paired';
+  return type === 'linear' ? 'alone' : 'refusing';
 }
 
 type Health = Pick<
@@ -135,18 +136,29 @@ type Health = Pick<
 >;
 
 /** Reads the status of `pair`. */
-export function healthOf([data, flushes]: readonly Target[]): Health {
-  const { uncopiedBytes, legs, isLogAlive } = mirrorStatusOf(data);
-  const [own = ALIVE, other = ALIVE] = legs;
-  const [, , ownFlush = ALIVE, otherFlush = ALIVE] = mirrorStatusOf(flushes).legs;
+export function healthOf(segments: readonly Target[]): Health {
+  const mirrors = segments.slice(0, -1).map(mirrorStatusOf);
+  const [, , ownFlush = ALIVE, otherFlush = ALIVE] = mirrorStatusOf(segments.at(-1)).legs;
+  const failuresOf = (leg: number) =>
+    mirrors.map(({ legs }) => legs[leg] ?? ALIVE).filter((letter) => letter !== ALIVE);
   // The only current leg may have a bad sector that the group never reads. To give that leg up would help nobody.
-  const isSourceUnreadable = flushes?.type === 'linear' && READ_FAILURES.includes(own);
+  const isBadSector = (letter: string) =>
+    tableOf(segments) === 'copying' && READ_FAILURES.includes(letter);
   return {
-    uncopiedBytes,
-    hasOwnLegFailed: (own !== ALIVE && !isSourceUnreadable) || ownFlush !== ALIVE,
-    hasOtherLegFailed: other !== ALIVE || otherFlush !== ALIVE || !isLogAlive,
-    ...(isSourceUnreadable && { isSourceUnreadable }),
+    uncopiedBytes: mirrors.reduce((sum, { uncopiedBytes }) => sum + uncopiedBytes, 0),
+    hasOwnLegFailed: !failuresOf(0).every(isBadSector) || ownFlush !== ALIVE,
+    hasOtherLegFailed:
+      failuresOf(1).length > 0 ||
+      otherFlush !== ALIVE ||
+      mirrors.some(({ isLogAlive }) => !isLogAlive),
+    ...(failuresOf(0).some(isBadSector) && { isSourceUnreadable: true }),
   };
+}
+
+/** Reads the status of `pair`. Null: it has no plan, or has not copied the era metadata yet. */
+export function planDeviceOf([data, metadata]: readonly Target[]): string | null {
+  if (mirrorStatusOf(metadata).uncopiedBytes > 0) return null;
+  return / 3 disk (\S+) /.exec(data?.text ?? '')?.[1] ?? null;
 }
 
 /** Reads the status of `guard`. */

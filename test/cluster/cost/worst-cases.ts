@@ -136,7 +136,7 @@ function mirrored(other: Leg['state'], keys = names.map((name) => `${name}/mirro
       ...known,
       definition: { ...known.definition, resources: [mirrorResource] },
     })),
-    mirrors: Object.fromEntries(keys.map((key) => [key, { ...mirror, id: key }])),
+    mirrors: Object.fromEntries(keys.map((key) => [key, { ...mirror, backlog: null, id: key }])),
   };
 }
 
@@ -230,6 +230,7 @@ export const WORST_CASES: Cases = {
   'mirror-create': [[uncreated, { ...leg, ...disks, legIds: { n1: 'a', n2: 'b' }, by }]],
   'mirror-alone': [[paired, { ...leg, expectedEpoch: 1, forgetsMark: false, detail: '' }]],
   'mirror-join': [[copying, { ...leg, node: 'n2', legId: 'b', pairing: 2, era: 1 }]],
+  'mirror-checkpoint': [[copying, { ...leg, pairing: 1, mark: 2, copiedBytes: 1 }]],
   'mirror-synced': [[copying, { ...leg, pairing: 1, mark: 2 }]],
   'mirror-forget': [[paired, { ...leg, detail: '' }]],
   'mirror-replace': [[paired, { ...leg, node: 'n2', legId: 'c', by }]],

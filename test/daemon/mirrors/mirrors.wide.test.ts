@@ -211,6 +211,37 @@ describe.each([
   });
 });
 
+describe('a long copy', () => {
+  const copiedBytes = () => (cluster.leader() && committed()?.backlog?.fromBytes) ?? 0;
+
+  async function copyHalf(): Promise<void> {
+    start();
+    mirror().throttleCopies();
+    await until(() => copiedBytes() > 10 * MIB, 40_000);
+  }
+
+  /** Returns how much the second copy has to do. */
+  async function secondCopy(): Promise<number> {
+    const report = () => node(1).runtime.mirrors.reports()[0]?.copy;
+    const hasPairedAgain = () => cluster.leader() && committed()?.pairings !== 1;
+    await until(() => Boolean(hasPairedAgain() && node(1).daemon && report()), 30_000);
+    return report()?.totalBytes ?? 0;
+  }
+
+  it.each(['export-killed', 'standby-power-loss', 'power-loss', 'both-lose-power'])(
+    'resumes at its checkpoint after %s',
+    async (fault) => {
+      await copyHalf();
+      cluster.clients[0]?.stop();
+      const end = strike(fault);
+      await cluster.clock.advance(end ? 1_000 : 0);
+      end?.();
+      expect(await secondCopy(), story()).toBeLessThan(25 * MIB);
+      await healed(60_000);
+    },
+  );
+});
+
 describe('the application lives on', () => {
   it.each([
     ['standby-leg-hangs', LINK_STALL_MS + 3 * detectionMs],

@@ -171,6 +171,7 @@ export function everyCommand(): readonly Command[] {
     { ...leg, ...mirror, kind: 'mirror-create', legIds: { a: '1', b: '2' }, by: 'root' },
     { ...leg, kind: 'mirror-alone', expectedEpoch: 3, forgetsMark: false, detail: 'a takeover' },
     { ...leg, kind: 'mirror-join', legId: '1', pairing: 2, era: null },
+    { ...leg, kind: 'mirror-checkpoint', pairing: 2, mark: 6, copiedBytes: 1 << 30 },
     { ...leg, kind: 'mirror-synced', pairing: 2, mark: 7 },
     { ...leg, kind: 'mirror-forget', detail: 'a leg has failed a request' },
     { ...leg, kind: 'mirror-replace', legId: '3', by: 'root' },

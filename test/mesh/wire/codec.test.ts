@@ -82,6 +82,7 @@ const COMMAND_KINDS: Readonly<Record<Command['kind'], true>> = {
   'mirror-create': true,
   'mirror-alone': true,
   'mirror-join': true,
+  'mirror-checkpoint': true,
   'mirror-synced': true,
   'mirror-forget': true,
   'mirror-replace': true,

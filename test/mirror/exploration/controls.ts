@@ -46,6 +46,18 @@ const acceptsEndedPairing: Rules = {
   },
 };
 
+/** It sees the table `copying` at the end of each checkpoint. */
+const trustsEachCheckpoint: Rules = {
+  ...REAL,
+  step: (state, event, situation) => {
+    const { stack } = situation.facts;
+    if (event.kind !== 'ended' || event.end.kind !== 'checkpointed' || stack === null)
+      return REAL.step(state, event, situation);
+    const facts = { ...situation.facts, stack: { ...stack, table: 'copying' } } as const;
+    return REAL.step(state, event, { ...situation, facts });
+  },
+};
+
 const ONE_BREAK: Scope = { ...QUIET, writes: 1, faults: 1, kinds: ['link'] };
 const TAKEOVER: Scope = { ...QUIET, writes: 1, assigns: 1 };
 
@@ -79,6 +91,11 @@ export const CONTROLS: Readonly<Record<string, Control>> = {
   'the copy covers the era of the mark': {
     rules: { ...REAL, flaw: 'half-plan' },
     scope: ONE_BREAK,
+    harm: 'unequal',
+  },
+  'a checkpoint counts only if its flush has reached the other leg': {
+    rules: trustsEachCheckpoint,
+    scope: { ...QUIET, start: 'created', marks: 1, faults: 1, kinds: ['power'] },
     harm: 'unequal',
   },
   'the guard holds a failed note': {

@@ -92,7 +92,7 @@ function requestOf({ stack }: Machine) {
 
 function needsOtherLeg({ table, uncopied }: Stack, io: Io): boolean {
   if (table !== 'copying') return table === 'paired';
-  return io.kind !== 'flush' && !uncopied.includes(io.kind);
+  return io.kind === 'flush' || !uncopied.includes(io.kind);
 }
 
 export function reachOwnLeg(scene: Scene): boolean {
@@ -100,8 +100,7 @@ export function reachOwnLeg(scene: Scene): boolean {
   if (request === null || request.operation.isOnOwnLeg) return false;
   const { stack, operation, io } = request;
   const works = scene.me.disk.health === 'good' && stack.table !== 'refusing';
-  const holdsErrors =
-    stack.table === 'paired' || (stack.table === 'copying' && io.kind !== 'flush');
+  const holdsErrors = stack.table === 'alone' ? io.kind === 'flush' : stack.table !== 'refusing';
   if (!works && !holdsErrors) return failRequest(scene, stack, operation);
   if (works) store(scene.me.disk, io);
   else stack.hasOwnLegFailed = operation.isHeld = true;

@@ -380,7 +380,7 @@ function isWaiting({ core, world }: Scene): boolean {
 
 const TIME: readonly Move[] = [
   {
-    name: 'a mark is due',
+    name: 'a mark or a checkpoint is due',
     kind: 'marks',
     when: ({ core, me }) => me.daemon !== null && core.state(me.daemon.state).lastMark?.atMs === 0,
     make: ({ core, me: { daemon } }) => {

@@ -114,6 +114,8 @@ function commandOf(task: Task, standing: Standing, node: string): Command | null
       return { ...task, ...leg, kind: 'mirror-alone', expectedEpoch: standing.epoch, detail: '' };
     case 'commit-join':
       return { ...task, ...leg, kind: 'mirror-join', legId: standing.leg?.label.leg ?? '' };
+    case 'commit-checkpoint':
+      return { ...task, ...leg, kind: 'mirror-checkpoint' };
     case 'commit-synced':
       return { ...task, ...leg, kind: 'mirror-synced' };
     case 'commit-forget':

@@ -13,6 +13,13 @@ export const QUIET: Scope = {
 
 export const SMALL_SCOPES: Readonly<Record<string, Scope>> = {
   'the first copy, with a write': { ...QUIET, start: 'created', writes: 1 },
+  'a power loss after a checkpoint of the first copy': {
+    ...QUIET,
+    start: 'created',
+    marks: 1,
+    faults: 1,
+    kinds: ['power'],
+  },
   'a wrong suspicion, with a write and a mark': { ...QUIET, writes: 1, marks: 1, assigns: 1 },
   'two wrong suspicions': { ...QUIET, assigns: 2 },
   'any fault, with a write': { ...QUIET, writes: 1, faults: 1 },
@@ -30,5 +37,13 @@ export const LARGE_SCOPES: Readonly<Record<string, Scope>> = {
   },
   'any fault and a takeover, with a write': { ...QUIET, writes: 1, assigns: 1, faults: 1 },
   'any two faults': { ...QUIET, faults: 2 },
-  'any fault during the first copy': { ...QUIET, start: 'created', faults: 1 },
+  'any fault during the first copy': { ...QUIET, start: 'created', marks: 1, faults: 1 },
+  'a power loss during the first copy, with a write and a checkpoint': {
+    ...QUIET,
+    start: 'created',
+    writes: 1,
+    marks: 1,
+    faults: 1,
+    kinds: ['power'],
+  },
 };

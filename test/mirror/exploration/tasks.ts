@@ -1,5 +1,6 @@
 /** What each task does, by the contract in `port.ts`. A task that waits for writes has several phases. */
 import { assertDefined } from '../../../src/lib/assert.ts';
+import { chunksToCopy } from '../../../src/mirror/copy-plan.ts';
 import type { Task, TaskEnd } from '../../../src/mirror/leg-state.ts';
 import { beginOperation, changeTable, hangUp, hasFailure, type Scene, store } from './kernel.ts';
 import { answer, DONE, FAILED, receiveQuestion } from './runner.ts';
@@ -15,6 +16,7 @@ export const TABLE_CHANGES: readonly Task['kind'][] = [
   'refuse',
   'unguard',
 ];
+const ONE_CHUNK = { dataBytes: 1, mirroredBytes: 1, chunkBytes: 1, regionBytes: 1 };
 const FLUSH: Io = { kind: 'flush' };
 
 export function advance(scene: Scene, task: Task, work: Work): Progress {
@@ -158,6 +160,8 @@ function changeStack(scene: Scene, stack: Stack, task: Task, phase: number): Pro
       const end = endOf(stack);
       return end === DONE ? { kind: 'marked', era: me.disk.cached.notes.era } : end;
     }
+    case 'checkpoint':
+      return checkpoint(scene, stack, phase);
     case 'unguard':
       if (stack.guard === 'missing') return FAILED;
       Object.assign(stack, { guard: 'off', isSuspended: false });
@@ -168,6 +172,17 @@ function changeStack(scene: Scene, stack: Stack, task: Task, phase: number): Pro
     default:
       return loadTable(scene, stack, task);
   }
+}
+
+function checkpoint(scene: Scene, stack: Stack, phase: number): Progress {
+  const { era } = scene.me.disk.cached.notes;
+  if (phase > 0) {
+    const end = endOf(stack);
+    return end === DONE ? { kind: 'checkpointed', era, copiedBytes: 1 } : end;
+  }
+  if (stack.operation !== null) return 'waits';
+  const isCopied = stack.table === 'copying' && stack.uncopied.length === 0;
+  return isCopied ? beginEra(scene, stack, FLUSH) : { kind: 'checkpointed', era, copiedBytes: 0 };
 }
 
 function connect(scene: Scene, pairing: number): TaskEnd {
@@ -185,15 +200,17 @@ function loadTable(scene: Scene, stack: Stack, task: Task): TaskEnd {
   const { table } = stack;
   if (task.kind === 'copy' && table === 'alone' && stack.isPaused && me.link !== null) {
     if (me.disk.health !== 'good') return FAILED;
-    const since = (task.mark ?? 0) + (core.rules.flaw === 'half-plan' && task.mark ? 1 : 0);
-    const isNoted = me.disk.cached.notes.chunkEra >= since;
-    changeTable(stack, 'copying', isNoted ? ['data', 'notes'] : ['notes']);
+    const skipped = core.rules.flaw === 'half-plan' ? 1 : 0;
+    const chunks = chunksToCopy(ONE_CHUNK, task, (era) =>
+      me.disk.cached.notes.chunkEra >= era + skipped ? [0] : [],
+    );
+    changeTable(stack, 'copying', chunks.length > 0 ? ['data', 'notes'] : ['notes']);
   } else if (task.kind === 'settle' && table === 'copying') {
     if (stack.uncopied.length > 0 || hasFailure(stack)) return FAILED;
     changeTable(stack, 'paired');
   } else if (task.kind === 'drop-leg' && (table === 'copying' || table === 'paired')) {
     changeTable(stack, 'alone');
-  } else if (task.kind === 'refuse' && table === 'paired' && me.link?.isOpen === false) {
+  } else if (task.kind === 'refuse' && (table === 'alone' || me.link?.isOpen === false)) {
     changeTable(stack, 'refusing');
   } else return misuse(scene);
   return DONE;

@@ -110,6 +110,11 @@ const bench: MirrorBench = {
     process.kill(exporter, 'SIGSTOP');
     return () => process.kill(exporter, 'SIGCONT');
   },
+  throttleCopies() {
+    const path = '/sys/module/dm_mirror/parameters/raid1_resync_throttle';
+    const before = sh(`cat ${path}; echo 5 > ${path}`);
+    return () => sh(`echo ${before} > ${path}`);
+  },
   async until(what, holds) {
     for (const untilMs = Date.now() + 30_000; !holds(); await pause(10))
       assert.ok(Date.now() < untilMs, `${what}: ${JSON.stringify(bench.owner.port.look())}`);
@@ -130,6 +135,23 @@ const LINUX_CHECKS: typeof MIRROR_PORT_CHECKS = {
       '128',
     ]);
     await owner.port.down();
+  },
+  async 'a journal cannot commit behind a flush that the only leg has failed'({ owner, geometry }) {
+    await owner.port.up(owner.device, owner.label, { wipesMetadata: true });
+    sh(`mkfs.ext4 -q -E lazy_itable_init=0,lazy_journal_init=0 /dev/${top()}; mount /dev/${top()} /mnt
+        echo first > /mnt/first; sync /mnt/first`);
+    owner.fails('flushes');
+    const commit = request('echo second > /mnt/second && sync /mnt/second');
+    const isHeld = () => owner.port.look().stack?.hasOwnLegFailed === true;
+    await bench.until('the failed flush', () => isHeld() || commit.end !== 'held');
+    assert.equal(commit.end, 'held');
+    await owner.port.refuse(geometry);
+    await owner.port.unguard(geometry);
+    assert.equal(await commit.ended, 'failed');
+    await owner.port.untrack(geometry);
+    sh('umount /mnt');
+    await owner.port.down();
+    owner.fails('nothing');
   },
   async 'a node finds a name with dashes, and no mirror of another cluster on its machine'({
     owner,

@@ -3,7 +3,7 @@
  * `test/tools/simulation/mirror/port.test.ts` on the emulation.
  */
 import assert from 'node:assert/strict';
-import type { MirrorName } from '../../../src/cluster/mirror.ts';
+import type { Differences, MirrorName } from '../../../src/cluster/mirror.ts';
 import { type Geometry, geometryOf, MIB } from '../../../src/mirror/geometry.ts';
 import type { Label } from '../../../src/mirror/label.ts';
 import type { Facts, HeldMirror, LinkEnd, MirrorPort } from '../../../src/mirror/port.ts';
@@ -37,6 +37,8 @@ export type MirrorBench = {
   flush(): TopRequest;
   /** The export finishes no request until the result is called. */
   holdExport(): () => void;
+  /** A copy takes many seconds, until the result is called. */
+  throttleCopies(): () => void;
   /** Rejects if it waits in vain. */
   until(what: string, holds: () => boolean): Promise<void>;
 };
@@ -78,13 +80,13 @@ export class Trial {
   }
 
   /** Returns how many MiB the copy had to do. */
-  async pair(mark: number | null): Promise<number> {
+  async pair(differences: Differences): Promise<number> {
     const { bench, owner, geometry } = this;
     await this.connect();
     await owner.port.pause();
     // Nothing must be copied before the look.
     const releaseExport = bench.holdExport();
-    await owner.port.copy(geometry, mark);
+    await owner.port.copy(geometry, differences);
     const bytes = owner.port.look().stack?.uncopiedBytes ?? 0;
     releaseExport();
     await owner.port.resume();
@@ -108,6 +110,7 @@ export class Trial {
   }
 }
 
+const ANYWHERE: Differences = { mark: null, backlog: null };
 const NOTHING: Facts = { export: 'none', stack: null, link: null, hasRemains: false };
 
 /** Each one begins where the one before it has ended. */
@@ -155,7 +158,7 @@ export const MIRROR_PORT_CHECKS: Readonly<Record<string, (trial: Trial) => Promi
   },
   async 'a full copy makes the legs equal'(trial) {
     const { owner, standby, geometry } = trial;
-    assert.equal(await trial.pair(null), geometry.mirroredBytes / MIB);
+    assert.equal(await trial.pair(ANYWHERE), geometry.mirroredBytes / MIB);
     trial.mark = await owner.port.mark(geometry);
     assert.deepEqual(await trial.differences(), []);
     assert.equal(standby.textAt(1), 'first');
@@ -197,13 +200,62 @@ export const MIRROR_PORT_CHECKS: Readonly<Record<string, (trial: Trial) => Promi
   async 'the next copy takes only the written chunks and the metadata'(trial) {
     const { bench } = trial;
     assert.equal(await bench.write(9, 'third').ended, 'acknowledged');
-    assert.equal(await trial.pair(trial.mark), 4);
+    assert.equal(await trial.pair({ mark: trial.mark, backlog: null }), 4);
     assert.deepEqual(await trial.differences(), []);
   },
   async 'a comparison finds a block that differs'(trial) {
     const { standby } = trial;
     standby.put(20, 'odd');
     assert.deepEqual(await trial.differences(), [20 * MIB]);
+  },
+  async 'a copy resumes at its checkpoint, and repeats what was written before that offset since'(
+    trial,
+  ) {
+    const { bench, owner, standby, geometry } = trial;
+    const uncopiedBytes = () => owner.port.look().stack?.uncopiedBytes ?? 0;
+    await trial.goAlone();
+    for (const mib of [0, 1, 27]) standby.put(mib, 'stale');
+    const endThrottle = bench.throttleCopies();
+    await trial.connect();
+    await owner.port.pause();
+    await owner.port.copy(geometry, ANYWHERE);
+    await owner.port.resume();
+    await bench.until('a part of the copy', () => uncopiedBytes() <= geometry.dataBytes - 3 * MIB);
+    const { era, copiedBytes } = await owner.port.checkpoint(geometry);
+    await trial.goAlone();
+    endThrottle();
+    assert.ok(copiedBytes >= 2 * MIB && copiedBytes < 27 * MIB, `${copiedBytes} bytes are copied`);
+    assert.deepEqual(
+      [0, 1, 27].map((mib) => standby.textAt(mib)),
+      [owner.textAt(0), 'first', 'stale'],
+    );
+    assert.equal((await standby.port.readLeg(standby.device, { flushes: true })).era, era);
+    assert.equal(await bench.write(1, 'later').ended, 'acknowledged');
+    const resumedMib = await trial.pair({
+      mark: era,
+      backlog: { fromBytes: copiedBytes, since: null },
+    });
+    assert.equal(resumedMib, (geometry.mirroredBytes - copiedBytes) / MIB + 1);
+    assert.deepEqual(await trial.differences(), []);
+  },
+  async 'a flush that the other disk fails during a copy is held'(trial) {
+    const { bench, owner, standby, geometry } = trial;
+    await trial.goAlone();
+    await trial.connect();
+    await owner.port.pause();
+    await owner.port.copy(geometry, ANYWHERE);
+    await owner.port.resume();
+    standby.fails('flushes');
+    const failed = bench.flush();
+    await bench.until(
+      'the failed flush',
+      () => owner.port.look().stack?.hasOtherLegFailed === true,
+    );
+    assert.equal(failed.end, 'held');
+    standby.fails('nothing');
+    await trial.goAlone();
+    assert.equal(await failed.ended, 'acknowledged');
+    await trial.pair(ANYWHERE);
   },
   async 'after a flush that the other disk fails, writes still reach both legs, and the failure stays known'(
     trial,
@@ -227,7 +279,7 @@ export const MIRROR_PORT_CHECKS: Readonly<Record<string, (trial: Trial) => Promi
   },
   async 'a flush that the own disk fails is held too, and a new daemon still knows of it'(trial) {
     const { bench, owner, standby } = trial;
-    await trial.pair(null);
+    await trial.pair(ANYWHERE);
     assert.equal(await bench.write(4, 'before').ended, 'acknowledged');
     owner.fails('flushes');
     const failed = bench.flush();
@@ -272,7 +324,7 @@ export const MIRROR_PORT_CHECKS: Readonly<Record<string, (trial: Trial) => Promi
     await trial.connect();
     await owner.port.pause();
     owner.fails('reads');
-    await owner.port.copy(geometry, null);
+    await owner.port.copy(geometry, ANYWHERE);
     await bench.until(
       'the failed read',
       () => owner.port.look().stack?.isSourceUnreadable === true,
@@ -281,6 +333,24 @@ export const MIRROR_PORT_CHECKS: Readonly<Record<string, (trial: Trial) => Promi
     owner.fails('nothing');
     await trial.goAlone();
     await owner.port.resume();
+  },
+  async 'a flush that the only leg fails is held, and no write follows it'({
+    bench,
+    owner,
+    geometry,
+  }) {
+    owner.fails('flushes');
+    const failed = bench.flush();
+    await bench.until('the failed flush', () => owner.port.look().stack?.hasOwnLegFailed === true);
+    assert.equal(failed.end, 'held');
+    await owner.port.refuse(geometry);
+    await owner.port.unguard(geometry);
+    await owner.port.untrack(geometry);
+    assert.equal(await failed.ended, 'failed');
+    owner.fails('nothing');
+    assert.equal(await bench.write(6, 'refused').ended, 'failed');
+    await owner.port.down();
+    await owner.port.up(owner.device, owner.label, { wipesMetadata: false });
   },
   async 'the guard holds a failed write of the metadata'({ bench, owner, standby, geometry }) {
     owner.fails('writes');

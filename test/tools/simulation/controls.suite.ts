@@ -39,6 +39,11 @@ const CONTROLS: readonly (readonly [Sabotage, RegExp, ScenarioName])[] = [
   ['mirror-returns-errors', /no needless (kill|restart)/, 'sick standbys'],
   ['export-survives', /no late write/, 'isolated mirrors'],
   ['copy-skips-a-chunk', /the legs are equal/, 'mirror'],
+  [
+    'checkpoint-overstates',
+    /the legs are equal|a current leg has every record/,
+    'interrupted copies',
+  ],
   ['export-refuses', /the mirror heals/, 'mirror'],
   ['fsync', /acknowledged/, 'applications'],
 ];

@@ -443,3 +443,24 @@ export const flappingBlackouts = (seed: number): readonly Strike[] => [
 export const daemonlessBlackouts = (seed: number): readonly Strike[] => [
   strike(3_000, 'blackout-without-daemon', 25_000, { aim: 'owner', amount: (seed * 97) % 800 }),
 ];
+
+/** A full copy is interrupted twice, each time at about the moment of a checkpoint. */
+export function interruptedCopies(seed: number): readonly Strike[] {
+  const faults = [
+    'export-killed',
+    'both-lose-power',
+    'power-loss',
+    'daemon-killed',
+    'leg-fails',
+  ] as const;
+  const interruption = (atMs: Millis, number: number) =>
+    strike(atMs + ((seed * 97) % 800), faults[number % faults.length] ?? 'export-killed', 500, {
+      host: number % 2,
+      amount: seed,
+    });
+  return [
+    strike(3_000, 'long-copy', 30_000, { aim: 'owner' }),
+    interruption(13_000, seed),
+    interruption(26_000, Math.floor(seed / 3)),
+  ];
+}

@@ -33,6 +33,8 @@ export const ALL_SABOTAGES = [
   'export-refuses',
   /** The copy of a mirror leaves out its last chunk. */
   'copy-skips-a-chunk',
+  /** The checkpoint of a copy claims four chunks too many. */
+  'checkpoint-overstates',
 ] as const;
 
 export type Sabotage = (typeof ALL_SABOTAGES)[number];

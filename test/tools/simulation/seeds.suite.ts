@@ -36,6 +36,10 @@ for (const name of ['slow restarts', 'silent storage', 'hung applications'] as c
   });
 }
 
+it.each(seeds(2, 30))('a copy that resumes leaves nothing out, seed %i', async (seed) => {
+  await expectGuaranteesKept(scenarioScript('interrupted copies', seed));
+});
+
 it('two servers and a witness fail over in a storm', async () => {
   const { failovers } = await expectGuaranteesKept(scenarioScript('witness', 5));
   expect(failovers).toBeGreaterThan(0);

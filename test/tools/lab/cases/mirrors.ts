@@ -4,7 +4,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { geometryOf, LABEL_BYTES, MIB } from '../../../../src/mirror/geometry.ts';
 import { type Fault, isAt } from '../faults/fault.ts';
 import { powerLoss } from '../faults/machine.ts';
-import { diskErrors, diskHang, exportKill, flushErrors } from '../faults/mirror.ts';
+import { diskErrors, diskHang, exportKill, flushErrors, slowCopy } from '../faults/mirror.ts';
 import { rollingRestart } from '../faults/operator.ts';
 import { daemonHang } from '../faults/process.ts';
 import type { Machine } from '../lab.ts';
@@ -159,15 +159,19 @@ async function restartDaemons(round: Round): Promise<void> {
   round.check('the pairing goes on', tasks.length === 0, tasks.join(', '));
 }
 
-async function replaceDisk(round: Round): Promise<void> {
+async function useSpareDisk(round: Round, standby: Machine): Promise<void> {
   const { site, group } = round;
-  const { owner, standby } = round.roles();
   const spare = site.groups.length;
   const { status, output } = await site.holdfast(
     `mirror replace ${group.name} ${standby.name} --device ${localDevice(spare)}`,
   );
   round.check('the command succeeds', status === 0, output);
   group.legs?.splice(standby.id - 1, 1, spare);
+}
+
+async function replaceDisk(round: Round): Promise<void> {
+  const { owner, standby } = round.roles();
+  await useSpareDisk(round, standby);
   await said(round, standby, /^history: mirror-synced/);
   round.check('the group has not moved', round.roles().owner === owner);
   await ownerHas(powerLoss)(round);
@@ -215,6 +219,43 @@ async function connectAsStranger(round: Round): Promise<void> {
   }
 }
 
+async function writeNoise({ group }: Round, owner: Machine): Promise<void> {
+  const noise = `${group.directories[0]}/noise`;
+  await owner.ok(
+    `dd if=/dev/urandom of=${noise} bs=1M count=32 conv=fsync status=none; rm ${noise}`,
+  );
+}
+
+/** `equal-legs` then shows that the second copy has left nothing out. */
+async function resumeFullCopy(round: Round): Promise<void> {
+  const { owner, standby } = round.roles();
+  await writeNoise(round, owner);
+  await round.inject(slowCopy, owner);
+  const checkpoint = round.nextEntry(
+    ({ facts }) => facts['task'] === 'commit-checkpoint',
+    round.limitMs,
+  );
+  await useSpareDisk(round, standby);
+  await checkpoint;
+  const copy = round.nextEntry(({ facts }) => facts['task'] === 'copy', round.limitMs);
+  await Promise.all(
+    [owner, standby].map((node) => round.inject(powerLoss, node, { lasts: 1_000 })),
+  );
+  const resumesAt = Number((await copy)?.facts['resumesAt']);
+  round.check('the copy resumes at its checkpoint', resumesAt > 0, `at byte ${resumesAt}`);
+}
+
+/** The flush of a journal's commit fails. Neither that commit nor a later one may be acknowledged. */
+async function failFlushOfOnlyLeg(round: Round): Promise<void> {
+  const { owner, standby } = round.roles();
+  await round.inject(diskErrors, standby);
+  await said(round, owner, /^history: mirror-alone/);
+  await afterWrites(round, 10);
+  await round.inject(flushErrors, owner);
+  await pause(1_500);
+  await round.inject(powerLoss, owner, { lasts: 1_000 });
+}
+
 /** The standby misses many writes, so that the copy is long enough to be hit. */
 const losePowerInCopy =
   (victim: 'owner' | 'standby'): Case['play'] =>
@@ -222,10 +263,7 @@ const losePowerInCopy =
     const roles = round.roles();
     const repair = await round.inject(diskErrors, roles.standby);
     await said(round, roles.owner, /^history: mirror-alone/);
-    const noise = `${round.group.directories[0]}/noise`;
-    await roles.owner.ok(
-      `dd if=/dev/urandom of=${noise} bs=1M count=32 conv=fsync status=none; rm ${noise}`,
-    );
+    await writeNoise(round, roles.owner);
     const from = round.site.recorder.log.length;
     const copying = round.nextEntry((entry) => isAt('copying', entry), round.limitMs);
     await repair();
@@ -272,6 +310,8 @@ export const MIRROR_CASES: readonly Case[] = [
     losePowerInCopy('standby'),
   ),
   onMirror('copy-source-dies', 'the owner loses its power during a copy', losePowerInCopy('owner')),
+  onMirror('copy-resumes', 'both lose their power during a full copy', resumeFullCopy),
+  onMirror('only-leg-flush', 'the only leg fails its flushes, then its power', failFlushOfOnlyLeg),
   onMirror('stranger', 'an export answers nobody who lacks the secret', connectAsStranger),
   onMirror('verify', '`mirror verify` finds and repairs a difference', verifyLegs),
   onMirror('replace', 'a disk is replaced while the group serves', replaceDisk),

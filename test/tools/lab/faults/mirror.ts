@@ -46,6 +46,22 @@ export const diskHang: Fault = {
   inject: disksAre('hanging'),
 };
 
+const THROTTLE = '/sys/module/dm_mirror/parameters/raid1_resync_throttle';
+
+/** A copy from this node takes as long as on a large disk, so that it has checkpoints. */
+export const slowCopy: Fault = {
+  ...ofMirrors,
+  name: 'slow-copy',
+  weight: 3,
+  bearableMs: ALWAYS,
+  async inject({ site, node }) {
+    if (site.power.isAway(node)) return null;
+    const repair = site.power.inThisBoot(node, () => node.ok(`echo 50 > ${THROTTLE}`));
+    await site.power.whileOn(node, () => node.ok(`echo 5 > ${THROTTLE}`));
+    return repair;
+  },
+};
+
 /** Kills the exports of all mirrors, wherever they run. */
 export const exportKill: Fault = {
   ...ofMirrors,

@@ -26,6 +26,18 @@ const exportKilled: Fault = {
   },
 };
 
+/** The copy that follows has all chunks, and other faults interrupt it between its checkpoints. */
+const longCopy: Fault = {
+  name: 'long-copy',
+  rate: 3,
+  longestMs: 40_000,
+  begin: ({ cluster, group, machine }) => {
+    const mirror = cluster.mirrorUnder(group);
+    mirror?.askForFullCopy(machine);
+    return mirror?.throttleCopies();
+  },
+};
+
 /** The second machine returns up to two seconds after the first one. */
 const bothLosePower: Fault = {
   name: 'both-lose-power',
@@ -41,7 +53,7 @@ const bothLosePower: Fault = {
   },
 };
 
-export const mirrorFaults: readonly Fault[] = [...legFaults, exportKilled, bothLosePower];
+export const mirrorFaults: readonly Fault[] = [...legFaults, exportKilled, longCopy, bothLosePower];
 
 const LONGEST_STANDBY_FAULT_MS: Millis = 8_000;
 const OF_THE_STANDBY = ['power-loss', 'daemon-killed', 'machine-frozen', 'daemon-stopped'];

@@ -24,6 +24,7 @@ export function legDeviceOf(group: string): string {
 export type KernelMirror = { stack: Stack | null; link: Link | null; export: Export | null };
 
 const RETRY_MS: Millis = 200;
+const COPY_PAUSE_MS = { usual: 8, throttled: 1_500 } as const;
 
 export class SimulatedMirror {
   readonly cluster: Cluster;
@@ -36,6 +37,7 @@ export class SimulatedMirror {
   readonly #disks = new Map<string, Map<string, LegDisk>>();
   readonly #kernels = new WeakMap<Kernel, KernelMirror>();
   readonly #random: Random;
+  #throttles = 0;
 
   constructor(cluster: Cluster, group: string, random: Random) {
     this.cluster = cluster;
@@ -66,6 +68,18 @@ export class SimulatedMirror {
     const leg = this.disk(node);
     this.#disks.get(node)?.delete(device);
     return () => this.#disks.get(node)?.set(device, leg);
+  }
+
+  get copyPauseMs(): Millis {
+    return this.#throttles > 0 ? COPY_PAUSE_MS.throttled : COPY_PAUSE_MS.usual;
+  }
+
+  /** Makes the copies long enough for checkpoints, as on a large disk. Returns what ends that. */
+  throttleCopies(): () => void {
+    this.#throttles += 1;
+    return () => {
+      this.#throttles -= 1;
+    };
   }
 
   inKernel(kernel: Kernel): KernelMirror {
@@ -145,6 +159,13 @@ export class SimulatedMirror {
       if (mirrorOf(state, this.name) !== null) return;
       await this.#tryToCreate(via, state.clusterId ?? '').catch(() => undefined); // A node has not answered.
     }
+  }
+
+  /** As `holdfast mirror verify --repair` does. It may be lost. */
+  askForFullCopy(machine: Machine): void {
+    const node = machine.name;
+    const command = { kind: 'mirror-forget', ...this.name, node, detail: 'a repair' } as const;
+    if (machine.daemon) void machine.runtime.submit(command, RETRY_MS);
   }
 
   async #tryToCreate({ runtime, name: source }: Machine, cluster: string): Promise<void> {

@@ -7,8 +7,6 @@ import { Condition } from './condition.ts';
 import { type LegDisk, READ, type Request } from './leg-disk.ts';
 import type { Link } from './link.ts';
 
-const COPY_PAUSE_MS: Millis = 8;
-
 /** All that a change of table forgets. */
 type Loaded = {
   readonly table: Table;
@@ -22,6 +20,8 @@ type Loaded = {
 type Options = {
   readonly disk: LegDisk;
   readonly kernel: FreezableClock;
+  /** Before the copy of each chunk. */
+  readonly copyPauseMs: () => Millis;
   readonly sabotage: ReadonlySet<Sabotage>;
 };
 
@@ -93,14 +93,17 @@ export class PairMap {
     const { loaded } = this;
     const { link } = loaded;
     if (loaded.table === 'refusing') return 'failed';
-    if (link === null) return (await disk.perform(request, kernel)) ? 'done' : 'failed';
-    const staysHere =
-      'chunk' in request ? loaded.uncopied.has(request.chunk) : loaded.table === 'copying';
+    if (link === null) {
+      if (await disk.perform(request, kernel)) return 'done';
+      if (request.kind !== 'flush') return 'failed';
+      loaded.hasOwnLegFailed = true;
+      return 'held';
+    }
+    const staysHere = 'chunk' in request && loaded.uncopied.has(request.chunk);
     const [own, other] = await Promise.all([
       disk.perform(request, kernel),
       staysHere || link.perform(request),
     ]);
-    if (staysHere && request.kind === 'flush') return own ? 'done' : 'failed';
     loaded.hasOwnLegFailed ||= !own;
     loaded.hasOtherLegFailed ||= !other;
     // After a failure, a request still returns if both legs have done it.
@@ -110,9 +113,9 @@ export class PairMap {
   }
 
   async #copy(loaded: Loaded): Promise<void> {
-    const { disk, kernel } = this.options;
+    const { disk, kernel, copyPauseMs } = this.options;
     for (const chunk of loaded.uncopied) {
-      await kernel.after(COPY_PAUSE_MS);
+      await kernel.after(copyPauseMs());
       const mustWait = () => this.isSuspended || writesTo(this.#active, chunk);
       while (mustWait()) await this.#condition.until(() => !mustWait());
       if (this.loaded !== loaded || this.hasFailedLeg) return;

@@ -98,6 +98,7 @@ const bench: MirrorBench = {
     standby.disk.setTrouble('hangs');
     return () => standby.disk.setTrouble('none');
   },
+  throttleCopies: () => mirror.throttleCopies(),
   async until(what, holds) {
     const { clock } = cluster;
     for (const untilMs = clock.now() + LIMIT_MS; !holds(); await clock.after(1))

@@ -2,16 +2,17 @@
  * `MirrorPort` on a simulated machine. The stack, the link and the export belong to the kernel, so they outlive a
  * daemon. Each call has steps, and a daemon that dies between two of them leaves the call half done.
  */
+import type { Differences } from '../../../../src/cluster/mirror.ts';
 import { assert, assertDefined } from '../../../../src/lib/assert.ts';
 import { HoldfastError } from '../../../../src/lib/error.ts';
 import type { Millis } from '../../../../src/lib/ids.ts';
+import { chunksToCopy } from '../../../../src/mirror/copy-plan.ts';
 import { type Geometry, MIB } from '../../../../src/mirror/geometry.ts';
 import { type Label, whyOtherLeg } from '../../../../src/mirror/label.ts';
-import type { Facts, LinkEnd, MirrorPort, Table } from '../../../../src/mirror/port.ts';
+import type { Checkpoint, Facts, LinkEnd, MirrorPort, Table } from '../../../../src/mirror/port.ts';
 import type { Parts } from '../world.ts';
 import {
   BLOCK_BYTES,
-  DATA_CHUNKS,
   FLUSH,
   LEG_BYTES,
   type LegDisk,
@@ -96,7 +97,10 @@ export class SimulatedMirrorPort implements MirrorPort {
   async up(device: string, label: Label, options: { readonly wipesMetadata: boolean }) {
     const disk = await this.#claim(device, label);
     const { sabotage } = this.#mirror.cluster;
-    const stack = new Stack(new PairMap({ disk, kernel: this.#parts.kernel.clock, sabotage }));
+    const copyPauseMs = () => this.#mirror.copyPauseMs;
+    const stack = new Stack(
+      new PairMap({ disk, kernel: this.#parts.kernel.clock, copyPauseMs, sabotage }),
+    );
     this.#held.stack = stack;
     await this.#step();
     await this.#step(stack.track(options.wipesMetadata));
@@ -157,13 +161,27 @@ export class SimulatedMirrorPort implements MirrorPort {
   }
 
   async mark(): Promise<number> {
-    const stack = this.#stack;
     await this.pause();
+    const era = await this.#beginFlushedEra();
+    this.#mirror.judgeLegs();
+    return era;
+  }
+
+  async checkpoint(): Promise<Checkpoint> {
+    await this.pause();
+    const { table, uncopied } = this.#stack.pair.loaded;
+    const hasPlan = table === 'copying' && !uncopied.has(METADATA);
+    const overstates = this.#mirror.cluster.sabotage.has('checkpoint-overstates');
+    const copiedChunks = hasPlan ? Math.min(METADATA, ...uncopied) + (overstates ? 4 : 0) : 0;
+    return { era: await this.#beginFlushedEra(), copiedBytes: copiedChunks * MIB };
+  }
+
+  async #beginFlushedEra(): Promise<number> {
+    const stack = this.#stack;
     await this.resume();
     const flush = stack.perform(FLUSH);
     await this.#step(flush);
     if (!(await flush)) throw ioError();
-    this.#mirror.judgeLegs();
     return stack.era;
   }
 
@@ -178,11 +196,11 @@ export class SimulatedMirrorPort implements MirrorPort {
     return offsets.filter((offset) => offset >= from && offset < from + bytes);
   }
 
-  async copy(_: Geometry, mark: number | null): Promise<void> {
+  async copy(geometry: Geometry, differences: Differences): Promise<void> {
     assert(this.look().stack?.isPaused === true, 'a copy begins while the top device is paused');
-    const chunks = mark === null ? DATA_CHUNKS : this.#stack.writtenSince(mark);
+    const chunks = chunksToCopy(geometry, differences, (era) => this.#stack.writtenSince(era));
     const skips = this.#mirror.cluster.sabotage.has('copy-skips-a-chunk');
-    await this.#changeTable('copying', [...(skips ? chunks.slice(0, -1) : chunks), METADATA]);
+    await this.#changeTable('copying', [METADATA, ...(skips ? chunks.slice(0, -1) : chunks)]);
   }
 
   async settle(): Promise<void> {
@@ -233,7 +251,11 @@ export class SimulatedMirrorPort implements MirrorPort {
   async #changeTable(table: Table, uncopied: readonly number[] = []): Promise<void> {
     await this.#step(this.#stack.pair.suspend());
     const { pair } = this.#stack;
-    pair.load(table, table === 'alone' ? null : assertDefined(this.#held.link, 'a link'), uncopied);
+    pair.load(
+      table,
+      table === 'alone' || table === 'refusing' ? null : assertDefined(this.#held.link, 'a link'),
+      uncopied,
+    );
     pair.resume();
   }
 
