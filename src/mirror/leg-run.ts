@@ -29,6 +29,7 @@ const BACKOFF = {
   firstMs: 500,
   longestMs: 60_000,
   afterRefusalMs: 1_000,
+  afterFirstFailedReadsMs: [10_000, 60_000],
   afterBadSectorMs: 3_600_000,
 } as const;
 /** Each attempt to build a stack adds an entry to the log. A start of the group does not wait for this. */
@@ -210,7 +211,7 @@ function succeed(state: LegState, task: Task, end: TaskEnd, situation: Situation
         : state;
     case 'commit-checkpoint':
     case 'commit-synced':
-      return { ...state, newMark: null, problem: null };
+      return { ...state, newMark: null, problem: null, unreadableCopies: 0 };
     case 'commit-forget':
       return { ...state, doubt: null };
     case 'remove-link':
@@ -267,13 +268,18 @@ function fail(
   }
 }
 
-/** After a failed read, dm-mirror fails the group's reads too, until the next table. So the next try must be rare. */
+/**
+ * After a failed read, dm-mirror fails the group's reads too, until the next table. So a bad sector must be tried
+ * rarely. But the first failures may be those of a disk that was away for a moment.
+ */
 function giveUpCopy(state: LegState, situation: Situation): LegState {
   const detail = whyHangUp(state, situation) ?? '';
   const problem = { code: 'MIRROR_LEG_UNREADABLE', detail } as const;
+  const waitMs =
+    BACKOFF.afterFirstFailedReadsMs[state.unreadableCopies] ?? BACKOFF.afterBadSectorMs;
   return waitUntil(
-    { ...state, linkLoss: detail, problem },
-    situation.now + BACKOFF.afterBadSectorMs,
+    { ...state, linkLoss: detail, problem, unreadableCopies: state.unreadableCopies + 1 },
+    situation.now + waitMs,
   );
 }
 

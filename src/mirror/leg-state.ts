@@ -128,6 +128,8 @@ export type LegState = {
   readonly linkLoss: string | null;
   /** The links since the mirror was last stable, and when the next link, or a stack for it, may be tried. */
   readonly attempts: { readonly count: number; readonly nextMs: Millis };
+  /** The copies that could not read the own leg, since the last complete one. */
+  readonly unreadableCopies: number;
   readonly comparison: Comparison | null;
   /** The last failure of a task, until a later step has made it pointless. */
   readonly problem: MirrorProblem | null;
@@ -146,6 +148,7 @@ export const FIRST_LEG_STATE: LegState = {
   progress: null,
   linkLoss: null,
   attempts: { count: 0, nextMs: 0 },
+  unreadableCopies: 0,
   comparison: null,
   problem: null,
 };

@@ -297,16 +297,25 @@ describe('the owner hangs up', () => {
     expect(leg.state.linkLoss).toBe('the copy does not advance');
   });
 
-  it('if a copy cannot read its source, and serves on for an hour before the next one', () => {
-    const leg = copier();
-    expect(leg.look({ stack: { isSourceUnreadable: true } })).toEqual(['hang-up']);
-    expect(leg.ends('hang-up', { link: CLOSED })).toEqual(['drop-leg']);
-    expect(leg.ends('drop-leg', { stack: { table: 'alone' } })).toEqual(['remove-link']);
-    expect(leg.ends('remove-link', { link: null })).toEqual([]);
-    expect(leg.look({ afterMs: 3_599_999 })).toEqual([]);
-    expect([leg.isServing, leg.state.problem?.code]).toEqual([true, 'MIRROR_LEG_UNREADABLE']);
-    expect(leg.look({ afterMs: 1 })).toEqual(['ask']);
-  });
+  it.each([
+    [0, 10_000],
+    [1, 60_000],
+    [2, 3_600_000],
+  ])(
+    'if a copy cannot read its source, and after %i such copies serves on for %i ms',
+    (unreadableCopies, waitMs) => {
+      const leg = copier();
+      leg.state = { ...leg.state, unreadableCopies };
+      expect(leg.look({ stack: { isSourceUnreadable: true } })).toEqual(['hang-up']);
+      expect(leg.ends('hang-up', { link: CLOSED })).toEqual(['drop-leg']);
+      expect(leg.ends('drop-leg', { stack: { table: 'alone' } })).toEqual(['remove-link']);
+      expect(leg.ends('remove-link', { link: null })).toEqual([]);
+      expect(leg.look({ afterMs: waitMs - 1 })).toEqual([]);
+      expect(leg.state.unreadableCopies).toBe(unreadableCopies + 1);
+      expect([leg.isServing, leg.state.problem?.code]).toEqual([true, 'MIRROR_LEG_UNREADABLE']);
+      expect(leg.look({ afterMs: 1 })).toEqual(['ask']);
+    },
+  );
 
   it('not for a new request that it sees after a freeze of its own', () => {
     expect(owner().look({ afterMs: 2 * LINK_STALL_MS, link: { inFlight: 1 } })).toEqual([]);

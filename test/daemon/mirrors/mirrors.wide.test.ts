@@ -624,6 +624,18 @@ describe('nothing stays in the kernel', () => {
   });
 });
 
+it('a source that fails its reads for a moment delays the copy only by seconds', async () => {
+  start();
+  const stack = () => mirror().on('node1')?.stack?.facts(false);
+  await until(() => stack()?.table === 'copying');
+  mirror().disk('node1').setTrouble('fails-reads');
+  await until(
+    () => node(1).runtime.mirrors.reports()[0]?.problem?.code === 'MIRROR_LEG_UNREADABLE',
+  );
+  mirror().disk('node1').setTrouble('none');
+  await healed();
+});
+
 describe('a wrong disk', () => {
   it('gets no write, and the copy begins when the leg is back', async () => {
     await bootAndForbidHarm();

@@ -82,6 +82,7 @@ export class Core {
       ...state,
       pausedUntilMs: mapValues(state.pausedUntilMs, Math.sign) as LegState['pausedUntilMs'],
       attempts: { count: 0, nextMs: Math.sign(state.attempts.nextMs) },
+      unreadableCopies: 0,
       lastMark: state.lastMark && { atMs: state.lastMark.atMs, writes: -1 },
       doubt: state.doubt === null ? null : 'a doubt',
       linkLoss: state.linkLoss === null ? null : 'a loss',
