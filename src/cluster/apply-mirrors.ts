@@ -91,7 +91,7 @@ export const joinMirror: GroupRule<'mirror-join'> = (state, group, command) => {
   return change(state, group, command, joined, null);
 };
 
-/** The copy has reached `copiedBytes`. Before that offset, both legs have flushed all writes of the eras before `mark`. */
+/** The copy has reached `copiedBytes`. Up to there, both legs have flushed all writes of the eras before `mark`. */
 export const checkpointCopy: GroupRule<'mirror-checkpoint'> = (state, group, command) => {
   const { mark, copiedBytes } = command;
   const mirror = mirrorOf(state, command);

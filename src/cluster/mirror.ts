@@ -40,8 +40,8 @@ export const mirrorStateSchema = fields({
   /** The legs differ only in chunks that were written in this era or later. Null: they may differ anywhere. */
   mark: counter.nullable(),
   /**
-   * The exception to a mark that was set during a copy: what that copy had not reached. From this offset in the data on,
-   * the legs may differ in each chunk that was written in era `since` or later, or anywhere if that is null.
+   * The exception to a mark that was set during a copy: what that copy had not reached. From this offset in the data
+   * on, the legs may differ in each chunk that was written in era `since` or later, or anywhere if that is null.
    */
   backlog: fields({ fromBytes: counter, since: counter.nullable() }).nullable(),
 });

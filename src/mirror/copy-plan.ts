@@ -57,7 +57,7 @@ export function copyPlan(geometry: Geometry, chunks: readonly number[]): Uint8Ar
   return log;
 }
 
-/** The offset in the data before which each region is in sync. A region that is being written does not count as such. */
+/** The offset in the data before which each region is in sync. A region that is being written is not in sync. */
 export function copiedBytesIn(geometry: Geometry, log: Uint8Array): number {
   const regions = regionCount(geometry);
   let region = 0;
