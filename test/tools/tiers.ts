@@ -33,7 +33,7 @@ export const TIERS = {
   },
   release: {
     holds: 'installations, other systems, compatibility with foreign tools',
-    minutes: 120,
+    minutes: 130,
     needsRoot: true,
   },
 } as const;

@@ -10,7 +10,7 @@ const PROGRAMS = {
   'qemu-nbd': 'qemu-utils or qemu-img',
   dmsetup: 'dmsetup or device-mapper',
 } as const;
-const MODULES = ['dm_mirror', 'dm_era', 'dm_delay', 'dm_zero', 'loop', 'nbd'];
+export const MODULES = ['dm_mirror', 'dm_era', 'dm_delay', 'dm_zero', 'loop', 'nbd'];
 /** From this release on, a network block device can carry a name. */
 const OLDEST_KERNEL = { major: 5, minor: 14 } as const;
 const MODPROBE_TIMEOUT_MS: Millis = 5_000;

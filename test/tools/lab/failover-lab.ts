@@ -94,8 +94,12 @@ export async function formatExt4(lab: Lab, lun: number): Promise<void> {
 }
 
 /** A network witness takes a new cluster only with its secret. */
+export async function witnessSecret(lab: Lab): Promise<string> {
+  return (await lab.storage.ok(`cat ${WITNESS_DIRECTORY}/secret`)).trim();
+}
+
 async function admitAt(lab: Lab, witness: string): Promise<void> {
-  const secret = (await lab.storage.ok(`cat ${WITNESS_DIRECTORY}/secret`)).trim();
+  const secret = await witnessSecret(lab);
   const use = await holdfastCommand(`witness use ${witness}`);
   await lab.guest(1).ok(`echo ${secret} | ${use}`, FORM_LIMIT_MS);
 }

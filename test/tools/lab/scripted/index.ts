@@ -11,6 +11,7 @@ import { networkDevices } from './network-devices.ts';
 import { nfsLocks } from './nfs-locks.ts';
 import { nvme } from './nvme.ts';
 import { ordinaryKernel } from './ordinary-kernel.ts';
+import { ordinaryMirror } from './ordinary-mirror.ts';
 import { secondDay } from './second-day.ts';
 import { slowReboot } from './slow-reboot.ts';
 import { takeoverByHand } from './takeover-by-hand.ts';
@@ -31,6 +32,7 @@ export const scenarios: readonly Scenario[] = [
   firstHour,
   firstMirror,
   ordinaryKernel,
+  ordinaryMirror,
   networkDevices,
   secondDay,
   slowReboot,

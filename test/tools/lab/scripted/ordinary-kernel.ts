@@ -12,7 +12,7 @@ import { turnsOf } from '../recording/watch/double-answers.ts';
 import type { Scenario, ScenarioContext } from '../scenario.ts';
 
 /** An emulated CPU is about thirty times slower. */
-const TIMEOUTS = '--detection 3s --lease 30s';
+export const TIMEOUTS = '--detection 3s --lease 30s';
 const VLAN_ADDRESS = '10.99.7.100';
 const BOOT_ID = 'cat /proc/sys/kernel/random/boot_id';
 const WAIT = { limitMs: LIMIT_MS, intervalMs: 2_000 };
