@@ -46,7 +46,7 @@ export const createMirror: GroupRule<'mirror-create'> = (state, group, command) 
     blockBytes,
     legs: Object.fromEntries(legs),
     ...UNPAIRED,
-    pairings: 0,
+    pairings: state.lastPairing ?? 0,
   };
   return change(state, group, command, mirror, { event: 'mirror-created', detail: `by ${by}` });
 };
@@ -88,7 +88,8 @@ export const joinMirror: GroupRule<'mirror-join'> = (state, group, command) => {
     pairings: pairing,
     ...(!hasSeenMark && UNMARKED),
   };
-  return change(state, group, command, joined, null);
+  const lastPairing = Math.max(pairing, state.lastPairing ?? 0);
+  return change({ ...state, lastPairing }, group, command, joined, null);
 };
 
 /** The copy has reached `copiedBytes`. Up to there, both legs have flushed all writes of the eras before `mark`. */
@@ -167,7 +168,8 @@ export const trustLeg: GroupRule<'mirror-trust'> = (state, group, command) => {
       state: peerLeg?.state === 'incomplete' ? 'incomplete' : 'stale',
     },
   };
-  const mirror = { id, legBytes, blockBytes, legs, ...UNPAIRED, pairings: before?.pairings ?? 0 };
+  const pairings = before?.pairings ?? state.lastPairing ?? 0;
+  const mirror = { id, legBytes, blockBytes, legs, ...UNPAIRED, pairings };
   // The same disks may have had another name, and that record says nothing true any more.
   const others = Object.entries(state.mirrors ?? {}).filter(([, other]) => other.id !== id);
   const rest = { ...state, mirrors: Object.fromEntries(others) };

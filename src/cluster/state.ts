@@ -412,6 +412,8 @@ export const stateSchema = fields({
   volumes: table(volumeStateSchema).optional(),
   /** By `mirrorKey`. A record outlives its group, as the disks do. Missing: there never was one. */
   mirrors: table(mirrorStateSchema).optional(),
+  /** The highest id of any mirror's pairing. A new record counts on from it, so a late command cannot match its ids. */
+  lastPairing: counter.optional(),
   /** For people only: it forgets, so no decision may read it. */
   history: list(historyEntrySchema, HISTORY_LIMIT),
   /** The committed feature level (`level.ts`). */

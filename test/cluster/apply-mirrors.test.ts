@@ -291,6 +291,11 @@ describe('mirror-delete', () => {
     expect(shopMirror(applyAll(after, { ...create, id: 'mirror-2' })).id).toBe('mirror-2');
   });
 
+  it.each([create, trust('n1')])('frees no id of a pairing for $kind', (anew) => {
+    const after = applyAll(created, join('n2', 1, null), deletion, anew);
+    expect(shopMirror(after).pairings).toBe(1);
+  });
+
   it('is refused while the group has an owner, and for another mirror of that name', () => {
     expect(refusal(paired, deletion)).toBe('GROUP_OWNED');
     expect(refusal(created, { ...deletion, id: 'mirror-0' })).toBe('MIRROR_CHANGED');
