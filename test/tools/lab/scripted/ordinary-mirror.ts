@@ -3,6 +3,7 @@
  * contract of `MirrorPort`. Then a group with a volume group on a mirror loses its owner, and later moves back.
  *
  * It has no database, because an emulated CPU needs minutes to install one. `first-mirror` has PostgreSQL.
+ * The sabotage `udev-rule` masks the package's rules, so that LVM activates the volume group by itself.
  */
 import { MODULES } from '../../../../src/mirror/kernel/requirements.ts';
 import { networkWitness, witnessSecret } from '../failover-lab.ts';
