@@ -234,7 +234,7 @@ export const WORST_CASES: Cases = {
   'mirror-synced': [[copying, { ...leg, pairing: 1, mark: 2 }]],
   'mirror-forget': [[paired, { ...leg, detail: '' }]],
   'mirror-replace': [[paired, { ...leg, node: 'n2', legId: 'c', by }]],
-  'mirror-delete': [[unowned, { group: leg.group, resource: leg.resource, id: disks.id, by }]],
+  'mirror-delete': [[unowned, { group: leg.group, resource: leg.resource, id: 'g1/mirror', by }]],
   'mirror-trust': [
     [paired, { ...leg, ...disks, legId: 'a', peerLegId: null, mayBeIncomplete: false, by }],
   ],
