@@ -4,6 +4,7 @@ import { configJsonSchema } from '../../src/config/json-schema.ts';
 import { isParameter } from '../../src/config/resources.ts';
 import { assertDefined } from '../../src/lib/assert.ts';
 import { writtenDuration } from '../../src/lib/duration.ts';
+import { problemTable } from '../../src/operator/cli/problems.ts';
 import { MANIFESTS } from '../../src/resources/manifests.ts';
 import {
   commandsPage,
@@ -65,5 +66,6 @@ if (import.meta.main) {
   writeFileSync(`${ROOT}/docs/commands.md`, commandsPage());
   writeFileSync(`${ROOT}/docs/configuration.md`, configurationPage());
   writeFileSync(`${ROOT}/docs/metrics.md`, metricsPage());
+  writeFileSync(`${ROOT}/src/lib/PROBLEMS.md`, `${problemTable()}\n`);
   writeFileSync(`${ROOT}/config/openapi.json`, openApiJson());
 }

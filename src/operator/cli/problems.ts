@@ -54,7 +54,7 @@ const LASTING = CODES.filter(lasts)
 
 const HEAD = `# Every code, what it means, and what to do
 
-\`holdfast problems --markdown > src/lib/PROBLEMS.md\` generates this page. A test checks that it is current.
+\`npm run generate\` generates this page. A test checks that it is current.
 
 The command line, the API and the log use the same codes. \`holdfast problems CODE\` explains one of them.
 

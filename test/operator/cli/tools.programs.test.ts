@@ -36,7 +36,7 @@ const source = (path: string): string =>
   readFileSync(new URL(`../../../src/${path}`, import.meta.url), 'utf8');
 
 describe('the table of codes', () => {
-  it('is current (else: node src/holdfast.js problems --markdown > src/lib/PROBLEMS.md)', () => {
+  it('is current (else: npm run generate)', () => {
     expect(source('lib/PROBLEMS.md')).toBe(`${problemTable()}\n`);
   });
 
