@@ -177,7 +177,7 @@ function mirrorStatusOf(target: Target | undefined) {
   const [, copied = 0, all = 1, legs = 'A?A?', log = ALIVE] =
     /(\d+)\/(\d+) 1 (\w+) (?:1 core|3 disk \S+ (\w))/.exec(target.text) ?? [];
   const uncopiedBytes = Math.ceil(
-    target.sectors * SECTOR_BYTES * (1 - Number(copied) / Number(all)),
+    ((target.sectors * SECTOR_BYTES) / Number(all)) * (Number(all) - Number(copied)),
   );
   return { uncopiedBytes, legs, isLogAlive: log === ALIVE };
 }
