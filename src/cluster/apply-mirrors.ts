@@ -20,6 +20,7 @@ import {
   type MirrorState,
   mirrorKey,
   mirrorOf,
+  mirrorWithId,
   peerOf,
 } from './mirror.ts';
 import { memberOf } from './queries.ts';
@@ -155,8 +156,7 @@ export const trustLeg: GroupRule<'mirror-trust'> = (state, group, command) => {
   const nodes = definedNodes(group, command);
   const peer = nodes.find((other) => other !== node);
   if (peer === undefined || !nodes.includes(node)) return noLeg(command);
-  const before = mirrorOf(state, command);
-  const known = before?.id === id ? before : null;
+  const known = mirrorWithId(state, id)?.mirror ?? null;
   const leg = known && legOf(known, node);
   if (leg?.id === legId && leg.state === 'incomplete' && !mayBeIncomplete)
     return refuse('MIRROR_LEG_INCOMPLETE', `the leg of ${node}`);
@@ -168,7 +168,7 @@ export const trustLeg: GroupRule<'mirror-trust'> = (state, group, command) => {
       state: peerLeg?.state === 'incomplete' ? 'incomplete' : 'stale',
     },
   };
-  const pairings = before?.pairings ?? state.lastPairing ?? 0;
+  const pairings = mirrorOf(state, command)?.pairings ?? state.lastPairing ?? 0;
   const mirror = { id, legBytes, blockBytes, legs, ...UNPAIRED, pairings };
   // The same disks may have had another name, and that record says nothing true any more.
   const others = Object.entries(state.mirrors ?? {}).filter(([, other]) => other.id !== id);

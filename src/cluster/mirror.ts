@@ -49,7 +49,7 @@ export type MirrorState = z.infer<typeof mirrorStateSchema>;
 /** Where the legs may differ. */
 export type Differences = Pick<MirrorState, 'mark' | 'backlog'>;
 
-type HasMirrors = { readonly mirrors?: Readonly<Record<string, MirrorState>> | undefined };
+export type HasMirrors = { readonly mirrors?: Readonly<Record<string, MirrorState>> | undefined };
 export type MirrorName = { readonly group: GroupId; readonly resource: string };
 
 /** No name of a group or resource contains a slash. */
@@ -65,6 +65,15 @@ export function mirrorNameOf(key: string): MirrorName {
 /** Null: no operator has created it. */
 export function mirrorOf({ mirrors }: HasMirrors, mirror: MirrorName): MirrorState | null {
   return mirrors?.[mirrorKey(mirror)] ?? null;
+}
+
+/** The record of the mirror that a label names. It keeps its key when the group or the resource gets another name. */
+export function mirrorWithId(
+  { mirrors = {} }: HasMirrors,
+  id: string,
+): { readonly key: string; readonly mirror: MirrorState } | null {
+  const [found] = Object.entries(mirrors).filter(([, mirror]) => mirror.id === id);
+  return found === undefined ? null : { key: found[0], mirror: found[1] };
 }
 
 export function isMirror({ type }: Pick<ResourceDefinition, 'type'>): boolean {

@@ -1849,7 +1849,8 @@ export const PROBLEMS = {
   },
   MIRROR_TRUST_NEEDLESS: {
     cause: 'the other leg is current and readable, so no write has to be given up',
-    remedy: 'let the group run on that node; `holdfast why GROUP` says what keeps it from starting',
+    remedy:
+      'let the group run on that node (see `holdfast why GROUP`); after a rename, name that node instead',
   },
   MIRROR_NOT_PAIRED: {
     cause: 'the legs can be compared only while the group runs and writes to both',

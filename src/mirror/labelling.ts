@@ -1,5 +1,5 @@
 /** Decides whether a disk may get a new label. This is the only write of Holdfast to a disk that is no leg yet. */
-import { currentLegs, type MirrorState } from '../cluster/mirror.ts';
+import { currentLegs, type HasMirrors, legOf, mirrorWithId } from '../cluster/mirror.ts';
 import { SMALLEST_LEG_BYTES } from './geometry.ts';
 import type { Label } from './label.ts';
 import type { MirrorProblem } from './leg-state.ts';
@@ -7,14 +7,13 @@ import type { Disk } from './port.ts';
 
 /**
  * @param label the one that it would get
- * @param mirrors all that the log knows
  * @returns null if nothing speaks against it
  */
 export function refusalOfLabel(
   device: string,
   disk: Disk,
   label: Label,
-  mirrors: readonly MirrorState[],
+  state: HasMirrors,
 ): MirrorProblem | null {
   const leastBytes = Math.max(label.legBytes, SMALLEST_LEG_BYTES);
   if (disk.bytes < leastBytes || label.legBytes < SMALLEST_LEG_BYTES)
@@ -25,15 +24,15 @@ export function refusalOfLabel(
     );
   const found = disk.label;
   if (found === null) return disk.isBlank ? null : hasData(`${device} is not empty`);
-  const isKnown = mirrors.some(({ legs }) =>
-    Object.values(legs).some(({ id }) => id === found.leg),
-  );
-  if (isKnown) return hasData(`${device} is a leg of ${found.node}`);
+  const known = mirrorWithId(state, found.mirror);
+  if (known !== null && legOf(known.mirror, found.node)?.id === found.leg)
+    return hasData(`${device} is the leg of ${known.key} on ${found.node}`);
   if (found.cluster !== label.cluster)
     return hasData(`${device} is a leg in cluster ${found.cluster}`);
   // An earlier attempt has only written its label. Or this mirror has replaced the disk once, and has a current leg.
-  const own = mirrors.find(({ id }) => id === found.mirror && id === label.mirror);
-  const isSuperseded = own !== undefined && currentLegs(own).some((node) => node !== label.node);
+  const isSuperseded =
+    known?.mirror.id === label.mirror &&
+    currentLegs(known.mirror).some((node) => node !== label.node);
   return disk.isBlank || isSuperseded ? null : hasData(`${device} has the data of a mirror`);
 }
 

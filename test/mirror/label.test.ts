@@ -65,8 +65,9 @@ describe('a new label', () => {
   const next = { ...label, leg: 'new-leg' };
   const blank: Disk = { bytes: SIZES.legBytes, blockBytes: 512, label: null, isBlank: true };
   const used = (found: Partial<Label>) => ({ label: { ...label, ...found }, isBlank: false });
-  const refusal = (disk: Partial<Disk>, wanted = next, mirrors = [mirror]) => {
-    const problem = refusalOfLabel('/dev/x', { ...blank, ...disk }, wanted, mirrors);
+  const refusal = (disk: Partial<Disk>, wanted = next, known = mirror) => {
+    const state = { mirrors: { 'shop/mirror': known } };
+    const problem = refusalOfLabel('/dev/x', { ...blank, ...disk }, wanted, state);
     return problem && `${problem.code}: ${problem.detail}`;
   };
 
@@ -89,7 +90,7 @@ describe('a new label', () => {
       'MIRROR_DISK_UNFIT: /dev/x has blocks of 4096 bytes, and the other leg of 512',
     ],
     [{ isBlank: false }, 'MIRROR_DISK_HAS_DATA: /dev/x is not empty'],
-    [{ label }, 'MIRROR_DISK_HAS_DATA: /dev/x is a leg of n2'],
+    [{ label }, 'MIRROR_DISK_HAS_DATA: /dev/x is the leg of shop/mirror on n2'],
     [
       { label: { ...label, cluster: 'other', leg: 'x' } },
       'MIRROR_DISK_HAS_DATA: /dev/x is a leg in cluster other',
@@ -107,6 +108,6 @@ describe('a new label', () => {
 
   it('spares a replaced disk while the other leg is not current', () => {
     const legs = { ...mirror.legs, n1: { id: 'leg-n1', state: 'stale' } } as const;
-    expect(refusal(used({ leg: 'old' }), next, [{ ...mirror, legs }])).toMatch(/data of a mirror/);
+    expect(refusal(used({ leg: 'old' }), next, { ...mirror, legs })).toMatch(/data of a mirror/);
   });
 });

@@ -149,8 +149,7 @@ export class LocalMirrors {
       throw new HoldfastError('DISK_IN_USE', {
         detail: 'the maps of a deleted mirror still exist',
       });
-    const mirrors = Object.values(replica.state.mirrors ?? {});
-    const problem = refusalOfLabel(device, disk, question.label, mirrors);
+    const problem = refusalOfLabel(device, disk, question.label, replica.state);
     if (problem === null) await port.writeLabel(device, question.label);
     return { kind: question.kind, problem };
   }

@@ -18,6 +18,7 @@ import {
   mirrorKey,
   mirrorNameOf,
   mirrorOf,
+  mirrorWithId,
 } from '../../cluster/mirror.ts';
 import { allowsNode, policyOf } from '../../cluster/policy.ts';
 import { groupOf, memberOf } from '../../cluster/queries.ts';
@@ -168,12 +169,15 @@ export class MirrorCommands {
     ]);
     const label = ownLabel(subject, place, disk);
     const found = peerDisk?.label ?? null;
-    if (isCurrentLeg(subject, peer.node, found)) {
+    const { cluster, mirror: id, legBytes, blockBytes, leg: legId, node } = label;
+    const isPeerLeg = found?.cluster === cluster && found.mirror === id && found.node === peer.node;
+    const was = stateOfLeg(state, node, label);
+    // After a rename, this command takes the mirror over, and a current leg loses nothing by that.
+    const isRenamed = was === 'current' && isPeerLeg && subject.mirror?.id !== id;
+    if (stateOfLeg(state, peer.node, found) === 'current' && !isRenamed) {
       const detail = `${textOf(peer)} has all acknowledged writes, and answers`;
       throw new HoldfastError('MIRROR_TRUST_NEEDLESS', { detail });
     }
-    const { cluster, mirror: id, legBytes, blockBytes, leg: legId, node } = label;
-    const isPeerLeg = found?.cluster === cluster && found.mirror === id && found.node === peer.node;
     const command: Command = {
       kind: 'mirror-trust',
       ...name,
@@ -188,12 +192,7 @@ export class MirrorCommands {
     };
     tryOut(state, [command]);
     if (request.yes) await this.#cluster.order(command);
-    const known = subject.mirror && legOf(subject.mirror, node);
-    return {
-      ...answerOf(name, devices, node, legBytes),
-      was: known?.id === legId ? known.state : 'unknown',
-      isOtherLegFound: isPeerLeg,
-    };
+    return { ...answerOf(name, devices, node, legBytes), was, isOtherLegFound: isPeerLeg };
   }
 
   /** It reads no disk, because both may be lost. */
@@ -303,7 +302,8 @@ export class MirrorCommands {
 
   async #faultOfLeg(subject: Subject, place: Place): Promise<HoldfastError | null> {
     const { label } = await this.#read(subject, place);
-    if (isCurrentLeg(subject, place.node, label)) return null;
+    const isOwn = label?.mirror === subject.mirror?.id;
+    if (isOwn && stateOfLeg(subject.state, place.node, label) === 'current') return null;
     return new HoldfastError('MIRROR_WRONG_DISK', {
       detail: `${textOf(place)} is not the current leg, from which the new disk would be copied`,
     });
@@ -338,10 +338,12 @@ function createdMirror({ mirror, name }: Subject): MirrorState {
   throw new HoldfastError('MIRROR_NOT_CREATED', { detail: mirrorKey(name) });
 }
 
-function isCurrentLeg({ state, mirror }: Subject, node: NodeId, found: Label | null): boolean {
-  if (mirror === null || legOf(mirror, node)?.state !== 'current') return false;
-  const expected = labelOf(state.clusterId ?? '', mirror, node);
-  return expected !== null && whyOtherLeg(found, expected) === null;
+/** What the log knows about the disk of this node that has this label, under whatever name. */
+function stateOfLeg(state: ClusterState, node: NodeId, found: Label | null): TrustAnswer['was'] {
+  const mirror = found && mirrorWithId(state, found.mirror)?.mirror;
+  const expected = mirror && labelOf(state.clusterId ?? '', mirror, node);
+  if (!expected || whyOtherLeg(found, expected) !== null) return 'unknown';
+  return legOf(mirror, node)?.state ?? 'unknown';
 }
 
 /** @throws {HoldfastError} MIRROR_WRONG_DISK unless the disk is a leg of this node that no other mirror uses */
@@ -351,10 +353,9 @@ function ownLabel({ state, name }: Subject, place: Place, { label }: Disk): Labe
   if (label === null) throw wrong('has no label');
   if (label.cluster !== state.clusterId) throw wrong(`belongs to cluster ${label.cluster}`);
   if (label.node !== place.node) throw wrong(`is the leg of ${label.node}`);
-  for (const [key, { id }] of Object.entries(state.mirrors ?? {})) {
-    const isOther = id === label.mirror && key !== mirrorKey(name);
-    if (isOther && isDefined(state, mirrorNameOf(key))) throw wrong(`is a leg of ${key}`);
-  }
+  const key = mirrorWithId(state, label.mirror)?.key ?? mirrorKey(name);
+  if (key !== mirrorKey(name) && isDefined(state, mirrorNameOf(key)))
+    throw wrong(`is a leg of ${key}`);
   return label;
 }
 
@@ -364,7 +365,7 @@ function isDefined(state: ClusterState, { group, resource }: MirrorName): boolea
 }
 
 function checkLabel(state: ClusterState, place: Place, disk: Disk, label: Label): void {
-  const problem = refusalOfLabel(place.device, disk, label, Object.values(state.mirrors ?? {}));
+  const problem = refusalOfLabel(place.device, disk, label, state);
   if (problem !== null) throw errorOf(problem, place.node);
 }
 

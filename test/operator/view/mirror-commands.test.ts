@@ -174,6 +174,34 @@ describe('trust', () => {
     await expectRefusal(stage, stage.commands.trust(N2, 'ada'), 'MIRROR_WRONG_DISK');
   });
 
+  describe('after a rename', () => {
+    const renamed = (stage: MirrorStage) => {
+      stage.stop().state = { ...stage.state, mirrors: { 'old/mirror': stage.mirror } };
+      stage.changes.length = 0;
+      return stage;
+    };
+
+    it('refuses the stale leg while the current one can be read', async () => {
+      const stage = renamed(await withStaleN2());
+      await expectRefusal(stage, stage.commands.trust(N2, 'ada'), 'MIRROR_TRUST_NEEDLESS');
+      stage.silent.add('n1');
+      expect(await stage.commands.trust(N2, 'ada')).toMatchObject({ was: 'stale' });
+    });
+
+    it('needs `incomplete` for the target of an unfinished copy', async () => {
+      const stage = new MirrorStage();
+      await stage.commands.create({ ...CREATE, source: 'n1' }, 'ada');
+      renamed(stage).silent.add('n1');
+      await expectRefusal(stage, stage.commands.trust(N2, 'ada'), 'MIRROR_LEG_INCOMPLETE');
+    });
+
+    it('takes either of two current legs', async () => {
+      const stage = renamed(await new MirrorStage().pair());
+      expect(await stage.commands.trust(N2, 'ada')).toMatchObject({ was: 'current' });
+      expect(Object.keys(stage.state.mirrors ?? {})).toEqual(['shop/mirror']);
+    });
+  });
+
   it('refuses the leg of another group', async () => {
     const stage = await new MirrorStage().pair();
     stage.define({ group: 'mail', resources: [mirrorResource('m', '/dev/vdb')], preferred: [] });
