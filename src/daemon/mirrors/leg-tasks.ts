@@ -2,7 +2,7 @@
 import type { Command } from '../../cluster/command.ts';
 import type { MirrorName } from '../../cluster/mirror.ts';
 import { assertDefined } from '../../lib/assert.ts';
-import { HoldfastError, isProblemCode } from '../../lib/error.ts';
+import { HoldfastError } from '../../lib/error.ts';
 import type { Interconnect, Millis, NodeId } from '../../lib/ids.ts';
 import { splitEndpoint } from '../../linux/network/endpoint.ts';
 import { geometryOf } from '../../mirror/geometry.ts';
@@ -130,10 +130,9 @@ export class LegTasks {
     const end = { host: this.#hostOf(peer, over), secret: this.#world.secret() };
     const question = { kind: 'mirror-export', ...this.#name, over, secret: end.secret } as const;
     const { offer, problem } = await this.#world.ask(peer, question);
-    if (offer === null) {
-      const code = problem !== null && isProblemCode(problem.code) ? problem.code : 'MIRROR_BUSY';
-      throw new HoldfastError(code, { detail: `${peer}: ${problem?.detail}` });
-    }
+    // The other node reports its problem itself. Under its own code, it would look like one of this leg.
+    if (offer === null)
+      throw new HoldfastError('MIRROR_BUSY', { detail: `${peer}: ${problem?.detail}` });
     this.#lastOver = over;
     this.#offered = { ...end, port: offer.port };
     return offer.pairing;

@@ -6,7 +6,7 @@
  *
  * Notifications and alerts follow these alerts. The leader tells them, so mark one that it cannot see as `isLocal`.
  */
-import { isCatchingUp, unequalLegs } from '../explain/mirror-text.ts';
+import { causeText, isCatchingUp, lossOfSource, unequalLegs } from '../explain/mirror-text.ts';
 import type {
   Alert,
   ClusterStatus,
@@ -254,7 +254,7 @@ function redundancyAlerts({ group, mirrors = [] }: GroupStatus): Alert[] {
   return mirrors.flatMap((mirror) => {
     const legs = unequalLegs(mirror);
     if (legs === null) return [];
-    const cause = mirror.problem?.code ?? `${legs.target.node} is catching up`;
+    const cause = mirror.problem ? causeText(mirror.problem) : `${legs.target.node} is catching up`;
     const text = `redundancy lost: only ${legs.source.node} has a current leg of ${group}/${mirror.resource}: ${cause}`;
     const marks = isCatchingUp(mirror) && { isPlanned: true };
     return about('group', group)(text, `why ${group}`).map((raised) => ({ ...raised, ...marks }));
@@ -262,7 +262,8 @@ function redundancyAlerts({ group, mirrors = [] }: GroupStatus): Alert[] {
 }
 
 /** Empty unless this mirror keeps its group down on every node. */
-function mirrorOutageAlerts(group: string, mirror: MirrorStatus): Alert[] {
+function mirrorOutageAlerts(status: GroupStatus, mirror: MirrorStatus): Alert[] {
+  const { group } = status;
   const alert = (cause: string, command: string) =>
     about('group', group)(`${group} is not served: ${cause}`, command, 'critical');
   const { resource, state } = mirror;
@@ -271,9 +272,10 @@ function mirrorOutageAlerts(group: string, mirror: MirrorStatus): Alert[] {
   if (state === 'no-current-leg')
     return alert(`no leg of ${resource} is known to be current`, `mirror trust ${group} NODE`);
   const source = unequalLegs(mirror)?.source;
-  if (source === undefined || source.isNodeAlive) return [];
+  const loss = lossOfSource(status, mirror);
+  if (source === undefined || loss === null) return [];
   return alert(
-    `the only current leg of ${resource} is on ${source.node}, which is dead`,
+    `the only current leg of ${resource} is on ${source.node}, ${loss.text}`,
     `why ${group}`,
   );
 }
@@ -300,7 +302,7 @@ function groupAlerts(status: GroupStatus, { members, volumes, mode: clusterMode 
   if (!served && status.extension?.isSilent === true) {
     return alert(`${group} may be down: ${owner} is silent, and has a long lease`, why, 'critical');
   }
-  const ofMirrors = served ? [] : mirrors.flatMap((mirror) => mirrorOutageAlerts(group, mirror));
+  const ofMirrors = served ? [] : mirrors.flatMap((mirror) => mirrorOutageAlerts(status, mirror));
   if (ofMirrors.length > 0) return [...ofMirrors, ...unusual];
   const full = resources.find(({ type, code }) => type === 'filesystem' && code === FULL);
   if (!served && full !== undefined) {

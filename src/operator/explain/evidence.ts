@@ -5,7 +5,7 @@
  */
 
 import { OWNER_RESTARTED } from '../../cluster/apply-ownership.ts';
-import { isDisk } from '../../cluster/definition.ts';
+import { isDisk, isSharedDisk } from '../../cluster/definition.ts';
 import type { HistoryEntry } from '../../cluster/state.ts';
 import { durationText } from '../../lib/duration.ts';
 import { isProblemCode } from '../../lib/error.ts';
@@ -44,7 +44,7 @@ export function epochEvidence(
     ...handover(history, assigned),
     ...(reboots.length > 0 ? reboots : unconfirmed(members, group, own, assigned)),
     ...volumeFences(group, history, assigned),
-    ...ofEpoch('fenced').map(fenced),
+    ...ofEpoch('fenced').map((entry) => fenced(group, entry)),
     ...ofEpoch('serving').map((entry) => served(group, assigned, entry)),
     ...repairs,
     ...ofEpoch('stopped').map(quoted),
@@ -155,11 +155,16 @@ function unconfirmed(
     ];
   const doubt = `${last.node} may still be running.`;
   if (!servedEpochs(own).get(assigned.epoch)) return [now(doubt)];
-  const protection =
-    group.resources.some(isDisk) || has(group, 'volume')
-      ? 'It can do no harm: the disk rejects its writes'
-      : 'Its lease has run out';
-  return [now(`${doubt} ${protection}${hasAddress(group) ? ', and its address is blocked' : ''}.`)];
+  const blocked = hasAddress(group) ? ', and its address is blocked' : '';
+  return [now(`${doubt} ${protectionOf(group)}${blocked}.`)];
+}
+
+function protectionOf(group: GroupStatus): string {
+  if (group.resources.some(isSharedDisk) || has(group, 'volume'))
+    return 'It can do no harm: the disk rejects its writes';
+  return group.resources.some(isDisk)
+    ? 'It can do no harm: its writes no longer reach a current leg'
+    : 'Its lease has run out';
 }
 
 /** A group on a volume has no fence of its own. The volume fences the previous owner before the assignment. */
@@ -180,8 +185,10 @@ function volumeFences(
     .map((entry) => proven(entry, `${entryText(entry)} of volume ${entry.volume}.`));
 }
 
-function fenced(entry: HistoryEntry): Sentence {
+function fenced({ mirrors = [] }: GroupStatus, entry: HistoryEntry): Sentence {
   const { node, detail: disk } = entry;
+  if (mirrors.some(({ resource }) => resource === disk))
+    return proven(entry, `${node} took ${disk} over, and no older epoch can write to its leg.`);
   return proven(entry, `${node} reserved ${disk}, which now refuses writes of older epochs.`);
 }
 

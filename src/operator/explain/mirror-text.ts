@@ -1,9 +1,10 @@
 /** The state of a mirror as text, for the command line, the alerts and the dashboard. */
 import { durationText } from '../../lib/duration.ts';
 import type { Millis } from '../../lib/ids.ts';
-import type { MirrorStatus } from '../api/operator.ts';
+import type { GroupStatus, MirrorStatus } from '../api/operator.ts';
 
 type Leg = MirrorStatus['legs'][number];
+type Problem = NonNullable<MirrorStatus['problem']>;
 type Copy = NonNullable<MirrorStatus['copy']>;
 
 /** The only current leg, and the one that needs a copy. Null: both legs are current, or none is. */
@@ -13,6 +14,21 @@ export function unequalLegs({
   const source = legs.find(({ state }) => state === 'current');
   const target = legs.find(({ state }) => state !== 'current');
   return source && target ? { source, target } : null;
+}
+
+/** Why the only current leg cannot serve. `text` follows the name of its node. Null: it can, or it is not the only one. */
+export function lossOfSource(
+  { candidates }: Pick<GroupStatus, 'candidates'>,
+  mirror: MirrorStatus,
+): { readonly kind: 'node' | 'disk'; readonly text: string } | null {
+  const source = unequalLegs(mirror)?.source;
+  if (source === undefined) return null;
+  if (!source.isNodeAlive) return { kind: 'node', text: 'which is dead' };
+  const { node, code } = mirror.problem ?? {};
+  const isBarred = candidates.some((each) => each.node === node && each.code === code);
+  return node === source.node && isBarred
+    ? { kind: 'disk', text: 'whose disk is unusable' }
+    : null;
 }
 
 /** Both legs will be current without an operator's help. */
@@ -44,10 +60,15 @@ function repairText(mirror: MirrorStatus, progressText: (copy: Copy) => string):
     : `copying to ${target}: ${progressText(copy)}`;
 }
 
-function problemText({ node, code, detail }: NonNullable<MirrorStatus['problem']>): string {
+/** Names the node, because either one may have the problem. It has no detail that could change. */
+export function causeText({ node, code, detail }: Problem): string {
   if (code === 'NODE_DEAD') return `${node} is dead`;
-  if (code === 'MIRROR_SUSPENDED') return detail;
-  return `of ${code} on ${node}${detail === '' ? '' : `: ${detail}`}`;
+  return code === 'MIRROR_SUSPENDED' ? detail : `${node} has ${code}`;
+}
+
+function problemText(problem: Problem): string {
+  const isSaid = ['NODE_DEAD', 'MIRROR_SUSPENDED'].includes(problem.code) || problem.detail === '';
+  return isSaid ? causeText(problem) : `${causeText(problem)}: ${problem.detail}`;
 }
 
 function percentOf({ doneBytes, totalBytes }: Copy): number {

@@ -2,7 +2,7 @@
 import type { GroupStatus, MirrorStatus, Sentence } from '../api/operator.ts';
 import { localTime } from './entry.ts';
 import { type History, NEWEST, now, quoted } from './explanation.ts';
-import { mirrorText, unequalLegs } from './mirror-text.ts';
+import { lossOfSource, mirrorText, unequalLegs } from './mirror-text.ts';
 
 type Outage = { readonly answer: readonly string[]; readonly remedies: readonly string[] };
 
@@ -18,17 +18,16 @@ export function mirrorEvidence({ mirrors = [] }: GroupStatus, own: History): rea
 }
 
 /** Null: no mirror keeps the group down. */
-export function mirrorOutage(
-  { group, served, mirrors = [] }: GroupStatus,
-  own: History,
-): Outage | null {
+export function mirrorOutage(status: GroupStatus, own: History): Outage | null {
+  const { served, mirrors = [] } = status;
   if (served) return null;
   return (
-    mirrors.map((mirror) => outageOf(group, mirror, own)).find((outage) => outage !== null) ?? null
+    mirrors.map((mirror) => outageOf(status, mirror, own)).find((outage) => outage !== null) ?? null
   );
 }
 
-function outageOf(group: string, mirror: MirrorStatus, own: History): Outage | null {
+function outageOf(status: GroupStatus, mirror: MirrorStatus, own: History): Outage | null {
+  const { group } = status;
   const { resource, state } = mirror;
   if (state === 'not-created')
     return {
@@ -49,22 +48,27 @@ function outageOf(group: string, mirror: MirrorStatus, own: History): Outage | n
       ],
     };
   const legs = unequalLegs(mirror);
-  if (legs === null || legs.source.isNodeAlive) return null;
+  const loss = lossOfSource(status, mirror);
+  if (legs === null || loss === null) return null;
   const [source, target] = [legs.source.node, legs.target.node];
   const trust = `holdfast mirror trust ${group} ${target}`;
   const isStale = legs.target.state === 'stale';
+  const firstResort = {
+    node: `Bring ${source} back: check its power, daemon and network`,
+    disk: `Bring the disk of ${source} back: check its cable, its path in \`legs\`, and the kernel log`,
+  }[loss.kind];
   const lastResort = isStale
     ? `\`${trust}\` starts ${group} on the older data. That loses all writes since ${staleSince(mirror, own)}.`
     : `restore a backup. \`${trust} --incomplete\` uses the half-copied leg, whose file system is probably damaged.`;
   return {
     answer: [
-      `${group} is not served: the only current leg of ${resource} is on ${source}, which is dead.`,
+      `${group} is not served: the only current leg of ${resource} is on ${source}, ${loss.text}.`,
       isStale
         ? `The leg on ${target} is stale: it may lack acknowledged writes, so it must not serve.`
         : `The leg on ${target} is incomplete: the copy to it has not ended, so it cannot serve.`,
     ],
     remedies: [
-      `Bring ${source} back: check its power, daemon and network. Then ${group} starts, and no data are lost.`,
+      `${firstResort}. Then ${group} starts, and no data are lost.`,
       `Only if the disk of ${source} is lost for good: ${lastResort}`,
     ],
   };

@@ -85,8 +85,8 @@ function mirrorStatus(
     return degraded({ node: source, code: 'MIRROR_SUSPENDED', detail: 'the cluster is disarmed' });
   const { copy } = seen.reports.get(legKey(name, source)) ?? {};
   if (copy !== undefined) return { ...known, state: 'copying', copy };
-  // The source only repeats what the target has refused with.
-  for (const node of [target, source]) {
+  // The target's report dates from the source's last request. A source with a problem of its own asks no more.
+  for (const node of [source, target]) {
     const { problem } = seen.reports.get(legKey(name, node)) ?? {};
     if (problem !== undefined && !PASSING.includes(problem.code))
       return degraded({ node, ...problem });

@@ -643,8 +643,10 @@ describe('a wrong disk', () => {
     await until(() => mirror().checker.current.length === 1);
     const putBack = mirror().swapDisk('node2');
     node(2).powerOn();
-    const problem = () => node(1).runtime.mirrors.reports()[0]?.problem?.code;
-    await until(() => problem() === 'MIRROR_WRONG_DISK');
+    const problemOn = (number: number) => node(number).runtime.mirrors.reports()[0]?.problem?.code;
+    await until(() => node(2).daemon !== null && problemOn(2) === 'MIRROR_WRONG_DISK');
+    // The owner must not seem to have the same problem.
+    await until(() => problemOn(1) === 'MIRROR_BUSY');
     expect(mirror().disk('node2').metadata).toBe(null);
     putBack();
     await healed();

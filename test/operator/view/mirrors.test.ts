@@ -69,7 +69,7 @@ function statusOf(
 const REDUNDANT = statusOf(redundant);
 const COPYING = statusOf(n2Incomplete, { n1: reports({ copy }) });
 const BROKEN = statusOf(n2Stale, {
-  n1: reports({ problem: { code: 'MIRROR_LINK_FAILED', detail: '' } }),
+  n1: reports({ problem: { code: 'MIRROR_BUSY', detail: 'n2: no /dev/vdb' } }),
   n2: reports({ problem: { code: 'MIRROR_LEG_UNREADABLE', detail: 'no /dev/vdb' } }),
 });
 const N2_DEAD = statusOf(n2Incomplete, { n1: reports({ copy }), n2: dead() });
@@ -106,7 +106,7 @@ describe('status', () => {
     ['n1 current, n2 stale; a copy to n2 is about to begin', statusOf(n2Stale, { n1: busy })],
     ['n1 current, n2 incomplete; copying to n2: 42 %, 3 min 10 s left', COPYING],
     ['n1 current, n2 incomplete; no copy, because n2 is dead', N2_DEAD],
-    ['n1 current, n2 stale; no copy, because of MIRROR_LEG_UNREADABLE on n2: no /dev/vdb', BROKEN],
+    ['n1 current, n2 stale; no copy, because n2 has MIRROR_LEG_UNREADABLE: no /dev/vdb', BROKEN],
     ['n1 current, n2 stale; no copy, because the cluster is disarmed', statusOf(disarmed)],
     ['not created', statusOf(notCreated)],
   ])('shows "%s"', (text, { groups }) => {
@@ -121,7 +121,7 @@ describe('status', () => {
     expect(alertsOf(COPYING)).toEqual([
       { ...alert, text: `${text}: n2 is catching up`, isPlanned: true },
     ]);
-    expect(alertsOf(BROKEN)).toEqual([{ ...alert, text: `${text}: MIRROR_LEG_UNREADABLE` }]);
+    expect(alertsOf(BROKEN)).toEqual([{ ...alert, text: `${text}: n2 has MIRROR_LEG_UNREADABLE` }]);
   });
 
   it.each([
@@ -153,6 +153,21 @@ describe('why', () => {
       expect.stringMatching(
         `^Only if the disk of n1 is lost.*mirror trust web n2\`.*since ${localTime(1e12)}`,
       ),
+    ]);
+  });
+
+  it('blames the disk of the current leg, although the other disk has failed before it', () => {
+    const problem = { code: 'MIRROR_LEG_UNREADABLE', detail: 'EIO' };
+    const seen = { n1: reports({ problem }), n2: reports({ problem }) };
+    const candidates = [{ node: 'n1', code: problem.code, why: '' }];
+    const status = statusOf(n2Stale, seen, { ...DOWN, candidates });
+    const text =
+      'web is not served: the only current leg of disk is on n1, whose disk is unusable';
+    const { answer, remedies } = whyGroup(status, [], 'web') ?? {};
+    expect([alertsOf(status)[0]?.text, answer?.[0]]).toEqual([text, `${text}.`]);
+    expect(remedies).toEqual([
+      expect.stringMatching(/^Bring the disk of n1 back/),
+      expect.stringContaining('mirror trust web n2'),
     ]);
   });
 
@@ -248,7 +263,7 @@ describe('a command', () => {
     expect(waits(REDUNDANT)).toEqual([null, null, null]);
     expect(waits(COPYING)).toEqual([WAITING, WAITING, null]);
     expect(waits(BROKEN)).toEqual([
-      expect.stringContaining('MIRROR_LEG_UNREADABLE on n2'),
+      expect.stringContaining('n2 has MIRROR_LEG_UNREADABLE'),
       null,
       null,
     ]);
