@@ -21,11 +21,17 @@ import {
 } from './apply-result.ts';
 import { withUnknownData } from './data-past.ts';
 import { MAX_MEMBER_NUMBER, type Member, memberNumberSchema } from './definition.ts';
-import { whyLegIsNeeded } from './mirror.ts';
 import { isName, NAME_RULE } from './name.ts';
 import { withLostMembers } from './power-duty.ts';
 import { afterUnknownEpochs } from './predecessor.ts';
-import { heldBy, invitationOf, lastHolderOf, memberOf, membersInOrder } from './queries.ts';
+import {
+  heldBy,
+  invitationOf,
+  lastHolderOf,
+  memberOf,
+  membersInOrder,
+  whyLegKeeps,
+} from './queries.ts';
 import {
   type ClusterState,
   type GroupState,
@@ -214,7 +220,7 @@ export const removeMember: MemberRule<'remove-member'> = (state, member, { node 
   }
   const volume = volumeHeldBy(state, node)?.definition.volume;
   if (volume !== undefined) return refuse('MEMBER_IN_USE', `${node} has mounted ${volume}`);
-  const leg = whyLegIsNeeded(state, node);
+  const leg = whyLegKeeps(state, node);
   if (leg !== null) return refuse('MIRROR_LAST_LEG', leg);
   return accept(withTombstone(withExtension(state, node, null), member), {
     event: 'member-removed',

@@ -1,6 +1,7 @@
 /** Read-only questions about the replicated state. */
 import type { Epoch, GroupId, NodeId } from '../lib/ids.ts';
 import type { Mode } from './command.ts';
+import { whyLegIsNeeded } from './mirror.ts';
 import type {
   ClusterState,
   Extension,
@@ -33,6 +34,16 @@ export function lastHolderOf(state: ClusterState, node: NodeId): Tombstone | nul
     state.removed.findLast((former) => former.node === node) ??
     null
   );
+}
+
+/**
+ * Why the member must stay for its mirrors. Null: it need not. A member that is being replaced may go, because its leg
+ * may have outlived its system. That leg is then stale until an operator trusts it.
+ */
+export function whyLegKeeps(state: ClusterState, node: NodeId): string | null {
+  const peerId = memberOf(state, node)?.member.peerId;
+  const isReplaced = state.invitations.some(({ replaces }) => replaces === peerId);
+  return isReplaced ? null : whyLegIsNeeded(state, node);
 }
 
 /** The invitation with this key, open or used. */

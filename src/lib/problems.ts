@@ -1907,7 +1907,7 @@ export const PROBLEMS = {
   MIRROR_LAST_LEG: {
     cause: 'the member has the only current leg of a mirror, so its removal would lose data',
     remedy:
-      'wait until both legs are current; if its disk is lost, see `holdfast mirror trust --help`',
+      'wait for the copy; for a lost system, use `holdfast invite --replace`; for a lost disk, `holdfast mirror trust`',
   },
   MIRROR_BUSY: {
     cause: 'the other node cannot export its leg yet',

@@ -116,11 +116,20 @@ function failOver(input: PlannerInput, group: GroupState, owner: NodeId, verdict
     last: sticky ? null : owner,
   });
   const best = candidates[0];
-  if (best === undefined || !best.eligible) return noNode(group, candidates);
+  if (best === undefined || !best.eligible)
+    return endOfLeaver(input, group, owner) ?? noNode(group, candidates);
   const { node } = best;
   const { evidence, silentMs } = verdict;
   const reason = node === owner ? 'restart' : reasonFor(group, verdict);
   return assign(input, group, { node, reason, evidence, silentMs });
+}
+
+/** A group that only its lost owner can run would otherwise keep that member from ever being replaced. */
+function endOfLeaver(input: PlannerInput, group: GroupState, owner: NodeId): Decision | null {
+  if (memberOf(input.state, owner)?.role !== 'leaving') return null;
+  const why = `${owner} leaves the cluster, and did not report a stop`;
+  const untilMs = input.now + input.ledger.remainderMs(group, input.now);
+  return endOf(input, group, why) ?? waiting('OWNER_STOPPING', why, untilMs);
 }
 
 /** A living owner that was asked to go, and does not run the group, has in effect been moved. */

@@ -4,7 +4,7 @@ import type { Command } from '../../src/cluster/command.ts';
 import { groupsChanged } from '../../src/planner/focus.ts';
 import { canSetRole } from '../../src/planner/voters/change-role.ts';
 import { planMembership } from '../../src/planner/voters/plan-membership.ts';
-import { applyAll, assign, mode, refusal, stoppedN1 } from '../cluster/a-cluster.ts';
+import { applyAll, assign, member, mode, refusal, stoppedN1 } from '../cluster/a-cluster.ts';
 import {
   alone,
   create,
@@ -87,6 +87,40 @@ describe('the member with the only current leg', () => {
     expect(canSetRole(n2Stale, everybody, 'n1', 'learner').ok).toBe(true);
     expect(canSetRole(n2Stale, everybody, 'n2', 'leaving').ok).toBe(true);
     expect(canSetRole(redundant, everybody, 'n1', 'leaving').ok).toBe(true);
+  });
+
+  describe('and a lost system', () => {
+    const terms = { node: 'n1', role: 'voter', expiresAtMs: 1, by: 'op' } as const;
+    const replaces = member(1).peerId;
+    const invited = applyAll(n2Stale, { kind: 'invite', peerId: 'once', replaces, ...terms });
+
+    it('may be replaced, but not while it is alive', () => {
+      const others = new Set(['n2', 'n3']);
+      expect(canSetRole(invited, others, 'n1', 'leaving').ok).toBe(true);
+      expect(canSetRole(invited, everybody, 'n1', 'leaving').ok).toBe(false);
+      expect(canSetRole(n2Stale, others, 'n1', 'leaving').ok).toBe(false);
+    });
+
+    it('gives its group up when its lease has run out, and leaves no current leg', () => {
+      const leaving = applyAll(invited, {
+        kind: 'set-role',
+        node: 'n1',
+        role: 'leaving',
+        by: 'op',
+      });
+      const leader = new Leader(leaving, { n1: dead(), n2: ready, n3: ready });
+      leader.now = leader.leaderSinceMs + 1;
+      expect(leader.plan()).toEqual([expect.stringMatching(/^web waits: OWNER_STOPPING for/)]);
+      leader.now += 60_000;
+      const { mirrors } = applyAll(leaving, leader.command() as Command, {
+        kind: 'remove-member',
+        node: 'n1',
+      });
+      expect(mirrors?.['web/disk']?.legs).toMatchObject({
+        n1: { state: 'stale' },
+        n2: { state: 'stale' },
+      });
+    });
   });
 
   it('stays until the copy has ended, if it was leaving already', () => {

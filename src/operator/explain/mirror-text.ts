@@ -16,7 +16,7 @@ export function unequalLegs({
   return source && target ? { source, target } : null;
 }
 
-/** Why the only current leg cannot serve. `text` follows the name of its node. Null: it can, or it is not the only one. */
+/** Why the only current leg cannot serve. `text` follows the name of its node. Null: there is no such trouble. */
 export function lossOfSource(
   { candidates }: Pick<GroupStatus, 'candidates'>,
   mirror: MirrorStatus,

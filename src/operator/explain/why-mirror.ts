@@ -37,16 +37,19 @@ function outageOf(status: GroupStatus, mirror: MirrorStatus, own: History): Outa
         `If they were a mirror before, name the node with the newest data: \`holdfast mirror trust ${group} NODE\`.`,
       ],
     };
-  if (state === 'no-current-leg')
+  if (state === 'no-current-leg') {
+    const last = own.findLast(({ event }) => event === 'serving')?.node;
     return {
       answer: [
         `${group} is not served: no leg of ${resource} is known to be current.`,
         'The cluster cannot tell which disk has the newest data, so an operator must choose.',
+        ...(last ? [`As far as its log knows, ${last} served last.`] : []),
       ],
       remedies: [
         `Name the node that served last: \`holdfast mirror trust ${group} NODE\`. Its leg overwrites the other one.`,
       ],
     };
+  }
   const legs = unequalLegs(mirror);
   const loss = lossOfSource(status, mirror);
   if (legs === null || loss === null) return null;

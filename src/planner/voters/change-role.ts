@@ -4,7 +4,7 @@
  */
 import type { MemberRole } from '../../cluster/command.ts';
 import { whyLegIsNeeded } from '../../cluster/mirror.ts';
-import { memberOf, membersInOrder } from '../../cluster/queries.ts';
+import { memberOf, membersInOrder, whyLegKeeps } from '../../cluster/queries.ts';
 import type { ClusterState } from '../../cluster/state.ts';
 import type { NodeId } from '../../lib/ids.ts';
 import type { ProblemCode } from '../../lib/problems.ts';
@@ -29,7 +29,9 @@ export function canSetRole(
   if (memberOf(state, node) === null) {
     return failure({ code: 'UNKNOWN_NODE', detail: `node ${node}` });
   }
-  const leg = role === 'leaving' ? whyLegIsNeeded(state, node) : null;
+  // An invitation alone must not take the last leg from a node that still works.
+  const whyKept = alive.has(node) ? whyLegIsNeeded : whyLegKeeps;
+  const leg = role === 'leaving' ? whyKept(state, node) : null;
   if (leg !== null) return failure({ code: 'MIRROR_LAST_LEG', detail: leg });
   const voters = membersInOrder(state)
     .filter((member) => (member.member.node === node ? role : member.role) === 'voter')

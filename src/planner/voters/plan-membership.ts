@@ -13,8 +13,7 @@
  * Reference: Raft §6; thesis §4.2 (availability), §3.10 (transfer).
  */
 
-import { whyLegIsNeeded } from '../../cluster/mirror.ts';
-import { heldBy, memberOf, membersInOrder } from '../../cluster/queries.ts';
+import { heldBy, memberOf, membersInOrder, whyLegKeeps } from '../../cluster/queries.ts';
 import type { ClusterState } from '../../cluster/state.ts';
 import { volumeHeldBy } from '../../cluster/volume-queries.ts';
 import type { NodeId } from '../../lib/ids.ts';
@@ -154,7 +153,7 @@ function holdsNothing(state: ClusterState, node: NodeId): boolean {
   return (
     heldBy(state, node) === null &&
     volumeHeldBy(state, node) === null &&
-    whyLegIsNeeded(state, node) === null
+    whyLegKeeps(state, node) === null
   );
 }
 
@@ -182,7 +181,7 @@ function holding({ state }: VotersInput): readonly MemberWaiting[] {
   return leavers(state).flatMap((node): MemberWaiting[] => {
     const held = heldBy(state, node)?.definition.group;
     const volume = volumeHeldBy(state, node)?.definition.volume;
-    const leg = whyLegIsNeeded(state, node);
+    const leg = whyLegKeeps(state, node);
     if (leg !== null) return [{ node, code: 'MIRROR_LAST_LEG', why: leg }];
     if (held === undefined && volume === undefined) return [];
     const what =
