@@ -1879,6 +1879,12 @@ export const PROBLEMS = {
     remedy:
       'check the kernel log and the disk; replace it with `holdfast mirror replace GROUP NODE`',
   },
+  MIRROR_LEG_HANGS: {
+    cause:
+      'the disk of this leg does not finish a request, so the node cannot go on, not even with a new disk',
+    remedy:
+      'check the kernel log; if that disk stays silent, detach it from the machine, or reboot the node',
+  },
   MIRROR_LEG_UNREADABLE: {
     cause: 'the disk of this leg is missing, or cannot be read or flushed',
     remedy:

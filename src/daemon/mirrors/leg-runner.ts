@@ -39,6 +39,10 @@ type Options = {
 const LOOK_EVERY_MS = { withStack: 100, without: 1_000 } as const;
 /** After these, a start would fail again. Each other failure is repeated until the start's timeout. */
 const FAILS_A_START: readonly Task['kind'][] = ['check-leg', 'up'];
+/** These wait for nothing but the disk of this node. */
+const WAITS_FOR_DISK: readonly Task['kind'][] = ['check-leg', 'up', 'export', 'fence'];
+/** Only operators are told. No task is given up, because its request may still reach the disk. */
+const HANGS_AFTER_MS: Millis = 10_000;
 
 export class LegRunner implements LocalMirror {
   readonly port: MirrorPort;
@@ -47,6 +51,8 @@ export class LegRunner implements LocalMirror {
   readonly #tasks: LegTasks;
   /** A disk that hangs must hold only one thread. */
   readonly #reads = new SingleFlight<MirrorProblem | null>();
+  /** When each running task has begun. */
+  readonly #beganMs = new Map<Task['kind'], Millis>();
   #state: LegState = FIRST_LEG_STATE;
   #last: Situation | null = null;
   #alarm: { readonly atMs: Millis; readonly cancel: () => void } | null = null;
@@ -155,12 +161,17 @@ export class LegRunner implements LocalMirror {
         doneBytes === 0 ? null : ((now - sinceMs) * facts.stack.uncopiedBytes) / doneBytes;
       return { ...name, copy: { doneBytes, totalBytes, leftMs } };
     }
-    const { problem } = this.#state;
+    const problem = this.#hang(now) ?? this.#state.problem;
     if (problem === null) return null;
     return {
       ...name,
       problem: { ...problem, detail: beginningOf(problem.detail, LONGEST_REPORT_DETAIL) },
     };
+  }
+
+  #hang(now: Millis): MirrorProblem | null {
+    const hangs = (kind: Task['kind']) => now - (this.#beganMs.get(kind) ?? now) >= HANGS_AFTER_MS;
+    return WAITS_FOR_DISK.some(hangs) ? { code: 'MIRROR_LEG_HANGS', detail: '' } : null;
   }
 
   #read(name: string, read: () => Promise<MirrorProblem | null>) {
@@ -246,9 +257,11 @@ export class LegRunner implements LocalMirror {
     const { logger, clock } = this.#world;
     const { problem: before } = this.#state;
     const beganMs = clock.now();
+    this.#beganMs.set(task.kind, beganMs);
     const end = await this.#tasks
       .perform(task, standing)
       .catch((error: unknown) => ({ kind: 'failed', ...problemOf(error) }) as const);
+    this.#beganMs.delete(task.kind);
     const facts = { ...this.#options.name, task: task.kind, ms: Math.round(clock.now() - beganMs) };
     const why = task.kind === 'hang-up' && { why: this.#state.linkLoss };
     const resumed = task.kind === 'copy' && task.backlog && { resumesAt: task.backlog.fromBytes };

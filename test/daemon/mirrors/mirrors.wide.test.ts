@@ -636,6 +636,14 @@ it('a source that fails its reads for a moment delays the copy only by seconds',
   await healed();
 });
 
+it('a standby reports a disk that keeps hanging, and gets its copy when that disk answers', async () => {
+  await bootAndForbidHarm();
+  mirror().disk('node2').setTrouble('hangs');
+  await until(() => node(2).runtime.mirrors.reports()[0]?.problem?.code === 'MIRROR_LEG_HANGS');
+  mirror().disk('node2').setTrouble('none');
+  await healed();
+});
+
 describe('a wrong disk', () => {
   it('gets no write, and the copy begins when the leg is back', async () => {
     await bootAndForbidHarm();
