@@ -238,6 +238,35 @@ export class MirrorCommands {
     return { resource: name.resource, source: node, dataBytes, regionBytes, isDone, ...found };
   }
 
+  /**
+   * Refuses a definition in which the owner would not find its leg. Without its name in `legs`, the owner would give
+   * the mirror up at once. With a wrong path, it would run on, and fail at its next start.
+   *
+   * @throws HoldfastError GROUP_OWNED, MIRROR_WRONG_DISK, and those of reading the disk
+   */
+  async checkOwnersLegs(state: ClusterState, { group: name, resources }: GroupDefinition) {
+    const group = groupOf(state, name);
+    if (group?.owner == null) return;
+    const node = group.owner;
+    for (const resource of resources.filter(isMirror)) {
+      const mirrorName = { group: name, resource: resource.name };
+      const mirror = mirrorOf(state, mirrorName);
+      const expected = mirror && labelOf(state.clusterId ?? '', mirror, node);
+      const before = group.definition.resources.find((each) => each.name === resource.name);
+      const device = legDevices(resource).get(node);
+      if (!expected || !before || device === legDevices(before).get(node)) continue;
+      if (device === undefined) {
+        const detail = `${name} runs on the leg of ${node}, which \`legs\` no longer names; move or stop it first`;
+        throw new HoldfastError('GROUP_OWNED', { detail });
+      }
+      const place = { node, device };
+      const { label } = await this.#read({ state, name: mirrorName }, place);
+      const why = whyOtherLeg(label, expected);
+      if (why !== null)
+        throw new HoldfastError('MIRROR_WRONG_DISK', { detail: `${textOf(place)} ${why}` });
+    }
+  }
+
   async #find(request: { readonly group: string; readonly resource: string | null }) {
     const state = await this.#cluster.currentState();
     const group = groupOf(state, request.group);
@@ -262,7 +291,10 @@ export class MirrorCommands {
     return { cluster: clusterId ?? '', mirror: id, node, leg, legBytes, blockBytes };
   }
 
-  async #read({ state, name }: Subject, { node, device }: Place): Promise<Disk> {
+  async #read(
+    { state, name }: Pick<Subject, 'state' | 'name'>,
+    { node, device }: Place,
+  ): Promise<Disk> {
     if (memberOf(state, node) === null) throw new HoldfastError('UNKNOWN_NODE', { node });
     const question = { kind: 'mirror-disk', ...name, device } as const;
     const { disk, problem } = await this.#cluster.ask(node, question);

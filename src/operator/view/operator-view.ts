@@ -401,6 +401,8 @@ export class OperatorView implements Daemon {
     const planned = changesFor(this.#state, request, by);
     await this.#refuseImpossible(planned);
     await refuseUnsafeChanges(this.#runtime, planned);
+    for (const { definitions } of planned)
+      if (definitions) await this.#mirrors.checkOwnersLegs(this.#state, definitions.after);
     const changes = planned.map(
       ({ command: _command, takesFrom: _takesFrom, ...change }) => change,
     );

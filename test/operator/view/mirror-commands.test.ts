@@ -211,6 +211,29 @@ describe('trust', () => {
   });
 });
 
+describe('a new definition of a running group', () => {
+  const check = (stage: MirrorStage, ...legs: readonly string[]) => {
+    const resources = [{ ...mirrorResource('mirror', ''), parameters: { legs } }];
+    return stage.commands.checkOwnersLegs(stage.state, { group: 'shop', resources, preferred: [] });
+  };
+
+  it.each([
+    ['nl=/dev/vdb', 'GROUP_OWNED'],
+    ['n1=/dev/vdz', 'MIRROR_LEG_UNREADABLE'],
+    ['n1=/dev/vdc', 'MIRROR_WRONG_DISK'],
+  ])('is refused if the leg of its owner becomes %s', async (leg, code) => {
+    const stage = await new MirrorStage().pair();
+    await expectRefusal(stage, check(stage, leg, 'n2=/dev/vdb'), code);
+    await expect(check(stage.stop(), leg, 'n2=/dev/vdb')).resolves.toBeUndefined();
+  });
+
+  it('may have another path to that leg, and any other leg', async () => {
+    const stage = await new MirrorStage().pair();
+    stage.disks.set('n1 /dev/link', stage.disk('n1 /dev/vdb'));
+    await expect(check(stage, 'n1=/dev/link', 'n3=/dev/vdz')).resolves.toBeUndefined();
+  });
+});
+
 describe('delete', () => {
   const DELETE = { ...SHOP, yes: true };
 
