@@ -2,22 +2,25 @@
 import { readFileSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 import { geometryOf, LABEL_BYTES, MIB } from '../../../../src/mirror/geometry.ts';
+import { daemonFiles } from '../daemon-command.ts';
 import { type Fault, isAt } from '../faults/fault.ts';
 import { powerLoss } from '../faults/machine.ts';
 import { diskErrors, diskHang, exportKill, flushErrors, slowCopy } from '../faults/mirror.ts';
-import { rollingRestart } from '../faults/operator.ts';
+import { rollingRestart, stop } from '../faults/operator.ts';
 import { daemonHang } from '../faults/process.ts';
+import { guestAddress } from '../kernel/index.ts';
 import type { Machine } from '../lab.ts';
 import { MESH_PORT } from '../lab-config.ts';
 import { flushLocalDisks, localDevice, localImage } from '../local-disks.ts';
 import type { Round } from '../loop/round.ts';
 import type { SiteChoice } from '../loop/site.ts';
+import { holdfastCommand } from '../program.ts';
 import { isReplayed } from '../recording/log-tail.ts';
 import { MIRROR, mirror, stackOnMirror } from '../setups/mirror.ts';
 import { ledger } from '../workloads/ledger.ts';
 import { type Case, schedule } from './case.ts';
 import { afterWrites } from './services.ts';
-import { answered, hiccup, said, servedElsewhere, severe } from './steps.ts';
+import { answered, groupWhen, hiccup, said, servedElsewhere, severe } from './steps.ts';
 
 /** Small, because the first copy is a full one. */
 const DISK_MB = 64;
@@ -256,6 +259,58 @@ async function failFlushOfOnlyLeg(round: Round): Promise<void> {
   await round.inject(powerLoss, owner, { lasts: 1_000 });
 }
 
+/** The owner has the only current leg. A new member takes its place and its leg, and no write is lost. */
+async function replaceOwnersSystem(round: Round): Promise<void> {
+  const { site, group } = round;
+  const { owner, standby } = round.roles();
+  const repair = await round.inject(diskErrors, standby);
+  await said(round, owner, /^history: mirror-alone/);
+  await afterWrites(round, 20);
+  await round.inject(stop, owner);
+  await groupWhen(
+    round,
+    standby,
+    'the old owner is dead',
+    ({ mirrors }) => mirrors?.[0]?.problem?.code === 'NODE_DEAD',
+  );
+  await repair();
+  const { output } = await site.holdfast(`invite --replace ${owner.name}`, standby);
+  const addresses = (
+    [
+      ['lan-a', 1],
+      ['lan-b', 2],
+    ] as const
+  )
+    .map(([name, network]) => `--address ${name}=${guestAddress(owner.id, network)}:${MESH_PORT}`)
+    .join(' ');
+  const join = `join --replace ${owner.name} ${addresses} --config ${daemonFiles.config}`;
+  await owner.ok(
+    `echo ${/hf1\.\S+/.exec(output)?.[0]} | ${await holdfastCommand(join)}`,
+    round.limitMs,
+  );
+  // `start` would bring the old configuration back.
+  await site.all.cluster.node(owner.id).restart();
+  await groupWhen(
+    round,
+    owner,
+    'no leg is current',
+    ({ mirrors }) => mirrors?.[0]?.state === 'no-current-leg',
+  );
+  const trusted = await site.holdfast(`mirror trust ${group.name} ${owner.name} --yes`, owner);
+  round.check('its leg is trusted', trusted.status === 0, trusted.output);
+}
+
+/** `needless-harm` checks that the group runs on. */
+async function mistypeOwnersLeg(round: Round): Promise<void> {
+  const { owner, standby } = round.roles();
+  const { definition } = round.group;
+  const [first, ...rest] = definition.resources;
+  const legs = { [owner.name]: '/dev/typo', [standby.name]: localDevice(legOf(round, standby)) };
+  const resources = [{ ...first, legs }, ...rest];
+  const { output } = await round.site.apply([{ ...definition, resources }], '');
+  round.check('the path is refused', output.includes('MIRROR_LEG_UNREADABLE'), output);
+}
+
 /** The standby misses many writes, so that the copy is long enough to be hit. */
 const losePowerInCopy =
   (victim: 'owner' | 'standby'): Case['play'] =>
@@ -315,6 +370,11 @@ export const MIRROR_CASES: readonly Case[] = [
   onMirror('stranger', 'an export answers nobody who lacks the secret', connectAsStranger),
   onMirror('verify', '`mirror verify` finds and repairs a difference', verifyLegs),
   onMirror('replace', 'a disk is replaced while the group serves', replaceDisk),
+  onMirror('typo', "a typing error in the owner's leg is refused", mistypeOwnersLeg),
+  // It has its own machines, because a member gets a new key.
+  onMirror('lost-system', 'the only current leg outlives its system', replaceOwnersSystem, {
+    ...ON_A_MIRROR,
+  }),
   onMirror('stack', 'a partition, LVM and LUKS on a mirror fail over', ownerHas(powerLoss), {
     ...ON_A_MIRROR,
     setup: stackOnMirror,
