@@ -164,7 +164,8 @@ async function restartDaemons(round: Round): Promise<void> {
 
 async function useSpareDisk(round: Round, standby: Machine): Promise<void> {
   const { site, group } = round;
-  const spare = site.groups.length;
+  // Each node has two disks, and an earlier case may have changed over to the second one.
+  const spare = 1 - legOf(round, standby);
   const { status, output } = await site.holdfast(
     `mirror replace ${group.name} ${standby.name} --device ${localDevice(spare)}`,
   );
