@@ -26,9 +26,7 @@ export function lossOfSource(
   if (!source.isNodeAlive) return { kind: 'node', text: 'which is dead' };
   const { node, code } = mirror.problem ?? {};
   const isBarred = candidates.some((each) => each.node === node && each.code === code);
-  return node === source.node && isBarred
-    ? { kind: 'disk', text: 'whose disk is unusable' }
-    : null;
+  return node === source.node && isBarred ? { kind: 'disk', text: 'whose disk is unusable' } : null;
 }
 
 /** Both legs will be current without an operator's help. */

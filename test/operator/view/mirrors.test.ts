@@ -161,8 +161,7 @@ describe('why', () => {
     const seen = { n1: reports({ problem }), n2: reports({ problem }) };
     const candidates = [{ node: 'n1', code: problem.code, why: '' }];
     const status = statusOf(n2Stale, seen, { ...DOWN, candidates });
-    const text =
-      'web is not served: the only current leg of disk is on n1, whose disk is unusable';
+    const text = 'web is not served: the only current leg of disk is on n1, whose disk is unusable';
     const { answer, remedies } = whyGroup(status, [], 'web') ?? {};
     expect([alertsOf(status)[0]?.text, answer?.[0]]).toEqual([text, `${text}.`]);
     expect(remedies).toEqual([
