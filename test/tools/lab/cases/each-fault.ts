@@ -27,8 +27,9 @@ async function giveCommands(round: Round): Promise<void> {
   await online();
 
   const third = round.roles();
-  await round.inject(apply, third.owner, { lasts: 0 });
+  const undo = await round.inject(apply, third.owner);
   await said(round, third.owner, /^history: edited/);
+  await undo();
   await round.inject(applyStorage, third.owner);
   await servedAfter(round, third.epoch);
 

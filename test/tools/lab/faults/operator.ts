@@ -146,7 +146,11 @@ export const apply: Fault = {
   weight: 2,
   isInstant: true,
   leadsTo: ['starting', 'serving'],
-  inject: async ({ site, group }) => awaitedLater(site.applyNextEdition(group)),
+  inject: withResources((resources) =>
+    resources.map((resource) =>
+      resource === resources.at(-1) ? { ...resource, environment: { EDITION: '2' } } : resource,
+    ),
+  ),
 };
 
 /** Changes the mount options of a running group, which takes a new epoch. */

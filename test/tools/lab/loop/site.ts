@@ -78,7 +78,6 @@ export class Site {
   readonly stalls: StallMeter;
   /** The kernel may record such an error in a file system, which then asks for a check in all later rounds. */
   hasHadIoErrors = false;
-  #edition = 0;
 
   private constructor(
     all: FailoverLab,
@@ -158,16 +157,6 @@ export class Site {
     node = this.#reachable.at(-1),
   ): Promise<Answer> {
     return await runOn(node, (chosen) => applyCommand(chosen, groups, `--yes ${flags}`));
-  }
-
-  /** Applies a definition of the group whose last resource has another environment. */
-  async applyNextEdition({ definition }: SiteGroup): Promise<Answer> {
-    this.#edition += 1;
-    const edited = { ...definition.resources.at(-1), environment: { EDITION: `${this.#edition}` } };
-    return await this.apply(
-      [{ ...definition, resources: [...definition.resources.slice(0, -1), edited] }],
-      '--no-wait',
-    );
   }
 
   get #reachable(): readonly Machine[] {
