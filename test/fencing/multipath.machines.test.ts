@@ -77,6 +77,9 @@ describe('a multipath map', () => {
     const later = await takeOver(third, DISK, '3 3 after-fenced scsi 5');
     expect(later.start.outcome).toMatchObject({ status: 0 });
     expect((await keys()).match(/0x[0-9a-f]{12,}/g)).toHaveLength(1);
+    // The disk refuses the file system's write-back too. While it is mounted, Linux reports that to the next writer
+    // of the map as EIO, which would hide the disk's answer to that writer.
+    await first.ok('umount /run/m');
     for (const path of [MAP, DISK, other]) {
       expect(await writeThrough(path), path).toContain('Invalid exchange');
     }
@@ -86,7 +89,6 @@ describe('a multipath map', () => {
   });
 
   it('by type 1 is refused: only one path could write', async () => {
-    await first.exec('umount -l /run/m');
     const taken = await takeOver(first, MAP, '1 9 after-fenced any 1');
     expect(taken.start.outcome).toMatchObject({ code: 'RESERVATION_TYPE_UNSUPPORTED' });
   });
