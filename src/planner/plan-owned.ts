@@ -102,11 +102,8 @@ function failOver(input: PlannerInput, group: GroupState, owner: NodeId, verdict
     const why = `stopped on purpose; ${owner} did not report a stop`;
     return endOf(input, group, why) ?? waiting('GROUP_STANDBY', why);
   }
-  if (group.pending !== null) {
-    const why = `the definition changes; ${owner} did not report a stop`;
-    const untilMs = input.now + input.ledger.remainderMs(group, input.now);
-    return endOf(input, group, why) ?? waiting('OWNER_STOPPING', why, untilMs);
-  }
+  if (group.pending !== null)
+    return endOrWait(input, group, `the definition changes; ${owner} did not report a stop`);
   const held = waitForNeededGroups(input.state, group);
   if (held !== null) return held;
   const failed = verdict.evidence.kind === 'reported' && stateAt(input, group, owner) === 'failed';
@@ -127,7 +124,11 @@ function failOver(input: PlannerInput, group: GroupState, owner: NodeId, verdict
 /** A group that only its lost owner can run would otherwise keep that member from ever being replaced. */
 function endOfLeaver(input: PlannerInput, group: GroupState, owner: NodeId): Decision | null {
   if (memberOf(input.state, owner)?.role !== 'leaving') return null;
-  const why = `${owner} leaves the cluster, and did not report a stop`;
+  return endOrWait(input, group, `${owner} leaves the cluster, and did not report a stop`);
+}
+
+/** Ends the ownership without a successor, as soon as the owner's lease has run out. */
+function endOrWait(input: PlannerInput, group: GroupState, why: string): Decision {
   const untilMs = input.now + input.ledger.remainderMs(group, input.now);
   return endOf(input, group, why) ?? waiting('OWNER_STOPPING', why, untilMs);
 }

@@ -271,13 +271,8 @@ function mirrorOutageAlerts(status: GroupStatus, mirror: MirrorStatus): Alert[] 
     return alert(`${resource} is not created yet`, `mirror create ${group}`);
   if (state === 'no-current-leg')
     return alert(`no leg of ${resource} is known to be current`, `mirror trust ${group} NODE`);
-  const source = unequalLegs(mirror)?.source;
   const loss = lossOfSource(status, mirror);
-  if (source === undefined || loss === null) return [];
-  return alert(
-    `the only current leg of ${resource} is on ${source.node}, ${loss.text}`,
-    `why ${group}`,
-  );
+  return loss === null ? [] : alert(loss.text, `why ${group}`);
 }
 
 function groupAlerts(status: GroupStatus, { members, volumes, mode: clusterMode }: Facts) {

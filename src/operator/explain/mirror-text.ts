@@ -16,17 +16,19 @@ export function unequalLegs({
   return source && target ? { source, target } : null;
 }
 
-/** Why the only current leg cannot serve. `text` follows the name of its node. Null: there is no such trouble. */
+/** Why the only current leg cannot serve. Null: there is no such trouble. */
 export function lossOfSource(
   { candidates }: Pick<GroupStatus, 'candidates'>,
   mirror: MirrorStatus,
 ): { readonly kind: 'node' | 'disk'; readonly text: string } | null {
   const source = unequalLegs(mirror)?.source;
   if (source === undefined) return null;
-  if (!source.isNodeAlive) return { kind: 'node', text: 'which is dead' };
+  const place = `the only current leg of ${mirror.resource} is on ${source.node}`;
+  if (!source.isNodeAlive) return { kind: 'node', text: `${place}, which is dead` };
   const { node, code } = mirror.problem ?? {};
   const isBarred = candidates.some((each) => each.node === node && each.code === code);
-  return node === source.node && isBarred ? { kind: 'disk', text: 'whose disk is unusable' } : null;
+  if (node !== source.node || !isBarred) return null;
+  return { kind: 'disk', text: `${place}, whose disk is unusable` };
 }
 
 /** Both legs will be current without an operator's help. */
@@ -59,14 +61,19 @@ function repairText(mirror: MirrorStatus, progressText: (copy: Copy) => string):
 }
 
 /** Names the node, because either one may have the problem. It has no detail that could change. */
-export function causeText({ node, code, detail }: Problem): string {
-  if (code === 'NODE_DEAD') return `${node} is dead`;
-  return code === 'MIRROR_SUSPENDED' ? detail : `${node} has ${code}`;
+export function causeText(problem: Problem): string {
+  return plainCause(problem) ?? `${problem.node} has ${problem.code}`;
 }
 
 function problemText(problem: Problem): string {
-  const isSaid = ['NODE_DEAD', 'MIRROR_SUSPENDED'].includes(problem.code) || problem.detail === '';
-  return isSaid ? causeText(problem) : `${causeText(problem)}: ${problem.detail}`;
+  const needsDetail = plainCause(problem) === null && problem.detail !== '';
+  return needsDetail ? `${causeText(problem)}: ${problem.detail}` : causeText(problem);
+}
+
+/** Null: the operator needs the problem's code. */
+function plainCause({ node, code, detail }: Problem): string | null {
+  if (code === 'NODE_DEAD') return `${node} is dead`;
+  return code === 'MIRROR_SUSPENDED' ? detail : null;
 }
 
 function percentOf({ doneBytes, totalBytes }: Copy): number {

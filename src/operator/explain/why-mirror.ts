@@ -65,7 +65,7 @@ function outageOf(status: GroupStatus, mirror: MirrorStatus, own: History): Outa
     : `restore a backup. \`${trust} --incomplete\` uses the half-copied leg, whose file system is probably damaged.`;
   return {
     answer: [
-      `${group} is not served: the only current leg of ${resource} is on ${source}, ${loss.text}.`,
+      `${group} is not served: ${loss.text}.`,
       isStale
         ? `The leg on ${target} is stale: it may lack acknowledged writes, so it must not serve.`
         : `The leg on ${target} is incomplete: the copy to it has not ended, so it cannot serve.`,

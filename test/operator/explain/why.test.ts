@@ -61,6 +61,21 @@ describe('why a group', () => {
     ]);
   });
 
+  it('on a mirror names the legs as the fence, and no reservation', () => {
+    const resource = 'ledger-disk';
+    const status = withGroup({
+      resources: [{ resource, type: 'mirror', state: 'started', code: null }],
+      mirrors: [{ resource, state: 'redundant', legs: [] }],
+    });
+    const history = [line(900, { epoch: 5, node: 'node1' }), ...HISTORY];
+    expect(told(whyGroup(status, history, 'ledger'))).toEqual(
+      expect.arrayContaining([
+        '1038 node2 took ledger-disk over, and no older epoch can write to its leg.',
+        'now node1 may still be running. It can do no harm: its writes no longer reach a current leg.',
+      ]),
+    );
+  });
+
   it('without a disk does not call the old owner harmless', () => {
     const resources = [{ resource: 'ip', type: 'floating-ip', state: 'started', code: null }];
     const status = { ...QUORATE, groups: QUORATE.groups.map((group) => ({ ...group, resources })) };

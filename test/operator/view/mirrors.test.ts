@@ -170,6 +170,13 @@ describe('why', () => {
     ]);
   });
 
+  it('names the node that served last, if no leg is known to be current', () => {
+    const status = statusOf(withStaleLegs(redundant, 'all'), {}, DOWN);
+    const answerTo = (history: ClusterState['history']) => whyGroup(status, history, 'web')?.answer;
+    expect(answerTo(redundant.history)).toContain('As far as its log knows, n1 served last.');
+    expect(answerTo([])?.join()).not.toContain('served last');
+  });
+
   it('advises a backup if the other leg is incomplete', () => {
     expect(
       whyGroup(statusOf(n2Incomplete, { n1: dead() }, DOWN), [], 'web')?.remedies[1],
