@@ -86,8 +86,8 @@ async function leaveOwnerWithoutGuardian(round: Round): Promise<void> {
  * set, so the filter itself stays as it is. Holdfast makes the set again when it is gone.
  */
 const breakFilter: Fault['inject'] = async ({ node }) => {
-  const table = /^table (\w+ holdfast_\w+)$/m.exec(await node.ok('nft list tables'))?.[1];
-  const set = `set ${assertDefined(table, "Holdfast's table")} stamp`;
+  const table = /^table (inet holdfast_[0-9a-f]{8})$/m.exec(await node.ok('nft list tables'))?.[1];
+  const set = `set ${assertDefined(table, 'the table of the lease')} stamp`;
   await node.ok(`nft 'delete ${set}; add ${set} { type ether_addr; }'`);
   return () => node.ok(`nft delete ${set}`);
 };
