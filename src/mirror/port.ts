@@ -41,6 +41,7 @@ export type LinkFacts = {
   readonly pairing: number;
   /** False for ever once either side has hung up. */
   readonly isOpen: boolean;
+  /** 0 only if no request waits for the other leg, not even a flush. */
   readonly inFlight: number;
   /** Changes with each request that ends. */
   readonly finished: number;

@@ -84,7 +84,14 @@ describe('the plan of a copy', () => {
 
 describe('the tables of a mirror', () => {
   const geometry = geometryOf(64 * MIB);
-  const devices = { disk: '8:0', link: '43:0', near: '253:1', far: '253:2', sink: '253:3' };
+  const devices = {
+    disk: '8:0',
+    link: '43:0',
+    near: '253:1',
+    far: '253:2',
+    sink: '253:3',
+    flush: '253:4',
+  };
   const tables = {
     alone: TABLES.alone(geometry, devices),
     copying: TABLES.copying(geometry, '7:0', devices),

@@ -2,16 +2,25 @@
 import { basename } from 'node:path';
 import type { Differences, MirrorName } from '../../cluster/mirror.ts';
 import { HoldfastError, messageOf } from '../../lib/error.ts';
-import { linkOf, textOf } from '../../linux/disk/kernel-files.ts';
+import { linkOf } from '../../linux/disk/kernel-files.ts';
 import { clearTable, loadTable, type MapStatus } from '../../linux/disk/map-control.ts';
 import { withMemoryDevice } from '../../linux/disk/memory-device.ts';
 import { resetReadAhead } from '../../linux/disk/read-ahead.ts';
+import { requestsOf } from '../../linux/disk/request-counts.ts';
 import { readFile, writeFile } from '../../linux/files.ts';
 import { chunkCount, chunksToCopy, copiedBytesIn, copyPlan, planBytes } from '../copy-plan.ts';
 import { chunksWrittenSince, ERA_BLOCK_BYTES, eraOf } from '../era-metadata.ts';
 import { type Geometry, geometryOf, LABEL_BYTES, MIB } from '../geometry.ts';
 import { LABEL_BLOCK_BYTES, type Label } from '../label.ts';
-import type { Checkpoint, Facts, LinkEnd, MirrorPort, MirrorPorts, StackFacts } from '../port.ts';
+import type {
+  Checkpoint,
+  Facts,
+  LinkEnd,
+  LinkFacts,
+  MirrorPort,
+  MirrorPorts,
+  StackFacts,
+} from '../port.ts';
 import {
   readDisk,
   readLeg,
@@ -70,7 +79,7 @@ class KernelMirror implements MirrorPort {
     return {
       export: pair === null ? this.#export.look() : 'none',
       stack: pair && this.#stackAbove(pair),
-      link: this.#link?.look() ?? null,
+      link: this.#link && this.#linkFacts(this.#link),
       // `sink` comes first and goes last.
       hasRemains: pair !== null || this.#link !== null || this.#maps.read('sink') !== null,
     };
@@ -150,6 +159,7 @@ class KernelMirror implements MirrorPort {
       try {
         await link.hold();
         await this.#maps.create('far', TABLES.leg(geometry, link.number, this.#numbers('sink')));
+        await this.#maps.create('flush', TABLES.flush({ link: link.number }));
       } catch (error) {
         await link.hangUp();
         throw error;
@@ -165,7 +175,7 @@ class KernelMirror implements MirrorPort {
     await this.hangUp();
     // A daemon that died may have loaded a table with this link.
     if (this.#maps.read('pair') !== null) await clearTable(this.#maps.nameOf('pair'));
-    await this.#maps.remove('far');
+    for (const role of ['far', 'flush'] as const) await this.#maps.remove(role);
     this.#link = null;
   }
 
@@ -278,6 +288,13 @@ class KernelMirror implements MirrorPort {
       if (this.#withTable(role)?.isSuspended) await this.#maps.resumeUnchanged(role);
   }
 
+  #linkFacts(link: Link): LinkFacts {
+    const facts = link.look();
+    const flush = this.#withTable('flush');
+    const flushes = flush === null ? 0 : requestsOf(flush.device).inFlight;
+    return { ...facts, inFlight: Math.max(facts.inFlight, flushes) };
+  }
+
   #stackAbove(pair: MapStatus): StackFacts {
     const [guard, top] = [this.#withTable('guard'), this.#withTable('top')];
     return {
@@ -288,7 +305,7 @@ class KernelMirror implements MirrorPort {
       top: top === null ? 'missing' : top.targets[0]?.type === 'era' ? 'tracking' : 'untracked',
       isPaused: top?.isSuspended === true,
       isOpen: top?.isOpen === true,
-      writes: top === null ? 0 : Number(textOf(`/sys/block/${top.device}/stat`).split(/\s+/)[4]),
+      writes: top === null ? 0 : requestsOf(top.device).writes,
     };
   }
 
@@ -322,8 +339,7 @@ class KernelMirror implements MirrorPort {
   }
 
   get #bothLegs() {
-    const link = this.#openLink.number;
-    return { disk: this.#disk, link, ...this.#numbers('near', 'far', 'sink') };
+    return { disk: this.#disk, ...this.#numbers('near', 'far', 'flush', 'sink') };
   }
 
   get #openLink(): Link {

@@ -15,6 +15,7 @@ import {
   disconnectDevice,
   negotiate,
 } from '../../linux/disk/nbd.ts';
+import { requestsOf } from '../../linux/disk/request-counts.ts';
 import { cLibrary } from '../../linux/native.ts';
 import { type Address, parseAddress } from '../../linux/network/address.ts';
 import { resolveHost } from '../../linux/network/name-lookup.ts';
@@ -91,11 +92,7 @@ export class Link {
   }
 
   look(): LinkFacts {
-    // Reference: Linux Documentation/block/stat.rst.
-    const counts = textOf(`/sys/block/${this.device}/stat`).split(/\s+/).map(Number);
-    const [reads = 0, writes = 0, inFlight = 0, flushes = 0] = [0, 4, 8, 15].map(
-      (at) => counts[at],
-    );
+    const { reads, writes, flushes, inFlight } = requestsOf(this.device);
     const state =
       this.#socket === null ? { isOpen: false, unansweredMs: 0 } : connectionState(this.#socket);
     return { pairing: this.#pairing, ...state, inFlight, finished: reads + writes + flushes };

@@ -25,7 +25,7 @@ import { DEVICE_MAPPER } from '../../linux/disk/maps.ts';
 import { run } from '../../linux/process/run.ts';
 import type { LegHolder } from '../port.ts';
 
-export type Role = 'top' | 'guard' | 'pair' | 'near' | 'far' | 'sink' | 'export';
+export type Role = 'top' | 'guard' | 'pair' | 'near' | 'far' | 'flush' | 'sink' | 'export';
 
 /** Several maps show the group's data. LVM and blkid skip a map whose UUID begins like that of Stratis' inner maps. */
 const PRIVATE = 'stratis-1-private-holdfast-';

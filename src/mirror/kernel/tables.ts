@@ -34,10 +34,10 @@ const mirror = (length: number, log: string, ...legs: readonly string[]): Target
 const cleanLog = (regionSectors: number): string => `core 2 ${regionSectors} nosync`;
 
 export type Devices = Readonly<
-  Record<'disk' | 'link' | 'near' | 'far' | 'sink' | 'pair' | 'guard', string>
+  Record<'disk' | 'link' | 'near' | 'far' | 'flush' | 'sink' | 'pair' | 'guard', string>
 >;
 type Some<K extends keyof Devices> = Pick<Devices, K>;
-type BothLegs = Omit<Devices, 'pair' | 'guard'>;
+type BothLegs = Omit<Devices, 'link' | 'pair' | 'guard'>;
 
 /**
  * The last segment holds a flush that one of these devices fails. It gets no writes, so that does no harm there.
@@ -74,6 +74,8 @@ export const TABLES = {
       text: `${device} ${DATA_AT} 0 ${device} ${DATA_AT} 0 ${sink} 0 0`,
     },
   ],
+  /** Takes the flushes to the link, and counts those in flight. Linux 6.1 leaves them out of the link's own count. */
+  flush: ({ link }: Some<'link'>) => [linear(DATA_AT, link, 0)],
   alone: (geometry: Geometry, { disk, sink }: Some<'disk' | 'sink'>) => [
     linear(sectors(geometry.mirroredBytes), disk, DATA_AT),
     flushesTo(geometry, sink, disk),
@@ -82,22 +84,22 @@ export const TABLES = {
    * `plan` is a device with a log of dm-mirror. The era metadata do not note their own changes, so they are always
    * copied. They have their own segment and do not wait for the data, because they tell how old a half-copied leg is.
    */
-  copying: (geometry: Geometry, plan: string, { disk, link, near, far, sink }: BothLegs) => {
+  copying: (geometry: Geometry, plan: string, { disk, near, far, flush, sink }: BothLegs) => {
     const [data, metadata] = [sectors(geometry.dataBytes), sectors(METADATA_BYTES)];
     return [
       mirror(data, `disk 2 ${plan} ${sectors(geometry.regionBytes)}`, `${near} 0`, `${far} 0`),
       mirror(metadata, `core 1 ${metadata}`, `${near} ${data}`, `${far} ${data}`),
-      flushesTo(geometry, sink, disk, link),
+      flushesTo(geometry, sink, disk, flush),
     ];
   },
-  paired: (geometry: Geometry, { disk, link, near, far, sink }: BothLegs) => [
+  paired: (geometry: Geometry, { disk, near, far, flush, sink }: BothLegs) => [
     mirror(
       sectors(geometry.mirroredBytes),
       cleanLog(sectors(geometry.regionBytes)),
       `${near} 0`,
       `${far} 0`,
     ),
-    flushesTo(geometry, sink, disk, link),
+    flushesTo(geometry, sink, disk, flush),
   ],
   /** The flushes go to a device, because the target `error` would report them as done. A dead link fails them all. */
   refusing: (geometry: Geometry, flushedDevice: string) => [

@@ -203,6 +203,17 @@ export const MIRROR_PORT_CHECKS: Readonly<Record<string, (trial: Trial) => Promi
     assert.equal(await trial.pair({ mark: trial.mark, backlog: null }), 4);
     assert.deepEqual(await trial.differences(), []);
   },
+  async 'a flush that waits for the export is in flight, like a write'({ bench, owner }) {
+    const isBusy = () => (owner.port.look().link?.inFlight ?? 0) > 0;
+    for (const begin of [() => bench.write(1, 'first'), () => bench.flush()]) {
+      await bench.until('an idle link', () => !isBusy());
+      const releaseExport = bench.holdExport();
+      const request = begin();
+      await bench.until('a request in flight', isBusy);
+      releaseExport();
+      assert.equal(await request.ended, 'acknowledged');
+    }
+  },
   async 'a comparison finds a block that differs'(trial) {
     const { standby } = trial;
     standby.put(20, 'odd');
