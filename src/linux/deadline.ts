@@ -70,14 +70,28 @@ export type Bound = {
   readonly signal?: AbortSignal | undefined;
 };
 
-const LONGEST_PAUSE_MS: Millis = 5;
+const SHORTEST_PAUSE_MS: Millis = 2;
+const LONGEST_PAUSE_MS: Millis = 100;
+/** A pause lasts this share of the wait so far, so it prolongs the wait by no more than that. */
+const PAUSE_SHARE = 0.1;
 
-/** Polls for a state that the kernel reaches within milliseconds. False at the deadline. */
-export async function pollUntil(bound: Bound, settled: () => boolean): Promise<boolean> {
-  const untilMs = bound.clock.now() + bound.timeoutMs;
-  for (let pauseMs = 1; !settled(); pauseMs = Math.min(2 * pauseMs, LONGEST_PAUSE_MS)) {
-    if (bound.clock.now() >= untilMs) return false;
-    await bound.clock.after(pauseMs, bound.signal);
+/**
+ * Polls for a state that is usually reached within milliseconds. False at the deadline.
+ *
+ * The pauses grow, because the daemon and the guardian have a higher priority than the process that they wait for. On
+ * a slow machine, steady polling would take the CPU time that a killed process needs to end.
+ */
+export async function pollUntil(
+  bound: Bound & { readonly longestPauseMs?: Millis },
+  settled: () => boolean,
+): Promise<boolean> {
+  const { clock, timeoutMs, signal, longestPauseMs = LONGEST_PAUSE_MS } = bound;
+  const beganMs = clock.now();
+  while (!settled()) {
+    const waitedMs = clock.now() - beganMs;
+    if (waitedMs >= timeoutMs) return false;
+    const pauseMs = Math.min(waitedMs * PAUSE_SHARE, longestPauseMs, timeoutMs - waitedMs);
+    await clock.after(Math.max(SHORTEST_PAUSE_MS, Math.floor(pauseMs)), signal);
   }
   return true;
 }

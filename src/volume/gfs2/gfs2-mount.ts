@@ -337,7 +337,9 @@ export class Gfs2Mount {
       (this.#state !== 'mounting' &&
         (recovery.isReplayed || !this.gfs2.isBlocked) &&
         locks.isRunning(this.#name));
-    const hasEnded = await pollUntil({ clock, timeoutMs: KERNEL_LIMIT_MS }, isOver);
+    // The end of a recovery lifts a suspension, so it must be noticed at once.
+    const bound = { clock, timeoutMs: KERNEL_LIMIT_MS, longestPauseMs: 5 };
+    const hasEnded = await pollUntil(bound, isOver);
     if (!hasEnded || this.#recovery !== recovery) return;
     this.#recovery = null;
     if (isSuspended(this.gfs2)) suspendMount(this.gfs2).catch((error: unknown) => this.fail(error));
