@@ -1,6 +1,6 @@
 /** What the two stages in a laboratory share: machines that lose power or freeze, and a real SCSI target. */
 import type { FailoverLab } from '../lab/failover-lab.ts';
-import { observe, violations } from '../lab/recording/observer.ts';
+import { type GuestView, observe, observeGuest, violations } from '../lab/recording/observer.ts';
 import { staleWrite } from '../lab/stale-write.ts';
 import { lastLook, until } from '../until.ts';
 import type { Stage } from './stage.ts';
@@ -9,6 +9,12 @@ const LIMIT_MS = 90_000;
 
 /** `node2` is guest 2. */
 export const guestId = (node: string): number => Number(node.replace('node', ''));
+
+function whyNotReleased({ state, floating, mounts }: GuestView): string | null {
+  if (state !== 'answers') return `is ${state}`;
+  const held = [...floating, ...mounts.filter(({ lun }) => lun !== null).map(({ path }) => path)];
+  return held.length === 0 ? null : `still has ${held.join(' and ')}`;
+}
 
 export function labStage(all: FailoverLab): Omit<Stage, 'mode' | 'groupText' | 'clients'> {
   const { lab, cluster } = all;
@@ -58,13 +64,12 @@ export function labStage(all: FailoverLab): Omit<Stage, 'mode' | 'groupText' | '
     },
 
     async released(node) {
-      const holdsNothing = async () => {
-        const view = (await observe(lab, 1)).guests.find(({ guest }) => guest === guestId(node));
-        if (view?.state !== 'answers') return false;
-        return view.floating.length === 0 && view.mounts.every(({ lun }) => lun === null);
-      };
-      const ok = await lastLook(holdsNothing, Boolean, { limitMs: LIMIT_MS, intervalMs: 250 });
-      return { ok, message: `${node} has given up the floating IP and the mount` };
+      const look = async () => whyNotReleased(await observeGuest(lab, guestId(node), LIMIT_MS));
+      const bound = { limitMs: LIMIT_MS, intervalMs: 250 };
+      const why = await lastLook(look, (found) => found === null, bound);
+      if (why === null)
+        return { ok: true, message: `${node} has given up the floating IP and the mount` };
+      return { ok: false, message: `${node} ${why}\n${cluster.logTail(guestId(node))}` };
     },
 
     async oneOwner() {

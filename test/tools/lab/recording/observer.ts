@@ -3,9 +3,8 @@
  * kernel, reservations out of the *target's*, so that neither the daemon nor the initiators are
  * asked what they believe. Then `violations`, pure, says what must not be.
  *
- * A look takes some ten milliseconds a guest and the guests are not looked at in one instant: what
- * lasts shorter is not seen here (addresses: see `watch/`). A frozen guest does not answer, and is
- * reported as silent.
+ * A look at a guest kernel takes a second or more, and the guests are not looked at in one instant: what lasts shorter
+ * is not seen here (addresses: see `watch/`). A frozen guest does not answer, and is reported as silent.
  */
 
 import { guestAddress } from '../kernel/network.ts';
@@ -65,9 +64,14 @@ export async function observe(
   const isStorageUp = lab.storage.isOn && !isSilent(0);
   const [reservations, ...guests] = await Promise.all([
     isStorageUp ? lab.reservations(luns, lookTimeoutMs) : [],
-    ...lab.nodes.map(({ id }) => look(lab, id, isSilent(id))),
+    ...lab.nodes.map(({ id }) => look(lab, id, isSilent(id), lookTimeoutMs)),
   ]);
   return { at: Date.now(), guests, reservations };
+}
+
+/** Looks at one machine, and waits for it. A look that is given up would go on there, and slow down the next one. */
+export function observeGuest(lab: Lab, id: number, limitMs: number): Promise<GuestView> {
+  return look(lab, id, false, limitMs);
 }
 
 /** Whether the target takes a node's writes. A mount of a node whose key is gone can do no harm. */
@@ -97,7 +101,7 @@ export function violations({ guests, reservations }: Observation): readonly stri
   return found;
 }
 
-async function look(lab: Lab, id: number, isSilent: boolean): Promise<GuestView> {
+async function look(lab: Lab, id: number, isSilent: boolean, limitMs: number): Promise<GuestView> {
   const guest = lab.guest(id);
   const none = {
     guest: id,
@@ -109,7 +113,7 @@ async function look(lab: Lab, id: number, isSilent: boolean): Promise<GuestView>
   };
   if (!guest.isOn) return { ...none, state: 'off' };
   if (isSilent) return { ...none, state: 'silent' };
-  const { status, output } = await guest.exec(LOOK, lookTimeoutMs);
+  const { status, output } = await guest.exec(LOOK, limitMs);
   if (status === -1) return { ...none, state: guest.isOn ? 'silent' : 'off' };
 
   const lines = output.split('\n').map((line) => line.split(' '));
