@@ -30,7 +30,7 @@ import {
   lastHolderOf,
   memberOf,
   membersInOrder,
-  whyMemberMustStay,
+  whyLegKeepsMember,
 } from './queries.ts';
 import {
   type ClusterState,
@@ -220,7 +220,7 @@ export const removeMember: MemberRule<'remove-member'> = (state, member, { node 
   }
   const volume = volumeHeldBy(state, node)?.definition.volume;
   if (volume !== undefined) return refuse('MEMBER_IN_USE', `${node} has mounted ${volume}`);
-  const leg = whyMemberMustStay(state, node);
+  const leg = whyLegKeepsMember(state, node);
   if (leg !== null) return refuse('MIRROR_LAST_LEG', leg);
   return accept(withTombstone(withExtension(state, node, null), member), {
     event: 'member-removed',

@@ -40,7 +40,7 @@ export function lastHolderOf(state: ClusterState, node: NodeId): Tombstone | nul
  * Why the member must stay for its mirrors. Null: it need not. A member that is being replaced may go, because its leg
  * may have outlived its system. That leg is then stale until an operator trusts it.
  */
-export function whyMemberMustStay(state: ClusterState, node: NodeId): string | null {
+export function whyLegKeepsMember(state: ClusterState, node: NodeId): string | null {
   const peerId = memberOf(state, node)?.member.peerId;
   const isReplaced = state.invitations.some(({ replaces }) => replaces === peerId);
   return isReplaced ? null : whyLegIsNeeded(state, node);

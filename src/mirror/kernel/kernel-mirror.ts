@@ -12,15 +12,7 @@ import { chunkCount, chunksToCopy, copiedBytesIn, copyPlan, planBytes } from '..
 import { chunksWrittenSince, ERA_BLOCK_BYTES, eraOf } from '../era-metadata.ts';
 import { type Geometry, geometryOf, LABEL_BYTES, MIB } from '../geometry.ts';
 import { LABEL_BLOCK_BYTES, type Label } from '../label.ts';
-import type {
-  Checkpoint,
-  Facts,
-  LinkEnd,
-  LinkFacts,
-  MirrorPort,
-  MirrorPorts,
-  StackFacts,
-} from '../port.ts';
+import type { Checkpoint, Facts, LinkEnd, MirrorPort, MirrorPorts, StackFacts } from '../port.ts';
 import {
   readDisk,
   readLeg,
@@ -79,7 +71,7 @@ class KernelMirror implements MirrorPort {
     return {
       export: pair === null ? this.#export.look() : 'none',
       stack: pair && this.#stackAbove(pair),
-      link: this.#link && this.#linkFacts(this.#link),
+      link: this.#link?.look(this.#flushesInFlight()) ?? null,
       // `sink` comes first and goes last.
       hasRemains: pair !== null || this.#link !== null || this.#maps.read('sink') !== null,
     };
@@ -288,11 +280,9 @@ class KernelMirror implements MirrorPort {
       if (this.#withTable(role)?.isSuspended) await this.#maps.resumeUnchanged(role);
   }
 
-  #linkFacts(link: Link): LinkFacts {
-    const facts = link.look();
+  #flushesInFlight(): number {
     const flush = this.#withTable('flush');
-    const flushes = flush === null ? 0 : requestsOf(flush.device).inFlight;
-    return { ...facts, inFlight: Math.max(facts.inFlight, flushes) };
+    return flush === null ? 0 : requestsOf(flush.device).inFlight;
   }
 
   #stackAbove(pair: MapStatus): StackFacts {

@@ -91,11 +91,17 @@ export class Link {
     });
   }
 
-  look(): LinkFacts {
+  /** The device's own count may lack `flushesInFlight` (see `TABLES.flush`). */
+  look(flushesInFlight: number): LinkFacts {
     const { reads, writes, flushes, inFlight } = requestsOf(this.device);
     const state =
       this.#socket === null ? { isOpen: false, unansweredMs: 0 } : connectionState(this.#socket);
-    return { pairing: this.#pairing, ...state, inFlight, finished: reads + writes + flushes };
+    return {
+      pairing: this.#pairing,
+      ...state,
+      inFlight: Math.max(inFlight, flushesInFlight),
+      finished: reads + writes + flushes,
+    };
   }
 
   async hangUp(): Promise<void> {

@@ -4,7 +4,7 @@
  */
 import type { MemberRole } from '../../cluster/command.ts';
 import { whyLegIsNeeded } from '../../cluster/mirror.ts';
-import { memberOf, membersInOrder, whyMemberMustStay } from '../../cluster/queries.ts';
+import { memberOf, membersInOrder, whyLegKeepsMember } from '../../cluster/queries.ts';
 import type { ClusterState } from '../../cluster/state.ts';
 import type { NodeId } from '../../lib/ids.ts';
 import type { ProblemCode } from '../../lib/problems.ts';
@@ -30,7 +30,7 @@ export function canSetRole(
     return failure({ code: 'UNKNOWN_NODE', detail: `node ${node}` });
   }
   // An invitation alone must not take the last leg from a node that still works.
-  const whyKept = alive.has(node) ? whyLegIsNeeded : whyMemberMustStay;
+  const whyKept = alive.has(node) ? whyLegIsNeeded : whyLegKeepsMember;
   const leg = role === 'leaving' ? whyKept(state, node) : null;
   if (leg !== null) return failure({ code: 'MIRROR_LAST_LEG', detail: leg });
   const voters = membersInOrder(state)

@@ -13,7 +13,7 @@
  * Reference: Raft §6; thesis §4.2 (availability), §3.10 (transfer).
  */
 
-import { heldBy, memberOf, membersInOrder, whyMemberMustStay } from '../../cluster/queries.ts';
+import { heldBy, memberOf, membersInOrder, whyLegKeepsMember } from '../../cluster/queries.ts';
 import type { ClusterState } from '../../cluster/state.ts';
 import { volumeHeldBy } from '../../cluster/volume-queries.ts';
 import type { NodeId } from '../../lib/ids.ts';
@@ -153,7 +153,7 @@ function holdsNothing(state: ClusterState, node: NodeId): boolean {
   return (
     heldBy(state, node) === null &&
     volumeHeldBy(state, node) === null &&
-    whyMemberMustStay(state, node) === null
+    whyLegKeepsMember(state, node) === null
   );
 }
 
@@ -181,7 +181,7 @@ function holding({ state }: VotersInput): readonly MemberWaiting[] {
   return leavers(state).flatMap((node): MemberWaiting[] => {
     const held = heldBy(state, node)?.definition.group;
     const volume = volumeHeldBy(state, node)?.definition.volume;
-    const leg = whyMemberMustStay(state, node);
+    const leg = whyLegKeepsMember(state, node);
     if (leg !== null) return [{ node, code: 'MIRROR_LAST_LEG', why: leg }];
     if (held === undefined && volume === undefined) return [];
     const what =
