@@ -28,7 +28,7 @@ export const TIERS = {
   },
   long: {
     holds: 'the slow scenarios on real kernels and with real programs',
-    minutes: 95,
+    minutes: 165,
     needsRoot: true,
   },
   release: {
