@@ -1,6 +1,6 @@
 /** What the two stages in a laboratory share: machines that lose power or freeze, and a real SCSI target. */
 import type { FailoverLab } from '../lab/failover-lab.ts';
-import { type GuestView, observe, observeGuest, violations } from '../lab/recording/observer.ts';
+import { type GuestView, observe, violations } from '../lab/recording/observer.ts';
 import { staleWrite } from '../lab/stale-write.ts';
 import { lastLook, until } from '../until.ts';
 import type { Stage } from './stage.ts';
@@ -10,8 +10,9 @@ const LIMIT_MS = 90_000;
 /** `node2` is guest 2. */
 export const guestId = (node: string): number => Number(node.replace('node', ''));
 
-function whyNotReleased({ state, floating, mounts }: GuestView): string | null {
-  if (state !== 'answers') return `is ${state}`;
+function whyNotReleased(view: GuestView | undefined): string | null {
+  if (view?.state !== 'answers') return 'does not answer';
+  const { floating, mounts } = view;
   const held = [...floating, ...mounts.filter(({ lun }) => lun !== null).map(({ path }) => path)];
   return held.length === 0 ? null : `still has ${held.join(' and ')}`;
 }
@@ -64,7 +65,10 @@ export function labStage(all: FailoverLab): Omit<Stage, 'mode' | 'groupText' | '
     },
 
     async released(node) {
-      const look = async () => whyNotReleased(await observeGuest(lab, guestId(node), LIMIT_MS));
+      const look = async () => {
+        const { guests } = await observe(lab, 1, LIMIT_MS);
+        return whyNotReleased(guests.find((view) => view.guest === guestId(node)));
+      };
       const bound = { limitMs: LIMIT_MS, intervalMs: 250 };
       const why = await lastLook(look, (found) => found === null, bound);
       if (why === null)
@@ -73,7 +77,7 @@ export function labStage(all: FailoverLab): Omit<Stage, 'mode' | 'groupText' | '
     },
 
     async oneOwner() {
-      const found = violations(await observe(lab, 1));
+      const found = violations(await observe(lab, 1, LIMIT_MS));
       const message =
         found.join('; ') || 'only one node can write, and only one has the floating IP';
       return { ok: found.length === 0, message };

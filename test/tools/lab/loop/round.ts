@@ -24,7 +24,8 @@ import type { Site, SiteGroup } from './site.ts';
 export const RECOVERY_LIMIT_MS = { native: 120_000, kernel: 180_000 };
 /** A process that has just ended may be a zombie for a moment, and an old guardian needs time to go. */
 const LEAK_LIMIT_MS = 10_000;
-const FIRST_LOOK_LIMIT_MS = 30_000;
+/** A guest whose only CPU is busy with a database takes many seconds for one look. */
+const LOOK_LIMIT_MS = 30_000;
 /** A change of the leader may refuse a command. */
 const CLEANUP = { limitMs: 10_000, intervalMs: 250 };
 
@@ -231,7 +232,7 @@ export async function playRound(
 ): Promise<Outcome> {
   const round = new Round(site, options);
   const waiting = await Promise.all(site.groups.map(({ clients }) => clients.waitSilently()));
-  const first = await lookAtAll(site);
+  const first = await site.recorder.observe(LOOK_LIMIT_MS);
   await play(round).catch((error: unknown) => round.findings.timing.push(messageOf(error)));
   const recoveries = await round.recover();
   const hasRecovered = recoveries.at(-1)?.troubles.length === 0;
@@ -275,19 +276,10 @@ async function compareAllLegs(site: Site): Promise<readonly LegComparison[]> {
   return comparisons;
 }
 
-/** A busy guest may miss the time of one look. */
-function lookAtAll({ recorder }: Site): Promise<Observation> {
-  return lastLook(
-    () => recorder.observe(),
-    ({ guests }) => guests.every(({ state }) => state === 'answers'),
-    { limitMs: FIRST_LOOK_LIMIT_MS, intervalMs: 250 },
-  );
-}
-
 /** Looks at the machines until nothing is left over, or until that has had its time. */
 function lookAtRest({ recorder }: Site): Promise<Observation> {
   return lastLook(
-    () => recorder.observe(),
+    () => recorder.observe(LOOK_LIMIT_MS),
     (observation) => leaksIn(observation, recorder).length === 0,
     { limitMs: LEAK_LIMIT_MS, intervalMs: 250 },
   );

@@ -42,7 +42,7 @@ export type Observation = {
   readonly reservations: readonly Reservation[];
 };
 
-const lookTimeoutMs = 5_000;
+const LOOK_LIMIT_MS = 5_000;
 
 /** Prints one line for each fact, with its kind as the first word. */
 const LOOK = `for l in /dev/lab/lun*; do
@@ -54,24 +54,21 @@ const LOOK = `for l in /dev/lab/lun*; do
   ip -o link show type macvlan | sed 's/^/macvlan /'
   ps -ww -N --ppid 2 -o pid=,ppid=,stat=,cgroup:400=,args= | sed 's/  */ /g; s/^ */process /'`;
 
-/** Does not wait for a machine that is frozen or boots, or that is in `silent`. */
+/**
+ * Does not wait for a machine that is frozen or boots. A caller that needs every answer must allow for a busy guest in
+ * `limitMs`, and not ask again: a look that is given up goes on in the guest, and slows down the next one.
+ */
 export async function observe(
   lab: Lab,
   luns: number,
-  silent: readonly number[] = [],
+  limitMs: number = LOOK_LIMIT_MS,
 ): Promise<Observation> {
-  const isSilent = (node: number) => silent.includes(node) || lab.journal.isAway(node);
-  const isStorageUp = lab.storage.isOn && !isSilent(0);
+  const isStorageUp = lab.storage.isOn && !lab.journal.isAway(0);
   const [reservations, ...guests] = await Promise.all([
-    isStorageUp ? lab.reservations(luns, lookTimeoutMs) : [],
-    ...lab.nodes.map(({ id }) => look(lab, id, isSilent(id), lookTimeoutMs)),
+    isStorageUp ? lab.reservations(luns, limitMs) : [],
+    ...lab.nodes.map(({ id }) => look(lab, id, limitMs)),
   ]);
   return { at: Date.now(), guests, reservations };
-}
-
-/** Looks at one machine, and waits for it. A look that is given up would go on there, and slow down the next one. */
-export function observeGuest(lab: Lab, id: number, limitMs: number): Promise<GuestView> {
-  return look(lab, id, false, limitMs);
 }
 
 /** Whether the target takes a node's writes. A mount of a node whose key is gone can do no harm. */
@@ -101,7 +98,7 @@ export function violations({ guests, reservations }: Observation): readonly stri
   return found;
 }
 
-async function look(lab: Lab, id: number, isSilent: boolean, limitMs: number): Promise<GuestView> {
+async function look(lab: Lab, id: number, limitMs: number): Promise<GuestView> {
   const guest = lab.guest(id);
   const none = {
     guest: id,
@@ -112,7 +109,7 @@ async function look(lab: Lab, id: number, isSilent: boolean, limitMs: number): P
     processes: [],
   };
   if (!guest.isOn) return { ...none, state: 'off' };
-  if (isSilent) return { ...none, state: 'silent' };
+  if (lab.journal.isAway(id)) return { ...none, state: 'silent' };
   const { status, output } = await guest.exec(LOOK, limitMs);
   if (status === -1) return { ...none, state: guest.isOn ? 'silent' : 'off' };
 

@@ -81,9 +81,9 @@ export class Recorder {
   }
 
   /** Looks at the machines now, and keeps that. */
-  async observe(): Promise<Observation> {
+  async observe(limitMs?: number): Promise<Observation> {
     const luns = 1 + Math.max(-1, ...this.groups.flatMap((group) => group.luns));
-    const observation = await observe(this.#all.lab, luns);
+    const observation = await observe(this.#all.lab, luns, limitMs);
     this.#observations.push(observation);
     return observation;
   }
