@@ -1826,7 +1826,7 @@ export const PROBLEMS = {
   MIRROR_DISK_HAS_DATA: {
     cause: 'the disk holds data, so it gets no label, and nothing was changed',
     remedy:
-      'check the path; to give the data up, run `dd if=/dev/zero of=DEVICE bs=1M count=2 conv=fsync`',
+      'check the path; if no mirror uses the disk, erase it with `dd if=/dev/zero of=DEVICE bs=1M count=2 conv=fsync`',
   },
   MIRROR_DISK_UNFIT: {
     cause: 'the disks of a mirror need the same size and the same logical block size',
