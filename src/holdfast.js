@@ -58,6 +58,10 @@ if (!bundled && /[\\/]node_modules[\\/]/.test(here)) {
   );
 } else if (major >= LEAST_NODE && needsOptions) {
   restartWith(process.execPath, ...process.execArgv, ...DAEMON_OPTIONS);
+} else if (major >= LEAST_NODE && process.argv[2] === '--release-mirrors') {
+  // Only the guardian runs this.
+  const { main } = await import('./daemon/mirrors/release-mirrors.ts');
+  await main(process.argv.slice(3));
 } else if (major >= LEAST_NODE) {
   const endSignal = firstEndSignal();
   const { runCommandLine } = await import('./operator/cli/main.ts');

@@ -49,6 +49,7 @@ import { HelloFrames } from './linux/network/hello-frames.ts';
 import { KernelClients } from './linux/network/kernel-clients.ts';
 import { refuseLoopbackNames } from './linux/network/own-name.ts';
 import { cutLogs, sweepLogs } from './linux/process/program-log.ts';
+import { isIdle } from './linux/thread-pool.ts';
 import { loadIdentity } from './mesh/identity.ts';
 import { Libp2pMesh } from './mesh/libp2p/libp2p-mesh.ts';
 import { signerOf } from './mesh/signer.ts';
@@ -166,6 +167,7 @@ export async function startDaemon(options: DaemonOptions): Promise<RunningDaemon
     clock,
     logger,
     clusterId,
+    node,
     watchdog: config.watchdog,
     socketPath: successionPathOf(config.socketPath),
   });
@@ -286,7 +288,12 @@ export async function startDaemon(options: DaemonOptions): Promise<RunningDaemon
   logger.info('running', { node });
   const withinMs = restartWindowMs(process.uptime() * 1_000);
   const stop = () => lifecycle.stop().then(() => logger.flush());
-  const restart = () => runtime.prepareRestart(withinMs).then(stop);
+  const restart = async () => {
+    await runtime.prepareRestart(withinMs);
+    // A thread may wait for a write that a mirror holds. Only this daemon can release it and keep the group running.
+    if (runtime.mirrors.areAny) await runtime.until(() => isIdle('storage'), withinMs);
+    await stop();
+  };
   return { stop, restart };
 }
 

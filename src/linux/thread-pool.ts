@@ -38,6 +38,11 @@ export async function inShare<T>(share: Share, call: () => Promise<T>): Promise<
   }
 }
 
+/** No call of this share is under way. */
+export function isIdle(share: Share): boolean {
+  return free[share] === SHARES[share];
+}
+
 const OF_THE_MACHINE = /^\/(proc|sys|run|etc|usr|s?bin|lib)(\/|$)/;
 
 /** The share for a call that names this path. */

@@ -85,6 +85,10 @@ export class LocalMirrors {
     this.look();
   }
 
+  get areAny(): boolean {
+    return this.#runners.size > 0;
+  }
+
   get haveEnded(): boolean {
     if (this.#isRestarting) return true;
     return (

@@ -7,6 +7,8 @@ export type GuardianArguments = {
   readonly clusterId: string;
   /** The socket of `succession.ts`. Without it, no group outlives its daemon. */
   readonly socketPath?: string | undefined;
+  /** Without it, the guardian releases no mirror (`stuck-daemon.ts`). */
+  readonly node?: string | undefined;
   /** The watchdog that the guardian feeds, if any. */
   readonly watchdog?: { readonly device: string; readonly timeoutMs: number } | undefined;
 };
@@ -19,15 +21,28 @@ export function guardianArgv({
   clusterId,
   watchdog,
   socketPath,
+  node,
 }: GuardianArguments): readonly string[] {
   const main = fileURLToPath(new URL(isBundled ? 'guardian.js' : 'main.ts', import.meta.url));
   const last = watchdog === undefined ? [] : [watchdog.device, String(watchdog.timeoutMs)];
   const socket = socketPath === undefined ? [] : ['--socket', socketPath];
-  return [process.execPath, NO_DEBUGGER, ...OPTIONS, main, clusterId, ...last, ...socket];
+  const named = node === undefined ? [] : ['--node', node];
+  return [process.execPath, NO_DEBUGGER, ...OPTIONS, main, clusterId, ...last, ...socket, ...named];
+}
+
+/** The command that releases the mirrors of the stuck daemon with this pid. */
+export function releaseArgv(clusterId: string, node: string, pid: number): readonly string[] {
+  const path = isBundled ? 'holdfast.js' : '../../holdfast.js';
+  const program = fileURLToPath(new URL(path, import.meta.url));
+  return [process.execPath, NO_DEBUGGER, program, '--release-mirrors', clusterId, node, `${pid}`];
 }
 
 /** Parses the arguments after `main.ts`. Returns null if they are wrong. */
 export function parseGuardianArguments(argv: readonly string[]): GuardianArguments | null {
+  if (argv.at(-2) === '--node') {
+    const others = parseGuardianArguments(argv.slice(0, -2));
+    return others && { ...others, node: argv.at(-1) };
+  }
   if (argv.at(-2) === '--socket') {
     const others = parseGuardianArguments(argv.slice(0, -2));
     return others && { ...others, socketPath: argv.at(-1) };

@@ -10,6 +10,7 @@
  */
 import { flushCompileCache } from 'node:module';
 import { setImmediate as turn } from 'node:timers/promises';
+import { LONGEST_TIMER_MS } from '../../lib/clock.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import { monotonicClock as clock } from '../../linux/clock.ts';
 import { Gfs2, holdDlmMonitor } from '../../linux/disk/gfs2.ts';
@@ -25,11 +26,12 @@ import { shareNameLookups } from '../../linux/network/name-lookup.ts';
 import { hasAddress } from '../../linux/network/network.ts';
 import { nftables } from '../../linux/network/nftables.ts';
 import { PacketFilter } from '../../linux/network/packet-filter.ts';
-import { waitingToRun } from '../../linux/process/process.ts';
+import { isStuckInExit, waitingToRun } from '../../linux/process/process.ts';
 import { clearRemains } from '../../linux/process/remains.ts';
+import { run } from '../../linux/process/run.ts';
 import type { Teardown } from '../../linux/teardown.ts';
 import { undo } from '../../linux/undo.ts';
-import { type GuardianArguments, parseGuardianArguments } from './argv.ts';
+import { type GuardianArguments, parseGuardianArguments, releaseArgv } from './argv.ts';
 import { feedWatchdog } from './feeder.ts';
 import { Guardian } from './guardian.ts';
 import {
@@ -46,6 +48,7 @@ import type { FromGuardian, RegisteredVolume, ToGuardian, VolumeRegistered } fro
 import { parseMessage } from './parse.ts';
 import { publish } from './publish.ts';
 import { StarvedDaemon } from './starved-daemon.ts';
+import { helpStuckDaemon } from './stuck-daemon.ts';
 import { hasNewerGuardian, inheritGroups, markAsNewest, offerGroups } from './succession.ts';
 import { VolumeGuard } from './volume-guard.ts';
 
@@ -126,6 +129,17 @@ function undoing(filter: PacketFilter): (item: Teardown) => Promise<void> {
   return (item) => undo(item, { filter, clock, timeoutMs: UNDO_TIMEOUT_MS });
 }
 
+/** @throws HoldfastError UNDO_FAILED, COMMAND_* */
+async function succeed(argv: readonly string[], signal: AbortSignal): Promise<void> {
+  const { status, stderr } = await run(argv, { timeoutMs: LONGEST_TIMER_MS, signal });
+  if (status === 0) return;
+  throw new HoldfastError('UNDO_FAILED', {
+    command: argv.join(' '),
+    status,
+    stderr: stderr.trim(),
+  });
+}
+
 function tell(message: FromGuardian | VolumeRegistered): void {
   process.stdout.write(`${JSON.stringify(message)}\n`);
 }
@@ -163,7 +177,12 @@ function volumeGuard(filter: PacketFilter, file: LeftOverFile): VolumeGuard {
   });
 }
 
-async function main({ clusterId, watchdog: wanted, socketPath }: GuardianArguments): Promise<void> {
+async function main({
+  clusterId,
+  watchdog: wanted,
+  socketPath,
+  node,
+}: GuardianArguments): Promise<void> {
   protectProcess();
   shareMallocArenas();
   shareNameLookups(clock);
@@ -232,6 +251,12 @@ async function main({ clusterId, watchdog: wanted, socketPath }: GuardianArgumen
   })
     .watch(over.signal)
     .catch(crash);
+  if (node !== undefined) {
+    const releaseMirrors = (signal: AbortSignal) =>
+      succeed(releaseArgv(clusterId, node, daemon), signal);
+    const isStuck = () => isStuckInExit(daemon);
+    helpStuckDaemon({ clock, isStuck, releaseMirrors, log: tellKernel }, over.signal).catch(crash);
+  }
   if (watchdog !== null) {
     const { identity, timeoutMs, magicClose, noWayOut } = watchdog;
     const flaw = noWayOut ? 'cannot be stopped (nowayout)' : magicClose ? '' : 'has no magic close';
@@ -284,7 +309,7 @@ if (first === '--undo' && file !== undefined && more.length === 0) {
 const given = parseGuardianArguments(argv);
 if (given === null) {
   log(
-    'usage: guardian CLUSTER-ID [WATCHDOG TIMEOUT-MS] [--socket PATH], with its pipes held by a daemon',
+    'usage: guardian CLUSTER-ID [WATCHDOG TIMEOUT-MS] [--socket PATH] [--node NAME], with its pipes held by a daemon',
   );
   log('       guardian --undo FILE');
   process.exitCode = EXIT_USAGE;

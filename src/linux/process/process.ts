@@ -52,6 +52,12 @@ export function waitingToRun(pid: number): string | null {
   return [fields[11], fields[12], ...(switches ?? [])].join();
 }
 
+/** Its main thread has ended, but another thread has not, and keeps all its files open. */
+export function isStuckInExit(pid: number): boolean {
+  const fields = statFields(`/proc/${pid}/stat`);
+  return fields?.[0] === 'Z' && Number(fields[17]) > 1;
+}
+
 const PF_KTHREAD = 0x20_0000;
 
 export function isKernelThread(pid: number): boolean {

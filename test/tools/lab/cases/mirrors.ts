@@ -3,10 +3,10 @@ import { readFileSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 import { geometryOf, LABEL_BYTES, MIB } from '../../../../src/mirror/geometry.ts';
 import { daemonFiles } from '../daemon-command.ts';
-import { type Fault, isAt } from '../faults/fault.ts';
+import { type Fault, isAt, NOTHING_TO_HEAL } from '../faults/fault.ts';
 import { powerLoss } from '../faults/machine.ts';
 import { diskErrors, diskHang, exportKill, flushErrors, slowCopy } from '../faults/mirror.ts';
-import { rollingRestart, stop } from '../faults/operator.ts';
+import { restart, rollingRestart, stop } from '../faults/operator.ts';
 import { daemonHang } from '../faults/process.ts';
 import { guestAddress } from '../kernel/index.ts';
 import type { Machine } from '../lab.ts';
@@ -147,6 +147,54 @@ export async function writeBehindTakeover(round: Round): Promise<void> {
     atTakeover.equals(await freeBlock()),
   );
   await owner.ok('rm /run/scribble');
+}
+
+async function daemonOn(node: Machine): Promise<string> {
+  return (await node.ok('systemctl show holdfast -p MainPID --value')).trim();
+}
+
+/** Runs `command` as soon as a thread of this process has waited in the kernel for a while. */
+function whenThreadWaits(node: Machine, pid: string, command: string): Promise<string> {
+  const waits = `grep -qs '^State:.D' /proc/${pid}/task/*/status`;
+  return node.ok(`until ${waits} && sleep 0.3 && ${waits}; do sleep 0.1; done; ${command}`);
+}
+
+/** A stop syncs in a thread of the daemon. That thread outlives a SIGKILL for as long as the mirror holds its write. */
+async function killDaemonInSync(round: Round): Promise<void> {
+  const { site, group } = round;
+  const { owner, standby } = round.roles();
+  const pid = await daemonOn(owner);
+  const kill = severe('kill-in-held-write', async () => {
+    site.lab.journal.note({ kind: 'killed', node: owner.id, process: 'daemon' });
+    await whenThreadWaits(owner, pid, `kill -KILL ${pid}`);
+    return NOTHING_TO_HEAL;
+  });
+  await afterWrites(round, 10);
+  await round.inject(diskHang, standby);
+  await Promise.all([site.command(`groups/${group.name}/restart`, {}), round.inject(kill, owner)]);
+  await round.until(
+    'the next daemon starts',
+    async () => ![pid, '0'].includes(await daemonOn(owner)),
+  );
+  const logged = (await owner.ok(`dmesg | grep -o 'the daemon is stuck.*' || true`)).trim();
+  round.check('the daemon was stuck until its mirror refused', logged.includes('refuse'), logged);
+}
+
+async function restartDaemonInProbe(round: Round): Promise<void> {
+  const { owner, standby, epoch } = round.roles();
+  const { definition } = round.group;
+  const probing = { 'write-probe': true, 'monitor-interval': '500ms' };
+  const resources = definition.resources.map((each) =>
+    each['type'] === 'filesystem' ? { ...each, ...probing } : each,
+  );
+  const { status, output } = await round.site.apply([{ ...definition, resources }], '');
+  round.check('the group has a write probe', status === 0, output);
+  const pid = await daemonOn(owner);
+  await round.inject(diskHang, standby);
+  await whenThreadWaits(owner, pid, 'true');
+  await (await round.inject(restart, owner))();
+  await answered(round);
+  round.check('the group has run on', round.roles().epoch === epoch);
 }
 
 async function restartDaemons(round: Round): Promise<void> {
@@ -358,6 +406,7 @@ export const MIRROR_CASES: readonly Case[] = [
     schedule('disk-hang owner for 10000'),
   ),
   onMirror('held-writes', 'without the log, one leg acknowledges nothing', loseLegWithoutLog),
+  onMirror('stuck-daemon', 'a daemon is killed while it waits for a held write', killDaemonInSync),
   onMirror('late-writes', "an old owner cannot write to the new one's leg", writeBehindTakeover),
   onMirror('blackout', 'both lose their power, and the standby returns first', standbyReturnsFirst),
   onMirror(
@@ -376,6 +425,13 @@ export const MIRROR_CASES: readonly Case[] = [
   onMirror('lost-system', 'the only current leg outlives its system', replaceOwnersSystem, {
     ...ON_A_MIRROR,
   }),
+  // It has its own machines, because it changes the group.
+  onMirror(
+    'restart-in-probe',
+    'a daemon restarts while its probe waits for a held write',
+    restartDaemonInProbe,
+    { ...ON_A_MIRROR },
+  ),
   onMirror('stack', 'a partition, LVM and LUKS on a mirror fail over', ownerHas(powerLoss), {
     ...ON_A_MIRROR,
     setup: stackOnMirror,
