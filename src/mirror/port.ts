@@ -133,6 +133,7 @@ export type MirrorPort = {
   /**
    * alone -> copying, while paused: copies the chunks in which the legs may differ.
    * Rejects with MIRROR_METADATA_DAMAGED, and changes nothing, if it cannot tell which chunks those are.
+   * Rejects with MAP_REFUSED if another process has ended the pause.
    */
   copy(geometry: Geometry, differences: Differences): Promise<void>;
   /** copying -> paired. Rejects, and stays `copying`, unless the copy is complete and no leg has failed. */

@@ -180,14 +180,13 @@ class KernelMirror implements MirrorPort {
   }
 
   async mark(geometry: Geometry): Promise<number> {
-    await this.#maps.drainTop();
+    await this.#maps.whileTopIsPaused(async () => {});
     return await this.#flushedEra(geometry);
   }
 
   async checkpoint(geometry: Geometry): Promise<Checkpoint> {
     // The plan does not tell a region that is being written from one that is not copied yet.
-    await this.pause();
-    const copiedBytes = await this.#copiedBytes(geometry).finally(() => this.resume());
+    const copiedBytes = await this.#maps.whileTopIsPaused(() => this.#copiedBytes(geometry));
     return { era: await this.#flushedEra(geometry), copiedBytes };
   }
 
@@ -224,8 +223,7 @@ class KernelMirror implements MirrorPort {
     );
     if (suspects.length === 0) return suspects;
     // A write may have reached one leg and not yet the other.
-    await this.pause();
-    return await this.#differing(suspects).finally(() => this.resume());
+    return await this.#maps.whileTopIsPaused(() => this.#differing(suspects));
   }
 
   copy(geometry: Geometry, differences: Differences): Promise<void> {
@@ -233,8 +231,10 @@ class KernelMirror implements MirrorPort {
       const plan = copyPlan(geometry, await this.#chunksToCopy(geometry, differences));
       if ((await readFile(THROTTLE.path, 'utf8')).trim() === THROTTLE.off)
         await writeFile(THROTTLE.path, THROTTLE.ours);
+      // If another process has resumed `top`, the plan may lack the newest writes.
+      const isStillPaused = () => this.#maps.get('top').isSuspended;
       await withMemoryDevice(plan, (log) =>
-        this.#maps.change('pair', TABLES.copying(geometry, log, this.#bothLegs)),
+        this.#maps.change('pair', TABLES.copying(geometry, log, this.#bothLegs), isStillPaused),
       );
       // This waits for no held write, because `top` is paused.
       if (!(await this.#guardPassesFlushes()))

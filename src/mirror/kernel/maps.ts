@@ -24,6 +24,7 @@ import { ownMapName, partsOfOwnMap } from '../../linux/disk/map-names.ts';
 import { DEVICE_MAPPER } from '../../linux/disk/maps.ts';
 import { run } from '../../linux/process/run.ts';
 import type { LegHolder } from '../port.ts';
+import { whileSuspended } from './suspension.ts';
 
 export type Role = 'top' | 'guard' | 'pair' | 'near' | 'far' | 'flush' | 'sink' | 'export';
 
@@ -122,7 +123,7 @@ export class Maps {
     if (!approves(before)) {
       await this.resumeUnchanged(role);
       throw new HoldfastError('MAP_REFUSED', {
-        detail: `${this.nameOf(role)} has failed meanwhile`,
+        detail: `${this.nameOf(role)} has failed or changed meanwhile`,
       });
     }
     this.#events.set(role, before.events);
@@ -140,12 +141,13 @@ export class Maps {
       : resumeHidden(this.nameOf(role));
   }
 
-  /** Suspends and resumes `top` in one process, so that no death of the daemon leaves it suspended. */
-  drainTop(): Promise<void> {
-    const script = ['suspend', 'resume']
-      .map((verb) => `dmsetup ${verb} --noudevsync --nolockfs "$0"`)
-      .join(' && ');
-    return runToItsEnd(['sh', '-c', script, this.#top]);
+  /**
+   * Does `work` while no request is under way through `top`, and then begins a new era.
+   *
+   * @throws HoldfastError MAP_REFUSED, COMMAND_*; and what `work` throws
+   */
+  whileTopIsPaused<T>(work: () => Promise<T>): Promise<T> {
+    return whileSuspended(this.#top, work);
   }
 
   /** A loaded table may be one that nothing has approved. */

@@ -4,7 +4,7 @@
  * on a file, below a map that can fail one kind of request.
  */
 import assert from 'node:assert/strict';
-import { execFileSync, spawn } from 'node:child_process';
+import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -152,6 +152,27 @@ const LINUX_CHECKS: typeof MIRROR_PORT_CHECKS = {
     sh('umount /mnt');
     await owner.port.down();
     owner.fails('nothing');
+  },
+  async 'a daemon that dies does not leave the top device paused'({ owner }) {
+    await owner.port.up(owner.device, owner.label, { wipesMetadata: true });
+    const maps = import.meta.resolve('../../../src/mirror/kernel/maps.ts');
+    const program = `const maps = new (await import('${maps}')).Maps(${JSON.stringify(owner.name)});
+      await maps.whileTopIsPaused(() => maps.get('top').isSuspended && process.kill(process.pid, 'SIGKILL'));`;
+    assert.equal(spawnSync(process.execPath, ['--eval', program]).signal, 'SIGKILL');
+    await bench.until('the end of the pause', () => owner.port.look().stack?.isPaused === false);
+    assert.equal(await bench.write(1, 'after').ended, 'acknowledged');
+  },
+  async 'no copy begins if another process has resumed the top device'(trial) {
+    const { owner, standby, geometry } = trial;
+    await trial.connect();
+    await owner.port.pause();
+    sh('dmsetup resume holdfast+g+one');
+    await assert.rejects(owner.port.copy(geometry, { mark: null, backlog: null }), {
+      code: 'MAP_REFUSED',
+    });
+    assert.partialDeepStrictEqual(owner.port.look().stack, { table: 'alone', isSuspended: false });
+    await owner.port.down();
+    await standby.port.fence();
   },
   async 'a node finds a name with dashes, and no mirror of another cluster on its machine'({
     owner,
