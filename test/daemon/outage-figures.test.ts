@@ -76,6 +76,16 @@ describe('the estimate of a failover', () => {
     expect((await serving()).status().groups[0]).not.toHaveProperty('failoverEstimate');
   });
 
+  it('is missing while no other node can take the group', async () => {
+    const { estimate, until, observer, status } = await withDatabase();
+    for (const node of ['node2', 'node3']) {
+      const subject = { kind: 'node', node } as const;
+      void observer.submit({ kind: 'set-mode', subject, mode: 'standby', by: 'me' }, 1_000);
+    }
+    await until(() => estimate() === undefined);
+    expect(status().groups[0]).toMatchObject({ served: true, epoch: 1 });
+  });
+
   it('follows the monitor on every node, and in the metrics', async () => {
     const { database, estimate, until, status, observer } = await withDatabase();
     const { detectionMs, shortWaitMs } = observer.driver.config.timeouts;

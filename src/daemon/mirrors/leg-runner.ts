@@ -242,9 +242,11 @@ export class LegRunner implements LocalMirror {
     };
   }
 
-  #noteCopy({ facts: { stack }, now }: Situation): void {
-    if (stack?.table !== 'copying') this.#copy = null;
-    else this.#copy ??= { sinceMs: now, totalBytes: stack.uncopiedBytes };
+  /** For operators, a copy lasts until the log knows that it is complete. */
+  #noteCopy({ facts: { stack }, standing, now }: Situation): void {
+    if (stack?.table === 'copying')
+      this.#copy ??= { sinceMs: now, totalBytes: stack.uncopiedBytes };
+    else if (stack?.table !== 'paired' || standing.isPeerCurrent) this.#copy = null;
   }
 
   /** A request that has its export is resolved already. */

@@ -253,7 +253,13 @@ function isPinned({ members }: NodeContext, { definition, owner }: GroupState): 
   return members.all.every(({ node }) => allowsNode(policy, node) === (node === owner));
 }
 
-function estimateOf(facts: GroupFacts, group: GroupState): Pick<GroupStatus, 'failoverEstimate'> {
+function estimateOf(
+  facts: GroupFacts,
+  group: GroupState,
+  candidates: GroupStatus['candidates'],
+): Pick<GroupStatus, 'failoverEstimate'> {
+  // A group that runs with another one is barred only for as long as that one stays.
+  if (!candidates.some(({ code }) => code === null || code === 'NOT_WITH_GROUP')) return {};
   const { driver, view, takeovers, noPulse } = facts;
   const { state, recoveryMs } = ownersReport(view, group) ?? {};
   if (state !== 'serving' || recoveryMs === undefined) return {};
@@ -282,6 +288,7 @@ function groupStatus(facts: GroupFacts, group: GroupState): GroupStatus {
     ({ node }) => legTrouble(node) !== 'MIRROR_NO_LEG',
   );
   const mirrors = mirrorStatuses(facts.mirrors, group.definition);
+  const candidates = otherNodes(facts, group);
   const volumes = volumesUsedBy(group.definition);
   const report = ownersReport(view, group);
   const stalled = ownersStall(view, group);
@@ -355,13 +362,13 @@ function groupStatus(facts: GroupFacts, group: GroupState): GroupStatus {
     ...(flooded.length > 0 && { flooded }),
     ...(wait && { wait: { code: wait.code, lastedMs: wait.lastedMs, leftMs: wait.leftMs } }),
     ...(ownerWait && { ownerWait }),
-    ...estimateOf(facts, group),
+    ...estimateOf(facts, group, candidates),
     ...(unsafeRestart !== null && { unsafeRestart }),
     ...(isPinned(driver, group) && { pinned: true }),
     ...(volumes.length > 0 && { volumes }),
     ...(mirrors.length > 0 && { mirrors }),
     unmanaged: group.unmanaged,
-    candidates: otherNodes(facts, group),
+    candidates,
     preflight: verified.map(({ node, eligible, code, detail }) => {
       const barred = (code: string) => ({ node, eligible: false, code });
       if (clashFor(driver.replica.state, group, node) !== null) return barred('INITIATOR_CLASH');
