@@ -1828,6 +1828,12 @@ export const PROBLEMS = {
     remedy:
       'check the path; if no mirror uses the disk, erase it with `dd if=/dev/zero of=DEVICE bs=1M count=2 conv=fsync`',
   },
+  MIRROR_DISK_IS_LEG: {
+    cause:
+      'a mirror of this cluster uses the disk as a leg, so it gets no new label, and nothing was changed',
+    remedy:
+      'check the path; if disks were exchanged, put each one back, or correct its path in `legs`',
+  },
   MIRROR_DISK_UNFIT: {
     cause: 'the disks of a mirror need the same size and the same logical block size',
     remedy:
@@ -1867,7 +1873,8 @@ export const PROBLEMS = {
   },
   MIRROR_WRONG_DISK: {
     cause: 'the disk does not have the label of this leg, so Holdfast does not write to it',
-    remedy: 'check the path in `legs`; for a new disk, run `holdfast mirror replace GROUP NODE`',
+    remedy:
+      '`holdfast doctor` on that node says whose disk it is; a new disk needs `holdfast mirror replace GROUP NODE`',
   },
   MIRROR_LEG_ROLLED_BACK: {
     cause: 'this leg is older than it has been, as after the restore of a snapshot',

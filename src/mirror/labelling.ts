@@ -26,7 +26,7 @@ export function refusalOfLabel(
   if (found === null) return disk.isBlank ? null : hasData(`${device} is not empty`);
   const known = mirrorWithId(state, found.mirror);
   if (known !== null && legOf(known.mirror, found.node)?.id === found.leg)
-    return hasData(`${device} is the leg of ${known.key} on ${found.node}`);
+    return isLeg(`${device} is the leg of ${known.key} on ${found.node}`);
   if (found.cluster !== label.cluster)
     return hasData(`${device} is a leg in cluster ${found.cluster}`);
   // An earlier attempt has only written its label. Or this mirror has replaced the disk once, and has a current leg.
@@ -37,4 +37,5 @@ export function refusalOfLabel(
 }
 
 const unfit = (detail: string): MirrorProblem => ({ code: 'MIRROR_DISK_UNFIT', detail });
+const isLeg = (detail: string): MirrorProblem => ({ code: 'MIRROR_DISK_IS_LEG', detail });
 const hasData = (detail: string): MirrorProblem => ({ code: 'MIRROR_DISK_HAS_DATA', detail });

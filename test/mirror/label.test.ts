@@ -90,7 +90,7 @@ describe('a new label', () => {
       'MIRROR_DISK_UNFIT: /dev/x has blocks of 4096 bytes, and the other leg of 512',
     ],
     [{ isBlank: false }, 'MIRROR_DISK_HAS_DATA: /dev/x is not empty'],
-    [{ label }, 'MIRROR_DISK_HAS_DATA: /dev/x is the leg of shop/mirror on n2'],
+    [{ label }, 'MIRROR_DISK_IS_LEG: /dev/x is the leg of shop/mirror on n2'],
     [
       { label: { ...label, cluster: 'other', leg: 'x' } },
       'MIRROR_DISK_HAS_DATA: /dev/x is a leg in cluster other',

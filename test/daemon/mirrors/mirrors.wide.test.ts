@@ -143,6 +143,8 @@ describe('a new mirror', () => {
     await until(() => reports().some(({ copy }) => (copy?.doneBytes ?? 0) > 0));
     expect(reports()[0]?.copy?.totalBytes).toBeGreaterThan(25 * MIB);
     expect(committed()?.legs['node2']?.state).toBe('incomplete');
+    await until(() => reports()[0]?.copy === undefined);
+    expect(committed()?.legs['node2']?.state).toBe('current');
     await healed();
     await servedBy('node1');
     expect(reports()).toEqual([]);
@@ -521,7 +523,7 @@ describe('a node refuses', () => {
     await boot();
     const label = { ...assertDefined(mirror().disk('node2').label, 'a label'), leg: 'other' };
     const { problem } = await ask({ kind: 'mirror-label', ...mirror().name, device: null, label });
-    expect(problem?.code).toBe('MIRROR_DISK_HAS_DATA');
+    expect(problem?.code).toBe('MIRROR_DISK_IS_LEG');
   });
 });
 

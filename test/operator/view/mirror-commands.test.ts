@@ -57,7 +57,7 @@ describe('create', () => {
     stage.changes.length = 0;
     await expectRefusal(stage, stage.commands.create(CREATE, 'ada'), 'MIRROR_EXISTS');
     const other = stage.commands.create({ ...CREATE, group: 'mail', resource: null }, 'ada');
-    await expectRefusal(stage, other, 'MIRROR_DISK_HAS_DATA');
+    await expectRefusal(stage, other, 'MIRROR_DISK_IS_LEG');
   });
 
   it('can be repeated after only one disk has got its label', async () => {
