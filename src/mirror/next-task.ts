@@ -139,6 +139,8 @@ function nextTable(state: LegState, situation: Situation): Task | null {
     if (stack.table === 'paired' && ends) return { kind: 'refuse' };
     if (stack.table === 'paired' && mayWriteAlone(situation)) return { kind: 'drop-leg' };
   }
+  // `remove-link` discards a table that is loaded but not in force yet. It waits for no write, so it may go first.
+  if (state.running.stack?.kind === 'remove-link') return null;
   if (holdsOwnFlush(stack)) return { kind: 'refuse' };
   // After a failed write, dm-era may leave chunks out. No later copy may rely on it then.
   const isMarkForgotten = standing.mark === null && hasPairingEnded(situation);

@@ -16,6 +16,7 @@ import { CHECKPOINT_EVERY_MS, LINK_STALL_MS, MARK_EVERY_MS } from '../../src/mir
 import type { Facts, LegReading, LinkFacts, StackFacts } from '../../src/mirror/port.ts';
 import { type Situation, standingOf } from '../../src/mirror/situation.ts';
 import { applyAll, assign } from '../cluster/a-cluster.ts';
+import { LINK, STACK } from './healthy-facts.ts';
 import {
   alone,
   created,
@@ -31,19 +32,6 @@ import {
   withLegsOn,
 } from './mirrored-cluster.ts';
 
-const STACK: StackFacts = {
-  table: 'paired',
-  isSuspended: false,
-  uncopiedBytes: 0,
-  hasOwnLegFailed: false,
-  hasOtherLegFailed: false,
-  guard: 'on',
-  top: 'tracking',
-  isPaused: false,
-  isOpen: true,
-  writes: 0,
-};
-const LINK: LinkFacts = { pairing: 1, isOpen: true, inFlight: 0, finished: 0, unansweredMs: 0 };
 const DETECTION_MS = 500;
 const CLOSED = { isOpen: false } as const;
 
@@ -379,6 +367,13 @@ describe('the end of a stack', () => {
     const leg = new Leg('n1', degraded, { stack: { table: 'alone', hasOwnLegFailed: true } });
     expect(leg.look()).toEqual(['commit-forget', 'refuse']);
     expect(leg.isServing).toBe(false);
+  });
+
+  it('loads no table while the removal of a link could discard it', () => {
+    const leg = new Leg('n1', degraded, { stack: { table: 'alone' }, link: CLOSED });
+    expect(leg.look()).toEqual(['remove-link']);
+    expect(leg.look({ stack: { hasOwnLegFailed: true } })).toEqual(['commit-forget']);
+    expect(leg.ends('remove-link', { link: null })).toEqual(['refuse']);
   });
 
   it('fails the held writes of an old owner, and waits until nothing has the device open', () => {
