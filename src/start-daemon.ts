@@ -291,7 +291,7 @@ export async function startDaemon(options: DaemonOptions): Promise<RunningDaemon
   const restart = async () => {
     await runtime.prepareRestart(withinMs);
     // A thread may wait for a write that a mirror holds. Only this daemon can release it and keep the group running.
-    if (runtime.mirrors.areAny) await runtime.until(() => isIdle('storage'), withinMs);
+    await runtime.until(() => isIdle('storage') || !runtime.mirrors.mayHoldRequests, withinMs);
     await stop();
   };
   return { stop, restart };

@@ -15,9 +15,24 @@ export type MarkCommit = { readonly pairing: number; readonly mark: number } & (
   | { readonly kind: 'commit-checkpoint'; readonly copiedBytes: number }
 );
 
+/** The tasks that need nothing but `MirrorPort` and the geometry. */
+export type PortStep =
+  | 'hang-up'
+  | 'settle'
+  | 'drop-leg'
+  | 'refuse'
+  | 'unguard'
+  | 'resume-table'
+  | 'fence'
+  | 'down'
+  | 'remove-link'
+  | 'pause'
+  | 'resume'
+  | 'untrack';
+
 /** Most of them call the method of `MirrorPort` with the same name. */
 export type Task =
-  | { readonly kind: 'hang-up' }
+  | { readonly kind: PortStep }
   /** Flushes and reads the own leg. */
   | { readonly kind: 'check-leg' }
   | { readonly kind: 'commit-alone'; readonly forgetsMark: boolean; readonly detail: string }
@@ -25,8 +40,6 @@ export type Task =
   | MarkCommit
   | { readonly kind: 'commit-forget'; readonly detail: string }
   | ({ readonly kind: 'copy' } & Differences)
-  | { readonly kind: 'settle' | 'drop-leg' | 'refuse' | 'unguard' | 'resume-table' }
-  | { readonly kind: 'fence' | 'down' | 'remove-link' | 'pause' | 'resume' | 'untrack' }
   | { readonly kind: 'up'; readonly wipesMetadata: boolean }
   /** Asks the other node for its export. */
   | { readonly kind: 'ask' }

@@ -4,48 +4,55 @@
  * Nobody can read or commit the log then. So this applies the rules of `next-task.ts` for a node that knows of no
  * current leg and of no pairing, and only to a stack that holds requests.
  */
-import { assert } from '../lib/assert.ts';
-import { FIRST_LEG_STATE } from './leg-state.ts';
+import { assertDefined } from '../lib/assert.ts';
+import { FIRST_LEG_STATE, type Lane, type PortStep } from './leg-state.ts';
 import { NEXT_TASK } from './next-task.ts';
 import type { Facts } from './port.ts';
 import { type Situation, standingOfUnknown } from './situation.ts';
 
-const STEPS = {
-  'hang-up': 'hangUp',
-  'drop-leg': 'dropLeg',
-  refuse: 'refuse',
-  unguard: 'unguard',
-  'resume-table': 'resumeTable',
-  untrack: 'untrack',
-  resume: 'resume',
-} as const;
+const RELEASE_STEPS = [
+  'hang-up',
+  'drop-leg',
+  'refuse',
+  'unguard',
+  'resume-table',
+  'untrack',
+  'resume',
+] as const satisfies readonly PortStep[];
 
-/** A method of `MirrorPort`. */
-export type ReleaseStep = (typeof STEPS)[keyof typeof STEPS];
+export type ReleaseStep = (typeof RELEASE_STEPS)[number];
 
 /** Null: nothing, for now. The next daemon removes the stack. */
 export function nextReleaseStep(facts: Facts): ReleaseStep | null {
-  if (!mayHoldRequests(facts)) return null;
+  if (facts.stack === null || !holdsRequests(facts)) return null;
+  // A daemon would have the mark forgotten, and then open the guard. Without the log, the only leg has to refuse.
+  const hasOwnLegFailed = facts.stack.hasOwnLegFailed || facts.stack.guard === 'holding';
   const situation: Situation = {
     // The log may have a mark. Without one, the rules would let writes pass that dm-era has not noted.
     standing: { ...standingOfUnknown(0, ''), mark: 0 },
-    facts,
+    facts: { ...facts, stack: { ...facts.stack, hasOwnLegFailed } },
     peer: 'silent',
     demand: 'end',
     detectionMs: Infinity,
     now: 0,
   };
-  const next = (lane: keyof typeof NEXT_TASK) => NEXT_TASK[lane](FIRST_LEG_STATE, situation);
+  const next = (lane: Lane) => NEXT_TASK[lane](FIRST_LEG_STATE, situation);
   const task = next('link') ?? next('table') ?? next('stack');
   if (task === null || task.kind === 'down') return null;
-  assert(task.kind in STEPS, `the end of a stack needs no ${task.kind}`);
-  return STEPS[task.kind as keyof typeof STEPS];
+  const step = RELEASE_STEPS.find((kind) => kind === task.kind);
+  return assertDefined(step, `a step for ${task.kind} at the end of a stack`);
+}
+
+/** A request may be held now, or as soon as the other leg has failed it. */
+export function mayHoldRequests(facts: Facts): boolean {
+  return holdsRequests(facts) || (facts.link?.inFlight ?? 0) > 0;
 }
 
 /** A request to a disk that hangs counts only when the link's own timeout has failed it. */
-function mayHoldRequests({ stack, link }: Facts): boolean {
+function holdsRequests({ stack, link }: Facts): boolean {
   if (stack === null) return false;
-  if (stack.isPaused || stack.isSuspended || stack.hasOwnLegFailed) return true;
+  if (stack.isPaused || stack.isSuspended) return true;
+  if (stack.hasOwnLegFailed || stack.guard === 'holding') return true;
   if (stack.table === 'alone') return false;
   return stack.table === 'refusing' || stack.hasOtherLegFailed || link?.isOpen !== true;
 }

@@ -5,8 +5,8 @@ import { assertDefined } from '../../lib/assert.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Interconnect, Millis, NodeId } from '../../lib/ids.ts';
 import { splitEndpoint } from '../../linux/network/endpoint.ts';
-import { geometryOf } from '../../mirror/geometry.ts';
-import type { Task, TaskEnd } from '../../mirror/leg-state.ts';
+import { type Geometry, geometryOf } from '../../mirror/geometry.ts';
+import type { PortStep, Task, TaskEnd } from '../../mirror/leg-state.ts';
 import type { LinkEnd, MirrorPort } from '../../mirror/port.ts';
 import type { Standing } from '../../mirror/situation.ts';
 import type { MirrorWorld } from './mirror-world.ts';
@@ -102,16 +102,8 @@ export class LegTasks {
         return port.connect(geometry, task.pairing, assertDefined(this.#offered, 'an offer'));
       case 'copy':
         return port.copy(geometry, task);
-      case 'hang-up':
-        return port.hangUp();
-      case 'drop-leg':
-        return port.dropLeg(geometry);
-      case 'remove-link':
-        return port.removeLink();
-      case 'resume-table':
-        return port.resumeTable();
       default:
-        return port[task.kind](geometry);
+        return takeStep(port, task.kind, geometry);
     }
   }
 
@@ -152,6 +144,21 @@ export class LegTasks {
     const host = splitEndpoint(String(address))?.host;
     if (host !== undefined) return host;
     throw new HoldfastError('MIRROR_LINK_FAILED', { detail: `${node} has no address on ${over}` });
+  }
+}
+
+export function takeStep(port: MirrorPort, step: PortStep, geometry: Geometry): Promise<void> {
+  switch (step) {
+    case 'hang-up':
+      return port.hangUp();
+    case 'drop-leg':
+      return port.dropLeg(geometry);
+    case 'remove-link':
+      return port.removeLink();
+    case 'resume-table':
+      return port.resumeTable();
+    default:
+      return port[step](geometry);
   }
 }
 

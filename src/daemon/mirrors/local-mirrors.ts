@@ -21,6 +21,7 @@ import { getOrInsert } from '../../lib/map.ts';
 import type { Question, Reply } from '../../mesh/question.ts';
 import { refusalOfLabel } from '../../mirror/labelling.ts';
 import type { HeldMirror } from '../../mirror/port.ts';
+import { mayHoldRequests } from '../../mirror/release.ts';
 import type { OfKind } from '../events.ts';
 import { LegRunner } from './leg-runner.ts';
 import { type MirrorWorld, problemOf } from './mirror-world.ts';
@@ -85,8 +86,8 @@ export class LocalMirrors {
     this.look();
   }
 
-  get areAny(): boolean {
-    return this.#runners.size > 0;
+  get mayHoldRequests(): boolean {
+    return [...this.#runners.values()].some(({ port }) => mayHoldRequests(port.look()));
   }
 
   get haveEnded(): boolean {

@@ -28,7 +28,6 @@ import { nftables } from '../../linux/network/nftables.ts';
 import { PacketFilter } from '../../linux/network/packet-filter.ts';
 import { isStuckInExit, waitingToRun } from '../../linux/process/process.ts';
 import { clearRemains } from '../../linux/process/remains.ts';
-import { run } from '../../linux/process/run.ts';
 import type { Teardown } from '../../linux/teardown.ts';
 import { undo } from '../../linux/undo.ts';
 import { type GuardianArguments, parseGuardianArguments, releaseArgv } from './argv.ts';
@@ -127,17 +126,6 @@ async function waitForWatchdog(options: WatchdogOptions): Promise<Watchdog> {
 
 function undoing(filter: PacketFilter): (item: Teardown) => Promise<void> {
   return (item) => undo(item, { filter, clock, timeoutMs: UNDO_TIMEOUT_MS });
-}
-
-/** @throws HoldfastError UNDO_FAILED, COMMAND_* */
-async function succeed(argv: readonly string[], signal: AbortSignal): Promise<void> {
-  const { status, stderr } = await run(argv, { timeoutMs: LONGEST_TIMER_MS, signal });
-  if (status === 0) return;
-  throw new HoldfastError('UNDO_FAILED', {
-    command: argv.join(' '),
-    status,
-    stderr: stderr.trim(),
-  });
 }
 
 function tell(message: FromGuardian | VolumeRegistered): void {
@@ -252,8 +240,12 @@ async function main({
     .watch(over.signal)
     .catch(crash);
   if (node !== undefined) {
+    const argv = releaseArgv(clusterId, node, daemon);
     const releaseMirrors = (signal: AbortSignal) =>
-      succeed(releaseArgv(clusterId, node, daemon), signal);
+      undo(
+        { kind: 'run-command', argv, environment: [] },
+        { filter, clock, signal, timeoutMs: LONGEST_TIMER_MS },
+      );
     const isStuck = () => isStuckInExit(daemon);
     helpStuckDaemon({ clock, isStuck, releaseMirrors, log: tellKernel }, over.signal).catch(crash);
   }

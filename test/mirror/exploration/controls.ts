@@ -59,6 +59,7 @@ const trustsEachCheckpoint: Rules = {
 };
 
 const ONE_BREAK: Scope = { ...QUIET, writes: 1, faults: 1, kinds: ['link'] };
+const STUCK: Scope = { ...QUIET, writes: 1, faults: 2, kinds: ['stuck', 'link'] };
 const TAKEOVER: Scope = { ...QUIET, writes: 1, assigns: 1 };
 
 export const CONTROLS: Readonly<Record<string, Control>> = {
@@ -107,6 +108,16 @@ export const CONTROLS: Readonly<Record<string, Control>> = {
     rules: acceptsEndedPairing,
     scope: { ...QUIET, marks: 1, faults: 2, kinds: ['link', 'task'] },
     harm: 'leftOut',
+  },
+  'the mirror of a stuck daemon is released': {
+    rules: { ...REAL, release: () => null },
+    scope: STUCK,
+    harm: 'stuck',
+  },
+  'that release does not go on with one leg': {
+    rules: { ...REAL, release: ({ stack }) => (stack?.table === 'paired' ? 'drop-leg' : null) },
+    scope: STUCK,
+    harm: 'lostWrite',
   },
   'an old owner gives its stack up': {
     rules: neverGivesUp,

@@ -11,6 +11,7 @@ import type { NodeId } from '../../../src/lib/ids.ts';
 import { mapValues } from '../../../src/lib/map.ts';
 import { isServing, step } from '../../../src/mirror/leg-run.ts';
 import type { LegEvent, LegState, Task } from '../../../src/mirror/leg-state.ts';
+import { nextReleaseStep } from '../../../src/mirror/release.ts';
 import { type Situation, type Standing, standingOf } from '../../../src/mirror/situation.ts';
 import { Interned } from '../../tools/exploration/tables.ts';
 import { SHOP, shopMirror } from '../mirrored-cluster.ts';
@@ -21,11 +22,12 @@ import type { LogId, StateId } from './world.ts';
 export type Rules = {
   readonly step: typeof step;
   readonly apply: typeof applyEntry;
+  readonly release: typeof nextReleaseStep;
   /** What the kernel does wrong. */
   readonly flaw: 'no-hold' | 'no-flush' | 'half-plan' | 'no-guard' | null;
 };
 
-export const REAL: Rules = { step, apply: applyEntry, flaw: null };
+export const REAL: Rules = { step, apply: applyEntry, release: nextReleaseStep, flaw: null };
 export const DETECTION_MS = 500;
 
 type Log = { readonly state: ClusterState; readonly standings: Record<NodeId, Standing> };

@@ -136,6 +136,7 @@ export class Explorer {
         link: null,
         export: null,
         daemon: newDaemon(this.#core),
+        isStuck: false,
       };
     };
     // New disks differ.

@@ -16,6 +16,7 @@ import { type Budget, type Daemon, otherOf, type Part } from './world.ts';
 export const FAULTS = [
   'power',
   'daemon',
+  'stuck',
   'link',
   'disk',
   'dead-disk',
@@ -128,6 +129,7 @@ function powerLoss(kept: readonly Part[]): Move {
       kernel.cutLink(scene);
       runner.killDaemon(scene);
       me.stack = me.link = me.export = null;
+      me.isStuck = false;
     },
   };
 }
@@ -276,7 +278,7 @@ const TROUBLE: readonly Move[] = [
   {
     name: 'a daemon starts',
     kind: 'fair',
-    when: ({ me }) => me.daemon === null,
+    when: ({ me }) => me.daemon === null && !me.isStuck,
     make: ({ core, me }) => (me.daemon = runner.newDaemon(core)),
   },
   { name: 'the daemon freezes', kind: 'freeze', when: isAwake, make: onDaemon({ isFrozen: true }) },
@@ -322,6 +324,40 @@ const TROUBLE: readonly Move[] = [
     kind: 'fair',
     when: ({ me }) => me.disk.health === 'failing',
     make: ({ me }) => (me.disk.health = 'good'),
+  },
+];
+
+const STUCK_DAEMON: readonly Move[] = [
+  {
+    name: 'the daemon dies while one of its threads waits for a request',
+    kind: 'stuck',
+    when: (scene) => isAwake(scene) && hasRequest(scene),
+    make: (scene) => {
+      runner.killDaemon(scene);
+      scene.me.isStuck = true;
+    },
+  },
+  {
+    name: 'the stuck daemon exits',
+    kind: 'fair',
+    when: (scene) => scene.me.isStuck && !hasRequest(scene),
+    make: ({ me }) => Object.assign(me, { isStuck: false }),
+  },
+  {
+    name: 'the timeout of a dead link expires',
+    kind: 'fair',
+    when: (scene) =>
+      scene.me.isStuck && scene.me.link?.isOpen === true && !kernel.isLinkWorking(scene),
+    make: kernel.hangUp,
+  },
+  {
+    name: 'the guardian takes a step to release the mirror',
+    kind: 'fair',
+    when: ({ me }) => me.isStuck,
+    make: (scene) => {
+      const kind = scene.core.rules.release(kernel.factsOf(scene));
+      return kind !== null && advance(scene, { kind }, runner.NEW_WORK) !== 'waits';
+    },
   },
 ];
 
@@ -404,6 +440,7 @@ const TIME: readonly Move[] = [
 /** Time comes last, so that a task that fails again and again starves nothing. */
 export const MOVES: readonly Move[] = [
   ...TROUBLE,
+  ...STUCK_DAEMON,
   ...OPERATOR,
   ...KERNEL,
   ...runner.LANES.flatMap(movesOfTask),

@@ -12,11 +12,12 @@ import type { Standing } from '../../../src/mirror/situation.ts';
 import { SHOP } from '../mirrored-cluster.ts';
 import type { Core, View } from './core.ts';
 import { factsOf, type Scene } from './kernel.ts';
-import { type Daemon, otherOf } from './world.ts';
+import { type Daemon, otherOf, type Work } from './world.ts';
 
 export const LANES: readonly Lane[] = ['link', 'log', 'table', 'stack'];
 export const DONE: TaskEnd = { kind: 'done' };
 export const FAILED: TaskEnd = { kind: 'failed', code: 'MIRROR_BUSY', detail: 'it has failed' };
+export const NEW_WORK: Work = { phase: 0, command: null, end: null };
 const LOOK: LegEvent = { kind: 'look' };
 const NEEDS_LEG: readonly Task['kind'][] = ['check-leg', 'commit-join', 'up', 'export'];
 
@@ -74,7 +75,7 @@ export function tell(scene: Scene, event: LegEvent = LOOK): void {
     if (NEEDS_LEG.includes(task.kind) && standing.leg === null) world.harm = 'misuse';
     if (task.kind === 'export' && daemon.question === 'none') world.harm = 'misuse';
     const command = commandOf(task, standing, me.node);
-    daemon.work[LANE_OF[task.kind]] = { phase: 0, command, end: null };
+    daemon.work[LANE_OF[task.kind]] = { ...NEW_WORK, command };
   }
   const { role, running } = core.state(state);
   if (role.kind === 'none' && running.stack?.kind !== 'export') answer(scene, FAILED);

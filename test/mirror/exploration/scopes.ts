@@ -37,6 +37,12 @@ export const LARGE_SCOPES: Readonly<Record<string, Scope>> = {
   },
   'any fault and a takeover, with a write': { ...QUIET, writes: 1, assigns: 1, faults: 1 },
   'any two faults': { ...QUIET, faults: 2 },
+  'a stuck daemon beside a dead link or a failing disk, with a write': {
+    ...QUIET,
+    writes: 1,
+    faults: 2,
+    kinds: ['stuck', 'link', 'disk', 'dead-disk'],
+  },
   'any fault during the first copy': { ...QUIET, start: 'created', marks: 1, faults: 1 },
   'a power loss during the first copy, with a write and a checkpoint': {
     ...QUIET,

@@ -91,6 +91,8 @@ export type Machine = {
   link: { readonly pairing: number; readonly isOpen: boolean } | null;
   export: Export | null;
   daemon: Daemon | null;
+  /** The last daemon has ended, but one of its threads waits for the stack's operation. No next one can start. */
+  isStuck: boolean;
 };
 
 /** How many of these moves a history may still contain. */
