@@ -2,6 +2,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { LONGEST_LAPSE_MS } from '../../../../src/daemon/owner/lapse-rule.ts';
 import { DAEMON_PATTERN } from '../daemon-command.ts';
+import { daemonPid } from '../daemon-process.ts';
 import type { Fault } from '../faults/fault.ts';
 import { blackout } from '../faults/machine.ts';
 import { partition, switchOutage } from '../faults/network.ts';
@@ -159,7 +160,7 @@ async function restartUntilConfigured(round: Round): Promise<void> {
  */
 async function restartUntilLaunched(round: Round): Promise<void> {
   const { owner } = round.roles();
-  const old = (await owner.ok('systemctl show --property=MainPID --value holdfast')).trim();
+  const old = await daemonPid(owner);
   await round.inject(restart, owner);
   const caught = await owner.ok(
     `until pid=$(pgrep -n -f '${DAEMON_PATTERN}') && [ $pid != ${old} ] &&

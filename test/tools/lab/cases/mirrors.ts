@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 import { geometryOf, LABEL_BYTES, MIB } from '../../../../src/mirror/geometry.ts';
 import { daemonFiles } from '../daemon-command.ts';
+import { daemonPid, whenDaemonWaits } from '../daemon-process.ts';
 import { type Fault, isAt, NOTHING_TO_HEAL } from '../faults/fault.ts';
 import { powerLoss } from '../faults/machine.ts';
 import { diskErrors, diskHang, exportKill, flushErrors, slowCopy } from '../faults/mirror.ts';
@@ -149,35 +150,34 @@ export async function writeBehindTakeover(round: Round): Promise<void> {
   await owner.ok('rm /run/scribble');
 }
 
-async function daemonOn(node: Machine): Promise<string> {
-  return (await node.ok('systemctl show holdfast -p MainPID --value')).trim();
-}
+/** `stick` leaves the owner's daemon with a thread in a held write. Such a thread outlives even a SIGKILL. */
+const daemonIsStuck =
+  (stick: Case['play']): Case['play'] =>
+  async (round) => {
+    const { owner } = round.roles();
+    const pid = await daemonPid(owner);
+    await owner.ok('dmesg --clear');
+    await afterWrites(round, 10);
+    await stick(round);
+    await round.until(
+      'the next daemon starts',
+      async () => ![pid, '0'].includes(await daemonPid(owner)),
+    );
+    const logged = (await owner.ok(`dmesg | grep -o 'the daemon is stuck.*' || true`)).trim();
+    round.check('the daemon was stuck until its mirror refused', logged.includes('refuse'), logged);
+  };
 
-/** Runs `command` as soon as a thread of this process has waited in the kernel for a while. */
-function whenThreadWaits(node: Machine, pid: string, command: string): Promise<string> {
-  const waits = `grep -qs '^State:.D' /proc/${pid}/task/*/status`;
-  return node.ok(`until ${waits} && sleep 0.3 && ${waits}; do sleep 0.1; done; ${command}`);
-}
-
-/** A stop syncs in a thread of the daemon. That thread outlives a SIGKILL for as long as the mirror holds its write. */
+/** A stop syncs in a thread of the daemon. Only the link's own timeout ends the wait for a disk that hangs. */
 async function killDaemonInSync(round: Round): Promise<void> {
   const { site, group } = round;
   const { owner, standby } = round.roles();
-  const pid = await daemonOn(owner);
   const kill = severe('kill-in-held-write', async () => {
     site.lab.journal.note({ kind: 'killed', node: owner.id, process: 'daemon' });
-    await whenThreadWaits(owner, pid, `kill -KILL ${pid}`);
+    round.check('a thread of the daemon waits', await whenDaemonWaits(owner, 'kill -KILL $pid'));
     return NOTHING_TO_HEAL;
   });
-  await afterWrites(round, 10);
   await round.inject(diskHang, standby);
   await Promise.all([site.command(`groups/${group.name}/restart`, {}), round.inject(kill, owner)]);
-  await round.until(
-    'the next daemon starts',
-    async () => ![pid, '0'].includes(await daemonOn(owner)),
-  );
-  const logged = (await owner.ok(`dmesg | grep -o 'the daemon is stuck.*' || true`)).trim();
-  round.check('the daemon was stuck until its mirror refused', logged.includes('refuse'), logged);
 }
 
 async function restartDaemonInProbe(round: Round): Promise<void> {
@@ -189,9 +189,8 @@ async function restartDaemonInProbe(round: Round): Promise<void> {
   );
   const { status, output } = await round.site.apply([{ ...definition, resources }], '');
   round.check('the group has a write probe', status === 0, output);
-  const pid = await daemonOn(owner);
   await round.inject(diskHang, standby);
-  await whenThreadWaits(owner, pid, 'true');
+  round.check('a thread of the daemon waits', await whenDaemonWaits(owner));
   await (await round.inject(restart, owner))();
   await answered(round);
   round.check('the group has run on', round.roles().epoch === epoch);
@@ -406,7 +405,16 @@ export const MIRROR_CASES: readonly Case[] = [
     schedule('disk-hang owner for 10000'),
   ),
   onMirror('held-writes', 'without the log, one leg acknowledges nothing', loseLegWithoutLog),
-  onMirror('stuck-daemon', 'a daemon is killed while it waits for a held write', killDaemonInSync),
+  onMirror(
+    'stuck-daemon',
+    'a daemon is killed while it waits for a held write',
+    daemonIsStuck(killDaemonInSync),
+  ),
+  onMirror(
+    'stuck-without-link',
+    'such a daemon also loses the link',
+    daemonIsStuck(schedule('stuck-daemon owner')),
+  ),
   onMirror('late-writes', "an old owner cannot write to the new one's leg", writeBehindTakeover),
   onMirror('blackout', 'both lose their power, and the standby returns first', standbyReturnsFirst),
   onMirror(

@@ -1,7 +1,11 @@
 /** Faults of the local disks below a mirror, and of its export. */
+import { whenDaemonWaits } from '../daemon-process.ts';
 import type { Machine } from '../lab.ts';
 import { type DiskState, EXPORT_PATTERN, setLocalDisks } from '../local-disks.ts';
-import { ALWAYS, type Fault, IN_A_RESYNC, NOTHING_TO_HEAL } from './fault.ts';
+import type { Site } from '../loop/site.ts';
+import { ALWAYS, type Fault, IN_A_RESTART, IN_A_RESYNC, NOTHING_TO_HEAL } from './fault.ts';
+import { groupRestart } from './operator.ts';
+import { daemonKill } from './process.ts';
 
 const ofMirrors = {
   reach: 'node',
@@ -62,6 +66,16 @@ export const slowCopy: Fault = {
   },
 };
 
+/** False: none of these nodes has an export. */
+async function signalExports(site: Site, nodes: readonly Machine[], signal: 'KILL' | 'STOP') {
+  const answers = await Promise.all(
+    nodes
+      .filter((node) => !site.power.isAway(node))
+      .map((node) => node.exec(`pkill -${signal} -f '${EXPORT_PATTERN}'`)),
+  );
+  return answers.some(({ status }) => status === 0);
+}
+
 /** Kills the exports of all mirrors, wherever they run. */
 export const exportKill: Fault = {
   ...ofMirrors,
@@ -73,10 +87,29 @@ export const exportKill: Fault = {
   isBearableOnlyAlone: true,
   leadsTo: IN_A_RESYNC,
   async inject({ site }) {
-    const nodes = site.lab.nodes.filter((node) => !site.power.isAway(node));
-    const answers = await Promise.all(
-      nodes.map((node) => node.exec(`pkill -KILL -f '${EXPORT_PATTERN}'`)),
-    );
-    return answers.some(({ status }) => status === 0) ? NOTHING_TO_HEAL : null;
+    return (await signalExports(site, site.lab.nodes, 'KILL')) ? NOTHING_TO_HEAL : null;
+  },
+};
+
+/**
+ * A stop syncs in a thread of the daemon. The daemon is killed while that thread waits for the other leg, and then
+ * that leg is lost. So the mirror holds the write, and the daemon cannot exit without the guardian's help.
+ */
+export const stuckDaemon: Fault = {
+  ...ofMirrors,
+  name: 'stuck-daemon',
+  weight: 2,
+  hitsOnlyOwner: true,
+  isInstant: true,
+  leadsTo: IN_A_RESTART,
+  async inject(target) {
+    const { site, node } = target;
+    const others = site.lab.nodes.filter((other) => other !== node);
+    if (site.power.isAway(node) || !(await signalExports(site, others, 'STOP'))) return null;
+    const restarted = await groupRestart.inject(target);
+    await site.power.whileOn(node, () => whenDaemonWaits(node));
+    const killed = await daemonKill.inject(target);
+    await signalExports(site, others, 'KILL');
+    return () => Promise.all([restarted?.(), killed?.()]);
   },
 };
