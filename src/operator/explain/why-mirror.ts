@@ -52,8 +52,9 @@ function outageOf(status: GroupStatus, mirror: MirrorStatus, own: History): Outa
   }
   const legs = unequalLegs(mirror);
   const loss = lossOfSource(status, mirror);
-  if (legs === null || loss === null) return null;
+  if (legs === null) return null;
   const [source, target] = [legs.source.node, legs.target.node];
+  if (loss === null) return outageByStandby(status, resource, source);
   const trust = `holdfast mirror trust ${group} ${target}`;
   const isStale = legs.target.state === 'stale';
   const firstResort = {
@@ -73,6 +74,25 @@ function outageOf(status: GroupStatus, mirror: MirrorStatus, own: History): Outa
     remedies: [
       `${firstResort}. Then ${group} starts, and no data are lost.`,
       `Only if the disk of ${source} is lost for good: ${lastResort}`,
+    ],
+  };
+}
+
+function outageByStandby(
+  { group, owner, candidates }: GroupStatus,
+  resource: string,
+  source: string,
+): Outage | null {
+  const isInStandby = candidates.some(
+    ({ node, code }) => node === source && code === 'NODE_STANDBY',
+  );
+  if (owner !== null || !isInStandby) return null;
+  return {
+    answer: [
+      `${group} is not served: the only current leg of ${resource} is on ${source}, which is in standby.`,
+    ],
+    remedies: [
+      `\`holdfast online ${source}\` starts ${group} there now. Otherwise it waits until the other leg is current.`,
     ],
   };
 }

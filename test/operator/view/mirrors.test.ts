@@ -170,6 +170,14 @@ describe('why', () => {
     ]);
   });
 
+  it('advises to end the standby of the node with the only current leg', () => {
+    const candidates = [{ node: 'n1', code: 'NODE_STANDBY', why: 'in standby' }];
+    const status = statusOf(n2Incomplete, {}, { ...DOWN, owner: null, candidates });
+    expect(whyGroup(status, [], 'web')?.remedies).toEqual([
+      expect.stringMatching(/^`holdfast online n1` starts web/),
+    ]);
+  });
+
   it('names the node that served last, if no leg is known to be current', () => {
     const status = statusOf(withStaleLegs(redundant, 'all'), {}, DOWN);
     const answerTo = (history: ClusterState['history']) => whyGroup(status, history, 'web')?.answer;
