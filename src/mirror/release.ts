@@ -2,7 +2,7 @@
  * What must happen to a mirror whose daemon has ended but cannot exit. Reference: README.md, "A daemon that is stuck".
  *
  * Nobody can read or commit the log then. So this applies the rules of `next-task.ts` for a node that knows of no
- * current leg and of no pairing, and only to a stack that holds requests.
+ * current leg and of no pairing, and only to a stack that holds requests or copies.
  */
 import { assertDefined } from '../lib/assert.ts';
 import { FIRST_LEG_STATE, type Lane, type PortStep } from './leg-state.ts';
@@ -24,7 +24,9 @@ export type ReleaseStep = (typeof RELEASE_STEPS)[number];
 
 /** Null: nothing, for now. The next daemon removes the stack. */
 export function nextReleaseStep(facts: Facts): ReleaseStep | null {
-  if (facts.stack === null || !holdsRequests(facts)) return null;
+  if (facts.stack === null) return null;
+  // To end a copy costs the group nothing, so that need not wait for a failure.
+  if (facts.stack.table !== 'copying' && !holdsRequests(facts)) return null;
   // A daemon would have the mark forgotten, and then open the guard. Without the log, the only leg has to refuse.
   const hasOwnLegFailed = facts.stack.hasOwnLegFailed || facts.stack.guard === 'holding';
   const situation: Situation = {

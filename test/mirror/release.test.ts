@@ -28,7 +28,6 @@ const REFUSAL = ['refuse', 'unguard', 'untrack'];
 
 it.each([
   ['paired', OPEN],
-  ['copying', OPEN],
   ['alone', OPEN],
   ['alone', null],
 ] as const)('a healthy table %s goes on, because its group may be well', (table, link) => {
@@ -42,6 +41,7 @@ it('paired legs never go on alone, because the log cannot be told', () => {
 
 it('a copy ends, and the own leg serves on', () => {
   expect(stepsFrom({ table: 'copying' }, CLOSED)).toEqual(['drop-leg']);
+  expect(stepsFrom({ table: 'copying' }, OPEN)).toEqual(['hang-up', 'drop-leg']);
   const paused = stepsFrom({ table: 'copying', isPaused: true }, OPEN);
   expect(paused).toEqual(['hang-up', 'drop-leg', 'resume']);
 });
