@@ -3,6 +3,10 @@ import { getOrInsert } from '../lib/map.ts';
 export class SingleFlight<T> {
   readonly #out = new Map<string, Promise<T>>();
 
+  get isIdle(): boolean {
+    return this.#out.size === 0;
+  }
+
   /** If `question` rejects, each caller gets its error. */
   ask(name: string, question: () => Promise<T>): Promise<T> {
     return getOrInsert(this.#out, name, () => question().finally(() => this.#out.delete(name)));

@@ -83,6 +83,10 @@ export class LegRunner implements LocalMirror {
     return isIdle && !facts.hasRemains && !(standing.isCurrent && standing.owner === 'other');
   }
 
+  get isWaitingForDisk(): boolean {
+    return !this.#reads.isIdle || WAITS_FOR_DISK.some((kind) => this.#beganMs.has(kind));
+  }
+
   async take(signal: AbortSignal): Promise<MirrorProblem | null> {
     const start = Promise.withResolvers<MirrorProblem | null>();
     const abort = () => start.reject(signal.reason);

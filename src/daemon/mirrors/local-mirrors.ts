@@ -86,6 +86,10 @@ export class LocalMirrors {
     this.look();
   }
 
+  get isAnyWaitingForDisk(): boolean {
+    return [...this.#runners.values()].some((runner) => runner.isWaitingForDisk);
+  }
+
   get mayHoldRequests(): boolean {
     return [...this.#runners.values()].some(({ port }) => mayHoldRequests(port.look()));
   }

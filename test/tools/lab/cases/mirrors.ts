@@ -21,7 +21,7 @@ import { MIRROR, mirror, stackOnMirror } from '../setups/mirror.ts';
 import { ledger } from '../workloads/ledger.ts';
 import { type Case, schedule } from './case.ts';
 import { afterWrites } from './services.ts';
-import { answered, groupWhen, hiccup, said, servedElsewhere, severe } from './steps.ts';
+import { answered, groupWhen, hiccup, said, servedElsewhere, severe, statusWhen } from './steps.ts';
 
 /** Small, because the first copy is a full one. */
 const DISK_MB = 64;
@@ -194,6 +194,26 @@ async function restartDaemonInProbe(round: Round): Promise<void> {
   await (await round.inject(restart, owner))();
   await answered(round);
   round.check('the group has run on', round.roles().epoch === epoch);
+}
+
+/** A daemon that ended now could not exit, and its node would be dead until the disk answers. */
+async function restartBesideHangingLeg(round: Round): Promise<void> {
+  const { owner, standby } = round.roles();
+  const pid = await daemonPid(standby);
+  const repair = await round.inject(diskHang, standby);
+  await groupWhen(
+    round,
+    owner,
+    'the daemon waits for its leg',
+    ({ mirrors }) => mirrors?.[0]?.problem?.code === 'MIRROR_LEG_HANGS',
+  );
+  const restarted = await round.inject(restart, standby);
+  await said(round, standby, /^the restart waits for the disk of a leg/);
+  await afterWrites(round, 100);
+  await statusWhen(round, standby, 'the old daemon serves on', ({ quorate }) => quorate);
+  await repair();
+  await restarted();
+  round.check('the next daemon runs', ![pid, '0'].includes(await daemonPid(standby)));
 }
 
 async function restartDaemons(round: Round): Promise<void> {
@@ -391,6 +411,7 @@ const onMirror = (name: string, about: string, play: Case['play'], site = ON_A_M
 
 export const MIRROR_CASES: readonly Case[] = [
   onMirror('restart', 'a restart of both daemons keeps the pairing', restartDaemons),
+  onMirror('restart-on-hang', 'a restart waits for a leg that hangs', restartBesideHangingLeg),
   onMirror('export-kill', 'the export is killed', standbyHas(exportKill, 2)),
   onMirror('standby-errors', "the standby's disk fails", standbyHas(diskErrors, 2)),
   onMirror('standby-flush', "the standby's disk fails its flushes", standbyHas(flushErrors, 2)),
