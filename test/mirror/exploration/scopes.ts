@@ -43,6 +43,12 @@ export const LARGE_SCOPES: Readonly<Record<string, Scope>> = {
     faults: 2,
     kinds: ['stuck', 'link', 'disk', 'dead-disk'],
   },
+  'two faults of the power, the link or a disk, with a write': {
+    ...QUIET,
+    writes: 1,
+    faults: 2,
+    kinds: ['power', 'link', 'disk'],
+  },
   'any fault during the first copy': { ...QUIET, start: 'created', marks: 1, faults: 1 },
   'a power loss during the first copy, with a write and a checkpoint': {
     ...QUIET,
