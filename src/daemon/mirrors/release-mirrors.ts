@@ -36,7 +36,7 @@ async function release({ name, legBytes }: HeldMirror, isDaemonStuck: () => bool
     try {
       const step = nextReleaseStep(port.look());
       if (step !== null) {
-        tellKernel(`the daemon is stuck, and ${mirrorKey(name)} holds requests: ${step}`);
+        tellKernel(`the daemon is stuck, so ${mirrorKey(name)} is released: ${step}`);
         await takeStep(port, step, geometryOf(legBytes));
       }
     } catch (error) {
