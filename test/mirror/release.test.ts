@@ -52,6 +52,7 @@ it('the only leg refuses after a failed flush', () => {
 
 it('no write passes that dm-era could not note, because the log may still have a mark', () => {
   expect(stepsFrom({ table: 'alone', guard: 'holding' }, null)).toEqual(REFUSAL);
+  expect(stepsFrom({ table: 'alone', guard: 'holding', isPaused: true }, null)).toEqual(REFUSAL);
 });
 
 it('the stack stays for the next daemon', () => {

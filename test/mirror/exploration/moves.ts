@@ -70,7 +70,7 @@ function takeEffect(scene: Scene, lane: Lane): boolean {
   if (!daemon || !task || !work) return false;
   const progress = advance(scene, task, work);
   if (progress === 'waits') return false;
-  if (progress !== 'goes-on') daemon.work[lane] = { phase: 0, command: null, end: progress };
+  if (progress !== 'goes-on') daemon.work[lane] = { ...runner.NEW_WORK, end: progress };
   // A question may have been answered at once.
   else if (daemon.work[lane] === work) daemon.work[lane] = { ...work, phase: work.phase + 1 };
   return true;
@@ -84,7 +84,7 @@ function failTask(scene: Scene, lane: Lane): boolean {
   if (work.command !== null) world.late = [...world.late, work.command];
   const other = otherOf(world, me).daemon;
   if (lane === 'stack' && other?.question === 'awaited') other.question = 'forsaken';
-  me.daemon.work[lane] = { phase: 0, command: null, end: runner.FAILED };
+  me.daemon.work[lane] = { ...runner.NEW_WORK, end: runner.FAILED };
   return runner.reportEnd(scene, lane);
 }
 

@@ -94,8 +94,7 @@ export function receiveQuestion(scene: Scene, question: 'awaited' | 'forsaken'):
 export function answer({ world, me }: Pick<Scene, 'world' | 'me'>, end: TaskEnd): void {
   if (me.daemon === null) return;
   const asker = otherOf(world, me).daemon;
-  if (me.daemon.question === 'awaited' && asker !== null)
-    asker.work.stack = { phase: 0, command: null, end };
+  if (me.daemon.question === 'awaited' && asker !== null) asker.work.stack = { ...NEW_WORK, end };
   me.daemon.question = 'none';
 }
 

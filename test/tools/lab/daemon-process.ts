@@ -9,6 +9,10 @@ export async function daemonPid(node: Machine): Promise<string> {
   return (await node.ok(MAIN_PID)).trim();
 }
 
+export async function hasOtherDaemon(node: Machine, oldPid: string): Promise<boolean> {
+  return ![oldPid, '0'].includes(await daemonPid(node));
+}
+
 /**
  * Runs `command` as soon as a thread of the daemon has waited in the kernel for a while. `$pid` is the daemon.
  * False: no thread has waited within some seconds.

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 import { geometryOf, LABEL_BYTES, MIB } from '../../../../src/mirror/geometry.ts';
 import { daemonFiles } from '../daemon-command.ts';
-import { daemonPid, whenDaemonWaits } from '../daemon-process.ts';
+import { daemonPid, hasOtherDaemon, whenDaemonWaits } from '../daemon-process.ts';
 import { type Fault, isAt, NOTHING_TO_HEAL } from '../faults/fault.ts';
 import { powerLoss } from '../faults/machine.ts';
 import { diskErrors, diskHang, exportKill, flushErrors, slowCopy } from '../faults/mirror.ts';
@@ -159,10 +159,7 @@ const daemonIsStuck =
     await owner.ok('dmesg --clear');
     await afterWrites(round, 10);
     await stick(round);
-    await round.until(
-      'the next daemon starts',
-      async () => ![pid, '0'].includes(await daemonPid(owner)),
-    );
+    await round.until('the next daemon starts', () => hasOtherDaemon(owner, pid));
     const logged = (await owner.ok(`dmesg | grep -o 'the daemon is stuck.*' || true`)).trim();
     round.check('the daemon was stuck until its mirror refused', logged.includes('refuse'), logged);
   };
@@ -213,7 +210,7 @@ async function restartBesideHangingLeg(round: Round): Promise<void> {
   await statusWhen(round, standby, 'the old daemon serves on', ({ quorate }) => quorate);
   await repair();
   await restarted();
-  round.check('the next daemon runs', ![pid, '0'].includes(await daemonPid(standby)));
+  round.check('the next daemon runs', await hasOtherDaemon(standby, pid));
 }
 
 async function restartDaemons(round: Round): Promise<void> {

@@ -4,6 +4,7 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { packageVersion } from '../../../../config/package/bundle.ts';
+import { daemonPid } from '../daemon-process.ts';
 import { hand, Installer, LIMIT_MS } from '../first-hour/installer.ts';
 import { inventory, leftBehind } from '../first-hour/inventory.ts';
 import { commandsUnder, MOST_COMMANDS, THREE_NODES, TWO_NODES } from '../first-hour/manual.ts';
@@ -85,7 +86,7 @@ async function deploy({ lab, report }: ScenarioContext, installer: Installer) {
   const seconds = Math.round((performance.now() - beganMs) / 1000);
   const typed = installer.typed.slice(earlier);
   await installer.voting(TWO_NODES);
-  const nice = await lab.guest(1).ok('ps -o nice= $(systemctl show --value -p MainPID holdfast)');
+  const nice = await lab.guest(1).ok(`ps -o nice= ${await daemonPid(lab.guest(1))}`);
   report.check('the unit lets the daemon raise its priority', nice.trim() === '-10', nice.trim());
   const { epoch } = await installer.until('the group exists', ({ groups }) => groups[0]);
   report.check('the first owner still serves', epoch === 1, `epoch ${epoch}`);
