@@ -1856,16 +1856,21 @@ export const PROBLEMS = {
   MIRROR_TRUST_NEEDLESS: {
     cause: 'the other leg is current and readable, so no write has to be given up',
     remedy:
-      'let the group run on that node (see `holdfast why GROUP`); after a rename, name that node instead',
+      'let the group run on that node, or detach its disk if that is beyond repair; after a rename, name that node',
   },
   MIRROR_NOT_PAIRED: {
     cause: 'the legs can be compared only while the group runs and writes to both',
     remedy: 'start the group, wait until `holdfast status` shows no copy, and repeat the command',
   },
   MIRROR_LEGS_DIFFER: {
-    cause: 'the two legs hold different data, so a disk has lost or changed a write',
+    cause: 'a disk has lost or changed a write, or the disk of the standby cannot read a sector',
     remedy:
       'check both disks and the data; `holdfast mirror verify GROUP --repair` keeps the leg of the owner',
+  },
+  MIRROR_BAD_SECTOR: {
+    cause: 'the disk of the owner cannot read a sector of its leg, so the comparison has ended',
+    remedy:
+      'check the kernel log; move the group, and give this node a new disk with `holdfast mirror replace GROUP NODE`',
   },
   MIRROR_CHANGED: {
     cause: 'the state of the mirror has changed since this step was planned',
@@ -1893,7 +1898,7 @@ export const PROBLEMS = {
       'check the kernel log; if that disk stays silent, detach it from the machine, or reboot the node',
   },
   MIRROR_LEG_UNREADABLE: {
-    cause: 'the disk of this leg is missing, or cannot be read or flushed',
+    cause: 'the disk of this leg is missing, or cannot be read, written or flushed',
     remedy:
       'check the path in `legs`, and the kernel log; a new disk needs `holdfast mirror replace GROUP NODE`',
   },

@@ -97,7 +97,7 @@ export const replySchema = z.discriminatedUnion('kind', [
     kind: z.literal('mirror-compare'),
     comparison: z
       .object({
-        state: z.enum(['running', 'complete', 'interrupted']),
+        state: z.enum(['running', 'complete', 'interrupted', 'unreadable']),
         doneBytes: counter,
         differingRegions: counter,
         firstDifference: counter.nullable(),

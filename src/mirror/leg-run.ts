@@ -14,10 +14,11 @@ import type {
   LegEvent,
   LegState,
   MirrorProblem,
+  Progress,
   Task,
   TaskEnd,
 } from './leg-state.ts';
-import { isEnding, NEXT_TASK, purposeOfCheck, whyHangUp } from './next-task.ts';
+import { isEnding, NEXT_TASK, purposeOfCheck, SLOWEST_PACE, whyHangUp } from './next-task.ts';
 import type { LegReading } from './port.ts';
 import type { Situation, Standing } from './situation.ts';
 
@@ -79,6 +80,11 @@ function receive(state: LegState, event: LegEvent, situation: Situation): LegSta
         state.role.kind === 'none' && LANES.every((lane) => state.running[lane] === null);
       return isIdle ? { ...state, role: { kind: 'joining' }, reading: null } : state;
     }
+    case 'unreadable':
+      // The disk may return as another device, which only a new stack finds. A group that runs judges by itself.
+      return situation.facts.stack?.isOpen === false && !state.hasFailed
+        ? { ...state, hasFailed: true, doubt: 'a leg has failed a read' }
+        : state;
     case 'compare':
       return state.comparison?.state === 'running'
         ? state
@@ -113,6 +119,8 @@ function observe(before: LegState, situation: Situation): LegState {
     standing.leg === null && standing.mark === null && standing.pairing === null;
   const isPaired = stack?.table === 'paired' && link?.isOpen === true && standing.isPeerCurrent;
   const setsMarks = isPaired || stack?.table === 'copying';
+  // A link that never gets idle may be the reason for the stall. The group must not move to that leg.
+  const enoughRequests = situation.isGroupStalled ? Infinity : SLOWEST_PACE.requests;
   const state: LegState = {
     ...before,
     role: mayKeepRole(before, situation) ? before.role : { kind: 'none' },
@@ -120,7 +128,8 @@ function observe(before: LegState, situation: Situation): LegState {
       offer !== null && offer <= standing.pairings && offer !== standing.pairing ? null : offer,
     hasFailed: stack !== null && (before.hasFailed || isNewFailure),
     doubt: hasNothingToForget ? null : doubt,
-    progress: progressOf(before, situation),
+    progress: progressOf(before.progress, 1, situation),
+    pace: progressOf(before.pace, enoughRequests, situation),
     // The next stack begins with the own leg alone.
     newMark: stack === null ? null : before.newMark,
     lastMark: setsMarks ? (before.lastMark ?? { atMs: now, writes: -1 }) : null,
@@ -134,13 +143,21 @@ function observe(before: LegState, situation: Situation): LegState {
   return purposeOfCheck(state, situation) === null ? { ...state, reading: null } : state;
 }
 
-/** A stall counts from the first look that sees a request, because this daemon may have been frozen before it. */
-function progressOf({ progress }: LegState, { facts, now }: Situation): LegState['progress'] {
+/**
+ * Begins anew when the link has finished `enough` requests. A stall counts from the first look that sees a request,
+ * because this daemon may have been frozen before it.
+ */
+function progressOf(
+  before: Progress | null,
+  enough: number,
+  { facts, now }: Situation,
+): Progress | null {
   const { link, stack } = facts;
   if (link === null || (link.inFlight === 0 && stack?.table !== 'copying')) return null;
   const { finished, inFlight } = link;
-  const isSame = finished === progress?.finished && inFlight > 0 === progress.isBusy;
-  return isSame ? progress : { finished, isBusy: inFlight > 0, atMs: now };
+  const isBusy = inFlight > 0;
+  const isSame = before?.isBusy === isBusy && finished - before.finished < enough;
+  return isSame ? before : { finished, isBusy, atMs: now };
 }
 
 function mayKeepRole({ role }: LegState, { standing, facts, demand }: Situation): boolean {
@@ -258,11 +275,11 @@ function fail(
     case 'settle':
     case 'mark':
       return { ...state, linkLoss: detail };
-    case 'compare':
-      return {
-        ...state,
-        comparison: state.comparison && { ...state.comparison, state: 'interrupted' },
-      };
+    case 'compare': {
+      const isOwnFault = code === 'MIRROR_LEG_UNREADABLE' && facts.link?.isOpen === true;
+      const end = isOwnFault ? 'unreadable' : 'interrupted';
+      return { ...state, comparison: state.comparison && { ...state.comparison, state: end } };
+    }
     default:
       return state;
   }
@@ -298,10 +315,11 @@ function compared(
   state: LegState,
   doneBytes: number,
   differing: readonly number[],
-  { standing }: Situation,
+  { standing, facts }: Situation,
 ): LegState {
   const before = state.comparison;
-  if (before?.state !== 'running') return state;
+  // A link that is lost fails each read, which says nothing about the other disk.
+  if (before?.state !== 'running' || facts.link?.isOpen !== true) return state;
   const comparison: Comparison = {
     state: doneBytes < geometryOf(standing.legBytes).dataBytes ? 'running' : 'complete',
     doneBytes,

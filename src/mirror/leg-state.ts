@@ -33,8 +33,8 @@ export type PortStep =
 /** Most of them call the method of `MirrorPort` with the same name. */
 export type Task =
   | { readonly kind: PortStep }
-  /** Flushes and reads the own leg. */
-  | { readonly kind: 'check-leg' }
+  /** Flushes and reads the own leg. It also `writes`, unless a stack shows that the leg takes writes. */
+  | { readonly kind: 'check-leg'; readonly writes: boolean }
   | { readonly kind: 'commit-alone'; readonly forgetsMark: boolean; readonly detail: string }
   | { readonly kind: 'commit-join'; readonly pairing: number; readonly era: number | null }
   | MarkCommit
@@ -96,6 +96,8 @@ export type LegEvent =
   | { readonly kind: 'ended'; readonly lane: Lane; readonly end: TaskEnd }
   /** The other node asks for an export. It is refused unless `role` is `joining` afterwards. */
   | { readonly kind: 'asked' }
+  /** A read of the own leg has failed, outside of all tasks. */
+  | { readonly kind: 'unreadable' }
   /** An operator wants the legs compared. */
   | { readonly kind: 'compare' };
 
@@ -108,11 +110,19 @@ export type Role =
   | { readonly kind: 'joined'; readonly pairing: number };
 
 export type Comparison = {
-  readonly state: 'running' | 'complete' | 'interrupted';
+  /** `unreadable`: the own leg has failed a read soon after `doneBytes`. */
+  readonly state: 'running' | 'complete' | 'interrupted' | 'unreadable';
   readonly doneBytes: number;
   readonly differingRegions: number;
   /** The offset of the first one. */
   readonly firstDifference: number | null;
+};
+
+/** What the link showed at `atMs`. */
+export type Progress = {
+  readonly finished: number;
+  readonly isBusy: boolean;
+  readonly atMs: Millis;
 };
 
 export type LegState = {
@@ -132,11 +142,9 @@ export type LegState = {
   /** The own leg has failed below the present stack. */
   readonly hasFailed: boolean;
   /** Since when the link has had requests and finished none. Null: it is idle. */
-  readonly progress: {
-    readonly finished: number;
-    readonly isBusy: boolean;
-    readonly atMs: Millis;
-  } | null;
+  readonly progress: Progress | null;
+  /** Since when it has had requests and finished too few. */
+  readonly pace: Progress | null;
   /** Why the present or the last link must be hung up. */
   readonly linkLoss: string | null;
   /** The links since the mirror was last stable, and when the next link, or a stack for it, may be tried. */
@@ -159,6 +167,7 @@ export const FIRST_LEG_STATE: LegState = {
   doubt: null,
   hasFailed: false,
   progress: null,
+  pace: null,
   linkLoss: null,
   attempts: { count: 0, nextMs: 0 },
   unreadableCopies: 0,

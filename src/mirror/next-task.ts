@@ -16,6 +16,8 @@ export const MARK_EVERY_MS: Millis = 60_000;
 export const CHECKPOINT_EVERY_MS: Millis = 10_000;
 /** The pulse does not see a disk that hangs. A busy disk finishes some request in this time. */
 export const LINK_STALL_MS: Millis = 3_000;
+/** A disk that answers only now and then stops the application too. `stalls` is a multiple of `LINK_STALL_MS`. */
+export const SLOWEST_PACE = { requests: 20, stalls: 3 } as const;
 /** dm-mirror may forget a failure at the very end of a copy, and then holds a write for ever. */
 const COPY_STALL_MS: Millis = 30_000;
 const COMPARED_AT_ONCE = 16 * MIB;
@@ -85,8 +87,11 @@ export function whyHangUp(state: LegState, situation: Situation): string | null 
   if (peer === 'dark') return 'its machine does not answer';
   if (link.unansweredMs >= detectionMs) return 'the interconnect loses all packets';
   const stalledMs = now - (state.progress?.atMs ?? now);
-  if (link.inFlight > 0 && stalledMs >= Math.max(LINK_STALL_MS, 2 * detectionMs))
-    return 'its disk does not answer';
+  const slowMs = now - (state.pace?.atMs ?? now);
+  const patienceMs = Math.max(LINK_STALL_MS, 2 * detectionMs);
+  if (link.inFlight > 0 && stalledMs >= patienceMs) return 'its disk does not answer';
+  if (link.inFlight > 0 && slowMs >= SLOWEST_PACE.stalls * patienceMs)
+    return 'its disk is too slow';
   if (stalledMs >= COPY_STALL_MS && link.inFlight === 0) return 'the copy does not advance';
   if (standing.isDisarmed) return 'the cluster is disarmed';
   if (link.pairing !== standing.pairing) return 'its pairing has ended';
@@ -102,7 +107,7 @@ function nextCommit(state: LegState, situation: Situation): Task | null {
   if (newMark !== null) return newMark;
   const purpose = purposeOfCheck(state, situation);
   if (purpose === null) return null;
-  if (reading === null) return { kind: 'check-leg' };
+  if (reading === null) return { kind: 'check-leg', writes: facts.stack === null };
   if (role.kind === 'joining')
     return { kind: 'commit-join', pairing: standing.pairings + 1, era: reading.era };
   const forgetsMark = facts.stack === null && !reading.isSound;

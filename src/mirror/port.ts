@@ -43,7 +43,7 @@ export type LinkFacts = {
   readonly isOpen: boolean;
   /** 0 only if no request waits for the other leg, not even a flush. */
   readonly inFlight: number;
-  /** Changes with each request that ends. */
+  /** Counts the requests that have ended. */
   readonly finished: number;
   /** How long the other machine has left repeated packets unacknowledged. 0: it acknowledges them. */
   readonly unansweredMs: Millis;
@@ -95,6 +95,8 @@ export type MirrorPort = {
    * exists, it reads the disk below that stack, whatever `device` says.
    */
   readLeg(device: string, options: { readonly flushes: boolean }): Promise<LegReading>;
+  /** Writes a spare block. Rejects unless the disk has this label, and nothing on this machine claims it. */
+  tryWrite(device: string, label: Label): Promise<void>;
   /** Reads from the disk below the stack. */
   probe(): Promise<void>;
 
@@ -127,7 +129,10 @@ export type MirrorPort = {
   checkpoint(geometry: Geometry): Promise<Checkpoint>;
   /** Takes dm-era out of the top device, and resumes it. */
   untrack(geometry: Geometry): Promise<void>;
-  /** Returns the offsets of the regions in this range of the data in which the legs differ. It may pause briefly. */
+  /**
+   * Returns the offsets of the regions in this range of the data in which the legs differ, or which the other leg
+   * cannot read. It may pause briefly. Rejects with MIRROR_LEG_UNREADABLE if the own leg cannot read one.
+   */
   compare(range: { readonly from: number; readonly bytes: number }): Promise<readonly number[]>;
 
   /**

@@ -35,6 +35,7 @@ export function nextReleaseStep(facts: Facts): ReleaseStep | null {
     facts: { ...facts, stack: { ...facts.stack, hasOwnLegFailed } },
     peer: 'silent',
     demand: 'end',
+    isGroupStalled: false,
     detectionMs: Infinity,
     now: 0,
   };

@@ -12,7 +12,12 @@ import {
   type Task,
   type TaskEnd,
 } from '../../src/mirror/leg-state.ts';
-import { CHECKPOINT_EVERY_MS, LINK_STALL_MS, MARK_EVERY_MS } from '../../src/mirror/next-task.ts';
+import {
+  CHECKPOINT_EVERY_MS,
+  LINK_STALL_MS,
+  MARK_EVERY_MS,
+  SLOWEST_PACE,
+} from '../../src/mirror/next-task.ts';
 import type { Facts, LegReading, LinkFacts, StackFacts } from '../../src/mirror/port.ts';
 import { type Situation, standingOf } from '../../src/mirror/situation.ts';
 import { applyAll, assign } from '../cluster/a-cluster.ts';
@@ -40,7 +45,7 @@ const standing = (log: ClusterState, node: string) =>
   assertDefined(standingOf(log, SHOP, node), 'a standing');
 
 /** What has changed around the node. `stack` and `link` are merged into what exists. */
-type Change = Partial<Pick<Situation, 'peer' | 'demand' | 'detectionMs'>> & {
+type Change = Partial<Pick<Situation, 'peer' | 'demand' | 'isGroupStalled' | 'detectionMs'>> & {
   readonly log?: ClusterState;
   readonly stack?: Partial<StackFacts> | null;
   readonly link?: Partial<LinkFacts> | null;
@@ -61,6 +66,7 @@ class Leg {
       facts: { export: 'none', stack: null, link: null, hasRemains: false },
       peer: 'heard',
       demand: 'none',
+      isGroupStalled: false,
       detectionMs: DETECTION_MS,
       now: 0,
     };
@@ -168,6 +174,7 @@ describe('a takeover', () => {
     expect(leg.look({ demand: 'start' })).toEqual(['fence']);
     expect(leg.look({ export: 'none' })).toEqual([]);
     expect(leg.ends('fence')).toEqual(['check-leg']);
+    expect(leg.state.running.log).toEqual({ kind: 'check-leg', writes: true });
     expect(leg.checks()).toEqual(['commit-alone']);
     expect(leg.look({ log: applyAll(moved, alone('n2', 2)) })).toEqual([]);
     expect(leg.ends('commit-alone')).toEqual(['up']);
@@ -274,6 +281,27 @@ describe('the owner hangs up', () => {
     expect(leg.state.linkLoss).toBe('its disk does not answer');
   });
 
+  it.each([
+    ['is too slow', 1, false, 'its disk is too slow'],
+    ['never gets idle while the group is stalled', 100, true, 'its disk is too slow'],
+    ['is busy, but not if it is fast enough', 3, false, null],
+  ])('if the link %s', (_, perSecond, isGroupStalled, why) => {
+    const leg = owner({ isGroupStalled, link: { inFlight: 1 } });
+    for (let second = 1; second <= (SLOWEST_PACE.stalls * LINK_STALL_MS) / 1_000; second++) {
+      expect(leg.state.linkLoss).toBeNull();
+      leg.look({ afterMs: 1_000, link: { finished: second * perSecond } });
+    }
+    expect(leg.state.linkLoss).toBe(why);
+  });
+
+  it('not for a stall of the group during which the link gets idle, because the own disk is the cause', () => {
+    const leg = owner({ isGroupStalled: true });
+    for (let second = 1; second <= 30; second++)
+      expect(
+        leg.look({ afterMs: 1_000, link: { finished: second, inFlight: second % 5 } }),
+      ).toEqual([]);
+  });
+
   const copying = { log: rejoined, stack: { table: 'copying', uncopiedBytes: 1 } } as const;
   const copier = () =>
     owner({ ...copying, link: { pairing: standing(rejoined, 'n1').pairing ?? 0 } });
@@ -335,6 +363,7 @@ describe('the loss of the other leg', () => {
     const leg = owner();
     leg.look({ peer: 'dark' });
     expect(leg.ends('hang-up', { link: CLOSED })).toEqual(['check-leg']);
+    expect(leg.state.running.log).toEqual({ kind: 'check-leg', writes: false });
     expect(leg.checks()).toEqual(['commit-alone']);
     expect(leg.state.running.log).toMatchObject({ detail: 'its machine does not answer' });
     expect(leg.ends('commit-alone', { log: degraded })).toEqual(['drop-leg']);
@@ -424,6 +453,16 @@ describe('the end of a stack', () => {
     expect(leg.look()).toEqual(['commit-forget']);
     expect(leg.ends('commit-forget', { log: applyAll(degraded, ...commands) })).toEqual([
       'unguard',
+    ]);
+  });
+
+  it('follows a failed read of the own leg, unless the group has the device open', () => {
+    const leg = new Leg('n1', degraded, { stack: { table: 'alone' }, peer: 'silent' });
+    expect(leg.receive({ kind: 'unreadable' })).toEqual([]);
+    expect(leg.isServing).toBe(true);
+    expect(leg.receive({ kind: 'unreadable' }, { stack: CLOSED })).toEqual([
+      'commit-forget',
+      'down',
     ]);
   });
 
@@ -664,11 +703,22 @@ describe('a comparison', () => {
     });
   });
 
-  it('is interrupted by a failed read, which leaves the link open', () => {
+  it.each([
+    ['MIRROR_LEG_UNREADABLE', 'unreadable'],
+    ['MAP_REFUSED', 'interrupted'],
+  ] as const)('ends with %s as %s, and leaves the link open', (code, state) => {
     const leg = owner();
     leg.receive(COMPARE);
-    expect(leg.fails('compare')).toEqual([]);
-    expect(leg.state.comparison?.state).toBe('interrupted');
+    expect(leg.fails('compare', {}, code)).toEqual([]);
+    expect(leg.state.comparison?.state).toBe(state);
+  });
+
+  it('does not count the reads that a lost link has failed', () => {
+    const leg = owner();
+    leg.receive(COMPARE);
+    leg.ends('compare', {}, { kind: 'compared', differing: [] });
+    leg.ends('compare', { link: CLOSED }, { kind: 'compared', differing: [20 * MIB] });
+    expect(leg.state.comparison).toMatchObject({ state: 'interrupted', differingRegions: 0 });
   });
 
   it('is interrupted by the loss of the link, and ignores a late result', () => {

@@ -179,7 +179,11 @@ export class LegRunner implements LocalMirror {
   }
 
   #read(name: string, read: () => Promise<MirrorProblem | null>) {
-    return this.#reads.ask(name, () => read().catch(problemOf));
+    return this.#reads.ask(name, async () => {
+      const problem = await read().catch(problemOf);
+      if (problem?.code === 'MIRROR_LEG_UNREADABLE') this.#step({ kind: 'unreadable' });
+      return problem;
+    });
   }
 
   #standing(): Standing | null {
@@ -241,6 +245,7 @@ export class LegRunner implements LocalMirror {
       facts,
       peer: isDark ? 'dark' : isHeard ? 'heard' : 'silent',
       demand: this.#options.phase() === 'ending' ? 'end' : this.#start === null ? 'none' : 'start',
+      isGroupStalled: node.groups.states([this.#options.name.group])[0]?.stalled === 'storage',
       detectionMs: node.config.timeouts.detectionMs,
       now: clock.now(),
     };

@@ -47,11 +47,11 @@ export class LegTasks {
   async perform(task: Task, standing: Standing): Promise<TaskEnd> {
     const port = this.#port;
     switch (task.kind) {
-      case 'check-leg':
-        return {
-          kind: 'checked',
-          reading: await port.readLeg(legOf(standing).device, { flushes: true }),
-        };
+      case 'check-leg': {
+        const { device, label } = legOf(standing);
+        if (task.writes) await port.tryWrite(device, label);
+        return { kind: 'checked', reading: await port.readLeg(device, { flushes: true }) };
+      }
       case 'ask':
         return { kind: 'offered', pairing: await this.#ask(standing.peer) };
       case 'mark':

@@ -10,7 +10,7 @@ import type { OfKind } from '../events.ts';
 import type { World } from '../world.ts';
 
 export type MirrorWorld = Pick<World, 'clock' | 'logger' | 'secret' | 'mirrors' | 'crash'> & {
-  readonly node: Context<'config' | 'replica' | 'members' | 'detection' | 'pulse'>;
+  readonly node: Context<'config' | 'replica' | 'members' | 'detection' | 'pulse' | 'groups'>;
   /** Null: no majority has answered in time. */
   readonly submit: (command: Command, timeoutMs: Millis) => Promise<Applied | null>;
   readonly confirmRead: (timeoutMs: Millis) => Promise<boolean>;

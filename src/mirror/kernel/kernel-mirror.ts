@@ -17,6 +17,7 @@ import {
   readDisk,
   readLeg,
   readMetadata,
+  tryWrite,
   verifiedLeg,
   wipeMetadata,
   withDisk,
@@ -55,6 +56,7 @@ export const KERNEL_MIRRORS: MirrorPorts = {
 class KernelMirror implements MirrorPort {
   readonly readDisk = readDisk;
   readonly writeLabel = writeLabel;
+  readonly tryWrite = tryWrite;
   readonly #maps: Maps;
   readonly #export: LegExport;
   #link: Link | null;
@@ -218,12 +220,13 @@ class KernelMirror implements MirrorPort {
   }
 
   async compare({ from, bytes }: { readonly from: number; readonly bytes: number }) {
-    const suspects = await this.#differing(
+    const { differing: suspects, unreadable } = await this.#compareAt(
       Array.from({ length: bytes / MIB }, (_, index) => from + index * MIB),
     );
-    if (suspects.length === 0) return suspects;
+    if (suspects.length === 0) return unreadable;
     // A write may have reached one leg and not yet the other.
-    return await this.#maps.whileTopIsPaused(() => this.#differing(suspects));
+    const again = await this.#maps.whileTopIsPaused(() => this.#compareAt(suspects));
+    return [...unreadable, ...again.unreadable, ...again.differing].sort((a, b) => a - b);
   }
 
   copy(geometry: Geometry, differences: Differences): Promise<void> {
@@ -359,17 +362,22 @@ class KernelMirror implements MirrorPort {
     return (await readFile(this.#queue('guard', 'write_cache'), 'utf8')).trim() === 'write back';
   }
 
-  /** The offsets in the data, each of one MiB, at which the legs differ now. */
-  #differing(offsets: readonly number[]): Promise<readonly number[]> {
+  /** Takes one MiB at each of these offsets in the data. `unreadable`: the other leg has failed the read. */
+  #compareAt(offsets: readonly number[]) {
     return withDisk(this.#diskPath, 'read', (own) =>
       withDisk(`/dev/${this.#openLink.device}`, 'read', async (other) => {
         const differing: number[] = [];
+        const unreadable: number[] = [];
         for (const offset of offsets) {
           const at = LABEL_BYTES + offset;
-          const [here, there] = await Promise.all([own.read(at, MIB), other.read(at, MIB)]);
-          if (!here.equals(there)) differing.push(offset);
+          const [here, there] = await Promise.all([
+            own.read(at, MIB),
+            other.read(at, MIB).catch(() => null),
+          ]);
+          if (there === null) unreadable.push(offset);
+          else if (!here.equals(there)) differing.push(offset);
         }
-        return differing;
+        return { differing, unreadable };
       }),
     );
   }

@@ -44,6 +44,12 @@ export function writeLabel(path: string, label: Label): Promise<void> {
   });
 }
 
+/** The block after the label is unused, and zero. @throws HoldfastError like `verifiedLeg` */
+export async function tryWrite(path: string, label: Label): Promise<void> {
+  const zeros = new Uint8Array(LABEL_BLOCK_BYTES);
+  await verifiedLeg(path, label, (disk) => disk.write(LABEL_BLOCK_BYTES, zeros));
+}
+
 /** dm-era formats metadata whose first block is zero. */
 export function wipeMetadata(disk: DirectDevice, { dataBytes }: Geometry): Promise<void> {
   return disk.write(LABEL_BYTES + dataBytes, new Uint8Array(ERA_BLOCK_BYTES));

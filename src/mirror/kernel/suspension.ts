@@ -1,7 +1,8 @@
 /**
  * Suspends a map for the time of some work. A separate process suspends it, and resumes it when its input closes. So
  * the death of the daemon ends the suspension too. Otherwise the group's processes would wait in the kernel for the
- * next daemon, which first waits for the guardian to kill them.
+ * next daemon, which first waits for the guardian to kill them. A daemon that is stuck keeps that input open, and the
+ * guardian's release resumes the map then.
  */
 import { once } from 'node:events';
 import { text } from 'node:stream/consumers';

@@ -229,6 +229,11 @@ export class MirrorCommands {
     if (comparison === null || comparison.state === 'interrupted')
       throw new HoldfastError('MIRROR_NOT_PAIRED', { detail: 'the comparison was interrupted' });
     const { state, ...found } = comparison;
+    if (state === 'unreadable')
+      throw new HoldfastError('MIRROR_BAD_SECTOR', {
+        node,
+        detail: `soon after byte ${found.doneBytes} of the data`,
+      });
     if (request.step === 'repair' && found.differingRegions > 0) {
       const detail = `the legs differ, by ${by}`;
       await this.#cluster.order({ kind: 'mirror-forget', ...name, node, detail });

@@ -7,7 +7,7 @@ import { leave } from '../../../src/daemon/leave.ts';
 import { assertDefined } from '../../../src/lib/assert.ts';
 import type { Question } from '../../../src/mesh/question.ts';
 import { MIB } from '../../../src/mirror/geometry.ts';
-import { LINK_STALL_MS } from '../../../src/mirror/next-task.ts';
+import { LINK_STALL_MS, SLOWEST_PACE } from '../../../src/mirror/next-task.ts';
 import { MirrorCommands } from '../../../src/operator/view/mirror-commands.ts';
 import { Cluster, INTERCONNECTS } from '../../tools/simulation/cluster.ts';
 import { startChecked } from '../../tools/simulation/expect-promises.ts';
@@ -258,6 +258,19 @@ describe('the application lives on', () => {
     await healed();
   });
 
+  it('beside a standby whose disk crawls, and does not stall for it again', async () => {
+    await bootAndForbidHarm();
+    const end = strike('standby-leg-crawls');
+    await until(
+      () => lines('mirror-alone').length > 0,
+      SLOWEST_PACE.stalls * LINK_STALL_MS + 1_000,
+    );
+    await servedBy('node1');
+    expect(await longestStallWithin(60_000), story()).toBeLessThan(detectionMs);
+    end?.();
+    await healed();
+  });
+
   it.each([
     ['a restart', 1],
     ['a restart', 2],
@@ -359,6 +372,15 @@ describe('the group moves', () => {
     await servedBy('node2');
     repair?.();
     await healed();
+  });
+
+  it('when it starts on a disk that fails only its writes', async () => {
+    await boot();
+    await setMode('standby');
+    await until(() => mirror().on('node1')?.stack === null);
+    strike('leg-fails-writes');
+    await setMode('online');
+    await servedBy('node2');
   });
 
   it('when the disk of the owner hangs for good', async () => {

@@ -103,7 +103,15 @@ export class Core {
     if (at === results.length) {
       const { facts, peer, demand } = view;
       const standing = this.standing(view.log, view.node);
-      const situation = { standing, facts, peer, demand, detectionMs: DETECTION_MS, now: 0 };
+      const situation = {
+        standing,
+        facts,
+        peer,
+        demand,
+        isGroupStalled: false,
+        detectionMs: DETECTION_MS,
+        now: 0,
+      };
       const { state, tasks } = this.rules.step(this.state(id), event, situation);
       results.push({ state: this.idOf(state), tasks, isServing: isServing(state, situation) });
     }

@@ -320,6 +320,12 @@ const TROUBLE: readonly Move[] = [
     make: ({ me }) => (me.disk.health = 'dead'),
   },
   {
+    name: 'a read outside of all tasks fails',
+    kind: 'free',
+    when: (scene) => isAwake(scene) && !isGood(scene) && scene.me.stack !== null,
+    make: (scene) => runner.tell(scene, { kind: 'unreadable' }),
+  },
+  {
     name: 'the disk works again',
     kind: 'fair',
     when: ({ me }) => me.disk.health === 'failing',

@@ -266,6 +266,16 @@ describe('verify', () => {
     await expectRefusal(stage, look(), 'MIRROR_NOT_PAIRED');
   });
 
+  it('does not repair from a leg that has a bad sector', async () => {
+    const stage = await new MirrorStage().pair();
+    stage.comparison = { ...EQUAL, differingRegions: 1, state: 'unreadable' };
+    await expectRefusal(
+      stage,
+      stage.commands.verify({ ...SHOP, step: 'repair' }, 'ada'),
+      'MIRROR_BAD_SECTOR',
+    );
+  });
+
   it('repairs only legs that differ', async () => {
     const stage = await new MirrorStage().pair();
     const repair = () => stage.commands.verify({ ...SHOP, step: 'repair' }, 'ada');

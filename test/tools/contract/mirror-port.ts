@@ -111,6 +111,7 @@ export class Trial {
 }
 
 const ANYWHERE: Differences = { mark: null, backlog: null };
+const UNREADABLE = { code: 'MIRROR_LEG_UNREADABLE' };
 const NOTHING: Facts = { export: 'none', stack: null, link: null, hasRemains: false };
 
 /** Each one begins where the one before it has ended. */
@@ -139,6 +140,20 @@ export const MIRROR_PORT_CHECKS: Readonly<Record<string, (trial: Trial) => Promi
     );
     await assert.rejects(standby.port.export(standby.device, owner.label, bench.end), wrong);
     assert.deepEqual(owner.port.look(), NOTHING);
+  },
+  async 'a trial write finds a disk that only reads, and spares a disk with another label'({
+    owner,
+    standby,
+  }) {
+    const before = await owner.port.readDisk(owner.device);
+    await owner.port.tryWrite(owner.device, owner.label);
+    assert.deepEqual(await owner.port.readDisk(owner.device), before);
+    owner.fails('writes');
+    await assert.rejects(owner.port.tryWrite(owner.device, owner.label), UNREADABLE);
+    await assert.rejects(owner.port.tryWrite(owner.device, standby.label), {
+      code: 'MIRROR_WRONG_DISK',
+    });
+    owner.fails('nothing');
   },
   async 'a new stack serves alone, and claims its disk'({ bench, owner }) {
     await owner.port.up(owner.device, owner.label, { wipesMetadata: true });
@@ -218,6 +233,18 @@ export const MIRROR_PORT_CHECKS: Readonly<Record<string, (trial: Trial) => Promi
     const { standby } = trial;
     standby.put(20, 'odd');
     assert.deepEqual(await trial.differences(), [20 * MIB]);
+  },
+  async 'a comparison counts what the other leg cannot read, and ends if the own leg cannot'({
+    owner,
+    standby,
+  }) {
+    const compare = () => owner.port.compare({ from: MIB, bytes: 2 * MIB });
+    standby.fails('reads');
+    assert.deepEqual(await compare(), [MIB, 2 * MIB]);
+    standby.fails('nothing');
+    owner.fails('reads');
+    await assert.rejects(compare(), UNREADABLE);
+    owner.fails('nothing');
   },
   async 'a copy resumes at its checkpoint, and repeats what was written before that offset since'(
     trial,

@@ -8,7 +8,13 @@
 import { join } from 'node:path';
 import type { Lab, Machine } from './lab.ts';
 
-export type DiskState = 'working' | 'failing' | 'failing-flushes' | 'hanging';
+export type DiskState =
+  | 'working'
+  | 'failing'
+  | 'failing-writes'
+  | 'failing-flushes'
+  | 'crawling'
+  | 'hanging';
 
 /** Matches the command line of a leg's export. */
 export const EXPORT_PATTERN = '^[^ ]*qemu-nbd ';
@@ -29,6 +35,8 @@ const forEachDisk = (commands: string): string => `set -e; export DM_DISABLE_UDE
 const TARGETS = {
   working: 'linear /dev/loop$n 0',
   failing: 'flakey /dev/loop$n 0 0 1',
+  'failing-writes': 'delay /dev/loop$n 0 0 /dev/mapper/broken$n 0 0 /dev/loop$n 0 0',
+  crawling: 'delay /dev/loop$n 0 2500',
   'failing-flushes': 'delay /dev/loop$n 0 0 /dev/loop$n 0 0 /dev/mapper/broken$n 0 0',
 };
 
@@ -47,6 +55,35 @@ export async function setLocalDisks(node: Machine, state: DiskState): Promise<vo
       ? `dmsetup suspend ${UNNOTICED} local$n`
       : `dmsetup load local$n --table "0 $sectors ${TARGETS[state]}"; dmsetup resume ${UNNOTICED} local$n`;
   await node.ok(forEachDisk(commands));
+}
+
+/** Reads of the 4 KiB at this offset fail, until the next `setLocalDisks`. */
+export async function spoilBlock(node: Machine, disk: number, offsetBytes: number): Promise<void> {
+  const [at, after] = [offsetBytes / 512, offsetBytes / 512 + 8];
+  const loop = `/dev/loop${disk}`;
+  const table = [
+    `0 ${at} linear ${loop} 0`,
+    `${at} 8 delay /dev/mapper/broken${disk} ${at} 0 ${loop} ${at} 0`,
+    `${after} $((sectors - ${after})) linear ${loop} ${after}`,
+  ];
+  await loadTable(node, disk, table.join('\\n'));
+}
+
+/** The device fails all requests for good. The result gives its path to a new device with the same medium. */
+export async function unplug(node: Machine, disk: number): Promise<() => Promise<unknown>> {
+  await loadTable(node, disk, '0 $sectors error');
+  return () =>
+    node.ok(`${onDisk(disk)}; dmsetup rename local$n unplugged$n
+      dmsetup create local$n --table "0 $sectors ${TARGETS.working}"; dmsetup mknodes`);
+}
+
+const onDisk = (disk: number): string =>
+  `set -e; export DM_DISABLE_UDEV=1; n=${disk}; sectors=$(blockdev --getsz /dev/loop$n)`;
+
+async function loadTable(node: Machine, disk: number, table: string): Promise<void> {
+  await node.ok(
+    `${onDisk(disk)}; printf "${table}\\n" | dmsetup load local$n; dmsetup resume ${UNNOTICED} local$n`,
+  );
 }
 
 /** Writes the volatile caches to the images. */

@@ -16,6 +16,7 @@ import { OWNER_CASES } from './owners.ts';
 import { PATH_CASES } from './paths.ts';
 import { RESERVATION_CASES } from './reservations.ts';
 import { SERVICE_CASES } from './services.ts';
+import { SICK_LEG_CASES } from './sick-legs.ts';
 import { TAKEOVER_CASES } from './takeovers.ts';
 import { TCP_CLIENT_CASES } from './tcp-clients.ts';
 import { THAW_CASES } from './thaws.ts';
@@ -38,6 +39,7 @@ export const CASES: readonly Case[] = [
   ...PATH_CASES,
   ...TWO_SERVER_CASES,
   ...MIRROR_CASES,
+  ...SICK_LEG_CASES,
   ...SERVICE_CASES,
   ...OWN_TOOL_CASES,
   ...GROWTH_CASES,

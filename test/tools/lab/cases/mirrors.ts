@@ -33,17 +33,17 @@ export const ON_A_MIRROR: SiteChoice = {
   workloads: [ledger],
 };
 
-const BLOCK_BYTES = 4_096;
+export const BLOCK_BYTES = 4_096;
 /** The last block of the mirror's device, which the small file system above it never uses. */
 const FREE_BLOCK = geometryOf(DISK_MB * MIB).dataBytes / BLOCK_BYTES - 1;
-const FREE_BLOCK_OF_LEG = FREE_BLOCK + LABEL_BYTES / BLOCK_BYTES;
+export const FREE_BLOCK_OF_LEG = FREE_BLOCK + LABEL_BYTES / BLOCK_BYTES;
 const WITNESS_PORT = 7_401;
 const EXPORT_PORTS = '7900-7999';
 
 const scribble = (device: string, block: number) =>
   `dd if=/dev/urandom of=${device} bs=${BLOCK_BYTES} seek=${block} count=1 oflag=direct conv=nocreat,fsync status=none`;
 
-const legOf = ({ group }: Round, { id }: Machine): number => group.legs?.[id - 1] ?? 0;
+export const legOf = ({ group }: Round, { id }: Machine): number => group.legs?.[id - 1] ?? 0;
 
 /** Routing rules for the node's own TCP packets, in this order. The kernel of a guest has no nftables for IPv4. */
 const routing =
@@ -177,8 +177,7 @@ async function killDaemonInSync(round: Round): Promise<void> {
   await Promise.all([site.command(`groups/${group.name}/restart`, {}), round.inject(kill, owner)]);
 }
 
-async function restartDaemonInProbe(round: Round): Promise<void> {
-  const { owner, standby, epoch } = round.roles();
+export async function addWriteProbe(round: Round): Promise<void> {
   const { definition } = round.group;
   const probing = { 'write-probe': true, 'monitor-interval': '500ms' };
   const resources = definition.resources.map((each) =>
@@ -186,6 +185,11 @@ async function restartDaemonInProbe(round: Round): Promise<void> {
   );
   const { status, output } = await round.site.apply([{ ...definition, resources }], '');
   round.check('the group has a write probe', status === 0, output);
+}
+
+async function restartDaemonInProbe(round: Round): Promise<void> {
+  const { owner, standby, epoch } = round.roles();
+  await addWriteProbe(round);
   await round.inject(diskHang, standby);
   round.check('a thread of the daemon waits', await whenDaemonWaits(owner));
   await (await round.inject(restart, owner))();
@@ -398,7 +402,12 @@ const losePowerInCopy =
     );
   };
 
-const onMirror = (name: string, about: string, play: Case['play'], site = ON_A_MIRROR): Case => ({
+export const onMirror = (
+  name: string,
+  about: string,
+  play: Case['play'],
+  site = ON_A_MIRROR,
+): Case => ({
   name: `mirror-${name}`,
   about,
   site,

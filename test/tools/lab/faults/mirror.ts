@@ -21,7 +21,7 @@ const disksAre =
     if (group.legs === undefined || site.power.isAway(node) || withFaultyDisks.has(node))
       return null;
     withFaultyDisks.add(node);
-    if (state !== 'hanging') site.hasHadIoErrors = true;
+    if (state.startsWith('failing')) site.hasHadIoErrors = true;
     const repair = site.power.inThisBoot(node, () => setLocalDisks(node, 'working'));
     await site.power.whileOn(node, () => setLocalDisks(node, state));
     return () => repair().finally(() => withFaultyDisks.delete(node));
@@ -41,6 +41,23 @@ export const flushErrors: Fault = {
   ...diskErrors,
   name: 'flush-errors',
   inject: disksAre('failing-flushes'),
+};
+
+/** Reads and flushes still succeed, as on a worn SSD. */
+export const writeErrors: Fault = {
+  ...diskErrors,
+  name: 'write-errors',
+  weight: 2,
+  inject: disksAre('failing-writes'),
+};
+
+/** Each request takes seconds, but not long enough to count as a hang. */
+export const diskCrawl: Fault = {
+  ...ofMirrors,
+  name: 'disk-crawl',
+  weight: 2,
+  leadsTo: IN_A_RESYNC,
+  inject: disksAre('crawling'),
 };
 
 export const diskHang: Fault = {

@@ -14,6 +14,13 @@ function troubled({ cluster, group, machine }: Target, trouble: DiskTrouble): ()
 const legFaults: readonly Fault[] = [
   { name: 'leg-fails', rate: 8, longestMs: 1_500, begin: (target) => troubled(target, 'fails') },
   { name: 'leg-hangs', rate: 8, longestMs: 6_000, begin: (target) => troubled(target, 'hangs') },
+  {
+    name: 'leg-fails-writes',
+    rate: 3,
+    longestMs: 1_500,
+    begin: (target) => troubled(target, 'fails-writes'),
+  },
+  { name: 'leg-crawls', rate: 3, longestMs: 15_000, begin: (target) => troubled(target, 'crawls') },
 ];
 
 const exportKilled: Fault = {

@@ -20,9 +20,10 @@ export type Content = Page | Metadata | null;
 
 export type Request =
   | { readonly kind: 'write' | 'copy'; readonly chunk: number; readonly content: Content }
-  | { readonly kind: 'flush' | 'read' };
+  | { readonly kind: 'flush' | 'read' | 'spare-write' };
 export const FLUSH: Request = { kind: 'flush' };
 export const READ: Request = { kind: 'read' };
+export const SPARE_WRITE: Request = { kind: 'spare-write' };
 
 export type DiskTrouble =
   | 'none'
@@ -30,16 +31,20 @@ export type DiskTrouble =
   | 'fails-reads'
   | 'fails-writes'
   | 'fails-flushes'
+  | 'crawls'
   | 'hangs';
 
 const FAILED_BY: Readonly<Record<Request['kind'], DiskTrouble>> = {
   read: 'fails-reads',
   write: 'fails-writes',
   copy: 'fails-writes',
+  'spare-write': 'fails-writes',
   flush: 'fails-flushes',
 };
 
 const SERVICE_MS: Millis = 0.25;
+/** Too short to count as a hang. */
+const CRAWLING_MS: Millis = 2_500;
 
 export class LegDisk {
   label: Label | null = null;
@@ -61,7 +66,7 @@ export class LegDisk {
 
   /** False: an I/O error. It never returns if the machine loses its power. */
   async perform(request: Request, kernel: FreezableClock): Promise<boolean> {
-    await kernel.after(SERVICE_MS);
+    await kernel.after(this.#trouble === 'crawls' ? CRAWLING_MS : SERVICE_MS);
     while (this.#trouble === 'hangs') {
       await this.#condition.until(() => this.#trouble !== 'hangs');
       await kernel.after(SERVICE_MS);

@@ -13,12 +13,14 @@ import type { Checkpoint, Facts, LinkEnd, MirrorPort, Table } from '../../../../
 import type { Parts } from '../world.ts';
 import {
   BLOCK_BYTES,
+  DATA_CHUNKS,
   FLUSH,
   LEG_BYTES,
   type LegDisk,
   METADATA,
   READ,
   type Request,
+  SPARE_WRITE,
 } from './leg-disk.ts';
 import { Export, Link } from './link.ts';
 import type { KernelMirror, SimulatedMirror } from './mirror.ts';
@@ -73,6 +75,10 @@ export class SimulatedMirrorPort implements MirrorPort {
     const disk = this.#held.stack?.pair.options.disk ?? this.#diskAt(device);
     const { label, metadata } = await this.#use(disk, flushes ? FLUSH : READ);
     return { label, era: metadata?.era ?? null, isSound: metadata !== null };
+  }
+
+  async tryWrite(device: string, label: Label): Promise<void> {
+    await this.#use(await this.#claim(device, label), SPARE_WRITE);
   }
 
   async probe(): Promise<void> {
@@ -190,9 +196,12 @@ export class SimulatedMirrorPort implements MirrorPort {
   }
 
   async compare({ from, bytes }: { readonly from: number; readonly bytes: number }) {
-    await this.#step();
-    const offsets = this.#mirror.differingChunks()?.map((chunk) => chunk * MIB);
-    if (offsets === undefined) throw ioError();
+    await this.#use(this.#stack.pair.options.disk, READ);
+    const otherRead = this.#held.link?.perform(READ);
+    await this.#step(otherRead);
+    const chunks = (await otherRead) ? this.#mirror.differingChunks() : DATA_CHUNKS;
+    const offsets = chunks?.map((chunk) => chunk * MIB);
+    if (offsets === undefined) throw new HoldfastError('MIRROR_LINK_FAILED');
     return offsets.filter((offset) => offset >= from && offset < from + bytes);
   }
 
@@ -292,5 +301,5 @@ export class SimulatedMirrorPort implements MirrorPort {
 }
 
 function ioError(): HoldfastError {
-  return new HoldfastError('MIRROR_LEG_FAILED', { detail: 'an I/O error' });
+  return new HoldfastError('MIRROR_LEG_UNREADABLE', { detail: 'an I/O error' });
 }

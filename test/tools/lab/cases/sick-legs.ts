@@ -1,0 +1,139 @@
+/** Disks below a mirror that are neither well nor dead: they crawl, only read, have a bad sector, or come back. */
+import { diskCrawl, diskErrors, writeErrors } from '../faults/mirror.ts';
+import { groupStop, stop } from '../faults/operator.ts';
+import type { Machine } from '../lab.ts';
+import { localDevice, setLocalDisks, spoilBlock, unplug } from '../local-disks.ts';
+import type { Round } from '../loop/round.ts';
+import type { Case } from './case.ts';
+import {
+  addWriteProbe,
+  BLOCK_BYTES,
+  FREE_BLOCK_OF_LEG,
+  legOf,
+  ON_A_MIRROR,
+  onMirror,
+} from './mirrors.ts';
+import { afterWrites } from './services.ts';
+import {
+  answered,
+  groupWhen,
+  hiccup,
+  said,
+  servedAfter,
+  servedElsewhere,
+  severe,
+} from './steps.ts';
+
+const badSector = (round: Round, node: Machine) =>
+  hiccup('bad-sector', async () => {
+    round.site.hasHadIoErrors = true;
+    await spoilBlock(node, legOf(round, node), FREE_BLOCK_OF_LEG * BLOCK_BYTES);
+    return () => setLocalDisks(node, 'working');
+  });
+
+/** Returns the repair of the standby's disk. */
+async function leaveOwnerAlone(round: Round) {
+  const { owner, standby } = round.roles();
+  const repair = await round.inject(diskErrors, standby);
+  await said(round, owner, /^history: mirror-alone/);
+  await afterWrites(round, 10);
+  return repair;
+}
+
+/** The write probe would move the group to that disk. `needless-harm` checks that it runs on. */
+async function crawlOnStandby(round: Round): Promise<void> {
+  const { owner, standby } = round.roles();
+  await addWriteProbe(round);
+  await round.inject(diskCrawl, standby);
+  const why = await said(round, owner, /^history: mirror-alone/);
+  round.check('the owner says why it goes on alone', why.includes('too slow'), why);
+  await afterWrites(round, 500);
+}
+
+async function startOnReadOnlyDisk(round: Round): Promise<void> {
+  const { owner, epoch } = round.roles();
+  const start = await round.inject(groupStop, owner);
+  await round.until(
+    'the stack is gone',
+    async () => !(await owner.ok('dmsetup ls')).includes('holdfast+'),
+  );
+  await round.inject(writeErrors, owner);
+  await start();
+  await servedElsewhere(round, owner, epoch);
+}
+
+async function verifyBadSectors(round: Round): Promise<void> {
+  const { owner, standby } = round.roles();
+  const expectations = [
+    [owner, '--repair', /MIRROR_BAD_SECTOR/],
+    [standby, '', /differ in 1 region/],
+  ] as const;
+  for (const [node, flags, expected] of expectations) {
+    const repair = await round.inject(badSector(round, node), node);
+    const { status, output } = await round.site.holdfast(
+      `mirror verify ${round.group.name} ${flags}`,
+    );
+    round.check(
+      `it finds the one of ${node.name}`,
+      status === 1 && expected.test(output),
+      output.slice(-300),
+    );
+    await repair();
+  }
+}
+
+async function replugOnlyLeg(round: Round): Promise<void> {
+  const { owner, epoch } = round.roles();
+  await leaveOwnerAlone(round);
+  const plugIn = await round.inject(
+    severe('unplug', () => unplug(owner, legOf(round, owner))),
+    owner,
+  );
+  await said(round, owner, /^group \S+ is down here$/);
+  await plugIn();
+  await servedAfter(round, epoch);
+}
+
+/** The steps of docs/mirror.md, "The only current leg is damaged". */
+async function rescueOnlyLeg(round: Round): Promise<void> {
+  const { site, group } = round;
+  const { owner, standby } = round.roles();
+  const repair = await leaveOwnerAlone(round);
+  const start = await round.inject(stop, owner);
+  await groupWhen(round, standby, 'it has no owner', (status) => status.owner === null);
+  const [old, spare] = [legOf(round, owner), 1 - legOf(round, owner)];
+  await owner.ok(
+    `dd if=${localDevice(old)} of=${localDevice(spare)} bs=1M iflag=direct conv=fsync status=none`,
+  );
+  const [first, ...rest] = group.definition.resources;
+  const legs = {
+    [owner.name]: localDevice(spare),
+    [standby.name]: localDevice(legOf(round, standby)),
+  };
+  const resources = [{ ...first, legs }, ...rest];
+  const { status, output } = await site.apply(
+    [{ ...group.definition, resources }],
+    '--no-wait',
+    standby,
+  );
+  round.check('the new path is applied', status === 0, output);
+  group.legs?.splice(owner.id - 1, 1, spare);
+  await start();
+  await answered(round);
+  await repair();
+}
+
+/** A case that changes the group or a device has its own machines. */
+export const SICK_LEG_CASES: readonly Case[] = [
+  onMirror('read-only', 'the group starts on a disk that fails its writes', startOnReadOnlyDisk),
+  onMirror('bad-sector', '`mirror verify` finds a bad sector on either leg', verifyBadSectors),
+  onMirror('rescue', 'the only current leg is copied to a new disk by hand', rescueOnlyLeg, {
+    ...ON_A_MIRROR,
+  }),
+  onMirror('crawl', "the standby's disk needs seconds for each request", crawlOnStandby, {
+    ...ON_A_MIRROR,
+  }),
+  onMirror('replug', 'the only current leg returns as another device', replugOnlyLeg, {
+    ...ON_A_MIRROR,
+  }),
+];
