@@ -14,7 +14,7 @@ import type {
   LegEvent,
   LegState,
   MirrorProblem,
-  Progress,
+  Pace,
   Task,
   TaskEnd,
 } from './leg-state.ts';
@@ -119,8 +119,6 @@ function observe(before: LegState, situation: Situation): LegState {
     standing.leg === null && standing.mark === null && standing.pairing === null;
   const isPaired = stack?.table === 'paired' && link?.isOpen === true && standing.isPeerCurrent;
   const setsMarks = isPaired || stack?.table === 'copying';
-  // A link that never gets idle may be the reason for the stall. The group must not move to that leg.
-  const enoughRequests = situation.isGroupStalled ? Infinity : SLOWEST_PACE.requests;
   const state: LegState = {
     ...before,
     role: mayKeepRole(before, situation) ? before.role : { kind: 'none' },
@@ -128,8 +126,8 @@ function observe(before: LegState, situation: Situation): LegState {
       offer !== null && offer <= standing.pairings && offer !== standing.pairing ? null : offer,
     hasFailed: stack !== null && (before.hasFailed || isNewFailure),
     doubt: hasNothingToForget ? null : doubt,
-    progress: progressOf(before.progress, 1, situation),
-    pace: progressOf(before.pace, enoughRequests, situation),
+    progress: progressOf(before, situation),
+    pace: paceOf(before, situation),
     // The next stack begins with the own leg alone.
     newMark: stack === null ? null : before.newMark,
     lastMark: setsMarks ? (before.lastMark ?? { atMs: now, writes: -1 }) : null,
@@ -143,21 +141,29 @@ function observe(before: LegState, situation: Situation): LegState {
   return purposeOfCheck(state, situation) === null ? { ...state, reading: null } : state;
 }
 
-/**
- * Begins anew when the link has finished `enough` requests. A stall counts from the first look that sees a request,
- * because this daemon may have been frozen before it.
- */
-function progressOf(
-  before: Progress | null,
-  enough: number,
-  { facts, now }: Situation,
-): Progress | null {
+/** A stall counts from the first look that sees a request, because this daemon may have been frozen before it. */
+function progressOf({ progress }: LegState, { facts, now }: Situation): LegState['progress'] {
   const { link, stack } = facts;
   if (link === null || (link.inFlight === 0 && stack?.table !== 'copying')) return null;
   const { finished, inFlight } = link;
-  const isBusy = inFlight > 0;
-  const isSame = before?.isBusy === isBusy && finished - before.finished < enough;
-  return isSame ? before : { finished, isBusy, atMs: now };
+  const isSame = finished === progress?.finished && inFlight > 0 === progress.isBusy;
+  return isSame ? progress : { finished, isBusy: inFlight > 0, atMs: now };
+}
+
+/** Adds up the time between two looks that both find requests. So the gaps between them do not hide a slow disk. */
+function paceOf(
+  { pace }: LegState,
+  { facts: { link }, isGroupStalled, now }: Situation,
+): Pace | null {
+  if (link === null) return null;
+  const { finished, inFlight } = link;
+  const seenBusyMs = inFlight > 0 ? now : null;
+  // No pace is enough for a group that stalls, because it would soon move to that leg.
+  const enough = isGroupStalled ? Infinity : SLOWEST_PACE.requests;
+  if (pace === null || finished - pace.finished >= enough)
+    return { finished, busyMs: 0, seenBusyMs };
+  const addedMs = inFlight > 0 ? now - (pace.seenBusyMs ?? now) : 0;
+  return { ...pace, busyMs: pace.busyMs + addedMs, seenBusyMs };
 }
 
 function mayKeepRole({ role }: LegState, { standing, facts, demand }: Situation): boolean {

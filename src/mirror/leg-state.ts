@@ -118,11 +118,12 @@ export type Comparison = {
   readonly firstDifference: number | null;
 };
 
-/** What the link showed at `atMs`. */
-export type Progress = {
+/** How long the link has had requests since it had `finished` that many. */
+export type Pace = {
   readonly finished: number;
-  readonly isBusy: boolean;
-  readonly atMs: Millis;
+  readonly busyMs: Millis;
+  /** The time of the last look. Null: the link was idle then. */
+  readonly seenBusyMs: Millis | null;
 };
 
 export type LegState = {
@@ -142,9 +143,13 @@ export type LegState = {
   /** The own leg has failed below the present stack. */
   readonly hasFailed: boolean;
   /** Since when the link has had requests and finished none. Null: it is idle. */
-  readonly progress: Progress | null;
-  /** Since when it has had requests and finished too few. */
-  readonly pace: Progress | null;
+  readonly progress: {
+    readonly finished: number;
+    readonly isBusy: boolean;
+    readonly atMs: Millis;
+  } | null;
+  /** It begins anew whenever the link has finished enough requests. */
+  readonly pace: Pace | null;
   /** Why the present or the last link must be hung up. */
   readonly linkLoss: string | null;
   /** The links since the mirror was last stable, and when the next link, or a stack for it, may be tried. */

@@ -87,11 +87,9 @@ export function whyHangUp(state: LegState, situation: Situation): string | null 
   if (peer === 'dark') return 'its machine does not answer';
   if (link.unansweredMs >= detectionMs) return 'the interconnect loses all packets';
   const stalledMs = now - (state.progress?.atMs ?? now);
-  const slowMs = now - (state.pace?.atMs ?? now);
   const patienceMs = Math.max(LINK_STALL_MS, 2 * detectionMs);
   if (link.inFlight > 0 && stalledMs >= patienceMs) return 'its disk does not answer';
-  if (link.inFlight > 0 && slowMs >= SLOWEST_PACE.stalls * patienceMs)
-    return 'its disk is too slow';
+  if ((state.pace?.busyMs ?? 0) >= SLOWEST_PACE.stalls * patienceMs) return 'its disk is too slow';
   if (stalledMs >= COPY_STALL_MS && link.inFlight === 0) return 'the copy does not advance';
   if (standing.isDisarmed) return 'the cluster is disarmed';
   if (link.pairing !== standing.pairing) return 'its pairing has ended';

@@ -12,12 +12,7 @@ import {
   type Task,
   type TaskEnd,
 } from '../../src/mirror/leg-state.ts';
-import {
-  CHECKPOINT_EVERY_MS,
-  LINK_STALL_MS,
-  MARK_EVERY_MS,
-  SLOWEST_PACE,
-} from '../../src/mirror/next-task.ts';
+import { CHECKPOINT_EVERY_MS, LINK_STALL_MS, MARK_EVERY_MS } from '../../src/mirror/next-task.ts';
 import type { Facts, LegReading, LinkFacts, StackFacts } from '../../src/mirror/port.ts';
 import { type Situation, standingOf } from '../../src/mirror/situation.ts';
 import { applyAll, assign } from '../cluster/a-cluster.ts';
@@ -281,25 +276,30 @@ describe('the owner hangs up', () => {
     expect(leg.state.linkLoss).toBe('its disk does not answer');
   });
 
-  it.each([
-    ['is too slow', 1, false, 'its disk is too slow'],
-    ['never gets idle while the group is stalled', 100, true, 'its disk is too slow'],
-    ['is busy, but not if it is fast enough', 3, false, null],
-  ])('if the link %s', (_, perSecond, isGroupStalled, why) => {
-    const leg = owner({ isGroupStalled, link: { inFlight: 1 } });
-    for (let second = 1; second <= (SLOWEST_PACE.stalls * LINK_STALL_MS) / 1_000; second++) {
-      expect(leg.state.linkLoss).toBeNull();
-      leg.look({ afterMs: 1_000, link: { finished: second * perSecond } });
+  /** Each second, it finishes these requests, and is idle for the last `idleMs`. Returns when the owner hangs up. */
+  function secondsUntilTooSlow(
+    perSecond: number,
+    idleMs: number,
+    isGroupStalled: boolean,
+  ): number | null {
+    const leg = owner({ isGroupStalled });
+    for (let second = 1; second < MARK_EVERY_MS / 1_000; second++) {
+      leg.look({ link: { inFlight: 1 } });
+      leg.look({ afterMs: 1_000 - idleMs });
+      leg.look({ afterMs: idleMs, link: { inFlight: 0, finished: second * perSecond } });
+      if (leg.state.linkLoss === 'its disk is too slow') return second;
     }
-    expect(leg.state.linkLoss).toBe(why);
-  });
+    return null;
+  }
 
-  it('not for a stall of the group during which the link gets idle, because the own disk is the cause', () => {
-    const leg = owner({ isGroupStalled: true });
-    for (let second = 1; second <= 30; second++)
-      expect(
-        leg.look({ afterMs: 1_000, link: { finished: second, inFlight: second % 5 } }),
-      ).toEqual([]);
+  it.each([
+    ['if its link finishes few requests, even with gaps between them', 1, 100, false, 10],
+    ['if its link is fast, but busy while the group is stalled', 100, 100, true, 10],
+    ['not if its link is busy and fast enough', 3, 0, false, null],
+    ['not if its link has little to do', 1, 900, false, null],
+    ['not for a stall of the group while its link is mostly idle', 100, 900, true, null],
+  ])('%s', (_, perSecond, idleMs, isGroupStalled, seconds) => {
+    expect(secondsUntilTooSlow(perSecond, idleMs, isGroupStalled)).toBe(seconds);
   });
 
   const copying = { log: rejoined, stack: { table: 'copying', uncopiedBytes: 1 } } as const;

@@ -66,7 +66,7 @@ export async function plantDifference(round: Round): Promise<void> {
 }
 
 /** The fault must stall the clients only briefly. `needless-harm` checks that it kills nothing. */
-const standbyHas =
+export const standbyHas =
   (fault: Fault, mostDetections: number): Case['play'] =>
   async (round) => {
     const { owner, standby } = round.roles();

@@ -12,6 +12,7 @@ import {
   legOf,
   ON_A_MIRROR,
   onMirror,
+  standbyHas,
 } from './mirrors.ts';
 import { afterWrites } from './services.ts';
 import {
@@ -42,9 +43,9 @@ async function leaveOwnerAlone(round: Round) {
 
 /** The write probe would move the group to that disk. `needless-harm` checks that it runs on. */
 async function crawlOnStandby(round: Round): Promise<void> {
-  const { owner, standby } = round.roles();
+  const { owner } = round.roles();
   await addWriteProbe(round);
-  await round.inject(diskCrawl, standby);
+  await standbyHas(diskCrawl, 8)(round);
   const why = await said(round, owner, /^history: mirror-alone/);
   round.check('the owner says why it goes on alone', why.includes('too slow'), why);
   await afterWrites(round, 500);
