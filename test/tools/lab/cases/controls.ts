@@ -93,7 +93,8 @@ const OF_THE_CHECKERS = [
     {
       about: 'without the fence, a thawed owner writes',
       site: without('fence'),
-      play: schedule('freeze owner for 2000'),
+      // The cut keeps writes on their way. Otherwise the thawed daemon may suspend the application before its next one.
+      play: schedule('storage-cut owner for 500; after 200 freeze it for 2000'),
     },
     LATE_WRITES,
   ),
