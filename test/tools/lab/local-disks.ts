@@ -53,7 +53,7 @@ export async function setLocalDisks(node: Machine, state: DiskState): Promise<vo
   const commands =
     state === 'hanging'
       ? `dmsetup suspend ${UNNOTICED} local$n`
-      : `dmsetup load local$n --table "0 $sectors ${TARGETS[state]}"; dmsetup resume ${UNNOTICED} local$n`;
+      : changeTable(`0 $sectors ${TARGETS[state]}`);
   await node.ok(forEachDisk(commands));
 }
 
@@ -66,12 +66,12 @@ export async function spoilBlock(node: Machine, disk: number, offsetBytes: numbe
     `${at} 8 delay /dev/mapper/broken${disk} ${at} 0 ${loop} ${at} 0`,
     `${after} $((sectors - ${after})) linear ${loop} ${after}`,
   ];
-  await loadTable(node, disk, table.join('\\n'));
+  await node.ok(`${onDisk(disk)}; ${changeTable(table.join('\\n'))}`);
 }
 
 /** The device fails all requests for good. The result gives its path to a new device with the same medium. */
 export async function unplug(node: Machine, disk: number): Promise<() => Promise<unknown>> {
-  await loadTable(node, disk, '0 $sectors error');
+  await node.ok(`${onDisk(disk)}; ${changeTable('0 $sectors error')}`);
   return () =>
     node.ok(`${onDisk(disk)}; dmsetup rename local$n unplugged$n
       dmsetup create local$n --table "0 $sectors ${TARGETS.working}"; dmsetup mknodes`);
@@ -80,11 +80,8 @@ export async function unplug(node: Machine, disk: number): Promise<() => Promise
 const onDisk = (disk: number): string =>
   `set -e; export DM_DISABLE_UDEV=1; n=${disk}; sectors=$(blockdev --getsz /dev/loop$n)`;
 
-async function loadTable(node: Machine, disk: number, table: string): Promise<void> {
-  await node.ok(
-    `${onDisk(disk)}; printf "${table}\\n" | dmsetup load local$n; dmsetup resume ${UNNOTICED} local$n`,
-  );
-}
+const changeTable = (table: string): string =>
+  `printf "${table}\\n" | dmsetup load local$n; dmsetup resume ${UNNOTICED} local$n`;
 
 /** Writes the volatile caches to the images. */
 export async function flushLocalDisks(node: Machine): Promise<void> {

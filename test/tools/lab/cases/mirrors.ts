@@ -65,6 +65,27 @@ export async function plantDifference(round: Round): Promise<void> {
   await standby.ok(scribble(localDevice(legOf(round, standby)), FREE_BLOCK_OF_LEG));
 }
 
+/** The standby's disk fails, and misses some writes. Returns its repair. */
+export async function leaveOwnerAlone(round: Round) {
+  const { owner, standby } = round.roles();
+  const repair = await round.inject(diskErrors, standby);
+  await said(round, owner, /^history: mirror-alone/);
+  await afterWrites(round, 20);
+  return repair;
+}
+
+/** The group's definition, with another path for the owner's leg. */
+export function withOwnersLeg(
+  round: Round,
+  path: string,
+  { owner, standby }: Record<'owner' | 'standby', Machine> = round.roles(),
+) {
+  const { definition } = round.group;
+  const [first, ...rest] = definition.resources;
+  const legs = { [owner.name]: path, [standby.name]: localDevice(legOf(round, standby)) };
+  return { ...definition, resources: [{ ...first, legs }, ...rest] };
+}
+
 /** The fault must stall the clients only briefly. `needless-harm` checks that it kills nothing. */
 export const standbyHas =
   (fault: Fault, mostDetections: number): Case['play'] =>
@@ -319,10 +340,8 @@ async function resumeFullCopy(round: Round): Promise<void> {
 
 /** The flush of a journal's commit fails. Neither that commit nor a later one may be acknowledged. */
 async function failFlushOfOnlyLeg(round: Round): Promise<void> {
-  const { owner, standby } = round.roles();
-  await round.inject(diskErrors, standby);
-  await said(round, owner, /^history: mirror-alone/);
-  await afterWrites(round, 10);
+  const { owner } = round.roles();
+  await leaveOwnerAlone(round);
   await round.inject(flushErrors, owner);
   await pause(1_500);
   await round.inject(powerLoss, owner, { lasts: 1_000 });
@@ -332,9 +351,7 @@ async function failFlushOfOnlyLeg(round: Round): Promise<void> {
 async function replaceOwnersSystem(round: Round): Promise<void> {
   const { site, group } = round;
   const { owner, standby } = round.roles();
-  const repair = await round.inject(diskErrors, standby);
-  await said(round, owner, /^history: mirror-alone/);
-  await afterWrites(round, 20);
+  const repair = await leaveOwnerAlone(round);
   await round.inject(stop, owner);
   await groupWhen(
     round,
@@ -371,12 +388,7 @@ async function replaceOwnersSystem(round: Round): Promise<void> {
 
 /** `needless-harm` checks that the group runs on. */
 async function mistypeOwnersLeg(round: Round): Promise<void> {
-  const { owner, standby } = round.roles();
-  const { definition } = round.group;
-  const [first, ...rest] = definition.resources;
-  const legs = { [owner.name]: '/dev/typo', [standby.name]: localDevice(legOf(round, standby)) };
-  const resources = [{ ...first, legs }, ...rest];
-  const { output } = await round.site.apply([{ ...definition, resources }], '');
+  const { output } = await round.site.apply([withOwnersLeg(round, '/dev/typo')], '');
   round.check('the path is refused', output.includes('MIRROR_LEG_UNREADABLE'), output);
 }
 
@@ -385,8 +397,7 @@ const losePowerInCopy =
   (victim: 'owner' | 'standby'): Case['play'] =>
   async (round) => {
     const roles = round.roles();
-    const repair = await round.inject(diskErrors, roles.standby);
-    await said(round, roles.owner, /^history: mirror-alone/);
+    const repair = await leaveOwnerAlone(round);
     await writeNoise(round, roles.owner);
     const from = round.site.recorder.log.length;
     const copying = round.nextEntry((entry) => isAt('copying', entry), round.limitMs);

@@ -1,5 +1,5 @@
 /** Disks below a mirror that are neither well nor dead: they crawl, only read, have a bad sector, or come back. */
-import { diskCrawl, diskErrors, writeErrors } from '../faults/mirror.ts';
+import { diskCrawl, writeErrors } from '../faults/mirror.ts';
 import { groupStop, stop } from '../faults/operator.ts';
 import type { Machine } from '../lab.ts';
 import { localDevice, setLocalDisks, spoilBlock, unplug } from '../local-disks.ts';
@@ -9,10 +9,12 @@ import {
   addWriteProbe,
   BLOCK_BYTES,
   FREE_BLOCK_OF_LEG,
+  leaveOwnerAlone,
   legOf,
   ON_A_MIRROR,
   onMirror,
   standbyHas,
+  withOwnersLeg,
 } from './mirrors.ts';
 import { afterWrites } from './services.ts';
 import {
@@ -25,6 +27,8 @@ import {
   severe,
 } from './steps.ts';
 
+const LONGEST_CRAWL_MS = 25_000;
+
 const badSector = (round: Round, node: Machine) =>
   hiccup('bad-sector', async () => {
     round.site.hasHadIoErrors = true;
@@ -32,20 +36,16 @@ const badSector = (round: Round, node: Machine) =>
     return () => setLocalDisks(node, 'working');
   });
 
-/** Returns the repair of the standby's disk. */
-async function leaveOwnerAlone(round: Round) {
-  const { owner, standby } = round.roles();
-  const repair = await round.inject(diskErrors, standby);
-  await said(round, owner, /^history: mirror-alone/);
-  await afterWrites(round, 10);
-  return repair;
-}
-
 /** The write probe would move the group to that disk. `needless-harm` checks that it runs on. */
 async function crawlOnStandby(round: Round): Promise<void> {
   const { owner } = round.roles();
   await addWriteProbe(round);
+  const beganAt = Date.now();
   await standbyHas(diskCrawl, 8)(round);
+  // Short gaps between the writes do not show how long the service has crawled.
+  const crawledMs = Date.now() - beganAt;
+  if (crawledMs > LONGEST_CRAWL_MS)
+    round.findings.timing.push(`the service crawled for ${crawledMs} ms`);
   const why = await said(round, owner, /^history: mirror-alone/);
   round.check('the owner says why it goes on alone', why.includes('too slow'), why);
   await afterWrites(round, 500);
@@ -106,17 +106,8 @@ async function rescueOnlyLeg(round: Round): Promise<void> {
   await owner.ok(
     `dd if=${localDevice(old)} of=${localDevice(spare)} bs=1M iflag=direct conv=fsync status=none`,
   );
-  const [first, ...rest] = group.definition.resources;
-  const legs = {
-    [owner.name]: localDevice(spare),
-    [standby.name]: localDevice(legOf(round, standby)),
-  };
-  const resources = [{ ...first, legs }, ...rest];
-  const { status, output } = await site.apply(
-    [{ ...group.definition, resources }],
-    '--no-wait',
-    standby,
-  );
+  const definition = withOwnersLeg(round, localDevice(spare), { owner, standby });
+  const { status, output } = await site.apply([definition], '--no-wait', standby);
   round.check('the new path is applied', status === 0, output);
   group.legs?.splice(owner.id - 1, 1, spare);
   await start();
