@@ -153,13 +153,13 @@ function progressOf({ progress }: LegState, { facts, now }: Situation): LegState
 /** Adds up the time between two looks that both find requests. So the gaps between them do not hide a slow disk. */
 function paceOf(
   { pace }: LegState,
-  { facts: { link }, isGroupStalled, now }: Situation,
+  { facts: { link }, standing, isGroupStalled, now }: Situation,
 ): Pace | null {
   if (link === null) return null;
   const { finished, inFlight } = link;
   const seenBusyMs = inFlight > 0 ? now : null;
-  // No pace is enough for a group that stalls, because it would soon move to that leg.
-  const enough = isGroupStalled ? Infinity : SLOWEST_PACE.requests;
+  const mayMove = isGroupStalled && standing.isPeerCurrent;
+  const enough = mayMove ? SLOWEST_PACE.requestsBeforeMove : SLOWEST_PACE.requests;
   if (pace === null || finished - pace.finished >= enough)
     return { finished, busyMs: 0, seenBusyMs };
   const addedMs = inFlight > 0 ? now - (pace.seenBusyMs ?? now) : 0;

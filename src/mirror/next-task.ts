@@ -16,8 +16,11 @@ export const MARK_EVERY_MS: Millis = 60_000;
 export const CHECKPOINT_EVERY_MS: Millis = 10_000;
 /** The pulse does not see a disk that hangs. A busy disk finishes some request in this time. */
 export const LINK_STALL_MS: Millis = 3_000;
-/** A disk that answers only now and then stops the application too. `stalls` is a multiple of `LINK_STALL_MS`. */
-export const SLOWEST_PACE = { requests: 20, stalls: 3 } as const;
+/**
+ * A disk that answers only now and then stops the application too. It must finish `requests` within `stalls` times
+ * `LINK_STALL_MS`. A stalled group would soon move to it, so it must then finish more. Any sound disk does.
+ */
+export const SLOWEST_PACE = { requests: 20, requestsBeforeMove: 200, stalls: 3 } as const;
 /** dm-mirror may forget a failure at the very end of a copy, and then holds a write for ever. */
 const COPY_STALL_MS: Millis = 30_000;
 const COMPARED_AT_ONCE = 16 * MIB;

@@ -277,12 +277,7 @@ describe('the owner hangs up', () => {
   });
 
   /** Each second, it finishes these requests, and is idle for the last `idleMs`. Returns when the owner hangs up. */
-  function secondsUntilTooSlow(
-    perSecond: number,
-    idleMs: number,
-    isGroupStalled: boolean,
-  ): number | null {
-    const leg = owner({ isGroupStalled });
+  function secondsUntilTooSlow(leg: Leg, perSecond: number, idleMs: number): number | null {
     for (let second = 1; second < MARK_EVERY_MS / 1_000; second++) {
       leg.look({ link: { inFlight: 1 } });
       leg.look({ afterMs: 1_000 - idleMs });
@@ -294,17 +289,24 @@ describe('the owner hangs up', () => {
 
   it.each([
     ['if its link finishes few requests, even with gaps between them', 1, 100, false, 10],
-    ['if its link is fast, but busy while the group is stalled', 100, 100, true, 10],
+    ['if its link is sluggish while the group is stalled', 10, 100, true, 10],
+    ['not if its link is fast while the group is stalled by another disk', 100, 0, true, null],
     ['not if its link is busy and fast enough', 3, 0, false, null],
     ['not if its link has little to do', 1, 900, false, null],
-    ['not for a stall of the group while its link is mostly idle', 100, 900, true, null],
+    ['not for a stall of the group while its link is mostly idle', 3, 900, true, null],
   ])('%s', (_, perSecond, idleMs, isGroupStalled, seconds) => {
-    expect(secondsUntilTooSlow(perSecond, idleMs, isGroupStalled)).toBe(seconds);
+    expect(secondsUntilTooSlow(owner({ isGroupStalled }), perSecond, idleMs)).toBe(seconds);
   });
 
   const copying = { log: rejoined, stack: { table: 'copying', uncopiedBytes: 1 } } as const;
   const copier = () =>
     owner({ ...copying, link: { pairing: standing(rejoined, 'n1').pairing ?? 0 } });
+
+  it('not if a copy is sluggish while the group is stalled, because no move leads to a stale leg', () => {
+    const leg = copier();
+    leg.look({ isGroupStalled: true });
+    expect(secondsUntilTooSlow(leg, 10, 100)).toBeNull();
+  });
 
   it('if a copy sends nothing for half a minute', () => {
     const leg = copier();
