@@ -23,7 +23,7 @@ export const TIERS = {
   },
   machines: {
     holds: 'real kernels and containers: contracts, faults and their controls',
-    minutes: 25,
+    minutes: 45,
     needsRoot: true,
   },
   long: {
@@ -33,7 +33,7 @@ export const TIERS = {
   },
   release: {
     holds: 'installations, other systems, compatibility with foreign tools',
-    minutes: 130,
+    minutes: 360,
     needsRoot: true,
   },
 } as const;
