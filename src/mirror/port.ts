@@ -95,7 +95,7 @@ export type MirrorPort = {
    * exists, it reads the disk below that stack, whatever `device` says.
    */
   readLeg(device: string, options: { readonly flushes: boolean }): Promise<LegReading>;
-  /** Writes a spare block. Rejects unless the disk has this label, and nothing on this machine claims it. */
+  /** Rewrites the era metadata unchanged. Rejects unless the disk has this label, and nothing here claims it. */
   tryWrite(device: string, label: Label): Promise<void>;
   /** Reads from the disk below the stack. */
   probe(): Promise<void>;

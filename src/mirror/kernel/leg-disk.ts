@@ -44,19 +44,30 @@ export function writeLabel(path: string, label: Label): Promise<void> {
   });
 }
 
-/** The block after the label is unused, and zero. @throws HoldfastError like `verifiedLeg` */
+/** A stack and a copy both begin with writes to the metadata. @throws HoldfastError like `verifiedLeg` */
 export async function tryWrite(path: string, label: Label): Promise<void> {
-  const zeros = new Uint8Array(LABEL_BLOCK_BYTES);
-  await verifiedLeg(path, label, (disk) => disk.write(LABEL_BLOCK_BYTES, zeros));
+  const geometry = geometryOf(label.legBytes);
+  await verifiedLeg(path, label, async (disk) =>
+    writeMetadata(disk, geometry, await readableMetadata(disk, geometry)),
+  );
 }
 
-/** dm-era formats metadata whose first block is zero. */
-export function wipeMetadata(disk: DirectDevice, { dataBytes }: Geometry): Promise<void> {
-  return disk.write(LABEL_BYTES + dataBytes, new Uint8Array(ERA_BLOCK_BYTES));
+/** dm-era formats metadata whose first block is zero. The other blocks are written too, which heals a bad sector. */
+export function wipeMetadata(disk: DirectDevice, geometry: Geometry): Promise<void> {
+  return writeMetadata(disk, geometry, new Uint8Array(METADATA_BYTES));
+}
+
+function writeMetadata(disk: DirectDevice, { dataBytes }: Geometry, metadata: Uint8Array) {
+  return disk.write(LABEL_BYTES + dataBytes, metadata);
 }
 
 export function readMetadata(disk: DirectDevice, { dataBytes }: Geometry, bytes = METADATA_BYTES) {
   return disk.read(LABEL_BYTES + dataBytes, bytes);
+}
+
+/** Only the superblock, if a later block is unreadable. The leg can still serve, at the price of a full copy. */
+function readableMetadata(disk: DirectDevice, geometry: Geometry): Promise<Buffer> {
+  return readMetadata(disk, geometry).catch(() => readMetadata(disk, geometry, ERA_BLOCK_BYTES));
 }
 
 /** `isSound` is false unless `readsAll`. */
@@ -69,11 +80,9 @@ export function readLeg(
     const label = decodeLabel(await disk.read(0, LABEL_BLOCK_BYTES));
     if (label === null) return { label, era: null, isSound: false };
     const geometry = geometryOf(label.legBytes);
-    const metadata = await readMetadata(
-      disk,
-      geometry,
-      readsAll ? METADATA_BYTES : ERA_BLOCK_BYTES,
-    );
+    const metadata = readsAll
+      ? await readableMetadata(disk, geometry)
+      : await readMetadata(disk, geometry, ERA_BLOCK_BYTES);
     const isSound = readsAll && chunksWrittenSince(metadata, 0, chunkCount(geometry)).ok;
     return { label, era: eraOf(metadata), isSound };
   });

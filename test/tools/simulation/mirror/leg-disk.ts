@@ -20,10 +20,10 @@ export type Content = Page | Metadata | null;
 
 export type Request =
   | { readonly kind: 'write' | 'copy'; readonly chunk: number; readonly content: Content }
-  | { readonly kind: 'flush' | 'read' | 'spare-write' };
+  | { readonly kind: 'flush' | 'read' | 'rewrite' };
 export const FLUSH: Request = { kind: 'flush' };
 export const READ: Request = { kind: 'read' };
-export const SPARE_WRITE: Request = { kind: 'spare-write' };
+export const REWRITE: Request = { kind: 'rewrite' };
 
 export type DiskTrouble =
   | 'none'
@@ -38,7 +38,7 @@ const FAILED_BY: Readonly<Record<Request['kind'], DiskTrouble>> = {
   read: 'fails-reads',
   write: 'fails-writes',
   copy: 'fails-writes',
-  'spare-write': 'fails-writes',
+  rewrite: 'fails-writes',
   flush: 'fails-flushes',
 };
 

@@ -19,8 +19,8 @@ import {
   type LegDisk,
   METADATA,
   READ,
+  REWRITE,
   type Request,
-  SPARE_WRITE,
 } from './leg-disk.ts';
 import { Export, Link } from './link.ts';
 import type { KernelMirror, SimulatedMirror } from './mirror.ts';
@@ -78,7 +78,8 @@ export class SimulatedMirrorPort implements MirrorPort {
   }
 
   async tryWrite(device: string, label: Label): Promise<void> {
-    await this.#use(await this.#claim(device, label), SPARE_WRITE);
+    const disk = await this.#claim(device, label);
+    for (const request of [READ, REWRITE]) await this.#use(disk, request);
   }
 
   async probe(): Promise<void> {
