@@ -121,6 +121,7 @@ export async function verify(
   return printResult(context, await ask('repair'), [
     detail,
     `${source} copies all data to the other leg; \`holdfast status\` shows the progress`,
+    'verify again afterwards, because a copy does not heal every bad sector',
   ]);
 }
 

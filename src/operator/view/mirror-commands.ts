@@ -232,7 +232,7 @@ export class MirrorCommands {
     if (state === 'unreadable')
       throw new HoldfastError('MIRROR_BAD_SECTOR', {
         node,
-        detail: `soon after byte ${found.doneBytes} of the data`,
+        detail: `soon after byte ${found.doneBytes} of the data; earlier differences: ${found.differingRegions}`,
       });
     if (request.step === 'repair' && found.differingRegions > 0) {
       const detail = `the legs differ, by ${by}`;
