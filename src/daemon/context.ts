@@ -142,7 +142,11 @@ export type NodeContext = {
     isLeaving: boolean;
     idle: boolean;
     hasAny(...phases: readonly RunPhase[]): boolean;
-    owned(group: GroupId): { readonly run: Readonly<Omit<GroupRun, 'step'>> } | undefined;
+    owned(
+      group: GroupId,
+    ):
+      | { readonly run: Readonly<Omit<GroupRun, 'step'>>; isStalledOn(resource: string): boolean }
+      | undefined;
     states(only?: readonly GroupId[]): readonly LocalGroup[];
   }>;
   readonly volumes: Readonly<{

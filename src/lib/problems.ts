@@ -1870,7 +1870,7 @@ export const PROBLEMS = {
   MIRROR_BAD_SECTOR: {
     cause: 'the disk of the owner cannot read a sector of its leg, so the comparison has ended',
     remedy:
-      'check the kernel log; move the group, and give this node a new disk with `holdfast mirror replace GROUP NODE`',
+      'check the kernel log; move the group, and replace this disk only if a second comparison can read the other one',
   },
   MIRROR_CHANGED: {
     cause: 'the state of the mirror has changed since this step was planned',
@@ -1896,6 +1896,11 @@ export const PROBLEMS = {
       'the disk of this leg does not finish a request, so the node cannot go on, not even with a new disk',
     remedy:
       'check the kernel log; if that disk stays silent, detach it from the machine, or reboot the node',
+  },
+  MIRROR_LEG_SLOW: {
+    cause: 'the disk of this leg is very slow, so the node lets the other one start the group',
+    remedy:
+      'check the kernel log, and the load on that disk; a new disk needs `holdfast mirror replace GROUP NODE`',
   },
   MIRROR_LEG_UNREADABLE: {
     cause: 'the disk of this leg is missing, or cannot be read, written or flushed',

@@ -18,7 +18,14 @@ import type {
   Task,
   TaskEnd,
 } from './leg-state.ts';
-import { isEnding, NEXT_TASK, purposeOfCheck, SLOWEST_PACE, whyHangUp } from './next-task.ts';
+import {
+  isEnding,
+  isTooSlow,
+  NEXT_TASK,
+  purposeOfCheck,
+  SLOWEST_PACE,
+  whyHangUp,
+} from './next-task.ts';
 import type { LegReading } from './port.ts';
 import type { Situation, Standing } from './situation.ts';
 
@@ -153,13 +160,13 @@ function progressOf({ progress }: LegState, { facts, now }: Situation): LegState
 /** Adds up the time between two looks that both find requests. So the gaps between them do not hide a slow disk. */
 function paceOf(
   { pace }: LegState,
-  { facts: { link }, standing, isGroupStalled, now }: Situation,
+  { facts: { link }, standing, stallsGroup, now }: Situation,
 ): Pace | null {
   if (link === null) return null;
   const { finished, inFlight } = link;
   const seenBusyMs = inFlight > 0 ? now : null;
-  const mayMove = isGroupStalled && standing.isPeerCurrent;
-  const enough = mayMove ? SLOWEST_PACE.requestsBeforeMove : SLOWEST_PACE.requests;
+  // The group would soon move to that leg. A slow disk with a deep queue finishes many requests, so no count is enough.
+  const enough = stallsGroup && standing.isPeerCurrent ? Infinity : SLOWEST_PACE.requests;
   if (pace === null || finished - pace.finished >= enough)
     return { finished, busyMs: 0, seenBusyMs };
   const addedMs = inFlight > 0 ? now - (pace.seenBusyMs ?? now) : 0;
@@ -220,7 +227,8 @@ function succeed(state: LegState, task: Task, end: TaskEnd, situation: Situation
     };
   }
   if (end.kind === 'checked') {
-    const fault = faultOfLeg(end.reading, situation.standing);
+    const fault =
+      faultOfLeg(end.reading, situation.standing) ?? whyYield(state, end.tookMs, situation);
     return fault === null
       ? { ...state, reading: end.reading }
       : fail(state, 'log', task, fault, situation);
@@ -245,6 +253,18 @@ function succeed(state: LegState, task: Task, end: TaskEnd, situation: Situation
     default:
       return state;
   }
+}
+
+/**
+ * A takeover makes the other leg stale, so a node whose disk crawls lets the other one try first. It does so only once,
+ * because that one may be worse off.
+ */
+function whyYield(state: LegState, checkMs: Millis, situation: Situation): MirrorProblem | null {
+  const hasChoice = situation.standing.isPeerCurrent && situation.peer === 'heard';
+  const hasYielded = state.problem?.code === 'MIRROR_LEG_SLOW';
+  if (purposeOfCheck(state, situation) !== 'take' || !hasChoice || hasYielded) return null;
+  const detail = `its check has taken ${Math.round(checkMs / 1_000)} s`;
+  return isTooSlow(checkMs, situation) ? { code: 'MIRROR_LEG_SLOW', detail } : null;
 }
 
 function fail(

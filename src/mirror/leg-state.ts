@@ -83,7 +83,7 @@ export type MirrorProblem = { readonly code: ProblemCode; readonly detail: strin
 /** How a task has ended. A commit that is `done` is applied on this node. */
 export type TaskEnd =
   | { readonly kind: 'done' }
-  | { readonly kind: 'checked'; readonly reading: LegReading }
+  | { readonly kind: 'checked'; readonly reading: LegReading; readonly tookMs: Millis }
   | { readonly kind: 'offered'; readonly pairing: number }
   | { readonly kind: 'marked'; readonly era: number }
   | ({ readonly kind: 'checkpointed' } & Checkpoint)

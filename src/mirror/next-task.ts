@@ -18,9 +18,9 @@ export const CHECKPOINT_EVERY_MS: Millis = 10_000;
 export const LINK_STALL_MS: Millis = 3_000;
 /**
  * A disk that answers only now and then stops the application too. It must finish `requests` within `stalls` times
- * `LINK_STALL_MS`. A stalled group would soon move to it, so it must then finish more. Any sound disk does.
+ * `LINK_STALL_MS`.
  */
-export const SLOWEST_PACE = { requests: 20, requestsBeforeMove: 200, stalls: 3 } as const;
+export const SLOWEST_PACE = { requests: 20, stalls: 3 } as const;
 /** dm-mirror may forget a failure at the very end of a copy, and then holds a write for ever. */
 const COPY_STALL_MS: Millis = 30_000;
 const COMPARED_AT_ONCE = 16 * MIB;
@@ -79,6 +79,15 @@ function mayWriteAlone(situation: Situation): boolean {
   return isCurrent && !isPeerCurrent && hasPairingEnded(situation);
 }
 
+function patienceMs({ detectionMs }: Situation): Millis {
+  return Math.max(LINK_STALL_MS, 2 * detectionMs);
+}
+
+/** `busyMs` is the time that a disk has needed for at most `SLOWEST_PACE.requests`. */
+export function isTooSlow(busyMs: Millis, situation: Situation): boolean {
+  return busyMs >= SLOWEST_PACE.stalls * patienceMs(situation);
+}
+
 /** Each trouble with the other leg leads here first. All further rules only ask whether the link is open. */
 export function whyHangUp(state: LegState, situation: Situation): string | null {
   const { facts, standing, peer, detectionMs, now } = situation;
@@ -90,9 +99,8 @@ export function whyHangUp(state: LegState, situation: Situation): string | null 
   if (peer === 'dark') return 'its machine does not answer';
   if (link.unansweredMs >= detectionMs) return 'the interconnect loses all packets';
   const stalledMs = now - (state.progress?.atMs ?? now);
-  const patienceMs = Math.max(LINK_STALL_MS, 2 * detectionMs);
-  if (link.inFlight > 0 && stalledMs >= patienceMs) return 'its disk does not answer';
-  if ((state.pace?.busyMs ?? 0) >= SLOWEST_PACE.stalls * patienceMs) return 'its disk is too slow';
+  if (link.inFlight > 0 && stalledMs >= patienceMs(situation)) return 'its disk does not answer';
+  if (isTooSlow(state.pace?.busyMs ?? 0, situation)) return 'its disk is too slow';
   if (stalledMs >= COPY_STALL_MS && link.inFlight === 0) return 'the copy does not advance';
   if (standing.isDisarmed) return 'the cluster is disarmed';
   if (link.pairing !== standing.pairing) return 'its pairing has ended';

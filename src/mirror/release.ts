@@ -35,7 +35,7 @@ export function nextReleaseStep(facts: Facts): ReleaseStep | null {
     facts: { ...facts, stack: { ...facts.stack, hasOwnLegFailed } },
     peer: 'silent',
     demand: 'end',
-    isGroupStalled: false,
+    stallsGroup: false,
     detectionMs: Infinity,
     now: 0,
   };

@@ -37,8 +37,8 @@ export type Situation = {
   readonly peer: 'heard' | 'silent' | 'dark';
   /** `start`: the group waits for the mirror on this node. `end`: the daemon ends, and no other one follows. */
   readonly demand: 'start' | 'end' | 'none';
-  /** The group waits for its storage on this node, and moves if that lasts. */
-  readonly isGroupStalled: boolean;
+  /** The group waits for this mirror, or for what lies on it. It moves if that lasts. */
+  readonly stallsGroup: boolean;
   readonly detectionMs: Millis;
   readonly now: Millis;
 };

@@ -103,6 +103,16 @@ describe('storage that does not answer', () => {
     await expectUntouched();
   });
 
+  it('is told apart from the other resources of its group', async () => {
+    await boot();
+    const owned = assertDefined(cluster.machine('node1').driver.groups.owned('g'), 'the group');
+    const stalledOn = () => GROUP.resources.filter(({ name }) => owned.isStalledOn(name));
+    expect(stalledOn()).toEqual([]);
+    hanging.add('node1 disk');
+    await until(() => stalledOn().length > 0);
+    expect(stalledOn().map(({ type }) => type)).toEqual(['disk']);
+  });
+
   it('restarts no application of a group that runs `with` the group of that storage', async () => {
     const policy = { ...DEFAULT_POLICY, with: ['g'] };
     await boot(GROUP, undefined, [{ ...groupNamed('web', []), policy }]);

@@ -40,7 +40,7 @@ const standing = (log: ClusterState, node: string) =>
   assertDefined(standingOf(log, SHOP, node), 'a standing');
 
 /** What has changed around the node. `stack` and `link` are merged into what exists. */
-type Change = Partial<Pick<Situation, 'peer' | 'demand' | 'isGroupStalled' | 'detectionMs'>> & {
+type Change = Partial<Pick<Situation, 'peer' | 'demand' | 'stallsGroup' | 'detectionMs'>> & {
   readonly log?: ClusterState;
   readonly stack?: Partial<StackFacts> | null;
   readonly link?: Partial<LinkFacts> | null;
@@ -61,7 +61,7 @@ class Leg {
       facts: { export: 'none', stack: null, link: null, hasRemains: false },
       peer: 'heard',
       demand: 'none',
-      isGroupStalled: false,
+      stallsGroup: false,
       detectionMs: DETECTION_MS,
       now: 0,
     };
@@ -96,11 +96,11 @@ class Leg {
     return this.ends(kind, change, { kind: 'failed', code, detail: `${kind} has failed` });
   }
 
-  checks(reading: Partial<LegReading> = {}) {
+  checks(reading: Partial<LegReading> = {}, tookMs = 0) {
     return this.ends(
       'check-leg',
       {},
-      { kind: 'checked', reading: { ...this.reading, ...reading } },
+      { kind: 'checked', reading: { ...this.reading, ...reading }, tookMs },
     );
   }
 
@@ -202,6 +202,25 @@ describe('a takeover', () => {
     expect(leg.look({ afterMs: 1 })).toEqual(['check-leg']);
   });
 
+  it('lets the other node try first if the own disk crawls, but only once', () => {
+    const leg = new Leg('n2', moved, { demand: 'start' });
+    leg.look();
+    expect(leg.checks({}, 9_000)).toEqual([]);
+    expect(leg.state.problem?.code).toBe('MIRROR_LEG_SLOW');
+    expect(leg.look({ afterMs: 200 })).toEqual(['check-leg']);
+    expect(leg.checks({}, 9_000)).toEqual(['commit-alone']);
+  });
+
+  it.each([
+    ['the disk has only paused', 'n2', moved, 'heard', 8_999],
+    ['the other node is not heard', 'n2', moved, 'dark', 9_000],
+    ['the other leg is stale', 'n1', degraded, 'heard', 9_000],
+  ] as const)('goes on after a slow check if %s', (_, node, log, peer, tookMs) => {
+    const leg = new Leg(node, log, { demand: 'start', peer });
+    leg.look();
+    expect(leg.checks({}, tookMs)).toEqual(['commit-alone']);
+  });
+
   it('checks the leg again after a commit has failed', () => {
     const leg = new Leg('n2', moved, { demand: 'start' });
     leg.look();
@@ -289,13 +308,12 @@ describe('the owner hangs up', () => {
 
   it.each([
     ['if its link finishes few requests, even with gaps between them', 1, 100, false, 10],
-    ['if its link is sluggish while the group is stalled', 10, 100, true, 10],
-    ['not if its link is fast while the group is stalled by another disk', 100, 0, true, null],
+    ['if its link stalls the group, however many requests it finishes', 100, 100, true, 10],
     ['not if its link is busy and fast enough', 3, 0, false, null],
     ['not if its link has little to do', 1, 900, false, null],
     ['not for a stall of the group while its link is mostly idle', 3, 900, true, null],
-  ])('%s', (_, perSecond, idleMs, isGroupStalled, seconds) => {
-    expect(secondsUntilTooSlow(owner({ isGroupStalled }), perSecond, idleMs)).toBe(seconds);
+  ])('%s', (_, perSecond, idleMs, stallsGroup, seconds) => {
+    expect(secondsUntilTooSlow(owner({ stallsGroup }), perSecond, idleMs)).toBe(seconds);
   });
 
   const copying = { log: rejoined, stack: { table: 'copying', uncopiedBytes: 1 } } as const;
@@ -304,7 +322,7 @@ describe('the owner hangs up', () => {
 
   it('not if a copy is sluggish while the group is stalled, because no move leads to a stale leg', () => {
     const leg = copier();
-    leg.look({ isGroupStalled: true });
+    leg.look({ stallsGroup: true });
     expect(secondsUntilTooSlow(leg, 10, 100)).toBeNull();
   });
 

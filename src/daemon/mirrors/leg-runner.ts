@@ -236,6 +236,7 @@ export class LegRunner implements LocalMirror {
 
   #situation(standing: Standing): Situation {
     const { node, clock } = this.#world;
+    const { group, resource } = this.#options.name;
     const facts = this.port.look();
     const isDark = node.pulse.darknessOf(standing.peer).kind === 'dark';
     // The view is costly, and an open link needs no heartbeats.
@@ -245,7 +246,7 @@ export class LegRunner implements LocalMirror {
       facts,
       peer: isDark ? 'dark' : isHeard ? 'heard' : 'silent',
       demand: this.#options.phase() === 'ending' ? 'end' : this.#start === null ? 'none' : 'start',
-      isGroupStalled: node.groups.states([this.#options.name.group])[0]?.stalled === 'storage',
+      stallsGroup: node.groups.owned(group)?.isStalledOn(resource) === true,
       detectionMs: node.config.timeouts.detectionMs,
       now: clock.now(),
     };

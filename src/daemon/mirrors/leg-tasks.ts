@@ -49,8 +49,11 @@ export class LegTasks {
     switch (task.kind) {
       case 'check-leg': {
         const { device, label } = legOf(standing);
+        const { clock } = this.#world;
+        const beganMs = clock.now();
         if (task.writes) await port.tryWrite(device, label);
-        return { kind: 'checked', reading: await port.readLeg(device, { flushes: true }) };
+        const reading = await port.readLeg(device, { flushes: true });
+        return { kind: 'checked', reading, tookMs: clock.now() - beganMs };
       }
       case 'ask':
         return { kind: 'offered', pairing: await this.#ask(standing.peer) };

@@ -30,7 +30,7 @@ import { policyOf } from '../../cluster/policy.ts';
 import { leftBehind } from '../../cluster/predecessor.ts';
 import { groupOf } from '../../cluster/queries.ts';
 import type { GroupState } from '../../cluster/state.ts';
-import { runDefinition } from '../../cluster/up-to.ts';
+import { runDefinition, withNeeds } from '../../cluster/up-to.ts';
 import { volumeDirectoriesOf } from '../../cluster/volume-queries.ts';
 import type { OwnerWait } from '../../detector/heartbeat.ts';
 import { assert, assertDefined } from '../../lib/assert.ts';
@@ -55,7 +55,13 @@ import { GroupChanges } from './group-changes.ts';
 import { comesBackInTime, type Handover } from './handover.ts';
 import { type LapseRule, lapseRuleOf } from './lapse-rule.ts';
 import { PlannedStop, type StopRequest } from './planned-stop.ts';
-import { type Health, type ResourceReport, recoveryOf, reportOn } from './resource-report.ts';
+import {
+  type Health,
+  type ResourceReport,
+  recoveryOf,
+  reportOn,
+  stalledAmong,
+} from './resource-report.ts';
 import type { Departure } from './stop-turns.ts';
 
 type Node = Context<'config' | 'incarnation' | 'comebackMs' | 'bootId' | 'replica' | 'lease'>;
@@ -349,6 +355,12 @@ export class OwnedGroup extends Part<keyof Node> {
   }
 
   /** The fields with which a report names this epoch. */
+  /** The group is stalled by this resource, or by one that needs it. */
+  isStalledOn(resource: string): boolean {
+    const stalled = stalledAmong(this.run.resources(), this.health).map(({ name }) => name);
+    return withNeeds(this.run.definitions, stalled).some(({ name }) => name === resource);
+  }
+
   private get guard() {
     return { group: this.run.group, expectedEpoch: this.run.epoch, node: this.context.node };
   }

@@ -69,16 +69,24 @@ export function reportOn(
     if (tookMs === undefined || resource.state !== 'started') return resource;
     return { state: 'degraded', code: 'START_TIMEOUT_SHORT', detail: timeThatSuffices(tookMs) };
   });
-  const stalled = resources.filter(
+  const stalled = stalledAmong(resources, health);
+  const lacksLink = resources.some(({ state }) => state === 'repairing');
+  const cause = stalled.some(isStorage) ? 'storage' : lacksLink ? 'link' : 'gateway';
+  const waits = lacksLink || stalled.length > 0;
+  return { ...packResources(conditions), ...(waits && { stalled: cause }) };
+}
+
+/** The resources that the group waits for. It moves if that lasts. */
+export function stalledAmong(
+  resources: readonly RunResource[],
+  health: ReadonlyMap<string, Health>,
+): readonly RunResource[] {
+  return resources.filter(
     (resource) =>
       !resource.unmanaged &&
       !resource.isDispensable &&
       (health.get(resource.name)?.isStalled || isSlowTakeover(resource)),
   );
-  const lacksLink = resources.some(({ state }) => state === 'repairing');
-  const cause = stalled.some(isStorage) ? 'storage' : lacksLink ? 'link' : 'gateway';
-  const waits = lacksLink || stalled.length > 0;
-  return { ...packResources(conditions), ...(waits && { stalled: cause }) };
 }
 
 /** The estimates go by resource. They add up, because the applications of a group usually start one after another. */

@@ -668,6 +668,16 @@ it('a standby reports a disk that keeps hanging, and gets its copy when that dis
   await healed();
 });
 
+it('starts on the other node if the disk of the first one crawls', async () => {
+  await boot();
+  await setMode('standby');
+  await until(() => mirror().on('node1')?.stack === null);
+  mirror().disk('node1').setTrouble('crawls');
+  await setMode('online');
+  await servedBy('node2');
+  expect(JSON.stringify(lines('takeover-failed'))).toContain('MIRROR_LEG_SLOW');
+});
+
 describe('a wrong disk', () => {
   it('gets no write, and the copy begins when the leg is back', async () => {
     await bootAndForbidHarm();

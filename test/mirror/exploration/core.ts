@@ -108,7 +108,7 @@ export class Core {
         facts,
         peer,
         demand,
-        isGroupStalled: false,
+        stallsGroup: false,
         detectionMs: DETECTION_MS,
         now: 0,
       };

@@ -64,7 +64,11 @@ function checkLeg({ core, world, me }: Scene): TaskEnd {
   store(me.disk, FLUSH);
   const label = core.standing(world.log, me.node).leg?.label ?? null;
   const { era } = me.disk.cached.notes;
-  return { kind: 'checked', reading: { label, era: era === 0 ? null : era, isSound: era > 0 } };
+  return {
+    kind: 'checked',
+    reading: { label, era: era === 0 ? null : era, isSound: era > 0 },
+    tookMs: 0,
+  };
 }
 
 function ask(scene: Scene): Progress {
