@@ -13,6 +13,7 @@ export type DiskState =
   | 'failing'
   | 'failing-writes'
   | 'failing-flushes'
+  | 'sluggish'
   | 'crawling'
   | 'hanging';
 
@@ -36,6 +37,7 @@ const TARGETS = {
   working: 'linear /dev/loop$n 0',
   failing: 'flakey /dev/loop$n 0 0 1',
   'failing-writes': 'delay /dev/loop$n 0 0 /dev/mapper/broken$n 0 0 /dev/loop$n 0 0',
+  sluggish: 'delay /dev/loop$n 0 400',
   crawling: 'delay /dev/loop$n 0 2500',
   'failing-flushes': 'delay /dev/loop$n 0 0 /dev/loop$n 0 0 /dev/mapper/broken$n 0 0',
 };
@@ -57,14 +59,19 @@ export async function setLocalDisks(node: Machine, state: DiskState): Promise<vo
   await node.ok(forEachDisk(commands));
 }
 
-/** Reads of the 4 KiB at this offset fail, until the next `setLocalDisks`. */
-export async function spoilBlock(node: Machine, disk: number, offsetBytes: number): Promise<void> {
+/** Reads or writes of the 4 KiB at this offset fail, until the next `setLocalDisks`. */
+export async function spoilBlock(
+  node: Machine,
+  disk: number,
+  offsetBytes: number,
+  fails: 'reads' | 'writes',
+): Promise<void> {
   const [at, after] = [offsetBytes / 512, offsetBytes / 512 + 8];
-  const loop = `/dev/loop${disk}`;
+  const to = (what: string) => `${what === fails ? '/dev/mapper/broken$n' : '/dev/loop$n'} ${at} 0`;
   const table = [
-    `0 ${at} linear ${loop} 0`,
-    `${at} 8 delay /dev/mapper/broken${disk} ${at} 0 ${loop} ${at} 0`,
-    `${after} $((sectors - ${after})) linear ${loop} ${after}`,
+    `0 ${at} linear /dev/loop$n 0`,
+    `${at} 8 delay ${to('reads')} ${to('writes')} ${to('flushes')}`,
+    `${after} $((sectors - ${after})) linear /dev/loop$n ${after}`,
   ];
   await node.ok(`${onDisk(disk)}; ${changeTable(table.join('\\n'))}`);
 }

@@ -1,7 +1,9 @@
 /** Disks below a mirror that are neither well nor dead: they crawl, only read, have a bad sector, or come back. */
-import { diskCrawl, writeErrors } from '../faults/mirror.ts';
+import { METADATA_BYTES } from '../../../../src/mirror/geometry.ts';
+import type { Fault } from '../faults/fault.ts';
+import { powerLoss } from '../faults/machine.ts';
+import { diskCrawl, diskSluggish, writeErrors } from '../faults/mirror.ts';
 import { groupStop, stop } from '../faults/operator.ts';
-import type { Machine } from '../lab.ts';
 import { localDevice, setLocalDisks, spoilBlock, unplug } from '../local-disks.ts';
 import type { Round } from '../loop/round.ts';
 import type { Case } from './case.ts';
@@ -29,10 +31,13 @@ import {
 
 const LONGEST_CRAWL_MS = 25_000;
 
-const badSector = (round: Round, node: Machine) =>
-  hiccup('bad-sector', async () => {
-    round.site.hasHadIoErrors = true;
-    await spoilBlock(node, legOf(round, node), FREE_BLOCK_OF_LEG * BLOCK_BYTES);
+const IN_DATA = FREE_BLOCK_OF_LEG * BLOCK_BYTES;
+const IN_METADATA = IN_DATA + METADATA_BYTES / 2;
+
+const badSector = (round: Round, offsetBytes: number, fails: 'reads' | 'writes' = 'reads') =>
+  hiccup('bad-sector', async ({ site, node }) => {
+    site.hasHadIoErrors = true;
+    await spoilBlock(node, legOf(round, node), offsetBytes, fails);
     return () => setLocalDisks(node, 'working');
   });
 
@@ -51,15 +56,43 @@ async function crawlOnStandby(round: Round): Promise<void> {
   await afterWrites(round, 500);
 }
 
-async function startOnReadOnlyDisk(round: Round): Promise<void> {
-  const { owner, epoch } = round.roles();
-  const start = await round.inject(groupStop, owner);
-  await round.until(
-    'the stack is gone',
-    async () => !(await owner.ok('dmsetup ls')).includes('holdfast+'),
-  );
-  await round.inject(writeErrors, owner);
-  await start();
+/** The same, under a load like a database's checkpoints: scattered pages, and then a sync. */
+async function sluggishUnderLoad(round: Round): Promise<void> {
+  const { owner, standby } = round.roles();
+  const file = `${round.group.directories[0]}/pages`;
+  const checkpoint = 'for (1..1500) { sysseek F, 8192 * $_, 0; syswrite F, "x" x 4096 } F->sync';
+  await addWriteProbe(round);
+  await owner.ok(`dd if=/dev/zero of=${file} bs=1M count=16 conv=fsync status=none; touch /run/load
+    perl -MIO::Handle -e 'open F, "+<", "${file}" or die; while (-e "/run/load") { ${checkpoint} }' >/dev/null 2>&1 &`);
+  await afterWrites(round, 10);
+  await round.inject(diskSluggish, standby);
+  const why = await said(round, owner, /^history: mirror-alone/);
+  round.check('the owner says why it goes on alone', why.includes('too slow'), why);
+  await owner.ok('rm /run/load');
+  await afterWrites(round, 100);
+}
+
+/** A node that began the takeover would make the sound leg stale. */
+const startsElsewhere =
+  (faultOf: (round: Round) => Fault): Case['play'] =>
+  async (round) => {
+    const { owner, epoch } = round.roles();
+    const preferred = round.site.lab.guest(1);
+    const start = await round.inject(groupStop, owner);
+    await round.until(
+      'the stack is gone',
+      async () => !(await owner.ok('dmsetup ls')).includes('holdfast+'),
+    );
+    await round.inject(faultOf(round), preferred);
+    await start();
+    await said(round, preferred, /^history: takeover-failed/);
+    await servedElsewhere(round, preferred, epoch);
+  };
+
+async function failOverToBadMetadata(round: Round): Promise<void> {
+  const { owner, standby, epoch } = round.roles();
+  await round.inject(badSector(round, IN_METADATA), standby);
+  await round.inject(powerLoss, owner);
   await servedElsewhere(round, owner, epoch);
 }
 
@@ -70,7 +103,7 @@ async function verifyBadSectors(round: Round): Promise<void> {
     [standby, '', /differ in 1 region/],
   ] as const;
   for (const [node, flags, expected] of expectations) {
-    const repair = await round.inject(badSector(round, node), node);
+    const repair = await round.inject(badSector(round, IN_DATA), node);
     const { status, output } = await round.site.holdfast(
       `mirror verify ${round.group.name} ${flags}`,
     );
@@ -117,7 +150,29 @@ async function rescueOnlyLeg(round: Round): Promise<void> {
 
 /** A case that changes the group or a device has its own machines. */
 export const SICK_LEG_CASES: readonly Case[] = [
-  onMirror('read-only', 'the group starts on a disk that fails its writes', startOnReadOnlyDisk),
+  onMirror(
+    'read-only',
+    'the group starts on a disk that fails its writes',
+    startsElsewhere(() => writeErrors),
+  ),
+  onMirror(
+    'unwritable-metadata',
+    'the group starts on a disk that fails a write to its era metadata',
+    startsElsewhere((round) => badSector(round, IN_METADATA, 'writes')),
+  ),
+  onMirror(
+    'slow-start',
+    'the group starts on a disk that needs seconds for each request',
+    startsElsewhere(() => diskCrawl),
+  ),
+  onMirror(
+    'unreadable-metadata',
+    "the standby's era metadata have a bad sector, and the owner dies",
+    failOverToBadMetadata,
+  ),
+  onMirror('sluggish', "the standby's disk cannot keep up with the load", sluggishUnderLoad, {
+    ...ON_A_MIRROR,
+  }),
   onMirror('bad-sector', '`mirror verify` finds a bad sector on either leg', verifyBadSectors),
   onMirror('rescue', 'the only current leg is copied to a new disk by hand', rescueOnlyLeg, {
     ...ON_A_MIRROR,

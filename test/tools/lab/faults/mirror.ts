@@ -60,6 +60,13 @@ export const diskCrawl: Fault = {
   inject: disksAre('crawling'),
 };
 
+/** With a deep queue, it still finishes many requests in each second. */
+export const diskSluggish: Fault = {
+  ...diskCrawl,
+  name: 'disk-sluggish',
+  inject: disksAre('sluggish'),
+};
+
 export const diskHang: Fault = {
   ...diskErrors,
   name: 'disk-hang',
