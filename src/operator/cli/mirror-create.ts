@@ -31,7 +31,7 @@ import {
 } from './command.ts';
 import { UNOWNED } from './disk-prepare.ts';
 import type { ExitCode } from './exit-codes.ts';
-import { groupStarts } from './goals.ts';
+import { groupStarts, groupsSettle } from './goals.ts';
 import { mirrorPath } from './mirror-verbs.ts';
 
 type CreateOptions = WaitOptions & { readonly format: boolean; readonly force?: boolean };
@@ -116,8 +116,10 @@ export async function createOn(
     });
     await context.client.post(`/v1/groups/${encodeURIComponent(group)}/start`, {});
   }
+  // Without anything to format, a group that was stopped stays so.
+  const goal = formats ? groupStarts(group) : groupsSettle((each) => each.group === group);
   return printResult(context, result, [
-    ...(await awaitResult(context, options, groupStarts(group))),
+    ...(await awaitResult(context, options, goal)),
     `${group} can fail over when the first copy has ended; \`holdfast status\` shows its progress`,
   ]);
 }

@@ -27,7 +27,8 @@ function aCommandLine(resources?: ResourceDefinition[], node = 'n1') {
   const { commands } = stage;
   const shop = { group: 'shop' };
   const groups = () => {
-    const { upTo: resource } = group(stage.state, 'shop');
+    const { upTo: resource, mode: wanted } = group(stage.state, 'shop');
+    if (wanted === 'standby') return [{ ...shop, owner: null, mode: wanted }];
     const up = { phase: 'serving', owner: node, mode: 'online', served: resource === undefined };
     return [{ ...shop, ...up, ...(resource && { upTo: { resource, isUp: true } }) }];
   };
@@ -113,6 +114,13 @@ describe('create', () => {
     const { stage, create } = aCommandLine([mirrorResource('mirror', '/dev/vdb')], 'n3');
     await create();
     expect(stage.changes).toEqual([...LABELS.toReversed(), 'mirror-create']);
+  });
+
+  it('leaves a stopped group stopped if nothing lies on the mirror', async () => {
+    const { stage, create, printed } = aCommandLine([mirrorResource('mirror', '/dev/vdb')]);
+    await stage.commit(mode({ kind: 'group', group: 'shop' }, 'standby'));
+    await create();
+    expect(printed[0]).toBe('shop is stopped');
   });
 
   it('goes on after an interruption, and overwrites its remains only with --force', async () => {
