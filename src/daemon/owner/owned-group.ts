@@ -354,13 +354,13 @@ export class OwnedGroup extends Part<keyof Node> {
     return this.adoption === 'running' || this.adoption === 'stopping';
   }
 
-  /** The fields with which a report names this epoch. */
   /** The group is stalled by this resource, or by one that needs it. */
   isStalledOn(resource: string): boolean {
     const stalled = stalledAmong(this.run.resources(), this.health).map(({ name }) => name);
     return withNeeds(this.run.definitions, stalled).some(({ name }) => name === resource);
   }
 
+  /** The fields with which a report names this epoch. */
   private get guard() {
     return { group: this.run.group, expectedEpoch: this.run.epoch, node: this.context.node };
   }
