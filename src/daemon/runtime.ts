@@ -191,10 +191,14 @@ export class Runtime {
   }
 
   /** Resolves when the daemon may end, and leave its groups to a daemon that follows within this time. */
-  prepareRestart(withinMs: Millis): Promise<void> {
+  async prepareRestart(withinMs: Millis): Promise<void> {
     this.mirrors.keepForNextDaemon();
+    if (this.mirrors.anyGroupNeedsDaemon) {
+      this.world.logger.info('the restart waits for a mirror that holds requests');
+      await this.until(() => !this.mirrors.anyGroupNeedsDaemon, withinMs);
+    }
     this.post({ kind: 'restart', withinMs });
-    return this.#restartReady.promise;
+    await this.#restartReady.promise;
   }
 
   /** Waits until a condition on the driver holds. False: the time ran out first. */

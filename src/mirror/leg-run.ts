@@ -26,7 +26,8 @@ import {
   SLOWEST_PACE,
   whyHangUp,
 } from './next-task.ts';
-import type { LegReading } from './port.ts';
+import type { Facts, LegReading } from './port.ts';
+import { holdsRequests } from './release.ts';
 import type { Situation, Standing } from './situation.ts';
 
 /** In this order, each lane sees what the more urgent ones have begun. */
@@ -43,6 +44,8 @@ const BACKOFF = {
 /** Each attempt to build a stack adds an entry to the log. A start of the group does not wait for this. */
 const NEXT_STACK_AFTER_MS: Millis = 5_000;
 const NO_ATTEMPTS: LegState['attempts'] = { count: 0, nextMs: 0 };
+/** These may suspend a device, and can wait. So a daemon that restarts leaves them to the next one. */
+const SUSPENDING: readonly Task['kind'][] = ['pause', 'settle', 'mark', 'checkpoint', 'compare'];
 
 export function step(
   before: LegState,
@@ -55,6 +58,7 @@ export function step(
     if (state.running[lane] !== null || situation.now < state.pausedUntilMs[lane]) continue;
     const task = NEXT_TASK[lane](state, situation);
     if (task === null) continue;
+    if (situation.demand === 'restart' && SUSPENDING.includes(task.kind)) continue;
     state = { ...begin(state, task, situation), running: { ...state.running, [lane]: task } };
     tasks.push(task);
   }
@@ -65,6 +69,12 @@ export function step(
 export function isServing(state: LegState, situation: Situation): boolean {
   const isBuilt = situation.facts.stack !== null && state.running.stack?.kind !== 'up';
   return isBuilt && !isEnding(state, situation);
+}
+
+/** If the daemon ended now, the group's requests might wait for the next one. */
+export function groupNeedsDaemon({ running }: LegState, facts: Facts): boolean {
+  if (facts.stack?.isOpen !== true) return false;
+  return holdsRequests(facts) || running.table !== null || running.stack?.kind === 'pause';
 }
 
 /** Why this disk must not serve as the node's leg. Null: it may. */

@@ -52,7 +52,7 @@ export function mayHoldRequests(facts: Facts): boolean {
 }
 
 /** A request to a disk that hangs counts only when the link's own timeout has failed it. */
-function holdsRequests({ stack, link }: Facts): boolean {
+export function holdsRequests({ stack, link }: Facts): boolean {
   if (stack === null) return false;
   if (stack.isPaused || stack.isSuspended) return true;
   if (stack.hasOwnLegFailed || stack.guard === 'holding') return true;

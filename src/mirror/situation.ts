@@ -35,8 +35,11 @@ export type Situation = {
   readonly facts: Facts;
   /** `dark`: its kernel does not answer. `silent`: its daemon and this one do not hear each other. */
   readonly peer: 'heard' | 'silent' | 'dark';
-  /** `start`: the group waits for the mirror on this node. `end`: the daemon ends, and no other one follows. */
-  readonly demand: 'start' | 'end' | 'none';
+  /**
+   * `start`: the group waits for the mirror on this node. `restart`: the daemon is about to make way for the next one.
+   * `end`: the daemon ends, and no other one follows.
+   */
+  readonly demand: 'start' | 'restart' | 'end' | 'none';
   /** The group waits for this mirror, or for what lies on it. It moves if that lasts. */
   readonly stallsGroup: boolean;
   readonly detectionMs: Millis;

@@ -4,7 +4,7 @@ import type { ClusterState } from '../../src/cluster/state.ts';
 import { assertDefined } from '../../src/lib/assert.ts';
 import type { ProblemCode } from '../../src/lib/problems.ts';
 import { MIB } from '../../src/mirror/geometry.ts';
-import { faultOfLeg, isServing, step } from '../../src/mirror/leg-run.ts';
+import { faultOfLeg, groupNeedsDaemon, isServing, step } from '../../src/mirror/leg-run.ts';
 import {
   FIRST_LEG_STATE,
   LANE_OF,
@@ -550,6 +550,42 @@ describe('a copy', () => {
     const leg = connected();
     expect(leg.look({ stack })).toEqual(['resume-table']);
     expect(leg.ends('resume-table', { stack: { isSuspended: false } })).toEqual(['resume']);
+  });
+});
+
+describe('a daemon that restarts', () => {
+  const isNeeded = ({ state, situation }: Leg) => groupNeedsDaemon(state, situation.facts);
+
+  it.each([
+    ['pause', { table: 'alone' }],
+    ['settle', { table: 'copying', uncopiedBytes: 0 }],
+    ['mark', { table: 'paired' }],
+  ] as const)('leaves the step %s to the next one', (kind, stack) => {
+    const leg = connected();
+    expect(leg.look({ stack, demand: 'restart' })).toEqual([]);
+    expect(isNeeded(leg)).toBe(false);
+    expect(leg.look({ demand: 'none' })).toEqual([kind]);
+  });
+
+  it('is needed from the pause of a copy until the writes go on', () => {
+    const leg = connected();
+    expect(leg.look()).toEqual(['pause']);
+    expect(isNeeded(leg)).toBe(true);
+    expect(leg.ends('pause', { stack: { isPaused: true }, demand: 'restart' })).toEqual(['copy']);
+    expect(leg.ends('copy', { stack: { table: 'copying', uncopiedBytes: MIB } })).toEqual([
+      'resume',
+    ]);
+    expect(isNeeded(leg)).toBe(true);
+    leg.ends('resume', { stack: { isPaused: false } });
+    expect(isNeeded(leg)).toBe(false);
+  });
+
+  it('is needed while a table changes, unless nothing uses the mirror', () => {
+    const leg = connected();
+    expect(leg.look({ stack: { table: 'copying', uncopiedBytes: 0 } })).toEqual(['settle']);
+    expect(isNeeded(leg)).toBe(true);
+    leg.look({ stack: CLOSED });
+    expect(isNeeded(leg)).toBe(false);
   });
 });
 

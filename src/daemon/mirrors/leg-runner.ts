@@ -5,7 +5,7 @@ import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { beginningOf } from '../../lib/shortened.ts';
 import { SingleFlight } from '../../linux/single-flight.ts';
-import { faultOfLeg, isServing, step } from '../../mirror/leg-run.ts';
+import { faultOfLeg, groupNeedsDaemon, isServing, step } from '../../mirror/leg-run.ts';
 import {
   type Comparison,
   FIRST_LEG_STATE,
@@ -32,7 +32,7 @@ type Options = {
   /** The size of a leg, if an earlier daemon has left maps of this mirror. */
   readonly leftLegBytes: number | null;
   /** `waiting`: the log is not confirmed yet. */
-  readonly phase: () => 'waiting' | 'running' | 'ending' | 'stopped';
+  readonly phase: () => 'waiting' | 'running' | 'restarting' | 'ending' | 'stopped';
 };
 
 /** A write that the kernel holds waits this long at most before the node knows of it. */
@@ -85,6 +85,10 @@ export class LegRunner implements LocalMirror {
 
   get isWaitingForDisk(): boolean {
     return !this.#reads.isIdle || WAITS_FOR_DISK.some((kind) => this.#beganMs.has(kind));
+  }
+
+  get groupNeedsDaemon(): boolean {
+    return groupNeedsDaemon(this.#state, this.port.look());
   }
 
   async take(signal: AbortSignal): Promise<MirrorProblem | null> {
@@ -245,11 +249,18 @@ export class LegRunner implements LocalMirror {
       standing,
       facts,
       peer: isDark ? 'dark' : isHeard ? 'heard' : 'silent',
-      demand: this.#options.phase() === 'ending' ? 'end' : this.#start === null ? 'none' : 'start',
+      demand: this.#demand(),
       stallsGroup: node.groups.owned(group)?.isStalledOn(resource) === true,
       detectionMs: node.config.timeouts.detectionMs,
       now: clock.now(),
     };
+  }
+
+  #demand(): Situation['demand'] {
+    const phase = this.#options.phase();
+    if (phase === 'ending') return 'end';
+    if (this.#start !== null) return 'start';
+    return phase === 'restarting' ? 'restart' : 'none';
   }
 
   /** For operators, a copy lasts until the log knows that it is complete. */

@@ -38,8 +38,7 @@ export class LocalMirrors {
   readonly #world: MirrorWorld;
   readonly #runners = new Map<string, LegRunner>();
   #log: 'unconfirmed' | 'confirming' | 'confirmed' = 'unconfirmed';
-  #phase: 'running' | 'ending' | 'stopped' = 'running';
-  #isRestarting = false;
+  #phase: 'running' | 'restarting' | 'ending' | 'stopped' = 'running';
   #left: readonly HeldMirror[] | null = null;
 
   constructor(world: MirrorWorld) {
@@ -76,12 +75,12 @@ export class LocalMirrors {
 
   /** The groups keep running through a restart. So `end` must leave each stack, link and export as it is. */
   keepForNextDaemon(): void {
-    this.#isRestarting = true;
+    if (this.#phase === 'running') this.#phase = 'restarting';
   }
 
   /** The daemon ends, and its groups are down. */
   end(): void {
-    if (this.#isRestarting) return;
+    if (this.#phase === 'restarting') return;
     this.#phase = 'ending';
     this.look();
   }
@@ -90,12 +89,16 @@ export class LocalMirrors {
     return [...this.#runners.values()].some((runner) => runner.isWaitingForDisk);
   }
 
+  get anyGroupNeedsDaemon(): boolean {
+    return [...this.#runners.values()].some((runner) => runner.groupNeedsDaemon);
+  }
+
   get mayHoldRequests(): boolean {
     return [...this.#runners.values()].some(({ port }) => mayHoldRequests(port.look()));
   }
 
   get haveEnded(): boolean {
-    if (this.#isRestarting) return true;
+    if (this.#phase === 'restarting') return true;
     return (
       this.#log !== 'confirmed' || [...this.#runners.values()].every((runner) => runner.hasEnded)
     );
@@ -167,7 +170,7 @@ export class LocalMirrors {
     this.#log = 'confirming';
     // `look` may be called within a step of the driver.
     await this.#world.clock.after(0);
-    while (this.#phase === 'running') {
+    while (this.#phase === 'running' || this.#phase === 'restarting') {
       if (await this.#world.confirmRead(CONFIRM_WITHIN_MS)) {
         this.#log = 'confirmed';
         return this.look();

@@ -293,6 +293,16 @@ describe('the application lives on', () => {
     await servedBy('node1');
   });
 
+  it('when the daemon of the owner is told to restart while a write is held', async () => {
+    await bootAndForbidHarm();
+    mirror().on('node2')?.export?.kill();
+    const hasLostLink = () => mirror().on('node1')?.link?.isOpen === false;
+    expect(await cluster.clock.until(hasLostLink, 1_000, 1), story()).toBe(true);
+    void node(1).restartDaemon(1_000);
+    expect(await longestStallWithin(2_000), story()).toBeLessThan(2 * detectionMs);
+    await healed();
+  });
+
   it('while a daemon that restarts takes the steps of each end', async () => {
     await bootAndForbidHarm();
     const { runtime } = node(1);

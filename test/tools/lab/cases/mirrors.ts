@@ -238,6 +238,25 @@ async function restartBesideHangingLeg(round: Round): Promise<void> {
   round.check('the next daemon runs', await hasOtherDaemon(standby, pid));
 }
 
+/** Until the next daemon came, the group's writes would wait in the device that is paused for the copy. */
+async function restartAsCopyBegins(round: Round): Promise<void> {
+  const { owner } = round.roles();
+  const pid = await daemonPid(owner);
+  const repair = await leaveOwnerAlone(round);
+  const connected = round.nextEntry(({ facts }) => facts['task'] === 'connect', round.limitMs);
+  await repair();
+  await connected;
+  // `systemctl restart` takes longer than the pause, so this sends its signal.
+  round.site.lab.journal.note({ kind: 'daemon-started', node: owner.id });
+  const suspended = await owner.ok(
+    `kill -USR2 ${pid}; while kill -0 ${pid} 2>/dev/null; do sleep 0.1; done
+     dmsetup info --columns --noheadings --options name,suspended | grep Suspended || true`,
+    round.limitMs,
+  );
+  round.check('the daemon leaves no device suspended', suspended === '', suspended.trim());
+  await said(round, owner, /^the group was adopted/);
+}
+
 async function restartDaemons(round: Round): Promise<void> {
   const { owner } = round.roles();
   await (await round.inject(rollingRestart, owner))();
@@ -429,6 +448,7 @@ export const onMirror = (
 export const MIRROR_CASES: readonly Case[] = [
   onMirror('restart', 'a restart of both daemons keeps the pairing', restartDaemons),
   onMirror('restart-on-hang', 'a restart waits for a leg that hangs', restartBesideHangingLeg),
+  onMirror('restart-in-pause', 'a daemon restarts as a copy begins', restartAsCopyBegins),
   onMirror('export-kill', 'the export is killed', standbyHas(exportKill, 2)),
   onMirror('standby-errors', "the standby's disk fails", standbyHas(diskErrors, 2)),
   onMirror('standby-flush', "the standby's disk fails its flushes", standbyHas(flushErrors, 2)),
