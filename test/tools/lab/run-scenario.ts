@@ -3,15 +3,9 @@
  * shows what the target waits for.
  */
 import { judge, RECORDING_CHECKERS } from './checkers/index.ts';
-import type { Lab } from './lab.ts';
 import { Recorder } from './recording/recorder.ts';
 import type { Report, Scenario, ScenarioContext, ScenarioReport } from './scenario.ts';
-
-const LIMIT_MS = 5_000;
-/** The kernel's last messages, the stack of each waiting thread, and the open requests of the target's own disks. */
-const TARGET_STATE = `dmesg | tail -n 30
-  for pid in $(pgrep -r D); do cat /proc/$pid/comm; head -n 16 /proc/$pid/stack; done
-  grep . /sys/block/ubd*/inflight`;
+import { targetState } from './target-state.ts';
 
 export async function runScenario(
   scenario: Scenario,
@@ -30,7 +24,8 @@ export async function runScenario(
   } finally {
     await Promise.all(recorders.map((recorder) => recorder.stop()));
     const isSurprise = done === undefined || (!done.ok && sabotage === undefined);
-    if (isSurprise && lab.kind === 'kernel') report.say(await targetState(lab));
+    if (isSurprise && lab.kind === 'kernel')
+      report.say(`--- the target\n${await targetState(lab)}`);
   }
 }
 
@@ -56,9 +51,4 @@ async function askCheckers(
       );
     else report.say(`the checker ${name} cannot judge: ${lack.text}`);
   }
-}
-
-async function targetState({ storage }: Lab): Promise<string> {
-  if (!storage.isOn) return '--- the target is off';
-  return `--- the target\n${(await storage.exec(TARGET_STATE, LIMIT_MS)).output}`;
 }

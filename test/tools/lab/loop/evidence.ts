@@ -3,6 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { daemonFiles } from '../daemon-command.ts';
 import { keepTraces } from '../keep-traces.ts';
+import { targetState } from '../target-state.ts';
 import { pageOf } from './page.ts';
 import type { Played } from './run.ts';
 import type { Site } from './site.ts';
@@ -25,6 +26,8 @@ export async function keepEvidence(
       text: (await node.exec(LAST_MESSAGES, LIMIT_MS)).output,
     })),
   ]);
+  if (site.lab.kind === 'kernel')
+    appendix.push({ title: 'the target', text: await targetState(site.lab) });
   const page = join(keepTraces(site.lab, 'chaos'), 'index.html');
   writeFileSync(page, pageOf(command, rounds, appendix));
   return page;
