@@ -10,8 +10,11 @@
  * it starts the addresses again, and resumes each application that it has adopted.
  */
 
+import type { Millis } from '../../lib/ids.ts';
 import { classOf } from '../../resources/manifests.ts';
 import type { RunEvent, RunResource } from '../../resources/run/run-types.ts';
+
+const SHORTEST_TIMEOUT_MS: Millis = 30_000;
 
 /** What the guardian does to the inherited group at a lapse. `frozen`: it has done so at least once. */
 export type InheritedFreeze = 'impossible' | 'possible' | 'frozen';
@@ -21,6 +24,14 @@ const EXITS: readonly (string | null)[] = ['APPLICATION_EXITED', 'APPLICATION_ST
 /** The run may get this event only after the adoption. */
 export function isPostponed(event: RunEvent): boolean {
   return event.kind === 'broken' && EXITS.includes(event.code);
+}
+
+/**
+ * A new daemon has cold caches, and shares the CPU with the groups that it adopts. Its slowness says nothing against a
+ * resource that runs, so a short `start-timeout` must not end the adoption.
+ */
+export function adoptionTimeoutMs(startTimeoutMs: Millis): Millis {
+  return Math.max(startTimeoutMs, SHORTEST_TIMEOUT_MS);
 }
 
 /** Returns the event that the run may get, or why the adoption has failed. */

@@ -50,7 +50,7 @@ import { timeThatSuffices, withTimeToStart } from '../../resources/run/start-tim
 import { type Context, Part } from '../context.ts';
 import { type Effect, type GroupContext, log, report } from '../effects.ts';
 import type { NodeEvent, OfKind, Ownership, OwnershipEvent } from '../events.ts';
-import { type InheritedFreeze, isPostponed, judgeAdoption } from './adoption.ts';
+import { adoptionTimeoutMs, type InheritedFreeze, isPostponed, judgeAdoption } from './adoption.ts';
 import { GroupChanges } from './group-changes.ts';
 import { comesBackInTime, type Handover } from './handover.ts';
 import { type LapseRule, lapseRuleOf } from './lapse-rule.ts';
@@ -716,7 +716,11 @@ export class OwnedGroup extends Part<keyof Node> {
           this.inheritedFreeze === 'frozen' && classOf(subject.definition) === 'address';
         const adopts = this.adoption !== null && !isRemoved;
         if (adopts && effect.kind === 'act' && effect.verb === 'start') {
-          effects.push({ kind: 'adopt', timeoutMs: effect.timeoutMs, ...subject });
+          effects.push({
+            kind: 'adopt',
+            timeoutMs: adoptionTimeoutMs(effect.timeoutMs),
+            ...subject,
+          });
         } else if (
           effect.kind === 'act' &&
           (effect.verb === 'start' || effect.verb === 'prepare')

@@ -49,6 +49,13 @@ describe('a new daemon without a log and without a majority', () => {
     expect([owner.phase, ofKind(owner.effects, 'act')]).toEqual(['serving', []]);
   });
 
+  it('has more time for an adoption than a short start-timeout gives', () => {
+    const adoptions = ofKind(aRestart().owner.effects, 'adopt');
+    const address = adoptions.find(({ definition }) => definition.name === 'ip');
+    expect(address?.definition.startTimeoutMs).toBeLessThan(30_000);
+    expect(address?.timeoutMs).toBe(30_000);
+  });
+
   it('tells the agents what the earlier daemon told them', () => {
     const [first] = ofKind(aRestart().owner.effects, 'adopt');
     expect(first?.context).toMatchObject({ ...WEB, node: 'n1', nodeNumber: 1, reason: 'boot' });
