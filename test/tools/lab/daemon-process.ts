@@ -14,6 +14,13 @@ export async function hasOtherDaemon(node: Machine, oldPid: string): Promise<boo
 }
 
 /**
+ * A command that ends this daemon for a restart. It signals at once and returns before the next daemon runs, and
+ * `systemctl restart` does neither.
+ */
+export const endForRestart = (pid: string): string =>
+  `kill -USR2 ${pid}; while kill -0 ${pid} 2>/dev/null; do sleep 0.1; done`;
+
+/**
  * Runs `command` as soon as a thread of the daemon has waited in the kernel for a while. `$pid` is the daemon.
  * False: no thread has waited within some seconds.
  */

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 import { geometryOf, LABEL_BYTES, MIB } from '../../../../src/mirror/geometry.ts';
 import { daemonFiles } from '../daemon-command.ts';
-import { daemonPid, hasOtherDaemon, whenDaemonWaits } from '../daemon-process.ts';
+import { daemonPid, endForRestart, hasOtherDaemon, whenDaemonWaits } from '../daemon-process.ts';
 import { type Fault, isAt, NOTHING_TO_HEAL } from '../faults/fault.ts';
 import { powerLoss } from '../faults/machine.ts';
 import { diskErrors, diskHang, exportKill, flushErrors, slowCopy } from '../faults/mirror.ts';
@@ -246,11 +246,9 @@ async function restartAsCopyBegins(round: Round): Promise<void> {
   const connected = round.nextEntry(({ facts }) => facts['task'] === 'connect', round.limitMs);
   await repair();
   await connected;
-  // `systemctl restart` takes longer than the pause, so this sends its signal.
   round.site.lab.journal.note({ kind: 'daemon-started', node: owner.id });
   const maps = await owner.ok(
-    `kill -USR2 ${pid}; while kill -0 ${pid} 2>/dev/null; do sleep 0.1; done
-     dmsetup info --columns --noheadings --options name,suspended`,
+    `${endForRestart(pid)}; dmsetup info --columns --noheadings --options name,suspended`,
     round.limitMs,
   );
   round.check('the daemon leaves no device suspended', !maps.includes('Suspended'), maps.trim());

@@ -1,6 +1,6 @@
 /** Disks below a mirror that are neither well nor dead: they crawl, only read, have a bad sector, or come back. */
 import { METADATA_BYTES } from '../../../../src/mirror/geometry.ts';
-import { daemonPid } from '../daemon-process.ts';
+import { daemonPid, endForRestart } from '../daemon-process.ts';
 import type { Fault } from '../faults/fault.ts';
 import { powerLoss } from '../faults/machine.ts';
 import { diskCrawl, diskSluggish, writeErrors } from '../faults/mirror.ts';
@@ -77,14 +77,10 @@ async function sluggishUnderLoad(round: Round, before?: typeof endDaemonForResta
   await afterWrites(round, 100);
 }
 
-/** Returns before the next daemon runs, which `systemctl restart` does not. */
 async function endDaemonForRestart(round: Round, node: Machine): Promise<void> {
   const pid = await daemonPid(node);
   round.site.lab.journal.note({ kind: 'daemon-started', node: node.id });
-  await node.ok(
-    `kill -USR2 ${pid}; while kill -0 ${pid} 2>/dev/null; do sleep 0.1; done`,
-    round.limitMs,
-  );
+  await node.ok(endForRestart(pid), round.limitMs);
 }
 
 /** The next daemon meets the slow disk while it adopts the group, when no monitor runs. */
