@@ -140,8 +140,14 @@ export const replaceLeg: GroupRule<'mirror-replace'> = (state, group, command) =
   const source = nodes.find((other) => other !== node);
   if (source === undefined || !nodes.includes(node)) return noLeg(command);
   const kept = legOf(mirror, source);
-  if (kept?.state !== 'current') return staleLeg({ ...command, node: source });
-  if (group.owner === node) return refuse('GROUP_OWNED', `${node} owns ${command.group}`);
+  if (kept?.state !== 'current')
+    return legOf(mirror, node)?.state === 'current'
+      ? refuse('MIRROR_ONLY_LEG', `the leg of ${node}`)
+      : staleLeg({ ...command, node: source });
+  if (group.owner === node) {
+    const detail = `${command.group} runs on the leg of ${node}; \`holdfast move ${command.group}\` is enough`;
+    return refuse('GROUP_OWNED', detail);
+  }
   const legs = { [source]: kept, [node]: { id: legId, state: 'incomplete' } as const };
   const line = { event: 'mirror-replaced', detail: `by ${by}` } as const;
   return change(state, group, command, { ...mirror, legs, ...UNPAIRED }, line);

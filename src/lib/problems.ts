@@ -1927,6 +1927,11 @@ export const PROBLEMS = {
     cause: 'a disarmed cluster writes to one leg only, because dropping a leg needs a majority',
     remedy: 'run `holdfast cluster arm`; the other leg then gets a copy of the changes',
   },
+  MIRROR_ONLY_LEG: {
+    cause: 'this is the only current leg, so a new disk in its place could get no copy',
+    remedy:
+      'wait for the copy to the other leg; if this disk is damaged or lost, docs/mirror.md says how to go on',
+  },
   MIRROR_LAST_LEG: {
     cause: 'the member has the only current leg of a mirror, so its removal would lose data',
     remedy:

@@ -273,7 +273,7 @@ describe('mirror-replace', () => {
   });
 
   it.each([
-    ['the only current leg', degraded, 'n1', 'MIRROR_LEG_STALE'],
+    ['the only current leg', degraded, 'n1', 'MIRROR_ONLY_LEG'],
     ['the leg of the owner', paired, 'n1', 'GROUP_OWNED'],
     ['a node that the definition does not name', paired, 'n3', 'MIRROR_NO_LEG'],
     ['a mirror that is not created', defined, 'n2', 'MIRROR_NOT_CREATED'],

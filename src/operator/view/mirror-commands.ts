@@ -125,10 +125,6 @@ export class MirrorCommands {
     const { node } = defined;
     const place = { node, device: request.device ?? defined.device };
     const kept = otherPlace(subject, node);
-    if (group.owner === node) {
-      const detail = `${name.group} runs on the leg of ${node}; \`holdfast move ${name.group}\` is enough`;
-      throw new HoldfastError('GROUP_OWNED', { detail });
-    }
     const label = this.#newLabel(state, mirror, place);
     const command: Command = { kind: 'mirror-replace', ...name, node, legId: label.leg, by };
     tryOut(state, [command]);

@@ -110,6 +110,13 @@ describe('replace', () => {
     await expectRefusal(stage, stage.commands.replace(request, 'ada'), code);
   });
 
+  it('does not advise a move away from the only current leg', async () => {
+    const stage = await new MirrorStage().pair();
+    stage.state = withStaleLegs(stage.state, ['n2']);
+    const request = { ...N2, node: 'n1', device: '/dev/vdc' };
+    await expectRefusal(stage, stage.commands.replace(request, 'ada'), 'MIRROR_ONLY_LEG');
+  });
+
   it('refuses a smaller disk', async () => {
     const stage = await new MirrorStage().pair();
     stage.disks.set('n2 /dev/vdb', { ...BLANK, bytes: GIB / 2 });
