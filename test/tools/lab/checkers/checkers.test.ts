@@ -320,6 +320,7 @@ describe('needless-harm', () => {
       [faultOf(3), faultOf(2, { bearableMs: Infinity })],
     ],
     ['a fault of another group', [faultOf(1, { reach: 'group', group: 'cache' })]],
+    ['a fault that follows another group', [faultOf(3, { followsGroup: true, group: 'cache' })]],
   ])('reports a failover after %s', (_, faults) => {
     expect(found(FAILOVER, { faults })).toEqual(
       only(/^needless-harm: db went from node1 to node2/),
@@ -333,6 +334,7 @@ describe('needless-harm', () => {
       [faultOf(1, hiccup), faultOf(1, { ...hiccup, fromAt: 7_500, untilAt: 9_500 })],
     ],
     ['faults of both standbys', [faultOf(2), faultOf(3)]],
+    ['a fault of another node that follows the group', [faultOf(3, { followsGroup: true })]],
     [
       'a restart beside another fault',
       [faultOf(1, { ...hiccup, isBearableOnlyAlone: true }), faultOf(3, hiccup)],

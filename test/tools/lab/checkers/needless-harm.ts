@@ -76,6 +76,7 @@ function isCause(
   if (fault.fromAt > harm.at || !isSevere(record, fault)) return false;
   if (fault.reach === 'group') return fault.group === group.name;
   if (fault.reach === 'cluster' || fault.node === harm.owner) return true;
+  if (fault.followsGroup && fault.group === group.name) return true;
   // A node that has returned may need a lease until it votes again.
   return record.faults.some(
     (other) =>

@@ -70,6 +70,7 @@ export const faultOf = (node: number, more: Partial<InjectedFault> = {}): Inject
   group: 'db',
   reach: 'node',
   bearableMs: null,
+  followsGroup: false,
   isBearableOnlyAlone: false,
   fromAt: 10_000,
   untilAt: 12_000,

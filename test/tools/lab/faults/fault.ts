@@ -45,6 +45,8 @@ export type Fault = {
   readonly name: string;
   /** `link`: the interconnects of its node. Of two servers, that hits both. */
   readonly reach: InjectedFault['reach'] | 'link';
+  /** Beside its node, it hits its group, also if that has moved meanwhile. */
+  readonly followsGroup?: true;
   /** Whether it makes sense in a cluster. By default it does. */
   readonly fits?: (cluster: {
     readonly nodes: number;

@@ -124,6 +124,8 @@ export const stuckDaemon: Fault = {
   name: 'stuck-daemon',
   weight: 2,
   hitsOnlyOwner: true,
+  // The order to restart may arrive after the failover.
+  followsGroup: true,
   isInstant: true,
   leadsTo: IN_A_RESTART,
   async inject(target) {

@@ -212,12 +212,13 @@ export class Round {
     return tracked;
   }
 
-  #describe({ name, reach, bearableMs, isBearableOnlyAlone }: Fault) {
+  #describe({ name, reach, followsGroup, bearableMs, isBearableOnlyAlone }: Fault) {
     const { lab, all } = this.site;
     const ofLink = lab.nodes.length > 2 ? 'node' : 'cluster';
     return {
       name,
       reach: reach === 'link' ? ofLink : reach,
+      followsGroup: followsGroup ?? false,
       bearableMs: bearableMs?.(deriveTimeouts(all.timeouts)) ?? null,
       isBearableOnlyAlone: isBearableOnlyAlone ?? false,
     } as const;

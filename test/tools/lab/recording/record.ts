@@ -87,6 +87,8 @@ export type InjectedFault = {
   readonly group: string;
   /** What it hits: its node, its group, or all nodes. */
   readonly reach: 'node' | 'group' | 'cluster';
+  /** Beside its node, it hits its group, also if that has moved meanwhile. */
+  readonly followsGroup: boolean;
   /** Holdfast must bear it for this long without a kill or a failover. Null: not at all. */
   readonly bearableMs: number | null;
   /** Together with another fault, it is not bearable. */
