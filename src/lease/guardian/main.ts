@@ -47,7 +47,7 @@ import type { FromGuardian, RegisteredVolume, ToGuardian, VolumeRegistered } fro
 import { parseMessage } from './parse.ts';
 import { publish } from './publish.ts';
 import { StarvedDaemon } from './starved-daemon.ts';
-import { helpStuckDaemon } from './stuck-daemon.ts';
+import { watchForStuckDaemon } from './stuck-daemon.ts';
 import { hasNewerGuardian, inheritGroups, markAsNewest, offerGroups } from './succession.ts';
 import { VolumeGuard } from './volume-guard.ts';
 
@@ -165,6 +165,26 @@ function volumeGuard(filter: PacketFilter, file: LeftOverFile): VolumeGuard {
   });
 }
 
+/** `argv` releases the mirrors. That must not go on beside a next daemon, whose guardian comes to `socketPath`. */
+function helpIfStuck(
+  daemon: number,
+  argv: readonly string[],
+  filter: PacketFilter,
+  socketPath: string | undefined,
+): () => Promise<void> {
+  const isOvertaken = () => socketPath !== undefined && hasNewerGuardian(socketPath);
+  return watchForStuckDaemon({
+    clock,
+    log: tellKernel,
+    isStuck: () => isStuckInExit(daemon) && !isOvertaken(),
+    releaseMirrors: (signal) =>
+      undo(
+        { kind: 'run-command', argv, environment: [] },
+        { filter, clock, signal, timeoutMs: LONGEST_TIMER_MS },
+      ),
+  });
+}
+
 async function main({
   clusterId,
   watchdog: wanted,
@@ -215,6 +235,11 @@ async function main({
             throw error;
           },
         );
+  const daemon = process.ppid; // Read once: the parent changes when the daemon dies.
+  const endOfHelp =
+    node === undefined
+      ? null
+      : helpIfStuck(daemon, releaseArgv(clusterId, node, daemon), filter, socketPath);
   const end = async (status: number, why: string) => {
     if (guardian.groups.length > 0) log(`${why}; the guardian tears down all groups`);
     else if (status !== 0) log(why);
@@ -224,12 +249,12 @@ async function main({
     // Feeding has stopped. If a group is still up, the watchdog resets the machine.
     if (left === null) watchdog?.disarm();
     else if (watchdog !== null) logToKernel(`the watchdog is left running: ${left}`);
+    await endOfHelp?.();
     exitAtOnce(status);
   };
   const crash = (error: unknown) => end(EXIT_SOFTWARE, String(error));
   process.on('uncaughtException', crash);
   process.on('unhandledRejection', crash);
-  const daemon = process.ppid; // Read once: the parent changes when the daemon dies.
   void new StarvedDaemon({
     clock,
     progress: () => waitingToRun(daemon),
@@ -239,16 +264,6 @@ async function main({
   })
     .watch(over.signal)
     .catch(crash);
-  if (node !== undefined) {
-    const argv = releaseArgv(clusterId, node, daemon);
-    const releaseMirrors = (signal: AbortSignal) =>
-      undo(
-        { kind: 'run-command', argv, environment: [] },
-        { filter, clock, signal, timeoutMs: LONGEST_TIMER_MS },
-      );
-    const isStuck = () => isStuckInExit(daemon);
-    helpStuckDaemon({ clock, isStuck, releaseMirrors, log: tellKernel }, over.signal).catch(crash);
-  }
   if (watchdog !== null) {
     const { identity, timeoutMs, magicClose, noWayOut } = watchdog;
     const flaw = noWayOut ? 'cannot be stopped (nowayout)' : magicClose ? '' : 'has no magic close';

@@ -14,8 +14,23 @@ export type StuckDaemonOptions = {
 };
 
 const LOOK_EVERY_MS: Millis = 2_000;
+/** The next daemon waits for the end of the guardian. */
+const LOOK_AT_THE_END_MS: Millis = 10;
 
-/** It goes on when the daemon's pipe has closed, because a daemon that restarts closes it before it exits. */
+/**
+ * Returns what the guardian must await before it exits, because a daemon can also stick after it has closed its pipe.
+ * That resolves at once if the daemon is not stuck, and otherwise when the help has ended.
+ */
+export function watchForStuckDaemon(options: StuckDaemonOptions): () => Promise<void> {
+  const { clock, isStuck } = options;
+  const over = new AbortController();
+  void helpStuckDaemon(options, over.signal).finally(() => over.abort());
+  return async () => {
+    while (!over.signal.aborted && isStuck()) await clock.after(LOOK_AT_THE_END_MS);
+    over.abort();
+  };
+}
+
 export async function helpStuckDaemon(
   { clock, isStuck, releaseMirrors, log }: StuckDaemonOptions,
   signal: AbortSignal,

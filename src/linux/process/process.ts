@@ -52,13 +52,15 @@ export function waitingToRun(pid: number): string | null {
   return [fields[11], fields[12], ...(switches ?? [])].join();
 }
 
-/** Its main thread has ended, but another thread has not, and keeps all its files open. */
+const PF_EXITING = 0x4;
+const PF_KTHREAD = 0x20_0000;
+
+/** It has begun to exit, but one of its threads has not ended. So its parent is not told yet. */
 export function isStuckInExit(pid: number): boolean {
   const fields = statFields(`/proc/${pid}/stat`);
-  return fields?.[0] === 'Z' && Number(fields[17]) > 1;
+  const hasMainThreadEnded = fields?.[0] === 'Z';
+  return hasMainThreadEnded ? Number(fields[17]) > 1 : (Number(fields?.[6]) & PF_EXITING) !== 0;
 }
-
-const PF_KTHREAD = 0x20_0000;
 
 export function isKernelThread(pid: number): boolean {
   return (Number(statFields(`/proc/${pid}/stat`)?.[6]) & PF_KTHREAD) !== 0;

@@ -1,5 +1,6 @@
+import { setImmediate as turn } from 'node:timers/promises';
 import { expect, it } from 'vitest';
-import { helpStuckDaemon } from '../../../src/lease/guardian/stuck-daemon.ts';
+import { helpStuckDaemon, watchForStuckDaemon } from '../../../src/lease/guardian/stuck-daemon.ts';
 
 /** The guardian ends after the last look. Returns the looks after which a release began. */
 async function releasesIn(looks: readonly boolean[], failures = 0): Promise<readonly number[]> {
@@ -30,4 +31,32 @@ it('the mirrors of a daemon that stays stuck are released once', async () => {
 
 it('a release that fails is tried again', async () => {
   expect(await releasesIn([true, true, true, true], 1)).toEqual([1, 2]);
+});
+
+/** The guardian wants to exit at once. Returns the number of releases that it has waited for. */
+async function releasesBeforeExit(daemon: { isStuck: boolean; hasMirror: boolean }) {
+  let releases = 0;
+  const endOfHelp = watchForStuckDaemon({
+    clock: { now: () => 0, after: () => turn() },
+    isStuck: () => daemon.isStuck,
+    async releaseMirrors() {
+      releases += 1;
+      if (daemon.hasMirror) daemon.isStuck = false;
+    },
+    log: () => {},
+  });
+  await endOfHelp();
+  return releases;
+}
+
+it.each([
+  ['waits for no daemon that is gone', { isStuck: false, hasMirror: true }, 0],
+  [
+    'releases a daemon that sticks after its pipe has closed',
+    { isStuck: true, hasMirror: true },
+    1,
+  ],
+  ['does not wait for a daemon that it cannot help', { isStuck: true, hasMirror: false }, 1],
+])('a guardian that ends %s', async (_, daemon, releases) => {
+  expect(await releasesBeforeExit(daemon)).toBe(releases);
 });

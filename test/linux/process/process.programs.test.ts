@@ -2,11 +2,13 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { monotonicClock as clock } from '../../../src/linux/clock.ts';
+import { textOf } from '../../../src/linux/disk/kernel-files.ts';
 import { isRealTime, setRealTime } from '../../../src/linux/host/scheduling.ts';
 import { type LongLived, startLongLived } from '../../../src/linux/process/long-lived.ts';
 import {
   groupMembers,
   isRunning,
+  isStuckInExit,
   killGroup,
   newestFirst,
   processStat,
@@ -44,6 +46,22 @@ describe('a process', () => {
     const script = 'printf "a) Z 1 (" > /proc/self/comm; cat /proc/$$/comm; sleep 600';
     const { mark } = await start('sh', '-c', script);
     expect(processStat(mark.pid)).toMatchObject({ group: mark.pid, startTicks: mark.startTicks });
+  });
+
+  it('is stuck while its only thread cannot end its exit, and a zombie is not', async () => {
+    // The first process of a PID namespace waits in its exit until the other one is reaped, and `sleep` reaps nothing.
+    const script = 'sleep 600 & sleep 600 & exec sleep 600';
+    const { mark } = await start('unshare', '--pid', 'sh', '-c', script);
+    const children = () =>
+      textOf(`/proc/${mark.pid}/task/${mark.pid}/children`).match(/\d+/g) ?? [];
+    await until(
+      () => children().length === 2 && textOf(`/proc/${mark.pid}/comm`).includes('sleep'),
+    );
+    const [first = 0, other = 0] = children().map(Number);
+    expect(isStuckInExit(first)).toBe(false);
+    process.kill(first, 'SIGKILL');
+    await until(() => processStat(other)?.state === 'Z');
+    expect([first, other].map(isStuckInExit)).toEqual([true, false]);
   });
 
   it('that is missing says so', async () => {

@@ -198,6 +198,16 @@ async function killDaemonInSync(round: Round): Promise<void> {
   await Promise.all([site.command(`groups/${group.name}/restart`, {}), round.inject(kill, owner)]);
 }
 
+/**
+ * The guardian detaches the file system, and then systemd kills the daemon that hangs. That has the last descriptor of
+ * the file system, so it sticks in the kernel's unmount, after it has closed its pipe to the guardian.
+ */
+async function hangDaemonForGood(round: Round): Promise<void> {
+  const { owner, epoch } = round.roles();
+  await round.inject(daemonHang, owner);
+  await servedElsewhere(round, owner, epoch);
+}
+
 export async function addWriteProbe(round: Round): Promise<void> {
   const { definition } = round.group;
   const probing = { 'write-probe': true, 'monitor-interval': '500ms' };
@@ -470,6 +480,11 @@ export const MIRROR_CASES: readonly Case[] = [
     'stuck-without-link',
     'such a daemon also loses the link',
     daemonIsStuck(schedule('stuck-daemon owner')),
+  ),
+  onMirror(
+    'stuck-in-unmount',
+    'a daemon that hangs is killed after the failover',
+    daemonIsStuck(hangDaemonForGood),
   ),
   onMirror('late-writes', "an old owner cannot write to the new one's leg", writeBehindTakeover),
   onMirror('blackout', 'both lose their power, and the standby returns first', standbyReturnsFirst),
