@@ -24,10 +24,12 @@ const LOOK_AT_THE_END_MS: Millis = 10;
 export function watchForStuckDaemon(options: StuckDaemonOptions): () => Promise<void> {
   const { clock, isStuck } = options;
   const over = new AbortController();
-  void helpStuckDaemon(options, over.signal).finally(() => over.abort());
+  const help = helpStuckDaemon(options, over.signal).finally(() => over.abort());
   return async () => {
     while (!over.signal.aborted && isStuck()) await clock.after(LOOK_AT_THE_END_MS);
     over.abort();
+    // A release that runs is killed only some turns after the abort.
+    await help;
   };
 }
 

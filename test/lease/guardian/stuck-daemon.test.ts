@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import { setImmediate as turn } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 import { helpStuckDaemon, watchForStuckDaemon } from '../../../src/lease/guardian/stuck-daemon.ts';
@@ -59,4 +60,22 @@ it.each([
   ['does not wait for a daemon that it cannot help', { isStuck: true, hasMirror: false }, 1],
 ])('a guardian that ends %s', async (_, daemon, releases) => {
   expect(await releasesBeforeExit(daemon)).toBe(releases);
+});
+
+it('a guardian that ends leaves no release running', async () => {
+  let state: 'waiting' | 'running' | 'killed' = 'waiting';
+  const endOfHelp = watchForStuckDaemon({
+    clock: { now: () => 0, after: () => turn() },
+    // A next daemon starts as soon as the release runs.
+    isStuck: () => state === 'waiting',
+    async releaseMirrors(signal) {
+      state = 'running';
+      await once(signal, 'abort');
+      await turn();
+      state = 'killed';
+    },
+    log: () => {},
+  });
+  await endOfHelp();
+  expect(state).toBe('killed');
 });
