@@ -95,6 +95,7 @@ export type NodeContext = {
     isVoter: boolean;
     isLost: boolean;
     isAhead: boolean;
+    steadyFromMs: Millis;
     healthyVoter: NodeId | null;
     activeLeader: NodeId | null;
     defers(now: Millis): boolean;

@@ -48,6 +48,11 @@ export class WitnessLink extends Part<
   /** Null: the cluster has no witness. */
   address: string | null = null;
   problem: WitnessProblem | null = null;
+  /**
+   * A late answer may be the first packet after an outage of the whole network. So the way to the witness counts as
+   * steady only when as much time has passed again, at most a detection time. A failure counts as that long.
+   */
+  steadyFromMs: Millis = 0;
   private readonly deference = new Deference(this.node);
   /** Null while the witness is no voter. */
   private voter: { readonly name: NodeId; readonly proxy: WitnessProxy } | null = null;
@@ -203,6 +208,9 @@ export class WitnessLink extends Part<
     this.command = 'none';
     if (isStale) return [];
     if (answer.kind === 'failed') this.deference.witnessFailed(now);
+    const waitedMs = answer.kind === 'failed' ? Infinity : now - this.sentMs;
+    const doubtMs = Math.min(waitedMs, this.node.config.timeouts.detectionMs);
+    this.steadyFromMs = Math.max(this.steadyFromMs, now + doubtMs);
     const effects =
       this.voter === null
         ? this.create(answer, now)

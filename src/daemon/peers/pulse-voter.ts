@@ -178,12 +178,13 @@ export class PulseVoter extends Part<keyof Node> {
 
   /**
    * When this node will have heard a majority for a detection time. Null: it hears none now.
-   * One of two servers hears no node after a real power loss. Its majority is the witness, which Raft asks anyway.
+   * One of two servers hears no node after a real power loss. Its majority is the witness, once that answers steadily.
    */
   private hasOpinionFromMs(now: Millis): Millis | null {
     const { config, witness } = this.node;
     const { servers } = this.quorum;
-    const othersNeeded = witness.isVoter ? 0 : Math.floor(servers.length / 2);
+    if (witness.isVoter) return witness.steadyFromMs;
+    const othersNeeded = Math.floor(servers.length / 2);
     if (othersNeeded === 0) return now;
     const heardEnoughMs = servers
       .filter((node) => node !== config.node)

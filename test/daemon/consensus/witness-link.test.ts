@@ -222,6 +222,21 @@ describe('an idle server', () => {
     expect([server.link.healthyVoter, server.link.isAhead]).toEqual([WITNESS, false]);
   });
 
+  it.each([
+    ['a prompt answer', 0, false, 0],
+    ['a late answer', TIMEOUTS.detectionMs / 2, false, TIMEOUTS.detectionMs / 2],
+    ['a very late answer', 3 * TIMEOUTS.detectionMs, false, TIMEOUTS.detectionMs],
+    ['a failure', 0, true, TIMEOUTS.detectionMs],
+  ])('knows when the way to the witness is steady after %s', (_, lateMs, fails, doubtMs) => {
+    const server = aServer('follower');
+    server.isStoreDown = fails;
+    server.now += LOOK_MS;
+    server.turn();
+    server.now += lateMs;
+    server.answer();
+    expect(server.link.steadyFromMs).toBe(server.now + doubtMs);
+  });
+
   it('repeats a failed read soon, and reports the third failure once', () => {
     const server = aServer('follower');
     server.isStoreDown = true;

@@ -9,8 +9,8 @@ const POLL = { kind: 'dark-poll', from: 'node3', to: 'node1', ...QUESTION } as c
 const YES = { kind: 'dark-poll-reply', from: 'node1', to: 'node3', ...QUESTION };
 
 /** node2 has given its promise at 0 ms. */
-function aVoter(): PulseVoter {
-  const voter = new PulseVoter(aNode({ witness: { isVoter: false } }), {
+function aVoter(witness = { isVoter: false, steadyFromMs: 0 }): PulseVoter {
+  const voter = new PulseVoter(aNode({ witness }), {
     servers: ['node1', 'node2', 'node3'],
     terms: PROMISE.terms,
     contactWith: (node) => ({ kind: node === 'node2' ? 'lost' : 'never-lost' }),
@@ -29,6 +29,14 @@ it('the newest question waits for the darkness, and is answered once', () => {
   voter.endDarkness('node2', 110);
   voter.beginDarkness('node2', 210);
   expect(voter.sendAnswers(210)).toEqual([]);
+});
+
+it('a server with a witness answers only when the way to that witness is steady', () => {
+  const voter = aVoter({ isVoter: true, steadyFromMs: 150 });
+  voter.polled(POLL);
+  voter.beginDarkness('node2', 100);
+  expect([voter.sendAnswers(100), voter.nextDeadlineMs]).toEqual([[], 150]);
+  expect(messages(voter.sendAnswers(150))).toHaveLength(1);
 });
 
 it('a darkness ends once', () => {

@@ -78,3 +78,28 @@ it.each([200, 1_000])(
     expect(['node1', 'node3'], cluster.story()).toContain(cluster.serving());
   },
 );
+
+it.each([1, 2, 3, 4])(
+  'two servers keep their group if the standby is the first to reach the witness again, seed %i',
+  async (seed) => {
+    const owner = `node${1 + (seed % 2)}`;
+    const cluster = await served({ nodes: 2, seed, owner });
+    const random = seededRandom(seed);
+    for (let i = 0; i < BLINKS; i += 1) {
+      await cluster.clock.advance(random.below(1_000));
+      // After a shorter outage, the witness is hardly late. That looks like the loss of the owner alone.
+      const forMs = 300 + random.below(1_000);
+      // As over TCP, each request to the witness waits for the end of the outage.
+      const witnessBackMs = forMs - 50;
+      for (let atMs = 0; atMs < forMs; atMs += 5)
+        cluster.clock.schedule(atMs, () => {
+          cluster.witness.trouble.readsLateMs = Math.max(0, witnessBackMs - atMs);
+        });
+      cluster.witness.hiddenFrom = owner;
+      await blink(cluster, forMs);
+      cluster.witness.hiddenFrom = null;
+      await cluster.clock.advance(3_000);
+      expect([assignments(cluster).length, cluster.serving()], cluster.story()).toEqual([1, owner]);
+    }
+  },
+);
