@@ -1,8 +1,10 @@
 /** Plays rounds on one site, repeats those that are inconclusive, and keeps the tally. */
+
 import { seconds } from '../checkers/checker.ts';
 import type { Violation } from '../checkers/index.ts';
 import { keepTraces } from '../keep-traces.ts';
 import { LabError } from '../kernel/index.ts';
+import { kernelState } from '../kernel-state.ts';
 import { type Outcome, playRound, Round, type RoundOptions, takeRecord } from './round.ts';
 import { Site, type SiteChoice } from './site.ts';
 
@@ -63,11 +65,13 @@ export async function openSite(choice: SiteChoice, say: RoundOptions['say']): Pr
   const site = await Site.open(choice, say);
   try {
     const [{ troubles = [] } = {}] = await new Round(site, { say }).recover();
-    if (troubles.length > 0)
+    if (troubles.length > 0) {
+      for (const node of site.lab.nodes) say(`${node.name}: kernel\n${await kernelState(node)}`);
       throw new LabError(
         'EXPECTATION_FAILED',
         `before any fault: ${troubles.join('; ')}. The logs: ${keepTraces(site.lab, 'chaos')}`,
       );
+    }
     await site.all.cluster.settled();
     await takeRecord(site);
     return site;
