@@ -23,8 +23,9 @@ import { LabError } from './lab-error.ts';
 import { Network } from './network.ts';
 import { nvmeModules, nvmeParameters, nvmeReservations, startNvme } from './nvme.ts';
 import { ensurePackages } from './packages.ts';
+import { buildPreload } from './preload.ts';
 import { RunDirectory } from './run-directory.ts';
-import { buildPreload, buildWideRegisters } from './wide-registers.ts';
+import { buildWideRegisters } from './wide-registers.ts';
 
 export type LabOptions = {
   readonly nodes?: number;

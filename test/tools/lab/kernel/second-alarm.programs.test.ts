@@ -6,7 +6,7 @@ import { COMPILER } from '../../sandbox/needs.ts';
 import { provide } from '../../sandbox/packages.ts';
 import { scratch } from '../../scratch.ts';
 import { run } from './host.ts';
-import { buildPreload } from './wide-registers.ts';
+import { buildPreload } from './preload.ts';
 
 it('repeats a lost alarm, which would otherwise never come', async () => {
   provide(COMPILER);
