@@ -85,8 +85,7 @@ export class Leader extends Part<
   step(event: LeaderEvent, now: Millis): readonly Effect[] {
     if (event.kind === 'leadership') this.followRole(event, now);
     // No event tells that the witness has fallen silent.
-    if (event.kind === 'turn-ended' || (event.kind === 'wake' && event.groups === undefined))
-      this.majority.observe(this.hearsMajority(now), now);
+    if (event.kind === 'turn-ended') this.majority.observe(this.hearsMajority(now), now);
     const { term } = this;
     if (term === null) {
       this.followStalls(event, now);
