@@ -26,8 +26,8 @@ export type PlannerTimeouts = Pick<
   readonly leaseMs?: Millis;
 };
 
-/** A time in which this node heard no majority of the voters. */
-export type MajorityOutage = { readonly lostMs: Millis; readonly regainedMs: Millis };
+/** A time in which this node heard no majority of the voters. Without `regainedMs`, it lasts. */
+export type MajorityOutage = { readonly lostMs: Millis; readonly regainedMs?: Millis };
 
 export type PlannerInput = {
   readonly state: ClusterState;

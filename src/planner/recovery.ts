@@ -4,7 +4,7 @@
  * - A proof of death counts at once, and so does a live owner's own report of a failure.
  *   Exception: the guardian has promised to wait for a new daemon while the lease lasts.
  * - A dark owner is gone when the voters agree, if its group allows the short wait. Otherwise its lease must run out.
- * - A majority that has just formed again gives the owner time to return.
+ * - A leader that hears no majority, or has only just regained it, gives the owner time to return.
  * - Silence counts only on all interconnects. If another node still hears the owner, its lease must run out first.
  *
  * A wrong "gone" interrupts service but never costs data: the next owner still fences and waits for the lease.
@@ -88,6 +88,7 @@ function judgeSilent(input: PlannerInput, group: GroupState, seen: NodeView): Ow
 
 /**
  * The longer an outage was, the further apart its links return: TCP backs off, and a switch brings up port after port.
+ * While the outage lasts, a proposal would only wait in the log, and take the group when the network is back.
  * Null: the owner has had its time, or has been heard since the majority formed.
  */
 function waitForReturn(
@@ -95,13 +96,13 @@ function waitForReturn(
   seen: NodeView,
 ): Wait | null {
   if (!majorityOutage) return null;
-  const { lostMs, regainedMs } = majorityOutage;
+  const { lostMs, regainedMs = now } = majorityOutage;
   const untilMs =
     regainedMs + timeouts.heartbeatMs + Math.min(regainedMs - lostMs, timeouts.silenceMs);
   const hasReturned =
     seen.state !== 'alive' && seen.silentMs !== null && now - seen.silentMs > regainedMs;
   if (now >= untilMs || hasReturned) return null;
-  const why = `the majority has just formed again, and ${seen.node} may be about to return`;
+  const why = `the leader has been without a majority, and ${seen.node} may be about to return`;
   return waiting('OWNER_MAY_RETURN', why, untilMs);
 }
 

@@ -234,6 +234,12 @@ describe('a majority that has formed again', () => {
     expect(planAfter(250, dead(15_000))).toEqual(failover);
   });
 
+  test('takes no group while the majority is lost again', () => {
+    const leader = new Leader(servedByN2, { n1: eligible, n2: dead(15_000), n3: eligible });
+    leader.majorityOutage = { lostMs: leader.now - 15_000 };
+    expect(leader.plan()).toEqual(['web waits: OWNER_MAY_RETURN for 250']);
+  });
+
   test('waits less after a short outage', () => {
     expect(planAfter(0, dead(300), 20)).toEqual(['web waits: OWNER_MAY_RETURN for 70']);
   });

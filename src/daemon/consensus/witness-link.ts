@@ -69,6 +69,10 @@ export class WitnessLink extends Part<
   private sentMs: Millis = 0;
   /** Since when this node waits for an answer. A failure of the command does not end that wait. */
   private unansweredSinceMs: Millis = Infinity;
+  /** When the other server last became dark. */
+  private darkMs: Millis = -Infinity;
+  /** That server has become dark twice in a short time, so the whole network may be flapping. */
+  private flapsUntilMs: Millis = -Infinity;
   private failures = 0;
   private nextLookMs: Millis = 0;
 
@@ -92,8 +96,7 @@ export class WitnessLink extends Part<
         if (this.node.pulse.servers.includes(event.node)) this.otherServerIsLate(now);
         return [];
       case 'dark':
-        // The voter needs an answer in this darkness.
-        if (this.node.pulse.servers.includes(event.node)) this.nextLookMs = 0;
+        if (this.node.pulse.servers.includes(event.node)) this.otherServerIsDark(now);
         return [];
       case 'alone':
         this.engagement?.alone(now);
@@ -146,9 +149,15 @@ export class WitnessLink extends Part<
     return this.command === 'sent' && this.deference.hearsOtherServer(this.node.raft.status(), now);
   }
 
-  /** It has not answered for a while. `problem` shows that much later, when several commands have failed. */
+  /**
+   * It has not answered for a while. `problem` shows that much later, when several commands have failed. In a network
+   * that flaps, no single outage lasts that while, so a short delay counts then.
+   */
   isSilent(now: Millis): boolean {
-    return now - this.unansweredSinceMs > this.silentAfterMs;
+    const { detectionMs, heartbeatMs } = this.node.config.timeouts;
+    const shortMs = Math.min(detectionMs, heartbeatMs);
+    const patienceMs = now < this.flapsUntilMs ? shortMs : this.silentAfterMs;
+    return now - this.unansweredSinceMs > patienceMs;
   }
 
   private get silentAfterMs(): Millis {
@@ -168,6 +177,14 @@ export class WitnessLink extends Part<
     this.nextLookMs = 0;
     this.contact = NO_CONTACT;
     this.unansweredSinceMs = now;
+  }
+
+  private otherServerIsDark(now: Millis): void {
+    const { silenceMs } = this.node.config.timeouts;
+    if (now - this.darkMs < silenceMs) this.flapsUntilMs = now + silenceMs;
+    this.darkMs = now;
+    // The voter needs an answer in this darkness.
+    this.nextLookMs = 0;
   }
 
   private followConfiguration(): readonly Effect[] {

@@ -1,6 +1,6 @@
 /**
- * Notes when this node hears a majority of the voters again. After an outage of the whole network, the links return one
- * by one. An owner's silence during that outage says nothing against the owner, so the planner waits for it a while.
+ * Notes when this node loses a majority of the voters, and regains it. After an outage of the whole network, the links
+ * return one by one. An owner's silence in that outage says nothing against it, so the planner waits for it a while.
  */
 import type { Millis } from '../../lib/ids.ts';
 import type { MajorityOutage } from '../../planner/planner-input.ts';
@@ -9,14 +9,14 @@ import type { MajorityOutage } from '../../planner/planner-input.ts';
 type Contact =
   | { readonly kind: 'starting' | 'kept' }
   | { readonly kind: 'lost'; readonly lostMs: Millis }
-  | ({ readonly kind: 'regained' } & MajorityOutage);
+  | { readonly kind: 'regained'; readonly lostMs: Millis; readonly regainedMs: Millis };
 
 export class MajorityWatch {
   private contact: Contact = { kind: 'starting' };
 
-  /** Null: the majority was never lost, or is lost now. */
+  /** Null: the majority was never lost. */
   get lastOutage(): MajorityOutage | null {
-    return this.contact.kind === 'regained' ? this.contact : null;
+    return 'lostMs' in this.contact ? this.contact : null;
   }
 
   /** starting -> kept; kept | regained -> lost; lost -> regained */

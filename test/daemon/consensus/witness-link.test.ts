@@ -250,6 +250,19 @@ describe('an idle server', () => {
     expect(isSilentAfter(LOOK_MS)).toBe(false);
   });
 
+  it.each([
+    ['for the first time in a while', TIMEOUTS.silenceMs, false],
+    ['again', TIMEOUTS.silenceMs - 1, true],
+  ])('judges a short delay when the other server is dark %s', (_, afterMs, isSilent) => {
+    const server = aServer('follower');
+    server.step({ kind: 'dark', node: 'n2', silentMs: TIMEOUTS.detectionMs });
+    server.settle();
+    server.now += afterMs;
+    server.step({ kind: 'dark', node: 'n2', silentMs: TIMEOUTS.detectionMs });
+    server.turn();
+    expect(server.link.isSilent(server.now + TIMEOUTS.heartbeatMs + 1)).toBe(isSilent);
+  });
+
   it.each([false, true])(
     'forgets a failure from before the late pulse (retried: %s)',
     (retried) => {

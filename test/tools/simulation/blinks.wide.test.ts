@@ -10,6 +10,7 @@ import { startChecked } from './expect-promises.ts';
 import { ScenarioCluster } from './scenario-cluster.ts';
 
 const BLINKS = 5;
+const RECONNECTS_AFTER_MS = 800;
 
 /** Two nodes have a witness. node1 leads at first. */
 async function served(options: {
@@ -86,14 +87,18 @@ it.each([200, 1_000])(
 
 const twoOwners = (seed: number) => served({ nodes: 2, seed, owner: 'node1', otherOwner: 'node2' });
 
+/** As over TCP, each request to the witness waits for the end of that time. */
+function holdWitness({ clock, witness }: ScenarioCluster, forMs: number): void {
+  for (let atMs = 0; atMs <= forMs + 5; atMs += 5)
+    clock.schedule(atMs, () => {
+      const lateMs = Math.max(0, forMs - atMs);
+      Object.assign(witness.trouble, { readsLateMs: lateMs, swapsLateMs: lateMs });
+    });
+}
+
 /** The way to the witness fails too. It returns `earlyMs` before the rest, but not for the server `last`. */
 async function outage(cluster: ScenarioCluster, forMs: number, earlyMs: number, last: string) {
-  // As over TCP, each request to the witness waits for the end of the outage.
-  for (let atMs = 0; atMs < forMs; atMs += 5)
-    cluster.clock.schedule(atMs, () => {
-      const lateMs = Math.max(0, forMs - earlyMs - atMs);
-      Object.assign(cluster.witness.trouble, { readsLateMs: lateMs, swapsLateMs: lateMs });
-    });
+  holdWitness(cluster, forMs - earlyMs);
   cluster.witness.hiddenFrom = last;
   await blink(cluster, forMs);
   cluster.witness.hiddenFrom = null;
@@ -119,6 +124,33 @@ it.each(OUTAGES)(
       expect(assignments(cluster), cluster.story()).toHaveLength(2);
       expect([cluster.serving('g'), cluster.serving('h')]).toEqual(['node1', 'node2']);
     }
+  },
+);
+
+// Between two outages, pings and the witness get through, but no heartbeat does.
+const FLAPS = [
+  { downMs: 3_000, upMs: 150, times: 4 },
+  { downMs: 1_500, upMs: 30, times: 7 },
+  { downMs: 700, upMs: 30, times: 14 },
+].flatMap((pattern) => [1, 2, 3, 4].map((seed) => ({ ...pattern, seed })));
+
+it.each(FLAPS)(
+  'two servers keep their groups if the network is down $times times for $downMs ms: seed $seed',
+  async ({ downMs, upMs, times, seed }) => {
+    const cluster = await twoOwners(seed);
+    await cluster.clock.advance(seededRandom(seed).below(1_000));
+    for (let i = 0; i < times; i += 1) {
+      holdWitness(cluster, downMs);
+      cutOff(cluster, 'node1');
+      await cluster.clock.advance(downMs);
+      cluster.network.healButForConnections();
+      await cluster.clock.advance(upMs);
+    }
+    await cluster.clock.advance(RECONNECTS_AFTER_MS);
+    cluster.healAll();
+    await cluster.clock.advance(10_000);
+    expect(assignments(cluster), cluster.story()).toHaveLength(2);
+    expect([cluster.serving('g'), cluster.serving('h')]).toEqual(['node1', 'node2']);
   },
 );
 

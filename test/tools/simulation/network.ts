@@ -93,6 +93,11 @@ export class SimulatedNetwork extends FreezableNetwork {
     this.heal(from, to, over);
   }
 
+  /** Ends all cuts for pings and datagrams. Connections stay silent until `healPath`, as TCP does in its back-off. */
+  healButForConnections(): void {
+    this.#cuts.clear();
+  }
+
   isWhole(from: NodeId, to: NodeId, over: Interconnect): boolean {
     return this.#isWhole(path(from, to, over));
   }

@@ -1,5 +1,6 @@
 /** Two servers and a witness. Most cases have a disk witness on a real target. */
 import { equal, match } from 'node:assert/strict';
+import { setTimeout as pause } from 'node:timers/promises';
 import { witnessOn } from '../failover-lab.ts';
 import { powerLoss } from '../faults/machine.ts';
 import { split, switchOutage } from '../faults/network.ts';
@@ -20,6 +21,11 @@ const LIMIT_MS = 180_000;
 const SWAPS = 1_000;
 /** Around `detection`, within the lease, and beyond it. */
 const OUTAGES_MS = [120, 250, 1_500, 2_600, 5_500, 7_000, 10_000];
+/** The network returns for `upMs` between these outages. That may be enough for an election, but not for a heartbeat. */
+const FLAPS = [
+  { outagesMs: [5_500, 3_000], upMs: 150 },
+  { outagesMs: [1_500, 1_500, 1_500, 1_500, 1_500], upMs: 30 },
+];
 
 /** The contract of a store, and `disk verify --witness`, before any daemon runs. */
 async function testDisks(lab: Lab, witness: string): Promise<void> {
@@ -142,6 +148,16 @@ async function loseWholeNetwork(round: Round): Promise<void> {
     await round.inject(switchOutage, standby, { lasts });
     await round.recover();
     round.check(`an outage of ${lasts} ms moves no group`, epochs() === before);
+  }
+  for (const { outagesMs, upMs } of FLAPS) {
+    for (const lasts of outagesMs) {
+      const heal = await round.inject(switchOutage, standby);
+      await pause(lasts);
+      await heal();
+      await pause(upMs);
+    }
+    await round.recover();
+    round.check(`outages of ${outagesMs.join(', ')} ms move no group`, epochs() === before);
   }
 }
 
