@@ -21,7 +21,7 @@ const LIMIT_MS = 180_000;
 const SWAPS = 1_000;
 /** Around `detection`, within the lease, and beyond it. */
 const OUTAGES_MS = [120, 250, 1_500, 2_600, 5_500, 7_000, 10_000];
-/** The network returns for `upMs` between these outages. That may be enough for an election, but not for a heartbeat. */
+/** The network returns for `upMs` between these outages. That may suffice for an election, but not for a heartbeat. */
 const FLAPS = [
   { outagesMs: [5_500, 3_000], upMs: 150 },
   { outagesMs: [1_500, 1_500, 1_500, 1_500, 1_500], upMs: 30 },
