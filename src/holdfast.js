@@ -59,7 +59,7 @@ if (!bundled && /[\\/]node_modules[\\/]/.test(here)) {
 } else if (major >= LEAST_NODE && needsOptions) {
   restartWith(process.execPath, ...process.execArgv, ...DAEMON_OPTIONS);
 } else if (major >= LEAST_NODE && process.argv[2] === '--release-mirrors') {
-  // Only the guardian runs this.
+  // Only the guardian's program runs this.
   const { main } = await import('./daemon/mirrors/release-mirrors.ts');
   await main(process.argv.slice(3));
 } else if (major >= LEAST_NODE) {

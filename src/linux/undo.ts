@@ -102,9 +102,10 @@ function freeze({ path, needsProcess }: Extract<Teardown, { kind: 'freeze-cgroup
   askToFreeze(path);
 }
 
-async function runCommand(
+/** @throws HoldfastError UNDO_FAILED, COMMAND_*; the signal's reason when it aborts. */
+export async function runCommand(
   { argv, environment }: Omit<Extract<Teardown, { kind: 'run-command' }>, 'kind'>,
-  { timeoutMs, signal }: UndoOptions,
+  { timeoutMs, signal }: Pick<UndoOptions, 'timeoutMs' | 'signal'>,
 ): Promise<void> {
   const added = variablesIn(environment);
   const { status, stderr } = await run(argv, { timeoutMs, signal, environment: added });

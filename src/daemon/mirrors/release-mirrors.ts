@@ -1,5 +1,6 @@
 /**
- * The program `holdfast --release-mirrors CLUSTER NODE PID`, which the guardian runs while that daemon is stuck.
+ * The program `holdfast --release-mirrors CLUSTER NODE PID`. It runs while that process holds back the next daemon:
+ * either a daemon that is stuck, or this program's parent, which waits for a teardown.
  * It logs to the kernel, because the daemon's log is out of reach.
  * Reference: src/mirror/README.md, "A daemon that is stuck".
  */
@@ -20,23 +21,23 @@ const LOOK_EVERY_MS: Millis = 250;
 /** Shorter than the start of a daemon. */
 const END_WITHIN_MS: Millis = 50;
 
-/** Ends when the daemon is gone, or at once if the node has no mirror. */
+/** Ends when that process is gone, or at once if the node has no mirror. */
 export async function main([cluster = '', node = '', pid]: readonly string[]): Promise<void> {
-  const isDaemonStuck = () => isStuckInExit(Number(pid));
+  const isNeeded = () => process.ppid === Number(pid) || isStuckInExit(Number(pid));
   // No step may go on beside the next daemon. The rules allow for a process that ends in the middle of one.
-  setInterval(() => isDaemonStuck() || exitAtOnce(0), END_WITHIN_MS).unref();
+  setInterval(() => isNeeded() || exitAtOnce(0), END_WITHIN_MS).unref();
   const mirrors = KERNEL_MIRRORS.held({ cluster, node });
-  await Promise.all(mirrors.map((held) => release(held, isDaemonStuck)));
+  await Promise.all(mirrors.map((held) => release(held, isNeeded)));
 }
 
 /** A step that fails is tried again. */
-async function release({ name, legBytes }: HeldMirror, isDaemonStuck: () => boolean) {
+async function release({ name, legBytes }: HeldMirror, isNeeded: () => boolean) {
   const port = KERNEL_MIRRORS.open(name);
-  while (isDaemonStuck()) {
+  while (isNeeded()) {
     try {
       const step = nextReleaseStep(port.look());
       if (step !== null) {
-        tellKernel(`the daemon is stuck, so ${mirrorKey(name)} is released: ${step}`);
+        tellKernel(`no daemon can start, so ${mirrorKey(name)} is released: ${step}`);
         await takeStep(port, step, geometryOf(legBytes));
       }
     } catch (error) {

@@ -30,7 +30,7 @@ export function guardianArgv({
   return [process.execPath, NO_DEBUGGER, ...OPTIONS, main, clusterId, ...last, ...socket, ...named];
 }
 
-/** The command that releases the mirrors of the stuck daemon with this pid. */
+/** The command that releases the mirrors. `pid` is a daemon that is stuck, or the process that runs this command. */
 export function releaseArgv(clusterId: string, node: string, pid: number): readonly string[] {
   const path = isBundled ? 'holdfast.js' : '../../holdfast.js';
   const program = fileURLToPath(new URL(path, import.meta.url));

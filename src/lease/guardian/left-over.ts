@@ -22,6 +22,8 @@ export type LeftOverGroup = Pick<RegisteredGroup, 'group' | 'epoch' | 'teardown'
 
 export type LeftOver = {
   readonly clusterId: string;
+  /** Without it, `--undo` releases no mirror. */
+  readonly node?: string | undefined;
   /** The guardian that keeps the file; as long as it lives it undoes everything itself. */
   readonly guardian: ProcessMark;
   readonly groups: readonly LeftOverGroup[];
@@ -58,13 +60,17 @@ export class LeftOverFile {
   #unclaimed: readonly LeftOverGroup[];
   readonly #log: (line: string) => void;
 
-  constructor(path: string | null, clusterId: string, log: (line: string) => void) {
+  constructor(
+    path: string | null,
+    { clusterId, node }: Pick<LeftOver, 'clusterId' | 'node'>,
+    log: (line: string) => void,
+  ) {
     const guardian = { pid: process.pid, startTicks: processStat(process.pid)?.startTicks ?? 0 };
     this.#path = path;
     this.#log = log;
     const { groups = [], volumes = [] } = this.#readDeadPredecessor() ?? {};
     this.#unclaimed = groups;
-    this.#content = { clusterId, guardian, groups: [], volumes, hasDaemon: true };
+    this.#content = { clusterId, node, guardian, groups: [], volumes, hasDaemon: true };
   }
 
   get hasUnclaimed(): boolean {
@@ -110,20 +116,51 @@ export type UndoLeftOverOptions = {
   readonly path: string;
   readonly clock: Clock;
   readonly undo: (clusterId: string, item: Teardown) => Promise<void>;
+  /** Lasts until the signal aborts, unless the node has no mirror. */
+  readonly releaseMirrors: (clusterId: string, node: string, signal: AbortSignal) => Promise<void>;
   readonly log: (line: string) => void;
 };
 
 const GUARDIAN_LIMIT_MS: Millis = 20_000;
 const LOOK_EVERY_MS: Millis = 50;
+/** A teardown that lasts longer may wait for a process whose write a mirror holds. */
+const RELEASE_AFTER_MS: Millis = 2_000;
 
 /**
  * Waits for the guardian to end, and undoes the rest. If all steps succeed, removes the file and returns true.
  * It leaves a guardian alone that stays for the next daemon.
  */
 export async function undoLeftOver(options: UndoLeftOverOptions): Promise<boolean> {
-  const { path, clock, log, undo } = options;
-  const first = read(path);
+  const first = read(options.path);
   if (first === null) return true;
+  const over = new AbortController();
+  const release = releaseIfSlow(first, options, over.signal);
+  try {
+    return await endTeardown(first, options);
+  } finally {
+    over.abort();
+    // The release must not go on beside the next daemon, which starts when this process has ended.
+    await release;
+  }
+}
+
+/** Only a daemon would release such a write otherwise, and none starts before the end of the teardown. */
+async function releaseIfSlow(
+  { clusterId, node }: LeftOver,
+  { clock, releaseMirrors, log }: UndoLeftOverOptions,
+  signal: AbortSignal,
+): Promise<void> {
+  if (node === undefined) return;
+  try {
+    await clock.after(RELEASE_AFTER_MS, signal);
+    await releaseMirrors(clusterId, node, signal);
+  } catch (error) {
+    if (!signal.aborted) log(`the mirrors are not released: ${String(error)}`);
+  }
+}
+
+async function endTeardown(first: LeftOver, options: UndoLeftOverOptions): Promise<boolean> {
+  const { path, clock, log, undo } = options;
   const fate = await waitForEnd(first.guardian, options);
   if (fate === 'stays') return true;
   const { clusterId, groups, volumes = [], hasDaemon } = read(path) ?? first;

@@ -29,7 +29,7 @@ import { PacketFilter } from '../../linux/network/packet-filter.ts';
 import { isStuckInExit, waitingToRun } from '../../linux/process/process.ts';
 import { clearRemains } from '../../linux/process/remains.ts';
 import type { Teardown } from '../../linux/teardown.ts';
-import { undo } from '../../linux/undo.ts';
+import { runCommand, undo } from '../../linux/undo.ts';
 import { type GuardianArguments, parseGuardianArguments, releaseArgv } from './argv.ts';
 import { feedWatchdog } from './feeder.ts';
 import { Guardian } from './guardian.ts';
@@ -165,11 +165,17 @@ function volumeGuard(filter: PacketFilter, file: LeftOverFile): VolumeGuard {
   });
 }
 
-/** `argv` releases the mirrors. That must not go on beside a next daemon, whose guardian comes to `socketPath`. */
+/** Lasts as long as the process `pid` holds back the next daemon, or until the signal aborts. */
+function releaseMirrors(clusterId: string, node: string, pid: number, signal: AbortSignal) {
+  const argv = releaseArgv(clusterId, node, pid);
+  return runCommand({ argv, environment: [] }, { signal, timeoutMs: LONGEST_TIMER_MS });
+}
+
+/** The release must not go on beside a next daemon, whose guardian comes to `socketPath`. */
 function helpIfStuck(
+  clusterId: string,
+  node: string,
   daemon: number,
-  argv: readonly string[],
-  filter: PacketFilter,
   socketPath: string | undefined,
 ): () => Promise<void> {
   const isOvertaken = () => socketPath !== undefined && hasNewerGuardian(socketPath);
@@ -177,11 +183,7 @@ function helpIfStuck(
     clock,
     log: tellKernel,
     isStuck: () => isStuckInExit(daemon) && !isOvertaken(),
-    releaseMirrors: (signal) =>
-      undo(
-        { kind: 'run-command', argv, environment: [] },
-        { filter, clock, signal, timeoutMs: LONGEST_TIMER_MS },
-      ),
+    releaseMirrors: (signal) => releaseMirrors(clusterId, node, daemon, signal),
   });
 }
 
@@ -200,7 +202,7 @@ async function main({
   const path = leftOverPath(process.env);
   if (path !== null) continueEarlierGuardian(path);
   if (path !== null && isAbandoned(path)) await undoFile(path);
-  const file = new LeftOverFile(path, clusterId, log);
+  const file = new LeftOverFile(path, { clusterId, node }, log);
   const guardian = new Guardian({
     clusterId,
     clock,
@@ -236,10 +238,7 @@ async function main({
           },
         );
   const daemon = process.ppid; // Read once: the parent changes when the daemon dies.
-  const endOfHelp =
-    node === undefined
-      ? null
-      : helpIfStuck(daemon, releaseArgv(clusterId, node, daemon), filter, socketPath);
+  const endOfHelp = node === undefined ? null : helpIfStuck(clusterId, node, daemon, socketPath);
   const end = async (status: number, why: string) => {
     if (guardian.groups.length > 0) log(`${why}; the guardian tears down all groups`);
     else if (status !== 0) log(why);
@@ -298,7 +297,14 @@ async function undoFile(path: string): Promise<number> {
   const undoItem = (clusterId: string, item: Teardown): Promise<void> =>
     undoing(new PacketFilter({ clusterId, clock, nftables: engine }))(item);
   try {
-    const whole = await undoLeftOver({ path, clock, log, undo: undoItem });
+    const whole = await undoLeftOver({
+      path,
+      clock,
+      log,
+      undo: undoItem,
+      releaseMirrors: (clusterId, node, signal) =>
+        releaseMirrors(clusterId, node, process.pid, signal),
+    });
     // The packet filter looks unused while a group is frozen, but it keeps that group's addresses suspended.
     if (!isStaying(path)) await clearRemains(engine);
     return whole ? 0 : EXIT_SOFTWARE;

@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { Guardian } from '../../../src/lease/guardian/guardian.ts';
@@ -81,11 +82,40 @@ it('after the death of the guardian, a slow command delays no step of another gr
     await clock.after(item.kind === 'run-command' ? 60_000 : 1);
     done.push(item.kind);
   };
-  const whole = undoLeftOver({ path, clock, log: () => {}, undo });
+  const whole = undoLeftOver({ path, clock, log: () => {}, undo, releaseMirrors: async () => {} });
   await clock.advance(100);
   expect(done).toEqual(['kill-cgroup']);
   await clock.advance(60_000);
   expect([await whole, done]).toEqual([true, ['kill-cgroup', 'run-command']]);
+});
+
+it.each([
+  ['a quick teardown releases no mirror', 1_000, ['undone']],
+  ['a slow teardown releases the mirrors until its end', 9_000, ['c n1', 'undone', 'killed']],
+])('after the service, %s', async (_, lastsMs, expected) => {
+  const path = join(scratch('holdfast-slow-steps-'), 'left-over.json');
+  const guardian = { pid: process.pid, startTicks: -1 };
+  const groups = [{ group: 'db', epoch: 2, teardown: [PROCESS] }];
+  writeLeftOver(path, { clusterId: 'c', node: 'n1', guardian, groups });
+  const clock = new VirtualClock();
+  const seen: string[] = [];
+  const atEnd = undoLeftOver({
+    path,
+    clock,
+    log: (line) => expect(line).toContain('left over'),
+    async undo() {
+      await clock.after(lastsMs);
+      seen.push('undone');
+    },
+    async releaseMirrors(cluster, node, signal) {
+      seen.push(`${cluster} ${node}`);
+      await once(signal, 'abort');
+      await clock.after(10);
+      seen.push('killed');
+    },
+  }).then(() => [...seen]);
+  await clock.advance(20_000);
+  expect(await atEnd).toEqual(expected);
 });
 
 it.each([

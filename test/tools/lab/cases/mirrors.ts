@@ -8,7 +8,7 @@ import { type Fault, isAt, NOTHING_TO_HEAL } from '../faults/fault.ts';
 import { powerLoss } from '../faults/machine.ts';
 import { diskErrors, diskHang, exportKill, flushErrors, slowCopy } from '../faults/mirror.ts';
 import { restart, rollingRestart, stop } from '../faults/operator.ts';
-import { daemonHang } from '../faults/process.ts';
+import { daemonHang, daemonKill } from '../faults/process.ts';
 import { guestAddress } from '../kernel/index.ts';
 import type { Machine } from '../lab.ts';
 import { MESH_PORT } from '../lab-config.ts';
@@ -171,7 +171,7 @@ export async function writeBehindTakeover(round: Round): Promise<void> {
   await owner.ok('rm /run/scribble');
 }
 
-/** `stick` leaves the owner's daemon with a thread in a held write. Such a thread outlives even a SIGKILL. */
+/** `stick` leaves a thread in a held write. It outlives even a SIGKILL, and holds back the next daemon. */
 const daemonIsStuck =
   (stick: Case['play']): Case['play'] =>
   async (round) => {
@@ -181,8 +181,8 @@ const daemonIsStuck =
     await afterWrites(round, 10);
     await stick(round);
     await round.until('the next daemon starts', () => hasOtherDaemon(owner, pid));
-    const logged = (await owner.ok(`dmesg | grep -o 'the daemon is stuck.*' || true`)).trim();
-    round.check('the daemon was stuck until its mirror refused', logged.includes('refuse'), logged);
+    const logged = (await owner.ok(`dmesg | grep -o 'no daemon can start.*' || true`)).trim();
+    round.check('it had to wait until the mirror refused', logged.includes('refuse'), logged);
   };
 
 /** A stop syncs in a thread of the daemon. Only the link's own timeout ends the wait for a disk that hangs. */
@@ -206,6 +206,21 @@ async function hangDaemonForGood(round: Round): Promise<void> {
   const { owner, epoch } = round.roles();
   await round.inject(daemonHang, owner);
   await servedElsewhere(round, owner, epoch);
+}
+
+/** With a file in the place of its socket, the guardian tears down, as it does for a daemon that starts slowly. */
+const noHandover = hiccup('no-handover', async ({ node }) => {
+  const path = `${daemonFiles.socket}.next`;
+  await node.ok(`rm -f ${path} && touch ${path}`);
+  return () => node.ok(`rm -f ${path}`);
+});
+
+/** The daemon can exit here, but the guardian's kill waits for a writer of the group. */
+async function tearDownInHeldWrite(round: Round): Promise<void> {
+  const { owner } = round.roles();
+  for (const fault of [noHandover, daemonHang, exportKill]) await round.inject(fault, owner);
+  await pause(1_000);
+  await round.inject(daemonKill, owner);
 }
 
 export async function addWriteProbe(round: Round): Promise<void> {
@@ -485,6 +500,11 @@ export const MIRROR_CASES: readonly Case[] = [
     'stuck-in-unmount',
     'a daemon that hangs is killed after the failover',
     daemonIsStuck(hangDaemonForGood),
+  ),
+  onMirror(
+    'stuck-teardown',
+    'the guardian kills a process that waits for a held write',
+    daemonIsStuck(tearDownInHeldWrite),
   ),
   onMirror('late-writes', "an old owner cannot write to the new one's leg", writeBehindTakeover),
   onMirror('blackout', 'both lose their power, and the standby returns first', standbyReturnsFirst),
