@@ -116,8 +116,8 @@ export type UndoLeftOverOptions = {
   readonly path: string;
   readonly clock: Clock;
   readonly undo: (clusterId: string, item: Teardown) => Promise<void>;
-  /** Lasts until the signal aborts, unless the node has no mirror. */
-  readonly releaseMirrors: (clusterId: string, node: string, signal: AbortSignal) => Promise<void>;
+  /** Lasts until the signal aborts, unless the node has no mirror. Missing: the next daemon has started already. */
+  readonly releaseMirrors?: (clusterId: string, node: string, signal: AbortSignal) => Promise<void>;
   readonly log: (line: string) => void;
 };
 
@@ -150,7 +150,7 @@ async function releaseIfSlow(
   { clock, releaseMirrors, log }: UndoLeftOverOptions,
   signal: AbortSignal,
 ): Promise<void> {
-  if (node === undefined) return;
+  if (node === undefined || releaseMirrors === undefined) return;
   try {
     await clock.after(RELEASE_AFTER_MS, signal);
     await releaseMirrors(clusterId, node, signal);

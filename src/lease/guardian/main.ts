@@ -40,6 +40,7 @@ import {
   killStayingGuardian,
   LeftOverFile,
   leftOverPath,
+  type UndoLeftOverOptions,
   undoLeftOver,
 } from './left-over.ts';
 import { linger } from './linger.ts';
@@ -292,19 +293,15 @@ async function main({
 }
 
 /** After the service: waits for the guardian, and ends what outlived it. */
-async function undoFile(path: string): Promise<number> {
+async function undoFile(
+  path: string,
+  help: Pick<UndoLeftOverOptions, 'releaseMirrors'> = {},
+): Promise<number> {
   const engine = nftables();
   const undoItem = (clusterId: string, item: Teardown): Promise<void> =>
     undoing(new PacketFilter({ clusterId, clock, nftables: engine }))(item);
   try {
-    const whole = await undoLeftOver({
-      path,
-      clock,
-      log,
-      undo: undoItem,
-      releaseMirrors: (clusterId, node, signal) =>
-        releaseMirrors(clusterId, node, process.pid, signal),
-    });
+    const whole = await undoLeftOver({ path, clock, log, undo: undoItem, ...help });
     // The packet filter looks unused while a group is frozen, but it keeps that group's addresses suspended.
     if (!isStaying(path)) await clearRemains(engine);
     return whole ? 0 : EXIT_SOFTWARE;
@@ -317,7 +314,11 @@ async function undoFile(path: string): Promise<number> {
 const argv = process.argv.slice(2);
 const [first, file, ...more] = argv;
 if (first === '--undo' && file !== undefined && more.length === 0) {
-  process.exit(await undoFile(file));
+  const status = await undoFile(file, {
+    releaseMirrors: (clusterId, node, signal) =>
+      releaseMirrors(clusterId, node, process.pid, signal),
+  });
+  process.exit(status);
 }
 const given = parseGuardianArguments(argv);
 if (given === null) {

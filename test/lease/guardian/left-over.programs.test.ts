@@ -130,8 +130,7 @@ it.each([
 ])('a guardian that does not end, with hasDaemon %s, lives on: %s', async (hasDaemon, livesOn) => {
   writeLeftOver(path, { clusterId: 'c', guardian: victim.mark, groups: [], hasDaemon });
   const clock = new VirtualClock();
-  const nothing = async () => {};
-  const done = undoLeftOver({ path, clock, log: () => {}, undo: nothing, releaseMirrors: nothing });
+  const done = undoLeftOver({ path, clock, log: () => {}, undo: async () => {} });
   await clock.advance(21_000);
   await done;
   // A process that was killed before does not end by this signal.

@@ -82,7 +82,7 @@ it('after the death of the guardian, a slow command delays no step of another gr
     await clock.after(item.kind === 'run-command' ? 60_000 : 1);
     done.push(item.kind);
   };
-  const whole = undoLeftOver({ path, clock, log: () => {}, undo, releaseMirrors: async () => {} });
+  const whole = undoLeftOver({ path, clock, log: () => {}, undo });
   await clock.advance(100);
   expect(done).toEqual(['kill-cgroup']);
   await clock.advance(60_000);
