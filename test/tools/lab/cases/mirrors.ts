@@ -171,9 +171,9 @@ export async function writeBehindTakeover(round: Round): Promise<void> {
   await owner.ok('rm /run/scribble');
 }
 
-/** `stick` leaves a thread in a held write. It outlives even a SIGKILL, and holds back the next daemon. */
-const daemonIsStuck =
-  (stick: Case['play']): Case['play'] =>
+/** `stick` leaves a thread of `who` in a held write. It outlives even a SIGKILL, and holds back the next daemon. */
+const isStuck =
+  (who: 'daemon' | 'application', stick: Case['play']): Case['play'] =>
   async (round) => {
     const { owner } = round.roles();
     const pid = await daemonPid(owner);
@@ -181,8 +181,10 @@ const daemonIsStuck =
     await afterWrites(round, 10);
     await stick(round);
     await round.until('the next daemon starts', () => hasOtherDaemon(owner, pid));
-    const logged = (await owner.ok(`dmesg | grep -o 'no daemon can start.*' || true`)).trim();
-    round.check('it had to wait until the mirror refused', logged.includes('refuse'), logged);
+    const logged = (await owner.ok('dmesg | grep holdfast || true')).trim();
+    round.check('it had to wait until the mirror refused', /released: refuse/.test(logged), logged);
+    const stuck = logged.includes('the daemon has ended, but') ? 'daemon' : 'application';
+    round.check(`the ${who} was stuck`, stuck === who, logged);
   };
 
 /** A stop syncs in a thread of the daemon. Only the link's own timeout ends the wait for a disk that hangs. */
@@ -489,22 +491,22 @@ export const MIRROR_CASES: readonly Case[] = [
   onMirror(
     'stuck-daemon',
     'a daemon is killed while it waits for a held write',
-    daemonIsStuck(killDaemonInSync),
+    isStuck('daemon', killDaemonInSync),
   ),
   onMirror(
     'stuck-without-link',
     'such a daemon also loses the link',
-    daemonIsStuck(schedule('stuck-daemon owner')),
+    isStuck('daemon', schedule('stuck-daemon owner')),
   ),
   onMirror(
     'stuck-in-unmount',
     'a daemon that hangs is killed after the failover',
-    daemonIsStuck(hangDaemonForGood),
+    isStuck('daemon', hangDaemonForGood),
   ),
   onMirror(
     'stuck-teardown',
     'the guardian kills a process that waits for a held write',
-    daemonIsStuck(tearDownInHeldWrite),
+    isStuck('application', tearDownInHeldWrite),
   ),
   onMirror('late-writes', "an old owner cannot write to the new one's leg", writeBehindTakeover),
   onMirror('blackout', 'both lose their power, and the standby returns first', standbyReturnsFirst),
