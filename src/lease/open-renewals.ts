@@ -19,8 +19,11 @@ type Asked = { readonly requestId: number; readonly askedMs: Millis };
 type Request = Asked & { readonly subjects: readonly LeaseSubject[] };
 export type Grant = Asked & { readonly end: LeaseEnd; readonly epochs: Set<Epoch> };
 
-/** More requests than this are never under way; the oldest is worth least. */
-const MAX_REQUESTS = 16;
+/**
+ * Beyond this, the oldest request is dropped, and its grant no longer counts. A lease in trouble asks every 200 ms, and
+ * a lone server's grant may wait for two answers of its witness. So this allows for a witness that needs 6 s.
+ */
+const MAX_REQUESTS = 64;
 
 export class OpenRenewals {
   nextRequestId = 1;

@@ -95,9 +95,9 @@ describe('a request', () => {
     expect(holder.lease.oldestRequest).toEqual({ kind: 'none' });
   });
 
-  test('is forgotten after sixteen later ones', () => {
+  test('is forgotten after 64 later ones', () => {
     const holder = new Holder();
-    for (let i = 0; i < 16; i += 1) holder.ask();
+    for (let i = 0; i < 64; i += 1) holder.ask();
     expect([1, 2].map((id) => holder.lease.subjectsOf(id))).toEqual([[], [WEB]]);
   });
 });

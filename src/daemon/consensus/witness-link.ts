@@ -32,6 +32,7 @@ type WitnessLinkEvent =
 const FAILURES_TO_TELL = 3;
 const TOO_SLOW: WitnessProblem = { code: 'WITNESS_UNREACHABLE', detail: 'it answers too late' };
 const NO_CONTACT: WitnessContact = { answeredMs: -Infinity, steadyFromMs: 0 };
+const NO_DELAYS: readonly Millis[] = [0, 0];
 
 export class WitnessLink extends Part<
   | 'config'
@@ -73,6 +74,8 @@ export class WitnessLink extends Part<
   private darkMs: Millis = -Infinity;
   /** That server has become dark twice in a short time, so the whole network may be flapping. */
   private flapsUntilMs: Millis = -Infinity;
+  /** How long the last two answers took, unless the other server has become dark since. */
+  private delaysMs: readonly Millis[] = NO_DELAYS;
   private failures = 0;
   private nextLookMs: Millis = 0;
 
@@ -151,13 +154,14 @@ export class WitnessLink extends Part<
 
   /**
    * It has not answered for a while. `problem` shows that much later, when several commands have failed. In a network
-   * that flaps, no single outage lasts that while, so a short delay counts then.
+   * that flaps, no single outage lasts that while, so a short delay counts then. But the other server becomes dark anew
+   * in each outage. So two late answers in a row show a witness that is merely slow, and it gets twice that time.
    */
   isSilent(now: Millis): boolean {
     const { detectionMs, heartbeatMs } = this.node.config.timeouts;
     const shortMs = Math.min(detectionMs, heartbeatMs);
     const patienceMs = now < this.flapsUntilMs ? shortMs : this.silentAfterMs;
-    return now - this.unansweredSinceMs > patienceMs;
+    return now - this.unansweredSinceMs > Math.max(patienceMs, 2 * Math.min(...this.delaysMs));
   }
 
   private get silentAfterMs(): Millis {
@@ -183,6 +187,7 @@ export class WitnessLink extends Part<
     const { silenceMs } = this.node.config.timeouts;
     if (now - this.darkMs < silenceMs) this.flapsUntilMs = now + silenceMs;
     this.darkMs = now;
+    this.delaysMs = NO_DELAYS;
     // The voter needs an answer in this darkness.
     this.nextLookMs = 0;
   }
@@ -266,7 +271,9 @@ export class WitnessLink extends Part<
   }
 
   private noteContact(now: Millis): void {
-    const doubtMs = Math.min(now - this.unansweredSinceMs, this.silentAfterMs);
+    const delayMs = now - this.unansweredSinceMs;
+    this.delaysMs = [...this.delaysMs.slice(1), delayMs];
+    const doubtMs = Math.min(delayMs, this.silentAfterMs);
     const steadyFromMs = Math.max(this.contact.steadyFromMs, now + doubtMs);
     this.contact = { answeredMs: now, steadyFromMs };
     this.unansweredSinceMs = Infinity;

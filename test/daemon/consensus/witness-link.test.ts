@@ -263,6 +263,21 @@ describe('an idle server', () => {
     expect(server.link.isSilent(server.now + TIMEOUTS.heartbeatMs + 1)).toBe(isSilent);
   });
 
+  it('takes two late answers for a slow witness, until the other server becomes dark', () => {
+    const server = aServer('follower');
+    const lateMs = 3 * TIMEOUTS.heartbeatMs;
+    const isSilentBeforeAnswer = () => {
+      server.turn(LOOK_MS);
+      server.now += lateMs;
+      const isSilent = server.link.isSilent(server.now);
+      server.answer();
+      return isSilent;
+    };
+    expect([1, 2, 3].map(isSilentBeforeAnswer)).toEqual([true, true, false]);
+    server.step({ kind: 'dark', node: 'n2', silentMs: TIMEOUTS.detectionMs });
+    expect(isSilentBeforeAnswer()).toBe(true);
+  });
+
   it.each([false, true])(
     'forgets a failure from before the late pulse (retried: %s)',
     (retried) => {

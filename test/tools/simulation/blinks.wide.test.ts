@@ -18,13 +18,14 @@ async function served(options: {
   seed: number;
   owner: string;
   otherOwner?: string;
+  leaseMs?: number;
 }) {
-  const { nodes, seed, owner, otherOwner } = options;
+  const { nodes, seed, owner, otherOwner, leaseMs = 6_000 } = options;
   const groups = [groupNamed('g', [owner]), ...(otherOwner ? [groupNamed('h', [otherOwner])] : [])];
-  const settings = { pulse: true, leaseMs: 6_000, trusting: true };
+  const settings = { pulse: true, leaseMs, trusting: true };
   const cluster = new ScenarioCluster({ ...settings, nodes, seed, groups, witness: nodes === 2 });
   startChecked(cluster);
-  await cluster.clock.advance(nodes === 2 ? 8_000 : 2_500);
+  await cluster.clock.advance(nodes === 2 ? leaseMs + 2_000 : 2_500);
   expect(cluster.serving()).toBe(owner);
   return cluster;
 }
@@ -85,7 +86,8 @@ it.each([200, 1_000])(
   },
 );
 
-const twoOwners = (seed: number) => served({ nodes: 2, seed, owner: 'node1', otherOwner: 'node2' });
+const twoOwners = (seed: number, leaseMs = 6_000) =>
+  served({ nodes: 2, seed, owner: 'node1', otherOwner: 'node2', leaseMs });
 
 /** As over TCP, each request to the witness waits for the end of that time. */
 function holdWitness({ clock, witness }: ScenarioCluster, forMs: number): void {
@@ -163,3 +165,35 @@ it.each([
   await cluster.clock.advance(2.5 * cluster.timeouts.detectionMs);
   expect(cluster.serving(group), cluster.story()).toBe(successor);
 });
+
+const LONG_LEASE_MS = 20_000;
+
+function losePowerBesideSlowWitness(cluster: ScenarioCluster, lateMs: number) {
+  Object.assign(cluster.witness.trouble, { readsLateMs: lateMs, swapsLateMs: lateMs });
+  cluster.machine('node2').powerOff();
+}
+
+it('a slow witness does not pass for a network that still flaps', async () => {
+  const cluster = await twoOwners(1, LONG_LEASE_MS);
+  for (const upMs of [300, 2_000]) {
+    holdWitness(cluster, 300);
+    await blink(cluster, 300);
+    await cluster.clock.advance(upMs);
+  }
+  expect(cluster.serving('h'), cluster.story()).toBe('node2');
+  losePowerBesideSlowWitness(cluster, 300);
+  await cluster.clock.advance(LONG_LEASE_MS / 4);
+  expect(cluster.serving('h'), cluster.story()).toBe('node1');
+});
+
+it.each([3_500, LONG_LEASE_MS / 4 - 500])(
+  'the survivor serves both groups with a witness that always needs %i ms',
+  async (lateMs) => {
+    const cluster = await twoOwners(1, LONG_LEASE_MS);
+    losePowerBesideSlowWitness(cluster, lateMs);
+    await cluster.clock.advance(3 * LONG_LEASE_MS);
+    const owners = [cluster.serving('g'), cluster.serving('h')];
+    expect(owners, cluster.story()).toEqual(['node1', 'node1']);
+    expect(assignments(cluster), cluster.story()).toHaveLength(3);
+  },
+);
