@@ -143,7 +143,7 @@ function observe(before: LegState, situation: Situation): LegState {
       offer !== null && offer <= standing.pairings && offer !== standing.pairing ? null : offer,
     hasFailed: stack !== null && (before.hasFailed || isNewFailure),
     doubt: hasNothingToForget ? null : doubt,
-    progress: progressOf(before, situation),
+    progress: progressOf(before.progress, facts, now),
     pace: paceOf(before, situation),
     // The next stack begins with the own leg alone.
     newMark: stack === null ? null : before.newMark,
@@ -159,8 +159,11 @@ function observe(before: LegState, situation: Situation): LegState {
 }
 
 /** A stall counts from the first look that sees a request, because this daemon may have been frozen before it. */
-function progressOf({ progress }: LegState, { facts, now }: Situation): LegState['progress'] {
-  const { link, stack } = facts;
+export function progressOf(
+  progress: LegState['progress'],
+  { link, stack }: Facts,
+  now: Millis,
+): LegState['progress'] {
   if (link === null || (link.inFlight === 0 && stack?.table !== 'copying')) return null;
   const { finished, inFlight } = link;
   const isSame = finished === progress?.finished && inFlight > 0 === progress.isBusy;

@@ -5,8 +5,9 @@
  * current leg and of no pairing, and only to a stack that holds requests or copies.
  */
 import { assertDefined } from '../lib/assert.ts';
+import type { Millis } from '../lib/ids.ts';
 import { FIRST_LEG_STATE, type Lane, type PortStep } from './leg-state.ts';
-import { NEXT_TASK } from './next-task.ts';
+import { LINK_STALL_MS, NEXT_TASK } from './next-task.ts';
 import type { Facts } from './port.ts';
 import { type Situation, standingOfUnknown } from './situation.ts';
 
@@ -22,11 +23,15 @@ const RELEASE_STEPS = [
 
 export type ReleaseStep = (typeof RELEASE_STEPS)[number];
 
-/** Null: nothing, for now. The next daemon removes the stack. */
-export function nextReleaseStep(facts: Facts): ReleaseStep | null {
+/**
+ * Null: nothing, for now. The next daemon removes the stack.
+ * `stalledMs`: for how long the link has had requests and finished none. Leave it out while the group may survive.
+ */
+export function nextReleaseStep(facts: Facts, stalledMs: Millis = 0): ReleaseStep | null {
   if (facts.stack === null) return null;
+  const isStalled = facts.stack.table === 'paired' && stalledMs >= LINK_STALL_MS;
   // To end a copy costs the group nothing, so that need not wait for a failure.
-  if (facts.stack.table !== 'copying' && !holdsRequests(facts)) return null;
+  if (facts.stack.table !== 'copying' && !isStalled && !holdsRequests(facts)) return null;
   // A daemon would have the mark forgotten, and then open the guard. Without the log, the only leg has to refuse.
   const hasOwnLegFailed = facts.stack.hasOwnLegFailed || facts.stack.guard === 'holding';
   const situation: Situation = {
@@ -49,6 +54,11 @@ export function nextReleaseStep(facts: Facts): ReleaseStep | null {
 /** A request may be held now, or as soon as the other leg has failed it. */
 export function mayHoldRequests(facts: Facts): boolean {
   return holdsRequests(facts) || (facts.link?.inFlight ?? 0) > 0;
+}
+
+/** Only the log can let a request of paired legs go on, or fail, if the other leg does not answer it. */
+export function mayAwaitLog(facts: Facts): boolean {
+  return facts.stack?.table === 'paired' && mayHoldRequests(facts);
 }
 
 /** A request to a disk that hangs counts only when the link's own timeout has failed it. */

@@ -1,7 +1,13 @@
 /** The steps for the mirror of a stuck daemon. The case `mirror-stuck-daemon` plays them on a real kernel. */
 import { expect, it } from 'vitest';
+import { LINK_STALL_MS } from '../../src/mirror/next-task.ts';
 import type { LinkFacts, StackFacts } from '../../src/mirror/port.ts';
-import { mayHoldRequests, nextReleaseStep, type ReleaseStep } from '../../src/mirror/release.ts';
+import {
+  mayAwaitLog,
+  mayHoldRequests,
+  nextReleaseStep,
+  type ReleaseStep,
+} from '../../src/mirror/release.ts';
 import { LINK, STACK } from './healthy-facts.ts';
 
 const OPEN: LinkFacts = { ...LINK, inFlight: 3 };
@@ -39,6 +45,18 @@ it('paired legs never go on alone, because the log cannot be told', () => {
   expect(stepsFrom({ guard: 'holding', isPaused: true }, CLOSED)).toEqual(REFUSAL);
 });
 
+it.each([
+  ['paired', LINK_STALL_MS - 1, null],
+  ['paired', LINK_STALL_MS, 'hang-up'],
+  ['alone', LINK_STALL_MS, null],
+] as const)(
+  'in a teardown, the table %s with a link that stalls for %i ms: %s',
+  (table, ms, step) => {
+    const stack = { ...STACK, table };
+    expect(nextReleaseStep({ export: 'none', stack, link: OPEN, hasRemains: true }, ms)).toBe(step);
+  },
+);
+
 it('a copy ends, and the own leg serves on', () => {
   expect(stepsFrom({ table: 'copying' }, CLOSED)).toEqual(['drop-leg']);
   expect(stepsFrom({ table: 'copying' }, OPEN)).toEqual(['hang-up', 'drop-leg']);
@@ -66,3 +84,16 @@ it.each([
 ] as const)('whether a restart must wait for its threads, with %s', (_, link, waits) => {
   expect(mayHoldRequests({ export: 'none', stack: STACK, link, hasRemains: true })).toBe(waits);
 });
+
+it.each([
+  ['paired', 'idle', LINK, false],
+  ['paired', 'busy', OPEN, true],
+  ['paired', 'lost', CLOSED, true],
+  ['refusing', 'lost', CLOSED, false],
+] as const)(
+  'whether the table %s may await the log if its link is %s',
+  (table, _, link, awaits) => {
+    const stack = { ...STACK, table };
+    expect(mayAwaitLog({ export: 'none', stack, link, hasRemains: true })).toBe(awaits);
+  },
+);

@@ -21,6 +21,7 @@ beforeEach(() => {
     take: async () => null,
     loss: () => null,
     isOpen: () => false,
+    mayAwaitLog: () => false,
     checkLeg: async () => null,
     probe: async () => null,
   };
@@ -75,6 +76,14 @@ describe('a node is not eligible', () => {
     mirror.checkLeg = async () => FAILED_LEG;
     expect(await outcomeOf('preflight')).toMatchObject(FAILED_LEG);
   });
+});
+
+it('a node is eligible while a killed group waits for the log, unless its leg fails the check', async () => {
+  mirror.isOpen = () => true;
+  mirror.mayAwaitLog = () => true;
+  expect(await outcomeOf('preflight')).toEqual(OK);
+  mirror.checkLeg = async () => FAILED_LEG;
+  expect(await outcomeOf('preflight')).toMatchObject(FAILED_LEG);
 });
 
 it('the monitor calls a disk that hangs slow, which proves nothing', async () => {

@@ -16,6 +16,7 @@ import {
   type Task,
 } from '../../mirror/leg-state.ts';
 import type { MirrorPort } from '../../mirror/port.ts';
+import { mayAwaitLog } from '../../mirror/release.ts';
 import {
   type Situation,
   type Standing,
@@ -119,6 +120,10 @@ export class LegRunner implements LocalMirror {
 
   isOpen(): boolean {
     return this.port.look().stack?.isOpen === true;
+  }
+
+  mayAwaitLog(): boolean {
+    return mayAwaitLog(this.port.look());
   }
 
   /** The planner knows which legs are current. So a leg is eligible as soon as its copy has ended. */

@@ -13,6 +13,8 @@ import { tellKernel } from '../../linux/host/kernel-log.ts';
 import { isStuckInExit } from '../../linux/process/process.ts';
 import { geometryOf } from '../../mirror/geometry.ts';
 import { KERNEL_MIRRORS } from '../../mirror/kernel/kernel-mirror.ts';
+import { progressOf } from '../../mirror/leg-run.ts';
+import type { LegState } from '../../mirror/leg-state.ts';
 import type { HeldMirror } from '../../mirror/port.ts';
 import { nextReleaseStep } from '../../mirror/release.ts';
 import { takeStep } from './leg-tasks.ts';
@@ -23,19 +25,27 @@ const END_WITHIN_MS: Millis = 50;
 
 /** Ends when that process is gone, or at once if the node has no mirror. */
 export async function main([cluster = '', node = '', pid]: readonly string[]): Promise<void> {
+  const isTeardown = process.ppid === Number(pid);
   const isNeeded = () => process.ppid === Number(pid) || isStuckInExit(Number(pid));
   // No step may go on beside the next daemon. The rules allow for a process that ends in the middle of one.
   setInterval(() => isNeeded() || exitAtOnce(0), END_WITHIN_MS).unref();
   const mirrors = KERNEL_MIRRORS.held({ cluster, node });
-  await Promise.all(mirrors.map((held) => release(held, isNeeded)));
+  await Promise.all(mirrors.map((held) => release(held, isNeeded, isTeardown)));
 }
 
-/** A step that fails is tried again. */
-async function release({ name, legBytes }: HeldMirror, isNeeded: () => boolean) {
+/** A step that fails is tried again. A teardown ends the group anyway, so it waits for no leg that may return. */
+async function release(
+  { name, legBytes }: HeldMirror,
+  isNeeded: () => boolean,
+  isTeardown: boolean,
+) {
   const port = KERNEL_MIRRORS.open(name);
+  let progress: LegState['progress'] = null;
   while (isNeeded()) {
     try {
-      const step = nextReleaseStep(port.look());
+      const [facts, now] = [port.look(), clock.now()];
+      progress = isTeardown ? progressOf(progress, facts, now) : null;
+      const step = nextReleaseStep(facts, now - (progress?.atMs ?? now));
       if (step !== null) {
         tellKernel(`no daemon can start, so ${mirrorKey(name)} is released: ${step}`);
         await takeStep(port, step, geometryOf(legBytes));

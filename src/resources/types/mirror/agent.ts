@@ -23,6 +23,8 @@ export type LocalMirror = {
   /** Why the device no longer serves. */
   loss(): Problem | null;
   isOpen(): boolean;
+  /** A user of the device may be waiting for a write that only a commit can release. */
+  mayAwaitLog(): boolean;
   /** Why this node could not take the mirror. It reads the disk. */
   checkLeg(): Promise<Problem | null>;
   /** Whether the disk of this node answers. */
@@ -73,7 +75,8 @@ class MirrorAgent {
     if (this.#taken.has(mirrorKey(name))) return OK;
     const mirror = this.#mirrors.of(name);
     const isFree = await this.#isClosedWithin(mirror, definition.monitorTimeoutMs / 4, context);
-    return isFree ? outcomeOf(await mirror.checkLeg()) : inUse(name);
+    // A killed process that waits for the log ends with the next commit. An ineligible server would put that off.
+    return isFree || mirror.mayAwaitLog() ? outcomeOf(await mirror.checkLeg()) : inUse(name);
   }
 
   async start(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {

@@ -8,7 +8,7 @@ import { type Fault, isAt, NOTHING_TO_HEAL } from '../faults/fault.ts';
 import { powerLoss } from '../faults/machine.ts';
 import { diskErrors, diskHang, exportKill, flushErrors, slowCopy } from '../faults/mirror.ts';
 import { restart, rollingRestart, stop } from '../faults/operator.ts';
-import { daemonHang, daemonKill } from '../faults/process.ts';
+import { daemonHang, daemonKill, guardianKill } from '../faults/process.ts';
 import { guestAddress } from '../kernel/index.ts';
 import type { Machine } from '../lab.ts';
 import { MESH_PORT } from '../lab-config.ts';
@@ -21,7 +21,16 @@ import { MIRROR, mirror, stackOnMirror } from '../setups/mirror.ts';
 import { ledger } from '../workloads/ledger.ts';
 import { type Case, schedule } from './case.ts';
 import { afterWrites } from './services.ts';
-import { answered, groupWhen, hiccup, said, servedElsewhere, severe, statusWhen } from './steps.ts';
+import {
+  answered,
+  groupWhen,
+  hiccup,
+  said,
+  servedAfter,
+  servedElsewhere,
+  severe,
+  statusWhen,
+} from './steps.ts';
 
 /** Small, because the first copy is a full one. */
 const DISK_MB = 64;
@@ -38,6 +47,8 @@ export const BLOCK_BYTES = 4_096;
 const FREE_BLOCK = geometryOf(DISK_MB * MIB).dataBytes / BLOCK_BYTES - 1;
 export const FREE_BLOCK_OF_LEG = FREE_BLOCK + LABEL_BYTES / BLOCK_BYTES;
 const WITNESS_PORT = 7_401;
+/** A server that cannot serve leaves the witness to the other one for at least this long. */
+const DEFERS_MS = 25_000;
 const EXPORT_PORTS = '7900-7999';
 
 const scribble = (device: string, block: number) =>
@@ -218,11 +229,39 @@ const noHandover = hiccup('no-handover', async ({ node }) => {
 });
 
 /** The daemon can exit here, but the guardian's kill waits for a writer of the group. */
-async function tearDownInHeldWrite(round: Round): Promise<void> {
-  const { owner } = round.roles();
-  for (const fault of [noHandover, daemonHang, exportKill]) await round.inject(fault, owner);
+const tearDownInHeldWrite =
+  (loseLeg: Case['play']): Case['play'] =>
+  async (round) => {
+    const { owner } = round.roles();
+    for (const fault of [noHandover, daemonHang]) await round.inject(fault, owner);
+    await loseLeg(round);
+    await pause(1_000);
+    await round.inject(daemonKill, owner);
+  };
+
+async function loseLink(round: Round): Promise<void> {
+  await round.inject(exportKill, round.roles().owner);
+}
+
+/** A dead machine does not close the link. */
+async function loseStandby(round: Round): Promise<void> {
+  await round.inject(powerLoss, round.roles().standby);
+}
+
+/** The next daemon starts beside a killed process that waits for a held write. Only the witness can release that. */
+async function killBothInHeldWrite(round: Round): Promise<void> {
+  const { owner, epoch } = round.roles();
+  const pid = await daemonPid(owner);
+  await afterWrites(round, 10);
+  await round.inject(daemonHang, owner);
+  await loseStandby(round);
   await pause(1_000);
-  await round.inject(daemonKill, owner);
+  for (const fault of [guardianKill, daemonKill]) await round.inject(fault, owner);
+  await round.until('the next daemon starts', () => hasOtherDaemon(owner, pid));
+  const startedAt = Date.now();
+  await servedAfter(round, epoch);
+  const tookMs = Date.now() - startedAt;
+  round.check('it has not left the witness to the dead server', tookMs < DEFERS_MS, `${tookMs} ms`);
 }
 
 export async function addWriteProbe(round: Round): Promise<void> {
@@ -506,7 +545,17 @@ export const MIRROR_CASES: readonly Case[] = [
   onMirror(
     'stuck-teardown',
     'the guardian kills a process that waits for a held write',
-    isStuck('application', tearDownInHeldWrite),
+    isStuck('application', tearDownInHeldWrite(loseLink)),
+  ),
+  onMirror(
+    'stuck-teardown-alone',
+    'it does so after the standby has lost its power',
+    isStuck('application', tearDownInHeldWrite(loseStandby)),
+  ),
+  onMirror(
+    'stuck-without-guardian',
+    'daemon and guardian die while a write is held',
+    killBothInHeldWrite,
   ),
   onMirror('late-writes', "an old owner cannot write to the new one's leg", writeBehindTakeover),
   onMirror('blackout', 'both lose their power, and the standby returns first', standbyReturnsFirst),
