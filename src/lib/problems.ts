@@ -600,6 +600,11 @@ export const PROBLEMS = {
     remedy:
       'find the process with `lsof DEVICE` and stop it; until then this node cannot take over the group',
   },
+  DISK_AWAITS_MAJORITY: {
+    cause: 'a process of an earlier epoch waits for a write that a mirror holds',
+    remedy:
+      'wait, because the write ends once this node has a majority; if it lasts, check the witness and the interconnects',
+  },
   DISK_HAS_HOLDERS: {
     cause: 'LVM, LUKS, multipath, RAID or a loop device uses the disk on this node',
     remedy:

@@ -72,18 +72,16 @@ describe('a node is not eligible', () => {
     expect(await outcomeOf('preflight')).toMatchObject(IN_USE);
   });
 
+  it('while a killed group waits for the log, and says so', async () => {
+    mirror.isOpen = () => true;
+    mirror.mayAwaitLog = () => true;
+    expect(await outcomeOf('preflight')).toMatchObject({ code: 'DISK_AWAITS_MAJORITY' });
+  });
+
   it('while its leg fails the check', async () => {
     mirror.checkLeg = async () => FAILED_LEG;
     expect(await outcomeOf('preflight')).toMatchObject(FAILED_LEG);
   });
-});
-
-it('a node is eligible while a killed group waits for the log, unless its leg fails the check', async () => {
-  mirror.isOpen = () => true;
-  mirror.mayAwaitLog = () => true;
-  expect(await outcomeOf('preflight')).toEqual(OK);
-  mirror.checkLeg = async () => FAILED_LEG;
-  expect(await outcomeOf('preflight')).toMatchObject(FAILED_LEG);
 });
 
 it('the monitor calls a disk that hangs slow, which proves nothing', async () => {

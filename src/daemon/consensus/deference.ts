@@ -11,7 +11,7 @@ import { isHeardBy, type NodeView, type View } from '../../detector/view.ts';
 import type { Millis } from '../../lib/ids.ts';
 import type { RaftStatus } from '../../raft/types.ts';
 import { serversAmong } from '../../raft/witness/voter.ts';
-import { Part } from '../context.ts';
+import { Part, type PreflightResult } from '../context.ts';
 
 /**
  * - `ask`: the witness gets Raft's message.
@@ -109,6 +109,11 @@ export class Deference extends Part<
     if (isOtherDown) return true;
     const member = memberOf(replica.state, config.node);
     if (member?.mode === 'standby' || member?.role === 'leaving') return false;
-    return preflight.verdicts().some(({ eligible, atMs }) => eligible && atMs >= checkedFromMs);
+    // A server whose disk awaits a majority becomes eligible only if it goes on.
+    const mayServe = ({ eligible, code }: PreflightResult) =>
+      eligible || code === 'DISK_AWAITS_MAJORITY';
+    return preflight
+      .verdicts()
+      .some((verdict) => mayServe(verdict) && verdict.atMs >= checkedFromMs);
   }
 }

@@ -55,7 +55,7 @@ export class Server {
   running: RunPhase | null = null;
   isLeaving = false;
   hasMounts = false;
-  verdict = { eligible: false, atMs: 0 };
+  verdict: { eligible: boolean; code?: string; atMs: number } = { eligible: false, atMs: 0 };
   readonly link: WitnessLink;
 
   constructor() {

@@ -37,6 +37,7 @@ const commit =
   ({ replica }) =>
     Object.assign(replica, { state: applyAll(replica.state, command) });
 const eligible = set({ verdict: { eligible: true, atMs: 0 } });
+const awaitsMajority = set({ verdict: { eligible: false, code: 'DISK_AWAITS_MAJORITY', atMs: 0 } });
 const leaving = set({ isLeaving: true });
 const otherDown: Change = ({ other }) => Object.assign(other, { proofOfDeath: true });
 const standby = commit({
@@ -58,6 +59,7 @@ describe('a follower that is cut off', () => {
     ['starts a group', set({ running: 'starting' })],
     ['stops a group in order, which needs a lease', set({ running: 'stopping' })],
     ['is eligible for a group', eligible],
+    ['needs a commit to become eligible', awaitsMajority],
     ['has a cluster without groups', noGroups],
     ['has a proof that the other daemon is gone', otherDown, standby],
     ['shuts down, and must still unmount a volume', leaving, set({ hasMounts: true })],
@@ -69,6 +71,7 @@ describe('a follower that is cut off', () => {
   it.each<[string, ...Change[]]>([
     ['is eligible for no group'],
     ['is in standby', eligible, standby],
+    ['is in standby, and its disk awaits a majority', awaitsMajority, standby],
     [
       'leaves the cluster',
       eligible,

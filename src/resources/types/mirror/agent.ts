@@ -75,8 +75,8 @@ class MirrorAgent {
     if (this.#taken.has(mirrorKey(name))) return OK;
     const mirror = this.#mirrors.of(name);
     const isFree = await this.#isClosedWithin(mirror, definition.monitorTimeoutMs / 4, context);
-    // A killed process that waits for the log ends with the next commit. An ineligible server would put that off.
-    return isFree || mirror.mayAwaitLog() ? outcomeOf(await mirror.checkLeg()) : inUse(name);
+    if (isFree) return outcomeOf(await mirror.checkLeg());
+    return mirror.mayAwaitLog() ? failed('DISK_AWAITS_MAJORITY', mirrorKey(name)) : inUse(name);
   }
 
   async start(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
