@@ -211,6 +211,20 @@ async function killDaemonInSync(round: Round): Promise<void> {
   await Promise.all([site.command(`groups/${group.name}/restart`, {}), round.inject(kill, owner)]);
 }
 
+/** Otherwise, the guardian only freezes the group on a host that starts a daemon within a lease. */
+const NEVER_FROZEN: SiteChoice = {
+  ...ON_A_MIRROR,
+  workloads: [
+    {
+      ...ledger,
+      define: async (place) => ({
+        ...(await ledger.define(place)),
+        keys: { 'wait-for-lease': true },
+      }),
+    },
+  ],
+};
+
 /**
  * The guardian detaches the file system, and then systemd kills the daemon that hangs. That has the last descriptor of
  * the file system, so it sticks in the kernel's unmount, after it has closed its pipe to the guardian.
@@ -538,11 +552,6 @@ export const MIRROR_CASES: readonly Case[] = [
     isStuck('daemon', schedule('stuck-daemon owner')),
   ),
   onMirror(
-    'stuck-in-unmount',
-    'a daemon that hangs is killed after the failover',
-    isStuck('daemon', hangDaemonForGood),
-  ),
-  onMirror(
     'stuck-teardown',
     'the guardian kills a process that waits for a held write',
     isStuck('application', tearDownInHeldWrite(loseLink)),
@@ -571,6 +580,12 @@ export const MIRROR_CASES: readonly Case[] = [
   onMirror('verify', '`mirror verify` finds and repairs a difference', verifyLegs),
   onMirror('replace', 'a disk is replaced while the group serves', replaceDisk),
   onMirror('typo', "a typing error in the owner's leg is refused", mistypeOwnersLeg),
+  onMirror(
+    'stuck-in-unmount',
+    'a daemon that hangs is killed after the failover',
+    isStuck('daemon', hangDaemonForGood),
+    NEVER_FROZEN,
+  ),
   // It has its own machines, because a member gets a new key.
   onMirror('lost-system', 'the only current leg outlives its system', replaceOwnersSystem, {
     ...ON_A_MIRROR,
