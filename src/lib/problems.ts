@@ -603,7 +603,7 @@ export const PROBLEMS = {
   DISK_AWAITS_MAJORITY: {
     cause: 'a process of an earlier epoch waits for a write that a mirror holds',
     remedy:
-      'wait, because the write ends once this node has a majority; if it lasts, check the witness and the interconnects',
+      'the write ends once this node has a majority; if that takes long, check the witness and the interconnects',
   },
   DISK_HAS_HOLDERS: {
     cause: 'LVM, LUKS, multipath, RAID or a loop device uses the disk on this node',
