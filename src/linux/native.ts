@@ -59,11 +59,22 @@ let libc: ReturnType<typeof bind> | null = null;
 export function nativeModule(): Koffi {
   if (koffi !== null) return koffi;
   try {
-    koffi = load('koffi') as Koffi;
+    koffi = withPoolStack(load('koffi') as Koffi);
     return koffi;
   } catch (cause) {
     throw new HoldfastError('NATIVE_CALLS_UNAVAILABLE', {}, { cause });
   }
+}
+
+/**
+ * Gives a call in the thread pool as much stack as one on the main thread. The default is 128 KiB, and libnftables 1.1
+ * overflows that in a listing, which kills the process. Only the pages in use cost memory.
+ */
+function withPoolStack(module: Koffi): Koffi {
+  const { sync_stack_size, async_stack_size } = module.config();
+  // koffi refuses settings after its first use, and the tests load this file more than once.
+  if (async_stack_size !== sync_stack_size) module.config({ async_stack_size: sync_stack_size });
+  return module;
 }
 
 /** @throws HoldfastError NATIVE_CALLS_UNAVAILABLE */

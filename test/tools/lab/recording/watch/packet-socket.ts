@@ -4,8 +4,9 @@
  * measures nothing wrong.
  */
 
-import koffi from 'koffi';
+import { nativeModule } from '../../../../../src/linux/native.ts';
 
+const koffi = nativeModule();
 const libc = koffi.load('libc.so.6');
 const socket = libc.func('int socket(int domain, int type, int protocol)');
 const recvfrom = libc.func(
