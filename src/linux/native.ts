@@ -49,6 +49,12 @@ export function callInThreadPool<T extends unknown[]>(
 const F_SETFD = 2;
 const FD_CLOEXEC = 1;
 
+/**
+ * The stack of a call in the thread pool, as large as that of any other call. koffi's default is 128 KiB, and
+ * libnftables 1.1 overflows that in a listing, which kills the process. Only the pages in use cost memory.
+ */
+const POOL_STACK_BYTES = 2 * 1024 * 1024;
+
 type Koffi = typeof import('koffi');
 
 const load = createRequire(import.meta.url);
@@ -59,22 +65,15 @@ let libc: ReturnType<typeof bind> | null = null;
 export function nativeModule(): Koffi {
   if (koffi !== null) return koffi;
   try {
-    koffi = withPoolStack(load('koffi') as Koffi);
+    const loaded = load('koffi') as Koffi;
+    // koffi refuses settings after its first use, and a process of the tests may load this file more than once.
+    if (loaded.config().async_stack_size !== POOL_STACK_BYTES)
+      loaded.config({ async_stack_size: POOL_STACK_BYTES });
+    koffi = loaded;
     return koffi;
   } catch (cause) {
     throw new HoldfastError('NATIVE_CALLS_UNAVAILABLE', {}, { cause });
   }
-}
-
-/**
- * Gives a call in the thread pool as much stack as one on the main thread. The default is 128 KiB, and libnftables 1.1
- * overflows that in a listing, which kills the process. Only the pages in use cost memory.
- */
-function withPoolStack(module: Koffi): Koffi {
-  const { sync_stack_size, async_stack_size } = module.config();
-  // koffi refuses settings after its first use, and the tests load this file more than once.
-  if (async_stack_size !== sync_stack_size) module.config({ async_stack_size: sync_stack_size });
-  return module;
 }
 
 /** @throws HoldfastError NATIVE_CALLS_UNAVAILABLE */
