@@ -101,6 +101,14 @@ export const LAB_ONLY: readonly Mutant[] = [
       replace: "this.#export.look = () => 'none'; return Promise.resolve();",
       breaks: 'a new owner ends its export before it takes the mirror',
     },
+    // This second guard would stop the takeover, because the export still has the disk open.
+    {
+      rule: 'fence',
+      file: 'src/mirror/kernel/kernel-mirror.ts',
+      find: 'readonly tryWrite = tryWrite;',
+      replace: 'readonly tryWrite = async () => {};',
+      breaks: 'a new owner opens its disk exclusively before it takes the mirror',
+    },
   ].map(({ rule, ...edit }) => ({
     name: `no-mirror-${rule}`,
     ...edit,
