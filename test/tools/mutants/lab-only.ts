@@ -106,7 +106,7 @@ export const LAB_ONLY: readonly Mutant[] = [
       rule: 'fence',
       file: 'src/mirror/kernel/kernel-mirror.ts',
       find: 'readonly tryWrite = tryWrite;',
-      replace: 'readonly tryWrite = async () => {};',
+      replace: 'readonly tryWrite: typeof tryWrite = async () => {};',
       breaks: 'a new owner opens its disk exclusively before it takes the mirror',
     },
   ].map(({ rule, ...edit }) => ({

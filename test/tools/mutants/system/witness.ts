@@ -16,8 +16,8 @@ export const WITNESS: readonly SystemMutant[] = [
   {
     name: 'a-deaf-leader-trusts-an-old-check',
     file: deference,
-    find: 'eligible && atMs >= checkedFromMs',
-    replace: 'eligible && atMs >= Math.min(0, checkedFromMs)',
+    find: 'verdict.atMs >= checkedFromMs',
+    replace: 'verdict.atMs >= Math.min(0, checkedFromMs)',
     breaks: 'P6: a leader that serves nothing needs a check of its eligibility from after the cut',
     ...hunted,
   },
