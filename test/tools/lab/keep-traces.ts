@@ -1,17 +1,16 @@
-/** Saves the trace and the log of each node, because a laboratory removes its own directory. */
+/** Saves the trace, the logs and the console of each node, because a laboratory removes its own directory. */
 import { cpSync, existsSync, mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import type { Lab } from './lab.ts';
 
 /** Returns a new directory with one folder for each node. `holdfast debug replay` takes the whole directory. */
 export function keepTraces(lab: Lab, label: string): string {
   const directory = mkdtempSync(join(tmpdir(), `holdfast-${label}-`));
   for (const { name, share } of lab.nodes) {
-    for (const file of ['daemon.log', 'systemd.log', 'trace']) {
-      const from = join(share, file);
-      if (existsSync(from)) cpSync(from, join(directory, name, file), { recursive: true });
-    }
+    const shared = ['daemon.log', 'systemd.log', 'trace'].map((file) => join(share, file));
+    for (const from of [...shared, join(lab.directory, `${name}.console`)].filter(existsSync))
+      cpSync(from, join(directory, name, basename(from)), { recursive: true });
   }
   return directory;
 }

@@ -1,12 +1,11 @@
 /** The judges of the volume scenarios. They read only the notes of programs, and are pure. */
 import type { Note, User } from './user.ts';
 
-/** A kill or a crash can cut a write that was not acknowledged. The next line of `text` then continues that piece. */
 export function lostLines(
   writers: readonly Pick<User, 'name' | 'notes'>[],
   text: string,
 ): readonly string[] {
-  const found = new Set(text.match(/node\d+-[a-z]+-\d+ \d+(?=\n)/g));
+  const found = new Set(text.split('\n'));
   return writers
     .flatMap(({ name, notes }) => notes.map(({ value }) => `${name} ${value}`))
     .filter((line) => !found.has(line));

@@ -46,7 +46,8 @@ static void lock(int fd, int wanted) {
 
 static long write_line(int fd, long count) {
   char line[80];
-  int length = snprintf(line, sizeof line, "%s %ld\n", name, count);
+  /* A kill can cut a write at the end of a page. The first newline keeps the next line apart from that piece. */
+  int length = snprintf(line, sizeof line, "\n%s %ld\n", name, count);
   lock(fd, 1);
   if (!is("append")) must(lseek(fd, 0, SEEK_END));
   if (must(write(fd, line, length)) != length) errx(1, "short write");

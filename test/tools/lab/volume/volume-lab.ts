@@ -203,7 +203,6 @@ export class VolumeLab {
     const acknowledged = writers.reduce((sum, { notes }) => sum + notes.length, 0);
     const lost = lostLines(writers, lines);
     report.measure('acknowledged', acknowledged);
-    report.measure('cut writes', lines.match(/[^\n]node\d+-/g)?.length ?? 0);
     report.check(
       'every acknowledged line is there',
       acknowledged > 0 && lost.length === 0,
