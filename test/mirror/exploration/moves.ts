@@ -3,8 +3,9 @@
  * uses up a part of the budget. The first fair move that is possible is the schedule for the check of liveness.
  */
 import type { Command } from '../../../src/cluster/command.ts';
+import type { Millis } from '../../../src/lib/ids.ts';
 import { FIRST_LEG_STATE, type Lane, type Task } from '../../../src/mirror/leg-state.ts';
-import { MARK_EVERY_MS } from '../../../src/mirror/next-task.ts';
+import { LINK_STALL_MS, MARK_EVERY_MS } from '../../../src/mirror/next-task.ts';
 import { assign } from '../../cluster/a-cluster.ts';
 import { disarm, withLegsOn } from '../mirrored-cluster.ts';
 import type { Scene } from './kernel.ts';
@@ -333,6 +334,11 @@ const TROUBLE: readonly Move[] = [
   },
 ];
 
+function release(scene: Scene, stalledMs: Millis): boolean {
+  const kind = scene.core.rules.release(kernel.factsOf(scene), stalledMs);
+  return kind !== null && advance(scene, { kind }, runner.NEW_WORK) !== 'waits';
+}
+
 const STUCK_DAEMON: readonly Move[] = [
   {
     name: 'the daemon dies while one of its threads waits for a request',
@@ -360,10 +366,13 @@ const STUCK_DAEMON: readonly Move[] = [
     name: 'the guardian takes a step to release the mirror',
     kind: 'fair',
     when: ({ me }) => me.isStuck,
-    make: (scene) => {
-      const kind = scene.core.rules.release(kernel.factsOf(scene));
-      return kind !== null && advance(scene, { kind }, runner.NEW_WORK) !== 'waits';
-    },
+    make: (scene) => release(scene, 0),
+  },
+  {
+    name: 'a teardown takes a step to release the mirror, because its link has stalled',
+    kind: 'free',
+    when: (scene) => scene.me.isStuck && hasRequest(scene),
+    make: (scene) => release(scene, LINK_STALL_MS),
   },
 ];
 
