@@ -10,7 +10,7 @@ import type { Machine } from '../lab.ts';
 import type { Round } from '../loop/round.ts';
 import type { SiteChoice } from '../loop/site.ts';
 import { holdOpenFiles } from '../open-files.ts';
-import { ledger } from '../workloads/ledger.ts';
+import { ledgerWith } from '../workloads/ledger.ts';
 import type { Case } from './case.ts';
 import { WITH_POSTGRESQL } from './hiccups.ts';
 import { afterWrites } from './services.ts';
@@ -121,16 +121,7 @@ const loseDaemonInFlush = (fault: Fault) => async (round: Round) => {
 
 const LEDGER_AFTER_POSTGRESQL: SiteChoice = {
   ...WITH_POSTGRESQL,
-  workloads: [
-    ...WITH_POSTGRESQL.workloads,
-    {
-      ...ledger,
-      define: async (place) => ({
-        ...(await ledger.define(place)),
-        keys: { after: ['postgresql'] },
-      }),
-    },
-  ],
+  workloads: [...WITH_POSTGRESQL.workloads, ledgerWith({ after: ['postgresql'] })],
 };
 /** Without the wait, the ledger would be down long before this. */
 const SLOW_FLUSH_MS = 3_000;

@@ -12,7 +12,7 @@ import { storageCut } from '../faults/storage.ts';
 import type { Round } from '../loop/round.ts';
 import { sentenceOf } from '../recording/log-tail.ts';
 import { twoServers } from '../setups/plain.ts';
-import { ledger } from '../workloads/ledger.ts';
+import { ledgerWith } from '../workloads/ledger.ts';
 import { type Case, schedule } from './case.ts';
 import { WITH_POSTGRESQL } from './hiccups.ts';
 import { NATIVE } from './sites.ts';
@@ -173,15 +173,7 @@ async function flapPreferredNode(round: Round): Promise<void> {
   round.check('that node has been stable for a minute', waitedMs >= STEADY_MS, `${waitedMs} ms`);
 }
 
-const FAILS_BACK: Case['site'] = {
-  ...NATIVE,
-  workloads: [
-    {
-      ...ledger,
-      define: async (place) => ({ ...(await ledger.define(place)), keys: { failback: 'now' } }),
-    },
-  ],
-};
+const FAILS_BACK: Case['site'] = { ...NATIVE, workloads: [ledgerWith({ failback: 'now' })] };
 
 const onPostgresql = { site: WITH_POSTGRESQL, tier: 'long' } as const;
 

@@ -28,3 +28,8 @@ export const ledger: Workload = {
     ),
   read: ({ directory }, owner) => owner.ok(`cat ${directory}/ledger`, READ_LIMIT_MS),
 };
+
+/** The ledger, with further keys in the definition of its group. */
+export function ledgerWith(keys: object): Workload {
+  return { ...ledger, define: async (place) => ({ ...(await ledger.define(place)), keys }) };
+}
