@@ -78,6 +78,13 @@ describe('a node is not eligible', () => {
     expect(await outcomeOf('preflight')).toMatchObject({ code: 'DISK_AWAITS_MAJORITY' });
   });
 
+  it('while a killed group waits for a leg that fails the check, and names the leg', async () => {
+    mirror.isOpen = () => true;
+    mirror.mayAwaitLog = () => true;
+    mirror.checkLeg = async () => FAILED_LEG;
+    expect(await outcomeOf('preflight')).toMatchObject(FAILED_LEG);
+  });
+
   it('while its leg fails the check', async () => {
     mirror.checkLeg = async () => FAILED_LEG;
     expect(await outcomeOf('preflight')).toMatchObject(FAILED_LEG);

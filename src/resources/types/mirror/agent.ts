@@ -75,8 +75,11 @@ class MirrorAgent {
     if (this.#taken.has(mirrorKey(name))) return OK;
     const mirror = this.#mirrors.of(name);
     const isFree = await this.#isClosedWithin(mirror, definition.monitorTimeoutMs / 4, context);
-    if (isFree) return outcomeOf(await mirror.checkLeg());
-    return mirror.mayAwaitLog() ? failed('DISK_AWAITS_MAJORITY', mirrorKey(name)) : inUse(name);
+    if (!isFree && !mirror.mayAwaitLog()) return inUse(name);
+    // A process also waits if the own disk hangs, and no commit would end that.
+    const fault = await mirror.checkLeg();
+    if (isFree || fault !== null) return outcomeOf(fault);
+    return failed('DISK_AWAITS_MAJORITY', mirrorKey(name));
   }
 
   async start(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
