@@ -96,8 +96,29 @@ export function explain(candidates: readonly Candidate[]): string {
   return candidates.map(({ node, why }) => `${node}: ${why}`).join('; ');
 }
 
-function judge(question: PlacementQuestion, { member, mode, role }: MemberState): Candidate {
-  const { node } = member;
+/** Neither the planner nor this member alone can make it eligible. That takes an operator, or a copy to its leg. */
+export function isBarred(state: ClusterState, group: GroupState, member: MemberState): boolean {
+  const stale = mirrorObjection(state, group.definition, member.member.node);
+  return stale !== null || exclusion(state, group, member) !== null;
+}
+
+/** Why an operator keeps the group from this member. Null: none does. */
+function exclusion(
+  state: ClusterState,
+  group: GroupState,
+  { member: { node }, mode, role }: MemberState,
+): { readonly code: string; readonly why: string } | null {
+  if (!allowsNode(policyOf(group.definition), node))
+    return { code: 'NODE_NOT_ALLOWED', why: 'excluded by `only` or `never`' };
+  if (role === 'leaving') return { code: 'NODE_LEAVING', why: 'leaving the cluster' };
+  if (mode === 'standby') return { code: 'NODE_STANDBY', why: 'in standby' };
+  if (mode === 'maintenance' && !(inMaintenance(state, group) && node === homeOf(state, group)))
+    return { code: 'IN_MAINTENANCE', why: 'in maintenance' };
+  return null;
+}
+
+function judge(question: PlacementQuestion, member: MemberState): Candidate {
+  const { node } = member.member;
   const faults = question.group.failures.filter(
     (failure) => failure.node === node && failure.code !== OWNER_RESTARTED,
   );
@@ -105,15 +126,9 @@ function judge(question: PlacementQuestion, { member, mode, role }: MemberState)
   const quarantined = isQuarantined(question.state, node);
   const known = { node, failures, quarantined };
   const no = (code: string, why: string): Candidate => ({ ...known, eligible: false, code, why });
-  if (!allowsNode(policyOf(question.group.definition), node)) {
-    return no('NODE_NOT_ALLOWED', 'excluded by `only` or `never`');
-  }
-  if (role === 'leaving') return no('NODE_LEAVING', 'leaving the cluster');
-  if (mode === 'standby') return no('NODE_STANDBY', 'in standby');
   const { state, group } = question;
-  if (mode === 'maintenance' && !(inMaintenance(state, group) && node === homeOf(state, group))) {
-    return no('IN_MAINTENANCE', 'in maintenance');
-  }
+  const excluded = exclusion(state, group, member);
+  if (excluded !== null) return no(excluded.code, excluded.why);
   const seen = nodeView(question.view, node);
   if (seen?.state !== 'alive') return no('NODE_DEAD', seen === null ? 'never seen' : 'not heard');
   if (!isHeardBy(question.view, seen)) {

@@ -6,9 +6,10 @@
  * operators' commands. This serves availability, never safety: the witness only gets fewer requests.
  */
 import { isPowerTarget } from '../../cluster/power-duty.ts';
-import { groupCount, memberOf } from '../../cluster/queries.ts';
+import { groupCount, groupOf, memberOf } from '../../cluster/queries.ts';
 import { isHeardBy, type NodeView, type View } from '../../detector/view.ts';
 import type { Millis } from '../../lib/ids.ts';
+import { isBarred } from '../../planner/placement.ts';
 import type { RaftStatus } from '../../raft/types.ts';
 import { serversAmong } from '../../raft/witness/voter.ts';
 import { Part, type PreflightResult } from '../context.ts';
@@ -107,13 +108,17 @@ export class Deference extends Part<
     // stop spares this machine the power fence.
     if (groups.isLeaving) return !volumes.idle || isPowerTarget(replica.state, config.node);
     if (isOtherDown) return true;
-    const member = memberOf(replica.state, config.node);
-    if (member?.mode === 'standby' || member?.role === 'leaving') return false;
-    // A server whose disk awaits a majority becomes eligible only if it goes on.
-    const mayServe = ({ eligible, code }: PreflightResult) =>
-      eligible || code === 'DISK_AWAITS_MAJORITY';
     return preflight
       .verdicts()
-      .some((verdict) => mayServe(verdict) && verdict.atMs >= checkedFromMs);
+      .some((verdict) => this.mayServe(verdict) && verdict.atMs >= checkedFromMs);
+  }
+
+  /** Whether the planner could give this server that group, once it leads. */
+  private mayServe({ group: name, eligible, code }: PreflightResult): boolean {
+    const { config, replica } = this.node;
+    const [group, member] = [groupOf(replica.state, name), memberOf(replica.state, config.node)];
+    if (group !== null && member !== null && isBarred(replica.state, group, member)) return false;
+    // A server whose disk awaits a majority becomes eligible only if it goes on.
+    return eligible || code === 'DISK_AWAITS_MAJORITY';
   }
 }

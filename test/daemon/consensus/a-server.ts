@@ -1,6 +1,7 @@
 /** The link of the server n1 to its witness, driven by hand. The test plays Raft and the store. */
 import type { ClusterState } from '../../../src/cluster/state.ts';
 import { WitnessLink } from '../../../src/daemon/consensus/witness-link.ts';
+import type { PreflightResult } from '../../../src/daemon/context.ts';
 import type { Effect } from '../../../src/daemon/effects.ts';
 import type { WitnessAnswer } from '../../../src/daemon/witness/store.ts';
 import type { NodeView, View } from '../../../src/detector/view.ts';
@@ -55,7 +56,8 @@ export class Server {
   running: RunPhase | null = null;
   isLeaving = false;
   hasMounts = false;
-  verdict: { eligible: boolean; code?: string; atMs: number } = { eligible: false, atMs: 0 };
+  /** It is about `web`, unless it names another group. */
+  verdict: Partial<PreflightResult> = { eligible: false, atMs: 0 };
   readonly link: WitnessLink;
 
   constructor() {
@@ -67,7 +69,7 @@ export class Server {
       members: { all: [member(1), member(2)] },
       pulse: { servers: ['n1', 'n2'] },
       detection: { view: () => this.#view() },
-      preflight: { verdicts: () => [this.verdict] },
+      preflight: { verdicts: () => [{ group: 'web', ...this.verdict }] },
       volumes: {
         get idle() {
           return !server.hasMounts;

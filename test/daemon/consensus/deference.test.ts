@@ -1,10 +1,12 @@
 /** Whether a server that is cut off takes the witness, or leaves it to the other server. */
 import { describe, expect, it } from 'vitest';
 import type { Command } from '../../../src/cluster/command.ts';
+import type { ClusterState } from '../../../src/cluster/state.ts';
 import type { Role } from '../../../src/raft/types.ts';
-import { applyAll, group } from '../../cluster/a-cluster.ts';
+import { applyAll, assign, group } from '../../cluster/a-cluster.ts';
+import { alone, paired, SHOP } from '../../mirror/mirrored-cluster.ts';
 import { TIMEOUTS } from '../a-node.ts';
-import { aServer, LAST, RECORD, type Server } from './a-server.ts';
+import { ADDRESS, aServer, LAST, RECORD, type Server } from './a-server.ts';
 
 type Change = (server: Server) => unknown;
 
@@ -40,12 +42,17 @@ const eligible = set({ verdict: { eligible: true, atMs: 0 } });
 const awaitsMajority = set({ verdict: { eligible: false, code: 'DISK_AWAITS_MAJORITY', atMs: 0 } });
 const leaving = set({ isLeaving: true });
 const otherDown: Change = ({ other }) => Object.assign(other, { proofOfDeath: true });
-const standby = commit({
-  kind: 'set-mode',
-  subject: { kind: 'node', node: 'n1' },
-  mode: 'standby',
-  by: 'me',
-});
+const inMode = (mode: 'standby' | 'maintenance') =>
+  commit({ kind: 'set-mode', subject: { kind: 'node', node: 'n1' }, mode, by: 'me' });
+const standby = inMode('standby');
+/** The verdict is about the group of this mirror. */
+const onMirror =
+  (state: ClusterState): Change =>
+  (server) => {
+    server.replica.state = { ...state, witness: ADDRESS };
+    server.verdict = { ...server.verdict, group: SHOP.group };
+  };
+const staleLeg = onMirror(applyAll(paired, assign('shop', 1, 'n2'), alone('n2', 2)));
 const noGroups: Change = ({ replica }) =>
   Object.assign(replica, { state: { ...replica.state, groups: {} } });
 const powerTarget: Change = ({ replica }) => {
@@ -60,6 +67,7 @@ describe('a follower that is cut off', () => {
     ['stops a group in order, which needs a lease', set({ running: 'stopping' })],
     ['is eligible for a group', eligible],
     ['needs a commit to become eligible', awaitsMajority],
+    ['has a current leg of a mirror', eligible, onMirror(paired)],
     ['has a cluster without groups', noGroups],
     ['has a proof that the other daemon is gone', otherDown, standby],
     ['shuts down, and must still unmount a volume', leaving, set({ hasMounts: true })],
@@ -72,6 +80,9 @@ describe('a follower that is cut off', () => {
     ['is eligible for no group'],
     ['is in standby', eligible, standby],
     ['is in standby, and its disk awaits a majority', awaitsMajority, standby],
+    ['is in maintenance', eligible, inMode('maintenance')],
+    ['has a stale leg', eligible, staleLeg],
+    ['has a stale leg, and its disk awaits a majority', awaitsMajority, staleLeg],
     [
       'leaves the cluster',
       eligible,

@@ -1,13 +1,15 @@
 /** A mirrored disk on two guests. Their disks lose all that was not flushed when the power fails. */
 import { readFileSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
+import { assertDefined } from '../../../../src/lib/assert.ts';
 import { geometryOf, LABEL_BYTES, MIB } from '../../../../src/mirror/geometry.ts';
 import { daemonFiles } from '../daemon-command.ts';
 import { daemonPid, endForRestart, hasOtherDaemon, whenDaemonWaits } from '../daemon-process.ts';
 import { type Fault, isAt, NOTHING_TO_HEAL } from '../faults/fault.ts';
 import { powerLoss } from '../faults/machine.ts';
 import { diskErrors, diskHang, exportKill, flushErrors, slowCopy } from '../faults/mirror.ts';
-import { restart, rollingRestart, stop } from '../faults/operator.ts';
+import { split, witnessCut } from '../faults/network.ts';
+import { move, restart, rollingRestart, stop } from '../faults/operator.ts';
 import { daemonHang, daemonKill, guardianKill } from '../faults/process.ts';
 import { guestAddress } from '../kernel/index.ts';
 import type { Machine } from '../lab.ts';
@@ -18,7 +20,7 @@ import type { SiteChoice } from '../loop/site.ts';
 import { holdfastCommand } from '../program.ts';
 import { isReplayed } from '../recording/log-tail.ts';
 import { MIRROR, mirror, stackOnMirror } from '../setups/mirror.ts';
-import { ledger } from '../workloads/ledger.ts';
+import { ledger, ledgerWith } from '../workloads/ledger.ts';
 import { type Case, schedule } from './case.ts';
 import { afterWrites } from './services.ts';
 import {
@@ -214,15 +216,7 @@ async function killDaemonInSync(round: Round): Promise<void> {
 /** Otherwise, the guardian only freezes the group on a host that starts a daemon within a lease. */
 const NEVER_FROZEN: SiteChoice = {
   ...ON_A_MIRROR,
-  workloads: [
-    {
-      ...ledger,
-      define: async (place) => ({
-        ...(await ledger.define(place)),
-        keys: { 'wait-for-lease': true },
-      }),
-    },
-  ],
+  workloads: [ledgerWith({ 'wait-for-lease': true })],
 };
 
 /**
@@ -490,25 +484,60 @@ async function mistypeOwnersLeg(round: Round): Promise<void> {
 }
 
 /** The standby misses many writes, so that the copy is long enough to be hit. */
+async function hitCopy(round: Round, hit: () => Promise<unknown>): Promise<void> {
+  const { owner } = round.roles();
+  const repair = await leaveOwnerAlone(round);
+  await writeNoise(round, owner);
+  const from = round.site.recorder.log.length;
+  const copying = round.nextEntry((entry) => isAt('copying', entry), round.limitMs);
+  await repair();
+  await copying;
+  await pause(300);
+  await hit();
+  const since = round.site.recorder.log.slice(from).filter((entry) => !isReplayed(entry));
+  round.check(
+    'the fault comes during the copy',
+    since.some((entry) => isAt('copying', entry)) && !since.some((entry) => isAt('copied', entry)),
+  );
+}
+
 const losePowerInCopy =
   (victim: 'owner' | 'standby'): Case['play'] =>
   async (round) => {
-    const roles = round.roles();
-    const repair = await leaveOwnerAlone(round);
-    await writeNoise(round, roles.owner);
-    const from = round.site.recorder.log.length;
-    const copying = round.nextEntry((entry) => isAt('copying', entry), round.limitMs);
-    await repair();
-    await copying;
-    await pause(300);
-    await round.inject(powerLoss, roles[victim], { lasts: 1_000 });
-    const since = round.site.recorder.log.slice(from).filter((entry) => !isReplayed(entry));
-    round.check(
-      'the power fails during the copy',
-      since.some((entry) => isAt('copying', entry)) &&
-        !since.some((entry) => isAt('copied', entry)),
-    );
+    const node = round.roles()[victim];
+    await hitCopy(round, () => round.inject(powerLoss, node, { lasts: 1_000 }));
   };
+
+/** The standby passes its preflight checks, but cannot serve. With the witness, it would bar the owner. */
+async function splitInCopy(round: Round): Promise<void> {
+  const { owner } = round.roles();
+  await round.inject(slowCopy, owner);
+  await hitCopy(round, async () => {
+    const reconnect = await round.inject(witnessCut, owner);
+    await round.inject(split, owner);
+    await pause(DEFERS_MS / 3);
+    await reconnect();
+  });
+  await answered(round);
+}
+
+/** Each server owns one group, and exports its leg of the other one. */
+async function losePowerWithTwoMirrors(round: Round): Promise<void> {
+  const { site } = round;
+  const { owner, standby, epoch } = round.roles();
+  const second = assertDefined(site.groups[1], 'the second group');
+  if (site.ownerOf(second).node === owner.id) {
+    await round.inject(move, standby, { lasts: 0, group: second });
+    await round.until('the second group has moved', () => site.ownerOf(second).node === standby.id);
+    await round.recover();
+  }
+  const before = site.ownerOf(second).epoch;
+  await round.inject(powerLoss, owner);
+  await servedElsewhere(round, owner, epoch);
+  const now = Date.now();
+  await round.until('the second group serves', () => second.clients.isAnsweredSince(now));
+  round.check('the second group has run on', site.ownerOf(second).epoch === before);
+}
 
 export const onMirror = (
   name: string,
@@ -574,6 +603,7 @@ export const MIRROR_CASES: readonly Case[] = [
     losePowerInCopy('standby'),
   ),
   onMirror('copy-source-dies', 'the owner loses its power during a copy', losePowerInCopy('owner')),
+  onMirror('split-in-copy', 'an incomplete leg leaves the witness to the owner', splitInCopy),
   onMirror('copy-resumes', 'both lose their power during a full copy', resumeFullCopy),
   onMirror('only-leg-flush', 'the only leg fails its flushes, then its power', failFlushOfOnlyLeg),
   onMirror('stranger', 'an export answers nobody who lacks the secret', connectAsStranger),
@@ -596,6 +626,15 @@ export const MIRROR_CASES: readonly Case[] = [
     'a daemon restarts while its probe waits for a held write',
     restartDaemonInProbe,
     { ...ON_A_MIRROR },
+  ),
+  onMirror(
+    'two-groups',
+    'two servers mirror to each other, and one dies',
+    losePowerWithTwoMirrors,
+    {
+      ...ON_A_MIRROR,
+      workloads: [ledger, ledger],
+    },
   ),
   onMirror('stack', 'a partition, LVM and LUKS on a mirror fail over', ownerHas(powerLoss), {
     ...ON_A_MIRROR,

@@ -146,6 +146,13 @@ export const split: Fault = {
   inject: ofAllNodes(INTERCONNECTS),
 };
 
+/** The node loses only its way to the witness. A case combines it with other faults. */
+export const witnessCut: Fault = {
+  name: 'witness-cut',
+  reach: 'link',
+  inject: cutting(({ node }) => [{ guest: node.id, network: TO_THE_WITNESS }]),
+};
+
 /** One switch carries everything, including the storage. */
 export const switchOutage: Fault = {
   name: 'switch-outage',
