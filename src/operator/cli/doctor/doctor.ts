@@ -7,7 +7,6 @@
 
 import { once } from 'node:events';
 import { connect } from 'node:net';
-import { release } from 'node:os';
 import { allowsNode, policyOf } from '../../../cluster/policy.ts';
 import { HISTORY_LIMIT, type HistoryEntry } from '../../../cluster/state.ts';
 import { allVolumes } from '../../../cluster/volume-queries.ts';
@@ -18,7 +17,6 @@ import { HoldfastError } from '../../../lib/error.ts';
 import { PROBLEMS } from '../../../lib/problems.ts';
 import { peerCredentials } from '../../../linux/host/peer-credentials.ts';
 import { releaseVersion } from '../../../linux/host/release.ts';
-import { realTimeStarvesNetwork } from '../../../volume/gfs2/preflight.ts';
 import type { Answer, ClusterStatus } from '../../api/operator.ts';
 import { votesOf } from '../../api/verdict.ts';
 import { witnessText } from '../../explain/entry.ts';
@@ -124,14 +122,13 @@ async function examine(
   const hasVolume = (status?.volumes ?? []).some(({ nodes }) =>
     nodes.some(({ node, epoch }) => node === self && epoch !== null),
   );
-  const needsRealTime = hasVolume && !realTimeStarvesNetwork(release());
   const general = [
     ...checkQuorum(quorumFacts(status)),
     ...(status === null ? [] : checkGroups(status)),
     ...checkWitness(status?.witness),
     ...checkVersions(await versionFacts(version, status?.version ?? null, types)),
     ...checkClocks(await clockFacts()),
-    ...checkScheduling(await schedulingFacts(pid, needsRealTime)),
+    ...checkScheduling(await schedulingFacts(pid, hasVolume)),
     ...checkWatchdog(await watchdogFacts(pid, unguarded)),
     ...(await examineNetwork(members, self)),
     ...checkMtu(status?.members ?? []),

@@ -1,4 +1,5 @@
 /** Checks the clocks, the scheduling, the watchdog and the versions of this machine. */
+
 import { readdir, readFile } from 'node:fs/promises';
 import { release } from 'node:os';
 import { join } from 'node:path';
@@ -6,6 +7,7 @@ import { DAEMON_NICE } from '../../../linux/host/scheduling.ts';
 import { wallClock } from '../../../linux/host/wall-clock.ts';
 import { nftablesLibrary } from '../../../linux/network/nftables.ts';
 import { isInstalled } from '../../../linux/process/run.ts';
+import { realTimeStarvesNetwork } from '../../../volume/gfs2/preflight.ts';
 import { type Finding, type Findings, findingsOf } from './finding.ts';
 
 export type ClockFacts = Awaited<ReturnType<typeof clockFacts>>;
@@ -59,11 +61,13 @@ function checkWallClock({ synchronized, maxErrorMs }: ClockFacts): Finding {
 }
 
 /** `pid` is that of the daemon, or null if no daemon answers. */
-export async function schedulingFacts(pid: number | null, needsRealTime: boolean) {
+export async function schedulingFacts(pid: number | null, hasVolume: boolean) {
   const text = pid === null ? null : await kernelText(`/proc/${pid}/stat`);
   const runtime = await kernelText('/proc/sys/kernel/sched_rt_runtime_us');
   const runtimeUs = runtime === null ? null : Number(runtime);
-  return { daemon: text === null ? null : classOf(text), runtimeUs, needsRealTime };
+  const daemon = text === null ? null : classOf(text);
+  const isRealTimeHarmful = realTimeStarvesNetwork(release());
+  return { daemon, runtimeUs, isRealTimeHarmful, needsRealTime: hasVolume && !isRealTimeHarmful };
 }
 
 /** Fields 19 and 41 of proc_pid_stat(5). The second field may hold blanks and parentheses. */
@@ -83,17 +87,20 @@ export function checkScheduling(facts: SchedulingFacts): Findings {
   return [failure(text, 'sysctl kernel.sched_rt_runtime_us=950000'), checkClass(facts)];
 }
 
-function checkClass({ daemon, needsRealTime }: SchedulingFacts): Finding {
+function checkClass({ daemon, needsRealTime, isRealTimeHarmful }: SchedulingFacts): Finding {
   const { good, unknown, warning, failure } = findingsOf('scheduling');
   if (daemon === null) return unknown('no daemon answers', 'start the daemon');
   const { policy, nice } = daemon;
+  const leaveIt = 'remove the setting from the unit; the daemon chooses its priority itself';
+  if (policy === SCHED_RR && isRealTimeHarmful)
+    return failure(
+      'the daemon runs in SCHED_RR, which can starve the network before Linux 6.5',
+      leaveIt,
+    );
   if (policy === SCHED_RR) return good('the daemon runs in SCHED_RR');
   if (policy === SCHED_FIFO) {
     const text = 'the daemon runs in SCHED_FIFO, in which several Node processes block each other';
-    return failure(
-      text,
-      'remove the setting from the unit; the daemon chooses its priority itself',
-    );
+    return failure(text, leaveIt);
   }
   if (needsRealTime) {
     const text = 'the daemon has no real-time priority (SCHED_RR), so it may suspend a volume late';

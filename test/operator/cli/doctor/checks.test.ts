@@ -150,6 +150,7 @@ describe('scheduling', () => {
     daemon: { policy: 0, nice: -10 },
     runtimeUs: 950_000,
     needsRealTime: false,
+    isRealTimeHarmful: false,
   } as const;
   const member = { needsRealTime: true, daemon: { policy: 2, nice: 0 } };
 
@@ -161,6 +162,7 @@ describe('scheduling', () => {
     [{ daemon: { policy: 0, nice: 0 } }, /^warning: the daemon runs at nice 0/],
     [{ needsRealTime: true }, /^failure: the daemon has no real-time priority/],
     [{ daemon: { policy: 1, nice: 0 } }, /^failure: the daemon runs in SCHED_FIFO/],
+    [{ daemon: member.daemon, isRealTimeHarmful: true }, /^failure: .* starve the network/],
     [{ daemon: null }, /^unknown: no daemon/],
     [{ ...member, runtimeUs: 0 }, /^failure: the kernel gives real-time processes no CPU time/],
   ])('%j', (change, expected) => found(checkScheduling({ ...sound, ...change }), expected));
