@@ -157,6 +157,7 @@ export type NodeContext = {
     mountsAny: boolean;
     idle: boolean;
     isReadyForRestart(now: Millis): boolean;
+    isDetached(volume: string, epoch: Epoch): boolean;
     membership(volume: string): { readonly isSettled: boolean } | undefined;
   }>;
   readonly preflight: {

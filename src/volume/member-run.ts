@@ -56,6 +56,8 @@ export class MemberRun {
   phase: 'joining' | 'adopting' | 'member' | 'left' | 'expelled';
   /** `due`: no attempt is under way, and none has failed in this interval. */
   clearing: 'due' | 'begun' | 'failed' | 'done' = 'due';
+  /** A graceful unmount has passed the point from which no daemon can adopt the mount. */
+  isDetached = false;
   /** A call is under way that the next one must wait for. */
   private isBusy = false;
   private isDefending = false;
@@ -106,6 +108,9 @@ export class MemberRun {
         if (!this.hasEnded)
           this.report({ kind: 'recovered', generation: event.generation, timings: [] });
         break;
+      case 'detached':
+        this.isDetached = true;
+        break;
       case 'broken':
         this.end(event);
         break;
@@ -154,6 +159,7 @@ export class MemberRun {
         break;
       case 'unmount':
         this.phase = 'left';
+        this.isDetached = true;
         this.report({ kind: 'left' });
         break;
     }

@@ -48,6 +48,8 @@ export type Generation = {
 export type Notice =
   /** The locks are rebuilt, the journals of the dead are replayed, and the mount is there. */
   | { readonly kind: 'recovered'; readonly generation: number }
+  /** During `unmount`: the users are killed, and no daemon can adopt the mount. They may still wait in fcntl. */
+  | { readonly kind: 'detached' }
   /** The mount has failed or vanished, the file system has withdrawn, or the disk is lost. */
   | { readonly kind: 'broken'; readonly code: string; readonly detail: string };
 

@@ -36,6 +36,8 @@ type LocalVolumesEvent =
 type Candidacy = {
   /** An epoch runs once. */
   lastEpoch: Epoch;
+  /** The last epoch whose mount this daemon has detached. Without a majority, the log still lists it. */
+  detachedEpoch: Epoch;
   /** The revision that is being checked. */
   checking: number | null;
   nextCheckMs: Millis;
@@ -101,6 +103,10 @@ export class LocalVolumes extends Part<
     return (
       this.lastEpochAtStart !== null && (this.membership(volume)?.run.hasEnded ?? !this.hasNews)
     );
+  }
+
+  isDetached(volume: string, epoch: Epoch): boolean {
+    return this.candidacies.get(volume)?.detachedEpoch === epoch;
   }
 
   /** The last check of the volume's disk got no answer in time. */
@@ -264,6 +270,7 @@ export class LocalVolumes extends Part<
   private candidacy(volume: string): Candidacy {
     return getOrInsert(this.candidacies, volume, () => ({
       lastEpoch: 0,
+      detachedEpoch: 0,
       checking: null,
       nextCheckMs: 0,
       backOffMs: 0,
@@ -276,11 +283,13 @@ export class LocalVolumes extends Part<
 
   private tell(name: string, event: MembershipEvent, now: Millis): readonly Effect[] {
     const membership = this.memberships.get(name);
-    const effects = membership?.step(event, now) ?? [];
-    if (membership?.run.clearing !== 'done') return effects;
+    if (membership === undefined) return [];
+    const effects = membership.step(event, now);
+    const candidacy = this.candidacy(name);
+    if (membership.run.isDetached) candidacy.detachedEpoch = membership.run.epoch;
+    if (membership.run.clearing !== 'done') return effects;
     this.memberships.delete(name);
     this.hasNews = true;
-    const candidacy = this.candidacy(name);
     const failedSoon =
       membership.run.phase === 'expelled' && now < candidacy.nextCheckMs + LONGEST_BACK_OFF_MS;
     candidacy.backOffMs = failedSoon

@@ -17,7 +17,7 @@ type RelayEvent = OfKind<NodeEvent, 'lock-request' | 'turn-ended'> | { readonly 
 
 const SUBMIT_AGAIN_MS: Millis = 5_000;
 
-export class LockRelay extends Part<'config' | 'replica'> {
+export class LockRelay extends Part<'config' | 'replica' | 'volumes'> {
   /** A replica that is `behind` may show a grant whose lock was given back long ago. */
   private phase: 'behind' | 'without-volumes' | 'reading' = 'behind';
   private current: KernelRequest | null = null;
@@ -105,19 +105,22 @@ export class LockRelay extends Part<'config' | 'replica'> {
     return [{ kind: 'answer-locks', answers, takesNext }];
   }
 
-  /** One for each volume of which this node is a member. */
+  /**
+   * One for each volume of which this node is a member. A detached mount has none: its killed users cannot end before
+   * they get an answer, and the last member may have no majority left to commit one.
+   */
   private sessions() {
     return allVolumes(this.node.replica.state).flatMap((state) => {
       const { lockspaceId, locks, definition } = state;
       const member = membershipOf(state, this.node.config.node);
-      return member
+      return member && !this.node.volumes.isDetached(definition.volume, member.epoch)
         ? [{ ...sessionOf(locks, member.epoch), lockspaceId, volume: definition.volume }]
         : [];
     });
   }
 }
 
-/** An expelled node gets no lock. Its `cancel` must succeed, or the waiting process could not be killed. */
+/** A node without a session gets no lock. Its `cancel` must succeed, or the waiting process could not be killed. */
 function refusal(request: LockRequest): LockAnswer[] {
   if (request.verb === 'close') return [];
   return [{ request, result: request.verb === 'cancel' ? 'ok' : 'ENOLCK' }];

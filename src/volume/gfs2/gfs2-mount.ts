@@ -61,7 +61,8 @@ const RARE_COMMITS = 'commit=2000000';
 const COMMIT_EVERY_MS: Millis = 30_000;
 const PROGRAMS_FIRST_MS: Millis = 100;
 const FAREWELL_LIMIT_MS: Millis = 3_000;
-const DETACH_EVERY_MS: Millis = 5_000;
+const DETACH_AGAIN_MS: Millis = 100;
+const VANISH_LOOK_MS: Millis = 5_000;
 
 export class Gfs2Mount {
   readonly mount: Mount;
@@ -251,7 +252,7 @@ export class Gfs2Mount {
   async vanish(signal: AbortSignal): Promise<void> {
     while (this.isThere) {
       if (this.#isKept) throw new HoldfastError('VOLUME_NEEDS_RESET');
-      await this.#options.clock.after(DETACH_EVERY_MS, signal);
+      await this.#options.clock.after(VANISH_LOOK_MS, signal);
       // A mount may have waited for that of another volume, and only now asks to join.
       await this.end(false, signal);
     }
@@ -281,11 +282,14 @@ export class Gfs2Mount {
    * When the whole cluster stops, the last member gets no lease any more. A mount without users needs no suspension.
    */
   async #outlastLease(endGuard: () => Promise<void>, signal: AbortSignal): Promise<void> {
-    const { locks, clock } = this.#options;
+    const { locks, clock, notify } = this.#options;
     const isStuck = () => isSuspended(this.gfs2) && locks.membersOf(this.#name).length === 1;
     if (!(await pollUntil({ clock, signal, timeoutMs: KERNEL_LIMIT_MS }, isStuck))) return;
-    await detach({ ...this.#options, gfs2: this.gfs2, signal });
-    if (signal.aborted || this.gfs2.isMounted) return;
+    do {
+      await detach({ ...this.#options, gfs2: this.gfs2, signal });
+      await clock.after(DETACH_AGAIN_MS, signal);
+    } while (this.gfs2.isMounted);
+    notify({ kind: 'detached' });
     await endGuard();
     this.resume();
   }

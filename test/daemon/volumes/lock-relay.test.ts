@@ -48,7 +48,11 @@ class Log {
 
 function aMachine(log: Log, name: string) {
   const kernel = new LockKernel();
-  const node = aNode({ config: { node: name } });
+  const detached = new Set<string>();
+  const node = aNode({
+    config: { node: name },
+    volumes: { isDetached: (which) => detached.has(which) },
+  });
   let now = 0;
   let relay = new LockRelay(node);
   let port = kernel.open();
@@ -78,7 +82,7 @@ function aMachine(log: Log, name: string) {
       snapshot,
     ];
   };
-  return { kernel, turn, catchUp, crash };
+  return { kernel, detached, turn, catchUp, crash };
 }
 type Machine = ReturnType<typeof aMachine>;
 
@@ -179,6 +183,23 @@ it('an expelled member gets no lock, and keeps its old ones until the next gener
   log.commit({ kind: 'start-generation', volume, expectedGeneration: 1 });
   await settle(log, [survivor]);
   expect(waited).toEqual(['ok']);
+});
+
+it('answers the users of a detached mount without the log', async () => {
+  const log = new Log();
+  const machine = aMachine(log, 'node1');
+  const results: string[] = [];
+  const call = (verb: Call['verb']) =>
+    machine.kernel.call(1, { verb }, ({ result }) => results.push(`${verb} ${result}`));
+  call('try');
+  await settle(log, [machine]);
+  log.commit = () => {};
+  for (const verb of ['unlock', 'close', 'test'] as const) call(verb);
+  await settle(log, [machine]);
+  expect(results).toEqual(['try ok']);
+  machine.detached.add(volume);
+  await settle(log, [machine]);
+  expect(results).toEqual(['try ok', 'unlock ENOLCK', 'test ENOLCK']);
 });
 
 it('many readers all get their locks, although no process calls again', async () => {

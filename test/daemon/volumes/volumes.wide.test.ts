@@ -1,9 +1,11 @@
 /** Volumes in a whole cluster, on the virtual clock. */
 import { describe, expect, it } from 'vitest';
 import type { Command } from '../../../src/cluster/command.ts';
+import { allVolumes } from '../../../src/cluster/volume-queries.ts';
 import { leave } from '../../../src/daemon/leave.ts';
 import { Recorder } from '../../../src/daemon/trace/recorder.ts';
 import { Replay } from '../../../src/daemon/trace/replay.ts';
+import { assertDefined } from '../../../src/lib/assert.ts';
 import { clusterStatus } from '../../../src/operator/view/status.ts';
 import { volumeStatuses } from '../../../src/operator/view/volume-status.ts';
 import { UNMOUNT_LIMIT_MS } from '../../../src/volume/plan.ts';
@@ -243,6 +245,25 @@ describe('a member of a volume', () => {
     expect(cluster.mounts).toBe(0);
     for (const machine of cluster.machines) machine.start();
     await runsOn(ALL);
+  });
+
+  /** The kernel has one queue for the requests of all volumes, and a `close` may outlast its mount. */
+  it('answers the fcntl calls that hold its last mounts, without a majority', async () => {
+    await boot({ volumes: [SHARED, OTHER] });
+    await until(() => cluster.mounts === 6);
+    for (const node of ['node1', 'node2'])
+      submit({ kind: 'set-mode', subject: { kind: 'node', node }, mode: 'standby', by: 'test' });
+    const volumes = () => allVolumes(node3().driver.replica.state);
+    await until(() =>
+      volumes().every(({ phase, members }) => phase === 'running' && members.length === 1),
+    );
+    cut('node3');
+    const held = assertDefined(cluster.volume('other').on('node3'), 'the last mount');
+    held.kernel.fileLocks.call(volume()?.lockspaceId ?? 0, { verb: 'close' });
+    const unlocked = held.locker.call({ verb: 'unlock' });
+    await finish(leave(node3().runtime, null), UNMOUNT_LIMIT_MS);
+    expect(held.state).toBe('gone');
+    expect(await unlocked).toBe(false);
   });
 
   it('waits for its turn to unmount, however long the others take together', async () => {

@@ -101,10 +101,13 @@ async function survive(room: VolumeLab, name: string, trouble: Trouble): Promise
   );
 }
 
-/** The last member has no majority left when it unmounts. */
+/** The last member has no majority left when it unmounts, and a probe then waits for the answer to its fcntl call. */
 async function stop(room: VolumeLab): Promise<void> {
   const { lab, all, report } = room;
   await room.startWriters();
+  const probes = lab.nodes.map((guest) => new User(guest, 'probe', '/srv/second/probed'));
+  await Promise.all(probes.map((probe) => probe.start()));
+  await room.goOn(probes);
   await Promise.all(all.cluster.nodes.map(({ daemon }) => daemon.stop(2 * LIMIT_MS)));
   const left = await Promise.all(lab.nodes.map((guest) => guest.ok('ls /sys/fs/gfs2')));
   report.check('stop: all daemons end at once, and leave no mount', left.join('') === '');

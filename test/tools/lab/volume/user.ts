@@ -7,7 +7,16 @@ import { installProgram } from '../c-program.ts';
 import { clientAddress } from '../kernel/network.ts';
 import type { Lab, Machine } from '../lab.ts';
 
-export type Way = 'append' | 'flock' | 'fcntl' | 'draft' | 'read' | 'map' | 'path' | 'stamp';
+export type Way =
+  | 'append'
+  | 'flock'
+  | 'fcntl'
+  | 'draft'
+  | 'read'
+  | 'map'
+  | 'path'
+  | 'probe'
+  | 'stamp';
 /** The times are the host's wall clock, to within a few milliseconds. */
 export type Note = { readonly value: number; readonly beganAt: number; readonly endedAt: number };
 

@@ -9,6 +9,8 @@ const LONGEST_HOLD_MS: Millis = 150;
 
 export class FileLocker {
   held: Mode | null = null;
+  /** No signal ends a call, except one that waits for a lock. Until the answer comes, the process holds the mount. */
+  isUnkillable = false;
   readonly #mount: SharedMount;
   readonly #lockspaceId: number;
   /** Processes on different machines often have the same one. */
@@ -36,6 +38,25 @@ export class FileLocker {
     await this.#fcntl({ verb: 'unlock' });
   }
 
+  /** Whether the call succeeds. */
+  call(call: Call): Promise<boolean> {
+    const { kernel, volume, machine } = this.#mount;
+    return new Promise((done) => {
+      const own = { ...call, owner: this.#pid };
+      this.isUnkillable = call.verb !== 'wait';
+      const sequence = kernel.fileLocks.call(this.#lockspaceId, own, ({ request, result }) => {
+        if (request.sequence !== sequence && !this.#isKilled)
+          volume.report(
+            'fcntl gets its own answer',
+            machine.name,
+            `${sequence} gets ${request.sequence}`,
+          );
+        this.isUnkillable = false;
+        done(result === 'ok');
+      });
+    });
+  }
+
   /** The kernel closes the files of a killed process. */
   kill(): void {
     if (this.#isKilled) return;
@@ -49,21 +70,9 @@ export class FileLocker {
   }
 
   async #fcntl(call: Call): Promise<boolean> {
-    const { kernel, volume, machine } = this.#mount;
-    await kernel.clock.after(1);
+    await this.#mount.kernel.clock.after(1);
     await this.#mount.until(() => this.#runs);
-    return await new Promise((done) => {
-      const own = { ...call, owner: this.#pid };
-      const sequence = kernel.fileLocks.call(this.#lockspaceId, own, ({ request, result }) => {
-        if (request.sequence !== sequence && !this.#isKilled)
-          volume.report(
-            'fcntl gets its own answer',
-            machine.name,
-            `${sequence} gets ${request.sequence}`,
-          );
-        done(result === 'ok');
-      });
-    });
+    return await this.call(call);
   }
 
   /** A holder counts while it can read, or while the disk accepts its writes. */

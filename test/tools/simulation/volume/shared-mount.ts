@@ -129,8 +129,12 @@ export class SharedMount {
     this.state = 'unmounting';
     for (const file of files) void this.giveUp(file);
     await this.until(() => this.#wanted.size === 0);
-    // A lone member ends the suspension when its users are gone.
-    const mayLock = () => !this.isSuspended || this.locks.members.length === 1;
+    // A lone member that is suspended detaches the mount, and ends the suspension.
+    const isAlone = () => this.locks.members.length === 1;
+    await this.until(() => !this.locker.isUnkillable || (this.isSuspended && isAlone()));
+    if (this.locker.isUnkillable) this.tell({ kind: 'detached' });
+    await this.until(() => !this.locker.isUnkillable);
+    const mayLock = () => !this.isSuspended || isAlone();
     await this.until(() => mayLock() && !this.#isBlocked && this.locks.tryLock('live', 'shared'));
     this.withdraw();
     this.locks.held.clear();
