@@ -17,6 +17,9 @@ const LEAST_NODE = 24;
 /** EX_UNAVAILABLE of sysexits.h: neither a cluster nor a configuration is to blame. */
 const UNAVAILABLE = 69;
 
+/** Node reaches this file in about 0.2 s. If it takes this long, the machine is overloaded. */
+const SLOW_START_SECONDS = 3;
+
 const isDaemon = process.argv[2] === 'run';
 /** The daemon divides a pool of this size into shares: see `linux/thread-pool.ts`. */
 if (isDaemon) process.env['UV_THREADPOOL_SIZE'] = '136';
@@ -57,6 +60,7 @@ if (!bundled && /[\\/]node_modules[\\/]/.test(here)) {
     'install a bundled package, or run it from a checkout: git clone, npm install, node src/holdfast.js',
   );
 } else if (major >= LEAST_NODE && needsOptions) {
+  if (process.uptime() > SLOW_START_SECONDS) await hurry();
   restartWith(process.execPath, ...process.execArgv, ...DAEMON_OPTIONS);
 } else if (major >= LEAST_NODE && process.argv[2] === '--release-mirrors') {
   // Only the guardian's program runs this.
@@ -78,6 +82,15 @@ if (!bundled && /[\\/]node_modules[\\/]/.test(here)) {
       'run `npm install` beside package.json, which brings the right one, or install a newer Node',
     );
   }
+}
+
+/**
+ * A daemon usually raises its priority after its start (`main.ts`). On an overloaded machine, the leases that the
+ * previous daemon has left would run out before then. The priority survives `execve`.
+ */
+async function hurry() {
+  const { comeFirst, DAEMON_NICE } = await import('./linux/host/scheduling.ts');
+  comeFirst(DAEMON_NICE);
 }
 
 /**

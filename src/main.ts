@@ -18,13 +18,7 @@ import { lockFileMaps } from './linux/host/locked-maps.ts';
 import { shareMallocArenas, trimMalloc } from './linux/host/malloc.ts';
 import { avoidOutOfMemoryKill, DAEMON_OOM_SCORE } from './linux/host/out-of-memory.ts';
 import { releaseVersion } from './linux/host/release.ts';
-import {
-  comeFirst,
-  DAEMON_NICE,
-  enterRealTime,
-  isRealTime,
-  type Permission,
-} from './linux/host/scheduling.ts';
+import { comeFirst, DAEMON_NICE, enterRealTime, isRealTime } from './linux/host/scheduling.ts';
 import { Supervisor } from './linux/host/sd-notify.ts';
 import { onLogRotation } from './linux/host/signals.ts';
 import { createLogger, type Logger } from './linux/logger/logger.ts';
@@ -41,11 +35,6 @@ import type { OperatorView } from './operator/view/operator-view.ts';
  * CPUs from the machine's other services, so it raises its priority only after this time.
  */
 const SETTLE_MS = 2_000;
-/**
- * A start that takes this long lacks CPU time, and the leases of the previous daemon run out meanwhile. So the daemon
- * raises its priority at once.
- */
-const SLOW_START_MS = 5_000;
 
 /** EX_TEMPFAIL of sysexits.h. The unit starts a new daemon after this status. */
 const EXIT_RESTART = 75;
@@ -78,11 +67,6 @@ export async function main(
     identity: { node: config.node, cluster: config.clusterId },
   });
   onLogRotation(() => void logger.reopen());
-  const cancelHurry = monotonicClock.alarm(
-    Math.max(0, SLOW_START_MS - process.uptime() * 1_000),
-    () =>
-      logger.info('the start is slow, so the daemon raises its priority', { ...raisePriority() }),
-  );
   const ending = await listenForEnd(config, logger);
   void endSignal.then((signal) => ending.ask(signal));
   logger.info('protection from the OOM killer', { ...avoidOutOfMemoryKill(DAEMON_OOM_SCORE) });
@@ -144,7 +128,6 @@ export async function main(
     await logFatal('the daemon does not start', error);
     throw error;
   });
-  cancelHurry();
   ending.started((signal) => {
     if (signal === 'SIGUSR2') daemon.restart().then(() => exitAtOnce(EXIT_RESTART), crash);
     else daemon.stop().then(() => exitAtOnce(0), crash);
@@ -152,13 +135,9 @@ export async function main(
   logger.info('code locked in memory', { ...lockFileMaps() });
   monotonicClock.alarm(SETTLE_MS, () => {
     trimMalloc();
-    logger.info('scheduling', { ...raisePriority() });
+    // A volume may have made the daemon real-time already.
+    logger.info('scheduling', { ...(isRealTime() ? enterRealTime() : comeFirst(DAEMON_NICE)) });
   });
-}
-
-/** A volume may have made the daemon real-time already. */
-function raisePriority(): Permission {
-  return isRealTime() ? enterRealTime() : comeFirst(DAEMON_NICE);
 }
 
 /** Call it before the slow imports, because `systemctl stop` may come at any moment of a restart. */

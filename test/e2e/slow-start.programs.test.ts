@@ -1,33 +1,31 @@
-/** On a busy machine, a new daemon must come up before the leases of the previous one run out. */
-import { spawn } from 'node:child_process';
-import { writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { createInterface } from 'node:readline';
-import { expect, onTestFinished, test } from 'vitest';
+/** On an overloaded machine, a new daemon must come up before the leases of the previous one run out. */
+import { execFileSync, spawnSync } from 'node:child_process';
+import { getPriority } from 'node:os';
+import { expect, test } from 'vitest';
+import { DAEMON_NICE } from '../../src/linux/host/scheduling.ts';
 import { HOLDFAST } from '../tools/demo/embedded-cluster.ts';
-import { writeSoundLog } from './support/spoiled.ts';
-import { LIMIT_MS, workspace } from './support/workspace.ts';
 
-test.each([
-  ['raises its priority during a slow start', 60, true],
-  ['keeps its priority during a quick start', -LIMIT_MS / 1_000, false],
-])(
-  'a daemon %s',
-  async (_, ageSeconds, isRaised) => {
-    const place = await workspace();
-    onTestFinished(() => place.down());
-    await writeSoundLog(place);
-    const hook = join(place.directory, 'hook.mjs');
-    writeFileSync(hook, `process.uptime = () => ${ageSeconds};`);
-    const argv = ['--import', hook, HOLDFAST, ...place.runArguments('node1')];
-    const daemon = spawn(process.execPath, argv, { env: place.environment });
-    let start = '';
-    for await (const line of createInterface(daemon.stderr)) {
-      start += line;
-      if (line.includes('code locked in memory')) break;
-    }
-    expect(start).toContain('code locked in memory');
-    expect(start.includes('the start is slow')).toBe(isRaised);
-  },
-  LIMIT_MS,
-);
+/** The priorities of the launcher after its restart with the daemon's options, and of a child of it. */
+function prioritiesAfter(uptimeSeconds: number): unknown {
+  const hook = `import { execSync } from 'node:child_process';
+    import { getPriority } from 'node:os';
+    process.uptime = () => ${uptimeSeconds};
+    if (process.execArgv.includes('--no-flush-bytecode')) {
+      console.log(JSON.stringify({ own: getPriority(), child: Number(execSync('nice')) }));
+      process.exit();
+    }`;
+  const argv = ['--import', `data:text/javascript,${encodeURIComponent(hook)}`, HOLDFAST, 'run'];
+  return JSON.parse(execFileSync(process.execPath, argv, { encoding: 'utf8' }));
+}
+
+const usual = { own: getPriority(), child: getPriority() };
+
+test('a daemon raises its priority at once if Node was slow to start, but not that of its children', () => {
+  const mayRaise =
+    spawnSync('nice', ['-n', String(DAEMON_NICE - usual.own), 'true']).stderr.length === 0;
+  expect(prioritiesAfter(4)).toEqual(mayRaise ? { own: DAEMON_NICE, child: 0 } : usual);
+});
+
+test('a daemon keeps its priority during a quick start', () => {
+  expect(prioritiesAfter(0.2)).toEqual(usual);
+});
