@@ -8,14 +8,15 @@
 
 import { mirrorObjection } from '../../cluster/mirror.ts';
 import { isPowerTarget } from '../../cluster/power-duty.ts';
-import { groupCount, groupOf, memberOf, modeOf } from '../../cluster/queries.ts';
-import type { GroupState } from '../../cluster/state.ts';
+import { groupCount, memberOf, modeOf } from '../../cluster/queries.ts';
+import type { ClusterState, GroupState } from '../../cluster/state.ts';
 import { isHeardBy, type NodeView, type View } from '../../detector/view.ts';
-import type { Millis } from '../../lib/ids.ts';
+import type { GroupId, Millis, NodeId } from '../../lib/ids.ts';
 import { exclusion } from '../../planner/placement.ts';
 import type { RaftStatus } from '../../raft/types.ts';
 import { serversAmong } from '../../raft/witness/voter.ts';
-import { Part, type PreflightResult } from '../context.ts';
+import { Part } from '../context.ts';
+import { stateAfter } from './replica.ts';
 
 /**
  * - `ask`: the witness gets Raft's message.
@@ -33,6 +34,8 @@ type Separation = {
   /** Each other server's host refuses connections, so no daemon there could take the witness. */
   isOtherDown: boolean;
   defersSinceMs: Millis | null;
+  /** Computed once, because it may take thousands of entries. */
+  barredAtEndOfLog?: readonly GroupId[];
 };
 
 export class Deference extends Part<
@@ -101,7 +104,7 @@ export class Deference extends Part<
     );
   }
 
-  private mayGoOn({ checkedFromMs, isOtherDown }: Separation): boolean {
+  private mayGoOn(separation: Separation): boolean {
     const { config, preflight, groups, raft, replica, volumes } = this.node;
     if (groups.hasAny('starting', 'serving') || groupCount(replica.state) === 0) return true;
     // A graceful stop ends in a kill without leases. A leader grants them only after a commit in its term.
@@ -110,30 +113,37 @@ export class Deference extends Part<
     // The other server may be the first to start again. But an unmount gracefully needs commits, and only a committed
     // stop spares this machine the power fence.
     if (groups.isLeaving) return !volumes.idle || isPowerTarget(replica.state, config.node);
-    if (isOtherDown) return true;
-    return preflight
-      .verdicts()
-      .some((verdict) => this.mayServe(verdict) && verdict.atMs >= checkedFromMs);
+    if (separation.isOtherDown) return true;
+    const barred = this.barredGroups(separation);
+    return preflight.verdicts().some(({ group, eligible, code, atMs }) => {
+      // A server whose disk awaits a majority becomes eligible only if it goes on.
+      const mayServe = !barred.includes(group) && (eligible || code === 'DISK_AWAITS_MAJORITY');
+      return mayServe && atMs >= separation.checkedFromMs;
+    });
   }
 
-  /** Whether the planner could give this server that group, once it leads. */
-  private mayServe({ group: name, eligible, code }: PreflightResult): boolean {
-    const group = groupOf(this.node.replica.state, name);
-    if (group !== null && this.isBarredFrom(group)) return false;
-    // A server whose disk awaits a majority becomes eligible only if it goes on.
-    return eligible || code === 'DISK_AWAITS_MAJORITY';
+  /** A new daemon has not applied the end of its log, which may say that its leg is current, or that it is not. */
+  private barredGroups(separation: Separation): readonly GroupId[] {
+    const { config, groups, raft, replica } = this.node;
+    if (groups.isCaughtUp) return barredFrom(replica.state, config.node);
+    separation.barredAtEndOfLog ??= barredFrom(
+      stateAfter(replica.state, raft.entriesAfter(replica.appliedIndex)),
+      config.node,
+    );
+    return separation.barredAtEndOfLog;
   }
+}
 
-  /** Only an operator, or a copy to its leg, could let this server run the group. */
-  private isBarredFrom(group: GroupState): boolean {
-    const { config, groups, replica } = this.node;
-    const { state } = replica;
-    const member = memberOf(state, config.node);
+/** The groups that only an operator, or a copy to its leg, could let this server run. */
+function barredFrom(state: ClusterState, node: NodeId): readonly GroupId[] {
+  const member = memberOf(state, node);
+  const all = Object.values(state.groups);
+  const isWanted = (group: GroupState) => modeOf(state, group) !== 'standby';
+  const isBarred = (group: GroupState): boolean => {
     if (member !== null && exclusion(state, group, member) !== null) return true;
     // If all groups are stopped, a wait would protect none.
-    const isWanted = (each: GroupState) => modeOf(state, each) !== 'standby';
-    if (!isWanted(group)) return Object.values(state.groups).some(isWanted);
-    // A new daemon has not yet applied the end of its log, which may say that the leg is current.
-    return groups.isCaughtUp && mirrorObjection(state, group.definition, config.node) !== null;
-  }
+    if (!isWanted(group)) return all.some(isWanted);
+    return mirrorObjection(state, group.definition, node) !== null;
+  };
+  return all.filter(isBarred).map(({ definition }) => definition.group);
 }

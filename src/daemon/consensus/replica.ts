@@ -5,7 +5,7 @@
  * An unreadable entry stops the process with CORRUPT_ENTRY. Skipping it would split the replicas.
  */
 
-import { applyEntry } from '../../cluster/apply.ts';
+import { apply, applyEntry } from '../../cluster/apply.ts';
 import { type Corrupt, decodeEnvelope, decodeState, encodeState } from '../../cluster/codec.ts';
 import type { Command } from '../../cluster/command.ts';
 import { linesOf } from '../../cluster/history.ts';
@@ -77,6 +77,14 @@ export function commandsIn(entries: readonly Entry[]): readonly Command[] {
     const decoded = entry.kind === 'command' ? decodeEnvelope(entry.data) : null;
     return decoded?.ok ? [decoded.value.command] : [];
   });
+}
+
+/** What the state will be if these entries are committed. */
+export function stateAfter(before: ClusterState, entries: readonly Entry[]): ClusterState {
+  let state = before;
+  for (const entry of entries)
+    for (const command of commandsIn([entry])) state = apply(state, entry.index, command).state;
+  return state;
 }
 
 /** @throws HoldfastError if the entry or snapshot at `index` was not decoded. */

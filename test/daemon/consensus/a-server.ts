@@ -1,4 +1,6 @@
 /** The link of the server n1 to its witness, driven by hand. The test plays Raft and the store. */
+import { encodeEnvelope } from '../../../src/cluster/codec.ts';
+import type { Command } from '../../../src/cluster/command.ts';
 import type { ClusterState } from '../../../src/cluster/state.ts';
 import { WitnessLink } from '../../../src/daemon/consensus/witness-link.ts';
 import type { PreflightResult } from '../../../src/daemon/context.ts';
@@ -56,7 +58,8 @@ export class Server {
   running: RunPhase | null = null;
   isLeaving = false;
   hasMounts = false;
-  isCaughtUp = true;
+  /** What a new daemon has in its log, and has not applied. Null: it has caught up. */
+  unapplied: readonly Command[] | null = null;
   /** It is about `web`, unless it names another group. */
   verdict: Partial<PreflightResult> = { eligible: false, atMs: 0 };
   readonly link: WitnessLink;
@@ -64,8 +67,15 @@ export class Server {
   constructor() {
     const server = this;
     const status = () => this.raft;
+    const entriesAfter = () =>
+      (this.unapplied ?? []).map((command, at) => ({
+        kind: 'command',
+        index: LAST.index + at,
+        term: TERM,
+        data: encodeEnvelope({ origin: 'n2', incarnation: 1, requestId: at + 1, command }),
+      }));
     const node = Object.assign(aNode({ config: { node: 'n1' } }), {
-      raft: Object.assign(this.raft, { status, membership: status }),
+      raft: Object.assign(this.raft, { status, membership: status, entriesAfter }),
       replica: this.replica,
       members: { all: [member(1), member(2)] },
       pulse: { servers: ['n1', 'n2'] },
@@ -82,7 +92,7 @@ export class Server {
           return server.running === null;
         },
         get isCaughtUp() {
-          return server.isCaughtUp;
+          return server.unapplied === null;
         },
         get isLeaving() {
           return server.isLeaving;

@@ -4,7 +4,7 @@ import type { Command } from '../../../src/cluster/command.ts';
 import type { ClusterState } from '../../../src/cluster/state.ts';
 import type { Role } from '../../../src/raft/types.ts';
 import { applyAll, assign, group } from '../../cluster/a-cluster.ts';
-import { alone, paired, SHOP } from '../../mirror/mirrored-cluster.ts';
+import { alone, join, paired, SHOP, synced } from '../../mirror/mirrored-cluster.ts';
 import { TIMEOUTS } from '../a-node.ts';
 import { ADDRESS, aServer, LAST, RECORD, type Server } from './a-server.ts';
 
@@ -52,7 +52,9 @@ const onMirror =
     server.replica.state = { ...state, witness: ADDRESS };
     server.verdict = { ...server.verdict, group: SHOP.group };
   };
-const staleLeg = onMirror(applyAll(paired, assign('shop', 1, 'n2'), alone('n2', 2)));
+const GOING_ALONE = [assign('shop', 1, 'n2'), alone('n2', 2)];
+const REJOINING = [join('n1', 2, 5), synced('n2', 2, 6)];
+const staleLeg = onMirror(applyAll(paired, ...GOING_ALONE));
 const stopped = commit({
   kind: 'set-mode',
   subject: { kind: 'group', group: 'web' },
@@ -78,7 +80,12 @@ describe('a follower that is cut off', () => {
     ['is eligible for a group', eligible],
     ['needs a commit to become eligible', awaitsMajority],
     ['has a current leg of a mirror', eligible, onMirror(paired)],
-    ['has just started, and may not know its leg', eligible, staleLeg, set({ isCaughtUp: false })],
+    [
+      'has just started, and its log makes its leg current',
+      eligible,
+      staleLeg,
+      set({ unapplied: REJOINING }),
+    ],
     ['is eligible for the only group, which is stopped', eligible, stopped],
     ['has a cluster without groups', noGroups],
     ['has a proof that the other daemon is gone', otherDown, standby],
@@ -95,6 +102,13 @@ describe('a follower that is cut off', () => {
     ['is in maintenance', eligible, inMode('maintenance')],
     ['is eligible only for a stopped group', eligible, secondGroup, stopped],
     ['has a stale leg', eligible, staleLeg],
+    ['has just started with a stale leg', eligible, staleLeg, set({ unapplied: [] })],
+    [
+      'has just started, and its log makes its leg stale',
+      eligible,
+      onMirror(paired),
+      set({ unapplied: GOING_ALONE }),
+    ],
     ['has a stale leg, and its disk awaits a majority', awaitsMajority, staleLeg],
     [
       'leaves the cluster',

@@ -165,6 +165,20 @@ describe('a new mirror', () => {
   });
 });
 
+it('a server with an incomplete leg that boots first, and is cut off, leaves the witness to the other', async () => {
+  await boot(WITH_WITNESS);
+  mirror().askForFullCopy(node(2));
+  mirror().throttleCopies();
+  await until(() => committed()?.legs['node2']?.state === 'incomplete');
+  await cluster.clock.advance(1_000);
+  for (const number of [1, 2]) node(number).powerOff();
+  cut('node1', 'node2');
+  node(2).powerOn();
+  await cluster.clock.advance(3_000);
+  node(1).powerOn();
+  await servedBy('node1');
+});
+
 describe.each([
   ['three servers', {}],
   ['two servers and a witness', WITH_WITNESS],
