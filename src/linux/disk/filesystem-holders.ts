@@ -15,7 +15,13 @@
  */
 import { readFile, stat } from '../files.ts';
 import { isWithin, type Mount, mountOver, mounts, parseMountInfo } from '../mounts.ts';
-import { isKernelThread, markOf, type ProcessMark, processStat } from '../process/process.ts';
+import {
+  isKernelThread,
+  livingThreadOf,
+  markOf,
+  type ProcessMark,
+  processStat,
+} from '../process/process.ts';
 import { Slices } from '../process/slices.ts';
 import { loopDevices, numberBelowLoop, numberOf, partitions, processes } from './block-device.ts';
 import { linkOf, namesIn, textOf } from './kernel-files.ts';
@@ -82,7 +88,7 @@ export class FilesystemHolders {
     const kept = new Map(here.flatMap((mount) => keptNamespace(mount.root, mount.directory)));
     for (const name of processes()) {
       await slices.next();
-      const pid = Number(name);
+      const pid = livingThreadOf(Number(name));
       const files = await openFiles(pid, slices);
       for (const { link, fd } of files) {
         for (const [namespace, file] of keptNamespace(link, pathOf(fd))) kept.set(namespace, file);

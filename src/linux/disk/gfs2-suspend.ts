@@ -30,6 +30,7 @@ import { isWithin, type Mount, mountOver, parseMountInfo } from '../mounts.ts';
 import {
   isKernelThread,
   isRunning,
+  livingThreadOf,
   newestProcessesFirst,
   processStat,
   sendSignal,
@@ -134,9 +135,10 @@ class Scan {
     }
   }
 
-  async #visit(pid: number): Promise<void> {
+  async #visit(listed: number): Promise<void> {
     // In the guardian, the parent is the daemon.
-    if ([1, process.pid, process.ppid].includes(pid) || isKernelThread(pid)) return;
+    if ([1, process.pid, process.ppid].includes(listed) || isKernelThread(listed)) return;
+    const pid = livingThreadOf(listed);
     const table = this.#tableOf(pid);
     const isUser = (await this.#hasOpenFile(pid)) || (await this.#hasMappedFile(pid));
     if (isUser) this.#actions.stop(pid);

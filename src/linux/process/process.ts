@@ -66,6 +66,19 @@ export function isKernelThread(pid: number): boolean {
   return (Number(statFields(`/proc/${pid}/stat`)?.[6]) & PF_KTHREAD) !== 0;
 }
 
+/**
+ * The id under which /proc shows the files and the memory of a process. That is the pid, unless the main thread has
+ * ended before the others. A signal to that id reaches the whole process.
+ */
+export function livingThreadOf(pid: number): number {
+  if (processStat(pid)?.state !== 'Z') return pid;
+  return (
+    namesIn(`/proc/${pid}/task`)
+      .map(Number)
+      .find((thread) => thread !== pid) ?? pid
+  );
+}
+
 /** All pids. The kernel gives them out in rising order, and begins again at its limit. */
 export function newestProcessesFirst(): readonly number[] {
   const pids = namesIn('/proc').map(Number).filter(Number.isInteger);
