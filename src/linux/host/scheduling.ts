@@ -66,8 +66,8 @@ export function setRealTime(pid: number, realTime: boolean): boolean {
 export function comeFirst(nice: number): Permission {
   try {
     for (const thread of threadsOf(process.pid)) {
+      assign(thread, SCHED_OTHER); // First, so that no child inherits the priority.
       setPriority(thread, nice);
-      assign(thread, SCHED_OTHER); // What it starts is as any other again.
     }
   } catch (error) {
     return { allowed: false, reason: String(error) };
