@@ -7,7 +7,7 @@ import { allVolumes } from '../cluster/volume-queries.ts';
 import type { Millis } from '../lib/ids.ts';
 import type { Supervisor } from '../linux/host/sd-notify.ts';
 import { stopBudgetMs } from '../planner/stop-budget.ts';
-import { UNMOUNT_LIMIT_MS } from '../volume/plan.ts';
+import { TURN_LIMIT_MS } from '../volume/plan.ts';
 import type { Runtime } from './runtime.ts';
 
 /** For the other components of the daemon, which stop after the groups. */
@@ -61,11 +61,10 @@ async function leaveVolumes(
   };
   for (let before = Infinity; !isOver() && mounts() < before; ) {
     before = mounts();
-    supervisor?.tell({ EXTEND_TIMEOUT_USEC: (UNMOUNT_LIMIT_MS + REST_MS) * 1_000 });
-    await runtime.until(isOver, UNMOUNT_LIMIT_MS);
+    supervisor?.tell({ EXTEND_TIMEOUT_USEC: (TURN_LIMIT_MS + REST_MS) * 1_000 });
+    await runtime.until(isOver, TURN_LIMIT_MS);
   }
-  if (!volumes.idle)
-    logger.warn('the cluster has not confirmed that this node has left its volumes');
+  if (!volumes.idle) logger.warn('the cluster has not confirmed the unmount of a volume');
 }
 
 /** The groups stop side by side. A stop may have to wait for a start that is under way. */

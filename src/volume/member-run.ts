@@ -17,7 +17,7 @@ type GenerationVerb = 'join' | 'stop' | 'fence' | 'start' | 'unblock' | 'defend'
 
 export type RunCall =
   | { readonly verb: GenerationVerb; readonly generation: Generation }
-  | { readonly verb: 'adopt' | 'unmount' }
+  | { readonly verb: 'adopt' | 'evict' | 'unmount' }
   | { readonly verb: 'clear'; readonly isFenced: boolean };
 
 type Done = {
@@ -61,7 +61,7 @@ export class MemberRun {
   /** A call is under way that the next one must wait for. */
   private isBusy = false;
   private isDefending = false;
-  private leaving: 'no' | 'asked' | 'unmounting' = 'no';
+  private leaving: 'no' | 'asked' | 'evicting' | 'unmounting' = 'no';
   /** The kernel may have been a running member, also under an earlier daemon. */
   private wasStarted: boolean;
   /** The generation in which each verb was called last. */
@@ -136,6 +136,7 @@ export class MemberRun {
   }
 
   private done({ verb, failure, isStopped }: Done, volume: VolumeState | null): void {
+    if (verb === 'evict') return;
     if (verb === 'defend') this.isDefending = false;
     else if (verb !== 'unmount') this.isBusy = false;
     if (verb === 'clear') this.clearing = failure === null ? 'done' : 'failed';
@@ -199,11 +200,16 @@ export class MemberRun {
   private leave(
     { phase, members }: VolumeState,
     self: VolumeMember,
-    { mustLeave }: MemberFacts,
+    { mustLeave, hasLease }: MemberFacts,
   ): void {
     if (mustLeave && this.leaving === 'no') {
       this.leaving = 'asked';
       this.report({ kind: 'wants-to-leave' });
+    }
+    const isInQueue = members.some((peer) => peer !== self && peer.status === 'leaving');
+    if (this.leaving === 'asked' && isInQueue && hasLease) {
+      this.leaving = 'evicting';
+      this.effects.push({ kind: 'call', call: { verb: 'evict' } });
     }
     const mayGo = self.status === 'leaving' || (mustLeave && members.length === 1);
     if (!mayGo || phase !== 'running' || this.leaving === 'unmounting') return;

@@ -41,6 +41,8 @@ const DAEMON_TIMEOUT_MS: Millis = 30_000;
 const OWNER_TIMEOUT_MS: Millis = 5_000;
 export const REPORT_LIMIT_MS: Millis = 15_000;
 export const UNMOUNT_LIMIT_MS: Millis = 60_000;
+/** A member's turn to unmount ends after this time, at the latest. */
+export const TURN_LIMIT_MS: Millis = 2 * UNMOUNT_LIMIT_MS;
 /** A member may wait this long for its disk while another member reaches it. */
 const SLOW_DISK_LIMIT_MS: Millis = 30_000;
 /** Doubles with each retry, because a large journal takes its time. */
@@ -120,7 +122,7 @@ function faultOf(
 ): string | null {
   if (status === 'left') return 'it has unmounted';
   if (failure !== null) return `${failure.detail} (${failure.code})`;
-  if (status === 'leaving' && hasLasted(planning, `leaving ${epoch}`, 2 * UNMOUNT_LIMIT_MS))
+  if (status === 'leaving' && hasLasted(planning, `leaving ${epoch}`, TURN_LIMIT_MS))
     return 'it did not unmount';
   if (status === 'joining' && volume.members.length > 1 && volume.gone.some(({ isDead }) => isDead))
     return 'a member died during its join';

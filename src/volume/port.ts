@@ -1,7 +1,7 @@
 /**
  * Port: what a node does to its kernel and to the disk of a volume. The port decides nothing: `member-run.ts` does.
  *
- *   check -> join | adopt -> (stop -> [fence] -> start -> [unblock])* -> [unmount] -> clear
+ *   check -> join | adopt -> (stop -> [fence] -> start -> [unblock])* -> [evict] -> [unmount] -> clear
  *
  * The calls for one volume run strictly one after another. The exceptions are `register`, `defend` and `unmount`, which
  * run beside the others. A call fails by rejecting with a HoldfastError. A failure ends the membership, unless the call
@@ -105,6 +105,11 @@ export type VolumePort = {
    * failure, the grant does not count.
    */
   register(mount: Mount, end: LeaseEnd): Promise<void>;
+  /**
+   * Ends the users of the mount while this member waits for its turn to unmount. A peer may be unable to unmount before
+   * that, because no signal ends the wait for a flock. It may overlap with any call. A failure is harmless.
+   */
+  evict(mount: Mount, signal: AbortSignal): Promise<void>;
   /**
    * Ends the users of the mount and unmounts gracefully, even if it is suspended. Resolves once the kernel has left
    * the lockspace. `stop` and `start` must work until then, and do nothing afterwards.

@@ -151,6 +151,16 @@ describe('a daemon that ends', () => {
     expect(run.ends('unmount')).toBe('say left, clear unfenced');
   });
 
+  it('ends its users while a peer unmounts, if it has a lease, and survives a failure of that', () => {
+    const run = mounted();
+    const queue = volume('running', [member(1), member(2, { status: 'leaving' })]);
+    expect(run.sees(queue)).toBe('');
+    expect(run.sees(queue, { mustLeave: true, hasLease: false })).toBe('say wants-to-leave');
+    expect(run.sees(queue, { hasLease: true })).toBe('evict');
+    expect(run.ends('evict', LOST)).toBe('');
+    expect(run.sees(both('running', { status: 'leaving' }))).toBe('unmount');
+  });
+
   it('needs no order on the last member', () => {
     const alone = volume('running', [member(1)]);
     expect(mounted().sees(alone, { mustLeave: true })).toBe('say wants-to-leave, unmount');

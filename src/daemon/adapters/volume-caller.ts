@@ -84,7 +84,7 @@ export class VolumeCaller {
     const timeoutMs = limitMs(mount, call);
     const work = (signal: AbortSignal): Promise<Answer> => {
       const run = () => dispatch(port, mount, call, signal);
-      const isOrdered = call.verb !== 'defend' && call.verb !== 'unmount';
+      const isOrdered = !['defend', 'evict', 'unmount'].includes(call.verb);
       return isOrdered ? this.#mutex.run(volume, run) : run();
     };
     const late = (): never => {
@@ -114,7 +114,7 @@ async function dispatch(
   }
   if ('generation' in call) await port[call.verb](mount, call.generation, signal);
   else if (call.verb === 'clear') await port.clear(mount, { isFenced: call.isFenced }, signal);
-  else await port.unmount(mount, signal);
+  else await port[call.verb](mount, signal);
   return {};
 }
 
@@ -123,6 +123,6 @@ function limitMs({ definition: { disk } }: Mount, { verb }: TimedCall): Millis {
   if (verb === 'adopt') return disk.startTimeoutMs + STORAGE_PAUSE_MS;
   if (verb === 'fence') return REPORT_LIMIT_MS + STORAGE_PAUSE_MS;
   if (verb === 'defend') return disk.monitorTimeoutMs;
-  if (verb === 'unmount') return UNMOUNT_LIMIT_MS;
+  if (verb === 'evict' || verb === 'unmount') return UNMOUNT_LIMIT_MS;
   return verb === 'clear' ? CLEAR_LIMIT_MS : REPORT_LIMIT_MS;
 }

@@ -128,12 +128,16 @@ export class LocalVolumes extends Part<
     );
   }
 
-  /** No volume needs this daemon any more. The members that stay may need its vote until they have recovered. */
+  /**
+   * No volume needs this daemon any more. The members that stay may need its vote until they have recovered, and those
+   * that stop too need it until they have unmounted.
+   */
   get idle(): boolean {
     if (this.restartWithinMs !== null || this.node.members.isRemoved) return true;
     const { config, replica } = this.node;
     const isNeeded = ({ members, gone }: VolumeState): boolean =>
-      members.length > 0 && [...members, ...gone].some(({ node }) => node === config.node);
+      members.some(({ wantsToLeave }) => wantsToLeave) ||
+      (members.length > 0 && [...members, ...gone].some(({ node }) => node === config.node));
     return !this.isUnmounting && !allVolumes(replica.state).some(isNeeded);
   }
 

@@ -16,6 +16,7 @@ import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { FilesystemHolders } from '../../linux/disk/filesystem-holders.ts';
 import type { Gfs2 } from '../../linux/disk/gfs2.ts';
+import { isWithin } from '../../linux/mounts.ts';
 import { isRunning, sendSignal } from '../../linux/process/process.ts';
 import { run } from '../../linux/process/run.ts';
 import type { Mount } from '../port.ts';
@@ -77,12 +78,12 @@ export async function leaveByForce(
   return 'left';
 }
 
-export async function killUsers(abandoned: Abandoned) {
+export async function killUsers(abandoned: Abandoned, signal: NodeJS.Signals = 'SIGKILL') {
   const { directory } = abandoned.mount.definition.filesystem;
   const number = abandoned.gfs2.device;
   if (number === '') return null;
   const holders = await new FilesystemHolders({ source: '', number, directory }).look();
-  for (const user of holders.users) if (isRunning(user)) sendSignal(user.pid, 'SIGKILL');
+  for (const user of holders.users) if (isRunning(user)) sendSignal(user.pid, signal);
   return holders;
 }
 
@@ -93,8 +94,15 @@ export async function detach(abandoned: Abandoned): Promise<void> {
   for (const { namespace, directories } of copies) {
     const where = namespace === null ? [] : ['--namespace', namespace];
     if (directories !== null)
-      await attempt('umount', ...where, '--no-canonicalize', '--lazy', ...directories);
+      await attempt('umount', ...where, '--no-canonicalize', '--lazy', ...outermost(directories));
   }
+}
+
+/** A lazy unmount takes the mounts below with it. The way to those would block in a suspended volume. */
+function outermost(directories: readonly string[]): readonly string[] {
+  const isBelow = (inner: string) =>
+    directories.some((outer) => outer !== inner && isWithin(inner, outer));
+  return directories.filter((directory) => !isBelow(directory));
 }
 
 /** In a process of its own, because it may never return. The caller reads the result from the kernel. */

@@ -183,6 +183,13 @@ export class Gfs2Mount {
     }
   }
 
+  async evict(signal: AbortSignal): Promise<void> {
+    const abandoned = { ...this.#options, gfs2: this.gfs2, signal };
+    await killUsers(abandoned, 'SIGTERM');
+    await abandoned.clock.after(UNMOUNT_LIMIT_MS / 2, signal);
+    await killUsers(abandoned);
+  }
+
   /** mounted -> leaving -> left */
   async unmount(source: string, endGuard: () => Promise<void>, signal: AbortSignal): Promise<void> {
     const { locks, clock } = this.#options;

@@ -155,6 +155,10 @@ export class KernelVolumes implements VolumePort {
     if (clock.now() < Math.min(serveUntilMs, membership.serveUntilMs)) filesystem.resume();
   }
 
+  evict(mount: Mount, signal: AbortSignal): Promise<void> {
+    return this.#membership(mount).filesystem.evict(signal);
+  }
+
   unmount(mount: Mount, signal: AbortSignal): Promise<void> {
     const membership = this.#membership(mount);
     const { filesystem } = membership;

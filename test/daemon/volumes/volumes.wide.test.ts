@@ -55,7 +55,7 @@ async function boot(options: Partial<ScenarioClusterOptions> = {}): Promise<void
     ...options,
   });
   startChecked(cluster);
-  await runsOn(ALL);
+  await runsOn(cluster.machines.map(({ name }) => name).join());
 }
 
 function cut(nodes: string, isCut = true): void {
@@ -239,12 +239,12 @@ describe('a member of a volume', () => {
       ),
     );
 
-  it('unmounts when all daemons stop at once', async () => {
-    await boot();
+  it.each([3, 4, 5])('unmounts when all %i daemons stop at once', async (nodes) => {
+    await boot({ nodes });
     await finish(stopAll());
     expect(cluster.mounts).toBe(0);
     for (const machine of cluster.machines) machine.start();
-    await runsOn(ALL);
+    await until(() => cluster.mounts === nodes);
   });
 
   /** The kernel has one queue for the requests of all volumes, and a `close` may outlast its mount. */

@@ -101,18 +101,43 @@ async function survive(room: VolumeLab, name: string, trouble: Trouble): Promise
   );
 }
 
-/** The last member has no majority left when it unmounts, and a probe then waits for the answer to its fcntl call. */
-async function stop(room: VolumeLab): Promise<void> {
+/** Stops the daemons turn by turn, and those of one turn at once. Then it starts all of them again. */
+async function stopInTurns(room: VolumeLab, turns: readonly (readonly number[])[], claim: string) {
   const { lab, all, report } = room;
-  await room.startWriters();
-  const probes = lab.nodes.map((guest) => new User(guest, 'probe', '/srv/second/probed'));
-  await Promise.all(probes.map((probe) => probe.start()));
-  await room.goOn(probes);
-  await Promise.all(all.cluster.nodes.map(({ daemon }) => daemon.stop(2 * LIMIT_MS)));
+  for (const turn of turns)
+    await Promise.all(turn.map((id) => all.cluster.node(id).daemon.stop(2 * LIMIT_MS)));
   const left = await Promise.all(lab.nodes.map((guest) => guest.ok('ls /sys/fs/gfs2')));
-  report.check('stop: all daemons end at once, and leave no mount', left.join('') === '');
+  report.check(claim, left.join('') === '');
   await all.cluster.startAll();
   await room.mountedOn(lab.nodes);
+}
+
+/** Whichever member unmounts first, it has a process that waits for the flock of a peer. No signal ends that wait. */
+async function stop(room: VolumeLab): Promise<void> {
+  const { nodes } = room.lab;
+  const lock = (guest: Machine, { name }: Machine) =>
+    guest.ok(
+      `setsid flock /srv/${VOLUME}/${name}.lock sleep infinity </dev/null >/dev/null 2>&1 &`,
+    );
+  for (const holder of nodes) {
+    await lock(holder, holder);
+    const isHeld = async () => (await holder.exec('pgrep -f "^sleep infinity"')).status === 0;
+    await room.until(isHeld, `${holder.name} holds its flock`);
+    for (const waiter of nodes) if (waiter !== holder) await lock(waiter, holder);
+  }
+  await room.startWriters();
+  await stopInTurns(room, [[1, 2, 3]], 'stop: all daemons end at once, and leave no mount');
+}
+
+/** The last member has no majority. So its probe waits in fcntl, and the way to its inner mount is suspended. */
+async function lastStop(room: VolumeLab): Promise<void> {
+  const guest = room.lab.guest(1);
+  const inner = `/srv/${VOLUME}/deep/inner`;
+  await guest.ok(`mkdir -p ${inner}; mount --no-mtab --bind /srv/${VOLUME}/deep ${inner}`);
+  const probe = new User(guest, 'probe', '/srv/second/probed');
+  await probe.start();
+  await room.goOn([probe, ...(await room.startWriters([guest]))]);
+  await stopInTurns(room, [[2, 3], [1]], 'last-stop: the last member unmounts without a majority');
 }
 
 /** The node loses the disk of one volume. That expels it from both. */
@@ -183,7 +208,8 @@ async function resetByHand(room: VolumeLab): Promise<void> {
   room.report.check('wait: the expelled node joins again after a reset by hand', true);
 }
 
-const USUAL = [...Object.keys(HARMLESS), 'stop', 'reset', 'storage-loss'];
+const ENDS = { stop, 'last-stop': lastStop, reset, 'storage-loss': storageLoss };
+const USUAL = Object.keys({ ...HARMLESS, ...ENDS });
 
 export const volumeUpkeep: Scenario = {
   name: 'volume-upkeep',
@@ -199,7 +225,7 @@ export const volumeUpkeep: Scenario = {
     await context.record(room.all, []);
     for (const [name, trouble] of Object.entries(HARMLESS))
       if (only.includes(name)) await survive(room, name, trouble);
-    for (const [name, part] of Object.entries({ stop, reset, 'storage-loss': storageLoss, wait }))
+    for (const [name, part] of Object.entries({ ...ENDS, wait }))
       if (only.includes(name)) await part(room);
     const summary = await room.verdict();
     return { ...report.done(), summary };

@@ -6,7 +6,7 @@
  *   flock, fcntl     the same under that lock, at the offset that was the end: two holders overwrite each other
  *   draft            appends without a sync, so the kernel always has something to write back
  *   read, map, path  reads the first digit: from an open file, from a mapping without an open file, or by its name
- *   probe            asks fcntl who holds a lock, and ignores SIGTERM; no signal ends that call
+ *   probe            asks fcntl who holds a lock; no signal ends that call
  *   stamp            writes a counter to the last block of a device, past every cache; it ignores errors
  *
  * user clock ADDRESS COMMAND...: sets the guest's clock to the time that the host tells there, and runs the command.
@@ -15,7 +15,6 @@
 #include <arpa/inet.h>
 #include <err.h>
 #include <fcntl.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -69,7 +68,6 @@ static long read_digit(int fd, const volatile char *mapping) {
 
 static long probe(int fd) {
   struct flock whole = {.l_type = F_WRLCK};
-  signal(SIGTERM, SIG_IGN);
   must(fcntl(fd, F_GETLK, &whole));
   return whole.l_type;
 }

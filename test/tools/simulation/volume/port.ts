@@ -100,6 +100,10 @@ export class SimulatedVolumes implements VolumePort {
       kernel.setSuspended(volume, false);
   }
 
+  async evict(mount: Mount): Promise<void> {
+    this.#killUsers(mount);
+  }
+
   async unmount(mount: Mount, signal: AbortSignal): Promise<void> {
     const found = this.#found(mount);
     this.#killUsers(mount);
