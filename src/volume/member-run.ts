@@ -196,7 +196,7 @@ export class MemberRun {
     return isBlocked && isReplayed && unblock < generation ? 'unblock' : null;
   }
 
-  /** The last member needs no order: when the whole cluster stops, it has no majority left. */
+  /** The last member needs no order: if the other daemons have stopped before it, it has no majority left. */
   private leave(
     { phase, members }: VolumeState,
     self: VolumeMember,

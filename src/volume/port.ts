@@ -3,7 +3,7 @@
  *
  *   check -> join | adopt -> (stop -> [fence] -> start -> [unblock])* -> [evict] -> [unmount] -> clear
  *
- * The calls for one volume run strictly one after another. The exceptions are `register`, `defend` and `unmount`, which
+ * The calls for one volume run strictly one after another. Only `register`, `defend`, `evict` and `unmount`
  * run beside the others. A call fails by rejecting with a HoldfastError. A failure ends the membership, unless the call
  * says otherwise, so the port itself repeats a step that may succeed soon. Each call ends soon after its signal aborts.
  *
@@ -107,7 +107,7 @@ export type VolumePort = {
   register(mount: Mount, end: LeaseEnd): Promise<void>;
   /**
    * Ends the users of the mount while this member waits for its turn to unmount. A peer may be unable to unmount before
-   * that, because no signal ends the wait for a flock. It may overlap with any call. A failure is harmless.
+   * that, because no signal ends the wait for a flock. A failure is harmless.
    */
   evict(mount: Mount, signal: AbortSignal): Promise<void>;
   /**

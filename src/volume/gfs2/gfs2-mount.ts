@@ -286,7 +286,7 @@ export class Gfs2Mount {
   }
 
   /**
-   * When the whole cluster stops, the last member gets no lease any more. A mount without users needs no suspension.
+   * A last member without a majority gets no lease any more. A mount without users needs no suspension.
    */
   async #outlastLease(endGuard: () => Promise<void>, signal: AbortSignal): Promise<void> {
     const { locks, clock, notify } = this.#options;
