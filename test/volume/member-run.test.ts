@@ -22,6 +22,10 @@ class Run {
     this.#run = new MemberRun(epoch, phase);
   }
 
+  get isDetached(): boolean {
+    return this.#run.isDetached;
+  }
+
   sees(volume: VolumeState, more: Partial<MemberFacts> = {}): string {
     this.#facts = { ...this.#facts, volume, ...more };
     return this.gets({ kind: 'look' });
@@ -159,6 +163,17 @@ describe('a daemon that ends', () => {
     expect(run.sees(queue, { hasLease: true })).toBe('evict');
     expect(run.ends('evict', LOST)).toBe('');
     expect(run.sees(both('running', { status: 'leaving' }))).toBe('unmount');
+  });
+
+  it.each<[string, (run: Run) => unknown]>([
+    ['its port says so', (run) => run.gets({ kind: 'detached' })],
+    ['it has unmounted', (run) => run.ends('unmount')],
+  ])('counts as detached once %s', (_, finish) => {
+    const run = mounted();
+    run.sees(volume('running', [member(1)]), { mustLeave: true });
+    expect(run.isDetached).toBe(false);
+    finish(run);
+    expect(run.isDetached).toBe(true);
   });
 
   it('needs no order on the last member', () => {

@@ -77,6 +77,7 @@ export async function* volumePortContract(subject: VolumeSubject): AsyncGenerato
 
   await lease(-1);
   await port.unmount(mount, signal);
+  assert.deepEqual(notices.splice(0), [{ kind: 'detached' }]);
   await port.clear(mount, { isFenced: false }, signal);
   await join(4);
   yield 'the last member leaves without a lease, and joins again';

@@ -60,7 +60,9 @@ describe('a fault of node1', () => {
 });
 
 it('the simulated port keeps the contract of the real one', async () => {
-  const cluster = new Cluster(setting);
+  // No daemon would answer the fcntl calls of programs.
+  const volumes = (setting.volumes ?? []).map((volume) => ({ ...volume, isIdle: true }));
+  const cluster = new Cluster({ ...setting, volumes });
   const { node, number: nodeNumber, addresses } = memberOf(1);
   const volume = cluster.volume('v');
   // A daemon without a majority leaves the volume alone.

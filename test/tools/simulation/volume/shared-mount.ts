@@ -131,8 +131,9 @@ export class SharedMount {
     await this.until(() => this.#wanted.size === 0);
     // A lone member that is suspended detaches the mount, and ends the suspension.
     const isAlone = () => this.locks.members.length === 1;
-    await this.until(() => !this.locker.isUnkillable || (this.isSuspended && isAlone()));
-    if (this.locker.isUnkillable) this.tell({ kind: 'detached' });
+    const mustDetach = () => this.isSuspended && isAlone();
+    await this.until(() => !this.locker.isUnkillable || mustDetach());
+    if (mustDetach()) this.tell({ kind: 'detached' });
     await this.until(() => !this.locker.isUnkillable);
     const mayLock = () => !this.isSuspended || isAlone();
     await this.until(() => mayLock() && !this.#isBlocked && this.locks.tryLock('live', 'shared'));
