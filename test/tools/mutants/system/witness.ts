@@ -16,8 +16,8 @@ export const WITNESS: readonly SystemMutant[] = [
   {
     name: 'a-deaf-leader-trusts-an-old-check',
     file: deference,
-    find: 'verdict.atMs >= checkedFromMs',
-    replace: 'verdict.atMs >= Math.min(0, checkedFromMs)',
+    find: 'atMs >= separation.checkedFromMs',
+    replace: 'atMs >= Math.min(0, separation.checkedFromMs)',
     breaks: 'P6: a leader that serves nothing needs a check of its eligibility from after the cut',
     ...hunted,
   },
