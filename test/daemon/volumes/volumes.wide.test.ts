@@ -26,6 +26,7 @@ let cluster: VolumeCluster;
 const state = () => cluster.machine('node1').driver.replica.state;
 const volume = () => state().volumes?.['shared'];
 const lines = (event: string) => state().history.filter((line) => line.event === event);
+const everyNode = () => cluster.machines.map(({ name }) => name).join();
 const node3 = () => cluster.machine('node3');
 const submit = (command: Command) => void cluster.machine('node1').runtime.submit(command, 5_000);
 
@@ -55,7 +56,7 @@ async function boot(options: Partial<ScenarioClusterOptions> = {}): Promise<void
     ...options,
   });
   startChecked(cluster);
-  await runsOn(cluster.machines.map(({ name }) => name).join());
+  await runsOn(everyNode());
 }
 
 function cut(nodes: string, isCut = true): void {
@@ -244,7 +245,7 @@ describe('a member of a volume', () => {
     await finish(stopAll());
     expect(cluster.mounts).toBe(0);
     for (const machine of cluster.machines) machine.start();
-    await until(() => cluster.mounts === nodes);
+    await runsOn(everyNode());
   });
 
   /** The kernel has one queue for the requests of all volumes, and a `close` may outlast its mount. */
