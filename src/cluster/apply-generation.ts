@@ -19,6 +19,7 @@ import {
 import type { CommandOf, MemberReport } from './command.ts';
 import { withMembersOnly } from './file-locks/table.ts';
 import { clashOf } from './initiators.ts';
+import { BUSY_MOUNT_LEVEL } from './level.ts';
 import { extensionOfNode, lookup, memberOf } from './queries.ts';
 import type { ClusterState, VolumeMember, VolumeState } from './state.ts';
 import { allVolumes, groupsOn, isQuiet, membershipOf } from './volume-queries.ts';
@@ -230,18 +231,21 @@ export const memberReport: VolumeRule<'member-report'> = (state, volume, { epoch
   }
 };
 
+/** `leaving -> mounted` if the mount is busy. That ends the member's turn, so the others can join and leave. */
 function health(
   state: ClusterState,
   volume: VolumeState,
-  { node, warning: before }: VolumeMember,
+  { node, status, warning: before }: VolumeMember,
   { code, detail }: Extract<MemberReport, { kind: 'health' }>,
 ): ApplyResult {
-  if (code === (before?.code ?? null)) return accept(state);
+  const stays = code === 'VOLUME_BUSY' && status === 'leaving' && state.level >= BUSY_MOUNT_LEVEL;
+  if (code === (before?.code ?? null) && !stays) return accept(state);
   const warning = code === null ? null : { code, detail: clipped(detail) };
   const line: Line = warning
     ? { event: 'volume-degraded', node, detail: `${code}: ${warning.detail}` }
     : { event: 'volume-well', node };
-  return acceptVolume(state, withChangedMember(volume, node, { warning }), line);
+  const change = { warning, status: stays ? 'mounted' : status };
+  return acceptVolume(state, withChangedMember(volume, node, change), line);
 }
 
 function changeOf(

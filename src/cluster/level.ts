@@ -42,6 +42,9 @@ export const EDIT_LEVEL = 2;
 /** From this level on, a group may have a mirror (`mirror.ts`). */
 export const MIRROR_LEVEL = 2;
 
+/** From this level on, a member that cannot unmount a volume stays mounted (`apply-generation.ts`). */
+export const BUSY_MOUNT_LEVEL = 2;
+
 const SINCE_LEVEL: Partial<Record<Command['kind'], number>> = {
   'record-data': DATA_LEVEL,
   'stamp-data': DATA_LEVEL,

@@ -1804,6 +1804,11 @@ export const PROBLEMS = {
     cause: "the kernel's distributed lock manager (DLM) has rejected a setting",
     remedy: 'remove dlm_controld; reboot the node if its address, number or cluster has changed',
   },
+  VOLUME_BUSY: {
+    cause: 'a process still uses the volume after SIGKILL, so the node keeps it mounted for now',
+    remedy:
+      'if the process waits for a flock, end the holder on the other node; if a service restarts it, stop that',
+  },
   VOLUME_TIMEOUT: {
     cause: 'the disk of the volume or the kernel did not answer in time',
     remedy: 'check the paths to the disk, and the kernel log',

@@ -9,7 +9,7 @@
 import type { MemberReport } from '../cluster/command.ts';
 import type { VolumeMember, VolumeState } from '../cluster/state.ts';
 import type { Epoch } from '../lib/ids.ts';
-import type { Generation, Notice, Peer } from './port.ts';
+import type { Generation, Notice, Peer, Warning } from './port.ts';
 
 export type Failure = { readonly code: string; readonly detail: string };
 
@@ -17,7 +17,7 @@ type GenerationVerb = 'join' | 'stop' | 'fence' | 'start' | 'unblock' | 'defend'
 
 export type RunCall =
   | { readonly verb: GenerationVerb; readonly generation: Generation }
-  | { readonly verb: 'adopt' | 'evict' | 'unmount' }
+  | { readonly verb: 'adopt' | 'unmount' }
   | { readonly verb: 'clear'; readonly isFenced: boolean };
 
 type Done = {
@@ -25,6 +25,7 @@ type Done = {
   readonly verb: RunCall['verb'];
   readonly failure: Failure | null;
   readonly isStopped?: boolean;
+  readonly warning?: Warning;
 };
 
 export type MemberEvent =
@@ -61,7 +62,8 @@ export class MemberRun {
   /** A call is under way that the next one must wait for. */
   private isBusy = false;
   private isDefending = false;
-  private leaving: 'no' | 'asked' | 'evicting' | 'unmounting' = 'no';
+  /** `refused`: a user of the mount has outlasted the unmount, and the order still stands in the log. */
+  private leaving: 'no' | 'asked' | 'unmounting' | 'refused' = 'no';
   /** The kernel may have been a running member, also under an earlier daemon. */
   private wasStarted: boolean;
   /** The generation in which each verb was called last. */
@@ -135,8 +137,7 @@ export class MemberRun {
     }
   }
 
-  private done({ verb, failure, isStopped }: Done, volume: VolumeState | null): void {
-    if (verb === 'evict') return;
+  private done({ verb, failure, isStopped, warning }: Done, volume: VolumeState | null): void {
     if (verb === 'defend') this.isDefending = false;
     else if (verb !== 'unmount') this.isBusy = false;
     if (verb === 'clear') this.clearing = failure === null ? 'done' : 'failed';
@@ -159,11 +160,22 @@ export class MemberRun {
         this.report({ kind: 'fenced', generation: this.called.fence, timings: [] });
         break;
       case 'unmount':
-        this.phase = 'left';
-        this.isDetached = true;
-        this.report({ kind: 'left' });
+        if (warning === undefined) this.unmounted();
+        else this.refused(warning);
         break;
     }
+  }
+
+  private unmounted(): void {
+    this.phase = 'left';
+    this.isDetached = true;
+    this.report({ kind: 'left' });
+  }
+
+  /** The report takes the order back. */
+  private refused(warning: Warning): void {
+    this.leaving = 'refused';
+    this.report({ kind: 'health', ...warning });
   }
 
   private follow(volume: VolumeState, self: VolumeMember, { hasLease }: MemberFacts): void {
@@ -200,18 +212,15 @@ export class MemberRun {
   private leave(
     { phase, members }: VolumeState,
     self: VolumeMember,
-    { mustLeave, hasLease }: MemberFacts,
+    { mustLeave }: MemberFacts,
   ): void {
     if (mustLeave && this.leaving === 'no') {
       this.leaving = 'asked';
       this.report({ kind: 'wants-to-leave' });
     }
-    const isInQueue = members.some((peer) => peer !== self && peer.status === 'leaving');
-    if (this.leaving === 'asked' && isInQueue && hasLease) {
-      this.leaving = 'evicting';
-      this.effects.push({ kind: 'call', call: { verb: 'evict' } });
-    }
-    const mayGo = self.status === 'leaving' || (mustLeave && members.length === 1);
+    const isOrdered = self.status === 'leaving';
+    if (this.leaving === 'refused' && !isOrdered) this.leaving = self.wantsToLeave ? 'asked' : 'no';
+    const mayGo = (isOrdered && this.leaving !== 'refused') || (mustLeave && members.length === 1);
     if (!mayGo || phase !== 'running' || this.leaving === 'unmounting') return;
     this.leaving = 'unmounting';
     this.effects.push({ kind: 'call', call: { verb: 'unmount' } });

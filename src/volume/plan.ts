@@ -254,6 +254,7 @@ function changes(input: VolumePlanInput, volume: VolumeState): readonly Command[
   if (volume.members.some(({ node }) => nodeView(view, node)?.state !== 'alive')) return [];
   const leaves = volume.members
     .filter(({ node, wantsToLeave }) => wantsToLeave || unwantedOn(state, volume, node) !== null)
+    .filter(({ warning }) => warning?.code !== 'VOLUME_BUSY')
     .map(({ node }) => ({ kind: 'order-unmount', ...guardOf(volume), node }) as const);
   const joins = membersInOrder(state)
     .filter(({ member }) => objectionToJoin(input, volume, member.node) === null)

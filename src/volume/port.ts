@@ -1,9 +1,9 @@
 /**
  * Port: what a node does to its kernel and to the disk of a volume. The port decides nothing: `member-run.ts` does.
  *
- *   check -> join | adopt -> (stop -> [fence] -> start -> [unblock])* -> [evict] -> [unmount] -> clear
+ *   check -> join | adopt -> (stop -> [fence] -> start -> [unblock])* -> [unmount] -> clear
  *
- * The calls for one volume run strictly one after another. Only `register`, `defend`, `evict` and `unmount`
+ * The calls for one volume run strictly one after another. Only `register`, `defend` and `unmount`
  * run beside the others. A call fails by rejecting with a HoldfastError. A failure ends the membership, unless the call
  * says otherwise, so the port itself repeats a step that may succeed soon. Each call ends soon after its signal aborts.
  *
@@ -106,15 +106,13 @@ export type VolumePort = {
    */
   register(mount: Mount, end: LeaseEnd): Promise<void>;
   /**
-   * Ends the users of the mount while this member waits for its turn to unmount. A peer may be unable to unmount before
-   * that, because no signal ends the wait for a flock. A failure is harmless.
-   */
-  evict(mount: Mount, signal: AbortSignal): Promise<void>;
-  /**
    * Ends the users of the mount and unmounts gracefully, even if it is suspended. Resolves once the kernel has left
    * the lockspace. `stop` and `start` must work until then, and do nothing afterwards.
+   *
+   * No signal ends the wait for a flock. If a user remains, the mount stays in service, and the call resolves with the
+   * warning VOLUME_BUSY. `defend` repeats that warning until the user has ended.
    */
-  unmount(mount: Mount, signal: AbortSignal): Promise<void>;
+  unmount(mount: Mount, signal: AbortSignal): Promise<Warning | null>;
   /**
    * Ends each membership: removes all that is left of it, if anything, and disarms the guardian. It may take
    * minutes, and is repeated after a failure. No process may use the mount again, and **no write may reach the disk**.

@@ -1,6 +1,7 @@
 /** The log's rules for the members of a volume, one by one. The exploration tries them together. */
 import { describe, expect, it } from 'vitest';
 import type { Command, CommandOf, MemberReport } from '../../src/cluster/command.ts';
+import { BUSY_MOUNT_LEVEL } from '../../src/cluster/level.ts';
 import type { VolumeState } from '../../src/cluster/state.ts';
 import { former, GENERATION, member, volume } from '../volume/a-volume-state.ts';
 import { applyAll, assign, founded, refusal } from './a-cluster.ts';
@@ -9,6 +10,7 @@ const by = 'test';
 const guard = { volume: 'shared', expectedGeneration: GENERATION };
 const START: Command = { kind: 'start-generation', ...guard };
 const STOPPED = { step: 'stopped' } as const;
+const BUSY = { code: 'VOLUME_BUSY', detail: 'held' };
 const OFFERS = { n3: { incarnation: 1, code: null, detail: '' } };
 const RUNNING = volume('running', [member(1), member(2)]);
 /** n3 has died. n1 must fence it, and n2 has not stopped yet. */
@@ -121,4 +123,14 @@ describe('the log remembers a dead member', () => {
       gone: [...RECOVERING.gone, former(2)],
     });
   });
+});
+
+it.each([
+  [BUSY_MOUNT_LEVEL, null, 'mounted'],
+  [BUSY_MOUNT_LEVEL, BUSY, 'mounted'],
+  [BUSY_MOUNT_LEVEL - 1, null, 'leaving'],
+])('at level %i and after the warning %o, a busy mount is %s', (level, warning, status) => {
+  const leaving = volume('running', [member(1, { status: 'leaving', warning }), member(2)]);
+  const after = applyAll({ ...stateWith(leaving), level }, says(1, { kind: 'health', ...BUSY }));
+  expect(after.volumes?.['shared']?.members[0]).toMatchObject({ status, warning: BUSY });
 });

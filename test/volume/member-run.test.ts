@@ -11,6 +11,8 @@ import {
 import { former, GENERATION, member, volume } from './a-volume-state.ts';
 
 const LOST = { code: 'DISK_PATHS_LOST', detail: 'no path' };
+const BUSY = { code: 'VOLUME_BUSY', detail: 'held' };
+const REFUSED = { kind: 'done', verb: 'unmount', failure: null, warning: BUSY } as const;
 const JOINING = { status: 'joining', step: 'none' } as const;
 
 /** The run of n1. Each method returns the effects in words. */
@@ -155,14 +157,18 @@ describe('a daemon that ends', () => {
     expect(run.ends('unmount')).toBe('say left, clear unfenced');
   });
 
-  it('ends its users while a peer unmounts, if it has a lease, and survives a failure of that', () => {
+  it('stays a member if its mount is busy, and unmounts again only after a new order', () => {
     const run = mounted();
-    const queue = volume('running', [member(1), member(2, { status: 'leaving' })]);
-    expect(run.sees(queue)).toBe('');
-    expect(run.sees(queue, { mustLeave: true, hasLease: false })).toBe('say wants-to-leave');
-    expect(run.sees(queue, { hasLease: true })).toBe('evict');
-    expect(run.ends('evict', LOST)).toBe('');
+    run.sees(both('running', { status: 'leaving' }), { mustLeave: true });
+    expect(run.gets(REFUSED)).toBe('say health');
+    expect(run.sees(both('running', { wantsToLeave: true, warning: BUSY }))).toBe('');
     expect(run.sees(both('running', { status: 'leaving' }))).toBe('unmount');
+  });
+
+  it('tries again at once on the last member', () => {
+    const run = mounted();
+    run.sees(volume('running', [member(1, { status: 'leaving' })]), { mustLeave: true });
+    expect(run.gets(REFUSED)).toBe('say health, unmount');
   });
 
   it.each<[string, (run: Run) => unknown]>([

@@ -296,6 +296,12 @@ describe('joins and leaves', () => {
     expect(leading(running({}, { definition })).plan()).toEqual(['unmount n2']);
   });
 
+  it('pass a member over whose mount is busy', () => {
+    const warning = { code: 'VOLUME_BUSY', detail: 'held' };
+    const leader = leading(running({ wantsToLeave: true, warning }, { offers: { n3: OFFER } }));
+    expect(leader.plan()).toEqual(['join n3']);
+  });
+
   it('go on while a member that wants to leave still owns a group', () => {
     const leader = leading(running({ wantsToLeave: true }, { offers: { n3: OFFER } }));
     expect(leader.withGroup({ owner: 'n2' }).plan()).toEqual(['join n3']);

@@ -84,7 +84,7 @@ export class VolumeCaller {
     const timeoutMs = limitMs(mount, call);
     const work = (signal: AbortSignal): Promise<Answer> => {
       const run = () => dispatch(port, mount, call, signal);
-      const isOrdered = !['defend', 'evict', 'unmount'].includes(call.verb);
+      const isOrdered = call.verb !== 'defend' && call.verb !== 'unmount';
       return isOrdered ? this.#mutex.run(volume, run) : run();
     };
     const late = (): never => {
@@ -108,14 +108,14 @@ async function dispatch(
 ): Promise<Answer> {
   signal.throwIfAborted();
   if (call.verb === 'check' || call.verb === 'adopt') return await port[call.verb](mount, signal);
-  if (call.verb === 'defend') {
-    const warning = await port.defend(mount, call.generation, signal);
-    return warning ? { warning } : {};
+  if (call.verb === 'clear') {
+    await port.clear(mount, { isFenced: call.isFenced }, signal);
+    return {};
   }
-  if ('generation' in call) await port[call.verb](mount, call.generation, signal);
-  else if (call.verb === 'clear') await port.clear(mount, { isFenced: call.isFenced }, signal);
-  else await port[call.verb](mount, signal);
-  return {};
+  const warning = await ('generation' in call
+    ? port[call.verb](mount, call.generation, signal)
+    : port.unmount(mount, signal));
+  return warning ? { warning } : {};
 }
 
 function limitMs({ definition: { disk } }: Mount, { verb }: TimedCall): Millis {
@@ -123,6 +123,6 @@ function limitMs({ definition: { disk } }: Mount, { verb }: TimedCall): Millis {
   if (verb === 'adopt') return disk.startTimeoutMs + STORAGE_PAUSE_MS;
   if (verb === 'fence') return REPORT_LIMIT_MS + STORAGE_PAUSE_MS;
   if (verb === 'defend') return disk.monitorTimeoutMs;
-  if (verb === 'evict' || verb === 'unmount') return UNMOUNT_LIMIT_MS;
+  if (verb === 'unmount') return UNMOUNT_LIMIT_MS;
   return verb === 'clear' ? CLEAR_LIMIT_MS : REPORT_LIMIT_MS;
 }

@@ -33,6 +33,8 @@ const RESET_AFTER_MS: Millis = 3_000;
 const ROUTE_LIMIT_MS: Millis = 10_000;
 /** A path that flaps must not fill the history. */
 const WARNING_EVERY_MS: Millis = 30_000;
+/** The leader acts on these codes, so they must be current. */
+const URGENT_WARNINGS: ReadonlySet<string | undefined> = new Set(['DISK_SLOW', 'VOLUME_BUSY']);
 
 export class Membership extends Part<keyof Node> {
   readonly run: MemberRun;
@@ -159,8 +161,7 @@ export class Membership extends Part<keyof Node> {
     if (this.run.hasEnded || !this.hasLease(now)) return;
     const self = this.volume?.members.find(({ epoch }) => epoch === this.run.epoch);
     if (self?.warning?.code === warning?.code) return;
-    // The leader compares the members by this code, so it must be current.
-    const isUrgent = [self?.warning?.code, warning?.code].includes('DISK_SLOW');
+    const isUrgent = URGENT_WARNINGS.has(self?.warning?.code) || URGENT_WARNINGS.has(warning?.code);
     if (now < this.nextWarningMs && !isUrgent) return;
     this.nextWarningMs = now + WARNING_EVERY_MS;
     this.report({ kind: 'health', code: warning?.code ?? null, detail: warning?.detail ?? '' });

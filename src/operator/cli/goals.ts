@@ -365,11 +365,10 @@ function unmounts({ volume: name, nodes }: VolumeStatus, only?: string): Progres
   const left = nodes.filter(({ node, epoch }) => epoch !== null && node === (only ?? node));
   if (left.length === 0)
     return reached(name, `volume ${name} is unmounted on ${only ?? 'all nodes'}`);
-  return {
-    name,
-    state: 'waiting',
-    text: `${name} is still mounted on ${left.map(({ node }) => node).join(', ')}`,
-  };
+  const places = left.map(({ node, code, why }) =>
+    code === null ? node : `${node} (${code}: ${why})`,
+  );
+  return { name, state: 'waiting', text: `${name} is still mounted on ${places.join(', ')}` };
 }
 
 function reached(name: string, text: string): Progress {

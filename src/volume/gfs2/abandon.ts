@@ -78,12 +78,12 @@ export async function leaveByForce(
   return 'left';
 }
 
-export async function killUsers(abandoned: Abandoned, signal: NodeJS.Signals = 'SIGKILL') {
+export async function killUsers(abandoned: Abandoned) {
   const { directory } = abandoned.mount.definition.filesystem;
   const number = abandoned.gfs2.device;
   if (number === '') return null;
   const holders = await new FilesystemHolders({ source: '', number, directory }).look();
-  for (const user of holders.users) if (isRunning(user)) sendSignal(user.pid, signal);
+  for (const user of holders.users) if (isRunning(user)) sendSignal(user.pid, 'SIGKILL');
   return holders;
 }
 

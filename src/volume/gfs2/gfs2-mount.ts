@@ -22,9 +22,10 @@ import { mkdir } from '../../linux/files.ts';
 import { trustedPath } from '../../linux/host/trusted-path.ts';
 import { KernelEvents } from '../../linux/kernel-events.ts';
 import { mountAt, mounts } from '../../linux/mounts.ts';
+import { isRunning, type ProcessMark } from '../../linux/process/process.ts';
 import { run } from '../../linux/process/run.ts';
 import { FilesystemStop } from '../../resources/types/filesystem/stop.ts';
-import type { Generation, Mount, Notice, Peer } from '../port.ts';
+import type { Generation, Mount, Notice, Peer, Warning } from '../port.ts';
 import { attempt, detach, killUsers, leaveByForce } from './abandon.ts';
 import type { Dlm } from './dlm.ts';
 import { hostOn } from './lock-network.ts';
@@ -79,6 +80,8 @@ export class Gfs2Mount {
   #commitMs: Millis = 0;
   /** The kernel keeps the withdrawn mount until a reset. */
   #isKept = false;
+  /** Why the last unmount has left the mount in service. */
+  #busy: { readonly users: readonly ProcessMark[]; readonly warning: Warning } | null = null;
   readonly #mountAbort = new AbortController();
 
   constructor(options: Gfs2MountOptions) {
@@ -183,20 +186,23 @@ export class Gfs2Mount {
     }
   }
 
-  async evict(signal: AbortSignal): Promise<void> {
-    const abandoned = { ...this.#options, gfs2: this.gfs2, signal };
-    await killUsers(abandoned, 'SIGTERM');
-    await abandoned.clock.after(UNMOUNT_LIMIT_MS / 2, signal);
-    await killUsers(abandoned);
+  /** Null unless a user that has outlasted the last unmount still runs. */
+  get busyWarning(): Warning | null {
+    return this.#busy?.users.some(isRunning) ? this.#busy.warning : null;
   }
 
-  /** mounted -> leaving -> left */
-  async unmount(source: string, endGuard: () => Promise<void>, signal: AbortSignal): Promise<void> {
+  /** mounted -> leaving -> left, or back to mounted with a warning */
+  async unmount(
+    source: string,
+    endGuard: () => Promise<void>,
+    signal: AbortSignal,
+  ): Promise<Warning | null> {
     const { locks, clock } = this.#options;
     const number = this.gfs2.device;
     const { directory } =
       mounts().find(({ device }) => device === number) ?? this.mount.definition.filesystem;
     this.#state = 'leaving';
+    this.#busy = null;
     using events = new KernelEvents('uevents');
     const left = new AbortController();
     const bound = { clock, signal: AbortSignal.any([signal, left.signal]) };
@@ -207,28 +213,40 @@ export class Gfs2Mount {
       timeoutMs: UNMOUNT_LIMIT_MS,
       isVolume: true,
     });
-    // Only the kernel's event counts. It may come after the limit, if much is left to write.
-    stop.run().catch(() => {});
+    // If the mount is detached, only the kernel's event counts. It may come after the limit, if much is left to write.
+    stop.run().then(
+      ({ code, detail }) => {
+        if (code === 'VOLUME_BUSY') this.#busy = { users: stop.users, warning: { code, detail } };
+      },
+      () => {},
+    );
     this.#outlastLease(endGuard, bound.signal).catch(
       (error: unknown) => bound.signal.aborted || this.fail(error),
     );
-    const hasEnded = await this.#leaves(events, bound.signal).finally(() => left.abort());
-    if (!hasEnded || this.gfs2.isWithdrawn) throw broken('the unmount has not closed the journal');
+    const end = await this.#awaitEnd(events, bound.signal).finally(() => left.abort());
+    if (end === 'failed' || this.gfs2.isWithdrawn)
+      throw broken('the unmount has not closed the journal');
+    if (end !== 'left') {
+      if (this.#state === 'leaving') this.#state = 'mounted';
+      return end;
+    }
     this.#state = 'left';
     this.#recovery = null;
     await locks.stop(this.#name);
     await locks.answer(this.#name, true);
+    return null;
   }
 
   /** A withdrawal announces itself only after it has waited for the other members, so this also looks for one. */
-  async #leaves(events: KernelEvents, signal: AbortSignal): Promise<boolean> {
+  async #awaitEnd(events: KernelEvents, signal: AbortSignal): Promise<'left' | 'failed' | Warning> {
     const { clock } = this.#options;
     const untilMs = clock.now() + KERNEL_LIMIT_MS;
     while (!events.take(`offline@/kernel/dlm/${this.#name}`)) {
-      if (this.gfs2.isWithdrawn || clock.now() >= untilMs) return false;
+      if (this.gfs2.isWithdrawn || clock.now() >= untilMs) return 'failed';
+      if (this.#busy !== null) return this.#busy.warning;
       await events.wait({ clock, signal, timeoutMs: WITHDRAWAL_LOOK_MS });
     }
-    return true;
+    return 'left';
   }
 
   /** any state -> ended. Afterwards no process can use the mount. */

@@ -141,7 +141,8 @@ export class KernelVolumes implements VolumePort {
     const { code, detail, status } = outcome;
     const degraded = status === DEGRADED && code ? { code, detail } : null;
     if (code === 'FENCED_NODE_CAN_WRITE' || code === 'DISK_SLOW') return degraded;
-    return this.#blockedLocks(mount, generation) ?? degraded;
+    const busy = this.#memberships.get(mount.definition.volume)?.filesystem.busyWarning;
+    return this.#blockedLocks(mount, generation) ?? busy ?? degraded;
   }
 
   async register(mount: Mount, { serveUntilMs }: LeaseEnd): Promise<void> {
@@ -155,11 +156,7 @@ export class KernelVolumes implements VolumePort {
     if (clock.now() < Math.min(serveUntilMs, membership.serveUntilMs)) filesystem.resume();
   }
 
-  evict(mount: Mount, signal: AbortSignal): Promise<void> {
-    return this.#membership(mount).filesystem.evict(signal);
-  }
-
-  unmount(mount: Mount, signal: AbortSignal): Promise<void> {
+  unmount(mount: Mount, signal: AbortSignal): Promise<Warning | null> {
     const membership = this.#membership(mount);
     const { filesystem } = membership;
     const endGuard = () => {

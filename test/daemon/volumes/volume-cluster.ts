@@ -54,14 +54,14 @@ export class VolumeCluster extends ScenarioCluster {
         enter('join', mount, signal).then(() => join.call(port, mount, generation, signal)),
       unmount: async (mount, signal) => {
         if (this.unmountDelayMs > 0) await parts.clock.after(this.unmountDelayMs, signal);
-        await unmount.call(port, mount, signal);
+        return await unmount.call(port, mount, signal);
       },
       clear: (mount, known, signal) =>
         enter('clear', mount, signal).then(() => clear.call(port, mount, known, signal)),
       defend: async (mount, generation, signal) => {
         await enter('defend', mount, signal);
-        await defend.call(port, mount, generation, signal);
-        return this.warnings.get(mount.node) ?? null;
+        const found = await defend.call(port, mount, generation, signal);
+        return this.warnings.get(mount.node) ?? (found?.code === 'VOLUME_BUSY' ? found : null);
       },
       start: (mount, generation, signal) => {
         this.#judgeDead(mount, generation);

@@ -8,7 +8,7 @@ import { Replay } from '../../../src/daemon/trace/replay.ts';
 import { assertDefined } from '../../../src/lib/assert.ts';
 import { clusterStatus } from '../../../src/operator/view/status.ts';
 import { volumeStatuses } from '../../../src/operator/view/volume-status.ts';
-import { UNMOUNT_LIMIT_MS } from '../../../src/volume/plan.ts';
+import { TURN_LIMIT_MS, UNMOUNT_LIMIT_MS } from '../../../src/volume/plan.ts';
 import { INTERCONNECTS } from '../../tools/simulation/cluster.ts';
 import { startChecked } from '../../tools/simulation/expect-promises.ts';
 import type { ScenarioClusterOptions } from '../../tools/simulation/scenario-cluster.ts';
@@ -233,6 +233,22 @@ describe('a member of a volume', () => {
     expect(lines('volume-expelled')).toEqual([]);
   });
 
+  it('stays while a user outlasts SIGKILL, lets another node leave, and unmounts afterwards', async () => {
+    await boot();
+    const first = assertDefined(volume()?.members[0], 'a member').node;
+    const [second = '', third = ''] = ALL.split(',').filter((node) => node !== first);
+    const { illness } = cluster.machine(first);
+    illness.hasStuckUser = true;
+    for (const node of [first, second])
+      submit({ kind: 'set-mode', subject: { kind: 'node', node }, mode: 'standby', by: 'test' });
+    await cluster.clock.advance(2 * TURN_LIMIT_MS);
+    await runsOn([first, third].sort().join());
+    expect(lines('volume-degraded')).toMatchObject([{ node: first }]);
+    illness.hasStuckUser = false;
+    await runsOn(third, 5_000);
+    expect(lines('volume-expelled')).toEqual([]);
+  });
+
   const stopAll = () =>
     Promise.all(
       cluster.machines.map((machine) =>
@@ -246,6 +262,18 @@ describe('a member of a volume', () => {
     expect(cluster.mounts).toBe(0);
     for (const machine of cluster.machines) machine.start();
     await runsOn(everyNode());
+  });
+
+  it('unmounts when all daemons stop, and the users of the others wait for the last member', async () => {
+    await boot();
+    const machines = (volume()?.members ?? []).map(({ node }) => cluster.machine(node));
+    const waiters = machines.slice(0, -1);
+    for (const { illness } of waiters) illness.hasStuckUser = true;
+    const stopping = stopAll();
+    await until(() => cluster.mounts === 2);
+    for (const { illness } of waiters) illness.hasStuckUser = false;
+    await finish(stopping);
+    expect(cluster.mounts).toBe(0);
   });
 
   /** The kernel has one queue for the requests of all volumes, and a `close` may outlast its mount. */

@@ -203,6 +203,16 @@ it('a node whose kernel keeps the mount asks for a reset, and promises no unmoun
   expect(why).not.toMatch(/has unmounted|wait or reboot/);
 });
 
+it('standby and status name the process that keeps a volume mounted', async () => {
+  cluster.machine('node1').illness.hasStuckUser = true;
+  await order('standby', '--no-wait', 'node1');
+  await until(() => state().history.some(({ event }) => event === 'volume-degraded'));
+  expect(await ask('status')).toMatch(/node1 .*a process waits for a flock/);
+  await expect(order('standby', '--timeout', '100ms', 'node1')).rejects.toThrow(
+    'shared is still mounted on node1 (VOLUME_BUSY: a process waits for a flock)',
+  );
+});
+
 it('standby returns when the volume is unmounted, and a failed join is no expulsion', async () => {
   expect(await order('standby', 'node3')).toContain('volume shared is unmounted on node3');
   expect(cluster.users()).toBe('node1,node2');

@@ -1,6 +1,6 @@
 /** `volume-port-runner.ts IDENTITY`: the contract on a real GFS2, in guest 1. Prints each step that has held. */
 import assert from 'node:assert/strict';
-import { type ChildProcess, spawn } from 'node:child_process';
+import { type ChildProcess, execSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { monotonicClock as clock } from '../../../src/linux/clock.ts';
@@ -14,6 +14,7 @@ import { until } from '../until.ts';
 import { volumePortContract } from './volume-port.ts';
 
 const FILE = '/srv/data/file';
+const FROZEN = '/tmp/frozen';
 const gfs2 = new Gfs2('lab:data');
 const wait = (holds: () => boolean) => until(holds, { what: String(holds), limitMs: 60_000 });
 let readers: { readonly child: ChildProcess; lines: number }[] = [];
@@ -39,6 +40,20 @@ async function isReadable(): Promise<boolean> {
     gfs2.isBlocked && readers.every((candidate) => 'TDZ'.includes(stateOf(candidate)));
   await wait(() => noneRuns() || (gfs2.isBlocked ? anyReads() : allRead()));
   return !noneRuns();
+}
+
+/** A lone member has no peer whose flock it could wait for. No signal ends a write to a frozen file system either. */
+async function startStuckUser() {
+  execSync(
+    `truncate -s 8M /tmp/frozen.img && mkfs.ext4 -q /tmp/frozen.img && mkdir ${FROZEN} &&
+     mount -o loop /tmp/frozen.img ${FROZEN} && fsfreeze --freeze ${FROZEN}`,
+  );
+  const user = spawn('touch', [`${FROZEN}/file`], { cwd: '/srv/data' });
+  await wait(() => processStat(user.pid ?? 0)?.state === 'D');
+  return () => {
+    execSync(`fsfreeze --unfreeze ${FROZEN}`);
+    return once(user, 'exit');
+  };
 }
 
 /** A suspension stops a noted user first, although other users are newer. It still finds those. */
@@ -81,6 +96,7 @@ const steps = volumePortContract({
   now: () => clock.now(),
   until: wait,
   isReadable,
+  startStuckUser,
 });
 for await (const step of steps) {
   if (step.includes('expelled')) await wait(() => !gfs2.isMounted);

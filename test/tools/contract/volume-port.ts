@@ -19,6 +19,8 @@ export type VolumeSubject = {
   readonly until: (holds: () => boolean) => Promise<unknown>;
   /** Whether programs on this node can read the volume now. */
   readonly isReadable: () => boolean | Promise<boolean>;
+  /** Starts a user of the mount that no signal ends. The result lets it end, and resolves when it has. */
+  readonly startStuckUser: () => Promise<() => Promise<unknown>>;
 };
 
 /** Yields the name of each step that has held. */
@@ -75,8 +77,17 @@ export async function* volumePortContract(subject: VolumeSubject): AsyncGenerato
   await recover(3);
   yield 'the next daemon finds a stopped lock manager';
 
+  const release = await subject.startStuckUser();
+  const busy = await port.unmount(mount, signal);
+  assert.equal(busy?.code, 'VOLUME_BUSY');
+  assert.deepEqual(await port.defend(mount, generation(3), signal), busy);
+  assert.equal(await subject.isReadable(), true);
+  await release();
+  assert.equal(await port.defend(mount, generation(3), signal), null);
+  yield 'a user that outlasts SIGKILL keeps the mount in service';
+
   await lease(-1);
-  await port.unmount(mount, signal);
+  assert.equal(await port.unmount(mount, signal), null);
   assert.deepEqual(notices.splice(0), [{ kind: 'detached' }]);
   await port.clear(mount, { isFenced: false }, signal);
   await join(4);

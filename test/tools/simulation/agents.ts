@@ -65,6 +65,8 @@ export type Illness = {
   /** Of volumes. */
   mountFails: boolean;
   locksCut: boolean;
+  /** A user of each volume outlasts SIGKILL. */
+  hasStuckUser: boolean;
   /** So many of the lock manager's next recoveries never end. */
   hangingRecoveries: number;
   /** The monitor says that all is well, or that it is not. */
@@ -98,6 +100,7 @@ export function healthy(): Illness {
     pings: 'pass',
     mountFails: false,
     locksCut: false,
+    hasStuckUser: false,
     hangingRecoveries: 0,
     lyingMonitor: null,
   };

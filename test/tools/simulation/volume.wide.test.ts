@@ -83,6 +83,13 @@ it('the simulated port keeps the contract of the real one', async () => {
       while (!holds()) await clock.after(1);
     },
     isReadable: () => Promise.race([volume.on(node)?.read(node), clock.after(100)]).then(Boolean),
+    startStuckUser: async () => {
+      const { illness } = cluster.machine(node);
+      illness.hasStuckUser = true;
+      return async () => {
+        illness.hasStuckUser = false;
+      };
+    },
   });
   const steps: string[] = [];
   const follow = async () => {

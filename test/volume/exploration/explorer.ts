@@ -1,4 +1,5 @@
 /** A breadth-first search through every history of a scope. It ends at the shortest one that does harm. */
+import { FEATURE_LEVEL } from '../../../src/cluster/level.ts';
 import { isQuiet, membershipOf } from '../../../src/cluster/volume-queries.ts';
 import { applyAll, founded } from '../../cluster/a-cluster.ts';
 import { aVolume, usingVolume } from '../a-volume.ts';
@@ -64,7 +65,7 @@ function isSettled(world: World): boolean {
 /** The first members have joined without an incident, and the first one owns the group if the scope needs it. */
 function firstWorld(steps: Steps, { machines, members, budget }: Scope): World {
   const state = applyAll(
-    founded,
+    { ...founded, level: FEATURE_LEVEL },
     {
       kind: 'define-volume',
       definition: aVolume({ interconnect: 'net-a' }),

@@ -82,8 +82,6 @@ export function perform(world: World, machine: Machine, call: Machine['calls'][n
         world,
         world.journals.some((journal) => isFormer(call.generation, journal)) && 'no-replay',
       );
-    case 'evict':
-      return done(world);
     case 'unmount': {
       if (key !== epoch) return failed;
       const isOther = (otherEpoch: number): boolean => otherEpoch !== epoch;

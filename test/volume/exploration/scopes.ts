@@ -32,6 +32,7 @@ export const SCOPES = {
     isLong: true,
   },
   'group-and-return': { machines: 2, members: 2, budget: [ANY, JOIN, ['assign']], isLong: true },
+  'busy-mount': { machines: 2, members: 2, budget: [['leave'], ['busy-mount'], ANY], isLong: true },
   'two-deaths': { machines: 3, members: 3, budget: [POWER_LOSS, POWER_LOSS], isLong: true },
   'all-dead': { machines: 2, members: 2, budget: [SUSPICION, ['reboot'], JOIN], isLong: true },
 } satisfies Record<string, Scope>;

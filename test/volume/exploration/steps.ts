@@ -22,6 +22,8 @@ import {
 export type Step = readonly [text: string, world: World];
 
 const LOOK = { kind: 'look' } as const;
+const BUSY = { code: 'VOLUME_BUSY', detail: '' };
+const REFUSED = { kind: 'done', verb: 'unmount', failure: null, warning: BUSY } as const;
 const LEADER = {
   self: 'leader',
   incarnation: 1,
@@ -77,6 +79,7 @@ export class Steps {
       const { node, calls, reports } = machine;
       yield* this.#learn(world, machine);
       yield* this.#ofKernel(world, machine);
+      yield* this.#endOfUser(world, machine);
       for (const call of calls) {
         const idle = { ...machine, calls: calls.filter((other) => other !== call) };
         const { world: after, event } = perform(withMachine(world, idle), idle, call);
@@ -141,6 +144,11 @@ export class Steps {
         return told({ kind: 'broken', ...FAILURE });
       case 'leave':
         return told(LOOK, true);
+      case 'busy-mount': {
+        const calls = machine.calls.filter(({ verb }) => verb !== 'unmount');
+        if (calls.length === machine.calls.length) return [];
+        return [this.#tell(world, { ...machine, calls }, REFUSED)];
+      }
       case 'defence':
         return told({ kind: 'interval' });
       case 'join':
@@ -238,6 +246,22 @@ export class Steps {
       `${node} has recovered`,
       this.#tell({ ...world, journals }, recovered, { kind: 'recovered', generation: started }),
     ];
+  }
+
+  /** A member takes its warning back only after it has seen it in the log. */
+  *#endOfUser(world: World, machine: Machine): Generator<Step> {
+    const seen = volumeIn(world);
+    const member = membershipOf(seen, machine.node);
+    if (!member?.warning || machine.run?.phase !== 'member') return;
+    const report = { kind: 'health', code: null, detail: '' } as const;
+    const command = {
+      kind: 'member-report',
+      volume: 'shared',
+      epoch: member.epoch,
+      report,
+    } as const;
+    const informed = this.#tell(world, { ...machine, seen }, LOOK);
+    yield [`${machine.node}: the last user ends`, this.#commit(informed, command)];
   }
 
   /** `trouble`: the node that the leader takes for dead, or `timeout`. */

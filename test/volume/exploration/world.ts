@@ -31,6 +31,7 @@ export type Incident =
   | 'crash'
   | 'disk-loss'
   | 'leave'
+  | 'busy-mount'
   | 'join'
   | 'defence'
   | 'assign';

@@ -14,5 +14,5 @@ it('GFS2 keeps the contract of a volume port', async () => {
     240_000,
   );
   expect(status, output).toBe(0);
-  expect(output.match(/^ok /gm)).toHaveLength(6);
+  expect(output.match(/^ok /gm)).toHaveLength(7);
 });

@@ -36,7 +36,8 @@ export type StopOptions = {
   readonly writes: MountWrites | null;
   /**
    * The unmount of a volume needs an answer of the daemon, so only a child process may call it. Its users get SIGTERM
-   * at once, because no group has asked them to exit.
+   * at once, because no group has asked them to exit. It stays mounted while it has users, and then the stop fails
+   * with VOLUME_BUSY.
    */
   readonly isVolume?: boolean;
   readonly clock: Clock;
@@ -60,11 +61,17 @@ export class FilesystemStop {
   readonly #killed = new Set<string>();
   readonly #signalled = new Set<number>();
   #byForce = false;
+  #found: Holders | null = null;
 
   constructor(options: StopOptions) {
     this.#options = options;
     this.#beganMs = options.clock.now();
     this.#holders = new FilesystemHolders(options.subject);
+  }
+
+  /** As of the last scan. */
+  get users(): readonly FilesystemUser[] {
+    return this.#found?.users ?? [];
   }
 
   async run(): Promise<Outcome> {
@@ -74,20 +81,19 @@ export class FilesystemStop {
     if (arrived !== null && !this.#options.isVolume && mountOn(directory, subject) !== null) {
       await this.#within(SIGKILL_FROM, unmountDirectly(directory));
     }
-    let found: Holders | null = null;
     let refusals: readonly string[] =
       arrived === null ? [`${device} did not take all writes in time`] : [];
     for (;;) {
       const isMounted = mountOn(directory, subject) !== null;
       if (!isMounted && (await this.#within(ALL, isFree(device))) === true) break;
       if (this.#isOver(isMounted ? LAST_RESORT : ALL)) {
-        return await this.#failed(refusals, found, isMounted);
+        return await this.#failed(refusals, isMounted);
       }
       // From then on the stop only waits for the kernel, which may still write.
       const isLate = this.#isOver(LAST_RESORT);
       const now = isLate ? null : await this.#within(LAST_RESORT, this.#holders.look());
       if (now !== null) {
-        found = now;
+        this.#found = now;
         refusals = await this.#end(now);
       }
       await clock.after(AGAIN_MS, signal);
@@ -115,9 +121,14 @@ export class FilesystemStop {
     const refusals: string[] = [];
     if (this.#options.isVolume || this.#isOver(SIGTERM_FROM))
       for (const user of users) this.#signal(user);
+    if (this.#isBusyVolume) return refusals;
     for (const copy of copies) refusals.push(...(await this.#unmount(copy)));
     for (const loop of loops) refusals.push(...(await this.#command('losetup', '--detach', loop)));
     return refusals;
+  }
+
+  get #isBusyVolume(): boolean {
+    return this.#options.isVolume === true && this.users.length > 0;
   }
 
   #signal(user: FilesystemUser): void {
@@ -159,15 +170,13 @@ export class FilesystemStop {
     }
   }
 
-  async #failed(
-    refusals: readonly string[],
-    found: Holders | null,
-    isMounted: boolean,
-  ): Promise<Outcome> {
+  async #failed(refusals: readonly string[], isMounted: boolean): Promise<Outcome> {
     const { subject, clock, timeoutMs, signal } = this.#options;
     const { directory, source: device } = subject;
+    if (isMounted && this.#isBusyVolume)
+      return failed('VOLUME_BUSY', `${directory} is held by ${this.users.map(nameOf).join(', ')}`);
     const scenario = [...refusals, ...this.#killed];
-    if (found !== null) scenario.push(`${device} is held by ${asText(found)}`);
+    if (this.#found !== null) scenario.push(`${device} is held by ${asText(this.#found)}`);
     if (isMounted) {
       await unmountLazily(directory, { clock, signal, timeoutMs });
       scenario.push('unmounted by force');
@@ -192,12 +201,16 @@ export class FilesystemStop {
   }
 }
 
+function nameOf({ pid, command }: FilesystemUser): string {
+  return `${pid} (${command})`;
+}
+
 function asText({ copies, loops, users, others }: Holders): string {
   const mounts = copies.flatMap(({ namespace, directories }) => {
     const where = namespace === null ? '' : ` in ${namespace}`;
     return directories?.map((directory) => `the mount ${directory}${where}`) ?? [];
   });
-  const processes = users.map(({ pid, command }) => `${pid} (${command})`);
+  const processes = users.map(nameOf);
   return (
     [...mounts, ...processes, ...loops, ...others].join(', ') || 'a holder that /proc does not show'
   );

@@ -112,19 +112,62 @@ async function stopInTurns(room: VolumeLab, turns: readonly (readonly number[])[
   await room.mountedOn(lab.nodes);
 }
 
-/** Whichever member unmounts first, it has a process that waits for the flock of a peer. No signal ends that wait. */
-async function stop(room: VolumeLab): Promise<void> {
-  const { nodes } = room.lab;
-  const lock = (guest: Machine, { name }: Machine) =>
+/** One node holds a flock, and the others wait for it. No signal ends that wait. */
+async function contend(room: VolumeLab, holder: Machine, waiters: readonly Machine[]) {
+  const lock = (guest: Machine) =>
     guest.ok(
-      `setsid flock /srv/${VOLUME}/${name}.lock sleep infinity </dev/null >/dev/null 2>&1 &`,
+      `setsid flock /srv/${VOLUME}/${holder.name}.lock sleep infinity </dev/null >/dev/null 2>&1 & echo $!`,
     );
+  const holderId = (await lock(holder)).trim();
+  const isHeld = async () => (await holder.exec(`pgrep -P ${holderId}`)).status === 0;
+  await room.until(isHeld, `${holder.name} holds its flock`);
+  for (const waiter of waiters) await lock(waiter);
+  return { release: () => holder.ok(`kill -- -${holderId}`) };
+}
+
+/** Whichever member unmounts first, it has a process that waits for the flock of a peer. */
+async function contendEverywhere(room: VolumeLab): Promise<void> {
+  const { nodes } = room.lab;
   for (const holder of nodes) {
-    await lock(holder, holder);
-    const isHeld = async () => (await holder.exec('pgrep -f "^sleep infinity"')).status === 0;
-    await room.until(isHeld, `${holder.name} holds its flock`);
-    for (const waiter of nodes) if (waiter !== holder) await lock(waiter, holder);
+    const waiters = nodes.filter((node) => node !== holder);
+    await contend(room, holder, waiters);
   }
+}
+
+/** A node cannot unmount while its process waits for the flock of a peer. That costs nobody its membership. */
+async function standby(room: VolumeLab): Promise<void> {
+  const { lab, report } = room;
+  const [holder, other, waiter] = [lab.guest(1), lab.guest(2), lab.guest(3)];
+  const history = () => holdfast(holder, `history --volume ${VOLUME}`);
+  const expulsions = async () => (await history()).split('was expelled').length;
+  const before = await expulsions();
+  const writers = await room.startWriters([holder, other]);
+  const { release } = await contend(room, holder, [waiter]);
+  await holdfast(holder, `standby --no-wait ${waiter.name}`);
+  const isNamed = async () => /is held by \d+ \(flock/.test(await holdfast(holder, 'volumes'));
+  await room.until(isNamed, 'the cluster names the waiter', {
+    limitMs: LIMIT_MS,
+    intervalMs: 2_000,
+  });
+  await room.goOn(writers);
+  await release();
+  await room.mountedOn([holder, other]);
+  await holdfast(holder, `online --no-wait ${waiter.name}`);
+  await room.mountedOn(lab.nodes);
+  await killAll(writers);
+
+  await contendEverywhere(room);
+  await holdfast(holder, `standby --volume ${VOLUME}`);
+  await holdfast(holder, `online --volume ${VOLUME}`);
+  await room.mountedOn(lab.nodes);
+  report.check(
+    'standby: no waiter for a flock causes an expulsion',
+    (await expulsions()) === before,
+  );
+}
+
+async function stop(room: VolumeLab): Promise<void> {
+  await contendEverywhere(room);
   await room.startWriters();
   await stopInTurns(room, [[1, 2, 3]], 'stop: all daemons end at once, and leave no mount');
 }
@@ -208,7 +251,7 @@ async function resetByHand(room: VolumeLab): Promise<void> {
   room.report.check('wait: the expelled node joins again after a reset by hand', true);
 }
 
-const ENDS = { stop, 'last-stop': lastStop, reset, 'storage-loss': storageLoss };
+const ENDS = { standby, stop, 'last-stop': lastStop, reset, 'storage-loss': storageLoss };
 const USUAL = Object.keys({ ...HARMLESS, ...ENDS });
 
 export const volumeUpkeep: Scenario = {

@@ -29,6 +29,12 @@ export const volumeFaults: readonly Fault[] = [
     begin: ({ machine }) => ill(machine, { locksCut: true }, { locksCut: false }),
   },
   {
+    name: 'user-outlasts-kill',
+    rate: 4,
+    longestMs: 5_000,
+    begin: ({ machine }) => ill(machine, { hasStuckUser: true }, { hasStuckUser: false }),
+  },
+  {
     name: 'daemon-shut-down',
     rate: 4,
     longestMs: 1,

@@ -3,11 +3,17 @@
 import { IdleProof } from '../../../../src/fencing/idle-proof.ts';
 import type { LeaseEnd } from '../../../../src/lease/node-lease.ts';
 import { HoldfastError } from '../../../../src/lib/error.ts';
-import type { Millis } from '../../../../src/lib/ids.ts';
+import type { Epoch, Millis } from '../../../../src/lib/ids.ts';
 import { failure, success } from '../../../../src/lib/result.ts';
 import { SharedDisk } from '../../../../src/resources/shared-disk.ts';
 import { demand, viewOf } from '../../../../src/volume/gfs2/kernel-volumes.ts';
-import type { Generation, Mount, Notify, VolumePort } from '../../../../src/volume/port.ts';
+import type {
+  Generation,
+  Mount,
+  Notify,
+  VolumePort,
+  Warning,
+} from '../../../../src/volume/port.ts';
 import { SanDevice } from '../san-device.ts';
 import type { Parts } from '../world.ts';
 import { SharedMount } from './shared-mount.ts';
@@ -17,6 +23,9 @@ const CALL_MS: Millis = 1;
 const POLL_MS: Millis = 5;
 /** Linux 6.1 needs ten minutes to let go of an abandoned mount. */
 const ABANDON_MS: Millis = 200;
+/** The real port gives the users 16 s. */
+const BUSY_MS: Millis = 200;
+const BUSY: Warning = { code: 'VOLUME_BUSY', detail: 'a process waits for a flock' };
 
 export class SimulatedVolumes implements VolumePort {
   readonly #parts: Parts;
@@ -24,6 +33,8 @@ export class SimulatedVolumes implements VolumePort {
   readonly #disks = new Map<string, SharedDisk>();
   /** By volume: the deadline of the latest `register`. */
   readonly #serveUntilMs = new Map<string, Millis>();
+  /** The epochs whose last unmount a user has outlasted. */
+  readonly #outlasted = new Set<Epoch>();
 
   constructor(parts: Parts, notify: Notify) {
     this.#parts = parts;
@@ -87,7 +98,7 @@ export class SimulatedVolumes implements VolumePort {
     const outcome = await this.#disk(mount).defend(viewOf(mount, generation), signal);
     demand(outcome);
     const { code, detail } = outcome;
-    return code === null ? null : { code, detail };
+    return code === null ? this.#busy(mount) : { code, detail };
   }
 
   async register(mount: Mount, { serveUntilMs }: LeaseEnd): Promise<void> {
@@ -100,16 +111,19 @@ export class SimulatedVolumes implements VolumePort {
       kernel.setSuspended(volume, false);
   }
 
-  async evict(mount: Mount): Promise<void> {
-    this.#killUsers(mount);
-  }
-
-  async unmount(mount: Mount, signal: AbortSignal): Promise<void> {
+  async unmount(mount: Mount, signal: AbortSignal): Promise<Warning | null> {
     const found = this.#found(mount);
     this.#killUsers(mount);
+    this.#outlasted.delete(mount.epoch);
+    if (this.#parts.machine.illness.hasStuckUser) {
+      await this.#parts.clock.after(BUSY_MS, signal);
+      this.#outlasted.add(mount.epoch);
+      return BUSY;
+    }
     if (found?.state === 'mounted') void found.unmount();
     while (found?.state === 'unmounting') await this.#parts.clock.after(POLL_MS, signal);
     if (found?.state !== 'gone') throw new HoldfastError('VOLUME_MOUNT_BROKEN');
+    return null;
   }
 
   async clear(mount: Mount, known: { isFenced: boolean }, signal: AbortSignal): Promise<void> {
@@ -142,6 +156,11 @@ export class SimulatedVolumes implements VolumePort {
     found.withdraw();
     do await clock.after(ABANDON_MS, signal);
     while (found.disk.inFlight > 0);
+  }
+
+  #busy({ epoch }: Mount): Warning | null {
+    if (!this.#parts.machine.illness.hasStuckUser) this.#outlasted.delete(epoch);
+    return this.#outlasted.has(epoch) ? BUSY : null;
   }
 
   #killUsers({ definition }: Mount): void {
