@@ -45,8 +45,8 @@ async function isReadable(): Promise<boolean> {
 /** A lone member has no peer whose flock it could wait for. No signal ends a write to a frozen file system either. */
 async function startStuckUser() {
   execSync(
-    `truncate -s 8M /tmp/frozen.img && mkfs.ext4 -q /tmp/frozen.img && mkdir ${FROZEN} &&
-     mount -o loop /tmp/frozen.img ${FROZEN} && fsfreeze --freeze ${FROZEN}`,
+    `mkfs.ext4 -qF /dev/lab/lun1 && mkdir ${FROZEN} && mount /dev/lab/lun1 ${FROZEN} &&
+     fsfreeze --freeze ${FROZEN}`,
   );
   const user = spawn('touch', [`${FROZEN}/file`], { cwd: '/srv/data' });
   await wait(() => processStat(user.pid ?? 0)?.state === 'D');

@@ -4,7 +4,7 @@ import { openLab } from '../../tools/lab/open-lab.ts';
 import { installUser } from '../../tools/lab/volume/user.ts';
 
 it('GFS2 keeps the contract of a volume port', async () => {
-  const lab = await openLab('kernel', { nodes: 1, luns: 1 });
+  const lab = await openLab('kernel', { nodes: 1, luns: 2 });
   onTestFinished(() => lab.down());
   await installUser(lab, console.error);
   const { identity } = await lab.diskParameters(0);
