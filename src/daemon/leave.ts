@@ -3,7 +3,7 @@
  * resource gets the time of its definition.
  */
 
-import { allVolumes } from '../cluster/volume-queries.ts';
+import { allVolumes, volumesUsedBy } from '../cluster/volume-queries.ts';
 import type { Millis } from '../lib/ids.ts';
 import type { Supervisor } from '../linux/host/sd-notify.ts';
 import { stopBudgetMs } from '../planner/stop-budget.ts';
@@ -61,10 +61,19 @@ async function leaveVolumes(
   };
   for (let before = Infinity; !isOver() && mounts() < before; ) {
     before = mounts();
-    supervisor?.tell({ EXTEND_TIMEOUT_USEC: (TURN_LIMIT_MS + REST_MS) * 1_000 });
-    await runtime.until(isOver, TURN_LIMIT_MS);
+    const limitMs = turnLimitMs(runtime);
+    supervisor?.tell({ EXTEND_TIMEOUT_USEC: Math.ceil(limitMs + REST_MS) * 1_000 });
+    await runtime.until(isOver, limitMs);
   }
   if (!volumes.idle) logger.warn('the cluster has not confirmed the unmount of a volume');
+}
+
+/** Another member may have to stop its groups before it can unmount. */
+function turnLimitMs({ driver: { replica, config } }: Runtime): Millis {
+  const stops = Object.values(replica.state.groups)
+    .filter(({ owner, definition }) => owner !== null && volumesUsedBy(definition).length > 0)
+    .map(({ definition }) => stopBudgetMs(definition, config.timeouts.leaseMs));
+  return TURN_LIMIT_MS + Math.max(0, ...stops);
 }
 
 /** The groups stop side by side. A stop may have to wait for a start that is under way. */

@@ -42,8 +42,10 @@ export type MemberFacts = {
   /** Null: the volume is deleted, or this node is removed from the cluster. */
   readonly volume: VolumeState | null;
   readonly hasLease: boolean;
-  /** The daemon ends, and no group uses the mount any more. */
+  /** The daemon ends. */
   readonly mustLeave: boolean;
+  /** A group of this node still uses the mount. */
+  readonly hasGroup: boolean;
 };
 
 export type MemberEffect =
@@ -208,11 +210,14 @@ export class MemberRun {
     return isBlocked && isReplayed && unblock < generation ? 'unblock' : null;
   }
 
-  /** The last member needs no order: if the other daemons have stopped before it, it has no majority left. */
+  /**
+   * The member asks while its groups still stop, so that other daemons that end keep the majority for it. The last
+   * member needs no order: if the other daemons have stopped before it, it has no majority left.
+   */
   private leave(
     { phase, members }: VolumeState,
     self: VolumeMember,
-    { mustLeave }: MemberFacts,
+    { mustLeave, hasGroup }: MemberFacts,
   ): void {
     if (mustLeave && this.leaving === 'no') {
       this.leaving = 'asked';
@@ -220,7 +225,8 @@ export class MemberRun {
     }
     const isOrdered = self.status === 'leaving';
     if (this.leaving === 'refused' && !isOrdered) this.leaving = self.wantsToLeave ? 'asked' : 'no';
-    const mayGo = (isOrdered && this.leaving !== 'refused') || (mustLeave && members.length === 1);
+    const needsNoOrder = mustLeave && !hasGroup && members.length === 1;
+    const mayGo = needsNoOrder || (isOrdered && this.leaving !== 'refused');
     if (!mayGo || phase !== 'running' || this.leaving === 'unmounting') return;
     this.leaving = 'unmounting';
     this.effects.push({ kind: 'call', call: { verb: 'unmount' } });

@@ -18,7 +18,7 @@ const JOINING = { status: 'joining', step: 'none' } as const;
 /** The run of n1. Each method returns the effects in words. */
 class Run {
   readonly #run: MemberRun;
-  #facts: MemberFacts = { volume: null, hasLease: true, mustLeave: false };
+  #facts: MemberFacts = { volume: null, hasLease: true, mustLeave: false, hasGroup: false };
 
   constructor(phase: 'joining' | 'adopting' | 'expelled', epoch = 1) {
     this.#run = new MemberRun(epoch, phase);
@@ -180,6 +180,13 @@ describe('a daemon that ends', () => {
     expect(run.isDetached).toBe(false);
     finish(run);
     expect(run.isDetached).toBe(true);
+  });
+
+  it('asks while a group still stops, and unmounts only after that', () => {
+    const run = mounted();
+    const alone = volume('running', [member(1)]);
+    expect(run.sees(alone, { mustLeave: true, hasGroup: true })).toBe('say wants-to-leave');
+    expect(run.sees(alone, { hasGroup: false })).toBe('unmount');
   });
 
   it('needs no order on the last member', () => {

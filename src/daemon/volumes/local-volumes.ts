@@ -143,16 +143,15 @@ export class LocalVolumes extends Part<
 
   private reconcile(now: Millis): readonly Effect[] {
     const { replica, groups } = this.node;
-    const { restartWithinMs } = this;
     this.hasNews = false;
     const begun = allVolumes(replica.state).flatMap((volume) => this.begin(volume, now));
     const names = [...this.memberships.keys()];
-    const usersOf = (name: string) =>
-      groupsOn(replica.state, name).filter(({ definition }) => groups.owned(definition.group));
+    const mustLeave = this.isLeaving && this.restartWithinMs === null;
     const followed = names.flatMap((name) => {
-      const users = usersOf(name);
-      const mustLeave = this.isLeaving && restartWithinMs === null && users.length === 0;
-      return this.tell(name, { kind: 'follow', mustLeave }, now);
+      const hasGroup = groupsOn(replica.state, name).some(({ definition }) =>
+        groups.owned(definition.group),
+      );
+      return this.tell(name, { kind: 'follow', local: { mustLeave, hasGroup } }, now);
     });
     return [...begun, ...followed];
   }

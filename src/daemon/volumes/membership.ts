@@ -12,7 +12,12 @@ import { volumeOf } from '../../cluster/volume-queries.ts';
 import type { LeaseEnd } from '../../lease/node-lease.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { missingRoute } from '../../volume/lock-routes.ts';
-import { type MemberEffect, type MemberEvent, MemberRun } from '../../volume/member-run.ts';
+import {
+  type MemberEffect,
+  type MemberEvent,
+  type MemberFacts,
+  MemberRun,
+} from '../../volume/member-run.ts';
 import type { Mount, Warning } from '../../volume/port.ts';
 import { type Context, Part } from '../context.ts';
 import { type Effect, log, report, type VolumeCall } from '../effects.ts';
@@ -24,8 +29,10 @@ export type MembershipEvent =
   | OfKind<NodeEvent, 'volume-done' | 'volume-registered' | 'volume-notice'>
   | OfKind<Effect, 'lease-renewed' | 'lease-changed'>
   | OfKind<Effect, 'heartbeat-due'>
-  /** The committed state or `mustLeave` has changed. */
-  | { readonly kind: 'follow'; readonly mustLeave: boolean };
+  /** The committed state or the local facts have changed. */
+  | { readonly kind: 'follow'; readonly local: LocalFacts };
+
+type LocalFacts = Pick<MemberFacts, 'mustLeave' | 'hasGroup'>;
 
 /** With `on-expulsion: reset`, a clearing may take this long. A node that holds no mount needs far less. */
 const RESET_AFTER_MS: Millis = 3_000;
@@ -41,7 +48,7 @@ export class Membership extends Part<keyof Node> {
   /** The last defence got no answer in time. */
   isSlow = false;
   private readonly mount: Mount;
-  private mustLeave = false;
+  private local: LocalFacts = { mustLeave: false, hasGroup: false };
   /** The requests for the node's lease name this epoch. */
   private isNamed = false;
   private hasLapsed = false;
@@ -73,7 +80,7 @@ export class Membership extends Part<keyof Node> {
     }
     switch (event.kind) {
       case 'follow':
-        this.mustLeave = event.mustLeave;
+        this.local = event.local;
         this.stepRun({ kind: 'look' }, now);
         break;
       case 'volume-done':
@@ -168,11 +175,7 @@ export class Membership extends Part<keyof Node> {
   }
 
   private stepRun(event: MemberEvent, now: Millis): void {
-    const facts = {
-      volume: this.volume,
-      hasLease: this.hasLease(now),
-      mustLeave: this.mustLeave,
-    };
+    const facts = { ...this.local, volume: this.volume, hasLease: this.hasLease(now) };
     for (const effect of this.run.step(event, facts)) this.followRun(effect, now);
     if (this.isNamed === (this.run.phase === 'member')) return;
     this.isNamed = !this.isNamed;

@@ -64,6 +64,14 @@ function cut(nodes: string, isCut = true): void {
     for (const over of INTERCONNECTS) cluster.cut(node, over, isCut);
 }
 
+function stopAll(): Promise<unknown> {
+  return Promise.all(
+    cluster.machines.map((machine) =>
+      leave(machine.runtime, null).then(() => machine.killDaemon()),
+    ),
+  );
+}
+
 async function finish(work: Promise<unknown>, limitMs?: number): Promise<void> {
   let isDone = false;
   void work.then(() => {
@@ -249,13 +257,6 @@ describe('a member of a volume', () => {
     expect(lines('volume-expelled')).toEqual([]);
   });
 
-  const stopAll = () =>
-    Promise.all(
-      cluster.machines.map((machine) =>
-        leave(machine.runtime, null).then(() => machine.killDaemon()),
-      ),
-    );
-
   it.each([3, 4, 5])('unmounts when all %i daemons stop at once', async (nodes) => {
     await boot({ nodes });
     await finish(stopAll());
@@ -369,6 +370,21 @@ describe('a group on a volume', () => {
     await hasMoved();
     await runsOn(WITHOUT_3);
     expect(lines('volume-left')[0]?.index).toBeGreaterThan(lines('stopped')[0]?.index ?? Infinity);
+  });
+
+  it('gets the time for a slow stop when all daemons stop at once', async () => {
+    const stopTimeoutMs = 3 * TURN_LIMIT_MS;
+    const group = groupNamed('g', ['node3']);
+    const slow = group.resources.slice(2).map((resource) => ({ ...resource, stopTimeoutMs }));
+    await boot({ groups: [{ ...group, resources: [usingVolume(), ...slow] }] });
+    await until(() => state().groups['g']?.phase === 'serving');
+    node3().illness.stopShare = 0.5;
+    const { replica } = node3().driver;
+    const beganMs = cluster.clock.now();
+    await finish(stopAll(), 2 * stopTimeoutMs);
+    expect(cluster.clock.now() - beganMs).toBeGreaterThanOrEqual(stopTimeoutMs / 2);
+    expect(replica.state.history.filter(({ event }) => event === 'stopped')).toHaveLength(1);
+    expect(cluster.mounts).toBe(0);
   });
 
   it('lets its dead owner leave the cluster when no member is left to fence it', async () => {

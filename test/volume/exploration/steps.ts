@@ -325,6 +325,7 @@ export class Steps {
       volume: seen,
       hasLease: kernel?.lease === 'valid',
       mustLeave,
+      hasGroup: false,
     })) {
       if (effect.kind === 'report')
         reports.push({
