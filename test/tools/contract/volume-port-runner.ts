@@ -29,7 +29,9 @@ function reader(way: string) {
 async function isReadable(): Promise<boolean> {
   const stateOf = ({ child }: (typeof readers)[number]) =>
     processStat(child.pid ?? 0)?.state ?? 'Z';
-  if (readers.every((candidate) => stateOf(candidate) === 'Z')) {
+  if (readers.length === 0 || readers.some((candidate) => stateOf(candidate) === 'Z')) {
+    // An unmount that gives up may have missed the reader that keeps no file open.
+    for (const { child } of readers) child.kill('SIGKILL');
     writeFileSync(FILE, '1');
     readers = ['read', 'map', 'path'].map(reader);
   }
