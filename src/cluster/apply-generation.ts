@@ -238,13 +238,14 @@ function health(
   { node, status, warning: before }: VolumeMember,
   { code, detail }: Extract<MemberReport, { kind: 'health' }>,
 ): ApplyResult {
-  const stays = code === 'VOLUME_BUSY' && status === 'leaving' && state.level >= BUSY_MOUNT_LEVEL;
-  if (code === (before?.code ?? null) && !stays) return accept(state);
+  const endsTurn =
+    code === 'VOLUME_BUSY' && status === 'leaving' && state.level >= BUSY_MOUNT_LEVEL;
+  if (code === (before?.code ?? null) && !endsTurn) return accept(state);
   const warning = code === null ? null : { code, detail: clipped(detail) };
   const line: Line = warning
     ? { event: 'volume-degraded', node, detail: `${code}: ${warning.detail}` }
     : { event: 'volume-well', node };
-  const change = { warning, status: stays ? 'mounted' : status };
+  const change = { warning, status: endsTurn ? 'mounted' : status };
   return acceptVolume(state, withChangedMember(volume, node, change), line);
 }
 
@@ -259,6 +260,8 @@ function changeOf(
       return { step: 'stalled' };
     case 'wants-to-leave':
       return { wantsToLeave: true };
+    case 'stays':
+      return { wantsToLeave: false };
     case 'left':
       return { status: 'left', isSuspended: true };
     case 'failed':

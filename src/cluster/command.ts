@@ -131,6 +131,8 @@ const memberReportSchema = z.discriminatedUnion('kind', [
   kind('stalled', { generation }),
   // Its daemon ends.
   kind('wants-to-leave', {}),
+  // A new daemon has adopted the mount that the earlier one could not unmount.
+  kind('stays', {}),
   // It has unmounted gracefully.
   kind('left', {}),
   kind('failed', { code: name, detail: text }),

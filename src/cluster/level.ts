@@ -74,6 +74,7 @@ export function levelNeeded(command: Command): number {
     return MIRROR_LEVEL;
   if (command.kind === 'release' && command.flushAhead !== undefined) return FLUSH_AHEAD_LEVEL;
   if (command.kind === 'define-group' && usesEdits(command)) return EDIT_LEVEL;
+  if (command.kind === 'member-report' && command.report.kind === 'stays') return BUSY_MOUNT_LEVEL;
   if (namesRecovery(command)) return RECOVERY_LEVEL;
   if (command.kind !== 'set-level') return SINCE_LEVEL[command.kind] ?? FIRST_LEVEL;
   return Math.max(FIRST_LEVEL, Math.min(command.level, FEATURE_LEVEL));

@@ -1805,9 +1805,9 @@ export const PROBLEMS = {
     remedy: 'remove dlm_controld; reboot the node if its address, number or cluster has changed',
   },
   VOLUME_BUSY: {
-    cause: 'a process still uses the volume after SIGKILL, so the node keeps it mounted for now',
+    cause: 'the volume is still in use after its users were killed, so the node keeps it mounted',
     remedy:
-      'if the process waits for a flock, end the holder on the other node; if a service restarts it, stop that',
+      'end the holder of a flock that a process waits for; stop services that restart, or have a socket on it',
   },
   VOLUME_TIMEOUT: {
     cause: 'the disk of the volume or the kernel did not answer in time',

@@ -66,6 +66,7 @@ export class MemberRun {
   private isDefending = false;
   /** `refused`: a user of the mount has outlasted the unmount, and the order still stands in the log. */
   private leaving: 'no' | 'asked' | 'unmounting' | 'refused' = 'no';
+  private hasAskedToStay = false;
   /** The kernel may have been a running member, also under an earlier daemon. */
   private wasStarted: boolean;
   /** The generation in which each verb was called last. */
@@ -223,8 +224,14 @@ export class MemberRun {
       this.leaving = 'asked';
       this.report({ kind: 'wants-to-leave' });
     }
+    // The request of an earlier daemon.
+    if (!mustLeave && self.wantsToLeave && !this.hasAskedToStay) {
+      this.hasAskedToStay = true;
+      this.report({ kind: 'stays' });
+    }
     const isOrdered = self.status === 'leaving';
-    if (this.leaving === 'refused' && !isOrdered) this.leaving = self.wantsToLeave ? 'asked' : 'no';
+    if (this.leaving === 'refused' && !isOrdered)
+      this.leaving = mustLeave && self.wantsToLeave ? 'asked' : 'no';
     const needsNoOrder = mustLeave && !hasGroup && members.length === 1;
     const mayGo = needsNoOrder || (isOrdered && this.leaving !== 'refused');
     if (!mayGo || phase !== 'running' || this.leaving === 'unmounting') return;

@@ -109,8 +109,8 @@ export type VolumePort = {
    * Ends the users of the mount and unmounts gracefully, even if it is suspended. Resolves once the kernel has left
    * the lockspace. `stop` and `start` must work until then, and do nothing afterwards.
    *
-   * No signal ends the wait for a flock. If a user remains, the mount stays in service, and the call resolves with the
-   * warning VOLUME_BUSY. `defend` repeats that warning until the user has ended.
+   * No signal ends the wait for a flock. If a holder remains, the mount stays in service, and the call resolves with
+   * the warning VOLUME_BUSY. `defend` repeats it until the user has ended, or for a while if there is none to watch.
    */
   unmount(mount: Mount, signal: AbortSignal): Promise<Warning | null>;
   /**

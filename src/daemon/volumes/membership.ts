@@ -6,6 +6,7 @@
  */
 
 import type { MemberReport } from '../../cluster/command.ts';
+import { isTooNew } from '../../cluster/level.ts';
 import { extensionOfNode } from '../../cluster/queries.ts';
 import type { VolumeState } from '../../cluster/state.ts';
 import { volumeOf } from '../../cluster/volume-queries.ts';
@@ -240,6 +241,7 @@ export class Membership extends Part<keyof Node> {
   private report(memberReport: MemberReport): void {
     const { definition, epoch } = this.mount;
     const { volume } = definition;
-    this.effects.push(report({ kind: 'member-report', volume, epoch, report: memberReport }));
+    const command = { kind: 'member-report', volume, epoch, report: memberReport } as const;
+    if (!isTooNew(this.node.replica.state, command)) this.effects.push(report(command));
   }
 }

@@ -43,6 +43,8 @@ const KERNEL_LIMIT_MS: Millis = 900_000;
 const WITHDRAWAL_LOOK_MS: Millis = 250;
 /** Users get SIGKILL after half of it. */
 const UNMOUNT_LIMIT_MS: Millis = 20_000;
+/** The pause after an unmount that no single process has held up, as with a service that restarts at once. */
+const UNMOUNT_AGAIN_MS: Millis = 30_000;
 /**
  * A recovery has four barriers. At each, the lowest member and the others poll each other, with sleeps of 20 ms and
  * more. If they wake together, they often miss each other and sleep longer. So the lowest member starts a little later.
@@ -81,7 +83,7 @@ export class Gfs2Mount {
   /** The kernel keeps the withdrawn mount until a reset. */
   #isKept = false;
   /** Why the last unmount has left the mount in service. */
-  #busy: { readonly users: readonly ProcessMark[]; readonly warning: Warning } | null = null;
+  #busy: { readonly warning: Warning; readonly lasts: () => boolean } | null = null;
   readonly #mountAbort = new AbortController();
 
   constructor(options: Gfs2MountOptions) {
@@ -186,9 +188,9 @@ export class Gfs2Mount {
     }
   }
 
-  /** Null unless a user that has outlasted the last unmount still runs. */
+  /** Null if another unmount is worth a try. */
   get busyWarning(): Warning | null {
-    return this.#busy?.users.some(isRunning) ? this.#busy.warning : null;
+    return this.#busy?.lasts() ? this.#busy.warning : null;
   }
 
   /** mounted -> leaving -> left, or back to mounted with a warning */
@@ -216,7 +218,7 @@ export class Gfs2Mount {
     // If the mount is detached, only the kernel's event counts. It may come after the limit, if much is left to write.
     stop.run().then(
       ({ code, detail }) => {
-        if (code === 'VOLUME_BUSY') this.#busy = { users: stop.users, warning: { code, detail } };
+        if (code === 'VOLUME_BUSY') this.#noteBusy({ code, detail }, stop.users);
       },
       () => {},
     );
@@ -235,6 +237,14 @@ export class Gfs2Mount {
     await locks.stop(this.#name);
     await locks.answer(this.#name, true);
     return null;
+  }
+
+  #noteBusy(warning: Warning, users: readonly ProcessMark[]): void {
+    const { clock } = this.#options;
+    const stuck = users.filter(isRunning);
+    const retryMs = clock.now() + UNMOUNT_AGAIN_MS;
+    const lasts = () => (stuck.length > 0 ? stuck.some(isRunning) : clock.now() < retryMs);
+    this.#busy = { warning, lasts };
   }
 
   /** A withdrawal announces itself only after it has waited for the other members, so this also looks for one. */

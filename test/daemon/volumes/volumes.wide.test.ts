@@ -257,6 +257,21 @@ describe('a member of a volume', () => {
     expect(lines('volume-expelled')).toEqual([]);
   });
 
+  it('stays a member if its daemon could not unmount, and a new one comes', async () => {
+    await boot();
+    const epochs = () => volume()?.members.map(({ epoch }) => epoch);
+    const before = epochs();
+    node3().illness.hasStuckUser = true;
+    await finish(leave(node3().runtime, null), 2 * TURN_LIMIT_MS);
+    node3().killDaemon();
+    node3().start();
+    await runsOn(ALL);
+    await until(() => volume()?.members.every(({ wantsToLeave }) => !wantsToLeave) === true);
+    node3().illness.hasStuckUser = false;
+    await cluster.clock.advance(10_000);
+    expect(epochs()).toEqual(before);
+  });
+
   it.each([3, 4, 5])('unmounts when all %i daemons stop at once', async (nodes) => {
     await boot({ nodes });
     await finish(stopAll());

@@ -12,7 +12,7 @@
 import type { Clock } from '../../../lib/clock.ts';
 import { HoldfastError } from '../../../lib/error.ts';
 import type { Millis } from '../../../lib/ids.ts';
-import { abortable, withDeadline } from '../../../linux/deadline.ts';
+import { abortable, pollUntil, withDeadline } from '../../../linux/deadline.ts';
 import { isFree } from '../../../linux/disk/block-device.ts';
 import {
   FilesystemHolders,
@@ -23,6 +23,7 @@ import {
 } from '../../../linux/disk/filesystem-holders.ts';
 import { unmountDirectly } from '../../../linux/disk/mount-call.ts';
 import type { MountWrites } from '../../../linux/disk/mount-writes.ts';
+import { mounts } from '../../../linux/mounts.ts';
 import { isRunning } from '../../../linux/process/process.ts';
 import { run } from '../../../linux/process/run.ts';
 import { unmountLazily } from '../../../linux/undo.ts';
@@ -36,8 +37,8 @@ export type StopOptions = {
   readonly writes: MountWrites | null;
   /**
    * The unmount of a volume needs an answer of the daemon, so only a child process may call it. Its users get SIGTERM
-   * at once, because no group has asked them to exit. It stays mounted while it has users, and then the stop fails
-   * with VOLUME_BUSY.
+   * at once, because no group has asked them to exit. No copy is unmounted while a user remains. A volume that is
+   * still held at the deadline stays mounted, and the stop fails with VOLUME_BUSY.
    */
   readonly isVolume?: boolean;
   readonly clock: Clock;
@@ -46,6 +47,8 @@ export type StopOptions = {
 };
 
 const AGAIN_MS: Millis = 25;
+/** For the users of a volume to end, before the next scan. */
+const EXIT_MS: Millis = 500;
 /** Shares of the timeout. Processes may exit by themselves until the first one. */
 const SIGTERM_FROM = 0.25;
 const SIGKILL_FROM = 0.5;
@@ -81,6 +84,8 @@ export class FilesystemStop {
     if (arrived !== null && !this.#options.isVolume && mountOn(directory, subject) !== null) {
       await this.#within(SIGKILL_FROM, unmountDirectly(directory));
     }
+    // Only a second scan finds the users of a detached copy.
+    if (this.#options.isVolume) await this.#within(SIGKILL_FROM, this.#holders.look());
     let refusals: readonly string[] =
       arrived === null ? [`${device} did not take all writes in time`] : [];
     for (;;) {
@@ -121,14 +126,26 @@ export class FilesystemStop {
     const refusals: string[] = [];
     if (this.#options.isVolume || this.#isOver(SIGTERM_FROM))
       for (const user of users) this.#signal(user);
-    if (this.#isBusyVolume) return refusals;
+    if (this.#options.isVolume && !(await this.#haveEnded(users))) return refusals;
     for (const copy of copies) refusals.push(...(await this.#unmount(copy)));
     for (const loop of loops) refusals.push(...(await this.#command('losetup', '--detach', loop)));
     return refusals;
   }
 
-  get #isBusyVolume(): boolean {
-    return this.#options.isVolume === true && this.users.length > 0;
+  /** Faster than a scan, so that the unmount comes before a supervisor has started the users again. */
+  #haveEnded(users: readonly FilesystemUser[]): Promise<boolean> {
+    const { clock, signal } = this.#options;
+    return pollUntil({ clock, signal, timeoutMs: EXIT_MS }, () => !users.some(isRunning));
+  }
+
+  /** Only a lazy unmount gets past a foreign mount below the volume. It would not get rid of any other holder. */
+  get #staysMounted(): boolean {
+    const { isVolume, subject } = this.#options;
+    const isCovered = mounts().some(
+      ({ directory, device }) =>
+        directory.startsWith(`${subject.directory}/`) && device !== subject.number,
+    );
+    return isVolume === true && (this.users.length > 0 || !isCovered);
   }
 
   #signal(user: FilesystemUser): void {
@@ -173,8 +190,11 @@ export class FilesystemStop {
   async #failed(refusals: readonly string[], isMounted: boolean): Promise<Outcome> {
     const { subject, clock, timeoutMs, signal } = this.#options;
     const { directory, source: device } = subject;
-    if (isMounted && this.#isBusyVolume)
-      return failed('VOLUME_BUSY', `${directory} is held by ${this.users.map(nameOf).join(', ')}`);
+    if (isMounted && this.#staysMounted) {
+      const { users = [], loops = [], others = [] } = this.#found ?? {};
+      const holders = asText({ copies: [], loops, users, others });
+      return failed('VOLUME_BUSY', `${directory} is held by ${holders}`);
+    }
     const scenario = [...refusals, ...this.#killed];
     if (this.#found !== null) scenario.push(`${device} is held by ${asText(this.#found)}`);
     if (isMounted) {
@@ -201,17 +221,13 @@ export class FilesystemStop {
   }
 }
 
-function nameOf({ pid, command }: FilesystemUser): string {
-  return `${pid} (${command})`;
-}
-
 function asText({ copies, loops, users, others }: Holders): string {
-  const mounts = copies.flatMap(({ namespace, directories }) => {
+  const places = copies.flatMap(({ namespace, directories }) => {
     const where = namespace === null ? '' : ` in ${namespace}`;
     return directories?.map((directory) => `the mount ${directory}${where}`) ?? [];
   });
-  const processes = users.map(nameOf);
+  const processes = users.map(({ pid, command }) => `${pid} (${command})`);
   return (
-    [...mounts, ...processes, ...loops, ...others].join(', ') || 'a holder that /proc does not show'
+    [...places, ...processes, ...loops, ...others].join(', ') || 'a holder that /proc does not show'
   );
 }

@@ -134,7 +134,10 @@ async function contendEverywhere(room: VolumeLab): Promise<void> {
   }
 }
 
-/** A node cannot unmount while its process waits for the flock of a peer. That costs nobody its membership. */
+/**
+ * A node cannot unmount while its process waits for the flock of a peer. That costs nobody its membership. Neither does
+ * a service on the other volume that is restarted after systemd's usual delay.
+ */
 async function standby(room: VolumeLab): Promise<void> {
   const { lab, report } = room;
   const [holder, other, waiter] = [lab.guest(1), lab.guest(2), lab.guest(3)];
@@ -143,6 +146,11 @@ async function standby(room: VolumeLab): Promise<void> {
   const before = await expulsions();
   const writers = await room.startWriters([holder, other]);
   const { release } = await contend(room, holder, [waiter]);
+  const restarter = `while :; do (cd /srv/second/served && exec sleep 999); sleep 0.1; done`;
+  await waiter.ok('mkdir -p /srv/second/served');
+  const service = await waiter.ok(
+    `setsid sh -c '${restarter}' </dev/null >/dev/null 2>&1 & echo $!`,
+  );
   await holdfast(holder, `standby --no-wait ${waiter.name}`);
   const isNamed = async () => /is held by \d+ \(flock/.test(await holdfast(holder, 'volumes'));
   await room.until(isNamed, 'the cluster names the waiter', {
@@ -152,6 +160,7 @@ async function standby(room: VolumeLab): Promise<void> {
   await room.goOn(writers);
   await release();
   await room.mountedOn([holder, other]);
+  await waiter.ok(`kill -- -${service.trim()}`);
   await holdfast(holder, `online --no-wait ${waiter.name}`);
   await room.mountedOn(lab.nodes);
   await killAll(writers);
