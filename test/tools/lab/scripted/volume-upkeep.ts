@@ -158,9 +158,21 @@ async function standby(room: VolumeLab): Promise<void> {
     intervalMs: 2_000,
   });
   await room.goOn(writers);
+  // On a slow guest, the service is back before `umount` has started.
+  const haveAllTried = async () =>
+    (await room.all.status(holder.id))?.volumes?.every(({ nodes }) =>
+      nodes.some(
+        ({ node, epoch, code }) =>
+          node === waiter.name && (epoch === null || code === 'VOLUME_BUSY'),
+      ),
+    );
+  await room.until(haveAllTried, 'each volume is unmounted or busy', {
+    limitMs: LIMIT_MS,
+    intervalMs: 1_000,
+  });
+  await waiter.ok(`kill -- -${service.trim()}`);
   await release();
   await room.mountedOn([holder, other]);
-  await waiter.ok(`kill -- -${service.trim()}`);
   await holdfast(holder, `online --no-wait ${waiter.name}`);
   await room.mountedOn(lab.nodes);
   await killAll(writers);
