@@ -5,14 +5,17 @@
  * - processes, by open files, mapped files, working directory and root;
  * - swap files, and foreign mounts below it.
  *
- * An open file names its mount ID, and a mount table names the device of that ID. So the scan never touches the disk,
- * which may be dead.
+ * An open file names its mount ID, and a mount table names the device of that ID. So the scan does not touch the disk,
+ * which may be dead. No table lists a detached mount, so that needs a stat(2), with a deadline.
  *
  * It misses a process whose working directory lies in a detached mount. On Btrfs it also misses loop devices and files
  * of such a mount. So only `isFree` in `block-device.ts` proves that the device is free.
  *
  * Reference: proc(5) `mountinfo`, `fdinfo`, `maps`; mount_namespaces(7).
  */
+import type { Millis } from '../../lib/ids.ts';
+import { monotonicClock } from '../clock.ts';
+import { withDeadline } from '../deadline.ts';
 import { readFile, stat } from '../files.ts';
 import { isWithin, type Mount, mountOver, mounts, parseMountInfo } from '../mounts.ts';
 import {
@@ -43,6 +46,8 @@ export type Holders = {
   readonly loops: readonly string[];
   /** Never this process itself. */
   readonly users: readonly FilesystemUser[];
+  /** Descriptions of the foreign mounts below its directory. Only a lazy unmount gets past them. */
+  readonly mountsBelow: readonly string[];
   /** Descriptions of the holders that no signal or unmount can end. */
   readonly others: readonly string[];
 };
@@ -67,8 +72,6 @@ export class FilesystemHolders {
   #numbers = new Set<string>();
   /** Overlay file systems on it, by the options that name their layers, which no other one has. */
   readonly #overlays = new Set<string>();
-  /** The device numbers of detached mounts, as the previous scan requested them. */
-  #detached = new Map<number, string>();
 
   constructor(subject: MountedFilesystem) {
     this.#subject = subject;
@@ -81,10 +84,8 @@ export class FilesystemHolders {
     const all = [...namespaces.values()].flatMap((namespace) => namespace.mounts);
     const loops = await this.#addWhatStandsOnIt(here, all);
     const listed = new Map(all.map((mount) => [mount.id, this.#isOurs(mount)]));
-    const detached = this.#detached;
-    this.#detached = new Map();
     const marks: Promise<ProcessMark | null>[] = [];
-    const others = [...this.#foreignMountsBelow(here), ...this.#swapFiles(here)];
+    const others = [...this.#swapFiles(here)];
     const kept = new Map(here.flatMap((mount) => keptNamespace(mount.root, mount.directory)));
     for (const name of processes()) {
       await slices.next();
@@ -95,10 +96,10 @@ export class FilesystemHolders {
       }
       const table = namespaces.get(linkOf(`/proc/${pid}/ns/mnt`))?.mounts ?? [];
       const holdsIt =
-        files.some((file) => listed.get(file.mountId ?? -1) ?? this.#isDetached(file, detached)) ||
-        this.#standsOnIt(pid, table);
+        files.some((file) => listed.get(file.mountId ?? -1)) || this.#standsOnIt(pid, table);
+      const detached = files.filter(({ mountId }) => mountId !== null && !listed.has(mountId));
       // Reading the mappings takes several turns of the event loop, which are long under load. So the scan goes on.
-      const mark = this.#markIfUser(pid, holdsIt);
+      const mark = this.#markIfUser(pid, holdsIt, detached);
       mark.catch(() => {}); // Awaited below.
       marks.push(mark);
     }
@@ -109,12 +110,18 @@ export class FilesystemHolders {
       if (mark.pid === process.pid || mark.pid === 1) others.push(`${mark.pid} (${command})`);
       else users.push({ ...mark, command });
     }
-    return { copies: this.#copies(namespaces, kept), loops, users, others };
+    const mountsBelow = this.#foreignMountsBelow(here);
+    return { copies: this.#copies(namespaces, kept), loops, users, mountsBelow, others };
   }
 
   /** Null if the process is gone, or neither holds nor maps the file system. */
-  async #markIfUser(pid: number, holdsIt: boolean): Promise<ProcessMark | null> {
-    return holdsIt || (await this.#mapsIt(pid)) ? markOf(pid) : null;
+  async #markIfUser(
+    pid: number,
+    holdsIt: boolean,
+    detached: readonly OpenFile[],
+  ): Promise<ProcessMark | null> {
+    const isUser = holdsIt || (await this.#mapsIt(pid)) || (await this.#isAnyOurs(detached));
+    return isUser ? markOf(pid) : null;
   }
 
   #isOurs({ device }: Mount): boolean {
@@ -165,22 +172,9 @@ export class FilesystemHolders {
     return this.#isOurs(mount) || wasThere;
   }
 
-  /** Whether the open file lies in a detached mount of this file system. */
-  #isDetached({ link, fd, mountId }: OpenFile, detached: ReadonlyMap<number, string>): boolean {
-    if (!link.startsWith('/') || mountId === null) return false;
-    if (!asked.has(mountId)) {
-      // Its server may be gone: one thread waits for the answer, which the next look uses.
-      asked.add(mountId);
-      void stat(pathOf(fd))
-        .then(({ dev }) => {
-          // The process may have opened another file under this number meanwhile.
-          if (mountIdOf(fd) === mountId) this.#detached.set(mountId, numberIn(dev));
-        })
-        .catch(() => {}) // closed meanwhile
-        .finally(() => asked.delete(mountId));
-    }
-    const number = detached.get(mountId);
-    return number !== undefined && this.#numbers.has(number);
+  async #isAnyOurs(detached: readonly OpenFile[]): Promise<boolean> {
+    const numbers = await Promise.all(detached.map(deviceOfDetached));
+    return numbers.some((number) => number !== null && this.#numbers.has(number));
   }
 
   #standsOnIt(pid: number, table: readonly Mount[]): boolean {
@@ -196,7 +190,6 @@ export class FilesystemHolders {
     return wanted.some((number) => text.includes(number));
   }
 
-  /** Foreign mounts below its directory. They block the unmount. */
   #foreignMountsBelow(here: readonly Mount[]): readonly string[] {
     const below = `${this.#subject.directory}/`;
     return here
@@ -248,9 +241,6 @@ export async function livingNamespaces(slices: Slices): Promise<ReadonlyMap<stri
   return found;
 }
 
-/** Detached mounts with a running stat(2). A dead one blocks only one thread. */
-const asked = new Set<number>();
-
 type Descriptor = { readonly pid: number; readonly fd: string };
 type OpenFile = {
   readonly fd: Descriptor;
@@ -270,6 +260,25 @@ async function openFiles(pid: number, slices: Slices): Promise<readonly OpenFile
     files.push({ fd, link, mountId: link.startsWith('/') ? mountIdOf(fd) : null });
   }
   return files;
+}
+
+/** A detached mount whose server is gone never answers. */
+const STAT_LIMIT_MS: Millis = 1_000;
+/** By mount ID, while its stat(2) runs. So a dead mount blocks one thread, and later scans do not wait for it. */
+const answers = new Map<number | null, Promise<string | null>>();
+
+/** `major:minor`; null if the file was closed meanwhile, or the answer is late. */
+function deviceOfDetached({ fd, mountId }: OpenFile): Promise<string | null> {
+  const work = () =>
+    stat(pathOf(fd))
+      // The process may have opened another file under this number meanwhile.
+      .then(({ dev }) => (mountIdOf(fd) === mountId ? numberIn(dev) : null))
+      .catch(() => null)
+      .finally(() => answers.delete(mountId));
+  const bound = { clock: monotonicClock, timeoutMs: STAT_LIMIT_MS, forgivesStall: true };
+  const answer = answers.get(mountId) ?? withDeadline({ ...bound, work, late: () => null });
+  answers.set(mountId, answer);
+  return answer;
 }
 
 function pathOf({ pid, fd }: Descriptor): string {

@@ -1,13 +1,18 @@
-/** On a busy daemon, a search that waited for each list of mappings outlasted the deadline of an unmount. */
-import { expect, it, vi } from 'vitest';
+/** The search for holders must end before the deadline of an unmount, also if some of its calls are slow. */
+import { closeSync } from 'node:fs';
+import koffi from 'koffi';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { FilesystemHolders } from '../../../src/linux/disk/filesystem-holders.ts';
-import { readFile } from '../../../src/linux/files.ts';
+import { readFile, stat } from '../../../src/linux/files.ts';
 import { until } from '../../tools/until.ts';
 
 vi.mock('../../../src/linux/files.ts', async (original) => {
   const files = await original<typeof import('../../../src/linux/files.ts')>();
-  return { ...files, readFile: vi.fn(files.readFile) };
+  return { ...files, readFile: vi.fn(files.readFile), stat: vi.fn(files.stat) };
 });
+
+const look = () =>
+  new FilesystemHolders({ source: '', number: '511:511', directory: '/nowhere' }).look();
 
 it('the search for holders goes on while a list of mappings is being read', async () => {
   const lists = Promise.withResolvers<string>();
@@ -16,14 +21,25 @@ it('the search for holders goes on while a list of mappings is being read', asyn
     asked.push(path);
     return lists.promise;
   }) as never);
-  const look = new FilesystemHolders({
-    source: '',
-    number: '511:511',
-    directory: '/nowhere',
-  }).look();
+  const search = look();
   await until(() => asked.filter((path) => path.endsWith('/maps')).length > 1, {
     what: 'a second list is asked for',
   });
   lists.resolve('');
-  expect((await look).users).toEqual([]);
+  expect((await search).users).toEqual([]);
+});
+
+it('a detached mount that never answers blocks one thread, and no search', async () => {
+  // No table lists the mount of such a file.
+  const fd = koffi.load('libc.so.6').func('int memfd_create(const char *, int)')('dead', 0);
+  onTestFinished(() => closeSync(fd));
+  const asked = vi
+    .mocked(stat)
+    .mockClear()
+    .mockReturnValue(new Promise<never>(() => {})).mock;
+  expect((await look()).users).toEqual([]);
+  const blocked = asked.calls.length;
+  expect(blocked).toBeGreaterThan(0);
+  expect((await look()).users).toEqual([]);
+  expect(asked.calls).toHaveLength(blocked);
 });

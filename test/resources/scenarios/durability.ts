@@ -178,6 +178,30 @@ export function injuryScenarios(disks: DiskStage): readonly Scenario[] {
       },
     },
     {
+      name: 'the first scan finds the user of a detached bind mount, also beside another scan',
+      run: async () => {
+        const definition = on(disks.disk('detached', 'ext4'));
+        equal((await filesystem.start(definition, context)).status, 0);
+        const directory = String(definition.parameters['directory']);
+        const copy = disks.directory('copy');
+        must('mount', '--bind', directory, copy);
+        const output = { kind: 'file', path: join(copy, 'log') } as const;
+        const user = await startLongLived({ argv: ['sleep', '600'], directory: '/', output });
+        try {
+          must('umount', '--lazy', copy);
+          const { source, device: number } = assertDefined(mountAt(directory), 'the mount');
+          const look = () => new FilesystemHolders({ source, number, directory }).look();
+          for (const { users } of await Promise.all([look(), look()])) {
+            ok(users.some(({ pid }) => pid === user.mark.pid));
+          }
+        } finally {
+          await destroy(user);
+        }
+        equal((await filesystem.stop(definition, context)).status, 0);
+        disks.destroy();
+      },
+    },
+    {
       name: 'who uses another mount below the directory is not killed (pain 12: a stop kills strangers)',
       run: async () => {
         const definition = on(disks.disk('nested', 'ext4'), {}, 1_500);

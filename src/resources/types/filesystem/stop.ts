@@ -23,7 +23,6 @@ import {
 } from '../../../linux/disk/filesystem-holders.ts';
 import { unmountDirectly } from '../../../linux/disk/mount-call.ts';
 import type { MountWrites } from '../../../linux/disk/mount-writes.ts';
-import { mounts } from '../../../linux/mounts.ts';
 import { isRunning } from '../../../linux/process/process.ts';
 import { run } from '../../../linux/process/run.ts';
 import { unmountLazily } from '../../../linux/undo.ts';
@@ -57,6 +56,8 @@ const LAST_RESORT = 0.8;
 /** The kernel detaches a mount first and finishes writing afterwards. It has until this share. */
 const ALL = 0.95;
 
+const NO_HOLDERS: Holders = { copies: [], loops: [], users: [], mountsBelow: [], others: [] };
+
 export class FilesystemStop {
   readonly #options: StopOptions;
   readonly #beganMs: Millis;
@@ -84,8 +85,6 @@ export class FilesystemStop {
     if (arrived !== null && !this.#options.isVolume && mountOn(directory, subject) !== null) {
       await this.#within(SIGKILL_FROM, unmountDirectly(directory));
     }
-    // Only a second scan finds the users of a detached copy.
-    if (this.#options.isVolume) await this.#within(SIGKILL_FROM, this.#holders.look());
     let refusals: readonly string[] =
       arrived === null ? [`${device} did not take all writes in time`] : [];
     for (;;) {
@@ -138,16 +137,6 @@ export class FilesystemStop {
     return pollUntil({ clock, signal, timeoutMs: EXIT_MS }, () => !users.some(isRunning));
   }
 
-  /** Only a lazy unmount gets past a foreign mount below the volume. It would not get rid of any other holder. */
-  get #staysMounted(): boolean {
-    const { isVolume, subject } = this.#options;
-    const isCovered = mounts().some(
-      ({ directory, device }) =>
-        directory.startsWith(`${subject.directory}/`) && device !== subject.number,
-    );
-    return isVolume === true && (this.users.length > 0 || !isCovered);
-  }
-
   #signal(user: FilesystemUser): void {
     const { pid, command } = user;
     const signal = this.#isOver(SIGKILL_FROM) ? 'SIGKILL' : 'SIGTERM';
@@ -190,10 +179,11 @@ export class FilesystemStop {
   async #failed(refusals: readonly string[], isMounted: boolean): Promise<Outcome> {
     const { subject, clock, timeoutMs, signal } = this.#options;
     const { directory, source: device } = subject;
-    if (isMounted && this.#staysMounted) {
-      const { users = [], loops = [], others = [] } = this.#found ?? {};
-      const holders = asText({ copies: [], loops, users, others });
-      return failed('VOLUME_BUSY', `${directory} is held by ${holders}`);
+    const holders = this.#found ?? NO_HOLDERS;
+    // A lazy unmount gets rid of the mounts below, but not of a user.
+    const helpsToDetach = holders.mountsBelow.length > 0 && holders.users.length === 0;
+    if (isMounted && this.#options.isVolume && !helpsToDetach) {
+      return failed('VOLUME_BUSY', `${directory} is held by ${asText({ ...holders, copies: [] })}`);
     }
     const scenario = [...refusals, ...this.#killed];
     if (this.#found !== null) scenario.push(`${device} is held by ${asText(this.#found)}`);
@@ -221,13 +211,12 @@ export class FilesystemStop {
   }
 }
 
-function asText({ copies, loops, users, others }: Holders): string {
+function asText({ copies, loops, users, mountsBelow, others }: Holders): string {
   const places = copies.flatMap(({ namespace, directories }) => {
     const where = namespace === null ? '' : ` in ${namespace}`;
     return directories?.map((directory) => `the mount ${directory}${where}`) ?? [];
   });
   const processes = users.map(({ pid, command }) => `${pid} (${command})`);
-  return (
-    [...places, ...processes, ...loops, ...others].join(', ') || 'a holder that /proc does not show'
-  );
+  const all = [...places, ...processes, ...loops, ...mountsBelow, ...others];
+  return all.join(', ') || 'a holder that /proc does not show';
 }
