@@ -64,9 +64,11 @@ export class MemberRun {
   /** A call is under way that the next one must wait for. */
   private isBusy = false;
   private isDefending = false;
-  /** `refused`: a user of the mount has outlasted the unmount, and the order still stands in the log. */
-  private leaving: 'no' | 'asked' | 'unmounting' | 'refused' = 'no';
-  private hasAskedToStay = false;
+  /**
+   * `retracted`: this run has taken back the request of an earlier daemon.
+   * `refused`: a user of the mount has outlasted the unmount, and the order still stands in the log.
+   */
+  private leaving: 'no' | 'retracted' | 'asked' | 'unmounting' | 'refused' = 'no';
   /** The kernel may have been a running member, also under an earlier daemon. */
   private wasStarted: boolean;
   /** The generation in which each verb was called last. */
@@ -220,18 +222,16 @@ export class MemberRun {
     self: VolumeMember,
     { mustLeave, hasGroup }: MemberFacts,
   ): void {
-    if (mustLeave && this.leaving === 'no') {
+    const isOrdered = self.status === 'leaving';
+    if (this.leaving === 'refused' && !isOrdered) this.leaving = 'no';
+    if (mustLeave && (this.leaving === 'no' || this.leaving === 'retracted')) {
       this.leaving = 'asked';
       this.report({ kind: 'wants-to-leave' });
     }
-    // The request of an earlier daemon.
-    if (!mustLeave && self.wantsToLeave && !this.hasAskedToStay) {
-      this.hasAskedToStay = true;
+    if (!mustLeave && self.wantsToLeave && this.leaving === 'no') {
+      this.leaving = 'retracted';
       this.report({ kind: 'stays' });
     }
-    const isOrdered = self.status === 'leaving';
-    if (this.leaving === 'refused' && !isOrdered)
-      this.leaving = mustLeave && self.wantsToLeave ? 'asked' : 'no';
     const needsNoOrder = mustLeave && !hasGroup && members.length === 1;
     const mayGo = needsNoOrder || (isOrdered && this.leaving !== 'refused');
     if (!mayGo || phase !== 'running' || this.leaving === 'unmounting') return;

@@ -161,7 +161,9 @@ describe('a daemon that ends', () => {
     const run = mounted();
     run.sees(both('running', { status: 'leaving' }), { mustLeave: true });
     expect(run.gets(REFUSED)).toBe('say health');
-    expect(run.sees(both('running', { wantsToLeave: true, warning: BUSY }))).toBe('');
+    expect(run.sees(both('running', { wantsToLeave: true, warning: BUSY }))).toBe(
+      'say wants-to-leave',
+    );
     expect(run.sees(both('running', { status: 'leaving' }))).toBe('unmount');
   });
 
@@ -187,6 +189,13 @@ describe('a daemon that ends', () => {
     const alone = volume('running', [member(1)]);
     expect(run.sees(alone, { mustLeave: true, hasGroup: true })).toBe('say wants-to-leave');
     expect(run.sees(alone, { hasGroup: false })).toBe('unmount');
+  });
+
+  it('asks also after it has taken back the request of an earlier daemon', () => {
+    const run = mounted();
+    const asked = both('running', { wantsToLeave: true });
+    expect([run.sees(asked), run.sees(asked)]).toEqual(['say stays', '']);
+    expect(run.sees(asked, { mustLeave: true })).toBe('say wants-to-leave');
   });
 
   it('needs no order on the last member', () => {

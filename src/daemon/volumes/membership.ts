@@ -242,6 +242,9 @@ export class Membership extends Part<keyof Node> {
     const { definition, epoch } = this.mount;
     const { volume } = definition;
     const command = { kind: 'member-report', volume, epoch, report: memberReport } as const;
-    if (!isTooNew(this.node.replica.state, command)) this.effects.push(report(command));
+    const tooNew = `volume ${volume}: the report "${memberReport.kind}" needs a higher feature level`;
+    this.effects.push(
+      isTooNew(this.node.replica.state, command) ? log('warn', tooNew) : report(command),
+    );
   }
 }
