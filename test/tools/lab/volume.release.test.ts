@@ -9,7 +9,7 @@ it('a volume loses nothing through each fault', async () => {
   expect((await play(volume, { runs: FAULTS.length })).failed).toEqual([]);
 });
 
-it('two volumes outlast lost daemons, networks and disks', { timeout: 1_500_000 }, async () => {
+it('two volumes outlast lost daemons, networks and disks', { timeout: 1_200_000 }, async () => {
   expect((await play(volumeUpkeep)).failed).toEqual([]);
 });
 

@@ -26,6 +26,13 @@ function resetsOf({ lab }: VolumeLab, { name }: Machine): number {
   );
 }
 
+/** From any volume. The part `reset` is the control. */
+async function expulsionsSince(room: VolumeLab, sinceAt: number): Promise<number> {
+  const history = await room.history(room.lab.guest(1));
+  return history.filter(({ event, atMs = 0 }) => event === 'volume-expelled' && atMs >= sinceAt)
+    .length;
+}
+
 function standStill(room: VolumeLab, users: readonly User[], forMs = QUIET_MS) {
   const isQuiet = ({ notes }: User) => Date.now() - (notes.at(-1)?.endedAt ?? 0) > forMs;
   return room.until(() => users.every(isQuiet), 'the programs are suspended', {
@@ -141,9 +148,7 @@ async function contendEverywhere(room: VolumeLab): Promise<void> {
 async function standby(room: VolumeLab): Promise<void> {
   const { lab, report } = room;
   const [holder, other, waiter] = [lab.guest(1), lab.guest(2), lab.guest(3)];
-  const history = () => holdfast(holder, `history --volume ${VOLUME}`);
-  const expulsions = async () => (await history()).split('was expelled').length;
-  const before = await expulsions();
+  const beganAt = Date.now();
   const writers = await room.startWriters([holder, other]);
   const { release } = await contend(room, holder, [waiter]);
   const restarter = `while :; do (cd /srv/second/served && exec sleep 999); sleep 0.1; done`;
@@ -183,7 +188,7 @@ async function standby(room: VolumeLab): Promise<void> {
   await room.mountedOn(lab.nodes);
   report.check(
     'standby: no waiter for a flock causes an expulsion',
-    (await expulsions()) === before,
+    (await expulsionsSince(room, beganAt)) === 0,
   );
 }
 
@@ -208,6 +213,7 @@ async function lastStop(room: VolumeLab): Promise<void> {
 async function reset(room: VolumeLab): Promise<void> {
   const guest = room.lab.guest(3);
   const writers = (await room.startWriters()).filter((writer) => writer.guest !== guest);
+  const beganAt = Date.now();
   await guest.ok('echo offline >/sys/block/$(basename $(readlink /dev/lab/lun1))/device/state');
   await room.mountedOn(room.lab.nodes.slice(0, 2));
   await room.goOn(writers);
@@ -216,7 +222,10 @@ async function reset(room: VolumeLab): Promise<void> {
   await room.mountedOn(room.lab.nodes);
   await room.goOn(writers);
   await killAll(writers);
-  room.report.check('reset: the expelled node resets itself, and joins both volumes again', true);
+  room.report.check(
+    'reset: the expelled node resets itself, and joins both volumes again',
+    (await expulsionsSince(room, beganAt)) > 0,
+  );
 }
 
 /** No member is left to fence. The first one that returns replays all journals. */

@@ -177,11 +177,8 @@ async function writeBack(guest: Machine, inode: number): Promise<void> {
 }
 
 /** The decision is the moment at which the leader proposed the first new generation. */
-async function phasesSince(room: VolumeLab, { id }: Machine, faultAt: number) {
-  const history = await room.until(
-    () => room.all.ask<readonly HistoryEntry[]>(id, '/v1/history'),
-    'the history',
-  );
+async function phasesSince(room: VolumeLab, guest: Machine, faultAt: number) {
+  const history = await room.history(guest);
   const first = (...events: readonly HistoryEntry['event'][]) =>
     Math.min(
       ...history.flatMap(({ event, atMs = 0 }) =>

@@ -2,6 +2,7 @@
 
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import type { HistoryEntry } from '../../../../src/cluster/state.ts';
 import { VIRTUAL_MACHINE_TIMEOUTS } from '../../../../src/cluster/timing.ts';
 import type { VolumeStatus } from '../../../../src/operator/api/operator.ts';
 import { realTimeStarvesNetwork } from '../../../../src/volume/gfs2/preflight.ts';
@@ -93,6 +94,13 @@ export class VolumeLab {
       policies.map((policy) => policy.trim()).join(', '),
     );
     return room;
+  }
+
+  history({ id }: Machine): Promise<readonly HistoryEntry[]> {
+    return this.until(
+      () => this.all.ask<readonly HistoryEntry[]>(id, '/v1/history'),
+      'the history',
+    );
   }
 
   /** Waits until exactly these nodes are members of each volume. */
