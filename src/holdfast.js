@@ -17,8 +17,8 @@ const LEAST_NODE = 24;
 /** EX_UNAVAILABLE of sysexits.h: neither a cluster nor a configuration is to blame. */
 const UNAVAILABLE = 69;
 
-/** Node reaches this file in about 0.2 s. If it takes this long, the machine is overloaded. */
-const SLOW_START_SECONDS = 3;
+/** The machine is overloaded if a start gets less than this share of a CPU. */
+const LEAST_CPU_SHARE = 1 / 3;
 
 const isDaemon = process.argv[2] === 'run';
 /** The daemon divides a pool of this size into shares: see `linux/thread-pool.ts`. */
@@ -60,7 +60,7 @@ if (!bundled && /[\\/]node_modules[\\/]/.test(here)) {
     'install a bundled package, or run it from a checkout: git clone, npm install, node src/holdfast.js',
   );
 } else if (major >= LEAST_NODE && needsOptions) {
-  if (process.uptime() > SLOW_START_SECONDS) await hurry();
+  if (cpuShare() < LEAST_CPU_SHARE) await hurry();
   restartWith(process.execPath, ...process.execArgv, ...DAEMON_OPTIONS);
 } else if (major >= LEAST_NODE && process.argv[2] === '--release-mirrors') {
   // Only the guardian's program runs this.
@@ -82,6 +82,12 @@ if (!bundled && /[\\/]node_modules[\\/]/.test(here)) {
       'run `npm install` beside package.json, which brings the right one, or install a newer Node',
     );
   }
+}
+
+/** Since this process began. */
+function cpuShare() {
+  const { user, system } = process.cpuUsage();
+  return (user + system) / 1e6 / process.uptime();
 }
 
 /**

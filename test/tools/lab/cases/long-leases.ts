@@ -1,6 +1,8 @@
 /** The two uses of a long lease: every daemon restarts, and all interconnects are cut under a disarm. */
+import { availableParallelism } from 'node:os';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { HistoryEntry } from '../../../../src/cluster/state.ts';
+import { Background } from '../background.ts';
 import { ALWAYS } from '../faults/fault.ts';
 import { isolate, partition } from '../faults/network.ts';
 import { disarm, restart, stop } from '../faults/operator.ts';
@@ -8,9 +10,10 @@ import type { Round } from '../loop/round.ts';
 import type { Case } from './case.ts';
 import { type Interruptions, watchInterruptions } from './interruptions.ts';
 import { NATIVE } from './sites.ts';
-import { groupWhen, servedElsewhere, statusWhen } from './steps.ts';
+import { answered, groupWhen, hiccup, said, servedElsewhere, statusWhen } from './steps.ts';
 
 const CUT_MS = 300_000;
+const LOOPS_PER_CPU = 10;
 
 function checkUnnoticed(round: Round, seen: Interruptions, epoch: number): void {
   round.check(
@@ -78,6 +81,24 @@ async function cutUnderDisarm(round: Round): Promise<void> {
   await interruptions.stop();
 }
 
+const busyLoops = hiccup('busy-loops', async ({ node }) => {
+  const length = LOOPS_PER_CPU * availableParallelism();
+  const loops = Array.from({ length }, (_, index) => new Background(node, `busy-${index}`));
+  await Promise.all(loops.map((loop) => loop.start(`sh -c 'while :; do :; done'`)));
+  return async () => {
+    await Promise.all(loops.map((loop) => loop.kill()));
+  };
+});
+
+async function restartUnderLoad(round: Round): Promise<void> {
+  const { owner, epoch } = round.roles();
+  await round.inject(busyLoops, owner);
+  await (await round.inject(restart, owner))();
+  await said(round, owner, /adopted/);
+  await answered(round);
+  round.check('the group keeps its epoch', round.roles().epoch === epoch);
+}
+
 export const LONG_LEASE_CASES: readonly Case[] = [
   {
     name: 'restart',
@@ -85,6 +106,13 @@ export const LONG_LEASE_CASES: readonly Case[] = [
     site: NATIVE,
     tier: 'long',
     play: restartAll,
+  },
+  {
+    name: 'restart-under-load',
+    about: "the owner's daemon restarts on a machine whose CPUs are overloaded",
+    site: NATIVE,
+    tier: 'long',
+    play: restartUnderLoad,
   },
   {
     name: 'disarm',
