@@ -70,6 +70,8 @@ const INTERRUPTS: Partial<Record<ActionVerb, readonly ActionVerb[]>> = {
 
 /** A kill may have a long timeout, but it begins soon even if the interrupted action goes on. */
 const KILL_WAITS_MS: Millis = 1_000;
+/** An interrupted action may only be slow. If it lasts longer than this, the next one fails. */
+const MAKING_WAITS_MS: Millis = 5_000;
 /** For one freeze or thaw of a start. Neither waits for a program. */
 const HOLD_TIMEOUT_MS: Millis = 2_000;
 
@@ -209,6 +211,8 @@ export class Executor {
     }
     const startedMs = clock.now();
     const leftMs = attempt.timeoutMs - (startedMs - askedMs);
+    const earlier = makes(attempt.verb) ? this.#making.get(attempt.key) : undefined;
+    if (earlier !== undefined) await this.#awaitEarlier(attempt, earlier);
     let outcome = this.#refusal(attempt) ?? (await this.#call(attempt, leftMs));
     attempt.isAbandoned = true;
     await attempt.hold?.end();
@@ -229,6 +233,16 @@ export class Executor {
       ...(quietMs !== undefined && { quietMs }),
       ...(outcome.hasRecovered && { hasRecovered: true }),
     };
+  }
+
+  /** The wait costs the action none of its time. */
+  #awaitEarlier({ timeoutMs, abort }: Attempt, earlier: Promise<void>): Promise<void> {
+    return withDeadline({
+      clock: this.#ports.clock,
+      timeoutMs: Math.min(timeoutMs / 2, MAKING_WAITS_MS),
+      work: () => abortable(earlier, abort.signal).catch(() => {}),
+      late: () => {},
+    });
   }
 
   #refusal({ verb, key, abort, definition, context: { group, epoch } }: Attempt): Outcome | null {

@@ -88,6 +88,40 @@ describe('an old epoch', () => {
   });
 });
 
+describe('a start that ends a little after its kill', () => {
+  async function startedAgain() {
+    const delaysMs = [800, 0];
+    const stage = anExecutor((time, done) => ({
+      start: async () => {
+        await time.after(delaysMs.shift() ?? 0, never);
+        done.push('start');
+        return OK;
+      },
+    }));
+    stage.perform('start');
+    await stage.clock.advance(5);
+    stage.perform('kill');
+    await stage.clock.advance(600);
+    stage.perform('start');
+    return stage;
+  }
+
+  it('is undone, and does not make the next start fail', async () => {
+    const { clock, did, ends } = await startedAgain();
+    await clock.advance(300);
+    expect(did).toEqual(['kill', 'start', 'kill', 'start']);
+    expect(ends.at(-1)).toMatchObject(['start', { ok: true }]);
+  });
+
+  it('does not delay a kill of the next start', async () => {
+    const { clock, did, perform } = await startedAgain();
+    await clock.advance(1);
+    perform('kill');
+    await clock.advance(1);
+    expect(did).toEqual(['kill', 'kill']);
+  });
+});
+
 describe('an action that does not return', () => {
   it('ends with its deadline', async () => {
     const { clock, ends, perform } = anExecutor((time) => ({
@@ -128,7 +162,7 @@ describe('an action that does not return', () => {
     expect(did).toEqual(['kill']);
     expect(executor.busy('g')).toBe(true);
     perform('start');
-    await clock.advance(1);
+    await clock.advance(501);
     expect(ends.at(-1)?.[1]).toMatchObject({ ok: false, code: 'RESOURCE_HELD' });
     await clock.advance(8_000);
     expect(did).toEqual(['kill', 'start', 'kill']);
@@ -209,7 +243,7 @@ describe('a kill that has failed', () => {
     const { clock, ends, executor, perform } = await leftBehind();
     executor.killLeftovers(context);
     perform('start');
-    await clock.advance(1);
+    await clock.advance(501);
     expect(ends.at(-1)).toMatchObject(['start', { code: 'RESOURCE_HELD' }]);
   });
 
