@@ -8,7 +8,7 @@
 
 import { mirrorObjection } from '../../cluster/mirror.ts';
 import { isPowerTarget } from '../../cluster/power-duty.ts';
-import { groupCount, memberOf, modeOf } from '../../cluster/queries.ts';
+import { groupCount, holderOf, memberOf, modeOf } from '../../cluster/queries.ts';
 import type { ClusterState, GroupState } from '../../cluster/state.ts';
 import { isHeardBy, type NodeView, type View } from '../../detector/view.ts';
 import type { GroupId, Millis, NodeId } from '../../lib/ids.ts';
@@ -31,7 +31,7 @@ const DEFERRED_ELECTION_TIMEOUTS = 6;
 type Separation = {
   /** Only later preflight checks count. A leader comes first at the witness, before an older check could expire. */
   readonly checkedFromMs: Millis;
-  /** Each other server's host refuses connections, so no daemon there could take the witness. */
+  /** Each other server's host refuses connections, so no daemon runs there. */
   isOtherDown: boolean;
   defersSinceMs: Millis | null;
   /** Computed once, because it may take thousands of entries. */
@@ -84,8 +84,21 @@ export class Deference extends Part<
   }
 
   defers(now: Millis): boolean {
-    const timeoutMs = DEFERRED_ELECTION_TIMEOUTS * this.node.config.timeouts.electionTimeoutMs;
-    return now < (this.separation?.defersSinceMs ?? -Infinity) + timeoutMs;
+    const sinceMs = this.separation?.defersSinceMs ?? null;
+    if (sinceMs === null) return false;
+    const electionMs = DEFERRED_ELECTION_TIMEOUTS * this.node.config.timeouts.electionTimeoutMs;
+    return now < sinceMs + this.restartMs + electionMs;
+  }
+
+  /** How long the other server may be without a daemon, if it has announced a restart. */
+  private get restartMs(): Millis {
+    const { config, replica, volumes } = this.node;
+    // A volume here would be suspended meanwhile.
+    if (!volumes.idle) return 0;
+    const restarts = Object.entries(replica.state.extensions ?? {}).filter(
+      ([node, { purpose }]) => node !== config.node && purpose === 'restart',
+    );
+    return Math.max(0, ...restarts.map(([, { forMs }]) => forMs));
   }
 
   private otherServers({ configuration }: RaftStatus, view: View): readonly NodeView[] {
@@ -113,13 +126,22 @@ export class Deference extends Part<
     // The other server may be the first to start again. But an unmount gracefully needs commits, and only a committed
     // stop spares this machine the power fence.
     if (groups.isLeaving) return !volumes.idle || isPowerTarget(replica.state, config.node);
-    if (separation.isOtherDown) return true;
     const barred = this.barredGroups(separation);
+    if (separation.isOtherDown && !this.awaitsNextDaemon(barred)) return true;
     return preflight.verdicts().some(({ group, eligible, code, atMs }) => {
       // A server whose disk awaits a majority becomes eligible only if it goes on.
       const mayServe = !barred.includes(group) && (eligible || code === 'DISK_AWAITS_MAJORITY');
       return mayServe && atMs >= separation.checkedFromMs;
     });
+  }
+
+  /** The other daemon has left a group to its successor, and this server could not run any group instead. */
+  private awaitsNextDaemon(barred: readonly GroupId[]): boolean {
+    const { config, replica, volumes } = this.node;
+    const all = Object.values(replica.state.groups);
+    const isHeldThere = (group: GroupState) => (holderOf(group) ?? config.node) !== config.node;
+    const isUseless = all.every(({ definition }) => barred.includes(definition.group));
+    return isUseless && volumes.idle && all.some(isHeldThere);
   }
 
   /** A new daemon has not applied the end of its log, which may say that its leg is current, or that it is not. */
@@ -141,8 +163,8 @@ function barredFrom(state: ClusterState, node: NodeId): readonly GroupId[] {
   const isWanted = (group: GroupState) => modeOf(state, group) !== 'standby';
   const isBarred = (group: GroupState): boolean => {
     if (member !== null && exclusion(state, group, member) !== null) return true;
-    // If all groups are stopped, a wait would protect none.
-    if (!isWanted(group)) return all.some(isWanted);
+    // If all groups are stopped, any of them may be started next.
+    if (!isWanted(group) && all.some(isWanted)) return true;
     return mirrorObjection(state, group.definition, node) !== null;
   };
   return all.filter(isBarred).map(({ definition }) => definition.group);

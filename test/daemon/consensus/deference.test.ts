@@ -55,12 +55,12 @@ const onMirror =
 const GOING_ALONE = [assign('shop', 1, 'n2'), alone('n2', 2)];
 const REJOINING = [join('n1', 2, 5), synced('n2', 2, 6)];
 const staleLeg = onMirror(applyAll(paired, ...GOING_ALONE));
-const stopped = commit({
-  kind: 'set-mode',
-  subject: { kind: 'group', group: 'web' },
-  mode: 'standby',
-  by: 'me',
-});
+const stop = (name: string) =>
+  commit({ kind: 'set-mode', subject: { kind: 'group', group: name }, mode: 'standby', by: 'me' });
+const stopped = stop('web');
+const RESTART = { id: 'x', purpose: 'restart', forMs: 16_000, isHeld: true, isSilent: false };
+const otherRestarts: Change = ({ replica }) =>
+  Object.assign(replica, { state: { ...replica.state, extensions: { n2: RESTART } } });
 const secondGroup: Change = ({ replica }) => {
   const { web } = replica.state.groups;
   replica.state = { ...replica.state, groups: { web, mail: web } as ClusterState['groups'] };
@@ -89,6 +89,19 @@ describe('a follower that is cut off', () => {
     ['is eligible for the only group, which is stopped', eligible, stopped],
     ['has a cluster without groups', noGroups],
     ['has a proof that the other daemon is gone', otherDown, standby],
+    [
+      'has a current leg, and the daemon of the owner is gone',
+      otherDown,
+      onMirror(applyAll(paired, assign('shop', 1, 'n2'))),
+      stopped,
+    ],
+    [
+      'has a stale leg and a volume, and the daemon of the owner is gone',
+      otherDown,
+      staleLeg,
+      stopped,
+      set({ hasMounts: true }),
+    ],
     ['shuts down, and must still unmount a volume', leaving, set({ hasMounts: true })],
     ['shuts down, and would be switched off by a power fence', leaving, powerTarget],
   ])('takes the witness if it %s', (_, ...changes) => {
@@ -102,6 +115,14 @@ describe('a follower that is cut off', () => {
     ['is in maintenance', eligible, inMode('maintenance')],
     ['is eligible only for a stopped group', eligible, secondGroup, stopped],
     ['has a stale leg', eligible, staleLeg],
+    [
+      'has a stale leg, and the daemon of the owner is gone',
+      eligible,
+      staleLeg,
+      stopped,
+      otherDown,
+    ],
+    ['has a stale leg, and all groups are stopped', eligible, staleLeg, stopped, stop(SHOP.group)],
     ['has just started with a stale leg', eligible, staleLeg, set({ unapplied: [] })],
     [
       'has just started, and its log makes its leg stale',
@@ -128,6 +149,12 @@ describe('a follower that is cut off', () => {
   it('goes on after six election timeouts', () => {
     const server = cutOff('follower');
     expect([0, PATIENCE_MS - 1, 1].map((ms) => asks(server, ms))).toEqual([false, false, true]);
+  });
+
+  it('also waits for the long lease of a daemon that restarts', () => {
+    const server = cutOff('follower', staleLeg, otherRestarts);
+    const timesMs = [0, RESTART.forMs + PATIENCE_MS - 1, 1];
+    expect(timesMs.map((ms) => asks(server, ms))).toEqual([false, false, true]);
   });
 
   it('waits again after a failure of the witness, which the other server may have had too', () => {

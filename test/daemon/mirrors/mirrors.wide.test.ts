@@ -179,6 +179,23 @@ it('a server with an incomplete leg that boots first, and is cut off, leaves the
   await servedBy('node1');
 });
 
+it.each([1_000, 7_000])(
+  'a server with a stale leg leaves the witness to a daemon that comes after %i ms, and is cut off',
+  async (awayMs) => {
+    await boot(WITH_WITNESS);
+    mirror().disk('node2').setTrouble('fails');
+    await until(() => committed()?.legs['node2']?.state === 'stale');
+    await cluster.clock.advance(1_000);
+    void node(1).restartDaemon(awayMs);
+    await until(() => node(1).daemon === null);
+    await cluster.clock.advance(awayMs - 100);
+    cut('node1', 'node2');
+    await cluster.clock.advance(60_000);
+    await servedBy('node1');
+    expect(lines('assigned')).toHaveLength(1);
+  },
+);
+
 describe.each([
   ['three servers', {}],
   ['two servers and a witness', WITH_WITNESS],

@@ -342,6 +342,24 @@ async function restartDaemons(round: Round): Promise<void> {
   round.check('the pairing goes on', tasks.length === 0, tasks.join(', '));
 }
 
+/** The standby must not take the witness while the only server with a current leg has no daemon. */
+async function splitAfterRestart(round: Round): Promise<void> {
+  const { owner, epoch } = round.roles();
+  await leaveOwnerAlone(round);
+  await round.inject(restart, owner);
+  await said(round, owner, /^starting$/);
+  await round.inject(split, owner);
+  await said(round, owner, /adopted/);
+  await groupWhen(
+    round,
+    owner,
+    'the lease is an ordinary one',
+    ({ extension }) => extension === undefined,
+  );
+  await answered(round);
+  round.check('the group has run on', round.roles().epoch === epoch);
+}
+
 async function useSpareDisk(round: Round, standby: Machine): Promise<void> {
   const { site, group } = round;
   // Each node has two disks, and an earlier case may have changed over to the second one.
@@ -556,6 +574,7 @@ export const MIRROR_CASES: readonly Case[] = [
   onMirror('restart', 'a restart of both daemons keeps the pairing', restartDaemons),
   onMirror('restart-on-hang', 'a restart waits for a leg that hangs', restartBesideHangingLeg),
   onMirror('restart-in-pause', 'a daemon restarts as a copy begins', restartAsCopyBegins),
+  onMirror('restart-and-split', 'the only current leg restarts into a split', splitAfterRestart),
   onMirror('export-kill', 'the export is killed', standbyHas(exportKill, 2)),
   onMirror('standby-errors', "the standby's disk fails", standbyHas(diskErrors, 2)),
   onMirror('standby-flush', "the standby's disk fails its flushes", standbyHas(flushErrors, 2)),
