@@ -8,8 +8,8 @@
  * An open file names its mount ID, and a mount table names the device of that ID. So the scan does not touch the disk,
  * which may be dead. No table lists a detached mount, so that needs a stat(2), with a deadline.
  *
- * It misses a process whose working directory lies in a detached mount. On Btrfs it also misses loop devices and files
- * of such a mount. So only `isFree` in `block-device.ts` proves that the device is free.
+ * It misses a process whose working directory lies in a detached mount (see `detached-users.ts`). On Btrfs it also
+ * misses loop devices and files of such a mount. So only `isFree` in `block-device.ts` proves that the device is free.
  *
  * Reference: proc(5) `mountinfo`, `fdinfo`, `maps`; mount_namespaces(7).
  */
@@ -38,6 +38,10 @@ export type MountCopies = {
   readonly namespace: string | null;
   /** Newest first; null: no process lives in the namespace, and its mount table cannot be read. */
   readonly directories: readonly string[] | null;
+  /** The directories of the foreign mounts that stand on them. */
+  readonly foreign: readonly string[];
+  /** Each of them follows the unmounts of another namespace. */
+  readonly isLinked: boolean;
 };
 
 export type Holders = {
@@ -46,8 +50,6 @@ export type Holders = {
   readonly loops: readonly string[];
   /** Never this process itself. */
   readonly users: readonly FilesystemUser[];
-  /** Descriptions of the foreign mounts below its directory. Only a lazy unmount gets past them. */
-  readonly mountsBelow: readonly string[];
   /** Descriptions of the holders that no signal or unmount can end. */
   readonly others: readonly string[];
 };
@@ -85,7 +87,7 @@ export class FilesystemHolders {
     const loops = await this.#addWhatStandsOnIt(here, all);
     const listed = new Map(all.map((mount) => [mount.id, this.#isOurs(mount)]));
     const marks: Promise<ProcessMark | null>[] = [];
-    const others = [...this.#swapFiles(here)];
+    const others = [...this.#foreignMountsBelow(here), ...this.#swapFiles(here)];
     const kept = new Map(here.flatMap((mount) => keptNamespace(mount.root, mount.directory)));
     for (const name of processes()) {
       await slices.next();
@@ -110,8 +112,7 @@ export class FilesystemHolders {
       if (mark.pid === process.pid || mark.pid === 1) others.push(`${mark.pid} (${command})`);
       else users.push({ ...mark, command });
     }
-    const mountsBelow = this.#foreignMountsBelow(here);
-    return { copies: this.#copies(namespaces, kept), loops, users, mountsBelow, others };
+    return { copies: this.#copies(namespaces, kept), loops, users, others };
   }
 
   /** Null if the process is gone, or neither holds nor maps the file system. */
@@ -190,6 +191,7 @@ export class FilesystemHolders {
     return wanted.some((number) => text.includes(number));
   }
 
+  /** Foreign mounts below its directory. They block the unmount. */
   #foreignMountsBelow(here: readonly Mount[]): readonly string[] {
     const below = `${this.#subject.directory}/`;
     return here
@@ -211,10 +213,16 @@ export class FilesystemHolders {
     const living = [...namespaces.values()].flatMap(({ file, mounts: table }) => {
       const ours = table.filter((mount) => this.#isOurs(mount));
       const directories = ours.map(({ directory }) => directory).reverse();
-      return directories.length === 0 ? [] : [{ namespace: file, directories }];
+      if (directories.length === 0) return [];
+      const foreign = table
+        .filter((mount) => !this.#isOurs(mount) && ours.some(({ id }) => id === mount.parentId))
+        .map(({ directory }) => directory);
+      const isLinked = ours.every((mount) => mount.isLinked);
+      return [{ namespace: file, directories, foreign, isLinked }];
     });
     const lifeless = [...kept].filter(([name]) => !namespaces.has(name));
-    return [...living, ...lifeless.map(([, namespace]) => ({ namespace, directories: null }))];
+    const unknown = { directories: null, foreign: [], isLinked: false };
+    return [...living, ...lifeless.map(([, namespace]) => ({ namespace, ...unknown }))];
   }
 }
 
@@ -304,7 +312,7 @@ function layersOf({ type, superOptions }: Mount): readonly string[] {
   });
 }
 
-async function commandOf(pid: number): Promise<string> {
+export async function commandOf(pid: number): Promise<string> {
   const text = (await memoryText(pid, 'cmdline')).split('\0').join(' ').trim();
   return text.slice(0, 200) || textOf(`/proc/${pid}/comm`);
 }

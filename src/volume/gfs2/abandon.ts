@@ -16,6 +16,7 @@ import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { FilesystemHolders } from '../../linux/disk/filesystem-holders.ts';
 import type { Gfs2 } from '../../linux/disk/gfs2.ts';
+import { inNamespace } from '../../linux/disk/holder-removal.ts';
 import { isWithin } from '../../linux/mounts.ts';
 import { isRunning, sendSignal } from '../../linux/process/process.ts';
 import { run } from '../../linux/process/run.ts';
@@ -92,7 +93,7 @@ export async function detach(abandoned: Abandoned): Promise<void> {
   const { copies = [], loops = [] } = (await killUsers(abandoned)) ?? {};
   for (const loop of loops) await attempt('losetup', '--detach', loop);
   for (const { namespace, directories } of copies) {
-    const where = namespace === null ? [] : ['--namespace', namespace];
+    const where = inNamespace(namespace);
     if (directories !== null)
       await attempt('umount', ...where, '--no-canonicalize', '--lazy', ...outermost(directories));
   }

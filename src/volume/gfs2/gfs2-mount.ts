@@ -22,14 +22,14 @@ import { mkdir } from '../../linux/files.ts';
 import { trustedPath } from '../../linux/host/trusted-path.ts';
 import { KernelEvents } from '../../linux/kernel-events.ts';
 import { mountAt, mounts } from '../../linux/mounts.ts';
-import { isRunning, type ProcessMark } from '../../linux/process/process.ts';
+import { isRunning } from '../../linux/process/process.ts';
 import { run } from '../../linux/process/run.ts';
-import { FilesystemStop } from '../../resources/types/filesystem/stop.ts';
 import type { Generation, Mount, Notice, Peer, Warning } from '../port.ts';
 import { attempt, detach, killUsers, leaveByForce } from './abandon.ts';
 import type { Dlm } from './dlm.ts';
 import { hostOn } from './lock-network.ts';
 import { lockCluster, lockTable } from './preflight.ts';
+import { type Busy, VolumeUnmount } from './unmount.ts';
 
 export type Gfs2MountOptions = {
   readonly mount: Mount;
@@ -41,8 +41,6 @@ export type Gfs2MountOptions = {
 /** The cluster ends a mount or a recovery long before. */
 const KERNEL_LIMIT_MS: Millis = 900_000;
 const WITHDRAWAL_LOOK_MS: Millis = 250;
-/** Users get SIGKILL after half of it. */
-const UNMOUNT_LIMIT_MS: Millis = 20_000;
 /** The pause after an unmount that no single process has held up, as with a service that restarts at once. */
 const UNMOUNT_AGAIN_MS: Millis = 30_000;
 /**
@@ -208,23 +206,12 @@ export class Gfs2Mount {
     using events = new KernelEvents('uevents');
     const left = new AbortController();
     const bound = { clock, signal: AbortSignal.any([signal, left.signal]) };
-    const stop = new FilesystemStop({
-      ...bound,
-      subject: { source, number, directory },
-      writes: null,
-      timeoutMs: UNMOUNT_LIMIT_MS,
-      isVolume: true,
-    });
+    const fail = (error: unknown) => bound.signal.aborted || this.fail(error);
     // If the mount is detached, only the kernel's event counts. It may come after the limit, if much is left to write.
-    stop.run().then(
-      ({ code, detail }) => {
-        if (code === 'VOLUME_BUSY') this.#noteBusy({ code, detail }, stop.users);
-      },
-      () => {},
-    );
-    this.#outlastLease(endGuard, bound.signal).catch(
-      (error: unknown) => bound.signal.aborted || this.fail(error),
-    );
+    new VolumeUnmount({ source, number, directory }, bound)
+      .run()
+      .then((busy) => busy && this.#noteBusy(busy), fail);
+    this.#outlastLease(endGuard, bound.signal).catch(fail);
     const end = await this.#awaitEnd(events, bound.signal).finally(() => left.abort());
     if (end === 'failed' || this.gfs2.isWithdrawn)
       throw broken('the unmount has not closed the journal');
@@ -239,7 +226,7 @@ export class Gfs2Mount {
     return null;
   }
 
-  #noteBusy(warning: Warning, users: readonly ProcessMark[]): void {
+  #noteBusy({ warning, users }: Busy): void {
     const { clock } = this.#options;
     const stuck = users.filter(isRunning);
     const retryMs = clock.now() + UNMOUNT_AGAIN_MS;

@@ -21,6 +21,7 @@ import { savedRulesetScenarios } from '../../resources/scenarios/saved-rulesets.
 import { sourceScenarios } from '../../resources/scenarios/sources.ts';
 import { strangeLinkScenarios } from '../../resources/scenarios/strange-links.ts';
 import { bindOnVolume } from '../../resources/scenarios/volume-binds.ts';
+import { volumeUnmountScenarios } from '../../resources/scenarios/volume-unmount.ts';
 import { DiskStage } from '../../resources/support/disk-stage.ts';
 import { NetworkStage } from '../../resources/support/network-stage.ts';
 import { reporting } from './report-line.ts';
@@ -61,6 +62,7 @@ try {
     ...durabilityScenarios(disks),
     ...injuryScenarios(disks),
     ...heldDiskScenarios(disks),
+    ...(inGuest ? [] : volumeUnmountScenarios(disks)),
     ...refusalScenarios(disks),
     ...strangeLinkScenarios(disks),
     ...manyAddressScenarios,

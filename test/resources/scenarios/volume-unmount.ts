@@ -1,0 +1,134 @@
+/** The order of a volume's unmount does not depend on GFS2, so these scenarios use ext4. */
+import { equal, match, notEqual, ok } from 'node:assert/strict';
+import { once } from 'node:events';
+import { existsSync } from 'node:fs';
+import { createServer } from 'node:net';
+import { join } from 'node:path';
+import { assertDefined } from '../../../src/lib/assert.ts';
+import { monotonicClock } from '../../../src/linux/clock.ts';
+import { isFree } from '../../../src/linux/disk/block-device.ts';
+import { mountAt } from '../../../src/linux/mounts.ts';
+import { startLongLived } from '../../../src/linux/process/long-lived.ts';
+import { VolumeUnmount } from '../../../src/volume/gfs2/unmount.ts';
+import { destroy } from '../../lease/guardian/support/guardian-process.ts';
+import { isAlive } from '../../linux/support/alive.ts';
+import { until } from '../../tools/until.ts';
+import type { DiskStage } from '../support/disk-stage.ts';
+import { must, works } from '../support/shell.ts';
+import type { Scenario } from './addresses.ts';
+
+const TIMEOUT_MS = 3_000;
+
+/** It lies in a shared mount, as under systemd. */
+class Volume {
+  readonly top: string;
+  readonly directory: string;
+  readonly #device: string;
+  readonly #programs: Awaited<ReturnType<typeof startLongLived>>[] = [];
+
+  constructor(disks: DiskStage) {
+    this.top = disks.directory('volumes');
+    this.directory = join(this.top, 'volume');
+    this.#device = disks.disk('volume', 'ext4');
+    must('mount', '--make-shared', '-t', 'tmpfs', 'top', this.top);
+    must('mount', '--mkdir', this.#device, this.directory);
+  }
+
+  bind(): string {
+    const copy = join(this.top, 'copy');
+    must('mount', '--mkdir', '--bind', this.directory, copy);
+    return copy;
+  }
+
+  /** Returns the pid of a process that has run `script`, and idles. */
+  async idler(script: string, ...launcher: readonly string[]): Promise<number> {
+    const ready = join(this.top, `ready-${this.#programs.length}`);
+    const argv = [...launcher, 'sh', '-ec', `${script}; : >${ready}; exec sleep 600`];
+    const program = await startLongLived({
+      argv,
+      directory: '/',
+      output: { kind: 'file', path: '/dev/null' },
+    });
+    this.#programs.push(program);
+    await until(() => existsSync(ready), { what: 'the script has run' });
+    return program.mark.pid;
+  }
+
+  unmount() {
+    const { directory } = this;
+    const number = assertDefined(mountAt(directory), 'the mount').device;
+    const bound = { clock: monotonicClock, signal: new AbortController().signal };
+    return new VolumeUnmount({ source: this.#device, number, directory }, bound, TIMEOUT_MS).run();
+  }
+
+  async isReleased(): Promise<boolean> {
+    return (await this.unmount()) === null && (await isFree(this.#device)) === true;
+  }
+
+  async destroy(): Promise<void> {
+    await Promise.all(this.#programs.map(destroy));
+    works('umount', '--lazy', this.top);
+  }
+}
+
+const CASES: Readonly<Record<string, (volume: Volume) => Promise<void>>> = {
+  async 'a bind mount and a foreign mount inside it go, and the user of that stays'(volume) {
+    volume.bind();
+    const cache = join(volume.directory, 'cache');
+    must('mount', '--mkdir', '-t', 'tmpfs', 'cache', cache);
+    const stranger = await volume.idler(`cd ${cache}`);
+    ok(await volume.isReleased());
+    ok(isAlive(stranger));
+  },
+  async "a container's copy goes, with a foreign mount inside it"(volume) {
+    const script = `mount --mkdir -t tmpfs tmp ${volume.directory}/tmp`;
+    const stranger = await volume.idler(script, 'unshare', '--mount');
+    ok(await volume.isReleased());
+    ok(isAlive(stranger));
+  },
+  async 'a locked copy of a service with its own users follows the unmount'(volume) {
+    await volume.idler(':', 'unshare', '--map-root-user', '--mount', '--propagation', 'slave');
+    ok(await volume.isReleased());
+  },
+  async 'a working directory in a detached bind mount is found'(volume) {
+    const copy = volume.bind();
+    const user = await volume.idler(`cd ${copy}`);
+    must('umount', '--lazy', copy);
+    ok(await volume.isReleased());
+    equal(isAlive(user), false);
+  },
+  async "the unmount of a chroot's /dev spares the original"(volume) {
+    const [dev, pts] = [join(volume.top, 'dev'), join(volume.top, 'dev/pts')];
+    for (const directory of [dev, pts]) must('mount', '--mkdir', '-t', 'tmpfs', 'none', directory);
+    must('mount', '--mkdir', '--rbind', dev, join(volume.directory, 'dev'));
+    ok(await volume.isReleased());
+    notEqual(mountAt(pts), null);
+  },
+  async 'a socket in a bind mount keeps the own mount, until it is closed'(volume) {
+    const copy = volume.bind();
+    const server = createServer().listen(join(copy, 's'));
+    await once(server, 'listening');
+    try {
+      match((await volume.unmount())?.warning.detail ?? '', /is held by the mount \S+\/copy$/);
+      notEqual(mountAt(volume.directory), null);
+    } finally {
+      await once(server.close(), 'close');
+    }
+    ok(await volume.isReleased());
+  },
+};
+
+export function volumeUnmountScenarios(disks: DiskStage): readonly Scenario[] {
+  return Object.entries(CASES).map(([name, play]) => ({
+    name: `a volume's unmount: ${name}`,
+    run: async () => {
+      const volume = new Volume(disks);
+      try {
+        await play(volume);
+      } finally {
+        await volume.destroy();
+        disks.destroy();
+      }
+    },
+  }));
+}
