@@ -1,7 +1,7 @@
 /**
  * Finds the processes whose working directory or root lies in a detached mount, as `umount --lazy` leaves them.
  *
- * Only stat(2) tells the device of such a directory. It never returns on a dead file server, so a child process calls it.
+ * Only stat(2) tells the device of such a directory. It hangs on a dead file server, so a child process calls it.
  */
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';

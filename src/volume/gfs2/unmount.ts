@@ -19,6 +19,7 @@ import {
   HolderRemoval,
   holdersAsText,
   inNamespace,
+  LAST_RESORT,
   type RemovalOptions,
 } from '../../linux/disk/holder-removal.ts';
 import { mounts } from '../../linux/mounts.ts';
@@ -32,6 +33,8 @@ const LIMIT_MS: Millis = 20_000;
 const AGAIN_MS: Millis = 25;
 /** For the users to end, before the next scan. */
 const EXIT_MS: Millis = 500;
+/** What `umount` says about such a mount. */
+const GONE_OR_LOCKED = /not mounted|no mount point|target namespace/;
 
 export class VolumeUnmount {
   readonly #subject: MountedFilesystem;
@@ -52,6 +55,8 @@ export class VolumeUnmount {
     const { directory } = this.#subject;
     for (let holders = await this.#look(); holders !== null; holders = await this.#look()) {
       const refusing = (await this.#endUsers(holders.users)) ? await this.#unmount(holders) : [];
+      // The deadline may have cut the commands of this round short.
+      if (this.#removal.isOver(LAST_RESORT)) break;
       this.#remaining = { ...holders, copies: refusing };
       await clock.after(AGAIN_MS, signal);
     }
@@ -97,7 +102,8 @@ export class VolumeUnmount {
   /** A linked copy may be gone already, or be locked in a user namespace. Then it goes with the volume's own mount. */
   async #refuses(copy: MountCopies): Promise<boolean> {
     const errors = await this.#removal.unmount(copy);
-    return errors.some((error) => !copy.isLinked || error.includes('busy'));
+    const lines = errors.flatMap((error) => error.split('\n'));
+    return lines.some((line) => !copy.isLinked || !GONE_OR_LOCKED.test(line));
   }
 
   /** Their users keep them. One that stays shows when the copy below it refuses. */
