@@ -95,8 +95,8 @@ function cpuShare() {
  * previous daemon has left would run out before then. The priority survives `execve`.
  */
 async function hurry() {
-  const { comeFirst, DAEMON_NICE } = await import('./linux/host/scheduling.ts');
-  comeFirst(DAEMON_NICE);
+  const { comeFirst, DAEMON_NICE, isRealTime } = await import('./linux/host/scheduling.ts');
+  if (!isRealTime()) comeFirst(DAEMON_NICE);
 }
 
 /**

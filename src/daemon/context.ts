@@ -100,7 +100,7 @@ export type NodeContext = {
     contact: WitnessContact;
     healthyVoter: NodeId | null;
     activeLeader: NodeId | null;
-    defers(now: Millis): boolean;
+    defersForMs(now: Millis): Millis;
     mayBeSlow(now: Millis): boolean;
     isSilent(now: Millis): boolean;
   }>;

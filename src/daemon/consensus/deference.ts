@@ -83,11 +83,16 @@ export class Deference extends Part<
     return this.defers(now) ? 'defer' : 'ask';
   }
 
-  defers(now: Millis): boolean {
+  /** The rest of the wait, or 0. */
+  leftMs(now: Millis): Millis {
     const sinceMs = this.separation?.defersSinceMs ?? null;
-    if (sinceMs === null) return false;
+    if (sinceMs === null) return 0;
     const electionMs = DEFERRED_ELECTION_TIMEOUTS * this.node.config.timeouts.electionTimeoutMs;
-    return now < sinceMs + this.restartMs + electionMs;
+    return Math.max(0, sinceMs + this.restartMs + electionMs - now);
+  }
+
+  private defers(now: Millis): boolean {
+    return this.leftMs(now) > 0;
   }
 
   /** How long the other server may be without a daemon, if it has announced a restart. */
@@ -140,8 +145,8 @@ export class Deference extends Part<
     const { config, replica, volumes } = this.node;
     const all = Object.values(replica.state.groups);
     const isHeldThere = (group: GroupState) => (holderOf(group) ?? config.node) !== config.node;
-    const isUseless = all.every(({ definition }) => barred.includes(definition.group));
-    return isUseless && volumes.idle && all.some(isHeldThere);
+    const isBarred = all.every(({ definition }) => barred.includes(definition.group));
+    return isBarred && volumes.idle && all.some(isHeldThere);
   }
 
   /** A new daemon has not applied the end of its log, which may say that its leg is current, or that it is not. */

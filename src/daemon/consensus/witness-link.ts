@@ -142,9 +142,9 @@ export class WitnessLink extends Part<
     return this.record !== null && !hasAllSigned(this.record, this.node.raft.status());
   }
 
-  /** This node cannot serve, and leaves the witness to the other server for a while. */
-  defers(now: Millis): boolean {
-    return this.deference.defers(now);
+  /** This node cannot serve, and leaves the witness to the other server for so much longer. 0: it does not. */
+  defersForMs(now: Millis): Millis {
+    return this.deference.leftMs(now);
   }
 
   /** While the servers hear each other, no election and no lease waits for the witness. */

@@ -2,6 +2,7 @@
 
 import type { NodeContext } from '../../daemon/context.ts';
 import { nodeView, type View } from '../../detector/view.ts';
+import { durationText } from '../../lib/duration.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { PROBLEMS } from '../../lib/problems.ts';
 import type { WitnessStatus } from '../api/operator.ts';
@@ -29,7 +30,7 @@ export function whyNoVote({ witness, config }: NodeContext, now: Millis): string
   if (leader !== config.node)
     return `${leader} continues with the witness's vote, and this node cannot reach it`;
   if (witness.isAhead) return `WITNESS_AHEAD: ${PROBLEMS.WITNESS_AHEAD.cause}`;
-  return witness.defers(now)
-    ? 'this node can serve no group, so it waits a few seconds for the other server to continue with the witness'
-    : null;
+  const leftMs = witness.defersForMs(now);
+  if (leftMs === 0) return null;
+  return `this node can serve no group, so it leaves the witness to the other server for ${durationText(leftMs)} more, and accepts commands only then`;
 }

@@ -143,7 +143,7 @@ describe('a follower that is cut off', () => {
     ],
   ])('leaves the witness alone if it %s', (_, ...changes) => {
     const server = cutOff('follower', ...changes);
-    expect([asks(server), server.link.defers(server.now)]).toEqual([false, true]);
+    expect([asks(server), server.link.defersForMs(server.now)]).toEqual([false, PATIENCE_MS]);
   });
 
   it('goes on after six election timeouts', () => {
@@ -180,14 +180,14 @@ describe('a follower that is cut off', () => {
     const server = cutOff('follower');
     asks(server);
     server.verdict = { eligible: true, atMs: server.now };
-    expect([asks(server), server.link.defers(server.now)]).toEqual([true, false]);
+    expect([asks(server), server.link.defersForMs(server.now)]).toEqual([true, 0]);
   });
 
   it('stops waiting when it hears the other server again', () => {
     const server = cutOff('follower');
     asks(server);
     server.other.silentMs = SILENT_MS - 1;
-    expect([asks(server), server.link.defers(server.now)]).toEqual([true, false]);
+    expect([asks(server), server.link.defersForMs(server.now)]).toEqual([true, 0]);
   });
 });
 
