@@ -142,7 +142,7 @@ export class WitnessLink extends Part<
     return this.record !== null && !hasAllSigned(this.record, this.node.raft.status());
   }
 
-  /** This node cannot serve, and leaves the witness to the other server for so much longer. 0: it does not. */
+  /** How much longer this node leaves the witness to the other server, because it cannot serve. */
   defersForMs(now: Millis): Millis {
     return this.deference.leftMs(now);
   }

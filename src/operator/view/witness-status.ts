@@ -32,5 +32,6 @@ export function whyNoVote({ witness, config }: NodeContext, now: Millis): string
   if (witness.isAhead) return `WITNESS_AHEAD: ${PROBLEMS.WITNESS_AHEAD.cause}`;
   const leftMs = witness.defersForMs(now);
   if (leftMs === 0) return null;
-  return `this node can serve no group, so it leaves the witness to the other server for ${durationText(leftMs)} more, and accepts commands only then`;
+  const wait = `leaves the witness to the other server for ${durationText(leftMs)} more`;
+  return `this node can serve no group, so it ${wait}, and accepts commands only then`;
 }

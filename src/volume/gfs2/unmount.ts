@@ -33,7 +33,7 @@ const LIMIT_MS: Millis = 20_000;
 const AGAIN_MS: Millis = 25;
 /** For the users to end, before the next scan. */
 const EXIT_MS: Millis = 500;
-/** What `umount` says about such a mount. */
+/** What `umount` says about a mount that is gone, or locked in a user namespace. */
 const GONE_OR_LOCKED = /not mounted|no mount point|target namespace/;
 
 export class VolumeUnmount {
