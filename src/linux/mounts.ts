@@ -21,8 +21,6 @@ export type Mount = {
   readonly options: readonly string[];
   /** Of the file system. They may show that the kernel gave up writing: see `isReadOnly`. */
   readonly superOptions: readonly string[];
-  /** It is a peer or a slave of another mount, in the terms of mount_namespaces(7). */
-  readonly isLinked: boolean;
 };
 
 /** All mounts, oldest first: of several on one directory the last one is on top. */
@@ -73,7 +71,7 @@ export function parseMountInfo(text: string): readonly Mount[] {
   return text.split('\n').flatMap((line) => {
     const [front, back] = line.split(' - ');
     if (front === undefined || back === undefined) return [];
-    const [id = '', parentId = '', device = '', root = '', directory = '', options = '', ...tags] =
+    const [id = '', parentId = '', device = '', root = '', directory = '', options = ''] =
       front.split(' ');
     const [type = '', source = '', superOptions = ''] = back.split(' ');
     return [
@@ -87,7 +85,6 @@ export function parseMountInfo(text: string): readonly Mount[] {
         source: unescaped(source),
         options: options.split(','),
         superOptions: superOptions.split(','),
-        isLinked: tags.some((tag) => /^(shared|master):/.test(tag)),
       },
     ];
   });

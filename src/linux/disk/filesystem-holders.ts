@@ -40,8 +40,6 @@ export type MountCopies = {
   readonly directories: readonly string[] | null;
   /** The directories of the foreign mounts that stand on them. */
   readonly foreign: readonly string[];
-  /** Each of them follows the unmounts of another namespace. */
-  readonly isLinked: boolean;
 };
 
 export type Holders = {
@@ -217,11 +215,10 @@ export class FilesystemHolders {
       const foreign = table
         .filter((mount) => !this.#isOurs(mount) && ours.some(({ id }) => id === mount.parentId))
         .map(({ directory }) => directory);
-      const isLinked = ours.every((mount) => mount.isLinked);
-      return [{ namespace: file, directories, foreign, isLinked }];
+      return [{ namespace: file, directories, foreign }];
     });
     const lifeless = [...kept].filter(([name]) => !namespaces.has(name));
-    const unknown = { directories: null, foreign: [], isLinked: false };
+    const unknown = { directories: null, foreign: [] };
     return [...living, ...lifeless.map(([, namespace]) => ({ namespace, ...unknown }))];
   }
 }

@@ -65,10 +65,7 @@ export class HolderRemoval {
   }
 
   /** Returns the errors. */
-  async unmount({
-    namespace,
-    directories,
-  }: Pick<MountCopies, 'namespace' | 'directories'>): Promise<readonly string[]> {
+  async unmount({ namespace, directories }: MountCopies): Promise<readonly string[]> {
     if (directories !== null) {
       return await this.command(
         'umount',

@@ -199,8 +199,8 @@ export class Gfs2Mount {
   ): Promise<Warning | null> {
     const { locks, clock } = this.#options;
     const number = this.gfs2.device;
-    const { directory } =
-      mounts().find(({ device }) => device === number) ?? this.mount.definition.filesystem;
+    const anchor = `/run/holdfast-anchor-${this.gfs2.table}`;
+    const subject = { source, number, directory: this.#ownDirectory(anchor) };
     this.#state = 'leaving';
     this.#busy = null;
     using events = new KernelEvents('uevents');
@@ -208,7 +208,7 @@ export class Gfs2Mount {
     const bound = { clock, signal: AbortSignal.any([signal, left.signal]) };
     const fail = (error: unknown) => bound.signal.aborted || this.fail(error);
     // If the mount is detached, only the kernel's event counts. It may come after the limit, if much is left to write.
-    new VolumeUnmount({ source, number, directory }, bound)
+    new VolumeUnmount({ ...bound, subject, anchor })
       .run()
       .then((busy) => busy && this.#noteBusy(busy), fail);
     this.#outlastLease(endGuard, bound.signal).catch(fail);
@@ -224,6 +224,14 @@ export class Gfs2Mount {
     await locks.stop(this.#name);
     await locks.answer(this.#name, true);
     return null;
+  }
+
+  /** The configured path may contain a link, and a look at it may block. */
+  #ownDirectory(anchor: string): string {
+    const { directory } = this.mount.definition.filesystem;
+    const { device } = this.gfs2;
+    const ours = mounts().filter((mount) => mount.device === device && mount.directory !== anchor);
+    return (ours.find((mount) => mount.directory === directory) ?? ours[0])?.directory ?? directory;
   }
 
   #noteBusy({ warning, users }: Busy): void {

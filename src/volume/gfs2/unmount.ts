@@ -1,112 +1,114 @@
 /**
  * The graceful unmount of a volume. It needs an answer of the daemon, so only a child process may call umount(2).
  *
- * A node can stay a member only while the volume's own mount is there. So that mount goes last: first the users, then
- * the loop devices, the foreign mounts and the copies in all namespaces. If any of them remains, the volume is busy.
+ * A node whose volume is neither mounted nor released gets expelled. Which copies an unmount takes with it is hard to
+ * predict. So an anchor holds the volume until a scan finds no other holder. If one remains, the own mount returns.
  *
  * The users get SIGTERM at once, because no group has asked them to exit.
  */
 import type { Millis } from '../../lib/ids.ts';
 import { pollUntil } from '../../linux/deadline.ts';
 import { detachedUsers } from '../../linux/disk/detached-users.ts';
-import type {
-  FilesystemUser,
-  Holders,
-  MountCopies,
-  MountedFilesystem,
-} from '../../linux/disk/filesystem-holders.ts';
+import type { FilesystemUser, Holders, MountCopies } from '../../linux/disk/filesystem-holders.ts';
 import {
   HolderRemoval,
   holdersAsText,
   inNamespace,
-  LAST_RESORT,
   type RemovalOptions,
 } from '../../linux/disk/holder-removal.ts';
 import { mounts } from '../../linux/mounts.ts';
 import { isRunning } from '../../linux/process/process.ts';
 import type { Warning } from '../port.ts';
+import { Anchor } from './anchor.ts';
 
 export type Busy = { readonly warning: Warning; readonly users: readonly FilesystemUser[] };
-type Bound = Pick<RemovalOptions, 'clock' | 'signal'>;
+type UnmountOptions = Omit<RemovalOptions, 'timeoutMs'> & {
+  /** A path that nothing else uses. */
+  readonly anchor: string;
+  readonly timeoutMs?: Millis;
+};
 
 const LIMIT_MS: Millis = 20_000;
 const AGAIN_MS: Millis = 25;
 /** For the users to end, before the next scan. */
 const EXIT_MS: Millis = 500;
-/** What `umount` says about a mount that is gone, or locked in a user namespace. */
-const GONE_OR_LOCKED = /not mounted|no mount point|target namespace/;
 
 export class VolumeUnmount {
-  readonly #subject: MountedFilesystem;
-  readonly #bound: Bound;
+  readonly #options: UnmountOptions;
   readonly #removal: HolderRemoval;
-  /** What the last round could not end. */
-  #remaining: Holders = { copies: [], loops: [], users: [], others: [] };
+  readonly #anchor: Anchor;
 
-  constructor(subject: MountedFilesystem, bound: Bound, timeoutMs = LIMIT_MS) {
-    this.#subject = subject;
-    this.#bound = bound;
-    this.#removal = new HolderRemoval({ ...bound, subject, timeoutMs });
+  constructor(options: UnmountOptions) {
+    this.#options = options;
+    this.#removal = new HolderRemoval({ timeoutMs: LIMIT_MS, ...options });
+    this.#anchor = new Anchor(options.subject, options.anchor);
   }
 
-  /** Goes on until the time is over, so the caller aborts it when the kernel is done. Null: the own mount is gone. */
+  /** Null: the last mount is gone, and the kernel may still write. */
   async run(): Promise<Busy | null> {
-    const { clock, signal } = this.#bound;
-    const { directory } = this.#subject;
-    for (let holders = await this.#look(); holders !== null; holders = await this.#look()) {
-      const refusing = (await this.#endUsers(holders.users)) ? await this.#unmount(holders) : [];
-      // The deadline may have cut the commands of this round short.
-      if (this.#removal.isOver(LAST_RESORT)) break;
-      this.#remaining = { ...holders, copies: refusing };
-      await clock.after(AGAIN_MS, signal);
-    }
-    if (!this.#isMounted) return null;
-    const detail = `${directory} is held by ${holdersAsText(this.#remaining)}`;
-    return { warning: { code: 'VOLUME_BUSY', detail }, users: this.#remaining.users };
+    const { subject } = this.#options;
+    if (!this.#anchor.holds) await this.#anchor.place();
+    const remaining = await this.#removeHolders();
+    if (remaining !== null && !this.#isMounted && this.#anchor.holds)
+      await this.#anchor.restoreOwnMount();
+    await this.#anchor.remove();
+    if (remaining === null || !this.#isMounted) return null;
+    const copies = remaining.copies.flatMap((copy) => without(copy, subject.directory));
+    const detail = `${subject.directory} is held by ${holdersAsText({ ...remaining, copies })}`;
+    return { warning: { code: 'VOLUME_BUSY', detail }, users: remaining.users };
   }
 
   get #isMounted(): boolean {
-    const { number, directory } = this.#subject;
+    const { number, directory } = this.#options.subject;
     return mounts().some((mount) => mount.device === number && mount.directory === directory);
   }
 
-  /** Null if the time is over. */
+  /** Returns those that remain at the deadline. */
+  async #removeHolders(): Promise<Holders | null> {
+    const { clock, signal } = this.#options;
+    let remaining: Holders = { copies: [], loops: [], users: [], others: [] };
+    for (let holders = await this.#look(); holders !== null; holders = await this.#look()) {
+      remaining = holders;
+      if ((await this.#endUsers(holders.users)) && this.#anchor.holds) await this.#unmount(holders);
+      if (!isAnyKnown(holders)) return null;
+      await clock.after(AGAIN_MS, signal);
+    }
+    return remaining;
+  }
+
+  /** All holders but the anchor. Null if the time is over. */
   async #look(): Promise<Holders | null> {
-    const hidden = await detachedUsers(this.#subject.number, this.#bound.signal);
+    const { subject, signal } = this.#options;
+    const hidden = await detachedUsers(subject.number, signal);
     const holders = await this.#removal.look();
     if (holders === null) return null;
     const isNew = ({ pid }: FilesystemUser) => !holders.users.some((user) => user.pid === pid);
-    return { ...holders, users: [...holders.users, ...hidden.filter(isNew)] };
+    return {
+      ...holders,
+      copies: holders.copies.flatMap((copy) => without(copy, this.#anchor.directory)),
+      users: [...holders.users, ...hidden.filter(isNew)],
+    };
   }
 
   /** The wait is shorter than a scan, so that the unmount comes before a supervisor has started the users again. */
   #endUsers(users: readonly FilesystemUser[]): Promise<boolean> {
+    const { clock, signal } = this.#options;
     for (const user of users) this.#removal.signal(user);
-    return pollUntil({ ...this.#bound, timeoutMs: EXIT_MS }, () => !users.some(isRunning));
+    return pollUntil({ clock, signal, timeoutMs: EXIT_MS }, () => !users.some(isRunning));
   }
 
-  /** Returns the copies that refuse. */
-  async #unmount({ copies, loops }: Holders): Promise<readonly MountCopies[]> {
-    const { directory } = this.#subject;
+  /** An unmount in this namespace may propagate to the others. So those wait for the next scan. */
+  async #unmount({ copies, loops }: Holders): Promise<void> {
     // A loop device that is still in use goes with its last mount.
     for (const loop of loops) await this.#removal.command('losetup', '--detach', loop);
-    for (const all of copies) {
-      await this.#detachForeign(all);
-      const copy = all.namespace === null ? withoutOldest(all, directory) : all;
-      if (copy.directories?.length !== 0 && (await this.#refuses(copy))) return [copy];
+    const here = copies.filter(({ namespace }) => namespace === null);
+    for (const copy of here.length > 0 ? here : copies) {
+      await this.#detachForeign(copy);
+      await this.#removal.unmount(copy);
     }
-    if (this.#isMounted) await this.#removal.unmount({ namespace: null, directories: [directory] });
-    return [];
   }
 
-  /** A linked copy may be gone already, or be locked in a user namespace. Then it goes with the volume's own mount. */
-  async #refuses(copy: MountCopies): Promise<boolean> {
-    const errors = await this.#removal.unmount(copy);
-    const lines = errors.flatMap((error) => error.split('\n'));
-    return lines.some((line) => !copy.isLinked || !GONE_OR_LOCKED.test(line));
-  }
-
-  /** Their users keep them. One that stays shows when the copy below it refuses. */
+  /** Their users keep them. */
   async #detachForeign({ namespace, foreign }: MountCopies): Promise<void> {
     const where = [...inNamespace(namespace), '--no-canonicalize'];
     for (const directory of foreign) {
@@ -117,8 +119,14 @@ export class VolumeUnmount {
   }
 }
 
-function withoutOldest(copy: MountCopies, directory: string): MountCopies {
-  const directories = copy.directories ?? [];
-  const oldest = directories.lastIndexOf(directory);
-  return { ...copy, directories: directories.filter((_, index) => index !== oldest) };
+/** Nobody knows whether a namespace without a process has a copy. */
+function isAnyKnown({ copies, loops, users }: Holders): boolean {
+  return users.length + loops.length > 0 || copies.some(({ directories }) => directories !== null);
+}
+
+/** Leaves out a mount of this process's namespace. */
+function without(copy: MountCopies, directory: string): readonly MountCopies[] {
+  if (copy.namespace !== null) return [copy];
+  const directories = copy.directories?.filter((other) => other !== directory) ?? [];
+  return directories.length === 0 ? [] : [{ ...copy, directories }];
 }

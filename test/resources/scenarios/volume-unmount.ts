@@ -54,11 +54,20 @@ class Volume {
     return program.mark.pid;
   }
 
-  unmount() {
+  async unmount() {
     const { directory } = this;
     const number = assertDefined(mountAt(directory), 'the mount').device;
     const bound = { clock: monotonicClock, signal: new AbortController().signal };
-    return new VolumeUnmount({ source: this.#device, number, directory }, bound, TIMEOUT_MS).run();
+    const subject = { source: this.#device, number, directory };
+    const anchor = join(this.top, 'anchor');
+    const busy = await new VolumeUnmount({
+      ...bound,
+      subject,
+      anchor,
+      timeoutMs: TIMEOUT_MS,
+    }).run();
+    equal(existsSync(anchor), false);
+    return busy;
   }
 
   async isReleased(): Promise<boolean> {
@@ -90,6 +99,31 @@ const CASES: Readonly<Record<string, (volume: Volume) => Promise<void>>> = {
     await volume.idler(':', 'unshare', '--map-root-user', '--mount', '--propagation', 'slave');
     ok(await volume.isReleased());
   },
+  async 'the copy of a sandbox with its own /proc follows the unmount'(volume) {
+    await volume.idler(
+      ':',
+      'unshare',
+      '--pid',
+      '--kill-child',
+      '--mount-proc',
+      '--propagation',
+      'slave',
+    );
+    ok(await volume.isReleased());
+  },
+  async 'a locked copy that does not follow brings the own mount back'(volume) {
+    await volume.idler(':', 'unshare', '--map-root-user', '--mount');
+    match((await volume.unmount())?.warning.detail ?? '', /is held by the mount \S+ in \/proc/);
+    notEqual(mountAt(volume.directory), null);
+  },
+  async 'a mount beneath a bind mount stays, also beside a peer'(volume) {
+    const copy = join(volume.top, 'copy');
+    must('mount', '--mkdir', '-t', 'tmpfs', 'local', copy);
+    volume.bind();
+    await volume.idler(':', 'unshare', '--mount', '--propagation', 'unchanged');
+    ok(await volume.isReleased());
+    equal(mountAt(copy)?.source, 'local');
+  },
   async 'a working directory in a detached bind mount is found'(volume) {
     const copy = volume.bind();
     const user = await volume.idler(`cd ${copy}`);
@@ -104,7 +138,7 @@ const CASES: Readonly<Record<string, (volume: Volume) => Promise<void>>> = {
     ok(await volume.isReleased());
     notEqual(mountAt(pts), null);
   },
-  async 'a socket in a bind mount keeps the own mount, until it is closed'(volume) {
+  async 'a socket in a bind mount brings the own mount back, until it is closed'(volume) {
     const copy = volume.bind();
     const server = createServer().listen(join(copy, 's'));
     await once(server, 'listening');

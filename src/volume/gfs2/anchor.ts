@@ -1,0 +1,51 @@
+/**
+ * A bind mount that keeps a volume alive while its other mounts are removed, and from which its own mount can return.
+ *
+ * It stands on a base of its own, so that it appears in no other mount namespace. A namespace that is made meanwhile
+ * does get a copy. The base is shared, so that such a copy goes with the anchor.
+ *
+ * Reference: mount_namespaces(7).
+ */
+import { existsSync, mkdirSync, rmdirSync } from 'node:fs';
+import type { MountedFilesystem } from '../../linux/disk/filesystem-holders.ts';
+import { mountAt } from '../../linux/mounts.ts';
+import { attempt } from './abandon.ts';
+
+const mount = (...words: readonly string[]) => attempt('mount', '--no-canonicalize', ...words);
+
+export class Anchor {
+  readonly directory: string;
+  readonly #subject: MountedFilesystem;
+
+  constructor(subject: MountedFilesystem, directory: string) {
+    this.#subject = subject;
+    this.directory = directory;
+  }
+
+  get holds(): boolean {
+    return mountAt(this.directory)?.device === this.#subject.number;
+  }
+
+  /** Look at `holds` afterwards. */
+  async place(): Promise<void> {
+    const { directory } = this;
+    await this.remove();
+    mkdirSync(directory, { recursive: true, mode: 0o700 });
+    await mount('--bind', '--make-private', '--make-shared', directory, directory);
+    await mount('--bind', '--make-private', this.#subject.directory, directory);
+  }
+
+  async restoreOwnMount(): Promise<void> {
+    await mount('--bind', this.directory, this.#subject.directory);
+  }
+
+  /** If no other mount is left, this is the real unmount. */
+  async remove(): Promise<void> {
+    const { directory } = this;
+    for (const _ of ['the anchor', 'its base']) {
+      if (mountAt(directory) !== null)
+        await attempt('umount', '--no-canonicalize', '--lazy', directory);
+    }
+    if (mountAt(directory) === null && existsSync(directory)) rmdirSync(directory);
+  }
+}
