@@ -6,12 +6,13 @@
  *
  * Reference: mount_namespaces(7).
  */
-import { existsSync, mkdirSync, rmdirSync } from 'node:fs';
 import type { MountedFilesystem } from '../../linux/disk/filesystem-holders.ts';
+import { mkdir, rmdir } from '../../linux/files.ts';
 import { mountAt } from '../../linux/mounts.ts';
 import { attempt } from './abandon.ts';
 
 const mount = (...words: readonly string[]) => attempt('mount', '--no-canonicalize', ...words);
+const unmount = (directory: string) => attempt('umount', '--no-canonicalize', '--lazy', directory);
 
 export class Anchor {
   readonly directory: string;
@@ -30,7 +31,7 @@ export class Anchor {
   async place(): Promise<void> {
     const { directory } = this;
     await this.remove();
-    mkdirSync(directory, { recursive: true, mode: 0o700 });
+    await mkdir(directory, { recursive: true, mode: 0o700 });
     await mount('--bind', '--make-private', '--make-shared', directory, directory);
     await mount('--bind', '--make-private', this.#subject.directory, directory);
   }
@@ -42,10 +43,9 @@ export class Anchor {
   /** If no other mount is left, this is the real unmount. */
   async remove(): Promise<void> {
     const { directory } = this;
-    for (const _ of ['the anchor', 'its base']) {
-      if (mountAt(directory) !== null)
-        await attempt('umount', '--no-canonicalize', '--lazy', directory);
-    }
-    if (mountAt(directory) === null && existsSync(directory)) rmdirSync(directory);
+    if (this.holds) await unmount(directory);
+    if (mountAt(directory) === null) return;
+    await unmount(directory);
+    if (mountAt(directory) === null) await rmdir(directory);
   }
 }
