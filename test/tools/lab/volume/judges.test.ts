@@ -1,6 +1,6 @@
-/** The judge of lost lines, and its negative controls. */
+/** The judges of lost lines and of crashes, and their negative controls. */
 import { expect, it } from 'vitest';
-import { lostLines } from './judges.ts';
+import { kernelCrashes, lostLines } from './judges.ts';
 
 const LINE = 'node3-append-7 1';
 const WRITER = { name: 'node3-append-7', notes: [{ value: 1, beganAt: 0, endedAt: 1 }] };
@@ -16,4 +16,11 @@ it.each([
   ['is overwritten in part', `node1-${LINE.slice(6)}\n`],
 ])('a line is lost if it %s', (_, text) => {
   expect(lostLines([WRITER], text)).toEqual([LINE]);
+});
+
+it('a panic counts, unless the guest could not open its disk after a reset', () => {
+  const panic = 'Kernel panic - not syncing: Segfault with no mm';
+  const failedReboot = `sysrq: Resetting\nubda: Can't open "disks/state1": errno = 11\n${panic}\n`;
+  expect(kernelCrashes(failedReboot)).toEqual([]);
+  expect(kernelCrashes(`${failedReboot}gfs2: withdrawing\n${panic}\n`)).toEqual([panic]);
 });

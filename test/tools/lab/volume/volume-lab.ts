@@ -12,7 +12,7 @@ import { LabError, until } from '../kernel/index.ts';
 import type { Lab, Machine } from '../lab.ts';
 import { holdfastCommand } from '../program.ts';
 import type { Report, ScenarioContext } from '../scenario.ts';
-import { lostLines } from './judges.ts';
+import { kernelCrashes, lostLines } from './judges.ts';
 import { installUser, shareClock, User } from './user.ts';
 
 export const LIMIT_MS = 90_000;
@@ -226,7 +226,7 @@ export class VolumeLab {
 /** From all boots of this guest. */
 export function crashesOf({ directory }: Lab, { name }: Machine): readonly string[] {
   const text = readFileSync(join(directory, `${name}.console`), 'utf8');
-  return (text.match(/(Kernel panic|BUG:|Oops).*/g) ?? []).map((line) => `${name}: ${line}`);
+  return kernelCrashes(text).map((line) => `${name}: ${line}`);
 }
 
 async function hasMount(guest: Machine): Promise<boolean> {
