@@ -8,6 +8,7 @@
  */
 import type { MountedFilesystem } from '../../linux/disk/filesystem-holders.ts';
 import { mkdir, rmdir } from '../../linux/files.ts';
+import { trustedPath } from '../../linux/host/trusted-path.ts';
 import { mountAt } from '../../linux/mounts.ts';
 import { attempt } from './abandon.ts';
 
@@ -36,8 +37,9 @@ export class Anchor {
     await mount('--bind', '--make-private', this.#subject.directory, directory);
   }
 
+  /** @throws HoldfastError PATH_NOT_TRUSTED if a user has replaced the empty mount point by a link */
   async restoreOwnMount(): Promise<void> {
-    await mount('--bind', this.directory, this.#subject.directory);
+    await mount('--bind', this.directory, await trustedPath(this.#subject.directory));
   }
 
   /** If no other mount is left, this is the real unmount. */

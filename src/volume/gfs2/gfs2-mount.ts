@@ -21,7 +21,7 @@ import { deviceNumber } from '../../linux/disk/superblock.ts';
 import { mkdir } from '../../linux/files.ts';
 import { trustedPath } from '../../linux/host/trusted-path.ts';
 import { KernelEvents } from '../../linux/kernel-events.ts';
-import { mountAt, mounts } from '../../linux/mounts.ts';
+import { mountAt } from '../../linux/mounts.ts';
 import { isRunning } from '../../linux/process/process.ts';
 import { run } from '../../linux/process/run.ts';
 import type { Generation, Mount, Notice, Peer, Warning } from '../port.ts';
@@ -29,7 +29,7 @@ import { attempt, detach, killUsers, leaveByForce } from './abandon.ts';
 import type { Dlm } from './dlm.ts';
 import { hostOn } from './lock-network.ts';
 import { lockCluster, lockTable } from './preflight.ts';
-import { type Busy, VolumeUnmount } from './unmount.ts';
+import { type Busy, unmountVolume } from './unmount.ts';
 
 export type Gfs2MountOptions = {
   readonly mount: Mount;
@@ -198,9 +198,9 @@ export class Gfs2Mount {
     signal: AbortSignal,
   ): Promise<Warning | null> {
     const { locks, clock } = this.#options;
-    const number = this.gfs2.device;
+    const { directory } = this.mount.definition.filesystem;
     const anchor = `/run/holdfast-anchor-${this.gfs2.table}`;
-    const subject = { source, number, directory: this.#ownDirectory(anchor) };
+    const subject = { source, number: this.gfs2.device, directory };
     this.#state = 'leaving';
     this.#busy = null;
     using events = new KernelEvents('uevents');
@@ -208,9 +208,7 @@ export class Gfs2Mount {
     const bound = { clock, signal: AbortSignal.any([signal, left.signal]) };
     const fail = (error: unknown) => bound.signal.aborted || this.fail(error);
     // If the mount is detached, only the kernel's event counts. It may come after the limit, if much is left to write.
-    new VolumeUnmount({ ...bound, subject, anchor })
-      .run()
-      .then((busy) => busy && this.#noteBusy(busy), fail);
+    unmountVolume({ ...bound, subject, anchor }).then((busy) => busy && this.#noteBusy(busy), fail);
     this.#outlastLease(endGuard, bound.signal).catch(fail);
     const end = await this.#awaitEnd(events, bound.signal).finally(() => left.abort());
     if (end === 'failed' || this.gfs2.isWithdrawn)
@@ -224,14 +222,6 @@ export class Gfs2Mount {
     await locks.stop(this.#name);
     await locks.answer(this.#name, true);
     return null;
-  }
-
-  /** The configured path may contain a link, and a look at it may block. */
-  #ownDirectory(anchor: string): string {
-    const { directory } = this.mount.definition.filesystem;
-    const { device } = this.gfs2;
-    const ours = mounts().filter((mount) => mount.device === device && mount.directory !== anchor);
-    return (ours.find((mount) => mount.directory === directory) ?? ours[0])?.directory ?? directory;
   }
 
   #noteBusy({ warning, users }: Busy): void {

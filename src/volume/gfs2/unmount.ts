@@ -16,6 +16,7 @@ import {
   inNamespace,
   type RemovalOptions,
 } from '../../linux/disk/holder-removal.ts';
+import { trustedPath } from '../../linux/host/trusted-path.ts';
 import { mounts } from '../../linux/mounts.ts';
 import { isRunning } from '../../linux/process/process.ts';
 import type { Warning } from '../port.ts';
@@ -33,7 +34,24 @@ const AGAIN_MS: Millis = 25;
 /** For the users to end, before the next scan. */
 const EXIT_MS: Millis = 500;
 
-export class VolumeUnmount {
+/** `subject.directory` is the configured path. Null: the last mount is gone, and the kernel may still write. */
+export async function unmountVolume(options: UnmountOptions): Promise<Busy | null> {
+  const subject = { ...options.subject, directory: await ownDirectory(options) };
+  return await new VolumeUnmount({ ...options, subject }).run();
+}
+
+/** The configured path may contain a link. A look at it blocks while a suspended volume is mounted there. */
+async function ownDirectory({ subject, anchor }: UnmountOptions): Promise<string> {
+  const ours = mounts().flatMap((mount) =>
+    mount.device === subject.number ? mount.directory : [],
+  );
+  if (ours.includes(subject.directory)) return subject.directory;
+  // The own mount is the oldest, unless an earlier daemon has removed it.
+  const oldest = ours.includes(anchor) ? undefined : ours[0];
+  return oldest ?? (await trustedPath(subject.directory));
+}
+
+class VolumeUnmount {
   readonly #options: UnmountOptions;
   readonly #removal: HolderRemoval;
   readonly #anchor: Anchor;
@@ -44,7 +62,6 @@ export class VolumeUnmount {
     this.#anchor = new Anchor(options.subject, options.anchor);
   }
 
-  /** Null: the last mount is gone, and the kernel may still write. */
   async run(): Promise<Busy | null> {
     const { subject } = this.#options;
     if (!this.#anchor.holds) await this.#anchor.place();

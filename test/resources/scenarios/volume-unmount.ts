@@ -1,15 +1,17 @@
 /** The order of a volume's unmount does not depend on GFS2, so these scenarios use ext4. */
 import { equal, match, notEqual, ok } from 'node:assert/strict';
 import { once } from 'node:events';
-import { existsSync } from 'node:fs';
+import { existsSync, symlinkSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { assertDefined } from '../../../src/lib/assert.ts';
 import { monotonicClock } from '../../../src/linux/clock.ts';
 import { isFree } from '../../../src/linux/disk/block-device.ts';
+import type { MountedFilesystem } from '../../../src/linux/disk/filesystem-holders.ts';
 import { mountAt } from '../../../src/linux/mounts.ts';
 import { startLongLived } from '../../../src/linux/process/long-lived.ts';
-import { VolumeUnmount } from '../../../src/volume/gfs2/unmount.ts';
+import { Anchor } from '../../../src/volume/gfs2/anchor.ts';
+import { unmountVolume } from '../../../src/volume/gfs2/unmount.ts';
 import { destroy } from '../../lease/guardian/support/guardian-process.ts';
 import { isAlive } from '../../linux/support/alive.ts';
 import { until } from '../../tools/until.ts';
@@ -17,21 +19,26 @@ import type { DiskStage } from '../support/disk-stage.ts';
 import { must, works } from '../support/shell.ts';
 import type { Scenario } from './addresses.ts';
 
-const TIMEOUT_MS = 3_000;
+/** A busy volume uses up its time, so those scenarios get less than usual. */
+const BUSY_TIMEOUT_MS = 5_000;
 
 /** It lies in a shared mount, as under systemd. */
 class Volume {
   readonly top: string;
   readonly directory: string;
-  readonly #device: string;
+  readonly #subject: MountedFilesystem;
+  readonly #anchor: string;
   readonly #programs: Awaited<ReturnType<typeof startLongLived>>[] = [];
 
   constructor(disks: DiskStage) {
     this.top = disks.directory('volumes');
     this.directory = join(this.top, 'volume');
-    this.#device = disks.disk('volume', 'ext4');
+    this.#anchor = join(this.top, 'anchor');
+    const source = disks.disk('volume', 'ext4');
     must('mount', '--make-shared', '-t', 'tmpfs', 'top', this.top);
-    must('mount', '--mkdir', this.#device, this.directory);
+    must('mount', '--mkdir', source, this.directory);
+    const number = assertDefined(mountAt(this.directory), 'the mount').device;
+    this.#subject = { source, number, directory: this.directory };
   }
 
   bind(): string {
@@ -54,24 +61,34 @@ class Volume {
     return program.mark.pid;
   }
 
-  async unmount() {
-    const { directory } = this;
-    const number = assertDefined(mountAt(directory), 'the mount').device;
-    const bound = { clock: monotonicClock, signal: new AbortController().signal };
-    const subject = { source: this.#device, number, directory };
-    const anchor = join(this.top, 'anchor');
-    const busy = await new VolumeUnmount({
-      ...bound,
-      subject,
-      anchor,
-      timeoutMs: TIMEOUT_MS,
-    }).run();
-    equal(existsSync(anchor), false);
+  /** As a daemon leaves it that ends in the middle of an unmount. */
+  async unmountHalfway(): Promise<void> {
+    await new Anchor(this.#subject, this.#anchor).place();
+    must('umount', this.directory);
+  }
+
+  async #unmount(directory: string, limit: { readonly timeoutMs?: number } = {}) {
+    const busy = await unmountVolume({
+      subject: { ...this.#subject, directory },
+      anchor: this.#anchor,
+      clock: monotonicClock,
+      signal: new AbortController().signal,
+      ...limit,
+    });
+    equal(existsSync(this.#anchor), false);
     return busy;
   }
 
+  async whyBusy(configured = this.directory): Promise<string> {
+    const busy = await this.#unmount(configured, { timeoutMs: BUSY_TIMEOUT_MS });
+    return busy?.warning.detail ?? '';
+  }
+
   async isReleased(): Promise<boolean> {
-    return (await this.unmount()) === null && (await isFree(this.#device)) === true;
+    return (
+      (await this.#unmount(this.directory)) === null &&
+      (await isFree(this.#subject.source)) === true
+    );
   }
 
   async destroy(): Promise<void> {
@@ -113,7 +130,7 @@ const CASES: Readonly<Record<string, (volume: Volume) => Promise<void>>> = {
   },
   async 'a locked copy that does not follow brings the own mount back'(volume) {
     await volume.idler(':', 'unshare', '--map-root-user', '--mount');
-    match((await volume.unmount())?.warning.detail ?? '', /is held by the mount \S+ in \/proc/);
+    match(await volume.whyBusy(), /is held by the mount \S+ in \/proc/);
     notEqual(mountAt(volume.directory), null);
   },
   async 'a mount beneath a bind mount stays, also beside a peer'(volume) {
@@ -143,12 +160,25 @@ const CASES: Readonly<Record<string, (volume: Volume) => Promise<void>>> = {
     const server = createServer().listen(join(copy, 's'));
     await once(server, 'listening');
     try {
-      match((await volume.unmount())?.warning.detail ?? '', /is held by the mount \S+\/copy$/);
+      match(await volume.whyBusy(), /is held by the mount \S+\/copy$/);
       notEqual(mountAt(volume.directory), null);
     } finally {
       await once(server.close(), 'close');
     }
     ok(await volume.isReleased());
+  },
+  async 'the next daemon brings the own mount back, and takes no copy for it'(volume) {
+    const link = join(volume.top, 'link');
+    symlinkSync(volume.directory, link);
+    const server = createServer().listen(join(volume.bind(), 's'));
+    await once(server, 'listening');
+    try {
+      await volume.unmountHalfway();
+      match(await volume.whyBusy(link), /is held by the mount \S+\/copy$/);
+      notEqual(mountAt(volume.directory), null);
+    } finally {
+      await once(server.close(), 'close');
+    }
   },
 };
 
