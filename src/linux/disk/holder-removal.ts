@@ -24,6 +24,8 @@ export type RemovalOptions = {
   readonly signal: AbortSignal;
 };
 
+type Ended = Awaited<ReturnType<typeof run>>;
+
 /** Users get SIGTERM before this share, and SIGKILL after it. */
 export const SIGKILL_FROM = 0.5;
 /** No scan and no command lasts beyond this share. */
@@ -65,33 +67,26 @@ export class HolderRemoval {
   }
 
   /** Returns the errors. */
-  async unmount({ namespace, directories }: MountCopies): Promise<readonly string[]> {
-    if (directories !== null) {
-      return await this.command(
-        'umount',
-        ...inNamespace(namespace),
-        '--no-canonicalize',
-        ...directories,
-      );
-    }
-    // Most namespaces without a process do not have this mount, so an error means nothing.
-    await this.command(
-      'umount',
-      ...inNamespace(namespace),
-      '--all-targets',
-      this.#options.subject.source,
-    );
-    return [];
+  unmount({ namespace, directories }: MountCopies): Promise<readonly string[]> {
+    const umount = ['umount', ...inNamespace(namespace)];
+    if (directories !== null) return this.command(...umount, '--no-canonicalize', ...directories);
+    // Most namespaces without a process do not have this mount, which is no error.
+    const argv = [...umount, '--all-targets', this.#options.subject.source];
+    return this.#errorsOf(argv, isRefusedUnmount);
   }
 
   /** Returns the errors. */
-  async command(...argv: readonly string[]): Promise<readonly string[]> {
+  command(...argv: readonly string[]): Promise<readonly string[]> {
+    return this.#errorsOf(argv, ({ status }) => status !== 0);
+  }
+
+  async #errorsOf(argv: readonly string[], isError: (ended: Ended) => boolean) {
     const { signal } = this.#options;
     const share = this.isOver(SIGKILL_FROM) ? LAST_RESORT : SIGKILL_FROM;
     const timeoutMs = Math.max(1, this.#leftMs(share));
     try {
-      const { status, stderr } = await run(argv, { signal, timeoutMs });
-      return status === 0 ? [] : [stderr.trim() || `${argv[0]}: status ${status}`];
+      const ended = await run(argv, { signal, timeoutMs });
+      return isError(ended) ? [ended.stderr.trim() || `${argv[0]}: status ${ended.status}`] : [];
     } catch (error) {
       signal.throwIfAborted();
       if (!(error instanceof HoldfastError)) throw error;
@@ -114,6 +109,11 @@ export class HolderRemoval {
     const { clock, timeoutMs } = this.#options;
     return this.#beganMs + timeoutMs * share - clock.now();
   }
+}
+
+/** umount(8) has found a mount, and the kernel has refused. It has the same status if it cannot read the mount table. */
+function isRefusedUnmount({ status, stderr }: Ended): boolean {
+  return status === 32 && stderr.startsWith('umount: /');
 }
 
 /** `mount` and `umount` enter a namespace only for the system call: no program and no library of a container is run. */

@@ -6,48 +6,58 @@
  *
  * Reference: mount_namespaces(7).
  */
-import type { MountedFilesystem } from '../../linux/disk/filesystem-holders.ts';
+import { join } from 'node:path';
+import { inNamespace } from '../../linux/disk/holder-removal.ts';
 import { mkdir, rmdir } from '../../linux/files.ts';
 import { trustedPath } from '../../linux/host/trusted-path.ts';
 import { mountAt } from '../../linux/mounts.ts';
 import { attempt } from './abandon.ts';
 
 const mount = (...words: readonly string[]) => attempt('mount', '--no-canonicalize', ...words);
-const unmount = (directory: string) => attempt('umount', '--no-canonicalize', '--lazy', directory);
 
 export class Anchor {
   readonly directory: string;
-  readonly #subject: MountedFilesystem;
+  readonly #base: string;
+  readonly #device: string;
 
-  constructor(subject: MountedFilesystem, directory: string) {
-    this.#subject = subject;
-    this.directory = directory;
+  /** `device` is `major:minor`. `base` is a path that nothing else uses. */
+  constructor(device: string, base: string) {
+    this.#device = device;
+    this.#base = base;
+    this.directory = join(base, 'volume');
   }
 
   get holds(): boolean {
-    return mountAt(this.directory)?.device === this.#subject.number;
+    return mountAt(this.directory)?.device === this.#device;
   }
 
   /** Look at `holds` afterwards. */
-  async place(): Promise<void> {
-    const { directory } = this;
+  async place(ownDirectory: string): Promise<void> {
+    const base = this.#base;
     await this.remove();
-    await mkdir(directory, { recursive: true, mode: 0o700 });
-    await mount('--bind', '--make-private', '--make-shared', directory, directory);
-    await mount('--bind', '--make-private', this.#subject.directory, directory);
+    await mkdir(base, { recursive: true });
+    await mount('-t', 'tmpfs', '-o', 'mode=700', '--make-private', '--make-shared', 'anchor', base);
+    if (mountAt(base) === null) return;
+    await mkdir(this.directory);
+    await mount('--bind', '--make-private', ownDirectory, this.directory);
+  }
+
+  /** Otherwise the unmount of its copy in that namespace could propagate to the anchor itself. */
+  async disconnectCopyIn(namespace: string): Promise<void> {
+    await mount(...inNamespace(namespace), '--make-rslave', this.#base);
   }
 
   /** @throws HoldfastError PATH_NOT_TRUSTED if a user has replaced the empty mount point by a link */
-  async restoreOwnMount(): Promise<void> {
-    await mount('--bind', this.directory, await trustedPath(this.#subject.directory));
+  async restore(ownDirectory: string): Promise<void> {
+    const directory = await trustedPath(ownDirectory);
+    await mkdir(directory, { recursive: true });
+    await mount('--bind', this.directory, directory);
   }
 
   /** If no other mount is left, this is the real unmount. */
   async remove(): Promise<void> {
-    const { directory } = this;
-    if (this.holds) await unmount(directory);
-    if (mountAt(directory) === null) return;
-    await unmount(directory);
-    if (mountAt(directory) === null) await rmdir(directory);
+    if (mountAt(this.#base) === null) return;
+    await attempt('umount', '--no-canonicalize', '--lazy', this.#base);
+    if (mountAt(this.#base) === null) await rmdir(this.#base);
   }
 }

@@ -33,6 +33,8 @@ const LIMIT_MS: Millis = 20_000;
 const AGAIN_MS: Millis = 25;
 /** For the users to end, before the next scan. */
 const EXIT_MS: Millis = 500;
+/** Without its own mount, the volume's directory is a local one. So the same copies may hold it only this long. */
+const STANDSTILL_MS: Millis = 1_000;
 
 /** `subject.directory` is the configured path. Null: the last mount is gone, and the kernel may still write. */
 export async function unmountVolume(options: UnmountOptions): Promise<Busy | null> {
@@ -47,7 +49,7 @@ async function ownDirectory({ subject, anchor }: UnmountOptions): Promise<string
   );
   if (ours.includes(subject.directory)) return subject.directory;
   // The own mount is the oldest, unless an earlier daemon has removed it.
-  const oldest = ours.includes(anchor) ? undefined : ours[0];
+  const oldest = new Anchor(subject.number, anchor).holds ? undefined : ours[0];
   return oldest ?? (await trustedPath(subject.directory));
 }
 
@@ -59,15 +61,15 @@ class VolumeUnmount {
   constructor(options: UnmountOptions) {
     this.#options = options;
     this.#removal = new HolderRemoval({ timeoutMs: LIMIT_MS, ...options });
-    this.#anchor = new Anchor(options.subject, options.anchor);
+    this.#anchor = new Anchor(options.subject.number, options.anchor);
   }
 
   async run(): Promise<Busy | null> {
     const { subject } = this.#options;
-    if (!this.#anchor.holds) await this.#anchor.place();
+    if (!this.#anchor.holds) await this.#anchor.place(subject.directory);
     const remaining = await this.#removeHolders();
     if (remaining !== null && !this.#isMounted && this.#anchor.holds)
-      await this.#anchor.restoreOwnMount();
+      await this.#anchor.restore(subject.directory);
     await this.#anchor.remove();
     if (remaining === null || !this.#isMounted) return null;
     const copies = remaining.copies.flatMap((copy) => without(copy, subject.directory));
@@ -80,14 +82,20 @@ class VolumeUnmount {
     return mounts().some((mount) => mount.device === number && mount.directory === directory);
   }
 
-  /** Returns those that remain at the deadline. */
+  /** Returns those that remain at the deadline, or at a standstill. */
   async #removeHolders(): Promise<Holders | null> {
     const { clock, signal } = this.#options;
     let remaining: Holders = { copies: [], loops: [], users: [], others: [] };
+    let changedMs = clock.now();
     for (let holders = await this.#look(); holders !== null; holders = await this.#look()) {
-      remaining = holders;
-      if ((await this.#endUsers(holders.users)) && this.#anchor.holds) await this.#unmount(holders);
-      if (!isAnyKnown(holders)) return null;
+      const mayUnmount = (await this.#endUsers(holders.users)) && this.#anchor.holds;
+      const unlisted = mayUnmount ? await this.#unmount(holders) : [];
+      if (!isAnyListed(holders) && unlisted.length === 0) return null;
+      const before = holdersAsText(remaining);
+      remaining = { ...holders, others: [...holders.others, ...unlisted] };
+      if (this.#isMounted || holders.users.length > 0 || holdersAsText(remaining) !== before)
+        changedMs = clock.now();
+      else if (clock.now() - changedMs >= STANDSTILL_MS) break;
       await clock.after(AGAIN_MS, signal);
     }
     return remaining;
@@ -114,15 +122,24 @@ class VolumeUnmount {
     return pollUntil({ clock, signal, timeoutMs: EXIT_MS }, () => !users.some(isRunning));
   }
 
-  /** An unmount in this namespace may propagate to the others. So those wait for the next scan. */
-  async #unmount({ copies, loops }: Holders): Promise<void> {
+  /**
+   * An unmount in this namespace may propagate to the others. So those wait for the next scan.
+   * Returns the copies that stay in namespaces without a process, because no scan lists them.
+   */
+  async #unmount({ copies, loops }: Holders): Promise<readonly string[]> {
     // A loop device that is still in use goes with its last mount.
     for (const loop of loops) await this.#removal.command('losetup', '--detach', loop);
     const here = copies.filter(({ namespace }) => namespace === null);
+    const unlisted: string[] = [];
     for (const copy of here.length > 0 ? here : copies) {
+      const { namespace, directories } = copy;
+      const mayHaveAnchor = directories?.includes(this.#anchor.directory) ?? true;
+      if (namespace !== null && mayHaveAnchor) await this.#anchor.disconnectCopyIn(namespace);
       await this.#detachForeign(copy);
-      await this.#removal.unmount(copy);
+      const errors = await this.#removal.unmount(copy);
+      if (directories === null && errors.length > 0) unlisted.push(`a mount in ${namespace}`);
     }
+    return unlisted;
   }
 
   /** Their users keep them. */
@@ -136,8 +153,7 @@ class VolumeUnmount {
   }
 }
 
-/** Nobody knows whether a namespace without a process has a copy. */
-function isAnyKnown({ copies, loops, users }: Holders): boolean {
+function isAnyListed({ copies, loops, users }: Holders): boolean {
   return users.length + loops.length > 0 || copies.some(({ directories }) => directories !== null);
 }
 

@@ -1,7 +1,7 @@
 /** The order of a volume's unmount does not depend on GFS2, so these scenarios use ext4. */
 import { equal, match, notEqual, ok } from 'node:assert/strict';
 import { once } from 'node:events';
-import { existsSync, symlinkSync } from 'node:fs';
+import { existsSync, rmdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { assertDefined } from '../../../src/lib/assert.ts';
@@ -61,9 +61,19 @@ class Volume {
     return program.mark.pid;
   }
 
+  /** Returns the file of a mount namespace in which `script` has run, and no process is left. */
+  keepNamespace(script: string): string {
+    const kept = join(this.top, 'kept');
+    const file = join(kept, 'namespace');
+    must('mount', '--mkdir', '--make-private', '-t', 'tmpfs', 'kept', kept);
+    writeFileSync(file, '');
+    must('unshare', `--mount=${file}`, 'sh', '-ec', script);
+    return file;
+  }
+
   /** As a daemon leaves it that ends in the middle of an unmount. */
   async unmountHalfway(): Promise<void> {
-    await new Anchor(this.#subject, this.#anchor).place();
+    await new Anchor(this.#subject.number, this.#anchor).place(this.directory);
     must('umount', this.directory);
   }
 
@@ -96,6 +106,15 @@ class Volume {
     works('umount', '--lazy', this.top);
   }
 }
+
+/** No scan finds a socket. */
+async function listenIn(directory: string): Promise<AsyncDisposable> {
+  const server = createServer().listen(join(directory, 's'));
+  await once(server, 'listening');
+  return server;
+}
+
+const HELD_BY_COPY = /is held by the mount \S+\/copy$/;
 
 const CASES: Readonly<Record<string, (volume: Volume) => Promise<void>>> = {
   async 'a bind mount and a foreign mount inside it go, and the user of that stays'(volume) {
@@ -156,29 +175,46 @@ const CASES: Readonly<Record<string, (volume: Volume) => Promise<void>>> = {
     notEqual(mountAt(pts), null);
   },
   async 'a socket in a bind mount brings the own mount back, until it is closed'(volume) {
-    const copy = volume.bind();
-    const server = createServer().listen(join(copy, 's'));
-    await once(server, 'listening');
-    try {
-      match(await volume.whyBusy(), /is held by the mount \S+\/copy$/);
+    {
+      await using _socket = await listenIn(volume.bind());
+      match(await volume.whyBusy(), HELD_BY_COPY);
       notEqual(mountAt(volume.directory), null);
-    } finally {
-      await once(server.close(), 'close');
     }
     ok(await volume.isReleased());
   },
   async 'the next daemon brings the own mount back, and takes no copy for it'(volume) {
     const link = join(volume.top, 'link');
     symlinkSync(volume.directory, link);
-    const server = createServer().listen(join(volume.bind(), 's'));
-    await once(server, 'listening');
-    try {
-      await volume.unmountHalfway();
-      match(await volume.whyBusy(link), /is held by the mount \S+\/copy$/);
-      notEqual(mountAt(volume.directory), null);
-    } finally {
-      await once(server.close(), 'close');
-    }
+    await using _socket = await listenIn(volume.bind());
+    await volume.unmountHalfway();
+    match(await volume.whyBusy(link), HELD_BY_COPY);
+    notEqual(mountAt(volume.directory), null);
+  },
+  async 'a namespace that is made meanwhile does not take the anchor with it'(volume) {
+    await volume.idler(':', 'unshare', '--map-root-user', '--mount');
+    await volume.unmountHalfway();
+    await volume.idler(':', 'unshare', '--mount', '--propagation', 'unchanged');
+    match(await volume.whyBusy(), /is held by the mount \S+ in \/proc/);
+    notEqual(mountAt(volume.directory), null);
+  },
+  async 'the own mount returns even if its directory was removed'(volume) {
+    await using _socket = await listenIn(volume.bind());
+    await volume.unmountHalfway();
+    rmdirSync(volume.directory);
+    match(await volume.whyBusy(), HELD_BY_COPY);
+    notEqual(mountAt(volume.directory), null);
+  },
+  async 'a namespace without a process loses its copy, or is named'(volume) {
+    const inner = join(volume.directory, 'tmp');
+    const file = volume.keepNamespace(`mount --mkdir -t tmpfs tmp ${inner}`);
+    match(await volume.whyBusy(), /is held by a mount in \S+\/kept\/namespace$/);
+    notEqual(mountAt(volume.directory), null);
+    must('umount', '--namespace', file, inner);
+    ok(await volume.isReleased());
+  },
+  async 'an unreadable namespace without a copy is no holder'(volume) {
+    volume.keepNamespace(`umount ${volume.directory}; umount --lazy /proc`);
+    ok(await volume.isReleased());
   },
 };
 
