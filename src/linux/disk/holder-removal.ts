@@ -8,7 +8,7 @@ import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { abortable, withDeadline } from '../deadline.ts';
 import { isRunning } from '../process/process.ts';
-import { run } from '../process/run.ts';
+import { type Completion, run } from '../process/run.ts';
 import {
   FilesystemHolders,
   type FilesystemUser,
@@ -23,8 +23,6 @@ export type RemovalOptions = {
   readonly timeoutMs: Millis;
   readonly signal: AbortSignal;
 };
-
-type Ended = Awaited<ReturnType<typeof run>>;
 
 /** Users get SIGTERM before this share, and SIGKILL after it. */
 export const SIGKILL_FROM = 0.5;
@@ -80,7 +78,7 @@ export class HolderRemoval {
     return this.#errorsOf(argv, ({ status }) => status !== 0);
   }
 
-  async #errorsOf(argv: readonly string[], isError: (ended: Ended) => boolean) {
+  async #errorsOf(argv: readonly string[], isError: (ended: Completion) => boolean) {
     const { signal } = this.#options;
     const share = this.isOver(SIGKILL_FROM) ? LAST_RESORT : SIGKILL_FROM;
     const timeoutMs = Math.max(1, this.#leftMs(share));
@@ -111,8 +109,8 @@ export class HolderRemoval {
   }
 }
 
-/** umount(8) has found a mount, and the kernel has refused. It has the same status if it cannot read the mount table. */
-function isRefusedUnmount({ status, stderr }: Ended): boolean {
+/** umount(8) has found a mount, and the kernel has refused. An unreadable mount table gives the same status. */
+function isRefusedUnmount({ status, stderr }: Completion): boolean {
   return status === 32 && stderr.startsWith('umount: /');
 }
 
