@@ -122,24 +122,33 @@ class VolumeUnmount {
     return pollUntil({ clock, signal, timeoutMs: EXIT_MS }, () => !users.some(isRunning));
   }
 
-  /**
-   * An unmount in this namespace may propagate to the others. So those wait for the next scan.
-   * Returns the copies that stay in namespaces without a process, because no scan lists them.
-   */
+  /** Returns the copies that stay in namespaces without a process, because no scan lists them. */
   async #unmount({ copies, loops }: Holders): Promise<readonly string[]> {
     // A loop device that is still in use goes with its last mount.
     for (const loop of loops) await this.#removal.command('losetup', '--detach', loop);
-    const here = copies.filter(({ namespace }) => namespace === null);
+    const here = copies.find(({ namespace }) => namespace === null);
+    if (here !== undefined) {
+      const count = mounts().length;
+      await this.#unmountCopy(here);
+      // An unmount may have propagated to the other namespaces. Then those wait for the next scan.
+      if (mounts().length !== count) return [];
+    }
     const unlisted: string[] = [];
-    for (const copy of here.length > 0 ? here : copies) {
-      const { namespace, directories } = copy;
-      const mayHaveAnchor = directories?.includes(this.#anchor.directory) ?? true;
-      if (namespace !== null && mayHaveAnchor) await this.#anchor.disconnectCopyIn(namespace);
-      await this.#detachForeign(copy);
-      const errors = await this.#removal.unmount(copy);
-      if (directories === null && errors.length > 0) unlisted.push(`a mount in ${namespace}`);
+    for (const copy of copies.filter((other) => other !== here)) {
+      const errors = await this.#unmountCopy(copy);
+      if (copy.directories === null && errors.length > 0)
+        unlisted.push(`a mount in ${copy.namespace}`);
     }
     return unlisted;
+  }
+
+  /** Returns the errors. */
+  async #unmountCopy(copy: MountCopies): Promise<readonly string[]> {
+    const { namespace, directories } = copy;
+    const mayHaveAnchor = directories?.includes(this.#anchor.directory) ?? true;
+    if (namespace !== null && mayHaveAnchor) await this.#anchor.disconnectCopyIn(namespace);
+    await this.#detachForeign(copy);
+    return await this.#removal.unmount(copy);
   }
 
   /** Their users keep them. */

@@ -212,6 +212,13 @@ const CASES: Readonly<Record<string, (volume: Volume) => Promise<void>>> = {
     must('umount', '--namespace', file, inner);
     ok(await volume.isReleased());
   },
+  async "a container's copy of a loop mount does not keep the own mount"(volume) {
+    const [image, inner] = [join(volume.directory, 'image'), join(volume.top, 'inner')];
+    must('mkfs.ext4', '-q', image, '4M');
+    must('mount', '--mkdir', '-o', 'loop', image, inner);
+    await volume.idler(':', 'unshare', '--mount');
+    ok(await volume.isReleased());
+  },
   async 'an unreadable namespace without a copy is no holder'(volume) {
     volume.keepNamespace(`umount ${volume.directory}; umount --lazy /proc`);
     ok(await volume.isReleased());
