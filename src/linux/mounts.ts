@@ -19,6 +19,8 @@ export type Mount = {
   readonly source: string;
   /** Of this mount. */
   readonly options: readonly string[];
+  /** Its peer groups, such as `shared:15` or `master:3`. */
+  readonly propagation: readonly string[];
   /** Of the file system. They may show that the kernel gave up writing: see `isReadOnly`. */
   readonly superOptions: readonly string[];
 };
@@ -71,8 +73,8 @@ export function parseMountInfo(text: string): readonly Mount[] {
   return text.split('\n').flatMap((line) => {
     const [front, back] = line.split(' - ');
     if (front === undefined || back === undefined) return [];
-    const [id = '', parentId = '', device = '', root = '', directory = '', options = ''] =
-      front.split(' ');
+    const fields = front.split(' ');
+    const [id = '', parentId = '', device = '', root = '', directory = '', options = ''] = fields;
     const [type = '', source = '', superOptions = ''] = back.split(' ');
     return [
       {
@@ -84,6 +86,7 @@ export function parseMountInfo(text: string): readonly Mount[] {
         type,
         source: unescaped(source),
         options: options.split(','),
+        propagation: fields.slice(6),
         superOptions: superOptions.split(','),
       },
     ];

@@ -65,16 +65,21 @@ export type MountedFilesystem = {
   readonly directory: string;
 };
 
+/** Whether a mount of this table is no copy to report. Its users are still found. */
+export type IsSpared = (mount: Mount, table: readonly Mount[]) => boolean;
+
 /** The kernel reuses device numbers and mount IDs at once. So each scan collects them again. */
 export class FilesystemHolders {
   readonly #subject: MountedFilesystem;
+  readonly #isSpared: IsSpared;
   /** The device numbers of the file system, and of the overlays and loop devices on it. */
   #numbers = new Set<string>();
   /** Overlay file systems on it, by the options that name their layers, which no other one has. */
   readonly #overlays = new Set<string>();
 
-  constructor(subject: MountedFilesystem) {
+  constructor(subject: MountedFilesystem, isSpared: IsSpared = () => false) {
     this.#subject = subject;
+    this.#isSpared = isSpared;
   }
 
   async look(): Promise<Holders> {
@@ -209,7 +214,7 @@ export class FilesystemHolders {
     kept: ReadonlyMap<string, string>,
   ): readonly MountCopies[] {
     const living = [...namespaces.values()].flatMap(({ file, mounts: table }) => {
-      const ours = table.filter((mount) => this.#isOurs(mount));
+      const ours = table.filter((mount) => this.#isOurs(mount) && !this.#isSpared(mount, table));
       const directories = ours.map(({ directory }) => directory).reverse();
       if (directories.length === 0) return [];
       const foreign = table

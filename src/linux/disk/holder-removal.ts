@@ -8,11 +8,12 @@ import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { abortable, withDeadline } from '../deadline.ts';
 import { isRunning } from '../process/process.ts';
-import { type Completion, run } from '../process/run.ts';
+import { run } from '../process/run.ts';
 import {
   FilesystemHolders,
   type FilesystemUser,
   type Holders,
+  type IsSpared,
   type MountCopies,
   type MountedFilesystem,
 } from './filesystem-holders.ts';
@@ -28,6 +29,11 @@ export type RemovalOptions = {
 export const SIGKILL_FROM = 0.5;
 /** No scan and no command lasts beyond this share. */
 export const LAST_RESORT = 0.8;
+/**
+ * What umount(8) says of a namespace without the mount, or without a mount table. A copy that the kernel refuses to
+ * unmount is "not mounted." with a full stop.
+ */
+const NO_COPY_SEEN = /: (not mounted|not found|No such file or directory\.?)$/;
 
 export class HolderRemoval {
   /** One sentence for each signal that was sent. */
@@ -39,10 +45,10 @@ export class HolderRemoval {
   readonly #holders: FilesystemHolders;
   readonly #signalled = new Set<number>();
 
-  constructor(options: RemovalOptions) {
+  constructor(options: RemovalOptions, isSpared?: IsSpared) {
     this.#options = options;
     this.#beganMs = options.clock.now();
-    this.#holders = new FilesystemHolders(options.subject);
+    this.#holders = new FilesystemHolders(options.subject, isSpared);
   }
 
   /** Null if the time for it is over. */
@@ -65,26 +71,22 @@ export class HolderRemoval {
   }
 
   /** Returns the errors. */
-  unmount({ namespace, directories }: MountCopies): Promise<readonly string[]> {
+  async unmount({ namespace, directories }: MountCopies): Promise<readonly string[]> {
     const umount = ['umount', ...inNamespace(namespace)];
-    if (directories !== null) return this.command(...umount, '--no-canonicalize', ...directories);
-    // Most namespaces without a process do not have this mount, which is no error.
-    const argv = [...umount, '--all-targets', this.#options.subject.source];
-    return this.#errorsOf(argv, isRefusedUnmount);
+    if (directories !== null)
+      return await this.command(...umount, '--no-canonicalize', ...directories);
+    const errors = await this.command(...umount, '--all-targets', this.#options.subject.source);
+    return errors.filter((error) => !NO_COPY_SEEN.test(error));
   }
 
   /** Returns the errors. */
-  command(...argv: readonly string[]): Promise<readonly string[]> {
-    return this.#errorsOf(argv, ({ status }) => status !== 0);
-  }
-
-  async #errorsOf(argv: readonly string[], isError: (ended: Completion) => boolean) {
+  async command(...argv: readonly string[]): Promise<readonly string[]> {
     const { signal } = this.#options;
     const share = this.isOver(SIGKILL_FROM) ? LAST_RESORT : SIGKILL_FROM;
     const timeoutMs = Math.max(1, this.#leftMs(share));
     try {
-      const ended = await run(argv, { signal, timeoutMs });
-      return isError(ended) ? [ended.stderr.trim() || `${argv[0]}: status ${ended.status}`] : [];
+      const { status, stderr } = await run(argv, { signal, timeoutMs });
+      return status === 0 ? [] : [stderr.trim() || `${argv[0]}: status ${status}`];
     } catch (error) {
       signal.throwIfAborted();
       if (!(error instanceof HoldfastError)) throw error;
@@ -107,11 +109,6 @@ export class HolderRemoval {
     const { clock, timeoutMs } = this.#options;
     return this.#beganMs + timeoutMs * share - clock.now();
   }
-}
-
-/** umount(8) has found a mount, and the kernel has refused. An unreadable mount table gives the same status. */
-function isRefusedUnmount({ status, stderr }: Completion): boolean {
-  return status === 32 && stderr.startsWith('umount: /');
 }
 
 /** `mount` and `umount` enter a namespace only for the system call: no program and no library of a container is run. */

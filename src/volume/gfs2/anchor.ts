@@ -7,10 +7,9 @@
  * Reference: mount_namespaces(7).
  */
 import { join } from 'node:path';
-import { inNamespace } from '../../linux/disk/holder-removal.ts';
 import { mkdir, rmdir } from '../../linux/files.ts';
 import { trustedPath } from '../../linux/host/trusted-path.ts';
-import { mountAt } from '../../linux/mounts.ts';
+import { type Mount, mountAt } from '../../linux/mounts.ts';
 import { attempt } from './abandon.ts';
 
 const mount = (...words: readonly string[]) => attempt('mount', '--no-canonicalize', ...words);
@@ -42,9 +41,11 @@ export class Anchor {
     await mount('--bind', '--make-private', ownDirectory, this.directory);
   }
 
-  /** Otherwise the unmount of its copy in that namespace could propagate to the anchor itself. */
-  async disconnectCopyIn(namespace: string): Promise<void> {
-    await mount(...inNamespace(namespace), '--make-rslave', this.#base);
+  /** Whether this mount is the anchor, or a copy that goes with it. */
+  takesAlong({ parentId }: Mount, table: readonly Mount[]): boolean {
+    const [group] = peerGroups(mountAt(this.#base));
+    const parent = table.find(({ id }) => id === parentId) ?? null;
+    return group !== undefined && peerGroups(parent).includes(group);
   }
 
   /** @throws HoldfastError PATH_NOT_TRUSTED if a user has replaced the empty mount point by a link */
@@ -60,4 +61,9 @@ export class Anchor {
     await attempt('umount', '--no-canonicalize', '--lazy', this.#base);
     if (mountAt(this.#base) === null) await rmdir(this.#base);
   }
+}
+
+/** Those of which it is a member or a slave. */
+function peerGroups(mount: Mount | null): readonly string[] {
+  return mount?.propagation.flatMap((tag) => tag.split(':')[1] ?? []) ?? [];
 }

@@ -6,6 +6,7 @@
  *
  * The users get SIGTERM at once, because no group has asked them to exit.
  */
+import { dirname, join } from 'node:path';
 import type { Millis } from '../../lib/ids.ts';
 import { pollUntil } from '../../linux/deadline.ts';
 import { detachedUsers } from '../../linux/disk/detached-users.ts';
@@ -16,6 +17,7 @@ import {
   inNamespace,
   type RemovalOptions,
 } from '../../linux/disk/holder-removal.ts';
+import { readlink } from '../../linux/files.ts';
 import { trustedPath } from '../../linux/host/trusted-path.ts';
 import { mounts } from '../../linux/mounts.ts';
 import { isRunning } from '../../linux/process/process.ts';
@@ -60,8 +62,10 @@ class VolumeUnmount {
 
   constructor(options: UnmountOptions) {
     this.#options = options;
-    this.#removal = new HolderRemoval({ timeoutMs: LIMIT_MS, ...options });
     this.#anchor = new Anchor(options.subject.number, options.anchor);
+    this.#removal = new HolderRemoval({ timeoutMs: LIMIT_MS, ...options }, (mount, table) =>
+      this.#anchor.takesAlong(mount, table),
+    );
   }
 
   async run(): Promise<Busy | null> {
@@ -86,33 +90,31 @@ class VolumeUnmount {
   async #removeHolders(): Promise<Holders | null> {
     const { clock, signal } = this.#options;
     let remaining: Holders = { copies: [], loops: [], users: [], others: [] };
-    let changedMs = clock.now();
+    let change = { text: '', atMs: clock.now() };
     for (let holders = await this.#look(); holders !== null; holders = await this.#look()) {
+      const text = holdersAsText(holders);
+      // A process that has got a signal may close its files first, and take its container with it later.
+      const mayChange = holders.users.length + this.#removal.killed.size > 0;
+      if (this.#isMounted || mayChange || text !== change.text)
+        change = { text, atMs: clock.now() };
+      else if (clock.now() - change.atMs >= STANDSTILL_MS) break;
       const mayUnmount = (await this.#endUsers(holders.users)) && this.#anchor.holds;
       const unlisted = mayUnmount ? await this.#unmount(holders) : [];
       if (!isAnyListed(holders) && unlisted.length === 0) return null;
-      const before = holdersAsText(remaining);
       remaining = { ...holders, others: [...holders.others, ...unlisted] };
-      if (this.#isMounted || holders.users.length > 0 || holdersAsText(remaining) !== before)
-        changedMs = clock.now();
-      else if (clock.now() - changedMs >= STANDSTILL_MS) break;
       await clock.after(AGAIN_MS, signal);
     }
     return remaining;
   }
 
-  /** All holders but the anchor. Null if the time is over. */
+  /** All holders but the anchor and its copies. Null if the time is over. */
   async #look(): Promise<Holders | null> {
     const { subject, signal } = this.#options;
     const hidden = await detachedUsers(subject.number, signal);
     const holders = await this.#removal.look();
     if (holders === null) return null;
     const isNew = ({ pid }: FilesystemUser) => !holders.users.some((user) => user.pid === pid);
-    return {
-      ...holders,
-      copies: holders.copies.flatMap((copy) => without(copy, this.#anchor.directory)),
-      users: [...holders.users, ...hidden.filter(isNew)],
-    };
+    return { ...holders, users: [...holders.users, ...hidden.filter(isNew)] };
   }
 
   /** The wait is shorter than a scan, so that the unmount comes before a supervisor has started the users again. */
@@ -142,24 +144,24 @@ class VolumeUnmount {
     return unlisted;
   }
 
-  /** Returns the errors. */
+  /** Returns the errors. The foreign mounts on a copy are detached, and their users keep them. */
   async #unmountCopy(copy: MountCopies): Promise<readonly string[]> {
-    const { namespace, directories } = copy;
-    const mayHaveAnchor = directories?.includes(this.#anchor.directory) ?? true;
-    if (namespace !== null && mayHaveAnchor) await this.#anchor.disconnectCopyIn(namespace);
-    await this.#detachForeign(copy);
-    return await this.#removal.unmount(copy);
-  }
-
-  /** Their users keep them. */
-  async #detachForeign({ namespace, foreign }: MountCopies): Promise<void> {
-    const where = [...inNamespace(namespace), '--no-canonicalize'];
-    for (const directory of foreign) {
+    const where = [...inNamespace(copy.namespace), '--no-canonicalize'];
+    for (const directory of copy.foreign) {
       // Otherwise the unmount of a chroot's /dev/pts would propagate to the machine's own.
-      await this.#removal.command('mount', ...where, '--make-rprivate', directory);
+      if (await isOfRoot(copy))
+        await this.#removal.command('mount', ...where, '--make-rprivate', directory);
       await this.#removal.command('umount', ...where, '--lazy', directory);
     }
+    return await this.#removal.unmount(copy);
   }
+}
+
+/** A user's own namespace propagates nothing to the machine, and a link in it could lead to the machine's mounts. */
+async function isOfRoot({ namespace }: MountCopies): Promise<boolean> {
+  if (namespace === null) return true;
+  const owner = await readlink(join(dirname(namespace), 'user')).catch(() => null); // It has just ended.
+  return owner === (await readlink('/proc/self/ns/user'));
 }
 
 function isAnyListed({ copies, loops, users }: Holders): boolean {

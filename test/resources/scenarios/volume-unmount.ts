@@ -219,6 +219,21 @@ const CASES: Readonly<Record<string, (volume: Volume) => Promise<void>>> = {
     await volume.idler(':', 'unshare', '--mount');
     ok(await volume.isReleased());
   },
+  async "a sandbox's copy of the anchor goes with the anchor"(volume) {
+    await volume.unmountHalfway();
+    await volume.idler(':', 'unshare', '--map-root-user', '--mount', '--propagation', 'slave');
+    ok(await volume.isReleased());
+  },
+  async 'a container may close its files first, and end later'(volume) {
+    const script = `exec 3>${volume.directory}/file; trap 'exec 3>&-; sleep 2; exit' TERM`;
+    const idle = `: >${volume.top}/ready-0; while :; do sleep 0.1 3>&-; done`;
+    await volume.idler(`${script}; ${idle}`, 'unshare', '--pid', '--kill-child', '--mount-proc');
+    ok(await volume.isReleased());
+  },
+  async 'a covered copy in a namespace without a process is named'(volume) {
+    volume.keepNamespace(`mount -t tmpfs cover ${volume.directory}`);
+    match(await volume.whyBusy(), /is held by a mount in/);
+  },
   async 'an unreadable namespace without a copy is no holder'(volume) {
     volume.keepNamespace(`umount ${volume.directory}; umount --lazy /proc`);
     ok(await volume.isReleased());
