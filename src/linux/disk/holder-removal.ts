@@ -56,9 +56,10 @@ export class HolderRemoval {
     return this.isOver(LAST_RESORT) ? null : await this.within(LAST_RESORT, this.#holders.look());
   }
 
-  signal(user: FilesystemUser): void {
+  /** `killFrom` is a share of the timeout. */
+  signal(user: FilesystemUser, killFrom = SIGKILL_FROM): void {
     const { pid, command } = user;
-    const signal = this.isOver(SIGKILL_FROM) ? 'SIGKILL' : 'SIGTERM';
+    const signal = this.isOver(killFrom) ? 'SIGKILL' : 'SIGTERM';
     if (!isRunning(user) || (signal === 'SIGTERM' && this.#signalled.has(pid))) return;
     this.#signalled.add(pid);
     try {

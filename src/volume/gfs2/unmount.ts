@@ -31,7 +31,10 @@ type UnmountOptions = Omit<RemovalOptions, 'timeoutMs'> & {
   readonly timeoutMs?: Millis;
 };
 
-const LIMIT_MS: Millis = 20_000;
+const LIMIT_MS: Millis = 40_000;
+/** Shares of the limit. After the second one, the unmount goes on only while each scan finds fewer holders. */
+const KILL_FROM = 0.25;
+const GIVE_UP_FROM = 0.4;
 const AGAIN_MS: Millis = 25;
 /** For the users to end, before the next scan. */
 const EXIT_MS: Millis = 500;
@@ -86,41 +89,44 @@ class VolumeUnmount {
     return mounts().some((mount) => mount.device === number && mount.directory === directory);
   }
 
-  /** Returns those that remain at the deadline, or at a standstill. */
+  /** Returns those that remain. A slow scan is no reason to give up. */
   async #removeHolders(): Promise<Holders | null> {
     const { clock, signal } = this.#options;
     let remaining: Holders = { copies: [], loops: [], users: [], others: [] };
-    let change = { text: '', atMs: clock.now() };
+    let unlisted: readonly string[] = [];
+    let fewest = { count: Infinity, atMs: clock.now() };
     for (let holders = await this.#look(); holders !== null; holders = await this.#look()) {
-      const text = holdersAsText(holders);
-      // A process that has got a signal may close its files first, and take its container with it later.
-      const mayChange = holders.users.length + this.#removal.killed.size > 0;
-      if (this.#isMounted || mayChange || text !== change.text)
-        change = { text, atMs: clock.now() };
-      else if (clock.now() - change.atMs >= STANDSTILL_MS) break;
-      const mayUnmount = (await this.#endUsers(holders.users)) && this.#anchor.holds;
-      const unlisted = mayUnmount ? await this.#unmount(holders) : [];
-      if (!isAnyListed(holders) && unlisted.length === 0) return null;
       remaining = { ...holders, others: [...holders.others, ...unlisted] };
+      const haveEnded = await this.#endUsers(holders.users);
+      const count = countOf(holders);
+      if (count < fewest.count) fewest = { count, atMs: clock.now() };
+      else if (this.#isInVain(fewest.atMs)) break;
+      unlisted = haveEnded && this.#anchor.holds ? await this.#unmount(holders) : [];
+      if (count + unlisted.length === 0) return null;
       await clock.after(AGAIN_MS, signal);
     }
     return remaining;
   }
 
+  #isInVain(progressMs: Millis): boolean {
+    if (this.#removal.isOver(GIVE_UP_FROM)) return true;
+    // A process that has got a signal may close its files first, and take its container with it later.
+    if (this.#isMounted || this.#removal.killed.size > 0) return false;
+    return this.#options.clock.now() - progressMs >= STANDSTILL_MS;
+  }
+
   /** All holders but the anchor and its copies. Null if the time is over. */
   async #look(): Promise<Holders | null> {
     const { subject, signal } = this.#options;
-    const hidden = await detachedUsers(subject.number, signal);
     const holders = await this.#removal.look();
-    if (holders === null) return null;
-    const isNew = ({ pid }: FilesystemUser) => !holders.users.some((user) => user.pid === pid);
-    return { ...holders, users: [...holders.users, ...hidden.filter(isNew)] };
+    if (holders === null || countOf(holders) > 0) return holders;
+    return { ...holders, users: await detachedUsers(subject.number, signal) };
   }
 
   /** The wait is shorter than a scan, so that the unmount comes before a supervisor has started the users again. */
   #endUsers(users: readonly FilesystemUser[]): Promise<boolean> {
     const { clock, signal } = this.#options;
-    for (const user of users) this.#removal.signal(user);
+    for (const user of users) this.#removal.signal(user, KILL_FROM);
     return pollUntil({ clock, signal, timeoutMs: EXIT_MS }, () => !users.some(isRunning));
   }
 
@@ -164,8 +170,10 @@ async function isOfRoot({ namespace }: MountCopies): Promise<boolean> {
   return owner === (await readlink('/proc/self/ns/user'));
 }
 
-function isAnyListed({ copies, loops, users }: Holders): boolean {
-  return users.length + loops.length > 0 || copies.some(({ directories }) => directories !== null);
+function countOf({ copies, loops, users }: Holders): number {
+  return (
+    users.length + loops.length + copies.flatMap(({ directories }) => directories ?? []).length
+  );
 }
 
 /** Leaves out a mount of this process's namespace. */

@@ -5,6 +5,7 @@ import { existsSync, rmdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { assertDefined } from '../../../src/lib/assert.ts';
+import type { Clock } from '../../../src/lib/clock.ts';
 import { monotonicClock } from '../../../src/linux/clock.ts';
 import { isFree } from '../../../src/linux/disk/block-device.ts';
 import type { MountedFilesystem } from '../../../src/linux/disk/filesystem-holders.ts';
@@ -77,13 +78,13 @@ class Volume {
     must('umount', this.directory);
   }
 
-  async #unmount(directory: string, limit: { readonly timeoutMs?: number } = {}) {
+  async #unmount(directory: string, options: { timeoutMs?: number; clock?: Clock } = {}) {
     const busy = await unmountVolume({
       subject: { ...this.#subject, directory },
       anchor: this.#anchor,
       clock: monotonicClock,
       signal: new AbortController().signal,
-      ...limit,
+      ...options,
     });
     equal(existsSync(this.#anchor), false);
     return busy;
@@ -94,9 +95,9 @@ class Volume {
     return busy?.warning.detail ?? '';
   }
 
-  async isReleased(): Promise<boolean> {
+  async isReleased(clock: Clock = monotonicClock): Promise<boolean> {
     return (
-      (await this.#unmount(this.directory)) === null &&
+      (await this.#unmount(this.directory, { clock })) === null &&
       (await isFree(this.#subject.source)) === true
     );
   }
@@ -233,6 +234,11 @@ const CASES: Readonly<Record<string, (volume: Volume) => Promise<void>>> = {
   async 'a covered copy in a namespace without a process is named'(volume) {
     volume.keepNamespace(`mount -t tmpfs cover ${volume.directory}`);
     match(await volume.whyBusy(), /is held by a mount in/);
+  },
+  async 'it goes on after 20 s, if each scan finds fewer holders'(volume) {
+    const user = await volume.idler(`cd ${volume.directory}`);
+    const now = () => monotonicClock.now() + (isAlive(user) ? 0 : 20_000);
+    ok(await volume.isReleased({ now, after: (...wait) => monotonicClock.after(...wait) }));
   },
   async 'an unreadable namespace without a copy is no holder'(volume) {
     volume.keepNamespace(`umount ${volume.directory}; umount --lazy /proc`);
