@@ -86,16 +86,17 @@ it.each([
         { type: 'floating-ip', address: cidr },
       ]
     : [address(cidr)];
-  const { status, output } = await stage.apply([
-    { ...group(name, ...resources), preferred: [], only: ['node1'] },
-  ]);
+  const watched = { preferred: [], only: ['node1'] };
+  const seen = () => stage.ok(1, 'cat /tmp/addresses');
+  const { status, output } = await stage.apply([{ ...group(name, ...resources), ...watched }]);
   expect(output).toContain(`${mac} already has ${cidr}`);
   expect(status).not.toBe(0);
-  expect(await stage.ok(1, 'cat /tmp/addresses')).not.toContain(cidr);
+  expect(await seen()).not.toContain(cidr);
 
   // The control: without the check, the node takes the address, and the monitor sees that.
-  await mustApply(group(name, { ...address(cidr), 'duplicate-check': false }));
-  expect(await stage.ok(1, `kill ${monitor}; cat /tmp/addresses`)).toContain(cidr);
+  await mustApply({ ...group(name, { ...address(cidr), 'duplicate-check': false }), ...watched });
+  await expect.poll(seen, { timeout: 30_000 }).toContain(cidr);
+  await stage.ok(1, `kill ${monitor}`);
 });
 
 it('a running group is not stopped for an address that another machine has', async () => {
