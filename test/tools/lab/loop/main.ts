@@ -19,7 +19,14 @@ import { labKinds } from '../open-lab.ts';
 import { SETUPS } from '../setups/index.ts';
 import { WORKLOADS } from '../workloads/index.ts';
 import { Tally } from './run.ts';
-import { checkSchedule, drawHiccupPair, drawSchedule, parseSchedule } from './schedule.ts';
+import {
+  checkSchedule,
+  drawHiccupPair,
+  drawSchedule,
+  LARGEST_SEED,
+  parseSchedule,
+  parseSeed,
+} from './schedule.ts';
 import { type Result, type Search, search } from './search.ts';
 import { groupNames, labOf, type SiteChoice, timeoutsOf } from './site.ts';
 
@@ -29,7 +36,7 @@ const names = (list: readonly { readonly name: string }[]) =>
 const USAGE = `usage: npm run chaos -- [OPTION…]
   --setup NAME         default three-nodes
   --workload NAME,…    one group for each; default postgresql, and on a mirror also ledger
-  --seed N             default 1
+  --seed N             from 0 to ${LARGEST_SEED}; default 1
   --minutes N          begin no round after this time; default 5
   --rounds N           or after this many
   --faults NAME,…      draw only these
@@ -125,8 +132,7 @@ function choiceOf(values: Values): SiteChoice {
 function searchOf(values: Values, command: string): Search {
   const choice = choiceOf(values);
   const { setup, workloads } = choice;
-  if (!/^\d{1,9}$/.test(values.seed))
-    throw new LabError('USAGE', `--seed needs a whole number, and not "${values.seed}"`);
+  const seed = parseSeed(values.seed);
   const {
     nodes = 3,
     spareMb = 0,
@@ -146,7 +152,7 @@ function searchOf(values: Values, command: string): Search {
   };
   const fixed = values.schedule === undefined ? undefined : parseSchedule(values.schedule, FAULTS);
   const draw = values['hiccup-pairs'] ? drawHiccupPair : drawSchedule;
-  const scheduleOf = (round: number) => fixed ?? draw(Number(values.seed), round, table);
+  const scheduleOf = (round: number) => fixed ?? draw(seed, round, table);
   checkSchedule(scheduleOf(1), table);
   const [rounds, minutes] = [positive(values, 'rounds'), positive(values, 'minutes')];
   const ofSite = ['setup', 'workload', 'lab', 'system', 'detection', 'lease', 'sabotage'] as const;

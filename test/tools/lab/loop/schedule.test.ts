@@ -6,6 +6,7 @@ import {
   drawHiccupPair,
   drawSchedule,
   parseSchedule,
+  parseSeed,
   type Step,
   scheduleText,
 } from './schedule.ts';
@@ -14,6 +15,18 @@ const timeouts = deriveTimeouts(DEFAULT_TIMEOUTS);
 const table = { faults: FAULTS, groups: ['db', 'cache'], nodes: 3, timeouts };
 const drawn = (seed: number, nodes = 3) =>
   Array.from({ length: 400 }, (_, round) => drawSchedule(seed, round + 1, { ...table, nodes }));
+
+describe('a seed', () => {
+  it.each([0, 2_438_031_526, 4_294_967_295])('may be %i, and has schedules of its own', (seed) => {
+    expect(parseSeed(String(seed))).toBe(seed);
+    const ofOtherHalf = drawn((seed + 2 ** 31) % 2 ** 32).map(scheduleText);
+    expect(drawn(seed).map(scheduleText)).not.toEqual(ofOtherHalf);
+  });
+
+  it.each(['4294967296', '-1', '1.5', '1e3', ''])('"%s" is refused with the range', (text) => {
+    expect(() => parseSeed(text)).toThrow('a whole number from 0 to 4294967295');
+  });
+});
 
 describe('a drawn schedule', () => {
   it('is the same for the same seed, and shares no beginning with the next seed', () => {

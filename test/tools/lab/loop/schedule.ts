@@ -76,6 +76,18 @@ export function scheduleText(schedule: Schedule): string {
   return schedule.map(stepText).join('; ');
 }
 
+/** The generator takes 32 bits, so a larger seed would repeat the schedules of a smaller one. */
+export const LARGEST_SEED = 2 ** 32 - 1;
+
+/** @throws LabError USAGE */
+export function parseSeed(text: string): number {
+  if (/^\d+$/.test(text) && Number(text) <= LARGEST_SEED) return Number(text);
+  throw new LabError(
+    'USAGE',
+    `--seed needs a whole number from 0 to ${LARGEST_SEED}, and not "${text}"`,
+  );
+}
+
 export type Table = {
   readonly faults: readonly Fault[];
   readonly groups: readonly string[];
