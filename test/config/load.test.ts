@@ -4,7 +4,6 @@ import { fileURLToPath } from 'node:url';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { resolveGroup } from '../../src/cluster/parameters.ts';
 import { checkConfig, loadConfig } from '../../src/config/load.ts';
-import { Source } from '../../src/config/source.ts';
 import { scratch } from '../tools/scratch.ts';
 import { edited, faultsOf, VALID } from './fixture.ts';
 
@@ -167,11 +166,4 @@ describe('loadConfig', () => {
     expect(faultsOf(VALID)).toEqual([]);
     expect(faultsOf(VALID, 'warning')).toEqual([]);
   });
-});
-
-it('a map with very many keys is refused as a whole', () => {
-  const keys = Array.from({ length: 4_000 }, (_, at) => `k${at}: 1`);
-  expect(new Source('file', keys.join('\n')).faults).toMatchObject([
-    { code: 'CONFIG_SYNTAX', detail: 'it has thousands of keys in one map' },
-  ]);
 });

@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { checkConfig } from '../../src/config/load.ts';
+import { Source } from '../../src/config/source.ts';
 import { VALID } from './fixture.ts';
 
 const LINES = VALID.split('\n');
@@ -70,4 +71,11 @@ describe('checkConfig', () => {
       { numRuns: 500 },
     );
   });
+});
+
+it('a map with very many keys is refused as a whole', () => {
+  const keys = Array.from({ length: 4_000 }, (_, at) => `k${at}: 1`);
+  expect(new Source('file', keys.join('\n')).faults).toMatchObject([
+    { code: 'CONFIG_SYNTAX', detail: 'it has thousands of keys in one map' },
+  ]);
 });

@@ -1,5 +1,5 @@
 /**
- * The guard of n1, one of three members. `faulty-members.test.ts` has the same rules in whole clusters.
+ * The guard of n1, one of three members. `faulty-members.wide.test.ts` has the same rules in whole clusters.
  * The daemon has the incarnation 7, and has found its log at entry 10 of term 3.
  */
 import { describe, expect, it } from 'vitest';

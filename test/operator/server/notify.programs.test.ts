@@ -31,7 +31,7 @@ class HandClock {
     });
   }
 
-  /** `alerts.test.ts` covers the looks at the status. */
+  /** `alerts.wide.test.ts` covers the looks at the status. */
   alarm(): () => void {
     return () => undefined;
   }

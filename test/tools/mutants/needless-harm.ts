@@ -1,5 +1,5 @@
 /**
- * Mutants that break the rule "Slow is not dead" of src/README.md. `simulation/controls.long.test.ts` uses them as
+ * Mutants that break the rule "Slow is not dead" of src/README.md. `simulation/controls.suite.ts` uses them as
  * negative controls for the checkers of needless restarts, kills and moves, and for the checker of liveness.
  */
 import type { Mutant } from './mutant.ts';
@@ -35,7 +35,7 @@ export const NEEDLESS_HARM: readonly Mutant[] = [
       "if (DEGRADED.has(status) && code !== 'APPLICATION_DEGRADED' && code !== 'PROBE_CANNOT_RUN')",
     breaks: 'A probe that is not let in, or that cannot run, restarts nothing.',
     caughtBy: {
-      file: 'test/tools/simulation/hiccups.test.ts',
+      file: 'test/tools/simulation/hiccups.wide.test.ts',
       test: 'only shows in `status`',
     },
   },
@@ -46,7 +46,7 @@ export const NEEDLESS_HARM: readonly Mutant[] = [
     replace: "  'DISK_PATHS_LOST',\n  'DISK_SLOW',\n",
     breaks: 'A pause of the storage kills nothing.',
     caughtBy: {
-      file: 'test/tools/simulation/hiccups.test.ts',
+      file: 'test/tools/simulation/hiccups.wide.test.ts',
       test: 'do no harm',
     },
   },
@@ -57,7 +57,7 @@ export const NEEDLESS_HARM: readonly Mutant[] = [
     replace: 'return ',
     breaks: 'An application that waits for its storage is not broken.',
     caughtBy: {
-      file: 'test/tools/simulation/hiccups.test.ts',
+      file: 'test/tools/simulation/hiccups.wide.test.ts',
       test: 'do no harm',
     },
   },
@@ -68,7 +68,7 @@ export const NEEDLESS_HARM: readonly Mutant[] = [
     replace: 'span.checkedMs - stall.sinceMs',
     breaks: 'Nothing moves if a standby recovers from a common pause before the owner.',
     caughtBy: {
-      file: 'test/daemon/stall.test.ts',
+      file: 'test/daemon/stall.wide.test.ts',
       test: 'though the standbys recover first',
     },
   },
@@ -79,7 +79,7 @@ export const NEEDLESS_HARM: readonly Mutant[] = [
     replace: '',
     breaks: 'P6: a group leaves an owner that alone has lost its storage.',
     caughtBy: {
-      file: 'test/daemon/stall.test.ts',
+      file: 'test/daemon/stall.wide.test.ts',
       test: 'for the owner alone',
     },
   },

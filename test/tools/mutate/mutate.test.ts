@@ -12,7 +12,7 @@ describe('the unit tests of a file', () => {
   });
 
   it('include no simulation and no exploration', () => {
-    expect(unitTestsOf('src/daemon/driver.ts')).not.toContain('test/daemon/cluster.test.ts');
+    expect(unitTestsOf('src/daemon/driver.ts')).not.toContain('test/daemon/thaw.test.ts');
     expect(unitTestsOf('src/raft/core.ts')).not.toContain('test/raft/simulation.test.ts');
     expect(unitTestsOf('src/raft/witness/record.ts').join()).not.toContain('exploration');
   });

@@ -1,54 +1,62 @@
-/** Dead is not slow: trouble that lasts is no hiccup. */
+/** Slow is not dead. `lasting-trouble.wide.test.ts` has trouble that lasts, and `seeds.suite.ts` more seeds. */
 import { describe, expect, it } from 'vitest';
-import { expectGuaranteesKept } from './expect-promises.ts';
-import { play } from './run.ts';
+import { clusterStatus } from '../../../src/operator/view/status.ts';
+import { Cluster } from './cluster.ts';
+import { expectGuaranteesKept, startChecked } from './expect-promises.ts';
+import { faultNamed } from './faults.ts';
 import { scenarioScript } from './scenarios.ts';
-import type { Script } from './script.ts';
+import { scriptOf } from './script.ts';
 
-const rulesBrokenBy = async (script: Script) =>
-  (await play({ script })).violations.map(({ rule }) => rule);
-
-describe('trouble that lasts', () => {
-  it('in one process costs an orderly restart, however slow its stop is', async () => {
-    await expectGuaranteesKept(scenarioScript('slow restarts', 1));
+describe('hiccups', () => {
+  it.each([2, 5])('do no harm: npm run sim -- --family hiccups --seed %i', async (seed) => {
+    const { faults } = await expectGuaranteesKept(scriptOf({ seed, family: 'hiccups' }));
+    expect(Object.keys(faults).length).toBeGreaterThan(4);
   });
 
-  it.each(['silent storage', 'hung applications'] as const)('moves the group: %s', async (name) => {
-    const { assignments } = await expectGuaranteesKept(scenarioScript(name, 1));
-    expect(assignments).toBe(2);
-  });
-});
-
-describe("the clients' network", () => {
-  it.each([1, 4])('moves the group off an owner without the VLAN, in seed %i', async (seed) => {
-    const { assignments } = await expectGuaranteesKept(scenarioScript('missing VLANs', seed));
-    expect(assignments).toBe(2);
+  it('do no harm if the array pauses for longer than the probes allow', async () => {
+    await expectGuaranteesKept(scenarioScript('paused arrays', 1));
   });
 
-  it.each([1, 4, 17])('moves nothing behind isolated ports, in seed %i', async (seed) => {
-    await expectGuaranteesKept(scenarioScript('isolated ports', seed));
+  it('do no harm if the links return in a blackout for one grant only', async () => {
+    await expectGuaranteesKept(scenarioScript('flapping blackouts', 1));
   });
 
-  it('moves nothing under a flood of frames', async () => {
-    const { assignments } = await expectGuaranteesKept(scenarioScript('flooded owners', 1));
-    expect(assignments).toBe(1);
-  });
-
-  it('control: without hellos, the group stays on an owner without the VLAN', async () => {
-    const script = scenarioScript('missing VLANs', 1);
-    const setting = { ...script.setting, hellos: false };
-    expect(await rulesBrokenBy({ ...script, setting })).toEqual(['liveness']);
+  it('do no harm if the daemon hangs in a blackout', async () => {
+    await expectGuaranteesKept(scenarioScript('daemonless blackouts', 9));
   });
 });
 
-describe('control: a checker reports', () => {
-  it('the move after a real fault, if the script calls it a hiccup', async () => {
-    const script = { ...scenarioScript('silent storage', 1), harmless: true };
-    expect(await rulesBrokenBy(script)).toContain('no needless move');
-  });
+it.each([
+  ['is not let in', 1, 'APPLICATION_DEGRADED'],
+  ['cannot run', 2, 'PROBE_CANNOT_RUN'],
+])('a probe that %s for a minute only shows in `status`', async (_, amount, code) => {
+  const cluster = new Cluster(scenarioScript('degraded probes', 1).setting);
+  const { clock, checkers, machines } = cluster;
+  startChecked(cluster);
+  const groups = () => machines.map(({ runtime }) => clusterStatus(runtime, '1').groups[0]);
+  const expectAllToShow = (application: object) => {
+    for (const group of groups()) {
+      expect(group?.served).toBe(true);
+      expect(group?.resources.at(-1)).toMatchObject({ resource: 'app', ...application });
+    }
+  };
+  await clock.advance(10_000);
+  expectAllToShow({ state: 'started', code: null });
 
-  it('a group that has not moved in time', async () => {
-    const script = { ...scenarioScript('silent storage', 1), safetyMs: 20_000 };
-    expect(await rulesBrokenBy(script)).toEqual(['liveness']);
-  });
+  checkers.harm.isWatching = true;
+  const machine = cluster.machine('node1');
+  const target = { cluster, machine, other: machine, group: 'g', amount };
+  const end = faultNamed('application-degraded').begin(target);
+  await clock.advance(60_000);
+  expectAllToShow({ state: 'degraded', code });
+
+  end?.();
+  await clock.advance(5_000);
+  expectAllToShow({ state: 'started', code: null });
+  checkers.harm.isWatching = false;
+});
+
+it('a takeover that alone waits for the storage gives way after `disk-timeout`', async () => {
+  const { assignments } = await expectGuaranteesKept(scenarioScript('silent heirs', 1));
+  expect(assignments).toBe(3);
 });

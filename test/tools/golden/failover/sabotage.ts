@@ -1,4 +1,4 @@
-/** Planners that are wrong in one way each: the scenarios must notice (controls in golden.test.ts). */
+/** Planners that are wrong in one way each: the scenarios must notice (controls in golden.wide.test.ts). */
 
 import type { NodeView, View } from '../../../../src/detector/view.ts';
 import type { PlannerInput } from '../../../../src/planner/planner.ts';
