@@ -5,7 +5,7 @@ import { filesOf, type TierName } from './test/tools/tiers.ts';
 
 const MINUTE_MS = 60_000;
 
-/** Each tier is a project. `test/tools/run.ts` runs one at a time. */
+/** Each tier is a project. `test/tools/runner/` runs one at a time. */
 const tier = (name: TierName, groupOrder: number, settings: object) => ({
   extends: true as const,
   test: { name, include: [...filesOf(name)], sequence: { groupOrder }, ...settings },
@@ -22,11 +22,8 @@ const SHARED = {
   hookTimeout: 5 * MINUTE_MS,
 };
 
-/**
- * The demo mostly waits for real daemons. If it started last, the whole tier would wait with it. The cases of the fault
- * loop are two thirds of `long`, and the most likely to fail.
- */
-const FIRST = ['/demo/demo.test.ts', '/cases/cases.long.test.ts'];
+/** The demo mostly waits for real daemons. If it started last, the whole tier would wait with it. */
+const FIRST = ['/demo/demo.test.ts'];
 
 class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
@@ -51,7 +48,7 @@ export default defineConfig({
       tier('wide', 1, SHARED),
       // One more than there are processors: a test that waits for a lease to run out needs none.
       tier('programs', 2, { maxWorkers: 3, testTimeout: 30_000, hookTimeout: MINUTE_MS }),
-      tier('machines', 3, ALONE),
+      tier('core', 3, ALONE),
       tier('long', 4, ALONE),
       tier('release', 5, ALONE),
       // No tier: see `test/tools/suite.ts`. One at a time, because a search may need gigabytes.

@@ -1,4 +1,4 @@
-/** The disk agent on an emulated disk; on real ones: test/fencing/real-disk.machines.test.ts. */
+/** The disk agent on an emulated disk; on real ones: test/fencing/real-disk.long.test.ts. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { Parameter } from '../../src/cluster/definition.ts';
 import {

@@ -1,6 +1,6 @@
 /**
  * The contract on an `exportfs` that only keeps the table. The kernel's own server, and a client of it, are
- * in `nfs-server.long.test.ts`.
+ * in `nfs-server.release.test.ts`.
  */
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

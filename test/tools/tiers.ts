@@ -1,4 +1,4 @@
-/** The tiers of tests. A file's name decides its tier, and never the machine or what is installed on it. */
+/** The tiers of tests. A file's path decides where it runs, and never the machine or what has changed. */
 import { globSync } from 'node:fs';
 import { resolve } from 'node:path';
 
@@ -13,7 +13,7 @@ export const TIERS = {
   },
   wide: {
     holds: 'simulations with many seeds, exhaustive searches',
-    minutes: 2,
+    minutes: 5,
     needsRoot: false,
   },
   programs: {
@@ -21,24 +21,34 @@ export const TIERS = {
     minutes: 15,
     needsRoot: true,
   },
-  machines: {
-    holds: 'real kernels and containers: contracts, faults and their controls',
-    minutes: 45,
+  core: {
+    holds: 'the core of programs; faults on real daemons, disks and PostgreSQL',
+    minutes: 8,
     needsRoot: true,
   },
   long: {
-    holds: 'the slow scenarios on real kernels and with real programs',
-    minutes: 165,
+    holds: 'all other native tests, faults from new seeds, a sample of guest kernels',
+    minutes: 100,
     needsRoot: true,
   },
   release: {
-    holds: 'installations, other systems, compatibility with foreign tools',
-    minutes: 360,
+    holds: 'guest kernels, Docker, installations, other systems',
+    minutes: 400,
     needsRoot: true,
   },
 } as const;
 
 export type TierName = keyof typeof TIERS;
+
+/** The tier `core` also runs the files of `programs` whose path begins like this. `long` runs the others. */
+const CORE_OF_PROGRAMS = [
+  'test/lease/',
+  'test/fencing/',
+  'test/daemon/',
+  'test/e2e/life.',
+  'test/e2e/restart.',
+  'test/e2e/upgrade.',
+];
 
 export const isTier = (word: string): word is TierName => Object.hasOwn(TIERS, word);
 
@@ -48,7 +58,7 @@ export function tierOf(file: string): TierName {
   return isTier(word) ? word : 'fast';
 }
 
-/** Paths from the repository's root, sorted. */
+/** The files that are named after the tier. Paths from the repository's root, sorted. */
 export function filesOf(tier: TierName): readonly string[] {
   const all = globSync('test/**/*.test.ts', { cwd: ROOT }).map((file) =>
     file.replaceAll('\\', '/'),
@@ -56,23 +66,9 @@ export function filesOf(tier: TierName): readonly string[] {
   return all.filter((file) => tierOf(file) === tier).sort();
 }
 
-/** The files whose path has one of the words. Without a word, all files. */
-export function chosen(files: readonly string[], argv: readonly string[]): readonly string[] {
-  return files.filter((file) => argv.length === 0 || argv.some((word) => file.includes(word)));
+/** The files that `npm test -- TIER` runs: its part of `programs`, if it has one, and then its own. */
+export function filesRunBy(tier: TierName): readonly string[] {
+  const runnerOf = (file: string): TierName =>
+    CORE_OF_PROGRAMS.some((start) => file.startsWith(start)) ? 'core' : 'long';
+  return [...filesOf('programs').filter((file) => runnerOf(file) === tier), ...filesOf(tier)];
 }
-
-export type Counts = { readonly passed: number; readonly failed: number; readonly skipped: number };
-export type Duration = { readonly file: string; readonly durationMs: number };
-export type Results = Counts & { readonly durations: readonly Duration[] };
-
-/** One line for each file, slowest first. */
-export function durationTable(durations: readonly Duration[]): string {
-  const lines = durations
-    .toSorted((a, b) => b.durationMs - a.durationMs)
-    .map(({ file, durationMs }) => `${(durationMs / 1_000).toFixed(0).padStart(7)}  ${file}`);
-  return ['seconds  file', ...lines].join('\n');
-}
-
-/** A skipped test proves nothing, and neither does a run without tests. */
-export const isGreen = ({ passed, failed, skipped }: Counts): boolean =>
-  passed > 0 && failed === 0 && skipped === 0;

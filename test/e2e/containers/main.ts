@@ -1,7 +1,7 @@
 /**
  * `npm run containers [-- COMMAND …]`: starts an engine, and builds the images. Then it runs the command in an
  * environment that names them, and takes everything away again. The default is this folder's part of the tier
- * `machines`.
+ * `release`.
  */
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
@@ -25,7 +25,7 @@ const say = (line: string): void => {
 const VITEST = [
   join(root, 'node_modules/.bin/vitest'),
   'run',
-  '--project=machines',
+  '--project=release',
   import.meta.dirname,
 ];
 

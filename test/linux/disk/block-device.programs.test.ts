@@ -1,6 +1,6 @@
 /**
  * The identity in a VPD page 83h, and the refusal of what is no disk. Claims:
- * test/fencing/real-disk.machines.test.ts.
+ * test/fencing/real-disk.long.test.ts.
  */
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

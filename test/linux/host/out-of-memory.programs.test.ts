@@ -1,4 +1,4 @@
-/** High scores need no privilege. `lab/out-of-memory.long.test.ts` has the real ones. */
+/** High scores need no privilege. `lab/out-of-memory.release.test.ts` has the real ones. */
 import { execFileSync } from 'node:child_process';
 import { expect, test } from 'vitest';
 

@@ -43,7 +43,7 @@ export const LAB_ONLY: readonly Mutant[] = [
     find: 'if (own.length === 0) return;',
     replace: 'if (own.length >= 0) return;',
     breaks: 'the next owner resets the connections of a dead one',
-    caughtBy: { file: 'test/tools/lab/cases/cases.machines.test.ts', test: 'control-hung-clients' },
+    caughtBy: { file: 'test/tools/lab/cases/cases.long.test.ts', test: 'control-hung-clients' },
   },
   {
     name: 'no-hold',
@@ -70,7 +70,7 @@ export const LAB_ONLY: readonly Mutant[] = [
     name: 'no-self-silencing',
     ...edit,
     breaks: 'an owner that has lost its majority falls silent at once',
-    caughtBy: { file: 'test/tools/lab/cases/cases.machines.test.ts', test: 'control-one-speaker' },
+    caughtBy: { file: 'test/tools/lab/cases/cases.long.test.ts', test: 'control-one-speaker' },
   })),
   ...[
     {
@@ -112,6 +112,9 @@ export const LAB_ONLY: readonly Mutant[] = [
   ].map(({ rule, ...edit }) => ({
     name: `no-mirror-${rule}`,
     ...edit,
-    caughtBy: { file: 'test/tools/lab/cases/cases.long.test.ts', test: `control-mirror-${rule}` },
+    caughtBy: {
+      file: 'test/tools/lab/cases/cases.release.test.ts',
+      test: `control-mirror-${rule}`,
+    },
   })),
 ];

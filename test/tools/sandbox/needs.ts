@@ -58,6 +58,9 @@ export const ENGINES = {
   podman: { ...BUSYBOX, podman: 'podman', runc: 'runc' },
 } as const satisfies Readonly<Record<string, Needs>>;
 
+/** What the tier `core` starts, apart from the laboratory's own programs. */
+export const CORE_TIER: Needs = { ...BASICS, ...POSTGRESQL, ...STRACE };
+
 /**
  * The files of the tier `programs` run side by side, so the runner provides all of this before the first one.
  * Otherwise a file could start a program that is only half installed.

@@ -150,19 +150,6 @@ export class ContainerCluster {
     return group;
   }
 
-  /** Waits until somebody other than `not` serves, as `by` sees it. */
-  async servedBy(by: string, { not }: { readonly not: string }): Promise<GroupStatus> {
-    const groupOf = ({ groups }: ClusterStatus): GroupStatus | undefined =>
-      groups.find(({ group }) => group === layout.GROUP);
-    const status = await this.seen(by, `the group is served, and not by ${not}`, (givenStatus) => {
-      const group = groupOf(givenStatus);
-      return group?.phase === 'serving' && group.owner !== null && group.owner !== not;
-    });
-    const group = groupOf(status);
-    if (group === undefined) throw new Error('the group is gone');
-    return group;
-  }
-
   /** Takes the carrier from the node's card on this network, or gives it back. */
   async cable(node: string, net: layout.Net, state: 'up' | 'down'): Promise<void> {
     const pattern = `to ${layout.subnetOf(net)}`;
@@ -174,23 +161,6 @@ export class ContainerCluster {
     const host = new RegExp(`^${index}: ([^@:]+)`, 'm').exec(links)?.[1];
     if (host === undefined) throw new Error(`no cable ${index} of ${node} on ${net}\n${links}`);
     execFileSync(...this.#outside(['ip', 'link', 'set', host, state]));
-  }
-
-  async pause(node: string): Promise<void> {
-    await (await this.#handle(node)).pause();
-  }
-
-  async unpause(node: string): Promise<void> {
-    await (await this.#handle(node)).unpause();
-  }
-
-  /** Everything in the container at once; the volume stays. */
-  async kill(node: string): Promise<void> {
-    await (await this.#handle(node)).kill();
-  }
-
-  async restart(node: string): Promise<void> {
-    await (await this.#handle(node)).start();
   }
 
   /** In order, as an upgrade does: groups first. The container goes, the volume stays. */

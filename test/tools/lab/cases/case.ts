@@ -13,8 +13,6 @@ export type Case = {
   readonly about: string;
   /** Cases that follow each other and name the same object share one cluster. */
   readonly site: SiteChoice;
-  /** The tier of tests that plays it. */
-  readonly tier: 'machines' | 'long' | 'release';
   play(round: Round): Promise<unknown>;
   /** A negative control passes if each of these matches a violation, which is written as "checker: text". */
   readonly isControlOf?: readonly RegExp[];

@@ -1,3 +1,3 @@
-import { testCasesOf } from './tier.ts';
+import { testCasesOf } from './as-tests.ts';
 
 testCasesOf('long');

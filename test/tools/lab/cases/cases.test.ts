@@ -1,8 +1,10 @@
 import { expect, it } from 'vitest';
 import { CHECKERS } from '../checkers/index.ts';
+import { labOf } from '../loop/site.ts';
 import { SETUPS } from '../setups/index.ts';
 import { SERVICES } from '../workloads/index.ts';
 import { CASES } from './index.ts';
+import { casesOf, GUESTS_IN_LONG, IN_CORE } from './tiers.ts';
 
 const names = CASES.map(({ name }) => name);
 
@@ -10,10 +12,20 @@ it('each case has a name of its own', () => {
   expect(names).toEqual([...new Set(names)]);
 });
 
-it.each(CHECKERS)('CI plays a negative control of the checker $name', ({ name }) => {
-  const patterns = CASES.flatMap(({ tier, isControlOf = [] }) =>
-    tier === 'machines' ? isControlOf : [],
-  );
+it('the lists of the tiers name only cases that exist', () => {
+  expect(names).toEqual(expect.arrayContaining([...IN_CORE, ...GUESTS_IN_LONG]));
+});
+
+it('the gate has no guest, and one negative control', () => {
+  const cases = casesOf('core');
+  expect(cases.filter(({ site }) => labOf(site) !== 'native')).toEqual([]);
+  expect(cases.filter(({ isControlOf }) => isControlOf !== undefined)).toHaveLength(1);
+});
+
+it.each(CHECKERS)('the checker $name has a negative control', ({ name }) => {
+  // Only a mirror has legs, and a mirror needs guests.
+  const tiers = name === 'equal-legs' ? (['release'] as const) : (['core', 'long'] as const);
+  const patterns = tiers.flatMap(casesOf).flatMap(({ isControlOf = [] }) => isControlOf);
   expect(patterns.some(({ source }) => source.startsWith(`^${name}: `))).toBe(true);
 });
 

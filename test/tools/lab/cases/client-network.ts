@@ -101,35 +101,33 @@ async function dieBehindArpCache(round: Round): Promise<void> {
   await endSuppression();
 }
 
-const usual = { site: NATIVE, tier: 'long' } as const;
-
 export const CLIENT_NETWORK_CASES: readonly Case[] = [
   {
-    ...usual,
+    site: NATIVE,
     name: 'missing-vlan',
     about: "the owner's switch port loses the clients' VLAN, and the group moves",
     play: loseVlan,
   },
   {
-    ...usual,
+    site: NATIVE,
     name: 'vlan-after-peers',
     about: 'only clients reach the owner, then its port loses their VLAN too, and the group moves',
     play: loseVlanAfterPeers,
   },
   {
-    ...usual,
+    site: NATIVE,
     name: 'isolated-ports',
     about: 'the switch keeps the nodes from each other, and nothing moves',
     play: isolatePorts,
   },
   {
-    ...usual,
+    site: NATIVE,
     name: 'standby-without-vlan',
     about: "a standby lacks the clients' VLAN, and a slow failover chooses the other one",
     play: failOverBesideStandbyWithoutVlan,
   },
   {
-    ...usual,
+    site: NATIVE,
     name: 'arp-cache',
     about: 'the switch answers ARP for a dead owner, and the failover does not wait for the lease',
     play: dieBehindArpCache,

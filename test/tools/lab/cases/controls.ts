@@ -10,7 +10,7 @@ import { move } from '../faults/operator.ts';
 import { applicationKill } from '../faults/process.ts';
 import { LEDGER_PORT, LEDGER_PROGRAM } from '../lab-config.ts';
 import { RECOVERY_LIMIT_MS, type Round } from '../loop/round.ts';
-import type { SiteChoice } from '../loop/site.ts';
+import { labOf, type SiteChoice } from '../loop/site.ts';
 import { growing } from '../setups/growing.ts';
 import { twoDisks, twoServers } from '../setups/plain.ts';
 import { carelessServer } from '../workloads/careless-server.ts';
@@ -33,18 +33,11 @@ import { freezeOwner, ON_NVME } from './takeovers.ts';
 /** A broken cluster may never recover. */
 const SHORT_LIMIT_MS = { native: 10_000, kernel: 40_000 };
 
-type Control = Pick<Case, 'site' | 'play'> & {
-  readonly about: string;
-  readonly tier?: Case['tier'];
-};
+type Control = Pick<Case, 'about' | 'site' | 'play'>;
 
-function control(
-  name: string,
-  { site, tier = 'machines', ...rest }: Control,
-  ...isControlOf: RegExp[]
-): Case {
-  const recoveryLimitMs = SHORT_LIMIT_MS[tier === 'machines' ? 'native' : 'kernel'];
-  return { name: `control-${name}`, site, tier, recoveryLimitMs, isControlOf, ...rest };
+function control(name: string, { site, ...rest }: Control, ...isControlOf: RegExp[]): Case {
+  const recoveryLimitMs = SHORT_LIMIT_MS[labOf(site)];
+  return { name: `control-${name}`, site, recoveryLimitMs, isControlOf, ...rest };
 }
 
 const without = (sabotage: string, site = NATIVE): SiteChoice => ({ ...site, sabotage });
@@ -182,25 +175,22 @@ const withLongLease = (site: SiteChoice): SiteChoice => ({
   timeouts: { detectionMs: 1_000, leaseMs: 20_000 },
 });
 
-const ON_EACH_SETUP = (
-  [
-    [NATIVE, 'machines'],
-    [{ ...NATIVE, setup: twoDisks }, 'long'],
-    [{ ...NATIVE, setup: twoServers }, 'long'],
-    [{ ...NATIVE, setup: growing }, 'long'],
-    [withLongLease(WITH_MULTIPATHD), 'long'],
-    [withLongLease(ON_A_STACK), 'long'],
-    [withLongLease(ON_A_VOLUME), 'long'],
-    [withLongLease(ON_A_MIRROR), 'long'],
-    [withLongLease(ON_NVME), 'release'],
-  ] as const
-).map(([site, tier]) =>
+const ON_EACH_SETUP = [
+  NATIVE,
+  { ...NATIVE, setup: twoDisks },
+  { ...NATIVE, setup: twoServers },
+  { ...NATIVE, setup: growing },
+  withLongLease(WITH_MULTIPATHD),
+  withLongLease(ON_A_STACK),
+  withLongLease(ON_A_VOLUME),
+  withLongLease(ON_A_MIRROR),
+  withLongLease(ON_NVME),
+].map((site) =>
   control(
     `one-speaker-${site.setup.name}`,
     {
       about: 'an owner that is cut off does not silence itself',
       site: without('self-silencing', site),
-      tier,
       play: schedule(`isolate owner for ${site.timeouts?.leaseMs ?? 5_000}`),
     },
     DOUBLE_ANSWERS,
@@ -213,7 +203,6 @@ const OF_THE_MECHANISMS = [
     {
       about: 'without the guardian, a killed daemon leaves its group',
       site: { ...without('guardian'), isUnsupervised: true },
-      tier: 'long',
       play: killUnsupervisedDaemon,
     },
     /^case: .* has neither address nor application/,
@@ -223,7 +212,6 @@ const OF_THE_MECHANISMS = [
     {
       about: 'a thawed owner ignores the newer epoch',
       site: without('epoch'),
-      tier: 'long',
       play: schedule('freeze owner for 2000'),
     },
     DOUBLE_ANSWERS,
@@ -233,7 +221,6 @@ const OF_THE_MECHANISMS = [
     {
       about: 'without the fence, a thawed guest writes',
       site: without('fence', GUESTS),
-      tier: 'long',
       play: (round) => freezeOwner(round),
     },
     LATE_WRITES,
@@ -244,7 +231,6 @@ const OF_THE_MECHANISMS = [
     {
       about: 'the same through logical volumes',
       site: without('fence', ON_A_STACK),
-      tier: 'long',
       play: schedule('freeze owner stays'),
     },
     LATE_WRITES,
@@ -254,7 +240,6 @@ const OF_THE_MECHANISMS = [
     {
       about: 'the same on NVMe',
       site: without('fence', ON_NVME),
-      tier: 'release',
       play: (round) => freezeOwner(round),
     },
     LATE_WRITES,
@@ -272,7 +257,6 @@ const OF_THE_MECHANISMS = [
           },
         ],
       },
-      tier: 'long',
       play: losePowerUnderLoad,
     },
     LOST_WRITES,
@@ -301,7 +285,7 @@ const OF_THE_MIRROR = (
   ([rule, about, play, violation]): Case => ({
     ...control(
       `mirror-${rule}`,
-      { about, site: without(`mirror-${rule}`, ON_A_MIRROR), tier: 'long', play },
+      { about, site: without(`mirror-${rule}`, ON_A_MIRROR), play },
       violation,
     ),
     ...(violation === LOST_WRITES && { recoveryLimitMs: RECOVERY_LIMIT_MS.kernel }),

@@ -39,17 +39,15 @@ async function giveCommands(round: Round): Promise<void> {
   );
 }
 
-const usual = { site: NATIVE, tier: 'long' } as const;
-
 export const EACH_FAULT: readonly Case[] = [
   {
-    ...usual,
+    site: NATIVE,
     name: 'commands',
     about: "each of an operator's commands has its effect",
     play: giveCommands,
   },
   {
-    ...usual,
+    site: NATIVE,
     name: 'jobs-collide',
     about: 'a restart cancels a stop, and a kill meets the next restart',
     play: schedule(
@@ -58,7 +56,7 @@ export const EACH_FAULT: readonly Case[] = [
   },
   ...FAULTS.filter(({ fits }) => fits?.({ nodes: 3, spareMb: 0, localDisks: 0 }) ?? true).map(
     ({ name }): Case => ({
-      ...usual,
+      site: NATIVE,
       name: `only-${name}`,
       about: `${name}, alone`,
       async play(round) {

@@ -16,7 +16,7 @@ import { growDisk } from './growth.ts';
 import { afterWrites } from './services.ts';
 import { groupWhen, said, servedElsewhere, severe } from './steps.ts';
 
-const UNDER_PGBENCH = { site: { setup: growing, workloads: [pgbench] }, tier: 'long' } as const;
+const UNDER_PGBENCH = { site: { setup: growing, workloads: [pgbench] } } as const;
 const BROKEN = { name: 'broken', type: 'application', command: ['sh', '-c', 'echo oops; exit 3'] };
 const SECOND = { name: 'second', type: 'floating-ip', address: '10.99.3.150/24', needs: [] };
 const NOTIFY = {

@@ -58,14 +58,12 @@ async function loseOwnerInRestart(round: Round): Promise<void> {
 export const GROUP_VERB_CASES: readonly Case[] = [
   {
     site: NATIVE,
-    tier: 'machines',
     name: 'group-verbs',
     about: 'a group is stopped, started, restarted, deleted and brought back with all its data',
     play: typeEachVerb,
   },
   {
     site: NATIVE,
-    tier: 'long',
     name: 'owner-dies-in-restart',
     about: 'the owner loses its power in the middle of a restart, and another node serves',
     play: loseOwnerInRestart,

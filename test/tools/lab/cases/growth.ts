@@ -83,21 +83,18 @@ export const GROWTH_CASES: readonly Case[] = [
     name: 'grow',
     about: 'the disk grows under pgbench, and then its owner loses its power',
     site,
-    tier: 'long',
     play: growAndFailOver,
   },
   {
     name: 'grow-unheard',
     about: 'a standby that has missed a growth takes over',
     site,
-    tier: 'long',
     play: growUnheard,
   },
   {
     name: 'grow-multipath',
     about: 'ext4 grows on a multipath map, and then its owner loses its power',
     site: { ...GUESTS, setup: growingMultipath },
-    tier: 'long',
     play: growAndFailOver,
   },
 ];

@@ -206,59 +206,57 @@ async function hangForGood(round: Round): Promise<void> {
   round.check('the group leaves a node on which it always hangs', false);
 }
 
-const usual = { site: WITH_POSTGRESQL, tier: 'long' } as const;
-
 export const HICCUP_CASES: readonly Case[] = [
   ...[4, 15, 60].map((seconds) => ({
-    ...usual,
+    site: WITH_POSTGRESQL,
     name: `pause-${seconds}`,
     about: `the storage pauses for ${seconds} s`,
     play: unnoticed(storagePause, seconds * 1_000),
   })),
   {
-    ...usual,
+    site: WITH_POSTGRESQL,
     name: 'connections',
     about: 'clients take all connections',
     play: unnoticed(allConnectionsTaken, LASTING_MS),
   },
   {
-    ...usual,
+    site: WITH_POSTGRESQL,
     name: 'backend',
     about: 'a backend crashes, and PostgreSQL recovers by itself',
     play: crashBackend,
   },
   {
-    ...usual,
+    site: WITH_POSTGRESQL,
     name: 'network',
     about: 'two network devices of the owner restart',
     play: unnoticed(networkRestart, 3_000),
   },
   {
-    ...usual,
+    site: WITH_POSTGRESQL,
     name: 'firewall',
     about: 'a reload of the firewall removes the packet filter',
     play: reloadFirewall,
   },
   {
-    ...usual,
+    site: WITH_POSTGRESQL,
     name: 'slow-agent',
     about: 'an OCF agent fails its monitor, and needs 8 s to stop',
     play: upsetSlowAgent,
   },
   {
-    ...usual,
+    site: WITH_POSTGRESQL,
     name: 'full-disk',
     about: 'the disk is full until the operator deletes a file',
     play: fillDisk,
   },
   {
-    ...usual,
+    site: WITH_POSTGRESQL,
     name: 'storage-lost',
     about: 'the owner loses its storage for good, and the group moves',
     play: schedule('storage-cut owner stays'),
   },
   {
-    ...usual,
+    site: WITH_POSTGRESQL,
     name: 'hangs',
     about: 'PostgreSQL hangs after each start on one node, and the group moves',
     play: hangForGood,

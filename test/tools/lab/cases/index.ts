@@ -21,6 +21,7 @@ import { TAKEOVER_CASES } from './takeovers.ts';
 import { TCP_CLIENT_CASES } from './tcp-clients.ts';
 import { THAW_CASES } from './thaws.ts';
 import { TWO_SERVER_CASES } from './two-servers.ts';
+import { UPLOAD_CASES } from './uploads.ts';
 import { WAIT_CASES } from './waits.ts';
 
 export const CASES: readonly Case[] = [
@@ -41,6 +42,7 @@ export const CASES: readonly Case[] = [
   ...MIRROR_CASES,
   ...SICK_LEG_CASES,
   ...SERVICE_CASES,
+  ...UPLOAD_CASES,
   ...OWN_TOOL_CASES,
   ...GROWTH_CASES,
   ...TCP_CLIENT_CASES,

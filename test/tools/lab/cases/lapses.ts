@@ -246,65 +246,63 @@ const WITH_OCF: Case['site'] = {
   ],
 };
 
-const usual = { site: WITH_POSTGRESQL, tier: 'long' } as const;
-
 export const LAPSE_CASES: readonly Case[] = [
   {
-    ...usual,
+    site: WITH_POSTGRESQL,
     name: 'switch-blip',
     about: 'a switch that also carries the storage is gone for 2 s',
     play: outage(switchOutage, 2_000),
   },
   {
-    ...usual,
+    site: WITH_POSTGRESQL,
     name: 'switch-reboot',
     about: 'that switch is gone for 15 s',
     play: outage(switchOutage, 15_000),
   },
   {
-    ...usual,
+    site: WITH_POSTGRESQL,
     name: 'no-interconnects',
     about: 'no node reaches another one for 30 s',
     play: outage(partition, 30_000),
   },
   {
-    ...usual,
+    site: WITH_POSTGRESQL,
     name: 'blink',
     about: 'the interconnects blink while the storage pauses',
     play: blinkDuringPause,
   },
   {
-    ...usual,
+    site: WITH_POSTGRESQL,
     name: 'many-blinks',
     about: 'all interconnects are silent for 0.3 s, again and again',
     play: blinkOften,
   },
   {
-    ...usual,
+    site: WITH_POSTGRESQL,
     name: 'blackout-crash',
     about: "the owner's daemon crashes while no node has a majority",
     play: replacedInBlackout(daemonKill),
   },
   {
-    ...usual,
+    site: WITH_POSTGRESQL,
     name: 'switch-reboot-crash',
     about: "the owner's daemon crashes while a switch reboots, and its links have no carrier",
     play: replacedInBlackout(daemonKill, switchWithoutPower),
   },
   {
-    ...usual,
+    site: WITH_POSTGRESQL,
     name: 'blackout-hang',
     about: "the owner's daemon hangs, and then no node has a majority",
     play: replacedInBlackout(daemonHang),
   },
   {
-    ...usual,
+    site: WITH_POSTGRESQL,
     name: 'blackout-restart',
     about: "the owner's daemon restarts while no node has a majority",
     play: replacedInBlackout(restart),
   },
   {
-    ...usual,
+    site: WITH_POSTGRESQL,
     name: 'repair-crash',
     about: "the owner's daemon crashes while it waits for the link of its address",
     play: crashDuringRepair,
@@ -313,42 +311,36 @@ export const LAPSE_CASES: readonly Case[] = [
     name: 'blackout-crash-ocf',
     about: 'the daemon of a group with an OCF agent crashes while no node has a majority',
     site: WITH_OCF,
-    tier: 'long',
     play: replacedInBlackout(daemonKill),
   },
   {
     name: 'blackout-crash-nfs',
     about: 'the daemon of an NFS server crashes while no node has a majority',
     site: { ...GUESTS, workloads: [nfs] },
-    tier: 'long',
     play: replacedInBlackout(daemonKill),
   },
   {
     name: 'stop-during-restart',
     about: '`systemctl stop` meets a new daemon that has not adopted the group yet',
     site: WITH_SLOW_LEDGER,
-    tier: 'long',
     play: stopAfter(restartUntilConfigured),
   },
   {
     name: 'stop-during-launch',
     about: '`systemctl stop` meets a new daemon that has not read its configuration yet',
     site: WITH_SLOW_LEDGER,
-    tier: 'long',
     play: stopAfter(restartUntilLaunched),
   },
   {
     name: 'shutdown-all',
     about: 'all machines shut down together, and the application needs 10 s to stop',
     site: WITH_SLOW_LEDGER,
-    tier: 'long',
     play: shutDownAll,
   },
   {
     name: 'cut-during-start',
     about: 'the majority is lost in the middle of a slow start',
     site: WITH_SLOW_LEDGER,
-    tier: 'long',
     play: cutDuringStart,
   },
 ];

@@ -104,21 +104,18 @@ export const LONG_LEASE_CASES: readonly Case[] = [
     name: 'restart',
     about: 'every daemon restarts, and no client notices',
     site: NATIVE,
-    tier: 'long',
     play: restartAll,
   },
   {
     name: 'restart-under-load',
     about: "the owner's daemon restarts on a machine whose CPUs are overloaded",
     site: NATIVE,
-    tier: 'long',
     play: restartUnderLoad,
   },
   {
     name: 'disarm',
     about: 'under a disarm, all interconnects are cut for five minutes, and no client notices',
     site: NATIVE,
-    tier: 'long',
     play: cutUnderDisarm,
   },
 ];

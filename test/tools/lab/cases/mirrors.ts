@@ -566,7 +566,6 @@ export const onMirror = (
   name: `mirror-${name}`,
   about,
   site,
-  tier: 'long',
   play,
 });
 

@@ -144,57 +144,54 @@ async function flushBelowLedger(round: Round): Promise<void> {
   await servedElsewhere(round, owner, epoch);
 }
 
-const onPostgresql = { site: WITH_POSTGRESQL, tier: 'long' } as const;
-
 export const OUTAGE_CASES: readonly Case[] = [
   {
     name: 'move-flushes',
     about: 'PostgreSQL makes a checkpoint before a move, while it still serves',
-    ...onPostgresql,
+    site: WITH_POSTGRESQL,
     play: moveUnderLoad,
   },
   {
     name: 'flush-hangs',
     about: 'the checkpoint before a move hangs, and the move goes on',
-    ...onPostgresql,
+    site: WITH_POSTGRESQL,
     play: moveWithHungFlush,
   },
   {
     name: 'flush-daemon-kill',
     about:
       'the daemon crashes during that checkpoint, and the next one stops PostgreSQL gracefully',
-    ...onPostgresql,
+    site: WITH_POSTGRESQL,
     play: loseDaemonInFlush(daemonKill),
   },
   {
     name: 'flush-daemon-restart',
     about: 'the same with a restart of the daemon',
-    ...onPostgresql,
+    site: WITH_POSTGRESQL,
     play: loseDaemonInFlush(restart),
   },
   {
     name: 'flush-with-after',
     about: 'a group that starts after PostgreSQL serves during the checkpoint of PostgreSQL',
     site: LEDGER_AFTER_POSTGRESQL,
-    tier: 'long',
     play: flushBelowLedger,
   },
   {
     name: 'recovery-figures',
     about: 'status estimates a crash recovery, and the timeline shows it',
-    ...onPostgresql,
+    site: WITH_POSTGRESQL,
     play: recoverUnderLoad,
   },
   {
     name: 'raw-writer-on-standby',
     about: 'a process opens the disk of a standby that has stopped scanning',
-    ...onPostgresql,
+    site: WITH_POSTGRESQL,
     play: openDiskOnStandby,
   },
   {
     name: 'busy-standby',
     about: 'the fence does not wait for the many open files of the next owner',
-    ...onPostgresql,
+    site: WITH_POSTGRESQL,
     play: failOverToBusyStandby,
   },
 ];

@@ -91,21 +91,18 @@ export const OWN_TOOL_CASES: readonly Case[] = [
     name: 'own-tools',
     about: 'pg_ctl restarts and stops the database again and again',
     site,
-    tier: 'long',
     play: useOwnTools,
   },
   {
     name: 'own-tools-after-adoption',
     about: 'a new daemon meets pg_ctl restart, and a crash during its own start',
     site,
-    tier: 'long',
     play: useThemAfterAdoption,
   },
   {
     name: 'own-tools-in-maintenance',
     about: 'a server that pg_ctl has started in maintenance stops gracefully before a move',
     site,
-    tier: 'long',
     play: useThemInMaintenance,
   },
 ];

@@ -8,12 +8,13 @@ import { daemonKill } from '../faults/process.ts';
 import { keepTraces } from '../keep-traces.ts';
 import type { Machine } from '../lab.ts';
 import type { Round } from '../loop/round.ts';
-import { type Case, schedule } from './case.ts';
+import type { Case } from './case.ts';
 import { NATIVE } from './sites.ts';
 import {
   answered,
   hasAddress,
   holderOfDisk,
+  returnsAsStandby,
   runsApplication,
   servedAfter,
   servedElsewhere,
@@ -34,12 +35,26 @@ async function checkFrozenOrGone(round: Round, owner: Machine): Promise<void> {
 
 async function cutOwnerOff(round: Round): Promise<void> {
   const { owner, epoch } = round.roles();
-  await round.inject(isolate, owner);
+  const reconnect = await round.inject(isolate, owner);
   const next = await servedElsewhere(round, owner, epoch);
   await viewWhen(round, owner, 'lets go of the address', (view) => !hasAddress(round, view));
   await checkFrozenOrGone(round, owner);
   round.check('the next owner holds the disk', (await holderOfDisk(round)) === next.id);
   await statusWhen(round, owner, 'says why it serves nothing', ({ why }) => why !== '');
+  await statusWhen(
+    round,
+    owner,
+    'has no quorum and runs nothing',
+    ({ quorate, groups }) => !quorate && groups.every(({ local }) => local.state === 'stopped'),
+  );
+  await returnsAsStandby(round, reconnect);
+}
+
+async function cutPower(round: Round): Promise<void> {
+  const { owner, epoch } = round.roles();
+  const boot = await round.inject(powerLoss, owner);
+  await servedElsewhere(round, owner, epoch);
+  await returnsAsStandby(round, boot);
 }
 
 async function cutOneInterconnect(round: Round): Promise<void> {
@@ -113,35 +128,33 @@ async function replayTraces(round: Round): Promise<void> {
   }
 }
 
-const usual = { site: NATIVE, tier: 'machines' } as const;
-
 export const OWNER_CASES: readonly Case[] = [
   {
-    ...usual,
+    site: NATIVE,
     name: 'power-loss',
     about: 'the owner loses its power, and takes nothing when it is back',
-    play: schedule('power-loss owner stays'),
+    play: cutPower,
   },
   {
-    ...usual,
+    site: NATIVE,
     name: 'isolate',
     about: 'the owner loses both interconnects, and still reaches disk and clients',
     play: cutOwnerOff,
   },
   {
-    ...usual,
+    site: NATIVE,
     name: 'interconnect-cut',
     about: 'one interconnect fails everywhere: status shows it, and nothing else happens',
     play: cutOneInterconnect,
   },
   {
-    ...usual,
+    site: NATIVE,
     name: 'majority-loss',
     about: 'two of three nodes lose their power: the third serves nothing until one is back',
     play: loseMajority,
   },
   {
-    ...usual,
+    site: NATIVE,
     name: 'replay',
     about: 'the traces of a failover replay without a difference',
     async play(round) {
@@ -155,7 +168,6 @@ export const OWNER_CASES: readonly Case[] = [
     name: 'daemon-kill',
     about: 'without systemd, the guardian of a killed daemon tears its group down',
     site: { ...NATIVE, isUnsupervised: true },
-    tier: 'machines',
     play: killUnsupervisedDaemon,
   },
 ];

@@ -143,11 +143,9 @@ async function losePaths(round: Round): Promise<void> {
   await Promise.all(nodes.map((node) => node.ok(USUAL_INITIATOR)));
 }
 
-const usual = { site: GUESTS, tier: 'long' } as const;
-
 export const RESERVATION_CASES: readonly Case[] = [
   {
-    ...usual,
+    site: GUESTS,
     name: 'third-hand',
     about: 'sg_persist --clear on a standby leaves the disk open to all',
     play: costsAnEpoch(
@@ -156,31 +154,31 @@ export const RESERVATION_CASES: readonly Case[] = [
     ),
   },
   {
-    ...usual,
+    site: GUESTS,
     name: 'stranger',
     about: 'with the key of another cluster on the disk, the owner goes on, and nobody takes over',
     play: stranger,
   },
   {
-    ...usual,
+    site: GUESTS,
     name: 'paths-lost',
     about: 'first a standby loses every path to the disk, and then the owner',
     play: losePaths,
   },
   {
-    ...usual,
+    site: GUESTS,
     name: 'target-reboot',
     about: 'the target loses its power, and keeps its reservations',
     play: (round) => rebootTarget(round, round.roles().owner),
   },
   {
-    ...usual,
+    site: GUESTS,
     name: 'target-forgets',
     about: 'the target loses its power and its reservations',
     play: costsAnEpoch((round) => rebootTarget(round, null), DISK_HAS_FAILED),
   },
   {
-    ...usual,
+    site: GUESTS,
     name: 'target-restart',
     about: 'the service of the target restarts without its reservations',
     play: costsAnEpoch(
@@ -189,7 +187,7 @@ export const RESERVATION_CASES: readonly Case[] = [
     ),
   },
   {
-    ...usual,
+    site: GUESTS,
     name: 'login-anew',
     about: 'the iSCSI session of the owner ends, and another one begins',
     play: costsAnEpoch(

@@ -49,16 +49,16 @@ async function rollBackStorage(round: Round): Promise<void> {
 
 const casesOf = (workload: Workload): readonly Case[] => {
   const { name } = workload;
-  const usual = { site: { ...NATIVE, workloads: [workload] }, tier: 'long' } as const;
+  const site = { ...NATIVE, workloads: [workload] };
   return [
     {
-      ...usual,
+      site,
       name,
       about: `the owner of ${name} loses its power under load`,
       play: underLoad('power-loss owner stays', 20),
     },
     {
-      ...usual,
+      site,
       name: `control-${name}`,
       about: `the clients of ${name} notice writes that the storage has lost`,
       play: rollBackStorage,
@@ -122,7 +122,6 @@ export const SERVICE_CASES: readonly Case[] = [
       name: `storage-stack-${fault}`,
       about,
       site: ON_A_STACK,
-      tier: 'long',
       play: underLoad(text, 100),
     };
   }),
@@ -130,7 +129,6 @@ export const SERVICE_CASES: readonly Case[] = [
     name: 'volume-majority-loss',
     about: 'a group on a volume loses its majority',
     site: ON_A_VOLUME,
-    tier: 'long',
     play: loseMajorityOnVolume,
   },
   ...['move standby', 'power-loss owner stays'].map((text): Case => {
@@ -139,7 +137,6 @@ export const SERVICE_CASES: readonly Case[] = [
       name: `volume-${fault}`,
       about: `${fault} of a group on a volume`,
       site: ON_A_VOLUME,
-      tier: 'long',
       play: schedule(text),
     };
   }),
@@ -147,7 +144,6 @@ export const SERVICE_CASES: readonly Case[] = [
     name: 'volume-daemon-kill',
     about: 'without systemd, the daemon of an owner on a volume is killed',
     site: { ...ON_A_VOLUME, isUnsupervised: true },
-    tier: 'long',
     play: killDaemonOnVolume,
   },
 ];

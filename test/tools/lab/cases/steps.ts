@@ -1,6 +1,6 @@
 /** What many cases wait for and check. */
 import type { ClusterStatus, GroupStatus } from '../../../../src/operator/api/operator.ts';
-import { ALWAYS, type Fault } from '../faults/fault.ts';
+import { ALWAYS, type Fault, type Heal } from '../faults/fault.ts';
 import type { Machine } from '../lab.ts';
 import type { Round } from '../loop/round.ts';
 import type { LogEntry } from '../recording/log-tail.ts';
@@ -48,6 +48,14 @@ export async function servedElsewhere(
   const next = await servedAfter(round, epoch);
   round.check('another node serves', next !== former, next.name);
   return next;
+}
+
+/** Ends the fault of a former owner, and checks that its return moves nothing. */
+export async function returnsAsStandby(round: Round, heal: Heal): Promise<void> {
+  const { epoch } = round.roles();
+  await heal();
+  await round.site.all.whole();
+  round.check('the former owner takes nothing back', round.roles().epoch === epoch);
 }
 
 export function statusWhen(

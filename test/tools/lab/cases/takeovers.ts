@@ -114,7 +114,6 @@ export const TAKEOVER_CASES: readonly Case[] = [
     name: 'freeze',
     about: 'a frozen owner thaws after the takeover, and the disk refuses it',
     site: GUESTS_WITH_TWO_DISKS,
-    tier: 'machines',
     play: (round) => freezeOwner(round),
   },
   ...USUAL_FAULTS.map(
@@ -122,7 +121,6 @@ export const TAKEOVER_CASES: readonly Case[] = [
       name: `takeover-${fault}`,
       about: `${fault} of an owner that writes to two disks`,
       site: GUESTS_WITH_TWO_DISKS,
-      tier: fault === 'power-loss' ? 'machines' : 'long',
       play: schedule(`${fault} owner stays`),
     }),
   ),
@@ -130,14 +128,12 @@ export const TAKEOVER_CASES: readonly Case[] = [
     name: 'two-attackers',
     about: 'two former owners thaw during the takeover of a third',
     site: GUESTS_WITH_TWO_DISKS,
-    tier: 'long',
     play: twoAttackers,
   },
   {
     name: 'moved-while-frozen',
     about: 'an operator moves the group on while a former owner is frozen',
     site: GUESTS_WITH_TWO_DISKS,
-    tier: 'long',
     play: (round) => freezeOwner(round, (frozen) => moveOn(round, frozen)),
   },
   {
@@ -145,21 +141,18 @@ export const TAKEOVER_CASES: readonly Case[] = [
     about: 'the clock of a thawed owner says that an hour has gone by',
     // The watchdog of systemd would end the daemon that this is about.
     site: { ...GUESTS, hasClocks: true, isUnsupervised: true },
-    tier: 'long',
     play: freezeForAnHour,
   },
   {
     name: 'nvme-freeze',
     about: 'as freeze, on NVMe',
     site: ON_NVME,
-    tier: 'release',
     play: (round) => freezeOwner(round),
   },
   {
     name: 'nvme-two-attackers',
     about: 'as two-attackers, on NVMe',
     site: ON_NVME,
-    tier: 'release',
     play: twoAttackersWithOperator,
   },
 ];

@@ -39,31 +39,29 @@ async function thawWithAnnouncementDue(round: Round): Promise<void> {
   );
 }
 
-const usual = { site: LONG_LEASE, tier: 'long' } as const;
-
 // The checker `crashes` reports a daemon that systemd has killed within its lease.
 export const THAW_CASES: readonly Case[] = [
   {
-    ...usual,
+    site: LONG_LEASE,
     name: 'slow-daemon',
     about: 'a daemon hangs for most of a long lease, and systemd does not kill it',
     play: schedule('daemon-hang owner for 14000'),
   },
   {
-    ...usual,
+    site: LONG_LEASE,
     name: 'thaw-watchdog',
     about: 'an owner thaws within a long lease, and its daemon lives to silence the address',
     play: schedule('freeze owner for 12000'),
   },
   {
-    ...usual,
+    site: LONG_LEASE,
     name: 'thaw-after-watchdog',
     about:
       'an owner thaws so late that systemd may kill its daemon, and the address is silent already',
     play: schedule('freeze owner for 24000'),
   },
   {
-    ...usual,
+    site: LONG_LEASE,
     name: 'thaw-announces',
     about: 'a thawed owner announces nothing, and its successor announces again',
     play: thawWithAnnouncementDue,

@@ -161,35 +161,33 @@ async function loseWholeNetwork(round: Round): Promise<void> {
   }
 }
 
-const usual = { site: SITE, tier: 'machines' } as const;
-
 export const TWO_SERVER_CASES: readonly Case[] = [
   {
-    ...usual,
+    site: SITE,
     name: 'two-servers-owner',
     about: 'the owner loses its power, and the other server goes on with the witness',
     play: loseOwner,
   },
   {
-    ...usual,
+    site: SITE,
     name: 'two-servers-standby',
     about: 'the other server loses its power, and the owner serves on',
     play: loseStandby,
   },
   {
-    ...usual,
+    site: SITE,
     name: 'two-servers-cut',
     about: 'the servers lose each other, and only one goes on',
     play: cutInterconnects,
   },
   {
-    ...usual,
+    site: SITE,
     name: 'two-servers-witness',
     about: 'the witness is gone: both servers say so, and nothing else happens',
     play: loseWitness,
   },
   {
-    ...usual,
+    site: SITE,
     name: 'two-servers-freeze',
     about: 'a frozen owner thaws after the takeover',
     play: (round) => freezeOwner(round),
@@ -198,7 +196,6 @@ export const TWO_SERVER_CASES: readonly Case[] = [
     name: 'two-servers-outage',
     about: 'the whole network fails, including the way to the witness, and no group moves',
     site: { setup: twoServers, workloads: [ledger, ledger] },
-    tier: 'long',
     play: loseWholeNetwork,
   },
 ];

@@ -175,13 +175,11 @@ async function flapPreferredNode(round: Round): Promise<void> {
 
 const FAILS_BACK: Case['site'] = { ...NATIVE, workloads: [ledgerWith({ failback: 'now' })] };
 
-const onPostgresql = { site: WITH_POSTGRESQL, tier: 'long' } as const;
-
 export const WAIT_CASES: readonly Case[] = [
   {
     name: 'hung-guardian',
     about: 'the guardian of a standby hangs, and then that standby must take the group',
-    ...onPostgresql,
+    site: WITH_POSTGRESQL,
     // The other standby is out of the choice only for the moment of the failover.
     play: schedule(
       'guardian-hang standby stays; standby other for 5000; after 3000 power-loss owner for 2000',
@@ -191,77 +189,75 @@ export const WAIT_CASES: readonly Case[] = [
   {
     name: 'hung-guardian-of-owner',
     about: 'the guardian of the owner hangs for good, and no client notices',
-    ...onPostgresql,
+    site: WITH_POSTGRESQL,
     play: hangOwnersGuardian,
   },
   {
     name: 'hung-guardian-without-daemon',
     about: "the owner's guardian hangs, and its daemon crashes before it has noticed that",
-    ...onPostgresql,
+    site: WITH_POSTGRESQL,
     play: crashBesideHungGuardian,
   },
   {
     name: 'hung-daemon-beside-new-guardian',
     about: "the owner's daemon hangs for good before it has told a new guardian its groups",
-    ...onPostgresql,
+    site: WITH_POSTGRESQL,
     play: schedule('guardian-kill owner; after 300 daemon-hang it stays'),
     recoveryLimitMs: 60_000,
   },
   {
     name: 'no-guardian-starts',
     about: 'the owner gets no new guardian, and so no lease; another node takes the group',
-    ...onPostgresql,
+    site: WITH_POSTGRESQL,
     play: leaveOwnerWithoutGuardian,
   },
   {
     name: 'paths-lost-everywhere',
     about: 'the paths of all nodes fail for a while, and the group does not bounce',
-    ...onPostgresql,
+    site: WITH_POSTGRESQL,
     play: schedule('io-errors-everywhere owner for 10000'),
   },
   {
     name: 'stuck-handshake',
     about: 'a node hangs and is reset while its peers wait in a handshake',
-    ...onPostgresql,
+    site: WITH_POSTGRESQL,
     play: resetInAHandshake,
   },
   {
     name: 'restart-without-disk',
     about: 'the daemon of an owner without its storage restarts, and `disk-timeout` runs on',
-    ...onPostgresql,
+    site: WITH_POSTGRESQL,
     play: restartWithoutDisk,
   },
   {
     name: 'stop-meets-restart',
     about:
       "`systemctl stop` meets the restart of an owner's daemon, and another node takes the group",
-    ...onPostgresql,
+    site: WITH_POSTGRESQL,
     play: schedule('restart owner; at daemon-ends stop it stays'),
   },
   {
     name: 'failed-transaction',
     about: 'the packet filter refuses one renewal, and no client notices',
-    ...onPostgresql,
+    site: WITH_POSTGRESQL,
     play: failOneRenewal,
   },
   {
     name: 'failing-filter',
     about: 'the packet filter refuses every renewal, and another node takes the group',
-    ...onPostgresql,
+    site: WITH_POSTGRESQL,
     play: failAllRenewals,
   },
   {
     name: 'two-servers-restart-without-disk',
     about: 'as restart-without-disk, where the owner is also the leader',
     site: { ...NATIVE, setup: twoServers },
-    tier: 'long',
     play: restartWithoutDisk,
   },
   {
     name: 'failback-waits',
     about: 'a group fails back only when the preferred node has been stable for a minute',
     site: FAILS_BACK,
-    tier: 'long',
     play: flapPreferredNode,
   },
 ];

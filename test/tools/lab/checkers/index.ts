@@ -36,6 +36,13 @@ export const CHECKERS: readonly Checker[] = [
   hungClients,
 ];
 
+/** Whether a checker of safety has made this finding, which reads "checker: text" or "case: checker: text". */
+export const isOfSafety = (finding: string): boolean =>
+  CHECKERS.some(
+    ({ name, excusedByStallMs }) =>
+      excusedByStallMs === undefined && finding.split(': ', 2).includes(name),
+  );
+
 export type Violation = { readonly checker: string; readonly text: string };
 
 export type Judgement = {

@@ -1,7 +1,7 @@
 /**
  * Containers of our own image, told as one scenario while clients write through the floating address:
- * formed, cut off in parts and wholly, paused, killed, joined by a fourth, left by one, and brought to
- * another release node by node. Each chapter leaves a whole cluster to the next; the last one counts.
+ * formed, brought to another release node by node, cut off from one interconnect, joined by a fourth,
+ * and left by one. Each chapter leaves a whole cluster to the next; the last one counts.
  */
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import type {
@@ -12,7 +12,7 @@ import type {
 import { EXIT } from '../../../src/operator/cli/exit-codes.ts';
 import type { Load } from '../../tools/lab/clients.ts';
 import { ContainerCluster, PATIENCE_MS } from './support/container-cluster.ts';
-import { FOUNDERS, GROUP, INTERCONNECTS } from './support/layout.ts';
+import { FOUNDERS, GROUP } from './support/layout.ts';
 
 const ANSWERS = 10;
 const IMAGE = process.env['HOLDFAST_IMAGE'] ?? '';
@@ -96,49 +96,6 @@ test('the owner loses one interconnect: it is seen, and nothing moves', async ()
   await cluster.cable(owner, 'lan-a', 'up');
   const after = await cluster.whole(...FOUNDERS);
   expect([after.owner, after.epoch]).toEqual([before.owner, before.epoch]);
-});
-
-test('the owner loses all interconnects: another one serves, and it comes back as a bystander', async () => {
-  const { epoch, owner } = await cluster.whole(...FOUNDERS);
-  const cut = owner ?? '';
-  const [witness = ''] = others(cut);
-  for (const net of INTERCONNECTS) await cluster.cable(cut, net, 'down');
-  const next = await cluster.servedBy(witness, { not: cut });
-  expect(next.epoch).toBeGreaterThan(epoch);
-  await answered();
-  // It reaches the public network still, and says itself that it serves no more.
-  await cluster.seen(cut, 'it has no quorum and runs nothing', ({ quorate, groups }) => {
-    const group = groups.find((candidate) => candidate.group === GROUP);
-    return !quorate && group?.local.state === 'stopped';
-  });
-  for (const net of INTERCONNECTS) await cluster.cable(cut, net, 'up');
-  const after = await cluster.whole(...FOUNDERS);
-  expect([after.owner, after.epoch]).toEqual([next.owner, next.epoch]);
-});
-
-test('the owner is paused: another one serves, and it wakes up as a bystander', async () => {
-  const { owner, epoch } = await cluster.whole(...FOUNDERS);
-  const paused = owner ?? '';
-  const [witness = ''] = others(paused);
-  await cluster.pause(paused);
-  const next = await cluster.servedBy(witness, { not: paused });
-  expect(next.epoch).toBeGreaterThan(epoch);
-  await answered();
-  await cluster.unpause(paused);
-  const after = await cluster.whole(...FOUNDERS);
-  expect([after.owner, after.epoch]).toEqual([next.owner, next.epoch]);
-});
-
-test('the owner is killed: another one serves, and it joins again with the data it had', async () => {
-  const { owner, epoch } = await cluster.whole(...FOUNDERS);
-  const killed = owner ?? '';
-  const [witness = ''] = others(killed);
-  await cluster.kill(killed);
-  const next = await cluster.servedBy(witness, { not: killed });
-  expect(next.epoch).toBeGreaterThan(epoch);
-  await answered();
-  await cluster.restart(killed);
-  await cluster.whole(...FOUNDERS);
 });
 
 test('a fourth machine joins with a token and nothing else, and can own the group', async () => {

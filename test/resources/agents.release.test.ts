@@ -1,7 +1,7 @@
 /**
  * The agents in a machine with a kernel of its own: the contract and the scenarios again (an older kernel,
  * slow processes), and the one thing no namespace can show: an address whose whole machine stalls
- * and runs again. `agents.long.test.ts` has the scenarios of many disks.
+ * and runs again. `agents-many-disks.release.test.ts` has the scenarios of many disks.
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,6 +1,6 @@
 /**
- * The reporter of the fast tier. It prints a line of progress now and then, and each failure in full, with what the
- * failed test has logged. `run.ts` prints the totals.
+ * The reporter of files that run side by side. It prints a line of progress now and then, and each failure in full,
+ * with what the failed test has logged. `main.ts` prints the totals.
  */
 import { MinimalReporter, type TestModule, type TestSpecification } from 'vitest/node';
 
@@ -27,6 +27,6 @@ export default class SummaryReporter extends MinimalReporter {
   }
 
   override reportTestSummary(): void {
-    // The totals of `run.ts` include the checks.
+    // The totals of `main.ts` include the checks.
   }
 }

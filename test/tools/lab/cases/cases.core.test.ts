@@ -1,0 +1,3 @@
+import { testCasesOf } from './as-tests.ts';
+
+testCasesOf('core');

@@ -1,3 +1,0 @@
-import { testCasesOf } from './tier.ts';
-
-testCasesOf('machines');

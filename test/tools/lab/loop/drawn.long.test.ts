@@ -1,0 +1,3 @@
+import { testDrawnRunsOf } from './drawn-as-tests.ts';
+
+testDrawnRunsOf('long');

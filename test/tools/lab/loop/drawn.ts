@@ -1,0 +1,38 @@
+/** The runs of the fault loop that the tiers make. */
+import type { TierName } from '../../tiers.ts';
+
+export type DrawnRun = {
+  readonly name: string;
+  readonly tier: TierName;
+  /** The arguments of `npm run chaos`, without the seed. */
+  readonly argv: string;
+  /** Without it, each run draws a new one. */
+  readonly seed?: number;
+};
+
+const SITES_OF_LONG = {
+  postgresql: '--workload postgresql,ledger',
+  'two-servers': '--setup two-servers --workload redis,redis',
+  'two-disks': '--setup two-disks --workload mariadb,nginx',
+  'samba-and-mail': '--workload samba,opensmtpd',
+  hiccups: '--workload pgbench --hiccup-pairs',
+  growing:
+    '--setup growing --workload pgbench --faults grow,edit,apply,power-loss,daemon-kill,isolate',
+};
+const MINUTES_IN_LONG = 10;
+const minutesOfASite = (MINUTES_IN_LONG / Object.keys(SITES_OF_LONG).length).toFixed(2);
+
+export const DRAWN: readonly DrawnRun[] = [
+  // Seed and rounds are fixed, so only a change can turn the gate red, and a slow host does not test less.
+  { name: 'postgresql', tier: 'core', argv: '--workload postgresql,ledger --rounds 8', seed: 7 },
+  ...Object.entries(SITES_OF_LONG).map(
+    ([name, site]): DrawnRun => ({
+      name,
+      tier: 'long',
+      argv: `${site} --minutes ${minutesOfASite}`,
+    }),
+  ),
+  // Thirty rounds in two runs, so that each one fits the time of a test.
+  { name: 'mirror-1', tier: 'release', argv: '--setup mirror --rounds 15' },
+  { name: 'mirror-2', tier: 'release', argv: '--setup mirror --rounds 15' },
+];
