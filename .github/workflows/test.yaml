@@ -1,4 +1,4 @@
-# Runs `npm test`: types, lint and the fast tests. The other tiers need root on Debian 12 (see test/README.md).
+# Runs the tiers that need only Node. The others need root on Debian 12 (see test/README.md).
 name: test
 
 on:
@@ -9,10 +9,18 @@ on:
 permissions:
   contents: read
 
+concurrency:
+  group: test-${{ github.ref }}
+  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
+
 jobs:
   test:
     runs-on: ubuntu-24.04
     timeout-minutes: 20
+    strategy:
+      fail-fast: false
+      matrix:
+        tier: [fast, wide]
     steps:
       - uses: actions/checkout@v4
         with:
@@ -22,4 +30,10 @@ jobs:
           node-version: 24
           cache: npm
       # This installs the dependencies first.
-      - run: npm test
+      - run: npm test -- ${{ matrix.tier }}
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: results-${{ matrix.tier }}
+          path: node_modules/.cache/holdfast-results
+          include-hidden-files: true
