@@ -27,13 +27,13 @@ jobs:
         with:
           node-version: 24
           cache: npm
-      - name: Simulate 300 new seeds
+      - name: Simulate 100 new seeds
         env:
           FAMILY: ${{ matrix.family }}
         run: |
           first=$(shuf -i 1000000-2000000000 -n 1)
           echo "The first seed is $first."
-          npm run sim -- --family "$FAMILY" --first "$first" --seeds 300
+          npm run sim -- --family "$FAMILY" --first "$first" --seeds 100
       # The simulation saves the shrunk script of a failure there.
       - if: failure()
         uses: actions/upload-artifact@v4

@@ -5,6 +5,7 @@ stamp=node_modules/.holdfast-installed
 wanted() { cat package.json package-lock.json | cksum; }
 if [ "$(cat $stamp 2>/dev/null)" = "$(wanted)" ] && [ -x node_modules/.bin/node ]; then exit 0; fi
 exec >&2
+rm -f $stamp
 
 printf 'Installing the npm packages into node_modules. This may take a minute '
 while sleep 2 >/dev/null 2>&1 && kill -0 $$ 2>/dev/null; do printf .; done &

@@ -1,8 +1,7 @@
 /** Runs the laboratory's commands as a user does. So they may have another system than the tier that asks for them. */
 import { spawn } from 'node:child_process';
 import { text } from 'node:stream/consumers';
-import type { Remarks } from '../runner/result.ts';
-import { isOfSafety } from './checkers/index.ts';
+import type { Tally } from './loop/run.ts';
 import type { Result } from './loop/search.ts';
 
 /** A case may be played three times, and the longest one takes six minutes. */
@@ -20,14 +19,8 @@ async function lastLineOf(program: string, argv: string, signal: AbortSignal): P
 export const resultOf = (argv: string, signal: AbortSignal) =>
   lastLineOf('test/tools/lab/main.ts', argv, signal);
 
-export type ChaosResult = Result & { readonly inconclusive: number };
+export type ChaosResult = Result & Pick<Tally, 'inconclusive' | 'unsafe'>;
 
 /** The last line of `npm run chaos -- ARGV --json`. */
 export const chaos = (argv: string, signal: AbortSignal) =>
   lastLineOf('test/tools/lab/loop/main.ts', argv, signal) as Promise<ChaosResult>;
-
-/** What the runner's record needs to know of a result. */
-export const remarksOn = ({ findings, inconclusive }: ChaosResult): Remarks => ({
-  isUnsafe: findings.some(isOfSafety),
-  inconclusive,
-});

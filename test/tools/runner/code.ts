@@ -1,7 +1,7 @@
 /** Names the code that a run tests. */
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { globSync, readFileSync } from 'node:fs';
+import { globSync, readFileSync, statSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { ROOT } from '../tiers.ts';
 
@@ -13,16 +13,26 @@ const INPUTS = [
 /** These change what the tests do. */
 const VARIABLES = ['HOLDFAST_MUTANT', 'HOLDFAST_SEED'];
 
+function inputPaths(): readonly string[] {
+  return globSync(INPUTS, { cwd: ROOT, withFileTypes: true })
+    .filter((entry) => entry.isFile())
+    .map(({ parentPath, name }) => join(parentPath, name))
+    .sort();
+}
+
 export function digestOfCode(): string {
   const hash = createHash('sha256');
   hash.update(JSON.stringify(VARIABLES.map((name) => process.env[name])));
-  const paths = globSync(INPUTS, { cwd: ROOT, withFileTypes: true })
-    .filter((entry) => entry.isFile())
-    .map(({ parentPath, name }) => join(parentPath, name));
-  for (const path of paths.sort())
+  for (const path of inputPaths())
     hash.update(`\0${relative(ROOT, path)}\0`).update(readFileSync(path));
   return hash.digest('hex').slice(0, 16);
 }
+
+/** Unlike the digest, this also changes with an edit that is undone again. */
+export const stampOfEdits = (): string =>
+  inputPaths()
+    .map((path) => `${path} ${statSync(path).mtimeMs}`)
+    .join();
 
 /** Null without Git, or outside a repository. */
 export function currentCommit(): string | null {

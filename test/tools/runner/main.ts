@@ -8,9 +8,9 @@ import { BASICS, CORE_TIER, PROGRAMS_TIER } from '../sandbox/needs.ts';
 import { type Needs, PackagesMissing, provide } from '../sandbox/packages.ts';
 import { enterSandbox, whyNoSandbox } from '../sandbox/sandbox.ts';
 import { TIERS, type TierName } from '../tiers.ts';
-import { currentCommit, digestOfCode } from './code.ts';
+import { currentCommit, digestOfCode, stampOfEdits } from './code.ts';
 import { runUnits } from './execution.ts';
-import { prepareRecord, RECORD_FOLDER, readRecord } from './record.ts';
+import { forgetCodeOf, prepareRecord, RECORD_FOLDER, readRecord } from './record.ts';
 import { choose, Misuse, parseRequest, USAGE } from './request.ts';
 import { hasFailed, type Result, type Run, standingOf } from './result.ts';
 import * as summary from './summary.ts';
@@ -65,6 +65,7 @@ function printSummary(tier: TierName, rows: readonly summary.Row[], isInterrupte
 async function main(): Promise<number> {
   const request = parseRequest(process.argv.slice(2));
   const { tier } = request;
+  const edits = stampOfEdits();
   const run: Run = {
     begunAt: new Date().toISOString(),
     commit: currentCommit(),
@@ -98,6 +99,10 @@ async function main(): Promise<number> {
       : undefined;
   };
   await runUnits(chosen, { run, failedSeedOf, signal });
+  if (stampOfEdits() !== edits) {
+    console.log('\nThe code was edited during this run, so --resume will not count its results.');
+    for (const recorded of tiersOf(chosen)) forgetCodeOf(run, recorded);
+  }
 
   const results = readResults(units);
   const rows = units.map((unit) => ({

@@ -1,6 +1,18 @@
-/** A reporter for vitest. It appends the result of each unit to the record, as soon as that unit has ended. */
+/**
+ * A reporter for vitest that appends the results of units to the record.
+ *
+ * A run may be killed at any moment, so each failure is appended as soon as it is known. A unit may therefore get
+ * several lines in one run, and the last one holds.
+ */
 import { relative } from 'node:path';
-import type { Reporter, SerializedError, TestCase, TestModule } from 'vitest/node';
+import type {
+  Reporter,
+  TestCase,
+  TestModule,
+  TestRunEndReason,
+  TestSpecification,
+  Vitest,
+} from 'vitest/node';
 import { assertDefined } from '../../../src/lib/assert.ts';
 import { ROOT, tierOf } from '../tiers.ts';
 import { readOrder } from './order.ts';
@@ -9,6 +21,14 @@ import type { Outcome, TestResult } from './result.ts';
 import { caseId } from './units.ts';
 
 const ERROR_LENGTH = 2_000;
+const CRASHED = 'its process ended without a verdict';
+
+/** An error that no test has caught. vitest notes where it was at that time. */
+type Unhandled = {
+  readonly message: unknown;
+  readonly VITEST_TEST_PATH?: string;
+  readonly VITEST_TEST_NAME?: string;
+};
 
 function resultOf(test: TestCase): TestResult {
   const { state } = test.result();
@@ -20,73 +40,122 @@ function resultOf(test: TestCase): TestResult {
 }
 
 /** A skipped test proves nothing, and neither does a file without tests. */
-function outcomeOf(
-  unit: string,
-  durationMs: number,
-  tests: readonly TestCase[],
-  otherErrors: readonly SerializedError[] = [],
-): Outcome {
+function outcomeOf(unit: string, durationMs: number, tests: readonly TestCase[]): Outcome {
   const results = tests.map(resultOf);
-  const [error] = [...otherErrors, ...tests.flatMap((test) => test.result().errors ?? [])];
-  const hasPassed =
-    error === undefined &&
-    results.length > 0 &&
-    results.every(({ verdict }) => verdict === 'passed');
+  const hasPassed = results.length > 0 && results.every(({ verdict }) => verdict === 'passed');
+  const [error] = tests.flatMap((test) => test.result().errors ?? []);
   return {
     unit,
     verdict: hasPassed ? 'passed' : 'failed',
     durationMs: Math.round(durationMs),
-    ...(error !== undefined && { error: String(error.message).slice(0, ERROR_LENGTH) }),
+    ...(error !== undefined && { error: abridged(error.message) }),
     tests: results,
   };
+}
+
+const abridged = (message: unknown): string => String(message).slice(0, ERROR_LENGTH);
+
+function unitOf(test: TestCase): string {
+  const [file, name] = [test.module.relativeModuleId, test.meta().case];
+  return name === undefined ? file : caseId(file, name);
 }
 
 // biome-ignore lint/style/noDefaultExport: vitest loads a reporter by its default export.
 export default class RecordReporter implements Reporter {
   readonly #order = assertDefined(readOrder(), "the runner's order");
-  /** The last outcome of each file. An error outside all tests is charged to it. */
-  readonly #last = new Map<string, Outcome>();
+  #unhandled: () => readonly Unhandled[] = () => [];
+  #unhandledCharged = 0;
+  /** The tests of each file of this run. A file has none until it is loaded. */
+  readonly #tests = new Map<string, readonly TestCase[]>();
+  /** The last line of each unit. */
+  readonly #outcomes = new Map<string, Outcome>();
+  /** For a unit, the first error outside its tests. */
+  readonly #errors = new Map<string, string>();
+
+  onInit(vitest: Vitest): void {
+    this.#unhandled = () => vitest.state.getUnhandledErrors() as Unhandled[];
+  }
+
+  onTestRunStart(files: readonly TestSpecification[]): void {
+    for (const { moduleId } of files) this.#tests.set(relative(ROOT, moduleId), []);
+  }
+
+  onTestModuleCollected(module: TestModule): void {
+    this.#tests.set(module.relativeModuleId, [...module.children.allTests()]);
+  }
 
   onTestCaseResult(test: TestCase): void {
+    this.#chargeUnhandled();
     const { case: name, remarks } = test.meta();
-    if (name === undefined) return;
-    const file = test.module.relativeModuleId;
-    const outcome = outcomeOf(caseId(file, name), test.diagnostic()?.duration ?? 0, [test]);
-    this.#append(file, { ...outcome, ...remarks });
+    const outcome = {
+      ...outcomeOf(unitOf(test), test.diagnostic()?.duration ?? 0, [test]),
+      ...remarks,
+    };
+    const isFirstFailure = outcome.verdict === 'failed' && !this.#outcomes.has(outcome.unit);
+    if (name !== undefined || isFirstFailure) this.#append(test.module.relativeModuleId, outcome);
   }
 
   onTestModuleEnd(module: TestModule): void {
+    this.#chargeUnhandled();
     const file = module.relativeModuleId;
     const errors = [module, ...module.children.allSuites()].flatMap((suite) => suite.errors());
-    if (this.#order.cases.length > 0) {
-      for (const error of errors) this.#charge(file, error);
-      return;
-    }
+    for (const { message } of errors) this.#charge(file, this.#testAt(file), message);
+    if (this.#order.cases.length > 0) return;
     // Some files do their work while they are loaded.
     const { collectDuration, duration } = module.diagnostic();
-    const tests = [...module.children.allTests()];
-    this.#append(file, outcomeOf(file, collectDuration + duration, tests, errors));
+    this.#append(
+      file,
+      outcomeOf(file, collectDuration + duration, [...module.children.allTests()]),
+    );
   }
 
-  onTestRunEnd(_: readonly TestModule[], unhandledErrors: readonly SerializedError[]): void {
-    for (const error of unhandledErrors) {
-      const path = error['VITEST_TEST_PATH'];
-      if (typeof path === 'string') this.#charge(relative(ROOT, path), error);
+  onTestRunEnd(_files: unknown, _errors: unknown, reason: TestRunEndReason): void {
+    this.#chargeUnhandled();
+    if (reason === 'interrupted') return;
+    for (const file of this.#tests.keys()) {
+      const test = this.#testAt(file);
+      if (!this.#outcomes.has(test === undefined ? file : unitOf(test)))
+        this.#charge(file, test, CRASHED);
     }
   }
 
-  #charge(file: string, { message }: SerializedError): void {
-    const last = this.#last.get(file);
-    if (last?.verdict !== 'passed') return;
-    this.#append(file, {
-      ...last,
-      verdict: 'failed',
-      error: String(message).slice(0, ERROR_LENGTH),
-    });
+  /** The test with this name. Without one, the test that the file has got to. */
+  #testAt(file: string, name?: string): TestCase | undefined {
+    const tests = this.#tests.get(file) ?? [];
+    return (
+      tests.find((test) => test.name === name) ??
+      tests.find((test) => !this.#outcomes.has(unitOf(test))) ??
+      tests.at(-1)
+    );
   }
 
-  #append(file: string, outcome: Outcome): void {
-    this.#last.set(file, outcome);
+  #chargeUnhandled(): void {
+    const errors = this.#unhandled().slice(this.#unhandledCharged);
+    this.#unhandledCharged += errors.length;
+    for (const { message, VITEST_TEST_PATH: path, VITEST_TEST_NAME: name } of errors) {
+      // The runner blames an error without a file on all files.
+      if (path === undefined) continue;
+      const file = relative(ROOT, path);
+      this.#charge(file, this.#testAt(file, name), message);
+    }
+  }
+
+  /** Fails the unit of this test, whatever its tests say. */
+  #charge(file: string, test: TestCase | undefined, message: unknown): void {
+    const unit = test === undefined ? file : unitOf(test);
+    if (this.#errors.has(unit)) return;
+    this.#errors.set(unit, abridged(message));
+    this.#append(
+      file,
+      this.#outcomes.get(unit) ?? { ...outcomeOf(unit, 0, []), ...test?.meta().remarks },
+    );
+  }
+
+  #append(file: string, ofTests: Outcome): void {
+    const error = this.#errors.get(ofTests.unit);
+    const outcome: Outcome =
+      error === undefined ? ofTests : { error, ...ofTests, verdict: 'failed' };
+    this.#outcomes.set(outcome.unit, outcome);
     appendToRecord(tierOf(file), { ...this.#order.run, ...outcome });
   }
 }

@@ -12,7 +12,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { ROOT, type TierName } from '../tiers.ts';
-import { type Result, worthKeeping } from './result.ts';
+import { type Result, type Run, worthKeeping } from './result.ts';
 
 export const RECORD_FOLDER = 'node_modules/.cache/holdfast-results';
 
@@ -21,9 +21,10 @@ const lineOf = (result: Result): string => `${JSON.stringify(result)}\n`;
 
 function parseLine(line: string): readonly Result[] {
   try {
-    return [JSON.parse(line)];
+    const result: Result = JSON.parse(line);
+    return Array.isArray(result.tests) ? [result] : [];
   } catch {
-    // A power loss or a full disk has cut this line short. Its unit counts as not run.
+    // A power loss or a full disk has damaged this line. Its unit counts as not run.
     return [];
   }
 }
@@ -34,12 +35,23 @@ export function readRecord(tier: TierName): readonly Result[] {
   return readFileSync(pathOf(tier), 'utf8').split('\n').flatMap(parseLine);
 }
 
-/** Call this before a run appends. It creates the file, and drops old results and broken lines. */
-export function prepareRecord(tier: TierName): void {
+function rewriteRecord(tier: TierName, results: readonly Result[]): void {
   mkdirSync(join(ROOT, RECORD_FOLDER), { recursive: true });
   const draft = `${pathOf(tier)}.${process.pid}`;
-  writeFileSync(draft, worthKeeping(readRecord(tier)).map(lineOf).join(''));
+  writeFileSync(draft, results.map(lineOf).join(''));
   renameSync(draft, pathOf(tier));
+}
+
+/** Call this before a run appends. It creates the file, and drops old results and damaged lines. */
+export function prepareRecord(tier: TierName): void {
+  rewriteRecord(tier, worthKeeping(readRecord(tier)));
+}
+
+/** For a run during which the code was edited: nobody knows which version each unit has tested. */
+export function forgetCodeOf({ begunAt }: Run, tier: TierName): void {
+  const relabel = (result: Result) =>
+    result.begunAt === begunAt ? { ...result, code: 'edited' } : result;
+  rewriteRecord(tier, readRecord(tier).map(relabel));
 }
 
 export function appendToRecord(tier: TierName, result: Result): void {

@@ -52,7 +52,7 @@ export function parseRequest(args: readonly string[]): Request {
 /**
  * The units to run. With `--resume` or `--failed`, there may be none left.
  *
- * @throws Misuse if words and shard choose nothing, or if `--failed` finds no record
+ * @throws Misuse if words and shard choose nothing, or if `--failed` would pass without a complete record
  */
 export function choose(
   units: readonly Unit[],
@@ -65,7 +65,8 @@ export function choose(
   if (wanted.length === 0) throw new Misuse(`No file of the tier "${tier}" was chosen.`);
   if (mode === 'all') return wanted;
   if (mode === 'resume') return wanted.filter((unit) => !hasPassed(standing(unit)));
-  if (wanted.every((unit) => standing(unit).kind === 'not-run'))
-    throw new Misuse('These tests have not run here yet, so --failed has nothing to repeat.');
-  return wanted.filter((unit) => hasFailed(standing(unit)));
+  const failed = wanted.filter((unit) => hasFailed(standing(unit)));
+  if (failed.length === 0 && wanted.some((unit) => standing(unit).kind === 'not-run'))
+    throw new Misuse('Nothing has failed, but some of these tests have not run yet. Use --resume.');
+  return failed;
 }

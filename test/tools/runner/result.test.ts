@@ -28,6 +28,11 @@ it.each([
   expect(standingOf(results, 'new').kind).toBe(kind);
 });
 
+it('failures on other code push no violation of safety out of the record', () => {
+  const ofMutant = Array.from({ length: 50 }, () => ({ ...unsafe, code: 'mutant' }));
+  expect(standingOf(worthKeeping([unsafe, ...ofMutant, passed]), 'new').kind).toBe('unsafe');
+});
+
 it.each([
   [failed, 'flaky'],
   [unsafe, 'unsafe'],

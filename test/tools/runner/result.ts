@@ -1,6 +1,6 @@
 /** The result of one run of a unit, and what all results of that unit say about it. Pure. */
 
-/** `unfinished`: the unit was begun or due, but its process ended without a verdict. */
+/** `unfinished`: vitest has failed before it got to the unit, or with an error that belongs to no unit. */
 export type Verdict = 'passed' | 'failed' | 'unfinished';
 
 export type TestResult = {
@@ -67,15 +67,15 @@ export const hasPassed = ({ kind }: Standing): boolean => kind === 'passed' || k
 export const hasFailed = ({ kind }: Standing): boolean => kind === 'failed' || kind === 'unsafe';
 
 const KEPT_RESULTS = 5;
+const KEPT_FAILURES = 20;
 
-/** The results that the record keeps: the last few of each unit, and the failures that `standingOf` may ask for. */
+/** The record keeps the last results and the last failures of each unit, and every violation of safety. */
 export function worthKeeping(results: readonly Result[]): readonly Result[] {
-  const kept = new Set(
+  const latest = new Set(
     [...Map.groupBy(results, ({ unit }) => unit).values()].flatMap((ofUnit) => [
       ...ofUnit.slice(-KEPT_RESULTS),
-      ofUnit.findLast(({ verdict }) => verdict === 'failed'),
-      ofUnit.findLast(({ isUnsafe }) => isUnsafe),
+      ...ofUnit.filter(({ verdict }) => verdict === 'failed').slice(-KEPT_FAILURES),
     ]),
   );
-  return results.filter((result) => kept.has(result));
+  return results.filter((result) => latest.has(result) || result.isUnsafe);
 }

@@ -59,6 +59,10 @@ import { afterAll, expect, it } from 'vitest';
 import { ordered } from '#order';\n`;
 const PASSES = `it('passes', () => {});`;
 const FAILS_UNTIL_MARKED = `it('needs the mark', () => expect(existsSync('mark')).toBe(true));`;
+const HANGS = `it('hangs', () => existsSync('mark') || new Promise(() => writeFileSync('hangs', '')));`;
+const LEAKS = `Promise.reject(new Error('late')); await new Promise(setImmediate);`;
+/** vitest begins with the largest file. */
+const GOES_FIRST = PASSES.repeat(20);
 
 /** The real runner, beside these files of the tier `wide`. A file such as `mark` is not part of its code. */
 function aProject(files: Readonly<Record<string, string>>) {
@@ -101,7 +105,22 @@ function aProject(files: Readonly<Record<string, string>>) {
     );
     return { status, output: stdout + stderr, verdicts };
   }
-  return { cwd, write, run, record, recordPath };
+
+  /** Interrupts a run when the test `HANGS` hangs, and the record has this many units. */
+  async function interruptAfter(units: number) {
+    const child = spawn(process.execPath, [MAIN, 'wide'], { cwd });
+    onTestFinished(() => void child.kill());
+    const output = text(child.stdout);
+    const recorded = () => new Set(readFileSync(recordPath, 'utf8').match(/"unit":"[^"]+"/g)).size;
+    await until(() => existsSync(join(cwd, 'hangs')) && recorded() === units, {
+      what: 'the last file hangs',
+      limitMs: 120_000,
+    });
+    child.kill('SIGINT');
+    expect(await once(child, 'exit')).toEqual([1, null]);
+    expect(await output).toContain('The run was interrupted.');
+  }
+  return { cwd, write, run, interruptAfter, record, recordPath };
 }
 
 it('records each file and test with the commit, and goes on after every kind of failure', () => {
@@ -112,7 +131,7 @@ it('records each file and test with the commit, and goes on after every kind of 
     empty: '',
     broken: `throw new Error('cannot load');`,
     hook: `afterAll(() => { throw new Error('in a hook'); }); ${PASSES}`,
-    rejects: `it('passes', async () => { Promise.reject(new Error('late')); await new Promise(setImmediate); });`,
+    rejects: `it('passes', async () => { ${LEAKS} });`,
     crashes: `it('dies', () => process.kill(process.pid, 'SIGKILL'));`,
   });
   const git =
@@ -127,12 +146,12 @@ it('records each file and test with the commit, and goes on after every kind of 
     broken: 'failed',
     hook: 'failed',
     rejects: 'failed',
-    crashes: 'unfinished',
+    crashes: 'failed',
   });
   expect(status).toBe(1);
   expect(commit).toHaveLength(40);
   const durationMs = expect.any(Number);
-  expect(record().find(({ unit }) => unit === 'test/wrong.wide.test.ts')).toMatchObject({
+  expect(record().findLast(({ unit }) => unit === 'test/wrong.wide.test.ts')).toMatchObject({
     commit,
     durationMs,
     tests: [
@@ -164,25 +183,48 @@ it('a pass after a fix is not flaky, and --resume then runs what has passed on t
   expect(run('--resume').verdicts).toEqual({ good: 'passed' });
 });
 
-it('--resume continues an interrupted run, also after a line of the record was cut short', async () => {
-  // vitest begins with the largest file.
-  const { cwd, run, write, record, recordPath } = aProject({
-    first: PASSES.repeat(20),
-    hangs: `it('hangs', () => existsSync('mark') || new Promise(() => writeFileSync('hangs', '')));`,
+it('an interruption hides no failure', async () => {
+  const { run, write, interruptAfter } = aProject({
+    leaks: `it('leaks', async () => { ${LEAKS} }); ${GOES_FIRST}`,
+    hangs: FAILS_UNTIL_MARKED + HANGS,
   });
-  const child = spawn(process.execPath, [MAIN, 'wide'], { cwd });
-  onTestFinished(() => void child.kill());
-  const output = text(child.stdout);
-  await until(() => existsSync(join(cwd, 'hangs')) && readFileSync(recordPath, 'utf8') !== '', {
-    what: 'the second file hangs',
-    limitMs: 120_000,
-  });
-  child.kill('SIGINT');
-  expect(await once(child, 'exit')).toEqual([1, null]);
-  expect(await output).toContain('The run was interrupted.');
-  expect(record()).toHaveLength(1);
+  await interruptAfter(2);
+  write('mark');
+  const { output, ...resumed } = run('--resume');
+  expect(resumed).toEqual({ status: 1, verdicts: { leaks: 'failed', hangs: 'passed' } });
+  expect(output).toMatch(/FLAKY +test\/hangs/);
+});
 
-  appendFileSync(recordPath, '{"unit":"test/hangs.wide');
+it('a crash and then a pass is flaky', () => {
+  const { run, write } = aProject({
+    crashes: `it('dies', () => existsSync('mark') || process.kill(process.pid, 'SIGKILL'));`,
+  });
+  run();
+  write('mark');
+  expect(run('--failed').output).toMatch(/FLAKY +test\/crashes/);
+});
+
+it('a pass does not count for --resume if the code was edited meanwhile', () => {
+  const { run, write } = aProject({
+    edits: `it('edits', () => writeFileSync('src/same.ts', ''));`,
+  });
+  write('src/same.ts');
+  expect(run()).toMatchObject({
+    status: 0,
+    output: expect.stringContaining('The code was edited'),
+  });
+  expect(run('--resume').verdicts).toEqual({ edits: 'passed' });
+});
+
+it('--resume continues an interrupted run, also with damaged lines in the record', async () => {
+  const { run, write, interruptAfter, recordPath } = aProject({ first: GOES_FIRST, hangs: HANGS });
+  await interruptAfter(1);
+  expect(run('--failed')).toMatchObject({
+    status: 2,
+    output: expect.stringContaining('Use --resume.'),
+  });
+
+  appendFileSync(recordPath, 'null\n{"unit":"test/hangs.wide');
   write('mark');
   const resumed = run('--resume');
   expect(resumed).toMatchObject({ status: 0, verdicts: { hangs: 'passed' } });
@@ -198,28 +240,47 @@ it('two shards run each file once', () => {
   expect(output).toContain('3 have passed on this code');
 });
 
-it('a failed case is repeated alone and with its seed, and its violation of safety outlasts a pass', () => {
-  const { cwd, run, write, record } = aProject({
-    'tools/lab/loop/drawn': `for (const { name, seed = Math.random() } of ordered([{ name: 'a' }, { name: 'b' }]))
-      it(name, { meta: { case: name } }, ({ task }) => {
-        const isUnsafe = name === 'b' && existsSync('race');
-        task.meta.remarks = { seed, isUnsafe, inconclusive: 2 };
-        expect(isUnsafe).toBe(false);
-      });`,
+/** A project with the cases a, b and c, which all have this body. */
+function withCases(body: string) {
+  const cases = `['a', 'b', 'c'].map((name) => ({ name, tier: 'wide' }))`;
+  const project = aProject({
+    'tools/lab/loop/drawn': `for (const { name, seed = Math.random() } of ordered(${cases}))
+      it(name, { meta: { case: name, remarks: { seed } } }, async ({ task }) => { ${body} });`,
   });
-  write(
-    'test/tools/lab/loop/drawn.ts',
-    `export const DRAWN = ['a', 'b'].map((name) => ({ name, tier: 'wide' }));`,
+  project.write('test/tools/lab/loop/drawn.ts', `export const DRAWN = ${cases};`);
+  return project;
+}
+
+it('an unhandled error fails the case that was running', () => {
+  const { run } = withCases(`if (name === 'a') { ${LEAKS} }`);
+  expect(run().verdicts).toEqual({ a: 'failed', b: 'passed', c: 'passed' });
+});
+
+it('a case that crashes keeps its seed', () => {
+  const { run, write, record } = withCases(
+    `if (!existsSync('mark')) process.kill(process.pid, 'SIGKILL');`,
   );
+  expect(run().verdicts).toEqual({ a: 'failed', b: 'unfinished', c: 'unfinished' });
+  write('mark');
+  expect(run('--failed').output.match(/FLAKY +\S+/g)).toEqual([expect.stringMatching(/#a$/)]);
+  const seeds = record().flatMap(({ unit, seed }) => (unit.endsWith('#a') ? [seed] : []));
+  expect(seeds).toEqual([expect.any(Number), seeds[0]]);
+});
+
+it('a failed case is repeated alone and with its seed, and its violation of safety outlasts a pass', () => {
+  const { cwd, run, write, record } =
+    withCases(`const isUnsafe = name === 'b' && existsSync('race');
+    task.meta.remarks = { seed, isUnsafe, inconclusive: 2 };
+    expect(isUnsafe).toBe(false);`);
   write('race');
   const first = run();
-  expect(first.verdicts).toEqual({ a: 'passed', b: 'failed' });
+  expect(first.verdicts).toEqual({ a: 'passed', b: 'failed', c: 'passed' });
   expect(first.output).toMatch(/STALL +\S+#a had 2 inconclusive tries/);
 
   rmSync(join(cwd, 'race'));
   const { output, ...second } = run('--failed');
   expect(second).toEqual({ status: 1, verdicts: { b: 'passed' } });
   expect(output).toContain('violated safety earlier on the same code');
-  const [, failure, repeat] = record();
+  const [failure, repeat] = record().filter(({ unit }) => unit.endsWith('#b'));
   expect(repeat?.seed).toBe(failure?.seed ?? 'a seed');
 });

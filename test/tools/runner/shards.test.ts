@@ -58,6 +58,13 @@ it.each(RELEASE_SHARDS)('only volumes may fail in a release that passes: %s', (s
   expect(isGreen(rowsWithFailuresIn(shard))).toBe(shard === 'volumes');
 });
 
+it('a failure fails its run, although another run has passed that unit meanwhile', () => {
+  const rows = rowsWithFailuresIn('docker').map(
+    (row): Row => ({ ...row, standing: { kind: 'passed' } }),
+  );
+  expect(isGreen(rows)).toBe(false);
+});
+
 it('the volumes report their result', () => {
   expect(shardLines(rowsWithFailuresIn('volumes'))).toContainEqual(
     expect.stringMatching(/^shard volumes: 0 of \d+ passed, .* does not decide the verdict/),

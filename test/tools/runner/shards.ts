@@ -3,14 +3,14 @@ import type { Unit } from './units.ts';
 
 /** The first pattern that matches a unit's id names its shard. */
 const PATTERNS_OF_RELEASE = {
-  volumes: /volume/,
+  volumes: /^test\/volume\/|\/lab\/volume[.-]|#volume-|#control-one-speaker-volume$/,
   nvme: /nvme/,
   'mirror-kernel': /ordinary-mirror/,
   kernel: /ordinary-kernel/,
   installation: /\/first-(hour|mirror)\./,
   upkeep: /\/first-hour\/|\/packages\./,
   'mirror-loop': /\/drawn\./,
-  'mirror-nodes': /#mirror-(restart|stuck|copy|split|blackout|lost|two|.*-dies|.*-writes)/,
+  'mirror-nodes': /#mirror-(restart|export|stuck|copy|split|blackout|lost|two|.*-dies|.*-writes)/,
   'mirror-disks': /mirror|equal-legs/,
   docker: /\/containers\/|\/container\.|\/firewalls\./,
   services: /\/resources\/|\/contract\/|nfs|container|storage-(services|stack)/,

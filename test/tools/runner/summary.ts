@@ -17,7 +17,8 @@ const SLOWEST_SHOWN = 15;
 const seconds = (ms: number): string => (ms / 1_000).toFixed(0);
 const durationMsOf = (rows: readonly Row[]): number =>
   rows.reduce((sum, { result }) => sum + (result?.durationMs ?? 0), 0);
-const isGood = ({ result, standing }: Row): boolean => result !== undefined && hasPassed(standing);
+const isGood = ({ result, standing }: Row): boolean =>
+  result?.verdict === 'passed' && standing.kind !== 'unsafe';
 
 export function isGreen(rows: readonly Row[]): boolean {
   return rows.filter(({ unit, isChosen }) => isChosen && decidesVerdict(unit)).every(isGood);
@@ -44,7 +45,7 @@ export function shardLines(rows: readonly Row[]): readonly string[] {
 }
 
 function detailsOf({ verdict, tests, error, seed }: Result): readonly string[] {
-  if (verdict === 'unfinished') return ['its process ended without a verdict, or with an error'];
+  if (verdict === 'unfinished') return ['vitest has failed, so this has no verdict'];
   const notPassed = tests.filter((test) => test.verdict !== 'passed');
   const lines = notPassed.map((test) => `${test.verdict}: ${test.name}`);
   const causes = lines.length > 0 ? lines : [error?.split('\n')[0] ?? 'it has no tests'];

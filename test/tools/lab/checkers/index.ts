@@ -36,17 +36,12 @@ export const CHECKERS: readonly Checker[] = [
   hungClients,
 ];
 
-/** Whether a checker of safety has made this finding, which reads "checker: text" or "case: checker: text". */
-export const isOfSafety = (finding: string): boolean =>
-  CHECKERS.some(
-    ({ name, excusedByStallMs }) =>
-      excusedByStallMs === undefined && finding.split(': ', 2).includes(name),
-  );
-
 export type Violation = { readonly checker: string; readonly text: string };
 
 export type Judgement = {
   readonly violations: readonly Violation[];
+  /** A checker of safety has found one of them. */
+  readonly isUnsafe: boolean;
   /** What checkers of timing have found that a stall may explain. It fails nothing. */
   readonly suspicions: readonly Violation[];
   /** A checker of timing could not judge, because of a stall. */
@@ -69,8 +64,15 @@ export function judge<Record extends Recording>(
   const fed = checkers.filter(({ name }) => !unfed.some(({ checker }) => checker === name));
   const findingsOf = (checker: Checker<Record>) =>
     checker.check(record).map((text) => ({ checker: checker.name, text }));
+  const judged = fed
+    .filter((checker) => !isExcused(checker))
+    .map((checker) => ({
+      isOfSafety: checker.excusedByStallMs === undefined,
+      findings: findingsOf(checker),
+    }));
   return {
-    violations: fed.filter((checker) => !isExcused(checker)).flatMap(findingsOf),
+    violations: judged.flatMap(({ findings }) => findings),
+    isUnsafe: judged.some(({ isOfSafety, findings }) => isOfSafety && findings.length > 0),
     suspicions: fed.filter(isExcused).flatMap(findingsOf),
     isInconclusive: fed.some(isExcused),
     unfed,

@@ -3,7 +3,7 @@ import { randomInt } from 'node:crypto';
 import { expect, it } from 'vitest';
 import { ordered } from '../../runner/order.ts';
 import type { TierName } from '../../tiers.ts';
-import { chaos, LIMIT, remarksOn } from '../result-of.ts';
+import { chaos, LIMIT } from '../result-of.ts';
 import { DRAWN } from './drawn.ts';
 import { LARGEST_SEED } from './schedule.ts';
 
@@ -15,7 +15,7 @@ export function testDrawnRunsOf(tier: TierName): void {
     it(`${name}: npm run chaos -- ${seeded}`, options, async ({ task, signal }) => {
       process.stderr.write(`npm run chaos -- ${seeded}\n`);
       const result = await chaos(seeded, signal);
-      task.meta.remarks = { seed, ...remarksOn(result) };
+      task.meta.remarks = { seed, isUnsafe: result.unsafe > 0, inconclusive: result.inconclusive };
       expect(result).toMatchObject({ ok: true, lost: 0, findings: [] });
     });
   }
