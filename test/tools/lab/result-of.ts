@@ -1,7 +1,6 @@
 /** Runs the laboratory's commands as a user does. So they may have another system than the tier that asks for them. */
 import { spawn } from 'node:child_process';
 import { text } from 'node:stream/consumers';
-import type { Tally } from './loop/run.ts';
 import type { Result } from './loop/search.ts';
 
 /** A case may be played three times, and the longest one takes six minutes. */
@@ -19,7 +18,7 @@ async function lastLineOf(program: string, argv: string, signal: AbortSignal): P
 export const resultOf = (argv: string, signal: AbortSignal) =>
   lastLineOf('test/tools/lab/main.ts', argv, signal);
 
-export type ChaosResult = Result & Pick<Tally, 'inconclusive' | 'unsafe'>;
+export type ChaosResult = Result & { readonly inconclusive: number };
 
 /** The last line of `npm run chaos -- ARGV --json`. */
 export const chaos = (argv: string, signal: AbortSignal) =>

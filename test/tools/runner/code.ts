@@ -1,9 +1,10 @@
 /** Names the code that a run tests. */
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { globSync, readFileSync, statSync } from 'node:fs';
-import { join, relative } from 'node:path';
+import { globSync, lstatSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { ROOT } from '../tiers.ts';
+import type { Code } from './result.ts';
 
 /** Tests also read the manual and each other, so everything counts. A log that is written beside them does not. */
 const INPUTS = [
@@ -13,26 +14,17 @@ const INPUTS = [
 /** These change what the tests do. */
 const VARIABLES = ['HOLDFAST_MUTANT', 'HOLDFAST_SEED'];
 
-function inputPaths(): readonly string[] {
-  return globSync(INPUTS, { cwd: ROOT, withFileTypes: true })
-    .filter((entry) => entry.isFile())
-    .map(({ parentPath, name }) => join(parentPath, name))
-    .sort();
-}
-
-export function digestOfCode(): string {
+export function readCode(): Code {
   const hash = createHash('sha256');
   hash.update(JSON.stringify(VARIABLES.map((name) => process.env[name])));
-  for (const path of inputPaths())
-    hash.update(`\0${relative(ROOT, path)}\0`).update(readFileSync(path));
-  return hash.digest('hex').slice(0, 16);
+  let editedAtMs = 0;
+  for (const path of globSync(INPUTS, { cwd: ROOT }).sort()) {
+    const status = lstatSync(join(ROOT, path));
+    editedAtMs = Math.max(editedAtMs, status.ctimeMs);
+    if (status.isFile()) hash.update(`\0${path}\0`).update(readFileSync(join(ROOT, path)));
+  }
+  return { digest: hash.digest('hex').slice(0, 16), editedAt: new Date(editedAtMs).toISOString() };
 }
-
-/** Unlike the digest, this also changes with an edit that is undone again. */
-export const stampOfEdits = (): string =>
-  inputPaths()
-    .map((path) => `${path} ${statSync(path).mtimeMs}`)
-    .join();
 
 /** Null without Git, or outside a repository. */
 export function currentCommit(): string | null {

@@ -8,9 +8,9 @@ import { BASICS, CORE_TIER, PROGRAMS_TIER } from '../sandbox/needs.ts';
 import { type Needs, PackagesMissing, provide } from '../sandbox/packages.ts';
 import { enterSandbox, whyNoSandbox } from '../sandbox/sandbox.ts';
 import { TIERS, type TierName } from '../tiers.ts';
-import { currentCommit, digestOfCode, stampOfEdits } from './code.ts';
+import { currentCommit, readCode } from './code.ts';
 import { runUnits } from './execution.ts';
-import { forgetCodeOf, prepareRecord, RECORD_FOLDER, readRecord } from './record.ts';
+import { prepareRecord, RECORD_FOLDER, readRecord } from './record.ts';
 import { choose, Misuse, parseRequest, USAGE } from './request.ts';
 import { hasFailed, type Result, type Run, standingOf } from './result.ts';
 import * as summary from './summary.ts';
@@ -65,15 +65,15 @@ function printSummary(tier: TierName, rows: readonly summary.Row[], isInterrupte
 async function main(): Promise<number> {
   const request = parseRequest(process.argv.slice(2));
   const { tier } = request;
-  const edits = stampOfEdits();
+  const code = readCode();
   const run: Run = {
     begunAt: new Date().toISOString(),
     commit: currentCommit(),
-    code: digestOfCode(),
+    code: code.digest,
   };
   const units = await unitsOf(tier);
   const earlier = readResults(units);
-  const standingBefore = (unit: Unit) => standingOf(earlier(unit), run.code);
+  const standingBefore = (unit: Unit) => standingOf(unit, earlier(unit), code);
   const chosen = choose(units, request, standingBefore);
 
   const obstacle = TIERS[tier].needsRoot ? prepareMachine(needsOf(tier, chosen)) : null;
@@ -94,22 +94,16 @@ async function main(): Promise<number> {
   for (const recorded of tiersOf(chosen)) prepareRecord(recorded);
   const failedSeedOf = (unit: Unit) => {
     const standing = standingBefore(unit);
-    return standing.kind === 'failed' || standing.kind === 'unsafe'
-      ? standing.failure.seed
-      : undefined;
+    return 'failure' in standing ? standing.failure.seed : undefined;
   };
   await runUnits(chosen, { run, failedSeedOf, signal });
-  if (stampOfEdits() !== edits) {
-    console.log('\nThe code was edited during this run, so --resume will not count its results.');
-    for (const recorded of tiersOf(chosen)) forgetCodeOf(run, recorded);
-  }
 
   const results = readResults(units);
   const rows = units.map((unit) => ({
     unit,
     isChosen: chosen.includes(unit),
     result: results(unit).findLast(({ begunAt }) => begunAt === run.begunAt),
-    standing: standingOf(results(unit), run.code),
+    standing: standingOf(unit, results(unit), code),
   }));
   printSummary(tier, rows, signal.aborted);
   return summary.isGreen(rows) && !signal.aborted ? 0 : 1;

@@ -1,8 +1,8 @@
 /**
  * A reporter for vitest that appends the results of units to the record.
  *
- * A run may be killed at any moment, so each failure is appended as soon as it is known. A unit may therefore get
- * several lines in one run, and the last one holds.
+ * A run may be killed at any moment, so a failure is appended as soon as vitest reports it, and a pass only when its
+ * unit has ended. A unit may therefore get several lines in one run, and the last one holds.
  */
 import { relative } from 'node:path';
 import type {
@@ -60,6 +60,11 @@ function unitOf(test: TestCase): string {
   return name === undefined ? file : caseId(file, name);
 }
 
+const outcomeOfTest = (test: TestCase): Outcome => ({
+  ...outcomeOf(unitOf(test), test.diagnostic()?.duration ?? 0, [test]),
+  ...test.meta().remarks,
+});
+
 // biome-ignore lint/style/noDefaultExport: vitest loads a reporter by its default export.
 export default class RecordReporter implements Reporter {
   readonly #order = assertDefined(readOrder(), "the runner's order");
@@ -86,26 +91,26 @@ export default class RecordReporter implements Reporter {
 
   onTestCaseResult(test: TestCase): void {
     this.#chargeUnhandled();
-    const { case: name, remarks } = test.meta();
-    const outcome = {
-      ...outcomeOf(unitOf(test), test.diagnostic()?.duration ?? 0, [test]),
-      ...remarks,
-    };
-    const isFirstFailure = outcome.verdict === 'failed' && !this.#outcomes.has(outcome.unit);
-    if (name !== undefined || isFirstFailure) this.#append(test.module.relativeModuleId, outcome);
+    const file = test.module.relativeModuleId;
+    const isFirstFailure = test.result().state === 'failed' && !this.#outcomes.has(unitOf(test));
+    // The last case ends with its file, whose hooks may still fail.
+    const endsUnit = test.meta().case !== undefined && test !== this.#tests.get(file)?.at(-1);
+    if (isFirstFailure || endsUnit) this.#append(file, outcomeOfTest(test));
   }
 
   onTestModuleEnd(module: TestModule): void {
     this.#chargeUnhandled();
     const file = module.relativeModuleId;
+    const tests = [...module.children.allTests()];
     const errors = [module, ...module.children.allSuites()].flatMap((suite) => suite.errors());
     for (const { message } of errors) this.#charge(file, this.#testAt(file), message);
-    if (this.#order.cases.length > 0) return;
     // Some files do their work while they are loaded.
     const { collectDuration, duration } = module.diagnostic();
+    const last = tests.at(-1);
+    const endsWithCase = last?.meta().case !== undefined;
     this.#append(
       file,
-      outcomeOf(file, collectDuration + duration, [...module.children.allTests()]),
+      endsWithCase ? outcomeOfTest(last) : outcomeOf(file, collectDuration + duration, tests),
     );
   }
 

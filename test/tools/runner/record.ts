@@ -12,7 +12,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { ROOT, type TierName } from '../tiers.ts';
-import { type Result, type Run, worthKeeping } from './result.ts';
+import { type Result, worthKeeping } from './result.ts';
 
 export const RECORD_FOLDER = 'node_modules/.cache/holdfast-results';
 
@@ -35,23 +35,12 @@ export function readRecord(tier: TierName): readonly Result[] {
   return readFileSync(pathOf(tier), 'utf8').split('\n').flatMap(parseLine);
 }
 
-function rewriteRecord(tier: TierName, results: readonly Result[]): void {
-  mkdirSync(join(ROOT, RECORD_FOLDER), { recursive: true });
-  const draft = `${pathOf(tier)}.${process.pid}`;
-  writeFileSync(draft, results.map(lineOf).join(''));
-  renameSync(draft, pathOf(tier));
-}
-
 /** Call this before a run appends. It creates the file, and drops old results and damaged lines. */
 export function prepareRecord(tier: TierName): void {
-  rewriteRecord(tier, worthKeeping(readRecord(tier)));
-}
-
-/** For a run during which the code was edited: nobody knows which version each unit has tested. */
-export function forgetCodeOf({ begunAt }: Run, tier: TierName): void {
-  const relabel = (result: Result) =>
-    result.begunAt === begunAt ? { ...result, code: 'edited' } : result;
-  rewriteRecord(tier, readRecord(tier).map(relabel));
+  mkdirSync(join(ROOT, RECORD_FOLDER), { recursive: true });
+  const draft = `${pathOf(tier)}.${process.pid}`;
+  writeFileSync(draft, worthKeeping(readRecord(tier)).map(lineOf).join(''));
+  renameSync(draft, pathOf(tier));
 }
 
 export function appendToRecord(tier: TierName, result: Result): void {

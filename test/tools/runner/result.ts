@@ -1,4 +1,5 @@
 /** The result of one run of a unit, and what all results of that unit say about it. Pure. */
+import type { Unit } from './units.ts';
 
 /** `unfinished`: vitest has failed before it got to the unit, or with an error that belongs to no unit. */
 export type Verdict = 'passed' | 'failed' | 'unfinished';
@@ -13,8 +14,6 @@ export type TestResult = {
 export type Remarks = {
   /** The seed from which its rounds were drawn. */
   seed?: number;
-  /** A checker of safety has found a violation. */
-  isUnsafe?: boolean;
   /** How many tries of its rounds a stall of the host has made inconclusive. The laboratory plays those again. */
   inconclusive?: number;
 };
@@ -28,13 +27,20 @@ export type Outcome = Readonly<Remarks> & {
   readonly error?: string;
 };
 
+/** The files that are tested, whether committed or not. */
+export type Code = {
+  readonly digest: string;
+  /** When one of them was last written, as an ISO 8601 time. */
+  readonly editedAt: string;
+};
+
 /** What all results of one `npm test` have in common. */
 export type Run = {
   /** An ISO 8601 time. */
   readonly begunAt: string;
   /** Null outside a Git repository. */
   readonly commit: string | null;
-  /** A digest of the files that were tested, whether committed or not. */
+  /** The digest of the code when the run began. */
   readonly code: string;
 };
 
@@ -42,40 +48,48 @@ export type Result = Run & Outcome;
 
 export type Standing =
   | { readonly kind: 'not-run' | 'passed' | 'passed-on-other-code' }
-  /** `flaky` and `unsafe` have passed in their last run, after `failure` on the same code. */
-  | { readonly kind: 'failed' | 'flaky' | 'unsafe'; readonly failure: Result };
+  /** The flaky ones have passed in their last run, after `failure` on the same code. */
+  | { readonly kind: 'failed' | 'flaky' | 'flaky-case'; readonly failure: Result };
 
 /**
- * Results on the present code outrank all others. A pass does not cancel a violation of safety, because a race that
- * corrupts data need not show in every run.
+ * Results on the present code outrank all others. A pass counts only if no file was written since its run began,
+ * because that run may have tested an edit that is undone by now.
  *
- * @param results of one unit, oldest first
+ * A pass does not cancel the failure of a case. The laboratory has already ruled out a stall of the host, and a race
+ * that corrupts data need not show in every run.
+ *
+ * @param results of this unit, oldest first
  */
-export function standingOf(results: readonly Result[], code: string): Standing {
-  const onThisCode = results.filter((result) => result.code === code);
+export function standingOf(
+  unit: Pick<Unit, 'kind'>,
+  results: readonly Result[],
+  code: Code,
+): Standing {
+  const onThisCode = results.filter((result) => result.code === code.digest);
   const last = onThisCode.at(-1) ?? results.at(-1);
   if (last === undefined) return { kind: 'not-run' };
   if (last.verdict !== 'passed') return { kind: 'failed', failure: last };
-  if (last.code !== code) return { kind: 'passed-on-other-code' };
-  const failures = onThisCode.filter(({ verdict }) => verdict === 'failed');
-  const failure = failures.findLast(({ isUnsafe }) => isUnsafe) ?? failures.at(-1);
-  if (failure === undefined) return { kind: 'passed' };
-  return { kind: failure.isUnsafe ? 'unsafe' : 'flaky', failure };
+  const failure = onThisCode.findLast(({ verdict }) => verdict === 'failed');
+  if (failure !== undefined && unit.kind === 'case') return { kind: 'flaky-case', failure };
+  if (last.code !== code.digest || last.begunAt < code.editedAt)
+    return { kind: 'passed-on-other-code' };
+  return failure === undefined ? { kind: 'passed' } : { kind: 'flaky', failure };
 }
 
 export const hasPassed = ({ kind }: Standing): boolean => kind === 'passed' || kind === 'flaky';
-export const hasFailed = ({ kind }: Standing): boolean => kind === 'failed' || kind === 'unsafe';
+export const hasFailed = ({ kind }: Standing): boolean =>
+  kind === 'failed' || kind === 'flaky-case';
 
 const KEPT_RESULTS = 5;
-const KEPT_FAILURES = 20;
+const KEPT_FAILURES = 100;
 
-/** The record keeps the last results and the last failures of each unit, and every violation of safety. */
+/** The record keeps the last results of each unit, and its failures for much longer. */
 export function worthKeeping(results: readonly Result[]): readonly Result[] {
-  const latest = new Set(
+  const kept = new Set(
     [...Map.groupBy(results, ({ unit }) => unit).values()].flatMap((ofUnit) => [
       ...ofUnit.slice(-KEPT_RESULTS),
       ...ofUnit.filter(({ verdict }) => verdict === 'failed').slice(-KEPT_FAILURES),
     ]),
   );
-  return results.filter((result) => latest.has(result) || result.isUnsafe);
+  return results.filter((result) => kept.has(result));
 }

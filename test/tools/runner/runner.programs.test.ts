@@ -209,10 +209,7 @@ it('a pass does not count for --resume if the code was edited meanwhile', () => 
     edits: `it('edits', () => writeFileSync('src/same.ts', ''));`,
   });
   write('src/same.ts');
-  expect(run()).toMatchObject({
-    status: 0,
-    output: expect.stringContaining('The code was edited'),
-  });
+  expect(run().status).toBe(0);
   expect(run('--resume').verdicts).toEqual({ edits: 'passed' });
 });
 
@@ -241,11 +238,11 @@ it('two shards run each file once', () => {
 });
 
 /** A project with the cases a, b and c, which all have this body. */
-function withCases(body: string) {
+function withCases(body: string, hooks = '') {
   const cases = `['a', 'b', 'c'].map((name) => ({ name, tier: 'wide' }))`;
   const project = aProject({
     'tools/lab/loop/drawn': `for (const { name, seed = Math.random() } of ordered(${cases}))
-      it(name, { meta: { case: name, remarks: { seed } } }, async ({ task }) => { ${body} });`,
+      it(name, { meta: { case: name, remarks: { seed } } }, async ({ task }) => { ${body} }); ${hooks}`,
   });
   project.write('test/tools/lab/loop/drawn.ts', `export const DRAWN = ${cases};`);
   return project;
@@ -254,6 +251,17 @@ function withCases(body: string) {
 it('an unhandled error fails the case that was running', () => {
   const { run } = withCases(`if (name === 'a') { ${LEAKS} }`);
   expect(run().verdicts).toEqual({ a: 'failed', b: 'passed', c: 'passed' });
+});
+
+it('a crash after the last case fails that case, also beside another failure', () => {
+  const { run } = withCases(
+    `expect(name).not.toBe('a');`,
+    `afterAll(async () => {
+    await new Promise((resolve) => setTimeout(resolve, 500)); // vitest reports results every 100 ms.
+    process.kill(process.pid, 'SIGKILL');
+  });`,
+  );
+  expect(run().verdicts).toEqual({ a: 'failed', b: 'passed', c: 'failed' });
 });
 
 it('a case that crashes keeps its seed', () => {
@@ -267,11 +275,9 @@ it('a case that crashes keeps its seed', () => {
   expect(seeds).toEqual([expect.any(Number), seeds[0]]);
 });
 
-it('a failed case is repeated alone and with its seed, and its violation of safety outlasts a pass', () => {
-  const { cwd, run, write, record } =
-    withCases(`const isUnsafe = name === 'b' && existsSync('race');
-    task.meta.remarks = { seed, isUnsafe, inconclusive: 2 };
-    expect(isUnsafe).toBe(false);`);
+it('a failed case is repeated alone and with its seed, and its failure outlasts a pass', () => {
+  const { cwd, run, write, record } = withCases(`task.meta.remarks = { seed, inconclusive: 2 };
+    expect(name === 'b' && existsSync('race')).toBe(false);`);
   write('race');
   const first = run();
   expect(first.verdicts).toEqual({ a: 'passed', b: 'failed', c: 'passed' });
@@ -280,7 +286,7 @@ it('a failed case is repeated alone and with its seed, and its violation of safe
   rmSync(join(cwd, 'race'));
   const { output, ...second } = run('--failed');
   expect(second).toEqual({ status: 1, verdicts: { b: 'passed' } });
-  expect(output).toContain('violated safety earlier on the same code');
+  expect(output).toMatch(/FLAKY +\S+#b .* For a case, that is a failure/);
   const [failure, repeat] = record().filter(({ unit }) => unit.endsWith('#b'));
   expect(repeat?.seed).toBe(failure?.seed ?? 'a seed');
 });

@@ -18,7 +18,7 @@ const seconds = (ms: number): string => (ms / 1_000).toFixed(0);
 const durationMsOf = (rows: readonly Row[]): number =>
   rows.reduce((sum, { result }) => sum + (result?.durationMs ?? 0), 0);
 const isGood = ({ result, standing }: Row): boolean =>
-  result?.verdict === 'passed' && standing.kind !== 'unsafe';
+  result?.verdict === 'passed' && standing.kind !== 'flaky-case';
 
 export function isGreen(rows: readonly Row[]): boolean {
   return rows.filter(({ unit, isChosen }) => isChosen && decidesVerdict(unit)).every(isGood);
@@ -55,8 +55,8 @@ function detailsOf({ verdict, tests, error, seed }: Result): readonly string[] {
 const HEADINGS = {
   failed: (id: string) => `FAILED  ${id}`,
   flaky: (id: string) => `FLAKY   ${id} has passed, but it failed earlier on the same code`,
-  unsafe: (id: string) =>
-    `FAILED  ${id} has passed, but it violated safety earlier on the same code`,
+  'flaky-case': (id: string) =>
+    `FLAKY   ${id} has passed, but it failed earlier on the same code. For a case, that is a failure.`,
 } as const;
 
 /** Names what has failed or is flaky in the whole tier, and the rounds that the laboratory has played again. */

@@ -14,31 +14,24 @@ export function testCasesOf(tier: TierName): void {
   const player = new CasePlayer(tally, (line) => lines.push(line));
   afterAll(() => player.close());
 
-  /** Only a command of its own can enter another system than the tier's. */
-  async function playInCommand({ name }: Case, signal: AbortSignal) {
-    await player.close();
-    const result = await chaos(`--case ${name}`, signal);
-    tally.inconclusive += result.inconclusive;
-    tally.unsafe += result.unsafe;
-    return result;
+  async function play(chosen: Case, signal: AbortSignal) {
+    lines.length = 0;
+    // Only a command of its own can enter another system than the tier's.
+    if (chosen.site.setup.system !== undefined) {
+      await player.close();
+      return await chaos(`--case ${chosen.name}`, signal);
+    }
+    const before = tally.inconclusive;
+    const result = await player.play(chosen);
+    return { ...result, inconclusive: tally.inconclusive - before };
   }
 
   for (const chosen of ordered(casesOf(tier))) {
     const options = { ...LIMIT, meta: { case: chosen.name } };
     it(`${chosen.name}: ${chosen.about}`, options, async ({ task, signal }) => {
-      lines.length = 0;
-      const before = { ...tally };
-      try {
-        const { findings, pages } = await (chosen.site.setup.system === undefined
-          ? player.play(chosen)
-          : playInCommand(chosen, signal));
-        expect(findings, [...lines, ...pages].join('\n')).toEqual([]);
-      } finally {
-        task.meta.remarks = {
-          isUnsafe: tally.unsafe > before.unsafe && chosen.isControlOf === undefined,
-          inconclusive: tally.inconclusive - before.inconclusive,
-        };
-      }
+      const { findings, pages, inconclusive } = await play(chosen, signal);
+      task.meta.remarks = { inconclusive };
+      expect(findings, [...lines, ...pages].join('\n')).toEqual([]);
     });
   }
 }

@@ -40,8 +40,6 @@ export type Violation = { readonly checker: string; readonly text: string };
 
 export type Judgement = {
   readonly violations: readonly Violation[];
-  /** A checker of safety has found one of them. */
-  readonly isUnsafe: boolean;
   /** What checkers of timing have found that a stall may explain. It fails nothing. */
   readonly suspicions: readonly Violation[];
   /** A checker of timing could not judge, because of a stall. */
@@ -64,15 +62,8 @@ export function judge<Record extends Recording>(
   const fed = checkers.filter(({ name }) => !unfed.some(({ checker }) => checker === name));
   const findingsOf = (checker: Checker<Record>) =>
     checker.check(record).map((text) => ({ checker: checker.name, text }));
-  const judged = fed
-    .filter((checker) => !isExcused(checker))
-    .map((checker) => ({
-      isOfSafety: checker.excusedByStallMs === undefined,
-      findings: findingsOf(checker),
-    }));
   return {
-    violations: judged.flatMap(({ findings }) => findings),
-    isUnsafe: judged.some(({ isOfSafety, findings }) => isOfSafety && findings.length > 0),
+    violations: fed.filter((checker) => !isExcused(checker)).flatMap(findingsOf),
     suspicions: fed.filter(isExcused).flatMap(findingsOf),
     isInconclusive: fed.some(isExcused),
     unfed,

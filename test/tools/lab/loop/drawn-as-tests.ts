@@ -15,7 +15,7 @@ export function testDrawnRunsOf(tier: TierName): void {
     it(`${name}: npm run chaos -- ${seeded}`, options, async ({ task, signal }) => {
       process.stderr.write(`npm run chaos -- ${seeded}\n`);
       const result = await chaos(seeded, signal);
-      task.meta.remarks = { seed, isUnsafe: result.unsafe > 0, inconclusive: result.inconclusive };
+      task.meta.remarks = { seed, inconclusive: result.inconclusive };
       expect(result).toMatchObject({ ok: true, lost: 0, findings: [] });
     });
   }

@@ -23,7 +23,6 @@ it('a violation fails the run, and leaves a page with the command that repeats i
     faults: expect.toSatisfy((count: number) => count > 0),
     acknowledged: expect.toSatisfy((count: number) => count > 0),
     lost: 0,
-    unsafe: expect.toSatisfy((count: number) => count > 0),
     violations: expect.toSatisfy((count: number) => count > 0),
     findings: expect.arrayContaining([expect.stringMatching(/^one-speaker: /)]),
   });

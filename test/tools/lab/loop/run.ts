@@ -30,8 +30,6 @@ export class Tally {
   /** Each try of a round counts. */
   rounds = 0;
   inconclusive = 0;
-  /** The rounds in which a checker of safety has found a violation. */
-  unsafe = 0;
   faults = 0;
   acknowledged = 0;
   lost = 0;
@@ -43,10 +41,9 @@ export class Tally {
   /** The checkers that the set-up could not feed, with the reason. */
   readonly unfed: Record<string, string> = {};
 
-  add({ record, isInconclusive, isUnsafe, hasRecovered, suspicions, unfed }: Outcome): void {
+  add({ record, isInconclusive, hasRecovered, suspicions, unfed }: Outcome): void {
     this.rounds += 1;
     if (isInconclusive) this.inconclusive += 1;
-    if (isUnsafe) this.unsafe += 1;
     this.faults += record.faults.length;
     this.acknowledged += record.writes.length;
     if (!hasRecovered) this.unread += record.writes.length;
