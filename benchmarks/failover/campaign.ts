@@ -242,7 +242,8 @@ export class Campaign {
     const { client } = this.#options.lab;
     const ask = `exec 3<>/dev/tcp/${FLOATING_IP}/${LEDGER_PORT}; echo list >&3; cat <&3`;
     const list = await until(
-      async () => (await client.run(['bash', '-c', ask], 5_000).catch(() => '')) || undefined,
+      async () =>
+        (await client.run(['bash', '--norc', '-c', ask], 5_000).catch(() => '')) || undefined,
       { what: 'the application lists what it keeps', limitMs: 60_000 },
     );
     const kept = new Set(list.split('\n'));

@@ -81,7 +81,7 @@ export class NetworkStage {
   answers(address: string): boolean {
     const enter = ['nsenter', '-t', String(this.#neighbour.mark.pid), '--net'];
     works(...enter, 'ip', 'neigh', 'flush', 'dev', 'wire0');
-    return works(...enter, 'bash', '-c', KNOCK, address);
+    return works(...enter, 'bash', '--norc', '-c', KNOCK, address);
   }
 
   /** The source that the neighbour sees of a new connection to its address `to`, from `source` if given. */

@@ -55,7 +55,7 @@ export async function letLeaseEnd(): Promise<void> {
 /** Waits until the client connects to exactly `expected`, of the floating addresses and the machine's own. */
 export async function clientReaches(expected: readonly string[], port = PORT): Promise<void> {
   const connects = async (ip: string) => {
-    const knock = ['timeout', '3', 'bash', '-c', `: <>/dev/tcp/${ip}/${port}`];
+    const knock = ['timeout', '3', 'bash', '--norc', '-c', `: <>/dev/tcp/${ip}/${port}`];
     const { status } = await run([...inside('client'), ...knock], { timeoutMs: 60_000 });
     return status === 0 ? [ip] : [];
   };

@@ -96,7 +96,7 @@ export class SwitchStage {
   }
 
   answersClient(address: string): boolean {
-    return works(...this.#enter('client'), 'bash', '-c', KNOCK, address);
+    return works(...this.#enter('client'), 'bash', '--norc', '-c', KNOCK, address);
   }
 
   answersFrames(mac: string): boolean {

@@ -123,7 +123,7 @@ async function firewall(options: {
   await report('the commands of the manual admit clients and peers', async () => {
     await type(againstTrap);
     await takeOver([], [OWN, ...ALL]);
-    must(...inside('client'), 'bash', '-c', ': <>/dev/tcp/10.99.1.11/7400');
+    must(...inside('client'), 'bash', '--norc', '-c', ': <>/dev/tcp/10.99.1.11/7400');
   });
   await report('a reload loses no ping', async () => ok(!(await losesPings(options.reload))));
   await report('a standby names a rule that omits the virtual MAC', async () => {

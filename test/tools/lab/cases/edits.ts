@@ -94,7 +94,7 @@ async function editUnderLoad(round: Round): Promise<void> {
   const more = [...patient, exporterOf(round), SECOND];
   await succeeds(round, apply(round, more), /in place: starts exporter, second/);
   await site.lab.client.run(
-    ['bash', '-c', '(: </dev/tcp/10.99.3.150/1) 2>&1 | grep refused'],
+    ['bash', '--norc', '-c', '(: </dev/tcp/10.99.3.150/1) 2>&1 | grep refused'],
     5_000,
   );
 

@@ -41,7 +41,8 @@ export function commandSession(
   script: (receipt: string) => string,
   limitMs: number,
 ): Session {
-  const bounded = ['timeout', '--signal=KILL', `${limitMs / 1_000}`, 'bash', '-c'];
+  // bash may take the socket on its input for a remote login, and would then read the user's .bashrc.
+  const bounded = ['timeout', '--signal=KILL', `${limitMs / 1_000}`, 'bash', '--norc', '-c'];
   return {
     close() {},
     write: async (receipt) =>

@@ -19,7 +19,7 @@ export async function waitSilently(
   lab: Lab,
   { group, address, port }: Target,
 ): Promise<() => Wait> {
-  const program = lab.client.spawn(['bash', '-c', WAIT, address, `${port}`]);
+  const program = lab.client.spawn(['bash', '--norc', '-c', WAIT, address, `${port}`]);
   let endedAt: number | null = null;
   const ended = once(program, 'exit').then(() => {
     endedAt = Date.now();
