@@ -40,6 +40,18 @@ function fail(run: GroupRun, name: string, code: string) {
 }
 
 describe('an edit', () => {
+  test.each([
+    ['stopping', { kind: 'stop' }],
+    ['killing', { kind: 'lease', state: 'lost' }],
+  ] as const)('does not revive a run that is %s', (phase, event) => {
+    const run = serving();
+    const ending = [...crash(run, 'ledger'), ...run.step(event, 0)];
+    const edited = edit(run, changed(RESOURCES, 'ledger', { stopTimeoutMs: 9_000 }));
+    expect(run.phase).toBe(phase);
+    expect(acts(play(run, [...ending, ...edited])).join()).not.toContain('start');
+    expect(run.phase).toBe('down');
+  });
+
   test('of a timeout or a probe only renews the monitor', () => {
     const run = serving();
     const change = { stopTimeoutMs: 9_000, parameters: { readiness: ['tcp', 'h:1'] } };
