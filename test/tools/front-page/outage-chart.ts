@@ -3,7 +3,13 @@ import { readFileSync } from 'node:fs';
 import { assertDefined } from '../../../src/lib/assert.ts';
 import { durationText } from '../../../src/lib/duration.ts';
 
-type Result = { peer: string; tuning: string; outageMs: { p50: number } };
+type Result = {
+  peer: string;
+  tuning: string;
+  outageMs: { p50: number };
+  /** Of each run, if the benchmark has a load. */
+  transactionsPerSecond?: readonly number[];
+};
 type Bar = readonly [label: string, peer: string, tuning: string];
 
 export const CHART = new URL('../../../docs/images/outage.svg', import.meta.url);
@@ -11,7 +17,7 @@ const RESULTS = new URL('../../../benchmarks/results/peers-native.json', import.
 
 const SECTIONS: Readonly<Record<string, readonly Bar[]>> = {
   'PostgreSQL under pgbench': [
-    ['Holdfast', 'holdfast', 'postgresql'],
+    ['Holdfast, tuned (WAL limit)', 'holdfast', 'postgresql'],
     ['Pacemaker', 'pacemaker', 'postgresql'],
     ['Patroni', 'patroni', 'postgresql'],
   ],
@@ -26,14 +32,25 @@ const SECTIONS: Readonly<Record<string, readonly Bar[]>> = {
 
 const WIDTH = 760;
 const ROW = 24;
-const BARS_X = 210;
-const BARS_WIDTH = 480;
+const BARS_X = 230;
+const BARS_WIDTH = 310;
+
+function savedResult(peer: string, tuning: string): Result {
+  const results: readonly Result[] = JSON.parse(readFileSync(RESULTS, 'utf8'));
+  const result = results.find((saved) => saved.peer === peer && saved.tuning === tuning);
+  return assertDefined(result, `a saved result of ${peer} (${tuning})`);
+}
 
 /** The median outage after a power loss, in ms. */
 export function savedOutageMs(peer: string, tuning: string): number {
-  const results: readonly Result[] = JSON.parse(readFileSync(RESULTS, 'utf8'));
-  const result = results.find((saved) => saved.peer === peer && saved.tuning === tuning);
-  return assertDefined(result, `a saved result of ${peer} (${tuning})`).outageMs.p50;
+  return savedResult(peer, tuning).outageMs.p50;
+}
+
+/** A short outage may be paid for with throughput, so a bar under load shows both. */
+function captionOf({ outageMs, transactionsPerSecond }: Result): string {
+  const outage = durationText(outageMs.p50);
+  if (transactionsPerSecond === undefined) return outage;
+  return `${outage}, at ${transactionsPerSecond.join(' and ')} transactions/s`;
 }
 
 /** All bars have one linear scale. The background is opaque, so the chart is also readable on a dark page. */
@@ -48,13 +65,13 @@ export function outageChart(): string {
     elements.push(`<text x="16" y="${y}" fill="#59636e">${section}</text>`);
     for (const [label, peer, tuning] of bars) {
       y += ROW;
-      const outageMs = savedOutageMs(peer, tuning);
-      const width = Math.round((BARS_WIDTH * outageMs) / longestMs);
+      const result = savedResult(peer, tuning);
+      const width = Math.round((BARS_WIDTH * result.outageMs.p50) / longestMs);
       const [fill, weight] = peer === 'holdfast' ? ['#2760a8', 'bold'] : ['#aab2bc', 'normal'];
       elements.push(
         `<text x="${BARS_X - 10}" y="${y}" text-anchor="end" font-weight="${weight}">${label}</text>`,
         `<rect x="${BARS_X}" y="${y - 13}" width="${width}" height="17" fill="${fill}"/>`,
-        `<text x="${BARS_X + width + 6}" y="${y}" font-weight="${weight}">${durationText(outageMs)}</text>`,
+        `<text x="${BARS_X + width + 6}" y="${y}" font-weight="${weight}">${captionOf(result)}</text>`,
       );
     }
   }
