@@ -55,7 +55,7 @@ beforeAll(async () => {
   stage = await Stage.open({
     luns: SERVICES.length,
     needs: { ...POSTGRESQL, ...MARIADB, ...REDIS },
-    release: 'previous',
+    release: '0.1.0',
     // A busy test machine must not cause a failover.
     timeouts: { detectionMs: 2_000, leaseMs: 6_000 },
     prepare: async (lab) => {
