@@ -29,6 +29,7 @@ import { assertDefined } from '../../../src/lib/assert.ts';
 import { type Identity, identityOf } from '../../../src/mesh/identity.ts';
 import { testedAddress } from '../../../src/operator/cli/witness.ts';
 import { checkWitnessStore } from '../../tools/contract/witness-store.ts';
+import { VirtualClock } from '../../tools/simulation/virtual-clock.ts';
 
 const host = '127.0.0.1';
 const { signal } = new AbortController();
@@ -47,7 +48,8 @@ function storeAt(
 
 /** It knows the cluster `shop` of a and b. */
 async function aWitness(directory = mkdtempSync(join(tmpdir(), 'holdfast-witness-'))) {
-  const witness = await startWitness({ host, port: 0, directory, maxClusters: 2 });
+  const clock = new VirtualClock();
+  const witness = await startWitness({ host, port: 0, directory, maxClusters: 2 }, clock);
   onTestFinished(() =>
     witness.stop().then(() => rmSync(directory, { recursive: true, force: true })),
   );
@@ -58,7 +60,7 @@ async function aWitness(directory = mkdtempSync(join(tmpdir(), 'holdfast-witness
   };
   await add('shop');
   const address = await testedAddress(`${host}:${witness.port}`);
-  return { ...witness, directory, address, add, privateKey };
+  return { ...witness, directory, address, add, privateKey, clock };
 }
 
 /** A connection that has got the greeting, and a well-signed read of `shop` by an unknown key. */
@@ -163,6 +165,14 @@ describe('a network witness', () => {
       await closed;
       expect(answered).toBe(0);
     }
+  });
+
+  it('drops a silent stranger after ten seconds', async () => {
+    const { port, clock } = await aWitness();
+    const { socket, closed } = await aStranger(port);
+    await clock.advance(10_000);
+    await closed;
+    expect(socket.readyState).toBe('closed');
   });
 
   it('drops the oldest silent stranger for a new connection', async () => {

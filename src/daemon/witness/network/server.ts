@@ -3,6 +3,7 @@ import { type KeyObject, randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { messageOf } from '../../../lib/error.ts';
+import { monotonicClock } from '../../../linux/clock.ts';
 import { Records } from './records.ts';
 import { UnknownPeers } from './unknown-peers.ts';
 import {
@@ -38,11 +39,15 @@ const IDLE_MS = 300_000;
 const REQUESTS_PER_COLLECTION = 400;
 let requests = 0;
 
-export async function startWitness({ host, port, directory, maxClusters }: WitnessOptions) {
+/** `clock` measures how long an unknown peer may stay connected. */
+export async function startWitness(
+  { host, port, directory, maxClusters }: WitnessOptions,
+  clock = monotonicClock,
+) {
   const records = new Records(directory, maxClusters);
   const key = await records.open();
   const sockets = new Set<Socket>();
-  const unknownPeers = new UnknownPeers();
+  const unknownPeers = new UnknownPeers(clock);
   const server = createServer({ noDelay: true }, (socket) => {
     sockets.add(socket.on('close', () => sockets.delete(socket)));
     serve(socket, { records, key, unknownPeers });

@@ -4,6 +4,7 @@
  * Members do not wait behind them.
  */
 import type { Socket } from 'node:net';
+import type { AlarmClock } from '../../../lib/clock.ts';
 import { Turns } from '../../../linux/turns.ts';
 
 const MAX_UNKNOWN_PEERS = 256;
@@ -11,9 +12,14 @@ const MAX_UNKNOWN_PEERS = 256;
 const TRIAL_MS = 10_000;
 
 export class UnknownPeers {
-  /** Oldest first. */
-  readonly #trials = new Map<Socket, NodeJS.Timeout>();
+  /** Oldest first, each with the function that cancels its time limit. */
+  readonly #trials = new Map<Socket, () => void>();
   readonly #turns = new Turns();
+  readonly #clock: AlarmClock;
+
+  constructor(clock: AlarmClock) {
+    this.#clock = clock;
+  }
 
   /** A full list drops its oldest connection, so silent connections keep no server out. */
   add(socket: Socket): void {
@@ -22,13 +28,13 @@ export class UnknownPeers {
       this.remove(oldest.destroy());
     this.#trials.set(
       socket,
-      setTimeout(() => socket.destroy(), TRIAL_MS),
+      this.#clock.alarm(TRIAL_MS, () => socket.destroy()),
     );
   }
 
   /** The connection has proved a key, or is closed. */
   remove(socket: Socket): void {
-    clearTimeout(this.#trials.get(socket));
+    this.#trials.get(socket)?.();
     this.#trials.delete(socket);
   }
 
