@@ -1,40 +1,120 @@
 /**
- * Finds processes by the name of their program. It reads only /proc, and never touches a disk that they use.
+ * Finds the processes of an installed program. It never asks a file system that they use, because that may hang.
  *
- * Reference: proc(5) `comm`, `cwd`, `ns/mnt`.
+ * What /proc shows is partly a claim. A process chooses its own name. The links `exe` and `cwd` show a path also for a
+ * file in a user's own mount namespace, where that user can create any path. So a path counts only together with the id
+ * of its mount. Unlike an inode, that pair still identifies a program whose file an upgrade has replaced.
+ *
+ * Reference: proc(5) `comm`, `cwd`, `exe`, `fdinfo`, `ns`; prctl(2) PR_SET_MM_MAP.
  */
+import { join } from 'node:path';
 import { linkOf, namesIn, textOf } from '../disk/kernel-files.ts';
-import { markOf, type ProcessMark } from './process.ts';
+import { open, realpath } from '../files.ts';
+import { mounts, visibleMount } from '../mounts.ts';
+import { isRunning, markOf, type ProcessMark, statusOf } from './process.ts';
+import { searchPath } from './run.ts';
 import { Slices } from './slices.ts';
+import { uidOf } from './user.ts';
+
+/** Opens nothing, so no file system is asked. The same on x86-64 and arm64. */
+const O_PATH = 0o10_000_000;
+
+/** Where a file of a process lies. */
+export type Location = {
+  /** Without links. */
+  readonly path: string;
+  /**
+   * - `visible`: for this process too, the path leads to that file system.
+   * - `hidden`: a later mount covers the file.
+   * - `elsewhere`: its mount is detached, or belongs to another namespace.
+   */
+  readonly mount: 'visible' | 'hidden' | 'elsewhere';
+};
 
 export type FoundProcess = ProcessMark & {
   readonly program: string;
-  /** Its working directory, without links. */
-  readonly directory: string;
-  readonly uid: number;
+  /** Its working directory. */
+  readonly directory: Location;
+};
+
+export type Wanted = {
+  /** The names of the programs. */
+  readonly programs: readonly string[];
+  /** Where they are installed. It is asked only if a process has such a name. Default: PATH. */
+  readonly directories?: (() => Promise<readonly string[]>) | undefined;
+  /** Who may run them, besides root. */
+  readonly user: string | null;
 };
 
 /**
- * The living processes of these programs, oldest first. It leaves out the children of this process, and those in
- * another mount namespace, where a path means something else.
+ * The living processes of these programs, oldest first. It leaves out the children of this process. It also leaves out
+ * those in another mount namespace, where a path means something else, and those in another user namespace, which can
+ * change their link `exe`.
  */
-export async function findProcesses(programs: readonly string[]): Promise<readonly FoundProcess[]> {
-  const namespace = linkOf('/proc/self/ns/mnt');
+export async function findProcesses(wanted: Wanted): Promise<readonly FoundProcess[]> {
+  const named = await processesNamed(wanted.programs);
+  if (named.length === 0) return [];
+  const uids = [0, wanted.user === null ? 0 : await uidOf(wanted.user)];
+  const installed = await installedFiles(wanted);
   const slices = new Slices();
   const found: FoundProcess[] = [];
-  for (const pid of namesIn('/proc').map(Number).filter(Number.isInteger)) {
+  for (const { pid, program } of named) {
     await slices.next();
-    const program = textOf(`/proc/${pid}/comm`);
-    if (!programs.includes(program) || linkOf(`/proc/${pid}/ns/mnt`) !== namespace) continue;
-    const mark = markOf(pid);
-    if (mark === null || statusOf(pid, 'PPid') === process.pid) continue;
-    const directory = linkOf(`/proc/${pid}/cwd`);
-    found.push({ ...mark, program, directory, uid: statusOf(pid, 'Uid') });
+    const isProgram = (path: string) => installed.get(program)?.includes(withoutDeleted(path));
+    const isCandidate = () =>
+      uids.includes(statusOf(pid, 'Uid')) &&
+      isProgram(linkOf(`/proc/${pid}/exe`)) &&
+      sharesNamespace(pid, 'mnt') &&
+      sharesNamespace(pid, 'user');
+    const mark = isCandidate() && statusOf(pid, 'PPid') !== process.pid ? markOf(pid) : null;
+    if (mark === null) continue;
+    const [file, directory] = await Promise.all([locate(pid, 'exe'), locate(pid, 'cwd')]);
+    if (file?.mount !== 'visible' || !isProgram(file.path) || directory === null) continue;
+    // The pid may have passed to another process meanwhile.
+    if (isCandidate() && isRunning(mark)) found.push({ ...mark, program, directory });
   }
   return found.sort((a, b) => a.startTicks - b.startTicks || a.pid - b.pid);
 }
 
-function statusOf(pid: number, field: 'PPid' | 'Uid'): number {
-  const line = new RegExp(`^${field}:\\s*(\\d+)`, 'm');
-  return Number(line.exec(textOf(`/proc/${pid}/status`))?.[1]);
+/** The processes that claim one of these names. Any user can be among them. */
+export async function processesNamed(programs: readonly string[]) {
+  const slices = new Slices();
+  const named: { readonly pid: number; readonly program: string }[] = [];
+  for (const pid of namesIn('/proc').map(Number).filter(Number.isInteger)) {
+    await slices.next();
+    const program = textOf(`/proc/${pid}/comm`);
+    if (programs.includes(program)) named.push({ pid, program });
+  }
+  return named;
+}
+
+/** Whether the process is in the same namespace as this one. */
+export function sharesNamespace(pid: number, kind: 'mnt' | 'user' | 'net'): boolean {
+  return linkOf(`/proc/${pid}/ns/${kind}`) === linkOf(`/proc/self/ns/${kind}`);
+}
+
+/** The kernel adds this word to the path of a file that was removed or replaced. */
+const withoutDeleted = (path: string) => path.replace(/ \(deleted\)$/, '');
+
+/** For each program, its paths without links. */
+async function installedFiles({ programs, directories }: Wanted) {
+  const places = (await directories?.()) ?? searchPath();
+  const files = new Map<string, readonly string[]>();
+  for (const program of programs) {
+    const paths = places.map((place) => join(place, program));
+    files.set(program, await Promise.all(paths.map((path) => realpath(path).catch(() => path))));
+  }
+  return files;
+}
+
+/** Path and mount come from one descriptor, so the process cannot swap the file in between. Null: it has ended. */
+async function locate(pid: number, link: 'cwd' | 'exe'): Promise<Location | null> {
+  await using pinned = await open(`/proc/${pid}/${link}`, O_PATH).catch(() => null);
+  if (pinned === null) return null;
+  const path = linkOf(`/proc/self/fd/${pinned.fd}`);
+  const mountId = /^mnt_id:\s*(\d+)/m.exec(textOf(`/proc/self/fdinfo/${pinned.fd}`))?.[1];
+  const table = mounts();
+  const own = table.find(({ id }) => id === Number(mountId));
+  if (own === undefined) return { path, mount: 'elsewhere' };
+  return { path, mount: own.device === visibleMount(path, table)?.device ? 'visible' : 'hidden' };
 }

@@ -41,6 +41,13 @@ export function processStat(pid: number): ProcessStat | null {
   };
 }
 
+/** The first number of a line in `/proc/PID/status`; for `Uid`, that is the real one. NaN: no such process. */
+export function statusOf(pid: number, field: 'PPid' | 'Uid'): number {
+  // The kernel escapes only a line feed in the program's name, but `^` would also match after a carriage return.
+  const line = new RegExp(`\\n${field}:\\s*(\\d+)`);
+  return Number(line.exec(textOf(`/proc/${pid}/status`))?.[1]);
+}
+
 /**
  * A text that changes each time the main thread runs; null if the thread is not runnable. Two equal texts mean that it
  * got no CPU in between.

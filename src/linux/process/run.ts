@@ -72,13 +72,15 @@ export function commandEnvironment(): Record<string, string | undefined> {
 
 /** Whether `run` would find the program. */
 export async function isInstalled(program: string): Promise<boolean> {
-  const directories = (commandEnvironment()['PATH'] ?? '')
-    .split(':')
-    .filter((directory) => directory !== '');
-  for (const path of new Set(directories.map((directory) => resolvePath(directory, program)))) {
+  for (const path of new Set(searchPath().map((directory) => resolvePath(directory, program)))) {
     if ((await access(path, modes.X_OK).catch(() => false)) !== false) return true;
   }
   return false;
+}
+
+/** The directories in which a command's program is looked for. */
+export function searchPath(): readonly string[] {
+  return (commandEnvironment()['PATH'] ?? '').split(':').filter((directory) => directory !== '');
 }
 
 /**

@@ -7,12 +7,13 @@
 import { readFileSync } from 'node:fs';
 import { HoldfastError, hasCode } from '../../lib/error.ts';
 import { readFile } from '../files.ts';
-import { localGroups } from '../host/accounts.ts';
+import { localGroups, localUsers } from '../host/accounts.ts';
 import { type RunOptions, run } from './run.ts';
 
 /** Sources of users on the machine itself; any other asks a server, and may know more users later. */
 const LOCAL = ['files', 'systemd', 'db', 'altfiles', 'extrausers'];
 const GROUPS_TIMEOUT_MS = 3_000;
+const UID_TIMEOUT_MS = 1_000;
 const NO_RIGHTS = ['--ambient-caps=-all', '--inh-caps=-all'];
 
 /** For a program that runs as the daemon's own user. Empty where the daemon has no right to hand on. */
@@ -65,6 +66,16 @@ export async function idsOf(user: string, bound: RunOptions): Promise<readonly [
     throw new HoldfastError(asksServers(nsswitch) ? 'USER_OUT_OF_REACH' : 'USER_UNKNOWN', { user });
   };
   return await Promise.all([number('-u'), number('-g')]);
+}
+
+/** Asks a name service only for a user who is not local, and only briefly. Null: the user is not known. */
+export async function uidOf(user: string): Promise<number | null> {
+  const local = (await localUsers().catch(() => [])).find(({ name }) => name === user);
+  if (local !== undefined) return Number(local.uid);
+  return await idsOf(user, { timeoutMs: UID_TIMEOUT_MS }).then(
+    ([uid]) => Number(uid),
+    () => null,
+  );
 }
 
 function handsRightsOn(): boolean {

@@ -6,14 +6,17 @@
  * But it has passed no check of the data, and it has the operator's options and terminal. So the monitor reports it,
  * and the restart in place stops it gracefully and starts Holdfast's own.
  *
+ * A process is such a server only if root or the service's user runs the installed program in the real directory.
+ * Any other process is left alone, whatever its name.
+ *
  * The search runs only while the resource's own server is down. It goes on in maintenance, when no monitor asks.
  */
 import { join, relative } from 'node:path';
 import type { ResourceDefinition } from '../../cluster/definition.ts';
 import { type Clock, WITHDRAWN } from '../../lib/clock.ts';
+import { isEqual } from '../../lib/equal.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { realpath } from '../../linux/files.ts';
-import { localUsers } from '../../linux/host/accounts.ts';
 import { KeyedMutex } from '../../linux/keyed-mutex.ts';
 import { isWithin, mountAt, mountOver, mounts } from '../../linux/mounts.ts';
 import { type FoundProcess, findProcesses } from '../../linux/process/find.ts';
@@ -33,6 +36,8 @@ const MOST_PASSES = 5;
 export type Subject = {
   readonly application: ResourceDefinition & ActionContext;
   readonly directory: string;
+  /** The file system is no longer mounted, and `directory` comes from `detachedPathOf`. */
+  readonly isDetached?: true;
   readonly pidFile: string | undefined;
 };
 
@@ -75,7 +80,7 @@ export class OutsideServers {
 
   async isToolRunning(): Promise<boolean> {
     const tool = this.#programs?.tool;
-    return tool !== undefined && (await includesProcessOf(this.#user, await findProcesses([tool])));
+    return tool !== undefined && (await this.#find([tool])).length > 0;
   }
 
   /** Looks once. Returns whether a server was taken in. @throws HoldfastError CGROUP_FAILED */
@@ -108,20 +113,24 @@ export class OutsideServers {
     }
   }
 
-  #look({ application, directory, pidFile }: Subject) {
+  #find(programs: readonly string[]): Promise<readonly FoundProcess[]> {
+    return findProcesses({ programs, directories: this.#programs?.directories, user: this.#user });
+  }
+
+  #look({ application, directory, isDetached, pidFile }: Subject) {
     return this.#turns.run(keyOf(application), async () => {
       const look = { hasTakenIn: false, isToolRunning: false };
       if (this.#programs === undefined) return look;
       const { server, tool } = this.#programs;
       const path = this.#realPaths.get(directory) ?? directory;
+      const location = { path, mount: isDetached ? 'elsewhere' : 'visible' };
       for (let pass = 0; pass < MOST_PASSES; pass += 1) {
-        const found = await findProcesses(tool === undefined ? [server] : [server, tool]);
-        const tools = found.filter(({ program }) => program === tool);
-        look.isToolRunning = await includesProcessOf(this.#user, tools);
+        const found = await this.#find(tool === undefined ? [server] : [server, tool]);
+        look.isToolRunning = found.some(({ program }) => program === tool);
         // Beside a running server, a second one fails at its lock and ends by itself.
         if (!look.hasTakenIn && this.#applications.runs(application)) break;
         const servers = found.filter(
-          (process) => process.program === server && process.directory === path,
+          (process) => process.program === server && isEqual(process.directory, location),
         );
         if (servers.length === 0) break;
         const mainPid = pidFile === undefined ? null : await pidIn(pidFile);
@@ -131,17 +140,6 @@ export class OutsideServers {
       return look;
     });
   }
-}
-
-/** Any user can give a process the tool's name, but only the service's user can start a server on its data. */
-export async function includesProcessOf(
-  user: Service['user'],
-  processes: readonly Pick<FoundProcess, 'uid'>[],
-): Promise<boolean> {
-  if (processes.length === 0) return false;
-  const users = await localUsers().catch(() => []);
-  const account = users.find(({ name }) => name === (user ?? 'root'));
-  return account === undefined || processes.some(({ uid }) => uid === Number(account.uid));
 }
 
 /**

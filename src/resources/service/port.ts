@@ -107,7 +107,12 @@ export type Service = {
    * For a server that works in its data directory (`outside-servers.ts`): the name of its processes, and that of the
    * tool with which operators restart it.
    */
-  readonly byHand?: { readonly server: string; readonly tool?: string };
+  readonly byHand?: {
+    readonly server: string;
+    readonly tool?: string;
+    /** Where both are installed. Default: PATH. */
+    readonly directories?: () => Promise<readonly string[]>;
+  };
   /** Whether the running server has begun to shut down. It is asked only after the server has turned a probe away. */
   isShuttingDown?(site: Site): Promise<boolean>;
   /** Fills the empty directory `draft` with new data. */

@@ -239,7 +239,8 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
     if (killed.status !== 0) return killed;
     await this.#outside.takeIn(subject);
     const detached = await detachedPathOf(subject.directory, mountsOf(action));
-    if (detached !== null) await this.#outside.takeIn({ ...subject, directory: detached });
+    if (detached !== null)
+      await this.#outside.takeIn({ ...subject, directory: detached, isDetached: true });
     return await kill();
   }
 

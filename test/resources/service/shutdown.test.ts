@@ -1,10 +1,7 @@
 import { expect, it } from 'vitest';
 import { OK } from '../../../src/resources/agent.ts';
 import { busy, failed } from '../../../src/resources/outcome.ts';
-import {
-  detachedPathOf,
-  includesProcessOf,
-} from '../../../src/resources/service/outside-servers.ts';
+import { detachedPathOf } from '../../../src/resources/service/outside-servers.ts';
 import type { Site } from '../../../src/resources/service/port.ts';
 import { judgeShutdown } from '../../../src/resources/service/shutdown.ts';
 import { judge } from '../../../src/resources/verdict.ts';
@@ -28,11 +25,6 @@ it.each([
 
 it.each([OK, failed('MONITOR_TIMED_OUT', '')])('any other answer stays: $code', async (health) => {
   expect(await answerOf(health, true)).toBe(health);
-});
-
-it("only a tool of the service's own user delays a stop", async () => {
-  expect(await includesProcessOf('root', [{ uid: 1_000 }])).toBe(false);
-  expect(await includesProcessOf('root', [{ uid: 1_000 }, { uid: 0 }])).toBe(true);
 });
 
 it('a server on a detached mount is sought under a name that no other server can have', async () => {

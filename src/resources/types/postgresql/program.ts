@@ -5,10 +5,11 @@ import type { RestartVerdict } from '../../service/restart-finding.ts';
 import { type Setup, setupFailure, unsuitable } from '../../service/setup.ts';
 import { linesOfPidFile } from '../application/pid-file.ts';
 import { launchOptions } from './launch-options.ts';
+import { removeStaleLocks, socketLockOf } from './locks.ts';
 import { loginFiles, places } from './places.ts';
 import { probe } from './probe.ts';
 import { psql } from './psql.ts';
-import { dataVersion, installations, programsOf } from './versions.ts';
+import { dataVersion, installations, programDirectories, programsOf } from './versions.ts';
 
 const DURABLE = ['--fsync=on', '--full-page-writes=on'];
 const PENDING_LOG = `select pg_wal_lsn_diff(pg_current_wal_lsn(), redo_lsn)
@@ -44,7 +45,7 @@ export const service: Service = {
   }),
 
   pidFile: socketLockOf,
-  byHand: { server: 'postgres', tool: 'pg_ctl' },
+  byHand: { server: 'postgres', tool: 'pg_ctl', directories: programDirectories },
   // The eighth line has the server's state, in every language.
   isShuttingDown: async ({ directory }) =>
     (await linesOfPidFile(`${directory}/postmaster.pid`))[7] === 'stopping',
@@ -147,21 +148,4 @@ async function checkpointTablespaces(site: Site, setup: Setup): Promise<void> {
   if (changed === '') return;
   if (await setup.succeeds(...psql(site, 'checkpoint'))) return;
   throw setupFailure('its tablespaces have changed; run CHECKPOINT before a failover');
-}
-
-/** The lock file of a dead node may name an unrelated process of this node. */
-async function removeStaleLocks(site: Site, setup: Setup): Promise<void> {
-  const { directory } = site;
-  const lock = `${directory}/postmaster.pid`;
-  // A lock file that appears from now on belongs to a server that an operator has just started.
-  if ((await setup.metadata(lock)) === null) return await setup.run('rm', '-f', socketLockOf(site));
-  // A server for a single user writes its number with a minus.
-  const pid = Math.abs(Number(await setup.read('head', '-n1', lock)));
-  // Only root can look into every process.
-  if (await setup.asRoot.succeeds('test', directory, '-ef', `/proc/${pid}/cwd`)) return;
-  await setup.run('rm', '-f', lock, socketLockOf(site));
-}
-
-function socketLockOf({ run, port }: Site): string {
-  return `${run}/.s.PGSQL.${port}.lock`;
 }

@@ -1,7 +1,7 @@
 /** Finds the installed major versions of PostgreSQL. A database runs only with the one that has made it. */
 import { HoldfastError } from '../../../lib/error.ts';
 import { readdir } from '../../../linux/files.ts';
-import { isInstalled } from '../../../linux/process/run.ts';
+import { isInstalled, searchPath } from '../../../linux/process/run.ts';
 import { compareVersions, versionOf } from '../../service/installation.ts';
 import type { Site } from '../../service/port.ts';
 import type { Setup } from '../../service/setup.ts';
@@ -18,6 +18,17 @@ export async function installations(): Promise<ReadonlyMap<string, string>> {
   if (await isInstalled('/usr/bin/postgres')) {
     found.set(await versionOf(['/usr/bin/postgres'], /\) (9\.\d|\d+)/), '/usr/bin');
   }
+  for (const [version, programs] of await versionedDirectories()) found.set(version, programs);
+  return new Map([...found].sort(([a], [b]) => compareVersions(b, a)));
+}
+
+/** Each directory from which an operator may run PostgreSQL's programs. Unlike `installations`, it runs none. */
+export async function programDirectories(): Promise<readonly string[]> {
+  return [...(await versionedDirectories()).values(), ...searchPath()];
+}
+
+async function versionedDirectories(): Promise<ReadonlyMap<string, string>> {
+  const found = new Map<string, string>();
   for (const { parent, pattern } of LAYOUTS) {
     for (const name of await readdir(parent).catch(() => [])) {
       const version = pattern.exec(name)?.[1];
@@ -25,7 +36,7 @@ export async function installations(): Promise<ReadonlyMap<string, string>> {
       if (version && (await isInstalled(`${programs}/postgres`))) found.set(version, programs);
     }
   }
-  return new Map([...found].sort(([a], [b]) => compareVersions(b, a)));
+  return found;
 }
 
 /** @throws HoldfastError SERVICE_VERSION_UNFIT */
