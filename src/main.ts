@@ -60,7 +60,7 @@ export async function main(
     if (fault.path !== 'members') warnings.push(`${fault.code}: ${fault.detail}; ${fault.remedy}`);
   });
   const { log } = config;
-  const logger = createLogger({
+  const logger = await createLogger({
     level: log?.level ?? 'info',
     file: options.logFile ?? log?.file ?? null,
     format: options.logFormat,
@@ -90,7 +90,7 @@ export async function main(
   flushCompileCache();
   const version = releaseVersion();
   const access = accessRules(config);
-  const receivers = (config.notifications ?? []).map(receiverOf);
+  const receivers = await Promise.all((config.notifications ?? []).map(receiverOf));
   const daemon = await startDaemon({
     config,
     logger,

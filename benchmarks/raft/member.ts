@@ -28,7 +28,7 @@ export type Reply = {
 
 const setup = JSON.parse(readFileSync(process.argv[2] ?? '', 'utf8')) as MemberSetup;
 const { config, door } = setup;
-const logger = createLogger({ level: 'warn', file: null, identity: { node: config.node } });
+const logger = await createLogger({ level: 'warn', file: null, identity: { node: config.node } });
 const views: OperatorView[] = [];
 
 function view(): OperatorView {

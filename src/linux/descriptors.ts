@@ -10,8 +10,8 @@ import { inShare } from './thread-pool.ts';
 export const NO_DESCRIPTOR = -1;
 
 /** @throws Error of open(2) */
-export function openInThreadPool(path: string, flags: number): Promise<number> {
-  return inShare('storage', () => promisify(open)(path, flags));
+export function openInThreadPool(path: string, flags: number, mode?: number): Promise<number> {
+  return inShare('storage', () => promisify(open)(path, flags, mode));
 }
 
 /** Resolves when it is closed; the kernel has let go of it also where it reports an error. */

@@ -137,6 +137,8 @@ function bind() {
     nameToHandleAt: call(
       'int name_to_handle_at(int from, str path, _Inout_ void *handle, _Out_ void *mountId, int flags)',
     ),
+    readlinkat: call('long readlinkat(int from, str path, _Out_ void *text, size_t length)'),
+    getxattr: call('long getxattr(str path, str name, _Out_ void *value, size_t length)'),
     mlock2: call('int mlock2(uintptr_t from, size_t length, uint flags)'),
     mount: call('int mount(str source, str target, str type, unsigned long flags, str data)'),
     umount2: call('int umount2(str target, int flags)'),

@@ -52,10 +52,13 @@ export function isIdle(share: Share): boolean {
 }
 
 const OF_MAPPINGS = /^\/proc\/\d+\/maps$/;
+/** Such a path leads through a descriptor to any disk. */
+const IN_A_PINNED_DIRECTORY = /^\/proc\/\d+\/fd\/\d+\//;
 const OF_THE_MACHINE = /^\/(proc|sys|run|etc|usr|s?bin|lib)(\/|$)/;
 
 /** The share for a call that names this path. */
 export function shareOf(path: string): Share {
   if (OF_MAPPINGS.test(path)) return 'mappings';
+  if (IN_A_PINNED_DIRECTORY.test(path)) return 'storage';
   return OF_THE_MACHINE.test(path) ? 'machine' : 'storage';
 }

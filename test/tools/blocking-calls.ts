@@ -16,14 +16,13 @@ export const EXCEPTIONS: Readonly<Record<string, Readonly<Record<string, number>
   'The call comes before the process serves, or at its end.': {
     'main.ts': 4,
     'lease/guardian/main.ts': 3,
-    'linux/logger/logger.ts': 2,
+    'linux/logger/logger.ts': 1,
     'daemon/log/watermark-file.ts': 1,
     'daemon/log/recovery.ts': 1,
     'linux/host/accounts.ts': 1,
     'linux/host/exit.ts': 1,
     'linux/host/out-of-memory.ts': 1,
     'linux/host/release.ts': 1,
-    'linux/host/secret-file.ts': 4,
   },
   'A variable holds a path in /proc, /sys or /run, or the name of a node in /dev.': {
     'volume/gfs2/dlm.ts': 2,
@@ -73,6 +72,7 @@ const OUTSIDE_THE_SHARES = [
   'operator/server/socket.ts',
   'daemon/adapters/production-agents.ts',
   'linux/files.ts',
+  'linux/host/trusted-path.ts',
   'linux/network/name-lookup.ts',
 ];
 
@@ -101,7 +101,16 @@ const QUICK = new Set(
   listen shutdown syscall fanotify_init fanotify_mark name_to_handle_at`.split(/\s+/),
 );
 const QUICK_FAMILIES = /^(nft_|posix_spawn_file_actions_|posix_spawnattr_)/;
-const ON_A_THREAD = ['mount', 'umount2', 'syncfs', 'ioctl', 'posix_fadvise', 'posix_spawn'];
+const ON_A_THREAD = [
+  'mount',
+  'umount2',
+  'syncfs',
+  'ioctl',
+  'posix_fadvise',
+  'posix_spawn',
+  'readlinkat',
+  'getxattr',
+];
 const PROTOTYPE = /'(?:const )?(?:int|long|void|char) \*?(\w+)\(/g;
 const ON_THE_LOOP = /\)\.(mount|umount2|syncfs|posixFadvise)\(|\bioctlFunction\(/;
 

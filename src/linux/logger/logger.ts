@@ -5,13 +5,13 @@
  * Writing never blocks the event loop, so a hanging log collector cannot cause a failover. If more than a megabyte
  * waits for the reader, further lines are dropped and counted.
  */
-import { fstatSync, open, openSync } from 'node:fs';
-import { promisify } from 'node:util';
+import { fstatSync } from 'node:fs';
 import { pino } from 'pino';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { monotonicClock } from '../clock.ts';
 import { withDeadline } from '../deadline.ts';
+import { openLog } from '../host/trusted-path.ts';
 import { LineWriter } from './line-writer.ts';
 import { readable } from './plain-data.ts';
 
@@ -49,9 +49,9 @@ const FLUSH_LIMIT_MS: Millis = 500;
 const PRIORITIES = { debug: '<7>', info: '<6>', warn: '<4>', error: '<3>' };
 
 /** @throws {HoldfastError} LOG_UNWRITABLE when the file cannot be opened. */
-export function createLogger(options: LoggerOptions): RotatingLogger {
+export async function createLogger(options: LoggerOptions): Promise<RotatingLogger> {
   const { file, format = file === null ? 'text' : 'json' } = options;
-  const fd = file === null ? 2 : openForAppending(file);
+  const fd = file === null ? 2 : await openForAppending(file);
   const { dev, ino } = fstatSync(fd, { bigint: true });
   const isJournal = process.env['JOURNAL_STREAM'] === `${dev}:${ino}`;
   let dropped = 0;
@@ -95,7 +95,7 @@ export function createLogger(options: LoggerOptions): RotatingLogger {
     reopen: async () => {
       if (file === null) return;
       try {
-        const next = new LineWriter(await promisify(open)(file, 'a', FILE_MODE));
+        const next = new LineWriter(await openLog(file, FILE_MODE));
         void destination.end();
         destination = next;
         write('info', 'the log file was reopened', undefined);
@@ -131,10 +131,10 @@ function plain(facts: object): Record<string, unknown> {
   }
 }
 
-function openForAppending(file: string): number {
+async function openForAppending(file: string): Promise<number> {
   try {
-    return openSync(file, 'a', FILE_MODE);
+    return await openLog(file, FILE_MODE);
   } catch (error) {
-    throw new HoldfastError('LOG_UNWRITABLE', { file }, { cause: error });
+    throw new HoldfastError('LOG_UNWRITABLE', { file, reason: String(error) }, { cause: error });
   }
 }

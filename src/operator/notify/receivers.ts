@@ -11,12 +11,12 @@ import type { Receiver } from './outbox.ts';
 const WEBHOOK_LIMIT_MS = 10_000;
 const COMMAND_LIMIT_MS = 30_000;
 
-/** @throws HoldfastError SECRET_FILE_EXPOSED, SECRET_FILE_UNREADABLE */
-export function receiverOf({ target, least }: NotificationConfig): Receiver {
+/** @throws HoldfastError SECRET_FILE_EXPOSED, SECRET_FILE_UNREADABLE, PATH_NOT_TRUSTED */
+export async function receiverOf({ target, least }: NotificationConfig): Promise<Receiver> {
   switch (target.kind) {
     case 'webhook': {
       const { url, tokenFile } = target;
-      const token = tokenFile === null ? null : readSecretFile(tokenFile);
+      const token = tokenFile === null ? null : await readSecretFile(tokenFile);
       const deliver = webhook(url, token);
       return { name: new URL(url).host, least, deliver };
     }

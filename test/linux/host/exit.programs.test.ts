@@ -8,7 +8,7 @@ test('the last resort ends a daemon whose log is a full pipe', { timeout: 120_00
   const script = `
     const { createLogger } = await import(${moduleAt('linux/logger/logger.ts')});
     const { selfFence } = await import(${moduleAt('daemon/adapters/self-fence.ts')});
-    const logger = createLogger({ level: 'info', file: null, identity: {} });
+    const logger = await createLogger({ level: 'info', file: null, identity: {} });
     for (let line = 0; line < 900; line += 1) logger.info('x'.repeat(1_000));
     await selfFence('a test', logger);`;
   const daemon = spawn(process.execPath, ['--input-type=module', '--eval', script], {

@@ -27,7 +27,7 @@ const linesOf = (file: string): Promise<Record<string, unknown>[]> =>
 describe('createLogger', () => {
   it('a line says who speaks, what happened in words, and the facts as data', async () => {
     const file = join(directory, 'log');
-    const log = logTo(file);
+    const log = await logTo(file);
     log.warn('the disk of group ledger answers slowly', { group: 'ledger', durationMs: 812 });
     await log.flush();
     expect(await linesOf(file)).toMatchObject([
@@ -43,7 +43,7 @@ describe('createLogger', () => {
 
   it('after a rotation, earlier lines are in the old file and later ones in the new file', async () => {
     const file = join(directory, 'log');
-    const log = logTo(file);
+    const log = await logTo(file);
     renameSync(file, `${file}.1`);
     log.info('earlier');
     await log.reopen();
@@ -53,7 +53,7 @@ describe('createLogger', () => {
 
   it('the old file goes on if no new one can be opened, and says so', async () => {
     const file = join(directory, 'log');
-    const log = logTo(file);
+    const log = await logTo(file);
     renameSync(file, `${file}.1`);
     mkdirSync(file);
     await log.reopen();
@@ -69,7 +69,7 @@ describe('createLogger', () => {
     const { dev, ino } = statSync(file, { bigint: true });
     vi.stubEnv('JOURNAL_STREAM', `${dev}:${ino + offset}`);
     onTestFinished(() => void vi.unstubAllEnvs());
-    const log = createLogger({ level: 'info', file, format: 'text', identity: {} });
+    const log = await createLogger({ level: 'info', file, format: 'text', identity: {} });
     log.warn('web failed', { epoch: 3, node: null, detail: 'exit 1\n<0>forged' });
     log.warn('history', { epoch: 3, sentence: 'web is served' });
     await vi.waitFor(() => {
@@ -83,7 +83,7 @@ describe('createLogger', () => {
 
   it('what lies below the level is not written', async () => {
     const file = join(directory, 'log');
-    const log = logTo(file, 'error');
+    const log = await logTo(file, 'error');
     log.info('nothing');
     log.error('something');
     await log.flush();
@@ -92,7 +92,7 @@ describe('createLogger', () => {
 
   it('reservation keys, bytes and errors with their causes stay readable', async () => {
     const file = join(directory, 'log');
-    const log = logTo(file);
+    const log = await logTo(file);
     const cause = Object.assign(new Error('read failed'), { code: 'EIO' });
     log.error('takeover failed', {
       key: 0xabcd_0001_0000_0002n,
@@ -109,7 +109,7 @@ describe('createLogger', () => {
 
   it('facts that cannot be printed cost the facts, not the line', async () => {
     const file = join(directory, 'log');
-    const log = logTo(file);
+    const log = await logTo(file);
     const circle: { self?: object } = {};
     circle.self = circle;
     log.info('round', circle);
@@ -119,8 +119,8 @@ describe('createLogger', () => {
     expect(JSON.stringify(line)).toContain('unprintable');
   });
 
-  it('a file that cannot be opened is refused with its name', () => {
-    expect(() => logTo(join(directory, 'missing', 'log'))).toThrow(
+  it('a file that cannot be opened is refused with its name', async () => {
+    await expect(logTo(join(directory, 'missing', 'log'))).rejects.toThrow(
       expect.objectContaining({ code: 'LOG_UNWRITABLE' }),
     );
   });

@@ -260,8 +260,8 @@ describe('a webhook', () => {
     chmodSync(path, mode);
     return path;
   };
-  const send = (tokenFile: string | null): Promise<void> =>
-    receiverOf({ least: 'info', target: { kind: 'webhook', url, tokenFile } }).deliver(
+  const send = async (tokenFile: string | null): Promise<void> =>
+    (await receiverOf({ least: 'info', target: { kind: 'webhook', url, tokenFile } })).deliver(
       notification(1_036),
       new AbortController().signal,
     );
@@ -285,16 +285,16 @@ describe('a webhook', () => {
     await expect(send(null)).rejects.toMatchObject({ code });
   });
 
-  it('with a token that others can read is refused at the start', () => {
-    expect(() => send(token(0o640))).toThrow('SECRET_FILE_EXPOSED');
-    expect(() => send(join(directory, 'none'))).toThrow('SECRET_FILE_UNREADABLE');
-    expect(() => send(directory)).toThrow(/SECRET_FILE/);
+  it('with a token that others can read is refused at the start', async () => {
+    await expect(send(token(0o640))).rejects.toThrow('SECRET_FILE_EXPOSED');
+    await expect(send(join(directory, 'none'))).rejects.toThrow('SECRET_FILE_UNREADABLE');
+    await expect(send(directory)).rejects.toThrow(/SECRET_FILE/);
   });
 
   it('a command gets it on standard input, and its status counts', async () => {
     const file = join(directory, 'got');
-    const by = (argv: readonly string[]) =>
-      receiverOf({ least: 'info', target: { kind: 'command', argv } }).deliver(
+    const by = async (argv: readonly string[]) =>
+      (await receiverOf({ least: 'info', target: { kind: 'command', argv } })).deliver(
         notification(1_036),
         new AbortController().signal,
       );
