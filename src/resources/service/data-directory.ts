@@ -16,6 +16,7 @@ import type { FoundData } from './decide.ts';
 import { localOwners } from './file-owners.ts';
 import { MARKER, type Mark, mark, readMark } from './identity.ts';
 import type { Installation } from './installation.ts';
+import { discardForeignDirectories } from './local-directories.ts';
 import {
   checkPlaces,
   entriesOf,
@@ -69,6 +70,7 @@ export async function prepareData(
   logLimitBytes: number,
 ): Promise<readonly string[]> {
   const { service, site, setup, expected, installed } = options;
+  await discardForeignDirectories(site, (uid) => isServiceUser(options, uid), setup);
   const directory = await examine(options);
   const decision = decideOrRefuse(site, expected, directory.found);
   // Data that exist only get the monitor's warning, because a refusal would stop a service that has worked.
@@ -88,7 +90,8 @@ export async function prepareData(
   launchOptions?.catch(() => {});
   const inspection = await inspect(options, directory.storage);
   // An operator may have copied the data here a moment ago.
-  if (decision !== 'serve') await setup.asRoot.run('sync', '-f', ...options.mountPoints);
+  if (decision !== 'serve')
+    await setup.asRoot.run('sync', '-f', ...options.mountPoints.map(onlyDirectory));
   const own = await ownMark(options, directory.found);
   const record = expected.kind === 'recorded' ? await noteUpgrade(options, expected.record) : null;
   await addSyncOption(inspection.syncMounts, setup);
@@ -180,6 +183,9 @@ async function checkLikeStart(options: DataOptions) {
   return { own, inspection: await inspect(options, storage), storage };
 }
 
+/** If a user has put a link to a device in its place, this path opens nothing. */
+const onlyDirectory = (path: string) => `${path}/.`;
+
 const isWritten = ({ use }: Place) => use !== 'read';
 
 /** Changes nothing. */
@@ -189,7 +195,7 @@ async function examine(options: DataOptions): Promise<Directory> {
   const storage = await setup.wait(sharedStorage(options.mountPoints));
   const mount = requireShared(storage, path, '`directory`');
   if (service.user === null) await setup.wait(requireProtected(site.directory));
-  const isExposed = (await setup.wait(exposedPart(dirname(path)))) !== null;
+  const isExposed = await setup.wait(canBeRedirected(site.directory, path));
   const inParent = isExposed ? setup : setup.asRoot;
   const top = await setup.metadata(path);
   const asOwner = isExposed || top === null ? setup : setupOfOwner(options, top);
@@ -201,17 +207,25 @@ async function examine(options: DataOptions): Promise<Directory> {
   return { ...directory, found: await identify({ ...options, setup: asOwner }) };
 }
 
+/** Whether another user controls a directory above `path`, or one that holds a link on the way there from `name`. */
+async function canBeRedirected(name: string, path: string): Promise<boolean> {
+  if ((await exposedPart(dirname(path))) !== null) return true;
+  return name !== path && ![null, path].includes(await exposedPart(name));
+}
+
 function setupOfOwner(
-  { service, setup, installed }: DataOptions,
+  options: DataOptions,
   { uid, gid }: { readonly uid: number; readonly gid: number },
 ): Setup {
+  const { setup } = options;
   if (uid === 0) return setup.asRoot;
-  const isUser = installed.accounts.some((account) =>
-    account.startsWith(`${service.user}=${uid}:`),
-  );
-  return isUser
+  return isServiceUser(options, uid)
     ? setup
     : setup.as(['setpriv', `--reuid=${uid}`, `--regid=${gid}`, '--clear-groups']);
+}
+
+function isServiceUser({ service, installed }: DataOptions, uid: number): boolean {
+  return installed.accounts.some((account) => account.startsWith(`${service.user}=${uid}:`));
 }
 
 /** Fills a draft and renames it, so a power loss leaves all of the new data or none. */
@@ -244,7 +258,7 @@ async function giveToUser({ user }: Service, inParent: Setup, path: string): Pro
 /** A plain `cp` or an unpacked backup leaves files of root in the user's directory. */
 async function giveCopiesToUser({ user }: Service, { path, inParent, isExposed }: Directory) {
   if (user === null || isExposed) return;
-  await inParent.run('chown', '-hR', '--from=+0:+0', `${user}:${user}`, path);
+  await inParent.changeOwners(path, '--from=+0:+0', `${user}:${user}`);
 }
 
 /** Adds the directory itself to the places, and checks those that are written. `syncMounts` need the option `sync`. */

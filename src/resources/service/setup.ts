@@ -11,7 +11,8 @@ import { basename, dirname } from 'node:path';
 import { HoldfastError, messageOf } from '../../lib/error.ts';
 import { abortable } from '../../linux/deadline.ts';
 import { lstat, rm, writeFile } from '../../linux/files.ts';
-import { trustedPath, withPinned } from '../../linux/host/trusted-path.ts';
+import { areHardLinksProtected } from '../../linux/host/path-walk.ts';
+import { withPinned } from '../../linux/host/trusted-path.ts';
 import { type Completion, run } from '../../linux/process/run.ts';
 import { LONGEST_START_MS } from '../programs/start-progress.ts';
 import type { Command } from '../types/application/agent.ts';
@@ -31,6 +32,10 @@ export const WRITE_WHOLE = `write_whole() (
     mv -T $3 "$draft" "$1" && sync "$(dirname "$1")"
 )`;
 const ADD_FILE = `${WRITE_WHOLE}; write_whole "$0" "$1" --no-clobber`;
+
+/** find(1) refuses `-execdir` if PATH has a relative entry. */
+const CHOWN_SINGLE_NAMES = `PATH=/usr/bin:/bin
+find "$0" -mindepth 1 -depth '(' -type d -o -links 1 ')' -execdir chown -h "$@" {} + && chown -h "$@" "$0"`;
 
 /** As PostgreSQL and nginx print them. With them, each check would commit the same fault as a new finding. */
 const TIME_AND_PID = /^\d{4}\D\d\d\D\d\d [\d:.]+ (?:\S+ \[\d+\] )?|\b\d+#\d+: /gm;
@@ -138,11 +143,25 @@ export class Setup {
   async giveTo(owner: string, path: string): Promise<void> {
     const [present, kind] = (await this.output('stat', '-c%U:%G/%F', path)).split('/');
     if (present === owner || kind === 'symbolic link') return;
-    const parent = await this.wait(trustedPath(dirname(path)));
-    const change = (pinned: string) =>
-      this.run('chown', '-hR', owner, `${pinned}/${basename(path)}`);
-    // Another user has no access to the pinned path, and no rights that a link could abuse.
-    await (this.#prefix.length > 0 ? change(parent) : withPinned(parent, change));
+    await this.changeOwners(path, owner);
+  }
+
+  /**
+   * Runs chown(1) with these arguments on a tree, the top last. It follows no link in the tree. Where any user can make
+   * a hard link to a file of root, it leaves out the files that have several names.
+   *
+   * @throws HoldfastError PATH_NOT_TRUSTED if another user owns a link further up in the path
+   */
+  async changeOwners(path: string, ...argv: readonly string[]): Promise<void> {
+    // Another user has no access to a pinned path, and no rights that a link could abuse.
+    if (this.#prefix.length > 0) return await this.run('chown', '-hR', ...argv, path);
+    const change = (parent: string) => {
+      const top = `${parent}/${basename(path)}`;
+      return areHardLinksProtected()
+        ? this.run('chown', '-hR', ...argv, top)
+        : this.run('sh', '-c', CHOWN_SINGLE_NAMES, top, ...argv);
+    };
+    await this.wait(withPinned(dirname(path), change));
   }
 
   /** The owner, mode and times of a file or link, as the daemon sees them. Null if it is missing. */

@@ -1,5 +1,6 @@
 /** The user of a service gains nothing from what root does for that service. */
 import { expect, it, onTestFinished, vi } from 'vitest';
+import * as pathWalk from '../../../src/linux/host/path-walk.ts';
 import { OK } from '../../../src/resources/agent.ts';
 import type { Service } from '../../../src/resources/service/port.ts';
 import { Setup } from '../../../src/resources/service/setup.ts';
@@ -163,4 +164,32 @@ it('a first start says what to do if a third user owns the mount point', async (
   const { shell, expectRefusal } = await prepareService('redis');
   await shell('chown nobody $disk');
   await expectRefusal('PATH_NOT_TRUSTED', /chown root/);
+});
+
+it("the user of a resource's former type keeps nothing in its runtime directory", async () => {
+  const { shell, act } = await prepareService('nginx');
+  await shell('install -d -o nobody $run $run/left');
+  expect(await act('start')).toMatchObject({ status: 0 });
+  expect(await shell('find $run/.. -user nobody')).toBe('');
+});
+
+it("root's link that a user has renamed does not hand root's directory over", async () => {
+  const service = await prepareService('redis');
+  const { shell, act, definition, directory } = service;
+  await shell('mkdir $data; touch $data/redis.conf');
+  await shell('install -d -o redis $disk/open; ln -s $data $disk/open/link');
+  const parameters = { ...definition.parameters, directory: `${directory}/open/link` };
+  expect(await act('start', { parameters })).toMatchObject({ code: 'SERVICE_SETUP_FAILED' });
+  expect(await shell('find $data ! -user root')).toBe('');
+});
+
+it('where users can make hard links to any file, a change of the owner leaves those out', async () => {
+  const service = await prepareService('redis');
+  const protection = vi.spyOn(pathWalk, 'areHardLinksProtected').mockReturnValue(false);
+  onTestFinished(() => protection.mockRestore());
+  await service.shell(
+    'mkdir $data; touch $data/redis.conf $disk/dear; ln $disk/dear $data/planted',
+  );
+  expect(await service.act('start')).toMatchObject({ status: 0, detail: '' });
+  expect(await service.shell('find $data -user root -printf %P')).toBe('planted');
 });

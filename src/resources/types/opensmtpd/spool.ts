@@ -1,4 +1,5 @@
 /** Prepares the spool of OpenSMTPD for a start, so that the server delivers each mail that it has accepted. */
+import { requireProtected } from '../../../linux/host/trusted-path.ts';
 import type { Setup } from '../../service/setup.ts';
 
 export const SPOOL = '/var/spool/smtpd';
@@ -27,6 +28,7 @@ const DATE_BACK = `find ${SPOOL}/queue/ -type f -newermt now -exec touch {} +`;
 export async function prepareSpool(setup: Setup): Promise<void> {
   // OpenSMTPD insists on these owners and modes.
   await setup.run('chmod', '711', SPOOL);
+  await setup.wait(requireProtected(SPOOL));
   await setup.run('install', '-dm770', '-g', 'opensmtpq', `${SPOOL}/offline`);
   await setup.run('install', '-dm700', '-o', 'opensmtpq', `${SPOOL}/purge`, `${SPOOL}/temporary`);
   await setup.giveTo('opensmtpq:root', `${SPOOL}/queue`);
