@@ -1,5 +1,5 @@
-/** A lapse of the lease during the start of a container. The engine is a stand-in that starts no container. */
-import { rmdirSync, writeFileSync } from 'node:fs';
+/** The start of a container. The engine is a stand-in that starts no container. */
+import { existsSync, rmdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { monotonicClock as clock } from '../../src/linux/clock.ts';
@@ -44,4 +44,24 @@ it('a renewal thaws the empty control group of a start, and no sealed one', asyn
   expect([await frozenAfter('suspend'), await frozenAfter('resume')]).toEqual(['1', '0']);
   await kill();
   expect(await frozenAfter('resume')).toBe('1');
+});
+
+it('a link that the container has left in one volume does not become another volume', async () => {
+  const directory = scratch('holdfast-container-link-');
+  const engine = `#!/bin/sh\n[ $1 != run ] || touch ${directory}/ran\necho ok\n`;
+  writeFileSync(join(directory, 'ctr'), engine, { mode: 0o755 });
+  vi.stubEnv('PATH', `${directory}:${process.env['PATH']}`);
+  symlinkSync('/', join(directory, 'conf'));
+  const volumes = [`${directory}:/data`, `${directory}/conf:/conf`];
+  const definition = resource('container', { engine: 'containerd', image: 'app:1', volumes });
+  const agent = new ContainerAgent({ clock, logDirectory: directory, log: () => {} });
+  const context = contextOf({ resources: [definition] });
+  onTestFinished(async () => {
+    await agent.kill(definition, context);
+    const { cgroup } = placeOf({ ...context, ...definition });
+    if (existsSync(cgroup)) rmdirSync(cgroup);
+    vi.unstubAllEnvs();
+  });
+  expect(await agent.start(definition, context)).toMatchObject({ code: 'PATH_NOT_TRUSTED' });
+  expect(existsSync(join(directory, 'ran'))).toBe(false);
 });

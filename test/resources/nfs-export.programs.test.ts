@@ -155,6 +155,19 @@ describe('an NFS export', () => {
     expect(outcome).toMatchObject({ code: 'EXPORT_REFUSED', detail: 'exportfs: unknown keyword' });
   });
 
+  it('is withdrawn if a user swaps its directory for a link just before exportfs looks', async () => {
+    const directory = join(root, 'home/share');
+    must('install', '-d', '-o', 'nobody', join(root, 'home'), directory);
+    const swap = `[ -L ${directory} ] || { rmdir ${directory}; ln -s ${nfsd} ${directory}; }`;
+    const resolving = `shift 3; ${swap}; set -- "192.0.2.0/24:$(realpath ${directory})"`;
+    writeFileSync(exportfs, EXPORTFS.replace('shift 3', resolving));
+    const foreign = '/srv/other  192.0.2.0/24(rw,fsid=8)\n';
+    writeFileSync(table, foreign);
+    const swapped = { ...definition, parameters: { ...definition.parameters, directory } };
+    expect(await agent.start(swapped, context)).toMatchObject({ code: 'PATH_NOT_TRUSTED' });
+    expect(readFileSync(table, 'utf8')).toBe(foreign);
+  });
+
   it('without fsid= is refused: a file handle must mean the same on every node', async () => {
     const loose = { ...definition, parameters: { ...definition.parameters, options: ['rw'] } };
     expect(await agent.preflight(loose, context)).toMatchObject({

@@ -6,6 +6,7 @@ import {
   readdirSync,
   readFileSync,
   rmSync,
+  symlinkSync,
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
@@ -312,6 +313,15 @@ describe('an agent of one’s own', () => {
     expect(await agent.start(definition, context)).toMatchObject({ status: 0 });
     expect(environmentOf('start')).toMatchObject({ OCF_RESOURCE_PROVIDER: 'holdfast' });
     expect(await agent.monitor(definition, context)).toMatchObject({ status: 0 });
+  });
+
+  it('is refused behind a link into a directory that others may write', async () => {
+    const open = join(agentsDirectory, 'vendor');
+    install(join(open, 'bin'), 'linked', DAEMON);
+    chmodSync(open, 0o777);
+    symlinkSync(join(open, 'bin/linked'), join(agentsDirectory, 'linked'));
+    const outcome = await agent.prepare(define({ agent: 'linked' }), context);
+    expect(outcome).toMatchObject({ code: 'AGENT_NOT_TRUSTED' });
   });
 
   it('that others may write is refused, and one that is not there is named', async () => {

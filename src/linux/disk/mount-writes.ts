@@ -21,7 +21,7 @@ export class MountWrites {
   #open = 0;
 
   constructor(directory: string) {
-    const opening = openInThreadPool(directory, constants.O_RDONLY);
+    const opening = openInThreadPool(directory, constants.O_RDONLY | constants.O_DIRECTORY);
     this.opened = opening;
     this.#fd = opening.catch(() => NO_DESCRIPTOR);
   }

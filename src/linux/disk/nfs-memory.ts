@@ -1,13 +1,25 @@
 /**
  * The folder in which an NFS server remembers its clients. It lies on a shared disk, so the next owner finds it.
  *
+ * The account of rpc.statd owns a part of it, and an application may own the directory above it. So each folder is
+ * pinned, and an entry that is not a record is left alone.
+ *
  * Reference: nfsdcld(8), statd(8) "NSM OPERATION IN DETAIL".
  */
 
+import type { Dirent } from 'node:fs';
 import { join } from 'node:path';
 import { HoldfastError } from '../../lib/error.ts';
-import { lchown, mkdir, readdir, readFile, rename, rm } from '../files.ts';
-import { trustedPath, withPinned } from '../host/trusted-path.ts';
+import { lchown, readdir, rename, rm } from '../files.ts';
+import { ignoring } from '../host/path-walk.ts';
+import { type Pinned, pinDirectory, readRegular } from '../host/trusted-path.ts';
+
+/** A record has one line of about 100 bytes for each address of its client. */
+const MOST_RECORD_BYTES = 16_384;
+/** A power loss may leave a record empty. */
+const RECORD = /^([\da-f]{8} ){4}|^\0*$/;
+/** The errors that the owner of a folder can cause by replacing an entry. They must not stop the server. */
+const SWAPPED = ['PATH_NOT_TRUSTED', 'ENOENT', 'EISDIR', 'ENOTDIR', 'ENOTEMPTY'];
 
 export function nfsMemory(directory: string) {
   return {
@@ -30,14 +42,23 @@ type Account = { readonly uid: number; readonly gid: number };
  */
 export async function inheritNfsMemory(directory: string, { uid, gid }: Account): Promise<void> {
   const { clients, monitored, former } = nfsMemory(directory);
-  const records = join(monitored, 'sm');
-  const folders = await Promise.all([clients, former, records].map(trustedPath));
+  const closed = { createMode: 0o700 };
   await attempt(directory, async () => {
-    await mkdir(directory, { recursive: true, mode: 0o755 });
-    for (const folder of folders) await mkdir(folder, { recursive: true, mode: 0o700 });
-    for (const name of await readdir(records))
-      await rename(join(records, name), join(former, name));
-    for (const folder of [monitored, records]) await lchown(folder, uid, gid);
+    await using _top = await pinDirectory(directory, { createMode: 0o755 });
+    await using tracker = await pinDirectory(clients, closed);
+    await removeEntries(
+      tracker,
+      (entry) => entry.name.startsWith('main.sqlite') && !entry.isFile() && !entry.isDirectory(),
+    );
+    await using inherited = await pinDirectory(former, closed);
+    await using home = await pinDirectory(monitored, closed);
+    await removeEntries(home, (entry) => entry.name === 'sm' && !entry.isDirectory());
+    await using records = await pinDirectory(join(monitored, 'sm'), closed);
+    for (const { name } of await recordsIn(records)) {
+      const moving = rename(`${records.handle}/${name}`, `${inherited.handle}/${name}`);
+      await moving.catch(ignoring(...SWAPPED));
+    }
+    for (const { handle } of [home, records]) await lchown(handle, uid, gid);
   });
 }
 
@@ -45,15 +66,13 @@ export async function inheritNfsMemory(directory: string, { uid, gid }: Account)
  * Reads each client's address from the sixth field of its record. The file's name may need DNS, and a power loss can
  * leave it with the ending `.new`.
  *
- * @throws HoldfastError NFS_SERVER_FAILED
+ * @throws HoldfastError PATH_NOT_TRUSTED, NFS_SERVER_FAILED
  */
 export function formerClients(directory: string): Promise<readonly string[]> {
   const { former } = nfsMemory(directory);
   return attempt(directory, async () => {
-    const lines: string[] = [];
-    for (const name of await readdir(former)) {
-      lines.push(...(await readFile(join(former, name), 'utf8')).split('\n'));
-    }
+    await using folder = await pinDirectory(former);
+    const lines = (await recordsIn(folder)).flatMap(({ text }) => text.split('\n'));
     return [...new Set(lines.flatMap((line) => line.split(' ')[5] ?? []))];
   });
 }
@@ -61,13 +80,34 @@ export function formerClients(directory: string): Promise<readonly string[]> {
 /** A parent's owner may have replaced the folder by a link. @throws HoldfastError PATH_NOT_TRUSTED */
 export async function forgetFormerClients(directory: string): Promise<void> {
   const { former } = nfsMemory(directory);
-  await withPinned(await trustedPath(former), async (folder) => {
-    for (const name of await readdir(folder)) await rm(join(folder, name));
-  });
+  await using folder = await pinDirectory(former);
+  for (const { name } of await recordsIn(folder)) await rm(`${folder.handle}/${name}`);
+}
+
+async function recordsIn({ handle, path }: Pinned) {
+  const records: { readonly name: string; readonly text: string }[] = [];
+  for (const entry of await readdir(handle, { withFileTypes: true })) {
+    if (!entry.isFile()) continue;
+    const text = await readRegular(join(path, entry.name), MOST_RECORD_BYTES).catch(
+      ignoring(...SWAPPED, 'EAGAIN'),
+    );
+    if (text !== null && RECORD.test(text)) records.push({ name: entry.name, text });
+  }
+  return records;
+}
+
+/** For a link or a pipe in a place that a helper of the server opens as root. */
+async function removeEntries(
+  { handle }: Pinned,
+  isWrong: (entry: Dirent) => boolean,
+): Promise<void> {
+  const entries = await readdir(handle, { withFileTypes: true });
+  for (const { name } of entries.filter(isWrong)) await rm(`${handle}/${name}`);
 }
 
 function attempt<T>(directory: string, work: () => Promise<T>): Promise<T> {
   return work().catch((cause: unknown) => {
+    if (cause instanceof HoldfastError) throw cause;
     throw new HoldfastError('NFS_SERVER_FAILED', { directory, reason: String(cause) }, { cause });
   });
 }

@@ -18,7 +18,17 @@ import { open as openUnshared } from 'node:fs/promises';
 import { basename, dirname, isAbsolute, join } from 'node:path';
 import { HoldfastError } from '../../lib/error.ts';
 import { openInThreadPool } from '../descriptors.ts';
-import { constants, lstat, open, opendir, readlink, rename, rm, writeFile } from '../files.ts';
+import {
+  constants,
+  lstat,
+  mkdir,
+  open,
+  opendir,
+  readlink,
+  rename,
+  rm,
+  writeFile,
+} from '../files.ts';
 import { inShare, shareOf } from '../thread-pool.ts';
 import {
   handleOf,
@@ -40,6 +50,8 @@ export type Pinned = AsyncDisposable & {
   readonly path: string;
   readonly fd: number;
   readonly facts: Stats;
+  /** Another user can put something else under its name. */
+  readonly canBeSwapped: boolean;
   /** A link of root on the way that another user may have renamed to its place. */
   readonly movableLink: string | null;
 };
@@ -63,6 +75,7 @@ export async function pin(path: string, options: WalkOptions = {}): Promise<Pinn
     path: end.path,
     fd,
     facts,
+    canBeSwapped: ![null, end.path].includes(walk.exposed) || (end.parent?.isOpen ?? false),
     movableLink: walk.movableLink,
     [Symbol.asyncDispose]: () => walk[Symbol.asyncDispose](),
   };
@@ -84,6 +97,22 @@ export async function pinMountPoint(path: string, options: WalkOptions = {}): Pr
   if (movableLink === null || (await isEmpty(pinned).catch(() => false))) return pinned;
   const detail = `another user can replace ${movableLink}, and ${pinned.path} is not empty; name that directory itself`;
   return await refuse(pinned, detail);
+}
+
+/** Makes one directory in an existing one, unless the name is taken. */
+export async function makeDirectory(path: string, options: WalkOptions = {}): Promise<void> {
+  await using parent = await pinDirectory(dirname(path), options);
+  await mkdir(`${handleOf(parent)}/${basename(path)}`)
+    .catch(ignoring('EEXIST'))
+    .catch(withPathOf(parent));
+}
+
+/** For a caller that has judged the result of `trustedPath`, and now acts on the pinned file. */
+export function requireSamePlace({ path }: Pinned, judged: string): void {
+  if (path === judged) return;
+  throw new HoldfastError('PATH_NOT_TRUSTED', {
+    detail: `${judged} was replaced by a link to ${path}`,
+  });
 }
 
 /** Gives `work` the handle of a directory. */
@@ -118,7 +147,7 @@ export async function readRegular(path: string, mostBytes: number): Promise<stri
 
 type Content = Parameters<typeof writeFile>[1];
 
-/** Writes a new file durably. It fails with EEXIST if the name is taken, and leaves no part of a file after an error. */
+/** Writes a new file durably. It fails with EEXIST if the name is taken, and leaves nothing after an error. */
 export async function createFile(path: string, content: Content, mode: number): Promise<void> {
   await using directory = await pinDirectory(dirname(path), WITH_USERS_LINKS);
   const entry = `${handleOf(directory)}/${basename(path)}`;

@@ -8,7 +8,7 @@
  */
 import { join } from 'node:path';
 import { mkdir, rmdir } from '../../linux/files.ts';
-import { trustedPath } from '../../linux/host/trusted-path.ts';
+import { pinMountPoint } from '../../linux/host/trusted-path.ts';
 import { type Mount, mountAt } from '../../linux/mounts.ts';
 import { attempt } from './abandon.ts';
 
@@ -50,9 +50,8 @@ export class Anchor {
 
   /** @throws HoldfastError PATH_NOT_TRUSTED if a user has replaced the empty mount point by a link */
   async restore(ownDirectory: string): Promise<void> {
-    const directory = await trustedPath(ownDirectory);
-    await mkdir(directory, { recursive: true });
-    await mount('--bind', this.directory, directory);
+    await using mountPoint = await pinMountPoint(ownDirectory);
+    await mount('--bind', this.directory, mountPoint.handle);
   }
 
   /** If no other mount is left, this is the real unmount. */

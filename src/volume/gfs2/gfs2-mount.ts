@@ -18,8 +18,7 @@ import {
   suspendMount,
 } from '../../linux/disk/gfs2-suspend.ts';
 import { deviceNumber } from '../../linux/disk/superblock.ts';
-import { mkdir } from '../../linux/files.ts';
-import { trustedPath } from '../../linux/host/trusted-path.ts';
+import { pinMountPoint, requireSamePlace, trustedPath } from '../../linux/host/trusted-path.ts';
 import { KernelEvents } from '../../linux/kernel-events.ts';
 import { mountAt } from '../../linux/mounts.ts';
 import { isRunning } from '../../linux/process/process.ts';
@@ -107,7 +106,6 @@ export class Gfs2Mount {
     const { clusterId, definition, lockspaceId, node } = this.mount;
     const directory = await trustedPath(definition.filesystem.directory);
     if (mountAt(directory) !== null) throw broken(`${directory} has another mount`);
-    await mkdir(directory, { recursive: true });
     for (const self of members.filter((member) => member.node === node))
       await locks.configure(lockCluster(clusterId), this.#addressOf(self));
     await locks.forget(this.#name);
@@ -342,12 +340,15 @@ export class Gfs2Mount {
       RARE_COMMITS,
       ...this.mount.definition.filesystem.options,
     ].join();
-    const argv = ['mount', '--internal-only', '-t', 'gfs2', '-o', options, device, directory];
+    await using mountPoint = await pinMountPoint(this.mount.definition.filesystem.directory);
+    requireSamePlace(mountPoint, directory);
+    const how = ['--internal-only', '--no-canonicalize', '-t', 'gfs2', '-o', options];
+    const argv = ['mount', ...how, device, mountPoint.handle];
     const { status, stderr } = await run(argv, {
       timeoutMs: KERNEL_LIMIT_MS,
       signal: this.#mountAbort.signal,
     });
-    if (status !== 0) throw broken(stderr.trim());
+    if (status !== 0) throw broken(stderr.trim().replaceAll(mountPoint.handle, directory));
     if (this.#state === 'mounting') this.#state = 'mounted';
   }
 

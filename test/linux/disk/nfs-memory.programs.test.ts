@@ -8,6 +8,7 @@ import {
   formerClients,
   inheritNfsMemory,
 } from '../../../src/linux/disk/nfs-memory.ts';
+import { must } from '../../resources/support/shell.ts';
 import { scratch } from '../../tools/scratch.ts';
 
 it('NFSv3 clients are remembered over two quick failovers, also from a half-renamed record', async () => {
@@ -37,4 +38,23 @@ it("forgetting does not follow another user's link", async () => {
   lchownSync(join(directory, 'former'), 65_534, 65_534);
   await expect(forgetFormerClients(directory)).rejects.toMatchObject({ code: 'PATH_NOT_TRUSTED' });
   expect(existsSync(join(directory, 'dear'))).toBe(true);
+});
+
+it.each([
+  'mkfifo statd/sm/a former/b; mkdir statd/sm/c; ln -s ../../dear/record statd/sm/d',
+  'truncate -s 100G statd/sm/a',
+  'rmdir statd/sm; ln -s ../dear statd/sm; chown -h nobody statd/sm',
+  'ln -s ../dear/record nfsdcld/main.sqlite',
+])('after "%s", the server starts and other files stay', async (plant) => {
+  const directory = scratch('holdfast-nfs-');
+  const shell = (script: string) => must('sh', '-ec', `cd ${directory}; ${script}`);
+  const start = () => inheritNfsMemory(directory, { uid: 65_534, gid: 65_534 });
+  await start();
+  shell('mkdir dear; echo 0100007f 000186b5 00000003 00000010 00 secret node1 > dear/record');
+  shell(`echo no record > former/letter; ${plant}`);
+  await start();
+  expect(await formerClients(directory)).toEqual([]);
+  await forgetFormerClients(directory);
+  const owners = shell('ls nfsdcld; stat -c%U dear dear/record former/letter statd/sm');
+  expect(owners.trim().split('\n')).toEqual(['root', 'root', 'root', 'nobody']);
 });

@@ -71,6 +71,18 @@ export function strangeLinkScenarios(disks: DiskStage): readonly Scenario[] {
       },
     },
     {
+      name: 'a mount hides no files behind a link of root that the application can have renamed',
+      run: async () => {
+        const etc = disks.directory('settings');
+        writeFileSync(join(etc, 'passwd'), SECRET);
+        const name = join(owned('renaming'), 'data');
+        linkOf(0, etc, name);
+        equal((await filesystem.start(on(name), context)).code, 'PATH_NOT_TRUSTED');
+        equal(mountAt(etc), null);
+        disks.destroy();
+      },
+    },
+    {
       name: 'a link of root is followed, also by the guardian',
       run: async () => {
         const real = disks.directory('real');

@@ -7,8 +7,8 @@
 
 import { basename, dirname, join } from 'node:path';
 import type { Millis } from '../../../lib/ids.ts';
-import { constants, open, realpath, stat } from '../../../linux/files.ts';
-import { trustedPath } from '../../../linux/host/trusted-path.ts';
+import { realpath, stat } from '../../../linux/files.ts';
+import { readRegular } from '../../../linux/host/trusted-path.ts';
 import { isMember } from '../../../linux/process/cgroup.ts';
 import { markOf, type ProcessMark } from '../../../linux/process/process.ts';
 import type { ActionContext } from '../../agent.ts';
@@ -67,12 +67,8 @@ export async function linesOfPidFile(path: string): Promise<readonly string[]> {
 
 /** The program's user can replace the file by a link or a pipe at any moment. */
 async function firstBytes(path: string): Promise<string> {
-  const flags = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK;
   // Deployments often reach the directory through a link of their own user, so only the last part must be trusted.
-  const file = await trustedPath(join(await realpath(dirname(path)), basename(path)));
-  await using handle = await open(file, flags);
-  const { buffer, bytesRead } = await handle.read(Buffer.alloc(MOST_BYTES), 0, MOST_BYTES, 0);
-  return buffer.toString('utf8', 0, bytesRead);
+  return await readRegular(join(await realpath(dirname(path)), basename(path)), MOST_BYTES);
 }
 
 /** The time of the last change; null if there is no small regular file. */

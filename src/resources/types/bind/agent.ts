@@ -8,13 +8,18 @@
 import { join, relative } from 'node:path';
 import type { Clock } from '../../../lib/clock.ts';
 import { unmountDirectly } from '../../../linux/disk/mount-call.ts';
-import { mkdir } from '../../../linux/files.ts';
-import { trustedPath, withPinned } from '../../../linux/host/trusted-path.ts';
+import {
+  pinDirectory,
+  pinMountPoint,
+  requireSamePlace,
+  trustedPath,
+} from '../../../linux/host/trusted-path.ts';
 import { isWithin, mountAt, mountOver, mounts } from '../../../linux/mounts.ts';
 import type { Teardown } from '../../../linux/teardown.ts';
 import { unmountLazily } from '../../../linux/undo.ts';
 import { OK, type Outcome } from '../../agent.ts';
 import { type Action, BaseAgent, keyOf } from '../../base-agent.ts';
+import { besideContainers } from '../../container-volumes.ts';
 import { failed, notRunning } from '../../outcome.ts';
 import { misconfigured } from '../../parameters.ts';
 import { resourceNamed } from '../../stack/devices.ts';
@@ -62,13 +67,17 @@ export class BindAgent extends BaseAgent<typeof bindSchema> {
     }
     this.#bound.set(keyOf(action), { directory, device: origin.device });
     if (there !== null) return OK;
-    for (const path of [source, directory]) await mkdir(path, { recursive: true });
+    const options = await besideContainers(action);
+    await using from = await pinDirectory(join(top, subdirectory), {
+      ...options,
+      createMode: 0o755,
+    });
+    requireSamePlace(from, source);
+    await using to = await pinMountPoint(action.parameters.directory, options);
+    requireSamePlace(to, directory);
     const limit = { signal: action.signal, timeoutMs: action.startTimeoutMs };
-    await withPinned(source, (from) =>
-      withPinned(directory, (to) =>
-        mustRun(LINUX, 'MOUNT_FAILED', ['mount', '--no-canonicalize', '--bind', from, to], limit),
-      ),
-    );
+    const argv = ['mount', '--no-canonicalize', '--bind', from.handle, to.handle];
+    await mustRun(LINUX, 'MOUNT_FAILED', argv, limit);
     return OK;
   }
 

@@ -17,6 +17,8 @@ import { getOrInsert } from '../../../lib/map.ts';
 import { abortable, type Bound, pollUntil } from '../../../linux/deadline.ts';
 import { textOf } from '../../../linux/disk/kernel-files.ts';
 import { rm } from '../../../linux/files.ts';
+import { ignoring } from '../../../linux/host/path-walk.ts';
+import { pin } from '../../../linux/host/trusted-path.ts';
 import {
   createCgroup,
   freezeCgroup,
@@ -32,6 +34,7 @@ import { variablesIn } from '../../../linux/process/variables.ts';
 import type { Teardown } from '../../../linux/teardown.ts';
 import type { Outcome, ResourceAgent } from '../../agent.ts';
 import { type Action, BaseAgent, type Changed } from '../../base-agent.ts';
+import { besideContainers } from '../../container-volumes.ts';
 import { failed } from '../../outcome.ts';
 import { reused } from '../../parameters.ts';
 import { readEnvironmentFile } from '../../programs/environment-file.ts';
@@ -195,6 +198,7 @@ export class ContainerAgent extends BaseAgent<typeof containerSchema> {
     const place = placeOf(action);
     await this.#seal(action);
     await this.#remove(action);
+    await abortable(checkVolumes(action), action.signal);
     await writeFiles(place, {
       ...variablesIn(action.parameters.environment),
       ...(await readEnvironmentFile(action)),
@@ -244,5 +248,20 @@ export class ContainerAgent extends BaseAgent<typeof containerSchema> {
     const key = `${parameters.engine} ${image}`;
     const make = () => new ImageSupply({ ...this.#options, engine: engineOf(parameters), image });
     return getOrInsert(this.#supplies, key, make);
+  }
+}
+
+/**
+ * The engine follows any link, so a link that the last run has left could give the container the whole node.
+ * The engine takes only a name. So this does not stop a process that swaps a directory at the moment of the start.
+ *
+ * @throws HoldfastError PATH_NOT_TRUSTED
+ */
+async function checkVolumes(action: ContainerAction): Promise<void> {
+  const options = { ...(await besideContainers(action)), followsUsersLinks: true };
+  for (const volume of action.parameters.volumes ?? []) {
+    const [source = ''] = volume.split(':');
+    // The engine makes a missing directory, or reports it. It may have more rights than this daemon.
+    await using _ = await pin(source, options).catch(ignoring('ENOENT', 'ENOTDIR', 'EACCES'));
   }
 }

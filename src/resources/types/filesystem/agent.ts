@@ -23,8 +23,13 @@ import { MountWrites } from '../../../linux/disk/mount-writes.ts';
 import { resetReadAhead, withJournalInMemory } from '../../../linux/disk/read-ahead.ts';
 import { deviceNumber } from '../../../linux/disk/superblock.ts';
 import { hiddenCache } from '../../../linux/disk/write-cache.ts';
-import { mkdir, opendir, statfs } from '../../../linux/files.ts';
-import { trustedPath, withPinned } from '../../../linux/host/trusted-path.ts';
+import { opendir, statfs } from '../../../linux/files.ts';
+import {
+  type Pinned,
+  pinMountPoint,
+  requireSamePlace,
+  trustedPath,
+} from '../../../linux/host/trusted-path.ts';
 import { isReadOnly, type Mount, mountAt, mounts } from '../../../linux/mounts.ts';
 import { run } from '../../../linux/process/run.ts';
 import { SingleFlight } from '../../../linux/single-flight.ts';
@@ -32,6 +37,7 @@ import type { Teardown } from '../../../linux/teardown.ts';
 import { unmountLazily } from '../../../linux/undo.ts';
 import { OK, type Outcome } from '../../agent.ts';
 import { type Action, BaseAgent } from '../../base-agent.ts';
+import { besideContainers } from '../../container-volumes.ts';
 import { failed, notRunning } from '../../outcome.ts';
 import { allowPause } from '../../pause-allowance.ts';
 import { deviceAt, liesOnMirror, resourceNamed, type StackOptions } from '../../stack/devices.ts';
@@ -104,7 +110,6 @@ export class FilesystemAgent extends BaseAgent<typeof filesystemSchema> {
     const superblock = checkSuperblock(device, wanted);
     for (const look of [hiding, superblock]) look.catch(() => {});
     const directory = await trustedPath(wanted.directory);
-    await mkdir(directory, { recursive: true });
     if (isMountedAlready(number, directory, wanted.fstype)) {
       this.#remember(wanted.directory, mountAt(directory));
       return await this.#proveMounted(this.#writesOf(wanted.directory, directory), directory);
@@ -113,6 +118,8 @@ export class FilesystemAgent extends BaseAgent<typeof filesystemSchema> {
     const detached = this.#writes.get(wanted.directory);
     const proof = detached === undefined ? OK : await this.#prove(detached, directory);
     if (proof.status !== 0) return proof;
+    await using mountPoint = await pinMountPoint(wanted.directory, await besideContainers(action));
+    requireSamePlace(mountPoint, directory);
     const { replay, uuid, fstype } = await superblock;
     // The file system may have grown on another node. If that is only in its journal, a mount would not notice that
     // this node's disk is too short. A rescan also resets the cache mode, so it follows the check of that.
@@ -120,7 +127,7 @@ export class FilesystemAgent extends BaseAgent<typeof filesystemSchema> {
     if (liesOnMirror(action)) await resetReadAhead(device);
     this.#mounted.set(wanted.directory, { source: device, number, directory, id: null });
     const refusal = await withJournalInMemory(device, replay, this.#options.clock, () =>
-      mount({ device, directory, type: fstype, options: wanted.options ?? [] }, limit),
+      mount({ device, type: fstype, options: wanted.options ?? [] }, mountPoint, limit),
     );
     if (refusal !== null) {
       return (await this.#findCopy(action, uuid)) ?? failed('MOUNT_FAILED', refusal);
@@ -348,16 +355,18 @@ export class FilesystemAgent extends BaseAgent<typeof filesystemSchema> {
 }
 
 /** Null when it is mounted, else why not. */
-async function mount(wanted: MountCall, limit: Limit): Promise<string | null> {
-  const { device, directory, type } = wanted;
-  return await withPinned(directory, async (place) => {
-    if (await mountDirectly({ ...wanted, directory: place }, limit.signal)) return null;
-    limit.signal.throwIfAborted();
-    const options = wanted.options.length === 0 ? [] : ['-o', wanted.options.join(',')];
-    const argv = ['mount', '-i', '--no-canonicalize', '-t', type, ...options, device, place];
-    const { status, stderr } = await run(argv, limit);
-    return status === 0 ? null : stderr.trim().replaceAll(place, directory);
-  });
+async function mount(
+  wanted: Omit<MountCall, 'directory'>,
+  { handle, path }: Pinned,
+  limit: Limit,
+): Promise<string | null> {
+  const { device, type } = wanted;
+  if (await mountDirectly({ ...wanted, directory: handle }, limit.signal)) return null;
+  limit.signal.throwIfAborted();
+  const options = wanted.options.length === 0 ? [] : ['-o', wanted.options.join(',')];
+  const argv = ['mount', '-i', '--no-canonicalize', '-t', type, ...options, device, handle];
+  const { status, stderr } = await run(argv, limit);
+  return status === 0 ? null : stderr.trim().replaceAll(handle, path);
 }
 
 /** Writes and syncs a file, as an application would. */

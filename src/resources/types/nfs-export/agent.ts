@@ -15,13 +15,15 @@ import {
   forgetClients,
   type NfsServerPlaces,
 } from '../../../linux/disk/nfs-server.ts';
-import { mkdir, readFile, realpath } from '../../../linux/files.ts';
-import { trustedPath } from '../../../linux/host/trusted-path.ts';
+import { readFile } from '../../../linux/files.ts';
+import { ignoring } from '../../../linux/host/path-walk.ts';
+import { makeDirectory, pin, trustedPath } from '../../../linux/host/trusted-path.ts';
 import { unescaped } from '../../../linux/mounts.ts';
 import { run } from '../../../linux/process/run.ts';
 import type { Teardown } from '../../../linux/teardown.ts';
 import { OK, type Outcome } from '../../agent.ts';
 import { type Action, BaseAgent } from '../../base-agent.ts';
+import { besideContainers } from '../../container-volumes.ts';
 import { failed, notRunning } from '../../outcome.ts';
 import { nfsExportSchema } from './manifest.ts';
 
@@ -67,11 +69,15 @@ export class NfsExportAgent extends BaseAgent<typeof nfsExportSchema> {
     const running = await this.#serverRuns();
     if (running.status !== 0) return running;
     const { directory, clients, options } = action.parameters;
-    const path = await trustedPath(directory);
-    if (hasOwnServer(action)) await mkdir(path).catch(() => {}); // It exists, or exportfs reports it.
+    const walk = await besideContainers(action);
+    if (hasOwnServer(action)) await makeDirectory(directory, walk).catch(() => {}); // The next step reports it.
+    await using pinned = await pin(directory, walk).catch(ignoring('ENOENT', 'ENOTDIR'));
+    if (pinned === null) return failed('EXPORT_REFUSED', `${directory}: No such file or directory`);
     const wanted = clients.map((client) => `${client}:${directory}`);
     const argv = ['-i', '-o', options.join(','), ...wanted];
     const refusal = await this.#ask(argv, action, action.startTimeoutMs);
+    if (pinned.canBeSwapped || walk.containerVolumes?.length)
+      await this.#withdrawRedirected(action, pinned.path);
     return refusal === null ? OK : failed('EXPORT_REFUSED', refusal);
   }
 
@@ -87,9 +93,11 @@ export class NfsExportAgent extends BaseAgent<typeof nfsExportSchema> {
       if (left !== undefined) return failed('EXPORT_REFUSED', `it is still exported to ${left}`);
     }
     if (hasOwnServer(action)) return OK;
-    await forgetClients(this.#places, directory);
+    // Behind a user's link lies another file system, whose clients must keep their locks.
+    const path = await trustedPath(directory).catch(ignoring('PATH_NOT_TRUSTED'));
+    if (path !== null) await forgetClients(this.#places, path);
     const bound = { clock: this.#clock, untilMs, signal: action.signal };
-    if (await exportForgotten(this.#places, await real(directory), bound)) return OK;
+    if (await exportForgotten(this.#places, path ?? directory, bound)) return OK;
     // The export serves no client now. The stop of the file system finds out whether the mount is free.
     return { ...OK, detail: 'the NFS server still remembers the export, and may hold the mount' };
   }
@@ -137,13 +145,37 @@ export class NfsExportAgent extends BaseAgent<typeof nfsExportSchema> {
   async #exported(action: ExportAction): Promise<readonly string[]> {
     const { directory } = action.parameters;
     const path = await real(directory);
+    const table = await this.#table(action);
+    return table.filter(({ at }) => at === directory || at === path).map(({ client }) => client);
+  }
+
+  /**
+   * exportfs takes only a name, and follows a link that has replaced the directory since the check.
+   *
+   * @throws HoldfastError PATH_NOT_TRUSTED if that has happened
+   */
+  async #withdrawRedirected(action: ExportAction, path: string): Promise<void> {
+    const { directory, clients, options } = action.parameters;
+    const table = await this.#table(action);
+    const isRight = (wanted: string) =>
+      table.some(({ at, client }) => at === path && client === wanted);
+    const redirected = table
+      .filter(({ client, fsid }) => clients.includes(client) && fsid === fsidIn(options.join()))
+      .filter(({ at, client }) => at !== directory && !isRight(client))
+      .map(({ client, at }) => `${client}:${at}`);
+    if (redirected.length === 0) return;
+    const refusal = await this.#ask(['-u', ...redirected], action, action.startTimeoutMs);
+    const detail = `a link has led the export of ${directory} to ${redirected[0]}; ${refusal ?? 'it was withdrawn'}`;
+    throw new HoldfastError('PATH_NOT_TRUSTED', { detail });
+  }
+
+  async #table(action: ExportAction) {
     const bound = { signal: action.signal, timeoutMs: action.monitorTimeoutMs };
     const { status, stdout, stderr } = await run([this.#exportfs, '-s'], bound);
     if (status !== 0) throw new HoldfastError('EXPORT_REFUSED', { status, reason: stderr.trim() });
-    return stdout.split('\n').flatMap((line) => {
+    return stdout.split('\n').map((line) => {
       const [, written = '', client = ''] = /^(.*?)\s+(\S+)$/.exec(line.trim()) ?? [];
-      const at = unescaped(written);
-      return at === directory || at === path ? [client.replace(/\(.*$/, '')] : [];
+      return { at: unescaped(written), client: client.replace(/\(.*$/, ''), fsid: fsidIn(client) };
     });
   }
 
@@ -157,10 +189,17 @@ export class NfsExportAgent extends BaseAgent<typeof nfsExportSchema> {
   }
 }
 
+/** exportfs prints `root` and hexadecimal numbers as decimal numbers, and a UUID as it was given. */
+function fsidIn(options: string): string {
+  const [, fsid = ''] = /\bfsid=([^,)]+)/.exec(options) ?? [];
+  const number = fsid === 'root' ? 0 : Number(fsid);
+  return fsid !== '' && Number.isSafeInteger(number) ? String(number | 0) : fsid;
+}
+
 function hasOwnServer({ resources }: ExportAction): boolean {
   return resources.some(({ type }) => type === 'nfs-server');
 }
 
 async function real(directory: string): Promise<string> {
-  return await realpath(directory).catch(() => directory);
+  return await trustedPath(directory).catch(() => directory);
 }

@@ -6,10 +6,11 @@
  * Reference: OCF Resource Agent API 1.1, "Locating resource agents".
  */
 
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { HoldfastError } from '../../../lib/error.ts';
 import { hideValues } from '../../../lib/secrets.ts';
 import { access, constants, mkdir, stat } from '../../../linux/files.ts';
+import { exposedPart } from '../../../linux/host/trusted-path.ts';
 import { type Completion, run } from '../../../linux/process/run.ts';
 import { OCF_SCRATCH, type OcfCall, ocfEnvironment } from './environment.ts';
 import { type OcfMetaData, parseMetaData } from './meta-data.ts';
@@ -89,14 +90,11 @@ export class OcfProgram {
 }
 
 /**
- * An agent runs with the daemon's rights. So no other user may write its file or its directory.
+ * An agent runs with the daemon's rights. So no other user may write its file or a directory on the way to it.
  *
  * @throws HoldfastError AGENT_NOT_TRUSTED
  */
 export async function refuseForeignOwners(path: string): Promise<void> {
-  for (const place of [path, dirname(path)]) {
-    const { uid, mode } = await stat(place);
-    const ours = uid === 0 || uid === process.getuid?.();
-    if (!ours || (mode & 0o022) !== 0) throw new HoldfastError('AGENT_NOT_TRUSTED', { place, uid });
-  }
+  const place = await exposedPart(path);
+  if (place !== null) throw new HoldfastError('AGENT_NOT_TRUSTED', { place });
 }
