@@ -1,7 +1,8 @@
 /** The commands that only ask: status, members, groups, volumes, timeline, history and why. */
-import { writeFile } from 'node:fs/promises';
+
 import type { HistoryEntry } from '../../cluster/state.ts';
 import { HoldfastError, hasCode } from '../../lib/error.ts';
+import { writeOutput } from '../../linux/host/trusted-path.ts';
 import type { Answer, ClusterStatus, Explanation, Timeline } from '../api/operator.ts';
 import { titleOf } from '../explain/chart/timeline-chart.ts';
 import { timelineSvg } from '../explain/chart/timeline-svg.ts';
@@ -71,7 +72,7 @@ async function draw(
     return EXIT.ok;
   }
   try {
-    await writeFile(path, `${picture}\n`);
+    await writeOutput(path, `${picture}\n`, 0o666);
   } catch (cause) {
     throw new HoldfastError('FILE_UNWRITABLE', { path, detail: String(cause) }, { cause });
   }

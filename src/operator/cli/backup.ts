@@ -5,17 +5,15 @@
  * The file holds the parameters of all resources, so it may hold passwords. It holds no node's key and no vote: a
  * copy of those could vote twice in one term (Raft §5.1).
  */
-import { createHash, randomUUID } from 'node:crypto';
+import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { readFile, rename, rm, stat, writeFile } from 'node:fs/promises';
-import { dirname } from 'node:path';
 import { z } from 'zod';
 import { FEATURE_LEVEL } from '../../cluster/level.ts';
 import { stateSchema } from '../../cluster/state.ts';
 import { loadConfig } from '../../config/load.ts';
 import { readConfigText } from '../../config/source.ts';
-import { syncPath } from '../../daemon/log/open-database.ts';
-import { HoldfastError, messageOf } from '../../lib/error.ts';
+import { HoldfastError, hasCode, messageOf } from '../../lib/error.ts';
+import { pin, readPinned, replaceFile } from '../../linux/host/trusted-path.ts';
 import { type CommandContext, printResult, snapshotOf } from './command.ts';
 
 const FORMAT = 'holdfast cluster backup 1';
@@ -55,18 +53,17 @@ export async function backup(context: CommandContext, file: string, options: { c
   ]);
 }
 
+/** Near the longest string that Node can hold. */
+const MOST_BYTES = 500 * 1024 * 1024;
+
 /** Replaces an older backup in one step, and never another file. */
 async function writeBackup(file: string, content: Backup): Promise<void> {
   const text = JSON.stringify({ format: FORMAT, sha256: checksum(content), content }, null, 2);
-  const partial = `${file}.${randomUUID()}`;
   try {
     if (existsSync(file)) await readBackup(file);
-    await writeFile(partial, `${text}\n`, { flag: 'wx', mode: 0o600, flush: true });
-    await rename(partial, file);
-    await syncPath(dirname(file));
+    await replaceFile(file, `${text}\n`, 0o600);
   } catch (cause) {
-    if (existsSync(partial)) await rm(partial);
-    const isOther = cause instanceof HoldfastError;
+    const isOther = hasCode(cause, 'BACKUP_UNREADABLE');
     const detail = isOther ? 'the file exists, and is not a backup' : messageOf(cause);
     throw new HoldfastError('BACKUP_UNWRITABLE', { file, detail }, { cause });
   }
@@ -75,8 +72,10 @@ async function writeBackup(file: string, content: Backup): Promise<void> {
 /** @throws {HoldfastError} BACKUP_UNREADABLE */
 export async function readBackup(file: string): Promise<Backup> {
   try {
-    if (!(await stat(file)).isFile()) throw new Error('it is not a regular file');
-    const { format, sha256, content } = JSON.parse(await readFile(file, 'utf8')) ?? {};
+    await using pinned = await pin(file, { followsUsersLinks: true });
+    if (!pinned.facts.isFile()) throw new Error('it is not a regular file');
+    const text = await readPinned(pinned, Math.min(pinned.facts.size, MOST_BYTES));
+    const { format, sha256, content } = JSON.parse(text) ?? {};
     if (format !== FORMAT) throw new Error(`its format is not "${FORMAT}"`);
     if (sha256 !== checksum(content ?? null)) throw new Error('its checksum is wrong');
     if (content.state.level > FEATURE_LEVEL) throw new Error('a newer release wrote it');

@@ -1,7 +1,7 @@
 /** `holdfast group import` translates a Pacemaker cluster. It needs no daemon, and changes neither cluster. */
 import { createReadStream } from 'node:fs';
-import { writeFile } from 'node:fs/promises';
 import { HoldfastError, messageOf } from '../../lib/error.ts';
+import { createFile } from '../../linux/host/trusted-path.ts';
 import type { Note } from '../pacemaker/no-equal.ts';
 import { type Imported, translate } from '../pacemaker/translate.ts';
 import { type CommandContext, printResult } from './command.ts';
@@ -26,7 +26,7 @@ export async function importCluster(
   const imported = translate(await read(file), options.device);
   const { text, wanted: _, ...list } = imported;
   // The parameters of agents may hold passwords.
-  await writeFile(options.output, text, { flag: 'wx', mode: 0o600 }).catch((cause: unknown) => {
+  await createFile(options.output, text, 0o600).catch((cause: unknown) => {
     throw new HoldfastError('IMPORT_NOT_WRITTEN', { detail: messageOf(cause) }, { cause });
   });
   const lines = renderList(context.terminal, imported, options.output);

@@ -1,8 +1,9 @@
 /** `holdfast cluster plan` shows what the cluster would do after some events, and why. It changes nothing. */
-import { readFile, writeFile } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import { z } from 'zod';
 import { decodeState, encodeState } from '../../cluster/codec.ts';
 import { HoldfastError, messageOf } from '../../lib/error.ts';
+import { writeOutput } from '../../linux/host/trusted-path.ts';
 import type { Answer } from '../api/operator.ts';
 import { type ClusterSnapshot, type WhatIf, whatIf } from '../what-if/what-if.ts';
 import { type CommandContext, printAnswer, printResult, snapshotOf } from './command.ts';
@@ -24,7 +25,7 @@ export async function plan(context: CommandContext, options: PlanOptions): Promi
   const snapshot = from === undefined ? await snapshotOf(context) : await readSnapshot(from);
   if (save !== undefined) {
     // It holds the definitions of the groups, which other users of this machine may not read.
-    await writeFile(save, `${JSON.stringify(snapshot)}\n`, { mode: 0o600 });
+    await writeOutput(save, `${JSON.stringify(snapshot)}\n`, 0o600);
     const line = `saved; use it with \`holdfast cluster plan --from ${save} --if "NODE dies"\``;
     return printResult(context, { ok: true, file: save }, [line]);
   }

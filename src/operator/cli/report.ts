@@ -15,6 +15,7 @@ import type { NodeConfig } from '../../config/types.ts';
 import { traceFiles } from '../../daemon/trace/trace-file.ts';
 import { HoldfastError, messageOf } from '../../lib/error.ts';
 import { releaseVersion } from '../../linux/host/release.ts';
+import { createFile, pin } from '../../linux/host/trusted-path.ts';
 import { run } from '../../linux/process/run.ts';
 import { type CommandContext, printResult } from './command.ts';
 import { Secrets } from './report-secrets.ts';
@@ -143,7 +144,9 @@ async function outputOf(argv: readonly string[]): Promise<string> {
 
 /** Whole lines only. Half of a secret would not be recognised. */
 async function endOf(path: string): Promise<string> {
-  await using file = await open(path);
+  await using log = await pin(path);
+  if (!log.facts.isFile()) throw new Error('it is not a regular file');
+  await using file = await open(log.handle);
   const position = Math.max(0, (await file.stat()).size - LOG_BYTES);
   const { buffer, bytesRead } = await file.read({ buffer: Buffer.alloc(LOG_BYTES), position });
   return buffer.toString('utf8', position === 0 ? 0 : buffer.indexOf('\n') + 1, bytesRead);
@@ -153,12 +156,9 @@ async function copyTrace(from: string, to: string): Promise<void> {
   for (const file of await traceFiles(from)) await cp(file, join(to, relative(from, file)));
 }
 
+/** tar opens its output by name, so it writes where only this user can. */
 async function pack(stage: string, file: string): Promise<void> {
-  await writeFile(file, '', { flag: 'wx', mode: 0o600 });
-  await outputOf(['tar', '--create', '--gzip', '--file', file, '--directory', stage, FOLDER]).catch(
-    async (error: unknown) => {
-      await rm(file);
-      throw error;
-    },
-  );
+  const archive = join(stage, 'archive');
+  await outputOf(['tar', '--create', '--gzip', '--file', archive, '--directory', stage, FOLDER]);
+  await createFile(file, await readFile(archive), 0o600);
 }
