@@ -9,6 +9,7 @@ import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { blockingProblems, EXCEPTIONS } from './tools/blocking-calls.ts';
 import { GUARDIAN, IMPURE, isIn, isPure } from './tools/pure-files.ts';
+import { PATH_EXCEPTIONS, unsafePathProblems } from './tools/unsafe-paths.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 
@@ -304,6 +305,7 @@ const CHECKS = [
   nativeProblems,
   loopProblems,
   ({ path, text }: Source) => blockingProblems({ path, text: withoutComments(text) }),
+  ({ path, text }: Source) => unsafePathProblems({ path, text: withoutComments(text) }),
   widthProblems,
   styleProblems,
   ...CHECKS_OF_ANY_FILE,
@@ -345,8 +347,10 @@ describe('the tree', () => {
     expect(circleIn([{ path: 'a.ts', text: "import './a.ts'" }])).toEqual(['a.ts']);
   });
 
-  it('has each file that may block the loop', () => {
-    const excepted = Object.values(EXCEPTIONS).flatMap((files) => Object.keys(files));
+  it('has each file that may block the loop, or trust a name', () => {
+    const excepted = [EXCEPTIONS, PATH_EXCEPTIONS]
+      .flatMap(Object.values)
+      .flatMap((files) => Object.keys(files));
     expect(excepted.filter((path) => !sources.includes(`src/${path}`))).toEqual([]);
   });
 
@@ -464,6 +468,37 @@ describe('each rule reports a file that breaks it', () => {
         ['a call outside the shares', "import { stat } from 'node:fs/promises';", /all threads/],
       ] as const
     ).map(([name, text, expected]) => [name, { path: 'src/daemon/x.ts', text }, expected] as const),
+    ...(
+      [
+        ['a change by name', "import { chmod } from '../linux/files.ts'; chmod(path, 0);"],
+        ['a read under another name', "import { readFile as get } from 'node:fs'; get(path);"],
+        [
+          'a write where all users may',
+          "import { openSync } from 'node:fs'; openSync('/run/lock/x');",
+        ],
+        ['a path through a process', "import { open } from 'node:fs'; open('/proc/7/root/x');"],
+        [
+          'an open of an entry that may be a link',
+          `import { open } from 'node:fs'; open(\`\${handle}/x\`);`,
+        ],
+        ['a removal of a pinned tree', "import { rm } from 'node:fs'; rm(handle, { recursive });"],
+        ['a rename to any place', "import { rename } from 'node:fs'; rename('/run/x', path);"],
+        ['a command that changes an owner', "run(['chown', user, path]);"],
+        ['a script that changes a mode', "run(['sh', '-c', 'true && chmod 644 $0', path]);"],
+      ] as const
+    ).map(
+      ([name, text]) => [name, { path: 'src/daemon/x.ts', text }, /trusts a name in 1 /] as const,
+    ),
+    [
+      'a step of root for a database',
+      { path: 'src/resources/types/redis/x.ts', text: 'setup.asRoot.run(...argv);' },
+      /trusts a name in 1 /,
+    ],
+    [
+      'file operations that the rule cannot see',
+      { path: 'src/daemon/x.ts', text: "import * as fs from 'node:fs';" },
+      /each file operation by its name/,
+    ],
     [
       'a long line',
       { path: 'src/daemon/x.ts', text: `/** ${'x'.repeat(120)} */` },
