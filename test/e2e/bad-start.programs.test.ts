@@ -105,6 +105,21 @@ describe('a place on the network', () => {
 });
 
 describe('a data directory that is not its own', () => {
+  test('control: one that other users can write only causes a warning', async () => {
+    const own = await workspace();
+    onTestFinished(() => own.down());
+    const data = own.config.dataOf('node1');
+    chmodSync(data, 0o777);
+    own.startDaemon('node1');
+    const waiting = { what: 'it answers', limitMs: PATIENCE_MS, intervalMs: 50 };
+    await until(
+      () => own.status('node1'),
+      waiting,
+      () => own.logs(),
+    );
+    expect(own.logOf('node1')).toContain(`let only root write to ${data}`);
+  });
+
   test('of another cluster: nothing of it is lost', async () => {
     const owner = { clusterId: 'elsewhere' };
     await writeSoundLog(place, owner);

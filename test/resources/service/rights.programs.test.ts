@@ -188,8 +188,8 @@ it('where users can make hard links to any file, a change of the owner leaves th
   const protection = vi.spyOn(pathWalk, 'areHardLinksProtected').mockReturnValue(false);
   onTestFinished(() => protection.mockRestore());
   await service.shell(
-    'mkdir $data; touch $data/redis.conf $disk/dear; ln $disk/dear $data/planted',
+    'mkdir $data; touch $data/redis.conf $disk/dear; ln $disk/dear $data/planted.conf',
   );
   expect(await service.act('start')).toMatchObject({ status: 0, detail: '' });
-  expect(await service.shell('find $data -user root -printf %P')).toBe('planted');
+  expect(await service.shell('find $data -user root -printf %P')).toBe('planted.conf');
 });
