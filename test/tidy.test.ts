@@ -122,6 +122,18 @@ function loopProblems(source: Source): string[] {
   return used ? [`${source.path}: holds up the daemon's loop; answer with the snapshot`] : [];
 }
 
+/** A program trusts the files of the namespace that it enters, and a path through /proc/PID/root obeys its mounts. */
+const ENTERS_NAMESPACE =
+  /\bnsenter\b|--namespace\b|\bu?mount\b[^;\]]*[' ]-N\b|\bsetns\b|\/proc\/\S+\/root(\/|\$\{)/;
+const UNMOUNTER = 'src/linux/disk/unmounter/main.js';
+
+function namespaceProblems({ path, text }: Source): string[] {
+  const found = path === UNMOUNTER ? null : ENTERS_NAMESPACE.exec(withoutComments(text));
+  return found === null
+    ? []
+    : [`${path}: enters a namespace by ${found[0]} (only ${UNMOUNTER} may)`];
+}
+
 function widthProblems({ path, text }: Source): string[] {
   const long = text.split('\n').findIndex((line) => line.length > 120);
   return long >= 0 ? [`${path}:${long + 1}: a line of more than 120 characters`] : [];
@@ -304,6 +316,7 @@ const CHECKS = [
   purityProblems,
   nativeProblems,
   loopProblems,
+  namespaceProblems,
   ({ path, text }: Source) => blockingProblems({ path, text: withoutComments(text) }),
   ({ path, text }: Source) => unsafePathProblems({ path, text: withoutComments(text) }),
   widthProblems,
@@ -462,6 +475,14 @@ describe('each rule reports a file that breaks it', () => {
         ['a synchronous read of a disk', "readFileSync('/etc/fstab');", /block the loop in 1 /],
         ['a synchronous call on an unknown path', 'fs.statSync(path);', /block the loop in 1 /],
         ['a read of the memory of a process', "readFileSync('/proc/1/maps');", /block the loop/],
+        ['a program in another namespace', "run(['nsenter', '-m', 'ls']);", /enters a namespace/],
+        [
+          'an unmount by --namespace',
+          "run(['umount', '--namespace', file]);",
+          /enters a namespace/,
+        ],
+        ['an unmount by -N', "run(['umount', '-l', '-N', file]);", /enters a namespace/],
+        ['a path in another namespace', "open('/proc/7/root/etc');", /enters a namespace/],
         ['a late import', "await import('./y.ts');", /block the loop in 1 /],
         ['an unknown C function', "call('int fsync(int fd)');", /binds fsync/],
         ['a C call that waits', 'cLibrary().syncfs(fd);', /use callInThreadPool/],

@@ -1,6 +1,6 @@
 /**
  * The program as it is installed: `holdfast.js` (everything, one file), `guardian.js` (small, so that
- * it starts at once and outlives the daemon in little memory), `emulated-storage.js` (a disk for the
+ * it starts at once and outlives the daemon in little memory), `unmounter.js`, `emulated-storage.js` (a disk for the
  * demonstration), and beside them the two native modules, which no bundler can take in.
  */
 import {
@@ -24,6 +24,7 @@ const require = createRequire(join(root, 'package.json'));
 const ENTRIES = {
   holdfast: 'src/holdfast.js',
   guardian: 'src/lease/guardian/main.ts',
+  unmounter: join(root, 'src/linux/disk/unmounter/main.js'),
   witness: join(root, 'src/daemon/witness/network/main.ts'),
   // A test double that the demonstration needs. The daemon does not contain it.
   'emulated-storage': join(root, 'test/fencing/emulated/main.ts'),

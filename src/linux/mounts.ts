@@ -69,9 +69,15 @@ export function isReadOnly({ options, superOptions }: Mount): boolean {
   return options.includes('ro') || superOptions.some((option) => NO_WRITES.includes(option));
 }
 
+/** With fusermount(1), a user can mount on each directory of their own, also in a namespace of root. */
+export function isFuseOfUser({ type, superOptions }: Mount): boolean {
+  return /^fuse(\.|$)/.test(type) && !superOptions.includes('user_id=0');
+}
+
 export function parseMountInfo(text: string): readonly Mount[] {
   return text.split('\n').flatMap((line) => {
-    const [front, back] = line.split(' - ');
+    // The source may be a dash too.
+    const [, front, back] = /^(.*?) - (.*)$/s.exec(line) ?? [];
     if (front === undefined || back === undefined) return [];
     const fields = front.split(' ');
     const [id = '', parentId = '', device = '', root = '', directory = '', options = ''] = fields;

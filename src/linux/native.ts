@@ -139,6 +139,7 @@ function bind() {
     ),
     readlinkat: call('long readlinkat(int from, str path, _Out_ void *text, size_t length)'),
     getxattr: call('long getxattr(str path, str name, _Out_ void *value, size_t length)'),
+    statx: call('int statx(int from, str path, int flags, uint mask, _Out_ void *facts)'),
     mlock2: call('int mlock2(uintptr_t from, size_t length, uint flags)'),
     mount: call('int mount(str source, str target, str type, unsigned long flags, str data)'),
     umount2: call('int umount2(str target, int flags)'),

@@ -6,9 +6,10 @@ import type { Bound } from './deadline.ts';
 import { Gfs2 } from './disk/gfs2.ts';
 import { suspendMount } from './disk/gfs2-suspend.ts';
 import { removeMapsLazily } from './disk/maps.ts';
+import { stepsFor, unmountAll } from './disk/unmounter/client.ts';
 import { rm, rmdir, writeFile } from './files.ts';
-import { trustedPath } from './host/trusted-path.ts';
-import { mountAt } from './mounts.ts';
+import { exposedPart, trustedPath } from './host/trusted-path.ts';
+import { isFuseOfUser, isWithin, mountAt, mounts } from './mounts.ts';
 import { deleteAddress, deleteLink } from './network/network.ts';
 import type { PacketFilter } from './network/packet-filter.ts';
 import { deleteRoute } from './network/routes.ts';
@@ -72,22 +73,35 @@ export async function undo(item: Teardown, options: UndoOptions): Promise<void> 
  */
 export async function unmountLazily(path: string, options: Bound): Promise<void> {
   const untilMs = options.clock.now() + options.timeoutMs;
-  // The mount table names no links.
-  const directory = await trustedPath(path);
+  // The mount table names no links. A look at the mount point itself may wait for a user's FUSE mount on top.
+  const directory = mountAt(path) === null ? await trustedPath(path) : path;
   while (mountAt(directory) !== null) {
     const timeoutMs = untilMs - options.clock.now();
     if (timeoutMs <= 0) throw new HoldfastError('UNMOUNT_FAILED', { path, reason: 'too slow' });
-    const argv = ['umount', '--no-canonicalize', '--force', '--lazy', directory];
-    const failure = await run(argv, { signal: options.signal, timeoutMs }).then(
-      ({ status, stderr }) => (status === 0 ? null : stderr.trim()),
-      (error: unknown) => String(error),
-    );
+    const failure = await detach(directory, { signal: options.signal, timeoutMs }).catch(String);
     options.signal?.throwIfAborted();
     // Only the detachment counts. `umount` may hang afterwards, flushing to a fenced disk.
     if (failure !== null && mountAt(directory) !== null) {
       throw new HoldfastError('UNMOUNT_FAILED', { path, reason: failure });
     }
   }
+}
+
+/** Null, or why it has failed. */
+async function detach(directory: string, limit: Omit<Bound, 'clock'>): Promise<string | null> {
+  const covers = mounts().filter(
+    (mount) => isFuseOfUser(mount) && isWithin(directory, mount.directory),
+  );
+  const parent = dirname(directory);
+  // umount(8) needs less time and memory than the unmounter, but it would follow a link that a user has put in the way.
+  if (covers.length === 0 && (await exposedPart(parent).catch(() => parent)) === null) {
+    const argv = ['umount', '--no-canonicalize', '--force', '--lazy', directory];
+    const { status, stderr } = await run(argv, limit);
+    return status === 0 ? null : stderr.trim();
+  }
+  const below = mounts().filter((mount) => mount.directory === directory && !isFuseOfUser(mount));
+  const steps = stepsFor('detach', [...below, ...covers].reverse());
+  return (await unmountAll([{ namespace: null, steps }], limit)).at(-1) ?? null;
 }
 
 /** Also removes the directory if it is empty. systemd keeps the drop-in until the next reload. */

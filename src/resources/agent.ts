@@ -137,7 +137,8 @@ export type ResourceAgent = {
   preflight(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;
   /**
    * Stops gracefully what another program has started on a node that does not own the group. The node calls it after
-   * `preflight` has answered UNIT_STRAY, and never in maintenance.
+   * `preflight` has answered UNIT_STRAY, and for a file system while a disk of the group is in use. It never does so in
+   * maintenance.
    */
   stopStray?(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;
   /** Disks only: the names under which the storage knows this node now, sorted. */

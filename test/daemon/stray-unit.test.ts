@@ -85,3 +85,21 @@ describe('a stray unit', () => {
     expect(stops).toEqual([]);
   });
 });
+
+it('a standby whose disk is held ends the remnant of the file system, except in maintenance', async () => {
+  await boot();
+  const subject = { kind: 'node', node: 'node3' } as const;
+  void observer().submit({ kind: 'set-mode', subject, mode: 'maintenance', by: 'test' }, 1_000);
+  await cluster.clock.advance(1_000);
+  for (const { name, runtime } of cluster.machines) {
+    const agentOf = (type: string) => assertDefined(runtime.world.agents.get(type), type);
+    agentOf('disk').preflight = async () =>
+      stops.includes(name) ? OK : failed('DISK_MOUNTED', '');
+    agentOf('filesystem').stopStray = async () => {
+      stops.push(name);
+      return OK;
+    };
+  }
+  await cluster.clock.advance(5_000);
+  expect(stops).toEqual(['node2']);
+});

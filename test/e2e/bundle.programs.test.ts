@@ -41,6 +41,7 @@ test('nothing of the checkout is in it', () => {
     'native',
     'node_modules',
     'package.json',
+    'unmounter.js',
     'web',
     'witness.js',
   ]);

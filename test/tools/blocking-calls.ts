@@ -9,7 +9,7 @@ type Source = { readonly path: string; readonly text: string };
 
 /** These run in other processes. */
 const OTHER_PROGRAMS =
-  /^src\/(holdfast\.js|operator\/(cli|dashboard|pacemaker)\/|fencing\/verify\/|.*\/network\/(main|records)\.ts)/;
+  /^src\/(.*\.js$|operator\/(cli|dashboard|pacemaker)\/|fencing\/verify\/|.*\/network\/(main|records)\.ts)/;
 
 /** For each reason: the files, and how many of their calls need it. */
 export const EXCEPTIONS: Readonly<Record<string, Readonly<Record<string, number>>>> = {
@@ -34,8 +34,9 @@ export const EXCEPTIONS: Readonly<Record<string, Readonly<Record<string, number>
     'resources/types/container/agent.ts': 1,
     'linux/disk/block-device.ts': 7,
     'linux/disk/capacity.ts': 1,
-    'linux/disk/filesystem-holders.ts': 1,
     'linux/disk/gfs2-suspend.ts': 6,
+    'linux/disk/held-files.ts': 2,
+    'linux/disk/mount-namespaces.ts': 1,
     'linux/disk/initiator-names.ts': 2,
     'linux/disk/kernel-files.ts': 3,
     'linux/disk/nvme.ts': 3,
@@ -98,7 +99,7 @@ const SYNCHRONOUS = new RegExp(
 const QUICK = new Set(
   `socket bind send sendto recv recvfrom setsockopt getsockopt close fcntl pipe2 waitpid adjtimex _exit mmap mlock2
   madvise connect mallopt malloc_trim sigfillset pthread_sigmask sched_setscheduler sched_getscheduler
-  listen shutdown syscall fanotify_init fanotify_mark name_to_handle_at`.split(/\s+/),
+  listen shutdown syscall fanotify_init fanotify_mark name_to_handle_at statx`.split(/\s+/),
 );
 const QUICK_FAMILIES = /^(nft_|posix_spawn_file_actions_|posix_spawnattr_)/;
 const ON_A_THREAD = [

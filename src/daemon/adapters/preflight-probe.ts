@@ -1,6 +1,7 @@
 /**
  * Asks the agents of a group whether this node could take it over. `owner/preflight.ts` says when.
- * It also ends what would keep this node ineligible forever: the leftovers of a run, and stray units.
+ * It also ends what would keep this node ineligible forever: the leftovers of a run, stray units, and the users
+ * of a detached mount.
  */
 import type { ResourceDefinition } from '../../cluster/definition.ts';
 import { optionalIn } from '../../cluster/edit.ts';
@@ -25,12 +26,14 @@ const TIMEOUT = 5;
 const MOST_NAME_BYTES = 60;
 const HELD = failed('RESOURCE_HELD', 'an action still runs');
 const SLOW_DISK = failed('DISK_SLOW', 'the disk has not answered its check');
+/** What a disk or a mirror answers while a file system on it is alive. */
+const NOT_IDLE = ['DISK_MOUNTED', 'DISK_HAS_HOLDERS', 'DISK_IN_USE'];
 
 export class PreflightProbe {
   readonly #ports: Ports;
   readonly #executor: Executor;
   readonly #stop = new AbortController();
-  /** `group/resource` of each stray unit that is stopping. */
+  /** `group/resource` of each stray that is stopping. */
   readonly #strays = new Set<string>();
 
   constructor(ports: Ports, executor: Executor) {
@@ -86,9 +89,11 @@ export class PreflightProbe {
       }),
     );
     const outcomes = await Promise.all(calls);
+    const isDiskHeld = outcomes.some(({ code }) => NOT_IDLE.includes(code ?? ''));
     for (const [at, resource] of context.resources.entries()) {
       const { code, detail = '' } = outcomes[at] ?? {};
-      if (code === 'UNIT_STRAY') void this.#stopStray(resource, context, detail);
+      if (code === 'UNIT_STRAY') void this.#stopUnit(resource, context, detail);
+      if (isDiskHeld && resource.type === 'filesystem') void this.#endRemnant(resource, context);
     }
     if (outcomes.some(({ status }) => status !== 0)) this.#killLeftovers(group);
     // What an optional resource lacks is only a warning.
@@ -119,18 +124,35 @@ export class PreflightProbe {
     return prerequisites?.ofStandby({ ...context, ...volumes, beside });
   }
 
-  async #stopStray(
-    resource: ResourceDefinition,
-    context: GroupContext,
-    why: string,
-  ): Promise<void> {
+  async #stopUnit(resource: ResourceDefinition, context: GroupContext, why: string): Promise<void> {
+    const { group } = context;
+    if (!this.#mayStopStray(resource, context)) return;
+    this.#warn(group, `${why}, but this node does not own ${group}. Holdfast stops the unit.`);
+    const { status, detail } = await this.#stopStray(resource, context);
+    if (status !== 0) this.#warn(group, `${group}/${resource.name} has not stopped: ${detail}`);
+  }
+
+  /** A failure needs no message, because the disk's check goes on reporting its holders. */
+  async #endRemnant(resource: ResourceDefinition, context: GroupContext): Promise<void> {
+    const { group } = context;
+    if (!this.#mayStopStray(resource, context)) return;
+    const { status, detail } = await this.#stopStray(resource, context);
+    if (status === 0 && detail !== '')
+      this.#warn(group, `${group}/${resource.name} was still in use after its unmount: ${detail}`);
+  }
+
+  #warn(group: GroupId, sentence: string): void {
+    this.#ports.logger.warn('stray', { group, sentence });
+  }
+
+  #mayStopStray({ name }: ResourceDefinition, { group }: GroupContext): boolean {
+    return !this.#strays.has(`${group}/${name}`) && this.#isStandbyFor(group, name);
+  }
+
+  async #stopStray(resource: ResourceDefinition, context: GroupContext): Promise<Outcome> {
     const key = `${context.group}/${resource.name}`;
-    if (this.#strays.has(key) || !this.#isStandbyFor(context.group, resource.name)) return;
-    const { logger } = this.#ports;
-    const warn = (sentence: string) => logger.warn('stray', { group: context.group, sentence });
-    warn(`${why}, but this node does not own ${context.group}. Holdfast stops the unit.`);
     this.#strays.add(key);
-    const { status, detail } = await callAgent(this.#ports, {
+    const outcome = await callAgent(this.#ports, {
       type: resource.type,
       timeoutMs: resource.stopTimeoutMs,
       outer: this.#stop.signal,
@@ -140,7 +162,7 @@ export class PreflightProbe {
       },
     });
     this.#strays.delete(key);
-    if (status !== 0) warn(`${key} has not stopped: ${detail}`);
+    return outcome;
   }
 
   /** A node that does not follow a leader may not know that a maintenance has begun. */

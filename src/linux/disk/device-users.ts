@@ -7,9 +7,12 @@ import {
   numberOf,
   partitions,
 } from './block-device.ts';
-import { livingNamespaces } from './filesystem-holders.ts';
 import { textOf } from './kernel-files.ts';
+import { MountNamespaces } from './mount-namespaces.ts';
 import { rawWriters } from './raw-writers.ts';
+
+/** A user can make any number of copies. */
+const MOST_DIRECTORIES = 20;
 
 /** Names the mounts, writers and upper devices of a device such as `dm-3`, through all layers above it. */
 async function usersOf(name: string): Promise<readonly string[]> {
@@ -32,14 +35,16 @@ export function describeHolders(names: readonly string[]): Promise<readonly stri
 
 /** Where the disk or a partition is mounted, in any mount namespace that a process lives in. */
 export async function mountsEverywhere({ name }: BlockDevice): Promise<readonly string[]> {
-  // Btrfs shows an anonymous device number and names the disk only as its source.
-  const marks = [name, ...partitions(name)].flatMap((partition) => [
-    numberOf(partition),
-    `/dev/${partition}`,
-  ]);
-  const all = [...(await livingNamespaces(new Slices())).values()].flatMap(({ mounts }) => mounts);
-  const found = all.filter(
-    ({ device, source }) => marks.includes(device) || marks.includes(source),
-  );
-  return [...new Set(found.map(({ directory }) => directory))];
+  const names = [name, ...partitions(name)];
+  const numbers = names.map(numberOf);
+  const paths = names.map((partition) => `/dev/${partition}`);
+  const namespaces = new MountNamespaces();
+  await namespaces.ofAllThreads(new Slices());
+  // Btrfs names the disk only as its source. A user can give that source to a tmpfs, but cannot mount a Btrfs.
+  const found = namespaces.all
+    .flatMap(({ mounts }) => mounts)
+    .filter(({ device, type, source }) =>
+      type === 'btrfs' ? paths.includes(source) : numbers.includes(device),
+    );
+  return [...new Set(found.map(({ directory }) => directory))].slice(0, MOST_DIRECTORIES);
 }

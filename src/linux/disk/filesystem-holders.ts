@@ -5,55 +5,88 @@
  * - processes, by open files, mapped files, working directory and root;
  * - swap files, and foreign mounts below it.
  *
- * An open file names its mount ID, and a mount table names the device of that ID. So the scan does not touch the disk,
- * which may be dead. No table lists a detached mount, so that needs a stat(2), with a deadline.
+ * The scan does not touch the disk, which may be dead, and it believes no path that a user can forge.
  *
- * It misses a process whose working directory lies in a detached mount (see `detached-users.ts`). On Btrfs it also
- * misses loop devices and files of such a mount. So only `isFree` in `block-device.ts` proves that the device is free.
+ * It misses what /proc does not show, such as a socket that is bound to a file. On Btrfs it also misses loop devices,
+ * and the files of a detached mount. So only `isFree` in `block-device.ts` proves that the device is free.
  *
  * Reference: proc(5) `mountinfo`, `fdinfo`, `maps`; mount_namespaces(7).
  */
 import type { Millis } from '../../lib/ids.ts';
-import { monotonicClock } from '../clock.ts';
-import { withDeadline } from '../deadline.ts';
-import { readFile, stat } from '../files.ts';
-import { isWithin, type Mount, mountOver, mounts, parseMountInfo } from '../mounts.ts';
+import { isFuseOfUser, isWithin, type Mount, mountOver } from '../mounts.ts';
 import {
   isKernelThread,
   livingThreadOf,
   markOf,
+  newestPid,
   type ProcessMark,
-  processStat,
+  statusOf,
 } from '../process/process.ts';
 import { Slices } from '../process/slices.ts';
 import { loopDevices, numberBelowLoop, numberOf, partitions, processes } from './block-device.ts';
-import { linkOf, namesIn, textOf } from './kernel-files.ts';
-import { numberIn } from './superblock.ts';
+import { namesIn, textOf } from './kernel-files.ts';
+import { MemoryReads } from './memory-reads.ts';
+import {
+  isNamespaceName,
+  isOfUser,
+  MountNamespaces,
+  type Namespace,
+  type NamespaceView,
+} from './mount-namespaces.ts';
+import { type Hold, hasOwnFiles, ProcessHolds, stronger } from './process-holds.ts';
+import { readTables } from './unmounter/client.ts';
 
-export type FilesystemUser = ProcessMark & { readonly command: string };
+/** `uid` is the real one. */
+export type FilesystemUser = ProcessMark & { readonly command: string; readonly uid: number };
 
 /** Mounts in one namespace. */
 export type MountCopies = {
-  /** A file that stands for the namespace, for `umount --namespace`; null: the one of this process. */
-  readonly namespace: string | null;
-  /** Newest first; null: no process lives in the namespace, and its mount table cannot be read. */
-  readonly directories: readonly string[] | null;
-  /** The directories of the foreign mounts that stand on them. */
-  readonly foreign: readonly string[];
+  /** Null: the one of this process. */
+  readonly namespace: Namespace | null;
+  /** Newest first. */
+  readonly mounts: readonly Mount[];
+  /** The foreign mounts that stand on them. */
+  readonly foreign: readonly Mount[];
+  /** The FUSE mounts of users that hide them or lie below them, newest first. */
+  readonly obstacles: readonly Mount[];
 };
 
+/** No process is in two lists, and init and this process are in none. */
 export type Holders = {
+  /** In the namespaces that root has made. */
   readonly copies: readonly MountCopies[];
   /** Loop devices over its files, such as `/dev/loop3`. */
   readonly loops: readonly string[];
-  /** Never this process itself. */
+  /** They hold one of its files or directories. */
   readonly users: readonly FilesystemUser[];
+  /** They keep a namespace alive that a user has made, and that has a copy. An unmount may still propagate to it. */
+  readonly residents: readonly FilesystemUser[];
+  /**
+   * They are not root's, and hold something that may hide a copy: a user's namespace whose mounts /proc does not show,
+   * a directory in a detached mount, or descriptors that wait in a socket.
+   */
+  readonly suspects: readonly FilesystemUser[];
+  /** The files of the namespaces without a process whose mounts are unknown. */
+  readonly unread: readonly string[];
   /** Descriptions of the holders that no signal or unmount can end. */
   readonly others: readonly string[];
 };
 
-/** A mount namespace that a process lives in. */
-type Namespace = { readonly file: string | null; readonly mounts: readonly Mount[] };
+export const NO_HOLDERS: Holders = {
+  copies: [],
+  loops: [],
+  users: [],
+  residents: [],
+  suspects: [],
+  unread: [],
+  others: [],
+};
+
+const TABLES_LIMIT_MS: Millis = 5_000;
+/** It is short, because the kernel reuses the name of a namespace as soon as its last process has ended. */
+const CHASE_MS: Millis = 25;
+/** Other programs fork too, so the newest process of a chain need not be the machine's newest. */
+const CHASED_PIDS = 4;
 
 /** A file system as it is, or was, mounted. */
 export type MountedFilesystem = {
@@ -84,48 +117,96 @@ export class FilesystemHolders {
 
   async look(): Promise<Holders> {
     const slices = new Slices();
-    const namespaces = await livingNamespaces(slices);
-    const here = namespaces.get(OWN)?.mounts ?? [];
-    const all = [...namespaces.values()].flatMap((namespace) => namespace.mounts);
-    const loops = await this.#addWhatStandsOnIt(here, all);
-    const listed = new Map(all.map((mount) => [mount.id, this.#isOurs(mount)]));
-    const marks: Promise<ProcessMark | null>[] = [];
-    const others = [...this.#foreignMountsBelow(here), ...this.#swapFiles(here)];
-    const kept = new Map(here.flatMap((mount) => keptNamespace(mount.root, mount.directory)));
+    const namespaces = new MountNamespaces();
+    const homes = await namespaces.ofAllThreads(slices);
+    const here = namespaces.own.mounts;
+    for (const { directory, root } of here) namespaces.keptBy(directory, root);
+    const early = new Set(namespaces.all);
+    await completeTables([...early]);
+    const tables = () => namespaces.all.flatMap((view) => view.mounts);
+    const loops = await this.#addWhatStandsOnIt(here, tables());
+    const holds = this.#holdsIn(namespaces, slices);
+    const memory = new MemoryReads();
+    const pending: Promise<{ hold: Hold; holder: FilesystemUser } | null>[] = [];
     for (const name of processes()) {
       await slices.next();
+      if (isKernelThread(Number(name))) continue;
       const pid = livingThreadOf(Number(name));
-      const files = await openFiles(pid, slices);
-      for (const { link, fd } of files) {
-        for (const [namespace, file] of keptNamespace(link, pathOf(fd))) kept.set(namespace, file);
+      let hold = await holds.byFiles(pid);
+      for (const thread of namesIn(`/proc/${name}/task`).map(Number)) {
+        await slices.next();
+        hold = stronger(hold, holds.byNamespace(homes.get(thread) ?? namespaces.ofThread(thread)));
+        if (hasOwnFiles(thread, pid)) hold = stronger(hold, await holds.byFiles(thread));
       }
-      const table = namespaces.get(linkOf(`/proc/${pid}/ns/mnt`))?.mounts ?? [];
-      const holdsIt =
-        files.some((file) => listed.get(file.mountId ?? -1)) || this.#standsOnIt(pid, table);
-      const detached = files.filter(({ mountId }) => mountId !== null && !listed.has(mountId));
       // Reading the mappings takes several turns of the event loop, which are long under load. So the scan goes on.
-      const mark = this.#markIfUser(pid, holdsIt, detached);
-      mark.catch(() => {}); // Awaited below.
-      marks.push(mark);
+      const finding = this.#identify(pid, hold, memory);
+      finding.catch(() => {}); // Awaited below.
+      pending.push(finding);
     }
-    const users: FilesystemUser[] = [];
-    for (const mark of await Promise.all(marks)) {
-      if (mark === null) continue;
-      const command = await commandOf(mark.pid);
-      if (mark.pid === process.pid || mark.pid === 1) others.push(`${mark.pid} (${command})`);
-      else users.push({ ...mark, command });
+    const found = (await memory.finish(Promise.all(pending))).filter((finding) => finding !== null);
+    const keptByDescriptors = namespaces.all.filter((view) => !early.has(view));
+    if (await completeTables(keptByDescriptors)) await this.#addWhatStandsOnIt(here, tables());
+    const withHold = (wanted: Hold) =>
+      found.flatMap(({ hold, holder }) => (hold === wanted ? holder : []));
+    const immortal = withHold('user').filter((user) => !mayBeEnded(user));
+    return {
+      copies: namespaces.all.flatMap((view) => (isOfUser(view) ? [] : this.#copiesIn(view))),
+      loops,
+      users: withHold('user').filter(mayBeEnded),
+      residents: withHold('resident').filter(mayBeEnded),
+      suspects: withHold('suspect').filter((suspect) => suspect.uid > 0 && mayBeEnded(suspect)),
+      unread: namespaces.all.flatMap(
+        ({ namespace, shows }) => (shows === 'nothing' && namespace?.file) || [],
+      ),
+      others: [
+        ...this.#foreignMountsBelow(here),
+        ...this.#swapFiles(here),
+        ...immortal.map(processAsText),
+      ],
+    };
+  }
+
+  /**
+   * A process that keeps forking and exiting is gone before a scan reaches it. So this watches the newest processes for
+   * a moment, and calls `caught` at once for each resident, and for each user but root. Call it after `look`.
+   */
+  async chase(caught: (pid: number) => void): Promise<void> {
+    const slices = new Slices();
+    const namespaces = new MountNamespaces();
+    const holds = this.#holdsIn(namespaces, slices);
+    const untilMs = performance.now() + CHASE_MS;
+    for (let turn = 0; performance.now() < untilMs; turn += 1) {
+      await slices.next();
+      const pid = newestPid() - (turn % CHASED_PIDS);
+      const isHolder =
+        holds.byNamespace(namespaces.ofThread(pid)) === 'resident' ||
+        (statusOf(pid, 'Uid') > 0 && ['user', 'resident'].includes(await holds.byFiles(pid)));
+      if (isHolder && mayBeEnded({ pid })) caught(pid);
     }
-    return { copies: this.#copies(namespaces, kept), loops, users, others };
+  }
+
+  #holdsIn(namespaces: MountNamespaces, slices: Slices): ProcessHolds {
+    const mayHideCopy = (mount: Mount) =>
+      isNamespaceName(mount.root) ||
+      layersOf(mount).some((layer) => isWithin(layer, this.#subject.directory));
+    const judge = ({ mounts, shows }: NamespaceView): Hold => {
+      if (mounts.some((mount) => this.#isCopy(mount, mounts))) return 'resident';
+      return shows !== 'all' || mounts.some(mayHideCopy) ? 'suspect' : 'none';
+    };
+    return new ProcessHolds({ numbers: this.#numbers, namespaces, judge, slices });
   }
 
   /** Null if the process is gone, or neither holds nor maps the file system. */
-  async #markIfUser(
-    pid: number,
-    holdsIt: boolean,
-    detached: readonly OpenFile[],
-  ): Promise<ProcessMark | null> {
-    const isUser = holdsIt || (await this.#mapsIt(pid)) || (await this.#isAnyOurs(detached));
-    return isUser ? markOf(pid) : null;
+  async #identify(pid: number, known: Hold, memory: MemoryReads) {
+    const hold: Hold = known === 'user' || (await this.#mapsIt(pid, memory)) ? 'user' : known;
+    const mark = hold === 'none' ? null : markOf(pid);
+    if (mark === null) return null;
+    const uid = statusOf(pid, 'Uid');
+    return { hold, holder: { ...mark, uid, command: await commandOf(pid, uid, memory) } };
+  }
+
+  #isCopy(mount: Mount, table: readonly Mount[]): boolean {
+    return this.#isOurs(mount) && !this.#isSpared(mount, table);
   }
 
   #isOurs({ device }: Mount): boolean {
@@ -176,29 +257,18 @@ export class FilesystemHolders {
     return this.#isOurs(mount) || wasThere;
   }
 
-  async #isAnyOurs(detached: readonly OpenFile[]): Promise<boolean> {
-    const numbers = await Promise.all(detached.map(deviceOfDetached));
-    return numbers.some((number) => number !== null && this.#numbers.has(number));
-  }
-
-  #standsOnIt(pid: number, table: readonly Mount[]): boolean {
-    return ['cwd', 'root'].some((name) => {
-      const mount = mountOver(linkOf(`/proc/${pid}/${name}`), table);
-      return mount !== null && this.#isOurs(mount);
-    });
-  }
-
-  async #mapsIt(pid: number): Promise<boolean> {
-    const text = await memoryText(pid, 'maps');
+  async #mapsIt(pid: number, memory: MemoryReads): Promise<boolean> {
+    const text = await memory.read(pid, 'maps');
     const wanted = [...this.#numbers].map((number) => ` ${inHexadecimal(number)} `);
     return wanted.some((number) => text.includes(number));
   }
 
-  /** Foreign mounts below its directory. They block the unmount. */
+  /** Root's foreign mounts below its directory. They block the unmount. */
   #foreignMountsBelow(here: readonly Mount[]): readonly string[] {
     const below = `${this.#subject.directory}/`;
     return here
       .filter((mount) => mount.directory.startsWith(below) && !this.#isOurs(mount))
+      .filter((mount) => !isFuseOfUser(mount))
       .map(({ type, directory }) => `${type} on ${directory}`);
   }
 
@@ -209,100 +279,39 @@ export class FilesystemHolders {
     return paths.filter((path) => this.#isInside(path, here)).map((path) => `swap file ${path}`);
   }
 
-  #copies(
-    namespaces: ReadonlyMap<string, Namespace>,
-    kept: ReadonlyMap<string, string>,
-  ): readonly MountCopies[] {
-    const living = [...namespaces.values()].flatMap(({ file, mounts: table }) => {
-      const ours = table.filter((mount) => this.#isOurs(mount) && !this.#isSpared(mount, table));
-      const directories = ours.map(({ directory }) => directory).reverse();
-      if (directories.length === 0) return [];
-      const foreign = table
-        .filter((mount) => !this.#isOurs(mount) && ours.some(({ id }) => id === mount.parentId))
-        .map(({ directory }) => directory);
-      return [{ namespace: file, directories, foreign }];
-    });
-    const lifeless = [...kept].filter(([name]) => !namespaces.has(name));
-    const unknown = { directories: null, foreign: [] };
-    return [...living, ...lifeless.map(([, namespace]) => ({ namespace, ...unknown }))];
+  #copiesIn({ namespace, mounts: table }: NamespaceView): readonly MountCopies[] {
+    const mounts = table.filter((mount) => this.#isCopy(mount, table)).reverse();
+    if (mounts.length === 0) return [];
+    const foreign = table.filter(
+      (mount) => !this.#isOurs(mount) && mounts.some(({ id }) => id === mount.parentId),
+    );
+    const isInTheWay = ({ directory: place }: Mount) =>
+      mounts.some(({ directory }) => isWithin(place, directory) || isWithin(directory, place));
+    const obstacles = table.filter(isFuseOfUser).filter(isInTheWay).reverse();
+    return [{ namespace, mounts, foreign, obstacles }];
   }
 }
 
-const OWN = linkOf('/proc/self/ns/mnt');
-
-/** By the kernel's name. Threads count, too: each may have a namespace of its own. */
-export async function livingNamespaces(slices: Slices): Promise<ReadonlyMap<string, Namespace>> {
-  const found = new Map<string, Namespace>([[OWN, { file: null, mounts: mounts() }]]);
-  const partly = new Set<string>();
-  for (const pid of processes()) {
-    for (const thread of namesIn(`/proc/${pid}/task`)) {
-      await slices.next();
-      const at = `/proc/${pid}/task/${thread}`;
-      const name = linkOf(`${at}/ns/mnt`);
-      if (name === '' || (found.has(name) && !partly.has(name))) continue;
-      // A process with a root of its own sees a part of the table only.
-      const isWhole = linkOf(`${at}/root`) === '/';
-      if (found.has(name) && !isWhole) continue;
-      if (isWhole) partly.delete(name);
-      else partly.add(name);
-      found.set(name, { file: `${at}/ns/mnt`, mounts: parseMountInfo(textOf(`${at}/mountinfo`)) });
-    }
+/** Reads from inside what /proc does not show of root's namespaces. False if there was nothing to read. */
+async function completeTables(views: readonly NamespaceView[]): Promise<boolean> {
+  const partial = views.filter((view) => !isOfUser(view) && view.shows !== 'all');
+  const namespaces = partial.flatMap(({ namespace }) => namespace ?? []);
+  const tables = await readTables(namespaces, { timeoutMs: TABLES_LIMIT_MS });
+  for (const [at, view] of partial.entries()) {
+    const table = tables[at];
+    if (!table) continue;
+    view.mounts = table;
+    view.shows = 'all';
   }
-  return found;
+  return partial.length > 0;
 }
 
-type Descriptor = { readonly pid: number; readonly fd: string };
-type OpenFile = {
-  readonly fd: Descriptor;
-  readonly link: string;
-  /** Null: it lies on no disk, or was closed meanwhile. */
-  readonly mountId: number | null;
-};
-
-/** A database may have tens of thousands. */
-async function openFiles(pid: number, slices: Slices): Promise<readonly OpenFile[]> {
-  const files: OpenFile[] = [];
-  for (const name of namesIn(`/proc/${pid}/fd`)) {
-    await slices.next();
-    const fd = { pid, fd: name };
-    const link = linkOf(pathOf(fd));
-    // Sockets and pipes lie on no disk.
-    files.push({ fd, link, mountId: link.startsWith('/') ? mountIdOf(fd) : null });
-  }
-  return files;
+function mayBeEnded({ pid }: Pick<ProcessMark, 'pid'>): boolean {
+  return pid > 1 && pid !== process.pid;
 }
 
-/** A detached mount whose server is gone never answers. */
-const STAT_LIMIT_MS: Millis = 1_000;
-/** By mount ID, while its stat(2) runs. So a dead mount blocks one thread, and later scans do not wait for it. */
-const answers = new Map<number | null, Promise<string | null>>();
-
-/** `major:minor`; null if the file was closed meanwhile, or the answer is late. */
-function deviceOfDetached({ fd, mountId }: OpenFile): Promise<string | null> {
-  const work = () =>
-    stat(pathOf(fd))
-      // The process may have opened another file under this number meanwhile.
-      .then(({ dev }) => (mountIdOf(fd) === mountId ? numberIn(dev) : null))
-      .catch(() => null)
-      .finally(() => answers.delete(mountId));
-  const bound = { clock: monotonicClock, timeoutMs: STAT_LIMIT_MS, forgivesStall: true };
-  const answer = answers.get(mountId) ?? withDeadline({ ...bound, work, late: () => null });
-  answers.set(mountId, answer);
-  return answer;
-}
-
-function pathOf({ pid, fd }: Descriptor): string {
-  return `/proc/${pid}/fd/${fd}`;
-}
-
-function mountIdOf({ pid, fd }: Descriptor): number | null {
-  const id = /^mnt_id:\s*(\d+)/m.exec(textOf(`/proc/${pid}/fdinfo/${fd}`))?.[1];
-  return id === undefined ? null : Number(id);
-}
-
-/** `name` is the kernel's name of something that `file` keeps alive: a mount namespace, or nothing of interest. */
-function keptNamespace(name: string, file: string): readonly (readonly [string, string])[] {
-  return name.startsWith('mnt:[') ? [[name, file]] : [];
+export function processAsText({ pid, command }: FilesystemUser): string {
+  return `${pid} (${command})`;
 }
 
 /** The directories of which an overlay file system is made. */
@@ -314,20 +323,11 @@ function layersOf({ type, superOptions }: Mount): readonly string[] {
   });
 }
 
-export async function commandOf(pid: number): Promise<string> {
-  const text = (await memoryText(pid, 'cmdline')).split('\0').join(' ').trim();
-  return text.slice(0, 200) || textOf(`/proc/${pid}/comm`);
-}
-
-/**
- * Reading these files locks the memory of the process. A process that waits for a disk may hold that lock forever, so
- * this scan skips it. It skips the kernel's threads too: they are many, and their files are empty.
- */
-export async function memoryText(pid: number, name: 'maps' | 'cmdline'): Promise<string> {
-  if (isKernelThread(pid)) return '';
-  const threads = namesIn(`/proc/${pid}/task`);
-  if (threads.some((thread) => processStat(Number(thread))?.state === 'D')) return '';
-  return await readFile(`/proc/${pid}/${name}`, 'utf8').catch(() => '');
+/** A user can put the arguments of a process into a FUSE file, whose reader then waits forever. */
+async function commandOf(pid: number, uid: number, memory: MemoryReads): Promise<string> {
+  const argv = uid === 0 ? await memory.read(pid, 'cmdline') : '';
+  const text = argv.replaceAll('\0', ' ').trim().slice(0, 200) || textOf(`/proc/${pid}/comm`);
+  return text.replace(/\p{Cc}/gu, '?');
 }
 
 /** As `maps` writes a device number: `7:0` is `07:00` there. */

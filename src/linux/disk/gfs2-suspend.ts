@@ -5,7 +5,8 @@
  * 1. GFS2 holds newly granted locks back.
  * 2. It gives up the lock of each directory at which a path can begin: mount points and working directories. So each
  *    access by name needs a new lock, and waits.
- * 3. Processes with an open or mapped file get SIGSTOP, because a read of a cached page takes no lock.
+ * 3. Processes with an open or mapped file get SIGSTOP, because a read of a cached page takes no lock. So do those
+ *    with a mount point that step 2 cannot reach, because a user controls the way to it.
  *
  * A scan of all processes takes long on a large machine. So the guardian notes the users of the mount in advance, and a
  * suspension visits them first. That note changes only the order: a suspension still visits each process.
@@ -17,6 +18,7 @@
  */
 import {
   closeSync,
+  constants,
   existsSync,
   fstatSync,
   openSync,
@@ -26,7 +28,7 @@ import {
   writeSync,
 } from 'node:fs';
 import { dirname } from 'node:path';
-import { isWithin, type Mount, mountOver, parseMountInfo } from '../mounts.ts';
+import { isFuseOfUser, isWithin, type Mount, mountOver, parseMountInfo } from '../mounts.ts';
 import {
   isKernelThread,
   isRunning,
@@ -36,14 +38,16 @@ import {
   sendSignal,
 } from '../process/process.ts';
 import { Slices } from '../process/slices.ts';
-import { inHexadecimal, memoryText } from './filesystem-holders.ts';
+import { inHexadecimal } from './filesystem-holders.ts';
 import type { Gfs2 } from './gfs2.ts';
+import { holdLink, O_PATH } from './held-files.ts';
 import { linkOf, namesIn, textOf } from './kernel-files.ts';
+import { memoryText } from './memory-reads.ts';
+import { makerOfNamespace } from './mount-namespaces.ts';
 
 const COMPLETE = 'complete';
 /** The scan loses the CPU each time it waits for a list of mappings. This many processes share one wait. */
 const AT_ONCE = 16;
-const O_PATH = 0o10_000_000;
 
 const listOf = ({ table }: Gfs2) => `/run/holdfast-suspended-${table}`;
 const noteOf = ({ table }: Gfs2) => `/run/holdfast-users-${table}`;
@@ -113,6 +117,8 @@ class Scan {
   readonly #slices = new Slices();
   /** By mount namespace and root directory. */
   readonly #tables = new Map<string, readonly Mount[]>();
+  /** The tables with a mount point whose lock was not given up. */
+  readonly #open = new Set<readonly Mount[]>();
   readonly #mountIds = new Set<string>();
 
   constructor(gfs2: Gfs2, actions: Actions) {
@@ -140,7 +146,8 @@ class Scan {
     if ([1, process.pid, process.ppid].includes(listed) || isKernelThread(listed)) return;
     const pid = livingThreadOf(listed);
     const table = this.#tableOf(pid);
-    const isUser = (await this.#hasOpenFile(pid)) || (await this.#hasMappedFile(pid));
+    const isUser =
+      this.#open.has(table) || (await this.#hasOpenFile(pid)) || (await this.#hasMappedFile(pid));
     if (isUser) this.#actions.stop(pid);
     else this.#closeWorkingDirectory(pid, table);
   }
@@ -150,9 +157,14 @@ class Scan {
     const name = linkOf(`/proc/${pid}/ns/mnt`) + linkOf(`/proc/${pid}/root`);
     const known = this.#tables.get(name);
     if (known !== undefined) return known;
+    // In this order, because a process can move into a namespace of its own, but never back.
+    using top = holdLink(`/proc/${pid}/root`);
     const table = parseMountInfo(textOf(`/proc/${pid}/mountinfo`));
+    const maker = makerOfNamespace(pid);
+    // A process that has ended meanwhile must not speak for the others of its namespace.
+    if (top === null || maker === null) return [];
     this.#tables.set(name, table);
-    for (const { id, device, directory } of table) {
+    for (const { id, device, directory, root } of table) {
       if (device !== this.#device) continue;
       this.#mountIds.add(String(id));
       // The way through a suspended volume would block this process.
@@ -161,10 +173,24 @@ class Scan {
       );
       const isRootOnVolume =
         mountOver(linkOf(`/proc/${pid}/root`), this.#tableOf(process.pid))?.type === 'gfs2';
-      if (!isBehindVolume && !isRootOnVolume)
-        this.#close(pid, () => factsOf(`/proc/${pid}/root${directory}`));
+      if (isBehindVolume || isRootOnVolume) continue;
+      const isCovered = table.some(
+        (mount) => isFuseOfUser(mount) && isWithin(directory, mount.directory),
+      );
+      if (maker === 0 && !isCovered)
+        this.#close(pid, () =>
+          factsOf(`/proc/self/fd/${top.fd}`, directory.split('/').filter(Boolean)),
+        );
+      else if (!this.#isMountedHere(root)) this.#open.add(table);
     }
     return table;
+  }
+
+  /** All mounts of one directory share its lock. */
+  #isMountedHere(root: string): boolean {
+    return this.#tableOf(process.pid).some(
+      (mount) => mount.device === this.#device && mount.root === root,
+    );
   }
 
   /** A process whose root lies on the volume runs a program from there, and is stopped. */
@@ -213,17 +239,19 @@ function stop(pid: number, list: number): void {
   if (isResumed()) sendSignal(pid, 'SIGCONT');
 }
 
-/** Mount and inode, without a lock. Empty if the directory or its process is gone. */
-function factsOf(directory: string): string {
-  try {
-    using handle = opened(directory, O_PATH);
-    return textOf(`/proc/self/fdinfo/${handle.fd}`);
-  } catch {
-    return '';
-  }
+/**
+ * Mount and inode of the directory that `names` lead to from a link in /proc, without a lock. It follows no further
+ * link. Empty if the directory or its process is gone.
+ */
+function factsOf(link: string, names: readonly string[] = [], flags = 0): string {
+  using handle = holdLink(link, flags);
+  if (handle === null) return '';
+  const [name, ...rest] = names;
+  if (name === undefined) return textOf(`/proc/self/fdinfo/${handle.fd}`);
+  return factsOf(`/proc/self/fd/${handle.fd}/${name}`, rest, constants.O_NOFOLLOW);
 }
 
-function opened(path: string, flags: string | number) {
+function opened(path: string, flags: string) {
   const fd = openSync(path, flags, 0o600);
   return { fd, [Symbol.dispose]: () => closeSync(fd) };
 }

@@ -2,21 +2,25 @@
  * The steps that take a file system from its holders, within one timeout. The caller chooses their order.
  *
  * A dead disk never answers, so each step has a deadline. These deadlines are shares of the timeout.
+ *
+ * Root never enters a mount namespace that a user has made. A copy there goes by propagation, or with the last process
+ * that keeps the namespace alive.
  */
 import type { Clock } from '../../lib/clock.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { abortable, withDeadline } from '../deadline.ts';
-import { isRunning } from '../process/process.ts';
+import { isRunning, isStuckInExit, sendSignal } from '../process/process.ts';
 import { run } from '../process/run.ts';
 import {
   FilesystemHolders,
   type FilesystemUser,
   type Holders,
   type IsSpared,
-  type MountCopies,
   type MountedFilesystem,
+  processAsText,
 } from './filesystem-holders.ts';
+import { type UnmountJob, unmountAll } from './unmounter/client.ts';
 
 export type RemovalOptions = {
   readonly subject: MountedFilesystem;
@@ -29,11 +33,12 @@ export type RemovalOptions = {
 export const SIGKILL_FROM = 0.5;
 /** No scan and no command lasts beyond this share. */
 export const LAST_RESORT = 0.8;
-/**
- * What umount(8) says of a namespace without the mount, or without a mount table. A copy that the kernel refuses to
- * unmount is "not mounted." with a full stop.
- */
-const NO_COPY_SEEN = /: (not mounted|not found|No such file or directory\.?)$/;
+/** Residents have no file open, so they need little time between SIGTERM and SIGKILL. */
+const RESIDENTS_GRACE_MS: Millis = 1_000;
+/** Suspects get SIGTERM after this long without a known holder, and SIGKILL after twice as long. */
+const SUSPECTS_STEP_MS: Millis = 500;
+/** Of each kind in a message. A user can start thousands of processes. */
+const MOST_NAMED = 20;
 
 export class HolderRemoval {
   /** One sentence for each signal that was sent. */
@@ -44,6 +49,12 @@ export class HolderRemoval {
   readonly #beganMs: Millis;
   readonly #holders: FilesystemHolders;
   readonly #signalled = new Set<number>();
+  /** The users and residents of all scans so far, by pid. */
+  readonly #seen = new Map<number, FilesystemUser>();
+  /** When the residents got their turn; null before that. */
+  #residentsSinceMs: Millis | null = null;
+  /** Since when no known holder is left, and the suspects of the last scan; null while there is a known holder. */
+  #unexplained: { readonly sinceMs: Millis; readonly pids: ReadonlySet<number> } | null = null;
 
   constructor(options: RemovalOptions, isSpared?: IsSpared) {
     this.#options = options;
@@ -58,33 +69,87 @@ export class HolderRemoval {
 
   /** `killFrom` is a share of the timeout. */
   signal(user: FilesystemUser, killFrom = SIGKILL_FROM): void {
-    const { pid, command } = user;
-    const signal = this.isOver(killFrom) ? 'SIGKILL' : 'SIGTERM';
-    if (!isRunning(user) || (signal === 'SIGTERM' && this.#signalled.has(pid))) return;
-    this.#signalled.add(pid);
+    this.#send(user, this.isOver(killFrom) ? 'SIGKILL' : 'SIGTERM');
+  }
+
+  /**
+   * Ends the copies in the namespaces of users. Call it after each scan. It does nothing while root has a mount,
+   * because the unmount of that may propagate. A container whose files are still in use keeps its time too.
+   */
+  async endResidents({ copies, users, residents }: Holders): Promise<void> {
+    const { clock, signal } = this.#options;
+    if (copies.length > 0 || (users.length > 0 && !this.isOver(SIGKILL_FROM))) return;
+    this.#residentsSinceMs ??= clock.now();
+    const mustKill = this.#isGraceOver;
+    for (const resident of residents) this.#send(resident, mustKill ? 'SIGKILL' : 'SIGTERM');
+    if (!mustKill) return;
+    const chase = this.#holders.chase((pid) => {
+      if (signal.aborted || this.#signalled.has(pid)) return;
+      sendSignal(pid, 'SIGKILL');
+      this.byForce = true;
+      this.killed.add('killed newly forked holders with SIGKILL');
+    });
+    await this.within(LAST_RESORT, chase);
+  }
+
+  /**
+   * The last step. Call it after `endResidents`, and only with proof that the file system is still alive. It does
+   * nothing while a known holder may explain that, and spares a process that was a suspect only for a moment.
+   */
+  endSuspects({ copies, loops, users, residents, others, suspects }: Holders): void {
+    const nowMs = this.#options.clock.now();
+    for (const holder of [...users, ...residents]) this.#seen.set(holder.pid, holder);
+    // The last holder of a file system unmounts it while it exits, and /proc shows none of its files by then.
+    const exiting = [...this.#seen.values()].filter(
+      (user) => isRunning(user) && isStuckInExit(user.pid),
+    );
+    const known = [copies, loops, users, residents, others, exiting];
+    if (!this.#isGraceOver || known.some((holders) => holders.length > 0)) {
+      this.#unexplained = null;
+      return;
+    }
+    const { sinceMs, pids } = this.#unexplained ?? { sinceMs: nowMs, pids: new Set() };
+    this.#unexplained = { sinceMs, pids: new Set(suspects.map(({ pid }) => pid)) };
+    if (nowMs - sinceMs < SUSPECTS_STEP_MS) return;
+    const signal = nowMs - sinceMs < 2 * SUSPECTS_STEP_MS ? 'SIGTERM' : 'SIGKILL';
+    for (const suspect of suspects) if (pids.has(suspect.pid)) this.#send(suspect, signal);
+  }
+
+  get #isGraceOver(): boolean {
+    if (this.#residentsSinceMs === null) return false;
+    const waitedMs = this.#options.clock.now() - this.#residentsSinceMs;
+    return waitedMs >= RESIDENTS_GRACE_MS || this.isOver(SIGKILL_FROM);
+  }
+
+  #send(user: FilesystemUser, signal: 'SIGTERM' | 'SIGKILL'): void {
+    if (!isRunning(user) || (signal === 'SIGTERM' && this.#signalled.has(user.pid))) return;
+    this.#signalled.add(user.pid);
     try {
-      process.kill(pid, signal);
+      process.kill(user.pid, signal);
       this.byForce ||= signal === 'SIGKILL';
-      this.killed.add(`killed ${pid} (${command}) with ${signal}`);
+      this.killed.add(`killed ${processAsText(user)} with ${signal}`);
     } catch {
       // It has just left by itself.
     }
   }
 
   /** Returns the errors. */
-  async unmount({ namespace, directories }: MountCopies): Promise<readonly string[]> {
-    const umount = ['umount', ...inNamespace(namespace)];
-    if (directories !== null)
-      return await this.command(...umount, '--no-canonicalize', ...directories);
-    const errors = await this.command(...umount, '--all-targets', this.#options.subject.source);
-    return errors.filter((error) => !NO_COPY_SEEN.test(error));
+  unmount(jobs: readonly UnmountJob[]): Promise<readonly string[]> {
+    return unmountAll(jobs, {
+      signal: this.#options.signal,
+      timeoutMs: Math.max(1, this.#leftMs(this.stepShare)),
+    });
+  }
+
+  /** The share of the timeout until which a step may last that begins now. */
+  get stepShare(): number {
+    return this.isOver(SIGKILL_FROM) ? LAST_RESORT : SIGKILL_FROM;
   }
 
   /** Returns the errors. */
   async command(...argv: readonly string[]): Promise<readonly string[]> {
     const { signal } = this.#options;
-    const share = this.isOver(SIGKILL_FROM) ? LAST_RESORT : SIGKILL_FROM;
-    const timeoutMs = Math.max(1, this.#leftMs(share));
+    const timeoutMs = Math.max(1, this.#leftMs(this.stepShare));
     try {
       const { status, stderr } = await run(argv, { signal, timeoutMs });
       return status === 0 ? [] : [stderr.trim() || `${argv[0]}: status ${status}`];
@@ -112,17 +177,24 @@ export class HolderRemoval {
   }
 }
 
-/** `mount` and `umount` enter a namespace only for the system call: no program and no library of a container is run. */
-export function inNamespace(namespace: string | null): readonly string[] {
-  return namespace === null ? [] : ['--namespace', namespace];
+export function holdersAsText(holders: Holders): string {
+  const { copies, loops, users, residents, unread, others } = holders;
+  const places = copies.flatMap(({ namespace, mounts }) => {
+    const where = namespace === null ? '' : ` in ${namespace.file}`;
+    return mounts.map(({ directory }) => `the mount ${directory}${where}`);
+  });
+  // Beside a mount of root, they are most likely only its propagated copies.
+  const namespaces = (copies.length > 0 ? [] : residents).map(
+    (resident) => `the mount namespace of ${processAsText(resident)}`,
+  );
+  const unknown = unread.map((file) => `perhaps a mount in ${file}`);
+  const all = [places, users.map(processAsText), namespaces, loops, others, unknown];
+  return all.flatMap(firstOf).join(', ') || 'a holder that /proc does not show';
 }
 
-export function holdersAsText({ copies, loops, users, others }: Holders): string {
-  const places = copies.flatMap(({ namespace, directories }) => {
-    const where = namespace === null ? '' : ` in ${namespace}`;
-    return directories?.map((directory) => `the mount ${directory}${where}`) ?? [];
-  });
-  const processes = users.map(({ pid, command }) => `${pid} (${command})`);
-  const all = [...places, ...processes, ...loops, ...others];
-  return all.join(', ') || 'a holder that /proc does not show';
+/** Shortens a list for a message. */
+export function firstOf(items: Iterable<string>): readonly string[] {
+  const all = [...items];
+  const rest = all.length - MOST_NAMED;
+  return rest > 0 ? [...all.slice(0, MOST_NAMED), `${rest} more`] : all;
 }

@@ -5,6 +5,8 @@
  *
  * Reference: mount(2), umount(2), mount(8) "FILESYSTEM-INDEPENDENT MOUNT OPTIONS".
  */
+import { basename, dirname } from 'node:path';
+import { withPinned } from '../host/trusted-path.ts';
 import { callInThreadPool, cLibrary } from '../native.ts';
 import { retryAfterForks } from '../process/pending-forks.ts';
 
@@ -54,9 +56,15 @@ export async function mountDirectly(wanted: MountCall, signal: AbortSignal): Pro
 
 /** False as above. It may never return if the disk is gone, so the caller needs a deadline. */
 export async function unmountDirectly(directory: string): Promise<boolean> {
-  return await succeeds(() =>
-    callInThreadPool('storage', cLibrary().umount2, directory, UMOUNT_NOFOLLOW),
-  );
+  // A descriptor of the mount itself would keep it busy.
+  const unmountIn = (parent: string) =>
+    callInThreadPool(
+      'storage',
+      cLibrary().umount2,
+      `${parent}/${basename(directory)}`,
+      UMOUNT_NOFOLLOW,
+    );
+  return await succeeds(() => withPinned(dirname(directory), unmountIn));
 }
 
 /** A call that could not be made is a refusal as well. */

@@ -7,9 +7,10 @@
  */
 import { constants, statSync } from 'node:fs';
 import type { Millis } from '../../lib/ids.ts';
-import { readFile, stat } from '../files.ts';
+import { readFile } from '../files.ts';
 import { Slices } from '../process/slices.ts';
 import { type BlockDevice, partitions, processes } from './block-device.ts';
+import { cachedStat, cachedStatNow, descriptorInfo, holdLink } from './held-files.ts';
 import { linkOf, namesIn, quietly } from './kernel-files.ts';
 
 /** By device number: `pid (command)`. */
@@ -73,11 +74,12 @@ async function scanAll(): Promise<Writers> {
       await slices.next();
       const path = `/proc/${pid}/fd/${fd}`;
       const link = linkOf(path);
-      // Skip other files: a stat on a dead file server would hang.
+      // A user can forge this text, so it only spares the scan the other files.
       if (!link.includes('/dev/')) continue;
       // What lies in /dev itself answers at once, and nearly all of it is a terminal or nothing.
-      const number = link.startsWith('/dev/') ? blockDeviceAt(path) : await blockDeviceBehind(path);
-      if (number === null || !(await isForWriting(pid, fd))) continue;
+      const facts = link.startsWith('/dev/') ? cachedStatNow(path) : await cachedStat(path);
+      const number = facts?.blockDevice ?? null;
+      if (number === null || !writesTo(number, Number(pid), fd)) continue;
       const command = await readFile(`/proc/${pid}/comm`, 'utf8').catch(() => '?');
       found.set(number, [...(found.get(number) ?? []), `${pid} (${command.trim()})`]);
     }
@@ -91,13 +93,16 @@ function blockDeviceAt(path: string): number | null {
   return facts?.isBlockDevice() === true ? facts.rdev : null;
 }
 
-async function blockDeviceBehind(path: string): Promise<number | null> {
-  const facts = await stat(path).catch(() => null);
-  return facts?.isBlockDevice() === true ? facts.rdev : null;
-}
-
-async function isForWriting(pid: string, fd: string): Promise<boolean> {
-  const info = await readFile(`/proc/${pid}/fdinfo/${fd}`, 'utf8').catch(() => '');
-  const flags = Number.parseInt(/^flags:\s*([0-7]+)/m.exec(info)?.[1] ?? '0', 8);
-  return (flags & (constants.O_WRONLY | constants.O_RDWR)) !== 0;
+/** Any user can open a disk with O_PATH, and swap that descriptor for a writable file between two questions. */
+function writesTo(device: number, pid: number, fd: string): boolean {
+  using pinned = holdLink(`/proc/${pid}/fd/${fd}`);
+  if (pinned === null) return false;
+  const ours = descriptorInfo('self', pinned.fd);
+  const { flags, mountId, inode } = descriptorInfo(pid, fd);
+  return (
+    (flags & (constants.O_WRONLY | constants.O_RDWR)) !== 0 &&
+    mountId === ours.mountId &&
+    inode === ours.inode &&
+    cachedStatNow(`/proc/self/fd/${pinned.fd}`)?.blockDevice === device
+  );
 }

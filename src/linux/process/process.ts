@@ -89,7 +89,12 @@ export function livingThreadOf(pid: number): number {
 /** All pids. The kernel gives them out in rising order, and begins again at its limit. */
 export function newestProcessesFirst(): readonly number[] {
   const pids = namesIn('/proc').map(Number).filter(Number.isInteger);
-  return newestFirst(pids, Number(textOf('/proc/loadavg').split(' ').at(-1)));
+  return newestFirst(pids, newestPid());
+}
+
+/** The id that the kernel has given out last. */
+export function newestPid(): number {
+  return Number(textOf('/proc/loadavg').split(' ').at(-1));
 }
 
 export function newestFirst(pids: readonly number[], lastPid: number): readonly number[] {

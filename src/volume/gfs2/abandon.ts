@@ -14,11 +14,15 @@ import { release } from 'node:os';
 import type { Clock } from '../../lib/clock.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
-import { FilesystemHolders } from '../../linux/disk/filesystem-holders.ts';
+import {
+  FilesystemHolders,
+  type Holders,
+  NO_HOLDERS,
+} from '../../linux/disk/filesystem-holders.ts';
 import type { Gfs2 } from '../../linux/disk/gfs2.ts';
-import { inNamespace } from '../../linux/disk/holder-removal.ts';
-import { isWithin } from '../../linux/mounts.ts';
-import { isRunning, sendSignal } from '../../linux/process/process.ts';
+import { stepsFor, unmountAll } from '../../linux/disk/unmounter/client.ts';
+import { isWithin, type Mount as ListedMount } from '../../linux/mounts.ts';
+import { signalIfRunning } from '../../linux/process/process.ts';
 import { run } from '../../linux/process/run.ts';
 import type { Mount } from '../port.ts';
 import type { Dlm } from './dlm.ts';
@@ -79,31 +83,36 @@ export async function leaveByForce(
   return 'left';
 }
 
-export async function killUsers(abandoned: Abandoned) {
+export async function killUsers(abandoned: Abandoned): Promise<Holders> {
   const { directory } = abandoned.mount.definition.filesystem;
   const number = abandoned.gfs2.device;
-  if (number === '') return null;
+  if (number === '') return NO_HOLDERS;
   const holders = await new FilesystemHolders({ source: '', number, directory }).look();
-  for (const user of holders.users) if (isRunning(user)) sendSignal(user.pid, 'SIGKILL');
+  for (const user of holders.users) signalIfRunning(user, 'SIGKILL');
   return holders;
 }
 
 /** Takes the mount out of every namespace. On Linux 6.1, the last `umount` may take ten minutes. */
 export async function detach(abandoned: Abandoned): Promise<void> {
-  const { copies = [], loops = [] } = (await killUsers(abandoned)) ?? {};
+  const { copies, loops, residents } = await killUsers(abandoned);
   for (const loop of loops) await attempt('losetup', '--detach', loop);
-  for (const { namespace, directories } of copies) {
-    const where = inNamespace(namespace);
-    if (directories !== null)
-      await attempt('umount', ...where, '--no-canonicalize', '--lazy', ...outermost(directories));
-  }
+  const jobs = copies.map(({ namespace, mounts, obstacles }) => ({
+    namespace,
+    steps: stepsFor('detach', outermost([...obstacles, ...mounts], mounts)),
+  }));
+  await unmountAll(jobs, { timeoutMs: COMMAND_LIMIT_MS });
+  if (residents.length === 0) return;
+  // The unmounts may have propagated to the namespaces of users.
+  const left = await killUsers(abandoned);
+  if (left.copies.length > 0) return;
+  for (const resident of left.residents) signalIfRunning(resident, 'SIGKILL');
 }
 
 /** A lazy unmount takes the mounts below with it. The way to those would block in a suspended volume. */
-function outermost(directories: readonly string[]): readonly string[] {
+function outermost(mounts: readonly ListedMount[], ofVolume: readonly ListedMount[]) {
   const isBelow = (inner: string) =>
-    directories.some((outer) => outer !== inner && isWithin(inner, outer));
-  return directories.filter((directory) => !isBelow(directory));
+    ofVolume.some(({ directory: outer }) => outer !== inner && isWithin(inner, outer));
+  return mounts.filter(({ directory }) => !isBelow(directory));
 }
 
 /** In a process of its own, because it may never return. The caller reads the result from the kernel. */

@@ -6,18 +6,20 @@
  *
  * The users get SIGTERM at once, because no group has asked them to exit.
  */
-import { dirname, join } from 'node:path';
 import type { Millis } from '../../lib/ids.ts';
 import { pollUntil } from '../../linux/deadline.ts';
-import { detachedUsers } from '../../linux/disk/detached-users.ts';
-import type { FilesystemUser, Holders, MountCopies } from '../../linux/disk/filesystem-holders.ts';
+import {
+  type FilesystemUser,
+  type Holders,
+  type MountCopies,
+  NO_HOLDERS,
+} from '../../linux/disk/filesystem-holders.ts';
 import {
   HolderRemoval,
   holdersAsText,
-  inNamespace,
   type RemovalOptions,
 } from '../../linux/disk/holder-removal.ts';
-import { readlink } from '../../linux/files.ts';
+import { stepsFor, type UnmountJob } from '../../linux/disk/unmounter/client.ts';
 import { trustedPath } from '../../linux/host/trusted-path.ts';
 import { mounts } from '../../linux/mounts.ts';
 import { isRunning } from '../../linux/process/process.ts';
@@ -92,17 +94,18 @@ class VolumeUnmount {
   /** Returns those that remain. A slow scan is no reason to give up. */
   async #removeHolders(): Promise<Holders | null> {
     const { clock, signal } = this.#options;
-    let remaining: Holders = { copies: [], loops: [], users: [], others: [] };
-    let unlisted: readonly string[] = [];
+    const removal = this.#removal;
+    let remaining = NO_HOLDERS;
     let fewest = { count: Infinity, atMs: clock.now() };
-    for (let holders = await this.#look(); holders !== null; holders = await this.#look()) {
-      remaining = { ...holders, others: [...holders.others, ...unlisted] };
+    for (let holders = await removal.look(); holders !== null; holders = await removal.look()) {
+      remaining = holders;
       const haveEnded = await this.#endUsers(holders.users);
       const count = countOf(holders);
       if (count < fewest.count) fewest = { count, atMs: clock.now() };
       else if (this.#isInVain(fewest.atMs)) break;
-      unlisted = haveEnded && this.#anchor.holds ? await this.#unmount(holders) : [];
-      if (count + unlisted.length === 0) return null;
+      if (count === 0) return null;
+      await removal.endResidents(holders);
+      if (haveEnded && this.#anchor.holds) await this.#unmount(holders);
       await clock.after(AGAIN_MS, signal);
     }
     return remaining;
@@ -115,14 +118,6 @@ class VolumeUnmount {
     return this.#options.clock.now() - progressMs >= STANDSTILL_MS;
   }
 
-  /** All holders but the anchor and its copies. Null if the time is over. */
-  async #look(): Promise<Holders | null> {
-    const { subject, signal } = this.#options;
-    const holders = await this.#removal.look();
-    if (holders === null || countOf(holders) > 0) return holders;
-    return { ...holders, users: await detachedUsers(subject.number, signal) };
-  }
-
   /** The wait is shorter than a scan, so that the unmount comes before a supervisor has started the users again. */
   #endUsers(users: readonly FilesystemUser[]): Promise<boolean> {
     const { clock, signal } = this.#options;
@@ -130,55 +125,33 @@ class VolumeUnmount {
     return pollUntil({ clock, signal, timeoutMs: EXIT_MS }, () => !users.some(isRunning));
   }
 
-  /** Returns the copies that stay in namespaces without a process, because no scan lists them. */
-  async #unmount({ copies, loops }: Holders): Promise<readonly string[]> {
+  async #unmount({ copies, loops }: Holders): Promise<void> {
     // A loop device that is still in use goes with its last mount.
     for (const loop of loops) await this.#removal.command('losetup', '--detach', loop);
     const here = copies.find(({ namespace }) => namespace === null);
     if (here !== undefined) {
       const count = mounts().length;
-      await this.#unmountCopy(here);
+      await this.#removal.unmount([jobFor(here)]);
       // An unmount may have propagated to the other namespaces. Then those wait for the next scan.
-      if (mounts().length !== count) return [];
+      if (mounts().length !== count) return;
     }
-    const unlisted: string[] = [];
-    for (const copy of copies.filter((other) => other !== here)) {
-      const errors = await this.#unmountCopy(copy);
-      if (copy.directories === null && errors.length > 0)
-        unlisted.push(`a mount in ${copy.namespace}`);
-    }
-    return unlisted;
-  }
-
-  /** Returns the errors. The foreign mounts on a copy are detached, and their users keep them. */
-  async #unmountCopy(copy: MountCopies): Promise<readonly string[]> {
-    const where = [...inNamespace(copy.namespace), '--no-canonicalize'];
-    for (const directory of copy.foreign) {
-      // Otherwise the unmount of a chroot's /dev/pts would propagate to the machine's own.
-      if (await isOfRoot(copy))
-        await this.#removal.command('mount', ...where, '--make-rprivate', directory);
-      await this.#removal.command('umount', ...where, '--lazy', directory);
-    }
-    return await this.#removal.unmount(copy);
+    await this.#removal.unmount(copies.filter((other) => other !== here).map(jobFor));
   }
 }
 
-/** A user's own namespace propagates nothing to the machine, and a link in it could lead to the machine's mounts. */
-async function isOfRoot({ namespace }: MountCopies): Promise<boolean> {
-  if (namespace === null) return true;
-  const owner = await readlink(join(dirname(namespace), 'user')).catch(() => null); // It has just ended.
-  return owner === (await readlink('/proc/self/ns/user'));
+/** The foreign mounts on a copy are detached, and their users keep them. */
+function jobFor({ namespace, mounts, foreign, obstacles }: MountCopies): UnmountJob {
+  const inTheWay = stepsFor('detach-privately', [...new Set([...obstacles, ...foreign])]);
+  return { namespace, steps: [...inTheWay, ...stepsFor('unmount', mounts)] };
 }
 
-function countOf({ copies, loops, users }: Holders): number {
-  return (
-    users.length + loops.length + copies.flatMap(({ directories }) => directories ?? []).length
-  );
+function countOf({ copies, loops, users, residents, unread }: Holders): number {
+  return [copies.flatMap(({ mounts }) => mounts), loops, users, residents, unread].flat().length;
 }
 
 /** Leaves out a mount of this process's namespace. */
 function without(copy: MountCopies, directory: string): readonly MountCopies[] {
   if (copy.namespace !== null) return [copy];
-  const directories = copy.directories?.filter((other) => other !== directory) ?? [];
-  return directories.length === 0 ? [] : [{ ...copy, directories }];
+  const others = copy.mounts.filter((mount) => mount.directory !== directory);
+  return others.length === 0 ? [] : [{ ...copy, mounts: others }];
 }

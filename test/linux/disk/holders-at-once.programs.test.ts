@@ -3,12 +3,17 @@ import { closeSync } from 'node:fs';
 import koffi from 'koffi';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { FilesystemHolders } from '../../../src/linux/disk/filesystem-holders.ts';
-import { readFile, stat } from '../../../src/linux/files.ts';
+import { cachedStat } from '../../../src/linux/disk/held-files.ts';
+import { readFile } from '../../../src/linux/files.ts';
 import { until } from '../../tools/until.ts';
 
 vi.mock('../../../src/linux/files.ts', async (original) => {
   const files = await original<typeof import('../../../src/linux/files.ts')>();
-  return { ...files, readFile: vi.fn(files.readFile), stat: vi.fn(files.stat) };
+  return { ...files, readFile: vi.fn(files.readFile) };
+});
+vi.mock('../../../src/linux/disk/held-files.ts', async (original) => {
+  const files = await original<typeof import('../../../src/linux/disk/held-files.ts')>();
+  return { ...files, cachedStat: vi.fn(files.cachedStat) };
 });
 
 const look = () =>
@@ -29,12 +34,17 @@ it('the search for holders goes on while a list of mappings is being read', asyn
   expect((await search).users).toEqual([]);
 });
 
+it('a list of mappings that never comes does not block the search', async () => {
+  vi.mocked(readFile).mockReturnValueOnce(new Promise<never>(() => {}));
+  expect((await look()).users).toEqual([]);
+});
+
 it('a detached mount that never answers blocks one thread, and no search', async () => {
   // No table lists the mount of such a file.
   const fd = koffi.load('libc.so.6').func('int memfd_create(const char *, int)')('dead', 0);
   onTestFinished(() => closeSync(fd));
   const asked = vi
-    .mocked(stat)
+    .mocked(cachedStat)
     .mockClear()
     .mockReturnValue(new Promise<never>(() => {})).mock;
   expect((await look()).users).toEqual([]);

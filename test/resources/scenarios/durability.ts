@@ -139,13 +139,17 @@ export function injuryScenarios(disks: DiskStage): readonly Scenario[] {
         equal((await filesystem.start(definition, context)).status, 0);
         const directory = String(definition.parameters['directory']);
         const bin = disks.directory('bin');
-        // Only the polite form hangs, as it does while a dead disk is written to.
-        const text =
-          '#!/bin/sh\ncase "$*" in *--lazy*) exec /usr/bin/umount "$@" ;; esac\nsleep 600\n';
-        writeFileSync(join(bin, 'umount'), text, { mode: 0o755 });
-        const path = process.env['PATH'];
-        process.env['PATH'] = `${bin}:${path}`;
-        // So that the kernel refuses, and the program is asked.
+        const { execPath } = process;
+        // The unmounter hangs in an unmount, as it does while a dead disk is written to.
+        const text = '#!/bin/sh\ngrep -q how && sleep 600\n';
+        writeFileSync(join(bin, 'node'), text, { mode: 0o755 });
+        process.execPath = join(bin, 'node');
+        const container = await startLongLived({
+          argv: ['unshare', '--mount', 'sleep', '600'],
+          directory: '/',
+          output: { kind: 'file', path: '/dev/null' },
+        });
+        // So that the own mount stays too.
         const used = openSync(directory, 'r');
         try {
           const outcome = await filesystem.stop(definition, context);
@@ -153,8 +157,9 @@ export function injuryScenarios(disks: DiskStage): readonly Scenario[] {
           match(outcome.detail, /COMMAND_TIMED_OUT.*unmounted by force/);
           equal(mountAt(directory), null);
         } finally {
-          process.env['PATH'] = path;
+          process.execPath = execPath;
           closeSync(used);
+          await destroy(container);
         }
         disks.destroy();
       },

@@ -62,14 +62,13 @@ class Volume {
     return program.mark.pid;
   }
 
-  /** Returns the file of a mount namespace in which `script` has run, and no process is left. */
-  keepNamespace(script: string): string {
+  /** Makes a mount namespace in which `script` has run, and no process is left. */
+  keepNamespace(script: string): void {
     const kept = join(this.top, 'kept');
     const file = join(kept, 'namespace');
     must('mount', '--mkdir', '--make-private', '-t', 'tmpfs', 'kept', kept);
     writeFileSync(file, '');
     must('unshare', `--mount=${file}`, 'sh', '-ec', script);
-    return file;
   }
 
   /** As a daemon leaves it that ends in the middle of an unmount. */
@@ -205,12 +204,8 @@ const CASES: Readonly<Record<string, (volume: Volume) => Promise<void>>> = {
     match(await volume.whyBusy(), HELD_BY_COPY);
     notEqual(mountAt(volume.directory), null);
   },
-  async 'a namespace without a process loses its copy, or is named'(volume) {
-    const inner = join(volume.directory, 'tmp');
-    const file = volume.keepNamespace(`mount --mkdir -t tmpfs tmp ${inner}`);
-    match(await volume.whyBusy(), /is held by a mount in \S+\/kept\/namespace$/);
-    notEqual(mountAt(volume.directory), null);
-    must('umount', '--namespace', file, inner);
+  async 'a namespace without a process loses its copy, with a foreign mount inside it'(volume) {
+    volume.keepNamespace(`mount --mkdir -t tmpfs tmp ${volume.directory}/tmp`);
     ok(await volume.isReleased());
   },
   async "a container's copy of a loop mount does not keep the own mount"(volume) {
@@ -232,15 +227,16 @@ const CASES: Readonly<Record<string, (volume: Volume) => Promise<void>>> = {
     ok(await volume.isReleased());
   },
   async 'a covered copy in a namespace without a process is named'(volume) {
-    volume.keepNamespace(`mount -t tmpfs cover ${volume.directory}`);
-    match(await volume.whyBusy(), /is held by a mount in/);
+    volume.keepNamespace(`mount -t tmpfs cover ${volume.top}`);
+    match(await volume.whyBusy(), /is held by the mount \S+ in \S+\/kept\/namespace$/);
+    notEqual(mountAt(volume.directory), null);
   },
   async 'it goes on after 20 s, if each scan finds fewer holders'(volume) {
     const user = await volume.idler(`cd ${volume.directory}`);
     const now = () => monotonicClock.now() + (isAlive(user) ? 0 : 20_000);
     ok(await volume.isReleased({ now, after: (...wait) => monotonicClock.after(...wait) }));
   },
-  async 'an unreadable namespace without a copy is no holder'(volume) {
+  async 'a namespace without /proc and without a copy is no holder'(volume) {
     volume.keepNamespace(`umount ${volume.directory}; umount --lazy /proc`);
     ok(await volume.isReleased());
   },

@@ -94,7 +94,7 @@ async function build(plugins: readonly Plugin[]): Promise<string> {
   mkdirSync(programs, { recursive: true });
   await bundle({ version: packageVersion(), outDirectory: building, plugins });
   const hash = createHash('sha256');
-  for (const file of ['holdfast.js', 'guardian.js'])
+  for (const file of ['holdfast.js', 'guardian.js', 'unmounter.js'])
     hash.update(readFileSync(join(building, file)));
   const directory = join(programs, hash.digest('hex').slice(0, 16));
   if (existsSync(directory)) rmSync(building, { recursive: true });

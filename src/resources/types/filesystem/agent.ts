@@ -13,6 +13,7 @@
  */
 
 import { isSharedDisk } from '../../../cluster/definition.ts';
+import { WITHDRAWN } from '../../../lib/clock.ts';
 import { getOrInsert } from '../../../lib/map.ts';
 import { abortable, withDeadline } from '../../../linux/deadline.ts';
 import { refreshCapacity } from '../../../linux/disk/capacity.ts';
@@ -55,6 +56,7 @@ import {
 import { FilesystemCopies, rivalsOf } from './copies.ts';
 import { FilesystemSpace } from './free-space.ts';
 import { filesystemSchema } from './manifest.ts';
+import { endRemnant } from './remnant.ts';
 import { FilesystemStop } from './stop.ts';
 
 /** `id`: the kernel's number of the mount; null until it was seen in the table. */
@@ -86,6 +88,8 @@ export class FilesystemAgent extends BaseAgent<typeof filesystemSchema> {
   readonly #mounted = new Map<string, Mounted>();
   /** Mounts of an earlier daemon. This daemon's descriptor may have missed a lost write. */
   readonly #adopted = new WeakSet<MountWrites>();
+  /** By directory. A start aborts `stopStray`, which must not take the new mount's users for those of the old one. */
+  readonly #strayStops = new Map<string, AbortController>();
 
   constructor(options: FilesystemOptions) {
     super();
@@ -100,8 +104,24 @@ export class FilesystemAgent extends BaseAgent<typeof filesystemSchema> {
     return (await this.#findCopy(action, uuid?.replaceAll('-', '').toLowerCase())) ?? OK;
   }
 
+  /** Ends the processes of users that keep a detached mount alive. The detail names them. */
+  readonly stopStray = this.verb(async (action) => {
+    const { directory } = action.parameters;
+    const start = new AbortController();
+    this.#strayStops.set(directory, start);
+    const source = await deviceAt(action.parameters, action, this.#options);
+    const killed = await endRemnant({
+      subject: { source, number: deviceNumber(source), directory },
+      clock: this.#options.clock,
+      timeoutMs: action.stopTimeoutMs,
+      signal: AbortSignal.any([action.signal, start.signal]),
+    });
+    return { ...OK, detail: killed.join('; ') };
+  });
+
   protected async onStart(action: FilesystemAction): Promise<Outcome> {
     const wanted = action.parameters;
+    this.#strayStops.get(wanted.directory)?.abort(WITHDRAWN);
     const limit = { signal: action.signal, timeoutMs: allowPause(action) };
     const device = await deviceAt(wanted, action, this.#options);
     const number = deviceNumber(device);

@@ -11,6 +11,7 @@ import type { Millis } from '../../../lib/ids.ts';
 import { isFree } from '../../../linux/disk/block-device.ts';
 import type { Holders } from '../../../linux/disk/filesystem-holders.ts';
 import {
+  firstOf,
   HolderRemoval,
   holdersAsText,
   LAST_RESORT,
@@ -19,6 +20,8 @@ import {
 } from '../../../linux/disk/holder-removal.ts';
 import { unmountDirectly } from '../../../linux/disk/mount-call.ts';
 import type { MountWrites } from '../../../linux/disk/mount-writes.ts';
+import { stepsFor } from '../../../linux/disk/unmounter/client.ts';
+import { isFuseOfUser, mounts, visibleMount } from '../../../linux/mounts.ts';
 import { unmountLazily } from '../../../linux/undo.ts';
 import { OK, type Outcome } from '../../agent.ts';
 import { failed } from '../../outcome.ts';
@@ -39,6 +42,10 @@ export class FilesystemStop {
   readonly #options: StopOptions;
   readonly #removal: HolderRemoval;
   #found: Holders | null = null;
+  /** Syncs and unmounts that have not returned. Each may itself hold the device. */
+  #runningCalls = 0;
+  /** The users of an earlier scan have got SIGKILL. */
+  #hasKilled = false;
 
   constructor(options: StopOptions) {
     this.#options = options;
@@ -50,9 +57,8 @@ export class FilesystemStop {
     const { directory, source: device } = subject;
     const removal = this.#removal;
     const arrived = await this.#writeBack();
-    if (arrived !== null && mountOn(directory, subject) !== null) {
-      await removal.within(SIGKILL_FROM, unmountDirectly(directory));
-    }
+    if (arrived !== null && mountOn(directory, subject) !== null)
+      await this.#unmountHere(directory);
     let refusals: readonly string[] =
       arrived === null ? [`${device} did not take all writes in time`] : [];
     for (;;) {
@@ -69,7 +75,7 @@ export class FilesystemStop {
       }
       await clock.after(AGAIN_MS, signal);
     }
-    const scenario = [...removal.killed].join('; ');
+    const scenario = firstOf(removal.killed).join('; ');
     if (arrived !== false) {
       return { ...OK, detail: scenario, ...(removal.byForce ? { byForce: true } : {}) };
     }
@@ -81,28 +87,69 @@ export class FilesystemStop {
     const { writes } = this.#options;
     if (writes === null) return true;
     try {
-      return await this.#removal.within(LAST_RESORT, writes.allArrived());
+      return await this.#within(LAST_RESORT, writes.allArrived());
     } finally {
       await writes.close(); // what is open holds the mount
     }
   }
 
   /** Ends the holders, and returns the errors. */
-  async #end({ copies, loops, users }: Holders): Promise<readonly string[]> {
+  async #end(holders: Holders): Promise<readonly string[]> {
+    const { loops, users } = holders;
     const removal = this.#removal;
-    const refusals: string[] = [];
+    const kills = removal.isOver(SIGKILL_FROM);
     if (removal.isOver(SIGTERM_FROM)) for (const user of users) removal.signal(user);
-    for (const copy of copies) refusals.push(...(await removal.unmount(copy)));
+    await removal.endResidents(holders);
+    if (this.#runningCalls === 0) removal.endSuspects(holders);
+    const refusals = [...(await this.#unmount(holders))];
+    this.#hasKilled = kills;
     for (const loop of loops)
       refusals.push(...(await removal.command('losetup', '--detach', loop)));
     return refusals;
+  }
+
+  /** Returns the errors. */
+  async #unmount({ copies, others }: Holders): Promise<readonly string[]> {
+    const here = copies.find(({ namespace }) => namespace === null);
+    let isAnyGone = false;
+    for (const { id, directory } of here?.obstacles.length === 0 ? here.mounts : []) {
+      const isListed = mounts().some((mount) => mount.id === id);
+      if (isListed && (await this.#unmountHere(directory))) isAnyGone = true;
+    }
+    // The unmount may have propagated, so the other namespaces wait for the next scan.
+    if (isAnyGone) return [];
+    // A mount that is busy after SIGKILL has users that hide or come back. A detached one gets no new users.
+    const mustDetach = this.#hasKilled && others.length === 0;
+    const jobs = copies.map(({ namespace, mounts: ours, foreign, obstacles }) => {
+      const steps = stepsFor('detach', obstacles);
+      if (mustDetach && foreign.every(isFuseOfUser)) steps.push(...stepsFor('detach', ours));
+      else if (namespace !== null || steps.length > 0) steps.push(...stepsFor('unmount', ours));
+      return { namespace, steps };
+    });
+    return await this.#removal.unmount(jobs);
+  }
+
+  /** In the namespace of this process. False if the mount is still there. */
+  async #unmountHere(directory: string): Promise<boolean> {
+    // The way to a hidden mount may lead into a FUSE mount that never answers.
+    if (visibleMount(directory, mounts())?.directory !== directory) return false;
+    return (await this.#within(this.#removal.stepShare, unmountDirectly(directory))) === true;
+  }
+
+  /** Null if that share of the timeout passes first. */
+  #within(share: number, call: Promise<boolean>): Promise<boolean | null> {
+    this.#runningCalls += 1;
+    const counted = call.finally(() => {
+      this.#runningCalls -= 1;
+    });
+    return this.#removal.within(share, counted);
   }
 
   /** Takes the mount off by force. */
   async #failed(refusals: readonly string[], isMounted: boolean): Promise<Outcome> {
     const { subject, clock, timeoutMs, signal } = this.#options;
     const { directory, source: device } = subject;
-    const scenario = [...refusals, ...this.#removal.killed];
+    const scenario = [...firstOf(refusals), ...firstOf(this.#removal.killed)];
     if (this.#found !== null) scenario.push(`${device} is held by ${holdersAsText(this.#found)}`);
     if (isMounted) {
       await unmountLazily(directory, { clock, signal, timeoutMs });

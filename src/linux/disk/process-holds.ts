@@ -1,0 +1,146 @@
+/**
+ * Tells how a thread holds a file system, for one scan of `filesystem-holders.ts`.
+ *
+ * An open file names its mount ID, and a mount table names the device of that ID. No table lists a detached mount, so
+ * that needs a statx(2), with a deadline.
+ */
+import { constants } from 'node:fs';
+import type { Millis } from '../../lib/ids.ts';
+import { monotonicClock } from '../clock.ts';
+import { withDeadline } from '../deadline.ts';
+import { closeInThreadPool } from '../descriptors.ts';
+import { cLibrary } from '../native.ts';
+import type { Slices } from '../process/slices.ts';
+import {
+  cachedStat,
+  cachedStatNow,
+  descriptorInfo,
+  holdLink,
+  mountIdBehind,
+  O_PATH,
+} from './held-files.ts';
+import { linkOf, namesIn } from './kernel-files.ts';
+import {
+  isNamespaceName,
+  isOfUser,
+  type MountNamespaces,
+  type NamespaceView,
+} from './mount-namespaces.ts';
+
+/** The strongest comes first. `Holders` explains them. */
+const HOLDS = ['user', 'resident', 'suspect', 'none'] as const;
+export type Hold = (typeof HOLDS)[number];
+
+export function stronger(a: Hold, b: Hold): Hold {
+  return HOLDS.indexOf(a) <= HOLDS.indexOf(b) ? a : b;
+}
+
+type Question = {
+  /** The device numbers of the file system, and of what stands on it. */
+  readonly numbers: ReadonlySet<string>;
+  readonly namespaces: MountNamespaces;
+  /** What a namespace that a user has made means for the processes that keep it alive. */
+  readonly judge: (view: NamespaceView) => Hold;
+  readonly slices: Slices;
+};
+
+export class ProcessHolds {
+  readonly #question: Question;
+  /** The devices of the mounts, by mount ID. */
+  readonly #listed: ReadonlyMap<number, string>;
+  readonly #detached = new Map<number, string>();
+  readonly #verdicts = new Map<NamespaceView, Hold>();
+  readonly #deviceOfNamespaces = cachedStatNow('/proc/self/ns/mnt')?.device;
+
+  constructor(question: Question) {
+    this.#question = question;
+    const mounts = question.namespaces.all.flatMap((view) => view.mounts);
+    this.#listed = new Map(mounts.map(({ id, device }) => [id, device]));
+  }
+
+  /** For a thread that lives in this namespace, or has a descriptor of it. */
+  byNamespace(view: NamespaceView | null): Hold {
+    if (view === null || !isOfUser(view)) return 'none';
+    const hold = this.#verdicts.get(view) ?? this.#question.judge(view);
+    this.#verdicts.set(view, hold);
+    return hold;
+  }
+
+  /** By working directory, root, program and descriptors. A database may have tens of thousands of those. */
+  async byFiles(thread: number): Promise<Hold> {
+    let hold: Hold = 'none';
+    for (const link of ['cwd', 'root', 'exe'].map((name) => `/proc/${thread}/${name}`)) {
+      hold = stronger(hold, await this.#byFile(link, mountIdBehind(link)));
+      if (hold === 'user') return hold;
+    }
+    for (const fd of namesIn(`/proc/${thread}/fd`)) {
+      await this.#question.slices.next();
+      hold = stronger(hold, await this.#byDescriptor(thread, fd));
+      if (hold === 'user') return hold;
+    }
+    return hold;
+  }
+
+  async #byDescriptor(thread: number, fd: string): Promise<Hold> {
+    const link = `/proc/${thread}/fd/${fd}`;
+    const name = linkOf(link);
+    if (isNamespaceName(name))
+      return this.byNamespace(this.#question.namespaces.keptBy(link, name));
+    if (/^(pipe|anon_inode):/.test(name)) return 'none';
+    const { mountId, flags, carriesFiles } = descriptorInfo(thread, fd);
+    if (name.startsWith('socket:')) return carriesFiles ? 'suspect' : 'none';
+    // Another scan has pinned it.
+    if (thread === process.pid && (flags & O_PATH) !== 0) return 'none';
+    return await this.#byFile(link, mountId);
+  }
+
+  async #byFile(link: string, mountId: number): Promise<Hold> {
+    if (Number.isNaN(mountId)) return 'none';
+    const { numbers } = this.#question;
+    const listed = this.#listed.get(mountId);
+    if (listed !== undefined) return numbers.has(listed) ? 'user' : 'none';
+    const device = this.#detached.get(mountId) ?? (await deviceOfDetached(link, mountId));
+    if (device === null) return 'none';
+    this.#detached.set(mountId, device);
+    if (numbers.has(device)) return 'user';
+    // A detached mount may keep other mounts below it.
+    using directory = holdLink(link, constants.O_DIRECTORY);
+    return directory !== null || device === this.#deviceOfNamespaces ? 'suspect' : 'none';
+  }
+}
+
+const SYS_KCMP = process.arch === 'arm64' ? 272 : 312;
+const KCMP_FILES = 2;
+const KCMP_FS = 3;
+
+/** Whether a thread has other descriptors or directories than `first`. False on a kernel without kcmp(2). */
+export function hasOwnFiles(thread: number, first: number): boolean {
+  return [KCMP_FILES, KCMP_FS].some(
+    (type) => cLibrary().syscall(SYS_KCMP, thread, first, type) > 0,
+  );
+}
+
+/** A suspended volume never answers. */
+const STAT_LIMIT_MS: Millis = 1_000;
+/** By mount ID, while its statx(2) runs. So a dead mount blocks one thread, and later scans do not wait for it. */
+const answers = new Map<number, Promise<string | null>>();
+
+/** `major:minor`; null if the file was closed meanwhile, or the answer is late. */
+async function deviceOfDetached(link: string, mountId: number): Promise<string | null> {
+  const running = answers.get(mountId);
+  if (running !== undefined) return await running;
+  const fd = holdLink(link)?.fd;
+  if (fd === undefined) return null;
+  const work = async () => {
+    const isSame = descriptorInfo('self', fd).mountId === mountId;
+    const facts = isSame ? await cachedStat(`/proc/self/fd/${fd}`) : null;
+    // This may be the last hold by now, and then the kernel unmounts.
+    await closeInThreadPool(fd);
+    answers.delete(mountId);
+    return facts?.device ?? null;
+  };
+  const bound = { clock: monotonicClock, timeoutMs: STAT_LIMIT_MS, forgivesStall: true };
+  const answer = withDeadline({ ...bound, work, late: () => null });
+  answers.set(mountId, answer);
+  return await answer;
+}

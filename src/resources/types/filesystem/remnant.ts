@@ -1,0 +1,52 @@
+/**
+ * Ends the remnant of a file system on a node that no longer owns it.
+ *
+ * A kill and the guardian only detach the mount. A user's working directory or mount namespace then keeps the file
+ * system alive, and the node stays ineligible for as long as that user likes. So these processes get signals.
+ *
+ * It does nothing while root has a mount or a process there, because that may be an operator's repair.
+ */
+import { existsSync } from 'node:fs';
+import type { Millis } from '../../../lib/ids.ts';
+import { kernelName } from '../../../linux/disk/block-device.ts';
+import { firstOf, HolderRemoval, type RemovalOptions } from '../../../linux/disk/holder-removal.ts';
+import { namesIn, textOf } from '../../../linux/disk/kernel-files.ts';
+import { mounts } from '../../../linux/mounts.ts';
+import { numberOf } from './checks.ts';
+
+/** No outage waits for this, and a holder that cannot be found must not keep a CPU busy. */
+const AGAIN_MS: Millis = 250;
+/** A share of the timeout. It is small, because the disk no longer takes what a user would save. */
+const KILL_FROM = 0.1;
+
+/** Returns one sentence for each signal. @throws the signal's reason when it aborts */
+export async function endRemnant(options: RemovalOptions): Promise<readonly string[]> {
+  const { subject, clock, signal } = options;
+  const name = kernelName(subject.source);
+  const isRemnant = () =>
+    isAlive(name) && !mounts().some((mount) => numberOf(mount) === subject.number);
+  const removal = new HolderRemoval(options);
+  while (isRemnant()) {
+    const holders = await removal.look();
+    if (holders === null || !isRemnant()) break;
+    const { copies, loops, users, others } = holders;
+    const ofRoot = [copies, loops, others, users.filter(({ uid }) => uid === 0)];
+    if (ofRoot.some((list) => list.length > 0)) break;
+    for (const user of users) removal.signal(user, KILL_FROM);
+    await removal.endResidents(holders);
+    if (isRemnant() && isIdle(name)) removal.endSuspects(holders);
+    await clock.after(AGAIN_MS, signal);
+  }
+  return firstOf(removal.killed);
+}
+
+/** `name` is such as `sda1`. Unlike `isFree`, this claims nothing, so it cannot disturb a takeover. */
+function isAlive(name: string): boolean {
+  const ofBtrfs = namesIn('/sys/fs/btrfs').map((uuid) => `btrfs/${uuid}/devices`);
+  return ['ext4', 'xfs', ...ofBtrfs].some((place) => existsSync(`/sys/fs/${place}/${name}`));
+}
+
+/** An unmount that waits for the disk also keeps the file system alive. */
+function isIdle(name: string): boolean {
+  return !/[1-9]/.test(textOf(`/sys/class/block/${name}/inflight`));
+}
