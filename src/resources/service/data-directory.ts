@@ -17,6 +17,7 @@ import { localOwners } from './file-owners.ts';
 import { MARKER, type Mark, mark, readMark } from './identity.ts';
 import type { Installation } from './installation.ts';
 import { discardForeignDirectories } from './local-directories.ts';
+import { checkSaving, type ResourceNames, recordLoss, refuseAfterLoss } from './loss.ts';
 import {
   checkPlaces,
   entriesOf,
@@ -26,7 +27,11 @@ import {
 } from './places.ts';
 import type { Inspection, Place, Service } from './port.ts';
 import { decideOrRefuse } from './refusal.ts';
-import { findingAfterRefusal, findingAfterVerdict } from './restart-finding.ts';
+import {
+  findingAfterRefusal,
+  findingAfterVerdict,
+  type RestartVerdict,
+} from './restart-finding.ts';
 import { DRAFT, type Setup, setupFailure } from './setup.ts';
 import { committedSeal, identify, isStampDue, renewStamp, type StampOptions } from './stamp.ts';
 import { addSyncOption, refuseBtrfs, requireSyncOption } from './sync-mount.ts';
@@ -39,6 +44,7 @@ export type DataOptions = StampOptions & {
   readonly mountPoints: readonly string[];
   /** From the manifest, for a program that does not sync all that it acknowledges. */
   readonly needsSyncMount: boolean;
+  readonly names: ResourceNames;
   readonly installed: Installation;
   readonly commit: (record: DataRecord) => Promise<void>;
   readonly restartFinding: () => string | null;
@@ -89,13 +95,15 @@ export async function prepareData(
   // Clients wait, so this runs beside the other steps. Their errors say more, and come first.
   launchOptions?.catch(() => {});
   const inspection = await inspect(options, directory.storage);
+  if (directory.found.kind === 'marked')
+    await refuseAfterLoss(options, directory.found, options.names);
   // An operator may have copied the data here a moment ago.
   if (decision !== 'serve')
     await setup.asRoot.run('sync', '-f', ...options.mountPoints.map(onlyDirectory));
   const own = await ownMark(options, directory.found);
   const record = expected.kind === 'recorded' ? await noteUpgrade(options, expected.record) : null;
   await addSyncOption(inspection.syncMounts, setup);
-  await inspection.prepareLaunch?.(installed.versions);
+  await inspection.prepareLaunch?.(installed.versions, { followsLoss: own.loss !== undefined });
   await renewStamp(options, own).catch(async (error: unknown) => {
     if (!(error instanceof HoldfastError)) throw error;
     // The server may run without a stamp, and the monitor reports the error. A commit ends the seal instead.
@@ -113,10 +121,13 @@ export async function prepareData(
  */
 export async function auditData(options: DataOptions): Promise<void> {
   const { site, setup } = options;
-  const { own, inspection, storage, verdict, finding } = await judgeNextStart(options);
+  const saving = await recordLoss(options);
+  const { own, inspection, storage, verdict, finding } = await judgeNextStart(options, saving);
   const refusals = await addSyncOption(inspection.syncMounts, setup);
   if (verdict.kind === 'unsafe') throw verdict.error;
-  if (await isStampDue(site, setup)) await renewStamp(options, own);
+  // A new stamp ends a finding of loss, so that needs proof of a repair.
+  const isDue = own.loss === undefined ? await isStampDue(site, setup) : saving.kind === 'safe';
+  if (isDue) await renewStamp(options, own);
   await noteFileOwners(options, inspection);
   await inspection.audit?.();
   const onlyRead = inspection.places.filter((place) => !isWritten(place));
@@ -128,16 +139,17 @@ export async function auditData(options: DataOptions): Promise<void> {
 
 /**
  * For an owner whose accounts or version no longer fit the data. Its checks may fail for that reason alone, and a move
- * would help. So they can only withdraw a finding.
+ * would help. So they can only withdraw a finding about a restart. A loss is recorded all the same.
  *
  * @throws HoldfastError what the next start would throw
  */
 export async function withdrawRepairedFinding(options: DataOptions): Promise<void> {
+  const saving = await recordLoss(options);
   if (options.restartFinding() === null) return;
   const judgeRestart = (unsafe: string | null) => {
     if (unsafe === null) options.judgeRestart(null);
   };
-  await judgeNextStart({ ...options, judgeRestart });
+  await judgeNextStart({ ...options, judgeRestart }, saving);
 }
 
 /** Why the running service would not start again, by a check that begins now. Null: no reason is known. */
@@ -146,13 +158,14 @@ export async function findingOfNextStart(options: DataOptions): Promise<string |
   const judgeRestart = (unsafe: string | null) => {
     finding = unsafe;
   };
-  await judgeNextStart({ ...options, judgeRestart }).catch((error: unknown) => {
+  const saving = await checkSaving(options);
+  await judgeNextStart({ ...options, judgeRestart }, saving).catch((error: unknown) => {
     if (finding === null) throw error;
   });
   return finding;
 }
 
-async function judgeNextStart(options: DataOptions) {
+async function judgeNextStart(options: DataOptions, saving: RestartVerdict) {
   const { restartFinding, judgeRestart } = options;
   const findingAfter = (error: unknown): string | null => {
     const { code, detail } = outcomeOfError(error);
@@ -170,7 +183,8 @@ async function judgeNextStart(options: DataOptions) {
       if (finding !== null) judgeRestart(finding);
       throw error;
     });
-  const verdict = (await checked.inspection.checkRestart?.()) ?? ({ kind: 'safe' } as const);
+  const verdict =
+    saving.kind === 'safe' ? ((await checked.inspection.checkRestart?.()) ?? saving) : saving;
   const finding = findingAfterVerdict(restartFinding(), verdict);
   judgeRestart(finding);
   return { ...checked, verdict, finding };

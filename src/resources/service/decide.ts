@@ -1,12 +1,13 @@
 /** Decides what a start does with the directory of a service. Pure. */
-import type { DataStamp, ExpectedData } from '../../cluster/service-data.ts';
+import type { ExpectedData } from '../../cluster/service-data.ts';
+import type { Mark } from './identity.ts';
 
 export type FoundData =
   | { readonly kind: 'none' }
   /** Holdfast has never marked them, or nobody has looked because there is no record. */
   | { readonly kind: 'unmarked' }
   /** The stamp's `seal` describes the control files as they are now. */
-  | { readonly kind: 'marked'; readonly identity: string; readonly stamp: DataStamp };
+  | ({ readonly kind: 'marked' } & Mark);
 
 /**
  * These stop the start:

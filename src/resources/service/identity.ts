@@ -9,6 +9,7 @@ import { randomUUID } from 'node:crypto';
 import type { Stats } from 'node:fs';
 import type { DataStamp } from '../../cluster/service-data.ts';
 import { HoldfastError } from '../../lib/error.ts';
+import type { Millis } from '../../lib/ids.ts';
 import type { Service, Site } from './port.ts';
 import type { Setup } from './setup.ts';
 
@@ -18,7 +19,12 @@ export const MARKER = 'holdfast.id';
 /** The marker's first line is the token. Its second line is the stamp (`stamp.ts`). */
 export const TOKEN_BYTES = 36;
 
-export type Mark = { readonly identity: string; readonly stamp: DataStamp };
+export type Mark = {
+  readonly identity: string;
+  readonly stamp: DataStamp;
+  /** The modification times of the control files when the server was found not to save its writes (`loss.ts`). */
+  readonly loss?: readonly Millis[];
+};
 
 /** Marks the directory durably, unless it has a mark. */
 export function mark({ directory }: Site, setup: Setup): Promise<void> {
@@ -31,7 +37,7 @@ export async function readMark(service: Service, site: Site, setup: Setup): Prom
   const marker = await setup.metadata(path);
   if (marker === null || !marker.isFile()) return null;
   const [text, own = ''] = await Promise.all([
-    setup.output('head', '-c64', path),
+    setup.output('head', '-c256', path),
     service.identifier?.(site, setup),
   ]);
   const anchors = service.anchor
@@ -39,8 +45,13 @@ export async function readMark(service: Service, site: Site, setup: Setup): Prom
     : [];
   const token = text.slice(0, TOKEN_BYTES).replace(/[^\da-f-]/g, '');
   const births = [marker, ...anchors].map(birthOf).join();
-  const [, stampMs = '0'] = /^\n(\d{1,15})\b/.exec(text.slice(TOKEN_BYTES)) ?? [];
-  return { identity: [token, own, births].join('/'), stamp: { atMs: Number(stampMs) } };
+  const [, stampMs = '0', loss] =
+    /^\n(\d{1,15})\b(?: loss ([\d,]+))?/.exec(text.slice(TOKEN_BYTES)) ?? [];
+  return {
+    identity: [token, own, births].join('/'),
+    stamp: { atMs: Number(stampMs) },
+    ...(loss !== undefined && { loss: loss.split(',').map(Number) }),
+  };
 }
 
 async function anchorOf(path: string, setup: Setup): Promise<Stats> {

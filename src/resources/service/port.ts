@@ -52,6 +52,19 @@ export type Brought = {
   readonly mayBeEmpty: boolean;
 };
 
+export type Launch = {
+  /** The last server had stopped saving. A repair or `holdfast data accept` has allowed this start. */
+  readonly followsLoss: boolean;
+};
+
+/** What is left of the writes that a start would not load. */
+export type Loss = {
+  /** Names the file that has those writes, or says that none has them. */
+  readonly cause: string;
+  /** The shell command after which a start loads that file. Null: there is no such file. */
+  readonly rescue: string | null;
+};
+
 /**
  * What one reading of a service's settings has shown, and the steps that go on from it. Each start and each check of
  * the monitor makes a new one.
@@ -62,8 +75,11 @@ export type Inspection = {
   /** More places with the use `read`, if finding them would delay a start. Only the monitor asks. */
   readPlaces?(): Promise<readonly Place[]>;
   /** The last step of a start, after all checks have passed. It also clears away what a crash has left. */
-  prepareLaunch?(installed: Versions): Promise<void>;
-  /** The monitor calls it if the places are in order. It finds the faults that they do not show. Default: safe. */
+  prepareLaunch?(installed: Versions, launch: Launch): Promise<void>;
+  /**
+   * The monitor calls it if the places are in order. It finds the faults that make the program itself refuse to start.
+   * A fault with which it would start, but without some writes, belongs into `Service.saving`. Default: safe.
+   */
   checkRestart?(): Promise<RestartVerdict>;
   /** For a server whose clients have files of their own. The monitor calls it with the places that are written. */
   fileOwners?(written: readonly Place[]): Promise<FileOwners>;
@@ -92,6 +108,15 @@ export type Service = {
   readonly anchor?: string;
   /** A few files that only the server writes, and that any restore replaces (`stamp.ts`). They need not exist. */
   controlFiles?(site: Site, setup: Setup): Promise<readonly string[]>;
+  /**
+   * For a server that can be told to stop saving its writes where a start loads them. An `unsafe` verdict stops every
+   * later start (`loss.ts`), so it needs proof. A repair must change one of the `controlFiles`.
+   */
+  readonly saving?: {
+    /** Each audit and each graceful stop asks it about the running server. */
+    check(site: Site, setup: Setup): Promise<RestartVerdict>;
+    describeLoss(site: Site, setup: Setup): Promise<Loss>;
+  };
   /** What the program itself uses to tell its instances apart. */
   identifier?(site: Site, setup: Setup): Promise<string>;
   /** A node that lacks one of these programs is ineligible. */

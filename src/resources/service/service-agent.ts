@@ -16,6 +16,7 @@ import { mountsOf } from '../prerequisites/survey.ts';
 import type { ProcessHomeOptions } from '../programs/process-home.ts';
 import { untilReleased } from '../programs/readiness.ts';
 import { WIND_UP_MS } from '../programs/start-progress.ts';
+import { mountPointOf } from '../stack/below.ts';
 import { ApplicationAgent, type OwnLogic } from '../types/application/agent.ts';
 import { pidIn } from '../types/application/pid-file.ts';
 import { parseCidr } from '../values.ts';
@@ -35,6 +36,7 @@ import {
   RecentInstallation,
   readInstallation,
 } from './installation.ts';
+import { recordLoss } from './loss.ts';
 import { serviceSchema } from './manifest.ts';
 import { detachedPathOf, OutsideServers, type Subject, TOOL_WAIT_MS } from './outside-servers.ts';
 import type { Service, Site } from './port.ts';
@@ -51,6 +53,8 @@ type Resource = Omit<ServiceAction, 'signal'>;
 const MONITOR_SHARE = 0.8;
 /** A stop waits no longer for its clean-up and its seal. Without a seal, the next start only checks less. */
 const AFTER_STOP_TIMEOUT_MS: Millis = 2_000;
+/** A stop waits no longer to learn whether the server saves its writes. Without an answer, it leaves no seal. */
+const BEFORE_STOP_TIMEOUT_MS: Millis = 2_000;
 /** An operator's tool may cross a start or a stop again and again, as in a loop of a script. */
 const MOST_TRIES = 5;
 
@@ -63,6 +67,8 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
   readonly #installation: RecentInstallation;
   readonly #audits: Audits;
   readonly #outside: OutsideServers;
+  /** The resources whose last start has not succeeded. Such a server may not have opened its files yet. */
+  readonly #unready = new Set<string>();
   /** The arguments that switch to the service's user, as last looked up. */
   #userPrefix: readonly string[] | null = null;
 
@@ -110,7 +116,9 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
     };
     const subject = this.#subjectOf(action);
     this.#outside.endSearch(subject);
+    this.#unready.add(keyOf(action));
     const outcome = await this.#startOwnServer(action, setUp);
+    if (outcome.status === 0 || DEGRADED.has(outcome.status)) this.#unready.delete(keyOf(action));
     if (outcome.status === 0) this.#outside.beginSearch(subject);
     return outcome;
   }
@@ -208,6 +216,7 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
     const isOwnRunning = this.#applications.runs(action) && !this.#applications.runsForeign(action);
     // A tool that waits for this server's end starts another one, perhaps too late for the search below.
     const isToolWaiting = await this.#outside.isToolRunning();
+    const wasSaving = isOwnRunning && (await this.#confirmSaving(action));
     const own = isOwnRunning ? await stop() : null;
     if (own !== null && own.status !== 0) return own;
     // Also after the stop of its own server: a `pg_ctl restart` may have waited for just that.
@@ -215,7 +224,7 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
     const stopped = foreign ?? own ?? (await stop());
     if (stopped.status !== 0) return stopped;
     // The operator may start another server, which would break the seal.
-    const wasGraceful = stopped === own && !stopped.byForce && !isToolWaiting;
+    const wasGraceful = stopped === own && wasSaving && !stopped.byForce && !isToolWaiting;
     action.progress?.({ withinMs: 2 * AFTER_STOP_TIMEOUT_MS });
     const { detail } = await withDeadline({
       clock: this.#clock,
@@ -268,6 +277,24 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
     return isNumber ? { recoveryMs: recoveryMs(action, Number(printed)) } : {};
   }
 
+  /** The last chance to find a loss that the monitor has not seen yet. A seal would end such a finding. */
+  async #confirmSaving(action: ServiceAction): Promise<boolean> {
+    if (this.#service.saving === undefined) return true;
+    if (this.#unready.has(keyOf(action))) return false;
+    action.progress?.({ withinMs: BEFORE_STOP_TIMEOUT_MS + WIND_UP_MS });
+    return await withDeadline({
+      clock: this.#clock,
+      timeoutMs: BEFORE_STOP_TIMEOUT_MS,
+      outer: action.signal,
+      work: async (signal) => {
+        const setup = await this.#setupOutsideStart({ ...action, signal });
+        return (await recordLoss(this.#stampOptions(action, setup))).kind === 'safe';
+      },
+      late: () => false,
+      // The server must stop even if its disk has failed.
+    }).catch(() => false);
+  }
+
   async #afterStop(action: ServiceAction, wasGraceful: boolean): Promise<Outcome> {
     if (this.#service.cleanUp)
       await abortable(this.#service.cleanUp(siteOf(action)), action.signal);
@@ -315,6 +342,7 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
       ...this.#stampOptions(action, setup),
       mountPoints: mountsOf(action),
       needsSyncMount: MANIFESTS.get(action.type)?.service?.needsSyncMount ?? false,
+      names: { service: action.name, storage: storageOf(action) },
       installed,
       commit: (record) => recordsOf(action).commit(action.name, record, action.signal),
       restartFinding: () => recordsOf(action).restartFinding(action.name),
@@ -375,6 +403,15 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
 
 const recordsOf = ({ dataRecords }: Resource) =>
   assertDefined(dataRecords, 'the records of the data');
+
+/** The last resource that mounts the service's directory or a parent of it. Without one, the data are on a volume. */
+function storageOf({ resources, parameters }: ServiceAction): string {
+  const mount = resources.findLast((resource) => {
+    const point = mountPointOf(resource);
+    return point && isWithin(parameters.directory, point);
+  });
+  return (mount ?? resources.find(({ type }) => type === 'volume'))?.name ?? 'FILESYSTEM';
+}
 
 function siteOf({ group, name, needs, resources, parameters }: Resource): Site {
   const addresses = withNeeds(resources, needs)

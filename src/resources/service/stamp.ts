@@ -46,19 +46,20 @@ export async function identify(options: StampOptions): Promise<FoundData> {
   const own = expected.kind === 'recorded' ? await readMark(service, site, setup) : null;
   if (own === null) return { kind: 'unmarked' };
   if (committedSeal(expected) === undefined) return { kind: 'marked', ...own };
-  const seal = (await controlFilesOf(options)).map(({ modifiedMs }) => modifiedMs);
-  return { kind: 'marked', identity: own.identity, stamp: { ...own.stamp, seal } };
+  const seal = await controlTimes(options);
+  return { kind: 'marked', ...own, stamp: { ...own.stamp, seal } };
 }
 
-/** Writes the stamp that follows the one in `own`, and proposes it once it is durable. */
+/** Writes the stamp that follows the one in `own`, and proposes it once it is durable. A `loss` stays on the disk. */
 export async function renewStamp(
   { site, setup, proposeStamp }: StampOptions,
   own: Mark,
-  seal: readonly Millis[] = [],
+  { seal = [], loss }: Pick<DataStamp, 'seal'> & Pick<Mark, 'loss'> = {},
 ): Promise<void> {
   const atMs = Math.max(Date.now(), own.stamp.atMs + 1);
   const marker = `${site.directory}/${MARKER}`;
-  await setup.run('sh', '-c', OVERWRITE, marker, `${atMs}`, `${TOKEN_BYTES + 1}`);
+  const line = loss === undefined ? `${atMs}` : `${atMs} loss ${loss.join()}`;
+  await setup.run('sh', '-c', OVERWRITE, marker, line, `${TOKEN_BYTES + 1}`);
   proposeStamp(own.identity, { atMs, ...(seal.length > 0 && { seal }) });
 }
 
@@ -66,11 +67,19 @@ export async function renewStamp(
 export async function sealData(options: StampOptions): Promise<void> {
   const found = await identify(options);
   if (found.kind !== 'marked' || decide(options.expected, found) !== 'serve') return;
+  await renewStamp(options, found, { seal: await syncControlFiles(options) });
+}
+
+/** The modification times of the control files that exist. */
+export async function controlTimes(options: StampOptions): Promise<readonly Millis[]> {
+  return (await controlFilesOf(options)).map(({ modifiedMs }) => modifiedMs);
+}
+
+/** Like `controlTimes`, and a power loss does not change these times. */
+export async function syncControlFiles(options: StampOptions): Promise<readonly Millis[]> {
   const files = await controlFilesOf(options);
-  // A power loss must not change what the seal says.
   if (files.length > 0) await options.setup.run('sync', ...files.map(({ path }) => path));
-  const seal = files.map(({ modifiedMs }) => modifiedMs);
-  await renewStamp(options, found, seal);
+  return files.map(({ modifiedMs }) => modifiedMs);
 }
 
 /** Those that exist. */

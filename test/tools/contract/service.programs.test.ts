@@ -25,8 +25,8 @@ describe('the contract notices', { timeout: 120_000 }, () => {
         const inspection = await redis.service.inspect(site, setup);
         return {
           ...inspection,
-          async prepareLaunch(installed) {
-            await inspection.prepareLaunch?.(installed);
+          async prepareLaunch(installed, launch) {
+            await inspection.prepareLaunch?.(installed, launch);
             await setup.run('sh', '-ec', `cd ${site.directory}; ${script}`);
           },
         };

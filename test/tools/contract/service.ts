@@ -3,6 +3,7 @@
  * A type takes part through its fixture in `services/`.
  */
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { assertDefined } from '../../../src/lib/assert.ts';
 import { Setup } from '../../../src/resources/service/setup.ts';
 import { prepareService, type ServiceRun } from '../../resources/support/service-run.ts';
 import { until } from '../until.ts';
@@ -34,6 +35,52 @@ export function serviceContract(type: string, fixture: ServiceFixture): void {
       'needs no operator after brief I/O errors on %s',
       async (fstype) => ioErrors(await prepareService(type, { fstype }), 2),
     );
+    if (fixture.service.saving !== undefined) savingContract(type, fixture);
+  });
+}
+
+/** For a server that can stop saving its writes. A start cannot see that, so the finding must outlive the server. */
+function savingContract(type: string, fixture: ServiceFixture): void {
+  const saving = assertDefined(fixture.saving, `the scripts that stop ${type} from saving`);
+  const notSaving = async () => {
+    const service = await serving(type);
+    await service.shell(saving.turnOff);
+    await service.write('later');
+    await service.shell(saving.dump);
+    return service;
+  };
+
+  it.each(['stop', 'stop before any check', 'power loss', 'crash', 'shutdown'])(
+    'does not start without unsaved writes after a %s, and its remedy brings them back',
+    async (end) => {
+      const service = await notSaving();
+      const { act, shell, disk, records } = service;
+      if (end !== 'stop before any check') await service.complaint();
+      if (end === 'power loss') disk.cutPower('lost');
+      if (end === 'shutdown') await shell(saving.shutDown);
+      await act(end === 'crash' || end === 'power loss' ? 'kill' : 'stop');
+      disk.remount();
+      // The next epoch begins without a finding in the cluster's state.
+      records.judgeRestart(type, null);
+      await service.expectRefusal('SERVICE_DATA_UNSUITABLE');
+      await act('stop');
+      const rescue = /on that node `(.*?)`/.exec((await act('start')).detail)?.[1];
+      await shell(assertDefined(rescue, 'a second refusal with a command'));
+      records.accept(type);
+      await start(service);
+      await takeOver(service);
+      expect(await service.read()).toEqual(['first', 'later']);
+      expect(await act('monitor')).toMatchObject({ status: 0 });
+    },
+  );
+
+  it('starts after a repair of unsaved writes that no check has seen', async () => {
+    const service = await notSaving();
+    await service.complaint();
+    await service.shell(saving.turnOn);
+    service.disk.cutPower('lost');
+    await takeOver(service);
+    expect(await service.read()).toEqual(['first', 'later']);
   });
 }
 

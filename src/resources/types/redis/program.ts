@@ -6,8 +6,7 @@
 import { compareVersions, versionOf } from '../../service/installation.ts';
 import { essentials, filesIn } from '../../service/places.ts';
 import type { Place, Service, Site } from '../../service/port.ts';
-import type { RestartVerdict } from '../../service/restart-finding.ts';
-import { randomPassword, type Setup, unsuitable } from '../../service/setup.ts';
+import { randomPassword, type Setup } from '../../service/setup.ts';
 import { copyAclFile, prepareAclFile } from './acl-file.ts';
 import {
   currentLog,
@@ -17,6 +16,7 @@ import {
   settingsPlaces,
   tlsOnlyPort,
 } from './files.ts';
+import { checkOpenLog, describeLoss, keepNewerSnapshot, reportNewerSnapshot } from './log-off.ts';
 import { fillCopiedLog, repairLog } from './log-repair.ts';
 import { probe } from './probe.ts';
 import { convertSnapshot, keepForeignSnapshot, reportKeptSnapshot } from './snapshot.ts';
@@ -73,6 +73,8 @@ export const service: Service = {
     return [`${site.directory}/${files.manifest}`, await currentLog(site, files, setup)];
   },
 
+  saving: { check: checkOpenLog, describeLoss },
+
   create: (draft, _site, setup) =>
     setup.addFile(`${draft}/redis.conf`, `requirepass ${randomPassword()}\n`),
 
@@ -91,15 +93,16 @@ export const service: Service = {
     const files = await filesOf(site, setup);
     return {
       places: await placesOf(site, files, setup),
-      async prepareLaunch([version = '']) {
+      async prepareLaunch([version = ''], launch) {
         await setup.asRoot.generate(overridesOf(site.run), overrides(site, files, version));
         await prepareAclFile(site, files, setup);
         await keepForeignSnapshot(site, files, setup);
         await repairLog(await currentLog(site, files, setup), site, setup);
+        await keepNewerSnapshot(site, files, setup, launch);
       },
-      checkRestart: () => checkOpenLog(site, files, setup),
       async audit() {
         await copyAclFile(site, files, setup);
+        await reportNewerSnapshot(site, files, setup);
         vetSettings(site, files);
         await reportKeptSnapshot(site, files, setup);
       },
@@ -140,23 +143,6 @@ async function placesOf(site: Site, files: RedisFiles, setup: Setup): Promise<re
     ...(isRunning ? [current] : []),
     ...settingsPlaces(site, files),
   ];
-}
-
-/** Asks the kernel, because Redis may not let the probe in. */
-async function checkOpenLog(
-  site: Site,
-  { singleLog }: RedisFiles,
-  setup: Setup,
-): Promise<RestartVerdict> {
-  const pid = Number(await setup.read('head', '-c16', `${site.run}/pid`));
-  const isLog = ['-lname', `*/${singleLog}`, '-o', '-lname', `*/${singleLog}.*.incr.aof`];
-  const search = ['find', `/proc/${pid}/fd/`, '-ignore_readdir_race', '(', ...isLog, ')'];
-  const { status, stdout, stderr } = await setup.ask(...search, '-print', '-quit');
-  if (stdout !== '') return { kind: 'safe' };
-  // The search fails if the PID file is lost, or if Redis has just ended.
-  if (status !== 0) return { kind: 'unknown', reason: stderr.trim() };
-  const error = unsuitable('Redis does not write its log; run CONFIG SET appendonly yes');
-  return { kind: 'unsafe', error };
 }
 
 function prepareRun({ run }: Site, setup: Setup): Promise<void> {

@@ -26,6 +26,16 @@ export type ServiceFixture = {
   readonly essentials: readonly string[];
   /** Gives the running service a place for data below `$home`. */
   readonly localPlace: string;
+  /** Required for a type that has `Service.saving`. Each script acts on the running server. */
+  readonly saving?: {
+    readonly turnOff: string;
+    /** Ends when a start would load all writes again. */
+    readonly turnOn: string;
+    /** Writes all data to a file that a start would ignore. */
+    readonly dump: string;
+    /** Ends the server with its own tool. */
+    readonly shutDown: string;
+  };
   readonly existing: {
     /**
      * Stores the word "old" with the distribution's own instance, and copies its data and settings to the disk.

@@ -45,7 +45,7 @@ export const nginxWithUploads: Service = {
       async prepareLaunch(versions) {
         await setup.giveTo('root:www-data', `${site.directory}/passwords`);
         await setup.giveTo('www-data:www-data', `${site.directory}/www/uploads`);
-        await inspection.prepareLaunch?.(versions);
+        await inspection.prepareLaunch?.(versions, { followsLoss: false });
       },
     };
   },

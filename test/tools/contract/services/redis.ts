@@ -19,6 +19,13 @@ export const redis: ServiceFixture = {
     '$data/redis.conf',
   ],
   localPlace: 'mv $data/appendonlydir $home; ln -s $home/appendonlydir $data',
+  saving: {
+    turnOff: `${CLIENT} config set appendonly no`,
+    turnOn: `${CLIENT} config set appendonly yes
+      while ${CLIENT} info persistence | grep -E 'aof_rewrite_(in_progress|scheduled):1'; do :; done`,
+    dump: `${CLIENT} save`,
+    shutDown: `${CLIENT} shutdown`,
+  },
   existing: {
     make: `private /var/lib/redis /var/log/redis
       setpriv --reuid=redis --regid=redis --init-groups redis-server /etc/redis/redis.conf --daemonize no &

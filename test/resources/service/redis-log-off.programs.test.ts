@@ -1,0 +1,123 @@
+/** What becomes of Redis's snapshot after a client has turned the log off. */
+import { describe, expect, it, vi } from 'vitest';
+import { stoppedService } from '../support/service-run.ts';
+
+vi.setConfig({ testTimeout: 180_000 });
+
+const CLIENT = `REDISCLI_AUTH=$(sed -n 's/^requirepass //p' $data/redis.conf) redis-cli -e -h $ip`;
+const LOG_OFF = `${CLIENT} config set appendonly no; ${CLIENT} rpush words unlogged`;
+const REWRITTEN = `while ${CLIENT} info persistence | grep -E 'aof_rewrite_(in_progress|scheduled):1'; do :; done`;
+const UNSUITABLE = 'SERVICE_DATA_UNSUITABLE';
+const WELL = { status: 0, detail: '' };
+
+async function runningRedis(settings = '') {
+  const service = await stoppedService('redis');
+  const { act, disk, shell } = service;
+  const start = async () => expect(await act('start')).toMatchObject(WELL);
+  const check = () => act('monitor', { monitorTimeoutMs: 60_000 });
+  const losePower = async () => {
+    disk.cutPower('committed');
+    await act('kill');
+    disk.remount();
+  };
+  /** As the manual describes it. */
+  const restore = async (name: string) => {
+    await act('stop');
+    await shell(`cd $data; mv appendonlydir $home; mv ${name} dump.rdb`);
+    service.records.accept('redis');
+    await start();
+  };
+  await shell('echo "$settings" >> $data/redis.conf; sync $data/redis.conf', { settings });
+  await start();
+  return { ...service, start, check, losePower, restore };
+}
+
+describe('after the monitor has found the log off', () => {
+  it('`data accept` alone serves the log, keeps the snapshot, and warns', async () => {
+    const { shell, act, check, start, records, read, restore } = await runningRedis();
+    await shell(LOG_OFF);
+    await check();
+    await act('stop');
+    records.accept('redis');
+    await start();
+    expect(await read()).toEqual(['first']);
+    expect((await check()).detail).toContain('dump.rdb.kept may have writes');
+    await restore('dump.rdb.kept');
+    expect(await read()).toEqual(['first', 'unlogged']);
+    expect(await check()).toMatchObject(WELL);
+  });
+
+  it('the refusal does not offer a snapshot that is older than the log, also on a full disk', async () => {
+    const { shell, write, check, losePower, expectRefusal } = await runningRedis();
+    await write('logged');
+    await shell(`${LOG_OFF}; ! cat /dev/zero > $disk/ballast`);
+    await check();
+    await losePower();
+    await expectRefusal(
+      UNSUITABLE,
+      /no dump.rdb .* to go on without them, run `holdfast data accept/,
+    );
+  });
+
+  it('neither a single rewrite nor a lost PID file ends the finding', async () => {
+    const { shell, check, act, expectRefusal } = await runningRedis();
+    await shell(LOG_OFF);
+    await check();
+    await shell(`${CLIENT} bgrewriteaof; ${REWRITTEN}`);
+    await check();
+    await shell('rm $run/pid; touch -d yesterday $data/holdfast.id');
+    await check();
+    await act('stop');
+    await expectRefusal(UNSUITABLE, /dump.rdb is newer/);
+  });
+});
+
+it('a log in another directory counts as off, until the advice is followed', async () => {
+  const { shell, check } = await runningRedis('enable-protected-configs yes');
+  const moveLog = (path: string) =>
+    shell(`${CLIENT} config set dir ${path}; ${CLIENT} bgrewriteaof; ${REWRITTEN}`);
+  const stamp = () => shell('sed -n 2p $data/holdfast.id');
+  await shell('install -d -o redis $home/local');
+  await moveLog('$home/local');
+  expect((await check()).detail).toMatch(/writes its log to .*local.*BGREWRITEAOF/);
+  expect(await stamp()).toContain('loss');
+  await moveLog('$data');
+  expect(await check()).toMatchObject(WELL);
+  expect(await stamp()).not.toContain('loss');
+});
+
+describe.each(['save', 'shutdown'])('if Redis ends after %s, before any check', (command) => {
+  it('a snapshot with more than the log outlives the next server', async () => {
+    const { shell, losePower, start, check, restore, read } = await runningRedis();
+    await shell(`${LOG_OFF}; ${CLIENT} ${command}`);
+    await losePower();
+    await start();
+    expect((await check()).detail).toContain('dump.rdb.kept may have writes');
+    await restore('dump.rdb.kept');
+    expect(await read()).toEqual(['first', 'unlogged']);
+  });
+
+  it('a healthy one starts without a warning', async () => {
+    const { shell, losePower, start, check, read } = await runningRedis();
+    await shell(`${CLIENT} set brief 1 px 300; ${CLIENT} ${command}`);
+    await losePower();
+    await start();
+    expect(await check()).toMatchObject(WELL);
+    expect(await read()).toEqual(['first']);
+  });
+});
+
+it('snapshots that are too large to compare are kept only without a stop, and only two of them', async () => {
+  const { shell, act, start } = await runningRedis('rdbcompression no');
+  const kept = () => shell('ls $data | grep kept || true');
+  await shell(`${CLIENT} setrange large 17000000 x`);
+  await act('stop');
+  await start();
+  expect(await kept()).toBe('');
+  for (let round = 0; round < 3; round++) {
+    await shell(`${CLIENT} shutdown`);
+    await act('kill');
+    await start();
+  }
+  expect(await kept()).toBe('dump.rdb.kept\ndump.rdb.kept-later\n');
+});
