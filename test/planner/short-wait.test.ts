@@ -60,3 +60,20 @@ it.each(['disk', 'volume', 'power-fence'])('each application must need a fence: 
 it('`wait-for-lease` forbids the short wait', () => {
   expect(waitWith({ policy: { ...DEFAULT_POLICY, waitsForLease: true } })).toBeNull();
 });
+
+it.each([
+  ['an application without a fence', { resources: [resource('app', 'application')] }],
+  ['`wait-for-lease`', { policy: { ...DEFAULT_POLICY, waitsForLease: true } }],
+])('the dark owner may still run a former definition with %s', (_, changes) => {
+  const fenced = web.definition;
+  const forbidding = { ...fenced, ...changes };
+  const waitAfter = (former: readonly GroupDefinition[], definition = fenced) =>
+    shortWait(aLeader().input(), {
+      ...web,
+      definition,
+      edit: { former, proven: fenced, failure: null },
+    });
+  expect(waitAfter([fenced])).toEqual(SHORT);
+  expect(waitAfter([fenced, forbidding, fenced])).toBeNull();
+  expect(waitAfter([fenced], forbidding)).toBeNull();
+});

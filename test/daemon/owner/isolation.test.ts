@@ -1,12 +1,7 @@
 /** When the loss of a connection costs the lease. */
-import { expect, it } from 'vitest';
-import { extensionOfNode } from '../../../src/cluster/queries.ts';
+import { describe, expect, it } from 'vitest';
 import { Isolation } from '../../../src/daemon/owner/isolation.ts';
-import { assertDefined } from '../../../src/lib/assert.ts';
-import { INTERCONNECTS } from '../../tools/simulation/cluster.ts';
-import { startChecked } from '../../tools/simulation/expect-promises.ts';
-import { ScenarioCluster } from '../../tools/simulation/scenario-cluster.ts';
-import { aNode } from '../a-node.ts';
+import { aNode, TIMEOUTS } from '../a-node.ts';
 
 it.each([
   ['no connection is left', {}, ['isolated']],
@@ -39,44 +34,42 @@ it.each([
   expect(effects.map((effect) => effect.kind)).toEqual(expected);
 });
 
-async function servingCluster() {
-  const cluster = new ScenarioCluster({ nodes: 3, leaseMs: 6_000, pulse: true });
-  const { clock } = cluster;
-  startChecked(cluster);
-  await clock.advance(5_000);
-  expect(cluster.serving()).toBe('node1');
-  const owner = cluster.machine('node1');
-  const driver = () => assertDefined(owner.daemon, 'a daemon').driver;
-  return { cluster, clock, owner, driver };
-}
+describe.each([
+  ['one of two servers with a witness', true, ['node1', 'node2']],
+  ['the only voter', false, ['node1']],
+])('%s, when it is alone,', (_, isVoter, servers) => {
+  const ROUND = { kind: 'quorum-round', asker: 'isolation', readId: 1 } as const;
+  const ISOLATED = [{ kind: 'isolated', why: expect.stringContaining('majority') }];
+  /** The other half of the short wait is left for silencing the groups. */
+  const DUE_MS = 1_000 + TIMEOUTS.shortWaitMs / 2;
 
-it("an owner's new daemon keeps its lease if the peer that it reached first restarts next", async () => {
-  const { cluster, clock, owner, driver } = await servingCluster();
-  for (const over of INTERCONNECTS) cluster.cutPath('node1', 'node3', over, true);
-  void owner.restartDaemon(300);
-  await clock.advance(1_000);
-  cluster.healAll();
-  const hasOrdinaryLease = () => extensionOfNode(driver().replica.state, 'node1') === null;
-  expect(await clock.until(hasOrdinaryLease, 4_000, 1)).toBe(true);
+  function asking() {
+    const isolation = new Isolation(aNode({ witness: { isVoter }, pulse: { servers } }));
+    const alone = (now: number) => isolation.step({ kind: 'alone' }, now);
+    const wake = (now: number) => isolation.step({ kind: 'deadline' }, now);
+    const answer = (index: number | null) =>
+      isolation.step({ ...ROUND, kind: 'read-index', index }, 1_001);
+    expect(alone(1_000)).toEqual([ROUND]);
+    return { isolation, alone, wake, answer };
+  }
 
-  void cluster.machine('node2').restartDaemon(300);
-  await clock.advance(3_000);
-  expect(driver().lapses.summary(clock.now()), cluster.story()).toBeNull();
+  it('keeps its lease if a quorum round succeeds, and asks again at the next loss', () => {
+    const { alone, wake, answer } = asking();
+    expect([answer(5), wake(DUE_MS)]).toEqual([[], []]);
+    expect(alone(2_000)).toEqual([ROUND]);
+  });
+
+  it('voids its lease if that round fails', () => {
+    expect(asking().answer(null)).toEqual(ISOLATED);
+  });
+
+  it('voids its lease once, after half of the short wait without an answer', () => {
+    const { isolation, wake } = asking();
+    expect(isolation.nextDeadlineMs).toBe(DUE_MS);
+    expect([wake(DUE_MS - 1), wake(DUE_MS), wake(DUE_MS + 1)]).toEqual([[], ISOLATED, []]);
+  });
+
+  it('does not rely on a round that began before a second loss', () => {
+    expect(asking().alone(1_001)).toEqual(ISOLATED);
+  });
 });
-
-it.each([0, 450])(
-  'an owner keeps its lease if one peer restarts right after the other (%d ms later)',
-  async (delayMs) => {
-    const { cluster, clock, driver } = await servingCluster();
-    await clock.advance(delayMs);
-    for (const peer of ['node2', 'node3']) {
-      const isHeard = () => driver().detection.view(clock.now()).nodes[peer]?.state === 'alive';
-      void cluster.machine(peer).restartDaemon(300);
-      expect(await clock.until(() => !isHeard(), 3_000, 1)).toBe(true);
-      expect(await clock.until(isHeard, 3_000, 1)).toBe(true);
-      // A round trip to the leader, and one to the guardian.
-      await clock.advance(20);
-    }
-    expect(driver().lapses.summary(clock.now()), cluster.story()).toBeNull();
-  },
-);

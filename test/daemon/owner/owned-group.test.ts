@@ -201,3 +201,40 @@ it.each([
   expect(timings[1]?.durationMs).toBe(800);
   expect(serving && levelNeeded(serving)).toBe(level);
 });
+
+it('only a short wait probes the addresses, each time for half of it, and only until the old lease has ended', () => {
+  const takingOver = (wait: { readonly shortWaitMs?: number }) => {
+    const owner = new Owner(founded);
+    owner.step({ kind: 'caught-up' });
+    owner.commit(
+      assign('web', 0, 'n3'),
+      assign('web', 1, 'n1', { leaseRemainderMs: 100, ...wait }),
+    );
+    owner.acknowledge();
+    return owner;
+  };
+  expect(ofKind(takingOver({}).effects, 'probe-addresses')).toEqual([]);
+
+  const owner = takingOver({ shortWaitMs: 50 });
+  expect(ofKind(owner.effects, 'probe-addresses')).toMatchObject([{ timeoutMs: 25 }]);
+  owner.wait(150);
+  const effects = owner.step({ kind: 'addresses-probed', ...WEB, epoch: 2, isAnswered: true });
+  expect(ofKind(effects, 'probe-addresses')).toEqual([]);
+});
+
+it('a silent probe does not end the short wait early', () => {
+  const owner = new Owner(founded);
+  owner.step({ kind: 'caught-up' });
+  owner.commit(
+    assign('web', 0, 'n3'),
+    assign('web', 1, 'n1', { leaseRemainderMs: 5_000, shortWaitMs: 50 }),
+  );
+  owner.acknowledge();
+  owner.step({ kind: 'addresses-probed', ...WEB, epoch: 2, isAnswered: false });
+  const phaseAfter = (ms: number) => {
+    owner.wait(ms);
+    owner.finish();
+    return owner.phase;
+  };
+  expect([49, 1].map(phaseAfter)).toEqual(['starting', 'serving']);
+});

@@ -121,3 +121,16 @@ it('a mirror keeps its size, and a logical volume on it may still grow', async (
   await grow(host);
   expect(changes(host)).toEqual(['lvm pvresize', 'lvm lvextend', 'xfs_growfs']);
 });
+
+it('does not resize LUKS if the node has lost the group while it measured the device', async () => {
+  const host = new Host(
+    DISK_A,
+    named('vault', 'luks', { disk: 'a', 'key-command': ['fetch-key'] }),
+  );
+  host.map(`holdfast+${host.context.group}+vault`, ['sda']);
+  const requireOwnership = () => {
+    if (host.calls.some((call) => /^blockdev.*vault/.test(call))) throw new Error('lost');
+  };
+  await expect(grow(host, ALL, requireOwnership)).rejects.toThrow('lost');
+  expect(host.calls.join()).not.toContain('resize');
+});
