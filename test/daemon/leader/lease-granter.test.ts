@@ -113,6 +113,19 @@ it('a new leader counts a longer lease that it has in its log, but has not appli
   const { ledger } = granter;
   granter.step(elect(node, 'node1'), 0);
   expect(ledger.longestLeaseMs).toBeGreaterThan(9_000);
+  ledger.voided('node2', 0, 0);
+  const waitMs = ledger.shortWaitOfMs('g', [{ epoch: 5, node: 'node2' }], 0);
+  expect(waitMs, 'that change also rules out the short wait').toBe(ledger.longestLeaseMs);
+});
+
+it('a leader counts the longest committed lease, although its own is shorter', () => {
+  const { node, ledger, granter } = aGranter();
+  node.replica.state = {
+    ...node.replica.state,
+    timing: firstTiming({ ...CONFIGURED, leaseMs: 9_000 }),
+  };
+  granter.step(elect(node, 'node1'), 0);
+  expect(ledger.longestLeaseMs).toBeGreaterThan(9_000);
 });
 
 it('the short wait holds only while the timeouts do not change', () => {

@@ -76,3 +76,41 @@ it('a loss during the probation starts the probation again', () => {
   const endMs = 130 + TIMEOUTS.heartbeatMs;
   expect([endMs - 1, endMs].map(watchedAt)).toEqual([[3], [2, 3]]);
 });
+
+it.each([
+  ['late', [2, 3]],
+  ['dark', [3]],
+] as const)(
+  'after a release, a peer that was %s and answers again leaves promises to %j',
+  (level, watches) => {
+    const owner = anOwner();
+    owner.changeLevel('node2', 'late', 80);
+    release(owner, 90);
+    owner.changeLevel('node2', level, 100);
+    expect(owner.answers('node2')).toBe(false);
+    owner.changeLevel('node2', 'answers', 110);
+    expect(owner.answers('node2')).toBe(true);
+    expect(owner.promise.pulse?.watches).toEqual(watches);
+  },
+);
+
+it('a peer that has refused connections gets the promise again after its next heartbeat', () => {
+  const owner = anOwner();
+  owner.refused('node2', 0);
+  expect(owner.reviewAll(TIMEOUTS.detectionMs)).toEqual([]);
+  expect(owner.promise.pulse?.watches).toEqual([3]);
+  owner.heard('node2');
+  owner.reviewAll(TIMEOUTS.detectionMs + 1);
+  expect(owner.promise.pulse?.watches).toEqual([2, 3]);
+});
+
+it('a peer that is forgotten no longer counts as lost', () => {
+  const owner = anOwner();
+  owner.changeLevel('node2', 'lost', 100);
+  owner.forget('node2');
+  expect(owner.hasLost('node2')).toBe(false);
+  expect(owner.changeLevel('node3', 'lost', 200).map(({ kind }) => kind)).toEqual([
+    'send',
+    'pulse-late',
+  ]);
+});
