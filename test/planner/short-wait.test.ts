@@ -77,3 +77,10 @@ it.each([
   expect(waitAfter([fenced, forbidding, fenced])).toBeNull();
   expect(waitAfter([fenced], forbidding)).toBeNull();
 });
+
+it('a new leader that has granted nothing offers the short wait, also if it asked at its horizon', () => {
+  const leader = aLeader();
+  leader.ledger.becameLeader(leader.now - 10);
+  const unfinished = [{ epoch: 7, node: 'n2', secretHash: null }];
+  expect(shortWait(leader.input(), { ...web, unfinished })).toEqual(SHORT);
+});

@@ -1,7 +1,8 @@
 /** The states of node1 as a voter about node2. `pulse-watch.test.ts` has both roles together. */
 import { expect, it } from 'vitest';
+import type { Contact } from '../../../src/daemon/peers/pulse-owner.ts';
 import { PulseVoter } from '../../../src/daemon/peers/pulse-voter.ts';
-import { aNode, messages } from '../a-node.ts';
+import { aNode, messages, TIMEOUTS } from '../a-node.ts';
 
 const PROMISE = { terms: '100/3', revision: 4, watches: [7] };
 const QUESTION = { incarnation: 3, requestId: 1, node: 'node2', terms: PROMISE.terms };
@@ -9,9 +10,12 @@ const POLL = { kind: 'dark-poll', from: 'node3', to: 'node1', ...QUESTION } as c
 const YES = { kind: 'dark-poll-reply', from: 'node1', to: 'node3', ...QUESTION };
 
 /** node2 has given its promise at 0 ms. */
-function aVoter(witness: object = { isVoter: false }): PulseVoter {
+function aVoter(
+  witness: object = { isVoter: false },
+  servers = ['node1', 'node2', 'node3'],
+): PulseVoter {
   const voter = new PulseVoter(aNode({ witness }), {
-    servers: ['node1', 'node2', 'node3'],
+    servers,
     terms: PROMISE.terms,
     contactWith: (node) => ({ kind: node === 'node2' ? 'lost' : 'never-lost' }),
   });
@@ -71,4 +75,31 @@ it('a question about an earlier daemon is not answered for its successor', () =>
   voter.heard('node2', PROMISE, 50);
   voter.beginDarkness('node2', 150);
   expect(voter.sendAnswers(150)).toEqual([]);
+});
+
+it('one of five servers answers when it has heard two others for a detection time', () => {
+  const contacts: Readonly<Record<string, Contact>> = {
+    node2: { kind: 'lost' },
+    node3: { kind: 'regained', atMs: 60 },
+    node4: { kind: 'regained', atMs: 90 },
+  };
+  const voter = new PulseVoter(aNode({ witness: { isVoter: false } }), {
+    servers: ['node1', 'node2', 'node3', 'node4', 'node5'],
+    terms: PROMISE.terms,
+    contactWith: (node) => contacts[node] ?? { kind: 'never-lost' },
+  });
+  voter.meet('node2');
+  voter.heard('node2', PROMISE, 0);
+  voter.polled(POLL);
+  voter.beginDarkness('node2', 100);
+  const dueMs = 60 + TIMEOUTS.detectionMs;
+  expect([voter.sendAnswers(100), voter.nextDeadlineMs]).toEqual([[], dueMs]);
+  expect(messages(voter.sendAnswers(dueMs))).toEqual([YES]);
+});
+
+it('the only voter needs to hear no other node', () => {
+  const voter = aVoter({ isVoter: false }, ['node1']);
+  voter.polled(POLL);
+  voter.beginDarkness('node2', 100);
+  expect(messages(voter.sendAnswers(100))).toEqual([YES]);
 });

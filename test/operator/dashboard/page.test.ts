@@ -1,5 +1,5 @@
 /** What the page says and offers. `test/e2e/dashboard` looks at it in a browser. */
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { HoldfastError } from '../../../src/lib/error.ts';
 import type { ClusterStatus, GroupStatus } from '../../../src/operator/api/operator.ts';
 import { roleOf } from '../../../src/operator/cli/dashboard.ts';
@@ -80,4 +80,29 @@ it.each([
   ['NO_QUORUM', 'define'],
 ] as const)('an operator whose order gets %s has the role %s', async (code, role) => {
   expect(await roleOf({ post: () => Promise.reject(new HoldfastError(code)) })).toBe(role);
+});
+
+it.each([
+  ['look', []],
+  ['move', ['move', 'output', 'restart', 'stop', 'resource']],
+  ['define', ['move', 'output', 'restart', 'stop', 'resource', 'edit', 'delete']],
+])('an open group offers the role %s only the actions %j', async (role, actions) => {
+  const offered: string[] = [];
+  const createElement = () => ({
+    actions: [] as string[],
+    setAttribute(name: string, value: string) {
+      if (name === 'data-action') this.actions.push(value);
+    },
+    append: (...children: { actions?: string[] }[]) =>
+      offered.push(...children.flatMap((child) => child.actions ?? [])),
+  });
+  vi.stubGlobal('document', { createElement });
+  onTestFinished(() => void vi.unstubAllGlobals());
+  // The compiler must not follow this import, because the tests have no types of the browser.
+  const path = '../../../src/operator/dashboard/page/view-groups.ts';
+  const { groupsView } = await import(path);
+  const user = { name: 'ann', look: [], move: [], define: [], [role]: [ledger.group] };
+  const facts = { user, status: { data: QUORATE }, history: { data: [] }, timelines: { data: [] } };
+  groupsView(facts, new Map([[ledger.group, '']]));
+  expect(new Set(offered)).toEqual(new Set(['open', 'why', ...actions]));
 });
