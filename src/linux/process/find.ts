@@ -7,9 +7,10 @@
  *
  * Reference: proc(5) `comm`, `cwd`, `exe`, `fdinfo`, `ns`; prctl(2) PR_SET_MM_MAP.
  */
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { linkOf, namesIn, textOf } from '../disk/kernel-files.ts';
 import { open, realpath } from '../files.ts';
+import { localUsers } from '../host/accounts.ts';
 import { mounts, visibleMount } from '../mounts.ts';
 import { isRunning, markOf, type ProcessMark, statusOf } from './process.ts';
 import { searchPath } from './run.ts';
@@ -17,7 +18,7 @@ import { Slices } from './slices.ts';
 import { uidOf } from './user.ts';
 
 /** Opens nothing, so no file system is asked. The same on x86-64 and arm64. */
-const O_PATH = 0o10_000_000;
+export const O_PATH = 0o10_000_000;
 
 /** Where a file of a process lies. */
 export type Location = {
@@ -76,8 +77,25 @@ export async function findProcesses(wanted: Wanted): Promise<readonly FoundProce
   return found.sort((a, b) => a.startTicks - b.startTicks || a.pid - b.pid);
 }
 
+/**
+ * A living process of one of these daemons in this network namespace, or null. It may run in a sandbox or a container,
+ * so the place of its program says nothing. But root or one of `accounts` must run it. A set-uid program gives any
+ * user a process of root under any name, so the program's file must have that name too.
+ */
+export async function findDaemon(programs: readonly string[], accounts: readonly string[] = []) {
+  const users = (await localUsers()).filter(({ name }) => accounts.includes(name));
+  const uids = [0, ...users.map(({ uid }) => Number(uid))];
+  const daemon = (await processesNamed(programs)).find(
+    ({ pid, program }) =>
+      uids.includes(statusOf(pid, 'Uid')) &&
+      basename(withoutDeleted(linkOf(`/proc/${pid}/exe`))) === program &&
+      sharesNamespace(pid, 'net'),
+  );
+  return daemon ?? null;
+}
+
 /** The processes that claim one of these names. Any user can be among them. */
-export async function processesNamed(programs: readonly string[]) {
+async function processesNamed(programs: readonly string[]) {
   const slices = new Slices();
   const named: { readonly pid: number; readonly program: string }[] = [];
   for (const pid of namesIn('/proc').map(Number).filter(Number.isInteger)) {
@@ -89,7 +107,7 @@ export async function processesNamed(programs: readonly string[]) {
 }
 
 /** Whether the process is in the same namespace as this one. */
-export function sharesNamespace(pid: number, kind: 'mnt' | 'user' | 'net'): boolean {
+function sharesNamespace(pid: number, kind: 'mnt' | 'user' | 'net'): boolean {
   return linkOf(`/proc/${pid}/ns/${kind}`) === linkOf(`/proc/self/ns/${kind}`);
 }
 

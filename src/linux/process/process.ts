@@ -2,6 +2,9 @@
  * Reads processes from /proc, and kills a process group. The kernel reuses pids, so a pid always goes with its start
  * time. A child that starts its own session escapes; only `cgroup.ts` catches it.
  *
+ * A read of `stat` waits while the process is inside execve(2), where a user's FUSE can hold it on many kernels. A read
+ * of `status` does not. So a scan of all processes asks `status` first.
+ *
  * Reference: proc(5) `/proc/pid/stat`, setsid(2), kill(2).
  */
 import { readdirSync } from 'node:fs';
@@ -43,9 +46,12 @@ export function processStat(pid: number): ProcessStat | null {
 
 /** The first number of a line in `/proc/PID/status`; for `Uid`, that is the real one. NaN: no such process. */
 export function statusOf(pid: number, field: 'PPid' | 'Uid'): number {
+  return numberIn(textOf(`/proc/${pid}/status`), field);
+}
+
+function numberIn(status: string, field: string): number {
   // The kernel escapes only a line feed in the program's name, but `^` would also match after a carriage return.
-  const line = new RegExp(`\\n${field}:\\s*(\\d+)`);
-  return Number(line.exec(textOf(`/proc/${pid}/status`))?.[1]);
+  return Number(new RegExp(`\\n${field}:\\s*(\\d+)`).exec(status)?.[1]);
 }
 
 /**
@@ -78,7 +84,7 @@ export function isKernelThread(pid: number): boolean {
  * ended before the others. A signal to that id reaches the whole process.
  */
 export function livingThreadOf(pid: number): number {
-  if (processStat(pid)?.state !== 'Z') return pid;
+  if (!textOf(`/proc/${pid}/status`).includes('\nState:\tZ')) return pid;
   return (
     namesIn(`/proc/${pid}/task`)
       .map(Number)
@@ -123,11 +129,18 @@ export function groupMembers(leader: ProcessMark): readonly ProcessStat[] {
   if (founder !== null && founder.startTicks !== leader.startTicks) return [];
   return readdirSync('/proc').flatMap((name) => {
     const pid = Number(name);
-    if (!Number.isInteger(pid)) return [];
+    if (!Number.isInteger(pid) || !mayFollow(pid, leader)) return [];
     const stat = processStat(pid);
     if (stat === null || stat.state === 'Z' || stat.state === 'X') return [];
     return stat.group === leader.pid || stat.session === leader.pid ? [stat] : [];
   });
+}
+
+/** A kernel without pid namespaces has neither line in `status`. */
+function mayFollow(pid: number, leader: ProcessMark): boolean {
+  const status = textOf(`/proc/${pid}/status`);
+  const ids = [numberIn(status, 'NSpgid'), numberIn(status, 'NSsid')];
+  return ids.some((id) => id === leader.pid || Number.isNaN(id));
 }
 
 /** Signals the living members that are not in `except`, and returns their number. */

@@ -6,9 +6,11 @@
  */
 import { linkOf, namesIn, textOf } from '../disk/kernel-files.ts';
 import { constants, open } from '../files.ts';
+import { parseMountInfo } from '../mounts.ts';
 import { cLibrary } from '../native.ts';
+import { O_PATH } from './find.ts';
 import { launch } from './launch.ts';
-import { markOf, type ProcessMark } from './process.ts';
+import { markOf, type ProcessMark, statusOf } from './process.ts';
 import { commandEnvironment } from './run.ts';
 
 /** The same on x86-64 and arm64. */
@@ -48,9 +50,23 @@ export function findHolder(program: string, device: string): ProcessMark | null 
       linkOf(`/proc/${name}/fd/4`) === `/dev/${device}` &&
       linkOf(`/proc/${name}/fd/3`).startsWith('socket:') &&
       // Any user can make a process that looks the same.
-      /^Uid:\s+0\s/m.test(textOf(`/proc/${name}/status`)),
+      statusOf(Number(name), 'Uid') === 0 &&
+      hasOpenedDevice(name),
   );
   return pid === undefined ? null : markOf(Number(pid));
+}
+
+/**
+ * A set-uid program runs as root with its caller's descriptors. But that caller has no right to open the device, and a
+ * file with the same path can lie only on a mount of another namespace.
+ */
+function hasOpenedDevice(pid: string): boolean {
+  const [, flags = '', mountId] =
+    /flags:\s*(\d+)\nmnt_id:\s*(\d+)/.exec(textOf(`/proc/${pid}/fdinfo/4`)) ?? [];
+  const table = parseMountInfo(textOf(`/proc/${pid}/mountinfo`));
+  return (
+    (Number.parseInt(flags, 8) & O_PATH) === 0 && table.some(({ id }) => id === Number(mountId))
+  );
 }
 
 /** A copy of its socket, which the caller closes. Null: the process has ended. */

@@ -14,8 +14,7 @@ import type { ResourceDefinition } from '../../../cluster/definition.ts';
 import type { Clock } from '../../../lib/clock.ts';
 import { HoldfastError } from '../../../lib/error.ts';
 import type { Millis } from '../../../lib/ids.ts';
-import { processes } from '../../../linux/disk/block-device.ts';
-import { linkOf, namesIn, textOf } from '../../../linux/disk/kernel-files.ts';
+import { linkOf, namesIn } from '../../../linux/disk/kernel-files.ts';
 import {
   forgetFormerClients,
   formerClients,
@@ -25,10 +24,9 @@ import {
 import { lstat, mkdir, readFile, stat, symlink, writeFile } from '../../../linux/files.ts';
 import { mountAt, mounts } from '../../../linux/mounts.ts';
 import { notifyOfRestart } from '../../../linux/network/status-notify.ts';
+import { findDaemon } from '../../../linux/process/find.ts';
 import { requireProgram } from '../../../linux/process/launch.ts';
-import { markOf } from '../../../linux/process/process.ts';
 import { commandEnvironment, run } from '../../../linux/process/run.ts';
-import { Slices } from '../../../linux/process/slices.ts';
 import type { Teardown } from '../../../linux/teardown.ts';
 import { adopt } from '../../adopt.ts';
 import { OK, type Outcome, type ResourceAgent } from '../../agent.ts';
@@ -48,6 +46,8 @@ const NFSD = '/proc/fs/nfsd';
 const PIPES = '/run/rpc_pipefs';
 const CLAIM = '/run/holdfast-nfs-server';
 const DAEMONS = ['rpc.statd', 'rpc.mountd', 'nfsdcld'];
+/** rpc.statd gives up root for this account, on Debian and on Red Hat. */
+const STATD_ACCOUNTS = ['statd', 'rpcuser'];
 const LOOK_EVERY_MS: Millis = 20;
 const NOTIFY_EVERY_MS: Millis = 1_000;
 
@@ -255,25 +255,15 @@ async function otherUser(): Promise<string | null> {
     (mount) => mount.type === 'nfs' && !mount.superOptions.includes('nolock'),
   );
   if (client !== undefined) return `${client.directory} is mounted by NFSv3 with locks`;
-  const pid = await findProcess(DAEMONS);
-  return pid === null ? null : `${textOf(`/proc/${pid}/comm`)} runs already (process ${pid})`;
+  // Each network namespace has its own server.
+  const daemon = await findDaemon(DAEMONS, STATD_ACCOUNTS);
+  return daemon === null ? null : `${daemon.program} runs already (process ${daemon.pid})`;
 }
 
 /** nfsdcld is ready when it has opened its database and watches for the kernel's pipe. */
 async function isTrackerStarting(): Promise<boolean> {
-  const files = `/proc/${await findProcess(['nfsdcld'])}/fd`;
+  const files = `/proc/${(await findDaemon(['nfsdcld']))?.pid}/fd`;
   return !namesIn(files).some((fd) => linkOf(`${files}/${fd}`).endsWith('inotify'));
-}
-
-/** Each network namespace has its own server, so a process of another one does not count. */
-async function findProcess(names: readonly string[]): Promise<string | null> {
-  const slices = new Slices();
-  for (const pid of processes()) {
-    await slices.next();
-    if (!names.includes(textOf(`/proc/${pid}/comm`)) || markOf(Number(pid)) === null) continue;
-    if (linkOf(`/proc/${pid}/ns/net`) === linkOf('/proc/self/ns/net')) return pid;
-  }
-  return null;
 }
 
 /** The mount stays, as the units of nfs-utils leave it. */
