@@ -70,25 +70,31 @@ export function expandIncludes<Content>(
 }
 
 /**
- * For a file that a server obeys as root: no other user may change what it includes. An included file may be missing.
+ * For a file that a server obeys as root: no other user may change it, or what it includes. Returns the texts of all
+ * these files, beginning with `first`. A missing file is empty.
  *
  * @param patternsIn gives the absolute paths that a text includes; they may have wildcards
  * @throws HoldfastError PATH_NOT_TRUSTED
  */
-export async function requireProtectedIncludes(
+export async function readProtectedSettings(
   first: string,
   patternsIn: (text: string) => readonly string[],
   setup: Setup,
-): Promise<void> {
+): Promise<readonly string[]> {
+  await setup.wait(requireProtected(first));
+  const texts: string[] = [];
   await includedFrom(first, async (files) => {
     const matches: (readonly string[])[] = [];
     for (const file of files) {
-      for (const pattern of patternsIn(await textOf(file, setup))) {
+      const text = await textOf(file, setup);
+      texts.push(text);
+      for (const pattern of patternsIn(text)) {
         matches.push(await protectedMatches(pattern, setup));
       }
     }
     return matches.flat().map((path) => ({ path }));
   });
+  return texts;
 }
 
 /** A user who may write to a directory of the pattern could add a match, so those directories count too. */

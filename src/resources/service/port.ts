@@ -148,7 +148,10 @@ export type Service = {
   adopt?(site: Site, setup: Setup): Promise<void>;
   /** Prepares `site.run`. Changes nothing on the shared disk. */
   configure(site: Site, setup: Setup): Promise<void>;
-  /** Reads the settings, and asks where the data are. The monitor also calls it while the server runs. */
+  /**
+   * Reads the settings, and asks where the data are. The monitor also calls it while the server runs. For a server that
+   * needs root, it refuses settings through which another user could direct root, and a reload calls it too.
+   */
   inspect(site: Site, setup: Setup): Promise<Inspection>;
   /**
    * More arguments of the server's command, from its data and settings. It changes nothing. The arguments must keep the

@@ -198,6 +198,14 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
     const [definition, context] = this.#asApplication(action);
     const how = this.#service.reload?.(siteOf(action));
     if (how === undefined) return await this.#applications.reload(definition, context);
+    if (this.#service.user === null) {
+      // Root is about to obey settings that no monitor may have seen yet.
+      const { status, detail } = await outcomeOf(async () => {
+        await this.#service.inspect(siteOf(action), await this.#setupOutsideStart(action));
+        return OK;
+      });
+      if (status !== 0) return failed('RELOAD_FAILED', detail);
+    }
     const prefix = this.#userPrefix ?? (await this.#lookUpUser());
     const reload = typeof how === 'string' ? how : [...prefix, ...how];
     const parameters = { ...definition.parameters, reload };

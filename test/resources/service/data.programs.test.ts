@@ -415,7 +415,7 @@ it('Samba refuses local accounts and writable shares, and warns of a read-only o
     '[a]\ndirectory = /var/tmp/%U\nwritable = yes',
     '[a]\npath = /var/tmp\nwrite list = root',
     '[homes]\nread only = no',
-    '[global]\npassdb backend = tdbsam:/var/tmp/passdb.tdb',
+    '[global]\npassdb backend = tdbsam:/var/lib/passdb.tdb',
   ]);
   await service.shell("printf '[a]\\npath = /var/tmp\\n' >> $data/shares.conf");
   await expectServed(service);

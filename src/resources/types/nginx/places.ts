@@ -1,5 +1,6 @@
-/** Where nginx keeps its pages and uploads, according to the configuration that `nginx -T` prints. Pure. */
-import { dirname, matchesGlob, resolve } from 'node:path';
+/** Where nginx keeps its pages, uploads and other files, according to its configuration. Pure. */
+import { dirname, isAbsolute, matchesGlob, resolve } from 'node:path';
+import type { CreatedPath } from '../../service/created-paths.ts';
 import type { Place } from '../../service/port.ts';
 
 /** What a block sets, or inherits from the block around it. */
@@ -14,6 +15,7 @@ const PREFIX = '/usr/share/nginx';
 /** A directory that takes uploads, and the directory in which nginx receives them. */
 export type Uploads = { readonly root: string; readonly temporary: string };
 
+/** @param dump what `nginx -T` prints */
 export function directoriesIn(dump: string): {
   readonly places: readonly Place[];
   readonly uploads: readonly Uploads[];
@@ -62,8 +64,56 @@ function parse(dump: string): Block {
 /** The patterns that a file includes. A relative one begins in `base`, the directory of the main file. */
 export function includesIn(text: string, base: string): readonly string[] {
   return [...directivesIn(text)].flatMap(({ words: [name, pattern] }) =>
-    name === 'include' && pattern !== undefined ? resolve(base, pattern) : [],
+    name === 'include' && pattern !== undefined ? below(base, pattern) : [],
   );
+}
+
+/** The paths that nginx creates as root because of this file. A relative one begins in `prefix`. */
+export function createdIn(text: string, prefix: string): readonly CreatedPath[] {
+  return [...directivesIn(text)].flatMap(({ words: [origin = '', value = ''] }) => {
+    if (origin === 'listen')
+      return /^unix:/i.test(value) ? { origin, path: below('', value.slice('unix:'.length)) } : [];
+    return namesCreatedPath(origin, value) ? { origin, path: below(prefix, value) } : [];
+  });
+}
+
+function namesCreatedPath(directive: string, value: string): boolean {
+  // A worker opens a log whose name has a variable.
+  if (directive === 'access_log') return !/^off$|^syslog:|\$/.test(value);
+  if (directive === 'error_log') return !/^stderr$|^syslog:|^memory:/.test(value);
+  return /^pid$|_(temp|cache)_path$/.test(directive);
+}
+
+/** The paths that are compiled into nginx. */
+export type Build = {
+  readonly prefix: string;
+  /** nginx opens this log before it reads its settings. Empty if it uses its standard error. */
+  readonly errorLogs: readonly CreatedPath[];
+  /** The default directories for temporary files. Each origin is the directive that replaces the default. */
+  readonly temporary: readonly CreatedPath[];
+};
+
+/** @param version what `nginx -V` prints */
+export function buildIn(version: string): Build {
+  const option = (name: string) => new RegExp(` --${name}=(\\S+)`).exec(version)?.[1];
+  const prefix = option('prefix') ?? '/usr/local/nginx';
+  const modules = ['proxy', 'fastcgi', 'uwsgi', 'scgi'].filter(
+    (name) => !version.includes(`--without-http_${name}_module`),
+  );
+  const log = option('error-log-path') ?? 'logs/error.log';
+  return {
+    prefix,
+    errorLogs: log === 'stderr' ? [] : [{ origin: 'the built-in log', path: below(prefix, log) }],
+    temporary: modules.map((name) => ({
+      origin: `${name}_temp_path`,
+      path: below(prefix, option(`http-${name}-temp-path`) ?? `${name}_temp`),
+    })),
+  };
+}
+
+/** Unlike `resolve`, it keeps each `..`, because the part before that may be a user's link. */
+function below(base: string, path: string): string {
+  return isAbsolute(path) ? path : `${base}/${path}`;
 }
 
 function addBlock(outer: Block): Block {

@@ -1,12 +1,13 @@
 /** nginx. Each start writes the main configuration, which includes the operator's own. */
 
-import { requireProtectedIncludes } from '../../service/includes.ts';
+import { requireSafeToCreate } from '../../service/created-paths.ts';
 import { essentials, requireSettings } from '../../service/places.ts';
 import type { Service, Site } from '../../service/port.ts';
 import { type Setup, unsuitable } from '../../service/setup.ts';
 import { hasClosedPort } from '../../service/shutdown.ts';
-import { directoriesIn, includesIn } from './places.ts';
+import { directoriesIn } from './places.ts';
 import { probe } from './probe.ts';
+import { protectRootPaths } from './root-paths.ts';
 import { incomingOf, mountIncoming, reportUnprotected, unmountIncoming } from './uploads.ts';
 
 export const service: Service = {
@@ -45,12 +46,7 @@ export const service: Service = {
   async inspect(site, setup) {
     const { directory, run } = site;
     await requireSettings(`${directory}/server.conf`, setup);
-    // Even this test obeys the settings: it creates the logs that they name.
-    await requireProtectedIncludes(
-      `${directory}/server.conf`,
-      (text) => includesIn(text, run),
-      setup,
-    );
+    const { errorLogs } = await protectRootPaths(site, setup);
     const dump = await setup.output('nginx', '-T', '-c', `${run}/nginx.conf`);
     const { places, uploads } = directoriesIn(dump);
     return {
@@ -60,6 +56,7 @@ export const service: Service = {
         // An older Holdfast may have started this server.
         await mountIncoming(site, setup);
         await reportUnprotected(uploads, setup);
+        await requireSafeToCreate(errorLogs, setup);
       },
     };
   },

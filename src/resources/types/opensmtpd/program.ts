@@ -1,12 +1,12 @@
 /** OpenSMTPD. The path of its queue is compiled in, so the disk is mounted there. */
 
 import { idsIn, isRegularId } from '../../service/file-owners.ts';
-import { type Entry, expandIncludes } from '../../service/includes.ts';
+import { expandIncludes } from '../../service/includes.ts';
 import { essentials, requireSettings } from '../../service/places.ts';
 import type { FileOwners, Place, Service, Site } from '../../service/port.ts';
 import type { RestartVerdict } from '../../service/restart-finding.ts';
 import { type Setup, setupFailure, unsuitable } from '../../service/setup.ts';
-import { placesIn } from './places.ts';
+import { includesIn, placesIn } from './places.ts';
 import { probe } from './probe.ts';
 import { prepareSpool, SPOOL } from './spool.ts';
 
@@ -78,16 +78,15 @@ async function checkSyntax({ run }: Site, setup: Setup): Promise<RestartVerdict>
 
 /** The text of a file and of all files that it includes. OpenSMTPD cannot print its configuration. */
 async function readRules(first: string, setup: Setup): Promise<string> {
-  const texts = await expandIncludes(first, async (path) => {
-    await requireSettings(path, setup);
-    return entriesIn(await setup.output('cat', path));
+  let earlier = '';
+  const texts = await expandIncludes<string>(first, async (file) => {
+    await requireSettings(file, setup);
+    const content = await setup.output('cat', file);
+    const includes = includesIn(content, earlier).map(
+      (path) => ({ kind: 'include', path }) as const,
+    );
+    earlier += `\n${content}`;
+    return [{ kind: 'content', content }, ...includes];
   });
   return texts.join('\n');
-}
-
-function entriesIn(text: string): readonly Entry<string>[] {
-  const includes = text
-    .matchAll(/^[ \t]*include[ \t]+"(.+?)"/gm)
-    .map(([, path = '']) => ({ kind: 'include', path }) as const);
-  return [{ kind: 'content', content: text }, ...includes];
 }

@@ -1,11 +1,15 @@
 /** Where Samba keeps its shares and accounts, according to the configuration that `testparm -s` prints. Pure. */
+import type { CreatedPath } from '../../service/created-paths.ts';
 import type { Place } from '../../service/port.ts';
+
+const OWN_DIRECTORY = /^((lock|state|cache|pid) directory|(private|ncalrpc) dir)$/;
+const OWN_FILE = /^(log file|passdb backend|smb passwd file)$/;
 
 export function placesIn(dump: string): readonly Place[] {
   const [global, ...shares] = dump.split(/^\[/m).slice(1).map(sectionOf);
   const defaults = global?.settings ?? new Map<string, string>();
   const state = ['private dir', 'state directory', 'passdb backend'].flatMap((name): Place[] => {
-    const path = /^(?:tdbsam:|smbpasswd:)?(\/.*)/.exec(defaults.get(name) ?? '')?.[1];
+    const path = pathIn(defaults.get(name) ?? '');
     return path === undefined ? [] : [{ path, origin: `the setting "${name}"`, use: 'written' }];
   });
   const shared = shares.flatMap(({ name, settings: own }): Place[] => {
@@ -21,12 +25,25 @@ export function placesIn(dump: string): readonly Place[] {
   return [...state, ...shared];
 }
 
-/** The files that a text of settings includes. A variable such as %m may stand for any name. */
+/** The paths that Samba creates as root. `*` stands for the files in a directory. */
+export function createdIn(dump: string): readonly CreatedPath[] {
+  const { settings } = sectionOf(dump.split(/^\[/m)[1] ?? '');
+  return [...settings].flatMap(([origin, value]) => {
+    const path = pathIn(value);
+    if (path === undefined) return [];
+    if (OWN_DIRECTORY.test(origin)) return { origin, path: `${path}/*` };
+    return OWN_FILE.test(origin) ? { origin, path } : [];
+  });
+}
+
+const pathIn = (value: string) => /^(?:tdbsam:|smbpasswd:)?(\/.*)/.exec(value)?.[1];
+
+/** The files that a text of settings includes. A variable such as %m may stand for any name. Samba starts in `/`. */
 export function includesIn(text: string): readonly string[] {
   const lines = text
     .replaceAll('\\\n', '')
-    .matchAll(/^\s*(?:include|config\s*file)\s*=\s*(\/.*\S)/gim);
-  return [...lines].map(([, path = '']) => path.replace(/%(\$\(.*?\)|.)/g, '*'));
+    .matchAll(/^\s*(?:include|config\s*file)\s*=[ \t]*\/?(.*\S)/gim);
+  return [...lines].map(([, path = '']) => `/${path}`.replace(/%(\$\(.*?\)|.)/g, '*'));
 }
 
 function sectionOf(text: string) {

@@ -1,11 +1,12 @@
 /** A standalone Samba. Accounts move with the group. Locks and open files do not. */
 
+import { requireSafeToCreate } from '../../service/created-paths.ts';
 import { idsIn, isRegularId } from '../../service/file-owners.ts';
-import { requireProtectedIncludes } from '../../service/includes.ts';
+import { readProtectedSettings } from '../../service/includes.ts';
 import { essentials, requireSettings } from '../../service/places.ts';
 import type { FileOwners, Place, Service, Site } from '../../service/port.ts';
 import { randomPassword, type Setup, unsuitable } from '../../service/setup.ts';
-import { includesIn, placesIn } from './places.ts';
+import { createdIn, includesIn, placesIn } from './places.ts';
 import { probe } from './probe.ts';
 
 const SERVER = ['smbd', '--foreground', '--no-process-group', '--debug-stdout'];
@@ -51,13 +52,19 @@ export const service: Service = {
     for (const name of ['shares.conf', 'private', 'state']) {
       await requireSettings(`${directory}/${name}`, setup);
     }
-    await requireProtectedIncludes(`${directory}/shares.conf`, includesIn, setup);
+    await readProtectedSettings(`${directory}/shares.conf`, includesIn, setup);
     const settings = await setup.output('testparm', '-s', '--skip-logic-checks', `${run}/smb.conf`);
+    // testparm creates nothing, but pdbedit and the server do.
+    await requireSafeToCreate(createdIn(settings), setup);
     const places = placesIn(settings);
     const hasDefaultShare = places.some(({ path }) => path === `${directory}/files`);
     return {
       places: hasDefaultShare ? [...places, ...essentials(directory, 'files')] : places,
-      prepareLaunch: () => admitMonitor(site, setup),
+      async prepareLaunch() {
+        // Any user can open and lock the files of an earlier run, and the server would wait for those locks.
+        await setup.run('rm', '-rf', `${run}/lock`, `${run}/cache`, `${run}/smbd.pid`);
+        await admitMonitor(site, setup);
+      },
       fileOwners: (written) => fileOwners(site, setup, { settings, written }),
     };
   },
