@@ -8,6 +8,7 @@
  * Reference: proc(5) `comm`, `cwd`, `exe`, `fdinfo`, `ns`; prctl(2) PR_SET_MM_MAP.
  */
 import { basename, join } from 'node:path';
+import { descriptorInfo, O_PATH } from '../disk/held-files.ts';
 import { linkOf, namesIn, textOf } from '../disk/kernel-files.ts';
 import { open, realpath } from '../files.ts';
 import { localUsers } from '../host/accounts.ts';
@@ -16,9 +17,6 @@ import { isRunning, markOf, type ProcessMark, statusOf } from './process.ts';
 import { searchPath } from './run.ts';
 import { Slices } from './slices.ts';
 import { uidOf } from './user.ts';
-
-/** Opens nothing, so no file system is asked. The same on x86-64 and arm64. */
-export const O_PATH = 0o10_000_000;
 
 /** Where a file of a process lies. */
 export type Location = {
@@ -130,9 +128,9 @@ async function locate(pid: number, link: 'cwd' | 'exe'): Promise<Location | null
   await using pinned = await open(`/proc/${pid}/${link}`, O_PATH).catch(() => null);
   if (pinned === null) return null;
   const path = linkOf(`/proc/self/fd/${pinned.fd}`);
-  const mountId = /^mnt_id:\s*(\d+)/m.exec(textOf(`/proc/self/fdinfo/${pinned.fd}`))?.[1];
+  const { mountId } = descriptorInfo('self', pinned.fd);
   const table = mounts();
-  const own = table.find(({ id }) => id === Number(mountId));
+  const own = table.find(({ id }) => id === mountId);
   if (own === undefined) return { path, mount: 'elsewhere' };
   return { path, mount: own.device === visibleMount(path, table)?.device ? 'visible' : 'hidden' };
 }

@@ -76,6 +76,7 @@ export function isStuckInExit(pid: number): boolean {
 }
 
 export function isKernelThread(pid: number): boolean {
+  if (textOf(`/proc/${pid}/status`).includes('\nVmSize:')) return false;
   return (Number(statFields(`/proc/${pid}/stat`)?.[6]) & PF_KTHREAD) !== 0;
 }
 

@@ -4,11 +4,11 @@
  *
  * Reference: proc_pid_fd(5), pidfd_getfd(2).
  */
+import { descriptorInfo, O_PATH } from '../disk/held-files.ts';
 import { linkOf, namesIn, textOf } from '../disk/kernel-files.ts';
 import { constants, open } from '../files.ts';
 import { parseMountInfo } from '../mounts.ts';
 import { cLibrary } from '../native.ts';
-import { O_PATH } from './find.ts';
 import { launch } from './launch.ts';
 import { markOf, type ProcessMark, statusOf } from './process.ts';
 import { commandEnvironment } from './run.ts';
@@ -61,12 +61,9 @@ export function findHolder(program: string, device: string): ProcessMark | null 
  * file with the same path can lie only on a mount of another namespace.
  */
 function hasOpenedDevice(pid: string): boolean {
-  const [, flags = '', mountId] =
-    /flags:\s*(\d+)\nmnt_id:\s*(\d+)/.exec(textOf(`/proc/${pid}/fdinfo/4`)) ?? [];
+  const { flags, mountId } = descriptorInfo(Number(pid), 4);
   const table = parseMountInfo(textOf(`/proc/${pid}/mountinfo`));
-  return (
-    (Number.parseInt(flags, 8) & O_PATH) === 0 && table.some(({ id }) => id === Number(mountId))
-  );
+  return (flags & O_PATH) === 0 && table.some(({ id }) => id === mountId);
 }
 
 /** A copy of its socket, which the caller closes. Null: the process has ended. */
