@@ -10,9 +10,9 @@
 import type { Dirent } from 'node:fs';
 import { join } from 'node:path';
 import { HoldfastError } from '../../lib/error.ts';
-import { lchown, readdir, rename, rm } from '../files.ts';
+import { lchown, lstat, readdir, rename, rm } from '../files.ts';
 import { ignoring } from '../host/path-walk.ts';
-import { type Pinned, pinDirectory, readRegular } from '../host/trusted-path.ts';
+import { type Pinned, pin, pinDirectory, readPinned } from '../host/trusted-path.ts';
 
 /** A record has one line of about 100 bytes for each address of its client. */
 const MOST_RECORD_BYTES = 16_384;
@@ -84,16 +84,22 @@ export async function forgetFormerClients(directory: string): Promise<void> {
   for (const { name } of await recordsIn(folder)) await rm(`${folder.handle}/${name}`);
 }
 
-async function recordsIn({ handle, path }: Pinned) {
+async function recordsIn(folder: Pinned) {
   const records: { readonly name: string; readonly text: string }[] = [];
-  for (const entry of await readdir(handle, { withFileTypes: true })) {
+  for (const entry of await readdir(folder.handle, { withFileTypes: true })) {
     if (!entry.isFile()) continue;
-    const text = await readRegular(join(path, entry.name), MOST_RECORD_BYTES).catch(
-      ignoring(...SWAPPED, 'EAGAIN'),
-    );
+    const text = await readEntry(folder, entry.name).catch(ignoring(...SWAPPED, 'EAGAIN'));
     if (text !== null && RECORD.test(text)) records.push({ name: entry.name, text });
   }
   return records;
+}
+
+/** Null if another folder has taken this one's name, because its files say nothing about those of this one. */
+async function readEntry({ handle, path }: Pinned, name: string): Promise<string | null> {
+  await using file = await pin(join(path, name));
+  const { dev, ino } = await lstat(`${handle}/${name}`);
+  const isSame = dev === file.facts.dev && ino === file.facts.ino;
+  return isSame ? await readPinned(file, MOST_RECORD_BYTES) : null;
 }
 
 /** For a link or a pipe in a place that a helper of the server opens as root. */
