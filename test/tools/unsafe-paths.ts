@@ -24,6 +24,7 @@ export const PATH_EXCEPTIONS: Readonly<Record<string, Readonly<Record<string, nu
     'linux/disk/direct-io.ts': 1,
     'linux/disk/format.ts': 1,
     'linux/disk/gfs2.ts': 1,
+    'linux/disk/held-files.ts': 1,
     'linux/disk/kernel-files.ts': 1,
     'linux/disk/nfs-server.ts': 5,
     'linux/disk/nvme.ts': 1,
@@ -105,6 +106,9 @@ export const PATH_EXCEPTIONS: Readonly<Record<string, Readonly<Record<string, nu
   'The open takes only a directory, and makes no name in it.': {
     'linux/disk/ext-errors.ts': 1,
     'linux/disk/mount-writes.ts': 1,
+  },
+  'It reads only /proc, and pins each other path with O_PATH itself.': {
+    'linux/disk/unmounter/main.js': 6,
   },
   'The operator names this input, and it is only read.': {
     'config/source.ts': 1,
