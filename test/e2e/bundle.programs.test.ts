@@ -2,6 +2,7 @@
  * The program as it is installed: one file, away from the checkout and from every package, runs a
  * cluster, survives the death of an owner, and says what it is and what is wrong.
  */
+import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
@@ -31,6 +32,12 @@ beforeAll(async () => {
 
 afterAll(() => {
   cluster.down();
+});
+
+test('its unmounter runs', () => {
+  const input = JSON.stringify([{ namespace: null, steps: [] }]);
+  const output = execFileSync(process.execPath, [join(installed, 'unmounter.js')], { input });
+  expect(String(output)).toContain(' /proc ');
 });
 
 test('nothing of the checkout is in it', () => {

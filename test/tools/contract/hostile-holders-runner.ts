@@ -106,7 +106,7 @@ const ENDINGS: Readonly<Record<string, () => Promise<unknown>>> = {
   async 'the check after a kill'() {
     await filesystem.kill(definition(), context);
     equal(await isFree(device), false);
-    match((await filesystem.stopStray(definition(), context)).detail, /killed \d+ \(sleep\)/);
+    match((await filesystem.stopStray(definition(), context)).detail, /killed \d+ /);
   },
   async "a volume's unmount"() {
     await mountAsVolume();
@@ -206,7 +206,7 @@ await play(
     const forged = `mount -t tmpfs none ${TOP}; mount --mkdir -t tmpfs $DEVICE $AT; cd $AT; ${IDLE}`;
     const innocent = [await hold(SLAVE, `exec ${HOLDER} chroot`), await hold(SLAVE, forged)];
     const guilty = await hold(PRIVATE);
-    equal(await stopped(), `killed ${guilty} (sleep) with SIGTERM`);
+    match(await stopped(), new RegExp(`^killed ${guilty} \\S+ with SIGTERM$`));
     ok(innocent.every(isAlive));
     deepEqual(await mountsEverywhere(await findBlockDevice(device)), []);
   },
