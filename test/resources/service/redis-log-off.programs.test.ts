@@ -121,3 +121,28 @@ it('snapshots that are too large to compare are kept only without a stop, and on
   }
   expect(await kept()).toBe('dump.rdb.kept\ndump.rdb.kept-later\n');
 });
+
+describe('before a planned stop', () => {
+  it('the log is turned on again, so even a Redis without snapshots loses nothing', async () => {
+    const { shell, check, act, start, read, agent, definition, context } =
+      await runningRedis('save ""');
+    await shell(LOG_OFF);
+    await check();
+    expect(await agent.flush(definition, context)).toMatchObject(WELL);
+    await act('stop');
+    await start();
+    expect(await read()).toEqual(['first', 'unlogged']);
+    expect(await check()).toMatchObject(WELL);
+  });
+
+  it('a rewrite that does not end in time leaves the refusal', async () => {
+    const { shell, act, expectRefusal } = await runningRedis();
+    const delay = (microseconds: number) =>
+      `${CLIENT} config set rdb-key-save-delay ${microseconds}`;
+    await shell(
+      `${LOG_OFF}; ${delay(100_000_000)}; ${CLIENT} config set appendonly yes; ${delay(0)}`,
+    );
+    await act('stop');
+    await expectRefusal(UNSUITABLE, /dump.rdb is newer/);
+  });
+});

@@ -1,8 +1,8 @@
 /**
  * A client can turn Redis's log off, with `CONFIG SET appendonly no`. Later writes then reach at most the snapshot,
- * which the next server would ignore and overwrite.
+ * which the next server would ignore and overwrite. So a planned stop first tries to turn the log on again.
  *
- * If a check has seen that, the start is refused (`service/loss.ts`). If Redis ends before the next check, the disk
+ * If the log stays off, the start is refused (`service/loss.ts`). If Redis ends before a check has seen it, the disk
  * shows only a snapshot that is newer than the log. A healthy Redis leaves that too, and clocks can be wrong. So such a
  * snapshot never stops a start, but it is kept under another name unless the log has the same keys.
  */
@@ -20,6 +20,12 @@ const KEPT = '.kept';
 const KEPT_LATER = '.kept-later';
 /** Clients wait for the comparison, which loads the data twice. */
 const LARGEST_COMPARED_BYTES = 16 * 1024 * 1024;
+
+/** $0 is redis.conf, and $1 the socket. Ends when Redis has rewritten its log. */
+const TURN_ON = String.raw`password=$(sed -nE "s/^requirepass +([\"']?)(.*)\1$/\2/p" "$0" | tail -n1)
+[ -z "$password" ] || export REDISCLI_AUTH="$password"
+redis-cli -e -s "$1" config set appendonly yes > /dev/null 2>&1 || { echo 'the log cannot be turned on' >&2; exit 1; }
+while redis-cli -s "$1" info persistence | grep -qE '^aof_rewrite_(in_progress|scheduled):1'; do sleep 0.1; done`;
 
 /** Asks the kernel, because Redis may not let the probe in. */
 export async function checkOpenLog(site: Site, setup: Setup): Promise<RestartVerdict> {
@@ -49,6 +55,15 @@ export async function checkOpenLog(site: Site, setup: Setup): Promise<RestartVer
 }
 
 const unsafe = (detail: string): RestartVerdict => ({ kind: 'unsafe', error: unsuitable(detail) });
+
+/** @throws HoldfastError SERVICE_SETUP_FAILED if the log is off, and Redis refuses the command */
+export async function turnLogOn(site: Site, setup: Setup): Promise<void> {
+  if ((await checkOpenLog(site, setup)).kind !== 'unsafe') return;
+  const files = await filesOf(site, setup);
+  // Redis 6, which has no manifest, would neither stop nor save a snapshot until the rewrite has succeeded.
+  if ((await existingLog(site, files, setup)) !== files.manifest) return;
+  await setup.run('sh', '-c', TURN_ON, `${site.directory}/redis.conf`, `${site.run}/socket`);
+}
 
 export async function describeLoss(site: Site, setup: Setup): Promise<Loss> {
   const { directory } = site;

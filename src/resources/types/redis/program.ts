@@ -16,7 +16,13 @@ import {
   settingsPlaces,
   tlsOnlyPort,
 } from './files.ts';
-import { checkOpenLog, describeLoss, keepNewerSnapshot, reportNewerSnapshot } from './log-off.ts';
+import {
+  checkOpenLog,
+  describeLoss,
+  keepNewerSnapshot,
+  reportNewerSnapshot,
+  turnLogOn,
+} from './log-off.ts';
 import { fillCopiedLog, repairLog } from './log-repair.ts';
 import { probe } from './probe.ts';
 import { convertSnapshot, keepForeignSnapshot, reportKeptSnapshot } from './snapshot.ts';
@@ -74,6 +80,7 @@ export const service: Service = {
   },
 
   saving: { check: checkOpenLog, describeLoss },
+  flush: turnLogOn,
 
   create: (draft, _site, setup) =>
     setup.addFile(`${draft}/redis.conf`, `requirepass ${randomPassword()}\n`),

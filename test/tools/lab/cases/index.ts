@@ -14,7 +14,7 @@ import { OUTAGE_CASES } from './outages.ts';
 import { OWN_TOOL_CASES } from './own-tools.ts';
 import { OWNER_CASES } from './owners.ts';
 import { PATH_CASES } from './paths.ts';
-import { REDIS_LOG_OFF } from './redis-log-off.ts';
+import { REDIS_LOG_OFF_CASES } from './redis-log-off.ts';
 import { RESERVATION_CASES } from './reservations.ts';
 import { SERVICE_CASES } from './services.ts';
 import { SICK_LEG_CASES } from './sick-legs.ts';
@@ -45,7 +45,7 @@ export const CASES: readonly Case[] = [
   ...SERVICE_CASES,
   ...UPLOAD_CASES,
   ...OWN_TOOL_CASES,
-  REDIS_LOG_OFF,
+  ...REDIS_LOG_OFF_CASES,
   ...GROWTH_CASES,
   ...TCP_CLIENT_CASES,
   ...EDIT_CASES,
