@@ -146,10 +146,11 @@ export class LabCluster {
     });
   }
 
-  /** Power is back: boot, login, configuration, daemon. */
-  async bootAgain(id: number): Promise<void> {
+  /** Power is back: boot, login, `beforeDaemon`, configuration, daemon. */
+  async bootAgain(id: number, beforeDaemon?: ClusterOptions['afterBoot']): Promise<void> {
     await this.#lab.boot(id);
     await this.#options.afterBoot?.(this.#lab.guest(id));
+    await beforeDaemon?.(this.#lab.guest(id));
     await this.node(id).start();
   }
 

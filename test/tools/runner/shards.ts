@@ -9,6 +9,7 @@ const PATTERNS_OF_RELEASE = {
   kernel: /ordinary-kernel/,
   installation: /\/first-(hour|mirror)\./,
   upkeep: /\/first-hour\/|\/packages\./,
+  'hostile-user': /#hostile-user$/,
   'mirror-loop': /\/drawn\./,
   'mirror-nodes': /#mirror-(restart|export|stuck|copy|split|blackout|lost|two|.*-dies|.*-writes)/,
   'mirror-disks': /mirror|equal-legs/,

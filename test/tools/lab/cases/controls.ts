@@ -5,12 +5,14 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { mostEpochsOfOneFault } from '../../epoch-bound.ts';
 import { STATUS_MAY_LAG_MS } from '../checkers/status.ts';
-import { DAEMON_PATTERN } from '../daemon-command.ts';
+import { DAEMON_PATTERN, daemonFiles } from '../daemon-command.ts';
 import { move } from '../faults/operator.ts';
 import { applicationKill } from '../faults/process.ts';
+import { hostileUser } from '../faults/user.ts';
 import { LEDGER_PORT, LEDGER_PROGRAM } from '../lab-config.ts';
 import { RECOVERY_LIMIT_MS, type Round } from '../loop/round.ts';
 import { labOf, type SiteChoice } from '../loop/site.ts';
+import { NODE_KEY } from '../recording/root-files.ts';
 import { growing } from '../setups/growing.ts';
 import { twoDisks, twoServers } from '../setups/plain.ts';
 import { carelessServer } from '../workloads/careless-server.ts';
@@ -65,6 +67,17 @@ async function bounce(round: Round): Promise<void> {
     await round.inject(move, standby, { isSecret: true });
     await servedAfter(round, epoch);
   }
+}
+
+async function followLinks(round: Round): Promise<void> {
+  const { standby } = round.roles();
+  await round.inject(hostileUser, standby);
+  // In /tmp, the kernel itself may refuse to follow another user's link.
+  await standby.ok(`set -e; cd /tmp
+    chmod 644 $(readlink holdfast-nobody-secret)
+    touch $(readlink holdfast-nobody-missing)
+    chown nobody ${NODE_KEY}
+    echo >> ${daemonFiles.config}`);
 }
 
 const LATE_WRITES = /^late-writes: \d+ writes/;
@@ -139,6 +152,18 @@ const OF_THE_CHECKERS = [
         round.roles().standby.ok('mkdir -p /srv/ledger/old; mount -t tmpfs none /srv/ledger/old'),
     },
     /^leaks: .* still has a mount/,
+  ),
+  control(
+    'root-files',
+    {
+      about: "root follows a user's links, and changes files of its own",
+      site: NATIVE,
+      play: followLinks,
+    },
+    /^root-files: .*secret has changed .* to \(-rw-r--r--/,
+    /^root-files: .*missing was created/,
+    /^root-files: .*identity.key has changed/,
+    /^root-files: .*holdfast.yaml has changed/,
   ),
   control(
     'equal-legs',

@@ -61,7 +61,7 @@ export const EACH_FAULT: readonly Case[] = [
       about: `${name}, alone`,
       async play(round) {
         await schedule(`${name} owner for 1000`)(round);
-        round.check('the fault has an effect', round.faults.length > 0);
+        round.check('the fault has an effect', round.faults.length + round.background.length > 0);
       },
     }),
   ),

@@ -2,19 +2,23 @@
  * A change or a failure touches one resource, and those that depend on it. Unless a case injects a severe fault, the
  * checker `needless-harm` proves that the application keeps its process and its epoch.
  */
+
+import { NOTHING_TO_HEAL } from '../faults/fault.ts';
 import { powerLoss } from '../faults/machine.ts';
 import { isolate } from '../faults/network.ts';
 import { restart as daemonRestart } from '../faults/operator.ts';
 import { storagePause } from '../faults/storage.ts';
 import type { Answer } from '../lab.ts';
 import type { Round } from '../loop/round.ts';
+import { nodeNumber } from '../recording/record.ts';
 import { growing } from '../setups/growing.ts';
 import { pgbench } from '../workloads/databases.ts';
 import type { Resource } from '../workloads/workload.ts';
 import type { Case } from './case.ts';
 import { growDisk } from './growth.ts';
 import { afterWrites } from './services.ts';
-import { groupWhen, said, servedElsewhere, severe } from './steps.ts';
+import { NATIVE } from './sites.ts';
+import { groupWhen, hiccup, said, servedElsewhere, severe } from './steps.ts';
 
 const UNDER_PGBENCH = { site: { setup: growing, workloads: [pgbench] } } as const;
 const BROKEN = { name: 'broken', type: 'application', command: ['sh', '-c', 'echo oops; exit 3'] };
@@ -274,6 +278,38 @@ async function restartAfterTypo(round: Round): Promise<void> {
   round.check('the group keeps its epoch', round.roles().epoch === epoch);
 }
 
+/** This takes a second group without a disk, because a group with a fence would fail over instead. */
+async function correctBlockedStop(round: Round): Promise<void> {
+  const { site } = round;
+  const withStop = (command: string) => ({
+    name: 'web',
+    resources: [
+      { name: 'app', type: 'application', command: ['sleep', '1d'] },
+      { name: 'mailer', type: 'steps', start: ['true'], stop: [command] },
+    ],
+  });
+  const servedAfter = (former: number) =>
+    round.until(`web is served after epoch ${former}`, async () =>
+      (await site.currentStatus())?.groups.find(
+        ({ group, served, epoch }) => group === 'web' && served && epoch > former,
+      ),
+    );
+  await succeeds(round, site.apply([withStop('false')], ''), /web is served/);
+  const { owner, epoch } = await servedAfter(0);
+  const crash = hiccup('a crash in another group', async ({ node }) => {
+    await node.ok("pkill -KILL -f '^[^ ]*sleep 1d$'");
+    return NOTHING_TO_HEAL;
+  });
+  await round.inject(crash, site.lab.guest(nodeNumber(String(owner))));
+  await round.until('the stop is blocked', async () =>
+    (await site.holdfast('status')).output.includes('STOP_BLOCKED'),
+  );
+  await succeeds(round, site.apply([withStop('true')], '--no-wait'), /mailer/);
+  await servedAfter(epoch);
+  await succeeds(round, site.holdfast('stop web'), /web/);
+  await succeeds(round, site.holdfast('delete web --yes'), /web/);
+}
+
 async function moveWithFailingStop(round: Round): Promise<void> {
   const { site, group } = round;
   const { resources } = group.definition;
@@ -409,5 +445,13 @@ export const EDIT_CASES: readonly Case[] = [
     name: 'daemon-restart-in-a-failed-edit',
     about: 'the daemon restarts while a changed second application fails, and the database runs on',
     play: unnoticed(restartDaemonInFailedEdit),
+  },
+  {
+    site: NATIVE,
+    name: 'blocked-stop',
+    about: 'an edit corrects the stop command that blocks a group, and the group is served again',
+    play: correctBlockedStop,
+    // The owner repeats a blocked stop every 10 s.
+    recoveryLimitMs: 30_000,
   },
 ];

@@ -8,6 +8,7 @@ import { GROUP_VERB_CASES } from './group-verbs.ts';
 import { GROWTH_CASES } from './growth.ts';
 import { HICCUP_CASES } from './hiccups.ts';
 import { LAPSE_CASES } from './lapses.ts';
+import { LOCAL_USER_CASES } from './local-users.ts';
 import { LONG_LEASE_CASES } from './long-leases.ts';
 import { MIRROR_CASES } from './mirrors.ts';
 import { OUTAGE_CASES } from './outages.ts';
@@ -46,6 +47,7 @@ export const CASES: readonly Case[] = [
   ...UPLOAD_CASES,
   ...OWN_TOOL_CASES,
   ...REDIS_LOG_OFF_CASES,
+  ...LOCAL_USER_CASES,
   ...GROWTH_CASES,
   ...TCP_CLIENT_CASES,
   ...EDIT_CASES,

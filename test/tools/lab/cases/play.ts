@@ -1,13 +1,14 @@
 /** Plays cases one after the other. It keeps a cluster for as long as the cases share it and leave it well. */
 import { keepEvidence } from '../loop/evidence.ts';
 import {
+  findingsOf,
   openSite,
   type Played,
   playUntilConclusive,
   type Tally,
   violationText,
 } from '../loop/run.ts';
-import { findingsOf, type Result } from '../loop/search.ts';
+import type { Result } from '../loop/search.ts';
 import type { Site, SiteChoice } from '../loop/site.ts';
 import type { Case } from './case.ts';
 

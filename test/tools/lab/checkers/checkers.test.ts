@@ -4,10 +4,9 @@ import { isolation } from '../faults/network.ts';
 import type { Disturbance, JournalEntry } from '../journal.ts';
 import type { Cut } from '../kernel/network.ts';
 import { pageOf } from '../loop/page.ts';
-import { Tally, violationText } from '../loop/run.ts';
-import { findingsOf } from '../loop/search.ts';
+import { findingsOf, Tally, violationText } from '../loop/run.ts';
 import type { GuestView } from '../recording/observer.ts';
-import type { RoundRecord } from '../recording/record.ts';
+import type { FileListing, RoundRecord } from '../recording/record.ts';
 import { CHECKERS, judge } from './index.ts';
 import {
   END_AT,
@@ -50,6 +49,7 @@ it.each<[string, Change]>([
   ['crashes', { statuses: [] }],
   ['leaks', { last: { ...lookAt(1, 1), reservations: [] } }],
   ['leaks', { last: { ...lookAt(1, 1), guests: [{ ...viewOf(1, true), state: 'silent' }] } }],
+  ['root-files', { background: [faultOf(1)] }],
   ['epochs', { assignments: [] }],
   ['recovery', { recoveries: [] }],
   ['needless-harm', { assignments: [] }],
@@ -57,6 +57,31 @@ it.each<[string, Change]>([
   ['status', { statuses: [] }],
 ])('%s fails if it has heard nothing (%#)', (checker, change) => {
   expect(found(QUIET, change)).toContainEqual(expect.stringMatching(`^${checker}: deaf: `));
+});
+
+describe('beside the hostile user', () => {
+  const before = { '/etc': 'drwxr-xr-x 0:0', '/etc/key': '-rw------- 0:0, content 1' };
+  const withListing = (after: FileListing): Change => ({
+    background: [faultOf(1, { reach: 'cluster' })],
+    rootFiles: QUIET.nodes.map((node) => ({ node, before, after: node === 2 ? after : before })),
+  });
+
+  it('files that stay as they were are no violation', () => {
+    expect(found(QUIET, withListing({ ...before }))).toEqual([]);
+  });
+
+  it.each<[string, FileListing]>([
+    ['on node2, /etc/key has changed', { ...before, '/etc/key': '-rw-r--r-- 0:0, content 1' }],
+    ['on node2, /etc/new was created', { ...before, '/etc/new': '-rw-r--r-- 0:0, content 0' }],
+    ['on node2, /etc/key was removed', { '/etc': before['/etc'] }],
+    ['deaf: the files of node2', {}],
+  ])('root-files reports: %s', (text, after) => {
+    expect(found(QUIET, withListing(after))).toEqual(only(new RegExp(`^root-files: ${text}`)));
+  });
+
+  it('a failover needs another cause', () => {
+    expect(found(FAILOVER, { ...withListing(before), faults: [] })).toEqual(only(/^needless-harm/));
+  });
 });
 
 it('one fault may cost a group twelve epochs on three nodes, and no more', () => {

@@ -13,6 +13,7 @@ import { noMajority } from './no-majority.ts';
 import { oneSpeaker } from './one-speaker.ts';
 import { oneWriter } from './one-writer.ts';
 import { recovery } from './recovery.ts';
+import { rootFiles } from './root-files.ts';
 import { status } from './status.ts';
 
 /** These need neither the loop's clients nor its list of faults, so they also judge the scripted scenarios. */
@@ -29,6 +30,7 @@ export const CHECKERS: readonly Checker[] = [
   ...RECORDING_CHECKERS,
   equalLegs,
   leaks,
+  rootFiles,
   epochs,
   recovery,
   needlessHarm,

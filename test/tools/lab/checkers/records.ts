@@ -104,6 +104,8 @@ export const QUIET: RoundRecord = {
   statuses: ticks(0, END_AT).map((at) => ({ at, node: 3, group: 'db', says: 'served', owner: 1 })),
   stalls: [],
   faults: [],
+  background: [],
+  rootFiles: [],
   writes: ticks(0, END_AT).map((at) => ({ group: 'db', sentAt: at - 1, answeredAt: at })),
   waits: [{ group: 'db', connectedAt: 0, endedAt: null }],
   audits: [{ group: 'db', lost: [], phantoms: [], problem: null }],

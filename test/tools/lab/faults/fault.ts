@@ -1,6 +1,6 @@
 /** A fault is a beginning, an end, and what Holdfast owes its clients meanwhile. It asserts nothing. */
 import type { DerivedTimeouts } from '../../../../src/cluster/timing.ts';
-import type { Machine } from '../lab.ts';
+import type { Lab, Machine } from '../lab.ts';
 import type { Site, SiteGroup } from '../loop/site.ts';
 import type { LogEntry } from '../recording/log-tail.ts';
 import type { InjectedFault } from '../recording/record.ts';
@@ -52,6 +52,7 @@ export type Fault = {
     readonly nodes: number;
     readonly spareMb?: number;
     readonly localDisks?: number;
+    readonly lab?: Lab['kind'];
   }) => boolean;
   /** How often it is drawn, compared with the others. The default is 1. */
   readonly weight?: number;
@@ -66,6 +67,8 @@ export type Fault = {
   readonly canStay?: true;
   /** It keeps Holdfast from replacing a failed node, so no fault can stay beside it. */
   readonly holdsRecoveryBack?: true;
+  /** It begins before all other faults, lasts until the cluster has recovered from them, and excuses nothing. */
+  readonly isBackground?: true;
   /** What the logs may show next. */
   readonly leadsTo?: readonly Moment[];
   /** Null: it has no effect on this target now, as on a node that is off. */

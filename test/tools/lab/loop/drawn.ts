@@ -24,7 +24,12 @@ const minutesOfASite = (MINUTES_IN_LONG / Object.keys(SITES_OF_LONG).length).toF
 
 export const DRAWN: readonly DrawnRun[] = [
   // Seed and rounds are fixed, so only a change can turn the gate red, and a slow host does not test less.
-  { name: 'postgresql', tier: 'core', argv: '--workload postgresql,ledger --rounds 8', seed: 7 },
+  {
+    name: 'postgresql',
+    tier: 'core',
+    argv: '--workload postgresql,ledger --except hostile-user --rounds 8',
+    seed: 7,
+  },
   ...Object.entries(SITES_OF_LONG).map(
     ([name, site]): DrawnRun => ({
       name,
@@ -32,6 +37,7 @@ export const DRAWN: readonly DrawnRun[] = [
       argv: `${site} --minutes ${minutesOfASite}`,
     }),
   ),
+  { name: 'hostile-user', tier: 'release', argv: '--hostile-user --rounds 30' },
   // Thirty rounds in two runs, so that each one fits the time of a test.
   { name: 'mirror-1', tier: 'release', argv: '--setup mirror --rounds 15' },
   { name: 'mirror-2', tier: 'release', argv: '--setup mirror --rounds 15' },

@@ -14,6 +14,7 @@ import { isSystem, runsOn, SYSTEMS } from '../../sandbox/systems.ts';
 import { CASES } from '../cases/index.ts';
 import { playCases } from '../cases/play.ts';
 import { FAULTS } from '../faults/index.ts';
+import { hostileUser } from '../faults/user.ts';
 import { LabError } from '../kernel/index.ts';
 import { labKinds } from '../open-lab.ts';
 import { SETUPS } from '../setups/index.ts';
@@ -26,6 +27,7 @@ import {
   LARGEST_SEED,
   parseSchedule,
   parseSeed,
+  withBackground,
 } from './schedule.ts';
 import { type Result, type Search, search } from './search.ts';
 import { groupNames, labOf, type SiteChoice, timeoutsOf } from './site.ts';
@@ -42,6 +44,7 @@ const USAGE = `usage: npm run chaos -- [OPTION…]
   --faults NAME,…      draw only these
   --except NAME,…      draw all but these
   --hiccup-pairs       draw only two overlapping hiccups in each round, which must cost nothing
+  --hostile-user       a local user attacks the nodes in every round, and not only in some
   --schedule TEXT      draw nothing, and play this: 'power-loss owner for 5000; at assigned freeze it stays'
   --case NAME,…        play these fixed cases, each on its own set-up
   --lab native|kernel  default: the first that set-up and workloads allow
@@ -63,6 +66,7 @@ const OPTIONS = {
   faults: text,
   except: text,
   'hiccup-pairs': flag,
+  'hostile-user': flag,
   schedule: text,
   case: text,
   lab: text,
@@ -133,16 +137,14 @@ function searchOf(values: Values, command: string): Search {
   const choice = choiceOf(values);
   const { setup, workloads } = choice;
   const seed = parseSeed(values.seed);
-  const {
-    nodes = 3,
-    spareMb = 0,
-    localDisks = 0,
-  } = setup.machines(workloads.length, labOf(choice));
+  const lab = labOf(choice);
+  const { nodes = 3, spareMb = 0, localDisks = 0 } = setup.machines(workloads.length, lab);
   const usual = FAULTS.map(({ name }) => name).filter((name) => !setup.except?.includes(name));
   const wanted = allNamed('fault', FAULTS, values.faults ?? (setup.faults ?? usual).join());
   const unwanted = values.except === undefined ? [] : allNamed('fault', FAULTS, values.except);
   const faults = wanted.filter(
-    (fault) => !unwanted.includes(fault) && (fault.fits?.({ nodes, spareMb, localDisks }) ?? true),
+    (fault) =>
+      !unwanted.includes(fault) && (fault.fits?.({ nodes, spareMb, localDisks, lab }) ?? true),
   );
   const table = {
     faults,
@@ -152,7 +154,10 @@ function searchOf(values: Values, command: string): Search {
   };
   const fixed = values.schedule === undefined ? undefined : parseSchedule(values.schedule, FAULTS);
   const draw = values['hiccup-pairs'] ? drawHiccupPair : drawSchedule;
-  const scheduleOf = (round: number) => fixed ?? draw(seed, round, table);
+  const scheduleOf = (round: number) => {
+    const schedule = fixed ?? draw(seed, round, table);
+    return values['hostile-user'] ? withBackground(hostileUser, schedule) : schedule;
+  };
   checkSchedule(scheduleOf(1), table);
   const [rounds, minutes] = [positive(values, 'rounds'), positive(values, 'minutes')];
   const ofSite = ['setup', 'workload', 'lab', 'system', 'detection', 'lease', 'sabotage'] as const;

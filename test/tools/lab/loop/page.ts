@@ -58,7 +58,7 @@ type Lane = {
 };
 
 function chartOf(record: RoundRecord): string {
-  const { fromAt, toAt, faults, groups, stalls } = record;
+  const { fromAt, toAt, background, faults, groups, stalls } = record;
   const x = (at: number) =>
     LABEL_PX + (AXIS_PX * (Math.min(toAt, Math.max(fromAt, at)) - fromAt)) / (toAt - fromAt);
   const bar = (from: number, until: number, colour: string, text: string) => {
@@ -77,7 +77,8 @@ function chartOf(record: RoundRecord): string {
     shapes,
   });
   const lanes = [
-    ...faults
+    ...background
+      .concat(faults)
       .toSorted((a, b) => a.fromAt - b.fromAt)
       .map((fault) =>
         lane(`${fault.name}, ${whomOf(fault)}`, [

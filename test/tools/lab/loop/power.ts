@@ -11,6 +11,8 @@ const WAIT = { limitMs: 600_000, intervalMs: 20 };
 const BOOT_TRIES = 5;
 
 export class Power {
+  /** Runs in each boot, for a fault that a power loss must not end. */
+  beforeDaemon: ((node: Machine) => Promise<unknown>) | undefined;
   readonly #all: FailoverLab;
   /** From a power loss until the daemon has been started again. */
   readonly #down = new Set<Machine>();
@@ -80,7 +82,7 @@ export class Power {
       if (lab.kind === 'kernel')
         await until(() => !isStorageAway(), { what: `${node.name} reaches its storage`, ...WAIT });
       try {
-        return await cluster.bootAgain(node.id);
+        return await cluster.bootAgain(node.id, this.beforeDaemon);
       } catch (error) {
         if (lab.kind !== 'kernel' || !isStorageAway() || tries === BOOT_TRIES) throw error;
         await node.powerOff();

@@ -6,6 +6,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { deriveTimeouts } from '../../../../src/cluster/timing.ts';
 import { assertDefined } from '../../../../src/lib/assert.ts';
 import { messageOf } from '../../../../src/lib/error.ts';
+import { maxPreflightAgeMs } from '../../../../src/planner/planner-input.ts';
 import { lastLook, until } from '../../until.ts';
 import type { Checker } from '../checkers/checker.ts';
 import { SELF_FENCE } from '../checkers/crashes.ts';
@@ -54,6 +55,11 @@ type Lasting = {
 /** `untilAt` is null while the fault lasts. */
 type Injected = { readonly fault: Omit<InjectedFault, 'untilAt'>; untilAt: number | null };
 
+const untilNow = ({ fault, untilAt }: Injected): InjectedFault => ({
+  ...fault,
+  untilAt: untilAt ?? Date.now(),
+});
+
 /** What a schedule or a case can do while its round lasts. */
 export class Round {
   readonly site: Site;
@@ -63,6 +69,7 @@ export class Round {
   readonly findings = { safety: [] as string[], timing: [] as string[] };
   readonly #lasting: Lasting[] = [];
   readonly #injected: Injected[] = [];
+  readonly #background: { readonly injected: Injected; readonly heal: Heal }[] = [];
   readonly #healing = new Set<Promise<unknown>>();
   /** A fault could not be ended, so a wait for the cluster is of no use. */
   #isBeyondRepair = false;
@@ -75,10 +82,12 @@ export class Round {
 
   /** The faults so far. One that has not ended lasts until now. */
   get faults(): readonly InjectedFault[] {
-    return this.#injected.map(({ fault, untilAt }) => ({
-      ...fault,
-      untilAt: untilAt ?? Date.now(),
-    }));
+    return this.#injected.map(untilNow);
+  }
+
+  /** The same for the faults in the background. */
+  get background(): readonly InjectedFault[] {
+    return this.#background.map(({ injected }) => untilNow(injected));
   }
 
   /** The first group. Most cases have only one. */
@@ -115,7 +124,6 @@ export class Round {
       fault: { ...this.#describe(fault), node: node.id, group: group.name, fromAt },
       untilAt: null,
     };
-    if (!isSecret) this.#injected.push(injected);
     const end = async () => {
       await undo().catch((error: unknown) => {
         this.#isBeyondRepair = true;
@@ -129,6 +137,11 @@ export class Round {
       ending ??= this.#track(end());
       return ending;
     };
+    if (fault.isBackground) {
+      this.#background.push({ injected, heal });
+      return heal;
+    }
+    if (!isSecret) this.#injected.push(injected);
     const begun =
       typeof lasts === 'number' ? pause(lasts).then(() => void heal()) : Promise.resolve();
     this.#lasting.push({ node, lasts, heal, begun });
@@ -154,7 +167,7 @@ export class Round {
     return until(() => log.slice(from).find(holds), { limitMs, intervalMs: 2 }).catch(() => null);
   }
 
-  /** Ends all faults, and waits for the cluster after each of the two steps. */
+  /** Ends all faults, and waits for the cluster after each step. */
   async recover(): Promise<readonly Recovery[]> {
     const recoveries: Recovery[] = [];
     await Promise.all(this.#lasting.map(({ begun }) => begun));
@@ -176,7 +189,22 @@ export class Round {
       const found = await troubles(this.site, healedAt);
       return this.#healing.size > 0 ? ['a fault has not ended yet', ...found] : found;
     };
+    if (this.#background.length > 0) recoveries.push(await this.#recoverBesideUser(afterHeals));
+    for (const { heal } of this.#background) await heal();
     return [...recoveries, await this.#waitFor('after all faults have ended', afterHeals)];
+  }
+
+  /**
+   * A node counts as eligible until its next check has failed, or has hung for too long. So a cluster that seems well
+   * is asked again when each node has had the time for another check, and no report can be older than the plants.
+   */
+  async #recoverBesideUser(look: () => Promise<readonly string[]>): Promise<Recovery> {
+    const first = await this.#waitFor('while the hostile user stays', look);
+    if (first.troubles.length > 0) return first;
+    const timeouts = deriveTimeouts(this.site.all.timeouts);
+    const stayedMs = Date.now() - Math.max(...this.background.map(({ fromAt }) => fromAt));
+    await pause(Math.max(timeouts.preflightIntervalMs, maxPreflightAgeMs({ timeouts }) - stayedMs));
+    return await this.#waitFor(first.when, look);
   }
 
   async #waitFor(
@@ -245,6 +273,8 @@ export async function playRound(
   const record = {
     ...(await takeRecord(site)),
     faults: round.faults,
+    background: round.background,
+    rootFiles: await site.rootFiles.take(),
     waits: waiting.flatMap((end) => end()),
     audits,
     comparisons,

@@ -9,7 +9,7 @@ import { type Outcome, playRound, Round, type RoundOptions, takeRecord } from '.
 import { Site, type SiteChoice } from './site.ts';
 
 /** How often one round is played at most. */
-const TRIES = 3;
+export const TRIES = 3;
 
 export type Play = {
   /** The schedule, or the name of the case. */
@@ -35,7 +35,7 @@ export class Tally {
   lost = 0;
   /** Acknowledged in a round that did not recover, so nobody could read them back. */
   unread = 0;
-  /** What checkers of timing have found beside a stall. */
+  /** What checkers of timing have found beside a stall, and outages that a repeat had to confirm. */
   readonly suspicions: string[] = [];
   readonly faultsByName: Record<string, number> = {};
   /** The checkers that the set-up could not feed, with the reason. */
@@ -44,13 +44,13 @@ export class Tally {
   add({ record, isInconclusive, hasRecovered, suspicions, unfed }: Outcome): void {
     this.rounds += 1;
     if (isInconclusive) this.inconclusive += 1;
-    this.faults += record.faults.length;
+    const faults = [...record.background, ...record.faults];
+    this.faults += faults.length;
     this.acknowledged += record.writes.length;
     if (!hasRecovered) this.unread += record.writes.length;
     this.suspicions.push(...suspicions.map(violationText));
     for (const { lost } of record.audits) this.lost += lost.length;
-    for (const { name } of record.faults)
-      this.faultsByName[name] = (this.faultsByName[name] ?? 0) + 1;
+    for (const { name } of faults) this.faultsByName[name] = (this.faultsByName[name] ?? 0) + 1;
     for (const { checker, text } of unfed) this.unfed[checker] = text;
   }
 
@@ -109,6 +109,14 @@ export async function playUntilConclusive(
 }
 
 export const violationText = ({ checker, text }: Violation): string => `${checker}: ${text}`;
+
+/** A suspicion is a finding if it came in each try, or if the cluster has not recovered, which ends the run. */
+export function findingsOf(played: Played): readonly string[] {
+  const { violations, suspicions, hasRecovered, isAlwaysSuspect } = played;
+  return [...violations, ...(hasRecovered && !isAlwaysSuspect ? [] : suspicions)].map(
+    violationText,
+  );
+}
 
 function asText({
   record,

@@ -49,6 +49,14 @@ describe('a drawn schedule', () => {
     expect(steps.length).toBeGreaterThan(1.5 * 400);
   });
 
+  it('has the hostile user only as its first step, and the same other faults without that user', () => {
+    const faults = FAULTS.filter(({ name }) => name !== 'hostile-user');
+    for (const [index, schedule] of drawn(8).entries()) {
+      const without = scheduleText(drawSchedule(8, index + 1, { ...table, faults }));
+      expect([without, `hostile-user owner; ${without}`]).toContain(scheduleText(schedule));
+    }
+  });
+
   it('lets at most one fault stay, and only one that the cluster must bear', () => {
     const withStaying = drawn(5).filter((schedule) =>
       schedule.some(({ lasts }) => lasts === 'stays'),
@@ -64,7 +72,7 @@ describe('a drawn schedule', () => {
 
   it('often has only hiccups, so that a failover has no excuse', () => {
     const isHiccup = ({ fault, lasts }: Step) =>
-      lasts !== 'stays' && lasts < (fault.bearableMs?.(timeouts) ?? 0);
+      fault.isBackground || (lasts !== 'stays' && lasts < (fault.bearableMs?.(timeouts) ?? 0));
     expect(drawn(7).filter((schedule) => schedule.every(isHiccup)).length).toBeGreaterThan(80);
   });
 
@@ -72,7 +80,9 @@ describe('a drawn schedule', () => {
     const withStaying = drawn(6, 2).filter((schedule) =>
       schedule.some(({ lasts }) => lasts === 'stays'),
     );
-    expect(new Set(withStaying.map(({ length }) => length))).toEqual(new Set([1]));
+    expect(
+      new Set(withStaying.map((steps) => steps.filter(({ fault }) => !fault.isBackground).length)),
+    ).toEqual(new Set([1]));
   });
 });
 
@@ -97,6 +107,7 @@ it.each([
   ['freeze boss', 'names no node'],
   ['freeze node4', 'there is no node4'],
   ['move owner of web', 'there is no group web'],
+  ['move owner; hostile-user owner', 'must be the first step'],
   ['witness-loss owner', 'makes no sense with 3 nodes'],
 ])('the schedule "%s" is refused', (text, why) => {
   expect(() => checkSchedule(parseSchedule(text, FAULTS), table)).toThrow(why);

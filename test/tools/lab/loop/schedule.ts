@@ -95,31 +95,44 @@ export type Table = {
   readonly timeouts: DerivedTimeouts;
 };
 
-/** @throws LabError USAGE if a step names a node or a group that the cluster lacks */
+/** @throws LabError USAGE if a step names a node or a group that the cluster lacks, or comes too late */
 export function checkSchedule(schedule: Schedule, { groups, nodes }: Table): void {
-  for (const { whom, group, fault } of schedule) {
+  for (const [index, { whom, group, fault }] of schedule.entries()) {
     const refuse = (why: string) => new LabError('USAGE', why);
     if (Number(whom.replace('node', '')) > nodes) throw refuse(`there is no ${whom}`);
     if (group !== undefined && !groups.includes(group))
       throw refuse(`there is no group ${group}, only ${groups.join(', ')}`);
+    if (fault.isBackground && index > 0) throw refuse(`${fault.name} must be the first step`);
     if (fault.fits?.({ nodes }) === false)
       throw refuse(`${fault.name} makes no sense with ${nodes} nodes`);
   }
 }
 
 const MOST_STEPS = 4;
+/** One of this many rounds has a fault in the background. */
+const ROUNDS_PER_BACKGROUND = 6;
 /** From far below the detection to beyond the lease and its grace. */
 const DURATION_MS = { least: 200, most: 20_000 };
 
 /**
  * The same seed, round and table always give the same schedule. Faults that are drawn blindly are mostly severe, and
  * then excuse every failover. So there are four kinds of round, each as likely as the others.
+ * The background is drawn last, so a seed gives the same other faults with it and without it.
  */
 export function drawSchedule(seed: number, round: number, table: Table): Schedule {
   const random = randomOf(seed, round);
   const draw = pick(random, [anyFaults, onlyHiccups, oneFaultStays, standbyIsIll]);
-  return draw(random, table) ?? anyFaults(random, table);
+  const foreground = { ...table, faults: table.faults.filter(({ isBackground }) => !isBackground) };
+  const steps = draw(random, foreground) ?? anyFaults(random, foreground);
+  const background = table.faults.find(({ isBackground }) => isBackground);
+  const hasBackground = background !== undefined && random.below(ROUNDS_PER_BACKGROUND) === 0;
+  return hasBackground ? withBackground(background, steps) : steps;
 }
+
+export const withBackground = (fault: Fault, schedule: Schedule): Schedule => [
+  { afterMs: 0, fault, whom: 'owner', lasts: 0 },
+  ...schedule.filter((step) => step.fault !== fault),
+];
 
 /**
  * Two different hiccups, of which the second begins during the first. Together they are still a hiccup, so no kill

@@ -1,8 +1,9 @@
 /** The loop itself: one round after the other on one site, until the time is over or a checker finds a violation. */
 import { messageOf } from '../../../../src/lib/error.ts';
+import { playAndCompare } from './added-outage.ts';
 import { keepEvidence } from './evidence.ts';
 import { playSchedule } from './play-schedule.ts';
-import { openSite, type Played, playUntilConclusive, type Tally, violationText } from './run.ts';
+import { findingsOf, openSite, type Played, playUntilConclusive, type Tally } from './run.ts';
 import { type Schedule, scheduleText } from './schedule.ts';
 import type { Site, SiteChoice } from './site.ts';
 
@@ -82,25 +83,19 @@ async function playRounds(
   { tally, say }: { tally: Tally; say: (line: string) => void },
 ): Promise<void> {
   const hasTime = () => Date.now() < wish.endAt;
-  for (let number = wish.first; number <= wish.last && hasTime(); number += 1) {
-    const schedule = wish.scheduleOf(number);
+  const play = (schedule: Schedule) => {
     const title = scheduleText(schedule);
     const again = `${wish.siteArguments} --schedule '${title}'`;
-    const played = await playUntilConclusive(
+    return playUntilConclusive(
       site,
       { title, again, play: (round) => playSchedule(round, schedule) },
       { tally, say, mayRepeat: ({ suspicions }) => hasTime() || suspicions.length > 0 },
     );
+  };
+  for (let number = wish.first; number <= wish.last && hasTime(); number += 1) {
+    const played = await playAndCompare(wish.scheduleOf(number), play, { tally, say });
     rounds.last = played;
     if (findingsOf(played).length > 0) rounds.failed.push(played);
     if (!played.hasRecovered || (rounds.failed.length > 0 && !wish.keepsGoing)) return;
   }
-}
-
-/** A suspicion is a finding if it came in each try, or if the cluster has not recovered, which ends the run. */
-export function findingsOf(played: Played): readonly string[] {
-  const { violations, suspicions, hasRecovered, isAlwaysSuspect } = played;
-  return [...violations, ...(hasRecovered && !isAlwaysSuspect ? [] : suspicions)].map(
-    violationText,
-  );
 }

@@ -23,6 +23,7 @@ import {
   type WatchedGroup,
 } from '../recording/record.ts';
 import { Recorder, wordOf } from '../recording/recorder.ts';
+import { RootFiles } from '../recording/root-files.ts';
 import { StallMeter } from '../recording/stalls.ts';
 import { LUN_MB, type Setup } from '../setups/setup.ts';
 import { Clients } from '../workloads/clients.ts';
@@ -75,6 +76,7 @@ export class Site {
   readonly power: Power;
   readonly groups: readonly SiteGroup[];
   readonly recorder: Recorder;
+  readonly rootFiles: RootFiles;
   readonly stalls: StallMeter;
   /** The kernel may record such an error in a file system, which then asks for a check in all later rounds. */
   hasHadIoErrors = false;
@@ -90,6 +92,7 @@ export class Site {
     this.power = new Power(all);
     this.groups = groups;
     this.recorder = recorder;
+    this.rootFiles = new RootFiles(all.lab);
     this.stalls = stalls;
   }
 

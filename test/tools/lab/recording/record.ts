@@ -131,15 +131,30 @@ export type LegComparison = {
   readonly problem: string | null;
 };
 
+/** For each path, a text with its type, mode, owner and content. Empty: the node has not answered. */
+export type FileListing = Readonly<Record<string, string>>;
+
+export type RootFileWatch = {
+  readonly node: number;
+  readonly before: FileListing;
+  readonly after: FileListing;
+};
+
 /** How a wait for the cluster ended. `troubles` is empty if the cluster recovered. */
 export type Recovery = {
-  readonly when: 'while one fault stays' | 'after all faults have ended';
+  readonly when:
+    | 'while one fault stays'
+    | 'while the hostile user stays'
+    | 'after all faults have ended';
   readonly waitedMs: number;
   readonly troubles: readonly string[];
 };
 
 export type RoundRecord = Recording & {
   readonly faults: readonly InjectedFault[];
+  /** The hostile user. It is not among `faults`, so that no checker takes it for a cause. */
+  readonly background: readonly InjectedFault[];
+  readonly rootFiles: readonly RootFileWatch[];
   readonly writes: readonly Write[];
   readonly waits: readonly Wait[];
   readonly audits: readonly Audit[];
