@@ -1,5 +1,5 @@
 /**
- * Finds the processes of an installed program. It never asks a file system that they use, because that may hang.
+ * Finds the processes of a program. It never asks a file system that they use, because that may hang.
  *
  * What /proc shows is partly a claim. A process chooses its own name. The links `exe` and `cwd` show a path also for a
  * file in a user's own mount namespace, where that user can create any path. So a path counts only together with the id
@@ -31,7 +31,10 @@ export type Location = {
 };
 
 export type FoundProcess = ProcessMark & {
+  /** The name that it claims. */
   readonly program: string;
+  /** It runs the installed program of that name. Otherwise it is another build, or a forgery. */
+  readonly isInstalled: boolean;
   /** Its working directory. */
   readonly directory: Location;
 };
@@ -46,7 +49,7 @@ export type Wanted = {
 };
 
 /**
- * The living processes of these programs, oldest first. It leaves out the children of this process. It also leaves out
+ * The living processes with these names, oldest first. It leaves out the children of this process. It also leaves out
  * those in another mount namespace, where a path means something else, and those in another user namespace, which can
  * change their link `exe`.
  */
@@ -59,18 +62,18 @@ export async function findProcesses(wanted: Wanted): Promise<readonly FoundProce
   const found: FoundProcess[] = [];
   for (const { pid, program } of named) {
     await slices.next();
-    const isProgram = (path: string) => installed.get(program)?.includes(withoutDeleted(path));
     const isCandidate = () =>
       uids.includes(statusOf(pid, 'Uid')) &&
-      isProgram(linkOf(`/proc/${pid}/exe`)) &&
       sharesNamespace(pid, 'mnt') &&
       sharesNamespace(pid, 'user');
     const mark = isCandidate() && statusOf(pid, 'PPid') !== process.pid ? markOf(pid) : null;
     if (mark === null) continue;
     const [file, directory] = await Promise.all([locate(pid, 'exe'), locate(pid, 'cwd')]);
-    if (file?.mount !== 'visible' || !isProgram(file.path) || directory === null) continue;
+    if (file === null || directory === null) continue;
+    const paths = installed.get(program) ?? [];
+    const isInstalled = file.mount === 'visible' && paths.includes(withoutDeleted(file.path));
     // The pid may have passed to another process meanwhile.
-    if (isCandidate() && isRunning(mark)) found.push({ ...mark, program, directory });
+    if (isCandidate() && isRunning(mark)) found.push({ ...mark, program, isInstalled, directory });
   }
   return found.sort((a, b) => a.startTicks - b.startTicks || a.pid - b.pid);
 }

@@ -30,7 +30,7 @@ export async function requireSafeToCreate(
     if (exposed === null) continue;
     const detail =
       `root creates ${path} (${origin}), but another user can write to ${exposed}; ` +
-      'choose another place, or fix that with chown root and chmod go-w';
+      'choose a place below directories that only root can write to';
     throw new HoldfastError('PATH_NOT_TRUSTED', { detail });
   }
 }

@@ -7,7 +7,9 @@
  * and the restart in place stops it gracefully and starts Holdfast's own.
  *
  * A process is such a server only if root or the service's user runs the installed program in the real directory.
- * Any other process is left alone, whatever its name.
+ * If they run another program there under the server's name, it is a *lookalike*. A start cannot ignore it, because it
+ * may be another build, and Redis has no lock against a second server. But it may be a forgery, so it gets only seconds
+ * to exit. Any other process is left alone, whatever its name.
  *
  * The search runs only while the resource's own server is down. It goes on in maintenance, when no monitor asks.
  */
@@ -20,6 +22,7 @@ import { realpath } from '../../linux/files.ts';
 import { KeyedMutex } from '../../linux/keyed-mutex.ts';
 import { isWithin, mountAt, mountOver, mounts } from '../../linux/mounts.ts';
 import { type FoundProcess, findProcesses } from '../../linux/process/find.ts';
+import { isRunning, type ProcessMark, signalIfRunning } from '../../linux/process/process.ts';
 import type { ActionContext } from '../agent.ts';
 import { keyOf } from '../base-agent.ts';
 import type { ApplicationAgent } from '../types/application/agent.ts';
@@ -29,6 +32,8 @@ import type { Service } from './port.ts';
 const LOOK_EVERY_MS: Millis = 100;
 /** The tool may belong to another instance of the program, so its end is not awaited for longer. */
 export const TOOL_WAIT_MS: Millis = 5_000;
+/** After SIGTERM, and again after SIGKILL. */
+const LOOKALIKE_WAIT_MS: Millis = 1_000;
 /** A server may fork while its processes are moved. Once it is inside, its children are too. */
 const MOST_PASSES = 5;
 
@@ -40,6 +45,8 @@ export type Subject = {
   readonly isDetached?: true;
   readonly pidFile: string | undefined;
 };
+
+type Look = { hasTakenIn: boolean; isToolRunning: boolean; lookalikes: readonly ProcessMark[] };
 
 export class OutsideServers {
   readonly #applications: ApplicationAgent;
@@ -80,12 +87,23 @@ export class OutsideServers {
 
   async isToolRunning(): Promise<boolean> {
     const tool = this.#programs?.tool;
-    return tool !== undefined && (await this.#find([tool])).length > 0;
+    return tool !== undefined && (await this.#find([tool])).some(({ isInstalled }) => isInstalled);
   }
 
   /** Looks once. Returns whether a server was taken in. @throws HoldfastError CGROUP_FAILED */
   async takeIn(subject: Subject): Promise<boolean> {
     return (await this.#look(subject)).hasTakenIn;
+  }
+
+  /** Like `takeIn`, and ends the lookalikes. */
+  async takeInBeforeStart(subject: Subject): Promise<void> {
+    const { lookalikes } = await this.#look(subject);
+    for (const signal of ['SIGTERM', 'SIGKILL'] as const) {
+      for (const lookalike of lookalikes) signalIfRunning(lookalike, signal);
+      const untilMs = this.#clock.now() + LOOKALIKE_WAIT_MS;
+      while (lookalikes.some(isRunning) && this.#clock.now() < untilMs)
+        await this.#clock.after(LOOK_EVERY_MS, subject.application.signal);
+    }
   }
 
   /**
@@ -119,19 +137,23 @@ export class OutsideServers {
 
   #look({ application, directory, isDetached, pidFile }: Subject) {
     return this.#turns.run(keyOf(application), async () => {
-      const look = { hasTakenIn: false, isToolRunning: false };
+      const look: Look = { hasTakenIn: false, isToolRunning: false, lookalikes: [] };
       if (this.#programs === undefined) return look;
       const { server, tool } = this.#programs;
       const path = this.#realPaths.get(directory) ?? directory;
       const location = { path, mount: isDetached ? 'elsewhere' : 'visible' };
       for (let pass = 0; pass < MOST_PASSES; pass += 1) {
         const found = await this.#find(tool === undefined ? [server] : [server, tool]);
-        look.isToolRunning = found.some(({ program }) => program === tool);
+        look.isToolRunning = found.some(
+          ({ program, isInstalled }) => isInstalled && program === tool,
+        );
         // Beside a running server, a second one fails at its lock and ends by itself.
         if (!look.hasTakenIn && this.#applications.runs(application)) break;
-        const servers = found.filter(
+        const onData = found.filter(
           (process) => process.program === server && isEqual(process.directory, location),
         );
+        const servers = onData.filter(({ isInstalled }) => isInstalled);
+        look.lookalikes = onData.filter(({ isInstalled }) => !isInstalled);
         if (servers.length === 0) break;
         const mainPid = pidFile === undefined ? null : await pidIn(pidFile);
         if (!(await this.#applications.takeIn(application, servers, mainPid))) break;

@@ -130,7 +130,7 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
     // A server that fails to start removes its PID file too, so only the status counts.
     const isGracefulExit: OwnLogic['isGracefulExit'] = async ({ status }) => status === 0;
     const starting = { ...context, setUp, isGracefulExit };
-    await this.#outside.takeIn(subject);
+    await this.#outside.takeInBeforeStart(subject);
     let isCrossed = this.#applications.runsForeign(action);
     for (let tries = 1; ; tries += 1) {
       if (isCrossed) {

@@ -42,5 +42,5 @@ function hasCreatedSharedMemory(pid: number): boolean {
 
 async function runsPostgres(pid: number): Promise<boolean> {
   const wanted = { programs: ['postgres'], directories: programDirectories, user: 'postgres' };
-  return (await findProcesses(wanted)).some((server) => server.pid === pid);
+  return (await findProcesses(wanted)).some((server) => server.isInstalled && server.pid === pid);
 }
