@@ -67,6 +67,7 @@ function againstFilesystem(mountPoint: string): readonly Plant[] {
     ['nobody', 'namespace', mountPoint, 'pipe'],
     ['nobody', 'namespace', mountPoint, 'fuse'],
     ['nobody', 'fuse', `${shared}/fuse`],
+    ['nobody', 'fuse', `${HOME}/holds${mountPoint}`, shared],
   ];
 }
 
