@@ -61,10 +61,7 @@ export type Holders = {
   readonly users: readonly FilesystemUser[];
   /** They keep a namespace alive that a user has made, and that has a copy. An unmount may still propagate to it. */
   readonly residents: readonly FilesystemUser[];
-  /**
-   * They are not root's, and hold something that may hide a copy: a user's namespace whose mounts /proc does not show,
-   * a directory in a detached mount, or descriptors that wait in a socket.
-   */
+  /** They are not root's, and keep a user's namespace alive that hides mounts from /proc, as by a chroot. */
   readonly suspects: readonly FilesystemUser[];
   /** The files of the namespaces without a process whose mounts are unknown. */
   readonly unread: readonly string[];

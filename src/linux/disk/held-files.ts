@@ -20,8 +20,6 @@ export type DescriptorInfo = {
   readonly inode: string;
   /** Of open(2). */
   readonly flags: number;
-  /** It is a Unix socket, and descriptors wait in its queue. */
-  readonly carriesFiles: boolean;
 };
 
 export function descriptorInfo(pid: number | 'self', fd: number | string): DescriptorInfo {
@@ -30,7 +28,6 @@ export function descriptorInfo(pid: number | 'self', fd: number | string): Descr
     mountId: Number(/\nmnt_id:\s*(\d+)/.exec(text)?.[1]),
     inode: /\nino:\s*(\d+)/.exec(text)?.[1] ?? '',
     flags: Number.parseInt(/\nflags:\s*(\d+)/.exec(text)?.[1] ?? '', 8),
-    carriesFiles: /\nscm_fds:\s*[1-9]/.test(text),
   };
 }
 

@@ -3,15 +3,17 @@
  *
  * A dead disk never answers, so each step has a deadline. These deadlines are shares of the timeout.
  *
- * Root never enters a mount namespace that a user has made. A copy there goes by propagation, or with the last process
- * that keeps the namespace alive.
+ * Root never enters a mount namespace that a user has made. A copy there goes by propagation, with its mount point, or
+ * with the last process that keeps the namespace alive.
  */
 import type { Clock } from '../../lib/clock.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { abortable, withDeadline } from '../deadline.ts';
+import { recreateDirectory } from '../host/trusted-path.ts';
 import { isRunning, isStuckInExit, sendSignal } from '../process/process.ts';
 import { run } from '../process/run.ts';
+import { Slices } from '../process/slices.ts';
 import {
   FilesystemHolders,
   type FilesystemUser,
@@ -20,6 +22,8 @@ import {
   type MountedFilesystem,
   processAsText,
 } from './filesystem-holders.ts';
+import { abortBusyFuse, waitsForFuse } from './fuse-abort.ts';
+import { isOfUser, MountNamespaces } from './mount-namespaces.ts';
 import { type UnmountJob, unmountAll } from './unmounter/client.ts';
 
 export type RemovalOptions = {
@@ -37,6 +41,10 @@ export const LAST_RESORT = 0.8;
 const RESIDENTS_GRACE_MS: Millis = 1_000;
 /** Suspects get SIGTERM after this long without a known holder, and SIGKILL after twice as long. */
 const SUSPECTS_STEP_MS: Millis = 500;
+/** After this long without a known holder, the suspects have had their signals too. */
+const IN_VAIN_MS: Millis = 2_000;
+/** A killed process may wait this long for a FUSE server. */
+const FUSE_GRACE_MS: Millis = 500;
 /** Of each kind in a message. A user can start thousands of processes. */
 const MOST_NAMED = 20;
 
@@ -49,12 +57,15 @@ export class HolderRemoval {
   readonly #beganMs: Millis;
   readonly #holders: FilesystemHolders;
   readonly #signalled = new Set<number>();
+  /** Those that have got SIGKILL, by pid, with the time of the first one. */
+  readonly #dying = new Map<number, FilesystemUser & { readonly sinceMs: Millis }>();
   /** The users and residents of all scans so far, by pid. */
   readonly #seen = new Map<number, FilesystemUser>();
   /** When the residents got their turn; null before that. */
   #residentsSinceMs: Millis | null = null;
   /** Since when no known holder is left, and the suspects of the last scan; null while there is a known holder. */
   #unexplained: { readonly sinceMs: Millis; readonly pids: ReadonlySet<number> } | null = null;
+  #hasTriedMountPoint = false;
 
   constructor(options: RemovalOptions, isSpared?: IsSpared) {
     this.#options = options;
@@ -62,9 +73,30 @@ export class HolderRemoval {
     this.#holders = new FilesystemHolders(options.subject, isSpared);
   }
 
-  /** Null if the time for it is over. */
+  /** Null if the time for it is over. It first frees the killed holders that cannot exit. */
   async look(): Promise<Holders | null> {
+    this.#freeFromFuse();
     return this.isOver(LAST_RESORT) ? null : await this.within(LAST_RESORT, this.#holders.look());
+  }
+
+  /**
+   * Takes the inherited copies out of all namespaces, also out of those that /proc does not show, and harms no process.
+   * The kernel does that when their mount point is removed: see "Restrictions" in mount_namespaces(7). Call it after
+   * the unmount. It waits while root has a mount at that place, which may be in use, or may be a sandbox's protection.
+   */
+  async recreateMountPoint(): Promise<void> {
+    if (this.#hasTriedMountPoint) return;
+    const { directory } = this.#options.subject;
+    const namespaces = new MountNamespaces();
+    if ((await this.within(this.stepShare, namespaces.ofAllThreads(new Slices()))) === null) return;
+    const ofRoot = namespaces.all.flatMap((view) => (isOfUser(view) ? [] : view.mounts));
+    if (ofRoot.some((mount) => mount.directory === directory)) return;
+    this.#hasTriedMountPoint = true;
+    // It fails if the directory is immutable or not empty. The signals then end the copies.
+    await this.within(
+      this.stepShare,
+      recreateDirectory(directory).catch(() => {}),
+    );
   }
 
   /** `killFrom` is a share of the timeout. */
@@ -115,15 +147,32 @@ export class HolderRemoval {
     for (const suspect of suspects) if (pids.has(suspect.pid)) this.#send(suspect, signal);
   }
 
+  /** No step is left, because the holder is one that /proc does not show. */
+  get isInVain(): boolean {
+    if (this.#unexplained === null || !this.isOver(SIGKILL_FROM)) return false;
+    return this.#options.clock.now() - this.#unexplained.sinceMs >= IN_VAIN_MS;
+  }
+
   get #isGraceOver(): boolean {
     if (this.#residentsSinceMs === null) return false;
     const waitedMs = this.#options.clock.now() - this.#residentsSinceMs;
     return waitedMs >= RESIDENTS_GRACE_MS || this.isOver(SIGKILL_FROM);
   }
 
+  #freeFromFuse(): void {
+    const nowMs = this.#options.clock.now();
+    const stuck = [...this.#dying.values()].filter(
+      ({ uid, pid, sinceMs }) => uid > 0 && nowMs - sinceMs >= FUSE_GRACE_MS && waitsForFuse(pid),
+    );
+    for (const uid of new Set(stuck.map((holder) => holder.uid)))
+      if (abortBusyFuse(uid) > 0) this.killed.add(`aborted the hanging FUSE mounts of uid ${uid}`);
+  }
+
   #send(user: FilesystemUser, signal: 'SIGTERM' | 'SIGKILL'): void {
     if (!isRunning(user) || (signal === 'SIGTERM' && this.#signalled.has(user.pid))) return;
     this.#signalled.add(user.pid);
+    if (signal === 'SIGKILL' && !this.#dying.has(user.pid))
+      this.#dying.set(user.pid, { ...user, sinceMs: this.#options.clock.now() });
     try {
       process.kill(user.pid, signal);
       this.byForce ||= signal === 'SIGKILL';

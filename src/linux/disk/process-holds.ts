@@ -4,21 +4,14 @@
  * An open file names its mount ID, and a mount table names the device of that ID. No table lists a detached mount, so
  * that needs a statx(2), with a deadline.
  */
-import { constants } from 'node:fs';
 import type { Millis } from '../../lib/ids.ts';
 import { monotonicClock } from '../clock.ts';
 import { withDeadline } from '../deadline.ts';
 import { closeInThreadPool } from '../descriptors.ts';
 import { cLibrary } from '../native.ts';
+import { statusOf } from '../process/process.ts';
 import type { Slices } from '../process/slices.ts';
-import {
-  cachedStat,
-  cachedStatNow,
-  descriptorInfo,
-  holdLink,
-  mountIdBehind,
-  O_PATH,
-} from './held-files.ts';
+import { cachedStat, descriptorInfo, holdLink, mountIdBehind, O_PATH } from './held-files.ts';
 import { linkOf, namesIn } from './kernel-files.ts';
 import {
   isNamespaceName,
@@ -50,7 +43,6 @@ export class ProcessHolds {
   readonly #listed: ReadonlyMap<number, string>;
   readonly #detached = new Map<number, string>();
   readonly #verdicts = new Map<NamespaceView, Hold>();
-  readonly #deviceOfNamespaces = cachedStatNow('/proc/self/ns/mnt')?.device;
 
   constructor(question: Question) {
     this.#question = question;
@@ -84,11 +76,13 @@ export class ProcessHolds {
   async #byDescriptor(thread: number, fd: string): Promise<Hold> {
     const link = `/proc/${thread}/fd/${fd}`;
     const name = linkOf(link);
-    if (isNamespaceName(name))
-      return this.byNamespace(this.#question.namespaces.keptBy(link, name));
-    if (/^(pipe|anon_inode):/.test(name)) return 'none';
-    const { mountId, flags, carriesFiles } = descriptorInfo(thread, fd);
-    if (name.startsWith('socket:')) return carriesFiles ? 'suspect' : 'none';
+    if (isNamespaceName(name)) {
+      const view = this.#question.namespaces.keptBy(link, name);
+      // The maker can send this descriptor to any server that has a Unix socket, in order to have it killed.
+      return view?.namespace?.maker === statusOf(thread, 'Uid') ? this.byNamespace(view) : 'none';
+    }
+    if (/^(pipe|socket|anon_inode):/.test(name)) return 'none';
+    const { mountId, flags } = descriptorInfo(thread, fd);
     // Another scan has pinned it.
     if (thread === process.pid && (flags & O_PATH) !== 0) return 'none';
     return await this.#byFile(link, mountId);
@@ -102,10 +96,7 @@ export class ProcessHolds {
     const device = this.#detached.get(mountId) ?? (await deviceOfDetached(link, mountId));
     if (device === null) return 'none';
     this.#detached.set(mountId, device);
-    if (numbers.has(device)) return 'user';
-    // A detached mount may keep other mounts below it.
-    using directory = holdLink(link, constants.O_DIRECTORY);
-    return directory !== null || device === this.#deviceOfNamespaces ? 'suspect' : 'none';
+    return numbers.has(device) ? 'user' : 'none';
   }
 }
 

@@ -4,7 +4,7 @@
  */
 import { deepEqual, equal, match, notEqual, ok } from 'node:assert/strict';
 import { spawn } from 'node:child_process';
-import { closeSync, openSync, statSync } from 'node:fs';
+import { closeSync, openSync, readFileSync, statSync } from 'node:fs';
 import { assertDefined } from '../../../src/lib/assert.ts';
 import { monotonicClock as clock } from '../../../src/linux/clock.ts';
 import { findBlockDevice, isFree } from '../../../src/linux/disk/block-device.ts';
@@ -152,8 +152,52 @@ async function layTrap(launcher: string): Promise<string> {
   return secret;
 }
 
+type Holders = Readonly<Record<string, readonly [launcher: string, script: string]>>;
+
+const INHERITED: Holders = {
+  'a private namespace': [PRIVATE, IDLE],
+  'a chroot': [PRIVATE, `exec ${HOLDER} chroot`],
+  'a namespace in a socket': [NOBODY, `exec ${HOLDER} keep-namespace send`],
+};
+
+for (const [name, [launcher, script]] of Object.entries(INHERITED)) {
+  await play(`a stop takes the inherited copy from ${name}, and kills nothing`, async () => {
+    await hold(launcher, script);
+    equal(await stopped(), '');
+    ok(statSync(AT).isDirectory());
+  });
+}
+
+await play("a stop leaves the mount with which root's sandbox hides the mount point", async () => {
+  const sandbox = await hold('unshare -m', `umount $AT; mount -t tmpfs mask $AT; ${IDLE}`);
+  await hold(PRIVATE);
+  await stopped();
+  match(readFileSync(`/proc/${sandbox}/mountinfo`, 'utf8'), / mask /);
+});
+
+await play(
+  "a user cannot have another user's server killed by sending it a descriptor",
+  async () => {
+    fillMountPoint();
+    const maker = await hold(PRIVATE);
+    const server = `exec setpriv --reuid=33 ${HOLDER}`;
+    const victims = [
+      await hold('', `${server} 3</proc/${maker}/ns/mnt`),
+      await hold('', `AT=/ ${server} open send`),
+    ];
+    const { detail } = await filesystem.stop(definition(SHORT_STOP_MS), context);
+    match(detail, /perhaps a mount in \/proc\/\d+\/fd\/3/);
+    ok(victims.every(isAlive));
+  },
+);
+
+/** A mount point with a hidden file cannot be removed, so only signals end the inherited copies. */
+function fillMountPoint(): void {
+  must('unshare', '-m', 'sh', '-ec', `umount ${AT}; touch ${AT}/hidden`);
+}
+
 const IN_MNT = 'mount -t tmpfs none /mnt; mkdir /mnt/a';
-const HOLDERS: Readonly<Record<string, readonly [launcher: string, script: string]>> = {
+const HOLDERS: Holders = {
   'nested namespaces that ignore SIGTERM': [`${PRIVATE} unshare -Urm`, `exec ${HOLDER}`],
   'a process that keeps forking in a namespace': [PRIVATE, `exec ${HOLDER} hop`],
   'a process that keeps forking in the directory': [NOBODY, `cd $AT; exec ${HOLDER} hop`],
@@ -166,8 +210,6 @@ const HOLDERS: Readonly<Record<string, readonly [launcher: string, script: strin
   'a process whose main thread has ended': [PRIVATE, `exec ${HOLDER} zombie`],
   'a chroot that hides the copy': [PRIVATE, `exec ${HOLDER} chroot`],
   'a descriptor of a namespace': [NOBODY, `exec ${HOLDER} keep-namespace`],
-  'a namespace in a socket': [NOBODY, `exec ${HOLDER} keep-namespace send`],
-  'a directory in a socket': [NOBODY, `exec ${HOLDER} open send`],
   // Some kernels refuse this bind mount unless one CPU has made both namespaces.
   'a namespace that is mounted in another': [
     `taskset -c 0 ${SLAVE}`,
@@ -178,10 +220,6 @@ const HOLDERS: Readonly<Record<string, readonly [launcher: string, script: strin
     `${IN_MNT}; mount --bind $AT /mnt/a; cd /mnt/a; umount -l /mnt/a; ${IDLE}`,
   ],
   'a copy by open_tree': [SLAVE, `exec ${HOLDER} open-tree`],
-  'a copy below one by open_tree': [
-    SLAVE,
-    `${IN_MNT}; mount --bind $AT /mnt/a; AT=/mnt ${HOLDER} open-tree | (read line; umount /mnt/a; ${IDLE})`,
-  ],
   'an overlay': [
     SLAVE,
     `${IN_MNT}; mount -t overlay -o lowerdir=$AT:/usr/share none /mnt/a; ${IDLE}`,
@@ -195,6 +233,7 @@ const HOLDERS: Readonly<Record<string, readonly [launcher: string, script: strin
 
 for (const [name, [launcher, script]] of Object.entries(HOLDERS)) {
   await play(`a stop ends ${name}`, async () => {
+    fillMountPoint();
     await hold(launcher, script);
     match(await stopped(SHORT_STOP_MS), /killed/);
   });
@@ -205,7 +244,7 @@ await play(
   async () => {
     const forged = `mount -t tmpfs none ${TOP}; mount --mkdir -t tmpfs $DEVICE $AT; cd $AT; ${IDLE}`;
     const innocent = [await hold(SLAVE, `exec ${HOLDER} chroot`), await hold(SLAVE, forged)];
-    const guilty = await hold(PRIVATE);
+    const guilty = await hold(PRIVATE, `mount --bind $AT /mnt; ${IDLE}`);
     match(await stopped(), new RegExp(`^killed ${guilty} \\S+ with SIGTERM$`));
     ok(innocent.every(isAlive));
     deepEqual(await mountsEverywhere(await findBlockDevice(device)), []);

@@ -8,7 +8,9 @@
  */
 
 import { HoldfastError } from '../../../lib/error.ts';
+import { kernelName } from '../../../linux/disk/block-device.ts';
 import type { MountedFilesystem } from '../../../linux/disk/filesystem-holders.ts';
+import { quietly, textOf } from '../../../linux/disk/kernel-files.ts';
 import {
   deviceNumber,
   readSuperblock,
@@ -106,4 +108,10 @@ export async function checkSuperblock(
 
 export function describe({ source, directory, type }: Mount): string {
   return `${type} of ${source} on ${directory}`;
+}
+
+/** The device has no request under way. An unmount that still writes also keeps a file system alive. */
+export function isIdle(device: string): boolean {
+  const counts = quietly(() => textOf(`/sys/class/block/${kernelName(device)}/inflight`), '');
+  return !/[1-9]/.test(counts);
 }

@@ -4,15 +4,15 @@
  * A kill and the guardian only detach the mount. A user's working directory or mount namespace then keeps the file
  * system alive, and the node stays ineligible for as long as that user likes. So these processes get signals.
  *
- * It does nothing while root has a mount or a process there, because that may be an operator's repair.
+ * It sends none while root has a mount or a process there, because that may be an operator's repair.
  */
 import { existsSync } from 'node:fs';
 import type { Millis } from '../../../lib/ids.ts';
 import { kernelName } from '../../../linux/disk/block-device.ts';
 import { firstOf, HolderRemoval, type RemovalOptions } from '../../../linux/disk/holder-removal.ts';
-import { namesIn, textOf } from '../../../linux/disk/kernel-files.ts';
+import { namesIn } from '../../../linux/disk/kernel-files.ts';
 import { mounts } from '../../../linux/mounts.ts';
-import { numberOf } from './checks.ts';
+import { isIdle, numberOf } from './checks.ts';
 
 /** No outage waits for this, and a holder that cannot be found must not keep a CPU busy. */
 const AGAIN_MS: Millis = 250;
@@ -26,6 +26,7 @@ export async function endRemnant(options: RemovalOptions): Promise<readonly stri
   const isRemnant = () =>
     isAlive(name) && !mounts().some((mount) => numberOf(mount) === subject.number);
   const removal = new HolderRemoval(options);
+  if (isRemnant()) await removal.recreateMountPoint();
   while (isRemnant()) {
     const holders = await removal.look();
     if (holders === null || !isRemnant()) break;
@@ -34,7 +35,7 @@ export async function endRemnant(options: RemovalOptions): Promise<readonly stri
     if (ofRoot.some((list) => list.length > 0)) break;
     for (const user of users) removal.signal(user, KILL_FROM);
     await removal.endResidents(holders);
-    if (isRemnant() && isIdle(name)) removal.endSuspects(holders);
+    if (isRemnant() && isIdle(subject.source)) removal.endSuspects(holders);
     await clock.after(AGAIN_MS, signal);
   }
   return firstOf(removal.killed);
@@ -44,9 +45,4 @@ export async function endRemnant(options: RemovalOptions): Promise<readonly stri
 function isAlive(name: string): boolean {
   const ofBtrfs = namesIn('/sys/fs/btrfs').map((uuid) => `btrfs/${uuid}/devices`);
   return ['ext4', 'xfs', ...ofBtrfs].some((place) => existsSync(`/sys/fs/${place}/${name}`));
-}
-
-/** An unmount that waits for the disk also keeps the file system alive. */
-function isIdle(name: string): boolean {
-  return !/[1-9]/.test(textOf(`/sys/class/block/${name}/inflight`));
 }

@@ -25,7 +25,7 @@ import { isFuseOfUser, mounts, visibleMount } from '../../../linux/mounts.ts';
 import { unmountLazily } from '../../../linux/undo.ts';
 import { OK, type Outcome } from '../../agent.ts';
 import { failed } from '../../outcome.ts';
-import { mountOn } from './checks.ts';
+import { isIdle, mountOn } from './checks.ts';
 
 export type StopOptions = RemovalOptions & {
   /** Closed by the stop; null when nothing was opened at the start. */
@@ -63,8 +63,8 @@ export class FilesystemStop {
       arrived === null ? [`${device} did not take all writes in time`] : [];
     for (;;) {
       const isMounted = mountOn(directory, subject) !== null;
-      if (!isMounted && (await removal.within(ALL, isFree(device))) === true) break;
-      if (removal.isOver(isMounted ? LAST_RESORT : ALL)) {
+      if (!isMounted && (await this.#becomesFree())) break;
+      if (removal.isOver(isMounted ? LAST_RESORT : ALL) || (removal.isInVain && isIdle(device))) {
         return await this.#failed(refusals, isMounted);
       }
       // After the last scan, the stop only waits for the kernel, which may still write.
@@ -80,6 +80,14 @@ export class FilesystemStop {
       return { ...OK, detail: scenario, ...(removal.byForce ? { byForce: true } : {}) };
     }
     return failed('WRITES_LOST', [`${device} lacks writes of ${directory}`, scenario].join('; '));
+  }
+
+  /** After the unmount. The gentlest step needs no search for holders, which a user can make slow. */
+  async #becomesFree(): Promise<boolean> {
+    const isFreeNow = () => this.#removal.within(ALL, isFree(this.#options.subject.source));
+    if (await isFreeNow()) return true;
+    if (this.#runningCalls === 0) await this.#removal.recreateMountPoint();
+    return (await isFreeNow()) === true;
   }
 
   /** Whether all writes since the start have arrived; null: there was no answer in time. */
@@ -150,7 +158,11 @@ export class FilesystemStop {
     const { subject, clock, timeoutMs, signal } = this.#options;
     const { directory, source: device } = subject;
     const scenario = [...firstOf(refusals), ...firstOf(this.#removal.killed)];
-    if (this.#found !== null) scenario.push(`${device} is held by ${holdersAsText(this.#found)}`);
+    scenario.push(
+      this.#found === null
+        ? `no search for the holders of ${device} has ended in time`
+        : `${device} is held by ${holdersAsText(this.#found)}`,
+    );
     if (isMounted) {
       await unmountLazily(directory, { clock, signal, timeoutMs });
       scenario.push('unmounted by force');

@@ -10,6 +10,8 @@ mount -t overlay -o lowerdir=/,upperdir=$b/upper,workdir=$b/work overlay $root
 mkdir -p $root/lab $root/var/lib/holdfast
 for d in run tmp srv dev; do mount -t tmpfs $d $root/$d; done
 mount -t proc proc $root/proc; mount -t sysfs sys $root/sys
+# As systemd does it.
+if [ -d $root/sys/fs/fuse/connections ]; then mount -t fusectl fusectl $root/sys/fs/fuse/connections; fi
 mkdir -p $root/sys/fs/cgroup; mount -t cgroup2 cgroup $root/sys/fs/cgroup
 mkdir -p $root/dev/pts $root/dev/shm $root/run/lock
 mount -t devpts pts $root/dev/pts; mount -t tmpfs shm $root/dev/shm
