@@ -97,20 +97,20 @@ describe.each(['save', 'shutdown'])('if Redis ends after %s, before any check', 
     expect(await read()).toEqual(['first', 'unlogged']);
   });
 
-  it('a healthy one starts without a warning', async () => {
+  it('a healthy one starts, and its warning ends with the kept file', async () => {
     const { shell, losePower, start, check, read } = await runningRedis();
-    await shell(`${CLIENT} set brief 1 px 300; ${CLIENT} ${command}`);
+    await shell(`${CLIENT} ${command}`);
     await losePower();
     await start();
+    await shell('rm $data/dump.rdb.kept');
     expect(await check()).toMatchObject(WELL);
     expect(await read()).toEqual(['first']);
   });
 });
 
-it('snapshots that are too large to compare are kept only without a stop, and only two of them', async () => {
-  const { shell, act, start } = await runningRedis('rdbcompression no');
+it('snapshots are kept only without a stop, and only two of them', async () => {
+  const { shell, act, start } = await runningRedis();
   const kept = () => shell('ls $data | grep kept || true');
-  await shell(`${CLIENT} setrange large 17000000 x`);
   await act('stop');
   await start();
   expect(await kept()).toBe('');

@@ -4,7 +4,7 @@
  *
  * If the log stays off, the start is refused (`service/loss.ts`). If Redis ends before a check has seen it, the disk
  * shows only a snapshot that is newer than the log. A healthy Redis leaves that too, and clocks can be wrong. So such a
- * snapshot never stops a start, but it is kept under another name unless the log has the same keys.
+ * snapshot never stops a start, but it is kept under another name.
  */
 import type { Stats } from 'node:fs';
 import { basename, dirname } from 'node:path';
@@ -13,13 +13,10 @@ import type { Launch, Loss, Site } from '../../service/port.ts';
 import type { RestartVerdict } from '../../service/restart-finding.ts';
 import { type Setup, unsuitable } from '../../service/setup.ts';
 import { currentLog, existingLog, filesOf, type RedisFiles } from './files.ts';
-import { logEqualsSnapshot } from './same-keys.ts';
 import { isConverted } from './snapshot.ts';
 
 const KEPT = '.kept';
 const KEPT_LATER = '.kept-later';
-/** Clients wait for the comparison, which loads the data twice. */
-const LARGEST_COMPARED_BYTES = 16 * 1024 * 1024;
 
 /** $0 is redis.conf, and $1 the socket. Ends when Redis has rewritten its log. */
 const TURN_ON = String.raw`password=$(sed -nE "s/^requirepass +([\"']?)(.*)\1$/\2/p" "$0" | tail -n1)
@@ -102,8 +99,6 @@ export async function keepNewerSnapshot(
     if (!(await isNewerThanLog(snapshot, site, files, setup))) return;
   }
   if (await isConverted(path, setup)) return;
-  const isSmall = snapshot.size <= LARGEST_COMPARED_BYTES;
-  if (isSmall && (await logEqualsSnapshot(site, files, setup))) return;
   // Mere suspicions share the second name, so that a regular SHUTDOWN cannot fill the disk.
   if (!followsLoss && (await setup.exists(`${path}${KEPT}`)))
     await setup.run('mv', '-T', path, `${path}${KEPT_LATER}`);
