@@ -315,6 +315,16 @@ describe('an agent of one’s own', () => {
     expect(await agent.monitor(definition, context)).toMatchObject({ status: 0 });
   });
 
+  it('that runs is adopted, even if its next start would be refused', async () => {
+    install(agentsDirectory, 'running', DAEMON);
+    const definition = define({ agent: 'running' });
+    await agent.start(definition, context);
+    chmodSync(join(agentsDirectory, 'running'), 0o777);
+    const later = new OcfAgent({ clock, logDirectory: root, places: { root, agentsDirectory } });
+    const note = agent.note(definition, context);
+    expect(await later.adopt(definition, context, note)).toMatchObject({ status: 0 });
+  });
+
   it('is refused behind a link into a directory that others may write', async () => {
     const open = join(agentsDirectory, 'vendor');
     install(join(open, 'bin'), 'linked', DAEMON);

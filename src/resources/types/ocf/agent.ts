@@ -107,7 +107,7 @@ export class OcfAgent extends BaseAgent<typeof ocfSchema> {
 
   /** Without `start`: not every agent leaves a running resource alone. */
   protected override async onAdopt(action: OcfAction, cgroup: unknown): Promise<Outcome> {
-    await this.onPrepare(action);
+    await this.#homes.make(action);
     if (cgroup !== this.#homes.made(action)) return notRunning('it has another cgroup');
     // A frozen process would fail the monitor, which judges it after the thaw.
     if (this.#homes.isFrozen(action)) return OK;
