@@ -2,7 +2,9 @@
 export const MAINTAINER = 'Holdfast maintainers <holdfast@example.org>';
 
 export function debianChangelog(markdown: string): string {
-  return markdown.split(/^## /m).slice(1).map(entry).join('\n');
+  const sections = markdown.split(/^## /m).slice(1);
+  const releases = sections.filter((section) => !section.startsWith('Unreleased\n'));
+  return releases.map(entry).join('\n');
 }
 
 function entry(section: string): string {
