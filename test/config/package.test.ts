@@ -22,3 +22,7 @@ test("each release of the changelog becomes an entry in Debian's format", () => 
 test('a release without a date is refused', () => {
   expect(() => debianChangelog('## 1.0\n\n- One.\n')).toThrow('YYYY-MM-DD');
 });
+
+test('what is not released yet gets no entry', () => {
+  expect(debianChangelog('## Unreleased\n\n- One.\n')).toBe('');
+});
