@@ -2,9 +2,9 @@
  * Passwords of applications. They come from a file that only root can read. What is told of a failure never
  * repeats them, since the history, the logs and the notifications hold it.
  */
-import { chmodSync, lchownSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { chmodSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, describe, expect, it, onTestFinished } from 'vitest';
+import { afterEach, describe, expect, it } from 'vitest';
 import type { Parameter } from '../../src/cluster/definition.ts';
 import { askAgent } from '../../src/fencing/power/fence-agent.ts';
 import { monotonicClock as clock } from '../../src/linux/clock.ts';
@@ -13,7 +13,6 @@ import { ask } from '../../src/resources/programs/readiness.ts';
 import { ApplicationAgent } from '../../src/resources/types/application/agent.ts';
 import { faultsOf } from '../../src/resources/types/ocf/meta-data.ts';
 import { OcfProgram } from '../../src/resources/types/ocf/program.ts';
-import { StepsAgent } from '../../src/resources/types/steps/agent.ts';
 import { suiteScratch } from '../tools/scratch.ts';
 import { contextOf, resource } from './support/definitions.ts';
 
@@ -51,28 +50,6 @@ describe('an environment file', () => {
       await agent.stop(definition, context);
     }
   });
-
-  it.each([
-    ['application', ApplicationAgent, { command: ['sleep', '600'] }],
-    ['steps', StepsAgent, { start: ['true'] }],
-  ] as const)(
-    "behind a user's link prevents a start of %s, but no adoption",
-    async (type, Agent, commands) => {
-      const link = join(directory, `${type}.env`);
-      holding(`PASSWORD=${SECRET}`);
-      symlinkSync(path, link);
-      const definition = resource(type, { ...commands, 'environment-file': link });
-      const newAgent = () => new Agent({ clock, logDirectory: directory });
-      const [earlier, later] = [newAgent(), newAgent()];
-      onTestFinished(async () => void (await earlier.kill(definition, context)));
-      await earlier.start(definition, context);
-      lchownSync(link, 65_534, 65_534);
-      const note = earlier.note(definition, context);
-      expect(await later.adopt(definition, context, note)).toMatchObject({ status: 0 });
-      await later.kill(definition, context);
-      expect(await later.start(definition, context)).toMatchObject({ code: 'PATH_NOT_TRUSTED' });
-    },
-  );
 
   it('means what it means to systemd', async () => {
     const lines = ['# a comment', '  ; another', '', 'A=x=y #z  ', 'D=', 'E=a"b"'];

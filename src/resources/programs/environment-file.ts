@@ -7,15 +7,10 @@
  *
  * Reference: systemd.exec(5), "EnvironmentFile=".
  */
-import { HoldfastError } from '../../lib/error.ts';
 import { readSecretText } from '../../linux/host/secret-file.ts';
 import type { Variables } from '../../linux/process/variables.ts';
 import type { Action } from '../base-agent.ts';
 import { misconfigured } from '../parameters.ts';
-
-type Resource = Pick<Action, 'name' | 'type'> & {
-  readonly parameters: { readonly 'environment-file'?: string | undefined };
-};
 
 const IGNORED = /^[ \t]*([#;].*)?$/;
 const NAMED = /^[ \t]*(?<name>[A-Za-z_]\w*)=[ \t]*(?<value>[^\0]*?)[ \t]*$/;
@@ -27,7 +22,11 @@ const PLAIN = /^(?!['"])[^\\]*$/;
  *
  * @throws HoldfastError SECRET_FILE_EXPOSED, SECRET_FILE_UNREADABLE, RESOURCE_MISCONFIGURED
  */
-export async function readEnvironmentFile(resource: Resource): Promise<Variables> {
+export async function readEnvironmentFile(
+  resource: Pick<Action, 'name' | 'type'> & {
+    readonly parameters: { readonly 'environment-file'?: string | undefined };
+  },
+): Promise<Variables> {
   const path = resource.parameters['environment-file'];
   if (path === undefined) return {};
   const lines = (await readSecretText(path)).split(/\r?\n/);
@@ -39,20 +38,6 @@ export async function readEnvironmentFile(resource: Resource): Promise<Variables
     throw misconfigured(resource, 'environment-file', why);
   });
   return Object.fromEntries(entries);
-}
-
-/**
- * For an adoption. A running program has its variables, so a path that is no longer trusted must not end it. Its other
- * commands then run without the file. The standbys and the next start report the path.
- */
-export async function withoutRefusedFile<R extends Resource>(resource: R): Promise<R> {
-  try {
-    await readEnvironmentFile(resource);
-    return resource;
-  } catch (error) {
-    if (!(error instanceof HoldfastError) || error.code !== 'PATH_NOT_TRUSTED') throw error;
-    return { ...resource, parameters: { ...resource.parameters, 'environment-file': undefined } };
-  }
 }
 
 function entryIn(line: string): readonly [string, string] | null {

@@ -23,7 +23,7 @@ import { type Action, BaseAgent, type Changed, keyOf } from '../../base-agent.ts
 import { FROZEN, failed, notRunning, outcomeOfError } from '../../outcome.ts';
 import type { ApplicationRun } from '../../programs/application-run.ts';
 import { BusySpells, isTrouble } from '../../programs/busy-spells.ts';
-import { readEnvironmentFile, withoutRefusedFile } from '../../programs/environment-file.ts';
+import { readEnvironmentFile } from '../../programs/environment-file.ts';
 import { failoverEnvironment } from '../../programs/failover-environment.ts';
 import { OUTPUT_BYTES, ownMessage, tellsOfRecovery } from '../../programs/own-messages.ts';
 import { type ProcessHomeOptions, ProcessHomes } from '../../programs/process-home.ts';
@@ -114,7 +114,7 @@ export class ApplicationAgent extends BaseAgent<typeof applicationSchema> {
     // An earlier daemon may have moved it already.
     const main = processes.find(({ pid }) => pid === mainPid) ?? outside[0];
     if (main === undefined || this.runs(action)) return outside.length > 0;
-    const run = await this.#register(await withoutRefusedFile(action));
+    const run = await this.#register(action);
     run.adopt({ pid: main.pid, startTicks: main.startTicks });
     run.isForeign = true;
     run.suspended = this.#homes.isFrozen(action);
@@ -201,7 +201,7 @@ export class ApplicationAgent extends BaseAgent<typeof applicationSchema> {
   protected override async onAdopt(action: ApplicationAction, note: unknown): Promise<Outcome> {
     const mark = noteSchema.safeParse(note).data;
     if (mark === undefined) return notRunning('the earlier daemon has not started it');
-    const run = await this.#register(await withoutRefusedFile(action));
+    const run = await this.#register(action);
     run.adopt(mark);
     if (!run.isAlive())
       return { ...notRunning('it ended while the daemon restarted'), code: 'APPLICATION_EXITED' };

@@ -17,11 +17,10 @@ import { type Action, BaseAgent, keyOf } from '../../base-agent.ts';
 import { FROZEN, failed, notRunning, outcomeOf } from '../../outcome.ts';
 import type { ApplicationRun } from '../../programs/application-run.ts';
 import { BusySpells, isTrouble } from '../../programs/busy-spells.ts';
-import { readEnvironmentFile, withoutRefusedFile } from '../../programs/environment-file.ts';
+import { readEnvironmentFile } from '../../programs/environment-file.ts';
 import { failoverEnvironment } from '../../programs/failover-environment.ts';
 import { type ProcessHomeOptions, ProcessHomes } from '../../programs/process-home.ts';
 import { ask } from '../../programs/readiness.ts';
-import { DEGRADED } from '../../verdict.ts';
 import { stepsSchema } from './manifest.ts';
 
 type StepsAction = Action<typeof stepsSchema>;
@@ -77,11 +76,6 @@ export class StepsAgent extends BaseAgent<typeof stepsSchema> {
     if (refusal !== null) return failed('STEP_FAILED', refusal);
     await this.#note(action, 'done');
     return OK;
-  }
-
-  protected override async onAdopt(action: StepsAction): Promise<Outcome> {
-    const found = await this.onMonitor(await withoutRefusedFile(action));
-    return found.status === 0 || DEGRADED.has(found.status) ? await this.onStart(action) : found;
   }
 
   protected async onStop(action: StepsAction): Promise<Outcome> {
