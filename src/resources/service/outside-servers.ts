@@ -7,9 +7,8 @@
  * and the restart in place stops it gracefully and starts Holdfast's own.
  *
  * A process is such a server only if root or the service's user runs the installed program in the real directory.
- * If they run another program there under the server's name, it is a *lookalike*. A start cannot ignore it, because it
- * may be another build, and Redis has no lock against a second server. But it may be a forgery, so it gets only seconds
- * to exit. Any other process is left alone, whatever its name.
+ * Any other process is left alone, whatever its name. If they run another program there under the server's name, it is
+ * a *lookalike*: a forgery, or another build, beside which a server without a lock must not start.
  *
  * The search runs only while the resource's own server is down. It goes on in maintenance, when no monitor asks.
  */
@@ -22,18 +21,16 @@ import { realpath } from '../../linux/files.ts';
 import { KeyedMutex } from '../../linux/keyed-mutex.ts';
 import { isWithin, mountAt, mountOver, mounts } from '../../linux/mounts.ts';
 import { type FoundProcess, findProcesses } from '../../linux/process/find.ts';
-import { isRunning, type ProcessMark, signalIfRunning } from '../../linux/process/process.ts';
 import type { ActionContext } from '../agent.ts';
 import { keyOf } from '../base-agent.ts';
 import type { ApplicationAgent } from '../types/application/agent.ts';
 import { pidIn } from '../types/application/pid-file.ts';
 import type { Service } from './port.ts';
+import { setupFailure } from './setup.ts';
 
 const LOOK_EVERY_MS: Millis = 100;
 /** The tool may belong to another instance of the program, so its end is not awaited for longer. */
 export const TOOL_WAIT_MS: Millis = 5_000;
-/** After SIGTERM, and again after SIGKILL. */
-const LOOKALIKE_WAIT_MS: Millis = 1_000;
 /** A server may fork while its processes are moved. Once it is inside, its children are too. */
 const MOST_PASSES = 5;
 
@@ -46,7 +43,7 @@ export type Subject = {
   readonly pidFile: string | undefined;
 };
 
-type Look = { hasTakenIn: boolean; isToolRunning: boolean; lookalikes: readonly ProcessMark[] };
+type Look = { hasTakenIn: boolean; isToolRunning: boolean; lookalikes: readonly FoundProcess[] };
 
 export class OutsideServers {
   readonly #applications: ApplicationAgent;
@@ -95,15 +92,12 @@ export class OutsideServers {
     return (await this.#look(subject)).hasTakenIn;
   }
 
-  /** Like `takeIn`, and ends the lookalikes. */
+  /** Like `takeIn`. @throws HoldfastError SERVICE_SETUP_FAILED if a lookalike may be writing to the data */
   async takeInBeforeStart(subject: Subject): Promise<void> {
-    const { lookalikes } = await this.#look(subject);
-    for (const signal of ['SIGTERM', 'SIGKILL'] as const) {
-      for (const lookalike of lookalikes) signalIfRunning(lookalike, signal);
-      const untilMs = this.#clock.now() + LOOKALIKE_WAIT_MS;
-      while (lookalikes.some(isRunning) && this.#clock.now() < untilMs)
-        await this.#clock.after(LOOK_EVERY_MS, subject.application.signal);
-    }
+    const [lookalike] = (await this.#look(subject)).lookalikes;
+    if (lookalike === undefined || !this.#programs?.lacksLock) return;
+    const { program, pid } = lookalike;
+    throw setupFailure(`another ${program} runs in ${subject.directory}; stop process ${pid}`);
   }
 
   /**

@@ -134,6 +134,8 @@ export type Service = {
    */
   readonly byHand?: {
     readonly server: string;
+    /** Nothing keeps a second server from writing to the same data. */
+    readonly lacksLock?: true;
     readonly tool?: string;
     /** Where both are installed. Default: PATH. */
     readonly directories?: () => Promise<readonly string[]>;

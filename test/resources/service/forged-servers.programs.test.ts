@@ -35,17 +35,18 @@ async function forgedRoot(service: ServiceRun): Promise<string> {
   return `/proc/${(await background(service, 'sleep', command)).pid}/root`;
 }
 
-it('no start or stop waits for a process that only looks like PostgreSQL', async () => {
+it('no start, stop or kill touches a process that only looks like PostgreSQL', async () => {
   const service = await runService('postgresql');
   const { shell, act } = service;
   await shell('cp /bin/sleep $home/postgres; cp /bin/sleep $home/pg_ctl');
   const forged = `${await forgedRoot(service)}$data`;
   const decoy = (user: string, directory: string, command: string) =>
     background(service, 'postgres', `env -C ${directory} ${as(user)} ${command}`);
-  const inData = await decoy('postgres', '$data', 'env --ignore-signal $home/postgres 170');
+  const inData = await decoy('postgres', '$data', '$home/postgres 170');
   const decoys = [
+    inData,
     await decoy('nobody', forged, '$home/postgres 170'),
-    await decoy('nobody', '$data', '$home/postgres 170'),
+    await decoy('root', '$data', '$home/postgres 170'),
     await background(service, 'pg_ctl', `${as('postgres')} $home/pg_ctl 170`),
   ];
   const impatient = { stopTimeoutMs: 20_000 };
@@ -55,7 +56,6 @@ it('no start or stop waits for a process that only looks like PostgreSQL', async
   expect(await act('start', impatient)).toMatchObject(WELL);
   await act('kill');
   expect(decoys.filter((mark) => !isRunning(mark))).toEqual([]);
-  expect(isRunning(inData)).toBe(false);
 });
 
 it('Redis does not start beside another build on its data', async () => {
@@ -64,8 +64,8 @@ it('Redis does not start beside another build on its data', async () => {
   await service.shell('cp $(command -v redis-server) $home');
   const command = `env -C $data ${as('redis')} $home/redis-server --port 0 --save '' --unixsocket other`;
   const other = await background(service, 'redis-server', command);
-  expect(await service.act('start')).toMatchObject(WELL);
-  expect(isRunning(other)).toBe(false);
+  expect((await service.act('start')).detail).toContain(`stop process ${other.pid}`);
+  expect(isRunning(other)).toBe(true);
 });
 
 it('a Redis of root on the data is stopped, but not one whose directory only has the same path', async () => {

@@ -72,7 +72,7 @@ export const service: Service = {
   }),
 
   pidFile: ({ run }) => `${run}/pid`,
-  byHand: { server: 'redis-server' },
+  byHand: { server: 'redis-server', lacksLock: true },
 
   async controlFiles(site, setup) {
     const files = await filesOf(site, setup);
