@@ -3,17 +3,16 @@
  *
  * A dead disk never answers, so each step has a deadline. These deadlines are shares of the timeout.
  *
- * Root never enters a mount namespace that a user has made. A copy there goes by propagation, with its mount point, or
- * with the last process that keeps the namespace alive.
+ * Root never enters a mount namespace that a user has made. A copy there goes by propagation, or with the last process
+ * that keeps the namespace alive. Removing the mount point would drop such copies too, but also every other mount on
+ * that directory in any namespace, even one in which a container is writing.
  */
 import type { Clock } from '../../lib/clock.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { abortable, withDeadline } from '../deadline.ts';
-import { recreateDirectory } from '../host/trusted-path.ts';
 import { isRunning, isStuckInExit, sendSignal } from '../process/process.ts';
 import { run } from '../process/run.ts';
-import { Slices } from '../process/slices.ts';
 import {
   FilesystemHolders,
   type FilesystemUser,
@@ -23,7 +22,6 @@ import {
   processAsText,
 } from './filesystem-holders.ts';
 import { abortBusyFuse, waitsForFuse } from './fuse-abort.ts';
-import { isOfUser, MountNamespaces } from './mount-namespaces.ts';
 import { type UnmountJob, unmountAll } from './unmounter/client.ts';
 
 export type RemovalOptions = {
@@ -65,7 +63,6 @@ export class HolderRemoval {
   #residentsSinceMs: Millis | null = null;
   /** Since when no known holder is left, and the suspects of the last scan; null while there is a known holder. */
   #unexplained: { readonly sinceMs: Millis; readonly pids: ReadonlySet<number> } | null = null;
-  #hasTriedMountPoint = false;
 
   constructor(options: RemovalOptions, isSpared?: IsSpared) {
     this.#options = options;
@@ -77,26 +74,6 @@ export class HolderRemoval {
   async look(): Promise<Holders | null> {
     this.#freeFromFuse();
     return this.isOver(LAST_RESORT) ? null : await this.within(LAST_RESORT, this.#holders.look());
-  }
-
-  /**
-   * Takes the inherited copies out of all namespaces, also out of those that /proc does not show, and harms no process.
-   * The kernel does that when their mount point is removed: see "Restrictions" in mount_namespaces(7). Call it after
-   * the unmount. It waits while root has a mount at that place, which may be in use, or may be a sandbox's protection.
-   */
-  async recreateMountPoint(): Promise<void> {
-    if (this.#hasTriedMountPoint) return;
-    const { directory } = this.#options.subject;
-    const namespaces = new MountNamespaces();
-    if ((await this.within(this.stepShare, namespaces.ofAllThreads(new Slices()))) === null) return;
-    const ofRoot = namespaces.all.flatMap((view) => (isOfUser(view) ? [] : view.mounts));
-    if (ofRoot.some((mount) => mount.directory === directory)) return;
-    this.#hasTriedMountPoint = true;
-    // It fails if the directory is immutable or not empty. The signals then end the copies.
-    await this.within(
-      this.stepShare,
-      recreateDirectory(directory).catch(() => {}),
-    );
   }
 
   /** `killFrom` is a share of the timeout. */

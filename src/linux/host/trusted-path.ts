@@ -27,7 +27,6 @@ import {
   readlink,
   rename,
   rm,
-  rmdir,
   writeFile,
 } from '../files.ts';
 import { inShare, shareOf } from '../thread-pool.ts';
@@ -106,16 +105,6 @@ export async function makeDirectory(path: string, options: WalkOptions = {}): Pr
   await mkdir(`${handleOf(parent)}/${basename(path)}`)
     .catch(ignoring('EEXIST'))
     .catch(withPathOf(parent));
-}
-
-/** Replaces an empty directory by a new one of root, which grants no more than the old one. */
-export async function recreateDirectory(path: string): Promise<void> {
-  await using parent = await pinDirectory(dirname(path));
-  requireSamePlace(parent, dirname(path));
-  const entry = `${handleOf(parent)}/${basename(path)}`;
-  const { mode } = await lstat(entry);
-  await rmdir(entry);
-  await mkdir(entry, mode).catch(ignoring('EEXIST'));
 }
 
 /** For a caller that has judged the result of `trustedPath`, and now acts on the pinned file. */

@@ -152,24 +152,11 @@ async function layTrap(launcher: string): Promise<string> {
   return secret;
 }
 
-type Holders = Readonly<Record<string, readonly [launcher: string, script: string]>>;
-
-const INHERITED: Holders = {
-  'a private namespace': [PRIVATE, IDLE],
-  'a chroot': [PRIVATE, `exec ${HOLDER} chroot`],
-  'a namespace in a socket': [NOBODY, `exec ${HOLDER} keep-namespace send`],
-};
-
-for (const [name, [launcher, script]] of Object.entries(INHERITED)) {
-  await play(`a stop takes the inherited copy from ${name}, and kills nothing`, async () => {
-    await hold(launcher, script);
-    equal(await stopped(), '');
-    ok(statSync(AT).isDirectory());
-  });
-}
-
 await play("a stop leaves the mount with which root's sandbox hides the mount point", async () => {
-  const sandbox = await hold('unshare -m', `umount $AT; mount -t tmpfs mask $AT; ${IDLE}`);
+  const sandbox = await hold(
+    'unshare -m',
+    `umount $AT; mount --bind ${TOP} /mnt; mount -t tmpfs mask /mnt/data; ${IDLE}`,
+  );
   await hold(PRIVATE);
   await stopped();
   match(readFileSync(`/proc/${sandbox}/mountinfo`, 'utf8'), / mask /);
@@ -178,7 +165,6 @@ await play("a stop leaves the mount with which root's sandbox hides the mount po
 await play(
   "a user cannot have another user's server killed by sending it a descriptor",
   async () => {
-    fillMountPoint();
     const maker = await hold(PRIVATE);
     const server = `exec setpriv --reuid=33 ${HOLDER}`;
     const victims = [
@@ -191,13 +177,8 @@ await play(
   },
 );
 
-/** A mount point with a hidden file cannot be removed, so only signals end the inherited copies. */
-function fillMountPoint(): void {
-  must('unshare', '-m', 'sh', '-ec', `umount ${AT}; touch ${AT}/hidden`);
-}
-
 const IN_MNT = 'mount -t tmpfs none /mnt; mkdir /mnt/a';
-const HOLDERS: Holders = {
+const HOLDERS: Readonly<Record<string, readonly [launcher: string, script: string]>> = {
   'nested namespaces that ignore SIGTERM': [`${PRIVATE} unshare -Urm`, `exec ${HOLDER}`],
   'a process that keeps forking in a namespace': [PRIVATE, `exec ${HOLDER} hop`],
   'a process that keeps forking in the directory': [NOBODY, `cd $AT; exec ${HOLDER} hop`],
@@ -233,7 +214,6 @@ const HOLDERS: Holders = {
 
 for (const [name, [launcher, script]] of Object.entries(HOLDERS)) {
   await play(`a stop ends ${name}`, async () => {
-    fillMountPoint();
     await hold(launcher, script);
     match(await stopped(SHORT_STOP_MS), /killed/);
   });

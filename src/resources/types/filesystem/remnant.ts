@@ -4,7 +4,7 @@
  * A kill and the guardian only detach the mount. A user's working directory or mount namespace then keeps the file
  * system alive, and the node stays ineligible for as long as that user likes. So these processes get signals.
  *
- * It sends none while root has a mount or a process there, because that may be an operator's repair.
+ * It does nothing while root has a mount or a process there, because that may be an operator's repair.
  */
 import { existsSync } from 'node:fs';
 import type { Millis } from '../../../lib/ids.ts';
@@ -26,7 +26,6 @@ export async function endRemnant(options: RemovalOptions): Promise<readonly stri
   const isRemnant = () =>
     isAlive(name) && !mounts().some((mount) => numberOf(mount) === subject.number);
   const removal = new HolderRemoval(options);
-  if (isRemnant()) await removal.recreateMountPoint();
   while (isRemnant()) {
     const holders = await removal.look();
     if (holders === null || !isRemnant()) break;

@@ -63,7 +63,7 @@ export class FilesystemStop {
       arrived === null ? [`${device} did not take all writes in time`] : [];
     for (;;) {
       const isMounted = mountOn(directory, subject) !== null;
-      if (!isMounted && (await this.#becomesFree())) break;
+      if (!isMounted && (await removal.within(ALL, isFree(device))) === true) break;
       if (removal.isOver(isMounted ? LAST_RESORT : ALL) || (removal.isInVain && isIdle(device))) {
         return await this.#failed(refusals, isMounted);
       }
@@ -80,14 +80,6 @@ export class FilesystemStop {
       return { ...OK, detail: scenario, ...(removal.byForce ? { byForce: true } : {}) };
     }
     return failed('WRITES_LOST', [`${device} lacks writes of ${directory}`, scenario].join('; '));
-  }
-
-  /** After the unmount. The gentlest step needs no search for holders, which a user can make slow. */
-  async #becomesFree(): Promise<boolean> {
-    const isFreeNow = () => this.#removal.within(ALL, isFree(this.#options.subject.source));
-    if (await isFreeNow()) return true;
-    if (this.#runningCalls === 0) await this.#removal.recreateMountPoint();
-    return (await isFreeNow()) === true;
   }
 
   /** Whether all writes since the start have arrived; null: there was no answer in time. */
