@@ -3,7 +3,7 @@ import { closeSync } from 'node:fs';
 import koffi from 'koffi';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { FilesystemHolders } from '../../../src/linux/disk/filesystem-holders.ts';
-import { cachedStat } from '../../../src/linux/disk/held-files.ts';
+import { cachedStat, mountIdBehind } from '../../../src/linux/disk/held-files.ts';
 import { readFile } from '../../../src/linux/files.ts';
 import { until } from '../../tools/until.ts';
 
@@ -43,13 +43,14 @@ it('a detached mount that never answers blocks one thread, and no search', async
   // No table lists the mount of such a file.
   const fd = koffi.load('libc.so.6').func('int memfd_create(const char *, int)')('dead', 0);
   onTestFinished(() => closeSync(fd));
-  const asked = vi
-    .mocked(cachedStat)
-    .mockClear()
-    .mockReturnValue(new Promise<never>(() => {})).mock;
+  let blocked = 0;
+  // The search sees the whole machine. A call that hung for another test's mount would keep that mount alive.
+  vi.mocked(cachedStat).mockImplementation(async (link) => {
+    if (mountIdBehind(link) !== mountIdBehind(`/proc/self/fd/${fd}`)) return null;
+    blocked += 1;
+    return await new Promise<never>(() => {});
+  });
   expect((await look()).users).toEqual([]);
-  const blocked = asked.calls.length;
-  expect(blocked).toBeGreaterThan(0);
   expect((await look()).users).toEqual([]);
-  expect(asked.calls).toHaveLength(blocked);
+  expect(blocked).toBe(1);
 });
