@@ -42,6 +42,14 @@ describe('to whom a lease may be granted', () => {
     ledger.reopen('web');
     expect(code(ledger.mayGrant('web', 1, serving, 'n1'))).toBe('granted');
   });
+
+  test('the owner again, if the proposal is from an earlier term of this leader', () => {
+    const ledger = leading();
+    ledger.close('web');
+    ledger.lostLeadership();
+    ledger.becameLeader(100);
+    expect(code(ledger.mayGrant('web', 1, serving, 'n1'))).toBe('granted');
+  });
 });
 
 describe('what the next owner waits for', () => {
@@ -101,5 +109,58 @@ describe('what the next owner waits for', () => {
     ledger.lostLeadership();
     ledger.becameLeader(900);
     expect(ledger.remainderMs(web, 1_100)).toBe(LONGEST - 100);
+  });
+});
+
+test('a grant is forgotten only after twice the longest lease', () => {
+  const ledger = leading();
+  ledger.granted('web', 1, 0);
+  const keptAt = (nowMs: number) => {
+    ledger.granted('web', 2, nowMs);
+    return ledger.lastGrantMs('web', 1);
+  };
+  expect([2 * LONGEST, 2 * LONGEST + 1].map(keptAt)).toEqual([0, null]);
+});
+
+describe('the short wait, after n1 has voided all that it asked for up to 1000 ms', () => {
+  const N1 = { epoch: 1, node: 'n1' };
+
+  /** The leader learns that at 1010 ms, so n1 is silent at 1060 ms. */
+  function voided({ horizonMs = 0, grantMs = 1_000 } = {}): LeaseLedger {
+    const ledger = leading(horizonMs);
+    ledger.limit({ ...OPTIONS, shortWaitMs: 50 });
+    ledger.granted('web', 1, grantMs);
+    ledger.voided('n1', 1_000, 1_010);
+    return ledger;
+  }
+
+  test('lasts until that node is silent', () => {
+    const waits = [1_020, 1_060, 2_000].map((now) => voided().shortWaitOfMs('web', [N1], now));
+    expect(waits).toEqual([40, 0, 0]);
+  });
+
+  test('needs no grant of this leader', () => {
+    expect(voided({ horizonMs: 1_000 }).shortWaitOfMs('mail', [N1], 1_020)).toBe(40);
+  });
+
+  test('is never longer than the rest of the lease', () => {
+    expect(voided({ grantMs: 1_030 - LONGEST }).shortWaitOfMs('web', [N1], 1_020)).toBe(10);
+  });
+
+  test.each([{ grantMs: 1_001 }, { horizonMs: 1_001 }])('does not apply with %j', (later) => {
+    expect(voided(later).shortWaitOfMs('web', [N1], 1_020)).toBe(1_001 + LONGEST - 1_020);
+  });
+
+  test('does not shorten the lease of another node', () => {
+    const ledger = voided();
+    ledger.granted('web', 2, 900);
+    const unfinished = [N1, { epoch: 2, node: 'n2' }];
+    expect(ledger.shortWaitOfMs('web', unfinished, 1_020)).toBe(900 + LONGEST - 1_020);
+  });
+
+  test('does not apply once this node no longer leads', () => {
+    const ledger = voided();
+    ledger.lostLeadership();
+    expect(ledger.shortWaitOfMs('web', [N1], 1_020)).toBe(LONGEST);
   });
 });

@@ -5,6 +5,7 @@ import { encodeEnvelope } from '../../../src/cluster/codec.ts';
 import { emptyState, firstState } from '../../../src/cluster/state.ts';
 import { beginChange, firstTiming } from '../../../src/cluster/timing.ts';
 import { LeaseGranter } from '../../../src/daemon/leader/lease-granter.ts';
+import { assertDefined } from '../../../src/lib/assert.ts';
 import { groupNamed } from '../a-group.ts';
 import { aNode, CONFIGURED, elect, messages, TIMEOUTS } from '../a-node.ts';
 
@@ -42,9 +43,21 @@ it('a grant is noted from when the request came, and sent only after the round',
 it('a group that was given away while the round was under way gets no lease', () => {
   const { ledger, granter } = aGranter();
   granter.step(ROUND, 100);
-  ledger.close('g');
+  expect(granter.step({ kind: 'close-leases', group: 'g' }, 105)).toEqual([]);
   expect(granter.step(CONFIRMED, 110)).toMatchObject(refusedWith('ASSIGN_PENDING'));
   expect(ledger.lastGrantMs('g', 5)).toBe(null);
+
+  expect(granter.step({ kind: 'reopen-leases', group: 'g' }, 115)).toEqual([]);
+  expect(granter.step(ROUND, 120)).toMatchObject([{ kind: 'quorum-round' }]);
+});
+
+it('a round is answered once, and at most 4096 rounds wait', () => {
+  const { granter } = aGranter();
+  for (let count = 0; count < 4_096; count += 1) granter.step(ROUND, 100);
+  expect(granter.step(ROUND, 100)).toMatchObject(refusedWith('NOT_LEADER'));
+  expect(granter.step(CONFIRMED, 110)).toHaveLength(1);
+  expect(granter.step(CONFIRMED, 110)).toEqual([]);
+  expect(granter.step(ROUND, 120)).toMatchObject([{ kind: 'quorum-round' }]);
 });
 
 it('an old epoch, a stranger, and a request to a follower are refused at once', () => {
@@ -96,33 +109,49 @@ it('a group that is being taken over is told for how long an earlier owner may s
   expect(messages(granter.step(CONFIRMED, 110))).toMatchObject([{ waits }]);
 });
 
-it('a new leader counts a longer lease that it has in its log, but has not applied', () => {
-  const wanted = { ...CONFIGURED, leaseMs: 9_000 };
-  const command = { kind: 'set-timeouts', wanted, by: 'ada' } as const;
-  const data = encodeEnvelope({ origin: 'node2', ...HEAD, command });
-  const state = {
-    ...emptyState,
-    clusterId: 'lab',
-    timing: firstTiming(CONFIGURED),
-  };
-  const node = aNode({
-    replica: { state },
-    raft: { entriesAfter: () => [{ kind: 'command', index: 1, term: 1, data }] },
-  });
-  const granter = new LeaseGranter(node);
-  const { ledger } = granter;
-  granter.step(elect(node, 'node1'), 0);
-  expect(ledger.longestLeaseMs).toBeGreaterThan(9_000);
-  ledger.voided('node2', 0, 0);
-  const waitMs = ledger.shortWaitOfMs('g', [{ epoch: 5, node: 'node2' }], 0);
-  expect(waitMs, 'that change also rules out the short wait').toBe(ledger.longestLeaseMs);
+it('a request for another epoch is told no wait, because that could be too short for it', () => {
+  const { node, granter } = aGranter('taking-over');
+  granter.step(ROUND, 100);
+  const { state } = node.replica;
+  const g = { ...assertDefined(state.groups['g'], 'g'), epoch: 6 };
+  node.replica.state = { ...state, groups: { g } };
+  expect(messages(granter.step(CONFIRMED, 110))).toMatchObject([{ waits: [] }]);
 });
+
+const LONGER = { ...CONFIGURED, leaseMs: 9_000 };
+
+it.each([
+  {
+    state: { ...emptyState, clusterId: 'lab', timing: firstTiming(CONFIGURED) },
+    command: { kind: 'set-timeouts', wanted: LONGER, by: 'ada' },
+  },
+  {
+    state: emptyState,
+    command: { kind: 'create-cluster', clusterId: 'lab', firstEpoch: 1, timeouts: LONGER },
+  },
+] as const)(
+  'a new leader counts the longer lease of an unapplied $command.kind',
+  ({ state, command }) => {
+    const data = encodeEnvelope({ origin: 'node2', ...HEAD, command });
+    const node = aNode({
+      replica: { state },
+      raft: { entriesAfter: () => [{ kind: 'command', index: 1, term: 1, data }] },
+    });
+    const granter = new LeaseGranter(node);
+    const { ledger } = granter;
+    granter.step(elect(node, 'node1'), 0);
+    expect(ledger.longestLeaseMs).toBeGreaterThan(9_000);
+    ledger.voided('node2', 0, 0);
+    const waitMs = ledger.shortWaitOfMs('g', [{ epoch: 5, node: 'node2' }], 0);
+    expect(waitMs, 'that change also rules out the short wait').toBe(ledger.longestLeaseMs);
+  },
+);
 
 it('a leader counts the longest committed lease, although its own is shorter', () => {
   const { node, ledger, granter } = aGranter();
   node.replica.state = {
     ...node.replica.state,
-    timing: firstTiming({ ...CONFIGURED, leaseMs: 9_000 }),
+    timing: firstTiming(LONGER),
   };
   granter.step(elect(node, 'node1'), 0);
   expect(ledger.longestLeaseMs).toBeGreaterThan(9_000);
@@ -135,7 +164,7 @@ it('the short wait holds only while the timeouts do not change', () => {
   const waits = [steady, beginChange(steady, { ...CONFIGURED, detectionMs: 50 })].map((timing) => {
     node.replica.state = { ...node.replica.state, timing };
     granter.step({ kind: 'timeouts', timeouts: TIMEOUTS }, 0);
-    ledger.voided('node2', 0, 0);
+    expect(granter.step({ kind: 'lease-voided', node: 'node2', grantsUpToMs: 0 }, 0)).toEqual([]);
     return ledger.shortWaitOfMs('g', [{ epoch: 5, node: 'node2' }], 0);
   });
   expect(waits).toEqual([TIMEOUTS.shortWaitMs, ledger.longestLeaseMs]);
