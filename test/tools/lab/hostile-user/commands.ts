@@ -15,9 +15,18 @@ const ADMIT = `[ "$(findmnt -no SOURCE,FSTYPE -r /dev | tail -n 1)" = 'dev tmpfs
   mkdir -m 1777 ${HOME}
   install /lab/${FUSE_SERVER} $HOLDFAST_ROOT/test/tools/lab/hostile-user/plant.sh ${HOME}`;
 
+/** Removes the user's links and pipes in these directories, and its folder on each of these file systems. */
+const removeFiles = (directories: readonly string[], mountPoints: readonly string[]) =>
+  `rm -rf ${mountPoints.map((point) => `${point}/${PUBLIC}`).join(' ')}
+    for top in ${[...directories, ...mountPoints].join(' ')}; do
+      [ ! -d $top ] ||
+        find $top -ignore_readdir_race -xdev -maxdepth 2 \\( -lname '${BAIT}/*' -o -type p ! -user root \\) -delete
+    done`;
+
 /**
  * Fails unless each plant is in place. All processes share one session, by which the removal finds them even if
- * Holdfast has moved them to another cgroup.
+ * Holdfast has moved them to another cgroup. A fault of a later round can undo a removal on a group's disk, so this
+ * repeats that removal first.
  *
  * @param mounted the mount points of the groups that the node serves
  */
@@ -29,6 +38,7 @@ export function plantCommand(plants: readonly Plant[], mounted: readonly string[
   });
   return `set -e
     ${ADMIT}
+    ${removeFiles([], mounted)}
     for point in ${mounted.join(' ')}; do mountpoint -q $point; install -dm1777 $point/${PUBLIC}; done
     setsid -w sh -c 'echo $$ > ${HOME}/session
     ${lines.join('\n')}'`;
@@ -42,9 +52,6 @@ export function removeCommand(mountPoints: readonly string[]): string {
       while ps -o stat= -s $session | grep -qv Z; do pkill -KILL -s $session || :; sleep 0.02; done
     fi
     for point in $(awk '$3 == "fuse.${FUSE_SERVER}" { print $2 }' /proc/mounts); do umount -cil $point; done
-    rm -rf ${HOME} ${mountPoints.map((point) => `${point}/${PUBLIC}`).join(' ')}
-    for top in /tmp /run/holdfast.*/ ${mountPoints.join(' ')}; do
-      [ ! -d $top ] ||
-        find $top -ignore_readdir_race -xdev -maxdepth 2 \\( -lname '${BAIT}/*' -o -type p ! -user root \\) -delete
-    done`;
+    rm -rf ${HOME}
+    ${removeFiles(['/tmp', '/run/holdfast.*/'], mountPoints)}`;
 }
