@@ -83,6 +83,12 @@ it('a round that ends after leadership was lost grants nothing', () => {
   expect(granter.step(CONFIRMED, 110)).toEqual([]);
 });
 
+it('news of the same leadership leave its horizon as it is', () => {
+  const { node, ledger, granter } = aGranter();
+  granter.step({ ...elect(node, 'node1'), horizonMs: null }, 100);
+  expect(ledger.remainderOfMs('g', [{ epoch: 5 }], 100)).toBe(ledger.longestLeaseMs - 100);
+});
+
 it('a round gets one reply, which judges each group by itself', () => {
   const { ledger, granter } = aGranter();
   granter.step({ ...ROUND, subjects: [...ROUND.subjects, ['gone', 3]] }, 100);

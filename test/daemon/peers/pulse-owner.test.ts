@@ -114,3 +114,18 @@ it('a peer that is forgotten no longer counts as lost', () => {
     'pulse-late',
   ]);
 });
+
+it.each<[string, (owner: PulseOwner) => void]>([
+  ['a pause of the pings', (owner) => owner.stopPinging('node2')],
+  ['a refused connection', (owner) => owner.refused('node2', 100 - TIMEOUTS.detectionMs)],
+])('%s does not spare an unsteady peer its probation', (_, disturb) => {
+  const owner = anOwner();
+  owner.changeLevel('node2', 'late', 80);
+  release(owner, 90);
+  owner.changeLevel('node2', 'dark', 100);
+  disturb(owner);
+  owner.changeLevel('node2', 'answers', 110);
+  owner.heard('node2');
+  owner.reviewAll(111);
+  expect(owner.promise.pulse?.watches).toEqual([3]);
+});
