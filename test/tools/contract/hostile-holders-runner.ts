@@ -39,8 +39,8 @@ const NOBODY = 'setpriv --reuid=65534 --regid=65534 --clear-groups';
 const PRIVATE = `${NOBODY} unshare -Urm`;
 const SLAVE = `${PRIVATE} --propagation slave`;
 const IDLE = 'echo begun; exec sleep 600';
-/** The default, and a shorter one for holders that get SIGKILL only after half of it. */
-const [STOP_MS, SHORT_STOP_MS] = [15_000, 8_000];
+/** The default, a shorter one for a stop that fails, and one of which no share passes while the tests run. */
+const [STOP_MS, SHORT_STOP_MS, ENDLESS_STOP_MS] = [15_000, 8_000, 3_600_000];
 
 let device = '';
 const started: number[] = [];
@@ -179,6 +179,7 @@ await play(
 
 const IN_MNT = 'mount -t tmpfs none /mnt; mkdir /mnt/a';
 const HOLDERS: Readonly<Record<string, readonly [launcher: string, script: string]>> = {
+  'a process that ignores SIGTERM': [NOBODY, `exec ${HOLDER} open`],
   'nested namespaces that ignore SIGTERM': [`${PRIVATE} unshare -Urm`, `exec ${HOLDER}`],
   'a process that keeps forking in a namespace': [PRIVATE, `exec ${HOLDER} hop`],
   'a process that keeps forking in the directory': [NOBODY, `cd $AT; exec ${HOLDER} hop`],
@@ -215,9 +216,14 @@ const HOLDERS: Readonly<Record<string, readonly [launcher: string, script: strin
 for (const [name, [launcher, script]] of Object.entries(HOLDERS)) {
   await play(`a stop ends ${name}`, async () => {
     await hold(launcher, script);
-    match(await stopped(SHORT_STOP_MS), /killed/);
+    match(await stopped(ENDLESS_STOP_MS), /killed/);
   });
 }
+
+await play("a stop gives root's process its share of a long timeout", async () => {
+  await hold('', 'cd $AT; echo begun; exec sleep 5');
+  equal(await stopped(ENDLESS_STOP_MS), '');
+});
 
 await play(
   'a stop spares a suspect and a forged path if another process is the holder',

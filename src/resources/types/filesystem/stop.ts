@@ -35,6 +35,8 @@ export type StopOptions = RemovalOptions & {
 const AGAIN_MS: Millis = 25;
 /** Processes may exit by themselves until this share of the timeout. */
 const SIGTERM_FROM = 0.25;
+/** Clients wait, so an ordinary user gets SIGTERM after 2 s and SIGKILL after 4 s, however long the timeout is. */
+const WITHOUT_ROOT_MS: Millis = 8_000;
 /** The kernel detaches a mount first and finishes writing afterwards. It has until this share. */
 const ALL = 0.95;
 
@@ -49,7 +51,7 @@ export class FilesystemStop {
 
   constructor(options: StopOptions) {
     this.#options = options;
-    this.#removal = new HolderRemoval(options);
+    this.#removal = new HolderRemoval({ ...options, withoutRootMs: WITHOUT_ROOT_MS });
   }
 
   async run(): Promise<Outcome> {
@@ -97,8 +99,8 @@ export class FilesystemStop {
   async #end(holders: Holders): Promise<readonly string[]> {
     const { loops, users } = holders;
     const removal = this.#removal;
-    const kills = removal.isOver(SIGKILL_FROM);
-    if (removal.isOver(SIGTERM_FROM)) for (const user of users) removal.signal(user);
+    const kills = removal.isDue(SIGKILL_FROM);
+    if (removal.isDue(SIGTERM_FROM)) for (const user of users) removal.signal(user);
     await removal.endResidents(holders);
     if (this.#runningCalls === 0) removal.endSuspects(holders);
     const refusals = [...(await this.#unmount(holders))];
