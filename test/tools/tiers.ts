@@ -18,7 +18,7 @@ export const TIERS = {
   },
   programs: {
     holds: 'command line, sockets, LevelDB, libp2p, real programs, the browser',
-    minutes: 30,
+    minutes: 25,
     needsRoot: true,
   },
   core: {
@@ -28,7 +28,7 @@ export const TIERS = {
   },
   long: {
     holds: 'all other native tests, faults from new seeds, a sample of guest kernels',
-    minutes: 130,
+    minutes: 110,
     needsRoot: true,
   },
   release: {
