@@ -39,7 +39,7 @@ const NOBODY = 'setpriv --reuid=65534 --regid=65534 --clear-groups';
 const PRIVATE = `${NOBODY} unshare -Urm`;
 const SLAVE = `${PRIVATE} --propagation slave`;
 const IDLE = 'echo begun; exec sleep 600';
-/** The default, a shorter one for a stop that fails, and one of which no share passes while the tests run. */
+/** The default, a shorter one, and one of which no share passes while the tests run. */
 const [STOP_MS, SHORT_STOP_MS, ENDLESS_STOP_MS] = [15_000, 8_000, 3_600_000];
 
 let device = '';
@@ -214,10 +214,12 @@ const HOLDERS: Readonly<Record<string, readonly [launcher: string, script: strin
 };
 
 for (const [name, [launcher, script]] of Object.entries(HOLDERS)) {
-  await play(`a stop ends ${name}`, async () => {
-    await hold(launcher, script);
-    match(await stopped(ENDLESS_STOP_MS), /killed/);
-  });
+  for (const timeoutMs of [SHORT_STOP_MS, ENDLESS_STOP_MS]) {
+    await play(`a stop with a timeout of ${timeoutMs} ms ends ${name}`, async () => {
+      await hold(launcher, script);
+      match(await stopped(timeoutMs), /killed/);
+    });
+  }
 }
 
 await play("a stop gives root's process its share of a long timeout", async () => {
