@@ -195,7 +195,8 @@ export class FilesystemHolders {
 
   /** Null if the process is gone, or neither holds nor maps the file system. */
   async #identify(pid: number, known: Hold, memory: MemoryReads) {
-    const hold: Hold = known === 'user' || (await this.#mapsIt(pid, memory)) ? 'user' : known;
+    const isUser = known === 'user' || (await memory.mapsFileOf(pid, this.#numbers)) === true;
+    const hold: Hold = isUser ? 'user' : known;
     const mark = hold === 'none' ? null : markOf(pid);
     if (mark === null) return null;
     const uid = statusOf(pid, 'Uid');
@@ -252,12 +253,6 @@ export class FilesystemHolders {
     if (mount === null) return false;
     const wasThere = isWithin(path, directory) && !isWithin(mount.directory, directory);
     return this.#isOurs(mount) || wasThere;
-  }
-
-  async #mapsIt(pid: number, memory: MemoryReads): Promise<boolean> {
-    const text = await memory.read(pid, 'maps');
-    const wanted = [...this.#numbers].map((number) => ` ${inHexadecimal(number)} `);
-    return wanted.some((number) => text.includes(number));
   }
 
   /** Root's foreign mounts below its directory. They block the unmount. */
@@ -322,15 +317,7 @@ function layersOf({ type, superOptions }: Mount): readonly string[] {
 
 /** A user can put the arguments of a process into a FUSE file, whose reader then waits forever. */
 async function commandOf(pid: number, uid: number, memory: MemoryReads): Promise<string> {
-  const argv = uid === 0 ? await memory.read(pid, 'cmdline') : '';
+  const argv = uid === 0 ? await memory.commandLine(pid) : '';
   const text = argv.replaceAll('\0', ' ').trim().slice(0, 200) || textOf(`/proc/${pid}/comm`);
   return text.replace(/\p{Cc}/gu, '?');
-}
-
-/** As `maps` writes a device number: `7:0` is `07:00` there. */
-export function inHexadecimal(number: string): string {
-  return number
-    .split(':')
-    .map((part) => Number(part).toString(16).padStart(2, '0'))
-    .join(':');
 }

@@ -38,11 +38,10 @@ import {
   sendSignal,
 } from '../process/process.ts';
 import { Slices } from '../process/slices.ts';
-import { inHexadecimal } from './filesystem-holders.ts';
 import type { Gfs2 } from './gfs2.ts';
 import { holdLink, O_PATH } from './held-files.ts';
 import { linkOf, namesIn, textOf } from './kernel-files.ts';
-import { memoryText } from './memory-reads.ts';
+import { MemoryReads } from './memory-reads.ts';
 import { makerOfNamespace } from './mount-namespaces.ts';
 
 const COMPLETE = 'complete';
@@ -225,8 +224,9 @@ class Scan {
     return false;
   }
 
+  /** A process with too many mappings to read counts as a user. */
   async #hasMappedFile(pid: number): Promise<boolean> {
-    return (await memoryText(pid, 'maps')).includes(` ${inHexadecimal(this.#device)} `);
+    return (await new MemoryReads().mapsFileOf(pid, [this.#device])) !== false;
   }
 }
 

@@ -28,8 +28,8 @@ export type RemovalOptions = {
   readonly subject: MountedFilesystem;
   readonly clock: Clock;
   readonly timeoutMs: Millis;
-  /** While root has no process among the users, signals also come at their shares of this time, from the first scan. */
-  readonly withoutRootMs?: Millis;
+  /** Users get SIGKILL at most this long after the first of them has got SIGTERM, however long the timeout is. */
+  readonly graceMs?: Millis;
   readonly signal: AbortSignal;
 };
 
@@ -61,8 +61,8 @@ export class HolderRemoval {
   readonly #dying = new Map<number, FilesystemUser & { readonly sinceMs: Millis }>();
   /** The users and residents of all scans so far, by pid. */
   readonly #seen = new Map<number, FilesystemUser>();
-  /** When the first scan ended, and whether the last one found a process of root among the users. */
-  #scans: { readonly sinceMs: Millis; readonly hasRoot: boolean } | null = null;
+  /** When the users got their turn; null before that. */
+  #usersSinceMs: Millis | null = null;
   /** When the residents got their turn; null before that. */
   #residentsSinceMs: Millis | null = null;
   /** Since when no known holder is left, and the suspects of the last scan; null while there is a known holder. */
@@ -77,27 +77,20 @@ export class HolderRemoval {
   /** Null if the time for it is over. It first frees the killed holders that cannot exit. */
   async look(): Promise<Holders | null> {
     this.#freeFromFuse();
-    if (this.isOver(LAST_RESORT)) return null;
-    const holders = await this.within(LAST_RESORT, this.#holders.look());
-    if (holders === null) return null;
-    this.#scans = {
-      sinceMs: this.#scans?.sinceMs ?? this.#options.clock.now(),
-      hasRoot: holders.users.some(({ uid }) => uid === 0),
-    };
-    return holders;
+    return this.isOver(LAST_RESORT) ? null : await this.within(LAST_RESORT, this.#holders.look());
   }
 
-  /** Whether the time has come for a signal that has this share. */
-  isDue(share: number): boolean {
-    if (this.isOver(share)) return true;
-    const { clock, withoutRootMs } = this.#options;
-    if (withoutRootMs === undefined || this.#scans === null || this.#scans.hasRoot) return false;
-    return clock.now() - this.#scans.sinceMs >= share * withoutRootMs;
+  /** Whether the time for SIGKILL has come. `killFrom` is a share of the timeout. */
+  mustKill(killFrom = SIGKILL_FROM): boolean {
+    const { clock, graceMs = Infinity } = this.#options;
+    const waitedMs = this.#usersSinceMs === null ? 0 : clock.now() - this.#usersSinceMs;
+    return waitedMs >= graceMs || this.isOver(killFrom);
   }
 
   /** `killFrom` is a share of the timeout. */
   signal(user: FilesystemUser, killFrom = SIGKILL_FROM): void {
-    this.#send(user, this.isDue(killFrom) ? 'SIGKILL' : 'SIGTERM');
+    this.#usersSinceMs ??= this.#options.clock.now();
+    this.#send(user, this.mustKill(killFrom) ? 'SIGKILL' : 'SIGTERM');
   }
 
   /**
@@ -106,7 +99,7 @@ export class HolderRemoval {
    */
   async endResidents({ copies, users, residents }: Holders): Promise<void> {
     const { clock, signal } = this.#options;
-    if (copies.length > 0 || (users.length > 0 && !this.isDue(SIGKILL_FROM))) return;
+    if (copies.length > 0 || (users.length > 0 && !this.mustKill())) return;
     this.#residentsSinceMs ??= clock.now();
     const mustKill = this.#isGraceOver;
     for (const resident of residents) this.#send(resident, mustKill ? 'SIGKILL' : 'SIGTERM');
@@ -152,7 +145,7 @@ export class HolderRemoval {
   get #isGraceOver(): boolean {
     if (this.#residentsSinceMs === null) return false;
     const waitedMs = this.#options.clock.now() - this.#residentsSinceMs;
-    return waitedMs >= RESIDENTS_GRACE_MS || this.isDue(SIGKILL_FROM);
+    return waitedMs >= RESIDENTS_GRACE_MS || this.isOver(SIGKILL_FROM);
   }
 
   #freeFromFuse(): void {

@@ -12,6 +12,7 @@ import { assert } from '../../lib/assert.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import { type Bound, pollUntil } from '../deadline.ts';
 import { namesIn, textOf } from '../disk/kernel-files.ts';
+import { stat as fileFacts } from '../files.ts';
 
 export type ProcessStat = {
   readonly pid: number;
@@ -48,6 +49,17 @@ export function processStat(pid: number): ProcessStat | null {
 export function statusOf(pid: number, field: 'PPid' | 'Uid'): number {
   return numberIn(textOf(`/proc/${pid}/status`), field);
 }
+
+/**
+ * Whether the process runs a set-uid or set-gid program. Its uid then says nothing about who controls it: any user can
+ * start `sudo`, and stop it at a moment in which even its real uid is 0.
+ */
+export async function runsSetIdProgram(pid: number): Promise<boolean> {
+  const facts = await fileFacts(`/proc/${pid}/exe`).catch(() => null); // It has ended.
+  return facts !== null && (facts.mode & SET_ID_BITS) !== 0;
+}
+
+const SET_ID_BITS = 0o6000;
 
 function numberIn(status: string, field: string): number {
   // The kernel escapes only a line feed in the program's name, but `^` would also match after a carriage return.

@@ -68,6 +68,14 @@ it('Redis does not start beside another build on its data', async () => {
   expect(isRunning(other)).toBe(true);
 });
 
+it('Redis starts beside a set-uid program that has its name and uid 0', async () => {
+  const service = await runService('redis');
+  await service.act('kill');
+  await service.shell('install -m 4755 /bin/sleep $home/sudo; ln -s sudo $home/redis-server');
+  await background(service, 'redis-server', 'env -C $data $home/redis-server 170');
+  expect(await service.act('start')).toMatchObject(WELL);
+});
+
 it('a Redis of root on the data is stopped, but not one whose directory only has the same path', async () => {
   const service = await runService('redis');
   await service.act('kill');

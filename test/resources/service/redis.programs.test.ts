@@ -117,6 +117,21 @@ it('Redis is degraded while a client has made it a replica', async () => {
   expect(await act('monitor')).toMatchObject({ status: 0 });
 });
 
+it('Redis is degraded while a client keeps it from syncing each write', async () => {
+  const { shell, act, complaint } = await stoppedService('redis');
+  await act('start');
+  for (const [unsafe, safe] of [
+    ['appendfsync no', 'appendfsync always'],
+    ['no-appendfsync-on-rewrite yes', 'no-appendfsync-on-rewrite no'],
+  ]) {
+    await shell(`${CLIENT} config set ${unsafe}`);
+    const detail = expect.stringContaining(`run CONFIG SET ${safe}`);
+    expect(await complaint()).toMatchObject({ status: 190, detail });
+    await shell(`${CLIENT} config set ${safe}`);
+    expect(await act('monitor')).toMatchObject({ status: 0 });
+  }
+});
+
 it.each(['aclfile', 'include'])(
   'Redis starts with a local %s, and the monitor warns',
   async (setting) => {

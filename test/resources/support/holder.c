@@ -10,8 +10,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/mount.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <time.h>
@@ -73,6 +75,15 @@ static void swap(void) {
   for (;;) dup2(files[rand() % 2], FIRST_SWAPPED + rand() % SWAPPED);
 }
 
+/* Maps a file with a very long path so often that /proc/PID/maps has 150 MB. */
+static void map_often(void) {
+  char name[251] = {0};
+  memset(name, 'a', sizeof name - 1);
+  for (int depth = 0; depth < 30; depth++) must(mkdir(name, 0700)), must(chdir(name));
+  int file = must(open("file", O_RDWR | O_CREAT, 0600));
+  for (int count = 0; count < 20000; count++) mmap(NULL, 4096, PROT_READ, MAP_SHARED, file, 0);
+}
+
 static void *perform(void *steps) {
   const char *at = getenv("AT");
   pthread_t thread;
@@ -94,6 +105,7 @@ static void *perform(void *steps) {
     ON("keep-namespace") keep_namespace();
     ON("send") send_held();
     ON("hop") hop();
+    ON("many-mappings") map_often();
     ON("swap") swap();
     else abort();
   }

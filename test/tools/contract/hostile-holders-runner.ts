@@ -11,6 +11,7 @@ import { findBlockDevice, isFree } from '../../../src/linux/disk/block-device.ts
 import { mountsEverywhere } from '../../../src/linux/disk/device-users.ts';
 import type { Gfs2 } from '../../../src/linux/disk/gfs2.ts';
 import { continueUsers, suspendMount } from '../../../src/linux/disk/gfs2-suspend.ts';
+import { MemoryReads } from '../../../src/linux/disk/memory-reads.ts';
 import { unmountDirectly } from '../../../src/linux/disk/mount-call.ts';
 import { rawWriters } from '../../../src/linux/disk/raw-writers.ts';
 import { deviceNumber } from '../../../src/linux/disk/superblock.ts';
@@ -222,9 +223,49 @@ for (const [name, [launcher, script]] of Object.entries(HOLDERS)) {
   }
 }
 
-await play("a stop gives root's process its share of a long timeout", async () => {
-  await hold('', 'cd $AT; echo begun; exec sleep 5');
-  equal(await stopped(ENDLESS_STOP_MS), '');
+await play(
+  'each holder gets SIGTERM before SIGKILL, also that of root and a resident',
+  async () => {
+    const pids = [
+      await hold('', `exec ${HOLDER} open`),
+      await hold(NOBODY, `exec ${HOLDER} open`),
+      await hold(PRIVATE, `exec ${HOLDER}`),
+    ];
+    const detail = await stopped(ENDLESS_STOP_MS);
+    for (const pid of pids)
+      match(detail, new RegExp(`killed ${pid} [^;]* SIGTERM.*killed ${pid} [^;]* SIGKILL`));
+  },
+);
+
+await play('a stop spares a process whose path looks like the number of the disk', async () => {
+  const number = deviceNumber(device).replace(/\d+/g, (part) =>
+    Number(part).toString(16).padStart(2, '0'),
+  );
+  const program = `${TOP}/run ${number} daily/sleep`;
+  must('install', '-D', '/bin/sleep', program);
+  const bystander = await hold('', `echo begun; exec '${program}' 600`);
+  await hold(NOBODY, `cd $AT; ${IDLE}`);
+  await stopped();
+  ok(isAlive(bystander));
+});
+
+await play(
+  "a scan reads only a part of a user's endless mappings, and finds its other process",
+  async () => {
+    const endless = await hold(NOBODY, `cd ${TOP}; exec ${HOLDER} many-mappings`);
+    must('install', '-m', '755', '/bin/sleep', `${AT}/sleep`);
+    const user = await hold(NOBODY, 'echo begun; exec $AT/sleep 600');
+    equal(await new MemoryReads().mapsFileOf(endless, [deviceNumber(device)]), null);
+    match(await stopped(ENDLESS_STOP_MS), new RegExp(`^killed ${user} \\S+ with SIGTERM$`));
+  },
+);
+
+await play('the check after a kill ends a set-uid program that has uid 0', async () => {
+  must('install', '-m', '4755', HOLDER, `${TOP}/sudo`);
+  await hold('', `exec ${TOP}/sudo open`);
+  await filesystem.kill(definition(), context);
+  match((await filesystem.stopStray(definition(), context)).detail, /killed \d+ /);
+  await freed();
 });
 
 await play(

@@ -9,9 +9,16 @@
 import { existsSync } from 'node:fs';
 import type { Millis } from '../../../lib/ids.ts';
 import { kernelName } from '../../../linux/disk/block-device.ts';
-import { firstOf, HolderRemoval, type RemovalOptions } from '../../../linux/disk/holder-removal.ts';
+import type { FilesystemUser } from '../../../linux/disk/filesystem-holders.ts';
+import {
+  firstOf,
+  HolderRemoval,
+  LAST_RESORT,
+  type RemovalOptions,
+} from '../../../linux/disk/holder-removal.ts';
 import { namesIn } from '../../../linux/disk/kernel-files.ts';
 import { mounts } from '../../../linux/mounts.ts';
+import { runsSetIdProgram } from '../../../linux/process/process.ts';
 import { isIdle, numberOf } from './checks.ts';
 
 /** No outage waits for this, and a holder that cannot be found must not keep a CPU busy. */
@@ -30,14 +37,19 @@ export async function endRemnant(options: RemovalOptions): Promise<readonly stri
     const holders = await removal.look();
     if (holders === null || !isRemnant()) break;
     const { copies, loops, users, others } = holders;
-    const ofRoot = [copies, loops, others, users.filter(({ uid }) => uid === 0)];
-    if (ofRoot.some((list) => list.length > 0)) break;
+    if ([copies, loops, others].some((ofRoot) => ofRoot.length > 0)) break;
+    if ((await removal.within(LAST_RESORT, includesRoot(users))) !== false || !isRemnant()) break;
     for (const user of users) removal.signal(user, KILL_FROM);
     await removal.endResidents(holders);
     if (isRemnant() && isIdle(subject.source)) removal.endSuspects(holders);
     await clock.after(AGAIN_MS, signal);
   }
   return firstOf(removal.killed);
+}
+
+async function includesRoot(users: readonly FilesystemUser[]): Promise<boolean> {
+  for (const { uid, pid } of users) if (uid === 0 && !(await runsSetIdProgram(pid))) return true;
+  return false;
 }
 
 /** `name` is such as `sda1`. Unlike `isFree`, this claims nothing, so it cannot disturb a takeover. */

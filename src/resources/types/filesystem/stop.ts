@@ -16,7 +16,6 @@ import {
   holdersAsText,
   LAST_RESORT,
   type RemovalOptions,
-  SIGKILL_FROM,
 } from '../../../linux/disk/holder-removal.ts';
 import { unmountDirectly } from '../../../linux/disk/mount-call.ts';
 import type { MountWrites } from '../../../linux/disk/mount-writes.ts';
@@ -35,8 +34,11 @@ export type StopOptions = RemovalOptions & {
 const AGAIN_MS: Millis = 25;
 /** Processes may exit by themselves until this share of the timeout. */
 const SIGTERM_FROM = 0.25;
-/** Clients wait, so an ordinary user gets SIGTERM after 2 s and SIGKILL after 4 s, however long the timeout is. */
-const WITHOUT_ROOT_MS: Millis = 8_000;
+/**
+ * Clients wait, so no process may hold a stop up for longer than these times, however long the timeout is. They hold
+ * for root too, because a set-uid program lets any user have a process with uid 0.
+ */
+const LONGEST_WAIT_MS = { forExit: 1_000, afterSigterm: 2_000 } as const;
 /** The kernel detaches a mount first and finishes writing afterwards. It has until this share. */
 const ALL = 0.95;
 
@@ -44,6 +46,8 @@ export class FilesystemStop {
   readonly #options: StopOptions;
   readonly #removal: HolderRemoval;
   #found: Holders | null = null;
+  /** When the first scan ended. */
+  #firstScanMs: Millis | null = null;
   /** Syncs and unmounts that have not returned. Each may itself hold the device. */
   #runningCalls = 0;
   /** The users of an earlier scan have got SIGKILL. */
@@ -51,7 +55,7 @@ export class FilesystemStop {
 
   constructor(options: StopOptions) {
     this.#options = options;
-    this.#removal = new HolderRemoval({ ...options, withoutRootMs: WITHOUT_ROOT_MS });
+    this.#removal = new HolderRemoval({ ...options, graceMs: LONGEST_WAIT_MS.afterSigterm });
   }
 
   async run(): Promise<Outcome> {
@@ -99,8 +103,11 @@ export class FilesystemStop {
   async #end(holders: Holders): Promise<readonly string[]> {
     const { loops, users } = holders;
     const removal = this.#removal;
-    const kills = removal.isDue(SIGKILL_FROM);
-    if (removal.isDue(SIGTERM_FROM)) for (const user of users) removal.signal(user);
+    const nowMs = this.#options.clock.now();
+    this.#firstScanMs ??= nowMs;
+    const hasWaited = nowMs - this.#firstScanMs >= LONGEST_WAIT_MS.forExit;
+    const kills = removal.mustKill();
+    if (hasWaited || removal.isOver(SIGTERM_FROM)) for (const user of users) removal.signal(user);
     await removal.endResidents(holders);
     if (this.#runningCalls === 0) removal.endSuspects(holders);
     const refusals = [...(await this.#unmount(holders))];

@@ -3,13 +3,15 @@ import { basename } from 'node:path';
 import { hideWords } from '../../../lib/secrets.ts';
 import { readdir, readFile, readlink } from '../../../linux/files.ts';
 import { processesBelow } from '../../../linux/process/cgroup.ts';
-import { OK } from '../../agent.ts';
+import { OK, type Outcome } from '../../agent.ts';
 import { degraded, refuses, starting } from '../../programs/readiness.ts';
 import { as } from '../../service/port.ts';
 import { firstLine, probeOf } from '../../service/probe.ts';
 
 const REPLICA = 'Redis is a replica, so its master can erase its keys; run REPLICAOF NO ONE';
 const SCRIPT = 'a script blocks Redis';
+/** The start sets these, and a client can change them with CONFIG SET. */
+const SYNCING = { appendfsync: 'always', 'no-appendfsync-on-rewrite': 'no' };
 /** While it loads, Redis has few files open, and the kernel gives out the lowest free descriptor. */
 const MOST_DESCRIPTORS = 256;
 
@@ -17,20 +19,21 @@ export const probe = probeOf({
   async query({ directory, run }, call) {
     const lines = await call(as('redis', 'grep', '^requirepass ', `${directory}/redis.conf`));
     const password = /requirepass +(["']?)(.*)\1$/.exec(lines.stdout)?.[2];
-    // A client's script can put any amount of any text into the section of the error statistics.
-    const ask = (section: 'persistence' | 'replication') =>
+    const ask = (...command: readonly string[]) =>
       call(
-        as('redis', 'redis-cli', '-s', `${run}/socket`, 'info', section),
+        as('redis', 'redis-cli', '-s', `${run}/socket`, ...command),
         password ? { REDISCLI_AUTH: password } : {},
       );
-    const { status, stdout, stderr } = await ask('persistence');
+    // A client's script can put any amount of any text into the section of the error statistics.
+    const { status, stdout, stderr } = await ask('info', 'persistence');
     const info = fieldsOf(stdout);
     const loaded = info.get('loading_loaded_perc');
     if (loaded !== undefined) return starting(`loading_loaded_perc:${loaded}`);
     if (info.get('aof_last_write_status') === 'err') return degraded('Redis cannot write its log');
     if (info.get('loading') === '0') {
-      const replication = fieldsOf((await ask('replication')).stdout);
-      return replication.get('role') === 'slave' ? degraded(REPLICA) : OK;
+      const replication = fieldsOf((await ask('info', 'replication')).stdout);
+      if (replication.get('role') === 'slave') return degraded(REPLICA);
+      return judgeSyncing((await ask('config', 'get', '*appendfsync*')).stdout);
     }
     const output = stdout || stderr || `redis-cli ended with status ${status}`;
     // If AUTH was renamed, Redis quotes its arguments.
@@ -49,6 +52,16 @@ export const probe = probeOf({
     return /^(\+PONG|-NOAUTH)/.test(answer) ? OK : degraded(firstLine(answer).slice(1));
   },
 });
+
+/** `settings` has names and values on alternate lines. It has neither if CONFIG is disabled. */
+function judgeSyncing(settings: string): Outcome {
+  const lines = settings.split('\n').map((line) => line.trim());
+  const changed = Object.entries(SYNCING).find(
+    ([name, value]) => lines.includes(name) && lines[lines.indexOf(name) + 1] !== value,
+  );
+  if (changed === undefined) return OK;
+  return degraded(`a failover can lose acknowledged writes; run CONFIG SET ${changed.join(' ')}`);
+}
 
 function fieldsOf(info: string): ReadonlyMap<string, string> {
   const lines = info.split('\n').map((line) => line.trimEnd().split(':'));
