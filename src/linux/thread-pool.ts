@@ -2,8 +2,8 @@
  * Divides libuv's thread pool, so that calls which hang cannot take the threads of other work.
  *
  * A thread that waits for a dead disk cannot be stopped, and libuv has no priorities. So each kind of call has a share
- * of the threads. A call beyond its share waits here, where it holds no thread. Eight threads belong to no share. They
- * serve the Raft log, the daemon's log and the trace, which each make one call at a time.
+ * of the threads. A call beyond its share waits here, where it holds no thread. The other threads belong to no share.
+ * They serve the Raft log, the daemon's log and the trace, which each make one call at a time.
  *
  * `holdfast.js` sets the size of the pool. Reference: https://docs.libuv.org/en/v1.x/threadpool.html
  */
@@ -16,8 +16,6 @@ export const SHARES = {
   network: 32,
   /** Starts of programs, and the files of the kernel and the operating system. */
   machine: 16,
-  /** The memory mappings of processes. A scan asks for many at once, and a dead disk may block each of them. */
-  mappings: 8,
   /** The name service. */
   names: 8,
 } as const;
@@ -29,7 +27,6 @@ const waiting: Record<Share, (() => void)[]> = {
   storage: [],
   network: [],
   machine: [],
-  mappings: [],
   names: [],
 };
 
@@ -51,14 +48,12 @@ export function isIdle(share: Share): boolean {
   return free[share] === SHARES[share];
 }
 
-const OF_MAPPINGS = /^\/proc\/\d+\/maps$/;
 /** Such a path leads through a descriptor to any disk. */
 const IN_A_PINNED_DIRECTORY = /^\/proc\/\d+\/fd\/\d+\//;
 const OF_THE_MACHINE = /^\/(proc|sys|run|etc|usr|s?bin|lib)(\/|$)/;
 
 /** The share for a call that names this path. */
 export function shareOf(path: string): Share {
-  if (OF_MAPPINGS.test(path)) return 'mappings';
   if (IN_A_PINNED_DIRECTORY.test(path)) return 'storage';
   return OF_THE_MACHINE.test(path) ? 'machine' : 'storage';
 }

@@ -22,7 +22,6 @@ it.each([
   ['/usr/bin/mount', 'machine'],
   ['/run', 'machine'],
   ['/proc/41/cmdline', 'machine'],
-  ['/proc/41/maps', 'mappings'],
   ['/library/books', 'storage'],
   ['/dev/sda', 'storage'],
 ])('%s belongs to the share %s', (path, share) => {

@@ -13,9 +13,13 @@
  * Reference: proc(5) `mountinfo`, `fdinfo`, `maps`; mount_namespaces(7).
  */
 import type { Millis } from '../../lib/ids.ts';
+import { monotonicClock as clock } from '../clock.ts';
+import { withDeadline } from '../deadline.ts';
+import { readFile } from '../files.ts';
 import { isFuseOfUser, isWithin, type Mount, mountOver } from '../mounts.ts';
 import {
   isKernelThread,
+  isRunning,
   livingThreadOf,
   markOf,
   newestPid,
@@ -25,7 +29,7 @@ import {
 import { Slices } from '../process/slices.ts';
 import { loopDevices, numberBelowLoop, numberOf, partitions, processes } from './block-device.ts';
 import { namesIn, textOf } from './kernel-files.ts';
-import { MemoryReads } from './memory-reads.ts';
+import { hasReadableMemory, MappedFiles } from './mapped-files.ts';
 import {
   isNamespaceName,
   isOfUser,
@@ -80,6 +84,7 @@ export const NO_HOLDERS: Holders = {
 };
 
 const TABLES_LIMIT_MS: Millis = 5_000;
+const ARGUMENTS_LIMIT_MS: Millis = 500;
 /** It is short, because the kernel reuses the name of a namespace as soon as its last process has ended. */
 const CHASE_MS: Millis = 25;
 /** Other programs fork too, so the newest process of a chain need not be the machine's newest. */
@@ -106,6 +111,7 @@ export class FilesystemHolders {
   #numbers = new Set<string>();
   /** Overlay file systems on it, by the options that name their layers, which no other one has. */
   readonly #overlays = new Set<string>();
+  readonly #mapped = new MappedFiles();
 
   constructor(subject: MountedFilesystem, isSpared: IsSpared = () => false) {
     this.#subject = subject;
@@ -123,8 +129,7 @@ export class FilesystemHolders {
     const tables = () => namespaces.all.flatMap((view) => view.mounts);
     const loops = await this.#addWhatStandsOnIt(here, tables());
     const holds = this.#holdsIn(namespaces, slices);
-    const memory = new MemoryReads();
-    const pending: Promise<{ hold: Hold; holder: FilesystemUser } | null>[] = [];
+    const seen: { readonly mark: ProcessMark; readonly hold: Hold }[] = [];
     for (const name of processes()) {
       await slices.next();
       if (isKernelThread(Number(name))) continue;
@@ -135,12 +140,17 @@ export class FilesystemHolders {
         hold = stronger(hold, holds.byNamespace(homes.get(thread) ?? namespaces.ofThread(thread)));
         if (hasOwnFiles(thread, pid)) hold = stronger(hold, await holds.byFiles(thread));
       }
-      // Reading the mappings takes several turns of the event loop, which are long under load. So the scan goes on.
-      const finding = this.#identify(pid, hold, memory);
-      finding.catch(() => {}); // Awaited below.
-      pending.push(finding);
+      const mark = markOf(pid);
+      if (mark !== null) seen.push({ mark, hold });
     }
-    const found = (await memory.finish(Promise.all(pending))).filter((finding) => finding !== null);
+    const others = seen.flatMap(({ mark, hold }) => (hold === 'user' ? [] : mark.pid));
+    const mappers = new Set((await this.#mapped.search(others, this.#numbers)).found);
+    const found = await Promise.all(
+      seen
+        .map(({ mark, hold }) => ({ mark, hold: mappers.has(mark.pid) ? 'user' : hold }))
+        .filter(({ mark, hold }) => hold !== 'none' && isRunning(mark))
+        .map(async ({ mark, hold }) => ({ hold, holder: await identify(mark) })),
+    );
     const keptByDescriptors = namespaces.all.filter((view) => !early.has(view));
     if (await completeTables(keptByDescriptors)) await this.#addWhatStandsOnIt(here, tables());
     const withHold = (wanted: Hold) =>
@@ -191,16 +201,6 @@ export class FilesystemHolders {
       return shows !== 'all' || mounts.some(mayHideCopy) ? 'suspect' : 'none';
     };
     return new ProcessHolds({ numbers: this.#numbers, namespaces, judge, slices });
-  }
-
-  /** Null if the process is gone, or neither holds nor maps the file system. */
-  async #identify(pid: number, known: Hold, memory: MemoryReads) {
-    const isUser = known === 'user' || (await memory.mapsFileOf(pid, this.#numbers)) === true;
-    const hold: Hold = isUser ? 'user' : known;
-    const mark = hold === 'none' ? null : markOf(pid);
-    if (mark === null) return null;
-    const uid = statusOf(pid, 'Uid');
-    return { hold, holder: { ...mark, uid, command: await commandOf(pid, uid, memory) } };
   }
 
   #isCopy(mount: Mount, table: readonly Mount[]): boolean {
@@ -315,9 +315,18 @@ function layersOf({ type, superOptions }: Mount): readonly string[] {
   });
 }
 
+async function identify(mark: ProcessMark): Promise<FilesystemUser> {
+  const uid = statusOf(mark.pid, 'Uid');
+  return { ...mark, uid, command: await commandOf(mark.pid, uid) };
+}
+
 /** A user can put the arguments of a process into a FUSE file, whose reader then waits forever. */
-async function commandOf(pid: number, uid: number, memory: MemoryReads): Promise<string> {
-  const argv = uid === 0 ? await memory.commandLine(pid) : '';
-  const text = argv.replaceAll('\0', ' ').trim().slice(0, 200) || textOf(`/proc/${pid}/comm`);
+async function commandOf(pid: number, uid: number): Promise<string> {
+  const work = () => readFile(`/proc/${pid}/cmdline`, 'utf8').catch(() => ''); // It has ended.
+  const argv =
+    uid === 0 && hasReadableMemory(pid)
+      ? await withDeadline({ clock, timeoutMs: ARGUMENTS_LIMIT_MS, work, late: () => '' })
+      : '';
+  const text = argv.slice(0, 200).replaceAll('\0', ' ').trim() || textOf(`/proc/${pid}/comm`);
   return text.replace(/\p{Cc}/gu, '?');
 }

@@ -41,12 +41,10 @@ import { Slices } from '../process/slices.ts';
 import type { Gfs2 } from './gfs2.ts';
 import { holdLink, O_PATH } from './held-files.ts';
 import { linkOf, namesIn, textOf } from './kernel-files.ts';
-import { MemoryReads } from './memory-reads.ts';
+import { MappedFiles } from './mapped-files.ts';
 import { makerOfNamespace } from './mount-namespaces.ts';
 
 const COMPLETE = 'complete';
-/** The scan loses the CPU each time it waits for a list of mappings. This many processes share one wait. */
-const AT_ONCE = 16;
 
 const listOf = ({ table }: Gfs2) => `/run/holdfast-suspended-${table}`;
 const noteOf = ({ table }: Gfs2) => `/run/holdfast-users-${table}`;
@@ -133,22 +131,25 @@ class Scan {
     await this.#visitAll(newestProcessesFirst().filter((pid) => !visited.has(pid)));
   }
 
-  async #visitAll(pids: readonly number[]): Promise<void> {
-    for (let at = 0; at < pids.length; at += AT_ONCE) {
+  async #visitAll(listed: readonly number[]): Promise<void> {
+    let others: number[] = [];
+    for (const each of listed) {
       await this.#slices.next();
-      await Promise.all(pids.slice(at, at + AT_ONCE).map((pid) => this.#visit(pid)));
+      // In the guardian, the parent is the daemon.
+      if ([1, process.pid, process.ppid].includes(each) || isKernelThread(each)) continue;
+      const pid = livingThreadOf(each);
+      const table = this.#tableOf(pid);
+      if (this.#open.has(table) || (await this.#hasOpenFile(pid))) this.#actions.stop(pid);
+      else {
+        this.#closeWorkingDirectory(pid, table);
+        others.push(pid);
+      }
     }
-  }
-
-  async #visit(listed: number): Promise<void> {
-    // In the guardian, the parent is the daemon.
-    if ([1, process.pid, process.ppid].includes(listed) || isKernelThread(listed)) return;
-    const pid = livingThreadOf(listed);
-    const table = this.#tableOf(pid);
-    const isUser =
-      this.#open.has(table) || (await this.#hasOpenFile(pid)) || (await this.#hasMappedFile(pid));
-    if (isUser) this.#actions.stop(pid);
-    else this.#closeWorkingDirectory(pid, table);
+    for (const mapped = new MappedFiles(); others.length > 0; ) {
+      const { found, unread } = await mapped.search(others, [this.#device]);
+      for (const pid of found) this.#actions.stop(pid);
+      others = [...unread];
+    }
   }
 
   /** Closes the mount points of a table when it first meets that table. */
@@ -222,11 +223,6 @@ class Scan {
       await this.#slices.next();
     }
     return false;
-  }
-
-  /** A process with too many mappings to read counts as a user. */
-  async #hasMappedFile(pid: number): Promise<boolean> {
-    return (await new MemoryReads().mapsFileOf(pid, [this.#device])) !== false;
   }
 }
 

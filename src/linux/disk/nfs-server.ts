@@ -10,7 +10,7 @@
 import type { Clock } from '../../lib/clock.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { readdir, readFile, stat, writeFile } from '../files.ts';
-import { inHexadecimal } from './memory-reads.ts';
+import { inHexadecimal } from './mapped-files.ts';
 import { numberIn } from './superblock.ts';
 
 export type NfsServerPlaces = {

@@ -13,7 +13,7 @@ import { linkOf, namesIn, textOf } from '../disk/kernel-files.ts';
 import { open, realpath } from '../files.ts';
 import { localUsers } from '../host/accounts.ts';
 import { mounts, visibleMount } from '../mounts.ts';
-import { isRunning, markOf, type ProcessMark, runsSetIdProgram, statusOf } from './process.ts';
+import { isRunning, markOf, type ProcessMark, runsSetUidProgram, statusOf } from './process.ts';
 import { searchPath } from './run.ts';
 import { Slices } from './slices.ts';
 import { uidOf } from './user.ts';
@@ -51,7 +51,7 @@ export type Wanted = {
 /**
  * The living processes with these names, oldest first. It leaves out the children of this process. It also leaves out
  * those in another mount namespace, where a path means something else, and those in another user namespace, which can
- * change their link `exe`. A set-uid program does not count either, because any user can start it under any name.
+ * change their link `exe`. Another set-uid program does not count either, because any user can give it such a name.
  */
 export async function findProcesses(wanted: Wanted): Promise<readonly FoundProcess[]> {
   const named = await processesNamed(wanted.programs);
@@ -67,11 +67,12 @@ export async function findProcesses(wanted: Wanted): Promise<readonly FoundProce
       sharesNamespace(pid, 'mnt') &&
       sharesNamespace(pid, 'user');
     const mark = isCandidate() && statusOf(pid, 'PPid') !== process.pid ? markOf(pid) : null;
-    if (mark === null || (await runsSetIdProgram(pid))) continue;
+    if (mark === null) continue;
     const [file, directory] = await Promise.all([locate(pid, 'exe'), locate(pid, 'cwd')]);
     if (file === null || directory === null) continue;
     const paths = installed.get(program) ?? [];
     const isInstalled = file.mount === 'visible' && paths.includes(withoutDeleted(file.path));
+    if (!isInstalled && (await runsSetUidProgram(pid))) continue;
     // The pid may have passed to another process meanwhile.
     if (isCandidate() && isRunning(mark)) found.push({ ...mark, program, isInstalled, directory });
   }

@@ -51,15 +51,15 @@ export function statusOf(pid: number, field: 'PPid' | 'Uid'): number {
 }
 
 /**
- * Whether the process runs a set-uid or set-gid program. Its uid then says nothing about who controls it: any user can
+ * Whether the process runs a set-uid program. Its uid then says nothing about who controls it: any user can
  * start `sudo`, and stop it at a moment in which even its real uid is 0.
  */
-export async function runsSetIdProgram(pid: number): Promise<boolean> {
+export async function runsSetUidProgram(pid: number): Promise<boolean> {
   const facts = await fileFacts(`/proc/${pid}/exe`).catch(() => null); // It has ended.
-  return facts !== null && (facts.mode & SET_ID_BITS) !== 0;
+  return facts !== null && (facts.mode & SET_UID) !== 0;
 }
 
-const SET_ID_BITS = 0o6000;
+const SET_UID = 0o4000;
 
 function numberIn(status: string, field: string): number {
   // The kernel escapes only a line feed in the program's name, but `^` would also match after a carriage return.

@@ -58,15 +58,18 @@ it('no start, stop or kill touches a process that only looks like PostgreSQL', a
   expect(decoys.filter((mark) => !isRunning(mark))).toEqual([]);
 });
 
-it('Redis does not start beside another build on its data', async () => {
-  const service = await runService('redis');
-  await service.act('kill');
-  await service.shell('cp $(command -v redis-server) $home');
-  const command = `env -C $data ${as('redis')} $home/redis-server --port 0 --save '' --unixsocket other`;
-  const other = await background(service, 'redis-server', command);
-  expect((await service.act('start')).detail).toContain(`stop process ${other.pid}`);
-  expect(isRunning(other)).toBe(true);
-});
+it.each(['755', '2755'])(
+  'Redis does not start beside another build on its data, with mode %s',
+  async (mode) => {
+    const service = await runService('redis');
+    await service.act('kill');
+    await service.shell(`install -m ${mode} $(command -v redis-server) $home`);
+    const command = `env -C $data ${as('redis')} $home/redis-server --port 0 --save '' --unixsocket other`;
+    const other = await background(service, 'redis-server', command);
+    expect((await service.act('start')).detail).toContain(`stop process ${other.pid}`);
+    expect(isRunning(other)).toBe(true);
+  },
+);
 
 it('Redis starts beside a set-uid program that has its name and uid 0', async () => {
   const service = await runService('redis');

@@ -75,6 +75,13 @@ static void swap(void) {
   for (;;) dup2(files[rand() % 2], FIRST_SWAPPED + rand() % SWAPPED);
 }
 
+/* Keeps only a mapping of a new file in that directory. */
+static void map_file(const char *directory) {
+  int file = must(open(directory, O_TMPFILE | O_RDWR, 0600));
+  if (mmap(NULL, 4096, PROT_READ, MAP_SHARED, file, 0) == MAP_FAILED) abort();
+  close(file);
+}
+
 /* Maps a file with a very long path so often that /proc/PID/maps has 150 MB. */
 static void map_often(void) {
   char name[251] = {0};
@@ -105,6 +112,7 @@ static void *perform(void *steps) {
     ON("keep-namespace") keep_namespace();
     ON("send") send_held();
     ON("hop") hop();
+    ON("map") map_file(at);
     ON("many-mappings") map_often();
     ON("swap") swap();
     else abort();

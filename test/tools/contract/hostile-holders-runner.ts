@@ -11,7 +11,6 @@ import { findBlockDevice, isFree } from '../../../src/linux/disk/block-device.ts
 import { mountsEverywhere } from '../../../src/linux/disk/device-users.ts';
 import type { Gfs2 } from '../../../src/linux/disk/gfs2.ts';
 import { continueUsers, suspendMount } from '../../../src/linux/disk/gfs2-suspend.ts';
-import { MemoryReads } from '../../../src/linux/disk/memory-reads.ts';
 import { unmountDirectly } from '../../../src/linux/disk/mount-call.ts';
 import { rawWriters } from '../../../src/linux/disk/raw-writers.ts';
 import { deviceNumber } from '../../../src/linux/disk/superblock.ts';
@@ -186,7 +185,7 @@ const HOLDERS: Readonly<Record<string, readonly [launcher: string, script: strin
   'a process that keeps forking in the directory': [NOBODY, `cd $AT; exec ${HOLDER} hop`],
   'users that a supervisor starts again': [
     NOBODY,
-    `for i in 1 2 3; do (while :; do (cd $AT; exec sleep 600) || :; done) & done 2>&-; ${IDLE}`,
+    `for i in 1 2 3; do (while :; do (cd $AT; ${IDLE}) || :; done) & done 2>&-; exec sleep 600`,
   ],
   'a thread with its own namespace': [SLAVE, `exec ${HOLDER} thread own-mounts`],
   'a thread with its own descriptors': [NOBODY, `exec ${HOLDER} thread own-files open`],
@@ -249,16 +248,12 @@ await play('a stop spares a process whose path looks like the number of the disk
   ok(isAlive(bystander));
 });
 
-await play(
-  "a scan reads only a part of a user's endless mappings, and finds its other process",
-  async () => {
-    const endless = await hold(NOBODY, `cd ${TOP}; exec ${HOLDER} many-mappings`);
-    must('install', '-m', '755', '/bin/sleep', `${AT}/sleep`);
-    const user = await hold(NOBODY, 'echo begun; exec $AT/sleep 600');
-    equal(await new MemoryReads().mapsFileOf(endless, [deviceNumber(device)]), null);
-    match(await stopped(ENDLESS_STOP_MS), new RegExp(`^killed ${user} \\S+ with SIGTERM$`));
-  },
-);
+await play("a user's endless mappings do not hide a process that only maps a file", async () => {
+  for (let count = 0; count < 4; count += 1)
+    await hold(NOBODY, `cd $(mktemp -d -p ${TOP}); exec ${HOLDER} many-mappings`);
+  const mapper = await hold('', `exec ${HOLDER} map`);
+  match(await stopped(ENDLESS_STOP_MS), new RegExp(`^killed ${mapper} `));
+});
 
 await play('the check after a kill ends a set-uid program that has uid 0', async () => {
   must('install', '-m', '4755', HOLDER, `${TOP}/sudo`);

@@ -18,7 +18,7 @@ import {
 } from '../../../linux/disk/holder-removal.ts';
 import { namesIn } from '../../../linux/disk/kernel-files.ts';
 import { mounts } from '../../../linux/mounts.ts';
-import { runsSetIdProgram } from '../../../linux/process/process.ts';
+import { runsSetUidProgram } from '../../../linux/process/process.ts';
 import { isIdle, numberOf } from './checks.ts';
 
 /** No outage waits for this, and a holder that cannot be found must not keep a CPU busy. */
@@ -48,7 +48,7 @@ export async function endRemnant(options: RemovalOptions): Promise<readonly stri
 }
 
 async function includesRoot(users: readonly FilesystemUser[]): Promise<boolean> {
-  for (const { uid, pid } of users) if (uid === 0 && !(await runsSetIdProgram(pid))) return true;
+  for (const { uid, pid } of users) if (uid === 0 && !(await runsSetUidProgram(pid))) return true;
   return false;
 }
 
