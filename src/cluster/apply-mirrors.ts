@@ -7,22 +7,28 @@
  *
  * Reference: src/mirror/README.md, "Why it is safe".
  */
+import { isEqual } from '../lib/equal.ts';
 import type { NodeId } from '../lib/ids.ts';
 import { mapValues } from '../lib/map.ts';
 import { type ApplyResult, acceptGroup, type GroupRule, refuse, without } from './apply-result.ts';
+import type { CommandOf } from './command.ts';
+import { GENERATION_LEVEL } from './level.ts';
 import {
   currentLegs,
   isMirror,
   type Leg,
   legDevices,
   legOf,
+  lineageOf,
   type MirrorName,
   type MirrorState,
   mirrorKey,
   mirrorOf,
   mirrorWithId,
+  NO_DISK,
   peerOf,
 } from './mirror.ts';
+import { type Generation, hasReached } from './mirror-generation.ts';
 import { memberOf } from './queries.ts';
 import type { ClusterState, GroupState, HistoryEntry } from './state.ts';
 
@@ -30,19 +36,20 @@ type Named = MirrorName & { readonly node: NodeId };
 type Paired = Named & { readonly pairing: number };
 type Line = { readonly event: HistoryEntry['event']; readonly detail: string };
 
-/** Both disks have their labels. The leg of `node` is the source of the first copy. */
+/** The leg of `node` has its label, and is the source of the first copy. The other leg may have `NO_DISK`. */
 export const createMirror: GroupRule<'mirror-create'> = (state, group, command) => {
-  const { id, legBytes, blockBytes, legIds, node, by } = command;
+  const { id, version, legBytes, blockBytes, legIds, node, by } = command;
   if (mirrorOf(state, command) !== null) return refuse('MIRROR_EXISTS', mirrorKey(command));
   const nodes = definedNodes(group, command);
   const hasBothLegs = nodes.length === 2 && nodes.every((each) => Object.hasOwn(legIds, each));
   if (!hasBothLegs || !nodes.includes(node)) return noLeg(command);
   const legs = nodes.map((each): [NodeId, Leg] => [
     each,
-    { id: legIds[each] ?? '', state: each === node ? 'current' : 'incomplete' },
+    { id: legIds[each] ?? NO_DISK, state: each === node ? 'current' : 'incomplete' },
   ]);
   const mirror = {
     id,
+    ...(version && { version }),
     legBytes,
     blockBytes,
     legs: Object.fromEntries(legs),
@@ -57,21 +64,24 @@ export const createMirror: GroupRule<'mirror-create'> = (state, group, command) 
  * leg. It is refused once the group has another owner, because that node may have ended its export already (P2).
  */
 export const goAlone: GroupRule<'mirror-alone'> = (state, group, command) => {
-  const { node, forgetsMark } = command;
+  const { node, forgetsMark, growth } = command;
   const mirror = mirrorOf(state, command);
   if (mirror === null || legOf(mirror, node)?.state !== 'current') return staleLeg(command);
   const peer = peerOf(mirror, node);
   const wasRedundant = legOf(mirror, peer)?.state === 'current';
   if (wasRedundant && group.owner !== node)
     return refuse('NOT_OWNER', `${node} does not own ${command.group}`);
-  const alone = { ...outdated(mirror, peer), pairing: null, ...(forgetsMark && UNMARKED) };
+  if (growth !== undefined && !(wasRedundant && growth.legBytes === mirror.growsTo))
+    return refuse('MIRROR_CHANGED', `the growth of ${mirrorKey(command)}`);
+  const sized = growth === undefined ? mirror : grown(mirror, growth);
+  const alone = { ...outdated(sized, peer), pairing: null, ...(forgetsMark && UNMARKED) };
   const line = { event: 'mirror-alone', detail: `without ${peer}: ${command.detail}` } as const;
   return change(state, group, command, alone, wasRedundant ? line : null);
 };
 
-/** `node` is about to export its leg to the other node, which overwrites it. */
+/** `node` is about to export its leg to the other node. */
 export const joinMirror: GroupRule<'mirror-join'> = (state, group, command) => {
-  const { node, legId, pairing, era } = command;
+  const { node, legId, pairing, over } = command;
   const mirror = mirrorOf(state, command);
   const leg = mirror && legOf(mirror, node);
   if (mirror === null || leg?.id !== legId) return noLeg(command);
@@ -82,39 +92,89 @@ export const joinMirror: GroupRule<'mirror-join'> = (state, group, command) => {
   if (memberOf(state, node) === null) return refuse('UNKNOWN_NODE', `node ${node}`);
   // Without a majority, the owner could not go on alone. A disarm promises that it needs none.
   if (state.disarmed !== undefined) return refuse('LEASE_EXTENDED', 'the cluster is disarmed');
-  const hasSeenMark = era !== null && mirror.mark !== null && era >= mirror.mark;
+  const keepsState = state.level >= GENERATION_LEVEL;
   const joined: MirrorState = {
-    ...withLeg(mirror, node, { ...leg, state: 'incomplete' }),
-    pairing: { id: pairing, source },
+    ...(keepsState ? mirror : withLeg(mirror, node, { ...leg, state: 'incomplete' })),
+    pairing: { id: pairing, source, ...(over !== undefined && { over }) },
     pairings: pairing,
-    ...(!hasSeenMark && UNMARKED),
+    ...(!hasSeenMark(state, mirror, command) && UNMARKED),
   };
   const lastPairing = Math.max(pairing, state.lastPairing ?? 0);
   return change({ ...state, lastPairing }, group, command, joined, null);
 };
 
+function hasSeenMark(
+  { level }: ClusterState,
+  { mark, markGeneration }: MirrorState,
+  { era, generation }: CommandOf<'mirror-join'>,
+): boolean {
+  if (mark === null) return false;
+  if (level < GENERATION_LEVEL) return era !== null && era >= mark;
+  return markGeneration !== undefined && hasReached(generation ?? null, markGeneration);
+}
+
+/** The source is connected, and is about to make its first write to the other leg. */
+export const beginCopy: GroupRule<'mirror-copy'> = (state, group, command) => {
+  const mirror = mirrorOf(state, command);
+  if (mirror === null || !isPairing(mirror, command)) return pairingEnded(command);
+  const target = peerOf(mirror, command.node);
+  const leg = legOf(mirror, target);
+  // This entry may be a late duplicate, and the copy complete.
+  if (leg?.state !== 'stale') return acceptGroup(state, group);
+  const begun = withLeg(mirror, target, { ...leg, state: 'incomplete' });
+  return change(state, group, command, begun, null);
+};
+
 /** The copy has reached `copiedBytes`. Up to there, both legs have flushed all writes of the eras before `mark`. */
 export const checkpointCopy: GroupRule<'mirror-checkpoint'> = (state, group, command) => {
-  const { mark, copiedBytes } = command;
+  const { mark, copiedBytes, generation } = command;
   const mirror = mirrorOf(state, command);
   if (mirror === null || !isPairing(mirror, command)) return pairingEnded(command);
   const before = mirror.backlog ?? { fromBytes: 0, since: mirror.mark };
+  const advanced = withGeneration(mirror, generation);
   // A copy that has resumed first repeats what was written meanwhile.
   if (copiedBytes <= before.fromBytes || currentLegs(mirror).length === 2)
-    return acceptGroup(state, group);
+    return change(state, group, command, advanced, null);
   const backlog = { fromBytes: copiedBytes, since: before.since };
-  return change(state, group, command, { ...mirror, mark, backlog }, null);
+  return change(state, group, command, { ...withMark(advanced, mark, generation), backlog }, null);
 };
 
 /** The source writes to both legs, and has flushed all writes of the eras before `mark`. */
 export const mirrorSynced: GroupRule<'mirror-synced'> = (state, group, command) => {
-  const { node, mark } = command;
+  const { node, mark, generation } = command;
   const mirror = mirrorOf(state, command);
   if (mirror === null || !isPairing(mirror, command)) return pairingEnded(command);
   const legs = mapValues(mirror.legs, (leg): Leg => ({ ...leg, state: 'current' }));
-  const synced = { ...mirror, legs, mark: Math.max(mark, mirror.mark ?? 0), backlog: null };
+  const isLate = mark < (mirror.mark ?? 0);
+  const marked = isLate ? mirror : withMark(withGeneration(mirror, generation), mark, generation);
+  const synced = { ...marked, legs, backlog: null };
   const line = { event: 'mirror-synced', detail: `with ${peerOf(mirror, node)}` } as const;
   return change(state, group, command, synced, currentLegs(mirror).length < 2 ? line : null);
+};
+
+/** The only current leg has got a later generation. */
+export const advanceGeneration: GroupRule<'mirror-generation'> = (state, group, command) => {
+  const { node, generation } = command;
+  const mirror = mirrorOf(state, command);
+  const isOnlyLeg = mirror !== null && isEqual(currentLegs(mirror), [node]);
+  if (!isOnlyLeg || generation.lineage !== lineageOf(mirror))
+    return refuse('MIRROR_CHANGED', `the generation of ${mirrorKey(command)}`);
+  return change(state, group, command, withGeneration(mirror, generation), null);
+};
+
+/** Both disks have at least `legBytes`. A running stack cannot change its size, so this only notes the wish. */
+export const growMirror: GroupRule<'mirror-grow'> = (state, group, command) => {
+  const { id, legBytes, resource, by } = command;
+  const key = mirrorKey(command);
+  const mirror = mirrorOf(state, command);
+  if (mirror?.id !== id || legBytes <= mirror.legBytes) return refuse('MIRROR_CHANGED', key);
+  if (mirror.version === undefined)
+    return refuse('GROW_IMPOSSIBLE', `${key} was created by release 0.2.0, and cannot grow`);
+  if (currentLegs(mirror).length < 2)
+    return refuse('GROW_IMPOSSIBLE', `not both legs of ${key} are current`);
+  const mirrors = { ...state.mirrors, [key]: { ...mirror, growsTo: legBytes } };
+  const line = { event: 'mirror-grows', detail: `${resource}, by ${by}` } as const;
+  return acceptGroup({ ...state, mirrors }, group, line);
 };
 
 /** The record of changed chunks cannot be trusted, so the next copy is a full one. */
@@ -150,7 +210,9 @@ export const replaceLeg: GroupRule<'mirror-replace'> = (state, group, command) =
   }
   const legs = { [source]: kept, [node]: { id: legId, state: 'incomplete' } as const };
   const line = { event: 'mirror-replaced', detail: `by ${by}` } as const;
-  return change(state, group, command, { ...mirror, legs, ...UNPAIRED }, line);
+  // The new disk may be too small for a growth that was asked for.
+  const { growsTo: _, ...replaced } = { ...mirror, legs, ...UNPAIRED };
+  return change(state, group, command, replaced, line);
 };
 
 /**
@@ -170,12 +232,23 @@ export const trustLeg: GroupRule<'mirror-trust'> = (state, group, command) => {
   const legs: MirrorState['legs'] = {
     [node]: { id: legId, state: 'current' },
     [peer]: {
-      id: peerLegId ?? peerLeg?.id ?? '',
+      id: peerLegId ?? peerLeg?.id ?? NO_DISK,
       state: peerLeg?.state === 'incomplete' ? 'incomplete' : 'stale',
     },
   };
   const pairings = mirrorOf(state, command)?.pairings ?? state.lastPairing ?? 0;
-  const mirror = { id, legBytes, blockBytes, legs, ...UNPAIRED, pairings };
+  const { version, lineage, generation } = command;
+  const mirror: MirrorState = {
+    id,
+    ...(version && { version }),
+    legBytes,
+    blockBytes,
+    legs,
+    ...UNPAIRED,
+    pairings,
+    ...(lineage !== undefined && { lineage }),
+    ...(generation && { generation }),
+  };
   // The same disks may have had another name, and that record says nothing true any more.
   const others = Object.entries(state.mirrors ?? {}).filter(([, other]) => other.id !== id);
   const rest = { ...state, mirrors: Object.fromEntries(others) };
@@ -210,6 +283,30 @@ const UNPAIRED = { pairing: null, ...UNMARKED } as const;
 
 function isPairing({ pairing }: MirrorState, command: Paired): boolean {
   return pairing?.id === command.pairing && pairing.source === command.node;
+}
+
+/** A late entry may bring an earlier generation. */
+function withGeneration(mirror: MirrorState, generation: Generation | undefined): MirrorState {
+  const isNew = generation !== undefined && !hasReached(mirror.generation ?? null, generation);
+  return isNew ? { ...mirror, generation } : mirror;
+}
+
+function withMark(
+  mirror: MirrorState,
+  mark: number,
+  generation: Generation | undefined,
+): MirrorState {
+  const { markGeneration: _, ...rest } = mirror;
+  return { ...rest, mark, ...(generation && { markGeneration: generation }) };
+}
+
+/** The eras begin at 1 again, and the legs differ only in the added space. */
+function grown(
+  { growsTo: _, ...mirror }: MirrorState,
+  { legBytes, equalBytes }: NonNullable<CommandOf<'mirror-alone'>['growth']>,
+): MirrorState {
+  if (mirror.mark === null) return { ...mirror, legBytes };
+  return { ...mirror, legBytes, mark: 1, backlog: { fromBytes: equalBytes, since: null } };
 }
 
 function outdated(mirror: MirrorState, node: NodeId): MirrorState {

@@ -14,6 +14,7 @@ import {
 } from './definition.ts';
 import { lockRequestSchema } from './file-locks/schema.ts';
 import { mirrorFields } from './mirror.ts';
+import { generationSchema } from './mirror-generation.ts';
 import { dataRecordSchema, dataStampSchema } from './service-data.ts';
 import { timeoutsSchema } from './timing.ts';
 
@@ -114,6 +115,8 @@ const aResource = kind('resource', { group: name, resource: name });
 
 /** The leg of one node. */
 const aLeg = { group: name, resource: name, node: name };
+/** `generation` is missing below `GENERATION_LEVEL`. */
+const aMark = { ...aLeg, pairing: counter, mark: counter, generation: generationSchema.optional() };
 
 const volumeGuard = { volume: name, expectedGeneration: counter };
 const generation = counter;
@@ -265,11 +268,30 @@ export const commandSchema = z.discriminatedUnion('kind', [
   }),
   // The commands about a mirror (`apply-mirrors.ts`).
   kind('mirror-create', { ...aLeg, ...mirrorFields, legIds: table(name), by }),
-  kind('mirror-alone', { ...aLeg, expectedEpoch: epoch, forgetsMark: z.boolean(), detail: text }),
-  // `era` is the newest one on the joining leg. Null: it has none.
-  kind('mirror-join', { ...aLeg, legId: name, pairing: counter, era: counter.nullable() }),
-  kind('mirror-checkpoint', { ...aLeg, pairing: counter, mark: counter, copiedBytes: counter }),
-  kind('mirror-synced', { ...aLeg, pairing: counter, mark: counter }),
+  kind('mirror-alone', {
+    ...aLeg,
+    expectedEpoch: epoch,
+    forgetsMark: z.boolean(),
+    /** The node formats the era metadata for the new size. Nothing was written since the mark. */
+    growth: fields({ legBytes: counter, equalBytes: counter }).optional(),
+    detail: text,
+  }),
+  kind('mirror-join', {
+    ...aLeg,
+    legId: name,
+    pairing: counter,
+    /** The newest one on the joining leg. Null: it has none. It counts only below `GENERATION_LEVEL`. */
+    era: counter.nullable(),
+    /** That of the joining leg. */
+    generation: generationSchema.optional(),
+    /** The interconnect of the export. */
+    over: name.optional(),
+  }),
+  kind('mirror-copy', { ...aLeg, pairing: counter }),
+  kind('mirror-checkpoint', { ...aMark, copiedBytes: counter }),
+  kind('mirror-synced', aMark),
+  kind('mirror-generation', { ...aLeg, generation: generationSchema }),
+  kind('mirror-grow', { group: name, resource: name, id: mirrorFields.id, legBytes: counter, by }),
   kind('mirror-forget', { ...aLeg, detail: text }),
   kind('mirror-replace', { ...aLeg, legId: name, by }),
   kind('mirror-trust', {
@@ -279,6 +301,10 @@ export const commandSchema = z.discriminatedUnion('kind', [
     /** From the label of the other leg. Null: its node has not answered, or it has no such label. */
     peerLegId: name.nullable(),
     mayBeIncomplete: z.boolean(),
+    /** Random. Missing below `GENERATION_LEVEL`. */
+    lineage: name.optional(),
+    /** That of the trusted leg. */
+    generation: generationSchema.optional(),
     by,
   }),
   // `id` is that of the mirror which the operator has confirmed.

@@ -62,7 +62,7 @@ const SETTINGS: Readonly<Record<string, readonly string[]>> = {
     'ports',
   ],
   // The label says which disk is a leg, so a running mirror does not depend on its path.
-  mirror: ['legs'],
+  mirror: ['before-copy', 'interconnect', 'legs'],
   'virtual-mac': ['link-grace'],
 };
 

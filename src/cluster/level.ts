@@ -8,7 +8,7 @@
  */
 import type { Command, CommandOf } from './command.ts';
 import type { ResourceDefinition } from './definition.ts';
-import { isMirror } from './mirror.ts';
+import { isMirror, mirrorSettings } from './mirror.ts';
 
 export const FIRST_LEVEL = 1;
 
@@ -16,7 +16,7 @@ export const FIRST_LEVEL = 1;
 export const CLAIMS_LEVEL = 2;
 
 /** The highest level that this release knows. */
-export const FEATURE_LEVEL = 2;
+export const FEATURE_LEVEL = 3;
 
 /** From this level on, the state has records of the services' data (`data-past.ts`). */
 export const DATA_LEVEL = 2;
@@ -45,6 +45,12 @@ export const MIRROR_LEVEL = 2;
 /** From this level on, a member that cannot unmount a volume stays mounted (`apply-generation.ts`). */
 export const BUSY_MOUNT_LEVEL = 2;
 
+/**
+ * From this level on, the legs of a mirror have generations (`mirror-generation.ts`), a new mirror gets the second
+ * version of the label, and a stale leg stays stale until a copy begins.
+ */
+export const GENERATION_LEVEL = 3;
+
 const SINCE_LEVEL: Partial<Record<Command['kind'], number>> = {
   'record-data': DATA_LEVEL,
   'stamp-data': DATA_LEVEL,
@@ -63,10 +69,17 @@ const SINCE_LEVEL: Partial<Record<Command['kind'], number>> = {
   'mirror-replace': MIRROR_LEVEL,
   'mirror-trust': MIRROR_LEVEL,
   'mirror-delete': MIRROR_LEVEL,
+  'mirror-copy': GENERATION_LEVEL,
+  'mirror-generation': GENERATION_LEVEL,
+  'mirror-grow': GENERATION_LEVEL,
 };
+
+/** The fields that the older commands about a mirror have got with `GENERATION_LEVEL`. */
+const NEWER_MIRROR_FIELDS = ['generation', 'growth', 'lineage', 'over', 'version'];
 
 /** The level that a release must know to apply the command. */
 export function levelNeeded(command: Command): number {
+  if (usesNewerMirror(command)) return GENERATION_LEVEL;
   if (command.kind === 'define-group' && command.definition.resources.some(replacesProbe)) return 2;
   if (command.kind === 'define-group' && command.definition.resources.some(setsHold))
     return CLIENTS_LEVEL;
@@ -78,6 +91,15 @@ export function levelNeeded(command: Command): number {
   if (namesRecovery(command)) return RECOVERY_LEVEL;
   if (command.kind !== 'set-level') return SINCE_LEVEL[command.kind] ?? FIRST_LEVEL;
   return Math.max(FIRST_LEVEL, Math.min(command.level, FEATURE_LEVEL));
+}
+
+function usesNewerMirror(command: Command): boolean {
+  if (command.kind === 'define-group')
+    return command.definition.resources.filter(isMirror).some((resource) => {
+      const { interconnect, beforeCopy } = mirrorSettings(resource);
+      return interconnect !== null || beforeCopy !== null;
+    });
+  return command.kind.startsWith('mirror-') && NEWER_MIRROR_FIELDS.some((key) => key in command);
 }
 
 /** At level 1, these types ignore the parameters `readiness` and `monitor`. */

@@ -7,18 +7,24 @@ import type { GroupId, NodeId } from '../lib/ids.ts';
 import type { ProblemCode } from '../lib/problems.ts';
 import { counter, fields, name, table } from '../lib/schema.ts';
 import type { GroupDefinition, ResourceDefinition } from './definition.ts';
+import { generationSchema, type LeastAge } from './mirror-generation.ts';
 
 export const mirrorFields = {
   /** Random. The labels of both legs have it. */
   id: name,
-  /** The size of the smaller disk when the mirror was created. */
+  /** Of the label, and so of the geometry. Missing: the first one, which release 0.2.0 wrote. */
+  version: z.literal(2).optional(),
+  /** How much of each disk the mirror uses. */
   legBytes: counter,
   /** The logical block size of both disks. */
   blockBytes: counter,
 };
 
+/** The id of a leg for which no disk has a label yet. */
+export const NO_DISK = '';
+
 const legSchema = fields({
-  /** Random, and new for each disk that gets a label. So a replaced disk cannot come back. */
+  /** Random, and new for each disk that gets a label. So a replaced disk cannot come back. May be `NO_DISK`. */
   id: name,
   /**
    * - `current`: it has every acknowledged write.
@@ -34,7 +40,7 @@ export const mirrorStateSchema = fields({
   /** By node. There are two. */
   legs: table(legSchema),
   /** The node that writes to both legs, or is about to. Only this pairing can make the other leg current. */
-  pairing: fields({ id: counter, source: name }).nullable(),
+  pairing: fields({ id: counter, source: name, over: name.optional() }).nullable(),
   /** The id of the newest pairing. */
   pairings: counter,
   /** The legs differ only in chunks that were written in this era or later. Null: they may differ anywhere. */
@@ -44,6 +50,14 @@ export const mirrorStateSchema = fields({
    * on, the legs may differ in each chunk that was written in era `since` or later, or anywhere if that is null.
    */
   backlog: fields({ fromBytes: counter, since: counter.nullable() }).nullable(),
+  /** The lineage of all new generations. Missing: `id`. */
+  lineage: name.optional(),
+  /** Each current leg has reached it. */
+  generation: generationSchema.optional(),
+  /** The mark and the backlog describe only a leg that has reached this generation. Ignored without a mark. */
+  markGeneration: generationSchema.optional(),
+  /** An operator has asked for this `legBytes`. It takes effect at a takeover that finds the legs equal. */
+  growsTo: counter.optional(),
 });
 export type MirrorState = z.infer<typeof mirrorStateSchema>;
 /** Where the legs may differ. */
@@ -92,6 +106,28 @@ export function legDevices({ parameters }: ResourceDefinition): ReadonlyMap<Node
   return new Map(
     legs.map((leg) => [leg.slice(0, leg.indexOf('=')), leg.slice(leg.indexOf('=') + 1)]),
   );
+}
+
+/** The optional parameters of a mirror. Null: the definition leaves it out. */
+export function mirrorSettings({ parameters }: ResourceDefinition) {
+  const { interconnect, 'before-copy': beforeCopy } = parameters;
+  return {
+    interconnect: interconnect === undefined ? null : String(interconnect),
+    beforeCopy: beforeCopy === undefined ? null : [beforeCopy].flat().map(String),
+  };
+}
+
+export function lineageOf({ lineage, id }: MirrorState): string {
+  return lineage ?? id;
+}
+
+export function leastAgeOf(mirror: MirrorState): LeastAge {
+  return { lineage: lineageOf(mirror), generation: mirror.generation ?? null, mark: mirror.mark };
+}
+
+/** Whether a disk of this node has got a label of the mirror. */
+export function hasDisk(mirror: MirrorState, node: NodeId): boolean {
+  return (legOf(mirror, node)?.id ?? NO_DISK) !== NO_DISK;
 }
 
 export function legOf({ legs }: MirrorState, node: NodeId): Leg | null {

@@ -348,6 +348,7 @@ export const historyEntrySchema = fields({
     'mirror-replaced',
     'mirror-trusted',
     'mirror-deleted',
+    'mirror-grows',
     'volume-defined',
     'volume-deleted',
     'volume-mode',

@@ -26,6 +26,7 @@ export async function leave(
     runtime.world.logger.error('groups did not stop in time; the guardian ends them');
   }
   await leaveVolumes(runtime, supervisor);
+  await runtime.mirrors.askOwnersForMarks();
   runtime.mirrors.end();
   await runtime.until(() => runtime.mirrors.haveEnded, config.timeouts.leaseMs);
   await runtime.until(() => proposals.idle, config.timeouts.leaseMs);

@@ -6,12 +6,19 @@ import { counter, id, millis } from '../lib/schema.ts';
 export const MOST_MIRROR_REPORTS = 8;
 export const LONGEST_REPORT_DETAIL = 200;
 
+/** The next attempt usually gets past these problems. */
+export const PASSING: readonly string[] = [
+  'MIRROR_BUSY',
+  'MIRROR_CHANGED',
+  'MIRROR_METADATA_DAMAGED',
+];
+
 export const mirrorReportSchema = z.object({
   group: id,
   resource: id,
   /** This node copies to the other leg. `leftMs` null: too early to tell. */
   copy: z.object({ doneBytes: counter, totalBytes: counter, leftMs: millis.nullable() }).optional(),
-  /** Why the legs are not paired, as far as this node knows. */
+  /** Why the legs are not paired, or why this one is not current although the log says so. */
   problem: z.object({ code: id, detail: z.string().max(LONGEST_REPORT_DETAIL) }).optional(),
 });
 export type MirrorReport = Readonly<z.infer<typeof mirrorReportSchema>>;

@@ -1836,7 +1836,7 @@ export const PROBLEMS = {
   MIRROR_DISK_HAS_DATA: {
     cause: 'the disk holds data, so it gets no label, and nothing was changed',
     remedy:
-      'check the path; if no mirror uses the disk, erase it with `dd if=/dev/zero of=DEVICE bs=1M count=2 conv=fsync`',
+      'check the path; if no mirror uses the disk, erase it with `dd if=/dev/zero of=DEVICE bs=1M count=4 conv=fsync`',
   },
   MIRROR_DISK_IS_LEG: {
     cause:
@@ -1845,7 +1845,8 @@ export const PROBLEMS = {
       'check the path; if disks were exchanged, put each one back, or correct its path in `legs`',
   },
   MIRROR_DISK_UNFIT: {
-    cause: 'the disks of a mirror need the same size and the same logical block size',
+    cause:
+      'a disk is too small for the mirror, or the two disks differ in their logical block size',
     remedy:
       'compare them with `lsblk -b -o NAME,SIZE,LOG-SEC`, and choose other disks or partitions',
   },
@@ -1894,7 +1895,7 @@ export const PROBLEMS = {
   MIRROR_LEG_ROLLED_BACK: {
     cause: 'this leg is older than it has been, as after the restore of a snapshot',
     remedy:
-      'bring back the other leg, which then overwrites this one; keep the legs out of snapshots',
+      'let the other leg serve, which overwrites this one; if both are old, run `holdfast mirror trust GROUP NODE`',
   },
   MIRROR_LEG_FAILED: {
     cause: 'the disk of this node has failed a request of the mirror',
@@ -1946,6 +1947,26 @@ export const PROBLEMS = {
     cause: 'the member has the only current leg of a mirror, so its removal would lose data',
     remedy:
       'wait for the copy; for a lost system, use `holdfast invite --replace`; for a lost disk, `holdfast mirror trust`',
+  },
+  MIRROR_NO_DISK: {
+    cause: 'the mirror has only one leg, because no disk of this node has its label',
+    remedy: 'empty the disk that `legs` names, and run `holdfast mirror replace GROUP NODE`',
+  },
+  MIRROR_DEVICE_OPEN: {
+    cause:
+      'something still has the device of the mirror open on the former owner, so its leg gets no copy',
+    remedy:
+      'end the process, or remove the mount or map, that the message names; the copy then begins by itself',
+  },
+  MIRROR_BEFORE_COPY_FAILED: {
+    cause: 'the command `before-copy` has failed, so the stale leg is not overwritten',
+    remedy:
+      'correct the command, or remove it with `holdfast apply`; Holdfast runs it again every 10 s',
+  },
+  MIRROR_COPY_DELAYED: {
+    cause: 'both nodes are up, but no copy has begun for 20 s',
+    remedy:
+      'the message names what the copy waits for; see also `journalctl -u holdfast` on the other node',
   },
   MIRROR_BUSY: {
     cause: 'the other node cannot export its leg yet',

@@ -1,5 +1,6 @@
 /** Questions about one machine, and their replies. They come from an operator, or from the other node of a mirror. */
 import { z } from 'zod';
+import { generationSchema } from '../cluster/mirror-generation.ts';
 import { counter, id, list, text } from '../lib/schema.ts';
 import { labelSchema } from '../mirror/label.ts';
 
@@ -38,6 +39,8 @@ export const questionSchema = z.discriminatedUnion('kind', [
     over: id,
     secret: z.string().length(64),
   }),
+  /** The asking node is about to end its export. The reply comes when a mark is set, or when that has failed. */
+  z.object({ kind: z.literal('mirror-mark'), ...aMirror }),
   /** Reads a disk. `device` null: the one that the definition names. */
   z.object({ kind: z.literal('mirror-disk'), ...aMirror, device: text.nullable() }),
   /** Writes a label, unless the disk holds data. */
@@ -88,11 +91,15 @@ export const replySchema = z.discriminatedUnion('kind', [
         blockBytes: counter,
         label: labelSchema.nullable(),
         isBlank: z.boolean(),
+        // Release 0.2.0 leaves these out.
+        generation: generationSchema.nullable().optional(),
+        era: counter.nullable().optional(),
       })
       .nullable(),
     problem,
   }),
   z.object({ kind: z.literal('mirror-label'), problem }),
+  z.object({ kind: z.literal('mirror-mark'), problem }),
   z.object({
     kind: z.literal('mirror-compare'),
     comparison: z

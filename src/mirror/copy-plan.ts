@@ -5,16 +5,12 @@
  * Reference: Linux drivers/md/dm-log.c.
  */
 import type { Differences } from '../cluster/mirror.ts';
-import type { Geometry } from './geometry.ts';
+import { chunkCount, type Geometry } from './geometry.ts';
 
 const MAGIC = 0x4d69_5272;
 const VERSION = 2;
 const BITS_AT = 1_024;
 const BLOCK_BYTES = 4_096;
-
-export function chunkCount({ dataBytes, chunkBytes }: Geometry): number {
-  return Math.ceil(dataBytes / chunkBytes);
-}
 
 function regionCount({ dataBytes, regionBytes }: Geometry): number {
   return Math.ceil(dataBytes / regionBytes);

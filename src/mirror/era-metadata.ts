@@ -8,12 +8,16 @@
  * Reference: Linux drivers/md/dm-era-target.c, persistent-data/dm-btree-internal.h and dm-array.c.
  */
 import { failure, type Result, success } from '../lib/result.ts';
+import { chunkCount, type Geometry } from './geometry.ts';
 
 export const ERA_BLOCK_BYTES = 4_096;
 
 const SALT = { superblock: 146_538_381, node: 121_107, array: 595_846_735 } as const;
 const SUPERBLOCK = {
   version: 40,
+  blocks: 44,
+  usedBlocks: 52,
+  chunkSectors: 172,
   chunks: 180,
   era: 184,
   bitmap: 192,
@@ -31,6 +35,9 @@ const NODE = {
 const ARRAY = { count: 8, valueBytes: 12, values: 24 } as const;
 /** A tree in 2 MiB is never deeper, so this ends a circle. */
 const DEEPEST = 4;
+const SECTOR_BYTES = 512;
+/** The rest must have room for a second copy of the array, and for the bitmaps of a few more eras. */
+const CROWDED_SHARE = 5 / 8;
 
 export type Damaged = { readonly code: 'MIRROR_METADATA_DAMAGED'; readonly detail: string };
 
@@ -40,31 +47,54 @@ export function eraOf(metadata: Uint8Array): number | null {
   return head !== null && u32(head, SUPERBLOCK.version) === 1 ? u32(head, SUPERBLOCK.era) : null;
 }
 
-/** The chunks that were written in era `mark` or later. Nothing may write to the metadata while they are read. */
+/** So many bitmaps wait for their move into the array that a new era might fill the metadata. Reads one block. */
+export function isCrowded(metadata: Uint8Array): boolean {
+  const head = blockOf(metadata, 0, 'superblock');
+  if (head === null) return false;
+  return u64(head, SUPERBLOCK.usedBlocks) > CROWDED_SHARE * u64(head, SUPERBLOCK.blocks);
+}
+
+/** By chunk: the last era in which it was written, or 0. Nothing may write to the metadata while they are read. */
+export function lastWrites(metadata: Uint8Array, geometry: Geometry): Result<Uint32Array, Damaged> {
+  const head = blockOf(metadata, 0, 'superblock');
+  const era = eraOf(metadata);
+  if (head === null || era === null) return damaged('its superblock is missing');
+  const chunks = chunkCount(geometry);
+  const chunkBytes = u32(head, SUPERBLOCK.chunkSectors) * SECTOR_BYTES;
+  if (u32(head, SUPERBLOCK.chunks) !== chunks || chunkBytes !== geometry.chunkBytes)
+    return damaged('it is for another size');
+  const earlier = entriesOf(metadata, u64(head, SUPERBLOCK.bitmaps));
+  const array = arrayOf(metadata, u64(head, SUPERBLOCK.eras));
+  if (earlier === null || array === null || array.length < 4 * chunks)
+    return damaged('a block is unreadable');
+  const view = viewOf(array);
+  const eras = new Uint32Array(chunks).map((_, chunk) => view.getUint32(4 * chunk, true));
+  const roots = earlier.map(({ key, value }) => ({ era: key, root: u64(value, 4) }));
+  const present = u64(head, SUPERBLOCK.bitmap);
+  for (const written of present === 0 ? roots : [...roots, { era, root: present }]) {
+    const bitmap = arrayOf(metadata, written.root);
+    if (bitmap === null || 8 * bitmap.length < chunks) return damaged('a bitmap is unreadable');
+    for (let chunk = 0; chunk < chunks; chunk += 1)
+      if (((bitmap[chunk >> 3] ?? 0) >> (chunk & 7)) & 1)
+        eras[chunk] = Math.max(eras[chunk] ?? 0, written.era);
+  }
+  return success(eras);
+}
+
+/** The chunks that were written in era `mark` or later. */
 export function chunksWrittenSince(
   metadata: Uint8Array,
   mark: number,
-  chunks: number,
+  geometry: Geometry,
 ): Result<readonly number[], Damaged> {
-  const head = blockOf(metadata, 0, 'superblock');
-  if (head === null || (eraOf(metadata) ?? -1) < mark)
-    return damaged('its superblock is missing or too old');
-  if (u32(head, SUPERBLOCK.chunks) !== chunks) return damaged('it is for another size');
-  const earlier = entriesOf(metadata, u64(head, SUPERBLOCK.bitmaps));
-  const eras = arrayOf(metadata, u64(head, SUPERBLOCK.eras));
-  if (earlier === null || eras === null || eras.length < 4 * chunks)
-    return damaged('a block is unreadable');
-  const present = u64(head, SUPERBLOCK.bitmap);
-  const roots = earlier.filter(({ key }) => key >= mark).map(({ value }) => u64(value, 4));
-  const bitmaps = [...roots, ...(present === 0 ? [] : [present])].map((root) =>
-    arrayOf(metadata, root),
-  );
-  if (bitmaps.some((bitmap) => 8 * (bitmap?.length ?? 0) < chunks))
-    return damaged('a bitmap is unreadable');
-  const isWritten = (chunk: number) =>
-    u32(eras, 4 * chunk) >= mark ||
-    bitmaps.some((bitmap) => ((bitmap?.[chunk >> 3] ?? 0) >> (chunk & 7)) & 1);
-  return success(Array.from({ length: chunks }, (_, chunk) => chunk).filter(isWritten));
+  const eras = lastWrites(metadata, geometry);
+  if (!eras.ok) return eras;
+  if ((eraOf(metadata) ?? 0) < mark) return damaged('its superblock is too old');
+  const chunks: number[] = [];
+  eras.value.forEach((era, chunk) => {
+    if (era >= mark) chunks.push(chunk);
+  });
+  return success(chunks);
 }
 
 function damaged(why: string) {
@@ -91,15 +121,19 @@ function entriesOf(metadata: Uint8Array, root: number, depth = 0): readonly Entr
 
 /** An array is a tree of blocks. Null: a block is damaged. */
 function arrayOf(metadata: Uint8Array, root: number): Uint8Array | null {
-  const bytes: number[] = [];
   const entries = entriesOf(metadata, root);
-  for (const { value } of entries ?? []) {
+  if (entries === null) return null;
+  const bytes = new Uint8Array(entries.length * ERA_BLOCK_BYTES);
+  let length = 0;
+  for (const { value } of entries) {
     const block = blockOf(metadata, u64(value, 0), 'array');
     if (block === null) return null;
-    const length = u32(block, ARRAY.count) * u32(block, ARRAY.valueBytes);
-    bytes.push(...block.subarray(ARRAY.values, ARRAY.values + length));
+    const end = ARRAY.values + u32(block, ARRAY.count) * u32(block, ARRAY.valueBytes);
+    const values = block.subarray(ARRAY.values, end);
+    bytes.set(values, length);
+    length += values.length;
   }
-  return entries && Uint8Array.from(bytes);
+  return bytes.subarray(0, length);
 }
 
 function blockOf(metadata: Uint8Array, number: number, kind: keyof typeof SALT): Uint8Array | null {
@@ -115,7 +149,7 @@ const CRC_TABLE = Uint32Array.from({ length: 256 }, (_, byte) => {
 });
 
 /** As the kernel computes it: the result is not inverted. */
-function crc32c(bytes: Uint8Array): number {
+export function crc32c(bytes: Uint8Array): number {
   let crc = -1;
   for (const byte of bytes) crc = (CRC_TABLE[(crc ^ byte) & 0xff] ?? 0) ^ (crc >>> 8);
   return crc;

@@ -11,17 +11,12 @@ import type { Disk } from './port.ts';
  */
 export function refusalOfLabel(
   device: string,
-  disk: Disk,
+  disk: Omit<Disk, 'generation' | 'era'>,
   label: Label,
   state: HasMirrors,
 ): MirrorProblem | null {
-  const leastBytes = Math.max(label.legBytes, SMALLEST_LEG_BYTES);
-  if (disk.bytes < leastBytes || label.legBytes < SMALLEST_LEG_BYTES)
-    return unfit(`${device} has ${disk.bytes} bytes, and a leg needs ${leastBytes}`);
-  if (disk.blockBytes !== label.blockBytes)
-    return unfit(
-      `${device} has blocks of ${disk.blockBytes} bytes, and the other leg of ${label.blockBytes}`,
-    );
+  const misfit = whyUnfit(device, disk, label);
+  if (misfit !== null) return misfit;
   const found = disk.label;
   if (found === null) return disk.isBlank ? null : hasData(`${device} is not empty`);
   const known = mirrorWithId(state, found.mirror);
@@ -34,6 +29,21 @@ export function refusalOfLabel(
     known?.mirror.id === label.mirror &&
     currentLegs(known.mirror).some((node) => node !== label.node);
   return disk.isBlank || isSuperseded ? null : hasData(`${device} has the data of a mirror`);
+}
+
+/** Null: the sizes of the disk suit this label, whatever the disk holds now. */
+export function whyUnfit(
+  device: string,
+  { bytes, blockBytes }: Pick<Disk, 'bytes' | 'blockBytes'>,
+  label: Label,
+): MirrorProblem | null {
+  const leastBytes = Math.max(label.legBytes, SMALLEST_LEG_BYTES);
+  if (bytes < leastBytes)
+    return unfit(`${device} has ${bytes} bytes, and a leg needs ${leastBytes}`);
+  if (blockBytes === label.blockBytes) return null;
+  return unfit(
+    `${device} has blocks of ${blockBytes} bytes, and the other leg of ${label.blockBytes}`,
+  );
 }
 
 const unfit = (detail: string): MirrorProblem => ({ code: 'MIRROR_DISK_UNFIT', detail });

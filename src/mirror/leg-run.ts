@@ -4,6 +4,7 @@
  * The rules are in `next-task.ts`. This file keeps the little that neither the log nor the kernel knows: which tasks
  * run, what they have found, and how long to wait after a failure. A new daemon begins with `FIRST_LEG_STATE`.
  */
+import { whyRolledBack } from '../cluster/mirror-generation.ts';
 import { assertDefined } from '../lib/assert.ts';
 import type { Millis } from '../lib/ids.ts';
 import { geometryOf } from './geometry.ts';
@@ -21,6 +22,7 @@ import type {
 import {
   isEnding,
   isTooSlow,
+  MARK_EVERY_MS,
   NEXT_TASK,
   purposeOfCheck,
   SLOWEST_PACE,
@@ -46,6 +48,7 @@ const NEXT_STACK_AFTER_MS: Millis = 5_000;
 const NO_ATTEMPTS: LegState['attempts'] = { count: 0, nextMs: 0 };
 /** These may suspend a device, and can wait. So a daemon that restarts leaves them to the next one. */
 const SUSPENDING: readonly Task['kind'][] = ['pause', 'settle', 'mark', 'checkpoint', 'compare'];
+const MARKING: readonly (Task['kind'] | undefined)[] = ['mark', 'checkpoint', 'write-generation'];
 
 export function step(
   before: LegState,
@@ -71,6 +74,11 @@ export function isServing(state: LegState, situation: Situation): boolean {
   return isBuilt && !isEnding(state, situation);
 }
 
+/** A mark is wanted or under way. */
+export function isMarking({ wantsMark, running, newMark }: LegState): boolean {
+  return wantsMark || newMark !== null || MARKING.includes(running.stack?.kind);
+}
+
 /** If the daemon ended now, the group's requests might wait for the next one. */
 export function groupNeedsDaemon({ running }: LegState, facts: Facts): boolean {
   if (facts.stack?.isOpen !== true) return false;
@@ -78,14 +86,13 @@ export function groupNeedsDaemon({ running }: LegState, facts: Facts): boolean {
 }
 
 /** Why this disk must not serve as the node's leg. Null: it may. */
-export function faultOfLeg({ label, era }: LegReading, standing: Standing): MirrorProblem | null {
+export function faultOfLeg(reading: LegReading, standing: Standing): MirrorProblem | null {
   if (standing.leg === null) return { code: 'MIRROR_NO_LEG', detail: 'this node has no leg' };
   const { device } = standing.leg;
-  const other = whyOtherLeg(label, standing.leg.label);
+  const other = whyOtherLeg(reading.label, standing.leg.label);
   if (other !== null) return { code: 'MIRROR_WRONG_DISK', detail: `${device} ${other}` };
-  if (!standing.isCurrent || standing.mark === null || (era ?? 0) >= standing.mark) return null;
-  const detail = `${device} is in era ${era ?? 'none'}, and has been in era ${standing.mark}`;
-  return { code: 'MIRROR_LEG_ROLLED_BACK', detail };
+  const older = standing.isCurrent ? whyRolledBack(reading, standing) : null;
+  return older === null ? null : { code: 'MIRROR_LEG_ROLLED_BACK', detail: `${device} ${older}` };
 }
 
 function receive(state: LegState, event: LegEvent, situation: Situation): LegState {
@@ -97,11 +104,13 @@ function receive(state: LegState, event: LegEvent, situation: Situation): LegSta
         state.role.kind === 'none' && LANES.every((lane) => state.running[lane] === null);
       return isIdle ? { ...state, role: { kind: 'joining' }, reading: null } : state;
     }
-    case 'unreadable':
+    case 'unusable':
       // The disk may return as another device, which only a new stack finds. A group that runs judges by itself.
       return situation.facts.stack?.isOpen === false && !state.hasFailed
-        ? { ...state, hasFailed: true, doubt: 'a leg has failed a read' }
+        ? { ...state, hasFailed: true, doubt: event.detail }
         : state;
+    case 'mark':
+      return { ...state, wantsMark: true };
     case 'compare':
       return state.comparison?.state === 'running'
         ? state
@@ -135,7 +144,7 @@ function observe(before: LegState, situation: Situation): LegState {
   const hasNothingToForget =
     standing.leg === null && standing.mark === null && standing.pairing === null;
   const isPaired = stack?.table === 'paired' && link?.isOpen === true && standing.isPeerCurrent;
-  const setsMarks = isPaired || stack?.table === 'copying';
+  const isStable = isPaired && now >= (before.lastMark?.atMs ?? now) + MARK_EVERY_MS;
   const state: LegState = {
     ...before,
     role: mayKeepRole(before, situation) ? before.role : { kind: 'none' },
@@ -147,15 +156,23 @@ function observe(before: LegState, situation: Situation): LegState {
     pace: paceOf(before, situation),
     // The next stack begins with the own leg alone.
     newMark: stack === null ? null : before.newMark,
-    lastMark: setsMarks ? (before.lastMark ?? { atMs: now, writes: -1 }) : null,
+    lastMark: stack && (before.lastMark ?? { atMs: now, writes: null }),
+    wantsMark: before.wantsMark && hasUseForMark(before, situation),
     comparison:
       comparison?.state === 'running' && !isPaired
         ? { ...comparison, state: 'interrupted' }
         : comparison,
-    // A node that was away gets its chance at once.
-    ...(situation.peer === 'dark' && { attempts: NO_ATTEMPTS }),
+    // A node that was away gets its chance at once, and so does a leg whose pairing has lasted.
+    ...((situation.peer === 'dark' || isStable) && { attempts: NO_ATTEMPTS }),
   };
   return purposeOfCheck(state, situation) === null ? { ...state, reading: null } : state;
+}
+
+function hasUseForMark(state: LegState, situation: Situation): boolean {
+  const { stack } = situation.facts;
+  if (stack === null || isEnding(state, situation)) return false;
+  const canMark = stack.table !== 'alone' || situation.standing.lineage !== null;
+  return canMark && stack.writes !== state.lastMark?.writes;
 }
 
 /** A stall counts from the first look that sees a request, because this daemon may have been frozen before it. */
@@ -213,13 +230,22 @@ function begin(state: LegState, task: Task, situation: Situation): LegState {
       const { count } = state.attempts;
       return { ...state, offer: null, linkLoss: null, attempts: { count: count + 1, nextMs: 0 } };
     }
-    case 'mark':
-    case 'checkpoint':
+    case 'copy':
+      // The first checkpoint counts from here.
       return {
         ...state,
-        lastMark: { atMs: situation.now, writes: situation.facts.stack?.writes ?? 0 },
-        // Only a pairing that has lasted until its second mark counts as stable.
-        attempts: situation.standing.isPeerCurrent ? NO_ATTEMPTS : state.attempts,
+        lastMark: { atMs: situation.now, writes: state.lastMark?.writes ?? null },
+      };
+    case 'drop-leg':
+      // Otherwise, copies that keep failing would put the next generation off.
+      return { ...state, wantsMark: true };
+    case 'mark':
+    case 'checkpoint':
+    case 'write-generation':
+      return {
+        ...state,
+        lastMark: { atMs: situation.now, writes: situation.facts.stack?.writes ?? null },
+        wantsMark: false,
       };
     default:
       return state;
@@ -230,17 +256,21 @@ function succeed(state: LegState, task: Task, end: TaskEnd, situation: Situation
   if (end.kind === 'offered') return { ...state, offer: end.pairing };
   if (end.kind === 'compared' && task.kind === 'compare')
     return compared(state, task.from + task.bytes, end.differing, situation);
-  if (end.kind === 'marked' && task.kind === 'mark')
-    return { ...state, newMark: { kind: 'commit-synced', pairing: task.pairing, mark: end.era } };
+  if (end.kind === 'marked' && task.kind === 'mark') {
+    const { era: mark, ...rest } = end;
+    return { ...state, newMark: { ...rest, kind: 'commit-synced', pairing: task.pairing, mark } };
+  }
   if (end.kind === 'checkpointed' && task.kind === 'checkpoint') {
     // A copy loses its other leg without a commit. The flush may then have reached only the own leg.
-    if (situation.facts.stack?.table !== 'copying') return state;
-    const { era: mark, copiedBytes } = end;
+    if (situation.facts.stack?.table !== 'copying') return withoutMark(state);
+    const { era: mark, ...rest } = end;
     return {
       ...state,
-      newMark: { kind: 'commit-checkpoint', pairing: task.pairing, mark, copiedBytes },
+      newMark: { ...rest, kind: 'commit-checkpoint', pairing: task.pairing, mark },
     };
   }
+  if (end.kind === 'wrote-generation')
+    return { ...state, newMark: { ...end, kind: 'commit-generation' } };
   if (end.kind === 'checked') {
     const fault =
       faultOfLeg(end.reading, situation.standing) ?? whyYield(state, end.tookMs, situation);
@@ -250,7 +280,8 @@ function succeed(state: LegState, task: Task, end: TaskEnd, situation: Situation
   }
   switch (task.kind) {
     case 'commit-alone':
-      return situation.facts.stack === null ? { ...state, role: { kind: 'source' } } : state;
+      if (situation.facts.stack !== null) return state;
+      return { ...state, role: { kind: 'source', hasGrown: task.growth !== undefined } };
     case 'commit-join':
       return state.role.kind === 'joining'
         ? { ...state, role: { kind: 'joined', pairing: task.pairing } }
@@ -258,11 +289,15 @@ function succeed(state: LegState, task: Task, end: TaskEnd, situation: Situation
     case 'commit-checkpoint':
     case 'commit-synced':
       return { ...state, newMark: null, problem: null, unreadableCopies: 0 };
+    case 'commit-generation':
+      return { ...state, newMark: null };
     case 'commit-forget':
       return { ...state, doubt: null };
     case 'remove-link':
       return backOff(state, situation.now);
     case 'up':
+      // Otherwise an image from before the takeover would pass for another minute.
+      return { ...state, problem: null, wantsMark: true };
     case 'export':
       return { ...state, problem: null };
     default:
@@ -295,6 +330,8 @@ function fail(
     role: before.role.kind === 'joining' ? { kind: 'none' } : before.role,
     problem: { code, detail },
   };
+  if (code === 'MIRROR_LEG_ROLLED_BACK' && facts.stack !== null)
+    return { ...state, hasFailed: true, doubt: detail };
   switch (task.kind) {
     case 'check-leg':
       // The held writes can reach neither leg. They must fail, or the group could not stop and move.
@@ -308,14 +345,21 @@ function fail(
       return backOff(state, now);
     case 'commit-checkpoint':
     case 'commit-synced':
-      return { ...state, newMark: null };
+      return withoutMark(state);
+    case 'commit-generation':
+      // It says nothing about why the legs are not paired.
+      return withoutMark({ ...state, problem: before.problem });
+    case 'mark':
+    case 'checkpoint':
+    case 'write-generation':
+      if (code === 'MIRROR_LEG_FAILED') return { ...state, hasFailed: true, doubt: detail };
+      return withoutMark({ ...state, linkLoss: detail });
     case 'copy':
       if (code === 'MIRROR_METADATA_DAMAGED') return { ...state, doubt: detail };
       if (code === 'MIRROR_LEG_UNREADABLE') return giveUpCopy(state, detail, now);
       return { ...state, linkLoss: detail };
     case 'pause':
     case 'settle':
-    case 'mark':
       return { ...state, linkLoss: detail };
     case 'compare': {
       const isOwnFault = code === 'MIRROR_LEG_UNREADABLE' && facts.link?.isOpen === true;
@@ -327,8 +371,17 @@ function fail(
   }
 }
 
+/** The last mark has come to nothing, so its writes still need one. */
+function withoutMark(state: LegState): LegState {
+  return {
+    ...state,
+    newMark: null,
+    lastMark: state.lastMark && { ...state.lastMark, writes: null },
+  };
+}
+
 /**
- * After a failed read, dm-mirror fails the group's reads too, until the next table. So a bad sector must be tried
+ * A disk may need seconds to give up on a bad sector, and the group waits meanwhile. So that sector must be tried
  * rarely. But the first failures may be those of a disk that was away for a moment.
  */
 function giveUpCopy(state: LegState, detail: string, now: Millis): LegState {
@@ -360,9 +413,10 @@ function compared(
 ): LegState {
   const before = state.comparison;
   // A link that is lost fails each read, which says nothing about the other disk.
-  if (before?.state !== 'running' || facts.link?.isOpen !== true) return state;
+  if (before?.state !== 'running' || facts.link?.isOpen !== true || standing.leg === null)
+    return state;
   const comparison: Comparison = {
-    state: doneBytes < geometryOf(standing.legBytes).dataBytes ? 'running' : 'complete',
+    state: doneBytes < geometryOf(standing.leg.label).dataBytes ? 'running' : 'complete',
     doneBytes,
     differingRegions: before.differingRegions + differing.length,
     firstDifference: before.firstDifference ?? differing[0] ?? null,

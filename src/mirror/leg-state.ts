@@ -1,5 +1,7 @@
 /** The state, the events and the tasks of `leg-run.ts`. All of them are plain data. */
+import type { CommandOf } from '../cluster/command.ts';
 import type { Differences } from '../cluster/mirror.ts';
+import type { Age, Generation } from '../cluster/mirror-generation.ts';
 import type { Millis } from '../lib/ids.ts';
 import type { ProblemCode } from '../lib/problems.ts';
 import type { Checkpoint, LegReading } from './port.ts';
@@ -10,12 +12,18 @@ import type { Checkpoint, LegReading } from './port.ts';
  */
 export type Lane = 'link' | 'log' | 'table' | 'stack';
 
-export type MarkCommit = { readonly pairing: number; readonly mark: number } & (
-  | { readonly kind: 'commit-synced' }
-  | { readonly kind: 'commit-checkpoint'; readonly copiedBytes: number }
-);
+/** Missing: the cluster uses no generations yet. */
+type Written = { readonly generation?: Generation };
+type Mark = Written & { readonly pairing: number; readonly mark: number };
 
-/** The tasks that need nothing but `MirrorPort` and the geometry. */
+export type MarkCommit =
+  | ({ readonly kind: 'commit-synced' } & Mark)
+  | ({ readonly kind: 'commit-checkpoint'; readonly copiedBytes: number } & Mark)
+  | { readonly kind: 'commit-generation'; readonly generation: Generation };
+
+export type Takeover = Pick<CommandOf<'mirror-alone'>, 'forgetsMark' | 'growth'>;
+
+/** The tasks that need nothing but `MirrorPort`. */
 export type PortStep =
   | 'hang-up'
   | 'settle'
@@ -35,8 +43,9 @@ export type Task =
   | { readonly kind: PortStep }
   /** Flushes and reads the own leg. It also `writes`, unless a stack shows that the leg takes writes. */
   | { readonly kind: 'check-leg'; readonly writes: boolean }
-  | { readonly kind: 'commit-alone'; readonly forgetsMark: boolean; readonly detail: string }
-  | { readonly kind: 'commit-join'; readonly pairing: number; readonly era: number | null }
+  | ({ readonly kind: 'commit-alone'; readonly detail: string } & Takeover)
+  | ({ readonly kind: 'commit-join'; readonly pairing: number } & Age)
+  | { readonly kind: 'commit-copy'; readonly pairing: number }
   | MarkCommit
   | { readonly kind: 'commit-forget'; readonly detail: string }
   | ({ readonly kind: 'copy' } & Differences)
@@ -46,7 +55,10 @@ export type Task =
   /** Exports the own leg, and answers the other node. */
   | { readonly kind: 'export'; readonly pairing: number }
   | { readonly kind: 'connect'; readonly pairing: number }
+  /** Both also write the next generation to both legs. */
   | { readonly kind: 'mark' | 'checkpoint'; readonly pairing: number }
+  /** To the own leg, which is the only one in the table. */
+  | { readonly kind: 'write-generation'; readonly lineage: string }
   | { readonly kind: 'compare'; readonly from: number; readonly bytes: number };
 
 export const LANE_OF: Readonly<Record<Task['kind'], Lane>> = {
@@ -54,8 +66,10 @@ export const LANE_OF: Readonly<Record<Task['kind'], Lane>> = {
   'check-leg': 'log',
   'commit-alone': 'log',
   'commit-join': 'log',
+  'commit-copy': 'log',
   'commit-checkpoint': 'log',
   'commit-synced': 'log',
+  'commit-generation': 'log',
   'commit-forget': 'log',
   copy: 'table',
   settle: 'table',
@@ -75,6 +89,7 @@ export const LANE_OF: Readonly<Record<Task['kind'], Lane>> = {
   connect: 'stack',
   mark: 'stack',
   checkpoint: 'stack',
+  'write-generation': 'stack',
   compare: 'stack',
 };
 
@@ -85,8 +100,9 @@ export type TaskEnd =
   | { readonly kind: 'done' }
   | { readonly kind: 'checked'; readonly reading: LegReading; readonly tookMs: Millis }
   | { readonly kind: 'offered'; readonly pairing: number }
-  | { readonly kind: 'marked'; readonly era: number }
-  | ({ readonly kind: 'checkpointed' } & Checkpoint)
+  | ({ readonly kind: 'marked'; readonly era: number } & Written)
+  | ({ readonly kind: 'checkpointed' } & Checkpoint & Written)
+  | { readonly kind: 'wrote-generation'; readonly generation: Generation }
   | { readonly kind: 'compared'; readonly differing: readonly number[] }
   | ({ readonly kind: 'failed' } & MirrorProblem);
 
@@ -96,8 +112,10 @@ export type LegEvent =
   | { readonly kind: 'ended'; readonly lane: Lane; readonly end: TaskEnd }
   /** The other node asks for an export. It is refused unless `role` is `joining` afterwards. */
   | { readonly kind: 'asked' }
-  /** A read of the own leg has failed, outside of all tasks. */
-  | { readonly kind: 'unreadable' }
+  /** Outside of all tasks, a read of the own leg has failed, or has found an old image. */
+  | { readonly kind: 'unusable'; readonly detail: string }
+  /** The group has stopped, or the other node is about to. The next copy shall not repeat what was written so far. */
+  | { readonly kind: 'mark' }
   /** An operator wants the legs compared. */
   | { readonly kind: 'compare' };
 
@@ -105,7 +123,7 @@ export type LegEvent =
 export type Role =
   | { readonly kind: 'none' }
   /** It has no export, and the log has accepted its `mirror-alone` since. So it may build a stack. */
-  | { readonly kind: 'source' }
+  | { readonly kind: 'source'; readonly hasGrown: boolean }
   | { readonly kind: 'joining' }
   | { readonly kind: 'joined'; readonly pairing: number };
 
@@ -137,7 +155,10 @@ export type LegState = {
   readonly offer: number | null;
   /** A mark that is not committed yet. */
   readonly newMark: MarkCommit | null;
-  readonly lastMark: { readonly atMs: Millis; readonly writes: number } | null;
+  /** When the last mark began, and the count of writes that it covers. Null: no stack exists. */
+  readonly lastMark: { readonly atMs: Millis; readonly writes: number | null } | null;
+  /** The next mark shall not wait for its time. */
+  readonly wantsMark: boolean;
   /** Why the mark must be forgotten. Null: it need not. */
   readonly doubt: string | null;
   /** The own leg has failed below the present stack. */
@@ -169,6 +190,7 @@ export const FIRST_LEG_STATE: LegState = {
   offer: null,
   newMark: null,
   lastMark: null,
+  wantsMark: false,
   doubt: null,
   hasFailed: false,
   progress: null,

@@ -6,9 +6,9 @@
  */
 import type { Millis } from '../lib/ids.ts';
 import { geometryOf, MIB } from './geometry.ts';
-import type { Lane, LegState, Task } from './leg-state.ts';
-import type { StackFacts } from './port.ts';
-import type { Situation } from './situation.ts';
+import type { Lane, LegState, Takeover, Task } from './leg-state.ts';
+import type { LegReading, StackFacts } from './port.ts';
+import type { Situation, Standing } from './situation.ts';
 
 /** The next copy has to cover the writes of about this long. Each mark makes the first write to a chunk slower. */
 export const MARK_EVERY_MS: Millis = 60_000;
@@ -50,7 +50,8 @@ function wantsNewStack({ attempts }: LegState, situation: Situation): boolean {
   const { standing, demand, facts, peer, now } = situation;
   if (facts.stack !== null || !needsStack(situation)) return false;
   if (demand === 'start') return true;
-  return !standing.isPeerCurrent && peer === 'heard' && now >= attempts.nextMs;
+  const needsCopy = standing.hasPeerDisk && !standing.isPeerCurrent;
+  return needsCopy && peer === 'heard' && now >= attempts.nextMs;
 }
 
 /** The stack that exists will never serve again. */
@@ -58,14 +59,27 @@ export function isEnding({ hasFailed, running }: LegState, situation: Situation)
   const { stack } = situation.facts;
   if (stack === null) return false;
   if (hasFailed || stack.table === 'refusing' || !needsStack(situation)) return true;
+  if (!stack.isOpen && startsWithGrowth(situation)) return true;
   // The group may come back to this node after these have begun.
   if (running.table?.kind === 'refuse' || running.stack?.kind === 'down') return true;
   return running.stack?.kind !== 'up' && (stack.guard !== 'on' || stack.top !== 'tracking');
 }
 
+/** Only a new stack can have a new size, and a quick restart of the group would keep the old one. */
+function startsWithGrowth({ standing, demand }: Situation): boolean {
+  return standing.growsTo !== null && standing.isPeerCurrent && demand === 'start';
+}
+
 /** The link is open, and its pairing has not ended. */
 function hasLiveLink({ facts: { link }, standing }: Situation): boolean {
   return link?.isOpen === true && link.pairing === standing.pairing;
+}
+
+/** The log has given up the old data of the other leg, so a copy may overwrite them. */
+function mayCopy({ doubt }: LegState, situation: Situation): boolean {
+  const { facts, standing } = situation;
+  const isReady = facts.stack?.table === 'alone' && hasLiveLink(situation);
+  return isReady && doubt === null && !standing.isPeerStale;
 }
 
 /** No `mirror-synced` that is under way can be accepted. The other node may have begun a newer pairing already. */
@@ -114,14 +128,30 @@ function nextCommit(state: LegState, situation: Situation): Task | null {
   const { reading, role, doubt, newMark } = state;
   if (doubt !== null) return { kind: 'commit-forget', detail: doubt };
   if (newMark !== null) return newMark;
+  if (facts.link !== null && standing.isPeerStale && hasLiveLink(situation))
+    return isEnding(state, situation) ? null : { kind: 'commit-copy', pairing: facts.link.pairing };
   const purpose = purposeOfCheck(state, situation);
   if (purpose === null) return null;
   if (reading === null) return { kind: 'check-leg', writes: facts.stack === null };
+  const { era, generation } = reading;
   if (role.kind === 'joining')
-    return { kind: 'commit-join', pairing: standing.pairings + 1, era: reading.era };
-  const forgetsMark = facts.stack === null && !reading.isSound;
-  const detail = purpose === 'take' ? 'a takeover' : (state.linkLoss ?? 'its export has ended');
-  return { kind: 'commit-alone', forgetsMark, detail };
+    return { kind: 'commit-join', pairing: standing.pairings + 1, era, generation };
+  if (purpose === 'take')
+    return { kind: 'commit-alone', ...takeoverOf(reading, standing), detail: 'a takeover' };
+  const detail = state.linkLoss ?? 'its export has ended';
+  return { kind: 'commit-alone', forgetsMark: false, detail };
+}
+
+/** A growth formats the era metadata. So it waits for a takeover after which they name nothing that a copy needs. */
+function takeoverOf({ era, writtenInEra, bytes }: LegReading, standing: Standing): Takeover {
+  const { leg, mark, growsTo, isPeerCurrent } = standing;
+  const forgetsMark = writtenInEra === null || (era ?? 0) < (mark ?? 0);
+  const areLegsEqual = isPeerCurrent && !forgetsMark && writtenInEra < (mark ?? Infinity);
+  if (leg === null || growsTo === null || bytes < growsTo || !areLegsEqual) return { forgetsMark };
+  return {
+    forgetsMark,
+    growth: { legBytes: growsTo, equalBytes: geometryOf(leg.label).dataBytes },
+  };
 }
 
 /** Which commit is due that needs a check of the own leg first. */
@@ -164,7 +194,7 @@ function nextTable(state: LegState, situation: Situation): Task | null {
   if (ends || !hasLiveLink(situation)) return null;
   if (state.running.stack !== null) return null;
   if (stack.table === 'copying' && stack.uncopiedBytes === 0) return { kind: 'settle' };
-  return stack.table === 'alone' && stack.isPaused && state.doubt === null
+  return stack.isPaused && mayCopy(state, situation)
     ? { kind: 'copy', mark: standing.mark, backlog: standing.backlog }
     : null;
 }
@@ -179,8 +209,10 @@ function withoutStack(state: LegState, situation: Situation): Task | null {
   const { role } = state;
   if (facts.hasRemains) return { kind: 'down' };
   if (role.kind === 'joined') return { kind: 'export', pairing: role.pairing };
-  if (facts.export === 'none')
-    return role.kind === 'source' ? { kind: 'up', wipesMetadata: standing.mark === null } : null;
+  if (facts.export === 'none') {
+    if (role.kind !== 'source') return null;
+    return { kind: 'up', wipesMetadata: standing.mark === null || role.hasGrown };
+  }
   // A daemon that ends can still vote for the owner's `mirror-alone`. Its machine may be gone a moment later.
   const isUseless = demand === 'end' || (!standing.isCurrent && standing.pairing === null);
   const isInTheWay = role.kind === 'joining' || wantsNewStack(state, situation);
@@ -201,29 +233,44 @@ function tendStack(state: LegState, situation: Situation, stack: StackFacts): Ta
   const { standing, facts, now } = situation;
   const { link } = facts;
   if (state.running.table !== null) return null;
-  const wantsCopy = stack.table === 'alone' && hasLiveLink(situation) && state.doubt === null;
+  const wantsCopy = mayCopy(state, situation);
   if (stack.isPaused !== wantsCopy) return { kind: wantsCopy ? 'pause' : 'resume' };
+  const mark = wantsCopy ? null : nextMark(state, situation, stack);
+  if (mark !== null) return mark;
   if (link === null) {
     if (state.offer !== null)
       return state.offer === standing.pairing ? { kind: 'connect', pairing: state.offer } : null;
-    const mayAsk = situation.peer === 'heard' && !standing.isDisarmed && state.doubt === null;
+    const isPeerReady = situation.peer === 'heard' && standing.hasPeerDisk;
+    const mayAsk = isPeerReady && !standing.isDisarmed && state.doubt === null;
     return mayAsk && now >= state.attempts.nextMs ? { kind: 'ask' } : null;
   }
   if (!link.isOpen) return stack.table === 'alone' ? { kind: 'remove-link' } : null;
-  if (stack.table === 'alone' || !hasLiveLink(situation) || state.newMark !== null) return null;
-  const { lastMark, comparison } = state;
-  if (stack.table === 'copying') {
-    const isDue = lastMark !== null && now >= lastMark.atMs + CHECKPOINT_EVERY_MS;
-    return isDue ? { kind: 'checkpoint', pairing: link.pairing } : null;
-  }
-  const isMarkDue =
-    lastMark !== null && now >= lastMark.atMs + MARK_EVERY_MS && stack.writes !== lastMark.writes;
-  if (!standing.isPeerCurrent || isMarkDue) return { kind: 'mark', pairing: link.pairing };
-  if (comparison?.state !== 'running') return null;
-  const leftBytes = geometryOf(standing.legBytes).dataBytes - comparison.doneBytes;
-  return {
-    kind: 'compare',
-    from: comparison.doneBytes,
-    bytes: Math.min(leftBytes, COMPARED_AT_ONCE),
-  };
+  const isIdle = stack.table === 'paired' && hasLiveLink(situation) && state.newMark === null;
+  return isIdle ? nextComparison(state, standing) : null;
+}
+
+/** A leg that serves alone sets no mark, because the other leg lacks its writes. It only proves its own age. */
+function nextMark(state: LegState, situation: Situation, stack: StackFacts): Task | null {
+  const { lastMark, wantsMark, newMark } = state;
+  const { standing, facts, now } = situation;
+  const { lineage } = standing;
+  if (lastMark === null || newMark !== null) return null;
+  const isUrgent = wantsMark || (lineage !== null && standing.generation?.lineage !== lineage);
+  const hasNewWrites = stack.writes !== lastMark.writes;
+  const isDue = isUrgent || (hasNewWrites && now >= lastMark.atMs + MARK_EVERY_MS);
+  if (stack.table === 'alone')
+    return isDue && lineage !== null ? { kind: 'write-generation', lineage } : null;
+  if (facts.link === null || !hasLiveLink(situation)) return null;
+  const { pairing } = facts.link;
+  if (stack.table === 'paired')
+    return isDue || !standing.isPeerCurrent ? { kind: 'mark', pairing } : null;
+  const isCheckpointDue = isUrgent || now >= lastMark.atMs + CHECKPOINT_EVERY_MS;
+  return isCheckpointDue ? { kind: 'checkpoint', pairing } : null;
+}
+
+function nextComparison({ comparison }: LegState, { leg }: Standing): Task | null {
+  if (comparison?.state !== 'running' || leg === null) return null;
+  const { doneBytes: from } = comparison;
+  const leftBytes = geometryOf(leg.label).dataBytes - from;
+  return { kind: 'compare', from, bytes: Math.min(leftBytes, COMPARED_AT_ONCE) };
 }

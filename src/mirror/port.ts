@@ -1,16 +1,18 @@
 /**
  * Port: one mirror on this machine. It has no policy, and keeps nothing that it cannot read from the kernel again.
- * So a new daemon goes on where the last one has ended. README.md explains the maps and the tables.
+ * So a new daemon goes on where the last one has ended, and a stack keeps the geometry that `up` gave it.
+ * README.md explains the maps and the tables.
  */
 import type { Differences, MirrorName } from '../cluster/mirror.ts';
+import type { Age, Generation } from '../cluster/mirror-generation.ts';
 import type { Millis } from '../lib/ids.ts';
-import type { Geometry } from './geometry.ts';
 import type { Label } from './label.ts';
 
 /**
  * The table that carries the writes.
  * - `alone`: the own leg acknowledges them. A flush that it fails is held.
  * - `copying`: like `paired`, but the kernel still copies some regions, and writes to those reach only the own leg.
+ *   No failure of the copy fails a request: reads go to the own leg, and writes are held.
  * - `paired`: both legs acknowledge them. A write or a flush that one leg fails is held.
  * - `refusing`: all writes fail. So do all flushes, unless the table before was `alone`.
  */
@@ -58,7 +60,7 @@ export type Facts = {
   readonly hasRemains: boolean;
 };
 
-export type Disk = {
+export type Disk = Age & {
   readonly bytes: number;
   readonly blockBytes: number;
   readonly label: Label | null;
@@ -66,12 +68,15 @@ export type Disk = {
   readonly isBlank: boolean;
 };
 
-export type LegReading = {
+export type LegReading = Age & {
   readonly label: Label | null;
-  /** The newest era in its metadata. Null: it has none. */
-  readonly era: number | null;
-  /** All of the metadata can be read. That means something only with `flushes`, and while no stack exists. */
-  readonly isSound: boolean;
+  /** The size of the disk. */
+  readonly bytes: number;
+  /**
+   * The last era in which a chunk was written, or 0. Null: not all of the metadata can be read, or they have another
+   * geometry than the label. That means something only with `flushes`, and while no stack exists.
+   */
+  readonly writtenInEra: number | null;
 };
 
 /** The copy had reached this offset in the data before this era began. */
@@ -79,6 +84,11 @@ export type Checkpoint = { readonly era: number; readonly copiedBytes: number };
 
 /** `host` is an address or a name. Each packet of the link is signed with `secret`. */
 export type LinkEnd = { readonly host: string; readonly secret: string };
+
+export type BeforeCopyCommand = {
+  readonly argv: readonly string[];
+  readonly environment: Readonly<Record<string, string>>;
+};
 
 /** Each call may reject with a HoldfastError, and may take as long as a disk hangs. None has a deadline. */
 export type MirrorPort = {
@@ -88,33 +98,36 @@ export type MirrorPort = {
   lacks(): Promise<string | null>;
   /** Changes nothing. */
   readDisk(device: string): Promise<Disk>;
-  /** Rejects unless nothing on this machine claims the disk. Also erases the era metadata. */
+  /** Rejects unless nothing on this machine claims the disk. Also erases the generation and the era metadata. */
   writeLabel(device: string, label: Label): Promise<void>;
   /**
    * With `flushes`, it first makes the disk's cache durable, which proves that the disk still works. While a stack
    * exists, it reads the disk below that stack, whatever `device` says.
    */
   readLeg(device: string, options: { readonly flushes: boolean }): Promise<LegReading>;
-  /** Rewrites the era metadata unchanged. Rejects unless the disk has this label, and nothing here claims it. */
+  /**
+   * Rewrites the generation and the era metadata unchanged, and gives the label this size. Rejects unless the disk is
+   * this leg, and nothing here claims it.
+   */
   tryWrite(device: string, label: Label): Promise<void>;
   /** Reads from the disk below the stack. */
   probe(): Promise<void>;
+  /** Names the top device, and the processes, mounts and maps that have it open. */
+  describeUsers(): Promise<string>;
+  /** Runs the operator's command to its end. Rejects with MIRROR_BEFORE_COPY_FAILED unless it succeeds. */
+  runBeforeCopy(command: BeforeCopyCommand, signal: AbortSignal): Promise<void>;
 
   /** Exports the leg for one connection. Returns the TCP port. Rejects unless the disk has this label. */
   export(device: string, label: Label, end: LinkEnd): Promise<number>;
   /** Ends the export. Resolves when none of its writes can reach the disk any more. */
   fence(): Promise<void>;
 
-  /** Builds the stack with the table `alone`. Rejects unless the disk has this label. */
+  /** Builds the stack with the table `alone`. A wipe also gives the label this size. Rejects for another disk. */
   up(device: string, label: Label, options: { readonly wipesMetadata: boolean }): Promise<void>;
   /** Removes the stack and the link. Rejects while the top device is open. */
   down(): Promise<void>;
 
-  connect(
-    geometry: Geometry,
-    pairing: number,
-    end: LinkEnd & { readonly port: number },
-  ): Promise<void>;
+  connect(pairing: number, end: LinkEnd & { readonly port: number }): Promise<void>;
   /** Fails each request on the link, now and later. It never waits for the other machine. */
   hangUp(): Promise<void>;
   /** Removes a link that was hung up, and that no table uses. */
@@ -124,11 +137,16 @@ export type MirrorPort = {
   pause(): Promise<void>;
   resume(): Promise<void>;
   /** Begins a new era and returns it. All writes of earlier eras are then durable on each leg of the table. */
-  mark(geometry: Geometry): Promise<number>;
+  mark(): Promise<number>;
   /** Like `mark`, with the table `copying`. It pauses briefly. */
-  checkpoint(geometry: Geometry): Promise<Checkpoint>;
+  checkpoint(): Promise<Checkpoint>;
+  /**
+   * Writes the next generation to the own leg, and then to the other one if `legs` says so. It is durable afterwards.
+   * Rejects with MIRROR_LEG_FAILED if the own leg fails, and with MIRROR_LINK_FAILED if the other one does.
+   */
+  writeGeneration(next: Omit<Generation, 'count'>, legs: 'own' | 'both'): Promise<Generation>;
   /** Takes dm-era out of the top device, and resumes it. */
-  untrack(geometry: Geometry): Promise<void>;
+  untrack(): Promise<void>;
   /**
    * Returns the offsets of the regions in this range of the data in which the legs differ, or which the other leg
    * cannot read. It may pause briefly. Rejects with MIRROR_LEG_UNREADABLE if the own leg cannot read one.
@@ -140,15 +158,15 @@ export type MirrorPort = {
    * Rejects with MIRROR_METADATA_DAMAGED, and changes nothing, if it cannot tell which chunks those are.
    * Rejects with MAP_REFUSED if another process has ended the pause.
    */
-  copy(geometry: Geometry, differences: Differences): Promise<void>;
+  copy(differences: Differences): Promise<void>;
   /** copying -> paired. Rejects, and stays `copying`, unless the copy is complete and no leg has failed. */
-  settle(geometry: Geometry): Promise<void>;
+  settle(): Promise<void>;
   /** copying | paired -> alone. Held writes go to the own leg. */
-  dropLeg(geometry: Geometry): Promise<void>;
+  dropLeg(): Promise<void>;
   /** alone | paired -> refusing, after `hangUp`. Held writes fail. */
-  refuse(geometry: Geometry): Promise<void>;
+  refuse(): Promise<void>;
   /** Lets the guard pass errors on. */
-  unguard(geometry: Geometry): Promise<void>;
+  unguard(): Promise<void>;
   /** Ends `isSuspended`, and keeps the table. */
   resumeTable(): Promise<void>;
 };
@@ -156,12 +174,9 @@ export type MirrorPort = {
 /** Several clusters may have a node on one machine. */
 export type LegHolder = Pick<Label, 'cluster' | 'node'>;
 
-/** `legBytes` gives the same geometry as the label does. */
-export type HeldMirror = { readonly name: MirrorName; readonly legBytes: number };
-
 /** Port: the mirrors of this machine. */
 export type MirrorPorts = {
   open(mirror: MirrorName): MirrorPort;
   /** The mirrors of which the kernel has a stack, a link or an export for this node. Waits for no disk. */
-  held(holder: LegHolder): readonly HeldMirror[];
+  held(holder: LegHolder): readonly MirrorName[];
 };

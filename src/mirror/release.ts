@@ -36,7 +36,7 @@ export function nextReleaseStep(facts: Facts, stalledMs: Millis = 0): ReleaseSte
   const hasOwnLegFailed = facts.stack.hasOwnLegFailed || facts.stack.guard === 'holding';
   const situation: Situation = {
     // The log may have a mark. Without one, the rules would let writes pass that dm-era has not noted.
-    standing: { ...standingOfUnknown(0, ''), mark: 0 },
+    standing: { ...standingOfUnknown(''), mark: 0 },
     facts: { ...facts, stack: { ...facts.stack, hasOwnLegFailed } },
     peer: 'silent',
     demand: 'end',

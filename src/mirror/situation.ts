@@ -1,33 +1,47 @@
 /** What one node knows about one mirror at one moment: the committed state, and what its kernel shows. */
+import { GENERATION_LEVEL } from '../cluster/level.ts';
 import {
   type Differences,
+  hasDisk,
   isMirror,
+  leastAgeOf,
   legDevices,
   legOf,
   type MirrorName,
   mirrorOf,
+  mirrorSettings,
   peerOf,
 } from '../cluster/mirror.ts';
+import type { LeastAge } from '../cluster/mirror-generation.ts';
 import { groupOf } from '../cluster/queries.ts';
 import type { ClusterState } from '../cluster/state.ts';
-import type { Epoch, Millis, NodeId } from '../lib/ids.ts';
+import type { Epoch, Interconnect, Millis, NodeId } from '../lib/ids.ts';
 import { type Label, labelOf } from './label.ts';
 import type { Facts } from './port.ts';
 
-/** The committed state of a mirror, as one node sees it. */
-export type Standing = Differences & {
-  /** The disk of this node, and its label. Null: the definition or the log gives this node no leg. */
-  readonly leg: { readonly device: string; readonly label: Label } | null;
-  readonly legBytes: number;
-  readonly peer: NodeId;
-  readonly isCurrent: boolean;
-  readonly isPeerCurrent: boolean;
-  readonly pairing: number | null;
-  readonly pairings: number;
-  readonly owner: 'self' | 'other' | 'none';
-  readonly epoch: Epoch;
-  readonly isDisarmed: boolean;
-};
+/** The committed state of a mirror, as one node sees it. `lineage` is null while the cluster uses no generations. */
+export type Standing = Differences &
+  LeastAge & {
+    /** The disk of this node, and its label. Null: the definition or the log gives this node no leg. */
+    readonly leg: { readonly device: string; readonly label: Label } | null;
+    /** The `legBytes` that an operator has asked for. */
+    readonly growsTo: number | null;
+    readonly peer: NodeId;
+    readonly hasPeerDisk: boolean;
+    readonly isCurrent: boolean;
+    readonly isPeerCurrent: boolean;
+    /** The leg holds usable data of an earlier moment, so nothing may write to it yet. */
+    readonly isStale: boolean;
+    readonly isPeerStale: boolean;
+    readonly pairing: number | null;
+    readonly pairings: number;
+    readonly owner: 'self' | 'other' | 'none';
+    readonly epoch: Epoch;
+    readonly isDisarmed: boolean;
+    /** The one that the operator prefers for the link. */
+    readonly interconnect: Interconnect | null;
+    readonly beforeCopy: readonly string[] | null;
+  };
 
 export type Situation = {
   /** It must be at least as new as anything that an earlier daemon on this machine has seen. */
@@ -46,46 +60,61 @@ export type Situation = {
   readonly now: Millis;
 };
 
+const NO_SETTINGS = { interconnect: null, beforeCopy: null } as const;
+
 /** Null: no operator has created the mirror. */
 export function standingOf(state: ClusterState, name: MirrorName, node: NodeId): Standing | null {
   const mirror = mirrorOf(state, name);
   if (mirror === null) return null;
   const group = groupOf(state, name.group);
-  const resource = group?.definition.resources.find((each) => each.name === name.resource);
-  const device = resource && isMirror(resource) ? legDevices(resource).get(node) : undefined;
+  const resource = group?.definition.resources.find(
+    (each) => each.name === name.resource && isMirror(each),
+  );
+  const device = resource && legDevices(resource).get(node);
   const label = labelOf(state.clusterId ?? '', mirror, node);
   const peer = peerOf(mirror, node);
   const owner = group?.owner ?? null;
   return {
     leg: device === undefined || label === null ? null : { device, label },
-    legBytes: mirror.legBytes,
+    growsTo: mirror.growsTo ?? null,
     peer,
+    hasPeerDisk: hasDisk(mirror, peer),
     isCurrent: legOf(mirror, node)?.state === 'current',
     isPeerCurrent: legOf(mirror, peer)?.state === 'current',
+    isStale: legOf(mirror, node)?.state === 'stale',
+    isPeerStale: legOf(mirror, peer)?.state === 'stale',
     pairing: mirror.pairing?.id ?? null,
     pairings: mirror.pairings,
-    mark: mirror.mark,
+    ...leastAgeOf(mirror),
+    ...(state.level < GENERATION_LEVEL && { lineage: null }),
     backlog: mirror.backlog,
     owner: owner === null ? 'none' : owner === node ? 'self' : 'other',
     epoch: group?.epoch ?? 0,
     isDisarmed: state.disarmed !== undefined,
+    ...(resource === undefined ? NO_SETTINGS : mirrorSettings(resource)),
   };
 }
 
 /** For a mirror that is in the kernel, and that the log does not know by that name. Its maps can only end. */
-export function standingOfUnknown(legBytes: number, node: NodeId): Standing {
+export function standingOfUnknown(node: NodeId): Standing {
   return {
     leg: null,
-    legBytes,
+    growsTo: null,
     peer: node,
+    hasPeerDisk: false,
     isCurrent: false,
     isPeerCurrent: false,
+    isStale: false,
+    isPeerStale: false,
     pairing: null,
     pairings: 0,
+    lineage: null,
+    generation: null,
     mark: null,
     backlog: null,
     owner: 'none',
     epoch: 0,
     isDisarmed: false,
+    ...NO_SETTINGS,
   };
 }

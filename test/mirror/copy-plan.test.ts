@@ -3,17 +3,40 @@ import { gunzipSync } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
 import type { Differences } from '../../src/cluster/mirror.ts';
 import { chunksToCopy, copiedBytesIn, copyPlan } from '../../src/mirror/copy-plan.ts';
-import { chunksWrittenSince, ERA_BLOCK_BYTES, eraOf } from '../../src/mirror/era-metadata.ts';
+import {
+  chunksWrittenSince,
+  crc32c,
+  ERA_BLOCK_BYTES,
+  eraOf,
+  isCrowded,
+} from '../../src/mirror/era-metadata.ts';
 import { geometryOf, MIB } from '../../src/mirror/geometry.ts';
-import { healthOf, planDeviceOf, TABLES, tableOf } from '../../src/mirror/kernel/tables.ts';
+import {
+  geometryIn,
+  healthOf,
+  planDeviceOf,
+  TABLES,
+  tableOf,
+} from '../../src/mirror/kernel/tables.ts';
 
 /** Written by Linux 6.12 below XFS, through several crashes. It has 3068 chunks, and is in era 33. */
 const METADATA = gunzipSync(readFileSync(`${import.meta.dirname}/era-metadata.gz`));
 const CHUNKS = 3_068;
+const CHUNK_BYTES = METADATA.readUInt32LE(172) * 512;
 
 describe('the metadata of dm-era', () => {
-  const since = (mark: number, metadata: Uint8Array = METADATA, chunks = CHUNKS) => {
-    const read = chunksWrittenSince(metadata, mark, chunks);
+  const since = (
+    mark: number,
+    metadata: Uint8Array = METADATA,
+    chunks = CHUNKS,
+    chunkBytes = CHUNK_BYTES,
+  ) => {
+    const geometry = {
+      ...geometryOf({ legBytes: 64 * MIB }),
+      dataBytes: chunks * chunkBytes,
+      chunkBytes,
+    };
+    const read = chunksWrittenSince(metadata, mark, geometry);
     return read.ok ? read.value : read.error.code;
   };
 
@@ -26,8 +49,24 @@ describe('the metadata of dm-era', () => {
   it('are refused if they are blank, older than the mark, or of another size', () => {
     const blank = new Uint8Array(METADATA.length);
     expect(eraOf(blank)).toBeNull();
-    const answers = [since(0, blank), since(34), since(1, METADATA, CHUNKS + 1)];
+    const answers = [
+      since(0, blank),
+      since(34),
+      since(1, METADATA, CHUNKS + 1),
+      since(1, METADATA, CHUNKS, 2 * CHUNK_BYTES),
+    ];
     expect(new Set(answers)).toEqual(new Set(['MIRROR_METADATA_DAMAGED']));
+  });
+
+  it('are crowded when more than five eighths of their blocks are used', () => {
+    const withUsed = (blocks: number) => {
+      const head = Buffer.from(METADATA.subarray(0, ERA_BLOCK_BYTES));
+      head.writeBigUInt64LE(512n, 44);
+      head.writeBigUInt64LE(BigInt(blocks), 52);
+      head.writeUInt32LE((crc32c(head.subarray(4)) ^ 146_538_381) >>> 0);
+      return head;
+    };
+    expect([METADATA, withUsed(320), withUsed(321)].map(isCrowded)).toEqual([false, false, true]);
   });
 
   it('are refused if any block that leads to a chunk is damaged', () => {
@@ -43,7 +82,7 @@ describe('the metadata of dm-era', () => {
 
 describe('the plan of a copy', () => {
   function regionsToCopy(legBytes: number, chunks: readonly number[]): readonly number[] {
-    const plan = Buffer.from(copyPlan(geometryOf(legBytes), chunks));
+    const plan = Buffer.from(copyPlan(geometryOf({ legBytes }), chunks));
     const isInSync = (region: number) =>
       (plan.readUInt8(1_024 + (region >> 3)) >> (region & 7)) & 1;
     const regions = Array.from({ length: plan.readUInt32LE(8) }, (_, region) => region);
@@ -57,7 +96,7 @@ describe('the plan of a copy', () => {
   });
 
   it('shows that the copy has come as far as the first region that is not in sync', () => {
-    const geometry = geometryOf((4 * 200_000 + 2) * MIB);
+    const geometry = geometryOf({ legBytes: (4 * 200_000 + 2) * MIB });
     const copiedBytes = (...chunks: number[]) =>
       copiedBytesIn(geometry, copyPlan(geometry, chunks));
     expect([copiedBytes(0, 7), copiedBytes(3, 7), copiedBytes()]).toEqual([
@@ -74,7 +113,14 @@ describe('the plan of a copy', () => {
     ['the rest of a short copy', { mark: 7, backlog: { fromBytes: 12, since: 5 } }, [0, 3, 5]],
     ['a chunk that is half copied', { mark: 7, backlog: { fromBytes: 7, since: 5 } }, [0, 1, 3, 5]],
   ])('covers %s', (_, differences, expected) => {
-    const geometry = { dataBytes: 24, mirroredBytes: 26, chunkBytes: 4, regionBytes: 1 };
+    const geometry = {
+      dataBytes: 24,
+      mirroredBytes: 26,
+      dataAt: 0,
+      metadataAt: 0,
+      chunkBytes: 4,
+      regionBytes: 1,
+    };
     const lastEras = [7, 6, 4, 5, 4, 8];
     const writtenSince = (era: number) =>
       lastEras.flatMap((last, chunk) => (last >= era ? chunk : []));
@@ -83,7 +129,7 @@ describe('the plan of a copy', () => {
 });
 
 describe('the tables of a mirror', () => {
-  const geometry = geometryOf(64 * MIB);
+  const geometry = geometryOf({ version: 2, legBytes: 64 * MIB });
   const devices = {
     disk: '8:0',
     link: '43:0',
@@ -91,6 +137,7 @@ describe('the tables of a mirror', () => {
     far: '253:2',
     sink: '253:3',
     flush: '253:4',
+    spare: '253:5',
   };
   const tables = {
     alone: TABLES.alone(geometry, devices),
@@ -105,6 +152,14 @@ describe('the tables of a mirror', () => {
       table.reduce((sum, { sectors }) => sum + sectors, 0),
     );
     expect(new Set(sizes).size).toBe(1);
+  });
+
+  it('show the geometry to a new daemon, also those that release 0.2.0 has loaded', () => {
+    const first = geometryOf({ legBytes: 64 * MIB });
+    for (const each of [geometry, first])
+      expect(geometryIn(TABLES.leg(each, '8:0', devices))).toEqual(each);
+    const text = '8:0 2048 0 8:0 2048 0 253:3 0 0';
+    expect(geometryIn([{ sectors: 63 * 2_048, type: 'delay', text }])).toEqual(first);
   });
 
   const segment = (text: string) => ({ sectors: 8_192, type: 'mirror', text });
@@ -130,6 +185,7 @@ describe('the tables of a mirror', () => {
     [paired('4/4 1 AA', 'ASAD'), { hasOtherLegFailed: true }],
     [paired('4/4 1 AA', 'ASDA'), { hasOwnLegFailed: true }],
     [paired('4/4 1 RA'), { hasOwnLegFailed: true }],
+    [copying('4/4 1 SDA 3 disk 7:0 A'), { isSourceUnreadable: true, hasOtherLegFailed: true }],
     [copying('4/4 1 SA 3 disk 7:0 A'), { isSourceUnreadable: true }],
     [
       copying('4/4 1 SA 3 disk 7:0 A', '1/1 1 DA'),

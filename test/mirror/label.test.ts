@@ -1,7 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { SMALLEST_LEG_BYTES } from '../../src/mirror/geometry.ts';
 import {
+  decodeGeneration,
   decodeLabel,
+  encodeGeneration,
   encodeLabel,
   LABEL_BLOCK_BYTES,
   type Label,
@@ -10,7 +12,7 @@ import {
 } from '../../src/mirror/label.ts';
 import { refusalOfLabel } from '../../src/mirror/labelling.ts';
 import type { Disk } from '../../src/mirror/port.ts';
-import { paired, SIZES, shopMirror } from './mirrored-cluster.ts';
+import { generationOf, paired, SIZES, shopMirror } from './mirrored-cluster.ts';
 
 const { id, ...sizes } = SIZES;
 const label: Label = { cluster: 'lab', mirror: id, node: 'n2', leg: 'leg-n2', ...sizes };
@@ -24,12 +26,35 @@ describe('a label', () => {
     expect(labelOf('lab', mirror, 'constructor')).toBeNull();
   });
 
-  it('is one line of text in a block of zeros', () => {
+  it('of release 0.2.0 is still read, and is written again with the signature of a DOS table', () => {
     const line =
       'Holdfast mirror 1 {"cluster":"lab","mirror":"mirror-1","node":"n2","leg":"leg-n2",' +
       '"legBytes":36700160,"blockBytes":512}\n';
-    expect(encodeLabel(label)).toEqual(bytesOf(line.padEnd(LABEL_BLOCK_BYTES, '\0')));
-    expect(decodeLabel(encodeLabel(label))).toEqual(label);
+    const block = bytesOf(line.padEnd(LABEL_BLOCK_BYTES, '\0'));
+    expect(decodeLabel(block)).toEqual(label);
+    block.set([0x55, 0xaa], 510);
+    expect(encodeLabel(label)).toEqual(block);
+  });
+
+  it('of version 2 leaves the DOS table empty with names of 64 characters, and any size', () => {
+    const name = 'x'.repeat(64);
+    const names = { cluster: name, mirror: name, node: name, leg: name };
+    const longest = { ...names, version: 2, legBytes: 2 ** 52, blockBytes: 4_096 } as const;
+    const block = encodeLabel(longest);
+    expect(new TextDecoder().decode(block)).toMatch(/^Holdfast mirror 2 /);
+    expect([...block.subarray(440, 512)]).toEqual([...Array(70).fill(0), 0x55, 0xaa]);
+    expect(decodeLabel(block)).toEqual(longest);
+  });
+
+  it('of version 2 names the same leg after a growth', () => {
+    const grown = { ...label, version: 2, legBytes: 2 * label.legBytes } as const;
+    expect(whyOtherLeg({ ...label, version: 2 }, grown)).toBeNull();
+    expect(whyOtherLeg(label, { ...label, version: 2 })).toBe('is a leg that was replaced');
+  });
+
+  it('is followed by a generation, which a blank block lacks', () => {
+    expect(decodeGeneration(encodeGeneration(generationOf(3, 7)))).toEqual(generationOf(3, 7));
+    expect(decodeGeneration(new Uint8Array(LABEL_BLOCK_BYTES))).toBeNull();
   });
 
   it('fits its block with the longest names', () => {
@@ -63,7 +88,14 @@ describe('a label', () => {
 
 describe('a new label', () => {
   const next = { ...label, leg: 'new-leg' };
-  const blank: Disk = { bytes: SIZES.legBytes, blockBytes: 512, label: null, isBlank: true };
+  const blank: Disk = {
+    bytes: SIZES.legBytes,
+    blockBytes: 512,
+    label: null,
+    isBlank: true,
+    generation: null,
+    era: null,
+  };
   const used = (found: Partial<Label>) => ({ label: { ...label, ...found }, isBlank: false });
   const refusal = (disk: Partial<Disk>, wanted = next, known = mirror) => {
     const state = { mirrors: { 'shop/mirror': known } };
@@ -100,10 +132,9 @@ describe('a new label', () => {
     expect(refusal(disk)).toBe(why);
   });
 
-  it('is refused if the other disk is too small', () => {
-    expect(refusal({}, { ...next, legBytes: SMALLEST_LEG_BYTES - 1 })).toMatch(
-      /^MIRROR_DISK_UNFIT/,
-    );
+  it('is refused for a disk that is too small for any mirror', () => {
+    const legBytes = SMALLEST_LEG_BYTES - 1;
+    expect(refusal({ bytes: legBytes }, { ...next, legBytes })).toMatch(/^MIRROR_DISK_UNFIT/);
   });
 
   it('spares a replaced disk while the other leg is not current', () => {

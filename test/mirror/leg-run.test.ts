@@ -4,7 +4,13 @@ import type { ClusterState } from '../../src/cluster/state.ts';
 import { assertDefined } from '../../src/lib/assert.ts';
 import type { ProblemCode } from '../../src/lib/problems.ts';
 import { MIB } from '../../src/mirror/geometry.ts';
-import { faultOfLeg, groupNeedsDaemon, isServing, step } from '../../src/mirror/leg-run.ts';
+import {
+  faultOfLeg,
+  groupNeedsDaemon,
+  isMarking,
+  isServing,
+  step,
+} from '../../src/mirror/leg-run.ts';
 import {
   FIRST_LEG_STATE,
   LANE_OF,
@@ -18,17 +24,25 @@ import { type Situation, standingOf } from '../../src/mirror/situation.ts';
 import { applyAll, assign } from '../cluster/a-cluster.ts';
 import { LINK, STACK } from './healthy-facts.ts';
 import {
+  advance,
   alone,
+  beginCopy,
   created,
   defined,
   degraded,
+  degradedV2,
   disarm,
   forget,
+  generationOf,
+  grow,
   join,
   paired,
+  pairedV2,
   rejoined,
+  rejoinedV2,
   SHOP,
   synced,
+  upgrade,
   withLegsOn,
 } from './mirrored-cluster.ts';
 
@@ -73,7 +87,8 @@ class Leg {
   }
 
   get reading(): LegReading {
-    return { label: this.situation.standing.leg?.label ?? null, era: 5, isSound: true };
+    const { leg, generation } = this.situation.standing;
+    return { label: leg?.label ?? null, bytes: 100 * MIB, generation, era: 5, writtenInEra: 4 };
   }
 
   look(change: Change = {}) {
@@ -183,7 +198,7 @@ describe('a takeover', () => {
   it('forgets the mark and wipes the metadata if they are damaged', () => {
     const leg = new Leg('n2', moved, { demand: 'start' });
     leg.look();
-    leg.checks({ isSound: false });
+    leg.checks({ writtenInEra: null });
     expect(leg.state.running.log).toMatchObject({ kind: 'commit-alone', forgetsMark: true });
     leg.ends('commit-alone', { log: applyAll(moved, { ...alone('n2', 2), forgetsMark: true }) });
     expect(leg.state.running.stack).toEqual({ kind: 'up', wipesMetadata: true });
@@ -383,7 +398,7 @@ describe('the owner hangs up', () => {
   ] as const)('if %s fails', (kind, stack) => {
     const leg = connected();
     leg.look({ stack });
-    expect(leg.fails(kind)).toEqual(['hang-up']);
+    expect(leg.fails(kind, {}, 'MAP_REFUSED')).toEqual(['hang-up']);
     expect(leg.state.linkLoss).toBe(`${kind} has failed`);
   });
 });
@@ -488,9 +503,9 @@ describe('the end of a stack', () => {
 
   it('follows a failed read of the own leg, unless the group has the device open', () => {
     const leg = new Leg('n1', degraded, { stack: { table: 'alone' }, peer: 'silent' });
-    expect(leg.receive({ kind: 'unreadable' })).toEqual([]);
+    expect(leg.receive({ kind: 'unusable', detail: '' })).toEqual([]);
     expect(leg.isServing).toBe(true);
-    expect(leg.receive({ kind: 'unreadable' }, { stack: CLOSED })).toEqual([
+    expect(leg.receive({ kind: 'unusable', detail: '' }, { stack: CLOSED })).toEqual([
       'commit-forget',
       'down',
     ]);
@@ -640,7 +655,8 @@ describe('the owner backs off', () => {
     leg.ends('connect', { stack: { table: 'paired' }, link: { pairing: 2 } });
     leg.ends('mark', {}, { kind: 'marked', era: 7 });
     leg.ends('commit-synced', { log: applyAll(rejoined, synced('n1', 2, 7)) });
-    if (leg.look({ afterMs: pairedMs }).includes('mark')) leg.fails('mark', { link: CLOSED });
+    if (leg.look({ afterMs: pairedMs }).includes('mark'))
+      leg.fails('mark', { link: CLOSED }, 'MIRROR_LINK_FAILED');
     leg.look({ afterMs: 200, log: degraded, stack: { table: 'alone' }, link: CLOSED });
     if (leg.state.running.log !== null) leg.checks();
     leg.ends('remove-link', { link: null });
@@ -686,7 +702,12 @@ describe('the other node', () => {
     expect(leg.receive(ASKED)).toEqual(['fence']);
     expect(leg.ends('fence', { export: 'none' })).toEqual(['check-leg']);
     expect(leg.checks({ era: 3 })).toEqual(['commit-join']);
-    expect(leg.state.running.log).toEqual({ kind: 'commit-join', pairing: 3, era: 3 });
+    expect(leg.state.running.log).toEqual({
+      kind: 'commit-join',
+      pairing: 3,
+      era: 3,
+      generation: null,
+    });
     expect(leg.ends('commit-join', { log: applyAll(rejoined, join('n2', 3, 3)) })).toEqual([
       'export',
     ]);
@@ -727,7 +748,7 @@ describe('the other node', () => {
 
   it('has a fault without a leg', () => {
     const without = standing(withLegsOn(paired, ['n1', 'n3']), 'n2');
-    expect(faultOfLeg({ label: null, era: 5, isSound: true }, without)?.code).toBe('MIRROR_NO_LEG');
+    expect(faultOfLeg(owner().reading, without)?.code).toBe('MIRROR_NO_LEG');
   });
 });
 
@@ -747,6 +768,161 @@ describe('a mark', () => {
     leg.look({ stack: { table: 'paired' } });
     leg.ends('mark', {}, { kind: 'marked', era: 7 });
     expect(leg.fails('commit-synced', {}, 'NO_QUORUM')).toEqual(['mark']);
+  });
+});
+
+describe('a mark for a planned step', () => {
+  const MARK = { kind: 'mark' } as const;
+  const generation = generationOf(1, 5);
+
+  it('does not wait for its time, and is awaited until its commit', () => {
+    const leg = owner({ log: pairedV2 });
+    expect(leg.receive(MARK)).toEqual(['mark']);
+    expect(leg.ends('mark', {}, { kind: 'marked', era: 6, generation })).toEqual(['commit-synced']);
+    expect(leg.state.running.log).toEqual({
+      kind: 'commit-synced',
+      pairing: 1,
+      mark: 6,
+      generation,
+    });
+    expect(isMarking(leg.state)).toBe(true);
+    leg.ends('commit-synced');
+    expect(isMarking(leg.state)).toBe(false);
+    expect([leg.receive(MARK), isMarking(leg.state)]).toEqual([[], false]);
+  });
+
+  it('follows one that began before the last write', () => {
+    const leg = owner();
+    leg.receive(MARK);
+    expect(leg.receive(MARK, { stack: { writes: 1 } })).toEqual([]);
+    leg.ends('mark', {}, { kind: 'marked', era: 6 });
+    expect(leg.ends('commit-synced')).toEqual(['mark']);
+  });
+
+  it('is a checkpoint during a copy', () => {
+    expect(connected().receive(MARK, { stack: { table: 'copying', uncopiedBytes: MIB } })).toEqual([
+      'checkpoint',
+    ]);
+  });
+
+  it.each<[string, ClusterState, Change]>([
+    ['without a stack', paired, {}],
+    ['on a node that has lost the group', moved, { stack: {}, link: {} }],
+    ['on one leg without generations', degraded, { stack: { table: 'alone' } }],
+  ])('is not awaited %s', (_, log, change) => {
+    const leg = new Leg('n1', log, change);
+    leg.receive(MARK);
+    expect(isMarking(leg.state)).toBe(false);
+  });
+});
+
+describe('a generation', () => {
+  const taking = (log = applyAll(pairedV2, assign('shop', 1, 'n2'))) => {
+    const leg = new Leg('n2', log, { demand: 'start' });
+    leg.look();
+    return leg;
+  };
+
+  it.each([
+    ['an earlier count', generationOf(1, 3)],
+    ['an earlier pairing', generationOf(0, 90)],
+    ['another lineage', generationOf(7, 90, 'lost')],
+    ['none', null],
+  ])('keeps a leg with %s from serving, whatever its era', (_, generation) => {
+    const leg = taking();
+    expect(leg.checks({ generation, era: 75 })).toEqual([]);
+    expect(leg.state.problem?.code).toBe('MIRROR_LEG_ROLLED_BACK');
+  });
+
+  it('lets a leg serve whose eras are behind the mark, at the price of a full copy', () => {
+    const leg = taking();
+    expect(leg.checks({ generation: generationOf(1, 5), era: 2 })).toEqual(['commit-alone']);
+    expect(leg.state.running.log).toMatchObject({ forgetsMark: true });
+  });
+
+  it('is written at once after an upgrade', () => {
+    expect(owner().look({ log: applyAll(paired, upgrade) })).toEqual(['mark']);
+  });
+
+  it('goes on while a leg serves alone, and keeps the reason why the legs are not paired', () => {
+    const leg = new Leg('n1', degradedV2, { stack: { table: 'alone' } });
+    leg.look();
+    leg.fails('ask', { peer: 'silent' }, 'NODE_UNANSWERED');
+    const end = { kind: 'wrote-generation', generation: generationOf(1, 5) } as const;
+    expect(leg.look({ afterMs: MARK_EVERY_MS })).toEqual(['write-generation']);
+    expect(leg.ends('write-generation', {}, end)).toEqual(['commit-generation']);
+    leg.fails('commit-generation', {}, 'NO_QUORUM');
+    expect(leg.state.problem?.code).toBe('NODE_UNANSWERED');
+    expect(leg.look({ afterMs: MARK_EVERY_MS })).toEqual(['write-generation']);
+    leg.ends('write-generation', {}, end);
+    leg.ends('commit-generation', { log: applyAll(degradedV2, advance('n1', end.generation)) });
+    expect(leg.look({ afterMs: MARK_EVERY_MS })).toEqual([]);
+  });
+
+  it.each([
+    ['MIRROR_LINK_FAILED', true, ['hang-up']],
+    // Otherwise the guard would hold the last write of dm-era for ever.
+    ['MIRROR_LEG_FAILED', false, ['hang-up', 'commit-forget']],
+  ] as const)(
+    'that fails with %s ends the link, and leaves this leg serving: %s',
+    (code, serves, tasks) => {
+      const leg = owner({ log: pairedV2 });
+      leg.receive({ kind: 'mark' });
+      expect([leg.fails('mark', {}, code), leg.isServing]).toEqual([tasks, serves]);
+    },
+  );
+});
+
+describe('a stale leg', () => {
+  it('gets no write until the source is connected, and has committed that', () => {
+    const leg = new Leg('n1', rejoinedV2, { stack: { table: 'alone' }, link: { pairing: 2 } });
+    expect(leg.look()).toEqual(['commit-copy']);
+    expect(leg.ends('commit-copy', { log: applyAll(rejoinedV2, beginCopy(2)) })).toEqual(['pause']);
+  });
+
+  it('stays stale if the link is lost at once', () => {
+    const leg = new Leg('n1', rejoinedV2, {
+      stack: { table: 'alone' },
+      link: { pairing: 2, ...CLOSED },
+    });
+    expect(leg.look()).toEqual(['remove-link']);
+  });
+});
+
+describe('a growth', () => {
+  const growing = applyAll(pairedV2, grow);
+  const starting = () => {
+    const leg = new Leg('n1', growing, { demand: 'start' });
+    leg.look();
+    return leg;
+  };
+
+  it('leaves a running group alone, and replaces the stack at its next start', () => {
+    const leg = owner({ log: growing });
+    expect(leg.look({ stack: CLOSED })).toEqual([]);
+    expect(leg.look({ demand: 'start' })).toEqual(['down']);
+  });
+
+  it('formats the era metadata, and keeps what is known about the old data', () => {
+    const leg = starting();
+    leg.checks();
+    const growth = { legBytes: grow.legBytes, equalBytes: 32 * MIB };
+    expect(leg.state.running.log).toMatchObject({ forgetsMark: false, growth });
+    leg.ends('commit-alone', { log: applyAll(growing, { ...alone('n1', 1), growth }) });
+    expect(leg.state.running.stack).toEqual({ kind: 'up', wipesMetadata: true });
+  });
+
+  it.each<[string, Partial<LegReading>]>([
+    ['a chunk was written since the mark', { writtenInEra: 5 }],
+    ['the metadata are damaged', { writtenInEra: null }],
+    ['the disk is small again', { bytes: grow.legBytes - 1 }],
+  ])('waits for a later start if %s', (_, reading) => {
+    const leg = starting();
+    expect(leg.checks(reading)).toEqual(['commit-alone']);
+    expect(leg.state.running.log).not.toHaveProperty('growth');
+    leg.ends('commit-alone', { log: applyAll(growing, alone('n1', 1)) });
+    leg.ends('up', { stack: { table: 'alone', ...CLOSED } });
+    expect(leg.isServing).toBe(true);
   });
 });
 

@@ -1,8 +1,12 @@
-/** A cluster whose group `shop` has a mirror on n1 and n2, and the commands about that mirror. */
+/**
+ * A cluster whose group `shop` has a mirror on n1 and n2, and the commands about that mirror. It is at the feature
+ * level of release 0.2.0, unless a state is named `…V2` or has been `upgraded`.
+ */
 import type { Command } from '../../src/cluster/command.ts';
 import type { GroupDefinition } from '../../src/cluster/definition.ts';
-import { MIRROR_LEVEL } from '../../src/cluster/level.ts';
+import { GENERATION_LEVEL, MIRROR_LEVEL } from '../../src/cluster/level.ts';
 import { type MirrorState, mirrorOf } from '../../src/cluster/mirror.ts';
+import type { Generation } from '../../src/cluster/mirror-generation.ts';
 import type { ClusterState } from '../../src/cluster/state.ts';
 import { assertDefined } from '../../src/lib/assert.ts';
 import type { Epoch, NodeId } from '../../src/lib/ids.ts';
@@ -88,3 +92,45 @@ export const degraded = applyAll(paired, alone('n1', 1));
 
 /** n2 has joined again, in pairing 2. */
 export const rejoined = applyAll(degraded, join('n2', 2, 5));
+
+export const upgrade: Command = { kind: 'set-level', level: GENERATION_LEVEL };
+
+export function generationOf(
+  pairing: number,
+  count: number,
+  lineage: string = SIZES.id,
+): Generation {
+  return { lineage, pairing, count };
+}
+
+export function beginCopy(pairing: number): Of<'mirror-copy'> {
+  return { kind: 'mirror-copy', ...SHOP, node: 'n1', pairing };
+}
+
+export function advance(node: NodeId, generation: Generation): Of<'mirror-generation'> {
+  return { kind: 'mirror-generation', ...SHOP, node, generation };
+}
+
+export const grow: Of<'mirror-grow'> = {
+  kind: 'mirror-grow',
+  ...SHOP,
+  id: SIZES.id,
+  legBytes: 67 * MIB,
+  by: 'op',
+};
+
+export const createdV2 = applyAll(defined, upgrade, { ...create, version: 2 });
+
+/** Like `paired`. Both legs have the generation 1.4. */
+export const pairedV2 = applyAll(createdV2, assign('shop', 0, 'n1'), join('n2', 1, null), {
+  ...synced('n1', 1, 5),
+  generation: generationOf(1, 4),
+});
+
+export const degradedV2 = applyAll(pairedV2, alone('n1', 1));
+
+/** n2 has joined again, and its leg is still stale. */
+export const rejoinedV2 = applyAll(degradedV2, {
+  ...join('n2', 2, 5),
+  generation: generationOf(1, 4),
+});

@@ -9,7 +9,7 @@ const timeouts = { startTimeoutMs: 1_000, stopTimeoutMs: 1_000, monitorTimeoutMs
 const definition = resource('mirror', {}, timeouts);
 const context = contextOf();
 const FAILED_LEG = { code: 'MIRROR_LEG_FAILED', detail: 'an I/O error' } as const;
-const IN_USE = { code: 'DISK_IN_USE' };
+const IN_USE = { code: 'DISK_IN_USE', detail: 'it is open: 7 (backup)' };
 
 let clock: VirtualClock;
 let mirror: LocalMirror;
@@ -21,6 +21,8 @@ beforeEach(() => {
     take: async () => null,
     loss: () => null,
     isOpen: () => false,
+    describeUsers: async () => 'it is open: 7 (backup)',
+    mark: async () => {},
     mayAwaitLog: () => false,
     checkLeg: async () => null,
     probe: async () => null,
@@ -61,6 +63,14 @@ it('a stop fails within its timeout while the device is open', async () => {
   expect(await outcomeOf('stop')).toMatchObject(IN_USE);
   mirror.isOpen = () => false;
   expect(await outcomeOf('stop')).toEqual(OK);
+});
+
+it('a stop waits for a mark after the device is closed, within the rest of its time', async () => {
+  const closesMs = clock.now() + 300;
+  mirror.isOpen = () => clock.now() < closesMs;
+  const mark = vi.spyOn(mirror, 'mark');
+  expect(await outcomeOf('stop')).toEqual(OK);
+  expect(mark.mock.calls).toEqual([[500]]);
 });
 
 describe('a node is not eligible', () => {

@@ -8,6 +8,7 @@
 
 import { randomUUID } from 'node:crypto';
 import { isSharedDisk } from '../../cluster/definition.ts';
+import { isMirror, legDevices } from '../../cluster/mirror.ts';
 import { groupOf } from '../../cluster/queries.ts';
 import { HoldfastError, messageOf } from '../../lib/error.ts';
 import type { GroupId, Millis } from '../../lib/ids.ts';
@@ -53,6 +54,10 @@ export class Growths {
     const { deviceOf, host = LINUX } = this.#options;
     for (const disk of context.resources.filter(isSharedDisk))
       await host.refreshCapacity(await deviceOf(disk, context), { timeoutMs: RESCAN_TIMEOUT_MS });
+    for (const leg of context.resources
+      .filter(isMirror)
+      .flatMap((mirror) => legDevices(mirror).get(context.node) ?? []))
+      await host.refreshCapacity(leg, { timeoutMs: RESCAN_TIMEOUT_MS });
     return { kind: 'rescan' };
   }
 

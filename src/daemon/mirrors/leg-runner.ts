@@ -1,11 +1,11 @@
 /** Drives `mirror/leg-run.ts` for one mirror: it gathers the situation, begins the tasks, and reports their ends. */
 import type { MirrorName } from '../../cluster/mirror.ts';
-import { LONGEST_REPORT_DETAIL, type MirrorReport } from '../../detector/mirror-report.ts';
+import type { MirrorReport } from '../../detector/mirror-report.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
-import { beginningOf } from '../../lib/shortened.ts';
+import type { ProblemCode } from '../../lib/problems.ts';
 import { SingleFlight } from '../../linux/single-flight.ts';
-import { faultOfLeg, groupNeedsDaemon, isServing, step } from '../../mirror/leg-run.ts';
+import { faultOfLeg, groupNeedsDaemon, isMarking, isServing, step } from '../../mirror/leg-run.ts';
 import {
   type Comparison,
   FIRST_LEG_STATE,
@@ -24,14 +24,16 @@ import {
   standingOfUnknown,
 } from '../../mirror/situation.ts';
 import type { LocalMirror } from '../../resources/types/mirror/agent.ts';
+import { BeforeCopy } from './before-copy.ts';
+import { LegReport } from './leg-report.ts';
 import { type ExportRequest, LegTasks } from './leg-tasks.ts';
 import { type MirrorWorld, problemOf } from './mirror-world.ts';
 
 type Options = {
   readonly name: MirrorName;
   readonly port: MirrorPort;
-  /** The size of a leg, if an earlier daemon has left maps of this mirror. */
-  readonly leftLegBytes: number | null;
+  /** An earlier daemon has left maps of this mirror. */
+  readonly isLeft: boolean;
   /** `waiting`: the log is not confirmed yet. */
   readonly phase: () => 'waiting' | 'running' | 'restarting' | 'ending' | 'stopped';
 };
@@ -41,15 +43,27 @@ const LOOK_EVERY_MS = { withStack: 100, without: 1_000 } as const;
 /** After these, a start would fail again. Each other failure is repeated until the start's timeout. */
 const FAILS_A_START: readonly Task['kind'][] = ['check-leg', 'up'];
 /** These wait for nothing but the disk of this node. */
-const WAITS_FOR_DISK: readonly Task['kind'][] = ['check-leg', 'up', 'export', 'fence'];
+const WAITS_FOR_DISK: readonly Task['kind'][] = [
+  'check-leg',
+  'up',
+  'export',
+  'fence',
+  'write-generation',
+];
+const UNUSABLE: readonly ProblemCode[] = ['MIRROR_LEG_UNREADABLE', 'MIRROR_LEG_ROLLED_BACK'];
 /** Only operators are told. No task is given up, because its request may still reach the disk. */
 const HANGS_AFTER_MS: Millis = 10_000;
+/** A planned step waits no longer for its mark. Without the mark, the next copy only takes longer. */
+const MARK_WITHIN_MS: Millis = 3_000;
+const AWAIT_MARK_EVERY_MS: Millis = 2;
 
 export class LegRunner implements LocalMirror {
   readonly port: MirrorPort;
   readonly #world: MirrorWorld;
   readonly #options: Options;
   readonly #tasks: LegTasks;
+  readonly #beforeCopy: BeforeCopy;
+  readonly #report: LegReport;
   /** A disk that hangs must hold only one thread. */
   readonly #reads = new SingleFlight<MirrorProblem | null>();
   /** When each running task has begun. */
@@ -58,13 +72,14 @@ export class LegRunner implements LocalMirror {
   #last: Situation | null = null;
   #alarm: { readonly atMs: Millis; readonly cancel: () => void } | null = null;
   #start: PromiseWithResolvers<MirrorProblem | null> | null = null;
-  #copy: { readonly sinceMs: Millis; readonly totalBytes: number } | null = null;
 
   constructor(world: MirrorWorld, options: Options) {
     this.#world = world;
     this.#options = options;
     this.port = options.port;
     this.#tasks = new LegTasks(world, options.name, options.port);
+    this.#beforeCopy = new BeforeCopy(world, options.name, options.port);
+    this.#report = new LegReport(options.name, options.port, world.crash);
   }
 
   lookSoon(): void {
@@ -73,6 +88,7 @@ export class LegRunner implements LocalMirror {
 
   stop(): void {
     this.#alarm?.cancel();
+    this.#beforeCopy.reset();
   }
 
   /** Also waits until another owner needs this node no longer, because the majority may end with this daemon. */
@@ -93,6 +109,9 @@ export class LegRunner implements LocalMirror {
   }
 
   async take(signal: AbortSignal): Promise<MirrorProblem | null> {
+    // A stack that has outlived a stop would serve at once, whatever has happened to its disk since.
+    const fault = this.port.look().stack === null ? null : await this.checkLeg();
+    if (fault?.code === 'MIRROR_LEG_ROLLED_BACK') return fault;
     const start = Promise.withResolvers<MirrorProblem | null>();
     const abort = () => start.reject(signal.reason);
     signal.throwIfAborted();
@@ -122,6 +141,30 @@ export class LegRunner implements LocalMirror {
     return this.port.look().stack?.isOpen === true;
   }
 
+  describeUsers(): Promise<string> {
+    return this.port.describeUsers();
+  }
+
+  async mark(withinMs: Millis): Promise<void> {
+    const { clock } = this.#world;
+    const untilMs = clock.now() + Math.min(withinMs, MARK_WITHIN_MS);
+    this.#step({ kind: 'mark' });
+    while (isMarking(this.#state) && clock.now() < untilMs) await clock.after(AWAIT_MARK_EVERY_MS);
+  }
+
+  /** Does nothing unless the other node writes to this leg. Never rejects with an operating error. */
+  async askOwnerForMark(): Promise<void> {
+    if (this.#last === null) return;
+    const { standing, facts, peer } = this.#last;
+    if (standing.lineage === null || facts.export !== 'running' || peer !== 'heard') return;
+    const { name } = this.#options;
+    const { problem } = await this.#world
+      .ask(standing.peer, { kind: 'mirror-mark', ...name })
+      .catch((error: unknown) => ({ problem: problemOf(error) }));
+    if (problem !== null)
+      this.#world.logger.warn('mirror', { ...name, task: 'ask-mark', ...problem });
+  }
+
   mayAwaitLog(): boolean {
     return mayAwaitLog(this.port.look());
   }
@@ -133,7 +176,10 @@ export class LegRunner implements LocalMirror {
       if (standing?.leg == null) return null;
       const lacks = await this.port.lacks();
       if (lacks !== null) return { code: 'MIRROR_UNSUPPORTED', detail: lacks };
-      return faultOfLeg(await this.port.readLeg(standing.leg.device, { flushes: false }), standing);
+      const reading = await this.port.readLeg(standing.leg.device, { flushes: false });
+      const fault = faultOfLeg(reading, standing);
+      this.#report.noteCheck(fault, standing);
+      return fault;
     });
   }
 
@@ -144,8 +190,13 @@ export class LegRunner implements LocalMirror {
   /** Exports the leg for the other node. @throws HoldfastError */
   async offer({ over, secret }: Pick<ExportRequest, 'over' | 'secret'>) {
     const request = { ...Promise.withResolvers<{ pairing: number; port: number }>(), over, secret };
+    const standing = this.#standing();
     const isFree = this.#tasks.request === null && this.#options.phase() === 'running';
-    if (!isFree) throw new HoldfastError('MIRROR_BUSY', { detail: 'it is not ready' });
+    // The stack of an earlier takeover may still write to the disk, so `before-copy` must wait for its end too.
+    if (!isFree || standing === null || this.port.look().hasRemains)
+      throw new HoldfastError('MIRROR_BUSY', { detail: 'it is not ready' });
+    const obstacle = this.#beforeCopy.obstacle(standing);
+    if (obstacle !== null) throw new HoldfastError(obstacle.code, { detail: obstacle.detail });
     this.#tasks.request = request;
     this.#state = { ...this.#state, problem: null };
     try {
@@ -164,22 +215,8 @@ export class LegRunner implements LocalMirror {
   /** Null: there is nothing to say. */
   report(): MirrorReport | null {
     if (this.#last === null) return null;
-    const { facts, standing, now } = this.#last;
-    if (standing.isCurrent && standing.isPeerCurrent) return null;
-    const { name } = this.#options;
-    if (this.#copy !== null && facts.stack !== null) {
-      const { totalBytes, sinceMs } = this.#copy;
-      const doneBytes = Math.max(0, totalBytes - facts.stack.uncopiedBytes);
-      const leftMs =
-        doneBytes === 0 ? null : ((now - sinceMs) * facts.stack.uncopiedBytes) / doneBytes;
-      return { ...name, copy: { doneBytes, totalBytes, leftMs } };
-    }
-    const problem = this.#hang(now) ?? this.#state.problem;
-    if (problem === null) return null;
-    return {
-      ...name,
-      problem: { ...problem, detail: beginningOf(problem.detail, LONGEST_REPORT_DETAIL) },
-    };
+    const problem = this.#hang(this.#last.now) ?? this.#beforeCopy.failure ?? this.#state.problem;
+    return this.#report.report(this.#last, problem);
   }
 
   #hang(now: Millis): MirrorProblem | null {
@@ -190,7 +227,8 @@ export class LegRunner implements LocalMirror {
   #read(name: string, read: () => Promise<MirrorProblem | null>) {
     return this.#reads.ask(name, async () => {
       const problem = await read().catch(problemOf);
-      if (problem?.code === 'MIRROR_LEG_UNREADABLE') this.#step({ kind: 'unreadable' });
+      if (problem !== null && UNUSABLE.includes(problem.code))
+        this.#step({ kind: 'unusable', detail: problem.detail });
       return problem;
     });
   }
@@ -202,8 +240,8 @@ export class LegRunner implements LocalMirror {
 
   /** The mirror is deleted, or has another name now. Null: this node has never run it. */
   #standingWithoutRecord(): Standing | null {
-    const legBytes = this.#last?.standing.legBytes ?? this.#options.leftLegBytes;
-    return legBytes === null ? null : standingOfUnknown(legBytes, this.#world.node.config.node);
+    const hasRun = this.#last !== null || this.#options.isLeft;
+    return hasRun ? standingOfUnknown(this.#world.node.config.node) : null;
   }
 
   #lookIn(delayMs: Millis): void {
@@ -233,7 +271,9 @@ export class LegRunner implements LocalMirror {
     const situation = this.#situation(standing);
     const { state, tasks } = step(this.#state, event, situation);
     this.#state = state;
-    this.#noteCopy(situation);
+    this.#report.observe(state, situation);
+    this.#beforeCopy.observe(standing);
+    if (situation.peer !== 'heard') this.#tasks.clearSuspicion();
     this.#last = situation;
     for (const task of tasks) this.#perform(task, standing).catch(this.#world.crash);
     if (isServing(state, situation)) this.#start?.resolve(null);
@@ -266,13 +306,6 @@ export class LegRunner implements LocalMirror {
     if (phase === 'ending') return 'end';
     if (this.#start !== null) return 'start';
     return phase === 'restarting' ? 'restart' : 'none';
-  }
-
-  /** For operators, a copy lasts until the log knows that it is complete. */
-  #noteCopy({ facts: { stack }, standing, now }: Situation): void {
-    if (stack?.table === 'copying')
-      this.#copy ??= { sinceMs: now, totalBytes: stack.uncopiedBytes };
-    else if (stack?.table !== 'paired' || standing.isPeerCurrent) this.#copy = null;
   }
 
   /** A request that has its export is resolved already. */

@@ -1,11 +1,12 @@
 /** Performs the tasks of one mirror. It keeps the secret of a link, which the pure core never sees. */
 import type { Command } from '../../cluster/command.ts';
 import type { MirrorName } from '../../cluster/mirror.ts';
+import { whyRolledBack } from '../../cluster/mirror-generation.ts';
 import { assertDefined } from '../../lib/assert.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Interconnect, Millis, NodeId } from '../../lib/ids.ts';
 import { splitEndpoint } from '../../linux/network/endpoint.ts';
-import { type Geometry, geometryOf } from '../../mirror/geometry.ts';
+import { chooseInterconnect } from '../../mirror/interconnect-choice.ts';
 import type { PortStep, Task, TaskEnd } from '../../mirror/leg-state.ts';
 import type { LinkEnd, MirrorPort } from '../../mirror/port.ts';
 import type { Standing } from '../../mirror/situation.ts';
@@ -13,6 +14,8 @@ import type { MirrorWorld } from './mirror-world.ts';
 
 /** A commit that is still open then is planned anew. */
 const COMMIT_WITHIN_MS: Millis = 1_000;
+
+type TaskWithResult = 'check-leg' | 'ask' | 'mark' | 'checkpoint' | 'write-generation' | 'compare';
 
 /** A question of the other node that waits for the export. */
 export type ExportRequest = PromiseWithResolvers<{ pairing: number; port: number }> & {
@@ -26,7 +29,9 @@ export class LegTasks {
   readonly #name: MirrorName;
   readonly #port: MirrorPort;
   #offered: (LinkEnd & { readonly port: number }) | null = null;
-  #lastOver: Interconnect | null = null;
+  /** That of the last offer. */
+  #over: Interconnect | null = null;
+  #suspect: Interconnect | null = null;
 
   constructor(world: MirrorWorld, name: MirrorName, port: MirrorPort) {
     this.#world = world;
@@ -43,6 +48,11 @@ export class LegTasks {
     );
   }
 
+  /** A machine that is gone loses all packets too, which says nothing about an interconnect. */
+  clearSuspicion(): void {
+    this.#suspect = null;
+  }
+
   /** @param standing the one for which the task was chosen. @throws HoldfastError */
   async perform(task: Task, standing: Standing): Promise<TaskEnd> {
     const port = this.#port;
@@ -56,11 +66,18 @@ export class LegTasks {
         return { kind: 'checked', reading, tookMs: clock.now() - beganMs };
       }
       case 'ask':
-        return { kind: 'offered', pairing: await this.#ask(standing.peer) };
+        await this.#refuseOldImage(standing);
+        return { kind: 'offered', pairing: await this.#ask(standing) };
       case 'mark':
-        return { kind: 'marked', era: await port.mark(geometryOf(standing.legBytes)) };
-      case 'checkpoint':
-        return { kind: 'checkpointed', ...(await port.checkpoint(geometryOf(standing.legBytes))) };
+        return { kind: 'marked', era: await port.mark(), ...(await this.#advanceBoth(standing)) };
+      case 'checkpoint': {
+        const checkpoint = await port.checkpoint();
+        return { kind: 'checkpointed', ...checkpoint, ...(await this.#advanceBoth(standing)) };
+      }
+      case 'write-generation': {
+        const generation = await this.#writeGeneration(task.lineage, standing, 'own');
+        return { kind: 'wrote-generation', generation };
+      }
       case 'compare':
         return { kind: 'compared', differing: await port.compare(task) };
       default:
@@ -69,12 +86,30 @@ export class LegTasks {
     }
   }
 
-  #change(
-    task: Exclude<Task, { kind: 'check-leg' | 'ask' | 'mark' | 'checkpoint' | 'compare' }>,
-    standing: Standing,
-  ) {
+  async #advanceBoth(standing: Standing) {
+    if (standing.lineage === null) return {};
+    return { generation: await this.#writeGeneration(standing.lineage, standing, 'both') };
+  }
+
+  async #writeGeneration(lineage: string, standing: Standing, legs: 'own' | 'both') {
+    await this.#refuseOldImage(standing);
+    return await this.#port.writeGeneration({ lineage, pairing: standing.pairings }, legs);
+  }
+
+  /**
+   * The stack of the only current leg outlives a stop of its group, and an operator may restore that disk meanwhile.
+   * Such an image must neither be copied to the other leg, nor get a new generation.
+   */
+  async #refuseOldImage(standing: Standing): Promise<void> {
+    if (standing.generation === null || standing.leg === null) return;
+    const { device } = standing.leg;
+    const older = whyRolledBack(await this.#port.readLeg(device, { flushes: false }), standing);
+    if (older !== null)
+      throw new HoldfastError('MIRROR_LEG_ROLLED_BACK', { detail: `${device} ${older}` });
+  }
+
+  #change(task: Exclude<Task, { kind: TaskWithResult }>, standing: Standing) {
     const port = this.#port;
-    const geometry = geometryOf(standing.legBytes);
     const leg = { ...this.#name, node: this.#world.node.config.node };
     switch (task.kind) {
       case 'commit-alone':
@@ -84,13 +119,21 @@ export class LegTasks {
           kind: 'mirror-alone',
           expectedEpoch: standing.epoch,
         });
-      case 'commit-join':
+      case 'commit-join': {
+        const { pairing, era, generation } = task;
+        const over = this.request?.over;
+        const newer = { ...(generation && { generation }), ...(over !== undefined && { over }) };
+        const joined = { ...leg, legId: legOf(standing).label.leg, pairing, era };
         return this.#commit({
-          ...task,
-          ...leg,
           kind: 'mirror-join',
-          legId: legOf(standing).label.leg,
+          ...joined,
+          ...(standing.lineage !== null && newer),
         });
+      }
+      case 'commit-copy':
+        return this.#commit({ ...task, ...leg, kind: 'mirror-copy' });
+      case 'commit-generation':
+        return this.#commit({ ...task, ...leg, kind: 'mirror-generation' });
       case 'commit-checkpoint':
         return this.#commit({ ...task, ...leg, kind: 'mirror-checkpoint' });
       case 'commit-synced':
@@ -102,11 +145,14 @@ export class LegTasks {
       case 'export':
         return this.#export(task.pairing, standing);
       case 'connect':
-        return port.connect(geometry, task.pairing, assertDefined(this.#offered, 'an offer'));
+        return this.#connect(task.pairing);
+      case 'hang-up':
+        if ((port.look().link?.unansweredMs ?? 0) > 0) this.#suspect = this.#over;
+        return port.hangUp();
       case 'copy':
-        return port.copy(geometry, task);
+        return port.copy(task);
       default:
-        return takeStep(port, task.kind, geometry);
+        return takeStep(port, task.kind);
     }
   }
 
@@ -116,19 +162,28 @@ export class LegTasks {
     if (!outcome.ok) throw new HoldfastError(outcome.code, { detail: outcome.detail });
   }
 
-  /** The detector is slow to notice a dead interconnect, so each attempt takes the next one. */
-  async #ask(peer: NodeId): Promise<number> {
-    const ways = this.waysTo(peer);
-    const over = ways[(ways.indexOf(this.#lastOver ?? '') + 1) % ways.length];
-    if (over === undefined)
-      throw new HoldfastError('MIRROR_BUSY', { detail: `${peer} is not heard` });
+  async #connect(pairing: number): Promise<void> {
+    this.#suspect = this.#over;
+    await this.#port.connect(pairing, assertDefined(this.#offered, 'an offer'));
+    this.#suspect = null;
+  }
+
+  async #ask({ peer, interconnect: preferred }: Standing): Promise<number> {
+    const over = chooseInterconnect({
+      heard: this.waysTo(peer),
+      preferred,
+      suspect: this.#suspect,
+    });
+    if (over === null) throw new HoldfastError('MIRROR_BUSY', { detail: `${peer} is not heard` });
     const end = { host: this.#hostOf(peer, over), secret: this.#world.secret() };
     const question = { kind: 'mirror-export', ...this.#name, over, secret: end.secret } as const;
     const { offer, problem } = await this.#world.ask(peer, question);
     // The other node reports its problem itself. Under its own code, it would look like one of this leg.
-    if (offer === null)
+    if (offer === null) {
+      if (problem?.code === 'MIRROR_LINK_FAILED') this.#suspect = over;
       throw new HoldfastError('MIRROR_BUSY', { detail: `${peer}: ${problem?.detail}` });
-    this.#lastOver = over;
+    }
+    this.#over = over;
     this.#offered = { ...end, port: offer.port };
     return offer.pairing;
   }
@@ -150,18 +205,18 @@ export class LegTasks {
   }
 }
 
-export function takeStep(port: MirrorPort, step: PortStep, geometry: Geometry): Promise<void> {
+export function takeStep(port: MirrorPort, step: PortStep): Promise<void> {
   switch (step) {
     case 'hang-up':
       return port.hangUp();
     case 'drop-leg':
-      return port.dropLeg(geometry);
+      return port.dropLeg();
     case 'remove-link':
       return port.removeLink();
     case 'resume-table':
       return port.resumeTable();
     default:
-      return port[step](geometry);
+      return port[step]();
   }
 }
 

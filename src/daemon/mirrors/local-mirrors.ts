@@ -20,7 +20,6 @@ import type { Millis } from '../../lib/ids.ts';
 import { getOrInsert } from '../../lib/map.ts';
 import type { Question, Reply } from '../../mesh/question.ts';
 import { refusalOfLabel } from '../../mirror/labelling.ts';
-import type { HeldMirror } from '../../mirror/port.ts';
 import { mayHoldRequests } from '../../mirror/release.ts';
 import type { OfKind } from '../events.ts';
 import { LegRunner } from './leg-runner.ts';
@@ -39,7 +38,7 @@ export class LocalMirrors {
   readonly #runners = new Map<string, LegRunner>();
   #log: 'unconfirmed' | 'confirming' | 'confirmed' = 'unconfirmed';
   #phase: 'running' | 'restarting' | 'ending' | 'stopped' = 'running';
-  #left: readonly HeldMirror[] | null = null;
+  #left: readonly MirrorName[] | null = null;
 
   constructor(world: MirrorWorld) {
     this.#world = world;
@@ -51,13 +50,8 @@ export class LocalMirrors {
       if (port === undefined) throw new HoldfastError('MIRROR_UNSUPPORTED');
       const phase = () =>
         this.#phase !== 'stopped' && this.#log !== 'confirmed' ? 'waiting' : this.#phase;
-      const left = this.#leftMirrors().find((held) => mirrorKey(held.name) === mirrorKey(name));
-      return new LegRunner(this.#world, {
-        name,
-        port,
-        leftLegBytes: left?.legBytes ?? null,
-        phase,
-      });
+      const isLeft = this.#leftMirrors().some((held) => mirrorKey(held) === mirrorKey(name));
+      return new LegRunner(this.#world, { name, port, isLeft, phase });
     });
   }
 
@@ -65,7 +59,7 @@ export class LocalMirrors {
   look(): void {
     const { replica, config } = this.#world.node;
     if (this.#world.mirrors === undefined || this.#phase === 'stopped') return;
-    for (const { name } of this.#leftMirrors()) this.of(name);
+    for (const name of this.#leftMirrors()) this.of(name);
     for (const [key, mirror] of Object.entries(replica.state.mirrors ?? {}))
       if (legOf(mirror, config.node) !== null) this.of(mirrorNameOf(key));
     if (this.#log === 'unconfirmed' && this.#runners.size > 0)
@@ -76,6 +70,12 @@ export class LocalMirrors {
   /** The groups keep running through a restart. So `end` must leave each stack, link and export as it is. */
   keepForNextDaemon(): void {
     if (this.#phase === 'running') this.#phase = 'restarting';
+  }
+
+  /** Call it before `end`. The copy after this node's return then covers only what was written while it was away. */
+  async askOwnersForMarks(): Promise<void> {
+    if (this.#phase !== 'running') return;
+    await Promise.all([...this.#runners.values()].map((runner) => runner.askOwnerForMark()));
   }
 
   /** The daemon ends, and its groups are down. */
@@ -123,7 +123,10 @@ export class LocalMirrors {
         throw new HoldfastError('MIRROR_NOT_CREATED', { detail: mirrorKey(question) });
       if (kind === 'mirror-export')
         return { kind, offer: await runner.offer(question), problem: null };
-      return { kind, comparison: runner.compare(question.begins), problem: null };
+      if (kind === 'mirror-compare')
+        return { kind, comparison: runner.compare(question.begins), problem: null };
+      await runner.mark(Infinity);
+      return { kind, problem: null };
     } catch (error) {
       const problem = problemOf(error);
       if (kind === 'mirror-disk') return { kind, disk: null, problem };
@@ -133,7 +136,7 @@ export class LocalMirrors {
   }
 
   /** What an earlier daemon has left in the kernel. The log may no longer give this node a leg of that name. */
-  #leftMirrors(): readonly HeldMirror[] {
+  #leftMirrors(): readonly MirrorName[] {
     const { clusterId: cluster, node } = this.#world.node.config;
     this.#left ??= this.#world.mirrors?.held({ cluster, node }) ?? [];
     return this.#left;

@@ -14,10 +14,10 @@ export type MirrorWorld = Pick<World, 'clock' | 'logger' | 'secret' | 'mirrors' 
   /** Null: no majority has answered in time. */
   readonly submit: (command: Command, timeoutMs: Millis) => Promise<Applied | null>;
   readonly confirmRead: (timeoutMs: Millis) => Promise<boolean>;
-  readonly ask: (
+  readonly ask: <Q extends OfKind<Question, 'mirror-export' | 'mirror-mark'>>(
     to: NodeId,
-    question: OfKind<Question, 'mirror-export'>,
-  ) => Promise<OfKind<Reply, 'mirror-export'>>;
+    question: Q,
+  ) => Promise<OfKind<Reply, Q['kind']>>;
 };
 
 /** @throws what it is given, unless that is an operating error */

@@ -4,18 +4,16 @@
  * It logs to the kernel, because the daemon's log is out of reach.
  * Reference: src/mirror/README.md, "A daemon that is stuck".
  */
-import { mirrorKey } from '../../cluster/mirror.ts';
+import { type MirrorName, mirrorKey } from '../../cluster/mirror.ts';
 import { messageOf } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { monotonicClock as clock } from '../../linux/clock.ts';
 import { exitAtOnce } from '../../linux/host/exit.ts';
 import { tellKernel } from '../../linux/host/kernel-log.ts';
 import { isStuckInExit } from '../../linux/process/process.ts';
-import { geometryOf } from '../../mirror/geometry.ts';
 import { KERNEL_MIRRORS } from '../../mirror/kernel/kernel-mirror.ts';
 import { progressOf } from '../../mirror/leg-run.ts';
 import type { LegState } from '../../mirror/leg-state.ts';
-import type { HeldMirror } from '../../mirror/port.ts';
 import { nextReleaseStep } from '../../mirror/release.ts';
 import { takeStep } from './leg-tasks.ts';
 
@@ -30,15 +28,11 @@ export async function main([cluster = '', node = '', pid]: readonly string[]): P
   // No step may go on beside the next daemon. The rules allow for a process that ends in the middle of one.
   setInterval(() => isNeeded() || exitAtOnce(0), END_WITHIN_MS).unref();
   const mirrors = KERNEL_MIRRORS.held({ cluster, node });
-  await Promise.all(mirrors.map((held) => release(held, isNeeded, isTeardown)));
+  await Promise.all(mirrors.map((name) => release(name, isNeeded, isTeardown)));
 }
 
 /** A step that fails is tried again. A teardown ends the group anyway, so it waits for no leg that may return. */
-async function release(
-  { name, legBytes }: HeldMirror,
-  isNeeded: () => boolean,
-  isTeardown: boolean,
-) {
+async function release(name: MirrorName, isNeeded: () => boolean, isTeardown: boolean) {
   const port = KERNEL_MIRRORS.open(name);
   let progress: LegState['progress'] = null;
   while (isNeeded()) {
@@ -48,7 +42,7 @@ async function release(
       const step = nextReleaseStep(facts, now - (progress?.atMs ?? now));
       if (step !== null) {
         tellKernel(`no daemon can start, so ${mirrorKey(name)} is released: ${step}`);
-        await takeStep(port, step, geometryOf(legBytes));
+        await takeStep(port, step);
       }
     } catch (error) {
       tellKernel(`${mirrorKey(name)} is not released: ${messageOf(error)}`);

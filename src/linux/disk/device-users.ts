@@ -9,17 +9,25 @@ import {
 } from './block-device.ts';
 import { textOf } from './kernel-files.ts';
 import { MountNamespaces } from './mount-namespaces.ts';
-import { rawWriters } from './raw-writers.ts';
+import { rawOpeners, rawWriters } from './raw-writers.ts';
 
 /** A user can make any number of copies. */
 const MOST_DIRECTORIES = 20;
 
 /** Names the mounts, writers and upper devices of a device such as `dm-3`, through all layers above it. */
-async function usersOf(name: string): Promise<readonly string[]> {
+async function usersOf(name: string, processesOf = rawWriters): Promise<readonly string[]> {
   const device = await findBlockDevice(`/dev/${name}`).catch(() => null);
   if (device === null) return []; // It was removed meanwhile.
   const above = await describeHolders(await holdersOf(device));
-  return [...(await mountsEverywhere(device)), ...(await rawWriters(device)), ...above];
+  return [...(await mountsEverywhere(device)), ...(await processesOf(device)), ...above];
+}
+
+/** Such as `/dev/mapper/shop is open: 4711 (backup)`. A reader counts too. `device` is null if the map is gone. */
+export async function describeOpenMap(map: string, device: string | null): Promise<string> {
+  const users = device === null ? [] : await usersOf(device, rawOpeners);
+  // A process chooses its own name, and the text reaches a terminal.
+  const names = users.join(', ').replace(/\p{Cc}/gu, '?');
+  return `/dev/mapper/${map} is open${names === '' ? '' : `: ${names}`}`;
 }
 
 /** Turns `dm-3` into `shop-data (used by /srv/db)`. */

@@ -8,6 +8,9 @@ const ALIGNMENT = 4_096;
 const BLKSSZGET = 0x1268;
 const BLKGETSIZE64 = 0x8008_1272;
 
+/** `claim` writes too, and fails with EBUSY while anything else claims the device. `write` ignores such a claim. */
+export type Access = 'read' | 'write' | 'claim';
+
 /** Offsets and lengths must be multiples of 4 KiB. */
 export class DirectDevice implements AsyncDisposable {
   readonly #handle: FileHandle;
@@ -16,12 +19,10 @@ export class DirectDevice implements AsyncDisposable {
     this.#handle = handle;
   }
 
-  /** `claim` also writes, and fails with EBUSY while anything else claims the device. */
-  static async open(path: string, access: 'read' | 'claim' = 'read'): Promise<DirectDevice> {
+  static async open(path: string, access: Access = 'read'): Promise<DirectDevice> {
     const { O_DIRECT, O_EXCL, O_RDONLY, O_RDWR } = constants;
-    return new DirectDevice(
-      await open(path, O_DIRECT | (access === 'read' ? O_RDONLY : O_RDWR | O_EXCL)),
-    );
+    const flags = { read: O_RDONLY, write: O_RDWR, claim: O_RDWR | O_EXCL }[access];
+    return new DirectDevice(await open(path, O_DIRECT | flags));
   }
 
   /** Such as `8:16`. */

@@ -52,11 +52,19 @@ export class WriterScans {
   }
 }
 
-export const writerScans = new WriterScans(scanAll, () => performance.now());
+export const writerScans = new WriterScans(
+  () => scanAll('writers'),
+  () => performance.now(),
+);
 
 /** Processes that have the disk or a partition open for writing: `pid (command)`. */
 export async function rawWriters(disk: BlockDevice): Promise<readonly string[]> {
   return (await writerScans.find(nodesOf(disk).numbers)).writers;
+}
+
+/** Like `rawWriters`, but with the readers too. Each call scans anew. */
+export async function rawOpeners(disk: BlockDevice): Promise<readonly string[]> {
+  return [...new Set((await scanAll('openers')).get(disk.rdev))];
 }
 
 export function nodesOf({ path, name, rdev }: BlockDevice): DiskNodes {
@@ -66,7 +74,7 @@ export function nodesOf({ path, name, rdev }: BlockDevice): DiskNodes {
   return { paths, numbers: [rdev, ...paths.flatMap((each) => blockDeviceAt(each) ?? [])] };
 }
 
-async function scanAll(): Promise<Writers> {
+async function scanAll(wanted: 'writers' | 'openers'): Promise<Writers> {
   const found = new Map<number, string[]>();
   const slices = new Slices();
   for (const pid of processes()) {
@@ -79,7 +87,8 @@ async function scanAll(): Promise<Writers> {
       // What lies in /dev itself answers at once, and nearly all of it is a terminal or nothing.
       const facts = link.startsWith('/dev/') ? cachedStatNow(path) : await cachedStat(path);
       const number = facts?.blockDevice ?? null;
-      if (number === null || !writesTo(number, Number(pid), fd)) continue;
+      if (number === null) continue;
+      if (wanted === 'writers' && !writesTo(number, Number(pid), fd)) continue;
       const command = await readFile(`/proc/${pid}/comm`, 'utf8').catch(() => '?');
       found.set(number, [...(found.get(number) ?? []), `${pid} (${command.trim()})`]);
     }

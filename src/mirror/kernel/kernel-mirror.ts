@@ -1,20 +1,37 @@
 /** `MirrorPort` on Linux. The kernel moves all data. `port.ts` says what each step promises, and `tables.ts` how. */
 import { basename } from 'node:path';
 import type { Differences, MirrorName } from '../../cluster/mirror.ts';
-import { HoldfastError, messageOf } from '../../lib/error.ts';
+import type { Generation } from '../../cluster/mirror-generation.ts';
+import { HoldfastError, hasCode, messageOf } from '../../lib/error.ts';
+import type { Millis } from '../../lib/ids.ts';
+import { monotonicClock as clock } from '../../linux/clock.ts';
+import { describeOpenMap } from '../../linux/disk/device-users.ts';
 import { linkOf } from '../../linux/disk/kernel-files.ts';
-import { clearTable, loadTable, type MapStatus } from '../../linux/disk/map-control.ts';
+import {
+  clearTable,
+  loadTable,
+  type MapStatus,
+  type Target,
+} from '../../linux/disk/map-control.ts';
 import { withMemoryDevice } from '../../linux/disk/memory-device.ts';
 import { resetReadAhead } from '../../linux/disk/read-ahead.ts';
 import { requestsOf } from '../../linux/disk/request-counts.ts';
 import { readFile, writeFile } from '../../linux/files.ts';
-import { chunkCount, chunksToCopy, copiedBytesIn, copyPlan, planBytes } from '../copy-plan.ts';
-import { chunksWrittenSince, ERA_BLOCK_BYTES, eraOf } from '../era-metadata.ts';
-import { type Geometry, geometryOf, LABEL_BYTES, MIB } from '../geometry.ts';
-import { LABEL_BLOCK_BYTES, type Label } from '../label.ts';
+import { chunksToCopy, copiedBytesIn, copyPlan, planBytes } from '../copy-plan.ts';
+import { chunksWrittenSince, ERA_BLOCK_BYTES, eraOf, isCrowded } from '../era-metadata.ts';
+import { type Geometry, geometryOf, MIB } from '../geometry.ts';
+import {
+  decodeGeneration,
+  encodeGeneration,
+  GENERATION_AT,
+  LABEL_BLOCK_BYTES,
+  type Label,
+} from '../label.ts';
 import type { Checkpoint, Facts, LinkEnd, MirrorPort, MirrorPorts, StackFacts } from '../port.ts';
+import { runBeforeCopy } from './before-copy.ts';
 import {
   readDisk,
+  readGenerationBlock,
   readLeg,
   readMetadata,
   tryWrite,
@@ -25,16 +42,9 @@ import {
 } from './leg-disk.ts';
 import { LegExport } from './leg-export.ts';
 import { Link } from './link.ts';
-import { Maps, mapsHeldBy, type Role, runToItsEnd } from './maps.ts';
+import { Maps, mirrorsHeldBy, type Role, runToItsEnd } from './maps.ts';
 import { whatIsMissing } from './requirements.ts';
-import {
-  hasCaughtFailure,
-  healthOf,
-  planDeviceOf,
-  SECTOR_BYTES,
-  TABLES,
-  tableOf,
-} from './tables.ts';
+import { geometryIn, hasCaughtFailure, healthOf, planDeviceOf, TABLES, tableOf } from './tables.ts';
 
 /** The share of the time in which the kernel may copy, in percent. It holds for all mirrors, also for those of LVM. */
 const THROTTLE = {
@@ -43,20 +53,18 @@ const THROTTLE = {
   ours: '50',
 } as const;
 
+const CROWDED_PAUSE_MS: Millis = 500;
+
 export const KERNEL_MIRRORS: MirrorPorts = {
   open: (name) => new KernelMirror(name),
-  held: (holder) =>
-    mapsHeldBy(holder).map(({ name, role }) => {
-      const bytes = (new Maps(name).read(role)?.targets[0]?.sectors ?? 0) * SECTOR_BYTES;
-      // `export` covers the label too, and `sink` does not.
-      return { name, legBytes: role === 'sink' ? LABEL_BYTES + bytes : bytes };
-    }),
+  held: mirrorsHeldBy,
 };
 
 class KernelMirror implements MirrorPort {
   readonly readDisk = readDisk;
   readonly writeLabel = writeLabel;
   readonly tryWrite = tryWrite;
+  readonly runBeforeCopy = runBeforeCopy;
   readonly #maps: Maps;
   readonly #export: LegExport;
   #link: Link | null;
@@ -97,6 +105,10 @@ class KernelMirror implements MirrorPort {
     await withDisk(this.#diskPath, 'read', (disk) => disk.read(0, LABEL_BLOCK_BYTES));
   }
 
+  describeUsers(): Promise<string> {
+    return describeOpenMap(this.#maps.nameOf('top'), this.#maps.read('top')?.device ?? null);
+  }
+
   export(device: string, label: Label, end: LinkEnd): Promise<number> {
     return reportingErrors(async () => {
       await this.#requireAll();
@@ -116,7 +128,7 @@ class KernelMirror implements MirrorPort {
     return reportingErrors(async () => {
       await this.#requireAll();
       const maps = this.#maps;
-      const geometry = geometryOf(label.legBytes);
+      const geometry = geometryOf(label);
       const disk = await verifiedLeg(
         device,
         label,
@@ -130,29 +142,28 @@ class KernelMirror implements MirrorPort {
       await this.#setQueue('pair', 'discard_max_bytes', '0');
       await this.#setQueue('pair', 'stable_writes', '1');
       const guard = await maps.create('guard', TABLES.guarded(geometry, { pair, sink }));
-      await maps.createTop(TABLES.tracking(geometry, { guard, pair }));
+      const route = await maps.create('route', TABLES.throughPair(geometry, { pair }));
+      await maps.createTop(TABLES.tracking(geometry, { guard, route }));
       await resetReadAhead(`/dev/${maps.get('top').device}`);
     });
   }
 
   async down(): Promise<void> {
-    for (const role of ['top', 'guard', 'pair'] as const) await this.#maps.remove(role);
+    for (const role of ['top', 'route', 'guard', 'pair'] as const) await this.#maps.remove(role);
     await this.removeLink();
     for (const role of ['near', 'sink'] as const) await this.#maps.remove(role);
   }
 
-  connect(
-    geometry: Geometry,
-    pairing: number,
-    end: LinkEnd & { readonly port: number },
-  ): Promise<void> {
+  connect(pairing: number, end: LinkEnd & { readonly port: number }): Promise<void> {
     return reportingErrors(async () => {
       const blockBytes = Number(await readFile(this.#queue('near', 'logical_block_size'), 'utf8'));
       const link = await Link.connect(this.#maps.nameOf('top'), { pairing, blockBytes }, end);
       this.#link = link;
       try {
         await link.hold();
-        await this.#maps.create('far', TABLES.leg(geometry, link.number, this.#numbers('sink')));
+        const devices = { disk: this.#disk, ...this.#numbers('sink') };
+        await this.#maps.create('far', TABLES.leg(this.#geometry, link.number, devices));
+        await this.#maps.create('spare', TABLES.spare(this.#geometry, devices));
         await this.#maps.create('flush', TABLES.flush({ link: link.number }));
       } catch (error) {
         await link.hangUp();
@@ -169,7 +180,7 @@ class KernelMirror implements MirrorPort {
     await this.hangUp();
     // A daemon that died may have loaded a table with this link.
     if (this.#maps.read('pair') !== null) await clearTable(this.#maps.nameOf('pair'));
-    for (const role of ['far', 'flush'] as const) await this.#maps.remove(role);
+    for (const role of ['far', 'spare', 'flush'] as const) await this.#maps.remove(role);
     this.#link = null;
   }
 
@@ -181,41 +192,89 @@ class KernelMirror implements MirrorPort {
     return this.#maps.resume('top');
   }
 
-  async mark(geometry: Geometry): Promise<number> {
-    await this.#maps.whileTopIsPaused(async () => {});
-    return await this.#flushedEra(geometry);
+  async mark(): Promise<number> {
+    await this.#awaitSpaceForEra();
+    await this.#maps.whileTopIsPaused(() => reportingErrors(() => this.#readThroughPair()));
+    return await this.#flushedEra();
   }
 
-  async checkpoint(geometry: Geometry): Promise<Checkpoint> {
+  async checkpoint(): Promise<Checkpoint> {
+    await this.#awaitSpaceForEra();
     // The plan does not tell a region that is being written from one that is not copied yet.
-    const copiedBytes = await this.#maps.whileTopIsPaused(() => this.#copiedBytes(geometry));
-    return { era: await this.#flushedEra(geometry), copiedBytes };
+    const copiedBytes = await this.#maps.whileTopIsPaused(() => this.#copiedBytes());
+    return { era: await this.#flushedEra(), copiedBytes };
   }
 
-  async #copiedBytes(geometry: Geometry): Promise<number> {
+  /** dm-era works off an ended era between its other commits. On a busy disk, that can outlast the next era. */
+  async #awaitSpaceForEra(): Promise<void> {
+    while (isCrowded(await this.#superblock())) {
+      await clock.after(CROWDED_PAUSE_MS);
+      // dm-era commits its metadata whenever it is asked for its status.
+      await runToItsEnd(['dmsetup', 'status', this.#maps.nameOf('top')]);
+    }
+  }
+
+  /** Ends what `copy` has done to `route`. The first mark of a pairing comes before the other leg counts as current. */
+  async #readThroughPair(): Promise<void> {
+    const route = this.#withTable('route');
+    if (route === null || tableOf(this.#maps.get('pair').targets) !== 'paired') return;
+    if (route.targets[0]?.type === 'linear' && (await this.#passesFlushes('route'))) return;
+    await this.#reroute(TABLES.throughPair(this.#geometry, this.#numbers('pair')));
+  }
+
+  /** `top` must be paused. A stack that release 0.2.0 has built has no `route`. */
+  async #reroute(targets: readonly Target[]): Promise<void> {
+    if (this.#withTable('route') === null) return;
+    await loadTable(this.#maps.nameOf('route'), targets);
+    await this.#maps.resume('route');
+  }
+
+  async #copiedBytes(): Promise<number> {
     const plan = planDeviceOf(this.#maps.get('pair').targets);
     if (plan === null) return 0;
+    const geometry = this.#geometry;
     const log = await withDisk(pathOf(plan), 'read', (device) =>
       device.read(0, planBytes(geometry)),
     );
     return copiedBytesIn(geometry, log);
   }
 
-  async #flushedEra(geometry: Geometry): Promise<number> {
+  async #flushedEra(): Promise<number> {
     await runToItsEnd(['sync', `/dev/${this.#maps.get('pair').device}`]);
-    const era = eraOf(
-      await withDisk(this.#diskPath, 'read', (disk) =>
-        readMetadata(disk, geometry, ERA_BLOCK_BYTES),
-      ),
-    );
+    const era = eraOf(await this.#superblock());
     if (era !== null) return era;
     throw new HoldfastError('MIRROR_METADATA_DAMAGED', {
       detail: 'the era metadata have no superblock',
     });
   }
 
-  async untrack(geometry: Geometry): Promise<void> {
-    await loadTable(this.#maps.nameOf('top'), TABLES.untracked(geometry, this.#numbers('pair')));
+  #superblock(): Promise<Uint8Array> {
+    return withDisk(this.#diskPath, 'read', (disk) =>
+      readMetadata(disk, this.#geometry, ERA_BLOCK_BYTES),
+    );
+  }
+
+  async writeGeneration(
+    next: Omit<Generation, 'count'>,
+    legs: 'own' | 'both',
+  ): Promise<Generation> {
+    const generation = await withDisk(this.#diskPath, 'write', async (disk) => {
+      const before = decodeGeneration(await readGenerationBlock(disk));
+      const written = { ...next, count: (before?.count ?? 0) + 1 };
+      await disk.write(GENERATION_AT, encodeGeneration(written));
+      return written;
+    }).catch(failingWith('MIRROR_LEG_FAILED'));
+    if (legs === 'own') return generation;
+    // Through `flush`, a disk that hangs shows as a request in flight.
+    await withDisk(`/dev/${this.#maps.get('flush').device}`, 'write', (other) =>
+      other.write(GENERATION_AT, encodeGeneration(generation)),
+    ).catch(failingWith('MIRROR_LINK_FAILED'));
+    return generation;
+  }
+
+  async untrack(): Promise<void> {
+    const untracked = TABLES.throughPair(this.#geometry, this.#numbers('pair'));
+    await loadTable(this.#maps.nameOf('top'), untracked);
     await this.resume();
   }
 
@@ -229,18 +288,21 @@ class KernelMirror implements MirrorPort {
     return [...unreadable, ...again.unreadable, ...again.differing].sort((a, b) => a - b);
   }
 
-  copy(geometry: Geometry, differences: Differences): Promise<void> {
+  copy(differences: Differences): Promise<void> {
     return reportingErrors(async () => {
+      const geometry = this.#geometry;
+      const devices = { ...this.#bothLegs, ...this.#numbers('spare', 'pair') };
       const plan = copyPlan(geometry, await this.#chunksToCopy(geometry, differences));
       if ((await readFile(THROTTLE.path, 'utf8')).trim() === THROTTLE.off)
         await writeFile(THROTTLE.path, THROTTLE.ours);
       // If another process has resumed `top`, the plan may lack the newest writes.
       const isStillPaused = () => this.#maps.get('top').isSuspended;
       await withMemoryDevice(plan, (log) =>
-        this.#maps.change('pair', TABLES.copying(geometry, log, this.#bothLegs), isStillPaused),
+        this.#maps.change('pair', TABLES.copying(geometry, log, devices), isStillPaused),
       );
+      await this.#reroute(TABLES.readingDisk(geometry, devices));
       // This waits for no held write, because `top` is paused.
-      if (!(await this.#guardPassesFlushes()))
+      if (!(await this.#passesFlushes('guard')))
         await this.#maps.change(
           'guard',
           TABLES.guarded(geometry, this.#numbers('pair', 'sink')),
@@ -249,33 +311,37 @@ class KernelMirror implements MirrorPort {
     });
   }
 
-  settle(geometry: Geometry): Promise<void> {
+  settle(): Promise<void> {
     return reportingErrors(async () => {
-      if (!(await this.#guardPassesFlushes()))
+      if (!(await this.#passesFlushes('guard')))
         throw new HoldfastError('MAP_REFUSED', { detail: 'the start of the copy was interrupted' });
       // A new table forgets each failure, so look for one while nothing moves.
-      await this.#maps.change('pair', TABLES.paired(geometry, this.#bothLegs), ({ targets }) => {
-        const { uncopiedBytes, ...failures } = healthOf(targets);
-        return uncopiedBytes === 0 && !Object.values(failures).includes(true);
-      });
+      await this.#maps.change(
+        'pair',
+        TABLES.paired(this.#geometry, this.#bothLegs),
+        ({ targets }) => {
+          const { uncopiedBytes, ...failures } = healthOf(targets);
+          return uncopiedBytes === 0 && !Object.values(failures).includes(true);
+        },
+      );
     });
   }
 
-  async dropLeg(geometry: Geometry): Promise<void> {
+  async dropLeg(): Promise<void> {
     await this.hangUp();
     const devices = { disk: this.#disk, ...this.#numbers('sink') };
-    await this.#maps.change('pair', TABLES.alone(geometry, devices));
+    await this.#maps.change('pair', TABLES.alone(this.#geometry, devices));
   }
 
-  async refuse(geometry: Geometry): Promise<void> {
+  async refuse(): Promise<void> {
     await this.hangUp();
     const wasAlone = tableOf(this.#maps.get('pair').targets) === 'alone';
     const flushed = wasAlone ? this.#disk : this.#openLink.number;
-    await this.#maps.change('pair', TABLES.refusing(geometry, flushed));
+    await this.#maps.change('pair', TABLES.refusing(this.#geometry, flushed));
   }
 
-  async unguard(geometry: Geometry): Promise<void> {
-    await this.#maps.change('guard', TABLES.unguarded(geometry, this.#numbers('pair')));
+  async unguard(): Promise<void> {
+    await this.#maps.change('guard', TABLES.unguarded(this.#geometry, this.#numbers('pair')));
   }
 
   async resumeTable(): Promise<void> {
@@ -327,6 +393,10 @@ class KernelMirror implements MirrorPort {
     return this.#maps.get('near').targets[0]?.text.split(' ')[0] ?? '';
   }
 
+  get #geometry(): Geometry {
+    return geometryIn(this.#maps.get('near').targets);
+  }
+
   get #diskPath(): string {
     return pathOf(this.#disk);
   }
@@ -346,30 +416,29 @@ class KernelMirror implements MirrorPort {
   }
 
   async #chunksToCopy(geometry: Geometry, differences: Differences): Promise<readonly number[]> {
-    const metadata =
-      differences.mark === null
-        ? new Uint8Array()
-        : await withDisk(this.#diskPath, 'read', (disk) => readMetadata(disk, geometry));
+    // A full copy reads them too, because a bad sector in them would fail dm-era's own reads during the copy.
+    const metadata = await withDisk(this.#diskPath, 'read', (disk) => readMetadata(disk, geometry));
     return chunksToCopy(geometry, differences, (era) => {
-      const chunks = chunksWrittenSince(metadata, era, chunkCount(geometry));
+      const chunks = chunksWrittenSince(metadata, era, geometry);
       if (chunks.ok) return chunks.value;
       throw new HoldfastError(chunks.error.code, { detail: chunks.error.detail });
     });
   }
 
   /** A map drops each flush if no device below it had a cache when its table was loaded. The link has one. */
-  async #guardPassesFlushes(): Promise<boolean> {
-    return (await readFile(this.#queue('guard', 'write_cache'), 'utf8')).trim() === 'write back';
+  async #passesFlushes(role: Role): Promise<boolean> {
+    return (await readFile(this.#queue(role, 'write_cache'), 'utf8')).trim() === 'write back';
   }
 
   /** Takes one MiB at each of these offsets in the data. `unreadable`: the other leg has failed the read. */
   #compareAt(offsets: readonly number[]) {
+    const { dataAt } = this.#geometry;
     return withDisk(this.#diskPath, 'read', (own) =>
       withDisk(`/dev/${this.#openLink.device}`, 'read', async (other) => {
         const differing: number[] = [];
         const unreadable: number[] = [];
         for (const offset of offsets) {
-          const at = LABEL_BYTES + offset;
+          const at = dataAt + offset;
           const [here, there] = await Promise.all([
             own.read(at, MIB),
             other.read(at, MIB).catch(() => null),
@@ -396,6 +465,14 @@ class KernelMirror implements MirrorPort {
 /** The path of a device with a number such as `8:16`. */
 function pathOf(number: string): string {
   return `/dev/${basename(linkOf(`/sys/dev/block/${number}`)).replaceAll('!', '/')}`;
+}
+
+/** `withDisk` does not know whose disk has failed. */
+function failingWith(code: 'MIRROR_LEG_FAILED' | 'MIRROR_LINK_FAILED') {
+  return (cause: unknown): never => {
+    if (!hasCode(cause, 'MIRROR_LEG_UNREADABLE')) throw cause;
+    throw new HoldfastError(code, cause.context, { cause });
+  };
 }
 
 /** Turns an error of the system into an operating error. */

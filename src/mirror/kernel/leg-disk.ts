@@ -1,17 +1,31 @@
-/** Reads and writes the parts of a leg that belong to Holdfast: the label, and the era metadata. */
+/** Reads and writes the parts of a leg that belong to Holdfast: the label, the generation, and the era metadata. */
 import { HoldfastError, messageOf } from '../../lib/error.ts';
-import { DirectDevice } from '../../linux/disk/direct-io.ts';
+import { type Access, DirectDevice } from '../../linux/disk/direct-io.ts';
 import { retryAfterForks } from '../../linux/process/pending-forks.ts';
-import { chunkCount } from '../copy-plan.ts';
-import { chunksWrittenSince, ERA_BLOCK_BYTES, eraOf } from '../era-metadata.ts';
-import { type Geometry, geometryOf, LABEL_BYTES, METADATA_BYTES, MIB } from '../geometry.ts';
-import { decodeLabel, encodeLabel, LABEL_BLOCK_BYTES, type Label, whyOtherLeg } from '../label.ts';
+import { ERA_BLOCK_BYTES, eraOf, lastWrites } from '../era-metadata.ts';
+import {
+  type Geometry,
+  geometryOf,
+  LABEL_BYTES,
+  METADATA_BYTES,
+  MIB,
+  usableBytes,
+} from '../geometry.ts';
+import {
+  decodeGeneration,
+  decodeLabel,
+  encodeLabel,
+  GENERATION_AT,
+  LABEL_BLOCK_BYTES,
+  type Label,
+  whyOtherLeg,
+} from '../label.ts';
 import type { Disk, LegReading } from '../port.ts';
 
 /** @throws HoldfastError MIRROR_LEG_UNREADABLE, DISK_IN_USE, and those of `use` */
 export async function withDisk<T>(
   path: string,
-  access: 'read' | 'claim',
+  access: Access,
   use: (disk: DirectDevice) => Promise<T>,
 ): Promise<T> {
   try {
@@ -25,31 +39,47 @@ export async function withDisk<T>(
   }
 }
 
-function openUnlessBusy(path: string, access: 'read' | 'claim'): Promise<DirectDevice | null> {
+function openUnlessBusy(path: string, access: Access): Promise<DirectDevice | null> {
   return DirectDevice.open(path, access).catch((error: NodeJS.ErrnoException) => {
     if (error.code === 'EBUSY') return null;
     throw error;
   });
 }
 
+async function sizeOf(disk: DirectDevice, path: string) {
+  const size = await disk.size();
+  if (size !== null) return size;
+  throw new HoldfastError('MIRROR_DISK_UNFIT', { detail: `${path} is no block device` });
+}
+
 export function readDisk(path: string): Promise<Disk> {
   return withDisk(path, 'read', async (disk) => {
-    const size = await disk.size();
-    if (size === null)
-      throw new HoldfastError('MIRROR_DISK_UNFIT', { detail: `${path} is no block device` });
-    const head = await disk.read(0, LABEL_BYTES + MIB);
+    const size = await sizeOf(disk, path);
+    const head = await disk.read(0, LABEL_BYTES + METADATA_BYTES + MIB);
     const label = decodeLabel(head);
     const rest = head.subarray(label === null ? 0 : LABEL_BLOCK_BYTES);
-    return { ...size, label, isBlank: rest.equals(Buffer.alloc(rest.length)) };
+    const superblock = label && (await readMetadata(disk, geometryOf(label), ERA_BLOCK_BYTES));
+    return {
+      ...size,
+      label,
+      isBlank: rest.equals(Buffer.alloc(rest.length)),
+      generation: decodeGeneration(head.subarray(GENERATION_AT)),
+      era: superblock && eraOf(superblock),
+    };
   });
 }
 
-/** The label comes last, so a labelled disk never has the metadata of its earlier life. */
+/** The label comes last, so a labelled disk never has the generation or the metadata of its earlier life. */
 export function writeLabel(path: string, label: Label): Promise<void> {
   return withDisk(path, 'claim', async (disk) => {
-    await wipeMetadata(disk, geometryOf(label.legBytes));
+    await wipeMetadata(disk, geometryOf(label));
+    await disk.write(GENERATION_AT, new Uint8Array(LABEL_BLOCK_BYTES));
     await disk.write(0, encodeLabel(label));
   });
+}
+
+export function readGenerationBlock(disk: DirectDevice): Promise<Buffer> {
+  return disk.read(GENERATION_AT, LABEL_BLOCK_BYTES);
 }
 
 /**
@@ -58,23 +88,20 @@ export function writeLabel(path: string, label: Label): Promise<void> {
  * @throws HoldfastError like `verifiedLeg`
  */
 export async function tryWrite(path: string, label: Label): Promise<void> {
-  const geometry = geometryOf(label.legBytes);
-  await verifiedLeg(path, label, async (disk) =>
-    writeMetadata(disk, geometry, await readableMetadata(disk, geometry)),
-  );
+  const geometry = geometryOf(label);
+  await verifiedLeg(path, label, async (disk) => {
+    await disk.write(GENERATION_AT, await readGenerationBlock(disk));
+    await disk.write(geometry.metadataAt, await readableMetadata(disk, geometry));
+  });
 }
 
 /** dm-era formats metadata whose first block is zero. The other blocks are written too, which heals a bad sector. */
 export function wipeMetadata(disk: DirectDevice, geometry: Geometry): Promise<void> {
-  return writeMetadata(disk, geometry, new Uint8Array(METADATA_BYTES));
+  return disk.write(geometry.metadataAt, new Uint8Array(METADATA_BYTES));
 }
 
-function writeMetadata(disk: DirectDevice, { dataBytes }: Geometry, metadata: Uint8Array) {
-  return disk.write(LABEL_BYTES + dataBytes, metadata);
-}
-
-export function readMetadata(disk: DirectDevice, { dataBytes }: Geometry, bytes = METADATA_BYTES) {
-  return disk.read(LABEL_BYTES + dataBytes, bytes);
+export function readMetadata(disk: DirectDevice, { metadataAt }: Geometry, bytes = METADATA_BYTES) {
+  return disk.read(metadataAt, bytes);
 }
 
 /** Only the superblock, if a later block is unreadable. The leg can still serve, at the price of a full copy. */
@@ -82,28 +109,33 @@ function readableMetadata(disk: DirectDevice, geometry: Geometry): Promise<Buffe
   return readMetadata(disk, geometry).catch(() => readMetadata(disk, geometry, ERA_BLOCK_BYTES));
 }
 
-/** `isSound` is false unless `readsAll`. */
+/** `writtenInEra` is null unless `readsAll`. */
 export function readLeg(
   path: string,
   { flushes, readsAll }: { readonly flushes: boolean; readonly readsAll: boolean },
 ): Promise<LegReading> {
   return withDisk(path, 'read', async (disk) => {
     if (flushes) await disk.flush();
-    const label = decodeLabel(await disk.read(0, LABEL_BLOCK_BYTES));
-    if (label === null) return { label, era: null, isSound: false };
-    const geometry = geometryOf(label.legBytes);
+    const { bytes } = await sizeOf(disk, path);
+    const head = await disk.read(0, GENERATION_AT + LABEL_BLOCK_BYTES);
+    const label = decodeLabel(head);
+    const found = { label, bytes, generation: decodeGeneration(head.subarray(GENERATION_AT)) };
+    if (label === null) return { ...found, era: null, writtenInEra: null };
+    const geometry = geometryOf(label);
     const metadata = readsAll
       ? await readableMetadata(disk, geometry)
       : await readMetadata(disk, geometry, ERA_BLOCK_BYTES);
-    const isSound = readsAll && chunksWrittenSince(metadata, 0, chunkCount(geometry)).ok;
-    return { label, era: eraOf(metadata), isSound };
+    const eras = readsAll ? lastWrites(metadata, geometry) : null;
+    const writtenInEra = eras?.ok ? eras.value.reduce((last, era) => Math.max(last, era), 0) : null;
+    return { ...found, era: eraOf(metadata), writtenInEra };
   });
 }
 
 /**
  * Returns the number of the disk, such as `8:16`, after `prepare` has had it. No other disk is ever written.
+ * With `prepare`, the label is brought up to date too, because `mirror trust` takes the mirror's size from it.
  *
- * @throws HoldfastError MIRROR_WRONG_DISK, MIRROR_LEG_UNREADABLE, DISK_IN_USE
+ * @throws HoldfastError MIRROR_WRONG_DISK, MIRROR_DISK_UNFIT, MIRROR_LEG_UNREADABLE, DISK_IN_USE
  */
 export function verifiedLeg(
   path: string,
@@ -111,11 +143,19 @@ export function verifiedLeg(
   prepare: ((disk: DirectDevice) => Promise<void>) | null = null,
 ): Promise<string> {
   return withDisk(path, prepare === null ? 'read' : 'claim', async (disk) => {
-    const isOfItsSize = (await disk.size())?.blockBytes === label.blockBytes;
-    const found = decodeLabel(await disk.read(0, LABEL_BLOCK_BYTES));
-    const other = whyOtherLeg(found, label) ?? (isOfItsSize ? null : 'has another block size now');
+    const { bytes, blockBytes } = await sizeOf(disk, path);
+    const block = await disk.read(0, LABEL_BLOCK_BYTES);
+    const other =
+      whyOtherLeg(decodeLabel(block), label) ??
+      (blockBytes === label.blockBytes ? null : 'has another block size now');
     if (other !== null)
       throw new HoldfastError('MIRROR_WRONG_DISK', { detail: `${path} ${other}` });
+    if (bytes < usableBytes(label.legBytes)) {
+      const detail = `${path} has ${bytes} bytes, and this leg needs ${label.legBytes}`;
+      throw new HoldfastError('MIRROR_DISK_UNFIT', { detail });
+    }
+    const wanted = encodeLabel(label);
+    if (prepare !== null && !block.equals(wanted)) await disk.write(0, wanted);
     await prepare?.(disk);
     return await disk.number();
   });

@@ -23,11 +23,14 @@ import { TABLES } from './tables.ts';
 const PORTS = { first: 7_900, last: 7_999 } as const;
 const ASK_DISK_WITHIN_MS: Millis = 5_000;
 const LONGEST_PAUSE_MS: Millis = 100;
-/** The owner's writes wait for this program, so a lack of memory must not end it. Reference: sd_listen_fds(3). */
+/**
+ * The owner's writes wait for this program, so a lack of memory must not end it. It turns a write of zeros into the
+ * disk's command for zeros, which takes no space on a thin disk. Reference: sd_listen_fds(3), qemu-nbd(8).
+ */
 const QEMU_NBD = [
   'echo -1000 > /proc/self/oom_score_adj',
   'export LISTEN_PID=$$ LISTEN_FDS=1',
-  'exec qemu-nbd --format=raw --cache=none --aio=native /proc/self/fd/4',
+  'exec qemu-nbd --format=raw --cache=none --aio=native --discard=unmap --detect-zeroes=unmap /proc/self/fd/4',
 ].join('; ');
 
 export class LegExport {
@@ -61,7 +64,7 @@ export class LegExport {
     const { fd, port } = listenSigned(await addressOf(host), secret, PORTS);
     try {
       this.#process = 'none';
-      await this.#maps.create('export', TABLES.export(geometryOf(label.legBytes), { disk }), label);
+      await this.#maps.create('export', TABLES.export(geometryOf(label), { disk }), label);
       const { device } = this.#maps.get('export');
       this.#process = await startHolder(['sh', '-c', QEMU_NBD], { socket: fd, device });
       return port;

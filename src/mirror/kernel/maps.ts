@@ -26,7 +26,17 @@ import { run } from '../../linux/process/run.ts';
 import type { LegHolder } from '../port.ts';
 import { whileSuspended } from './suspension.ts';
 
-export type Role = 'top' | 'guard' | 'pair' | 'near' | 'far' | 'flush' | 'sink' | 'export';
+export type Role =
+  | 'top'
+  | 'route'
+  | 'guard'
+  | 'pair'
+  | 'near'
+  | 'far'
+  | 'spare'
+  | 'flush'
+  | 'sink'
+  | 'export';
 
 /** Several maps show the group's data. LVM and blkid skip a map whose UUID begins like that of Stratis' inner maps. */
 const PRIVATE = 'stratis-1-private-holdfast-';
@@ -40,15 +50,12 @@ function uuidOf(name: string, holder: LegHolder | null): string {
   return `${PRIVATE}${hashOf(text)}`;
 }
 
-/** The maps that were created with this holder. */
-export function mapsHeldBy(
-  holder: LegHolder,
-): readonly { readonly name: MirrorName; readonly role: Role }[] {
+/** The mirrors of which a map was created with this holder. */
+export function mirrorsHeldBy(holder: LegHolder): readonly MirrorName[] {
   return DEVICE_MAPPER.allMaps().flatMap(({ name, device }) => {
-    const [group, resource, role] = partsOfOwnMap(name) ?? [];
+    const [group, resource] = partsOfOwnMap(name) ?? [];
     if (group === undefined || resource === undefined) return [];
-    const isHeld = DEVICE_MAPPER.uuidOf(device) === uuidOf(name, holder);
-    return isHeld ? [{ name: { group, resource }, role: role as Role }] : [];
+    return DEVICE_MAPPER.uuidOf(device) === uuidOf(name, holder) ? [{ group, resource }] : [];
   });
 }
 
@@ -86,7 +93,7 @@ export class Maps {
     return events >= (this.#events.get(role) ?? events) + 2;
   }
 
-  /** Returns its number. The first map of a stack or an export names its `holder`, for `mapsHeldBy`. */
+  /** Returns its number. The first map of a stack or an export names its `holder`, for `mirrorsHeldBy`. */
   async create(
     role: Exclude<Role, 'top'>,
     targets: readonly Target[],

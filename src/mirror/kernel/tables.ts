@@ -5,17 +5,17 @@
  * Reference: Linux Documentation/admin-guide/device-mapper/{era,delay,linear,zero}.rst; drivers/md/dm-raid1.c.
  */
 import type { Target } from '../../linux/disk/map-control.ts';
-import { type Geometry, LABEL_BYTES, METADATA_BYTES } from '../geometry.ts';
+import { type Geometry, geometryOf, LABEL_BYTES, METADATA_BYTES } from '../geometry.ts';
 import type { StackFacts, Table } from '../port.ts';
 
 export const SECTOR_BYTES = 512;
 const sectors = (bytes: number): number => bytes / SECTOR_BYTES;
 
-const DATA_AT = sectors(LABEL_BYTES);
+const LABEL = sectors(LABEL_BYTES);
 /** `pair` ends with a segment of this size. Nothing writes to it: it exists to receive the flushes. */
 const TAIL = 128;
 /** It points to an unused part of the label's MiB. */
-const TAIL_AT = DATA_AT - TAIL;
+const TAIL_AT = LABEL - TAIL;
 /** A write that one leg fails is held until the next table. */
 const HOLDS = '1 handle_errors';
 
@@ -31,13 +31,37 @@ const mirror = (length: number, log: string, ...legs: readonly string[]): Target
   type: 'mirror',
   text: `${log} ${legs.length} ${legs.join(' ')} ${HOLDS}`,
 });
+/** Sends each kind of request to its own place, which is a device and an offset. */
+const split = (length: number, to: Record<'reads' | 'writes' | 'flushes', string>): Target => ({
+  sectors: length,
+  type: 'delay',
+  text: `${to.reads} 0 ${to.writes} 0 ${to.flushes} 0`,
+});
 const cleanLog = (regionSectors: number): string => `core 2 ${regionSectors} nosync`;
 
 export type Devices = Readonly<
-  Record<'disk' | 'link' | 'near' | 'far' | 'flush' | 'sink' | 'pair' | 'guard', string>
+  Record<
+    'disk' | 'link' | 'near' | 'far' | 'spare' | 'flush' | 'sink' | 'pair' | 'route' | 'guard',
+    string
+  >
 >;
 type Some<K extends keyof Devices> = Pick<Devices, K>;
-type BothLegs = Omit<Devices, 'link' | 'pair' | 'guard'>;
+type BothLegs = Some<'disk' | 'near' | 'far' | 'flush' | 'sink'>;
+
+/** The places of the data and of the era metadata on a leg. The maps have them in this order, whatever the geometry. */
+function partsOf({ dataAt, dataBytes, metadataAt }: Geometry) {
+  return [
+    { at: sectors(dataAt), length: sectors(dataBytes) },
+    { at: sectors(metadataAt), length: sectors(METADATA_BYTES) },
+  ];
+}
+
+/** Reads the table of `near`. */
+export function geometryIn(segments: readonly Target[]): Geometry {
+  const legBytes = segments.reduce((sum, { sectors }) => sum + sectors, LABEL) * SECTOR_BYTES;
+  const beginsWithData = Number(segments[0]?.text.split(' ')[1]) === LABEL;
+  return geometryOf(beginsWithData ? { legBytes } : { legBytes, version: 2 });
+}
 
 /**
  * The last segment holds a flush that one of these devices fails. It gets no writes, so that does no harm there.
@@ -56,7 +80,7 @@ function flushesTo(geometry: Geometry, sink: string, ...devices: readonly string
 export const TABLES = {
   /** Claims the disk for the export. */
   export: (geometry: Geometry, { disk }: Some<'disk'>) => [
-    linear(DATA_AT + sectors(geometry.mirroredBytes), disk, 0),
+    linear(LABEL + sectors(geometry.mirroredBytes), disk, 0),
   ],
   /** It takes any request and does nothing. Only its last segment fails them. */
   sink: (geometry: Geometry): readonly Target[] => [
@@ -67,28 +91,35 @@ export const TABLES = {
    * `near` and `far`: a leg whose flushes go to `sink`. dm-mirror must never see a flush of these fail. It would then
    * acknowledge writes from one leg, or hang.
    */
-  leg: (geometry: Geometry, device: string, { sink }: Some<'sink'>): readonly Target[] => [
-    {
-      sectors: sectors(geometry.mirroredBytes),
-      type: 'delay',
-      text: `${device} ${DATA_AT} 0 ${device} ${DATA_AT} 0 ${sink} 0 0`,
-    },
-  ],
+  leg: (geometry: Geometry, device: string, { sink }: Some<'sink'>): readonly Target[] =>
+    partsOf(geometry).map(({ at, length }) =>
+      split(length, { reads: `${device} ${at}`, writes: `${device} ${at}`, flushes: `${sink} 0` }),
+    ),
+  /**
+   * A third leg for `copying`, which takes each write and keeps none. dm-mirror holds a failed write only while
+   * some leg has not failed, and it counts a bad sector of the source as the failure of that leg.
+   */
+  spare: (geometry: Geometry, { disk, sink }: Some<'disk' | 'sink'>): readonly Target[] =>
+    partsOf(geometry).map(({ at, length }) =>
+      split(length, { reads: `${disk} ${at}`, writes: `${sink} 0`, flushes: `${sink} 0` }),
+    ),
   /** Takes the flushes to the link, and counts those in flight. Linux 6.1 leaves them out of the link's own count. */
-  flush: ({ link }: Some<'link'>) => [linear(DATA_AT, link, 0)],
+  flush: ({ link }: Some<'link'>) => [linear(LABEL, link, 0)],
   alone: (geometry: Geometry, { disk, sink }: Some<'disk' | 'sink'>) => [
-    linear(sectors(geometry.mirroredBytes), disk, DATA_AT),
+    ...partsOf(geometry).map(({ at, length }) => linear(length, disk, at)),
     flushesTo(geometry, sink, disk),
   ],
   /**
    * `plan` is a device with a log of dm-mirror. The era metadata do not note their own changes, so they are always
    * copied. They have their own segment and do not wait for the data, because they tell how old a half-copied leg is.
    */
-  copying: (geometry: Geometry, plan: string, { disk, near, far, flush, sink }: BothLegs) => {
+  copying: (geometry: Geometry, plan: string, devices: BothLegs & Some<'spare'>) => {
+    const { disk, near, far, spare, flush, sink } = devices;
     const [data, metadata] = [sectors(geometry.dataBytes), sectors(METADATA_BYTES)];
+    const legsAt = (offset: number) => [near, far, spare].map((leg) => `${leg} ${offset}`);
     return [
-      mirror(data, `disk 2 ${plan} ${sectors(geometry.regionBytes)}`, `${near} 0`, `${far} 0`),
-      mirror(metadata, `core 1 ${metadata}`, `${near} ${data}`, `${far} ${data}`),
+      mirror(data, `disk 2 ${plan} ${sectors(geometry.regionBytes)}`, ...legsAt(0)),
+      mirror(metadata, `core 1 ${metadata}`, ...legsAt(data)),
       flushesTo(geometry, sink, disk, flush),
     ];
   },
@@ -113,17 +144,26 @@ export const TABLES = {
   unguarded: ({ dataBytes }: Geometry, { pair }: Some<'pair'>) => [
     linear(sectors(METADATA_BYTES), pair, sectors(dataBytes)),
   ],
+  /** The usual table of `route`. If the own leg fails a read, `paired` gets the data from the other one. */
+  throughPair: ({ dataBytes }: Geometry, { pair }: Some<'pair'>) => [
+    linear(sectors(dataBytes), pair, 0),
+  ],
+  /** `route` during a copy. After one bad sector, dm-mirror would fail all reads of uncopied regions. */
+  readingDisk: ({ dataAt, dataBytes }: Geometry, { disk, pair }: Some<'disk' | 'pair'>) => [
+    split(sectors(dataBytes), {
+      reads: `${disk} ${sectors(dataAt)}`,
+      writes: `${pair} 0`,
+      flushes: `${pair} 0`,
+    }),
+  ],
   tracking: (
     { dataBytes, chunkBytes }: Geometry,
-    { guard, pair }: Some<'guard' | 'pair'>,
+    { guard, route }: Some<'guard' | 'route'>,
   ): Target => ({
     sectors: sectors(dataBytes),
     type: 'era',
-    text: `${guard} ${pair} ${sectors(chunkBytes)}`,
+    text: `${guard} ${route} ${sectors(chunkBytes)}`,
   }),
-  untracked: ({ dataBytes }: Geometry, { pair }: Some<'pair'>) => [
-    linear(sectors(dataBytes), pair, 0),
-  ],
 } as const;
 
 export function tableOf(segments: readonly Target[]): Table {

@@ -46,6 +46,7 @@ export type Daemon = {
   createMirror(request: requests.CreateMirrorRequest, by: string): Answered<answers.MirrorAnswer>;
   replaceLeg(request: requests.ReplaceLegRequest, by: string): Answered<answers.MirrorAnswer>;
   trustLeg(request: requests.TrustLegRequest, by: string): Answered<answers.TrustAnswer>;
+  growMirror(request: requests.GrowMirrorRequest, by: string): Answered<answers.MirrorGrowth>;
   deleteMirror(request: requests.DeleteMirrorRequest, by: string): Answered<answers.DeletedMirror>;
   verifyMirror(
     request: requests.VerifyMirrorRequest,

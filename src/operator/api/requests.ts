@@ -74,6 +74,7 @@ export const createMirrorBody = z.strictObject({
     .nullable()
     .default(null)
     .describe('the node whose leg is current first; null: the preferred one'),
+  oneLeg: flag('label only the disk of the source; `replace` adds the other one later'),
   maintenance: flag('first put the group in maintenance up to the mirror, for formatting'),
   dryRun: flag('only check the disks'),
 });
@@ -99,6 +100,12 @@ export const trustLegBody = z.strictObject({
   yes: flag('give up the writes that only the other leg has; without it, nothing is changed'),
 });
 export type TrustLegRequest = OfGroup<typeof trustLegBody>;
+
+export const growMirrorBody = z.strictObject({
+  resource: mirror,
+  yes: flag('commit the new size for the next start; without it, nothing is changed'),
+});
+export type GrowMirrorRequest = OfGroup<typeof growMirrorBody>;
 
 export const deleteMirrorBody = z.strictObject({
   resource: mirror,

@@ -127,6 +127,11 @@ const mirrorStatus = fields({
     leftMs: millis.nullable().describe('an estimate; null: too early to tell'),
   }).optional(),
   problem: fields({ node: name, code: text, detail: text }).optional().describe('why no copy runs'),
+  link: fields({ interconnect: name, preferred: name.optional() })
+    .optional()
+    .describe(
+      'the interconnect that carries the data now, and the one that the definition prefers',
+    ),
 });
 export type MirrorStatus = z.infer<typeof mirrorStatus>;
 
@@ -368,10 +373,20 @@ export type MirrorAnswer = z.infer<typeof mirrorAnswer>;
 const trustAnswer = fields({
   ...mirrorAnswerFields,
   legs,
-  was: z.enum(['current', 'stale', 'incomplete', 'unknown']).describe('the trusted leg, until now'),
+  was: z
+    .enum(['current', 'stale', 'incomplete', 'rolled-back', 'unknown'])
+    .describe('the trusted leg, until now'),
   isOtherLegFound: z.boolean(),
 });
 export type TrustAnswer = z.infer<typeof trustAnswer>;
+
+const mirrorGrowth = fields({
+  resource: name,
+  fromBytes: counter,
+  toBytes: counter.describe('the size of the device after the next start of the group'),
+  obstacle: text.nullable().describe('why it keeps its size, although its disks may be larger'),
+});
+export type MirrorGrowth = z.infer<typeof mirrorGrowth>;
 
 const deletedMirror = fields({
   resource: name,
@@ -473,6 +488,7 @@ export const SCHEMAS = {
   GrowAnswer: growAnswer,
   MirrorAnswer: mirrorAnswer,
   TrustAnswer: trustAnswer,
+  MirrorGrowth: mirrorGrowth,
   DeletedMirror: deletedMirror,
   MirrorComparison: mirrorComparison,
   MoveAnswer: moveAnswer,

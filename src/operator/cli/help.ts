@@ -163,16 +163,19 @@ To find the cause of a failover, read the output on the previous owner:
   'disk list': `The column USED BY covers only this cluster: a disk with "-" may still hold data, or the operating
 system. "?" means unknown, because no daemon is running, you are not an administrator, or a
 definition does not name its disk by identity.`,
-  'mirror create': `Run this as root on a node with a leg, after \`holdfast apply\`. Both disks must be empty
-and have the same size; otherwise nothing is changed. The command labels them, makes the partitions,
-LVM, LUKS and file systems of the definition, and starts the group. The first copy runs in the
-background, and the group can fail over when that copy has ended.
+  'mirror create': `Run this as root on a node with a leg, after \`holdfast apply\`. Both disks must be empty;
+otherwise nothing is changed. The smaller one gives the mirror its size. The command labels them,
+makes the partitions, LVM, LUKS and file systems of the definition, and starts the group. The first
+copy runs in the background, and the group can fail over when that copy has ended.
+
+With --one-leg, the disk of the other node is only measured, and may still hold your data. Copy the
+data to the mirror, empty that disk, and add it with \`holdfast mirror replace\`.
 
 If the command is interrupted, the group stays in maintenance; repeat the command. It formats only
 an empty mirror, or with --force the mirror of a group that has never been served.
 
   holdfast mirror create shop`,
-  'mirror replace': `The new disk must be empty, and at least as large as the old one. It gets a full copy from
+  'mirror replace': `The new disk must be empty, and at least as large as the mirror. It gets a full copy from
 the other leg, which must be current. If the group runs on NODE, move it first. Also use this
 after \`holdfast join --replace\`, if the new machine has a new disk. To put the leg on another node,
 first change \`legs\` with \`holdfast apply\`.
@@ -184,9 +187,9 @@ cannot fail over during the copy. The comparison continues if you interrupt this
 
   holdfast mirror verify shop`,
   'mirror trust': `Declares the leg of NODE current. All writes that only the other leg has are lost, because that leg
-is overwritten. Use this command only if the current leg is lost for good, or after \`holdfast
-cluster recover\` or \`holdfast cluster restore\`, when the cluster cannot know which leg is newer.
-Then choose the node that ran the group last. The command refuses while the other leg is current
+is overwritten. Use this command if the current leg is lost for good, or if you have restored
+snapshots of both legs. After \`holdfast cluster recover\` or \`holdfast cluster restore\`, use it for
+the node that ran the group last. The command refuses while the other leg is current
 and readable. It asks before it does anything; in a script, pass --yes.
 
   holdfast mirror trust shop node2 --because 'node1 has burnt'`,

@@ -34,7 +34,11 @@ import type { ExitCode } from './exit-codes.ts';
 import { groupStarts, groupsSettle } from './goals.ts';
 import { mirrorPath } from './mirror-verbs.ts';
 
-type CreateOptions = WaitOptions & { readonly format: boolean; readonly force?: boolean };
+type CreateOptions = WaitOptions & {
+  readonly format: boolean;
+  readonly force?: boolean;
+  readonly oneLeg?: boolean;
+};
 
 /** What the command needs from this machine. */
 export type Formatting = {
@@ -79,13 +83,19 @@ export async function createOn(
   const formats = options.format && steps.length > 0;
   const others = missing.filter((name) => !names.includes(name));
   const local = { ...UNOWNED, group, node, resources };
+  const { oneLeg = false } = options;
+  if (oneLeg) checkPlace(machine, node, mirrors);
   if (formats) {
     if (others.length > 0)
       throw usage(`${group} also needs ${others.join(', ')}; name no mirror, to create them all`);
     checkPlace(machine, node, mirrors);
     await interruptible((signal) => machine.makerFor({ ...local, signal }).check(steps));
   }
-  const body = { source: formats ? node : null, maintenance: steps.length > 0 };
+  const body = {
+    source: formats || oneLeg ? node : null,
+    maintenance: steps.length > 0,
+    ...(oneLeg && { oneLeg }),
+  };
   const toCreate = names.filter((name) => missing.includes(name));
   const created = await createAll(context, group, toCreate, body);
   const result = { ok: true, group, created, uuids: {} };
@@ -120,8 +130,18 @@ export async function createOn(
   const goal = formats ? groupStarts(group) : groupsSettle((each) => each.group === group);
   return printResult(context, result, [
     ...(await awaitResult(context, options, goal)),
-    `${group} can fail over when the first copy has ended; \`holdfast status\` shows its progress`,
+    oneLeg
+      ? secondLegText(group, node, mirrors)
+      : `${group} can fail over when the first copy has ended; \`holdfast status\` shows its progress`,
   ]);
+}
+
+function secondLegText(group: string, own: NodeId, mirrors: readonly ResourceDefinition[]): string {
+  const other = mirrors
+    .flatMap((mirror) => [...legDevices(mirror).keys()])
+    .find((node) => node !== own);
+  const command = `holdfast mirror replace ${group} ${other}`;
+  return `${group} has no redundancy; when the disk of ${other} is empty, run \`${command}\``;
 }
 
 /** The mirrors that are not created yet. While the group is in maintenance up to a mirror, the others too. */
@@ -166,7 +186,7 @@ async function createAll(
   context: CommandContext,
   group: string,
   resources: readonly string[],
-  body: object,
+  body: { readonly source: NodeId | null; readonly oneLeg?: boolean },
 ): Promise<readonly MirrorAnswer[]> {
   const path = mirrorPath(group, 'create');
   for (const resource of resources.slice(1))
@@ -174,7 +194,7 @@ async function createAll(
   const created: MirrorAnswer[] = [];
   for (const resource of resources) {
     const { data } = await context.client.post<MirrorAnswer>(path, { ...body, resource });
-    const nodes = Object.keys(data.legs).join(' and ');
+    const nodes = body.oneLeg ? data.source : Object.keys(data.legs).join(' and ');
     context.progress(`${resource} is created: ${sizeText(data.dataBytes)}, on ${nodes}`);
     created.push(data);
   }

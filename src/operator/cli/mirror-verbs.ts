@@ -48,7 +48,7 @@ export async function replace(
   const answer = await context.client.post<MirrorAnswer>(mirrorPath(group, 'replace'), body);
   const { legs, source, dataBytes } = answer.data;
   return printResult(context, answer, [
-    `${legs[node]} is the new leg of ${node}, and the old disk is no longer used`,
+    `${legs[node]} is the new leg of ${node}; an earlier disk is no longer used`,
     `${source} copies ${sizeText(dataBytes)} to it; \`holdfast status\` shows the progress`,
     ...(device === undefined ? [] : [`write this path into \`legs\` in your file of ${group} too`]),
   ]);
@@ -80,6 +80,8 @@ const STATE_TEXTS: Readonly<Record<TrustAnswer['was'], string>> = {
   current: 'is current, as far as the cluster knows.',
   stale: 'may lack acknowledged writes.',
   incomplete: 'holds a mixture of old and new data, so check its file system.',
+  'rolled-back':
+    'is an old snapshot. If that was taken during a copy to it, its file system is damaged.',
   unknown: 'is unknown to the cluster. It may be old, or the target of an unfinished copy.',
 };
 

@@ -478,8 +478,10 @@ function addDisk(disk: Command, act: Act): void {
     'list',
     'show the SCSI and NVMe disks of all nodes, and which group uses each',
   ).action(act(() => import('./disk-list.ts'), 'diskList'));
-  command(disk, 'grow', 'grow the file systems of a running group after its LUN was enlarged')
+  command(disk, 'grow', 'grow the file systems of a running group after its disks were enlarged')
     .argument('<group>', 'the name of the group')
+    .option('--yes', 'restart the group without asking, if a mirror grows')
+    .addOption(durationOption('--timeout', 'how long to wait for that restart', '5min'))
     .option('--resource <name>', 'give the new space to this resource')
     .option(
       '--size <size>',
@@ -538,6 +540,7 @@ function addMirror(mirror: Command, act: Act): void {
   const resource = ['--resource <name>', 'the mirror, if the group has several'] as const;
   waiting(mirror.command('create <group> [resource]'))
     .description('make a mirror of two empty disks, and format it')
+    .option('--one-leg', "use only this node's disk; `mirror replace` adds the other one")
     .option('--no-format', 'leave the group in maintenance, to format the mirror by hand')
     .option('--force', 'overwrite what an interrupted `mirror create` has formatted')
     .action(act(() => import('./mirror-create.ts'), 'create'));

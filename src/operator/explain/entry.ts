@@ -143,6 +143,8 @@ export function entryText(entry: HistoryEntry): string {
       return `${who} got a new disk for its leg${more}`;
     case 'mirror-trusted':
       return `an operator declared the leg of ${who} current${more}`;
+    case 'mirror-grows':
+      return `a mirror will grow at the next start${more}`;
     case 'mirror-deleted':
       return `a mirror was deleted${more}`;
     case 'volume-defined':

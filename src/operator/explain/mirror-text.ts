@@ -36,12 +36,18 @@ export function isCatchingUp({ state }: MirrorStatus): boolean {
   return state === 'pairing' || state === 'copying';
 }
 
-/** Such as `node1 current, node2 incomplete; copying to node2: 42 %, 3 min 10 s left`. */
+/** Such as `node1 current, node2 incomplete; copying to node2: 42 %, 3 min 10 s left; over lan-a`. */
 export function mirrorText(mirror: MirrorStatus): string {
   if (mirror.state === 'not-created') return 'not created';
   const legs = mirror.legs.map(({ node, state }) => `${node} ${state}`).join(', ');
-  const repair = repairText(mirror, exactProgress);
-  return repair === null ? legs : `${legs}; ${repair}`;
+  const parts = [legs, repairText(mirror, exactProgress), linkText(mirror)];
+  return parts.filter((part) => part !== null).join('; ');
+}
+
+function linkText({ link }: MirrorStatus): string | null {
+  if (link === undefined) return null;
+  const { interconnect, preferred = interconnect } = link;
+  return `over ${interconnect}${preferred === interconnect ? '' : `, although ${preferred} is preferred`}`;
 }
 
 /** For a command that waits, and prints each new text. So the figures change only now and then. */
@@ -53,7 +59,7 @@ export function awaitedCopyText(group: string, mirror: MirrorStatus): string {
 function repairText(mirror: MirrorStatus, progressText: (copy: Copy) => string): string | null {
   const { copy, problem } = mirror;
   const target = unequalLegs(mirror)?.target.node;
-  if (target === undefined) return null;
+  if (target === undefined) return problem === undefined ? null : problemText(problem);
   if (problem !== undefined) return `no copy, because ${problemText(problem)}`;
   return copy === undefined
     ? `a copy to ${target} is about to begin`

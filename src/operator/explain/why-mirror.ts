@@ -38,6 +38,7 @@ function outageOf(status: GroupStatus, mirror: MirrorStatus, own: History): Outa
       ],
     };
   if (state === 'no-current-leg') {
+    if (mirror.problem !== undefined) return outageByRollback(group, resource, mirror.problem.node);
     const last = own.findLast(({ event }) => event === 'serving')?.node;
     return {
       answer: [
@@ -74,6 +75,19 @@ function outageOf(status: GroupStatus, mirror: MirrorStatus, own: History): Outa
     remedies: [
       `${firstResort}. Then ${group} starts, and no data are lost.`,
       `Only if the disk of ${source} is lost for good: ${lastResort}`,
+    ],
+  };
+}
+
+function outageByRollback(group: string, resource: string, node: string): Outage {
+  return {
+    answer: [
+      `${group} is not served: no leg of ${resource} has all acknowledged writes.`,
+      `The disk of ${node} is older than it has been, as after the restore of a snapshot.`,
+    ],
+    remedies: [
+      `If that was a mistake, put the newer disk back. Then ${group} starts, and no data are lost.`,
+      `To keep one leg and overwrite the other, run \`holdfast mirror trust ${group} NODE\`.`,
     ],
   };
 }

@@ -22,10 +22,14 @@ export function hasHiddenValues({ resources }: Pick<GroupDefinition, 'resources'
 /** A replacer for JSON.stringify. */
 function withoutValues(this: { readonly type?: unknown }, key: string, value: unknown): unknown {
   if (key !== 'parameters' || typeof value !== 'object' || value === null) return value;
-  // A `volume` has only a name, and a `mirror` only its legs. `holdfast cluster plan` needs both.
-  if (Array.isArray(value) || this.type === 'volume' || this.type === 'mirror') return value;
+  // A `volume` has only a name. `holdfast cluster plan` needs that, and the legs of a `mirror`.
+  if (Array.isArray(value) || this.type === 'volume') return value;
+  const isShown = (name: string) => this.type === 'mirror' && name !== 'before-copy';
   return Object.fromEntries(
-    Object.entries(value).map(([name, child]) => [name, hidden(name, child)]),
+    Object.entries(value).map(([name, child]) => [
+      name,
+      isShown(name) ? child : hidden(name, child),
+    ]),
   );
 }
 

@@ -294,7 +294,7 @@ export const ROUTES: readonly Route[] = [
     run: (daemon, { name, body }) => daemon.grow({ group: name, ...body }),
   }),
   route('POST', '/v1/groups/{group}/mirror/create', {
-    summary: 'Labels the two empty disks of a mirror. It does not format them',
+    summary: 'Labels the empty disks of a mirror. It does not format them',
     data: 'MirrorAnswer',
     body: requests.createMirrorBody,
     run: (daemon, { name, body, by }) => daemon.createMirror({ group: name, ...body }, by),
@@ -310,6 +310,12 @@ export const ROUTES: readonly Route[] = [
     data: 'TrustAnswer',
     body: requests.trustLegBody,
     run: (daemon, { name, body, by }) => daemon.trustLeg({ group: name, ...body }, by),
+  }),
+  route('POST', '/v1/groups/{group}/mirror/grow', {
+    summary: 'Lets a mirror use its enlarged disks from the next start of its group on',
+    data: 'MirrorGrowth',
+    body: requests.growMirrorBody,
+    run: (daemon, { name, body, by }) => daemon.growMirror({ group: name, ...body }, by),
   }),
   route('POST', '/v1/groups/{group}/mirror/delete', {
     summary: 'Forgets the mirror of a stopped group, and leaves its disks as they are',

@@ -6,11 +6,13 @@
  * It does not format. That takes longer than a request, so the command line does it (`cli/mirror-create.ts`).
  */
 import { apply } from '../../cluster/apply.ts';
-import type { Command } from '../../cluster/command.ts';
+import type { Command, CommandOf } from '../../cluster/command.ts';
 import type { GroupDefinition } from '../../cluster/definition.ts';
+import { GENERATION_LEVEL } from '../../cluster/level.ts';
 import {
   currentLegs,
   isMirror,
+  leastAgeOf,
   legDevices,
   legOf,
   type MirrorName,
@@ -18,26 +20,30 @@ import {
   mirrorKey,
   mirrorNameOf,
   mirrorOf,
+  mirrorSettings,
   mirrorWithId,
+  NO_DISK,
 } from '../../cluster/mirror.ts';
+import { whyRolledBack } from '../../cluster/mirror-generation.ts';
 import { allowsNode, policyOf } from '../../cluster/policy.ts';
 import { groupOf, memberOf } from '../../cluster/queries.ts';
 import type { ClusterState, GroupState } from '../../cluster/state.ts';
 import type { OfKind } from '../../daemon/events.ts';
 import { assertDefined } from '../../lib/assert.ts';
 import { HoldfastError, hasCode, isProblemCode } from '../../lib/error.ts';
-import type { Millis, NodeId } from '../../lib/ids.ts';
+import type { Interconnect, Millis, NodeId } from '../../lib/ids.ts';
 import type { Question, Reply } from '../../mesh/question.ts';
-import { geometryOf } from '../../mirror/geometry.ts';
+import { geometryOf, type LegFormat, usableBytes } from '../../mirror/geometry.ts';
 import { type Label, labelOf, whyOtherLeg } from '../../mirror/label.ts';
-import { refusalOfLabel } from '../../mirror/labelling.ts';
-import type { Disk } from '../../mirror/port.ts';
+import { refusalOfLabel, whyUnfit } from '../../mirror/labelling.ts';
 import type {
   CreateMirrorRequest,
   DeletedMirror,
   DeleteMirrorRequest,
+  GrowMirrorRequest,
   MirrorAnswer,
   MirrorComparison,
+  MirrorGrowth,
   ReplaceLegRequest,
   TrustAnswer,
   TrustLegRequest,
@@ -67,6 +73,7 @@ type Subject = {
 };
 
 type Place = { readonly node: NodeId; readonly device: string };
+type Disk = NonNullable<OfKind<Reply, 'mirror-disk'>['disk']>;
 type Problem = { readonly code: string; readonly detail: string };
 
 /** A node ends an export soon after its pairing has ended. */
@@ -86,22 +93,28 @@ export class MirrorCommands {
       throw new HoldfastError('MIRROR_EXISTS', { detail: mirrorKey(name) });
     const source = placeOf(subject, request.source ?? preferredNode(subject));
     const target = otherPlace(subject, source.node);
+    const other = this.#read(subject, target);
+    // With one leg, the other disk need not exist yet. If it does, it has to fit later.
     const [first, second] = await Promise.all([
       this.#read(subject, source),
-      this.#read(subject, target),
+      request.oneLeg ? other.catch(unreadable) : other,
     ]);
-    if (first.bytes !== second.bytes) {
-      const detail = `${textOf(source)} has ${first.bytes} bytes, and ${textOf(target)} has ${second.bytes}`;
-      throw new HoldfastError('MIRROR_DISK_UNFIT', { detail });
-    }
     const id = this.#cluster.randomId();
-    const sizes = { legBytes: first.bytes, blockBytes: first.blockBytes };
-    const legs = [
-      { place: source, disk: first, label: this.#newLabel(state, { id, ...sizes }, source) },
-      { place: target, disk: second, label: this.#newLabel(state, { id, ...sizes }, target) },
-    ];
+    const legBytes = usableBytes(Math.min(first.bytes, second?.bytes ?? Infinity));
+    const sizes = { version: 2, legBytes, blockBytes: first.blockBytes } as const;
+    const legOn = (place: Place, disk: Disk) => ({
+      place,
+      disk,
+      label: this.#newLabel(state, { id, ...sizes }, place),
+    });
+    const found = [legOn(source, first), ...(second ? [legOn(target, second)] : [])];
+    const legs = request.oneLeg ? found.slice(0, 1) : found;
+    for (const { place, disk, label } of found) refuse(place, whyUnfit(place.device, disk, label));
     for (const { place, disk, label } of legs) checkLabel(state, place, disk, label);
-    const legIds = Object.fromEntries(legs.map(({ label }) => [label.node, label.leg]));
+    const legIds = {
+      [target.node]: NO_DISK,
+      ...Object.fromEntries(legs.map(({ label }) => [label.node, label.leg])),
+    };
     const { node } = source;
     const commands: Command[] = [
       { kind: 'mirror-create', ...name, node, id, ...sizes, legIds, by },
@@ -114,7 +127,7 @@ export class MirrorCommands {
       for (const { place, label } of legs) await this.#checkKeptLabel(subject, place, label);
       for (const command of commands) await this.#cluster.order(command);
     }
-    return answerOf(name, devices, node, sizes.legBytes);
+    return answerOf(name, devices, node, sizes);
   }
 
   async replace(request: ReplaceLegRequest, by: string): Promise<MirrorAnswer> {
@@ -151,7 +164,7 @@ export class MirrorCommands {
       await this.#cluster.redefine(withLegs(group.definition, name, devices), by);
     }
     await this.#cluster.order(command);
-    return answerOf(name, devices, kept.node, mirror.legBytes);
+    return answerOf(name, devices, kept.node, mirror);
   }
 
   async trust(request: TrustLegRequest, by: string): Promise<TrustAnswer> {
@@ -165,15 +178,20 @@ export class MirrorCommands {
     ]);
     const label = ownLabel(subject, place, disk);
     const found = peerDisk?.label ?? null;
-    const { cluster, mirror: id, legBytes, blockBytes, leg: legId, node } = label;
+    const { cluster, mirror: id, version, legBytes, blockBytes, leg: legId, node } = label;
     const isPeerLeg = found?.cluster === cluster && found.mirror === id && found.node === peer.node;
-    const was = stateOfLeg(state, node, label);
+    const was = stateOfLeg(state, node, disk);
     // After a rename, this command takes the mirror over, and a current leg loses nothing by that.
     const isRenamed = was === 'current' && isPeerLeg && subject.mirror?.id !== id;
-    if (stateOfLeg(state, peer.node, found) === 'current' && !isRenamed) {
+    if (stateOfLeg(state, peer.node, peerDisk) === 'current' && !isRenamed) {
       const detail = `${textOf(peer)} has all acknowledged writes, and answers`;
       throw new HoldfastError('MIRROR_TRUST_NEEDLESS', { detail });
     }
+    const newer = {
+      lineage: this.#cluster.randomId(),
+      ...(version && { version }),
+      ...(disk.generation && { generation: disk.generation }),
+    };
     const command: Command = {
       kind: 'mirror-trust',
       ...name,
@@ -184,11 +202,40 @@ export class MirrorCommands {
       legId,
       peerLegId: isPeerLeg ? found.leg : null,
       mayBeIncomplete: request.incomplete,
+      ...((state.level >= GENERATION_LEVEL || version !== undefined) && newer),
       by,
     };
     tryOut(state, [command]);
     if (request.yes) await this.#cluster.order(command);
-    return { ...answerOf(name, devices, node, legBytes), was, isOtherLegFound: isPeerLeg };
+    return { ...answerOf(name, devices, node, label), was, isOtherLegFound: isPeerLeg };
+  }
+
+  /** It does not fail for a mirror that cannot grow, because the layers above it may still have free space. */
+  async grow(request: GrowMirrorRequest, by: string): Promise<MirrorGrowth> {
+    const subject = await this.#find(request);
+    const { state, name, devices } = subject;
+    const mirror = createdMirror(subject);
+    const fromBytes = geometryOf(mirror).dataBytes;
+    const unchanged = { resource: name.resource, fromBytes, toBytes: fromBytes };
+    const sizeOn = async ([node, device]: readonly [NodeId, string]) => {
+      const place = { node, device };
+      await this.#cluster.ask(node, { kind: 'rescan', group: name.group });
+      return usableBytes((await this.#read(subject, place)).bytes);
+    };
+    let command: CommandOf<'mirror-grow'>;
+    try {
+      const legBytes = Math.min(...(await Promise.all([...devices].map(sizeOn))));
+      if (legBytes <= usableBytes(mirror.legBytes)) return { ...unchanged, obstacle: null };
+      command = { kind: 'mirror-grow', ...name, id: mirror.id, legBytes, by };
+      tryOut(state, [command]);
+    } catch (error) {
+      if (!(error instanceof HoldfastError)) throw error;
+      const { node, detail = error.code } = error.context;
+      return { ...unchanged, obstacle: node === undefined ? `${detail}` : `${node}: ${detail}` };
+    }
+    if (request.yes) await this.#cluster.order(command);
+    const toBytes = geometryOf({ ...mirror, legBytes: command.legBytes }).dataBytes;
+    return { ...unchanged, toBytes, obstacle: null };
   }
 
   /** It reads no disk, because both may be lost. */
@@ -234,7 +281,7 @@ export class MirrorCommands {
       const detail = `the legs differ, by ${by}`;
       await this.#cluster.order({ kind: 'mirror-forget', ...name, node, detail });
     }
-    const { dataBytes, regionBytes } = geometryOf(mirror.legBytes);
+    const { dataBytes, regionBytes } = geometryOf(mirror);
     const isDone = state === 'complete';
     return { resource: name.resource, source: node, dataBytes, regionBytes, isDone, ...found };
   }
@@ -285,11 +332,12 @@ export class MirrorCommands {
 
   #newLabel(
     { clusterId }: ClusterState,
-    { id, legBytes, blockBytes }: Pick<MirrorState, 'id' | 'legBytes' | 'blockBytes'>,
+    { id, version, legBytes, blockBytes }: LegFormat & Pick<MirrorState, 'id' | 'blockBytes'>,
     { node }: Place,
   ): Label {
     const leg = this.#cluster.randomId();
-    return { cluster: clusterId ?? '', mirror: id, node, leg, legBytes, blockBytes };
+    const format = { ...(version && { version }), legBytes, blockBytes };
+    return { cluster: clusterId ?? '', mirror: id, node, leg, ...format };
   }
 
   async #read(
@@ -334,12 +382,25 @@ export class MirrorCommands {
   }
 
   async #faultOfLeg(subject: Subject, place: Place): Promise<HoldfastError | null> {
-    const { label } = await this.#read(subject, place);
-    const isOwn = label?.mirror === subject.mirror?.id;
-    if (isOwn && stateOfLeg(subject.state, place.node, label) === 'current') return null;
+    const disk = await this.#read(subject, place);
+    const isOwn = disk.label?.mirror === subject.mirror?.id;
+    if (isOwn && stateOfLeg(subject.state, place.node, disk) === 'current') return null;
     return new HoldfastError('MIRROR_WRONG_DISK', {
       detail: `${textOf(place)} is not the current leg, from which the new disk would be copied`,
     });
+  }
+}
+
+/** @throws {HoldfastError} RESOURCE_MISCONFIGURED if a mirror prefers an interconnect that is not among these */
+export function checkInterconnects(
+  { group, resources }: GroupDefinition,
+  known: readonly Interconnect[],
+) {
+  for (const resource of resources.filter(isMirror)) {
+    const { interconnect } = mirrorSettings(resource);
+    if (interconnect === null || known.includes(interconnect)) continue;
+    const detail = `${group}/${resource.name} prefers ${interconnect}, but the interconnects are ${known.join(', ')}`;
+    throw new HoldfastError('RESOURCE_MISCONFIGURED', { detail });
   }
 }
 
@@ -371,12 +432,15 @@ function createdMirror({ mirror, name }: Subject): MirrorState {
   throw new HoldfastError('MIRROR_NOT_CREATED', { detail: mirrorKey(name) });
 }
 
-/** What the log knows about the disk of this node that has this label, under whatever name. */
-function stateOfLeg(state: ClusterState, node: NodeId, found: Label | null): TrustAnswer['was'] {
-  const mirror = found && mirrorWithId(state, found.mirror)?.mirror;
+/** What the log knows about this disk of the node, under whatever name, unless the disk itself is older. */
+function stateOfLeg(state: ClusterState, node: NodeId, disk: Disk | null): TrustAnswer['was'] {
+  const mirror = disk?.label && mirrorWithId(state, disk.label.mirror)?.mirror;
   const expected = mirror && labelOf(state.clusterId ?? '', mirror, node);
-  if (!expected || whyOtherLeg(found, expected) !== null) return 'unknown';
-  return legOf(mirror, node)?.state ?? 'unknown';
+  if (!expected || whyOtherLeg(disk.label, expected) !== null) return 'unknown';
+  const known = legOf(mirror, node)?.state ?? 'unknown';
+  const { generation = null, era } = disk;
+  if (known !== 'current' || era === undefined) return known;
+  return whyRolledBack({ generation, era }, leastAgeOf(mirror)) === null ? known : 'rolled-back';
 }
 
 /** @throws {HoldfastError} MIRROR_WRONG_DISK unless the disk is a leg of this node that no other mirror uses */
@@ -398,8 +462,11 @@ function isDefined(state: ClusterState, { group, resource }: MirrorName): boolea
 }
 
 function checkLabel(state: ClusterState, place: Place, disk: Disk, label: Label): void {
-  const problem = refusalOfLabel(place.device, disk, label, state);
-  if (problem !== null) throw errorOf(problem, place.node);
+  refuse(place, refusalOfLabel(place.device, disk, label, state));
+}
+
+function refuse({ node }: Place, problem: Problem | null): void {
+  if (problem !== null) throw errorOf(problem, node);
 }
 
 /** @throws {HoldfastError} the refusal of the first command that the log would refuse */
@@ -428,9 +495,9 @@ function answerOf(
   { resource }: MirrorName,
   devices: Subject['devices'],
   source: NodeId,
-  legBytes: number,
+  format: LegFormat,
 ): MirrorAnswer {
-  const { dataBytes } = geometryOf(legBytes);
+  const { dataBytes } = geometryOf(format);
   return { resource, source, dataBytes, legs: Object.fromEntries(devices) };
 }
 

@@ -2,17 +2,19 @@
 
 import type { GroupDefinition, ResourceDefinition } from '../../cluster/definition.ts';
 import {
-  currentLegs,
+  hasDisk,
   isMirror,
   legDevices,
-  legOf,
   type MirrorName,
+  type MirrorState,
   mirrorKey,
   mirrorOf,
+  mirrorSettings,
   peerOf,
 } from '../../cluster/mirror.ts';
+import { groupOf } from '../../cluster/queries.ts';
 import type { ClusterState } from '../../cluster/state.ts';
-import type { MirrorReport } from '../../detector/mirror-report.ts';
+import { type MirrorReport, PASSING } from '../../detector/mirror-report.ts';
 import { nodeView, type View } from '../../detector/view.ts';
 import type { NodeId } from '../../lib/ids.ts';
 import type { MirrorStatus } from '../api/operator.ts';
@@ -23,9 +25,6 @@ export type SeenMirrors = {
   /** From `reportsByLeg`. */
   readonly reports: ReadonlyMap<string, MirrorReport>;
 };
-
-/** The next attempt usually gets past these. */
-const PASSING: readonly string[] = ['MIRROR_BUSY', 'MIRROR_CHANGED', 'MIRROR_METADATA_DAMAGED'];
 
 const legKey = (name: MirrorName, node: NodeId) => `${mirrorKey(name)}/${node}`;
 
@@ -55,13 +54,29 @@ function mirrorStatus(
   const name = { group, resource };
   const mirror = mirrorOf(seen.state, name);
   if (mirror === null) return { resource, state: 'not-created', legs: [] };
+  const problems = Object.keys(mirror.legs).flatMap((node) => {
+    const { problem } = seen.reports.get(legKey(name, node)) ?? {};
+    return problem === undefined || PASSING.includes(problem.code) ? [] : { node, ...problem };
+  });
+  // The log learns of a restored snapshot only when the other leg takes over.
+  const rollbacks = problems.filter(({ code }) => code === 'MIRROR_LEG_ROLLED_BACK');
   const legs = Object.entries(mirror.legs)
-    .map(([node, { state }]) => ({ node, state, isNodeAlive: isAlive(seen.view, node) }))
+    .map(([node, { state }]) => {
+      const isOld = state === 'current' && rollbacks.some((rollback) => rollback.node === node);
+      return { node, state: isOld ? 'stale' : state, isNodeAlive: isAlive(seen.view, node) };
+    })
     .sort((a, b) => a.node.localeCompare(b.node, 'en'));
   const known = { resource, legs };
-  const [source, second] = currentLegs(mirror);
-  if (source === undefined) return { ...known, state: 'no-current-leg' };
-  if (second !== undefined) return { ...known, state: 'redundant' };
+  const link = linkOf(mirror, definition);
+  const [source, second] = legs.filter(({ state }) => state === 'current').map(({ node }) => node);
+  const [rollback] = rollbacks;
+  if (source === undefined)
+    return { ...known, state: 'no-current-leg', ...(rollback && { problem: rollback }) };
+  if (second !== undefined) {
+    // The log keeps the last pairing of a group that has stopped.
+    const isRunning = groupOf(seen.state, group)?.owner === mirror.pairing?.source;
+    return { ...known, state: 'redundant', ...(isRunning && link) };
+  }
 
   const target = peerOf(mirror, source);
   const degraded = (problem: NonNullable<MirrorStatus['problem']>): MirrorStatus => ({
@@ -69,29 +84,35 @@ function mirrorStatus(
     state: 'degraded',
     problem,
   });
-  const unlabelled = [...legDevices(definition).keys()].find(
-    (node) => legOf(mirror, node) === null,
-  );
-  if (unlabelled !== undefined)
-    return degraded({
-      node: unlabelled,
-      code: 'MIRROR_WRONG_DISK',
-      detail: 'its disk has no label yet',
-    });
+  const diskless = [...legDevices(definition).keys()].find((node) => !hasDisk(mirror, node));
+  if (diskless !== undefined) {
+    const detail = `\`holdfast mirror replace ${group} ${diskless}\` adds its disk`;
+    return degraded({ node: diskless, code: 'MIRROR_NO_DISK', detail });
+  }
   const dead = [source, target].find((node) => !isAlive(seen.view, node));
   if (dead !== undefined)
     return degraded({ node: dead, code: 'NODE_DEAD', detail: 'it is not heard' });
   if (seen.state.disarmed !== undefined)
     return degraded({ node: source, code: 'MIRROR_SUSPENDED', detail: 'the cluster is disarmed' });
   const { copy } = seen.reports.get(legKey(name, source)) ?? {};
-  if (copy !== undefined) return { ...known, state: 'copying', copy };
+  if (copy !== undefined) return { ...known, state: 'copying', copy, ...link };
   // The target's report dates from the source's last request. A source with a problem of its own asks no more.
-  for (const node of [source, target]) {
-    const { problem } = seen.reports.get(legKey(name, node)) ?? {};
-    if (problem !== undefined && !PASSING.includes(problem.code))
-      return degraded({ node, ...problem });
-  }
-  return { ...known, state: 'pairing' };
+  const [ofSource, ofTarget] = [source, target].map((node) =>
+    problems.find((problem) => problem.node === node),
+  );
+  const problem =
+    ofSource?.code === 'MIRROR_COPY_DELAYED' ? (ofTarget ?? ofSource) : (ofSource ?? ofTarget);
+  return problem === undefined ? { ...known, state: 'pairing' } : degraded(problem);
+}
+
+/** Empty for a pairing that release 0.2.0 has begun. */
+function linkOf(
+  { pairing }: MirrorState,
+  definition: ResourceDefinition,
+): Pick<MirrorStatus, 'link'> {
+  if (pairing?.over === undefined) return {};
+  const { interconnect: preferred } = mirrorSettings(definition);
+  return { link: { interconnect: pairing.over, ...(preferred !== null && { preferred }) } };
 }
 
 function isAlive(view: View, node: NodeId): boolean {

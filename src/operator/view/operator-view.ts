@@ -54,7 +54,7 @@ import type {
 } from '../api/operator.ts';
 import type { Metrics } from '../metrics/metrics.ts';
 import { changeInterconnect } from './interconnect-change.ts';
-import { MirrorCommands } from './mirror-commands.ts';
+import { checkInterconnects, MirrorCommands } from './mirror-commands.ts';
 import { eventsOf } from './observe.ts';
 import { clusterStatus } from './status.ts';
 import { refuseResourceRestart, refuseUnsafeChanges } from './unsafe-changes.ts';
@@ -344,6 +344,9 @@ export class OperatorView implements Daemon {
   readonly trustLeg: Daemon['trustLeg'] = async (request, by) =>
     this.#answer(await this.#mirrors.trust(request, by));
 
+  readonly growMirror: Daemon['growMirror'] = async (request, by) =>
+    this.#answer(await this.#mirrors.grow(request, by));
+
   readonly deleteMirror: Daemon['deleteMirror'] = async (request, by) =>
     this.#answer(await this.#mirrors.delete(request, by));
 
@@ -402,7 +405,13 @@ export class OperatorView implements Daemon {
     await this.#refuseImpossible(planned);
     await refuseUnsafeChanges(this.#runtime, planned);
     for (const { definitions } of planned)
-      if (definitions) await this.#mirrors.checkOwnersLegs(this.#state, definitions.after);
+      if (definitions) {
+        checkInterconnects(
+          definitions.after,
+          request.interconnects ?? this.#runtime.driver.config.interconnects,
+        );
+        await this.#mirrors.checkOwnersLegs(this.#state, definitions.after);
+      }
     const changes = planned.map(
       ({ command: _command, takesFrom: _takesFrom, ...change }) => change,
     );

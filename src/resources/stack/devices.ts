@@ -62,7 +62,7 @@ export function liesOnMirror({ name, resources }: Pick<Asker, 'name' | 'resource
   return atOrBelow([name], resources).some(isMirror);
 }
 
-function atOrBelow(names: readonly string[], resources: readonly ResourceDefinition[]) {
+export function atOrBelow(names: readonly string[], resources: readonly ResourceDefinition[]) {
   const reached = new Set(names);
   const found: ResourceDefinition[] = [];
   // The loop also reaches the names that it adds.

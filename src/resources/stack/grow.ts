@@ -53,8 +53,6 @@ const STEP_TIMEOUT_MS: Millis = 3_600_000;
 const SECTOR_BYTES = 512;
 /** A partition grows by whole MiB, which suits LUKS with large sectors. It leaves one for the backup of a GPT. */
 const MIB_SECTORS = 2_048;
-/** A layer above these types may find new space. */
-const SPACE_GIVERS: readonly string[] = ['disk', 'partition', 'volume-group'];
 const UNIT_BYTES = { MiB: 2 ** 20, GiB: 2 ** 30, TiB: 2 ** 40 } as const;
 
 /**
@@ -86,10 +84,6 @@ export function resourcesToGrow(
         : `${wish.resource} is no disk, layer or file system of the group`,
     );
   }
-  const mirror = stack.find(isMirror);
-  const mayHaveFreeSpace = stack.some(({ type }) => SPACE_GIVERS.includes(type));
-  if (mirror !== undefined && (wish.resource === mirror.name || !mayHaveFreeSpace))
-    throw refuse(`${mirror.name} is a mirror, which keeps the size that it was created with`);
   if (wish.size !== null && stack.filter(({ type }) => type === 'volume-group').length !== 1)
     throw refuse('a size needs exactly one volume group below the resource that grows');
   return stack;
@@ -120,6 +114,7 @@ export class StackGrower {
   /** @throws HoldfastError GROW_*, PARTITION_CHANGED, LUKS_KEY_*, COMMAND_*; what `requireOwnership` throws */
   async grow(): Promise<void> {
     const stack = resourcesToGrow(this.#context.resources, this.#wish);
+    // A mirror has grown at the start of its group.
     for (const resource of stack.filter((each) => !isMirror(each))) {
       this.#caller.requireOwnership();
       if (isSharedDisk(resource)) await this.#rescan(resource);

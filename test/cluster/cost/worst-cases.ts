@@ -136,7 +136,9 @@ function mirrored(other: Leg['state'], keys = names.map((name) => `${name}/mirro
       ...known,
       definition: { ...known.definition, resources: [mirrorResource] },
     })),
-    mirrors: Object.fromEntries(keys.map((key) => [key, { ...mirror, backlog: null, id: key }])),
+    mirrors: Object.fromEntries(
+      keys.map((key) => [key, { ...mirror, version: 2, backlog: null, id: key }]),
+    ),
   };
 }
 
@@ -232,6 +234,13 @@ export const WORST_CASES: Cases = {
   'mirror-join': [[copying, { ...leg, node: 'n2', legId: 'b', pairing: 2, era: 1 }]],
   'mirror-checkpoint': [[copying, { ...leg, pairing: 1, mark: 2, copiedBytes: 1 }]],
   'mirror-synced': [[copying, { ...leg, pairing: 1, mark: 2 }]],
+  'mirror-copy': [[mirrored('stale'), { ...leg, pairing: 1 }]],
+  'mirror-generation': [
+    [copying, { ...leg, generation: { lineage: 'g1/mirror', pairing: 1, count: 1 } }],
+  ],
+  'mirror-grow': [
+    [paired, { group: leg.group, resource: leg.resource, id: 'g1/mirror', legBytes: 2 ** 41, by }],
+  ],
   'mirror-forget': [[paired, { ...leg, detail: '' }]],
   'mirror-replace': [[paired, { ...leg, node: 'n2', legId: 'c', by }]],
   'mirror-delete': [[unowned, { group: leg.group, resource: leg.resource, id: 'g1/mirror', by }]],

@@ -5,10 +5,13 @@ import { mirrorOf } from '../../../src/cluster/mirror.ts';
 import { DEFAULT_TIMEOUTS } from '../../../src/cluster/timing.ts';
 import { leave } from '../../../src/daemon/leave.ts';
 import { assertDefined } from '../../../src/lib/assert.ts';
+import { HoldfastError } from '../../../src/lib/error.ts';
 import type { Question } from '../../../src/mesh/question.ts';
 import { MIB } from '../../../src/mirror/geometry.ts';
 import { LINK_STALL_MS, SLOWEST_PACE } from '../../../src/mirror/next-task.ts';
+import { mirrorText } from '../../../src/operator/explain/mirror-text.ts';
 import { MirrorCommands } from '../../../src/operator/view/mirror-commands.ts';
+import { clusterStatus } from '../../../src/operator/view/status.ts';
 import { Cluster, INTERCONNECTS } from '../../tools/simulation/cluster.ts';
 import { startChecked } from '../../tools/simulation/expect-promises.ts';
 import { faultNamed } from '../../tools/simulation/faults.ts';
@@ -135,6 +138,249 @@ async function bootAndForbidHarm(setting: Partial<Setting> = {}): Promise<void> 
   await boot(setting);
   cluster.checkers.harm.isWatching = true;
 }
+
+/** What `status` on node3 says about the legs. */
+function legsText(): string {
+  const [status] = clusterStatus(node(3).runtime, '').groups[0]?.mirrors ?? [];
+  return status === undefined ? '' : mirrorText(status);
+}
+
+function setParameters(
+  parameters: Readonly<Record<string, string | readonly string[]>>,
+): Promise<void> {
+  const { definition, revision } = assertDefined(leader().driver.replica.state.groups['g'], 'g');
+  const resources = definition.resources.map((each) =>
+    each.type === 'mirror' ? { ...each, parameters: { ...each.parameters, ...parameters } } : each,
+  );
+  const changed = { definition: { ...definition, resources }, expectedRevision: revision };
+  return submit({ kind: 'define-group', ...changed, inPlace: true, by });
+}
+
+/** Returns when a new pairing has made both legs current. */
+async function pairedAgain(cause: () => unknown, limitMs?: number): Promise<void> {
+  const before = lines('mirror-synced').length;
+  await cause();
+  await until(() => lines('mirror-synced').length > before, limitMs);
+  await healed();
+}
+
+describe('a planned step copies nothing that both legs have:', () => {
+  it.each<[string, () => Promise<unknown>]>([
+    [
+      'a move',
+      () =>
+        submit({
+          kind: 'release',
+          group: 'g',
+          expectedEpoch: mirror().checker.takenBy,
+          to: 'node2',
+          reason: 'move',
+          by,
+        }),
+    ],
+    [
+      'a stop and a start',
+      async () => {
+        await setMode('standby');
+        await until(() => mirror().on('node1')?.stack === null);
+        await setMode('online');
+      },
+    ],
+    ["a graceful end of the standby's daemon", async () => void node(2).shutDaemonDown(1_000)],
+  ])('%s', async (_, step) => {
+    await boot();
+    client().stop();
+    await cluster.clock.advance(100);
+    const { mark } = assertDefined(committed(), 'the record');
+    expect(
+      mirror()
+        .on('node1')
+        ?.stack?.writtenSince(mark ?? 0).length,
+    ).toBeGreaterThan(10);
+    await step();
+    const copying = () =>
+      LEG_NODES.map((name) => mirror().on(name)?.stack?.pair.loaded).find(
+        (each) => each?.table === 'copying',
+      );
+    expect(await cluster.clock.until(() => copying() !== undefined, 20_000, 1), story()).toBe(true);
+    // The era metadata, and the superblock that a mount writes.
+    expect(copying()?.uncopied.size).toBeLessThanOrEqual(2);
+    await healed();
+  });
+});
+
+describe('an image from before the eras began again', () => {
+  async function takeImagesAndFormat(): Promise<void> {
+    await boot();
+    for (let times = 0; times < 3; times += 1) await pairedAgain(() => strike('export-killed'));
+    const { era = 0 } = mirror().disk('node1').metadata ?? {};
+    for (const name of LEG_NODES) mirror().takeImage(name);
+    await pairedAgain(async () => {
+      const repair = strike('leg-fails');
+      await servedBy('node2');
+      repair?.();
+    });
+    await pairedAgain(() => strike('export-killed'));
+    expect(committed()?.mark).toBeLessThan(era);
+  }
+
+  it('gets a full copy on the standby', async () => {
+    await takeImagesAndFormat();
+    await pairedAgain(() => {
+      node(1).powerOff();
+      expect(mirror().restoreImage('node1')).toBe(true);
+      node(1).powerOn();
+    });
+    node(2).powerOff();
+    await servedBy('node1');
+  });
+
+  it('does not serve on the preferred node of a stopped group, and `status` calls it stale', async () => {
+    await takeImagesAndFormat();
+    await setMode('standby');
+    await until(() => mirror().on('node2')?.stack === null);
+    node(1).powerOff();
+    expect(mirror().restoreImage('node1')).toBe(true);
+    node(1).powerOn();
+    await until(() => /^node1 stale, node2 current.*MIRROR_LEG_ROLLED_BACK/.test(legsText()));
+    await setMode('online');
+    await servedBy('node2');
+    await healed();
+    await until(() => legsText().startsWith('node1 current, node2 current'));
+  });
+});
+
+describe('an image of the only current leg, restored while its group is stopped', () => {
+  it.each([
+    [
+      'is not copied to the standby',
+      () => (cluster.sabotage as Set<string>).delete('export-refuses'),
+    ],
+    ['does not serve', () => setMode('online')],
+  ] as const)('%s', async (_, act) => {
+    await boot();
+    const disk = mirror().disk('node1');
+    const { generation } = disk;
+    (cluster.sabotage as Set<string>).add('export-refuses');
+    strike('export-killed');
+    await until(() => (committed()?.generation?.count ?? 0) > (generation?.count ?? 0));
+    await setMode('standby');
+    await until(() => lines('released').length > 0 && (committed()?.pairings ?? 0) > 3);
+    await until(() => mirror().on('node1')?.link === null);
+    await cluster.clock.advance(100);
+    expect(mirror().on('node1')?.stack).not.toBeNull();
+    const stoppedMs = cluster.clock.now();
+    disk.generation = generation;
+    await act();
+    await until(() => /^node1 stale, node2 stale.*MIRROR_LEG_ROLLED_BACK/.test(legsText()));
+    await cluster.clock.advance(10_000);
+    expect([mirror().on('node1')?.stack, disk.generation]).toEqual([null, generation]);
+    expect(committed()?.legs['node2']?.state).toBe('stale');
+    expect(client().servedMs).toBeLessThanOrEqual(stoppedMs);
+  });
+});
+
+it('a takeover commits a generation at once', async () => {
+  await boot();
+  const before = committed()?.generation;
+  node(1).powerOff();
+  await servedBy('node2');
+  await until(() => committed()?.generation?.count !== before?.count, 1_000);
+});
+
+it('a stale leg stays stale while no link can be made', async () => {
+  await bootAndForbidHarm();
+  (cluster.sabotage as Set<string>).add('export-refuses');
+  strike('export-killed');
+  await until(() => (committed()?.pairings ?? 0) > 3);
+  expect(committed()?.legs['node2']?.state).toBe('stale');
+  (cluster.sabotage as Set<string>).delete('export-refuses');
+  await healed();
+});
+
+describe('the command before-copy', () => {
+  /** The state of the leg at each run. */
+  let runs: (string | undefined)[];
+
+  async function bootWithCommand(work: () => Promise<unknown> = async () => {}): Promise<void> {
+    await bootAndForbidHarm();
+    await setParameters({ 'before-copy': ['/bin/snapshot'] });
+    runs = [];
+    mirror().beforeCopy = async ({ environment }) => {
+      expect(environment).toMatchObject({ HOLDFAST_NODE: 'node2', HOLDFAST_SOURCE: 'node1' });
+      runs.push(committed()?.legs['node2']?.state);
+      await work();
+    };
+  }
+
+  it('runs once for each time that the leg is stale, and never on a half-copied leg', async () => {
+    await bootWithCommand();
+    await pairedAgain(async () => {
+      const endThrottle = mirror().throttleCopies();
+      strike('export-killed');
+      await until(() => committed()?.legs['node2']?.state === 'incomplete');
+      strike('export-killed');
+      endThrottle();
+    });
+    expect(runs).toEqual(['stale']);
+    await pairedAgain(() => strike('export-killed'));
+    expect(runs).toEqual(['stale', 'stale']);
+  });
+
+  it('holds the copy back while it fails, and an alert says so', async () => {
+    await bootWithCommand(() =>
+      Promise.reject(new HoldfastError('MIRROR_BEFORE_COPY_FAILED', { detail: 'full' })),
+    );
+    strike('export-killed');
+    await until(() => runs.length === 3, 30_000);
+    expect(legsText()).toBe(
+      'node1 current, node2 stale; no copy, because node2 has MIRROR_BEFORE_COPY_FAILED: full',
+    );
+    expect(clusterStatus(node(3).runtime, '').verdict.line).toContain('MIRROR_BEFORE_COPY_FAILED');
+    mirror().beforeCopy = async () => {};
+    await healed();
+  });
+
+  it('is named if it takes long', async () => {
+    await bootWithCommand(() => cluster.clock.after(40_000));
+    strike('export-killed');
+    await until(() => /MIRROR_COPY_DELAYED.*before-copy still runs/.test(legsText()), 25_000);
+    await healed(25_000);
+    expect(runs).toEqual(['stale']);
+  });
+});
+
+describe('the data', () => {
+  const [first = '', second = ''] = INTERCONNECTS;
+
+  it('stay on one interconnect while it works, also after the standby has lost its power', async () => {
+    await bootAndForbidHarm();
+    for (const fault of ['export-killed', 'standby-power-loss', 'export-killed']) {
+      await pairedAgain(async () => {
+        const end = strike(fault);
+        await cluster.clock.advance(end ? 1_000 : 0);
+        end?.();
+      });
+      expect(mirror().on('node1')?.link?.options.over).toBe(first);
+    }
+  });
+
+  it('take the preferred interconnect whenever it works at a pairing, and `status` shows it', async () => {
+    await bootAndForbidHarm();
+    await setParameters({ interconnect: second });
+    const shows = (text: string) =>
+      until(() => legsText() === `node1 current, node2 current; ${text}`);
+    await shows(`over ${first}, although ${second} is preferred`);
+    await pairedAgain(() => strike('export-killed'));
+    await shows(`over ${second}`);
+    const mend = cut('node1', 'node2', [second]);
+    await shows(`over ${first}, although ${second} is preferred`);
+    mend();
+    await cluster.clock.advance(5_000);
+    await pairedAgain(() => strike('export-killed'));
+    await shows(`over ${second}`);
+  });
+});
 
 describe('a new mirror', () => {
   it('serves from its first leg, copies all of it, and then has two current legs', async () => {
@@ -533,7 +779,7 @@ describe('an operator', () => {
     await cluster.clock.advance(10_000);
     expect(cluster.running('g')).toEqual([]);
     await finish(operator().delete({ ...request, yes: true }, by));
-    const creation = { ...request, source: null, maintenance: false, dryRun: false };
+    const creation = { ...request, source: null, oneLeg: false, maintenance: false, dryRun: false };
     await finish(operator().create(creation, by));
     await until(() => cluster.running('g').length === 1);
     await healed();
@@ -770,12 +1016,14 @@ it('after a recovery, nothing serves until an operator trusts a leg', async () =
   await submit({ kind: 'set-mode', subject: { kind: 'cluster' }, mode: 'online', by });
   await cluster.clock.advance(1_000);
   expect(await longestStallWithin(3 * leaseMs), story()).toBeGreaterThanOrEqual(3 * leaseMs);
-  const { id, legBytes, blockBytes, legs } = assertDefined(committed(), 'the record');
+  const { id, version, legBytes, blockBytes, legs } = assertDefined(committed(), 'the record');
   await submit({
     kind: 'mirror-trust',
     ...mirror().name,
     node: 'node2',
     id,
+    version,
+    lineage: 'new',
     legBytes,
     blockBytes,
     legId: legs['node2']?.id ?? '',

@@ -173,6 +173,9 @@ export function everyCommand(): readonly Command[] {
     { ...leg, kind: 'mirror-join', legId: '1', pairing: 2, era: null },
     { ...leg, kind: 'mirror-checkpoint', pairing: 2, mark: 6, copiedBytes: 1 << 30 },
     { ...leg, kind: 'mirror-synced', pairing: 2, mark: 7 },
+    { ...leg, kind: 'mirror-copy', pairing: 2 },
+    { ...leg, kind: 'mirror-generation', generation: { lineage: 'f00d', pairing: 2, count: 9 } },
+    { kind: 'mirror-grow', group: 'g', resource: 'm', id: '1', legBytes: 2 ** 45, by: 'root' },
     { ...leg, kind: 'mirror-forget', detail: 'a leg has failed a request' },
     { ...leg, kind: 'mirror-replace', legId: '3', by: 'root' },
     { kind: 'mirror-delete', group: 'g', resource: 'm', id: '1', by: 'root' },
@@ -304,6 +307,8 @@ export function everyControlMessage(pair: Pair): readonly ControlMessage[] {
         problem: { code: 'MIRROR_DISK_HAS_DATA', detail: '/dev/sdb' },
       },
     },
+    { ...asked, kind: 'question', question: { kind: 'mirror-mark', ...mirror } },
+    { ...asked, kind: 'question-reply', reply: { kind: 'mirror-mark', problem: null } },
     { ...asked, kind: 'question', question: { kind: 'mirror-compare', ...mirror, begins: true } },
     {
       ...asked,

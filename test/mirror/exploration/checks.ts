@@ -12,13 +12,17 @@ export function harmsAt(scene: Scene): readonly Harm[] {
   const { stack, disk } = me;
   const other = otherOf(world, me);
   const harms: Harm[] = [];
-  if (isCurrent(scene, me) && disk.durable.data < world.acknowledged) harms.push('lostWrite');
+  // The log cannot know of a restored image. Holdfast must find it out before it uses that leg.
+  if (isCurrent(scene, me) && !disk.isRestored && disk.durable.data < world.acknowledged)
+    harms.push('lostWrite');
   if (stack?.table === 'alone' || stack?.table === 'copying') {
     if (!isCurrent(scene, me)) harms.push('staleServes');
     if (isCurrent(scene, other)) harms.push('leftOut');
   }
   const isQuiet = stack?.table === 'paired' && stack.operation === null && isLinkWorking(scene);
   if (isQuiet && !isEqual(disk.cached, other.disk.cached)) harms.push('unequal');
+  const isOverwritten = stack?.table === 'copying' && isLinkWorking(scene);
+  if (isOverwritten && core.standing(world.log, other.node).isStale) harms.push('spoiled');
   const { pairings } = core.standing(world.log, me.node);
   if (pairings > TOO_MANY.pairings || disk.cached.notes.era > TOO_MANY.eras) harms.push('stuck');
   return harms;
@@ -30,6 +34,10 @@ export function isHealed(scene: Scene): boolean {
   const { stack, disk } = me;
   const { owner, epoch } = core.standing(world.log, me.node);
   if (stack?.operation != null) return false;
+  const needsOperator = world.machines.every(
+    (each) => each.disk.isRestored || !isCurrent(scene, each),
+  );
+  if (needsOperator) return true;
   if (disk.health === 'dead') return stack?.openedIn == null;
   const serves = stack?.openedIn === epoch && isServing(scene);
   if (otherOf(world, me).disk.health === 'dead') return serves || !isCurrent(scene, me);

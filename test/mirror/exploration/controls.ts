@@ -4,7 +4,7 @@ import type { Situation } from '../../../src/mirror/situation.ts';
 import { SHOP } from '../mirrored-cluster.ts';
 import { REAL, type Rules } from './core.ts';
 import type { Scope } from './explorer.ts';
-import { QUIET } from './scopes.ts';
+import { OLD_IMAGE, QUIET } from './scopes.ts';
 import type { Harm } from './world.ts';
 
 type Control = { readonly rules: Rules; readonly scope: Scope; readonly harm: Harm };
@@ -58,6 +58,29 @@ const trustsEachCheckpoint: Rules = {
   },
 };
 
+/** As release 0.2.0 does, it takes a leg whose era has reached the mark. */
+const joinsByEra: Rules = {
+  ...REAL,
+  apply: (state, index, { command }) => {
+    const { mark = null, markGeneration: generation } = mirrorOf(state, SHOP) ?? {};
+    const passes = command.kind === 'mirror-join' && mark !== null && (command.era ?? 0) >= mark;
+    return REAL.apply(state, index, {
+      command: passes && generation ? { ...command, generation } : command,
+    });
+  },
+};
+
+const servesByEra = deceived((situation) =>
+  situation.facts.stack === null
+    ? { ...situation, standing: { ...situation.standing, generation: null } }
+    : situation,
+);
+
+const copiesAtOnce = deceived((situation) => ({
+  ...situation,
+  standing: { ...situation.standing, isPeerStale: false },
+}));
+
 const ONE_BREAK: Scope = { ...QUIET, writes: 1, faults: 1, kinds: ['link'] };
 const STUCK: Scope = { ...QUIET, writes: 1, faults: 2, kinds: ['stuck', 'link'] };
 const TAKEOVER: Scope = { ...QUIET, writes: 1, assigns: 1 };
@@ -96,7 +119,15 @@ export const CONTROLS: Readonly<Record<string, Control>> = {
   },
   'a checkpoint counts only if its flush has reached the other leg': {
     rules: trustsEachCheckpoint,
-    scope: { ...QUIET, start: 'created', marks: 1, faults: 1, kinds: ['power'] },
+    // With generations, such a checkpoint also fails to write its generation to the other leg.
+    scope: {
+      ...QUIET,
+      start: 'created',
+      isOldRelease: true,
+      marks: 1,
+      faults: 1,
+      kinds: ['power'],
+    },
     harm: 'unequal',
   },
   'the guard holds a failed note': {
@@ -119,6 +150,17 @@ export const CONTROLS: Readonly<Record<string, Control>> = {
     scope: STUCK,
     harm: 'lostWrite',
   },
+  'a short copy needs the generation of the mark': {
+    rules: joinsByEra,
+    scope: OLD_IMAGE,
+    harm: 'lostWrite',
+  },
+  'a takeover needs the last generation': {
+    rules: servesByEra,
+    scope: { ...OLD_IMAGE, assigns: 1 },
+    harm: 'lostWrite',
+  },
+  'a copy begins only after its commit': { rules: copiesAtOnce, scope: ONE_BREAK, harm: 'spoiled' },
   'an old owner gives its stack up': {
     rules: neverGivesUp,
     scope: { ...QUIET, assigns: 1 },

@@ -85,7 +85,7 @@ export class Core {
       pausedUntilMs: mapValues(state.pausedUntilMs, Math.sign) as LegState['pausedUntilMs'],
       attempts: { count: 0, nextMs: Math.sign(state.attempts.nextMs) },
       unreadableCopies: 0,
-      lastMark: state.lastMark && { atMs: state.lastMark.atMs, writes: -1 },
+      lastMark: state.lastMark && { atMs: state.lastMark.atMs, writes: null },
       doubt: state.doubt === null ? null : 'a doubt',
       linkLoss: state.linkLoss === null ? null : 'a loss',
       problem: null,

@@ -1,7 +1,9 @@
 /** Visits each world of a scope, breadth first. Then it follows the fair schedule from each of them to its end. */
 import type { Command } from '../../../src/cluster/command.ts';
+import type { ClusterState } from '../../../src/cluster/state.ts';
 import { assertDefined } from '../../../src/lib/assert.ts';
-import { created } from '../mirrored-cluster.ts';
+import { isEqual } from '../../../src/lib/equal.ts';
+import { created, createdV2 } from '../mirrored-cluster.ts';
 import { harmsAt, isHealed } from './checks.ts';
 import { Core, type Rules } from './core.ts';
 import type { Scene } from './kernel.ts';
@@ -11,8 +13,14 @@ import { ValueMap } from './value-map.ts';
 import { type Budget, copyOf, HARMS, type Harm, type Machine, type World } from './world.ts';
 
 export type Scope = Readonly<Budget> & {
-  /** `created`: the disks are new, and nobody owns the group. `paired`: n1 serves, and both legs are current. */
-  readonly start: 'created' | 'paired';
+  /**
+   * - `created`: the disks are new, and nobody owns the group.
+   * - `paired`: n1 serves, and both legs are current.
+   * - `formatted`: after `paired`, both disks got an image. Then came a write, and the eras began again on n2.
+   */
+  readonly start: 'created' | 'paired' | 'formatted';
+  /** It begins at the feature level of release 0.2.0. */
+  readonly isOldRelease?: true;
   readonly kinds: readonly Fault[];
 };
 
@@ -21,6 +29,14 @@ export type Result = { readonly worlds: number; readonly story: readonly string[
 
 /** A move on one of the two machines. */
 type Turn = { readonly move: Move; readonly at: 0 | 1; readonly costs: keyof Budget | null };
+
+const BEFORE_FORMATTED = [
+  ['a mark or a checkpoint is due', 0],
+  ['an image of the disk is taken', 0],
+  ['an image of the disk is taken', 1],
+  ['the group writes and flushes', 0],
+  ['an operator asks for a full copy, and the planner gives it the group', 1],
+] as const;
 
 export class Explorer {
   readonly #core: Core;
@@ -34,12 +50,23 @@ export class Explorer {
   readonly #successors: number[] = [];
   readonly #isHealed: boolean[] = [];
 
-  constructor({ start, kinds, ...budget }: Scope, rules: Rules) {
+  constructor({ start, isOldRelease, kinds, ...budget }: Scope, rules: Rules) {
     this.#core = new Core(rules);
     this.#turns = MOVES.flatMap((move) => turnsOf(move, kinds));
-    const first = this.#created(budget);
-    this.#first = start === 'created' ? first : this.#followSchedule(first, []);
+    const first = this.#created(budget, isOldRelease ? created : createdV2);
+    const settled = start === 'created' ? first : this.#followSchedule(first, []);
+    this.#first =
+      start === 'formatted' ? BEFORE_FORMATTED.reduce(this.#settleAfter, settled) : settled;
   }
+
+  /** Makes a move that costs nothing, and follows the fair schedule. */
+  readonly #settleAfter = (world: World, [name, at]: readonly [string, 0 | 1]): World => {
+    const move = assertDefined(
+      MOVES.find((each) => each.name === name),
+      name,
+    );
+    return this.#followSchedule(this.#tell(world, { move, at, costs: null }, []), []);
+  };
 
   /** @param wanted the only harm that counts, for a negative control */
   run(wanted?: Harm): Result {
@@ -106,7 +133,20 @@ export class Explorer {
     if (costs !== null) world.budget[costs] -= 1;
     if (world.late.length > 0) world.late = world.late.filter((late) => this.#mayLand(world, late));
     for (const scene of after) tell(scene);
+    for (const scene of after) this.#keepBooks(scene);
     return world;
+  }
+
+  /** Updates what only the checks know. */
+  #keepBooks(scene: Scene): void {
+    const { world, me } = scene;
+    me.disk.isRestored &&= me.stack === null && me.export === null;
+    const { written } = world.covered;
+    if (
+      written !== null &&
+      isEqual(written.generation, this.#core.standing(world.log, me.node).generation)
+    )
+      world.covered = { written: null, committed: written.acknowledged };
   }
 
   /** Without this, each command that can never be accepted again would double the worlds. */
@@ -125,13 +165,20 @@ export class Explorer {
     ];
   }
 
-  #created(budget: Budget): World {
+  #created(budget: Budget, state: ClusterState): World {
     const machine = (node: string, data: number): Machine => {
       const content = { data, notes: { era: 0, chunkEra: 0 } };
-      const disk = { cached: content, durable: content, health: 'good' } as const;
+      const disk = {
+        cached: content,
+        durable: content,
+        generation: null,
+        isRestored: false,
+        health: 'good',
+      } as const;
       return {
         node,
         disk: { ...disk },
+        image: null,
         stack: null,
         link: null,
         export: null,
@@ -141,8 +188,17 @@ export class Explorer {
     };
     // New disks differ.
     const machines = [machine('n1', 1), machine('n2', 0)] as const;
-    const log = this.#core.logOf(created);
-    const world = { log, late: [], machines, budget, written: 1, acknowledged: 0, harm: null };
+    const log = this.#core.logOf(state);
+    const world = {
+      log,
+      late: [],
+      machines,
+      budget,
+      written: 1,
+      acknowledged: 0,
+      covered: { written: null, committed: null },
+      harm: null,
+    };
     for (const scene of this.#scenesOf(world)) tell(scene);
     return world;
   }
@@ -183,6 +239,7 @@ function turnsOf(move: Move, kinds: readonly Fault[]): readonly Turn[] {
   const { kind } = move;
   const both = (costs: Turn['costs']) => ([0, 1] as const).map((at) => ({ move, at, costs }));
   if (kind === 'fair' || kind === 'free') return both(null);
-  if (kind === 'writes' || kind === 'marks' || kind === 'assigns') return both(kind);
+  if (kind === 'writes' || kind === 'marks' || kind === 'assigns' || kind === 'images')
+    return both(kind);
   return kinds.includes(kind) ? both('faults') : [];
 }

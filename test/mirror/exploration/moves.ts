@@ -7,7 +7,7 @@ import type { Millis } from '../../../src/lib/ids.ts';
 import { FIRST_LEG_STATE, type Lane, type Task } from '../../../src/mirror/leg-state.ts';
 import { LINK_STALL_MS, MARK_EVERY_MS } from '../../../src/mirror/next-task.ts';
 import { assign } from '../../cluster/a-cluster.ts';
-import { disarm, withLegsOn } from '../mirrored-cluster.ts';
+import { disarm, forget, upgrade, withLegsOn } from '../mirrored-cluster.ts';
 import type { Scene } from './kernel.ts';
 import * as kernel from './kernel.ts';
 import * as runner from './runner.ts';
@@ -26,7 +26,8 @@ export const FAULTS = [
   'task',
   'operator',
 ] as const;
-export type Fault = (typeof FAULTS)[number];
+/** Only some scopes have the further ones. */
+export type Fault = (typeof FAULTS)[number] | 'restore' | 'repair' | 'upgrade';
 
 export type Move = {
   readonly name: string;
@@ -135,6 +136,46 @@ function powerLoss(kept: readonly Part[]): Move {
   };
 }
 
+/** A current leg gets no image that lacks only what was written since the last generation (docs/mirror.md). */
+function mayRestore(scene: Scene): boolean {
+  const { world, me } = scene;
+  const { committed } = world.covered;
+  if (me.image === null || standing(scene).generation === null) return false;
+  const { data } = me.image.durable;
+  return !standing(scene).isCurrent || data === world.written || data < (committed ?? 0);
+}
+
+const IMAGES: readonly Move[] = [
+  {
+    name: 'an image of the disk is taken',
+    kind: 'images',
+    when: ({ me }) => me.image === null,
+    make: ({ me }) => (me.image = { durable: me.disk.durable, generation: me.disk.generation }),
+  },
+  {
+    name: 'the machine is switched off, and its disk gets the image',
+    kind: 'restore',
+    when: mayRestore,
+    make: (scene) => {
+      const { disk, image } = scene.me;
+      powerLoss([]).make(scene);
+      Object.assign(disk, { ...image, cached: image?.durable, isRestored: true });
+    },
+  },
+  {
+    name: 'an operator asks for a full copy, and the planner gives it the group',
+    kind: 'repair',
+    when: (scene) => standing(scene).owner === 'other',
+    make: (scene) => commit(scene, forget('n1')) && assignHere(scene),
+  },
+  {
+    name: 'the feature level rises',
+    kind: 'upgrade',
+    when: (scene) => isFirst(scene) && standing(scene).lineage === null,
+    make: (scene) => commit(scene, upgrade),
+  },
+];
+
 const KERNEL: readonly Move[] = [
   {
     name: 'a request reaches the own leg',
@@ -218,9 +259,14 @@ const LOG: readonly Move[] = [
     kind: 'fair',
     when: (scene) => {
       const other = otherOf(scene.world, scene.me);
-      const hasGivenUp = other.disk.health === 'dead' && other.stack?.openedIn == null;
+      const isUnfit = other.disk.health === 'dead' || other.disk.isRestored;
+      const hasGivenUp = isUnfit && other.stack?.openedIn == null;
       const { owner } = standing(scene);
-      return isGood(scene) && (owner === 'none' || (owner === 'other' && hasGivenUp));
+      return (
+        isGood(scene) &&
+        !scene.me.disk.isRestored &&
+        (owner === 'none' || (owner === 'other' && hasGivenUp))
+      );
     },
     make: assignHere,
   },
@@ -324,7 +370,7 @@ const TROUBLE: readonly Move[] = [
     name: 'a read outside of all tasks fails',
     kind: 'free',
     when: (scene) => isAwake(scene) && !isGood(scene) && scene.me.stack !== null,
-    make: (scene) => runner.tell(scene, { kind: 'unreadable' }),
+    make: (scene) => runner.tell(scene, { kind: 'unusable', detail: '' }),
   },
   {
     name: 'the disk works again',
@@ -435,7 +481,7 @@ const TIME: readonly Move[] = [
     kind: 'marks',
     when: ({ core, me }) => me.daemon !== null && core.state(me.daemon.state).lastMark?.atMs === 0,
     make: ({ core, me: { daemon } }) => {
-      const lastMark = { atMs: -MARK_EVERY_MS, writes: -1 };
+      const lastMark = { atMs: -MARK_EVERY_MS, writes: null };
       if (daemon) daemon.state = core.idOf({ ...core.state(daemon.state), lastMark });
     },
   },
@@ -455,6 +501,7 @@ const TIME: readonly Move[] = [
 /** Time comes last, so that a task that fails again and again starves nothing. */
 export const MOVES: readonly Move[] = [
   ...TROUBLE,
+  ...IMAGES,
   ...STUCK_DAEMON,
   ...OPERATOR,
   ...KERNEL,

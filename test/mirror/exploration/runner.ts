@@ -17,7 +17,7 @@ import { type Daemon, otherOf, type Work } from './world.ts';
 export const LANES: readonly Lane[] = ['link', 'log', 'table', 'stack'];
 export const DONE: TaskEnd = { kind: 'done' };
 export const FAILED: TaskEnd = { kind: 'failed', code: 'MIRROR_BUSY', detail: 'it has failed' };
-export const NEW_WORK: Work = { phase: 0, command: null, end: null };
+export const NEW_WORK: Work = { phase: 0, command: null, next: null, marked: null, end: null };
 const LOOK: LegEvent = { kind: 'look' };
 const NEEDS_LEG: readonly Task['kind'][] = ['check-leg', 'commit-join', 'up', 'export'];
 
@@ -75,7 +75,11 @@ export function tell(scene: Scene, event: LegEvent = LOOK): void {
     if (NEEDS_LEG.includes(task.kind) && standing.leg === null) world.harm = 'misuse';
     if (task.kind === 'export' && daemon.question === 'none') world.harm = 'misuse';
     const command = commandOf(task, standing, me.node);
-    daemon.work[LANE_OF[task.kind]] = { ...NEW_WORK, command };
+    daemon.work[LANE_OF[task.kind]] = {
+      ...NEW_WORK,
+      command,
+      next: nextGenerationOf(task, standing),
+    };
   }
   const { role, running } = core.state(state);
   if (role.kind === 'none' && running.stack?.kind !== 'export') answer(scene, FAILED);
@@ -107,13 +111,32 @@ export function reportEnd(scene: Scene, lane: Lane): boolean {
   return true;
 }
 
+function nextGenerationOf({ kind }: Task, { lineage, pairings: pairing }: Standing): Work['next'] {
+  const writesOne = kind === 'mark' || kind === 'checkpoint' || kind === 'write-generation';
+  return writesOne && lineage !== null ? { lineage, pairing } : null;
+}
+
 function commandOf(task: Task, standing: Standing, node: string): Command | null {
   const leg = { ...SHOP, node };
   switch (task.kind) {
     case 'commit-alone':
       return { ...task, ...leg, kind: 'mirror-alone', expectedEpoch: standing.epoch, detail: '' };
-    case 'commit-join':
-      return { ...task, ...leg, kind: 'mirror-join', legId: standing.leg?.label.leg ?? '' };
+    case 'commit-join': {
+      const { pairing, era, generation } = task;
+      const legId = standing.leg?.label.leg ?? '';
+      return {
+        kind: 'mirror-join',
+        ...leg,
+        legId,
+        pairing,
+        era,
+        ...(generation && { generation }),
+      };
+    }
+    case 'commit-copy':
+      return { ...task, ...leg, kind: 'mirror-copy' };
+    case 'commit-generation':
+      return { ...task, ...leg, kind: 'mirror-generation' };
     case 'commit-checkpoint':
       return { ...task, ...leg, kind: 'mirror-checkpoint' };
     case 'commit-synced':

@@ -7,9 +7,13 @@ export const QUIET: Scope = {
   writes: 0,
   marks: 0,
   assigns: 0,
+  images: 0,
   faults: 0,
   kinds: FAULTS,
 };
+
+/** The eras have begun again, and the images have a later era than the mark. */
+export const OLD_IMAGE: Scope = { ...QUIET, start: 'formatted', faults: 1, kinds: ['restore'] };
 
 export const SMALL_SCOPES: Readonly<Record<string, Scope>> = {
   'the first copy, with a write': { ...QUIET, start: 'created', writes: 1 },
@@ -25,6 +29,22 @@ export const SMALL_SCOPES: Readonly<Record<string, Scope>> = {
   'any fault, with a write': { ...QUIET, writes: 1, faults: 1 },
   'any fault and a wrong suspicion': { ...QUIET, assigns: 1, faults: 1 },
   'two power losses, with a write': { ...QUIET, writes: 1, faults: 2, kinds: ['power'] },
+  'an image of any moment, with a write and a mark': {
+    ...QUIET,
+    writes: 1,
+    marks: 1,
+    images: 1,
+    faults: 1,
+    kinds: ['restore'],
+  },
+  'an image from before the eras began again, and a takeover': { ...OLD_IMAGE, assigns: 1 },
+  'an upgrade from release 0.2.0 at any moment of a takeover': {
+    ...QUIET,
+    isOldRelease: true,
+    assigns: 1,
+    faults: 1,
+    kinds: ['upgrade'],
+  },
 };
 
 export const LARGE_SCOPES: Readonly<Record<string, Scope>> = {
@@ -36,6 +56,14 @@ export const LARGE_SCOPES: Readonly<Record<string, Scope>> = {
     kinds: ['power'],
   },
   'any fault and a takeover, with a write': { ...QUIET, writes: 1, assigns: 1, faults: 1 },
+  'an image of any moment of a takeover, with a write': {
+    ...QUIET,
+    writes: 1,
+    assigns: 1,
+    images: 1,
+    faults: 1,
+    kinds: ['restore'],
+  },
   'any two faults': { ...QUIET, faults: 2 },
   'a stuck daemon beside a dead link or a failing disk, with a write': {
     ...QUIET,

@@ -1,8 +1,18 @@
 /** What each task does, by the contract in `port.ts`. A task that waits for writes has several phases. */
+
+import type { Generation } from '../../../src/cluster/mirror-generation.ts';
 import { assertDefined } from '../../../src/lib/assert.ts';
 import { chunksToCopy } from '../../../src/mirror/copy-plan.ts';
 import type { Task, TaskEnd } from '../../../src/mirror/leg-state.ts';
-import { beginOperation, changeTable, hangUp, hasFailure, type Scene, store } from './kernel.ts';
+import {
+  beginOperation,
+  changeTable,
+  hangUp,
+  hasFailure,
+  isLinkWorking,
+  type Scene,
+  store,
+} from './kernel.ts';
 import { answer, DONE, FAILED, receiveQuestion } from './runner.ts';
 import { type Io, otherOf, type Stack, type Work } from './world.ts';
 
@@ -16,7 +26,15 @@ export const TABLE_CHANGES: readonly Task['kind'][] = [
   'refuse',
   'unguard',
 ];
-const ONE_CHUNK = { dataBytes: 1, mirroredBytes: 1, chunkBytes: 1, regionBytes: 1 };
+const ONE_CHUNK = {
+  dataBytes: 1,
+  mirroredBytes: 1,
+  dataAt: 0,
+  metadataAt: 0,
+  chunkBytes: 1,
+  regionBytes: 1,
+};
+const LEG_FAILED: TaskEnd = { kind: 'failed', code: 'MIRROR_LEG_FAILED', detail: 'it has failed' };
 const FLUSH: Io = { kind: 'flush' };
 
 export function advance(scene: Scene, task: Task, work: Work): Progress {
@@ -48,6 +66,13 @@ export function advance(scene: Scene, task: Task, work: Work): Progress {
       return up(scene, work.phase, task.wipesMetadata);
     case 'down':
       return down(scene, work.phase);
+    case 'mark':
+    case 'checkpoint':
+      return markWithGeneration(scene, task, work);
+    case 'write-generation': {
+      const generation = writeOwnGeneration(scene, assertDefined(work.next, 'a lineage'));
+      return generation === null ? LEG_FAILED : { kind: 'wrote-generation', generation };
+    }
     default:
       // A `down` may have overtaken a change of the table.
       return me.stack === null ? FAILED : changeStack(scene, me.stack, task, work.phase);
@@ -63,12 +88,46 @@ function checkLeg({ core, world, me }: Scene): TaskEnd {
   if (me.disk.health !== 'good') return FAILED;
   store(me.disk, FLUSH);
   const label = core.standing(world.log, me.node).leg?.label ?? null;
-  const { era } = me.disk.cached.notes;
-  return {
-    kind: 'checked',
-    reading: { label, era: era === 0 ? null : era, isSound: era > 0 },
-    tookMs: 0,
+  const { era, chunkEra } = me.disk.cached.notes;
+  const notes = era === 0 ? { era: null, writtenInEra: null } : { era, writtenInEra: chunkEra };
+  const reading = { label, bytes: 1, generation: me.disk.generation, ...notes };
+  return { kind: 'checked', reading, tookMs: 0 };
+}
+
+/** The mark itself, the generation on the own leg, and that on the other leg are separate steps. */
+function markWithGeneration(scene: Scene, task: Task, work: Work): Progress {
+  const { world, me } = scene;
+  const goOn = (marked: TaskEnd): Progress => {
+    assertDefined(me.daemon, 'a daemon').work.stack = { ...work, phase: 0, marked };
+    return 'goes-on';
   };
+  const { marked, next } = work;
+  if (me.stack === null) return FAILED;
+  if (marked?.kind !== 'marked' && marked?.kind !== 'checkpointed') {
+    const end = changeStack(scene, me.stack, task, work.phase);
+    return typeof end === 'string' || end.kind === 'failed' || next === null ? end : goOn(end);
+  }
+  if (marked.generation === undefined) {
+    const generation = writeOwnGeneration(scene, assertDefined(next, 'a lineage'));
+    return generation === null ? LEG_FAILED : goOn({ ...marked, generation });
+  }
+  if (!isLinkWorking(scene)) return me.link?.isOpen ? 'waits' : FAILED;
+  const { disk } = otherOf(world, me);
+  if (disk.health !== 'good') return FAILED;
+  disk.generation = marked.generation;
+  return marked;
+}
+
+function writeOwnGeneration(
+  { world, me }: Scene,
+  next: Omit<Generation, 'count'>,
+): Generation | null {
+  if (me.disk.health !== 'good') return null;
+  const generation = { ...next, count: (me.disk.generation?.count ?? 0) + 1 };
+  me.disk.generation = generation;
+  if (world.machines.some(({ image }) => image !== null))
+    world.covered = { ...world.covered, written: { generation, acknowledged: world.acknowledged } };
+  return generation;
 }
 
 function ask(scene: Scene): Progress {

@@ -1,5 +1,6 @@
 /** The state of the model: the log, and two machines with one chunk of data each. A move changes a copy of it. */
 import type { Command } from '../../../src/cluster/command.ts';
+import type { Generation } from '../../../src/cluster/mirror-generation.ts';
 import type { Epoch, NodeId } from '../../../src/lib/ids.ts';
 import type { Lane, TaskEnd } from '../../../src/mirror/leg-state.ts';
 import type { StackFacts } from '../../../src/mirror/port.ts';
@@ -18,9 +19,15 @@ export type Disk = {
   /** What a read returns. */
   cached: Content;
   durable: Content;
+  /** It is durable at once. */
+  generation: Generation | null;
+  /** It has got an old image while the log called it current, and has had neither a stack nor a copy since. */
+  isRestored: boolean;
   /** A disk that is `failing` works again at some time. */
   health: 'good' | 'failing' | 'dead';
 };
+
+export type Image = Readonly<Pick<Disk, 'durable' | 'generation'>>;
 
 /** One request to the table. A write of the notes is durable at once, and makes nothing else durable. */
 export type Io =
@@ -69,6 +76,10 @@ export type Export = {
 export type Work = {
   readonly phase: number;
   readonly command: Command | null;
+  /** What the generation of a mark will be. Null: the cluster uses none. */
+  readonly next: Omit<Generation, 'count'> | null;
+  /** The result of a mark whose generation is not on all legs yet. */
+  readonly marked: TaskEnd | null;
   readonly end: TaskEnd | null;
 };
 
@@ -87,6 +98,7 @@ export type Daemon = {
 export type Machine = {
   readonly node: NodeId;
   readonly disk: Disk;
+  image: Image | null;
   stack: Stack | null;
   link: { readonly pairing: number; readonly isOpen: boolean } | null;
   export: Export | null;
@@ -96,7 +108,13 @@ export type Machine = {
 };
 
 /** How many of these moves a history may still contain. */
-export type Budget = { writes: number; marks: number; assigns: number; faults: number };
+export type Budget = {
+  writes: number;
+  marks: number;
+  assigns: number;
+  images: number;
+  faults: number;
+};
 
 export const HARMS = {
   lostWrite: 'P3: a current leg lacks an acknowledged write',
@@ -105,6 +123,7 @@ export const HARMS = {
   staleServes: 'a stale leg serves',
   leftOut: 'the table leaves out a current leg',
   unequal: 'the legs differ although they are paired and quiet',
+  spoiled: 'a copy writes to a leg that the log still offers as stale',
   misuse: 'a task breaks the contract of the port or of the runner',
   stuck: 'the mirror does not heal',
 } as const;
@@ -119,6 +138,14 @@ export type World = {
   /** The number of the newest write, and of the newest one whose flush is acknowledged. */
   written: number;
   acknowledged: number;
+  /**
+   * Only while an image exists. `written`: the last generation, and `acknowledged` at that time. `committed`: the same
+   * number for the last one that the log has. A restored leg may pass as current if it lacks only later writes.
+   */
+  covered: {
+    readonly written: { readonly generation: Generation; readonly acknowledged: number } | null;
+    readonly committed: number | null;
+  };
   /** What the last move has done. */
   harm: Harm | null;
 };

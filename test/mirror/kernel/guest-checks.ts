@@ -6,12 +6,12 @@
 import assert from 'node:assert/strict';
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { readFileSync } from 'node:fs';
+import { readFileSync, statSync } from 'node:fs';
 import { constants, open } from 'node:fs/promises';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { MirrorName } from '../../../src/cluster/mirror.ts';
 import { trackFork } from '../../../src/linux/process/pending-forks.ts';
-import { LABEL_BYTES, MIB } from '../../../src/mirror/geometry.ts';
+import { geometryOf, MIB } from '../../../src/mirror/geometry.ts';
 import { KERNEL_MIRRORS } from '../../../src/mirror/kernel/kernel-mirror.ts';
 import type { Label } from '../../../src/mirror/label.ts';
 import type { MirrorPort } from '../../../src/mirror/port.ts';
@@ -25,6 +25,11 @@ import {
 } from '../../tools/contract/mirror-port.ts';
 
 const LEG_BYTES = 48 * MIB;
+/** The argument `1` chooses the first version of the label. */
+const FORMAT =
+  process.argv[2] === '1'
+    ? { legBytes: LEG_BYTES }
+    : ({ version: 2, legBytes: LEG_BYTES } as const);
 
 const sh = (command: string): string =>
   execFileSync('sh', ['-ec', command], {
@@ -34,7 +39,7 @@ const sh = (command: string): string =>
 
 const writeCommand = (device: string, offset: number, text: string): string =>
   `echo ${text} | dd of=${device} bs=4k seek=${offset / 4_096} conv=sync oflag=direct status=none`;
-const offsetOnLeg = (mib: number): number => LABEL_BYTES + mib * MIB;
+const offsetOnLeg = (mib: number): number => geometryOf(FORMAT).dataAt + mib * MIB;
 
 class KernelSide implements Side {
   readonly name: MirrorName;
@@ -55,7 +60,7 @@ class KernelSide implements Side {
       mirror: 'm',
       node,
       leg: node,
-      legBytes: LEG_BYTES,
+      ...FORMAT,
       blockBytes: 512,
     };
     this.name = { group: 'g', resource: node };
@@ -106,6 +111,8 @@ const bench: MirrorBench = {
   standby: new KernelSide('two'),
   end: { host: '127.0.0.1', secret: 'a'.repeat(64) },
   write: (mib, text) => request(writeCommand(`/dev/${top()}`, mib * MIB, text)),
+  read: (mib) =>
+    request(`dd if=/dev/${top()} of=/dev/null bs=4k skip=${mib * 256} count=1 iflag=direct`),
   flush: () => request(`sync /dev/${top()}`),
   holdExport() {
     const exporter = Number(sh('pgrep -x qemu-nbd'));
@@ -138,7 +145,59 @@ const LINUX_CHECKS: typeof MIRROR_PORT_CHECKS = {
     ]);
     await owner.port.down();
   },
-  async 'a journal cannot commit behind a flush that the only leg has failed'({ owner, geometry }) {
+  async 'blkid and wipefs report that a leg is in use'({ owner }) {
+    assert.match(sh(`blkid -p ${owner.device}`), /PTTYPE="dos"/);
+    assert.match(sh(`wipefs ${owner.device}`), /dos/);
+  },
+  async 'paired legs answer a read that the own leg fails, and pass each flush on'(trial) {
+    const { owner, standby } = trial;
+    await owner.port.up(owner.device, owner.label, { wipesMetadata: true });
+    await trial.pair({ mark: null, backlog: null });
+    await owner.port.mark();
+    // qemu-nbd passes a flush on only after a write.
+    assert.equal(await bench.write(7, 'data').ended, 'acknowledged');
+    standby.fails('flushes');
+    const flush = bench.flush();
+    await bench.until(
+      'the failed flush',
+      () => owner.port.look().stack?.hasOtherLegFailed === true,
+    );
+    standby.fails('nothing');
+    owner.fails('reads');
+    assert.equal(await bench.read(7).ended, 'acknowledged');
+    owner.fails('nothing');
+    await trial.goAlone();
+    assert.equal(await flush.ended, 'acknowledged');
+    await owner.port.down();
+    await standby.port.fence();
+  },
+  async 'a copy of zeros takes no space on a thin disk'(trial) {
+    const { owner, standby } = trial;
+    const usedMib = () => statSync('/tmp/two').blocks / 2_048;
+    const { dataAt, dataBytes } = trial.geometry;
+    for (const file of ['one', 'two'])
+      sh(`fallocate --punch-hole -o ${dataAt} -l ${dataBytes} /tmp/${file}`);
+    sh(
+      `dmsetup load two --table '0 ${LEG_BYTES / 512} linear '$(losetup -nO name -j /tmp/two)' 0'; dmsetup resume two`,
+    );
+    await owner.port.up(owner.device, owner.label, { wipesMetadata: true });
+    assert.equal(await bench.write(9, 'data').ended, 'acknowledged');
+    await trial.pair({ mark: null, backlog: null });
+    await owner.port.mark();
+    assert.deepEqual([await trial.differences(), standby.textAt(9)], [[], 'data']);
+    assert.ok(usedMib() < 5, `${usedMib()} MiB are used`);
+    await owner.port.down();
+    await standby.port.fence();
+    standby.fails('nothing');
+  },
+  async 'a reader of the top device is named'({ owner }) {
+    await owner.port.up(owner.device, owner.label, { wipesMetadata: true });
+    const reader = await open(`/dev/${top()}`, 'r');
+    const users = await owner.port.describeUsers().finally(() => reader.close());
+    assert.match(users, new RegExp(`^/dev/mapper/holdfast\\+g\\+one is open: ${process.pid} `));
+    await owner.port.down();
+  },
+  async 'a journal cannot commit behind a flush that the only leg has failed'({ owner }) {
     await owner.port.up(owner.device, owner.label, { wipesMetadata: true });
     sh(`mkfs.ext4 -q -E lazy_itable_init=0,lazy_journal_init=0 /dev/${top()}; mount /dev/${top()} /mnt
         echo first > /mnt/first; sync /mnt/first`);
@@ -147,10 +206,10 @@ const LINUX_CHECKS: typeof MIRROR_PORT_CHECKS = {
     const isHeld = () => owner.port.look().stack?.hasOwnLegFailed === true;
     await bench.until('the failed flush', () => isHeld() || commit.end !== 'held');
     assert.equal(commit.end, 'held');
-    await owner.port.refuse(geometry);
-    await owner.port.unguard(geometry);
+    await owner.port.refuse();
+    await owner.port.unguard();
     assert.equal(await commit.ended, 'failed');
-    await owner.port.untrack(geometry);
+    await owner.port.untrack();
     sh('umount /mnt');
     await owner.port.down();
     owner.fails('nothing');
@@ -165,11 +224,11 @@ const LINUX_CHECKS: typeof MIRROR_PORT_CHECKS = {
     assert.equal(await bench.write(1, 'after').ended, 'acknowledged');
   },
   async 'no copy begins if another process has resumed the top device'(trial) {
-    const { owner, standby, geometry } = trial;
+    const { owner, standby } = trial;
     await trial.connect();
     await owner.port.pause();
     sh('dmsetup resume holdfast+g+one');
-    await assert.rejects(owner.port.copy(geometry, { mark: null, backlog: null }), {
+    await assert.rejects(owner.port.copy({ mark: null, backlog: null }), {
       code: 'MAP_REFUSED',
     });
     assert.partialDeepStrictEqual(owner.port.look().stack, { table: 'alone', isSuspended: false });
@@ -182,7 +241,7 @@ const LINUX_CHECKS: typeof MIRROR_PORT_CHECKS = {
     const name = { group: 'a-b', resource: 'c--d' };
     const port = KERNEL_MIRRORS.open(name);
     await port.up(owner.device, owner.label, { wipesMetadata: true });
-    assert.deepEqual(owner.held(), [{ name, legBytes: LEG_BYTES }]);
+    assert.deepEqual(owner.held(), [name]);
     assert.deepEqual(KERNEL_MIRRORS.held({ ...owner.label, cluster: 'other' }), []);
     await port.down();
   },

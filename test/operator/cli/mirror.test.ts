@@ -7,6 +7,7 @@ import { currentLegs, legDevices } from '../../../src/cluster/mirror.ts';
 import * as requests from '../../../src/operator/api/requests.ts';
 import { apply } from '../../../src/operator/cli/apply.ts';
 import type { CommandContext } from '../../../src/operator/cli/command.ts';
+import { growDisks } from '../../../src/operator/cli/disk-grow.ts';
 import { prepareDisks } from '../../../src/operator/cli/disk-prepare.ts';
 import { createOn, type Formatting } from '../../../src/operator/cli/mirror-create.ts';
 import {
@@ -29,7 +30,13 @@ function aCommandLine(resources?: ResourceDefinition[], node = 'n1') {
   const groups = () => {
     const { upTo: resource, mode: wanted } = group(stage.state, 'shop');
     if (wanted === 'standby') return [{ ...shop, owner: null, mode: wanted }];
-    const up = { phase: 'serving', owner: node, mode: 'online', served: resource === undefined };
+    const up = {
+      epoch: 0,
+      phase: 'serving',
+      owner: node,
+      mode: 'online',
+      served: resource === undefined,
+    };
     return [{ ...shop, ...up, ...(resource && { upTo: { resource, isUp: true } }) }];
   };
   const routes: Record<string, (body: object) => unknown> = {
@@ -41,6 +48,8 @@ function aCommandLine(resources?: ResourceDefinition[], node = 'n1') {
     start: () => stage.commit(mode({ kind: 'group', ...shop }, 'online')),
     create: (body) => commands.create({ ...shop, ...requests.createMirrorBody.parse(body) }, 'ada'),
     replace: (body) => commands.replace({ ...shop, ...requests.replaceLegBody.parse(body) }, 'ada'),
+    grow: (body) => commands.grow({ ...shop, ...requests.growMirrorBody.parse(body) }, 'ada'),
+    restart: () => ({ epoch: -1 }),
     trust: (body) => commands.trust({ ...shop, ...requests.trustLegBody.parse(body) }, 'ada'),
     delete: (body) => commands.delete({ ...shop, ...requests.deleteMirrorBody.parse(body) }, 'ada'),
     verify: (body) => commands.verify({ ...shop, ...requests.verifyMirrorBody.parse(body) }, 'ada'),
@@ -102,6 +111,15 @@ describe('create', () => {
     expect([...elsewhere.stage.changes, ...lacking.stage.changes]).toEqual([]);
   });
 
+  it('with --one-leg labels only the disk of this node, and names the next step', async () => {
+    const { stage, create, printed } = aCommandLine();
+    await create({ oneLeg: true });
+    expect(stage.changes.filter((change) => change.startsWith('label'))).toEqual([
+      'label n1 /dev/vdb',
+    ]);
+    expect(printed.at(-1)).toContain('holdfast mirror replace shop n2');
+  });
+
   it('leaves the group in maintenance with --no-format', async () => {
     const { stage, create, printed } = aCommandLine();
     await create({ format: false });
@@ -161,6 +179,40 @@ describe('create', () => {
     stage.disks.set('n2 /dev/vdc', blank);
     await create();
     expect(stage.changes).toContain('make mirror logs data wal');
+  });
+});
+
+describe('disk grow', () => {
+  const options = { timeout: 1_000 };
+  const onRawMirror = () => aCommandLine([mirrorResource('mirror', '/dev/vdb')]);
+
+  it('says first that the group restarts, and changes nothing without a confirmation', async () => {
+    const { stage, context } = onRawMirror();
+    (await stage.pair()).enlarge('n1', 2 * GIB).enlarge('n2', 2 * GIB);
+    await expect(growDisks(context, 'shop', options)).rejects.toThrow(
+      /NOT_CONFIRMED.*restarts shop once/,
+    );
+    expect(stage.changes).toEqual([]);
+  });
+
+  it('fails if the restart has not given the mirror its new size', async () => {
+    const { stage, context } = onRawMirror();
+    (await stage.pair()).enlarge('n1', 2 * GIB).enlarge('n2', 2 * GIB);
+    await expect(growDisks(context, 'shop', { ...options, yes: true })).rejects.toThrow(
+      /GROW_FAILED.*kept its size/,
+    );
+    expect(stage.changes).toEqual(['mirror-grow']);
+  });
+
+  it('restarts nothing while a disk has its old size, and fails while a node is silent', async () => {
+    const { stage, context, printed } = onRawMirror();
+    (await stage.pair()).enlarge('n1', 2 * GIB);
+    await growDisks(context, 'shop', options);
+    expect(printed.at(-1)).toContain('enlarge both disks of its mirror first');
+    stage.silent.add('n2');
+    await expect(growDisks(context, 'shop', options)).rejects.toThrow(
+      /GROW_IMPOSSIBLE.*mirror cannot grow: n2/,
+    );
   });
 });
 
@@ -234,7 +286,10 @@ it('recover and restore name `mirror trust` only if a group has a mirror', () =>
   expect(renderTrustSteps({ groups: { web: group(state) } })).toEqual([]);
 });
 
-it('a read-only user sees the legs, which `cluster plan` needs', () => {
-  const shown = writerFor('read-only')(mirrorResource('mirror', '/dev/vdb'));
+it('a read-only user sees the legs, which `cluster plan` needs, and no command', () => {
+  const mirror = mirrorResource('mirror', '/dev/vdb');
+  const parameters = { ...mirror.parameters, 'before-copy': ['/bin/snapshot', '--token=secret'] };
+  const shown = writerFor('read-only')({ ...mirror, parameters });
+  expect(shown).not.toContain('secret');
   expect([...legDevices(JSON.parse(shown)).keys()]).toEqual(['n1', 'n2']);
 });

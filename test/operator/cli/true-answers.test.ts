@@ -1,6 +1,7 @@
 /** What the commands say when they cannot do what the operator expects. */
 import { expect, it } from 'vitest';
 import { policyOf } from '../../../src/cluster/policy.ts';
+import { emptyState } from '../../../src/cluster/state.ts';
 import { assertDefined } from '../../../src/lib/assert.ts';
 import { HoldfastError } from '../../../src/lib/error.ts';
 import { Client } from '../../../src/operator/cli/client.ts';
@@ -80,11 +81,12 @@ it.each([
   ['REQUEST_TIMED_OUT', 1],
 ] as const)('a growth that meets %s after %i answers is to be repeated', async (code, count) => {
   const answers = Array(count).fill({ job: 'a', steps: [], isDone: false });
-  const { context } = aContext(() => {
+  const { context } = aContext((path) => {
+    if (path.endsWith('/snapshot')) return { state: emptyState };
     if (answers.length === 0) throw new HoldfastError(code, { detail: 'the reason' });
     return answers.pop();
   });
-  await expect(growDisks(context, 'db', {})).rejects.toMatchObject({
+  await expect(growDisks(context, 'db', { timeout: 1_000 })).rejects.toMatchObject({
     code: 'GROW_INTERRUPTED',
     context: { detail: 'the reason' },
   });
@@ -92,5 +94,7 @@ it.each([
 
 it('a growth that never reaches a daemon is not interrupted', async () => {
   const context = { ...aContext(never).context, client: new Client('/nonexistent/holdfast.sock') };
-  await expect(growDisks(context, 'db', {})).rejects.toMatchObject({ code: 'DAEMON_UNREACHABLE' });
+  await expect(growDisks(context, 'db', { timeout: 1_000 })).rejects.toMatchObject({
+    code: 'DAEMON_UNREACHABLE',
+  });
 });

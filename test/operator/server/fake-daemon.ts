@@ -306,6 +306,11 @@ export class FakeDaemon implements Daemon {
     return this.#answer({ ...MIRROR, legs: LEGS, was: 'stale' as const, isOtherLegFound: false });
   }
 
+  growMirror(): ReturnType<Daemon['growMirror']> {
+    const { resource, dataBytes } = MIRROR;
+    return this.#answer({ resource, fromBytes: dataBytes, toBytes: dataBytes, obstacle: null });
+  }
+
   deleteMirror(): ReturnType<Daemon['deleteMirror']> {
     return this.#answer({ resource: MIRROR.resource, current: ['node1'] });
   }

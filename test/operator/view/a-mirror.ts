@@ -13,9 +13,16 @@ import { type MirrorCluster, MirrorCommands } from '../../../src/operator/view/m
 import { applyAll, assign, founded, group, resource } from '../../cluster/a-cluster.ts';
 
 export const GIB = 1 << 30;
-export const BLANK: Disk = { bytes: GIB, blockBytes: 512, label: null, isBlank: true };
+export const BLANK: Disk = {
+  bytes: GIB,
+  blockBytes: 512,
+  label: null,
+  isBlank: true,
+  generation: null,
+  era: null,
+};
 export const SHOP = { group: 'shop', resource: 'mirror' } as const;
-export const CREATE = { ...SHOP, source: null, maintenance: false, dryRun: false };
+export const CREATE = { ...SHOP, source: null, oneLeg: false, maintenance: false, dryRun: false };
 
 export function mirrorResource(name: string, device: string): ResourceDefinition {
   return { ...resource(name, 'mirror'), parameters: { legs: [`n1=${device}`, `n2=${device}`] } };
@@ -82,10 +89,24 @@ export class MirrorStage {
     const legId = this.mirror.legs['n2']?.id ?? '';
     this.commit(assign('shop', group(this.state, 'shop').epoch, 'n1'));
     this.commit({ kind: 'mirror-join', ...SHOP, node: 'n2', legId, pairing: 1, era: null });
-    this.commit({ kind: 'mirror-synced', ...SHOP, node: 'n1', pairing: 1, mark: 2 });
+    const generation = { lineage: this.mirror.id, pairing: 1, count: 2 };
+    this.commit({ kind: 'mirror-synced', ...SHOP, node: 'n1', pairing: 1, mark: 2, generation });
     for (const place of ['n1 /dev/vdb', 'n2 /dev/vdb'])
-      this.disks.set(place, { ...this.disk(place), isBlank: false });
+      this.disks.set(place, { ...this.disk(place), isBlank: false, generation, era: 2 });
     this.changes.length = 0;
+    return this;
+  }
+
+  /** As after the restore of a snapshot. */
+  rollBack(node: string): this {
+    const place = `${node} /dev/vdb`;
+    const generation = { lineage: this.mirror.id, pairing: 1, count: 1 };
+    this.disks.set(place, { ...this.disk(place), generation, era: 75 });
+    return this;
+  }
+
+  enlarge(node: string, bytes: number): this {
+    this.disks.set(`${node} /dev/vdb`, { ...this.disk(`${node} /dev/vdb`), bytes });
     return this;
   }
 
@@ -101,6 +122,7 @@ export class MirrorStage {
   #answer(node: string, question: Question): Reply {
     if (this.silent.has(node)) throw new HoldfastError('NODE_UNANSWERED', { node });
     const { kind } = question;
+    if (kind === 'rescan') return { kind };
     if (kind === 'mirror-compare') return { kind, comparison: this.comparison, problem: null };
     if (kind !== 'mirror-disk' && kind !== 'mirror-label') return { kind: 'failed', detail: kind };
     const place = `${node} ${question.device}`;

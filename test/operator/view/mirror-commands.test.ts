@@ -1,9 +1,11 @@
 /** What the daemon checks and does for `holdfast mirror`. */
 import { describe, expect, it } from 'vitest';
 import { withStaleLegs } from '../../../src/cluster/apply-mirrors.ts';
+import { MIRROR_LEVEL } from '../../../src/cluster/level.ts';
 import { currentLegs } from '../../../src/cluster/mirror.ts';
 import { labelOf } from '../../../src/mirror/label.ts';
 import type { Disk } from '../../../src/mirror/port.ts';
+import { checkInterconnects } from '../../../src/operator/view/mirror-commands.ts';
 import { group } from '../../cluster/a-cluster.ts';
 import { BLANK, CREATE, GIB, MirrorStage, mirrorResource, SHOP } from './a-mirror.ts';
 
@@ -29,13 +31,48 @@ describe('create', () => {
   });
 
   it.each([
-    ['another size', { bytes: 2 * GIB }, 'MIRROR_DISK_UNFIT'],
+    ['too few bytes', { bytes: 1 << 20 }, 'MIRROR_DISK_UNFIT'],
     ['other blocks', { blockBytes: 4096 }, 'MIRROR_DISK_UNFIT'],
     ['data', { isBlank: false }, 'MIRROR_DISK_HAS_DATA'],
   ])('writes nothing if the second disk has %s', async (_, change, code) => {
     const stage = new MirrorStage();
     stage.disks.set('n1 /dev/vdb', { ...BLANK, ...change });
     await expectRefusal(stage, stage.commands.create(CREATE, 'ada'), code);
+  });
+
+  it('uses the size of the smaller disk, in whole MiB', async () => {
+    const stage = new MirrorStage().enlarge('n1', 3 * GIB).enlarge('n2', 2 * GIB + 512);
+    await stage.commands.create(CREATE, 'ada');
+    expect(stage.mirror).toMatchObject({ version: 2, legBytes: 2 * GIB });
+  });
+
+  it('with one leg only measures the other disk, which `replace` adds when it is empty', async () => {
+    const stage = new MirrorStage().enlarge('n1', 2 * GIB);
+    stage.disks.set('n2 /dev/vdb', { ...BLANK, isBlank: false });
+    await stage.commands.create({ ...CREATE, source: 'n1', oneLeg: true }, 'ada');
+    expect(stage.changes.splice(0)).toEqual(['label n1 /dev/vdb', 'mirror-create']);
+    expect([stage.mirror.legBytes, labelOf('lab', stage.mirror, 'n2')]).toEqual([GIB, null]);
+    const add = () => stage.commands.replace({ ...SHOP, node: 'n2', device: null }, 'ada');
+    await expectRefusal(stage, add(), 'MIRROR_DISK_HAS_DATA');
+    stage.disks.set('n2 /dev/vdb', BLANK);
+    await add();
+    expect(stage.disk('n2 /dev/vdb').label).toEqual(labelOf('lab', stage.mirror, 'n2'));
+  });
+
+  it('with one leg needs no other disk, but refuses one that could never fit', async () => {
+    const stage = new MirrorStage();
+    const create = () => stage.commands.create({ ...CREATE, source: 'n1', oneLeg: true }, 'ada');
+    stage.disks.set('n2 /dev/vdb', { ...BLANK, blockBytes: 4_096 });
+    await expectRefusal(stage, create(), 'MIRROR_DISK_UNFIT');
+    stage.disks.delete('n2 /dev/vdb');
+    await create();
+    expect(currentLegs(stage.mirror)).toEqual(['n1']);
+  });
+
+  it('writes nothing while a member still runs release 0.2.0', async () => {
+    const stage = new MirrorStage();
+    stage.state = { ...stage.state, level: MIRROR_LEVEL };
+    await expectRefusal(stage, stage.commands.create(CREATE, 'ada'), 'FEATURE_LEVEL_LOW');
   });
 
   it('writes nothing if a node is silent', async () => {
@@ -123,6 +160,15 @@ describe('replace', () => {
     await expectRefusal(stage, stage.commands.replace(N2, 'ada'), 'MIRROR_DISK_UNFIT');
   });
 
+  it('gives up no leg while the other one is an old snapshot', async () => {
+    const stage = (await new MirrorStage().pair()).rollBack('n1');
+    await expectRefusal(
+      stage,
+      stage.commands.replace({ ...N2, device: '/dev/vdc' }, 'ada'),
+      'MIRROR_WRONG_DISK',
+    );
+  });
+
   it('gives up no leg while the other one is lost', async () => {
     const stage = await new MirrorStage().pair();
     const request = { ...N2, device: '/dev/vdc' };
@@ -154,6 +200,17 @@ describe('trust', () => {
     expect(stage.changes).toEqual([]);
     await stage.commands.trust(N2, 'ada');
     expect(currentLegs(stage.mirror)).toEqual(['n2']);
+  });
+
+  it('takes an old snapshot only if the other leg is one too, and begins a new lineage', async () => {
+    const stage = (await new MirrorStage().pair()).stop().rollBack('n2');
+    await expectRefusal(stage, stage.commands.trust(N2, 'ada'), 'MIRROR_TRUST_NEEDLESS');
+    expect(await stage.rollBack('n1').commands.trust(N2, 'ada')).toMatchObject({
+      was: 'rolled-back',
+    });
+    expect(currentLegs(stage.mirror)).toEqual(['n2']);
+    expect(stage.mirror.generation).toEqual(stage.disk('n2 /dev/vdb').generation);
+    expect(stage.mirror.lineage).not.toBe(stage.mirror.generation?.lineage);
   });
 
   it('needs `incomplete` for the target of an unfinished copy', async () => {
@@ -239,6 +296,48 @@ describe('a new definition of a running group', () => {
     stage.disks.set('n1 /dev/link', stage.disk('n1 /dev/vdb'));
     await expect(check(stage, 'n1=/dev/link', 'n3=/dev/vdz')).resolves.toBeUndefined();
   });
+});
+
+describe('grow', () => {
+  const GROW = { ...SHOP, yes: true };
+  const enlarged = async () =>
+    (await new MirrorStage().pair()).enlarge('n1', 3 * GIB).enlarge('n2', 2 * GIB);
+
+  it('commits the size of the smaller disk, but only with `yes`', async () => {
+    const stage = await enlarged();
+    const { fromBytes, toBytes } = await stage.commands.grow({ ...GROW, yes: false }, 'ada');
+    expect([toBytes - fromBytes, stage.changes]).toEqual([GIB, []]);
+    await stage.commands.grow(GROW, 'ada');
+    expect(stage.mirror).toMatchObject({ legBytes: GIB, growsTo: 2 * GIB });
+  });
+
+  it.each<[string, (stage: MirrorStage) => unknown, unknown]>([
+    ['one disk has its old size', (stage) => stage.enlarge('n2', GIB + 512), null],
+    ['a node is silent', (stage) => stage.silent.add('n2'), 'n2: NODE_UNANSWERED'],
+    [
+      'a leg is stale',
+      (stage) => Object.assign(stage, { state: withStaleLegs(stage.state, ['n2']) }),
+      'not both legs of shop/mirror are current',
+    ],
+  ])('changes nothing if %s', async (_, change, obstacle) => {
+    const stage = await enlarged();
+    change(stage);
+    const answer = await stage.commands.grow(GROW, 'ada');
+    expect([answer.toBytes, answer.obstacle, stage.changes]).toEqual([
+      answer.fromBytes,
+      obstacle,
+      [],
+    ]);
+  });
+});
+
+it('a definition may prefer only an interconnect that exists', () => {
+  const mirror = mirrorResource('mirror', '/dev/vdb');
+  const resources = [{ ...mirror, parameters: { ...mirror.parameters, interconnect: 'fast' } }];
+  const check = (known: string[]) => () =>
+    checkInterconnects({ group: 'shop', resources, preferred: [] }, known);
+  expect(check(['fast', 'slow'])).not.toThrow();
+  expect(check(['red', 'slow'])).toThrow('prefers fast, but the interconnects are red, slow');
 });
 
 describe('delete', () => {

@@ -29,6 +29,7 @@ import { QUORATE, withVerdict } from '../server/fake-daemon.ts';
 const name = { group: 'web', resource: 'disk' };
 const copy = { doneBytes: 420, totalBytes: 1_000, leftMs: 190_000 };
 const reports = (report: Partial<MirrorReport>) => alive({ mirrors: [{ ...name, ...report }] });
+const rolledBack = reports({ problem: { code: 'MIRROR_LEG_ROLLED_BACK', detail: 'old' } });
 const DOWN = { served: false, why: 'NO_ELIGIBLE_NODE: n1: not heard' };
 
 /** The status of n3, which has no leg. */
@@ -109,6 +110,17 @@ describe('status', () => {
     ['n1 current, n2 stale; no copy, because n2 has MIRROR_LEG_UNREADABLE: no /dev/vdb', BROKEN],
     ['n1 current, n2 stale; no copy, because the cluster is disarmed', statusOf(disarmed)],
     ['not created', statusOf(notCreated)],
+    [
+      'n1 current, n2 stale; no copy, because n2 has MIRROR_LEG_ROLLED_BACK: old',
+      statusOf(redundant, { n2: rolledBack }),
+    ],
+    [
+      'n1 current, n2 stale; no copy, because n2 has MIRROR_DEVICE_OPEN: 7 (backup)',
+      statusOf(n2Stale, {
+        n1: reports({ problem: { code: 'MIRROR_COPY_DELAYED', detail: 'n2: it is not ready' } }),
+        n2: reports({ problem: { code: 'MIRROR_DEVICE_OPEN', detail: '7 (backup)' } }),
+      }),
+    ],
   ])('shows "%s"', (text, { groups }) => {
     const terminal = { ...aContext(() => null).context.terminal, wraps: true, width: 120 };
     expect(renderGroups(terminal, groups)).toContain(`  legs of disk: ${text}`);
@@ -183,6 +195,15 @@ describe('why', () => {
     const answerTo = (history: ClusterState['history']) => whyGroup(status, history, 'web')?.answer;
     expect(answerTo(redundant.history)).toContain('As far as its log knows, n1 served last.');
     expect(answerTo([])?.join()).not.toContain('served last');
+  });
+
+  it('names `mirror trust` if both legs are old snapshots, although the log calls them current', () => {
+    const status = statusOf(redundant, { n1: rolledBack, n2: rolledBack }, DOWN);
+    expect(alertsOf(status)[0]?.command).toBe('holdfast mirror trust web NODE');
+    expect(whyGroup(status, [], 'web')?.remedies).toEqual([
+      expect.stringContaining('put the newer disk back'),
+      expect.stringContaining('holdfast mirror trust web NODE'),
+    ]);
   });
 
   it('advises a backup if the other leg is incomplete', () => {

@@ -107,17 +107,14 @@ it('refuses a resource that is no storage', async () => {
   await expect(growing).rejects.toMatchObject({ code: 'GROW_IMPOSSIBLE' });
 });
 
-it('a mirror keeps its size, and a logical volume on it may still grow', async () => {
+it('the layers on a mirror grow, and the mirror itself needs no step', async () => {
   const mirror = named('m', 'mirror', { legs: ['a=/dev/vdb', 'b=/dev/vdb'] });
-  const plain = new Host(mirror, named('data', 'filesystem', { disk: 'm', directory: '/srv' }));
-  await expect(grow(plain)).rejects.toThrow('m is a mirror');
   const host = new Host(
     mirror,
     named('pool', 'volume-group', { vgname: 'shop', disks: ['m'] }),
     named('data', 'filesystem', { disk: 'pool', volume: 'data', directory: '/srv' }),
   ).on(/^(blockdev|lvm vgs)/, { stdout: `${96 * MIB}\n` });
   for (const map of [`holdfast+${host.context.group}+m`, 'shop-data']) host.map(map, ['vdb']);
-  await expect(grow(host, { resource: 'm', size: null })).rejects.toThrow('m is a mirror');
   await grow(host);
   expect(changes(host)).toEqual(['lvm pvresize', 'lvm lvextend', 'xfs_growfs']);
 });

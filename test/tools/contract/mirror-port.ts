@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import type { Differences, MirrorName } from '../../../src/cluster/mirror.ts';
 import { type Geometry, geometryOf, MIB } from '../../../src/mirror/geometry.ts';
 import type { Label } from '../../../src/mirror/label.ts';
-import type { Facts, HeldMirror, LinkEnd, MirrorPort } from '../../../src/mirror/port.ts';
+import type { Facts, LinkEnd, MirrorPort } from '../../../src/mirror/port.ts';
 
 export type FailingRequests = 'nothing' | 'reads' | 'writes' | 'flushes';
 
@@ -19,7 +19,7 @@ export type Side = {
   /** Replaces `port`. */
   startNewDaemon(): void;
   /** Asks `MirrorPorts`. */
-  held(): readonly HeldMirror[];
+  held(): readonly MirrorName[];
   fails(what: FailingRequests): void;
   /** Reads the disk itself. */
   textAt(mib: number): string;
@@ -34,6 +34,7 @@ export type MirrorBench = {
   readonly end: LinkEnd;
   /** To the owner's top device. */
   write(mib: number, text: string): TopRequest;
+  read(mib: number): TopRequest;
   flush(): TopRequest;
   /** The export finishes no request until the result is called. */
   holdExport(): () => void;
@@ -68,30 +69,30 @@ export class Trial {
     this.bench = bench;
     this.owner = bench.owner;
     this.standby = bench.standby;
-    this.geometry = geometryOf(bench.owner.label.legBytes);
+    this.geometry = geometryOf(bench.owner.label);
   }
 
   async connect(secret = this.bench.end.secret): Promise<void> {
-    const { bench, owner, standby, geometry } = this;
+    const { bench, owner, standby } = this;
     await standby.port.fence();
     const port = await standby.port.export(standby.device, standby.label, bench.end);
     this.pairing += 1;
-    await owner.port.connect(geometry, this.pairing, { ...bench.end, port, secret });
+    await owner.port.connect(this.pairing, { ...bench.end, port, secret });
   }
 
   /** Returns how many MiB the copy had to do. */
   async pair(differences: Differences): Promise<number> {
-    const { bench, owner, geometry } = this;
+    const { bench, owner } = this;
     await this.connect();
     await owner.port.pause();
     // Nothing must be copied before the look.
     const releaseExport = bench.holdExport();
-    await owner.port.copy(geometry, differences);
+    await owner.port.copy(differences);
     const bytes = owner.port.look().stack?.uncopiedBytes ?? 0;
     releaseExport();
     await owner.port.resume();
     await bench.until('the copy', () => owner.port.look().stack?.uncopiedBytes === 0);
-    await owner.port.settle(geometry);
+    await owner.port.settle();
     assert.partialDeepStrictEqual(owner.port.look().stack, {
       table: 'paired',
       hasOwnLegFailed: false,
@@ -101,7 +102,7 @@ export class Trial {
   }
 
   async goAlone(): Promise<void> {
-    await this.owner.port.dropLeg(this.geometry);
+    await this.owner.port.dropLeg();
     await this.owner.port.removeLink();
   }
 
@@ -118,7 +119,7 @@ const NOTHING: Facts = { export: 'none', stack: null, link: null, hasRemains: fa
 export const MIRROR_PORT_CHECKS: Readonly<Record<string, (trial: Trial) => Promise<void>>> = {
   async 'a disk is blank until it has data, and keeps its label'({ owner, standby }) {
     assert.equal(await owner.port.lacks(), null);
-    const size = { bytes: owner.label.legBytes, blockBytes: 512 };
+    const size = { bytes: owner.label.legBytes, blockBytes: 512, generation: null, era: null };
     assert.deepEqual(await owner.port.readDisk(owner.device), {
       ...size,
       label: null,
@@ -174,17 +175,46 @@ export const MIRROR_PORT_CHECKS: Readonly<Record<string, (trial: Trial) => Promi
   async 'a full copy makes the legs equal'(trial) {
     const { owner, standby, geometry } = trial;
     assert.equal(await trial.pair(ANYWHERE), geometry.mirroredBytes / MIB);
-    trial.mark = await owner.port.mark(geometry);
+    trial.mark = await owner.port.mark();
     assert.deepEqual(await trial.differences(), []);
     assert.equal(standby.textAt(1), 'first');
     assert.equal((await standby.port.readLeg(standby.device, { flushes: true })).era, trial.mark);
+  },
+  async 'a generation counts on from that of the own leg, and reaches the other one only if asked'({
+    owner,
+    standby,
+  }) {
+    const next = { lineage: 'h', pairing: 1 };
+    const found = () =>
+      Promise.all(
+        [owner, standby].map(
+          async ({ port, device }) => (await port.readLeg(device, { flushes: false })).generation,
+        ),
+      );
+    const first = await owner.port.writeGeneration(next, 'own');
+    assert.deepEqual([first, ...(await found())], [{ ...next, count: 1 }, first, null]);
+    const second = await owner.port.writeGeneration(next, 'both');
+    assert.deepEqual([second, ...(await found())], [{ ...next, count: 2 }, second, second]);
+    assert.deepEqual((await standby.port.readDisk(standby.device)).generation, second);
+  },
+  async 'a generation that a leg fails names that leg'({ owner, standby }) {
+    const cases = [
+      [owner, 'MIRROR_LEG_FAILED'],
+      [standby, 'MIRROR_LINK_FAILED'],
+    ] as const;
+    for (const [side, code] of cases) {
+      side.fails('writes');
+      await assert.rejects(owner.port.writeGeneration({ lineage: 'h', pairing: 1 }, 'both'), {
+        code,
+      });
+      side.fails('nothing');
+    }
   },
   async 'a new daemon finds the link and the export'(trial) {
     const { owner, standby } = trial;
     owner.startNewDaemon();
     standby.startNewDaemon();
-    for (const side of [owner, standby])
-      assert.deepEqual(side.held(), [{ name: side.name, legBytes: side.label.legBytes }]);
+    for (const side of [owner, standby]) assert.deepEqual(side.held(), [side.name]);
     assert.partialDeepStrictEqual(owner.port.look(), {
       link: { pairing: trial.pairing, isOpen: true },
       stack: { table: 'paired' },
@@ -256,10 +286,10 @@ export const MIRROR_PORT_CHECKS: Readonly<Record<string, (trial: Trial) => Promi
     const endThrottle = bench.throttleCopies();
     await trial.connect();
     await owner.port.pause();
-    await owner.port.copy(geometry, ANYWHERE);
+    await owner.port.copy(ANYWHERE);
     await owner.port.resume();
     await bench.until('a part of the copy', () => uncopiedBytes() <= geometry.dataBytes - 3 * MIB);
-    const { era, copiedBytes } = await owner.port.checkpoint(geometry);
+    const { era, copiedBytes } = await owner.port.checkpoint();
     await trial.goAlone();
     endThrottle();
     assert.ok(copiedBytes >= 2 * MIB && copiedBytes < 27 * MIB, `${copiedBytes} bytes are copied`);
@@ -277,11 +307,11 @@ export const MIRROR_PORT_CHECKS: Readonly<Record<string, (trial: Trial) => Promi
     assert.deepEqual(await trial.differences(), []);
   },
   async 'a flush that the other disk fails during a copy is held'(trial) {
-    const { bench, owner, standby, geometry } = trial;
+    const { bench, owner, standby } = trial;
     await trial.goAlone();
     await trial.connect();
     await owner.port.pause();
-    await owner.port.copy(geometry, ANYWHERE);
+    await owner.port.copy(ANYWHERE);
     await owner.port.resume();
     standby.fails('flushes');
     const failed = bench.flush();
@@ -335,7 +365,6 @@ export const MIRROR_PORT_CHECKS: Readonly<Record<string, (trial: Trial) => Promi
   async 'a table that refuses fails the held write and the held flush, and the stack goes'({
     bench,
     owner,
-    geometry,
   }) {
     await owner.port.hangUp();
     const requests = [bench.write(5, 'refused'), bench.write(4, 'refused'), bench.flush()];
@@ -343,9 +372,9 @@ export const MIRROR_PORT_CHECKS: Readonly<Record<string, (trial: Trial) => Promi
       'a failed request',
       () => owner.port.look().stack?.hasOtherLegFailed === true,
     );
-    await owner.port.refuse(geometry);
-    await owner.port.unguard(geometry);
-    await owner.port.untrack(geometry);
+    await owner.port.refuse();
+    await owner.port.unguard();
+    await owner.port.untrack();
     assert.deepEqual(await Promise.all(requests.map(({ ended }) => ended)), [
       'failed',
       'failed',
@@ -354,15 +383,19 @@ export const MIRROR_PORT_CHECKS: Readonly<Record<string, (trial: Trial) => Promi
     assert.equal(await bench.flush().ended, 'failed');
     await owner.port.down();
     assert.deepEqual(owner.port.look(), NOTHING);
-    assert.equal((await owner.port.readLeg(owner.device, { flushes: true })).isSound, true);
+    assert.notEqual((await owner.port.readLeg(owner.device, { flushes: true })).writtenInEra, null);
   },
   async 'a copy that cannot read its source does not fail that leg'(trial) {
-    const { bench, owner, geometry } = trial;
+    const { bench, owner } = trial;
     await owner.port.up(owner.device, owner.label, { wipesMetadata: false });
     await trial.connect();
     await owner.port.pause();
     owner.fails('reads');
-    await owner.port.copy(geometry, ANYWHERE);
+    await assert.rejects(owner.port.copy(ANYWHERE), UNREADABLE);
+    owner.fails('nothing');
+    const endThrottle = bench.throttleCopies();
+    await owner.port.copy(ANYWHERE);
+    owner.fails('reads');
     await bench.until(
       'the failed read',
       () => owner.port.look().stack?.isSourceUnreadable === true,
@@ -370,34 +403,63 @@ export const MIRROR_PORT_CHECKS: Readonly<Record<string, (trial: Trial) => Promi
     assert.equal(owner.port.look().stack?.hasOwnLegFailed, false);
     owner.fails('nothing');
     await trial.goAlone();
+    endThrottle();
     await owner.port.resume();
   },
-  async 'a flush that the only leg fails is held, and no write follows it'({
-    bench,
-    owner,
-    geometry,
-  }) {
+  async 'a copy that cannot read its source fails no request, even if the link ends too'(trial) {
+    const { bench, owner } = trial;
+    const stack = () => owner.port.look().stack;
+    const endThrottle = bench.throttleCopies();
+    await trial.connect();
+    await owner.port.pause();
+    await owner.port.copy(ANYWHERE);
+    await owner.port.resume();
+    // dm-era now knows these chunks, and needs no commit for them. The copy has passed only the first one.
+    for (const mib of [0, 27, 28])
+      assert.equal(await bench.write(mib, 'before').ended, 'acknowledged');
+    await bench.until(
+      'a part of the copy',
+      () => (stack()?.uncopiedBytes ?? 0) < trial.geometry.dataBytes - MIB,
+    );
+    owner.fails('reads');
+    await bench.until('the failed read', () => stack()?.isSourceUnreadable === true);
+    owner.fails('nothing');
+    const early = bench.write(27, 'early');
+    assert.equal(await bench.read(28).ended, 'acknowledged');
+    await owner.port.hangUp();
+    const requests = [early, bench.write(0, 'copied'), bench.write(28, 'uncopied'), bench.flush()];
+    await bench.until('a failed request', () => stack()?.hasOtherLegFailed === true);
+    assert.equal(await bench.read(28).ended, 'acknowledged');
+    await trial.goAlone();
+    endThrottle();
+    for (const { ended } of requests) assert.equal(await ended, 'acknowledged');
+    assert.deepEqual(
+      [27, 0, 28].map((mib) => owner.textAt(mib)),
+      ['early', 'copied', 'uncopied'],
+    );
+  },
+  async 'a flush that the only leg fails is held, and no write follows it'({ bench, owner }) {
     owner.fails('flushes');
     const failed = bench.flush();
     await bench.until('the failed flush', () => owner.port.look().stack?.hasOwnLegFailed === true);
     assert.equal(failed.end, 'held');
-    await owner.port.refuse(geometry);
-    await owner.port.unguard(geometry);
-    await owner.port.untrack(geometry);
+    await owner.port.refuse();
+    await owner.port.unguard();
+    await owner.port.untrack();
     assert.equal(await failed.ended, 'failed');
     owner.fails('nothing');
     assert.equal(await bench.write(6, 'refused').ended, 'failed');
     await owner.port.down();
     await owner.port.up(owner.device, owner.label, { wipesMetadata: false });
   },
-  async 'the guard holds a failed write of the metadata'({ bench, owner, standby, geometry }) {
+  async 'the guard holds a failed write of the metadata'({ bench, owner, standby }) {
     owner.fails('writes');
     const held = bench.write(6, 'lost');
     await bench.until('the guard', () => owner.port.look().stack?.guard === 'holding');
     assert.equal(held.end, 'held');
-    await owner.port.unguard(geometry);
+    await owner.port.unguard();
     assert.equal(await held.ended, 'failed');
-    await owner.port.untrack(geometry);
+    await owner.port.untrack();
     await owner.port.down();
     owner.fails('nothing');
     await standby.port.fence();

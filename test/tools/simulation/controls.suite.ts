@@ -44,6 +44,11 @@ const CONTROLS: readonly (readonly [Sabotage, RegExp, ScenarioName])[] = [
     /the legs are equal|a current leg has every record/,
     'interrupted copies',
   ],
+  [
+    'restore-keeps-generation',
+    /the legs are equal|a current leg has every record/,
+    'restored legs',
+  ],
   ['export-refuses', /the mirror heals/, 'mirror'],
   ['fsync', /acknowledged/, 'applications'],
 ];

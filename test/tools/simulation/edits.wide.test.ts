@@ -2,6 +2,7 @@
 import { afterEach, expect, it } from 'vitest';
 import type { Command } from '../../../src/cluster/command.ts';
 import type { ResourceDefinition } from '../../../src/cluster/definition.ts';
+import { FEATURE_LEVEL } from '../../../src/cluster/level.ts';
 import { groupOf } from '../../../src/cluster/queries.ts';
 import { changesFor } from '../../../src/cluster/wanted.ts';
 import { checkNextStart } from '../../../src/daemon/adapters/next-start.ts';
@@ -44,7 +45,10 @@ async function serve(...extras: readonly ResourceDefinition[]) {
   });
   startChecked(cluster);
   await until(
-    () => cluster.serving() === 'node1' && state().level === 2 && status().verdict.level === 'ok',
+    () =>
+      cluster.serving() === 'node1' &&
+      state().level === FEATURE_LEVEL &&
+      status().verdict.level === 'ok',
   );
   return processOf('app');
 }

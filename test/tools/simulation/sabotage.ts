@@ -35,6 +35,8 @@ export const ALL_SABOTAGES = [
   'copy-skips-a-chunk',
   /** The checkpoint of a copy claims four chunks too many. */
   'checkpoint-overstates',
+  /** A leg that gets an old image keeps its newest generation. */
+  'restore-keeps-generation',
 ] as const;
 
 export type Sabotage = (typeof ALL_SABOTAGES)[number];

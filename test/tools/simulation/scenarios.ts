@@ -76,6 +76,13 @@ const SCENARIOS = {
   mirror: { family: 'mirror', groups: 1, safetyMs: 12_000 },
   'isolated mirrors': { ...pulsed, family: 'mirror', sickStandby: false, faults: ['isolated'] },
   'sick standbys': { family: 'mirror', sickStandby: true, safetyMs: 20_000 },
+  'restored legs': {
+    ...pulsed,
+    family: 'mirror',
+    sickStandby: false,
+    safetyMs: 20_000,
+    faults: ['leg-snapshot', 'leg-restored', 'leg-fails', 'export-killed', 'move'],
+  },
   'interrupted copies': {
     ...pulsed,
     family: 'mirror',

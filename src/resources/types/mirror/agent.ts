@@ -1,6 +1,6 @@
 /**
  * Agent `mirror`: a group's use of a mirror. The daemon runs the mirror beside the group (`daemon/mirrors/`), because a
- * copy must go on while the group is down. So a start only waits for the mirror, and a stop only for its users.
+ * copy must go on while the group is down. So a start only waits for the mirror, and a stop for its users and a mark.
  *
  * A start also proves that nothing of an earlier epoch still has the device open. Reference: src/mirror/README.md.
  */
@@ -23,6 +23,10 @@ export type LocalMirror = {
   /** Why the device no longer serves. */
   loss(): Problem | null;
   isOpen(): boolean;
+  /** Names the device, and what has it open. */
+  describeUsers(): Promise<string>;
+  /** Commits that both legs have all writes so far, if they do. It resolves within that time in any case. */
+  mark(withinMs: Millis): Promise<void>;
   /** A user of the device may be waiting for a write that only a commit can release. */
   mayAwaitLog(): boolean;
   /** Why this node could not take the mirror. It reads the disk. */
@@ -75,7 +79,7 @@ class MirrorAgent {
     if (this.#taken.has(mirrorKey(name))) return OK;
     const mirror = this.#mirrors.of(name);
     const isFree = await this.#isClosedWithin(mirror, definition.monitorTimeoutMs / 4, context);
-    if (!isFree && !mirror.mayAwaitLog()) return inUse(name);
+    if (!isFree && !mirror.mayAwaitLog()) return await inUse(mirror);
     // A process also waits if the own disk hangs, and no commit would end that.
     const fault = await mirror.checkLeg();
     if (isFree || fault !== null) return outcomeOf(fault);
@@ -92,7 +96,7 @@ class MirrorAgent {
     const problem = await mirror.take(context.signal);
     if (problem !== null) return outcomeOf(problem);
     if (!(await this.#isClosedWithin(mirror, definition.startTimeoutMs, context)))
-      return inUse(name);
+      return await inUse(mirror);
     return this.adopt(definition, context);
   }
 
@@ -104,10 +108,13 @@ class MirrorAgent {
   }
 
   async stop(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
-    const name = nameOf(definition, context);
+    const mirror = this.#mirrors.of(nameOf(definition, context));
     const withinMs = definition.stopTimeoutMs * PATIENCE;
-    const isClosed = await this.#isClosedWithin(this.#mirrors.of(name), withinMs, context);
-    return isClosed ? this.forget(definition, context) : inUse(name);
+    const untilMs = this.#clock.now() + withinMs;
+    if (!(await this.#isClosedWithin(mirror, withinMs, context))) return await inUse(mirror);
+    // Otherwise the copy after the next start would repeat up to a minute of writes.
+    await mirror.mark(untilMs - this.#clock.now());
+    return this.forget(definition, context);
   }
 
   forget(definition: ResourceDefinition, context: ActionContext): Outcome {
@@ -159,6 +166,6 @@ function outcomeOf(problem: Problem | null): Outcome {
   return problem === null ? OK : failed(problem.code, problem.detail);
 }
 
-function inUse(name: MirrorName): Outcome {
-  return failed('DISK_IN_USE', `something still has the device of ${mirrorKey(name)} open`);
+async function inUse(mirror: LocalMirror): Promise<Outcome> {
+  return failed('DISK_IN_USE', await mirror.describeUsers());
 }

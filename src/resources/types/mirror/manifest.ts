@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { isName } from '../../../cluster/name.ts';
 import { isComposite } from '../../../lib/equal.ts';
 import { type Manifest, seconds } from '../../manifest.ts';
-import { parsed } from '../../values.ts';
+import { name, parsed, words } from '../../values.ts';
 
 const LEG = /^([^=]+)=\/dev\/[^\0\s]+$/;
 
@@ -22,13 +22,28 @@ const legs = parsed(
   { type: ['object', 'array'] },
 );
 
+const command = words.refine(
+  ([program]) => program?.startsWith('/'),
+  'expected an absolute path as the first word',
+);
+
 export const manifest: Manifest = {
   summary: 'Two local disks on two nodes that hold the same data. It needs no shared storage.',
   class: 'disk',
   // A label keeps two mirrors from using one disk.
   claims: [],
-  schema: z.strictObject({ legs }),
+  schema: z.strictObject({
+    legs,
+    interconnect: name.optional(),
+    'before-copy': command.optional(),
+  }),
   timeouts: seconds({ start: 15, stop: 5, interval: 2, monitor: 4 }),
-  descriptions: { legs: 'The disk of each of the two nodes that can run the group.' },
+  descriptions: {
+    legs: 'The disk of each of the two nodes that can run the group.',
+    interconnect:
+      'The interconnect that carries the data while it works. Default: the first by name.',
+    'before-copy':
+      'A command that must succeed on the node of a stale leg before a copy overwrites that leg.',
+  },
   createAgent: null,
 };

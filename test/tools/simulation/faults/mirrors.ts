@@ -60,7 +60,39 @@ const bothLosePower: Fault = {
   },
 };
 
-export const mirrorFaults: readonly Fault[] = [...legFaults, exportKilled, longCopy, bothLosePower];
+const legSnapshot: Fault = {
+  name: 'leg-snapshot',
+  rate: 8,
+  longestMs: 1,
+  begin: ({ cluster, group }) => {
+    for (const node of LEG_NODES) cluster.mirrorUnder(group)?.takeImage(node);
+    return undefined;
+  },
+};
+
+/** The machine is off meanwhile. Other faults have often formatted the era metadata since the image was taken. */
+const legRestored: Fault = {
+  name: 'leg-restored',
+  rate: 8,
+  longestMs: 700,
+  begin: ({ cluster, group, machine, amount }) => {
+    const mirror = cluster.mirrorUnder(group);
+    machine.powerOff(amount % 4);
+    return () => {
+      mirror?.restoreImage(machine.name, amount);
+      machine.powerOn();
+    };
+  },
+};
+
+export const mirrorFaults: readonly Fault[] = [
+  ...legFaults,
+  exportKilled,
+  longCopy,
+  bothLosePower,
+  legSnapshot,
+  legRestored,
+];
 
 const LONGEST_STANDBY_FAULT_MS: Millis = 8_000;
 const OF_THE_STANDBY = ['power-loss', 'daemon-killed', 'machine-frozen', 'daemon-stopped'];

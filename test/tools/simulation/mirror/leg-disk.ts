@@ -1,4 +1,5 @@
 /** A local disk with a volatile cache. The unit of a write is one chunk, which a power loss never tears. */
+import type { Generation } from '../../../../src/cluster/mirror-generation.ts';
 import type { Epoch, Millis } from '../../../../src/lib/ids.ts';
 import type { Random } from '../../../../src/lib/random.ts';
 import { geometryOf, MIB, SMALLEST_LEG_BYTES } from '../../../../src/mirror/geometry.ts';
@@ -8,8 +9,10 @@ import { Condition } from './condition.ts';
 
 export const LEG_BYTES = SMALLEST_LEG_BYTES;
 export const BLOCK_BYTES = 512;
+export const FORMAT = { version: 2, legBytes: LEG_BYTES, blockBytes: BLOCK_BYTES } as const;
+export const GEOMETRY = geometryOf(FORMAT);
 /** The era metadata follow the chunks of the data. */
-export const METADATA = geometryOf(LEG_BYTES).dataBytes / MIB;
+export const METADATA = GEOMETRY.dataBytes / MIB;
 export const DATA_CHUNKS = Array.from({ length: METADATA }, (_, chunk) => chunk);
 
 export type Page = { readonly epoch: Epoch; readonly records: readonly string[] };
@@ -20,6 +23,8 @@ export type Content = Page | Metadata | null;
 
 export type Request =
   | { readonly kind: 'write' | 'copy'; readonly chunk: number; readonly content: Content }
+  /** It is durable at once. */
+  | { readonly kind: 'generation'; readonly generation: Generation }
   | { readonly kind: 'flush' | 'read' | 'rewrite' };
 export const FLUSH: Request = { kind: 'flush' };
 export const READ: Request = { kind: 'read' };
@@ -39,6 +44,7 @@ const FAILED_BY: Readonly<Record<Request['kind'], DiskTrouble>> = {
   write: 'fails-writes',
   copy: 'fails-writes',
   rewrite: 'fails-writes',
+  generation: 'fails-writes',
   flush: 'fails-flushes',
 };
 
@@ -46,8 +52,14 @@ const SERVICE_MS: Millis = 0.25;
 /** Too short to count as a hang. */
 const CRAWLING_MS: Millis = 2_500;
 
+/** A snapshot of the medium. */
+export type Image = Pick<LegDisk, 'label' | 'generation'> & {
+  readonly medium: ReadonlyMap<number, Content>;
+};
+
 export class LegDisk {
   label: Label | null = null;
+  generation: Generation | null = null;
   #trouble: DiskTrouble = 'none';
   readonly #medium = new Map<number, Content>();
   readonly #cache = new Map<number, Content>();
@@ -73,6 +85,7 @@ export class LegDisk {
     }
     if (this.#trouble === 'fails' || this.#trouble === FAILED_BY[request.kind]) return false;
     if (request.kind === 'flush') this.#destage(() => true);
+    if (request.kind === 'generation') this.generation = request.generation;
     if ('chunk' in request) this.#cache.set(request.chunk, request.content);
     if (request.kind === 'write' && isPage(request.content)) this.#landed(request.content);
     return true;
@@ -99,6 +112,17 @@ export class LegDisk {
   put(chunk: number, content: Content): void {
     this.#cache.delete(chunk);
     this.#medium.set(chunk, content);
+  }
+
+  get image(): Image {
+    return { label: this.label, generation: this.generation, medium: new Map(this.#medium) };
+  }
+
+  /** The machine must be off. */
+  restore({ label, generation, medium }: Image): void {
+    Object.assign(this, { label, generation });
+    this.#medium.clear();
+    for (const [chunk, content] of medium) this.#medium.set(chunk, content);
   }
 
   losePower(random: Random): void {

@@ -4,12 +4,12 @@ import type { ClusterState } from '../../../../src/cluster/state.ts';
 import type { Epoch, Millis } from '../../../../src/lib/ids.ts';
 import { getOrInsert } from '../../../../src/lib/map.ts';
 import type { Random } from '../../../../src/lib/random.ts';
-import type { HeldMirror } from '../../../../src/mirror/port.ts';
+import type { BeforeCopyCommand } from '../../../../src/mirror/port.ts';
 import { MirrorChecker } from '../checkers/mirror.ts';
 import type { Cluster } from '../cluster.ts';
 import type { Kernel } from '../kernel.ts';
 import type { Machine } from '../machine.ts';
-import { BLOCK_BYTES, DATA_CHUNKS, LEG_BYTES, LegDisk, METADATA } from './leg-disk.ts';
+import { DATA_CHUNKS, FORMAT, type Image, LegDisk, METADATA } from './leg-disk.ts';
 import type { Export, Link } from './link.ts';
 import { MirrorMount } from './mirror-mount.ts';
 import type { Stack } from './stack.ts';
@@ -38,6 +38,12 @@ export class SimulatedMirror {
   readonly #kernels = new WeakMap<Kernel, KernelMirror>();
   readonly #random: Random;
   #throttles = 0;
+  /** Stands in for the operator's command. */
+  beforeCopy: (command: BeforeCopyCommand) => Promise<void> = async () => {};
+  /** How many generations the log has committed, and the last one. */
+  #generations = { count: 0, last: '' };
+  /** By node, oldest first. */
+  readonly #images = new Map<string, { readonly image: Image; readonly generations: number }[]>();
 
   constructor(cluster: Cluster, group: string, random: Random) {
     this.cluster = cluster;
@@ -70,6 +76,31 @@ export class SimulatedMirror {
     return () => this.#disks.get(node)?.set(device, leg);
   }
 
+  takeImage(node: string): void {
+    const taken = { image: this.disk(node).image, generations: this.#generations.count };
+    if (taken.image.label !== null) getOrInsert(this.#images, node, () => []).push(taken);
+  }
+
+  /**
+   * Gives the disk of a machine that is off an earlier image; `choice` picks one. False: it has done nothing, because
+   * there is none, or only an operator could help afterwards, or docs/mirror.md says that this image may pass.
+   */
+  restoreImage(node: string, choice = 0): boolean {
+    const { current } = this.checker;
+    const isCurrent = current.includes(node);
+    // The first generation after the image may have been written before it.
+    const images = (this.#images.get(node) ?? []).filter(
+      ({ generations }) => !isCurrent || generations + 2 <= this.#generations.count,
+    );
+    const image = images[choice % images.length]?.image;
+    if (image === undefined || this.on(node) !== null || (isCurrent && current.length < 2))
+      return false;
+    const disk = this.disk(node);
+    const { generation } = this.cluster.sabotage.has('restore-keeps-generation') ? disk : image;
+    disk.restore({ ...image, generation });
+    return true;
+  }
+
   get copyPauseMs(): Millis {
     return this.#throttles > 0 ? COPY_PAUSE_MS.throttled : COPY_PAUSE_MS.usual;
   }
@@ -88,9 +119,9 @@ export class SimulatedMirror {
     return held;
   }
 
-  heldBy(kernel: Kernel): readonly HeldMirror[] {
+  heldBy(kernel: Kernel): readonly MirrorName[] {
     const isHeld = Object.values(this.inKernel(kernel)).some((part) => part !== null);
-    return isHeld ? [{ name: this.name, legBytes: LEG_BYTES }] : [];
+    return isHeld ? [this.name] : [];
   }
 
   /** Null: the machine has no power. */
@@ -120,6 +151,9 @@ export class SimulatedMirror {
 
   committed(state: ClusterState): void {
     const mirror = mirrorOf(state, this.name);
+    const last = JSON.stringify(mirror?.generation ?? null);
+    if (last !== this.#generations.last)
+      this.#generations = { count: this.#generations.count + 1, last };
     this.checker.committed(mirror ? currentLegs(mirror) : [], state.groups[this.group]);
   }
 
@@ -170,15 +204,14 @@ export class SimulatedMirror {
 
   async #tryToCreate({ runtime, name: source }: Machine, cluster: string): Promise<void> {
     const id = `mirror-${this.group}`;
-    const size = { legBytes: LEG_BYTES, blockBytes: BLOCK_BYTES };
     const legIds: Record<string, string> = {};
     for (const node of LEG_NODES) {
-      const label = { cluster, mirror: id, node, leg: `leg-${this.group}-${node}`, ...size };
+      const label = { cluster, mirror: id, node, leg: `leg-${this.group}-${node}`, ...FORMAT };
       const question = { kind: 'mirror-label', ...this.name, device: null, label } as const;
       if ((await runtime.questions.ask(node, question)).problem !== null) return;
       legIds[node] = label.leg;
     }
     const leg = { ...this.name, node: source, by: 'simulation' };
-    await runtime.submit({ kind: 'mirror-create', ...leg, id, ...size, legIds }, RETRY_MS);
+    await runtime.submit({ kind: 'mirror-create', ...leg, id, ...FORMAT, legIds }, RETRY_MS);
   }
 }

@@ -13,15 +13,7 @@ import {
 } from '../../contract/mirror-port.ts';
 import { Cluster } from '../cluster.ts';
 import { scriptOf } from '../script.ts';
-import {
-  BLOCK_BYTES,
-  FLUSH,
-  isPage,
-  LEG_BYTES,
-  type LegDisk,
-  type Page,
-  type Request,
-} from './leg-disk.ts';
+import { FLUSH, FORMAT, isPage, type LegDisk, type Page, READ, type Request } from './leg-disk.ts';
 import { legDeviceOf } from './mirror.ts';
 import { SimulatedMirrorPort } from './port.ts';
 
@@ -48,8 +40,7 @@ class SimulatedSide implements Side {
       mirror: 'm',
       node,
       leg: node,
-      legBytes: LEG_BYTES,
-      blockBytes: BLOCK_BYTES,
+      ...FORMAT,
     };
     this.disk = mirror.disk(node);
     this.port = this.#openPort();
@@ -93,6 +84,10 @@ const bench: MirrorBench = {
   standby,
   end: { host: '10.1.0.2', secret: 'a'.repeat(64) },
   write: (mib, text) => toTop({ kind: 'write', chunk: mib, content: pageOf(text) }),
+  read() {
+    const { disk, kernel } = assertDefined(mirror.on('node1')?.stack, 'a stack').pair.options;
+    return new TopRequest(disk.perform(READ, kernel));
+  },
   flush: () => toTop(FLUSH),
   holdExport() {
     standby.disk.setTrouble('hangs');

@@ -3,18 +3,28 @@
  * daemon. Each call has steps, and a daemon that dies between two of them leaves the call half done.
  */
 import type { Differences } from '../../../../src/cluster/mirror.ts';
+import type { Generation } from '../../../../src/cluster/mirror-generation.ts';
 import { assert, assertDefined } from '../../../../src/lib/assert.ts';
 import { HoldfastError } from '../../../../src/lib/error.ts';
 import type { Millis } from '../../../../src/lib/ids.ts';
+import type { ProblemCode } from '../../../../src/lib/problems.ts';
 import { chunksToCopy } from '../../../../src/mirror/copy-plan.ts';
-import { type Geometry, MIB } from '../../../../src/mirror/geometry.ts';
+import { MIB } from '../../../../src/mirror/geometry.ts';
 import { type Label, whyOtherLeg } from '../../../../src/mirror/label.ts';
-import type { Checkpoint, Facts, LinkEnd, MirrorPort, Table } from '../../../../src/mirror/port.ts';
+import type {
+  BeforeCopyCommand,
+  Checkpoint,
+  Facts,
+  LinkEnd,
+  MirrorPort,
+  Table,
+} from '../../../../src/mirror/port.ts';
 import type { Parts } from '../world.ts';
 import {
   BLOCK_BYTES,
   DATA_CHUNKS,
   FLUSH,
+  GEOMETRY,
   LEG_BYTES,
   type LegDisk,
   METADATA,
@@ -61,20 +71,30 @@ export class SimulatedMirrorPort implements MirrorPort {
   async readDisk(device: string) {
     const disk = await this.#use(this.#diskAt(device), READ);
     const isBlank = disk.content(0) === null;
-    return { bytes: LEG_BYTES, blockBytes: BLOCK_BYTES, label: disk.label, isBlank };
+    const { label, generation, metadata } = disk;
+    return {
+      bytes: LEG_BYTES,
+      blockBytes: BLOCK_BYTES,
+      label,
+      isBlank,
+      generation,
+      era: metadata?.era ?? null,
+    };
   }
 
   async writeLabel(device: string, label: Label): Promise<void> {
     this.#refuseIfClaimed();
     const disk = await this.#use(this.#diskAt(device), FLUSH);
     disk.label = label;
+    disk.generation = null;
     disk.put(METADATA, null);
   }
 
   async readLeg(device: string, { flushes }: { readonly flushes: boolean }) {
     const disk = this.#held.stack?.pair.options.disk ?? this.#diskAt(device);
-    const { label, metadata } = await this.#use(disk, flushes ? FLUSH : READ);
-    return { label, era: metadata?.era ?? null, isSound: metadata !== null };
+    const { label, generation, metadata } = await this.#use(disk, flushes ? FLUSH : READ);
+    const writtenInEra = metadata && Math.max(0, ...Object.values(metadata.written));
+    return { label, bytes: LEG_BYTES, generation, era: metadata?.era ?? null, writtenInEra };
   }
 
   async tryWrite(device: string, label: Label): Promise<void> {
@@ -84,6 +104,14 @@ export class SimulatedMirrorPort implements MirrorPort {
 
   async probe(): Promise<void> {
     if (this.#held.stack !== null) await this.#use(this.#held.stack.pair.options.disk, READ);
+  }
+
+  async describeUsers(): Promise<string> {
+    return 'the top device is open: a mount';
+  }
+
+  async runBeforeCopy(command: BeforeCopyCommand): Promise<void> {
+    await this.#step(this.#mirror.beforeCopy(command));
   }
 
   async export(device: string, label: Label, { host: address, secret }: LinkEnd): Promise<number> {
@@ -124,7 +152,7 @@ export class SimulatedMirrorPort implements MirrorPort {
     this.#held.link = null;
   }
 
-  async connect(_: Geometry, pairing: number, end: LinkEnd & { readonly port: number }) {
+  async connect(pairing: number, end: LinkEnd & { readonly port: number }) {
     assert(this.#held.link === null, 'a mirror has one link');
     await this.#step();
     const { network, sabotage } = this.#mirror.cluster;
@@ -186,10 +214,21 @@ export class SimulatedMirrorPort implements MirrorPort {
   async #beginFlushedEra(): Promise<number> {
     const stack = this.#stack;
     await this.resume();
-    const flush = stack.perform(FLUSH);
-    await this.#step(flush);
-    if (!(await flush)) throw ioError();
+    await this.#require(stack.pair.perform(FLUSH), 'MIRROR_LEG_UNREADABLE');
     return stack.era;
+  }
+
+  async writeGeneration(
+    next: Omit<Generation, 'count'>,
+    legs: 'own' | 'both',
+  ): Promise<Generation> {
+    const { disk, kernel } = this.#stack.pair.options;
+    const generation = { ...next, count: (disk.generation?.count ?? 0) + 1 };
+    const request = { kind: 'generation', generation } as const;
+    await this.#require(disk.perform(request, kernel), 'MIRROR_LEG_FAILED');
+    if (legs === 'both')
+      await this.#require(this.#held.link?.perform(request), 'MIRROR_LINK_FAILED');
+    return generation;
   }
 
   untrack(): Promise<void> {
@@ -206,9 +245,10 @@ export class SimulatedMirrorPort implements MirrorPort {
     return offsets.filter((offset) => offset >= from && offset < from + bytes);
   }
 
-  async copy(geometry: Geometry, differences: Differences): Promise<void> {
+  async copy(differences: Differences): Promise<void> {
     assert(this.look().stack?.isPaused === true, 'a copy begins while the top device is paused');
-    const chunks = chunksToCopy(geometry, differences, (era) => this.#stack.writtenSince(era));
+    await this.#use(this.#stack.pair.options.disk, READ);
+    const chunks = chunksToCopy(GEOMETRY, differences, (era) => this.#stack.writtenSince(era));
     const skips = this.#mirror.cluster.sabotage.has('copy-skips-a-chunk');
     await this.#changeTable('copying', [METADATA, ...(skips ? chunks.slice(0, -1) : chunks)]);
   }
@@ -275,10 +315,13 @@ export class SimulatedMirrorPort implements MirrorPort {
     await this.#parts.clock.after(STEP_MS);
   }
 
-  async #use(disk: LegDisk, request: Request): Promise<LegDisk> {
-    const work = disk.perform(request, this.#parts.kernel.clock);
+  async #require(work: Promise<boolean> | undefined, code: ProblemCode): Promise<void> {
     await this.#step(work);
-    if (!(await work)) throw ioError();
+    if (!(await work)) throw new HoldfastError(code, { detail: 'an I/O error' });
+  }
+
+  async #use(disk: LegDisk, request: Request): Promise<LegDisk> {
+    await this.#require(disk.perform(request, this.#parts.kernel.clock), 'MIRROR_LEG_UNREADABLE');
     return disk;
   }
 
@@ -299,8 +342,4 @@ export class SimulatedMirrorPort implements MirrorPort {
   #diskAt(device: string): LegDisk {
     return this.#mirror.disk(this.#parts.machine.name, device);
   }
-}
-
-function ioError(): HoldfastError {
-  return new HoldfastError('MIRROR_LEG_UNREADABLE', { detail: 'an I/O error' });
 }
