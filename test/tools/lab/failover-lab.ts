@@ -116,7 +116,7 @@ async function howToRun(
     const environment = { ...underSystemd, HOLDFAST_SELF_FENCE: selfFence };
     return {
       unit: {
-        program: await bundledProgram(mutant),
+        program: options.program ?? (await bundledProgram(mutant)),
         loadsModules: lab.kind === 'kernel',
         environment,
       },

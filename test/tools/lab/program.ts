@@ -7,6 +7,7 @@ import { createHash, randomUUID } from 'node:crypto';
 import {
   existsSync,
   mkdirSync,
+  mkdtempDisposableSync,
   readdirSync,
   readFileSync,
   renameSync,
@@ -14,9 +15,11 @@ import {
   statSync,
   writeFileSync,
 } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { buildSync, type Plugin } from 'esbuild';
-import { bundle, packageVersion } from '../../../config/package/bundle.ts';
+import { type Bundle, bundle, packageVersion } from '../../../config/package/bundle.ts';
+import { layPrevious } from '../../e2e/support/releases.ts';
 import { mutatedFiles } from '../mutants/catalogue.ts';
 import { repositoryRoot } from './kernel/index.ts';
 import type { Machine } from './lab.ts';
@@ -29,9 +32,17 @@ const built = new Map<string | undefined, Promise<string>>();
 
 /** The path of its `holdfast.js`, built on first use. A mutant goes into daemon and guardian alike. */
 export function bundledProgram(mutant?: string): Promise<string> {
-  const program = built.get(mutant) ?? build(mutant === undefined ? [] : [mutantPlugin(mutant)]);
+  const program =
+    built.get(mutant) ?? build({ plugins: mutant === undefined ? [] : [mutantPlugin(mutant)] });
   built.set(mutant, program);
   return program;
+}
+
+/** The same for the release with which the upgrade tests begin. */
+export async function previousProgram(): Promise<string> {
+  using source = mkdtempDisposableSync(join(tmpdir(), 'holdfast-previous-'));
+  layPrevious(source.path);
+  return await build({ source: source.path });
 }
 
 /** The shell command `holdfast ARGUMENTS` on a node. The caller may append arguments. */
@@ -89,10 +100,10 @@ function mutantPlugin(name: string): Plugin {
   };
 }
 
-async function build(plugins: readonly Plugin[]): Promise<string> {
+async function build(options: Pick<Bundle, 'plugins' | 'source'>): Promise<string> {
   const building = join(programs, `building-${process.pid}`);
   mkdirSync(programs, { recursive: true });
-  await bundle({ version: packageVersion(), outDirectory: building, plugins });
+  await bundle({ version: packageVersion(), outDirectory: building, ...options });
   const hash = createHash('sha256');
   for (const file of ['holdfast.js', 'guardian.js', 'unmounter.js'])
     hash.update(readFileSync(join(building, file)));

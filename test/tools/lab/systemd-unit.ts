@@ -46,16 +46,21 @@ export async function systemctl(
   );
 }
 
-function startSystemd({ program, loadsModules, environment }: UnitOptions): string {
-  const variables = Object.entries({ ...environment, HOLDFAST_LOG_FORMAT: 'json' });
-  const assignments = variables.map(([name, value]) => `${name}=${value}`).join(' ');
+/** A shell command that puts a bundle where the unit looks for it. It lasts until the next boot. */
+export function installCommand(program: string): string {
   const wrapper = (name: string, path: string) =>
     `rm -f ${path}; printf '#!/bin/sh\\nexec ${process.execPath} ${dirname(program)}/${name}.js "$@"\\n' > ${path}
      chmod 755 ${path}`;
+  return `${wrapper('holdfast', '/usr/bin/holdfast')}
+    ${wrapper('guardian', '/usr/lib/holdfast/guardian')}`;
+}
+
+function startSystemd({ program, loadsModules, environment }: UnitOptions): string {
+  const variables = Object.entries({ ...environment, HOLDFAST_LOG_FORMAT: 'json' });
+  const assignments = variables.map(([name, value]) => `${name}=${value}`).join(' ');
   return `set -e
     mkdir -p /usr/lib/holdfast /run/systemd/system ${UNITS}/holdfast.service.d
-    ${wrapper('holdfast', '/usr/bin/holdfast')}
-    ${wrapper('guardian', '/usr/lib/holdfast/guardian')}
+    ${installCommand(program)}
     cp $HOLDFAST_ROOT/config/systemd/holdfast.service ${UNITS}
     ${loadsModules ? `cp /lib/systemd/system/modprobe@.service ${UNITS}` : ''}
     printf '%s\\n' [Service] StandardOutput=append:/lab/daemon.log StandardError=inherit \\

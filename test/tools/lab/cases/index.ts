@@ -8,9 +8,12 @@ import { GROUP_VERB_CASES } from './group-verbs.ts';
 import { GROWTH_CASES } from './growth.ts';
 import { HICCUP_CASES } from './hiccups.ts';
 import { LAPSE_CASES } from './lapses.ts';
+import { LARGE_LEG_CASES } from './large-legs.ts';
 import { LOCAL_USER_CASES } from './local-users.ts';
 import { LONG_LEASE_CASES } from './long-leases.ts';
+import { MIRROR_UPKEEP_CASES } from './mirror-upkeep.ts';
 import { MIRROR_CASES } from './mirrors.ts';
+import { OLD_LEG_CASES } from './old-legs.ts';
 import { OUTAGE_CASES } from './outages.ts';
 import { OWN_TOOL_CASES } from './own-tools.ts';
 import { OWNER_CASES } from './owners.ts';
@@ -43,6 +46,9 @@ export const CASES: readonly Case[] = [
   ...TWO_SERVER_CASES,
   ...MIRROR_CASES,
   ...SICK_LEG_CASES,
+  ...OLD_LEG_CASES,
+  ...LARGE_LEG_CASES,
+  ...MIRROR_UPKEEP_CASES,
   ...SERVICE_CASES,
   ...UPLOAD_CASES,
   ...OWN_TOOL_CASES,

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 import { assertDefined } from '../../../../src/lib/assert.ts';
-import { geometryOf, LABEL_BYTES, MIB } from '../../../../src/mirror/geometry.ts';
+import { geometryOf, MIB } from '../../../../src/mirror/geometry.ts';
 import { daemonFiles } from '../daemon-command.ts';
 import { daemonPid, endForRestart, hasOtherDaemon, whenDaemonWaits } from '../daemon-process.ts';
 import { type Fault, isAt, NOTHING_TO_HEAL } from '../faults/fault.ts';
@@ -16,7 +16,7 @@ import type { Machine } from '../lab.ts';
 import { MESH_PORT } from '../lab-config.ts';
 import { flushLocalDisks, localDevice, localImage } from '../local-disks.ts';
 import type { Round } from '../loop/round.ts';
-import type { SiteChoice } from '../loop/site.ts';
+import type { SiteChoice, SiteGroup } from '../loop/site.ts';
 import { holdfastCommand } from '../program.ts';
 import { isReplayed } from '../recording/log-tail.ts';
 import { MIRROR, mirror, stackOnMirror } from '../setups/mirror.ts';
@@ -35,7 +35,8 @@ import {
 } from './steps.ts';
 
 /** Small, because the first copy is a full one. */
-const DISK_MB = 64;
+export const DISK_MB = 64;
+export const GEOMETRY = geometryOf({ version: 2, legBytes: DISK_MB * MIB });
 export const ON_A_MIRROR: SiteChoice = {
   setup: {
     ...mirror,
@@ -46,12 +47,12 @@ export const ON_A_MIRROR: SiteChoice = {
 
 export const BLOCK_BYTES = 4_096;
 /** The last block of the mirror's device, which the small file system above it never uses. */
-const FREE_BLOCK = geometryOf(DISK_MB * MIB).dataBytes / BLOCK_BYTES - 1;
-export const FREE_BLOCK_OF_LEG = FREE_BLOCK + LABEL_BYTES / BLOCK_BYTES;
+const FREE_BLOCK = GEOMETRY.dataBytes / BLOCK_BYTES - 1;
+export const FREE_BLOCK_OF_LEG = FREE_BLOCK + GEOMETRY.dataAt / BLOCK_BYTES;
 const WITNESS_PORT = 7_401;
 /** A server that cannot serve leaves the witness to the other one for at least this long. */
 const DEFERS_MS = 25_000;
-const EXPORT_PORTS = '7900-7999';
+export const EXPORT_PORTS = '7900-7999';
 
 const scribble = (device: string, block: number) =>
   `dd if=/dev/urandom of=${device} bs=${BLOCK_BYTES} seek=${block} count=1 oflag=direct conv=nocreat,fsync status=none`;
@@ -59,7 +60,7 @@ const scribble = (device: string, block: number) =>
 export const legOf = ({ group }: Round, { id }: Machine): number => group.legs?.[id - 1] ?? 0;
 
 /** Routing rules for the node's own TCP packets, in this order. The kernel of a guest has no nftables for IPv4. */
-const routing =
+export const routing =
   (...rules: readonly string[]): Fault['inject'] =>
   async ({ site, node }) => {
     const change = (verb: string) =>
@@ -539,16 +540,54 @@ async function splitInCopy(round: Round): Promise<void> {
   await answered(round);
 }
 
-/** Each server owns one group, and exports its leg of the other one. */
-async function losePowerWithTwoMirrors(round: Round): Promise<void> {
+/** Afterwards each server owns one group, and exports its leg of the other one. Returns the second group. */
+async function mirrorBothWays(round: Round): Promise<SiteGroup> {
   const { site } = round;
-  const { owner, standby, epoch } = round.roles();
+  const { owner, standby } = round.roles();
   const second = assertDefined(site.groups[1], 'the second group');
   if (site.ownerOf(second).node === owner.id) {
     await round.inject(move, standby, { lasts: 0, group: second });
     await round.until('the second group has moved', () => site.ownerOf(second).node === standby.id);
     await round.recover();
   }
+  return second;
+}
+
+/** The code of the running programs counts as available. So with 20 MB, the kernel kills the shell of this case. */
+const PRESSURE = { freeKib: 100_000, seconds: 45 } as const;
+
+/** Each node can free its dirty pages only through the other node's export, which needs memory too. */
+async function writeUnderMemoryPressure(round: Round): Promise<void> {
+  const { site } = round;
+  await mirrorBothWays(round);
+  const press = async (group: SiteGroup) => {
+    const node = site.lab.guest(site.ownerOf(group).node);
+    const file = `${group.directories[0]}/noise`;
+    const output = await node.ok(
+      `set -e; dmesg --clear; mkdir -p /run/hog; mount -t tmpfs -o size=100% hog /run/hog
+      yes | head -c 32M > /run/hog/noise
+      fallocate -l $(awk '/MemAvailable/ { print $2 - ${PRESSURE.freeKib} }' /proc/meminfo)K /run/hog/ballast
+      scanned() { awk '/^pgscan_(kswapd|direct) / { sum += $2 } END { print sum }' /proc/vmstat; }
+      before=$(scanned); end=$(($(date +%s) + ${PRESSURE.seconds})); files=0
+      while [ $(date +%s) -lt $end ]; do cp /run/hog/noise ${file}; files=$((files + 1)); done
+      echo $files $(($(scanned) - before)); umount /run/hog; rm ${file}`,
+      round.limitMs,
+    );
+    const [files = 0, scanned = 0] = output.split(' ').map(Number);
+    round.check(`${node.name} was short of memory`, scanned > 0, `it scanned ${scanned} pages`);
+    round.check(`${node.name} went on writing`, files > 1, `${32 * files} MiB`);
+    const complaints = await node.ok(
+      `dmesg | grep -E 'Out of memory|allocation failure|blocked for' || true`,
+    );
+    round.check(`the kernel of ${node.name} has not complained`, complaints === '', complaints);
+  };
+  await Promise.all(site.groups.map(press));
+}
+
+async function losePowerWithTwoMirrors(round: Round): Promise<void> {
+  const { site } = round;
+  const second = await mirrorBothWays(round);
+  const { owner, epoch } = round.roles();
   const before = site.ownerOf(second).epoch;
   await round.inject(powerLoss, owner);
   await servedElsewhere(round, owner, epoch);
@@ -568,6 +607,8 @@ export const onMirror = (
   site,
   play,
 });
+
+const TWO_MIRRORS: SiteChoice = { ...ON_A_MIRROR, workloads: [ledger, ledger] };
 
 export const MIRROR_CASES: readonly Case[] = [
   onMirror('restart', 'a restart of both daemons keeps the pairing', restartDaemons),
@@ -649,10 +690,13 @@ export const MIRROR_CASES: readonly Case[] = [
     'two-groups',
     'two servers mirror to each other, and one dies',
     losePowerWithTwoMirrors,
-    {
-      ...ON_A_MIRROR,
-      workloads: [ledger, ledger],
-    },
+    TWO_MIRRORS,
+  ),
+  onMirror(
+    'two-short-of-memory',
+    'two servers mirror to each other under memory pressure',
+    writeUnderMemoryPressure,
+    TWO_MIRRORS,
   ),
   onMirror('stack', 'a partition, LVM and LUKS on a mirror fail over', ownerHas(powerLoss), {
     ...ON_A_MIRROR,

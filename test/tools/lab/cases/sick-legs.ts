@@ -3,16 +3,18 @@ import { METADATA_BYTES } from '../../../../src/mirror/geometry.ts';
 import { daemonPid, endForRestart } from '../daemon-process.ts';
 import type { Fault } from '../faults/fault.ts';
 import { powerLoss } from '../faults/machine.ts';
-import { diskCrawl, diskSluggish, writeErrors } from '../faults/mirror.ts';
+import { badSector, diskCrawl, diskSluggish, writeErrors } from '../faults/mirror.ts';
 import { groupStop, stop } from '../faults/operator.ts';
 import type { Machine } from '../lab.ts';
 import { localDevice, setLocalDisks, spoilBlock, unplug } from '../local-disks.ts';
 import type { Round } from '../loop/round.ts';
 import type { Case } from './case.ts';
+import { legsAreFree, mirrorWhen } from './mirror-steps.ts';
 import {
   addWriteProbe,
   BLOCK_BYTES,
   FREE_BLOCK_OF_LEG,
+  GEOMETRY,
   leaveOwnerAlone,
   legOf,
   ON_A_MIRROR,
@@ -34,9 +36,9 @@ import {
 const LONGEST_CRAWL_MS = 25_000;
 
 const IN_DATA = FREE_BLOCK_OF_LEG * BLOCK_BYTES;
-const IN_METADATA = IN_DATA + METADATA_BYTES / 2;
+const IN_METADATA = GEOMETRY.metadataAt + METADATA_BYTES / 2;
 
-const badSector = (round: Round, offsetBytes: number, fails: 'reads' | 'writes' = 'reads') =>
+const spoiled = (round: Round, offsetBytes: number, fails: 'reads' | 'writes' = 'reads') =>
   hiccup('bad-sector', async ({ site, node }) => {
     site.hasHadIoErrors = true;
     await spoilBlock(node, legOf(round, node), offsetBytes, fails);
@@ -96,10 +98,7 @@ const startsElsewhere =
     const { owner, epoch } = round.roles();
     const preferred = round.site.lab.guest(1);
     const start = await round.inject(groupStop, owner);
-    await round.until(
-      'the stack is gone',
-      async () => !(await owner.ok('dmsetup ls')).includes('holdfast+'),
-    );
+    await legsAreFree(round);
     await round.inject(faultOf(round), preferred);
     await start();
     await said(round, preferred, /^history: takeover-failed/);
@@ -108,7 +107,7 @@ const startsElsewhere =
 
 async function failOverToBadMetadata(round: Round): Promise<void> {
   const { owner, standby, epoch } = round.roles();
-  await round.inject(badSector(round, IN_METADATA), standby);
+  await round.inject(spoiled(round, IN_METADATA), standby);
   await round.inject(powerLoss, owner);
   await servedElsewhere(round, owner, epoch);
 }
@@ -120,7 +119,7 @@ async function verifyBadSectors(round: Round): Promise<void> {
     [standby, '', /differ in 1 region/],
   ] as const;
   for (const [node, flags, expected] of expectations) {
-    const repair = await round.inject(badSector(round, IN_DATA), node);
+    const repair = await round.inject(spoiled(round, IN_DATA), node);
     const { status, output } = await round.site.holdfast(
       `mirror verify ${round.group.name} ${flags}`,
     );
@@ -131,6 +130,27 @@ async function verifyBadSectors(round: Round): Promise<void> {
     );
     await repair();
   }
+}
+
+/** `needless-harm` checks that the group runs on. */
+async function meetBadSectorInCopy(round: Round): Promise<void> {
+  const { clients, directories } = round.group;
+  const { owner } = round.roles();
+  const { failedWrites } = clients;
+  await owner.ok(`dd if=/dev/urandom of=${directories[0]}/filler bs=1M count=12 conv=fsync`);
+  const repair = await round.inject(badSector, owner);
+  const failedCopies = () =>
+    round.site.recorder.log.filter(({ facts }) => /cannot read/.test(String(facts['why'])));
+  await round.until('two copies have failed', () => failedCopies().length >= 2);
+  await mirrorWhen(
+    round,
+    'it names the cause',
+    ({ problem }) => problem?.code === 'MIRROR_LEG_UNREADABLE',
+  );
+  await repair();
+  await afterWrites(round, 20);
+  round.check('no write has failed', clients.failedWrites === failedWrites, clients.lastError);
+  await owner.ok(`rm ${directories[0]}/filler`);
 }
 
 async function replugOnlyLeg(round: Round): Promise<void> {
@@ -175,7 +195,7 @@ export const SICK_LEG_CASES: readonly Case[] = [
   onMirror(
     'unwritable-metadata',
     'the group starts on a disk that fails a write to its era metadata',
-    startsElsewhere((round) => badSector(round, IN_METADATA, 'writes')),
+    startsElsewhere((round) => spoiled(round, IN_METADATA, 'writes')),
   ),
   onMirror(
     'slow-start',
@@ -186,6 +206,11 @@ export const SICK_LEG_CASES: readonly Case[] = [
     'unreadable-metadata',
     "the standby's era metadata have a bad sector, and the owner dies",
     failOverToBadMetadata,
+  ),
+  onMirror(
+    'bad-sector-in-copy',
+    "a copy meets a bad sector in the owner's free space",
+    meetBadSectorInCopy,
   ),
   onMirror('sluggish', "the standby's disk cannot keep up with the load", sluggishUnderLoad, {
     ...ON_A_MIRROR,

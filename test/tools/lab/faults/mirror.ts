@@ -1,9 +1,29 @@
 /** Faults of the local disks below a mirror, and of its export. */
+import { statSync } from 'node:fs';
+import { ownMapName } from '../../../../src/linux/disk/map-names.ts';
+import { geometryOf, MIB } from '../../../../src/mirror/geometry.ts';
 import { whenDaemonWaits } from '../daemon-process.ts';
 import type { Machine } from '../lab.ts';
-import { type DiskState, EXPORT_PATTERN, setLocalDisks } from '../local-disks.ts';
-import type { Site } from '../loop/site.ts';
-import { ALWAYS, type Fault, IN_A_RESTART, IN_A_RESYNC, NOTHING_TO_HEAL } from './fault.ts';
+import { LegImage } from '../leg-images.ts';
+import {
+  type DiskState,
+  EXPORT_PATTERN,
+  localImage,
+  setLocalDisks,
+  spoilBlock,
+} from '../local-disks.ts';
+import type { Site, SiteGroup } from '../loop/site.ts';
+import { MIRROR } from '../setups/mirror.ts';
+import {
+  ALWAYS,
+  type Fault,
+  type Heal,
+  IN_A_FAILOVER,
+  IN_A_RESTART,
+  IN_A_RESYNC,
+  NOTHING_TO_HEAL,
+  type Target,
+} from './fault.ts';
 import { groupRestart } from './operator.ts';
 import { daemonKill } from './process.ts';
 
@@ -15,17 +35,26 @@ const ofMirrors = {
 /** The first heal would end both of two faults of the same disks. */
 const withFaultyDisks = new WeakSet<Machine>();
 
+async function changeDisks(
+  { site, node, group }: Target,
+  change: () => Promise<unknown>,
+): Promise<Heal | null> {
+  if (group.legs === undefined || site.power.isAway(node) || withFaultyDisks.has(node)) return null;
+  withFaultyDisks.add(node);
+  const repair = site.power.inThisBoot(node, () => setLocalDisks(node, 'working'));
+  await site.power.whileOn(node, change);
+  return () => repair().finally(() => withFaultyDisks.delete(node));
+}
+
 const disksAre =
   (state: DiskState): Fault['inject'] =>
-  async ({ site, node, group }) => {
-    if (group.legs === undefined || site.power.isAway(node) || withFaultyDisks.has(node))
-      return null;
-    withFaultyDisks.add(node);
-    if (state.startsWith('failing')) site.hasHadIoErrors = true;
-    const repair = site.power.inThisBoot(node, () => setLocalDisks(node, 'working'));
-    await site.power.whileOn(node, () => setLocalDisks(node, state));
-    return () => repair().finally(() => withFaultyDisks.delete(node));
-  };
+  (target) =>
+    changeDisks(target, () => {
+      if (state.startsWith('failing')) target.site.hasHadIoErrors = true;
+      return setLocalDisks(target.node, state);
+    });
+
+const diskOf = ({ legs = [] }: SiteGroup, { id }: Machine): number => legs[id - 1] ?? 0;
 
 export const diskErrors: Fault = {
   ...ofMirrors,
@@ -112,6 +141,72 @@ export const exportKill: Fault = {
   leadsTo: IN_A_RESYNC,
   async inject({ site }) {
     return (await signalExports(site, site.lab.nodes, 'KILL')) ? NOTHING_TO_HEAL : null;
+  },
+};
+
+/**
+ * A block in the free space of a leg cannot be read. The owner writes to that block, and then loses its link. So the
+ * next copy from that leg meets the block. No write of the application may fail, so `hasHadIoErrors` stays false.
+ */
+export const badSector: Fault = {
+  ...ofMirrors,
+  name: 'bad-sector',
+  reach: 'cluster',
+  weight: 5,
+  bearableMs: ALWAYS,
+  isBearableOnlyAlone: true,
+  leadsTo: IN_A_RESYNC,
+  async inject(target) {
+    const { site, node, group } = target;
+    const disk = diskOf(group, node);
+    const legBytes = statSync(localImage(site.lab, node.id, disk)).size;
+    const { dataAt, dataBytes } = geometryOf({ version: 2, legBytes });
+    const offset = dataBytes - MIB;
+    const repair = await changeDisks(target, () =>
+      spoilBlock(node, disk, dataAt + offset, 'reads'),
+    );
+    if (repair === null) return null;
+    const owner = site.lab.guest(site.ownerOf(group).node);
+    const write = `dd if=/dev/urandom of=/dev/mapper/${ownMapName(group.name, MIRROR)} bs=4096 count=1`;
+    // Another fault may keep this write waiting.
+    if (!site.power.isAway(owner))
+      await owner.exec(
+        `${write} seek=${offset} oflag=direct,seek_bytes conv=nocreat >/dev/null 2>&1 &
+        for _ in $(seq 20); do kill -0 $! || break; sleep 0.1; done`,
+      );
+    await signalExports(site, site.lab.nodes, 'KILL');
+    return repair;
+  },
+};
+
+/**
+ * A node loses its power, and returns with the snapshots that were taken when this fault was first drawn. It keeps
+ * a leg whose loss would need an operator, and one that falls under the exception of docs/mirror.md.
+ */
+export const restoredLeg: Fault = {
+  ...ofMirrors,
+  name: 'restored-leg',
+  weight: 6,
+  leadsTo: IN_A_FAILOVER,
+  async inject({ site, node }) {
+    const imageOf = (group: SiteGroup, of: Machine) =>
+      new LegImage(site.lab, of, diskOf(group, of));
+    const images = site.groups.flatMap((group) => site.lab.nodes.map((of) => imageOf(group, of)));
+    for (const image of images) if (!image.hasSnapshot) image.takeSnapshot();
+    const boot = await site.power.cut(node);
+    if (boot === null) return null;
+    return async () => {
+      const groups = (await site.currentStatus())?.groups ?? [];
+      for (const group of site.groups) {
+        const legs = groups.find((status) => status.group === group.name)?.mirrors?.[0]?.legs ?? [];
+        const current = legs.filter(({ state }) => state === 'current').map((leg) => leg.node);
+        const image = imageOf(group, node);
+        const isNoticed =
+          !current.includes(node.name) || (await image.isSnapshotOfEarlierPairing());
+        if (isNoticed && current.some((other) => other !== node.name)) image.restore();
+      }
+      await boot();
+    };
   },
 };
 
