@@ -19,7 +19,7 @@ const BENCHMARKS: Readonly<Record<string, string>> = {
     'what an idle node costs: [--members 3,5,9] [--groups 1,10,100,1000] [--empty] [--seconds N] [--limit S]',
   groups: 'how calm a cluster of many groups is: [--groups 10,1000] [--detection D] [--seconds N]',
   volume: 'how long clients wait for a group on its own disk, and on a volume: [--runs N]',
-  mirror: 'what a mirrored disk costs, beside DRBD and a shared disk: [--runs N] [--detection D]',
+  mirror: 'what a mirrored disk costs, beside DRBD: [--only writes|failovers] [--runs N]',
   moves: 'whether the memory of a daemon levels off: [--moves N]',
   peers:
     'Pacemaker, keepalived and Patroni in the same laboratory: [--runs N] [--peer P] [--tuning T]',

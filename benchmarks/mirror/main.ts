@@ -1,33 +1,37 @@
 /**
- * `npm run bench -- mirror`: what a mirrored disk costs. It compares a synced write with DRBD's, a failover with one
- * on a shared disk, and the stall at the standby's death with `detection`. Client, application and faults are those
- * of `failover`. Each cluster has two servers with guest kernels, and a network witness.
+ * `npm run bench -- mirror`: what a mirrored disk costs. It compares its writes with those of DRBD and of a local disk,
+ * a failover with one on a shared disk, and the stall at the standby's death with `detection`. Client, application and
+ * faults are those of `failover`.
+ * Each cluster has two servers with guest kernels, and a network witness.
  */
 import { parseArgs } from 'node:util';
 import { VIRTUAL_MACHINE_TIMEOUTS } from '../../src/cluster/timing.ts';
-import { assertDefined } from '../../src/lib/assert.ts';
+import { ownMapName } from '../../src/linux/disk/map-names.ts';
 import {
   FailoverLab,
   type FailoverLabOptions,
   networkWitness,
 } from '../../test/tools/lab/failover-lab.ts';
 import type { Lab } from '../../test/tools/lab/lab.ts';
-import { GROUP, ledgerGroup } from '../../test/tools/lab/lab-config.ts';
+import { GROUP, GUEST_TIMEOUTS, ledgerGroup } from '../../test/tools/lab/lab-config.ts';
 import { openLab } from '../../test/tools/lab/open-lab.ts';
 import { applyCommand, holdfastCommand } from '../../test/tools/lab/program.ts';
-import { mirror, mirrorOn } from '../../test/tools/lab/setups/mirror.ts';
+import { MIRROR, mirror, mirrorOn } from '../../test/tools/lab/setups/mirror.ts';
 import { FORMAT_LIMIT_MS } from '../../test/tools/lab/setups/setup.ts';
+import { POSTGRESQL } from '../../test/tools/sandbox/needs.ts';
 import { Campaign, TOY } from '../failover/campaign.ts';
 import { type Fault, faultNamed } from '../failover/faults.ts';
 import { medians } from '../failover/pieces.ts';
 import { spread } from '../quantile.ts';
 import { timeoutOptions, timeoutsFrom } from '../timeouts.ts';
-import { compareWrites, DISK_MB, DRBD_NEEDS, ratio, type Writes } from './writes.ts';
+import { DRBD_NEEDS } from './drbd.ts';
+import { compareWrites, DISK_MB } from './writes.ts';
 
 const { values } = parseArgs({
   options: {
     runs: { type: 'string', default: '3' },
     ...timeoutOptions(VIRTUAL_MACHINE_TIMEOUTS),
+    only: { type: 'string' },
     json: { type: 'boolean', default: false },
   },
 });
@@ -36,12 +40,42 @@ const timeouts = timeoutsFrom(values);
 
 const say = (line: string): void => void process.stderr.write(`${line}\n`);
 
-/** Both clusters get the same machines, so that only their storage differs. */
-async function inFreshLab<T>(run: (lab: Lab) => Promise<T>): Promise<T> {
-  const machines = mirror.machines(1, 'kernel');
-  const needs = { ...machines.needs, ...DRBD_NEEDS };
-  const lab = await openLab('kernel', { ...machines, needs, localDiskMb: DISK_MB, say });
+const ratio = (ours: number, theirs: number): number => Math.round((ours / theirs) * 100) / 100;
+
+/** Both clusters of the failovers get the same machines. Their disks are small, because a first copy is a full one. */
+const FOR_FAILOVERS = { ...mirror.machines(1, 'kernel'), localDiskMb: 64 };
+const FOR_WRITES = {
+  ...FOR_FAILOVERS,
+  needs: { ...FOR_FAILOVERS.needs, ...DRBD_NEEDS, ...POSTGRESQL },
+  localDisks: 3,
+  localDiskMb: DISK_MB,
+  memoryMb: 1_536,
+};
+
+async function inFreshLab<T>(
+  machines: typeof FOR_FAILOVERS,
+  run: (lab: Lab) => Promise<T>,
+): Promise<T> {
+  const lab = await openLab('kernel', { ...machines, say });
   return await run(lab).finally(() => lab.down());
+}
+
+async function measureWrites(lab: Lab) {
+  const witness = await networkWitness(lab);
+  const group = { name: GROUP, preferred: ['node1'], resources: [mirrorOn(lab, 0)] };
+  const all = await startMirror(
+    { lab, timeouts: GUEST_TIMEOUTS, witness, clients: false, say },
+    group,
+  );
+  const writes = await compareWrites(
+    lab,
+    lab.guest(1),
+    `/dev/mapper/${ownMapName(GROUP, MIRROR)}`,
+    say,
+  );
+  const { log } = all.cluster.node(1).daemon;
+  if (log.includes('"task":"hang-up"')) throw new Error(`the mirror has lost a leg:\n${log}`);
+  return writes;
 }
 
 async function onSharedDisk(lab: Lab) {
@@ -52,18 +86,11 @@ async function onSharedDisk(lab: Lab) {
 
 async function onMirror(lab: Lab) {
   const witness = await networkWitness(lab);
-  let write: Writes | undefined;
-  // The writes are compared before the campaign's client begins.
-  const form = async (options: FailoverLabOptions) => {
-    const all = await startMirror(options);
-    write = await compareWrites(lab, lab.guest((await all.served()).id));
-    say(`synced writes: ${JSON.stringify(write)}`);
-    return all;
-  };
+  const form = (options: FailoverLabOptions) =>
+    startMirror(options, ledgerGroup({ ...options, disk: { ...mirrorOn(lab, 0), name: 'lun' } }));
   const campaign = await Campaign.start({ ...TOY, lab, timeouts, witness, say, form });
   try {
     return {
-      write: assertDefined(write, 'the times of the writes'),
       powerLoss: await measure(campaign, withCopy(faultNamed('power-loss'))),
       standbyLoss: await measure(campaign, asLast(withCopy(faultNamed('standby-loss')))),
     };
@@ -72,7 +99,7 @@ async function onMirror(lab: Lab) {
   }
 }
 
-async function startMirror(options: FailoverLabOptions): Promise<FailoverLab> {
+async function startMirror(options: FailoverLabOptions, group: object): Promise<FailoverLab> {
   const { lab } = options;
   const variables = Object.entries(mirror.environment ?? {}).map((pair) => pair.join('='));
   const before = `env ${variables.join(' ')}`;
@@ -83,7 +110,6 @@ async function startMirror(options: FailoverLabOptions): Promise<FailoverLab> {
     before,
   });
   await all.whole();
-  const group = ledgerGroup({ ...options, disk: { ...mirrorOn(lab, 0), name: 'lun' } });
   const first = lab.guest(1);
   await first.ok(await applyCommand(first, [group], '--no-wait'));
   await first.ok(await holdfastCommand(`mirror create ${GROUP}`), FORMAT_LIMIT_MS);
@@ -128,16 +154,23 @@ async function measure(campaign: Campaign, fault: Fault) {
   return { outageMs: spread(seen.map((run) => run.outageMs)), phasesMs: medians(seen), lost };
 }
 
-if (!Number.isSafeInteger(runs) || runs < 1) {
-  say('usage: npm run bench -- mirror [--runs N] [--detection D] [--lease D] [--json]');
+async function measureFailovers() {
+  const { powerLoss, standbyLoss } = await inFreshLab(FOR_FAILOVERS, onMirror);
+  const sharedDisk = await inFreshLab(FOR_FAILOVERS, onSharedDisk);
+  const ratios = {
+    failover: ratio(powerLoss.outageMs.p50, sharedDisk.outageMs.p50),
+    standbyLoss: ratio(standbyLoss.outageMs.max, timeouts.detectionMs),
+  };
+  return { runs, ...timeouts, ratios, failover: { mirror: powerLoss, sharedDisk }, standbyLoss };
+}
+
+const { only } = values;
+if (!Number.isSafeInteger(runs) || runs < 1 || ![undefined, 'writes', 'failovers'].includes(only)) {
+  say(
+    'usage: npm run bench -- mirror [--only writes|failovers] [--runs N] [--detection D] [--lease D] [--json]',
+  );
   process.exit(2);
 }
-const { write, powerLoss, standbyLoss } = await inFreshLab(onMirror);
-const sharedDisk = await inFreshLab(onSharedDisk);
-const ratios = {
-  write: write.fdatasync.ratio,
-  failover: ratio(powerLoss.outageMs.p50, sharedDisk.outageMs.p50),
-  standbyLoss: ratio(standbyLoss.outageMs.max, timeouts.detectionMs),
-};
-const failover = { mirror: powerLoss, sharedDisk };
-console.log(JSON.stringify({ runs, ...timeouts, ratios, write, failover, standbyLoss }));
+const writes = only === 'failovers' ? {} : { writes: await inFreshLab(FOR_WRITES, measureWrites) };
+const failovers = only === 'writes' ? {} : await measureFailovers();
+console.log(JSON.stringify({ ...writes, ...failovers }));

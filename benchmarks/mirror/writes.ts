@@ -1,77 +1,135 @@
-/** How long a synced write takes on the mirror, and on DRBD. Both have the same file system, disks and network. */
+/**
+ * What writes cost on a mirror, on DRBD and on a local disk. All three have the same kind of disk and the same file
+ * system. They take turns, because the machine's speed changes. Each figure is a median.
+ */
 import { join } from 'node:path';
 import { formatCommand } from '../../src/linux/disk/format.ts';
 import { MIB } from '../../src/mirror/geometry.ts';
 import { installProgram } from '../../test/tools/lab/c-program.ts';
-import { guestAddress } from '../../test/tools/lab/kernel/index.ts';
 import type { Lab, Machine } from '../../test/tools/lab/lab.ts';
-import { MOUNT_POINT } from '../../test/tools/lab/lab-config.ts';
 import { localDevice } from '../../test/tools/lab/local-disks.ts';
+import { POSTGRESQL_BIN } from '../../test/tools/sandbox/needs.ts';
 import { quantile } from '../quantile.ts';
+import { checkDrbd, DRBD_DEVICE, startDrbd } from './drbd.ts';
+import { SmallChunks } from './small-chunks.ts';
 
-export const DRBD_NEEDS = { drbdsetup: 'drbd-utils' } as const;
-/** Small, because the mirror's first copy is a full one. */
-export const DISK_MB = 64;
+export const DISK_MB = 512;
 
-const DRBD = { disk: localDevice(1), port: 7789, directory: '/srv/drbd' } as const;
-const FILES = { mirror: `${MOUNT_POINT}/written`, drbd: `${DRBD.directory}/written` } as const;
-/** The two take turns, because the machine's speed changes. */
-const TURNS = 10;
-const WRITES_IN_A_TURN = 50;
+const DISKS = ['mirror', 'drbd', 'local'] as const;
+type Disk = (typeof DISKS)[number];
 
-type Comparison = { readonly mirrorUs: number; readonly drbdUs: number; readonly ratio: number };
-export type Writes = { readonly fdatasync: Comparison; readonly dsync: Comparison };
+const LIMIT_MS = 300_000;
+const SYNCED = { turns: 10, writes: 50 } as const;
+const SEQUENTIAL = { turns: 5, mib: 64 } as const;
+const PGBENCH = { turns: 3, seconds: 10, scale: 8, clients: 4 } as const;
+/** As in a database that is far larger than the memory, each changed page soon goes to the disk. */
+const SETTINGS =
+  "shared_buffers = 8MB\nbackend_flush_after = 64kB\nmax_wal_size = 96MB\nlisten_addresses = ''";
+const SMALL_CHUNKS_KIB = [128, 32, 8] as const;
 
-export const ratio = (ours: number, theirs: number): number =>
-  Math.round((ours / theirs) * 100) / 100;
+const directoryOf = (disk: Disk): string => `/srv/${disk}`;
+const asPostgres = (command: string): string =>
+  `cd /; setpriv --reuid postgres --regid postgres --clear-groups ${POSTGRESQL_BIN}/${command}`;
+const socketOf = (disk: Disk): string => `--host ${directoryOf(disk)}/db --username postgres`;
 
-/** Medians. `owner` has the redundant mirror mounted, and nothing else writes. */
-export async function compareWrites(lab: Lab, owner: Machine): Promise<Writes> {
+/** @param top the device of a redundant mirror on `owner`, which nothing else uses */
+export async function compareWrites(
+  lab: Lab,
+  owner: Machine,
+  top: string,
+  say: (line: string) => void,
+) {
   const { onNode: writer } = await installProgram(lab, join(import.meta.dirname, 'writer.c'));
+  const chunks = await SmallChunks.create(owner, top);
   await startDrbd(lab, owner);
-  // Like a segment of a database's log, the file has its blocks already.
-  for (const file of Object.values(FILES))
-    await owner.ok(`dd if=/dev/zero of=${file} bs=4k count=${WRITES_IN_A_TURN} conv=fsync`);
+  const devices = { mirror: chunks.device, drbd: DRBD_DEVICE, local: localDevice(2) };
+  for (const disk of DISKS) await mountNew(owner, devices[disk], directoryOf(disk));
 
-  async function compare(method: keyof Writes): Promise<Comparison> {
-    const timesUs = { mirror: [] as number[], drbd: [] as number[] };
-    for (let turn = 0; turn < TURNS; turn++) {
-      for (const name of ['mirror', 'drbd'] as const) {
-        const output = await owner.ok(`${writer} ${method} ${FILES[name]} ${WRITES_IN_A_TURN}`);
-        timesUs[name].push(...output.trim().split('\n').map(Number));
-      }
-    }
-    const mirrorUs = quantile(timesUs.mirror, 0.5);
-    const drbdUs = quantile(timesUs.drbd, 0.5);
-    return { mirrorUs, drbdUs, ratio: ratio(mirrorUs, drbdUs) };
-  }
+  const synced = (method: 'fdatasync' | 'dsync') =>
+    inTurns(DISKS, SYNCED.turns, async (disk) => {
+      const times = await owner.ok(`${writer} ${method} ${directoryOf(disk)}/log ${SYNCED.writes}`);
+      return times.trim().split('\n').map(Number);
+    });
+  const fdatasyncUs = await synced('fdatasync');
+  const dsyncUs = await synced('dsync');
+  say(`synced writes: ${JSON.stringify({ fdatasyncUs, dsyncUs })}`);
 
-  const result = { fdatasync: await compare('fdatasync'), dsync: await compare('dsync') };
-  // Without its peer, DRBD would have written to one disk only.
-  await owner.ok(`grep 'cs:Connected.*UpToDate/UpToDate C' /proc/drbd && umount ${DRBD.directory}`);
-  for (const node of lab.nodes) await node.ok('drbdsetup down peer');
-  return result;
+  await owner.ok(`head -c ${SEQUENTIAL.mib}M /dev/urandom > /run/noise`, LIMIT_MS);
+  const sequentialMibPerS = await inTurns(DISKS, SEQUENTIAL.turns, (disk) =>
+    writeSequentially(owner, disk),
+  );
+  say(`sequential writes: ${JSON.stringify(sequentialMibPerS)}`);
+
+  await startDatabases(owner);
+  const variants = [...DISKS, ...SMALL_CHUNKS_KIB];
+  const pgbenchTps = await inTurns(variants, PGBENCH.turns, async (variant) => {
+    const isDisk = typeof variant === 'string';
+    await chunks.use(isDisk ? null : variant);
+    const tps = await runPgbench(owner, isDisk ? variant : 'mirror');
+    say(`pgbench on ${isDisk ? variant : `chunks of ${variant} KiB`}: ${tps} tps`);
+    return [tps];
+  });
+  await checkDrbd(owner);
+  return { fdatasyncUs, dsyncUs, sequentialMibPerS, pgbenchTps };
 }
 
-/** Protocol C with its defaults, on the spare disks. Both are blank, so they need no first copy. */
-async function startDrbd(lab: Lab, primary: Machine): Promise<void> {
-  const endOf = (id: number) => `ipv4:${guestAddress(id, 1)}:${DRBD.port}`;
-  for (const node of lab.nodes) {
-    await node.ok(`set -e; modprobe drbd usermode_helper=/bin/true
-      drbdmeta --force 0 v08 ${DRBD.disk} internal create-md
-      drbdsetup new-resource peer; drbdsetup new-minor peer 0 0
-      drbdsetup attach 0 ${DRBD.disk} ${DRBD.disk} internal
-      drbdsetup connect peer ${endOf(node.id)} ${endOf(node.id === 1 ? 2 : 1)} --protocol=C`);
-  }
-  // The same file system as `holdfast mirror create` makes.
-  const format = formatCommand({
-    device: '/dev/drbd0',
-    type: 'ext4',
-    label: null,
-    bytes: DISK_MB * MIB,
-  });
-  await primary.ok(`set -e; until grep -q cs:Connected /proc/drbd; do sleep 0.3; done
-    drbdsetup new-current-uuid 0 --clear-bitmap; drbdsetup primary 0
-    ${format.join(' ')}
-    mkdir -p ${DRBD.directory}; mount /dev/drbd0 ${DRBD.directory}`);
+async function inTurns<T extends string | number>(
+  sides: readonly T[],
+  turns: number,
+  measure: (side: T) => Promise<readonly number[]>,
+): Promise<Record<T, number>> {
+  const samples = new Map(sides.map((side): [T, number[]] => [side, []]));
+  for (let turn = 0; turn < turns; turn += 1)
+    for (const [side, values] of samples) values.push(...(await measure(side)));
+  const medians = [...samples].map(([side, values]) => [side, Math.round(quantile(values, 0.5))]);
+  return Object.fromEntries(medians);
+}
+
+/** The same file system as `holdfast mirror create` makes. Like a database's log, its file has its blocks already. */
+async function mountNew(owner: Machine, device: string, directory: string): Promise<void> {
+  const format = formatCommand({ device, type: 'ext4', label: null, bytes: DISK_MB * MIB });
+  await owner.ok(
+    `set -e; ${format.join(' ')}; mkdir -p ${directory}; mount ${device} ${directory}
+    dd if=/dev/zero of=${directory}/log bs=4k count=${SYNCED.writes} conv=fsync`,
+    LIMIT_MS,
+  );
+}
+
+async function writeSequentially(owner: Machine, disk: Disk): Promise<readonly number[]> {
+  const file = `${directoryOf(disk)}/large`;
+  const output = await owner.ok(
+    `dd if=/run/noise of=${file} bs=1M conv=fsync 2>&1 && rm ${file}`,
+    LIMIT_MS,
+  );
+  return [SEQUENTIAL.mib / Number(/copied, (\S+) s/.exec(output)?.[1])];
+}
+
+/** Each disk gets a copy of one database. */
+async function startDatabases(owner: Machine): Promise<void> {
+  const dataOf = (disk: Disk) => `${directoryOf(disk)}/db`;
+  const control = (verb: string, disk: Disk) =>
+    asPostgres(`pg_ctl ${verb} -D ${dataOf(disk)} -l ${dataOf(disk)}/log -o '-k ${dataOf(disk)}'`);
+  const steps = [
+    `rm /run/noise; install -d -o postgres ${dataOf('local')}`,
+    asPostgres(`initdb --no-sync -D ${dataOf('local')}`),
+    `echo "${SETTINGS}" >> ${dataOf('local')}/postgresql.conf`,
+    control('start', 'local'),
+    asPostgres(`pgbench ${socketOf('local')} --initialize --quiet --scale ${PGBENCH.scale}`),
+    control('stop', 'local'),
+    `cp -a ${dataOf('local')} ${directoryOf('mirror')}`,
+    `cp -a ${dataOf('local')} ${directoryOf('drbd')}`,
+    ...DISKS.map((disk) => `sync -f ${dataOf(disk)}; ${control('start', disk)}`),
+  ];
+  for (const step of steps) await owner.ok(step, LIMIT_MS);
+}
+
+/** Each run begins after a checkpoint, and leaves no dirty page to the next one. */
+async function runPgbench(owner: Machine, disk: Disk): Promise<number> {
+  const { clients, seconds } = PGBENCH;
+  const output = await owner.ok(
+    `${asPostgres(`pgbench ${socketOf(disk)} --no-vacuum --client ${clients} --time ${seconds}`)} &&
+    ${asPostgres(`psql ${socketOf(disk)} -c checkpoint`)}`,
+    LIMIT_MS,
+  );
+  return Math.round(Number(/^tps = (\S+)/m.exec(output)?.[1]));
 }
