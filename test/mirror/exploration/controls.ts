@@ -163,7 +163,8 @@ export const CONTROLS: Readonly<Record<string, Control>> = {
   'a copy begins only after its commit': { rules: copiesAtOnce, scope: ONE_BREAK, harm: 'spoiled' },
   'an old owner gives its stack up': {
     rules: neverGivesUp,
-    scope: { ...QUIET, assigns: 1 },
+    // With generations, it also gives up because its leg lacks the one of the takeover.
+    scope: { ...QUIET, isOldRelease: true, assigns: 1 },
     harm: 'stuck',
   },
 };
