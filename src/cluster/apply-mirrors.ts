@@ -182,14 +182,17 @@ export const forgetMark: GroupRule<'mirror-forget'> = (state, group, command) =>
   const mirror = mirrorOf(state, command);
   if (mirror === null) return refuse('MIRROR_NOT_CREATED', mirrorKey(command));
   const line = { event: 'mirror-forgot', detail: command.detail } as const;
-  return change(
-    state,
-    group,
-    command,
-    { ...mirror, ...UNPAIRED },
-    mirror.mark === null ? null : line,
-  );
+  const forgotten = { ...withRollback(mirror, command), ...UNPAIRED };
+  return change(state, group, command, forgotten, mirror.mark === null ? null : line);
 };
+
+/** The leg does not become stale, because a copy would then overwrite it while an operator restores the other leg. */
+function withRollback(mirror: MirrorState, { node, rollback }: CommandOf<'mirror-forget'>) {
+  const leg = legOf(mirror, node);
+  const isUpToDate = isEqual(rollback, { lineage: lineageOf(mirror), pairings: mirror.pairings });
+  if (leg?.state !== 'current' || !isUpToDate) return mirror;
+  return withLeg(mirror, node, { ...leg, isRolledBack: true });
+}
 
 /** A new disk has its label. The definition says which leg stays, so the new one may be on another node. */
 export const replaceLeg: GroupRule<'mirror-replace'> = (state, group, command) => {
@@ -311,7 +314,7 @@ function grown(
 
 function outdated(mirror: MirrorState, node: NodeId): MirrorState {
   const leg = legOf(mirror, node);
-  return leg?.state === 'current' ? withLeg(mirror, node, { ...leg, state: 'stale' }) : mirror;
+  return leg?.state === 'current' ? withLeg(mirror, node, { id: leg.id, state: 'stale' }) : mirror;
 }
 
 function withLeg(mirror: MirrorState, node: NodeId, leg: Leg): MirrorState {

@@ -292,7 +292,12 @@ export const commandSchema = z.discriminatedUnion('kind', [
   kind('mirror-synced', aMark),
   kind('mirror-generation', { ...aLeg, generation: generationSchema }),
   kind('mirror-grow', { group: name, resource: name, id: mirrorFields.id, legBytes: counter, by }),
-  kind('mirror-forget', { ...aLeg, detail: text }),
+  kind('mirror-forget', {
+    ...aLeg,
+    detail: text,
+    /** The node has found an old image of its leg. The two values keep a late entry from hitting a repaired leg. */
+    rollback: fields({ lineage: name, pairings: counter }).optional(),
+  }),
   kind('mirror-replace', { ...aLeg, legId: name, by }),
   kind('mirror-trust', {
     ...aLeg,

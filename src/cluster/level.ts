@@ -75,7 +75,7 @@ const SINCE_LEVEL: Partial<Record<Command['kind'], number>> = {
 };
 
 /** The fields that the older commands about a mirror have got with `GENERATION_LEVEL`. */
-const NEWER_MIRROR_FIELDS = ['generation', 'growth', 'lineage', 'over', 'version'];
+const NEWER_MIRROR_FIELDS = ['generation', 'growth', 'lineage', 'over', 'rollback', 'version'];
 
 /** The level that a release must know to apply the command. */
 export function levelNeeded(command: Command): number {

@@ -32,6 +32,11 @@ const legSchema = fields({
    * - `incomplete`: it is new, or a copy to it has begun. It holds no usable file system.
    */
   state: z.enum(['current', 'stale', 'incomplete']),
+  /**
+   * Only on a current leg: its node has found an old image there, so it must not serve. A later check cannot undo this,
+   * because a disk that is being written back shows its new generation long before it has its new data.
+   */
+  isRolledBack: z.literal(true).optional(),
 });
 export type Leg = z.infer<typeof legSchema>;
 

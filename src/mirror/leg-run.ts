@@ -92,7 +92,17 @@ export function faultOfLeg(reading: LegReading, standing: Standing): MirrorProbl
   const other = whyOtherLeg(reading.label, standing.leg.label);
   if (other !== null) return { code: 'MIRROR_WRONG_DISK', detail: `${device} ${other}` };
   const older = standing.isCurrent ? whyRolledBack(reading, standing) : null;
-  return older === null ? null : { code: 'MIRROR_LEG_ROLLED_BACK', detail: `${device} ${older}` };
+  if (older === null && !standing.isRolledBack) return null;
+  return {
+    code: 'MIRROR_LEG_ROLLED_BACK',
+    detail: `${device} ${older ?? 'has been an old image'}`,
+  };
+}
+
+/** Below the feature level of generations, the log cannot record a rollback. */
+function noteRollback(state: LegState, problem: MirrorProblem, { lineage }: Standing): LegState {
+  if (problem.code !== 'MIRROR_LEG_ROLLED_BACK' || lineage === null) return state;
+  return { ...state, rollback: { lineage, detail: problem.detail } };
 }
 
 function receive(state: LegState, event: LegEvent, situation: Situation): LegState {
@@ -104,11 +114,13 @@ function receive(state: LegState, event: LegEvent, situation: Situation): LegSta
         state.role.kind === 'none' && LANES.every((lane) => state.running[lane] === null);
       return isIdle ? { ...state, role: { kind: 'joining' }, reading: null } : state;
     }
-    case 'unusable':
+    case 'unusable': {
+      const noted = noteRollback(state, event, situation.standing);
       // The disk may return as another device, which only a new stack finds. A group that runs judges by itself.
       return situation.facts.stack?.isOpen === false && !state.hasFailed
-        ? { ...state, hasFailed: true, doubt: event.detail }
-        : state;
+        ? { ...noted, hasFailed: true, doubt: event.detail }
+        : noted;
+    }
     case 'mark':
       return { ...state, wantsMark: true };
     case 'compare':
@@ -152,6 +164,7 @@ function observe(before: LegState, situation: Situation): LegState {
       offer !== null && offer <= standing.pairings && offer !== standing.pairing ? null : offer,
     hasFailed: stack !== null && (before.hasFailed || isNewFailure),
     doubt: hasNothingToForget ? null : doubt,
+    rollback: isRollbackNews(before, standing) ? before.rollback : null,
     progress: progressOf(before.progress, facts, now),
     pace: paceOf(before, situation),
     // The next stack begins with the own leg alone.
@@ -166,6 +179,11 @@ function observe(before: LegState, situation: Situation): LegState {
     ...((situation.peer === 'dark' || isStable) && { attempts: NO_ATTEMPTS }),
   };
   return purposeOfCheck(state, situation) === null ? { ...state, reading: null } : state;
+}
+
+/** `mirror trust` begins a new lineage, and overrules what was found before it. */
+function isRollbackNews({ rollback }: LegState, standing: Standing): boolean {
+  return rollback?.lineage === standing.lineage && standing.isCurrent && !standing.isRolledBack;
 }
 
 function hasUseForMark(state: LegState, situation: Situation): boolean {
@@ -322,10 +340,10 @@ function fail(
   lane: Lane,
   task: Task,
   { code, detail }: MirrorProblem,
-  { facts, now }: Situation,
+  { standing, facts, now }: Situation,
 ): LegState {
   const state: LegState = {
-    ...before,
+    ...noteRollback(before, { code, detail }, standing),
     pausedUntilMs: { ...before.pausedUntilMs, [lane]: now + PAUSE_AFTER_FAILURE_MS },
     role: before.role.kind === 'joining' ? { kind: 'none' } : before.role,
     problem: { code, detail },

@@ -47,7 +47,7 @@ export type Task =
   | ({ readonly kind: 'commit-join'; readonly pairing: number } & Age)
   | { readonly kind: 'commit-copy'; readonly pairing: number }
   | MarkCommit
-  | { readonly kind: 'commit-forget'; readonly detail: string }
+  | ({ readonly kind: 'commit-forget' } & Pick<CommandOf<'mirror-forget'>, 'detail' | 'rollback'>)
   | ({ readonly kind: 'copy' } & Differences)
   | { readonly kind: 'up'; readonly wipesMetadata: boolean }
   /** Asks the other node for its export. */
@@ -113,7 +113,7 @@ export type LegEvent =
   /** The other node asks for an export. It is refused unless `role` is `joining` afterwards. */
   | { readonly kind: 'asked' }
   /** Outside of all tasks, a read of the own leg has failed, or has found an old image. */
-  | { readonly kind: 'unusable'; readonly detail: string }
+  | ({ readonly kind: 'unusable' } & MirrorProblem)
   /** The group has stopped, or the other node is about to. The next copy shall not repeat what was written so far. */
   | { readonly kind: 'mark' }
   /** An operator wants the legs compared. */
@@ -161,6 +161,8 @@ export type LegState = {
   readonly wantsMark: boolean;
   /** Why the mark must be forgotten. Null: it need not. */
   readonly doubt: string | null;
+  /** A check has found an old image, and the log does not know that yet. */
+  readonly rollback: { readonly lineage: string; readonly detail: string } | null;
   /** The own leg has failed below the present stack. */
   readonly hasFailed: boolean;
   /** Since when the link has had requests and finished none. Null: it is idle. */
@@ -192,6 +194,7 @@ export const FIRST_LEG_STATE: LegState = {
   lastMark: null,
   wantsMark: false,
   doubt: null,
+  rollback: null,
   hasFailed: false,
   progress: null,
   pace: null,

@@ -59,6 +59,7 @@ export function isEnding({ hasFailed, running }: LegState, situation: Situation)
   const { stack } = situation.facts;
   if (stack === null) return false;
   if (hasFailed || stack.table === 'refusing' || !needsStack(situation)) return true;
+  if (situation.standing.isRolledBack) return true;
   if (!stack.isOpen && startsWithGrowth(situation)) return true;
   // The group may come back to this node after these have begun.
   if (running.table?.kind === 'refuse' || running.stack?.kind === 'down') return true;
@@ -126,6 +127,10 @@ export function whyHangUp(state: LegState, situation: Situation): string | null 
 function nextCommit(state: LegState, situation: Situation): Task | null {
   const { standing, facts } = situation;
   const { reading, role, doubt, newMark } = state;
+  if (state.rollback !== null) {
+    const { lineage, detail } = state.rollback;
+    return { kind: 'commit-forget', detail, rollback: { lineage, pairings: standing.pairings } };
+  }
   if (doubt !== null) return { kind: 'commit-forget', detail: doubt };
   if (newMark !== null) return newMark;
   if (facts.link !== null && standing.isPeerStale && hasLiveLink(situation))

@@ -30,6 +30,8 @@ export type Standing = Differences &
     readonly hasPeerDisk: boolean;
     readonly isCurrent: boolean;
     readonly isPeerCurrent: boolean;
+    /** The log calls the leg current, but knows that it has been an old image. */
+    readonly isRolledBack: boolean;
     /** The leg holds usable data of an earlier moment, so nothing may write to it yet. */
     readonly isStale: boolean;
     readonly isPeerStale: boolean;
@@ -81,6 +83,7 @@ export function standingOf(state: ClusterState, name: MirrorName, node: NodeId):
     hasPeerDisk: hasDisk(mirror, peer),
     isCurrent: legOf(mirror, node)?.state === 'current',
     isPeerCurrent: legOf(mirror, peer)?.state === 'current',
+    isRolledBack: legOf(mirror, node)?.isRolledBack === true,
     isStale: legOf(mirror, node)?.state === 'stale',
     isPeerStale: legOf(mirror, peer)?.state === 'stale',
     pairing: mirror.pairing?.id ?? null,
@@ -104,6 +107,7 @@ export function standingOfUnknown(node: NodeId): Standing {
     hasPeerDisk: false,
     isCurrent: false,
     isPeerCurrent: false,
+    isRolledBack: false,
     isStale: false,
     isPeerStale: false,
     pairing: null,

@@ -20,6 +20,7 @@ import {
   paired,
   pairedV2,
   rejoinedV2,
+  rollback,
   SHOP,
   SIZES,
   shopMirror,
@@ -213,5 +214,31 @@ describe('mirror-grow', () => {
       by: 'op',
     } as const;
     expect(mirrorAfter(growing, replace)).not.toHaveProperty('growsTo');
+  });
+});
+
+describe('an old image that a node has found', () => {
+  const legOfN2 = (...commands: readonly Command[]) =>
+    mirrorAfter(pairedV2, ...commands).legs['n2'];
+
+  it('stays on record, and ends the pairing and the mark', () => {
+    expect(mirrorAfter(pairedV2, rollback('n2', 1))).toMatchObject({
+      legs: { n2: { state: 'current', isRolledBack: true } },
+      pairing: null,
+      mark: null,
+    });
+  });
+
+  it.each<[string, readonly Command[]]>([
+    ['ends when the other leg goes on alone', [rollback('n2', 1), alone('n1', 1)]],
+    ['is not recorded for a stale leg', [alone('n1', 1), rollback('n2', 1)]],
+    ['is not recorded after a later pairing', [rollback('n2', 0)]],
+    ['is not recorded after `mirror trust`', [rollback('n2', 1, 'earlier')]],
+  ])('%s', (_, commands) => {
+    expect(legOfN2(...commands)).not.toHaveProperty('isRolledBack');
+  });
+
+  it('needs the feature level', () => {
+    expect(refusal(paired, rollback('n2', 1))).toBe('FEATURE_LEVEL_LOW');
   });
 });

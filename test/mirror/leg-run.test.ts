@@ -40,7 +40,9 @@ import {
   pairedV2,
   rejoined,
   rejoinedV2,
+  rollback,
   SHOP,
+  SIZES,
   synced,
   upgrade,
   withLegsOn,
@@ -503,12 +505,10 @@ describe('the end of a stack', () => {
 
   it('follows a failed read of the own leg, unless the group has the device open', () => {
     const leg = new Leg('n1', degraded, { stack: { table: 'alone' }, peer: 'silent' });
-    expect(leg.receive({ kind: 'unusable', detail: '' })).toEqual([]);
+    const failedRead = { kind: 'unusable', code: 'MIRROR_LEG_UNREADABLE', detail: '' } as const;
+    expect(leg.receive(failedRead)).toEqual([]);
     expect(leg.isServing).toBe(true);
-    expect(leg.receive({ kind: 'unusable', detail: '' }, { stack: CLOSED })).toEqual([
-      'commit-forget',
-      'down',
-    ]);
+    expect(leg.receive(failedRead, { stack: CLOSED })).toEqual(['commit-forget', 'down']);
   });
 
   it('drops a mark that is not committed yet', () => {
@@ -832,6 +832,19 @@ describe('a generation', () => {
     const leg = taking();
     expect(leg.checks({ generation, era: 75 })).toEqual([]);
     expect(leg.state.problem?.code).toBe('MIRROR_LEG_ROLLED_BACK');
+  });
+
+  it('tells the log of an old image before it checks the leg again', () => {
+    const leg = taking();
+    leg.checks({ generation: generationOf(1, 3), era: 75 });
+    expect(leg.look({ afterMs: 60_000 })).toEqual(['commit-forget']);
+    expect(leg.state.running.log).toMatchObject({ rollback: { lineage: SIZES.id, pairings: 1 } });
+  });
+
+  it('keeps a leg from serving that has been an old image, although it looks new again', () => {
+    const leg = taking(applyAll(pairedV2, rollback('n2', 1), assign('shop', 1, 'n2')));
+    expect(leg.checks({ generation: generationOf(1, 4), era: 75 })).toEqual([]);
+    expect([leg.state.problem?.code, leg.state.rollback]).toEqual(['MIRROR_LEG_ROLLED_BACK', null]);
   });
 
   it('lets a leg serve whose eras are behind the mark, at the price of a full copy', () => {

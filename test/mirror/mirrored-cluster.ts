@@ -111,6 +111,10 @@ export function advance(node: NodeId, generation: Generation): Of<'mirror-genera
   return { kind: 'mirror-generation', ...SHOP, node, generation };
 }
 
+export function rollback(node: NodeId, pairings: number, lineage: string = SIZES.id): Command {
+  return { kind: 'mirror-forget', ...SHOP, node, detail: 'old', rollback: { lineage, pairings } };
+}
+
 export const grow: Of<'mirror-grow'> = {
   kind: 'mirror-grow',
   ...SHOP,

@@ -4,13 +4,12 @@
  */
 import type { MirrorName } from '../../cluster/mirror.ts';
 import { LONGEST_REPORT_DETAIL, type MirrorReport, PASSING } from '../../detector/mirror-report.ts';
-import { isEqual } from '../../lib/equal.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { beginningOf } from '../../lib/shortened.ts';
 import type { LegState, MirrorProblem } from '../../mirror/leg-state.ts';
 import { isEnding } from '../../mirror/next-task.ts';
 import type { MirrorPort } from '../../mirror/port.ts';
-import type { Situation, Standing } from '../../mirror/situation.ts';
+import type { Situation } from '../../mirror/situation.ts';
 import { type MirrorWorld, problemOf } from './mirror-world.ts';
 
 /** A stop ends the users of a device sooner than this. The search for them is repeated as often. */
@@ -29,8 +28,6 @@ export class LegReport {
   #held: Held | null = null;
   /** Since when this node serves alone, although the other one is heard. */
   #unpairedSinceMs: Millis | null = null;
-  /** The last check has found the leg older than the log said then. */
-  #rollback: { readonly problem: MirrorProblem; readonly against: Standing } | null = null;
 
   constructor(
     name: MirrorName,
@@ -56,14 +53,8 @@ export class LegReport {
     else this.#held = null;
   }
 
-  noteCheck(problem: MirrorProblem | null, against: Standing): void {
-    this.#rollback = problem?.code === 'MIRROR_LEG_ROLLED_BACK' ? { problem, against } : null;
-  }
-
   /** `known`: the problem that the runner knows. Null: there is nothing to say. */
   report({ facts, standing, now }: Situation, known: MirrorProblem | null): MirrorReport | null {
-    const rollback = this.#rollbackIn(standing);
-    if (rollback !== null) return this.#withProblem(rollback);
     if (standing.isCurrent && standing.isPeerCurrent) return null;
     if (this.#copy !== null && facts.stack !== null) {
       const { totalBytes, sinceMs } = this.#copy;
@@ -82,13 +73,6 @@ export class LegReport {
 
   #withProblem({ code, detail }: MirrorProblem): MirrorReport {
     return { ...this.#name, problem: { code, detail: beginningOf(detail, LONGEST_REPORT_DETAIL) } };
-  }
-
-  /** A copy and `mirror trust` both change what the log says about the leg's age. */
-  #rollbackIn(standing: Standing): MirrorProblem | null {
-    if (this.#rollback === null || !standing.isCurrent) return null;
-    const ageOf = ({ lineage, generation, mark }: Standing) => ({ lineage, generation, mark });
-    return isEqual(ageOf(standing), ageOf(this.#rollback.against)) ? this.#rollback.problem : null;
   }
 
   #noteHeld(now: Millis): void {

@@ -177,9 +177,8 @@ export class LegRunner implements LocalMirror {
       const lacks = await this.port.lacks();
       if (lacks !== null) return { code: 'MIRROR_UNSUPPORTED', detail: lacks };
       const reading = await this.port.readLeg(standing.leg.device, { flushes: false });
-      const fault = faultOfLeg(reading, standing);
-      this.#report.noteCheck(fault, standing);
-      return fault;
+      // A new generation or a `mirror trust` may have been committed during the read.
+      return faultOfLeg(reading, standing) && faultOfLeg(reading, this.#standing() ?? standing);
     });
   }
 
@@ -228,7 +227,7 @@ export class LegRunner implements LocalMirror {
     return this.#reads.ask(name, async () => {
       const problem = await read().catch(problemOf);
       if (problem !== null && UNUSABLE.includes(problem.code))
-        this.#step({ kind: 'unusable', detail: problem.detail });
+        this.#step({ kind: 'unusable', ...problem });
       return problem;
     });
   }

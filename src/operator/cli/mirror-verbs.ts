@@ -81,7 +81,7 @@ const STATE_TEXTS: Readonly<Record<TrustAnswer['was'], string>> = {
   stale: 'may lack acknowledged writes.',
   incomplete: 'holds a mixture of old and new data, so check its file system.',
   'rolled-back':
-    'is an old snapshot. If that was taken during a copy to it, its file system is damaged.',
+    'has been an old snapshot. It is damaged if that was taken during a copy, or if a restore is still under way.',
   unknown: 'is unknown to the cluster. It may be old, or the target of an unfinished copy.',
 };
 

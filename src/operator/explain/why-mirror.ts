@@ -86,8 +86,8 @@ function outageByRollback(group: string, resource: string, node: string): Outage
       `The disk of ${node} is older than it has been, as after the restore of a snapshot.`,
     ],
     remedies: [
-      `If that was a mistake, put the newer disk back. Then ${group} starts, and no data are lost.`,
-      `To keep one leg and overwrite the other, run \`holdfast mirror trust ${group} NODE\`.`,
+      `If that was a mistake, first put the newer disk back completely. Then no data are lost.`,
+      `Run \`holdfast mirror trust ${group} NODE\` to keep the leg of that node, and to overwrite the other one.`,
     ],
   };
 }

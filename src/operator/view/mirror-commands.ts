@@ -437,6 +437,7 @@ function stateOfLeg(state: ClusterState, node: NodeId, disk: Disk | null): Trust
   const mirror = disk?.label && mirrorWithId(state, disk.label.mirror)?.mirror;
   const expected = mirror && labelOf(state.clusterId ?? '', mirror, node);
   if (!expected || whyOtherLeg(disk.label, expected) !== null) return 'unknown';
+  if (legOf(mirror, node)?.isRolledBack) return 'rolled-back';
   const known = legOf(mirror, node)?.state ?? 'unknown';
   const { generation = null, era } = disk;
   if (known !== 'current' || era === undefined) return known;

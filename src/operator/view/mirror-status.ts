@@ -26,6 +26,8 @@ export type SeenMirrors = {
   readonly reports: ReadonlyMap<string, MirrorReport>;
 };
 
+const ROLLBACK = { code: 'MIRROR_LEG_ROLLED_BACK', detail: 'its disk has been an old image' };
+
 const legKey = (name: MirrorName, node: NodeId) => `${mirrorKey(name)}/${node}`;
 
 /** `own`: the reports of this node. The last report of a dead node does not count. */
@@ -54,17 +56,20 @@ function mirrorStatus(
   const name = { group, resource };
   const mirror = mirrorOf(seen.state, name);
   if (mirror === null) return { resource, state: 'not-created', legs: [] };
-  const problems = Object.keys(mirror.legs).flatMap((node) => {
+  const rollbacks = Object.entries(mirror.legs).flatMap(([node, { isRolledBack }]) =>
+    isRolledBack ? { node, ...ROLLBACK } : [],
+  );
+  const reported = Object.keys(mirror.legs).flatMap((node) => {
     const { problem } = seen.reports.get(legKey(name, node)) ?? {};
     return problem === undefined || PASSING.includes(problem.code) ? [] : { node, ...problem };
   });
-  // The log learns of a restored snapshot only when the other leg takes over.
-  const rollbacks = problems.filter(({ code }) => code === 'MIRROR_LEG_ROLLED_BACK');
+  const problems = [...rollbacks, ...reported];
   const legs = Object.entries(mirror.legs)
-    .map(([node, { state }]) => {
-      const isOld = state === 'current' && rollbacks.some((rollback) => rollback.node === node);
-      return { node, state: isOld ? 'stale' : state, isNodeAlive: isAlive(seen.view, node) };
-    })
+    .map(([node, { state, isRolledBack }]) => ({
+      node,
+      state: isRolledBack ? 'stale' : state,
+      isNodeAlive: isAlive(seen.view, node),
+    }))
     .sort((a, b) => a.node.localeCompare(b.node, 'en'));
   const known = { resource, legs };
   const link = linkOf(mirror, definition);

@@ -243,6 +243,9 @@ describe('an image from before the eras began again', () => {
     expect(mirror().restoreImage('node1')).toBe(true);
     node(1).powerOn();
     await until(() => /^node1 stale, node2 current.*MIRROR_LEG_ROLLED_BACK/.test(legsText()));
+    // No copy begins, because the operator may be about to restore the other leg too.
+    await cluster.clock.advance(10_000);
+    expect(mirror().on('node2')?.stack).toBeNull();
     await setMode('online');
     await servedBy('node2');
     await healed();
@@ -270,12 +273,24 @@ describe('an image of the only current leg, restored while its group is stopped'
     await cluster.clock.advance(100);
     expect(mirror().on('node1')?.stack).not.toBeNull();
     const stoppedMs = cluster.clock.now();
+    const { generation: newest } = disk;
     disk.generation = generation;
     await act();
     await until(() => /^node1 stale, node2 stale.*MIRROR_LEG_ROLLED_BACK/.test(legsText()));
     await cluster.clock.advance(10_000);
     expect([mirror().on('node1')?.stack, disk.generation]).toEqual([null, generation]);
     expect(committed()?.legs['node2']?.state).toBe('stale');
+    expect(client().servedMs).toBeLessThanOrEqual(stoppedMs);
+
+    // The first blocks of the newer image are back, and the daemon remembers nothing.
+    disk.generation = newest;
+    (cluster.sabotage as Set<string>).delete('export-refuses');
+    node(1).killDaemon();
+    node(1).start();
+    await until(() => cluster.leader() !== null);
+    await setMode('online');
+    await cluster.clock.advance(20_000);
+    expect([mirror().on('node1')?.stack, disk.generation]).toEqual([null, newest]);
     expect(client().servedMs).toBeLessThanOrEqual(stoppedMs);
   });
 });

@@ -15,6 +15,8 @@ export function harmsAt(scene: Scene): readonly Harm[] {
   // The log cannot know of a restored image. Holdfast must find it out before it uses that leg.
   if (isCurrent(scene, me) && !disk.isRestored && disk.durable.data < world.acknowledged)
     harms.push('lostWrite');
+  if (core.standing(world.log, me.node).isRolledBack && !disk.isRestored)
+    harms.push('falseRollback');
   if (stack?.table === 'alone' || stack?.table === 'copying') {
     if (!isCurrent(scene, me)) harms.push('staleServes');
     if (isCurrent(scene, other)) harms.push('leftOut');

@@ -76,6 +76,13 @@ const servesByEra = deceived((situation) =>
     : situation,
 );
 
+/** It demands a generation that no leg has got yet. */
+const demandsTooMuch = deceived((situation) => {
+  const { standing } = situation;
+  const generation = standing.generation && { ...standing.generation, pairing: Infinity };
+  return { ...situation, standing: { ...standing, generation } };
+});
+
 const copiesAtOnce = deceived((situation) => ({
   ...situation,
   standing: { ...situation.standing, isPeerStale: false },
@@ -159,6 +166,11 @@ export const CONTROLS: Readonly<Record<string, Control>> = {
     rules: servesByEra,
     scope: { ...OLD_IMAGE, assigns: 1 },
     harm: 'lostWrite',
+  },
+  'a leg needs only the committed generation': {
+    rules: demandsTooMuch,
+    scope: TAKEOVER,
+    harm: 'falseRollback',
   },
   'a copy begins only after its commit': { rules: copiesAtOnce, scope: ONE_BREAK, harm: 'spoiled' },
   'an old owner gives its stack up': {

@@ -87,6 +87,7 @@ export class Core {
       unreadableCopies: 0,
       lastMark: state.lastMark && { atMs: state.lastMark.atMs, writes: null },
       doubt: state.doubt === null ? null : 'a doubt',
+      rollback: state.rollback && { ...state.rollback, detail: 'an old image' },
       linkLoss: state.linkLoss === null ? null : 'a loss',
       problem: null,
     };

@@ -370,7 +370,8 @@ const TROUBLE: readonly Move[] = [
     name: 'a read outside of all tasks fails',
     kind: 'free',
     when: (scene) => isAwake(scene) && !isGood(scene) && scene.me.stack !== null,
-    make: (scene) => runner.tell(scene, { kind: 'unusable', detail: '' }),
+    make: (scene) =>
+      runner.tell(scene, { kind: 'unusable', code: 'MIRROR_LEG_UNREADABLE', detail: '' }),
   },
   {
     name: 'the disk works again',

@@ -124,6 +124,7 @@ export const HARMS = {
   leftOut: 'the table leaves out a current leg',
   unequal: 'the legs differ although they are paired and quiet',
   spoiled: 'a copy writes to a leg that the log still offers as stale',
+  falseRollback: 'the log calls a leg rolled back that has got no image',
   misuse: 'a task breaks the contract of the port or of the runner',
   stuck: 'the mirror does not heal',
 } as const;

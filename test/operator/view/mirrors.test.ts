@@ -8,6 +8,7 @@ import {
   MOST_MIRROR_REPORTS,
 } from '../../../src/detector/mirror-report.ts';
 import { HoldfastError } from '../../../src/lib/error.ts';
+import { mapValues } from '../../../src/lib/map.ts';
 import type { ClusterStatus, GroupStatus } from '../../../src/operator/api/operator.ts';
 import { rebootWaitsFor } from '../../../src/operator/api/reboot-wait.ts';
 import { disarm, move, setMode } from '../../../src/operator/cli/act.ts';
@@ -29,7 +30,18 @@ import { QUORATE, withVerdict } from '../server/fake-daemon.ts';
 const name = { group: 'web', resource: 'disk' };
 const copy = { doneBytes: 420, totalBytes: 1_000, leftMs: 190_000 };
 const reports = (report: Partial<MirrorReport>) => alive({ mirrors: [{ ...name, ...report }] });
-const rolledBack = reports({ problem: { code: 'MIRROR_LEG_ROLLED_BACK', detail: 'old' } });
+const rolledBack = (...nodes: readonly string[]): ClusterState => ({
+  ...redundant,
+  mirrors: mapValues(redundant.mirrors ?? {}, (mirror) => ({
+    ...mirror,
+    legs: Object.fromEntries(
+      Object.entries(mirror.legs).map(([node, leg]) => [
+        node,
+        nodes.includes(node) ? { ...leg, isRolledBack: true as const } : leg,
+      ]),
+    ),
+  })),
+});
 const DOWN = { served: false, why: 'NO_ELIGIBLE_NODE: n1: not heard' };
 
 /** The status of n3, which has no leg. */
@@ -111,8 +123,8 @@ describe('status', () => {
     ['n1 current, n2 stale; no copy, because the cluster is disarmed', statusOf(disarmed)],
     ['not created', statusOf(notCreated)],
     [
-      'n1 current, n2 stale; no copy, because n2 has MIRROR_LEG_ROLLED_BACK: old',
-      statusOf(redundant, { n2: rolledBack }),
+      'n1 current, n2 stale; no copy, because n2 has MIRROR_LEG_ROLLED_BACK: its disk has been an old image',
+      statusOf(rolledBack('n2')),
     ],
     [
       'n1 current, n2 stale; no copy, because n2 has MIRROR_DEVICE_OPEN: 7 (backup)',
@@ -198,7 +210,7 @@ describe('why', () => {
   });
 
   it('names `mirror trust` if both legs are old snapshots, although the log calls them current', () => {
-    const status = statusOf(redundant, { n1: rolledBack, n2: rolledBack }, DOWN);
+    const status = statusOf(rolledBack('n1', 'n2'), {}, DOWN);
     expect(alertsOf(status)[0]?.command).toBe('holdfast mirror trust web NODE');
     expect(whyGroup(status, [], 'web')?.remedies).toEqual([
       expect.stringContaining('put the newer disk back'),

@@ -119,8 +119,17 @@ async function restoreOnlyLegWhileStopped(round: Round): Promise<void> {
   await mirrorWhen(round, 'no leg is current', ({ state }) => state === 'no-current-leg');
   await legsAreFree(round);
   round.check('the other leg is unchanged', (await standby.ok(`md5sum ${LEG}`)) === before);
-  await owner.ok(`dd if=/run/newest of=${LEG} bs=1M oflag=direct conv=fsync; rm /run/newest`);
+  // An operator's dd brings the newest generation back long before the newest data.
+  await owner.ok(`dd if=/run/newest of=${LEG} bs=1M count=3 oflag=direct status=none`);
+  await (await round.inject(restart, owner))();
+  await round.site.all.whole();
   await typed(round, `cleanup ${round.group.name}`);
+  await mirrorWhen(round, 'the half-restored leg is refused', (_, { preflight }) =>
+    preflight.some(({ node, code }) => node === owner.name && code === 'MIRROR_LEG_ROLLED_BACK'),
+  );
+  round.check('the other leg is still unchanged', (await standby.ok(`md5sum ${LEG}`)) === before);
+  await owner.ok(`dd if=/run/newest of=${LEG} bs=1M oflag=direct conv=fsync; rm /run/newest`);
+  await typed(round, `mirror trust ${round.group.name} ${owner.name} --yes`);
 }
 
 /** Only the mirror runs between the snapshots and their restore, so no client loses a write. */
