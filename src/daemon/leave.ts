@@ -35,13 +35,28 @@ export async function leave(
 /** Spares the other owners an election. It tries the voters that it hears, one after another. */
 export async function handLeadershipOver(runtime: Runtime): Promise<void> {
   const { raft, detection, config } = runtime.driver;
+  if (raft.role !== 'leader') return;
   const timeoutMs = config.timeouts.electionTimeoutMs;
+  const hasSuccessor = () => raft.leader !== null && raft.leader !== config.node;
   for (const to of raft.status().configuration.voters) {
     const isAlive = detection.view(runtime.world.clock.now(), []).nodes[to]?.state === 'alive';
     if (raft.role !== 'leader' || to === config.node || !isAlive) continue;
     runtime.post({ kind: 'transfer', to, timeoutMs });
-    await runtime.until(() => raft.leader !== null && raft.leader !== config.node, timeoutMs);
+    await runtime.until(hasSuccessor, timeoutMs);
   }
+  if (hasSuccessor() && runtime.driver.witness.isVoter) await acknowledgeSuccessor(runtime);
+}
+
+/**
+ * The witness signs the successor's first entry at once. Without this node's acknowledgement, the successor would take
+ * this node for barred, and would not leave the witness to the next daemon (`consensus/deference.ts`).
+ */
+async function acknowledgeSuccessor(runtime: Runtime): Promise<void> {
+  const { raft, replica, config } = runtime.driver;
+  const { heartbeatMs } = config.timeouts;
+  await runtime.until(() => replica.appliedTerm === raft.term && !raft.isWriting, heartbeatMs);
+  // Its answer shows that the earlier messages have arrived.
+  await runtime.confirmRead(heartbeatMs);
 }
 
 /**

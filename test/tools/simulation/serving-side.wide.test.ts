@@ -47,6 +47,19 @@ describe('the leadership', () => {
     await restarted;
     expect([cluster.leader()?.name, statusOf(second).term]).toEqual(['node1', term + 2]);
   });
+
+  // Otherwise the successor believes that the witness bars the owner, and keeps it during a split.
+  it.each([1, 10, 20, 40])(
+    'leaves with the first entry of the successor acknowledged, if a write takes %i ms',
+    async (syncMs) => {
+      const { cluster, first, second } = await twoServers();
+      first.log.syncMs = syncMs;
+      void first.restartDaemon(300);
+      expect(await cluster.clock.until(() => first.daemon === null, 2 * SETTLE_MS, 1)).toBe(true);
+      const { followers } = daemonOf(second).driver.raft.status();
+      expect(followers.find(({ node }) => node === 'node1')?.matchIndex).toBe(lastIndex(second));
+    },
+  );
 });
 
 describe('a dead card', () => {
