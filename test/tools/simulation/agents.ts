@@ -106,6 +106,9 @@ export function healthy(): Illness {
   };
 }
 
+/** By the type of resource. */
+export type Agents = ReadonlyMap<string, ResourceAgent>;
+
 export type AgentOptions = {
   /** Of the daemon: its actions stand still with it. */
   readonly clock: FreezableClock;

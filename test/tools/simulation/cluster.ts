@@ -13,12 +13,14 @@ import {
 } from '../../../src/cluster/timing.ts';
 import type { NodeConfig } from '../../../src/config/types.ts';
 import type { News } from '../../../src/daemon/effects.ts';
+import type { Runtime } from '../../../src/daemon/runtime.ts';
 import type { Step } from '../../../src/daemon/world.ts';
 import type { GuardianEvidence } from '../../../src/lease/guardian/messages.ts';
 import { assertDefined } from '../../../src/lib/assert.ts';
 import type { Epoch, Interconnect, Millis } from '../../../src/lib/ids.ts';
 import { type Random, seededRandom } from '../../../src/lib/random.ts';
 import type { Notify, VolumePort } from '../../../src/volume/port.ts';
+import type { AgentOptions, Agents } from './agents.ts';
 import { Checkers } from './checkers/index.ts';
 import type { Act } from './checkers/lease.ts';
 import { Client } from './client.ts';
@@ -30,7 +32,7 @@ import { Machine } from './machine.ts';
 import { SimulatedMirror } from './mirror/mirror.ts';
 import type { GroupMount } from './mount.ts';
 import { SimulatedNetwork } from './network.ts';
-import type { Sabotage } from './sabotage.ts';
+import { lengthenGrants, type Sabotage } from './sabotage.ts';
 import { San } from './san.ts';
 import { Score } from './score.ts';
 import type { Setting } from './script.ts';
@@ -202,6 +204,16 @@ export class Cluster {
   #fenceOf(group: string): Pick<Lun, 'takenBy' | 'unfencedSince'> {
     const takenBy = this.mirrorUnder(group)?.checker.takenBy;
     return takenBy === undefined ? this.lun(group) : { takenBy, unfencedSince: null };
+  }
+
+  /** The agents of a daemon that starts. A subclass may replace them. */
+  agentsOf(standard: Agents, _options: AgentOptions): Agents {
+    return standard;
+  }
+
+  /** The runtime is about to start. */
+  daemonStarts(runtime: Runtime): void {
+    if (this.sabotage.has('long-lease')) lengthenGrants(runtime);
   }
 
   openVolumes(parts: Parts, notify: Notify): VolumePort {

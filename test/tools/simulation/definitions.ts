@@ -55,7 +55,7 @@ export function volumeOf(setting: VolumeSetting, defaults = false): VolumeDefini
   return { volume, disk, filesystem, nodes, interconnect: 'ic1', onExpulsion };
 }
 
-function powerFenceOf(group: string, nodes: readonly string[]): ResourceDefinition {
+export function powerFenceOf(group: string, nodes: readonly string[]): ResourceDefinition {
   const times = { delayMs: 100, retries: 1, retryDelayMs: 100, timeoutMs: 200 };
   const device = { program: 'fence_simulated', level: 1, verify: true, ...times };
   const devices = nodes.map((node) =>

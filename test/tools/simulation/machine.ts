@@ -27,7 +27,6 @@ import { Kernel } from './kernel.ts';
 import { DISK_ERROR, LogDisk } from './log-disk.ts';
 import { ObservedMesh } from './observed-mesh.ts';
 import { SimulatedPings } from './pings.ts';
-import { lengthenGrants } from './sabotage.ts';
 import { Standstills } from './standstills.ts';
 import { worldOf } from './world.ts';
 
@@ -256,7 +255,7 @@ export class Machine {
       },
       crash: (error) => this.#crashed(error),
     });
-    if (cluster.sabotage.has('long-lease')) lengthenGrants(runtime);
+    cluster.daemonStarts(runtime);
     cluster.checkers.raft.attach(this.name, driver.raft.core);
     this.#daemon = { clock, driver, runtime, mesh, pings, hellos, guardian };
     guardian.start((message) => runtime.guardian.receive(message));

@@ -15,21 +15,30 @@ export type ShrinkOptions = {
   readonly progress?: (strikes: number) => void;
 };
 
-export async function shrink(options: ShrinkOptions): Promise<Shrunk> {
-  const { rule, maxAttempts, progress } = options;
-  let { script } = options;
-  let attempts = 0;
+export async function shrink({ script, rule, ...limits }: ShrinkOptions): Promise<Shrunk> {
   const stillBreaks = async (strikes: readonly Strike[]): Promise<boolean> => {
-    attempts += 1;
     const { violations } = await play({ script: { ...script, strikes } });
     return violations.some((violation) => violation.rule === rule);
   };
-  for (let chunk = Math.ceil(script.strikes.length / 2); chunk >= 1; ) {
+  const { strikes, attempts } = await fewestStrikes(script.strikes, stillBreaks, limits);
+  return { script: { ...script, strikes }, attempts };
+}
+
+/** Works for any kind of script. */
+export async function fewestStrikes<T>(
+  all: readonly T[],
+  stillBreaks: (strikes: readonly T[]) => Promise<boolean>,
+  { maxAttempts, progress }: Pick<ShrinkOptions, 'maxAttempts' | 'progress'>,
+): Promise<{ readonly strikes: readonly T[]; readonly attempts: number }> {
+  let strikes = all;
+  let attempts = 0;
+  for (let chunk = Math.ceil(strikes.length / 2); chunk >= 1; ) {
     let smaller = false;
-    for (let at = 0; at < script.strikes.length && attempts < maxAttempts; ) {
-      const strikes = script.strikes.filter((_, i) => i < at || i >= at + chunk);
-      if (await stillBreaks(strikes)) {
-        script = { ...script, strikes };
+    for (let at = 0; at < strikes.length && attempts < maxAttempts; ) {
+      const fewer = strikes.toSpliced(at, chunk);
+      attempts += 1;
+      if (await stillBreaks(fewer)) {
+        strikes = fewer;
         smaller = true;
         progress?.(strikes.length);
       } else at += chunk;
@@ -37,5 +46,5 @@ export async function shrink(options: ShrinkOptions): Promise<Shrunk> {
     if (attempts >= maxAttempts) break;
     if (!smaller || chunk > 1) chunk = chunk === 1 ? 0 : Math.ceil(chunk / 2);
   }
-  return { script, attempts };
+  return { strikes, attempts };
 }

@@ -10,7 +10,13 @@ import type { ResourceAgent } from '../../../src/resources/agent.ts';
 import { createDiskAgent } from '../../../src/resources/types/disk/agent.ts';
 import { PowerFenceAgent } from '../../../src/resources/types/power-fence/agent.ts';
 import type { LockPort } from '../../../src/volume/lock-port.ts';
-import { AddressAgent, type AgentOptions, ApplicationAgent, FilesystemAgent } from './agents.ts';
+import {
+  AddressAgent,
+  type AgentOptions,
+  type Agents,
+  ApplicationAgent,
+  FilesystemAgent,
+} from './agents.ts';
 import type { FreezableClock } from './freezable-clock.ts';
 import type { GuardianProcess } from './guardian-process.ts';
 import { isOnClientNetwork } from './hellos.ts';
@@ -84,7 +90,7 @@ function lockPortOf({ kernel, clock }: Parts): LockPort {
   return { ...port, next };
 }
 
-function agentsOf({ machine, kernel, clock, random }: Parts): ReadonlyMap<string, ResourceAgent> {
+function agentsOf({ machine, kernel, clock, random }: Parts): Agents {
   const { cluster, name } = machine;
   const { san, sabotage } = cluster;
   const options: AgentOptions = {
@@ -133,7 +139,7 @@ function agentsOf({ machine, kernel, clock, random }: Parts): ReadonlyMap<string
     sabotage,
   };
   const log = (line: string): void => cluster.score.note(name, line);
-  return new Map<string, ResourceAgent>([
+  const standard = new Map<string, ResourceAgent>([
     ['disk', diskAgent({ machine, kernel, clock, random })],
     [
       'power-fence',
@@ -145,6 +151,7 @@ function agentsOf({ machine, kernel, clock, random }: Parts): ReadonlyMap<string
     ['postgresql', new ServiceAgent(options, cluster)],
     ['systemd', new ApplicationAgent(options)],
   ]);
+  return cluster.agentsOf(standard, options);
 }
 
 /** Production's agent; what is watched is the moment at which a takeover has returned. */
