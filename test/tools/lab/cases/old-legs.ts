@@ -123,7 +123,7 @@ async function restoreOnlyLegWhileStopped(round: Round): Promise<void> {
   await owner.ok(`dd if=/run/newest of=${LEG} bs=1M count=3 oflag=direct status=none`);
   await (await round.inject(restart, owner))();
   await round.site.all.whole();
-  await typed(round, `cleanup ${round.group.name}`);
+  await typed(round, `cleanup ${round.group.name} --no-wait`);
   await mirrorWhen(round, 'the half-restored leg is refused', (_, { preflight }) =>
     preflight.some(({ node, code }) => node === owner.name && code === 'MIRROR_LEG_ROLLED_BACK'),
   );
