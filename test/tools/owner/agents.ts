@@ -1,6 +1,6 @@
 /**
- * The simulation's agents, with three additions: each action takes a drawn time, so that results come in any order; each
- * resource has its own trouble; and `rules.ts` sees what the agents are asked to do.
+ * The simulation's agents, with three additions: each action takes a drawn time, so that results come in any order;
+ * each resource has its own trouble; and `rules.ts` sees what the agents are asked to do.
  */
 import type { ResourceDefinition } from '../../../src/cluster/definition.ts';
 import { needsFencedStorage } from '../../../src/cluster/up-to.ts';

@@ -1,4 +1,7 @@
-/** Faults that the owner has had, each as the shortest script that shows it. */
+/**
+ * Faults that the owner still has, each as the shortest script that shows it. Each test expects the broken rule, and so
+ * proves that the random test can see the fault. Its fix must turn the expectation into "no violation".
+ */
 import { expect, it } from 'vitest';
 import { play } from './play.ts';
 import type { Extra } from './resources.ts';
@@ -48,7 +51,7 @@ it.each<[string, Script, string]>([
     script(true, ['mailer'], strike('blackout', { lastsMs: 25_000 })),
     RULES.spared,
   ],
-])('%s', async (_, scripted, rule) => {
+])('finds the open fault of %s', async (_, scripted, rule) => {
   const { violation, story } = await play(scripted);
   expect(violation?.rule, story()).toBe(rule);
 });

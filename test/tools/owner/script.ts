@@ -1,7 +1,8 @@
 /**
  * Draws a script from a seed. It is complete before it runs, so that single strikes can be left out.
  *
- * Each script uses only a few faults and resources, so that they meet often. Reference: Groce et al., _Swarm Testing_, 2012.
+ * Each script uses only a few faults and resources, so that they meet often.
+ * Reference: Groce et al., _Swarm Testing_, 2012.
  */
 import { assertDefined } from '../../../src/lib/assert.ts';
 import type { Millis } from '../../../src/lib/ids.ts';

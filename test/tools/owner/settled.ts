@@ -1,4 +1,4 @@
-/** What must hold when the faults have ended. Only mistakes in the definition and unkillable processes are left then. */
+/** What must hold when the faults have ended. Only wrong definitions and unkillable processes are left then. */
 import type { ResourceDefinition } from '../../../src/cluster/definition.ts';
 import { optionalIn } from '../../../src/cluster/edit.ts';
 import { withNeeds } from '../../../src/cluster/up-to.ts';
