@@ -3,6 +3,7 @@ import { equal, match, notEqual, ok } from 'node:assert/strict';
 import { once } from 'node:events';
 import { existsSync, rmdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
+import { cpus } from 'node:os';
 import { join } from 'node:path';
 import { assertDefined } from '../../../src/lib/assert.ts';
 import type { Clock } from '../../../src/lib/clock.ts';
@@ -68,7 +69,12 @@ class Volume {
     const file = join(kept, 'namespace');
     must('mount', '--mkdir', '--make-private', '-t', 'tmpfs', 'kept', kept);
     writeFileSync(file, '');
-    must('unshare', `--mount=${file}`, 'sh', '-ec', script);
+    // The kernel binds only a namespace with a higher ID than ours. Linux 6.18 counts the IDs for each CPU.
+    const isKept = cpus().some((_, cpu) =>
+      works('taskset', '--cpu-list', String(cpu), 'unshare', `--mount=${file}`, 'true'),
+    );
+    ok(isKept, 'one of the CPUs makes a namespace that can be kept');
+    must('nsenter', `--mount=${file}`, 'sh', '-ec', script);
   }
 
   /** As a daemon leaves it that ends in the middle of an unmount. */
