@@ -17,6 +17,7 @@ import {
   currentLegs,
   isMirror,
   type Leg,
+  leastAgeOf,
   legDevices,
   legOf,
   lineageOf,
@@ -28,7 +29,7 @@ import {
   NO_DISK,
   peerOf,
 } from './mirror.ts';
-import { type Generation, hasReached } from './mirror-generation.ts';
+import { type Generation, hasReached, whyRolledBack } from './mirror-generation.ts';
 import { memberOf } from './queries.ts';
 import type { ClusterState, GroupState, HistoryEntry } from './state.ts';
 
@@ -71,6 +72,8 @@ export const goAlone: GroupRule<'mirror-alone'> = (state, group, command) => {
   const wasRedundant = legOf(mirror, peer)?.state === 'current';
   if (wasRedundant && group.owner !== node)
     return refuse('NOT_OWNER', `${node} does not own ${command.group}`);
+  if (hasOutdatedCheck(mirror, command))
+    return refuse('MIRROR_CHANGED', `the generation of ${mirrorKey(command)}`);
   if (growth !== undefined && !(wasRedundant && growth.legBytes === mirror.growsTo))
     return refuse('MIRROR_CHANGED', `the growth of ${mirrorKey(command)}`);
   const sized = growth === undefined ? mirror : grown(mirror, growth);
@@ -78,6 +81,12 @@ export const goAlone: GroupRule<'mirror-alone'> = (state, group, command) => {
   const line = { event: 'mirror-alone', detail: `without ${peer}: ${command.detail}` } as const;
   return change(state, group, command, alone, wasRedundant ? line : null);
 };
+
+/** A late mark has been committed since the node has checked its leg, and the leg lacks the mark's generation. */
+function hasOutdatedCheck(mirror: MirrorState, { generation }: CommandOf<'mirror-alone'>): boolean {
+  if (generation === undefined) return false;
+  return whyRolledBack({ generation, era: null }, { ...leastAgeOf(mirror), mark: null }) !== null;
+}
 
 /** `node` is about to export its leg to the other node. */
 export const joinMirror: GroupRule<'mirror-join'> = (state, group, command) => {

@@ -272,6 +272,8 @@ export const commandSchema = z.discriminatedUnion('kind', [
     ...aLeg,
     expectedEpoch: epoch,
     forgetsMark: z.boolean(),
+    /** Only in a takeover: what the check of the leg has read. Null: the leg has no generation. */
+    generation: generationSchema.nullable().optional(),
     /** The node formats the era metadata for the new size. Nothing was written since the mark. */
     growth: fields({ legBytes: counter, equalBytes: counter }).optional(),
     detail: text,

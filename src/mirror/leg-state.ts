@@ -21,7 +21,7 @@ export type MarkCommit =
   | ({ readonly kind: 'commit-checkpoint'; readonly copiedBytes: number } & Mark)
   | { readonly kind: 'commit-generation'; readonly generation: Generation };
 
-export type Takeover = Pick<CommandOf<'mirror-alone'>, 'forgetsMark' | 'growth'>;
+export type Takeover = Pick<CommandOf<'mirror-alone'>, 'forgetsMark' | 'generation' | 'growth'>;
 
 /** The tasks that need nothing but `MirrorPort`. */
 export type PortStep =

@@ -141,8 +141,10 @@ function nextCommit(state: LegState, situation: Situation): Task | null {
   const { era, generation } = reading;
   if (role.kind === 'joining')
     return { kind: 'commit-join', pairing: standing.pairings + 1, era, generation };
-  if (purpose === 'take')
-    return { kind: 'commit-alone', ...takeoverOf(reading, standing), detail: 'a takeover' };
+  if (purpose === 'take') {
+    const age = standing.lineage !== null && { generation };
+    return { kind: 'commit-alone', ...takeoverOf(reading, standing), ...age, detail: 'a takeover' };
+  }
   const detail = state.linkLoss ?? 'its export has ended';
   return { kind: 'commit-alone', forgetsMark: false, detail };
 }

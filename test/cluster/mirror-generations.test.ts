@@ -99,6 +99,17 @@ describe('mirror-join', () => {
   });
 });
 
+describe('a takeover whose check a late mark has overtaken', () => {
+  it.each([generationOf(1, 3), null])('is refused if the leg has %j', (generation) => {
+    expect(refusal(pairedV2, { ...alone('n1', 1), generation })).toBe('MIRROR_CHANGED');
+  });
+
+  it.each([generationOf(1, 4), generationOf(1, 5)])('goes on if the leg has %j', (generation) => {
+    const { legs } = mirrorAfter(pairedV2, { ...alone('n1', 1), generation });
+    expect(legs['n2']?.state).toBe('stale');
+  });
+});
+
 describe('a stale leg', () => {
   const stateAfter = (...commands: Command[]) =>
     mirrorAfter(rejoinedV2, ...commands).legs['n2']?.state;

@@ -853,6 +853,12 @@ describe('a generation', () => {
     expect(leg.state.running.log).toMatchObject({ forgetsMark: true });
   });
 
+  it('is named in the commit of a takeover', () => {
+    const leg = taking();
+    leg.checks({ generation: generationOf(1, 5), era: 5 });
+    expect(leg.state.running.log).toMatchObject({ generation: generationOf(1, 5) });
+  });
+
   it('is written at once after an upgrade', () => {
     expect(owner().look({ log: applyAll(paired, upgrade) })).toEqual(['mark']);
   });

@@ -70,11 +70,19 @@ const joinsByEra: Rules = {
   },
 };
 
-const servesByEra = deceived((situation) =>
-  situation.facts.stack === null
-    ? { ...situation, standing: { ...situation.standing, generation: null } }
-    : situation,
-);
+/** Neither the core nor the log compares the generation of a leg that takes over. */
+const servesByEra: Rules = {
+  ...deceived((situation) =>
+    situation.facts.stack === null
+      ? { ...situation, standing: { ...situation.standing, generation: null } }
+      : situation,
+  ),
+  apply: (state, index, { command }) => {
+    if (command.kind !== 'mirror-alone') return REAL.apply(state, index, { command });
+    const { generation: _, ...unchecked } = command;
+    return REAL.apply(state, index, { command: unchecked });
+  },
+};
 
 /** It demands a generation that no leg has got yet. */
 const demandsTooMuch = deceived((situation) => {
