@@ -71,7 +71,8 @@ export async function spoilBlock(
   const table = [
     `0 ${at} linear /dev/loop$n 0`,
     `${at} 8 delay ${to('reads')} ${to('writes')} ${to('flushes')}`,
-    `${after} $((sectors - ${after})) linear /dev/loop$n ${after}`,
+    // The kernel refuses a row of no sectors, which would follow the last block.
+    `$([ $sectors = ${after} ] || echo ${after} $((sectors - ${after})) linear /dev/loop$n ${after})`,
   ];
   await node.ok(`${onDisk(disk)}; ${changeTable(table.join('\\n'))}`);
 }
