@@ -1,11 +1,12 @@
 /** Changes within an epoch: the owner reports an edit or abandons a resource; an operator restarts or reloads one. */
 import { acceptGroup, clipped, type GroupRule, refuse } from './apply-result.ts';
 import type { ResourceFailure } from './command.ts';
+import { withNeeds } from './dependencies.ts';
 import { formerDefinitions, STORAGE_TYPES, withoutEdit } from './edit.ts';
 import { withoutAddedAddresses } from './new-addresses.ts';
 import { lookup, modeOf, unmanagedIn } from './queries.ts';
 import type { ClusterState, GroupState } from './state.ts';
-import { runDefinition, withNeeds } from './up-to.ts';
+import { runDefinition } from './up-to.ts';
 
 /** A report about an older revision changes nothing, because the owner will report the newer one too. */
 export const edited: GroupRule<'edited'> = (state, group, command) => {

@@ -1,8 +1,30 @@
-/** Checks that the resources of a group, and the groups of a cluster, can start one after another. */
-import type { GroupDefinition, ResourceDefinition } from './definition.ts';
+/** What a resource depends on, and whether the resources of a group and the groups of a cluster have a start order. */
+import { type GroupDefinition, isDisk, type ResourceDefinition } from './definition.ts';
 import { groupsNeededBy } from './policy.ts';
 
 type Dependent = Pick<ResourceDefinition, 'name' | 'needs'>;
+
+/** The named resources and all that they need, directly or through others, in the order of `resources`. */
+export function withNeeds(
+  resources: readonly ResourceDefinition[],
+  names: readonly string[],
+): readonly ResourceDefinition[] {
+  const found = new Set(names);
+  // The loop also reaches the names that it adds.
+  for (const name of found) {
+    for (const need of resources.find((resource) => resource.name === name)?.needs ?? [])
+      found.add(need);
+  }
+  return resources.filter(({ name }) => found.has(name));
+}
+
+/** Whether fencing makes an application harmless: it needs a disk or a volume, which this node then loses. */
+export function needsFencedStorage(
+  { needs }: ResourceDefinition,
+  all: readonly ResourceDefinition[],
+): boolean {
+  return withNeeds(all, needs).some((need) => isDisk(need) || need.type === 'volume');
+}
 
 /** Says why the resources have no start order. Null if they have one. */
 export function faultOfNeeds(resources: readonly Dependent[]): string | null {

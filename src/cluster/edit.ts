@@ -10,11 +10,11 @@ import type { NodeId } from '../lib/ids.ts';
 import type { ResourceFailure } from './command.ts';
 import { servicesOf } from './data-past.ts';
 import type { GroupDefinition, ResourceDefinition } from './definition.ts';
+import { withNeeds } from './dependencies.ts';
 import { resolveGroup } from './parameters.ts';
 import { isPowerFence } from './power-duty.ts';
 import { isInUse, lookup } from './queries.ts';
 import { FORMER_LIMIT, type GroupState } from './state.ts';
-import { withNeeds } from './up-to.ts';
 
 type Resources = readonly ResourceDefinition[];
 

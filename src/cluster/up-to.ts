@@ -4,7 +4,8 @@
  *
  * The resources that fence always run. The earlier owners are thus locked out as in any other epoch (P2).
  */
-import { type GroupDefinition, isDisk, type ResourceDefinition } from './definition.ts';
+import { type GroupDefinition, isDisk } from './definition.ts';
+import { withNeeds } from './dependencies.ts';
 import type { GroupState } from './state.ts';
 
 const FENCING: readonly string[] = ['volume', 'power-fence'];
@@ -32,26 +33,4 @@ export function definitionUpTo(
     .map(({ name }) => name)
     .filter((name) => !withNeeds(resources, [name]).some((resource) => resource.name === last));
   return { ...definition, resources: withNeeds(resources, [last, ...fences]) };
-}
-
-/** The named resources and all that they need, directly or through others, in the order of `resources`. */
-export function withNeeds(
-  resources: readonly ResourceDefinition[],
-  names: readonly string[],
-): readonly ResourceDefinition[] {
-  const found = new Set(names);
-  // The loop also reaches the names that it adds.
-  for (const name of found) {
-    for (const need of resources.find((resource) => resource.name === name)?.needs ?? [])
-      found.add(need);
-  }
-  return resources.filter(({ name }) => found.has(name));
-}
-
-/** Whether fencing makes an application harmless: it needs a disk or a volume, which this node then loses. */
-export function needsFencedStorage(
-  { needs }: ResourceDefinition,
-  all: readonly ResourceDefinition[],
-): boolean {
-  return withNeeds(all, needs).some((need) => isDisk(need) || need.type === 'volume');
 }

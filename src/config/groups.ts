@@ -7,12 +7,11 @@ import {
   type Parameter,
   type ResourceDefinition,
 } from '../cluster/definition.ts';
-import { faultOfGroupCycle } from '../cluster/dependencies.ts';
+import { faultOfGroupCycle, withNeeds } from '../cluster/dependencies.ts';
 import { optionalIn, STORAGE_TYPES } from '../cluster/edit.ts';
 import { excessOfGroups } from '../cluster/group-limit.ts';
 import { allowsNode, DEFAULT_POLICY, policyOf } from '../cluster/policy.ts';
 import { isPowerFence } from '../cluster/power-duty.ts';
-import { withNeeds } from '../cluster/up-to.ts';
 import { PROBLEMS } from '../lib/problems.ts';
 import { classOf } from '../resources/manifests.ts';
 import { nodesWithoutDevice } from '../resources/types/power-fence/manifest.ts';

@@ -1,5 +1,5 @@
 /** Checks the order of a group with an `nfs-server`. In any other order, clients get errors or lose their locks. */
-import { withNeeds } from '../cluster/up-to.ts';
+import { withNeeds } from '../cluster/dependencies.ts';
 import { isWithin } from '../linux/mounts.ts';
 import { parseCidr } from '../resources/values.ts';
 import type { PlacedResource } from './resources.ts';

@@ -3,7 +3,7 @@
  * each other, so they start at the same time. `needs` replaces this default, and names only earlier resources.
  */
 import type { ResourceDefinition } from '../cluster/definition.ts';
-import { withNeeds } from '../cluster/up-to.ts';
+import { withNeeds } from '../cluster/dependencies.ts';
 import { isWithin } from '../linux/mounts.ts';
 import { classOf, MANIFESTS } from '../resources/manifests.ts';
 import { mountPointOf } from '../resources/stack/below.ts';

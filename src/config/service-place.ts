@@ -1,6 +1,6 @@
 /** Fits a service, such as `postgresql`, into its group: its data must move with the group, and it needs an address. */
 import type { ResourceDefinition } from '../cluster/definition.ts';
-import { withNeeds } from '../cluster/up-to.ts';
+import { withNeeds } from '../cluster/dependencies.ts';
 import { isWithin } from '../linux/mounts.ts';
 import { classOf, MANIFESTS } from '../resources/manifests.ts';
 import { mountPointOf } from '../resources/stack/below.ts';

@@ -2,11 +2,12 @@
  * Decides whether the next owner of a group may rely on a dark owner's own silence. That owner's daemon may stand
  * still, so a fence must make each application harmless. Reference: src/README.md, "The short wait".
  */
+
+import { needsFencedStorage, withNeeds } from '../cluster/dependencies.ts';
 import { formerDefinitions } from '../cluster/edit.ts';
 import { policyOf } from '../cluster/policy.ts';
 import { isPowerFence } from '../cluster/power-duty.ts';
 import type { GroupState } from '../cluster/state.ts';
-import { needsFencedStorage, withNeeds } from '../cluster/up-to.ts';
 import type { Millis } from '../lib/ids.ts';
 import type { PlannerInput } from './planner-input.ts';
 

@@ -7,7 +7,7 @@
  * Each failure brings a new question, because the mount's monitor may not have seen the last writes yet.
  */
 import type { ResourceDefinition } from '../../cluster/definition.ts';
-import { withNeeds } from '../../cluster/up-to.ts';
+import { withNeeds } from '../../cluster/dependencies.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { type ActionContext, OK, type Outcome } from '../../resources/agent.ts';
 import { classOf } from '../../resources/manifests.ts';

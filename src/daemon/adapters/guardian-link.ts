@@ -8,10 +8,10 @@
  */
 import { z } from 'zod';
 import type { ResourceClass, ResourceDefinition } from '../../cluster/definition.ts';
+import { needsFencedStorage } from '../../cluster/dependencies.ts';
 import { mayStayUndone } from '../../cluster/edit.ts';
 import { isPowerFence } from '../../cluster/power-duty.ts';
 import { hashOfSecret } from '../../cluster/teardown-hash.ts';
-import { needsFencedStorage } from '../../cluster/up-to.ts';
 import type { Freeze, FromGuardian, RegisteredGroup } from '../../lease/guardian/messages.ts';
 import type { LeaseEnd } from '../../lease/node-lease.ts';
 import type { GroupId, NodeId } from '../../lib/ids.ts';

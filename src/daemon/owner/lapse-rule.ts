@@ -8,9 +8,9 @@
  * Reference: src/README.md, "A lost lease silences".
  */
 import type { ResourceDefinition } from '../../cluster/definition.ts';
+import { needsFencedStorage } from '../../cluster/dependencies.ts';
 import type { GroupPolicy } from '../../cluster/policy.ts';
 import type { DerivedTimeouts } from '../../cluster/timing.ts';
-import { needsFencedStorage } from '../../cluster/up-to.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { classOf } from '../../resources/manifests.ts';
 

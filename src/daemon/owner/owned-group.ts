@@ -22,6 +22,7 @@
 
 import { OWNER_RESTARTED } from '../../cluster/apply-ownership.ts';
 import type { Command } from '../../cluster/command.ts';
+import { withNeeds } from '../../cluster/dependencies.ts';
 import { fatalFailureOf, newcomersOf } from '../../cluster/edit.ts';
 import { RECOVERY_LEVEL } from '../../cluster/level.ts';
 import { newAddressesOf } from '../../cluster/new-addresses.ts';
@@ -30,7 +31,7 @@ import { policyOf } from '../../cluster/policy.ts';
 import { leftBehind } from '../../cluster/predecessor.ts';
 import { groupOf } from '../../cluster/queries.ts';
 import type { GroupState } from '../../cluster/state.ts';
-import { runDefinition, withNeeds } from '../../cluster/up-to.ts';
+import { runDefinition } from '../../cluster/up-to.ts';
 import { volumeDirectoriesOf } from '../../cluster/volume-queries.ts';
 import type { OwnerWait } from '../../detector/heartbeat.ts';
 import { assert, assertDefined } from '../../lib/assert.ts';

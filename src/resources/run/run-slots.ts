@@ -1,10 +1,10 @@
 /** The resources of one run: their states, their dependencies, and the order in which they end. */
 import type { ResourceFailure } from '../../cluster/command.ts';
 import type { ResourceClass, ResourceDefinition } from '../../cluster/definition.ts';
+import { needsFencedStorage } from '../../cluster/dependencies.ts';
 import { optionalIn } from '../../cluster/edit.ts';
 import { isPowerFence } from '../../cluster/power-duty.ts';
 import { lookup } from '../../cluster/queries.ts';
-import { needsFencedStorage } from '../../cluster/up-to.ts';
 import { assert } from '../../lib/assert.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { MAX_KILLS } from '../../planner/stop-budget.ts';

@@ -1,5 +1,5 @@
 /** Runs a service as an application, with the service's own set-up and probe. */
-import { withNeeds } from '../../cluster/up-to.ts';
+import { withNeeds } from '../../cluster/dependencies.ts';
 import { assertDefined } from '../../lib/assert.ts';
 import type { Clock } from '../../lib/clock.ts';
 import type { Millis } from '../../lib/ids.ts';

@@ -3,7 +3,7 @@
  * each resource has its own trouble; and `rules.ts` sees what the agents are asked to do.
  */
 import type { ResourceDefinition } from '../../../src/cluster/definition.ts';
-import { needsFencedStorage } from '../../../src/cluster/up-to.ts';
+import { needsFencedStorage } from '../../../src/cluster/dependencies.ts';
 import type { Millis } from '../../../src/lib/ids.ts';
 import type { Random } from '../../../src/lib/random.ts';
 import {

@@ -1,7 +1,7 @@
 /** What must hold when the faults have ended. Only wrong definitions and unkillable processes are left then. */
 import type { ResourceDefinition } from '../../../src/cluster/definition.ts';
+import { withNeeds } from '../../../src/cluster/dependencies.ts';
 import { optionalIn } from '../../../src/cluster/edit.ts';
-import { withNeeds } from '../../../src/cluster/up-to.ts';
 import { isEqual } from '../../../src/lib/equal.ts';
 import { clusterStatus } from '../../../src/operator/view/status.ts';
 import { classOf } from '../../../src/resources/manifests.ts';

@@ -7,7 +7,7 @@
  * Reference: systemd.unit(5), systemd.service(5), syncfs(2).
  */
 import { dirname, join } from 'node:path';
-import { withNeeds } from '../../../cluster/up-to.ts';
+import { withNeeds } from '../../../cluster/dependencies.ts';
 import { STORAGE_PAUSE_MS } from '../../../lib/storage-pause.ts';
 import { mkdir, readFile, rm, writeFile } from '../../../linux/files.ts';
 import { removeDropIn } from '../../../linux/undo.ts';
