@@ -3,7 +3,7 @@ import { existsSync, rmdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { monotonicClock as clock } from '../../src/linux/clock.ts';
-import { textOf } from '../../src/linux/disk/kernel-files.ts';
+import { textOf } from '../../src/linux/kernel-files.ts';
 import { ContainerAgent } from '../../src/resources/types/container/agent.ts';
 import { placeOf } from '../../src/resources/types/container/place.ts';
 import { requireKernel } from '../linux/support/kernel.ts';

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { monotonicClock as clock } from '../../src/linux/clock.ts';
-import { textOf } from '../../src/linux/disk/kernel-files.ts';
+import { textOf } from '../../src/linux/kernel-files.ts';
 import { OK } from '../../src/resources/agent.ts';
 import { ApplicationAgent } from '../../src/resources/types/application/agent.ts';
 import { requireKernel } from '../linux/support/kernel.ts';

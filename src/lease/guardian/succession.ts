@@ -19,7 +19,7 @@ import { createInterface } from 'node:readline';
 import type { Clock } from '../../lib/clock.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
-import { linkOf } from '../../linux/disk/kernel-files.ts';
+import { linkOf } from '../../linux/kernel-files.ts';
 import type { Guardian } from './guardian.ts';
 import { LONGEST_STAY_MS } from './messages.ts';
 import { parseMessage } from './parse.ts';

@@ -13,9 +13,9 @@ import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { abortable } from '../deadline.ts';
 import { type FileHandle, open, readdir, readFile } from '../files.ts';
+import { namesIn, textOf } from '../kernel-files.ts';
 import { retryAfterForks } from '../process/pending-forks.ts';
 import { SingleFlight } from '../single-flight.ts';
-import { namesIn, textOf } from './kernel-files.ts';
 import { ioctl } from './sg-io.ts';
 import { deviceNumber, numberIn, readUncached } from './superblock.ts';
 

@@ -6,10 +6,10 @@ import { constants, existsSync } from 'node:fs';
 import { HoldfastError } from '../../lib/error.ts';
 import { closeInThreadPool, openInThreadPool } from '../descriptors.ts';
 import { writeFile } from '../files.ts';
+import { textOf } from '../kernel-files.ts';
 import { run } from '../process/run.ts';
 import { kernelName, multipathMembers } from './block-device.ts';
 import { isManaged, type MapOptions, resizeMap } from './device-mapper.ts';
-import { textOf } from './kernel-files.ts';
 import { ioctl } from './sg-io.ts';
 
 /** linux/loop.h */

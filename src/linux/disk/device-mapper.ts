@@ -7,8 +7,8 @@ import { assert } from '../../lib/assert.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { readFile } from '../files.ts';
+import { textOf } from '../kernel-files.ts';
 import { type RunOptions, run } from '../process/run.ts';
-import { textOf } from './kernel-files.ts';
 
 export const DMSETUP_TIMEOUT_MS: Millis = 2_000;
 

@@ -1,4 +1,6 @@
 /** Tells an operator what keeps a stack of devices in use. */
+
+import { textOf } from '../kernel-files.ts';
 import { Slices } from '../process/slices.ts';
 import {
   type BlockDevice,
@@ -7,7 +9,6 @@ import {
   numberOf,
   partitions,
 } from './block-device.ts';
-import { textOf } from './kernel-files.ts';
 import { MountNamespaces } from './mount-namespaces.ts';
 import { rawOpeners, rawWriters } from './raw-writers.ts';
 

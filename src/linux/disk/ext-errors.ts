@@ -10,8 +10,8 @@
 import { constants } from 'node:fs';
 import { basename } from 'node:path';
 import { type FileHandle, open } from '../files.ts';
+import { linkOf, textOf } from '../kernel-files.ts';
 import type { Mount } from '../mounts.ts';
-import { linkOf, textOf } from './kernel-files.ts';
 
 /** linux/fcntl.h: a file without a name, in a directory that is given instead. */
 const O_TMPFILE = 0o20_000_000 | constants.O_DIRECTORY;

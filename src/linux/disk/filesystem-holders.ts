@@ -16,6 +16,7 @@ import type { Millis } from '../../lib/ids.ts';
 import { monotonicClock as clock } from '../clock.ts';
 import { withDeadline } from '../deadline.ts';
 import { readFile } from '../files.ts';
+import { namesIn, textOf } from '../kernel-files.ts';
 import { isFuseOfUser, isWithin, type Mount, mountOver } from '../mounts.ts';
 import {
   isKernelThread,
@@ -28,7 +29,6 @@ import {
 } from '../process/process.ts';
 import { Slices } from '../process/slices.ts';
 import { loopDevices, numberBelowLoop, numberOf, partitions, processes } from './block-device.ts';
-import { namesIn, textOf } from './kernel-files.ts';
 import { hasReadableMemory, MappedFiles } from './mapped-files.ts';
 import {
   isNamespaceName,

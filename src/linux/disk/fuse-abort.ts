@@ -7,7 +7,7 @@
  * Reference: Linux Documentation/filesystems/fuse.rst, "Aborting a filesystem connection".
  */
 import { statSync, writeFileSync } from 'node:fs';
-import { namesIn, quietly, textOf } from './kernel-files.ts';
+import { namesIn, quietly, textOf } from '../kernel-files.ts';
 
 /** Whether a thread of the process sleeps in the kernel's FUSE client. */
 export function waitsForFuse(pid: number): boolean {

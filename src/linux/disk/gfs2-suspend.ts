@@ -28,6 +28,7 @@ import {
   writeSync,
 } from 'node:fs';
 import { dirname } from 'node:path';
+import { linkOf, namesIn, textOf } from '../kernel-files.ts';
 import { isFuseOfUser, isWithin, type Mount, mountOver, parseMountInfo } from '../mounts.ts';
 import {
   isKernelThread,
@@ -40,7 +41,6 @@ import {
 import { Slices } from '../process/slices.ts';
 import type { Gfs2 } from './gfs2.ts';
 import { holdLink, O_PATH } from './held-files.ts';
-import { linkOf, namesIn, textOf } from './kernel-files.ts';
 import { MappedFiles } from './mapped-files.ts';
 import { makerOfNamespace } from './mount-namespaces.ts';
 

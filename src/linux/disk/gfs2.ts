@@ -5,8 +5,8 @@
  */
 import { existsSync, openSync, writeFileSync } from 'node:fs';
 import { HoldfastError } from '../../lib/error.ts';
+import { textOf } from '../kernel-files.ts';
 import { mounts } from '../mounts.ts';
-import { textOf } from './kernel-files.ts';
 
 export const DLM_MONITOR = '/dev/dlm-monitor';
 

@@ -8,8 +8,8 @@
  * Reference: proc(5) `fdinfo`; open(2) O_PATH; statx(2).
  */
 import { closeSync, constants, openSync } from 'node:fs';
+import { quietly, textOf } from '../kernel-files.ts';
 import { callInThreadPool, cLibrary } from '../native.ts';
-import { quietly, textOf } from './kernel-files.ts';
 
 export const O_PATH = 0o10_000_000;
 

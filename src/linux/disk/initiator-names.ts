@@ -4,7 +4,7 @@
  *
  * Reference: RFC 7143 §4.2.7 (names ignore case); Linux Documentation/ABI/stable/sysfs-nvme.
  */
-import { namesIn, textOf } from './kernel-files.ts';
+import { namesIn, textOf } from '../kernel-files.ts';
 
 const ATTRIBUTES = [
   ['iscsi_session', 'initiatorname'],

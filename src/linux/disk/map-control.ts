@@ -5,9 +5,9 @@
 import { openSync } from 'node:fs';
 import { getSystemErrorName } from 'node:util';
 import { HoldfastError } from '../../lib/error.ts';
+import { quietly } from '../kernel-files.ts';
 import { callInThreadPool, cLibrary, lastError } from '../native.ts';
 import { retryAfterForks } from '../process/pending-forks.ts';
-import { quietly } from './kernel-files.ts';
 
 /** One line of a table. Its start follows from the lines before it. */
 export type Target = { readonly sectors: number; readonly type: string; readonly text: string };

@@ -6,10 +6,10 @@
  * list after the other, and is ended after a second.
  */
 import { HoldfastError } from '../../lib/error.ts';
+import { namesIn } from '../kernel-files.ts';
 import { isKernelThread, processStat, statusOf } from '../process/process.ts';
 import { run } from '../process/run.ts';
 import { Slices } from '../process/slices.ts';
-import { namesIn } from './kernel-files.ts';
 
 const TURN_S = 1;
 /** Of timeout(1). */

@@ -5,10 +5,10 @@
 import { existsSync, realpathSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import { HoldfastError } from '../../lib/error.ts';
+import { namesIn, textOf } from '../kernel-files.ts';
 import { run } from '../process/run.ts';
 import { findByIdentity, kernelName, numberOf } from './block-device.ts';
 import type { MapOptions } from './device-mapper.ts';
-import { namesIn, textOf } from './kernel-files.ts';
 import { hasStem } from './map-names.ts';
 import { deviceNumber } from './superblock.ts';
 

@@ -8,13 +8,13 @@
  */
 import { readSync } from 'node:fs';
 import type { Millis } from '../../lib/ids.ts';
+import { linkOf, namesIn, quietly } from '../kernel-files.ts';
 import { type Mount, mounts, parseMountInfo } from '../mounts.ts';
 import { cLibrary } from '../native.ts';
 import { isKernelThread } from '../process/process.ts';
 import type { Slices } from '../process/slices.ts';
 import { processes } from './block-device.ts';
 import { holdLink, type OpenDescriptor, openKernelFile, owned } from './held-files.ts';
-import { linkOf, namesIn, quietly } from './kernel-files.ts';
 
 export type Namespace = {
   /** The kernel's name, such as `mnt:[4026531841]`. */

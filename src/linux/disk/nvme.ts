@@ -6,9 +6,9 @@ import { constants, statSync } from 'node:fs';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { closeInThreadPool, NO_DESCRIPTOR, openInThreadPool } from '../descriptors.ts';
+import { namesIn, textOf } from '../kernel-files.ts';
 import { addressOf, NOT_CALLED } from '../native.ts';
 import { CommandQueue, KERNEL_TIMEOUT_MS } from './command-queue.ts';
-import { namesIn, textOf } from './kernel-files.ts';
 import { ioctl } from './sg-io.ts';
 
 export type NvmeCommand = {

@@ -8,11 +8,11 @@ import type { Millis } from '../../lib/ids.ts';
 import { monotonicClock } from '../clock.ts';
 import { withDeadline } from '../deadline.ts';
 import { closeInThreadPool } from '../descriptors.ts';
+import { linkOf, namesIn } from '../kernel-files.ts';
 import { cLibrary } from '../native.ts';
 import { statusOf } from '../process/process.ts';
 import type { Slices } from '../process/slices.ts';
 import { cachedStat, descriptorInfo, holdLink, mountIdBehind, O_PATH } from './held-files.ts';
-import { linkOf, namesIn } from './kernel-files.ts';
 import {
   isNamespaceName,
   isOfUser,

@@ -8,10 +8,10 @@
 import { constants, statSync } from 'node:fs';
 import type { Millis } from '../../lib/ids.ts';
 import { readFile } from '../files.ts';
+import { linkOf, namesIn, quietly } from '../kernel-files.ts';
 import { Slices } from '../process/slices.ts';
 import { type BlockDevice, partitions, processes } from './block-device.ts';
 import { cachedStat, cachedStatNow, descriptorInfo, holdLink } from './held-files.ts';
-import { linkOf, namesIn, quietly } from './kernel-files.ts';
 
 /** By device number: `pid (command)`. */
 type Writers = ReadonlyMap<number, readonly string[]>;

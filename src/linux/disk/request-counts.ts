@@ -1,5 +1,5 @@
 /** How many requests a block device has finished, and how many it has now. Reference: Documentation/block/stat.rst. */
-import { textOf } from './kernel-files.ts';
+import { textOf } from '../kernel-files.ts';
 
 type RequestCounts = Readonly<Record<'reads' | 'writes' | 'flushes' | 'inFlight', number>>;
 

@@ -13,8 +13,8 @@ import { close, constants, fstat, open, readFileSync, type Stats } from 'node:fs
 import { isAbsolute, join } from 'node:path';
 import { promisify } from 'node:util';
 import { HoldfastError } from '../../lib/error.ts';
-import { textOf } from '../disk/kernel-files.ts';
 import { mkdir, readlink } from '../files.ts';
+import { textOf } from '../kernel-files.ts';
 import { KeyedMutex } from '../keyed-mutex.ts';
 import { isWithin, mounts } from '../mounts.ts';
 import { callInThreadPool, cLibrary } from '../native.ts';

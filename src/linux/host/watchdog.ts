@@ -8,8 +8,8 @@ import { closeSync, openSync, writeSync } from 'node:fs';
 import { basename } from 'node:path';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
-import { textOf } from '../disk/kernel-files.ts';
 import { ioctl } from '../disk/sg-io.ts';
+import { textOf } from '../kernel-files.ts';
 
 export type Watchdog = {
   /** As the driver calls itself, such as `Software Watchdog`. */

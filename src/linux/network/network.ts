@@ -6,7 +6,7 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import { HoldfastError } from '../../lib/error.ts';
 import { getOrInsert } from '../../lib/map.ts';
-import { textOf } from '../disk/kernel-files.ts';
+import { textOf } from '../kernel-files.ts';
 import { SharedQuery } from '../shared-query.ts';
 import { type Address, familyNumber, parseAddress } from './address.ts';
 import {

@@ -13,7 +13,7 @@ import type { KoffiFunc } from 'koffi';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { monotonicClock as clock } from '../clock.ts';
-import { linkOf } from '../disk/kernel-files.ts';
+import { linkOf } from '../kernel-files.ts';
 import { KeyedMutex } from '../keyed-mutex.ts';
 import { callInThreadPool, closeOnExec, nativeModule } from '../native.ts';
 import { run } from '../process/run.ts';

@@ -9,9 +9,9 @@
  */
 import { basename, join } from 'node:path';
 import { descriptorInfo, O_PATH } from '../disk/held-files.ts';
-import { linkOf, namesIn, textOf } from '../disk/kernel-files.ts';
 import { open, realpath } from '../files.ts';
 import { localUsers } from '../host/accounts.ts';
+import { linkOf, namesIn, textOf } from '../kernel-files.ts';
 import { mounts, visibleMount } from '../mounts.ts';
 import { isRunning, markOf, type ProcessMark, runsSetUidProgram, statusOf } from './process.ts';
 import { searchPath } from './run.ts';

@@ -11,8 +11,8 @@ import { readdirSync } from 'node:fs';
 import { assert } from '../../lib/assert.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import { type Bound, pollUntil } from '../deadline.ts';
-import { namesIn, textOf } from '../disk/kernel-files.ts';
 import { stat as fileFacts } from '../files.ts';
+import { namesIn, textOf } from '../kernel-files.ts';
 
 export type ProcessStat = {
   readonly pid: number;

@@ -5,8 +5,8 @@
  * Reference: proc_pid_fd(5), pidfd_getfd(2).
  */
 import { descriptorInfo, O_PATH } from '../disk/held-files.ts';
-import { linkOf, namesIn, textOf } from '../disk/kernel-files.ts';
 import { constants, open } from '../files.ts';
+import { linkOf, namesIn, textOf } from '../kernel-files.ts';
 import { parseMountInfo } from '../mounts.ts';
 import { cLibrary } from '../native.ts';
 import { launch } from './launch.ts';

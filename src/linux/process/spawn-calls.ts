@@ -6,7 +6,7 @@
  */
 
 import { HoldfastError } from '../../lib/error.ts';
-import { namesIn, quietly } from '../disk/kernel-files.ts';
+import { namesIn, quietly } from '../kernel-files.ts';
 import { binder, callInThreadPool, lastError, nativeModule } from '../native.ts';
 import { shareOf } from '../thread-pool.ts';
 

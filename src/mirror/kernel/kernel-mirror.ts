@@ -6,7 +6,6 @@ import { HoldfastError, hasCode, messageOf } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { monotonicClock as clock } from '../../linux/clock.ts';
 import { describeOpenMap } from '../../linux/disk/device-users.ts';
-import { linkOf } from '../../linux/disk/kernel-files.ts';
 import {
   clearTable,
   loadTable,
@@ -17,6 +16,7 @@ import { withMemoryDevice } from '../../linux/disk/memory-device.ts';
 import { resetReadAhead } from '../../linux/disk/read-ahead.ts';
 import { requestsOf } from '../../linux/disk/request-counts.ts';
 import { readFile, writeFile } from '../../linux/files.ts';
+import { linkOf } from '../../linux/kernel-files.ts';
 import { chunksToCopy, copiedBytesIn, copyPlan, planBytes } from '../copy-plan.ts';
 import { chunksWrittenSince, ERA_BLOCK_BYTES, eraOf, isCrowded } from '../era-metadata.ts';
 import { type Geometry, geometryOf, MIB } from '../geometry.ts';

@@ -8,7 +8,6 @@ import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { monotonicClock as clock } from '../../linux/clock.ts';
 import { numberOf } from '../../linux/disk/block-device.ts';
-import { textOf } from '../../linux/disk/kernel-files.ts';
 import {
   connectDevice,
   connectedDevices,
@@ -16,6 +15,7 @@ import {
   negotiate,
 } from '../../linux/disk/nbd.ts';
 import { requestsOf } from '../../linux/disk/request-counts.ts';
+import { textOf } from '../../linux/kernel-files.ts';
 import { cLibrary } from '../../linux/native.ts';
 import { type Address, parseAddress } from '../../linux/network/address.ts';
 import { resolveHost } from '../../linux/network/name-lookup.ts';

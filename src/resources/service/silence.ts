@@ -3,7 +3,7 @@
  *
  * Reference: proc_pid_limits(5), proc_pid_io(5).
  */
-import { textOf } from '../../linux/disk/kernel-files.ts';
+import { textOf } from '../../linux/kernel-files.ts';
 import { acceptedConnections } from '../../linux/network/listening.ts';
 import { processesBelow } from '../../linux/process/cgroup.ts';
 import { processStat } from '../../linux/process/process.ts';

@@ -18,8 +18,8 @@ import {
 } from 'node:fs';
 import { HoldfastError } from '../../lib/error.ts';
 import { holdDlmMonitor } from '../../linux/disk/gfs2.ts';
-import { namesIn, textOf } from '../../linux/disk/kernel-files.ts';
 import { mkdir, rmdir, writeFile } from '../../linux/files.ts';
+import { namesIn, textOf } from '../../linux/kernel-files.ts';
 import { KeyedMutex } from '../../linux/keyed-mutex.ts';
 import { familyNumber, parseAddress } from '../../linux/network/address.ts';
 

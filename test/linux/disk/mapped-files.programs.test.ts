@@ -10,7 +10,7 @@ vi.mock('../../../src/linux/process/process.ts', () => ({
   processStat: () => ({ state: 'S' }),
   statusOf: (pid: number) => Math.floor(pid / 100),
 }));
-vi.mock('../../../src/linux/disk/kernel-files.ts', () => ({ namesIn: () => ['1'] }));
+vi.mock('../../../src/linux/kernel-files.ts', () => ({ namesIn: () => ['1'] }));
 vi.mock('../../../src/linux/process/run.ts', () => ({ run: vi.fn() }));
 
 function searchWith({ endless, mappers }: Record<'endless' | 'mappers', readonly number[]>) {

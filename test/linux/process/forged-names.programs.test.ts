@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { chmodSync, closeSync, copyFileSync, openSync, symlinkSync } from 'node:fs';
 import { expect, it, onTestFinished } from 'vitest';
 import { O_PATH } from '../../../src/linux/disk/held-files.ts';
-import { textOf } from '../../../src/linux/disk/kernel-files.ts';
+import { textOf } from '../../../src/linux/kernel-files.ts';
 import { findDaemon } from '../../../src/linux/process/find.ts';
 import { findHolder } from '../../../src/linux/process/socket-holder.ts';
 import { scratch } from '../../tools/scratch.ts';

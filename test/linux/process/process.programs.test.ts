@@ -2,8 +2,8 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { monotonicClock as clock } from '../../../src/linux/clock.ts';
-import { textOf } from '../../../src/linux/disk/kernel-files.ts';
 import { isRealTime, setRealTime } from '../../../src/linux/host/scheduling.ts';
+import { textOf } from '../../../src/linux/kernel-files.ts';
 import { type LongLived, startLongLived } from '../../../src/linux/process/long-lived.ts';
 import {
   groupMembers,

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { assertDefined } from '../../../src/lib/assert.ts';
-import { textOf } from '../../../src/linux/disk/kernel-files.ts';
+import { textOf } from '../../../src/linux/kernel-files.ts';
 import { findProcesses } from '../../../src/linux/process/find.ts';
 import {
   isRunning,

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import type { Parameter } from '../../../src/cluster/definition.ts';
 import { monotonicClock as clock } from '../../../src/linux/clock.ts';
-import { textOf } from '../../../src/linux/disk/kernel-files.ts';
+import { textOf } from '../../../src/linux/kernel-files.ts';
 import { isPopulated } from '../../../src/linux/process/cgroup.ts';
 import { startLongLived } from '../../../src/linux/process/long-lived.ts';
 import type { Outcome } from '../../../src/resources/agent.ts';

@@ -4,7 +4,7 @@
  */
 import { mkdirSync, readdirSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { textOf } from '../../../src/linux/disk/kernel-files.ts';
+import { textOf } from '../../../src/linux/kernel-files.ts';
 import { must, works } from './shell.ts';
 
 /** mkfs.xfs refuses less than 300 MiB; the files are sparse. */

@@ -9,7 +9,7 @@ import type { ResourceDefinition } from '../../../src/cluster/definition.ts';
 import { checkGroupsFile } from '../../../src/config/groups-file.ts';
 import { assertDefined } from '../../../src/lib/assert.ts';
 import { monotonicClock as clock } from '../../../src/linux/clock.ts';
-import { namesIn, textOf } from '../../../src/linux/disk/kernel-files.ts';
+import { namesIn, textOf } from '../../../src/linux/kernel-files.ts';
 import { PacketFilter } from '../../../src/linux/network/packet-filter.ts';
 import type { Teardown } from '../../../src/linux/teardown.ts';
 import { undo } from '../../../src/linux/undo.ts';

@@ -8,7 +8,7 @@ import { randomBytes, randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { readFileSync, statfsSync, writeFileSync } from 'node:fs';
 import { PROBLEMS, type ProblemCode } from '../../../src/lib/problems.ts';
-import { namesIn } from '../../../src/linux/disk/kernel-files.ts';
+import { namesIn } from '../../../src/linux/kernel-files.ts';
 import type { Outcome } from '../../../src/resources/agent.ts';
 import {
   type Description,

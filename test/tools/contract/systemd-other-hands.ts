@@ -4,7 +4,7 @@ import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ResourceDefinition } from '../../../src/cluster/definition.ts';
 import { monotonicClock as clock } from '../../../src/linux/clock.ts';
-import { textOf } from '../../../src/linux/disk/kernel-files.ts';
+import { textOf } from '../../../src/linux/kernel-files.ts';
 import { OK, type Outcome } from '../../../src/resources/agent.ts';
 import type { SystemdAgent } from '../../../src/resources/types/systemd/agent.ts';
 import { isAlive } from '../../linux/support/alive.ts';

@@ -16,7 +16,7 @@ import {
 } from 'node:fs';
 import { basename, join } from 'node:path';
 import { monotonicClock as clock } from '../../../src/linux/clock.ts';
-import { textOf } from '../../../src/linux/disk/kernel-files.ts';
+import { textOf } from '../../../src/linux/kernel-files.ts';
 import { mounts } from '../../../src/linux/mounts.ts';
 import { PacketFilter } from '../../../src/linux/network/packet-filter.ts';
 import { startLongLived } from '../../../src/linux/process/long-lived.ts';

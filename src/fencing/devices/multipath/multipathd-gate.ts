@@ -14,7 +14,7 @@ import { basename, join } from 'node:path';
 import { HoldfastError } from '../../../lib/error.ts';
 import type { Millis } from '../../../lib/ids.ts';
 import { isManaged } from '../../../linux/disk/device-mapper.ts';
-import { namesIn, textOf } from '../../../linux/disk/kernel-files.ts';
+import { namesIn, textOf } from '../../../linux/kernel-files.ts';
 import { run } from '../../../linux/process/run.ts';
 import type { PathGate, PathId } from '../../fence-device.ts';
 

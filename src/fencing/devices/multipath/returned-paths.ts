@@ -12,8 +12,8 @@ import {
   multipathMembers,
 } from '../../../linux/disk/block-device.ts';
 import { addToMap, DMSETUP_TIMEOUT_MS, isManaged } from '../../../linux/disk/device-mapper.ts';
-import { textOf } from '../../../linux/disk/kernel-files.ts';
 import { deviceNumber } from '../../../linux/disk/superblock.ts';
+import { textOf } from '../../../linux/kernel-files.ts';
 import type { ReturnedPath } from '../../fence-device.ts';
 import { type IdleProof, proveIdle } from '../../idle-proof.ts';
 import { MultipathdGate } from './multipathd-gate.ts';

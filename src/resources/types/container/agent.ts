@@ -15,10 +15,10 @@ import type { Parameter, ResourceDefinition } from '../../../cluster/definition.
 import type { Millis } from '../../../lib/ids.ts';
 import { getOrInsert } from '../../../lib/map.ts';
 import { abortable, type Bound, pollUntil } from '../../../linux/deadline.ts';
-import { textOf } from '../../../linux/disk/kernel-files.ts';
 import { rm } from '../../../linux/files.ts';
 import { ignoring } from '../../../linux/host/path-walk.ts';
 import { pin } from '../../../linux/host/trusted-path.ts';
+import { textOf } from '../../../linux/kernel-files.ts';
 import {
   createCgroup,
   freezeCgroup,

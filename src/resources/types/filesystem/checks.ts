@@ -10,7 +10,6 @@
 import { HoldfastError } from '../../../lib/error.ts';
 import { kernelName } from '../../../linux/disk/block-device.ts';
 import type { MountedFilesystem } from '../../../linux/disk/filesystem-holders.ts';
-import { quietly, textOf } from '../../../linux/disk/kernel-files.ts';
 import {
   deviceNumber,
   readSuperblock,
@@ -18,6 +17,7 @@ import {
   withDashes,
 } from '../../../linux/disk/superblock.ts';
 import { trustedPath } from '../../../linux/host/trusted-path.ts';
+import { quietly, textOf } from '../../../linux/kernel-files.ts';
 import { type Mount, mountAt, mounts, visibleMount } from '../../../linux/mounts.ts';
 import { OK, type Outcome } from '../../agent.ts';
 import { failed } from '../../outcome.ts';

@@ -16,7 +16,7 @@ import {
   LAST_RESORT,
   type RemovalOptions,
 } from '../../../linux/disk/holder-removal.ts';
-import { namesIn } from '../../../linux/disk/kernel-files.ts';
+import { namesIn } from '../../../linux/kernel-files.ts';
 import { mounts } from '../../../linux/mounts.ts';
 import { runsSetUidProgram } from '../../../linux/process/process.ts';
 import { isIdle, numberOf } from './checks.ts';

@@ -8,8 +8,8 @@
  */
 
 import { HoldfastError } from '../../../lib/error.ts';
-import { textOf } from '../../../linux/disk/kernel-files.ts';
 import { checkSecretFile } from '../../../linux/host/secret-file.ts';
+import { textOf } from '../../../linux/kernel-files.ts';
 import type { Action } from '../../base-agent.ts';
 import type { StackHost } from '../../stack/host.ts';
 import { LayerAgent, type Limit, mustHave, mustRun, oneLine } from '../../stack/layer.ts';

@@ -14,7 +14,6 @@ import type { ResourceDefinition } from '../../../cluster/definition.ts';
 import type { Clock } from '../../../lib/clock.ts';
 import { HoldfastError } from '../../../lib/error.ts';
 import type { Millis } from '../../../lib/ids.ts';
-import { linkOf, namesIn } from '../../../linux/disk/kernel-files.ts';
 import {
   forgetFormerClients,
   formerClients,
@@ -22,6 +21,7 @@ import {
   nfsMemory,
 } from '../../../linux/disk/nfs-memory.ts';
 import { lstat, mkdir, readFile, stat, symlink, writeFile } from '../../../linux/files.ts';
+import { linkOf, namesIn } from '../../../linux/kernel-files.ts';
 import { mountAt, mounts } from '../../../linux/mounts.ts';
 import { notifyOfRestart } from '../../../linux/network/status-notify.ts';
 import { findDaemon } from '../../../linux/process/find.ts';

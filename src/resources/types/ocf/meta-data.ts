@@ -7,7 +7,7 @@
 import { XMLParser } from 'fast-xml-parser';
 import { z } from 'zod';
 import { HoldfastError } from '../../../lib/error.ts';
-import { quietly } from '../../../linux/disk/kernel-files.ts';
+import { quietly } from '../../../linux/kernel-files.ts';
 
 export type OcfMetaData = ReturnType<typeof parseMetaData>;
 

@@ -5,7 +5,7 @@
  *
  * Reference: CreateLockFile in PostgreSQL's src/backend/utils/init/miscinit.c; proc_sysvipc(5).
  */
-import { textOf } from '../../../linux/disk/kernel-files.ts';
+import { textOf } from '../../../linux/kernel-files.ts';
 import { findProcesses } from '../../../linux/process/find.ts';
 import { statusOf } from '../../../linux/process/process.ts';
 import type { Site } from '../../service/port.ts';

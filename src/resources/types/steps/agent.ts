@@ -8,8 +8,8 @@
 
 import { dirname } from 'node:path';
 import { HoldfastError } from '../../../lib/error.ts';
-import { textOf } from '../../../linux/disk/kernel-files.ts';
 import { mkdir, readlink, rename, rm, symlink } from '../../../linux/files.ts';
+import { textOf } from '../../../linux/kernel-files.ts';
 import { assignments } from '../../../linux/process/variables.ts';
 import type { Teardown } from '../../../linux/teardown.ts';
 import { OK, type Outcome } from '../../agent.ts';
