@@ -29,7 +29,7 @@ import {
   NO_DISK,
   peerOf,
 } from './mirror.ts';
-import { type Generation, hasReached, whyRolledBack } from './mirror-generation.ts';
+import { type Generation, hasReached, lacksGeneration } from './mirror-generation.ts';
 import { memberOf } from './queries.ts';
 import type { ClusterState, GroupState, HistoryEntry } from './state.ts';
 
@@ -84,8 +84,7 @@ export const goAlone: GroupRule<'mirror-alone'> = (state, group, command) => {
 
 /** A late mark has been committed since the node has checked its leg, and the leg lacks the mark's generation. */
 function hasOutdatedCheck(mirror: MirrorState, { generation }: CommandOf<'mirror-alone'>): boolean {
-  if (generation === undefined) return false;
-  return whyRolledBack({ generation, era: null }, { ...leastAgeOf(mirror), mark: null }) !== null;
+  return generation !== undefined && lacksGeneration(generation, leastAgeOf(mirror));
 }
 
 /** `node` is about to export its leg to the other node. */

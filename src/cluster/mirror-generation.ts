@@ -37,15 +37,25 @@ export function hasReached(found: Generation | null, wanted: Generation): boolea
   return found.count >= wanted.count;
 }
 
+/** Whether a leg with the generation `found` is older than the committed one. False if none is committed. */
+export function lacksGeneration(
+  found: Generation | null,
+  { lineage, generation }: Pick<LeastAge, 'lineage' | 'generation'>,
+): boolean {
+  if (generation === null) return false;
+  // A leg gets the first generation of a new lineage before the log does.
+  const isInNewLineage = generation.lineage !== lineage && found?.lineage === lineage;
+  return !isInNewLineage && !hasReached(found, generation);
+}
+
 /** Completes "the disk …" for a leg that the log calls current. Null: the leg is new enough. */
-export function whyRolledBack(found: Age, { lineage, generation, mark }: LeastAge): string | null {
+export function whyRolledBack(found: Age, least: LeastAge): string | null {
+  const { generation, mark } = least;
   if (generation === null) {
     const isOlder = mark !== null && (found.era ?? 0) < mark;
     return isOlder ? `is in era ${found.era ?? 'none'}, and has been in era ${mark}` : null;
   }
-  // A leg gets the first generation of a new lineage before the log does.
-  const isInNewLineage = generation.lineage !== lineage && found.generation?.lineage === lineage;
-  if (isInNewLineage || hasReached(found.generation, generation)) return null;
+  if (!lacksGeneration(found.generation, least)) return null;
   return `has ${textOf(found.generation)}, and has had ${textOf(generation)}`;
 }
 
