@@ -72,8 +72,7 @@ export const goAlone: GroupRule<'mirror-alone'> = (state, group, command) => {
   const wasRedundant = legOf(mirror, peer)?.state === 'current';
   if (wasRedundant && group.owner !== node)
     return refuse('NOT_OWNER', `${node} does not own ${command.group}`);
-  if (hasOutdatedCheck(mirror, command))
-    return refuse('MIRROR_CHANGED', `the generation of ${mirrorKey(command)}`);
+  if (hasOutdatedCheck(mirror, command)) return generationChanged(command);
   if (growth !== undefined && !(wasRedundant && growth.legBytes === mirror.growsTo))
     return refuse('MIRROR_CHANGED', `the growth of ${mirrorKey(command)}`);
   const sized = growth === undefined ? mirror : grown(mirror, growth);
@@ -165,8 +164,7 @@ export const advanceGeneration: GroupRule<'mirror-generation'> = (state, group, 
   const { node, generation } = command;
   const mirror = mirrorOf(state, command);
   const isOnlyLeg = mirror !== null && isEqual(currentLegs(mirror), [node]);
-  if (!isOnlyLeg || generation.lineage !== lineageOf(mirror))
-    return refuse('MIRROR_CHANGED', `the generation of ${mirrorKey(command)}`);
+  if (!isOnlyLeg || generation.lineage !== lineageOf(mirror)) return generationChanged(command);
   return change(state, group, command, withGeneration(mirror, generation), null);
 };
 
@@ -349,6 +347,10 @@ function change(
 
 function pairingEnded(command: Paired): ApplyResult {
   return refuse('MIRROR_CHANGED', `pairing ${command.pairing} of ${mirrorKey(command)} has ended`);
+}
+
+function generationChanged(command: Named): ApplyResult {
+  return refuse('MIRROR_CHANGED', `the generation of ${mirrorKey(command)}`);
 }
 
 function noLeg(command: Named): ApplyResult {
