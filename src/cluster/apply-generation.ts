@@ -220,7 +220,7 @@ export const memberReport: VolumeRule<'member-report'> = (state, volume, { epoch
         status,
       });
       if (after.members.some(({ step }) => step !== 'recovered')) return acceptVolume(state, after);
-      const detail = after.members.map((eachMember) => eachMember.node).join(', ');
+      const detail = after.members.map((member) => member.node).join(', ');
       const line = { event: 'volume-running', node, timings: report.timings, detail } as const;
       return acceptVolume(state, { ...after, phase: 'running', gone: [], retries: 0 }, line);
     }

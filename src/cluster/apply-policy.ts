@@ -57,7 +57,7 @@ export const setMode: Rule<'set-mode'> = (state, { subject, mode, by }) => {
  */
 export const setUpTo: GroupRule<'set-up-to'> = (state, group, { group: name, resource, by }) => {
   for (const { definition } of [group, group.pending ?? group]) {
-    const names = definition.resources.map((eachResource) => eachResource.name);
+    const names = definition.resources.map((defined) => defined.name);
     if (names.includes(resource)) continue;
     const detail = `group ${name} has no resource ${resource}; it has ${names.join(', ') || 'none'}`;
     return refuse('UNKNOWN_RESOURCE', detail);

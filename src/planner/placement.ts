@@ -229,10 +229,7 @@ function compare(a: readonly number[], b: readonly number[]): number {
 }
 
 /** Computes each rank once, because `status` and the planner sort the members for every group. */
-function sortedBy<T>(
-  all: readonly T[],
-  rank: (nullable: T, place: number) => readonly number[],
-): T[] {
-  const ranked = all.map((nullable, place) => ({ one: nullable, rank: rank(nullable, place) }));
-  return ranked.sort((a, b) => compare(a.rank, b.rank)).map(({ one }) => one);
+function sortedBy<T>(all: readonly T[], rank: (item: T, place: number) => readonly number[]): T[] {
+  const ranked = all.map((item, place) => ({ item, rank: rank(item, place) }));
+  return ranked.sort((a, b) => compare(a.rank, b.rank)).map(({ item }) => item);
 }

@@ -98,7 +98,7 @@ export function oneFamily(
     gateway,
     source,
   ];
-  const families = new Set(all.flatMap((eachAddress) => text(eachAddress)?.includes(':') ?? []));
+  const families = new Set(all.flatMap((written) => text(written)?.includes(':') ?? []));
   if (families.size < 2) return;
   context.addIssue({
     code: 'custom',

@@ -171,7 +171,7 @@ function violationOfMembers(state: ClusterState, log: readonly Accepted[]): stri
     if (new Set(given).size < given.length) return `a ${part} was given twice`;
   }
   const gone = state.removed.map((former) => former.node);
-  const known = [...members.map(({ member: eachMember }) => eachMember.node), ...gone].sort();
+  const known = [...members.map(({ member: admitted }) => admitted.node), ...gone].sort();
   const expected = everAdmitted.map((admitted) => admitted.node).sort();
   return known.join() === expected.join() ? null : `members ${known}, expected ${expected}`;
 }

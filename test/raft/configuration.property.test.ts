@@ -110,8 +110,8 @@ describe('the configuration in force', () => {
       fc.property(simple, fc.array(operation, { maxLength: 60 }), (first, operations) => {
         const history = new ConfigurationHistory(0, first);
         const model = new Naive(first);
-        for (const eachOperation of operations) {
-          perform(eachOperation, history, model);
+        for (const next of operations) {
+          perform(next, history, model);
           expect(history.inForce).toEqual(model.at(model.lastIndex));
           expect(history.index).toBe(model.cameAt(model.lastIndex));
           for (let index = model.baseIndex; index <= model.lastIndex; index += 1) {
@@ -129,7 +129,7 @@ describe('the configuration in force', () => {
       const model = new Naive(configuration(['a']));
       const truncated = history.truncated.bind(history);
       history.truncated = (index) => truncated(index + 1);
-      for (const eachOperation of operations) perform(eachOperation, history, model);
+      for (const next of operations) perform(next, history, model);
       return JSON.stringify(history.inForce) === JSON.stringify(model.at(model.lastIndex));
     };
     const found = fc.check(fc.property(fc.array(operation, { maxLength: 60 }), forgetful), {

@@ -121,9 +121,9 @@ const act: fc.Arbitrary<Act> = fc.oneof(
 
 /** The bench throws when an invariant of the node breaks. */
 function endure(bench: Bench, acts: readonly Act[]): void {
-  for (const eachAct of acts) {
-    if (eachAct.kind === 'event') bench.step(eachAct.event);
-    else if (eachAct.kind === 'elapse') bench.elapse(eachAct.ms);
+  for (const action of acts) {
+    if (action.kind === 'event') bench.step(action.event);
+    else if (action.kind === 'elapse') bench.elapse(action.ms);
     else bench.sync();
   }
   expect(bench.committed.map(({ index }) => index)).toEqual(

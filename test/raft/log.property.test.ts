@@ -162,11 +162,10 @@ const EMPTY = new Uint8Array();
 
 function everyStep(operations: readonly Operation[], check: (model: Model) => void): void {
   const model = new Model();
-  for (const eachOperation of operations) {
+  for (const next of operations) {
     const before = model.log.firstIndex;
-    model.perform(eachOperation);
-    if (eachOperation.kind !== 'replace')
-      expect(model.log.firstIndex).toBeGreaterThanOrEqual(before);
+    model.perform(next);
+    if (next.kind !== 'replace') expect(model.log.firstIndex).toBeGreaterThanOrEqual(before);
     check(model);
   }
 }

@@ -108,8 +108,8 @@ const histories = fc.array(operation, { maxLength: 60 });
 
 function play(operations: readonly Operation[], queue?: WriteQueue): void {
   const model = new Model(queue);
-  for (const eachOperation of operations) {
-    model.perform(eachOperation);
+  for (const next of operations) {
+    model.perform(next);
     model.check();
   }
 }
@@ -138,7 +138,7 @@ describe('what is durable', () => {
     fc.assert(
       fc.property(histories, fc.nat(9), (operations, beyond) => {
         const model = new Model();
-        for (const eachOperation of operations) model.perform(eachOperation);
+        for (const next of operations) model.perform(next);
         const written = operations.filter(({ kind }) => kind === 'write').length;
         expect(() => model.queue.completed(written + 1 + beyond)).toThrow(/never issued/);
       }),

@@ -31,7 +31,7 @@ class VolumeLeader extends Leader {
   }
 
   commit(...volumes: readonly VolumeState[]): void {
-    const byName = volumes.map((eachVolume) => [eachVolume.definition.volume, eachVolume]);
+    const byName = volumes.map((volumeState) => [volumeState.definition.volume, volumeState]);
     this.state = { ...this.state, volumes: Object.fromEntries(byName) };
   }
 

@@ -202,8 +202,7 @@ export class Watcher {
   async #waitsForStorage({ definition, context }: Watch, askedMs: Millis): Promise<boolean> {
     if (classOf(definition) !== 'application') return false;
     const storage = this.#storageUsedBy(context);
-    const hasStalled = () =>
-      storage.some((groupContext) => askedMs < groupContext.stalledUntilMs + CATCH_UP_MS);
+    const hasStalled = () => storage.some((watch) => askedMs < watch.stalledUntilMs + CATCH_UP_MS);
     if (!hasStalled()) await Promise.all(storage.map(askSoon));
     return hasStalled() || storage.some(({ degraded }) => degraded?.code === 'FILESYSTEM_FULL');
   }
@@ -212,7 +211,7 @@ export class Watcher {
   #storageUsedBy(context: GroupContext): readonly Watch[] {
     const state = this.#ports.node?.replica.state;
     const beside = groupsBeside(context.group, (name) => state && groupOf(state, name)?.definition);
-    return [context, ...beside].flatMap((groupContext) => this.#storageOf(groupContext));
+    return [context, ...beside].flatMap((group) => this.#storageOf(group));
   }
 
   #storageOf({ group, resources }: Pick<GroupContext, 'group' | 'resources'>): readonly Watch[] {

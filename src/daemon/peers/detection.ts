@@ -57,8 +57,8 @@ export class Detection extends Part<keyof Node> {
     }
     const { effects, nextDeadlineMs } = this.detector.step(event, now);
     this.nextDeadlineMs = nextDeadlineMs;
-    return effects.flatMap((stall) =>
-      stall.kind === 'node-changed' ? [lineAbout(stall), stall] : stall,
+    return effects.flatMap((effect) =>
+      effect.kind === 'node-changed' ? [lineAbout(effect), effect] : effect,
     );
   }
 
@@ -80,7 +80,7 @@ export class Detection extends Part<keyof Node> {
     const view = this.detector.view(now, []);
     const seen = view.nodes[leader];
     if (seen === undefined || isHeardBy(view, seen)) return {};
-    const stalled = this.node.groups.states().filter((stall) => stall.stalled !== undefined);
+    const stalled = this.node.groups.states().filter((group) => group.stalled !== undefined);
     return { stalled: stalled.slice(0, MOST_STALLED).map(({ resources: _, ...stall }) => stall) };
   }
 

@@ -41,7 +41,8 @@ export type Suitability = 'suitable' | 'limited' | 'unsuitable';
 
 /** An unproven capability counts like a missing one. */
 export function verdictOf(findings: readonly Finding[]): Suitability {
-  const has = (outcome: Finding['outcome']) => findings.some((first) => first.outcome === outcome);
+  const has = (outcome: Finding['outcome']) =>
+    findings.some((finding) => finding.outcome === outcome);
   if (has('unsuitable') || both(findings, 'type 1', 'type 5')) return 'unsuitable';
   if (both(findings, 'PREEMPT AND ABORT', 'LOGICAL UNIT RESET')) return 'unsuitable';
   return has('limited') || has('unproven') ? 'limited' : 'suitable';

@@ -46,7 +46,7 @@ export async function tryVirtualMac(
     const nic = await link(device);
     const known = [members.filter((member) => isIP(member) !== 0), await neighboursOn(device)];
     const partners = known.flatMap((some) => some.slice(0, MOST_PARTNERS));
-    const answered = await Promise.all(partners.map((eachPartner) => answers(device, eachPartner)));
+    const answered = await Promise.all(partners.map((address) => answers(device, address)));
     const partner = partners[answered.indexOf(true)];
     if (partner === undefined)
       return { result: 'unknown', detail: 'no other machine answers there' };

@@ -285,9 +285,7 @@ function groupAlerts(status: GroupStatus, { members, volumes, mode: clusterMode 
     maintenance: alert(`${group} is in maintenance`, online),
   }[mode];
   if (mode === 'standby' || clusterMode === 'standby') return unusual;
-  if (
-    volumes?.some((raised) => raised.mode === 'standby' && status.volumes?.includes(raised.volume))
-  )
+  if (volumes?.some(({ mode, volume }) => mode === 'standby' && status.volumes?.includes(volume)))
     return unusual;
   if (status.upTo !== undefined && !served) {
     const { resource, isUp } = status.upTo;
@@ -318,14 +316,14 @@ function groupAlerts(status: GroupStatus, { members, volumes, mode: clusterMode 
     return [...down.map((raised) => ({ ...raised, ...marks })), ...unusual];
   }
   const hasSpare = members.some(
-    (raised) =>
-      raised.node !== owner &&
-      raised.mode === 'online' &&
-      raised.role !== 'leaving' &&
+    (member) =>
+      member.node !== owner &&
+      member.mode === 'online' &&
+      member.role !== 'leaving' &&
       !status.candidates.some(
-        ({ node, code }) => node === raised.node && NO_PLACE.includes(code),
+        ({ node, code }) => node === member.node && NO_PLACE.includes(code),
       ) &&
-      preflight.some(({ node, eligible }) => eligible && node === raised.node),
+      preflight.some(({ node, eligible }) => eligible && node === member.node),
   );
   if (status.stalled !== undefined) {
     const outlook = hasSpare ? 'it moves if that lasts' : 'no move helps';

@@ -62,7 +62,7 @@ export function askNode(taken: readonly string[]): Promise<string> {
 export async function askAddresses(interconnects: readonly string[], known: Addresses) {
   let addresses = known;
   process.stderr.write(`The addresses of this machine: ${ownAddresses()}\n`);
-  for (const over of interconnects.filter((info) => !Object.hasOwn(known, info))) {
+  for (const over of interconnects.filter((name) => !Object.hasOwn(known, name))) {
     const text = `Address on interconnect ${over} (IP or IP:PORT)`;
     addresses = await ask(text, '', (answer) => addressesOf([`${over}=${answer}`], addresses));
   }

@@ -102,15 +102,13 @@ async function chooseAddresses(device: string): Promise<Lines> {
 export async function begin(context: CommandContext, invited: readonly Invited[]) {
   await startService(context, ({ quorate, leader }) => quorate && leader !== null);
   const joins: Join[] = [];
-  for (const eachInvitation of invited) {
-    const flags = Object.entries(eachInvitation.addresses).map(
-      (pair) => `--address ${pair.join('=')}`,
-    );
-    const command = `holdfast join --node ${eachInvitation.node} --start ${flags.join(' ')}`;
+  for (const invitee of invited) {
+    const flags = Object.entries(invitee.addresses).map((pair) => `--address ${pair.join('=')}`);
+    const command = `holdfast join --node ${invitee.node} --start ${flags.join(' ')}`;
     joins.push({
-      node: eachInvitation.node,
+      node: invitee.node,
       command,
-      token: await invitation(context, eachInvitation),
+      token: await invitation(context, invitee),
     });
   }
   return joins;

@@ -52,7 +52,7 @@ class OutputReader {
   async locate() {
     const found = await groupStatusOf(this.#context, this.#group);
     const { node = found.owner ?? found.previousOwner, resource } = this.#options;
-    const all = found.resources.map((eachResource) => eachResource.resource);
+    const all = found.resources.map((status) => status.resource);
     if (resource === undefined) return { node, resources: all };
     if (all.includes(resource)) return { node, resources: [resource] };
     throw new HoldfastError('UNKNOWN_RESOURCE', { resource, known: all.join(', ') });

@@ -18,7 +18,7 @@ export async function problems(
   const codes = code === undefined ? CODES : [known(code.toUpperCase())];
   if (context.json) context.printJson(codes.map(problemOf));
   else if (markdown === true) context.print([problemTable(codes)]);
-  else context.print(codes.flatMap((eachCode) => renderProblem(context.terminal, eachCode)));
+  else context.print(codes.flatMap((listed) => renderProblem(context.terminal, listed)));
   return EXIT.ok;
 }
 

@@ -75,8 +75,8 @@ function report(
     lines.push(
       `The replay differs after ${steps} events: ${file}, line ${line}.`,
       '',
-      ...[...before, { ...step, outputs: [] }].flatMap((eachRecorded) =>
-        draw(eachRecorded, context.terminal.width),
+      ...[...before, { ...step, outputs: [] }].flatMap((shownStep) =>
+        draw(shownStep, context.terminal.width),
       ),
       '',
       `Effect ${index + 1} of the last event differs.`,

@@ -25,7 +25,7 @@ const schema = z.strictObject({
   accounts: z
     .array(account)
     .refine(
-      (all) => new Set(all.map((eachAccount) => eachAccount.name)).size === all.length,
+      (all) => new Set(all.map((account) => account.name)).size === all.length,
       'two accounts have the same name',
     ),
 });

@@ -54,11 +54,11 @@ export class SharedDaemon {
       throw new HoldfastError('TOO_MANY_WATCHERS', { watchers });
     this.#watchers.add(watcher);
     const seen = (event: WatchedEvent): void => {
-      if (event.kind !== 'lost') for (const eachWatcher of this.#watchers) eachWatcher.seen(event);
+      if (event.kind !== 'lost') for (const subscriber of this.#watchers) subscriber.seen(event);
     };
     const ended = (): void => {
       this.#subscription = null;
-      for (const eachWatcher of this.#watchers) eachWatcher.ended();
+      for (const subscriber of this.#watchers) subscriber.ended();
     };
     this.#subscription ??= this.#connect().watch(seen, this.#stop).then(ended, ended);
     return () => this.#watchers.delete(watcher);

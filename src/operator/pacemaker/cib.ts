@@ -55,23 +55,21 @@ export function readCib(text: string): Cib {
     configuration,
     nodes: [...new Map(nodes.map((node) => [node.name, node])).values()],
     properties: valuesOf(below(configuration, 'crm_config'), 'cluster_property_set'),
-    primitives: below(configuration, 'resources', '*').flatMap((operation) =>
-      primitivesIn(configuration, operation, []),
+    primitives: below(configuration, 'resources', '*').flatMap((resource) =>
+      primitivesIn(configuration, resource, []),
     ),
   };
 }
 
 /** Replaces each `id-ref` by its target. */
 function resolve(configuration: Element): Element {
-  const targets = new Map(
-    descendants(configuration).map((operation) => [idOf(operation), operation]),
-  );
-  const resolved = (operation: Element): Element => {
-    const target = targets.get(operation.attributes['id-ref'] ?? '');
-    if (target === undefined) return { ...operation, children: operation.children.map(resolved) };
+  const targets = new Map(descendants(configuration).map((element) => [idOf(element), element]));
+  const resolved = (element: Element): Element => {
+    const target = targets.get(element.attributes['id-ref'] ?? '');
+    if (target === undefined) return { ...element, children: element.children.map(resolved) };
     return {
-      ...operation,
-      attributes: { ...target.attributes, ...operation.attributes },
+      ...element,
+      attributes: { ...target.attributes, ...element.attributes },
       children: target.children,
     };
   };
@@ -99,12 +97,12 @@ function primitivesIn(
   parents: readonly Element[],
 ): readonly Primitive[] {
   if (!/^(primitive|group|clone|master|bundle)$/.test(resource.tag)) return [];
-  const inside = resource.children.flatMap((operation) =>
-    primitivesIn(configuration, operation, [resource, ...parents]),
+  const inside = resource.children.flatMap((child) =>
+    primitivesIn(configuration, child, [resource, ...parents]),
   );
   if (inside.length > 0 || !/^(primitive|bundle)$/.test(resource.tag)) return inside;
   const template = below(configuration, 'resources', 'template').filter(
-    (operation) => idOf(operation) === resource.attributes['template'],
+    (candidate) => idOf(candidate) === resource.attributes['template'],
   );
   const owners = [resource, ...template, ...parents];
   const {
@@ -115,7 +113,7 @@ function primitivesIn(
   const meta = valuesOf([...owners, ...below(configuration, 'rsc_defaults')], 'meta_attributes');
   const ids = owners.map(idOf);
   const tags = below(configuration, 'tags', 'tag').filter((tag) =>
-    tag.children.some((operation) => ids.includes(idOf(operation))),
+    tag.children.some((reference) => ids.includes(idOf(reference))),
   );
   const top = parents.at(-1) ?? resource;
   return [

@@ -77,8 +77,8 @@ function nest(all: readonly Element[]): readonly Element[] {
     return { ...parent, children };
   };
   const filled = new Map<Element, Element>();
-  for (const eachStatement of all.toSorted((a, b) => isGroup(a) - isGroup(b))) {
-    if (loose.has(eachStatement)) filled.set(eachStatement, fill(eachStatement));
+  for (const statement of all.toSorted((a, b) => isGroup(a) - isGroup(b))) {
+    if (loose.has(statement)) filled.set(statement, fill(statement));
   }
   return [...loose].flatMap((statement) => filled.get(statement) ?? []);
 }

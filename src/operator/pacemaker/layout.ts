@@ -99,7 +99,7 @@ function unitsOf(
 function depend<T>(graph: Map<T, Set<T>>, later: T, earlier: T): boolean {
   const reached = (start: T): ReadonlySet<T> => {
     const all = new Set([start]);
-    for (const nullable of all) for (const next of graph.get(nullable) ?? []) all.add(next);
+    for (const reached of all) for (const next of graph.get(reached) ?? []) all.add(next);
     return all;
   };
   if (reached(earlier).has(later)) return false;

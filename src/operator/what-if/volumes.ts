@@ -25,12 +25,12 @@ export function volumeCommands(
 
 export function withMembersObeying(start: ClusterState, view: View): ClusterState {
   let state = start;
-  for (const eachVolume of allVolumes(start)) {
-    const { volume } = eachVolume.definition;
-    for (const member of eachVolume.members.filter(
+  for (const volumeState of allVolumes(start)) {
+    const { volume } = volumeState.definition;
+    for (const member of volumeState.members.filter(
       ({ node }) => view.nodes[node]?.state === 'alive',
     )) {
-      for (const report of reportsOf(eachVolume, member))
+      for (const report of reportsOf(volumeState, member))
         state = apply(state, 0, {
           kind: 'member-report',
           volume,

@@ -53,7 +53,7 @@ it('gives the answers and holds the ranges that Linux does, for 5000 random call
     results.add(result);
     expect(table.ask(epoch, call)).toBe(result);
     const held = table.locks.files
-      .flatMap((eachFile) => (BigInt(`0x${eachFile.file}`) === BigInt(file) ? eachFile.held : []))
+      .flatMap((locked) => (BigInt(`0x${locked.file}`) === BigInt(file) ? locked.held : []))
       .filter((lock) => lock.epoch === epoch)
       .map((lock) => `${lock.isExclusive} ${BigInt(`0x${lock.start}`)} ${BigInt(`0x${lock.end}`)}`);
     expect(held.sort()).toEqual(heldInKernel(fd).sort());

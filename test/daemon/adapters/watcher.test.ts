@@ -30,9 +30,9 @@ function aWatcher(
     monitor: async ({ name }) => (await monitors[name]?.(clock)) ?? OK,
     watch: ({ name }, _context, changed) => told.set(name, changed),
   };
-  const resources = groupNamed('g', []).resources.map((groupContext) => ({
-    ...groupContext,
-    ...changes[groupContext.name],
+  const resources = groupNamed('g', []).resources.map((resource) => ({
+    ...resource,
+    ...changes[resource.name],
   }));
   const watcher = new Watcher({
     clock,

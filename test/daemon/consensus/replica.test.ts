@@ -11,11 +11,11 @@ describe('the wall clock of an entry', () => {
   const times = (): unknown[] => {
     const replica = new AReplica();
     const commands = [command, { kind: 'set-mode', subject, mode: 'standby', by: 'op' }];
-    const entries = commands.map((eachCommand, at) => ({
+    const entries = commands.map((proposed, at) => ({
       kind: 'command' as const,
       index: at + 1,
       term: 1,
-      data: encodeEnvelope({ ...envelope, command: eachCommand as Command }),
+      data: encodeEnvelope({ ...envelope, command: proposed as Command }),
     }));
     replica.commit(entries);
     return replica.state.history.map(({ event, atMs }) => [event, atMs]);

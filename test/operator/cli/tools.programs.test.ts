@@ -69,7 +69,7 @@ describe('the help', () => {
   it('goes deeper only for commands that there are', () => {
     const words = program.commands.flatMap((command) => [
       command.name(),
-      ...command.commands.map((eachCommand) => `${command.name()} ${eachCommand.name()}`),
+      ...command.commands.map((verb) => `${command.name()} ${verb.name()}`),
     ]);
     expect(Object.keys(LONG_HELP).filter((key) => !words.includes(key))).toEqual([]);
     for (const text of Object.values(LONG_HELP)) {

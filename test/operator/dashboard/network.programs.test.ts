@@ -190,7 +190,7 @@ describe('an account', () => {
     ['define', 'web', '/v1/groups/web/definition', undefined],
     ['define', 'web', '/v1/groups/web/definition', fileOf('web')],
   ] as const)('needs %s for %s at %s', async (role, group, path, body) => {
-    const lower = ROLES.slice(0, ROLES.indexOf(role)).map((eachRole) => [eachRole, ['*']]);
+    const lower = ROLES.slice(0, ROLES.indexOf(role)).map((lowerRole) => [lowerRole, ['*']]);
     the.grant({ ...Object.fromEntries(lower), define: ['other'] });
     expect(await statusOf(session, path, body)).toBe(403);
     expect(the.daemon.asked).toEqual([]);

@@ -24,7 +24,7 @@ const entry = (change: Partial<HistoryEntry>) =>
     after: founded,
     history: founded.history
       .slice(-1)
-      .map((eachEntry) => ({ ...eachEntry, group: 'ledger', atMs: Infinity, ...change })),
+      .map((original) => ({ ...original, group: 'ledger', atMs: Infinity, ...change })),
   });
 
 describe('createMetrics', () => {

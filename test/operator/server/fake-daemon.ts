@@ -197,9 +197,9 @@ export class FakeDaemon implements Daemon {
     this.asked.push(['move', request, by]);
     if (this.refusal !== null) throw this.refusal;
     if (this.servesAfterMove) {
-      const groups = this.clusterStatus.groups.map((eachGroup) => ({
-        ...eachGroup,
-        epoch: eachGroup.epoch + 1,
+      const groups = this.clusterStatus.groups.map((before) => ({
+        ...before,
+        epoch: before.epoch + 1,
       }));
       this.clusterStatus = { ...this.clusterStatus, groups };
     }

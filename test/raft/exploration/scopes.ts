@@ -38,7 +38,7 @@ function disk(
   saved = 0,
 ): Disk {
   const entries = terms.map(
-    (eachTerm, i): Entry => ({ kind: 'no-op', index: i + 1, term: eachTerm }),
+    (entryTerm, i): Entry => ({ kind: 'no-op', index: i + 1, term: entryTerm }),
   );
   return { hardState: { term, votedFor, commitIndex: saved }, entries, saved };
 }

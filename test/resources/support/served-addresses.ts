@@ -28,14 +28,12 @@ export function groupOn(parent: string) {
   });
   const context = contextOf({ resources: [mac, ...addresses] });
   const act = async (verb: 'preflight' | 'start' | 'monitor' | 'stop') => {
-    for (const eachResource of verb === 'stop'
-      ? context.resources.toReversed()
-      : context.resources) {
-      const outcome = await (eachResource === mac ? virtualMac : floatingIp)[verb](
-        eachResource,
+    for (const definition of verb === 'stop' ? context.resources.toReversed() : context.resources) {
+      const outcome = await (definition === mac ? virtualMac : floatingIp)[verb](
+        definition,
         context,
       );
-      equal(outcome.status, 0, `${verb} ${eachResource.name}: ${JSON.stringify(outcome)}`);
+      equal(outcome.status, 0, `${verb} ${definition.name}: ${JSON.stringify(outcome)}`);
     }
   };
   return { context, act };

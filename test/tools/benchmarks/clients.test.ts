@@ -73,7 +73,7 @@ it('what was not measured is null, and a failure makes the result incomplete', (
 
 it('PostgreSQL comes first, in whichever order the services are named', () => {
   const names = (...args: string[]) =>
-    readOptions(args).services.map((eachService) => eachService.workload.name);
+    readOptions(args).services.map((service) => service.workload.name);
   expect(names('--json')).toEqual(['postgresql', 'mariadb', 'redis']);
   expect(names('--service', 'redis,postgresql')).toEqual(['postgresql', 'redis']);
 });

@@ -64,7 +64,7 @@ export async function otherHands(stage: Stage): Promise<void> {
 
   const clause = (name: string, run: () => Promise<void>) =>
     report(name, async () => {
-      for (const eachName of ['slow', 'cold', 'log']) rmSync(file(eachName), { force: true });
+      for (const marker of ['slow', 'cold', 'log']) rmSync(file(marker), { force: true });
       await run().finally(() => agent.kill(db, context));
     });
   /** The unit runs, and is watched. */
@@ -265,11 +265,11 @@ export async function otherHands(stage: Stage): Promise<void> {
     const mall = resource('systemd', { unit: 'mall' });
     const shop = resource('systemd', { unit: 'shop' });
     equal((await agent.start(mall, context)).status, 0);
-    for (const eachResource of [mall, shop, db]) {
-      equal((await agent.preflight(eachResource, context)).code, 'RESOURCE_HELD');
-      await agent.stopStray(eachResource, context);
-      notEqual((await agent.preflight(eachResource, context)).status, 0);
+    for (const definition of [mall, shop, db]) {
+      equal((await agent.preflight(definition, context)).code, 'RESOURCE_HELD');
+      await agent.stopStray(definition, context);
+      notEqual((await agent.preflight(definition, context)).status, 0);
     }
-    for (const eachResource of [mall, shop]) await agent.kill(eachResource, context);
+    for (const definition of [mall, shop]) await agent.kill(definition, context);
   });
 }

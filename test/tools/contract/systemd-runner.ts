@@ -221,7 +221,7 @@ try {
       startTimeoutMs: 4_000,
     }));
     const outcomes = await Promise.all(units.map((unit) => agent.start(unit, listening)));
-    for (const eachUnit of units) await agent.kill(eachUnit, context);
+    for (const definition of units) await agent.kill(definition, context);
     deepEqual(
       outcomes.map(({ code }) => code),
       [null, null, 'START_TIMED_OUT'],

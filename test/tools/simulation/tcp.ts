@@ -152,7 +152,7 @@ export class SimulatedTcp {
         client.reachableMs = clock.now();
       const serving = this.#cluster
         .answering(client.group)
-        .map((eachMachine) => ledgerOf(eachMachine, client));
+        .map((server) => ledgerOf(server, client));
       if (serving.some((other) => other?.isRunning && other !== ledger))
         client.succeededMs ??= clock.now();
       checkers.clients.waits(client, clock.now());

@@ -53,8 +53,8 @@ export function perform(world: World, machine: Machine, call: Machine['calls'][n
     case 'defend': {
       if (key !== epoch) return failed;
       const isVictim = (otherEpoch: number): boolean => isFormer(call.generation, otherEpoch);
-      const machines = world.machines.map((eachMachine) =>
-        isVictim(eachMachine.key) ? { ...eachMachine, key: 0 } : eachMachine,
+      const machines = world.machines.map((registrant) =>
+        isVictim(registrant.key) ? { ...registrant, key: 0 } : registrant,
       );
       const writers = world.writers.filter((writer) => call.verb === 'defend' || !isVictim(writer));
       return done(

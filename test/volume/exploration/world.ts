@@ -83,8 +83,6 @@ export function volumeIn({ state }: World): VolumeState {
 export function withMachine(world: World, machine: Machine): World {
   return {
     ...world,
-    machines: world.machines.map((eachMachine) =>
-      eachMachine.node === machine.node ? machine : eachMachine,
-    ),
+    machines: world.machines.map((other) => (other.node === machine.node ? machine : other)),
   };
 }

@@ -34,7 +34,7 @@ export function layoutPhases(timings: readonly PhaseTiming[]): readonly Bar[] {
       endMs = Math.max(endMs, offsetMs + durationMs);
     }
   }
-  return bars.toSorted((first, other) => first.offsetMs - other.offsetMs);
+  return bars.toSorted((a, b) => a.offsetMs - b.offsetMs);
 }
 
 /** Splits the timings into runs that come from one node and one incarnation. */

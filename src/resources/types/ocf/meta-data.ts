@@ -68,13 +68,13 @@ export function faultsOf(
   { name, parameters }: OcfMetaData,
   given: Readonly<Record<string, string>>,
 ): readonly string[] {
-  const known = new Map(parameters.map((eachParameter) => [eachParameter.name, eachParameter]));
+  const known = new Map(parameters.map((parameter) => [parameter.name, parameter]));
   const unknown = Object.keys(given)
     .filter((key) => !known.has(key))
     .map((key) => `${name} has no parameter ${key}`);
   const missing = parameters
     .filter((candidate) => candidate.required && (given[candidate.name] ?? '') === '')
-    .map((eachParameter) => `${name} needs the parameter ${eachParameter.name}`);
+    .map((parameter) => `${name} needs the parameter ${parameter.name}`);
   const wrong = Object.entries(given).flatMap(([key, value]) => {
     const type = known.get(key)?.type ?? 'string';
     return fits(value, type) ? [] : [`${key} of ${name} is not of type ${type}`];

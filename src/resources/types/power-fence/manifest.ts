@@ -54,7 +54,7 @@ export function nodesWithoutDevice(
   if (type !== 'power-fence' || parameters['policy'] === 'best-effort') return [];
   const named = [parameters['devices']]
     .flat()
-    .map((eachDevice) => JSON.parse(String(eachDevice)).node);
+    .map((deviceJson) => JSON.parse(String(deviceJson)).node);
   return nodes.filter((node) => !named.includes(node));
 }
 

@@ -152,7 +152,7 @@ function codeOf(world: World, node: string | undefined, name: string | undefined
   const order = { first: null, last: null };
   const group = world.group(name ?? '');
   const all = ranking({ state, view, group, maxPreflightAgeMs: age, ...order });
-  const candidate = all.find((eachCandidate) => eachCandidate.node === node);
+  const candidate = all.find((ranked) => ranked.node === node);
   if (candidate === undefined) throw new ScenarioFailure(`${node} is no member`);
   return candidate.code;
 }

@@ -17,8 +17,8 @@ export const SCENE: readonly Form[] = [
       const firstEpoch = left === undefined ? 1 : MAX_EPOCH - Number(left) + 1;
       found(stage.world, list(nodes));
       stage.happen({ kind: 'create-cluster', clusterId: 'lab', firstEpoch });
-      for (const eachMember of stage.world.bootstrapMembers) {
-        stage.happen({ kind: 'admit-member', member: eachMember, invitation: null });
+      for (const founder of stage.world.bootstrapMembers) {
+        stage.happen({ kind: 'admit-member', member: founder, invitation: null });
       }
       stage.happen({ kind: 'set-level', level: FEATURE_LEVEL });
       return undefined;

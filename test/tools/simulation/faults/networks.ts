@@ -148,10 +148,10 @@ export const networkFaults: readonly Fault[] = [
       const far = rest.filter((_, i) => i !== amount % rest.length);
       const apart = [
         ...far.flatMap(
-          (eachMachine) =>
+          (third) =>
             [
-              [machine, eachMachine],
-              [other, eachMachine],
+              [machine, third],
+              [other, third],
             ] as const,
         ),
         [machine, other] as const,
