@@ -292,7 +292,7 @@ describe('groups as they are to be', () => {
     const before = await calmOf(cluster);
     const kept = join(cluster.directory, 'status.json');
     expect((await on(bystander, 'cluster', 'plan', '--save', kept)).status).toBe(EXIT.ok);
-    const words = ['plan', '--from', kept, '--if', `${before.owner} dies`];
+    const words = ['cluster', 'plan', '--from', kept, '--if', `${before.owner} dies`];
     // No daemon is asked: there is none at this socket.
     const nowhere = ['--socket', join(cluster.directory, 'nobody.sock')];
     const { status, stdout } = await holdfast(cluster, [...nowhere, ...words]);

@@ -74,8 +74,8 @@ async function everyCommand(node: string): Promise<void> {
     ['maintenance', '--group', GROUP],
     ['online', '--group', GROUP],
     ['invite', '--node', 'node9'],
-    ['demote', other],
-    ['promote', other],
+    ['member', 'demote', other],
+    ['member', 'promote', other],
   ];
   for (const words of commands) {
     const ended = await on(node, ...words);
@@ -157,7 +157,7 @@ test('a command of the next feature level is refused until the last member is up
   const later = join(place, 'later/src/holdfast.js');
   const upgraded =
     NODES.find((node) => programOf(node) === later) ?? expect.fail('none is upgraded');
-  const unmove = (): Promise<Ended> => on(upgraded, 'unmove', GROUP);
+  const unmove = (): Promise<Ended> => on(upgraded, 'group', 'unmove', GROUP);
   for (const node of NODES.filter((other) => other !== upgraded)) {
     await calmOf(cluster);
     expect((await unmove()).stderr).toContain('FEATURE_LEVEL_LOW');

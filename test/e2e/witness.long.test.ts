@@ -47,7 +47,9 @@ test('init --witness and one join make a cluster that survives the loss of a ser
   cluster.startDaemon(second);
   await cluster.seen(second, 'is in no danger', ({ verdict }) => verdict.level === 'ok');
   expect(await outputOf('doctor')).toMatch(/good \d+ checks .*quorum, .*witness/);
-  expect(await outputOf('plan', '--if', 'the witness dies')).toContain('nothing would happen');
+  expect(await outputOf('cluster', 'plan', '--if', 'the witness dies')).toContain(
+    'nothing would happen',
+  );
 
   await outputOf('witness', 'remove');
   await cluster.seen(second, 'has no witness', (status) => status.witness === undefined);
@@ -67,7 +69,7 @@ test('init --witness and one join make a cluster that survives the loss of a ser
   cluster.powerOff(first);
   await cluster.seen(second, 'goes on', (status) => status.witness?.countedBy === second);
   expect(await outputOf('status', '--current')).toContain(`gives ${second} its majority`);
-  expect(await outputOf('plan', '--if', 'the witness dies')).toContain(
+  expect(await outputOf('cluster', 'plan', '--if', 'the witness dies')).toContain(
     '1 of 3 voters would be left',
   );
   expect(await outputOf('witness', 'use', address)).toContain(printed);

@@ -6,14 +6,7 @@ import { groupOf } from '../../cluster/queries.ts';
 import { durationText } from '../../lib/duration.ts';
 import type { ConfirmOffAnswer, GroupStatus, ModeSubject, RoleAnswer } from '../api/operator.ts';
 import { awaitResult, STEADY_MS, type WaitOptions } from './await-result.ts';
-import {
-  type CommandContext,
-  groupStatusOf,
-  printResult,
-  stateOf,
-  statusOf,
-  usage,
-} from './command.ts';
+import { type CommandContext, printResult, stateOf, statusOf, usage } from './command.ts';
 import type { ExitCode } from './exit-codes.ts';
 import {
   allSettles,
@@ -24,8 +17,6 @@ import {
   nodeReturns,
   whileNodeIs,
 } from './goals.ts';
-import { stop } from './group-verbs.ts';
-import { movedText } from './moved.ts';
 import { orderMove } from './order-move.ts';
 
 export async function move(
@@ -80,13 +71,7 @@ export async function disarm(
   ]);
 }
 
-export async function arm(
-  context: CommandContext,
-  { group, force }: { readonly group?: string; readonly force?: boolean },
-): Promise<ExitCode> {
-  // The old form named no machine, so it cannot be translated.
-  if (force === true || group !== undefined)
-    throw usage(movedText('arm --force', 'member confirm-off NODE'));
+export async function arm(context: CommandContext): Promise<ExitCode> {
   const answer = await context.client.post('/v1/arm', {});
   return printResult(context, answer, ['every group is armed: it fails over again']);
 }
@@ -186,14 +171,6 @@ export async function setMode(
 ): Promise<ExitCode> {
   const { group, volume, resource, upTo } = options;
   const subject = subjectOf(node, options);
-  if (subject.kind === 'group' && mode === 'standby') {
-    context.notice(movedText('standby --group GROUP', 'stop GROUP'));
-    return await stop(context, subject.group, options);
-  }
-  if (subject.kind === 'group' && mode === 'online') {
-    const isStopped = (await groupStatusOf(context, subject.group)).mode === 'standby';
-    if (isStopped) context.notice(movedText('online --group GROUP', 'start GROUP'));
-  }
   // Plain maintenance starts and stops nothing.
   const waits = options.wait && (mode !== 'maintenance' || upTo !== undefined);
   const goal = waits ? await goalOf(context, subject, mode) : null;

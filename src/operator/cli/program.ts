@@ -12,7 +12,6 @@ import type { ExitCode } from './exit-codes.ts';
 import { addGuesses } from './guesses.ts';
 import { addLongHelp } from './help.ts';
 import type { LoadDaemon } from './local.ts';
-import { addMovedCommands } from './moved.ts';
 import { collect, count, duration, durationOption, integer, waiting } from './option-values.ts';
 import { SERVICE_FILE, USUAL_DIRECTORY } from './systemd-unit.ts';
 
@@ -71,7 +70,6 @@ export function createProgram(
   addSetUp(program.commandsGroup('Set up a cluster:'), act, daemon);
   addNouns(program.commandsGroup('More commands (see `holdfast NOUN --help`):'), act);
   addHelp(program.commandsGroup('Get help:'), act);
-  addMovedCommands(program);
   addGuesses(program);
   addLongHelp(program);
   return program;
@@ -292,9 +290,7 @@ function addModes(program: Command, act: Act): void {
   const group = ['--group <group>', 'a group in maintenance, instead of a node'] as const;
   const resource = ['--resource <resource>', 'only this resource of the group'] as const;
   const volume = ['--volume <volume>', 'a volume instead of a node'] as const;
-  mode('standby', "move a node's groups away, and give it no new ones")
-    .option(...volume)
-    .addOption(new Option('--group <group>', 'now `holdfast stop`').hideHelp());
+  mode('standby', "move a node's groups away, and give it no new ones").option(...volume);
   mode('maintenance', 'keep groups running, without monitoring or moves')
     .option('--group <group>', 'a group instead of a node')
     .option(...resource)
@@ -419,10 +415,9 @@ function addCluster(cluster: Command, act: Act): void {
   command(cluster, 'disarm', 'suspend failover, and keep groups running without quorum')
     .addOption(durationOption('--for', 'how long, from 10s to 12h', '30min'))
     .action(act(orders, 'disarm'));
-  command(cluster, 'arm', 'end a disarm early, so that groups fail over again')
-    .addOption(new Option('--force', 'now `holdfast member confirm-off`').hideHelp())
-    .addOption(new Option('--group <group>', 'now `holdfast member confirm-off`').hideHelp())
-    .action(act(orders, 'arm'));
+  command(cluster, 'arm', 'end a disarm early, so that groups fail over again').action(
+    act(orders, 'arm'),
+  );
   command(cluster, 'backup <file>', 'save members, groups and settings in one file')
     .option(...CONFIG, SERVICE_FILE)
     .action(act(() => import('./backup.ts'), 'backup'));

@@ -8,7 +8,6 @@ import { checkGroupsFile } from '../../../src/config/groups-file.ts';
 import { assertDefined } from '../../../src/lib/assert.ts';
 import { nodeFile } from '../../../src/operator/cli/doctor/doctor.ts';
 import { exitCodeOf } from '../../../src/operator/cli/exit-codes.ts';
-import { MOVED } from '../../../src/operator/cli/moved.ts';
 import { createProgram } from '../../../src/operator/cli/program.ts';
 import { writerFor } from '../../../src/operator/server/disclosure.ts';
 import { VALID } from '../../config/fixture.ts';
@@ -319,29 +318,6 @@ it.each([
 ])('%s gives its own order', async (words, ...order) => {
   expect((await ask(...words.split(' '))).code).toBe(0);
   expect(here.daemon.asked[0]?.slice(0, 2)).toEqual(order);
-});
-
-describe('a command of release 0.1.0', () => {
-  it.each([
-    ['inherit node1', 'member inherit', 'inherit'],
-    ['leave node1 --force', 'member remove', 'setRole'],
-    ['disarm --for 1min', 'cluster disarm', 'disarm', 'status'],
-    ['standby --group ledger --no-wait', 'stop GROUP', 'stopGroup', 'snapshot'],
-  ])('%s says that it is now %s, and still works', async (before, now, ...asked) => {
-    const { code, stderr } = await ask(...before.split(' '));
-    expect(stderr).toContain(`is now \`holdfast ${now}\``);
-    expect([code, verbs()]).toEqual([0, asked]);
-  });
-
-  it.each(Object.entries(MOVED))('%s leads to the help of %j', async (before, now) => {
-    expect((await ask(before, '--help')).stdout).toContain(`Usage: holdfast ${now.join(' ')}`);
-  });
-
-  it('arm --force names no machine, so it only says where it went', async () => {
-    const { code, stderr } = await ask('arm', '--force', '--group', 'ledger');
-    expect(stderr).toContain('holdfast member confirm-off NODE');
-    expect([code, verbs()]).toEqual([2, []]);
-  });
 });
 
 it('delete changes nothing without a confirmation', async () => {

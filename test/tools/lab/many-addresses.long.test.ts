@@ -93,7 +93,7 @@ it('no address misses a packet while other groups come and go', async () => {
   await calm(all);
   // group1 gets an entry of the log, and serves on. group2 stays. group3 moves between their owners.
   const pings = Promise.all(['10.99.3.101', '10.99.3.102'].map(ping));
-  await order('unmove group1');
+  await order('group unmove group1');
   for (const node of ['node2', 'node1', 'node2', 'node1']) {
     await order(`move --no-wait group3 ${node}`);
     await calm(all);
