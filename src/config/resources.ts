@@ -15,7 +15,6 @@ import { parameterOnNode } from '../cluster/parameters.ts';
 import { defined, mapValues } from '../lib/map.ts';
 import type { ActionTimeouts, Form } from '../resources/manifest.ts';
 import { MANIFESTS } from '../resources/manifests.ts';
-import { REMOVED_TYPES } from '../resources/removed-types.ts';
 import type { Path } from './fault.ts';
 import { checkNode, type Nodes } from './members.ts';
 import { liesInside, needsOf, referencesOf } from './order.ts';
@@ -81,12 +80,6 @@ export function readResource(
   const typeName = glance(raw).type;
   if (typeName === null || !isMap(raw)) return null;
   const type = MANIFESTS.get(typeName);
-  const replacement = REMOVED_TYPES.get(typeName);
-  if (replacement !== undefined) {
-    const detail = `the resource type \`${typeName}\` was removed in release 0.2.0`;
-    source.error('RESOURCE_TYPE_REMOVED', [...path, 'type'], detail, replacement);
-    return null;
-  }
   if (type === undefined) {
     const meant = OTHER_NAMES.find(([pattern]) => pattern.test(typeName))?.[1] ?? typeName;
     const remedy = choice(meant, [...MANIFESTS.keys()], 'use `ocf` for an OCF agent');

@@ -1429,11 +1429,6 @@ export const PROBLEMS = {
     cause: 'a restarted daemon could not take over the running group, so it stopped the group',
     remedy: 'the message names the resource and the cause; the leader starts the group again',
   },
-  RESOURCE_TYPE_REMOVED: {
-    cause: 'the group has a resource of the type `module`, which this release no longer has',
-    remedy:
-      'rewrite it as an OCF agent, and apply the group with `type: ocf` before you upgrade the remaining nodes',
-  },
   NFS_SERVER_DOWN: {
     cause: 'the NFS server is not running on this node, so nothing can be exported here',
     remedy: 'add an `nfs-server` resource to the group, or enable nfs-server.service on every node',

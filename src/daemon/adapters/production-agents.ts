@@ -11,7 +11,6 @@ import type { ResourceAgent } from '../../resources/agent.ts';
 import type { AgentTools } from '../../resources/manifest.ts';
 import { MANIFESTS } from '../../resources/manifests.ts';
 import { Prerequisites } from '../../resources/prerequisites/prerequisites.ts';
-import { agentOfRemovedType, REMOVED_TYPES } from '../../resources/removed-types.ts';
 import { deviceOfDisk } from '../../resources/types/disk/whereabouts.ts';
 import type { World } from '../world.ts';
 
@@ -39,6 +38,5 @@ export async function productionAgents(
   const agents = new Map<string, ResourceAgent>();
   for (const [type, { createAgent }] of MANIFESTS)
     if (createAgent !== null) agents.set(type, await createAgent(tools));
-  for (const type of REMOVED_TYPES.keys()) agents.set(type, agentOfRemovedType(type));
   return { agents, prerequisites };
 }

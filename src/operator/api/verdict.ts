@@ -228,7 +228,6 @@ const UNFIT: readonly (string | null)[] = [
   'SERVICE_VERSION_UNFIT',
   'SERVICE_ACCOUNT_UNFIT',
   'GUARDIAN_SILENT',
-  'RESOURCE_TYPE_REMOVED',
 ];
 /** These pass by themselves, or have an alert of their own. */
 const NO_LOST_STANDBY = [

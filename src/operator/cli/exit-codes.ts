@@ -54,7 +54,6 @@ const CODES: Partial<Readonly<Record<ProblemCode, ExitCode>>> = {
   CYCLIC_DEPENDENCY: EXIT.configuration,
   UNKNOWN_DEPENDENCY: EXIT.configuration,
   UNKNOWN_RESOURCE_TYPE: EXIT.configuration,
-  RESOURCE_TYPE_REMOVED: EXIT.configuration,
   BARRIER_REFUSED: EXIT.configuration,
   NO_JOURNAL: EXIT.configuration,
   NODE_NOT_IN_MEMBERS: EXIT.configuration,
