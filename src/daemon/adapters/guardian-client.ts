@@ -64,8 +64,6 @@ export class GuardianClient implements Guardian {
   #process: LongLived | null = null;
   /** `#process` has said `ready`, and has neither ended nor been killed since. */
   #isReady = false;
-  /** `#process` has said so in its `ready`. After a rollback of the package, a new process may be older. */
-  #answersPings = false;
   #handler: (message: FromGuardian) => void = () => undefined;
   #exit: () => void = () => undefined;
 
@@ -120,11 +118,6 @@ export class GuardianClient implements Guardian {
 
   /** A lost message gets no acknowledgement, so it does not count. */
   send(message: ToGuardian | RegisteredVolume): void {
-    if (message.kind === 'ping' && !this.#answersPings) {
-      // A guardian that cannot be asked must not count as hanging.
-      if (this.#isReady) this.#handler({ kind: 'pong' });
-      return;
-    }
     const input = this.#process?.pipes?.input;
     if (input?.writable === true) input.write(`${JSON.stringify(message)}\n`);
   }
@@ -154,7 +147,6 @@ export class GuardianClient implements Guardian {
     const argv = this.#options.argv ?? guardianArgv(this.#options);
     const started = await startLongLived({ argv, environment: THREADS, output: { kind: 'pipes' } });
     this.#process = started;
-    this.#answersPings = false;
     const pipes = started.pipes;
     if (pipes === null) throw new HoldfastError('GUARDIAN_NOT_STARTED', { reason: 'no pipes' });
     pipes.input.on('error', () => undefined); // its end is told by `ended`
@@ -169,7 +161,6 @@ export class GuardianClient implements Guardian {
         else if (message.kind === 'volume-registered') this.volumes.acknowledged(message.requestId);
         else this.#handler(message);
         if (message?.kind !== 'ready') return;
-        this.#answersPings = message.answersPings === true;
         this.volumes.guardianReady(message.volumes ?? []);
         resolve();
       });

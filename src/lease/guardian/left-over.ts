@@ -31,7 +31,7 @@ export type LeftOver = {
   readonly volumes?: readonly string[];
   /** The guardian keeps the groups for the next daemon. */
   readonly isStaying?: boolean;
-  /** The guardian has not noticed the end of its daemon. A guardian of release 0.1.0 does not say. */
+  /** The guardian has not noticed the end of its daemon. */
   readonly hasDaemon?: boolean;
 };
 

@@ -31,7 +31,7 @@ export type ToGuardian =
       readonly staysUntilMs?: Millis;
       /** The end of a grace that `awaitsThaw`. While it is set, it counts in place of `downByMs`. */
       readonly graceEndMs?: Millis;
-      /** Set: at the end of its lease, the group is frozen and not torn down. Release 0.1.0 ignores this. */
+      /** Set: at the end of its lease, the group is frozen and not torn down. */
       readonly freeze?: Freeze;
     })
   /** Freezes the group now, because the daemon's agents have not adopted all of it. */
@@ -82,7 +82,7 @@ export type FromGuardian =
   | {
       readonly kind: 'ready';
       readonly pid: number;
-      /** Missing: a guardian of release 0.1.0, which takes a `ping` for a garbled pipe and tears everything down. */
+      /** A daemon of release 0.2.0 may start this guardian during an upgrade, and sends no `ping` without this. */
       readonly answersPings?: true;
       readonly inherited?: readonly RegisteredGroup[];
       readonly volumes?: readonly RegisteredVolume[];

@@ -1,5 +1,4 @@
 /** The client with a real process in the guardian's place. That process only answers pings. */
-import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { GuardianClient } from '../../../src/daemon/adapters/guardian-client.ts';
@@ -10,7 +9,7 @@ import { processStat } from '../../../src/linux/process/process.ts';
 import { scratch } from '../../tools/scratch.ts';
 import { until } from '../../tools/until.ts';
 
-const SCRIPT = `echo '{"kind":"ready","answersPings":true,"pid":'$$'}'
+const SCRIPT = `echo '{"kind":"ready","pid":'$$'}'
   while read line; do echo '{"kind":"pong"}'; done`;
 const logger = { warn: vi.fn(), error: vi.fn() } as unknown as Logger;
 const LIMIT = { limitMs: 20_000, intervalMs: 10 };
@@ -38,31 +37,6 @@ it('a stopped guardian is recognised, killed and replaced', async () => {
   client.send({ kind: 'ping' });
   await until(() => messages.length === 3, LIMIT);
   expect(messages.map(({ kind }) => kind)).toEqual(['ready', 'ready', 'pong']);
-});
-
-it('a guardian of 0.1.0 gets no ping, not even while it starts, and does not count as silent', async () => {
-  const directory = scratch('holdfast-rollback-');
-  const program = join(directory, 'guardian.sh');
-  writeFileSync(program, SCRIPT);
-  const argv = ['/bin/sh', program];
-  const client = new GuardianClient({ clusterId: 'lab', clock: monotonicClock, logger, argv });
-  const kinds: string[] = [];
-  await client.start(({ kind }) => kinds.push(kind));
-  onTestFinished(() => client.stop());
-
-  // It is ready after its first line, and answers each later one with `renewed`. A ping ends it.
-  const rolledBack = `next() { read line && case $line in *ping*) exit 70;; esac; }
-    next; echo '{"kind":"ready","pid":1}'; while next; do echo '{"kind":"renewed"}'; done`;
-  writeFileSync(program, rolledBack);
-  const replaced = vi.fn();
-  client.onExit(replaced);
-  client.kill();
-  await until(() => {
-    client.send({ kind: 'ping' });
-    client.send({ kind: 'silence' });
-    return kinds.includes('renewed') && kinds.includes('pong');
-  }, LIMIT);
-  expect(replaced).toHaveBeenCalledOnce();
 });
 
 it.each([
