@@ -47,7 +47,7 @@ export type Guardian = {
   stop(): Promise<void>;
 };
 
-/** With the tag that authenticates it (`adapters/ping-keys.ts`). The tag is empty in the form of 0.1.0. */
+/** With the tag that authenticates it (`adapters/ping-keys.ts`). */
 export type Tagged<T extends Ping> = T & { readonly tag: Uint8Array };
 
 /** Port: ICMP echo. Packets may be lost, late, repeated or forged. No call throws or waits. */

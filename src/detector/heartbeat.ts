@@ -8,7 +8,7 @@ export type LinkState = 'alive' | 'suspect' | 'dead';
 /** A digest of the uids and gids of the users that write to a group's file systems. */
 const accounts = counter.optional();
 
-/** A position in `REACHES` (`client-network.ts`). Missing: the sender has no result for the group, or runs 0.1.0. */
+/** A position in `REACHES` (`client-network.ts`). Missing: the sender has no result for the group. */
 const reach = counter.optional();
 
 const preflight = z.object({
@@ -35,7 +35,7 @@ export const localGroupSchema = z.object({
   state: z.enum(['stopped', 'starting', 'serving', 'frozen', 'stopping', 'failed']),
   /** What the group waits for (`planner/stall.ts`). Missing: nothing. */
   stalled: stallCauseSchema.optional(),
-  /** No grant covers the epoch now (`planner/no-lease.ts`). Release 0.1.0 tells that only by `frozen`. */
+  /** No grant covers the epoch now (`planner/no-lease.ts`). */
   lacksLease: z.literal(true).optional(),
   accounts,
   reach,
@@ -133,7 +133,7 @@ export const heartbeatSchema = z.object({
   watermarks: logWatermarksSchema.optional(),
   /** The sender's promise to the daemons with these incarnations (`daemon/peers/pulse-owner.ts`). */
   pulse: z.object({ terms: id, revision: counter, watches: list(counter) }).optional(),
-  /** Only on the wire: the driver never sees it (`daemon/adapters/ping-keys.ts`). Missing: the sender runs 0.1.0. */
+  /** Only on the wire: the driver never sees it (`daemon/adapters/ping-keys.ts`). */
   pingKey: id.optional(),
   /** Only for `why`. Missing: there was none. */
   lapses: lapsesSchema.optional(),

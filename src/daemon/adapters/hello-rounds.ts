@@ -154,7 +154,7 @@ export class HelloRounds {
       const seen = node === config.node ? null : nodeView(view, node);
       if (seen?.state !== 'alive' || seen.incarnation === null) return [];
       const isRunning = seen.silentMs !== null && seen.silentMs < RUNNING_WITHIN_MS;
-      if (!isRunning || !this.#keys.hasKeyOf(seen.incarnation)) return [];
+      if (!isRunning) return [];
       return { node, number, incarnation: seen.incarnation };
     });
     const number = members.all.find(({ node }) => node === config.node)?.number ?? 0;

@@ -11,8 +11,8 @@ import { TAG_BYTES } from './ping-keys.ts';
 
 const FIELD_BYTES = 6;
 const FIELDS = ['from', 'to', 'tick', 'link', 'mark'] as const;
-const UNTAGGED_BYTES = FIELDS.length * FIELD_BYTES;
-const LENGTHS = [UNTAGGED_BYTES, UNTAGGED_BYTES + TAG_BYTES];
+const TAG_OFFSET = FIELDS.length * FIELD_BYTES;
+const PING_BYTES = TAG_OFFSET + TAG_BYTES;
 /** A host name may get another address. */
 const PINGS_FOR_ONE_LOOKUP = 250;
 
@@ -32,10 +32,10 @@ export class IcmpPings implements PingSocket {
     target.lastPing = ping;
     const ip = this.#lookUp(address, target);
     if (ip === null) return;
-    const data = Buffer.alloc(UNTAGGED_BYTES + ping.tag.length);
+    const data = Buffer.alloc(PING_BYTES);
     for (const [at, field] of FIELDS.entries())
       data.writeUIntBE(ping[field] % 2 ** 48, at * FIELD_BYTES, FIELD_BYTES);
-    data.set(ping.tag, UNTAGGED_BYTES);
+    data.set(ping.tag, TAG_OFFSET);
     if (!this.#sockets.has(ip.family)) this.#sockets.set(ip.family, EchoSocket.open(ip.family));
     this.#sockets.get(ip.family)?.send(ip, data);
   }
@@ -44,11 +44,11 @@ export class IcmpPings implements PingSocket {
     const packets: Tagged<PulsePacket>[] = [];
     for (const socket of this.#sockets.values()) {
       socket?.receive((data, isEcho, source) => {
-        if (!LENGTHS.includes(data.length)) return;
+        if (data.length !== PING_BYTES) return;
         const at = (field: number) => data.readUIntBE(field * FIELD_BYTES, FIELD_BYTES);
         const ping = { from: at(0), to: at(1), tick: at(2), link: at(3), mark: at(4) };
         if (isEcho && !this.#wasSentTo(source, ping)) return;
-        packets.push({ ...ping, isEcho, tag: new Uint8Array(data.subarray(UNTAGGED_BYTES)) });
+        packets.push({ ...ping, isEcho, tag: new Uint8Array(data.subarray(TAG_OFFSET)) });
       });
     }
     return packets;

@@ -5,9 +5,7 @@
  * Its pings to that peer carry a *tag*, an HMAC of all their fields. The keys never reach the driver, so no trace, log
  * or answer can show them.
  *
- * A daemon of 0.1.0 sends no key, and ignores a ping with a tag. So two daemons use tags exactly if both send keys.
- * Each learns that from the heartbeat that names the other's incarnation. So they agree from their first ping on, and
- * never change the form while they run.
+ * The key comes with the heartbeat that names the peer's incarnation, so both daemons have it before their first ping.
  *
  * Reference: src/README.md, "Failure detection"; RFC 2104.
  */
@@ -19,20 +17,17 @@ import { getOrInsert, keepNewest } from '../../lib/map.ts';
 import type { Tagged } from '../world.ts';
 
 export const TAG_BYTES = 16;
-const NO_TAG = new Uint8Array(0);
 /** For each node. A late heartbeat of an earlier daemon must not displace the key of the present one. */
 const REMEMBERED_DAEMONS = 16;
 
-/** How this daemon and one daemon of a peer ping each other. */
-type Form =
-  | { readonly kind: 'untagged' }
-  | { readonly kind: 'tagged'; readonly ownKey: string; readonly peersKey: string };
+/** The keys with which this daemon and one daemon of a peer ping each other. */
+type KeyPair = { readonly ownKey: string; readonly peersKey: string };
 
 export class PingKeys {
   readonly #newSecret: () => string;
   readonly #ownKeys = new Map<NodeId, string>();
   /** By node and incarnation. */
-  readonly #forms = new Map<NodeId, Map<number, Form>>();
+  readonly #pairs = new Map<NodeId, Map<number, KeyPair>>();
 
   constructor(newSecret: () => string) {
     this.#newSecret = newSecret;
@@ -45,55 +40,46 @@ export class PingKeys {
 
   /** Stores the key of a peer's heartbeat, and returns the heartbeat without it. */
   takeKey({ pingKey, ...heartbeat }: Heartbeat): Heartbeat {
+    if (pingKey === undefined) return heartbeat;
     const { from, incarnation } = heartbeat;
-    const form: Form =
-      pingKey === undefined
-        ? { kind: 'untagged' }
-        : { kind: 'tagged', ownKey: this.#ownKeyFor(from), peersKey: pingKey };
-    const forms = getOrInsert(this.#forms, from, () => new Map<number, Form>());
-    keepNewest(forms.set(incarnation, form), REMEMBERED_DAEMONS);
+    const pairs = getOrInsert(this.#pairs, from, () => new Map<number, KeyPair>());
+    pairs.set(incarnation, { ownKey: this.#ownKeyFor(from), peersKey: pingKey });
+    keepNewest(pairs, REMEMBERED_DAEMONS);
     return heartbeat;
   }
 
-  /** The ping as it goes on the wire. */
-  tagged(ping: Ping): Tagged<Ping> {
-    const form = this.#formOf(ping.to);
-    return { ...ping, tag: form?.kind === 'tagged' ? tagOf(ping, form.ownKey) : NO_TAG };
+  /** The ping as it goes on the wire. Null: its receiver has sent no key. */
+  tagged(ping: Ping): Tagged<Ping> | null {
+    const pair = this.#pairWith(ping.to);
+    return pair === undefined ? null : { ...ping, tag: tagOf(ping, pair.ownKey) };
   }
 
   /** Whether a peer has made this ping, or this daemon the ping of this echo. The packet may still be a replay. */
   isAuthentic(packet: Tagged<PulsePacket>): boolean {
-    const form = this.#formOf(packet.isEcho ? packet.to : packet.from);
-    if (form === undefined) return false;
-    if (form.kind === 'untagged') return true;
-    if (packet.tag.length !== TAG_BYTES) return false;
-    return timingSafeEqual(packet.tag, tagOf(packet, packet.isEcho ? form.ownKey : form.peersKey));
+    const pair = this.#pairWith(packet.isEcho ? packet.to : packet.from);
+    if (pair === undefined || packet.tag.length !== TAG_BYTES) return false;
+    return timingSafeEqual(packet.tag, tagOf(packet, packet.isEcho ? pair.ownKey : pair.peersKey));
   }
 
   /** The tag of a hello to this daemon (`hello-format.ts`). Null: it has sent no key. */
   helloTag(to: number, fields: string): Uint8Array | null {
-    const form = this.#formOf(to);
-    return form?.kind === 'tagged' ? hmac(`hello ${fields}`, form.ownKey) : null;
+    const pair = this.#pairWith(to);
+    return pair === undefined ? null : hmac(`hello ${fields}`, pair.ownKey);
   }
 
   isAuthenticHello(from: number, fields: string, tag: Uint8Array): boolean {
-    const form = this.#formOf(from);
-    if (form?.kind !== 'tagged' || tag.length !== TAG_BYTES) return false;
-    return timingSafeEqual(tag, hmac(`hello ${fields}`, form.peersKey));
-  }
-
-  /** A daemon of 0.1.0 has none. */
-  hasKeyOf(incarnation: number): boolean {
-    return this.#formOf(incarnation)?.kind === 'tagged';
+    const pair = this.#pairWith(from);
+    if (pair === undefined || tag.length !== TAG_BYTES) return false;
+    return timingSafeEqual(tag, hmac(`hello ${fields}`, pair.peersKey));
   }
 
   #ownKeyFor(node: NodeId): string {
     return getOrInsert(this.#ownKeys, node, this.#newSecret);
   }
 
-  #formOf(incarnation: number): Form | undefined {
-    for (const forms of this.#forms.values()) {
-      if (forms.has(incarnation)) return forms.get(incarnation);
+  #pairWith(incarnation: number): KeyPair | undefined {
+    for (const pairs of this.#pairs.values()) {
+      if (pairs.has(incarnation)) return pairs.get(incarnation);
     }
     return undefined;
   }

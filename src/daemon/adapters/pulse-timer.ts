@@ -3,6 +3,7 @@
  * Packets wait in the socket until the next tick, and wake no thread.
  */
 import {
+  type Ping,
   Pulse,
   type PulseEvent,
   type PulsePeer,
@@ -75,8 +76,13 @@ export class PulseTimer {
 
   #step(event: PulseEvent): void {
     for (const effect of this.#pulse.step(event)) {
-      if (effect.kind === 'ping') this.#socket.send(effect.address, this.#keys.tagged(effect.ping));
+      if (effect.kind === 'ping') this.#send(effect.address, effect.ping);
       else this.#ports.post(effect);
     }
+  }
+
+  #send(address: string, ping: Ping): void {
+    const tagged = this.#keys.tagged(ping);
+    if (tagged !== null) this.#socket.send(address, tagged);
   }
 }

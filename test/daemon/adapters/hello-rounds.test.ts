@@ -40,7 +40,7 @@ async function listenTo(overrides: Partial<HelloSocket>) {
       return overrides.receive?.() ?? { hellos: [], hasMore: false };
     },
   };
-  const keys = { hasKeyOf: () => true, helloTag: () => null } as unknown as PingKeys;
+  const keys = { helloTag: () => null } as unknown as PingKeys;
   const rounds = new HelloRounds(ports as unknown as Ports, socket, keys);
   rounds.start();
   await clock.advance(60_000);

@@ -13,8 +13,8 @@ await requireKernel('namespaces');
 const TAG = Uint8Array.from({ length: 16 }, (_, index) => index);
 
 /** A raw socket also gets the pings of all other tests, so each ping has a random sender. */
-async function exchange(pings: IcmpPings, address: string, tag = TAG): Promise<void> {
-  const ping = { from: randomInt(2 ** 47), to: 2 ** 48 - 1, tick: 3, link: 1, mark: 2, tag };
+async function exchange(pings: IcmpPings, address: string): Promise<void> {
+  const ping = { from: randomInt(2 ** 47), to: 2 ** 48 - 1, tick: 3, link: 1, mark: 2, tag: TAG };
   const packets: PulsePacket[] = [];
   const hasBoth = () => {
     packets.push(...pings.receive().filter(({ from }) => from === ping.from));
@@ -44,8 +44,6 @@ it('a bad address and a short packet do no harm', async () => {
   stranger?.close();
   await exchange(pings, '127.0.0.1:7100');
 });
-
-it('a ping without a tag travels too', () => exchange(open(), '127.0.0.1:7100', new Uint8Array(0)));
 
 it('an echo counts only from an address of the pinged peer', async () => {
   const [pings, stranger] = [open(), open()];

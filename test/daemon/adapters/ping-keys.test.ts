@@ -1,6 +1,6 @@
 /** The tags between daemons. The daemon of node N has the incarnation N, unless a test says otherwise. */
 import { randomUUID } from 'node:crypto';
-import { describe, expect, it } from 'vitest';
+import { expect, it } from 'vitest';
 import { PingKeys } from '../../../src/daemon/adapters/ping-keys.ts';
 import type { Heartbeat } from '../../../src/detector/heartbeat.ts';
 
@@ -17,7 +17,7 @@ function acquainted() {
       if (from !== to) receiver.takeKey(sender.withKey(heartbeatOf(from + 1), `node${to + 1}`));
   }
   const [first, second, third] = daemons;
-  return { first, second, third, ping: first.tagged(PING) };
+  return { first, second, third, ping: first.tagged(PING) ?? expect.fail('no key') };
 }
 
 it('a ping counts at its receiver, and its echo at its sender', () => {
@@ -47,19 +47,10 @@ it('a ping counts neither back at its sender nor at a third node', () => {
   expect(third.isAuthentic({ ...ping, isEcho: false })).toBe(false);
 });
 
-describe('a daemon of 0.1.0', () => {
-  it('gets pings that it can read, and its marks and echoes count', () => {
-    const keys = newKeys();
-    keys.takeKey(heartbeatOf(2));
-    expect(keys.tagged(PING)).toEqual(UNTAGGED);
-    expect(keys.isAuthentic({ ...UNTAGGED, isEcho: true })).toBe(true);
-    expect(keys.isAuthentic({ ...UNTAGGED, from: 2, to: 1, isEcho: false })).toBe(true);
-  });
-
-  it('does not bring the old form back with a late heartbeat', () => {
-    const { second, ping } = acquainted();
-    second.takeKey(heartbeatOf(1, 99));
-    expect(second.isAuthentic({ ...UNTAGGED, isEcho: false })).toBe(false);
-    expect(second.isAuthentic({ ...ping, isEcho: false })).toBe(true);
-  });
+it('a daemon that has sent no key gets no ping, and no ping in its name counts', () => {
+  const keys = newKeys();
+  keys.takeKey(heartbeatOf(2));
+  expect(keys.tagged(PING)).toBeNull();
+  expect(keys.isAuthentic({ ...UNTAGGED, isEcho: true })).toBe(false);
+  expect(keys.isAuthentic({ ...UNTAGGED, from: 2, to: 1, isEcho: false })).toBe(false);
 });

@@ -9,18 +9,23 @@ import { FreezableClock } from '../../tools/simulation/freezable-clock.ts';
 import { VirtualClock } from '../../tools/simulation/virtual-clock.ts';
 import { aNode } from '../a-node.ts';
 
-const PING = { isEcho: false, from: 2, to: 7, tick: 1, link: 0, mark: 0, tag: new Uint8Array(0) };
+function pingOfPeer(change: Partial<Ping> = {}): Tagged<PulsePacket> {
+  const keys = new PingKeys(() => 'secret');
+  keys.takeKey({ from: 'node1', incarnation: 7, pingKey: 'secret' } as Heartbeat);
+  const ping = keys.tagged({ from: 2, to: 7, tick: 1, link: 0, mark: 0, ...change });
+  return { ...(ping ?? expect.fail('no key')), isEcho: false };
+}
 
 async function aTimer() {
   const world = new VirtualClock();
   const clock = new FreezableClock(world);
-  const inbox: Tagged<PulsePacket>[] = [PING];
+  const inbox: Tagged<PulsePacket>[] = [pingOfPeer()];
   const send = vi.fn((_: string, ping: Tagged<Ping>) => void inbox.push({ ...ping, isEcho: true }));
   const socket = { send, receive: () => inbox.splice(0), close: vi.fn() };
   const node = aNode({ pulse: { asked: [{ node: 'node2', incarnation: 2, addresses: ['a'] }] } });
   const told: string[] = [];
   const keys = new PingKeys(() => 'secret');
-  keys.takeKey({ from: 'node2', incarnation: 2 } as Heartbeat);
+  keys.takeKey({ from: 'node2', incarnation: 2, pingKey: 'secret' } as Heartbeat);
   const timer = new PulseTimer(
     {
       clock,
@@ -41,7 +46,7 @@ it('a peer is lost one detection after its last answered ping', async () => {
   const { world, inbox, socket, told, timer } = await aTimer();
   socket.send.mockImplementation(() => undefined);
   await world.advance(200);
-  inbox.push({ ...PING, tick: 2 });
+  inbox.push(pingOfPeer({ tick: 2 }));
   timer.read();
   expect(told).toEqual(['late 1280', 'lost 1300', 'dark 1340', 'lost 1405']);
 });
@@ -52,7 +57,7 @@ it('a thawed process accuses no peer, and finds a mark within one tick', async (
   await world.advance(795);
   clock.thaw();
   await world.advance(1);
-  inbox.push({ ...PING, mark: 20 });
+  inbox.push(pingOfPeer({ mark: 20 }));
   await world.advance(200);
   expect(told).toEqual(['check-lease 2000', 'marked 2010']);
 });

@@ -11,7 +11,6 @@ const [address, from, to] = process.argv.slice(2);
 const pings = new IcmpPings();
 for (let mark = 1; mark <= MARKS; mark += 1) {
   const ping = { from: Number(from), to: Number(to), tick: 1, link: 0, mark };
-  for (const length of [0, TAG_BYTES])
-    pings.send(`${address}:7400`, { ...ping, tag: new Uint8Array(length) });
+  pings.send(`${address}:7400`, { ...ping, tag: new Uint8Array(TAG_BYTES) });
 }
 pings.close();

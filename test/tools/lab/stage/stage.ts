@@ -15,7 +15,7 @@ import { join } from 'node:path';
 import { stringify } from 'yaml';
 import type { Timeouts } from '../../../../src/cluster/timing.ts';
 import type { GroupStatus } from '../../../../src/operator/api/operator.ts';
-import { FIRST_COMMIT, layPrevious } from '../../../e2e/support/releases.ts';
+import { layPrevious } from '../../../e2e/support/releases.ts';
 import { FailoverLab, formatExt4, networkWitness } from '../failover-lab.ts';
 import { type LabOptions, until } from '../kernel/index.ts';
 import type { Answer, Lab, Machine } from '../lab.ts';
@@ -23,7 +23,7 @@ import { floatingAddress } from '../lab-config.ts';
 import { openLab } from '../open-lab.ts';
 import { bundledProgram } from '../program.ts';
 
-export type Release = 'current' | '0.1.0';
+export type Release = 'current' | 'previous';
 
 export type StageOptions = Pick<LabOptions, 'nodes' | 'luns' | 'lunSizeMb' | 'needs'> & {
   /** What all nodes run at first. The default is `current`. */
@@ -181,10 +181,10 @@ export class Stage {
 
 async function installRelease(node: Machine, release: Release): Promise<void> {
   const previous = join(node.share, 'previous');
-  if (release === '0.1.0' && !existsSync(previous)) layPrevious(previous, FIRST_COMMIT);
+  if (release === 'previous' && !existsSync(previous)) layPrevious(previous);
   const link = join(node.share, 'holdfast.js');
   rmSync(link, { force: true });
-  symlinkSync(release === '0.1.0' ? 'previous/src/holdfast.js' : await bundledProgram(), link);
+  symlinkSync(release === 'previous' ? 'previous/src/holdfast.js' : await bundledProgram(), link);
 }
 
 async function installCommand(node: Machine): Promise<void> {

@@ -1,6 +1,6 @@
 /**
  * A cluster of the previous release serves three real databases, and is upgraded while clients write.
- * It adopts their data, and from then on starts them on no others. Each test continues the one before it.
+ * It keeps the records of their data, and starts them on no others. Each test continues the one before it.
  */
 import { beforeAll, expect, test, vi } from 'vitest';
 import type { HistoryEntry } from '../../../../src/cluster/state.ts';
@@ -55,7 +55,7 @@ beforeAll(async () => {
   stage = await Stage.open({
     luns: SERVICES.length,
     needs: { ...POSTGRESQL, ...MARIADB, ...REDIS },
-    release: '0.1.0',
+    release: 'previous',
     // A busy test machine must not cause a failover.
     timeouts: { detectionMs: 2_000, leaseMs: 6_000 },
     prepare: async (lab) => {
@@ -118,13 +118,12 @@ test('the previous release creates the databases', async () => {
   redisPassword = await stage.ok(1, 'sed -n "s/^requirepass //p" /srv/cache/data/redis.conf');
 });
 
-test('the upgrade adopts the data, restarts no server and fails no write', async () => {
+test('the upgrade keeps the records, restarts no server and fails no write', async () => {
   const instances = await askAll('instance');
   await whileClientsWrite(async () => {
     // The owner comes second, so that it meets the other release both as the old and as the new one.
     await stage.restartDaemon(2);
     await stage.restartDaemon(1);
-    expect(await refusalOf('holdfast data accept shop')).toContain('FEATURE_LEVEL_LOW');
     await stage.restartDaemon(3);
     await expect
       .poll(() => groupsWith('data-recorded'), POLLING)
@@ -147,7 +146,7 @@ test('a standby whose user has another number is ineligible', async () => {
   expect(await refusalOf('holdfast move shop node3')).toContain('SERVICE_ACCOUNT_UNFIT');
 });
 
-test('the adopted data move with every acknowledged write', async () => {
+test('the data move with every acknowledged write', async () => {
   await Promise.all(SERVICES.map(({ group }) => stage.ok(1, `holdfast move ${group} node2`)));
   expect(await askAll('count')).toEqual(SERVICES.map(() => String(acknowledged)));
 });
