@@ -19,7 +19,7 @@ import {
 import type { CommandOf, MemberReport } from './command.ts';
 import { withMembersOnly } from './file-locks/table.ts';
 import { clashOf } from './initiators.ts';
-import { BUSY_MOUNT_LEVEL } from './level.ts';
+import { BASE_LEVEL } from './level.ts';
 import { extensionOfNode, lookup, memberOf } from './queries.ts';
 import type { ClusterState, VolumeMember, VolumeState } from './state.ts';
 import { allVolumes, groupsOn, isQuiet, membershipOf } from './volume-queries.ts';
@@ -238,8 +238,7 @@ function health(
   { node, status, warning: before }: VolumeMember,
   { code, detail }: Extract<MemberReport, { kind: 'health' }>,
 ): ApplyResult {
-  const endsTurn =
-    code === 'VOLUME_BUSY' && status === 'leaving' && state.level >= BUSY_MOUNT_LEVEL;
+  const endsTurn = code === 'VOLUME_BUSY' && status === 'leaving' && state.level >= BASE_LEVEL;
   if (code === (before?.code ?? null) && !endsTurn) return accept(state);
   const warning = code === null ? null : { code, detail: clipped(detail) };
   const line: Line = warning

@@ -11,7 +11,7 @@ import { differenceOf, interrupts } from './difference.ts';
 import { writersFor } from './disk-past.ts';
 import { formerDefinitions, mayChangeInPlace, withoutEdit } from './edit.ts';
 import { excessOfGroups } from './group-limit.ts';
-import { CLAIMS_LEVEL, DATA_LEVEL } from './level.ts';
+import { BASE_LEVEL } from './level.ts';
 import { isName, NAME_RULE } from './name.ts';
 import { withAddedAddresses } from './new-addresses.ts';
 import { groupsNeededBy } from './policy.ts';
@@ -78,7 +78,7 @@ export const deleteGroup: GroupRule<'delete-group'> = (state, group, { group: na
   if (open !== undefined) return refuse('EPOCH_UNFINISHED', `epoch ${open.epoch} on ${open.node}`);
   const deleted = [...state.deleted, name].slice(-DELETED_LIMIT);
   const defined = { revision, definition };
-  const records = state.level >= DATA_LEVEL && { serviceData: group.serviceData ?? [] };
+  const records = state.level >= BASE_LEVEL && { serviceData: group.serviceData ?? [] };
   const leftovers = group.abandoned && { abandoned: group.abandoned };
   const past = { leftClean, fencedEpoch, diskWriters, ...records, ...leftovers };
   const restorable = [...state.restorable, { ...defined, past }].slice(-RESTORABLE_LIMIT);
@@ -114,7 +114,7 @@ function redefined(
     failures: [],
     pending: null,
   });
-  return level < CLAIMS_LEVEL ? after : withAddedAddresses(before, after);
+  return level < BASE_LEVEL ? after : withAddedAddresses(before, after);
 }
 
 /** The past of a disk stays as long as a rollback can bring the disk back. */

@@ -12,7 +12,7 @@ import {
 } from './apply-result.ts';
 import { withFirstDataEntries } from './data-past.ts';
 import { acceptLateWrites } from './disk-past.ts';
-import { DATA_LEVEL, FEATURE_LEVEL } from './level.ts';
+import { BASE_LEVEL, FEATURE_LEVEL } from './level.ts';
 import { groupOf, inMaintenance, memberOf, modeOf } from './queries.ts';
 import type { GroupState } from './state.ts';
 
@@ -80,7 +80,7 @@ export const setLevel: Rule<'set-level'> = (state, { level }) => {
     return refuse('FEATURE_LEVEL_LOW', `level ${level}; this release knows ${FEATURE_LEVEL}`);
   }
   if (level <= state.level) return accept(state);
-  const beginsRecords = state.level < DATA_LEVEL && level >= DATA_LEVEL;
+  const beginsRecords = state.level < BASE_LEVEL && level >= BASE_LEVEL;
   const groups = beginsRecords ? mapValues(state.groups, withFirstDataEntries) : state.groups;
   return accept({ ...state, level, groups }, { event: 'level', detail: `${level}` });
 };

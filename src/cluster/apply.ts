@@ -33,7 +33,7 @@ import { refuseConflict } from './claims/rule.ts';
 import type { Command, CommandEnvelope } from './command.ts';
 import { repair, report, withLine } from './history.ts';
 import { inheritInitiators, setInitiators } from './initiators.ts';
-import { CLAIMS_LEVEL, isTooNew, levelNeeded } from './level.ts';
+import { BASE_LEVEL, isTooNew, levelNeeded } from './level.ts';
 import { extensionOf, groupOf, memberOf } from './queries.ts';
 import { type ClusterState, HISTORY_LIMIT, type MemberState } from './state.ts';
 import { unfencedOwners } from './volume-queries.ts';
@@ -152,7 +152,7 @@ function rule(state: ClusterState, command: Command): ApplyResult {
   if ('group' in command) return ruleOnGroup(state, command);
   const result = (RULES[command.kind] as Rule<OtherKind>)(state, command);
   if (!result.ok) return result;
-  const refuseClaims = state.level < CLAIMS_LEVEL ? refuseVolumeConflict : refuseConflict;
+  const refuseClaims = state.level < BASE_LEVEL ? refuseVolumeConflict : refuseConflict;
   return refuseClaims(state, command) ?? result;
 }
 

@@ -2,10 +2,10 @@
  * Keeps what each service expects of its data (`service-data.ts`) through new definitions, upgrades and recoveries.
  *
  * A service may create data only if the cluster is sure that it has had none. In doubt it expects `any` data, which
- * costs at worst one `holdfast data accept --empty`. From `DATA_LEVEL` on, each service has an entry in its group.
+ * costs at worst one `holdfast data accept --empty`. From `BASE_LEVEL` on, each service has an entry in its group.
  */
 import type { GroupDefinition, ResourceDefinition } from './definition.ts';
-import { DATA_LEVEL } from './level.ts';
+import { BASE_LEVEL } from './level.ts';
 import type { ExpectedData, ServiceData } from './service-data.ts';
 import type { ClusterState, GroupState } from './state.ts';
 
@@ -29,7 +29,7 @@ export function expectedData(
   group: GroupState,
   resource: string,
 ): ExpectedData {
-  if (state.level < DATA_LEVEL) return mayHaveServed(group) ? ANY : ANY_OR_NONE;
+  if (state.level < BASE_LEVEL) return mayHaveServed(group) ? ANY : ANY_OR_NONE;
   const service = servicesOf(group.definition).find(({ name }) => name === resource);
   return group.serviceData?.find((entry) => service && isAbout(entry, service))?.expected ?? ANY;
 }
@@ -51,12 +51,12 @@ export function withExpectedData(
 
 /** Call it when the group has got a new definition. `state` is the state before that. */
 export function withDataOfDefinition(state: ClusterState, group: GroupState): GroupState {
-  if (state.level < DATA_LEVEL) return group;
+  if (state.level < BASE_LEVEL) return group;
   const known = group.serviceData ?? unrecordedPast(state, group.definition);
   return withEntries(group, carriedOver(known, group.definition));
 }
 
-/** The group at the moment when the cluster reaches `DATA_LEVEL`. */
+/** The group at the moment when the cluster reaches `BASE_LEVEL`. */
 export function withFirstDataEntries(group: GroupState): GroupState {
   if (!mayHaveServed(group)) return withEntries(group, carriedOver([], group.definition));
   const definitions = [...group.revisions, group].map(({ definition }) => definition);
@@ -65,7 +65,7 @@ export function withFirstDataEntries(group: GroupState): GroupState {
 
 /** The group after a recovery or a restore. The lost members may have started any service, even a pending one. */
 export function withUnknownData(state: ClusterState, group: GroupState): GroupState {
-  if (state.level < DATA_LEVEL) return group;
+  if (state.level < BASE_LEVEL) return group;
   const definitions = [(group.pending ?? group).definition, group.definition];
   return withEntries(group, afterServing(group.serviceData ?? [], definitions));
 }
@@ -115,7 +115,7 @@ function withoutCreation(entries: Entries): Entries {
   );
 }
 
-/** For a group that was deleted before `DATA_LEVEL`, or so long ago that only its name is left. */
+/** For a group that was deleted before `BASE_LEVEL`, or so long ago that only its name is left. */
 function unrecordedPast(state: ClusterState, definition: GroupDefinition): Entries {
   if (!state.deleted.includes(definition.group)) return [];
   const former = state.restorable.find((deleted) => deleted.definition.group === definition.group);
@@ -134,7 +134,7 @@ function mayHaveServed(group: GroupState): boolean {
   return (group.epoch > 0 && !isFirstStart) || hasEarlierWriter || group.foundClean !== true;
 }
 
-/** A group that never had a service gets no field, since release 0.1.0 could not read it. */
+/** A group that never had a service gets no field, as in the replicas that run release 0.2.0. */
 function withEntries(group: GroupState, serviceData: Entries): GroupState {
   const isNeeded = serviceData.length > 0 || group.serviceData !== undefined;
   return isNeeded ? { ...group, serviceData } : group;

@@ -9,12 +9,10 @@ import type { GroupId, NodeId } from '../lib/ids.ts';
 import { apply } from './apply.ts';
 import { firstUnmanaged } from './apply-edits.ts';
 import { type Refused, without, withVolume } from './apply-result.ts';
-import { refuseConflict } from './claims/rule.ts';
 import type { Command } from './command.ts';
 import type { GroupDefinition, VolumeDefinition } from './definition.ts';
 import { differenceOf, interrupts, textOf } from './difference.ts';
 import { type Edit, editOn, mayChangeInPlace, optionalIn, touchedBy, withoutEdit } from './edit.ts';
-import { CLAIMS_LEVEL, EDIT_LEVEL } from './level.ts';
 import { allowsNode, policyOf } from './policy.ts';
 import { groupOf, inMaintenance, isInUse, membersInOrder } from './queries.ts';
 import type { ClusterState, GroupState } from './state.ts';
@@ -88,9 +86,7 @@ export function tryChanges(state: ClusterState, changes: readonly Change[]): Tri
       0,
       command,
     );
-    // During an upgrade, the log still accepts a conflict.
-    const isUnchecked = change.outcome.ok && after.level < CLAIMS_LEVEL;
-    const outcome = (isUnchecked ? refuseConflict(after, command) : null) ?? change.outcome;
+    const { outcome } = change;
     if (!outcome.ok) {
       const { code, detail } = outcome;
       return { state: after, refused: { name, code, detail } };
@@ -140,7 +136,7 @@ function defining(state: ClusterState, definition: GroupDefinition, by: string):
 
 /** Null: the group must stop for this definition. In a maintenance, that waits until the maintenance has ended. */
 function editInPlace(state: ClusterState, group: GroupState, after: GroupDefinition): Edit | null {
-  if (state.level < EDIT_LEVEL || !mayChangeInPlace(group, after)) return null;
+  if (!mayChangeInPlace(group, after)) return null;
   if (group.owner === null) return { starts: [], stops: [], restarts: [] };
   const edit = editOn(group.owner, group.definition, after);
   const touched = touchedBy(edit);

@@ -4,10 +4,7 @@
  * A node is *cut off* if it reaches no peer there, while another node does. That other node then reaches a third one,
  * so this takes three servers. If no node reaches a peer, the nodes cannot tell who is at fault. They only warn, and
  * only if the nodes have reached each other before. So a switch that always isolates its ports causes no warning.
- *
- * A daemon of 0.1.0 reports nothing. It is never cut off, and it is no evidence against another node.
  */
-import { FIRST_LEVEL, HELLO_LEVEL } from '../cluster/level.ts';
 import type { GroupId, NodeId } from '../lib/ids.ts';
 import { REACHES, type Reach } from './client-network.ts';
 import type { StallCause } from './heartbeat.ts';
@@ -48,8 +45,8 @@ export function floodedNodes(view: View, group: GroupId): readonly NodeId[] {
 
 /** Other nodes are linked, and this one is not, or not yet. A new daemon is eligible before it has sent a hello. */
 export function lagsBehind(view: View, group: GroupId, node: NodeId): boolean {
-  const sendsHellos = (nodeView(view, node)?.level ?? FIRST_LEVEL) >= HELLO_LEVEL;
-  return sendsHellos && reachOf(view, group, node) !== 'linked' && isAny(view, group, ['linked']);
+  const wasHeard = nodeView(view, node)?.level !== undefined;
+  return wasHeard && reachOf(view, group, node) !== 'linked' && isAny(view, group, ['linked']);
 }
 
 /** Undefined: the owner waits for nothing. */

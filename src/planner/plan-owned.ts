@@ -2,7 +2,6 @@
 
 import type { Reason } from '../cluster/command.ts';
 import { formerDefinitions } from '../cluster/edit.ts';
-import { FLUSH_AHEAD_LEVEL } from '../cluster/level.ts';
 import { inMaintenance, memberOf, modeOf } from '../cluster/queries.ts';
 import type { GroupState } from '../cluster/state.ts';
 import { localGroup, nodeView } from '../detector/view.ts';
@@ -162,7 +161,6 @@ function moveOff(input: PlannerInput, group: GroupState, owner: NodeId): Decisio
 /** The groups on this owner that must go too, and wait only for the stop of groups that start after them. */
 function releasedLater(input: PlannerInput, group: GroupState, owner: NodeId): GroupId[] {
   const { state } = input;
-  if (state.level < FLUSH_AHEAD_LEVEL) return [];
   return prerequisitesOf(state, group)
     .filter((other) => other.owner === owner && other.phase === 'serving')
     .filter((other) => !inMaintenance(state, other))

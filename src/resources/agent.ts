@@ -73,7 +73,6 @@ export type DataRecords = {
   expected(resource: string): ExpectedData;
   /**
    * Resolves when the record is committed and applied here. It replaces a record only if the identity is the same.
-   * While a member still runs release 0.1.0, it resolves at once and records nothing.
    *
    * @throws HoldfastError if the cluster refuses the record; the signal's reason if it aborts
    */

@@ -1,7 +1,7 @@
 /** The log's rules for the members of a volume, one by one. The exploration tries them together. */
 import { describe, expect, it } from 'vitest';
 import type { Command, CommandOf, MemberReport } from '../../src/cluster/command.ts';
-import { BUSY_MOUNT_LEVEL } from '../../src/cluster/level.ts';
+import { BASE_LEVEL } from '../../src/cluster/level.ts';
 import type { VolumeState } from '../../src/cluster/state.ts';
 import { former, GENERATION, member, volume } from '../volume/a-volume-state.ts';
 import { applyAll, assign, founded, refusal } from './a-cluster.ts';
@@ -126,9 +126,9 @@ describe('the log remembers a dead member', () => {
 });
 
 it.each([
-  [BUSY_MOUNT_LEVEL, null, 'mounted'],
-  [BUSY_MOUNT_LEVEL, BUSY, 'mounted'],
-  [BUSY_MOUNT_LEVEL - 1, null, 'leaving'],
+  [BASE_LEVEL, null, 'mounted'],
+  [BASE_LEVEL, BUSY, 'mounted'],
+  [BASE_LEVEL - 1, null, 'leaving'],
 ])('at level %i and after the warning %o, a busy mount is %s', (level, warning, status) => {
   const leaving = volume('running', [member(1, { status: 'leaving', warning }), member(2)]);
   const after = applyAll({ ...stateWith(leaving), level }, says(1, { kind: 'health', ...BUSY }));

@@ -229,10 +229,6 @@ describe('an upgrade', () => {
   const old = served(applyAll(firstLevel, define(named('a', X)), define(named('b', X, Y))));
   const upgraded = applyAll(old, UPGRADE);
 
-  it('lets `apply` refuse a conflict before the level has risen', () => {
-    expect(tryFile(old, [named('c', Y)]).refused?.code).toBe('DUPLICATE_ADDRESS');
-  });
-
   it('lets groups with an old conflict change, but adds no conflict', () => {
     const both = [named('a', X, unit('u')), named('b', X)];
     expect(tryFile(upgraded, both)).toEqual({ order: ['a', 'b'], refused: null });

@@ -4,7 +4,7 @@ import { decodeState, encodeState } from '../../src/cluster/codec.ts';
 import type { Command } from '../../src/cluster/command.ts';
 import { expectedData, servicesOf } from '../../src/cluster/data-past.ts';
 import type { ResourceDefinition } from '../../src/cluster/definition.ts';
-import { DATA_LEVEL } from '../../src/cluster/level.ts';
+import { BASE_LEVEL } from '../../src/cluster/level.ts';
 import { restoredState } from '../../src/cluster/restored.ts';
 import type { ClusterState } from '../../src/cluster/state.ts';
 import { MANIFESTS } from '../../src/resources/manifests.ts';
@@ -28,7 +28,7 @@ const RECORDED = { kind: 'recorded', record };
 const ANY = { kind: 'any' };
 const ANY_OR_NONE = { kind: 'any-or-none' };
 
-const raise: Command = { kind: 'set-level', level: DATA_LEVEL };
+const raise: Command = { kind: 'set-level', level: BASE_LEVEL };
 const begin = assign('web', 0, 'n1');
 const serve: Command = { kind: 'serving', ...onN1, timings: [] };
 const remove: Command = { kind: 'delete-group', group: 'web', by };
@@ -211,7 +211,7 @@ describe('an operator who accepts data', () => {
   });
 });
 
-describe('a cluster of release 0.1.0', () => {
+describe('a log that begins at the first level', () => {
   const defined = define(founded, db);
   const first = applyAll(defined, begin);
   const served = applyAll(first, serve, stoppedN1);

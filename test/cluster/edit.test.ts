@@ -98,15 +98,6 @@ describe('a group that serves', () => {
     expect(codeOf(serving, forged)).toBe('GROUP_OWNED');
   });
 
-  it('stops for each change while a member runs 0.1.0, and refuses what that cannot read', () => {
-    const old = servingAt(1, [LUN, IP, DB]);
-    expect(changeTo(old, [LUN, IP, SECOND, DB])).toMatchObject({
-      interrupts: true,
-      command: { whenDown: true },
-    });
-    expect(codeOf(old, changeTo(old, ALL).command)).toBe('FEATURE_LEVEL_LOW');
-  });
-
   it('keeps a removed address until its owner has reported the newest revision', () => {
     const editing = applyAll(serving, changeTo(serving, [LUN, IP, DB]).command);
     const rival = changeTo(editing, [SECOND], 'rival').command;

@@ -210,7 +210,7 @@ describe('nothing moves and nothing warns', () => {
     expect(await staysOnNode1()).toEqual(['served']);
   });
 
-  it('if the owner sends no hellos, as 0.1.0 does', async () => {
+  it('if the owner sends no hellos', async () => {
     create();
     startChecked(cluster);
     const agent = cluster.machine('node1').runtime.world.agents.get('floating-ip');

@@ -4,7 +4,7 @@
  */
 import type { Command } from '../../src/cluster/command.ts';
 import type { GroupDefinition } from '../../src/cluster/definition.ts';
-import { GENERATION_LEVEL, MIRROR_LEVEL } from '../../src/cluster/level.ts';
+import { BASE_LEVEL, GENERATION_LEVEL } from '../../src/cluster/level.ts';
 import { type MirrorState, mirrorOf } from '../../src/cluster/mirror.ts';
 import type { Generation } from '../../src/cluster/mirror-generation.ts';
 import type { ClusterState } from '../../src/cluster/state.ts';
@@ -72,7 +72,7 @@ export function shopMirror(state: ClusterState): MirrorState {
 
 export const defined = applyAll(
   founded,
-  { kind: 'set-level', level: MIRROR_LEVEL },
+  { kind: 'set-level', level: BASE_LEVEL },
   { kind: 'define-group', definition: shopOn(['n1', 'n2']), expectedRevision: 0, by: 'op' },
 );
 

@@ -1,6 +1,6 @@
 /** States of the group `web` with the mirror `disk`, whose legs are on n1 and n2. It prefers n1. */
 import type { Command } from '../../src/cluster/command.ts';
-import { MIRROR_LEVEL } from '../../src/cluster/level.ts';
+import { BASE_LEVEL } from '../../src/cluster/level.ts';
 import { applyAll, assign, definition, founded, onN1 } from '../cluster/a-cluster.ts';
 
 const mirror = { group: 'web', resource: 'disk' };
@@ -55,7 +55,7 @@ export const trust = (node: string): Command => ({
 
 export const notCreated = applyAll(
   founded,
-  { kind: 'set-level', level: MIRROR_LEVEL },
+  { kind: 'set-level', level: BASE_LEVEL },
   { kind: 'define-group', definition: { ...plain, resources }, expectedRevision: 1, by: 'op' },
 );
 

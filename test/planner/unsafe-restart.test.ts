@@ -1,7 +1,7 @@
 /** A group whose owner has found that it would not start again stays, unless that owner serves nobody. */
 import { expect, it } from 'vitest';
 import type { Command } from '../../src/cluster/command.ts';
-import { DATA_LEVEL } from '../../src/cluster/level.ts';
+import { BASE_LEVEL } from '../../src/cluster/level.ts';
 import { policyOf } from '../../src/cluster/policy.ts';
 import type { ClusterState } from '../../src/cluster/state.ts';
 import { canMove } from '../../src/planner/planner.ts';
@@ -33,7 +33,7 @@ function judged(unsafe: string | null, group = 'web', expectedEpoch = 1): Comman
   return { kind: 'judge-restart', group, expectedEpoch, resource: 'db', unsafe };
 }
 
-const safe = withService(applyAll(founded, { kind: 'set-level', level: DATA_LEVEL }), 'web');
+const safe = withService(applyAll(founded, { kind: 'set-level', level: BASE_LEVEL }), 'web');
 const unsafe = applyAll(safe, judged('a local tablespace'));
 
 function leader(state: ClusterState, owner: Seen = alive(runs(1))): Leader {

@@ -1,7 +1,7 @@
 /**
  * The state machine's rule that a thing belongs to one group: no command may add a conflict.
  *
- * A conflict that the state has already is no reason to refuse. Release 0.1.0 accepted conflicts, and an upgraded
+ * A conflict that the state has already is no reason to refuse. Feature level 1 accepted conflicts, and an upgraded
  * cluster must still be able to change those groups, and to take up their pending definitions.
  */
 import { type Refused, refuse } from '../apply-result.ts';

@@ -1,5 +1,4 @@
 /** What `connection-resets.ts` and `client-holds.ts` share. Their work only helps clients, so no failure spreads. */
-import { CLIENTS_LEVEL } from '../../cluster/level.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { messageOf } from '../../lib/error.ts';
 import type { Epoch, GroupId, Millis, NodeId } from '../../lib/ids.ts';
@@ -26,15 +25,11 @@ export class Warnings {
   }
 }
 
-/**
- * The daemons that may take a group of this node over. That includes this one. A daemon of 0.1.0 would end the
- * connection that brings it a message about clients, also as a relay. So during an upgrade, no peer gets one.
- */
+/** The daemons that may take a group of this node over. That includes this one. */
 export function possibleHeirs(
   node: NodeContext,
 ): readonly { readonly node: NodeId; readonly incarnation: number }[] {
   const self = { node: node.config.node, incarnation: node.incarnation };
-  if (node.replica.state.level < CLIENTS_LEVEL) return [self];
   const peers = node.members.peers.flatMap((peer) => {
     const incarnation = node.detection.incarnationOf(peer);
     return incarnation !== null && node.detection.isAlive(peer) ? { node: peer, incarnation } : [];

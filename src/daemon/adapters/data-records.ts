@@ -3,7 +3,6 @@ import type { Applied } from '../../cluster/apply.ts';
 import { clipped } from '../../cluster/apply-result.ts';
 import type { Command } from '../../cluster/command.ts';
 import { expectedData, unsafeRestartIn } from '../../cluster/data-past.ts';
-import { isTooNew } from '../../cluster/level.ts';
 import { groupOf } from '../../cluster/queries.ts';
 import type { ClusterState } from '../../cluster/state.ts';
 import { HoldfastError } from '../../lib/error.ts';
@@ -27,7 +26,7 @@ export function dataRecordsOf(
 ): DataRecords {
   const guard = { group, expectedEpoch: epoch };
   const propose = (command: Command): void => {
-    if (!isTooNew(log.state(), command)) void log.submit(command, PROPOSAL_TIMEOUT_MS);
+    void log.submit(command, PROPOSAL_TIMEOUT_MS);
   };
   const restartFinding = (resource: string): string | null => {
     const known = groupOf(log.state(), group);
@@ -40,7 +39,6 @@ export function dataRecordsOf(
     },
     async commit(resource, record, signal) {
       const command = { kind: 'record-data', ...guard, node, resource, record } as const;
-      if (isTooNew(log.state(), command)) return;
       let outcome: Applied | null = null;
       while (outcome === null) {
         signal.throwIfAborted();

@@ -24,7 +24,6 @@ import { OWNER_RESTARTED } from '../../cluster/apply-ownership.ts';
 import type { Command } from '../../cluster/command.ts';
 import { withNeeds } from '../../cluster/dependencies.ts';
 import { fatalFailureOf, newcomersOf } from '../../cluster/edit.ts';
-import { RECOVERY_LEVEL } from '../../cluster/level.ts';
 import { newAddressesOf } from '../../cluster/new-addresses.ts';
 import { resolveGroup } from '../../cluster/parameters.ts';
 import { policyOf } from '../../cluster/policy.ts';
@@ -291,7 +290,7 @@ export class OwnedGroup extends Part<keyof Node> {
         this.effects.push({ kind: 'update-teardown', ...this.ownership });
         this.isHandoverStale ||=
           event.verb !== 'suspend' && event.verb !== 'resume' && event.verb !== 'repair';
-        this.stepRun({ ...event, end: this.reportable(event.end) }, now);
+        this.stepRun(event, now);
         break;
       case 'unmanaged': {
         if (this.unmanaged.sort().join() !== event.resources.toSorted().join())
@@ -666,11 +665,6 @@ export class OwnedGroup extends Part<keyof Node> {
     if (waitsToStop && this.adoption === null) this.stepRun({ kind: 'stop' }, now);
     if (this.run.suspended && this.run.silent) this.beginGrace();
     this.updateReport();
-  }
-
-  /** Release 0.1.0 cannot read the phase `recover`. Until all members can, that time counts as `serve`. */
-  private reportable(end: ActionEnd): ActionEnd {
-    return this.node.replica.state.level >= RECOVERY_LEVEL ? end : { ...end, hasRecovered: false };
   }
 
   private measureStart(resource: string, { startedMs, endedMs, quietMs }: ActionEnd): void {

@@ -10,7 +10,7 @@ import { checkCommand } from '../../cluster/codec.ts';
 import type { Command } from '../../cluster/command.ts';
 import { servicesOf } from '../../cluster/data-past.ts';
 import { formerDefinitions } from '../../cluster/edit.ts';
-import { GROW_LEVEL, isTooNew } from '../../cluster/level.ts';
+import { isTooNew } from '../../cluster/level.ts';
 import { hasRedundantMirror } from '../../cluster/mirror.ts';
 import { policyOf } from '../../cluster/policy.ts';
 import {
@@ -317,7 +317,6 @@ export class OperatorView implements Daemon {
     const { group, job } = request;
     const known = groupOf(this.#state, group);
     if (known === null) throw new HoldfastError('UNKNOWN_GROUP', { group });
-    if (this.#state.level < GROW_LEVEL) throw new HoldfastError('FEATURE_LEVEL_LOW');
     const { owner } = known;
     if (owner === null)
       throw new HoldfastError('GROW_NOT_RUNNING', { detail: `${group} has no owner` });
@@ -502,8 +501,7 @@ export class OperatorView implements Daemon {
   ): Promise<string | null> {
     const services = servicesOf(definition).map(({ name }) => name);
     const resources = services.filter(isAffected);
-    // A release that cannot grow a disk does not know this question either.
-    if (owner === null || resources.length === 0 || this.#state.level < GROW_LEVEL) return null;
+    if (owner === null || resources.length === 0) return null;
     const question = { kind: 'next-start', group: definition.group, resources } as const;
     return await this.#ask(owner, question).then(
       (reply) => reply.refusal,

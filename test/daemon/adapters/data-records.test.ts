@@ -1,62 +1,51 @@
 import { expect, it, vi } from 'vitest';
 import type { Applied } from '../../../src/cluster/apply.ts';
-import { DATA_LEVEL, FIRST_LEVEL } from '../../../src/cluster/level.ts';
 import { dataRecordsOf } from '../../../src/daemon/adapters/data-records.ts';
 import { takingOver } from '../../cluster/a-cluster.ts';
 
 const record = { identity: 'first', version: '', accounts: [] };
 
 /** The log gives these answers, and then none. */
-function commit(level: number, answers: readonly (Applied | null)[]) {
+function commit(answers: readonly (Applied | null)[]) {
   const submit = vi.fn(() => new Promise<Applied | null>(() => {}));
   for (const answer of answers) submit.mockResolvedValueOnce(answer);
-  const log = { state: () => ({ ...takingOver, level }), submit };
+  const log = { state: () => takingOver, submit };
   const records = dataRecordsOf(log, { group: 'web', node: 'n1', epoch: 7 });
   const abort = new AbortController();
   return { submit, abort, done: records.commit('db', record, abort.signal) };
 }
 
 it('proposes in the epoch of the action until a majority answers', async () => {
-  const { submit, done } = commit(DATA_LEVEL, [null, { ok: true, epoch: 7 }]);
+  const { submit, done } = commit([null, { ok: true, epoch: 7 }]);
   await done;
   const call = [{ kind: 'record-data', expectedEpoch: 7, record }, expect.any(Number)];
   expect(submit.mock.calls).toMatchObject([call, call]);
 });
 
 it('throws the refusal of the cluster', async () => {
-  const { done } = commit(DATA_LEVEL, [{ ok: false, code: 'STALE_EPOCH', detail: '' }]);
+  const { done } = commit([{ ok: false, code: 'STALE_EPOCH', detail: '' }]);
   await expect(done).rejects.toMatchObject({ code: 'STALE_EPOCH' });
 });
 
 it('ends with its action', async () => {
-  const { abort, done } = commit(DATA_LEVEL, []);
+  const { abort, done } = commit([]);
   const reason = new Error('interrupted');
   abort.abort(reason);
   await expect(done).rejects.toBe(reason);
 });
 
-it('proposes nothing while a member may run release 0.1.0', async () => {
-  const { submit, done } = commit(FIRST_LEVEL, []);
-  await done;
-  expect(submit).not.toHaveBeenCalled();
-});
-
-it.each([
-  [
-    DATA_LEVEL,
-    [[{ kind: 'stamp-data', expectedEpoch: 7, stamp: { atMs: 5 } }, expect.any(Number)]],
-  ],
-  [FIRST_LEVEL, []],
-])('at level %i, a stamp waits for no majority', (level, calls) => {
+it('a stamp waits for no majority', () => {
   const submit = vi.fn(() => new Promise<Applied | null>(() => {}));
-  const log = { state: () => ({ ...takingOver, level }), submit };
+  const log = { state: () => takingOver, submit };
   dataRecordsOf(log, { group: 'web', node: 'n1', epoch: 7 }).stamp('db', 'first', { atMs: 5 });
-  expect(submit.mock.calls).toMatchObject(calls);
+  expect(submit.mock.calls).toMatchObject([
+    [{ kind: 'stamp-data', expectedEpoch: 7, stamp: { atMs: 5 } }, expect.any(Number)],
+  ]);
 });
 
 it('proposes a finding about a restart only if the cluster does not have it', () => {
   const submit = vi.fn(() => new Promise<Applied | null>(() => {}));
-  const log = { state: () => ({ ...takingOver, level: DATA_LEVEL }), submit };
+  const log = { state: () => takingOver, submit };
   const records = dataRecordsOf(log, { group: 'web', node: 'n1', epoch: 7 });
   records.judgeRestart('db', null);
   records.judgeRestart('db', 'a typo');

@@ -156,26 +156,6 @@ describe('the list of connections', () => {
     expect(cluster.machine('node1').driver.replica.appliedIndex).toBe(appliedIndex);
     expect([...kinds].filter((kind) => kind.includes('connections'))).toEqual([]);
   });
-
-  it('goes to no peer while a member may still run 0.1.0, and neither do held SYNs', async () => {
-    await start();
-    const { replica } = cluster.machine('node1').driver;
-    const oldState = { ...replica.state, level: 1 };
-    let current = oldState;
-    Object.defineProperty(replica, 'state', {
-      get: () => current,
-      set: (next: typeof oldState) => (current = { ...next, level: 1 }),
-    });
-    const sent = sentBy('node1');
-    await settled();
-    afflict('node1', { stopShare: 0.02 });
-    move('node2');
-    await until(() => stateOn('node1', 'app') === 'stopping');
-    await cluster.clock.advance(10);
-    connect();
-    await until(() => runOn('node2')?.phase === 'serving');
-    expect(sent()).toEqual([]);
-  });
 });
 
 /** node1 dies. node2 has the address, and its application needs `startMs` more. */

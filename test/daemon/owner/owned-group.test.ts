@@ -1,6 +1,6 @@
 /** One ownership between run, lease and guardian: what the guardian is told, and when. */
 import { describe, expect, it } from 'vitest';
-import { levelNeeded } from '../../../src/cluster/level.ts';
+import { BASE_LEVEL } from '../../../src/cluster/level.ts';
 import { waitSentences } from '../../../src/operator/explain/wait-times.ts';
 import { assign, founded } from '../../cluster/a-cluster.ts';
 import { ofKind, TIMEOUTS } from '../a-node.ts';
@@ -183,11 +183,9 @@ it('a release that comes just before the end of a restarting daemon is left to t
   expect([owner.phase, owner.handover, owner.groups.idle]).toEqual(['serving', undefined, true]);
 });
 
-it.each([
-  { level: 1, phases: ['application', 'serve'] },
-  { level: 2, phases: ['application', 'recover', 'serve'] },
-])('at feature level $level, a recovery is reported as $phases', ({ level, phases }) => {
-  const owner = new Owner({ ...founded, level });
+it('a recovery is reported as a phase of its own', () => {
+  const phases = ['application', 'recover', 'serve'];
+  const owner = new Owner({ ...founded, level: BASE_LEVEL });
   owner.step({ kind: 'caught-up' });
   owner.commit(assign('web', 0, 'n1'));
   owner.acknowledge();
@@ -199,7 +197,6 @@ it.each([
   const timings = serving?.timings.slice(-phases.length) ?? [];
   expect(timings.map(({ phase }) => phase)).toEqual(phases);
   expect(timings[1]?.durationMs).toBe(800);
-  expect(serving && levelNeeded(serving)).toBe(level);
 });
 
 it('only a short wait probes the addresses, each time for half of it, and only until the old lease has ended', () => {

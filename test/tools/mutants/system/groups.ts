@@ -151,7 +151,7 @@ export const GROUPS: readonly SystemMutant[] = [
   {
     name: 'claims-are-not-compared',
     file: 'src/cluster/apply.ts',
-    find: 'state.level < CLAIMS_LEVEL',
+    find: 'state.level < BASE_LEVEL',
     replace: 'state.level < Infinity',
     breaks: 'Claims, invariant 1: no command adds a conflict',
     scenario: 'rival groups',
