@@ -98,6 +98,12 @@ function isBaseResource(resource: ResourceDefinition): boolean {
   );
 }
 
+/** The highest level that this release and all these daemons know. Undefined stands for a daemon that was not heard. */
+export function commonLevel(announced: readonly (number | undefined)[]): number {
+  if (announced.length === 0) return 0;
+  return Math.min(FEATURE_LEVEL, ...announced.map((level) => level ?? 0));
+}
+
 /** Whether the command must wait until the level has been raised. */
 export function isTooNew(state: { readonly level: number }, command: Command): boolean {
   return command.kind !== 'set-level' && levelNeeded(command) > state.level;

@@ -4,7 +4,7 @@
  */
 
 import type { Command } from '../cluster/command.ts';
-import { FEATURE_LEVEL } from '../cluster/level.ts';
+import { commonLevel, FEATURE_LEVEL } from '../cluster/level.ts';
 import { groupOf } from '../cluster/queries.ts';
 import { volumeOf } from '../cluster/volume-queries.ts';
 import { nodeView } from '../detector/view.ts';
@@ -60,7 +60,7 @@ function admitMembers({ state, bootstrapMembers }: PlannerInput): readonly Propo
     }));
 }
 
-/** A new cluster starts at this release's level, unless a live member announces a lower one. */
+/** A new cluster starts at the highest level that all its live members know. */
 function foundLevel({ state, view, bootstrapMembers }: PlannerInput): readonly Proposal[] {
   const isFounded = state.clusterId !== null && state.level >= FEATURE_LEVEL;
   if (isFounded || state.lastEpoch >= state.firstEpoch) return [];
@@ -68,8 +68,8 @@ function foundLevel({ state, view, bootstrapMembers }: PlannerInput): readonly P
   const nodes = [...bootstrapMembers.map(({ node }) => node), ...Object.keys(state.members)];
   const known = nodes.map((node) => nodeView(view, node));
   const heard = known.filter((seen) => seen?.state === 'alive');
-  const ready = heard.length > 0 && heard.every((seen) => (seen?.level ?? 0) >= FEATURE_LEVEL);
-  return ready ? [{ key: 'set-level', command: { kind: 'set-level', level: FEATURE_LEVEL } }] : [];
+  const level = commonLevel(heard.map((seen) => seen?.level));
+  return level > state.level ? [{ key: 'set-level', command: { kind: 'set-level', level } }] : [];
 }
 
 function setWitness({ state, bootstrapWitness: address }: PlannerInput): readonly Proposal[] {

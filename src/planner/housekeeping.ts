@@ -4,7 +4,7 @@
  */
 
 import type { CommandOf } from '../cluster/command.ts';
-import { FEATURE_LEVEL } from '../cluster/level.ts';
+import { commonLevel, FEATURE_LEVEL } from '../cluster/level.ts';
 import { policyOf } from '../cluster/policy.ts';
 import { membersInOrder } from '../cluster/queries.ts';
 import { nodeView } from '../detector/view.ts';
@@ -31,13 +31,12 @@ export function housekeeping(input: PlannerInput): readonly Proposal[] {
 
 /** Only when each member was heard and knows it: one that is silent may run the older release. */
 function raiseLevel({ state, view }: PlannerInput): readonly Proposal[] {
-  const members = membersInOrder(state);
-  const ready = members.every(({ member }) => {
+  const announced = membersInOrder(state).map(({ member }) => {
     const seen = nodeView(view, member.node);
-    return seen?.state === 'alive' && (seen.level ?? 0) >= FEATURE_LEVEL;
+    return seen?.state === 'alive' ? seen.level : undefined;
   });
-  if (!ready || members.length === 0) return [];
-  return [{ key: 'set-level', command: { kind: 'set-level', level: FEATURE_LEVEL } }];
+  const level = commonLevel(announced);
+  return level > state.level ? [{ key: 'set-level', command: { kind: 'set-level', level } }] : [];
 }
 
 /** A failure that lasts is not forgotten by its own age, or the group would fail so again. */

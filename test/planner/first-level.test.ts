@@ -1,6 +1,6 @@
 /** The feature level of a cluster that has had no epoch yet. */
 import { expect, it } from 'vitest';
-import { FEATURE_LEVEL, FIRST_LEVEL } from '../../src/cluster/level.ts';
+import { BASE_LEVEL, FEATURE_LEVEL, FIRST_LEVEL } from '../../src/cluster/level.ts';
 import { bootstrap } from '../../src/planner/bootstrap.ts';
 import { definition, founded, member } from '../cluster/a-cluster.ts';
 import { alive, dead, Leader, type Seen } from './a-plan.ts';
@@ -11,13 +11,19 @@ function proposed(third: Seen): readonly string[] {
   const leader = new Leader(founded, { n1: current, n2: current, n3: third });
   leader.bootstrapMembers = [member(1)];
   leader.bootstrapGroups = [definition('db')];
-  return bootstrap(leader.input()).map(({ key }) => key);
+  return bootstrap(leader.input()).map(({ key, command }) =>
+    command.kind === 'set-level' ? `level ${command.level}` : key,
+  );
 }
 
 it('rises before a group is defined, even if a member is not heard', () => {
-  expect(proposed(dead(null))).toEqual(['set-level']);
+  expect(proposed(dead(null))).toEqual([`level ${FEATURE_LEVEL}`]);
 });
 
-it('stays while a member that has joined runs an older release', () => {
+it('rises only to the level of a member that runs the previous release', () => {
+  expect(proposed(alive({ level: BASE_LEVEL }))).toEqual([`level ${BASE_LEVEL}`]);
+});
+
+it('stays while a member that has joined knows no higher one', () => {
   expect(proposed(alive({ level: FIRST_LEVEL }))).toEqual(['define:db']);
 });
