@@ -7,10 +7,12 @@
 
 import type { Applied } from '../cluster/apply.ts';
 import type { Command } from '../cluster/command.ts';
+import { BASE_LEVEL } from '../cluster/level.ts';
 import { soonMs } from '../cluster/timing.ts';
 import { MOST_WAITS, type OwnerWait } from '../detector/heartbeat.ts';
 import { MOST_MIRROR_REPORTS } from '../detector/mirror-report.ts';
-import type { Epoch, Millis } from '../lib/ids.ts';
+import type { Epoch, Millis, NodeId } from '../lib/ids.ts';
+import { PROBLEMS } from '../lib/problems.ts';
 import { withDeadline } from '../linux/deadline.ts';
 import type { ControlMessage } from '../mesh/control.ts';
 import type { MeshEvent } from '../mesh/mesh.ts';
@@ -57,6 +59,8 @@ export class Runtime {
   readonly #guardianWatch: GuardianWatch;
   readonly #signer: WatermarkSigner | undefined;
   readonly #pingKeys: PingKeys;
+  /** Each is reported once. */
+  readonly #peersOfOldRelease = new Set<NodeId>();
   readonly #pulse: PulseTimer | undefined;
   readonly #hellos: HelloRounds | undefined;
   readonly #resets: ConnectionResets | undefined;
@@ -436,10 +440,21 @@ export class Runtime {
   #fromMesh(event: MeshEvent): void {
     if (event.kind === 'heartbeat') {
       const heartbeat = this.#pingKeys.takeKey(event.heartbeat);
+      if (heartbeat.level < BASE_LEVEL) this.#reportOldRelease(heartbeat.from);
       this.post({ ...event, heartbeat: this.#signer?.verified(heartbeat) ?? heartbeat });
     } else if (event.kind === 'raft') this.post({ kind: 'message', message: event.message });
     else if (event.kind === 'control') this.#receive(event.message);
     else this.post(event);
+  }
+
+  #reportOldRelease(node: NodeId): void {
+    if (this.#peersOfOldRelease.has(node)) return;
+    this.#peersOfOldRelease.add(node);
+    const code = 'RELEASE_TOO_OLD';
+    this.world.logger.error(`node ${node} runs release 0.1.0`, {
+      code,
+      detail: PROBLEMS[code].remedy,
+    });
   }
 
   #receive(message: ControlMessage): void {

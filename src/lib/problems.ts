@@ -804,6 +804,12 @@ export const PROBLEMS = {
     cause: 'the data directory belongs to another node of the cluster',
     remedy: 'correct the node name or the data directory; never copy the data of a member',
   },
+  RELEASE_TOO_OLD: {
+    cause:
+      'release 0.1.0 was the last to use this data directory, or a member still runs that release',
+    remedy:
+      'install and start release 0.2.0 on every member first, and then upgrade to this release',
+  },
   DATA_FORMAT_UNKNOWN: {
     cause: 'a newer release wrote the data, in a format that this release cannot read',
     remedy: 'start that release or a newer one; a downgrade is not possible',

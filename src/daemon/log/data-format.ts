@@ -11,6 +11,7 @@ import { readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { z } from 'zod';
 import { FORMATS } from '../../cluster/codec.ts';
+import { BASE_LEVEL } from '../../cluster/level.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import { parseJson } from '../../lib/json.ts';
 import { fields } from '../../lib/schema.ts';
@@ -29,7 +30,7 @@ const KINDS = ['store', 'entry', 'state'] as const;
 
 /**
  * The formats of what lies in `directory`; null without the file. Reads one file, changes nothing.
- * @throws HoldfastError DATA_FORMAT_UNKNOWN where one is newer than in `reads`; DATABASE_CORRUPT
+ * @throws HoldfastError DATA_FORMAT_UNKNOWN where one is newer than in `reads`; RELEASE_TOO_OLD; DATABASE_CORRUPT
  */
 export async function checkDataFormats(
   directory: string,
@@ -37,6 +38,7 @@ export async function checkDataFormats(
 ): Promise<DataFormats | null> {
   const found = await readFormats(directory);
   if (found === null) return null;
+  if (found.state < BASE_LEVEL) throw new HoldfastError('RELEASE_TOO_OLD', { directory });
   const newer = KINDS.filter((kind) => found[kind] > reads[kind]);
   if (newer.length === 0) return found;
   const detail = newer.map((kind) => `${kind} ${found[kind]}, this release reads ${reads[kind]}`);

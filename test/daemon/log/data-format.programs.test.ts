@@ -74,10 +74,17 @@ describe('a directory', () => {
     await store.close();
   });
 
-  test('without a note gets one', async () => {
+  test('of release 0.1.0 is refused, and not a byte of it changes', async () => {
     await live(1, { store: 1, entry: 1, state: 1 });
+    const before = printOf(directory);
+    expect(await codeOf(() => open())).toBe('RELEASE_TOO_OLD');
+    expect(printOf(directory)).toEqual(before);
+  });
+
+  test('without a note gets one', async () => {
+    await live(1, { store: 1, entry: 2, state: 2 });
     rmSync(join(directory, 'FORMAT'));
-    await live(2, { store: 1, entry: 1, state: 1 });
+    await live(2, { store: 1, entry: 2, state: 2 });
     await live(3, next('entry'));
     expect(note()).toEqual(next('entry'));
   });
