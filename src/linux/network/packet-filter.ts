@@ -59,7 +59,7 @@ const MARGIN_PER_ADDRESS_MS: Millis = 0.1;
 /** The stamp of a list from which an address was removed. */
 const NO_LIST = 0;
 const LARGEST_STAMP = 0xffff_ffff;
-/** Release 0.1.0 has no stamps, and marks each of its lists with this element of the gate. */
+/** A rule set that was saved under release 0.1.0 has no stamp, but this element of the gate. It outlasts upgrades. */
 const OLD_MARK = '0xffff';
 /** Longer than any group stays suspended. It ends a suspension whose `forget` was lost with a guardian. */
 export const LONGEST_SUSPENSION_MS: Millis = 15 * 60_000;
@@ -428,15 +428,14 @@ add rule ${arp} ${table} leaving arp saddr ip @guarded4 drop`.trim();
  * suspension, and the next owner would not accept their packets. A dropped datagram fails its `send` at once.
  * ICMP passes, because it stops no service, and the next owner needs this machine's neighbour advertisements.
  *
- * The kernel sends its reset in the name of the address, so the other chains must let that pass. The rules also ask
- * for `guarded`, because a guardian of release 0.1.0 forgets an address only there.
+ * The kernel sends its reset in the name of the address, so the other chains must let that pass.
  */
 function refusals({ table, layout, canReject }: Place): string {
   const where = `${mainFamily(layout)} ${table}`;
   const refuse = canReject ? 'reject with tcp reset' : 'drop';
   const rules = [4, 6].flatMap((version) => {
     const ip = version === 4 ? 'ip' : 'ip6';
-    const isSuspended = `${ip} daddr @suspended${version} ${ip} daddr @guarded${version}`;
+    const isSuspended = `${ip} daddr @suspended${version}`;
     const isReset = `${ip} saddr @suspended${version} tcp flags rst`;
     const resets = [
       `leaving ${isReset} oiftype loopback accept`,

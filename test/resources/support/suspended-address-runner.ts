@@ -118,9 +118,6 @@ function scenariosOf(network: string): readonly Scenario[] {
       equal(await guardian.isLive(address), false);
       await moveAway();
       await isRefused(address);
-      // All that the guardian of 0.1.0 does to forget an address.
-      must('nft', `delete element ${table} guarded${address.includes(':') ? 6 : 4} { ${address} }`);
-      await reachesSuccessor(address);
     }),
     scenario(24, 'a kernel without `reject` still serves, and drops', async (address) => {
       const { act, moveAway } = aNode(address, (script) => script.includes('reject'));
