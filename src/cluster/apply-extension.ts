@@ -4,7 +4,7 @@
  * (`apply.ts`, `apply-generation.ts`). So every later leader honours it.
  *
  * An extension is never replaced, because a late command could then shorten it. It ends with `end-extension`, or on an
- * operator's word. Reference: src/README.md, "Restart and disarm".
+ * operator's word. Reference: src/lease/README.md, "Restart and disarm".
  */
 
 import { durationText } from '../lib/duration.ts';

@@ -2,7 +2,7 @@
  * The life of a volume's generation: stopping -> recovering -> running. A new one may begin in any phase, and inherits
  * the deaths whose recovery has not ended. A report about an earlier generation changes nothing.
  *
- * Reference: src/README.md, "Volumes".
+ * Reference: src/volume/README.md, "The protocol".
  */
 import { MAX_EPOCH, type NodeId } from '../lib/ids.ts';
 import {

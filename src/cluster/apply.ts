@@ -4,7 +4,7 @@
  * Every command has an answer in every state. A command that does not fit is refused with a code and
  * changes nothing. No rule reads a clock or a disk: the proposer writes what it observed into the command.
  *
- * References: src/README.md, "Ownership and lease"; Raft §5.3.
+ * References: src/lease/README.md, "Ownership and lease"; Raft §5.3.
  */
 
 import { isEqual } from '../lib/equal.ts';

@@ -8,7 +8,7 @@
  * 2. `advance-timeouts` puts the wanted timeouts in force.
  * 3. If the lease got shorter, another `advance-timeouts` says that the last long lease is over.
  *
- * Reference: src/README.md, "Failure detection" and "Changing the timeouts".
+ * Reference: src/cluster/README.md, "The timeouts" and "Changing the timeouts".
  */
 import type { z } from 'zod';
 import { writtenDuration } from '../lib/duration.ts';

@@ -6,7 +6,7 @@
  * - Time in which the local event loop did not run is not counted as silence.
  * - If a peer's clock ran ahead, this node was paused and must not trust its leases.
  *
- * A wrong suspicion interrupts service but never costs data. See src/README.md, "Failure detection".
+ * A wrong suspicion interrupts service but never costs data. See src/detector/README.md, "Failure detection".
  */
 import { soonMs } from '../cluster/timing.ts';
 import { assertDefined } from '../lib/assert.ts';

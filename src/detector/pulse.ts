@@ -9,7 +9,7 @@
  *
  * The caller passes only authentic packets (`daemon/adapters/ping-keys.ts`), but they may be replayed.
  *
- * Reference: src/README.md, "Failure detection"; RFC 9747 (BFD's echo).
+ * Reference: src/detector/README.md, "Failure detection"; RFC 9747 (BFD's echo).
  */
 import type { NodeId } from '../lib/ids.ts';
 

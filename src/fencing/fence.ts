@@ -5,7 +5,7 @@
  * runs on a disk at a time, and no command overtakes a change on its path. Two attempts of one node never interleave.
  * `conversation.ts` decides how long a command waits.
  *
- * It does not prove that the node is idle (`idle-proof.ts`). Reference: src/README.md, "Fencing".
+ * It does not prove that the node is idle (`idle-proof.ts`). Reference: src/fencing/README.md.
  */
 import type { Clock } from '../lib/clock.ts';
 import { HoldfastError } from '../lib/error.ts';

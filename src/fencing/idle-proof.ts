@@ -8,7 +8,7 @@
  * - No process had the disk open for writing at the last scan. That scan is at most half a second old, or the kernel
  *   has reported no open since it began (`linux/disk/writer-watch.ts`).
  *
- * It does not unmount or kill anything. Reference: src/README.md, "Fencing".
+ * It does not unmount or kill anything. Reference: src/fencing/README.md, "Outside a takeover".
  */
 import { HoldfastError } from '../lib/error.ts';
 import { failure, type Result, success } from '../lib/result.ts';

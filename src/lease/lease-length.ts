@@ -4,7 +4,7 @@
  * A change applies only to later requests. Until the guardian has acknowledged the grant of such a request, it still
  * enforces a deadline of the earlier length. So the lease counts as extended, or as ordinary, as it did before.
  *
- * Reference: src/README.md, "Restart and disarm".
+ * Reference: src/lease/README.md, "Restart and disarm".
  */
 import { assert } from '../lib/assert.ts';
 import type { Millis } from '../lib/ids.ts';

@@ -11,7 +11,7 @@
  * This file holds the grant that counts, and decides when to ask. `open-renewals.ts` keeps the requests and grants
  * that are under way, and `lease-length.ts` says whether an extension lengthens them.
  *
- * References: src/README.md, "Ownership and lease"; Gray and Cheriton, "Leases" (SOSP 1989).
+ * References: src/lease/README.md, "Ownership and lease"; Gray and Cheriton, "Leases" (SOSP 1989).
  */
 import { assert, unreachable } from '../lib/assert.ts';
 import type { Epoch, LeaseSubject, Millis } from '../lib/ids.ts';

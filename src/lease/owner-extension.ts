@@ -8,7 +8,7 @@
  * - The owner uses only an extension that it has asked for. It ends any other one, such as an earlier daemon's.
  * - A new daemon does so only when its peers hear it. Until then, the leader may still believe that it is dead.
  *
- * Reference: src/README.md, "Restart and disarm".
+ * Reference: src/lease/README.md, "Restart and disarm".
  */
 import type { ClusterState, Extension } from '../cluster/state.ts';
 import type { Millis } from '../lib/ids.ts';

@@ -6,7 +6,7 @@
  * commits a failure in the owner's place. The group then backs off as after any other failure (`long-back-off.ts`).
  * The next owner fences and waits for the old lease as usual, so a wrong verdict breaks no guarantee.
  *
- * Reference: src/README.md, "Every wait ends".
+ * Reference: src/planner/README.md, "An owner without a lease".
  */
 import type { GroupState } from '../cluster/state.ts';
 import { durationText } from '../lib/duration.ts';

@@ -3,7 +3,7 @@
  * `rankOf` orders the nodes. There is no score: each rule decides before the next, so `why` can name it.
  *
  * An eligible node must hear the leader, or the assignment would not arrive. It must also have verified recently
- * that it reaches the group's disks and holds none of its resources (src/README.md, "Fencing").
+ * that it reaches the group's disks and holds none of its resources (src/fencing/README.md, "Outside a takeover").
  */
 
 import { OWNER_RESTARTED } from '../cluster/apply-ownership.ts';

@@ -4,7 +4,7 @@
  * The planner keeps no state and runs after every change. It skips proposals that are in flight. It tries each
  * command on a copy of the state, so it proposes nothing that is known to be refused.
  *
- * References: src/README.md, "Ownership and lease"; Pacemaker's scheduler; Oxide's reconfigurator.
+ * References: src/lease/README.md, "Ownership and lease"; Pacemaker's scheduler; Oxide's reconfigurator.
  */
 
 import { apply } from '../cluster/apply.ts';

@@ -1,6 +1,6 @@
 /**
  * Decides whether the next owner of a group may rely on a dark owner's own silence. That owner's daemon may stand
- * still, so a fence must make each application harmless. Reference: src/README.md, "The short wait".
+ * still, so a fence must make each application harmless. Reference: src/daemon/peers/README.md, "The short wait".
  */
 
 import { needsFencedStorage, withNeeds } from '../cluster/dependencies.ts';

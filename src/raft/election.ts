@@ -71,7 +71,7 @@ export function countOwnVote(state: State): void {
   decide(state);
 }
 
-/** The leader's process is known to be gone (src/README.md, "Consensus"). */
+/** The leader's process is known to be gone (src/raft/README.md, "Invariants"). */
 export function onForgetLeader(state: State, isLast = false): void {
   const { configurations, leader, now, options, role } = state;
   if (role.kind !== 'follower' || leader === null) return;

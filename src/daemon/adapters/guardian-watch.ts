@@ -8,7 +8,7 @@
  * The watch counts unanswered pings and not time. So a stall of the daemon, or of the whole machine, is no silence.
  * A guardian answers during a teardown too, because that runs in the background.
  *
- * Reference: src/README.md, "Every wait ends".
+ * Reference: src/lease/guardian/README.md, "A hung guardian".
  */
 import type { Millis } from '../../lib/ids.ts';
 import type { Guardian, GuardianCondition, Ports } from '../world.ts';

@@ -62,7 +62,7 @@ export class IcmpPings implements PingSocket {
   /**
    * Any kernel echoes a copy of a ping with its tag, also this machine's own. So an echo needs the right source.
    * A request does not: its source depends on the peer's routes, and this node must count each request that its
-   * kernel answers (src/README.md, "The short wait").
+   * kernel answers (src/daemon/peers/README.md, "The short wait").
    */
   #wasSentTo(source: Buffer, { to }: Ping): boolean {
     return this.#targets

@@ -9,7 +9,7 @@
  * Each learns that from the heartbeat that names the other's incarnation. So they agree from their first ping on, and
  * never change the form while they run.
  *
- * Reference: src/README.md, "Failure detection"; RFC 2104.
+ * Reference: src/detector/README.md, "Failure detection"; RFC 2104.
  */
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import type { Heartbeat } from '../../detector/heartbeat.ts';

@@ -5,7 +5,7 @@
  * The loop collects the messages and proposals of one turn. Together they cost one write, and one
  * message to each follower. It reports a stalled disk to the core, and a leader then steps down.
  *
- * Reference: src/README.md, "Consensus".
+ * Reference: src/raft/README.md.
  */
 
 import { assertDefined } from '../../lib/assert.ts';

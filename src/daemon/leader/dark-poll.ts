@@ -2,7 +2,8 @@
  * When the leader finds a node dark, it asks the voters. Each one answers as soon as it finds that node dark too.
  * Enough answers prove that the node has lost its majority after the question. So it has voided each earlier grant.
  *
- * A lost answer is not repeated: the leader then waits for the lease. Reference: src/README.md, "The short wait".
+ * A lost answer is not repeated: the leader then waits for the lease.
+ * Reference: src/daemon/peers/README.md, "The short wait".
  */
 import { extensionOfNode, memberOf } from '../../cluster/queries.ts';
 import type { Epoch, Millis, NodeId } from '../../lib/ids.ts';

@@ -5,7 +5,7 @@
  * 2. The quorum round proves that this node still led after that moment.
  * 3. The granter checks each group again, writes the grants into the ledger, and replies.
  *
- * The rules are in `lease/lease-ledger.ts`. Reference: src/README.md, "Ownership and lease".
+ * The rules are in `lease/lease-ledger.ts`. Reference: src/lease/README.md, "Ownership and lease".
  */
 import { apply } from '../../cluster/apply.ts';
 import type { Command } from '../../cluster/command.ts';

@@ -4,7 +4,7 @@
  *
  * Groups and memberships of volumes add their epochs. After a `lease-changed`, they look whether they are covered.
  *
- * Reference: src/README.md, "Ownership and lease" and "Restart and disarm".
+ * Reference: src/lease/README.md, "Ownership and lease" and "Restart and disarm".
  */
 
 import { extensionOfNode, holderOf } from '../../cluster/queries.ts';

@@ -1,6 +1,6 @@
 /**
  * Says when a daemon may make way for the next one, while its groups run on. The wait is bounded, because a majority
- * may be missing. Reference: src/README.md, "Restart and disarm".
+ * may be missing. Reference: src/lease/README.md, "Restart and disarm".
  */
 import { LONGEST_STAY_MS } from '../../lease/guardian/messages.ts';
 import type { Millis } from '../../lib/ids.ts';

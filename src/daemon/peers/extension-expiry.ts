@@ -6,7 +6,7 @@
  *   each disarm at intervals, and a node also counts from that entry. Time in which all nodes were off does not count.
  * - A node that has rebooted, or is eligible for a group, holds nothing of it. Its report frees the group.
  *
- * Reference: src/README.md, "Restart and disarm".
+ * Reference: src/lease/README.md, "Restart and disarm".
  */
 
 import { extensionOf, groupOf, holderOf } from '../../cluster/queries.ts';

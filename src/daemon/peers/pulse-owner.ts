@@ -7,7 +7,7 @@
  *
  * Every node plays this role, whether or not it owns a group now. `pulse-voter.ts` relies on the promise.
  *
- * Reference: src/README.md, "The short wait", rule 1.
+ * Reference: src/daemon/peers/README.md, "The short wait", rule 1.
  */
 import type { Heartbeat } from '../../detector/heartbeat.ts';
 import type { PulseLevel } from '../../detector/pulse.ts';

@@ -9,7 +9,7 @@
  * has heard a majority for a detection time, and drops the answer if the darkness ends. That cannot weaken P4,
  * because the network may delay or lose any answer too.
  *
- * Reference: src/README.md, "The short wait", rule 3.
+ * Reference: src/daemon/peers/README.md, "The short wait", rule 3.
  */
 import type { DerivedTimeouts } from '../../cluster/timing.ts';
 import type { Heartbeat } from '../../detector/heartbeat.ts';

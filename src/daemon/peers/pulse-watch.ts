@@ -7,7 +7,7 @@
  * This part knows the present daemon of each peer, and chooses whom the pulse asks. It gives each event to the roles,
  * unless the event is about a daemon that they do not know.
  *
- * Reference: src/README.md, "The short wait".
+ * Reference: src/daemon/peers/README.md, "The short wait".
  */
 import type { Heartbeat } from '../../detector/heartbeat.ts';
 import type { PulsePeer } from '../../detector/pulse.ts';

@@ -9,7 +9,7 @@
  * Only a node's own signature condemns it, so a faulty peer cannot. `adapters/watermark-signer.ts` signs and
  * verifies, because the key must not reach a trace.
  *
- * It cannot know what no reachable peer knows. See src/README.md, "Faulty members".
+ * It cannot know what no reachable peer knows. See src/daemon/peers/README.md, "Faulty members".
  */
 import type { LogWatermark } from '../../detector/heartbeat.ts';
 import { problem } from '../../lib/error.ts';

@@ -3,7 +3,7 @@
  * the old lease.
  *
  * The proof is a secret whose hash the owner has committed, so the sender needs no authentication. The
- * proof arrives many times, and gives one command. Reference: src/README.md, "Ownership and lease".
+ * proof arrives many times, and gives one command. Reference: src/lease/README.md, "Ownership and lease".
  */
 
 import { groupOf } from '../../cluster/queries.ts';

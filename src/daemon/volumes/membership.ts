@@ -2,7 +2,7 @@
  * One membership of this node in a volume. It joins the run (`volume/member-run.ts`) with the node's lease.
  *
  * A mount has no hard expiry: it stays suspended until a grant or an expulsion comes.
- * Reference: src/README.md, "Volumes".
+ * Reference: src/volume/README.md, "The protocol".
  */
 
 import type { MemberReport } from '../../cluster/command.ts';

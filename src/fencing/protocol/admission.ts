@@ -8,7 +8,7 @@
  * - An old path, the witness, is still registered. Only a REGISTER on that path shows this, since keys name no path.
  *
  * These checks find an earlier takeover. A later one removes our key from every path, also from the new one (SPC-4
- * §5.13.11.2.5). A refused path is unregistered again. Reference: src/README.md, "Fencing".
+ * §5.13.11.2.5). A refused path is unregistered again. Reference: src/fencing/README.md, "Outside a takeover".
  */
 import { assert, unreachable } from '../../lib/assert.ts';
 import type {

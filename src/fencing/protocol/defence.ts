@@ -10,7 +10,7 @@
  *
  * A member of a volume runs the same check. It accepts the other members' keys, and preempts the dead ones.
  *
- * Reference: src/README.md, "Fencing".
+ * Reference: src/fencing/README.md, "Outside a takeover".
  */
 import { assert, assertDefined, unreachable } from '../../lib/assert.ts';
 import type {

@@ -8,7 +8,7 @@
  * abort, a reset, or the clean stop of its sender rules it out.
  *
  * Types 1 and 5 are proven by exploration, and types 3 and 6 follow the same rules. Types 7 and 8 are refused.
- * Reference: src/README.md, "Fencing"; SPC-4 §5.13.7, §5.13.9, §5.13.11.2.
+ * Reference: src/fencing/README.md, "The takeover"; SPC-4 §5.13.7, §5.13.9, §5.13.11.2.
  */
 import { assert, assertDefined, unreachable } from '../../lib/assert.ts';
 import type { PathId, PrCommand, PrReply, ReservationKey } from '../fence-device.ts';

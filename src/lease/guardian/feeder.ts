@@ -3,7 +3,7 @@
  * cannot be killed or an address that cannot be blocked. The timer runs in the guardian's event loop, so a guardian
  * that hangs resets the machine too.
  *
- * Reference: src/README.md, "Ownership and lease"; sanlock's `watchdog.c`.
+ * Reference: src/lease/README.md, "Ownership and lease"; sanlock's `watchdog.c`.
  */
 import type { Clock } from '../../lib/clock.ts';
 import type { Watchdog } from '../../linux/host/watchdog.ts';

@@ -12,7 +12,7 @@
  * - It renews no group that it has frozen, until the daemon has suspended that group too.
  * - It publishes the secret only when every address and every process is down.
  *
- * Reference: src/README.md, "Ownership and lease".
+ * Reference: src/lease/README.md, "Ownership and lease".
  */
 import { isDeepStrictEqual } from 'node:util';
 import { type Clock, WITHDRAWN } from '../../lib/clock.ts';

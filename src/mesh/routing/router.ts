@@ -3,7 +3,7 @@
  *
  * A frame goes over every live interconnect and the first copy wins, so a lost interconnect costs no frame.
  * Two members without a link reach each other through the other members, by one hop. Without that, Raft
- * could not elect a leader in some partial partitions (src/README.md, "Consensus").
+ * could not elect a leader in some partial partitions (src/mesh/README.md, "Routes").
  *
  * The router is pure. It does not look at the meaning of a message.
  */

@@ -20,7 +20,7 @@ export type Mutant = {
   /** Exact text, found once in the file. */
   readonly find: string;
   readonly replace: string;
-  /** The rule that is broken, with its section in the Raft paper, the thesis or `src/README.md`. */
+  /** The rule that is broken, with its section in the Raft paper, the thesis or a README in `src`. */
   readonly breaks: string;
   readonly caughtBy: TestName;
 };

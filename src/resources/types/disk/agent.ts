@@ -7,7 +7,7 @@
  *
  * A start waits for a disk that pauses. A monitor or a preflight check answers DISK_SLOW.
  *
- * It does not mount and never unregisters. Reference: src/README.md, "Fencing".
+ * It does not mount and never unregisters. Reference: src/fencing/README.md.
  */
 import { z } from 'zod';
 import type { ResourceDefinition } from '../../../cluster/definition.ts';

@@ -1,6 +1,6 @@
 /**
  * Agent `volume`: a group's use of a volume. It mounts and fences nothing. The log gives the group only to a member,
- * and only when the previous owner has stopped or is fenced. Reference: src/README.md, "Volumes".
+ * and only when the previous owner has stopped or is fenced. Reference: src/volume/README.md, "The protocol".
  *
  * The membership checks the disk. While that check is late, the group is stalled here, or this node is ineligible for
  * it.

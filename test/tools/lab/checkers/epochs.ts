@@ -1,4 +1,4 @@
-/** Every retry backs off (src/README.md, "Every wait ends"). So each fault costs a group only a few epochs. */
+/** Every retry backs off (src/planner/README.md). So each fault costs a group only a few epochs. */
 import { mostEpochsOfOneFault } from '../../epoch-bound.ts';
 import { assignmentsOf } from '../recording/record.ts';
 import type { Checker } from './checker.ts';

@@ -125,7 +125,7 @@ export const missingVlan: Fault = {
   fits: ({ nodes }) => nodes > 2,
 };
 
-/** "A short network fault kills no database" (src/README.md). */
+/** A short network outage does not kill a database (src/lease/README.md, "Ownership and lease"). */
 export const partition: Fault = {
   name: 'partition',
   reach: 'cluster',

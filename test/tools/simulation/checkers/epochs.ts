@@ -2,7 +2,7 @@
  * Every retry backs off, so one fault costs a group only a few epochs. The count begins again when a fault begins or
  * ends, and when an operator gives a command. It covers one minute, because a group that keeps failing gets more tries.
  *
- * Reference: src/README.md, "Every wait ends".
+ * Reference: src/planner/README.md, "Every retry backs off".
  */
 import type { HistoryEntry } from '../../../../src/cluster/state.ts';
 import type { Millis } from '../../../../src/lib/ids.ts';
