@@ -7,7 +7,7 @@
  *
  * The key comes with the heartbeat that names the peer's incarnation, so both daemons have it before their first ping.
  *
- * Reference: src/README.md, "Failure detection"; RFC 2104.
+ * Reference: src/detector/README.md, "Failure detection"; RFC 2104.
  */
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import type { Heartbeat } from '../../detector/heartbeat.ts';
