@@ -1,28 +1,61 @@
-/** Changes within an epoch: the owner reports an edit or abandons a resource; an operator restarts or reloads one. */
+/** Changes within an epoch: the owner reports an edit; an operator restarts or reloads a resource. */
 import { acceptGroup, clipped, type GroupRule, refuse } from './apply-result.ts';
 import type { ResourceFailure } from './command.ts';
+import { optionalIn } from './critical.ts';
+import { STORAGE_TYPES } from './definition.ts';
 import { withNeeds } from './dependencies.ts';
-import { formerDefinitions, STORAGE_TYPES, withoutEdit } from './edit.ts';
+import { withoutEdit } from './edit.ts';
+import { reclaimed } from './level-2-edits.ts';
 import { withoutAddedAddresses } from './new-addresses.ts';
 import { lookup, modeOf, unmanagedIn } from './queries.ts';
+import { rolledBack, wouldRollBack } from './rollback.ts';
 import type { ClusterState, GroupState } from './state.ts';
 import { runDefinition } from './up-to.ts';
 
 /** A report about an older revision changes nothing, because the owner will report the newer one too. */
 export const edited: GroupRule<'edited'> = (state, group, command) => {
-  const { node, revision, failure, hasLeftovers } = command;
+  const { node, revision, hasLeftovers } = command;
+  const { edit } = group;
   if (group.owner !== node) return refuse('NOT_OWNER', `${node} does not own ${command.group}`);
-  if (group.edit === undefined || group.revision !== revision) return acceptGroup(state, group);
-  if (failure === null) {
-    const line = { event: 'edited', node, detail: `revision ${revision} is in force` } as const;
-    return acceptGroup(state, withoutAddedAddresses(withoutEdit(group)), line);
+  if (edit === undefined || group.revision !== revision) return acceptGroup(state, group);
+  const lineWith = (news: string) =>
+    ({ event: 'edited', node, detail: `revision ${revision} ${news}` }) as const;
+  const completed = withoutAddedAddresses(withoutEdit(group));
+  if (command.failure === null)
+    return acceptGroup(state, completed, lineWith(`is in force${remarkOnRollback(group)}`));
+  const failure = shortened(command.failure);
+  const text = failureText(command.failure);
+  if (
+    edit.rollsBack &&
+    !hasLeftovers &&
+    optionalIn(group.definition.resources).includes(failure.resource)
+  ) {
+    const failedEdit = group.failedEdit ?? { revision, failure, isRolledBack: false };
+    return acceptGroup(
+      state,
+      { ...completed, failedEdit },
+      lineWith(`is in force, without ${text}`),
+    );
   }
-  const former = hasLeftovers ? group.edit.former : [];
-  const edit = { ...group.edit, former, failure: shortened(failure) };
-  const detail = `revision ${revision} has failed: ${failureText(failure)}`;
-  const line = { event: 'edited', node, detail } as const;
-  return acceptGroup(state, { ...group, edit }, group.edit.failure === null ? line : undefined);
+  if (wouldRollBack(group))
+    return acceptGroup(
+      state,
+      rolledBack(group, failure),
+      lineWith(`has failed, and is rolled back: ${text}`),
+    );
+  const failed = { ...group, edit: { ...edit, former: hasLeftovers ? edit.former : [], failure } };
+  return acceptGroup(
+    state,
+    failed,
+    edit.failure === null ? lineWith(`has failed: ${text}`) : undefined,
+  );
 };
+
+/** The entry that has taken the owner away had no line left for this. */
+function remarkOnRollback({ failedEdit }: GroupState): string {
+  if (failedEdit?.failure !== null) return '';
+  return `; revision ${failedEdit.revision} was rolled back, because the group lost its owner during that edit`;
+}
 
 /** The order replaces the last one for this resource, and ends with the epoch. */
 export const orderResource: GroupRule<'order-resource'> = (state, group, command) => {
@@ -34,9 +67,8 @@ export const orderResource: GroupRule<'order-resource'> = (state, group, command
     return refuse('UNKNOWN_RESOURCE', detail);
   }
   if (modeOf(state, group) === 'standby') return refuse('GROUP_STANDBY', `group ${name}`);
-  const isConfirmation = verb === 'restart' && wasAbandonedEarlier(group, resource);
-  // An edit may have made the abandoned resource critical, and the start of the group then waits for this order.
-  if (group.phase !== 'serving' && !(isConfirmation && group.phase === 'taking-over'))
+  const confirmed = verb === 'restart' ? reclaimed(group, resource) : null;
+  if (group.phase !== 'serving' && !(confirmed !== null && group.phase === 'taking-over'))
     return refuse('WRONG_PHASE', `group ${name} is not served`);
   const affected = verb === 'restart' ? dependentsOf(group, resource) : [resource];
   const storage = resources.find(
@@ -52,34 +84,8 @@ export const orderResource: GroupRule<'order-resource'> = (state, group, command
   const orders = { ...Object.fromEntries(others), [resource]: order };
   const detail = `${verb} of ${resource}, by ${by}`;
   const line = { event: 'ordered', node: group.owner, detail } as const;
-  const reclaimed = isConfirmation ? withoutAbandoned(group, resource) : group;
-  return acceptGroup(state, { ...reclaimed, orders }, line);
+  return acceptGroup(state, { ...(confirmed ?? group), orders }, line);
 };
-
-/** Entries of resources that the group no longer has are dropped, which bounds the table. */
-export const abandon: GroupRule<'abandon'> = (state, group, { node, resource, ...command }) => {
-  if (group.owner !== node) return refuse('NOT_OWNER', `${node} does not own ${command.group}`);
-  const names = [group.definition, ...formerDefinitions(group)]
-    .flatMap(({ resources }) => resources)
-    .map(({ name }) => name);
-  const others = Object.entries(group.abandoned ?? {}).filter(([name]) => names.includes(name));
-  const abandoned = { ...Object.fromEntries(others), [resource]: { node, epoch: group.epoch } };
-  const line = { event: 'abandoned', node, detail: resource } as const;
-  return acceptGroup(state, { ...group, abandoned }, line);
-};
-
-/**
- * With a restart, the operator confirms that the abandoned instance is gone. An order in the epoch that abandons the
- * resource confirms nothing, because the operator cannot have known of it.
- */
-function wasAbandonedEarlier({ abandoned = {}, epoch }: GroupState, resource: string): boolean {
-  return (lookup(abandoned, resource)?.epoch ?? epoch) < epoch;
-}
-
-function withoutAbandoned({ abandoned = {}, ...rest }: GroupState, resource: string): GroupState {
-  const kept = Object.entries(abandoned).filter(([name]) => name !== resource);
-  return kept.length === 0 ? rest : { ...rest, abandoned: Object.fromEntries(kept) };
-}
 
 export const orderDone: GroupRule<'order-done'> = (state, group, { resource, id, failure }) => {
   const order = lookup(group.orders ?? {}, resource);

@@ -1,9 +1,10 @@
 /**
  * Commands that define and delete groups. The storage that an owner runs never changes under it. Other resources
- * change in place: the new definition counts at once, and the owner stops each one by the definition that started it.
+ * change in place: the owner stops each one by the definition that started it, and `rollback.ts` undoes a failure.
  */
 
 import { accept, acceptGroup, type GroupRule, type Rule, refuse, without } from './apply-result.ts';
+import type { CommandOf } from './command.ts';
 import { withDataOfDefinition } from './data-past.ts';
 import type { GroupDefinition } from './definition.ts';
 import { faultOfGroupCycle, faultOfNeeds } from './dependencies.ts';
@@ -11,12 +12,13 @@ import { differenceOf, interrupts } from './difference.ts';
 import { writersFor } from './disk-past.ts';
 import { formerDefinitions, mayChangeInPlace, withoutEdit } from './edit.ts';
 import { excessOfGroups } from './group-limit.ts';
-import { BASE_LEVEL } from './level.ts';
+import { BASE_LEVEL, ROLLBACK_LEVEL } from './level.ts';
 import { isName, NAME_RULE } from './name.ts';
 import { withAddedAddresses } from './new-addresses.ts';
 import { groupsNeededBy } from './policy.ts';
 import { hasPowerFence, isPowerFence } from './power-duty.ts';
 import { groupCount, groupOf, isInUse } from './queries.ts';
+import { isUnproven, wouldRollBack } from './rollback.ts';
 import {
   type ClusterState,
   DELETED_LIMIT,
@@ -51,14 +53,14 @@ export const defineGroup: Rule<'define-group'> = (state, command) => {
   if (isEdit && !(inPlace && mayChangeInPlace(before, definition))) {
     if (!whenDown) return refuse('GROUP_OWNED', `group ${name}: its resources cannot change now`);
     // The leader sees the pending definition, stops the group, and defines it then.
-    const waiting = { ...before, pending: { definition, by } };
+    const waiting = { ...withoutFailedEdit(before), pending: { definition, by } };
     const detail = `by ${by}, as soon as it is down: ${differences.join('; ')}`;
     return acceptGroup(state, waiting, { event: 'to-be-defined', detail });
   }
   const group =
     before === null
       ? created(state, definition)
-      : redefined(state, withEdit(before, isEdit), definition);
+      : redefined(state, withEdit(state, withoutFailedEdit(before), command), definition);
   const defined = { revision: group.revision, definition };
   const detail = [`revision ${group.revision}, by ${by}`, ...differences].join('; ');
   const deleted = state.deleted.filter((other) => other !== name);
@@ -91,13 +93,26 @@ function created({ restorable }: ClusterState, definition: GroupDefinition): Gro
   return withoutFormerResources({ ...firstState(definition), ...former?.past });
 }
 
-/** Notes that resources of the present definition may outlast it. */
-function withEdit(group: GroupState, isEdit: boolean): GroupState {
+/** Notes that resources of the present definition may outlast it, and what a rollback would return to. */
+function withEdit(
+  { level }: ClusterState,
+  group: GroupState,
+  { definition, isDown }: CommandOf<'define-group'>,
+): GroupState {
   if (!isInUse(group)) return withoutEdit(group);
-  if (!isEdit) return group;
+  if (!interrupts(group, definition)) return group;
   const former = [...formerDefinitions(group), group.definition];
-  const proven = group.edit?.proven ?? group.definition;
-  return { ...group, edit: { former, proven, failure: null } };
+  const edit = { former, proven: group.edit?.proven ?? group.definition, failure: null };
+  if (level < ROLLBACK_LEVEL) return { ...group, edit };
+  // A group that is down only for an open edit still has a definition to return to.
+  const isForGood = group.phase !== 'serving' || (isDown === true && !wouldRollBack(group));
+  if (isForGood) return { ...group, edit: { ...edit, proven: definition, rollsBack: true } };
+  const continuesOlderEdit = isUnproven(group) && !wouldRollBack(group);
+  return { ...group, edit: continuesOlderEdit ? edit : { ...edit, rollsBack: true } };
+}
+
+function withoutFailedEdit({ failedEdit: _, ...group }: GroupState): GroupState {
+  return group;
 }
 
 function redefined(

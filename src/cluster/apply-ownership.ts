@@ -23,6 +23,7 @@ import { withServedAddresses } from './new-addresses.ts';
 import { hasPowerFence, powerDutyOf, powerTargets } from './power-duty.ts';
 import { afterCleanStop, inNextEpoch } from './predecessor.ts';
 import { homeOf, inMaintenance, isInUse, lookup, memberOf, unfinishedEpoch } from './queries.ts';
+import { rolledBack } from './rollback.ts';
 import { type ClusterState, FAILURE_LIMIT, type GroupState, LOSS_LIMIT } from './state.ts';
 import { hashOfSecret } from './teardown-hash.ts';
 import { missingVolume } from './volume-queries.ts';
@@ -54,7 +55,7 @@ export const assign: GroupRule<'assign'> = (state, group, command) => {
   const from = group.owner ?? group.previousOwner;
   // A remainder of 0 says that no earlier lease runs. So the list does not grow with each failed takeover.
   const stillUnfinished = leaseRemainderMs === 0 ? [] : group.unfinished;
-  const { shortWaitMs: _, ...next } = inNextEpoch(group, epoch);
+  const { shortWaitMs: _, ...next } = inNextEpoch(rolledBack(group), epoch);
   const assigned: GroupState = {
     ...next,
     ...(shortWaitMs !== undefined && { shortWaitMs }),
@@ -216,7 +217,7 @@ export function disowned(group: GroupState): GroupState {
   if (group.owner === null) return group;
   const unasked = group.reason === 'boot' && group.phase === 'taking-over' ? 'boot' : 'failover';
   return {
-    ...group,
+    ...rolledBack(group),
     phase: 'unowned',
     owner: null,
     previousOwner: group.owner,

@@ -10,7 +10,7 @@
 import { isEqual } from '../lib/equal.ts';
 import type { Epoch } from '../lib/ids.ts';
 import { acceptData, judgeRestart, recordData, stampData } from './apply-data.ts';
-import { abandon, edited, orderDone, orderResource } from './apply-edits.ts';
+import { edited, orderDone, orderResource } from './apply-edits.ts';
 import * as extension from './apply-extension.ts';
 import * as groups from './apply-groups.ts';
 import * as members from './apply-members.ts';
@@ -34,6 +34,7 @@ import type { Command, CommandEnvelope } from './command.ts';
 import { repair, report, withLine } from './history.ts';
 import { inheritInitiators, setInitiators } from './initiators.ts';
 import { BASE_LEVEL, isTooNew, levelNeeded } from './level.ts';
+import { abandon } from './level-2-edits.ts';
 import { extensionOf, groupOf, memberOf } from './queries.ts';
 import { type ClusterState, HISTORY_LIMIT, type MemberState } from './state.ts';
 import { unfencedOwners } from './volume-queries.ts';

@@ -176,6 +176,8 @@ export const commandSchema = z.discriminatedUnion('kind', [
     whenDown: z.literal(true).optional(),
     /** Allows new resources for a group in use, except for its storage: the owner changes them (`edit.ts`). */
     inPlace: z.literal(true).optional(),
+    /** The group is not served, whatever its phase says. So this edit is never rolled back (`rollback.ts`). */
+    isDown: z.literal(true).optional(),
   }),
   // The owner runs this revision, or says what keeps it from that. `hasLeftovers`: a former resource may still run.
   kind('edited', {

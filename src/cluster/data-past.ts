@@ -56,6 +56,11 @@ export function withDataOfDefinition(state: ClusterState, group: GroupState): Gr
   return withEntries(group, carriedOver(known, group.definition));
 }
 
+/** Call it when the group has returned to its proven definition. */
+export function withDataOfRollback(group: GroupState): GroupState {
+  return withEntries(group, carriedOver(group.serviceData ?? [], group.definition));
+}
+
 /** The group at the moment when the cluster reaches `BASE_LEVEL`. */
 export function withFirstDataEntries(group: GroupState): GroupState {
   if (!mayHaveServed(group)) return withEntries(group, carriedOver([], group.definition));

@@ -21,7 +21,7 @@ export const resourceDefinitionSchema = fields({
   monitorTimeoutMs: finite,
   /** This many failed checks in a row mean that the resource is broken. Missing: `DEFAULT_FAILURE_THRESHOLD`. */
   failureThreshold: z.int().min(1).optional(),
-  /** Missing: its failure may move the group. See `optionalIn` of `edit.ts`. */
+  /** Missing: its failure may move the group. See `critical.ts`. */
   critical: z.literal(false).optional(),
 });
 export type ResourceDefinition = z.infer<typeof resourceDefinitionSchema>;
@@ -31,6 +31,19 @@ export type ResourceClass = 'disk' | 'mount' | 'address' | 'application';
 
 /** The types of the class `disk`. A test compares them with the manifests, which this layer cannot import. */
 export const DISK_TYPES: readonly string[] = ['disk', 'mirror'];
+
+/** The types of the classes `disk` and `mount`. An epoch fences and mounts them once, at its beginning. */
+export const STORAGE_TYPES: readonly string[] = [
+  'bind',
+  'disk',
+  'filesystem',
+  'luks',
+  'mirror',
+  'partition',
+  'power-fence',
+  'volume',
+  'volume-group',
+];
 
 /** Whether the class is `disk`: after a takeover, no write of an earlier owner reaches it (P2). */
 export function isDisk({ type }: Pick<ResourceDefinition, 'type'>): boolean {

@@ -7,12 +7,10 @@
 
 import { isEqual } from '../lib/equal.ts';
 import type { NodeId } from '../lib/ids.ts';
-import type { ResourceFailure } from './command.ts';
 import { servicesOf } from './data-past.ts';
-import type { GroupDefinition, ResourceDefinition } from './definition.ts';
+import { type GroupDefinition, type ResourceDefinition, STORAGE_TYPES } from './definition.ts';
 import { withNeeds } from './dependencies.ts';
 import { resolveGroup } from './parameters.ts';
-import { isPowerFence } from './power-duty.ts';
 import { isInUse, lookup } from './queries.ts';
 import { FORMER_LIMIT, type GroupState } from './state.ts';
 
@@ -25,19 +23,6 @@ export type Edit = {
   /** The changed resources, and those that depend on them. */
   readonly restarts: readonly string[];
 };
-
-/** The types of the classes `disk` and `mount`. An epoch fences and mounts them once, at its beginning. */
-export const STORAGE_TYPES: readonly string[] = [
-  'bind',
-  'disk',
-  'filesystem',
-  'luks',
-  'mirror',
-  'partition',
-  'power-fence',
-  'volume',
-  'volume-group',
-];
 
 const OF_PROGRAMS = [
   'readiness',
@@ -124,75 +109,6 @@ export function formerDefinitions(group: GroupState): readonly GroupDefinition[]
 
 export function withoutEdit({ edit: _, ...group }: GroupState): GroupState {
   return group;
-}
-
-/**
- * The resources whose failure neither moves nor stops the rest. As in Pacemaker, `critical: false` does not count for a
- * resource that a critical one needs.
- */
-export function optionalIn(resources: Resources): readonly string[] {
-  if (resources.every(({ critical }) => critical === undefined)) return [];
-  const critical = resources.filter(
-    (resource) => resource.critical === undefined || STORAGE_TYPES.includes(resource.type),
-  );
-  const needed = withNeeds(resources, namesOf(critical));
-  return namesOf(resources.filter((resource) => !needed.includes(resource)));
-}
-
-/** Such an application may write to storage that it shares with the rest of the group. */
-export function needsPowerFence({ needs }: ResourceDefinition, resources: Resources): boolean {
-  return withNeeds(resources, needs).some(isPowerFence);
-}
-
-/**
- * Optional steps are not worth a reset. It ends the machine's other groups, and does not run the stop command either.
- * That command often needs the very network whose loss has cost the lease.
- */
-export function mayStayUndone(resource: ResourceDefinition, resources: Resources): boolean {
-  const isOptional = optionalIn(resources).includes(resource.name);
-  return resource.type === 'steps' && isOptional && !needsPowerFence(resource, resources);
-}
-
-/** Whether an added resource takes the place of one that the same edit removes, as after a change of its name. */
-export function mayReplace(added: ResourceDefinition, removed: ResourceDefinition): boolean {
-  if (added.type === removed.type) return true;
-  const pair = [added, removed];
-  return (
-    servicesOf({ resources: pair }).length > 0 && pair.every(({ type }) => type !== 'floating-ip')
-  );
-}
-
-/**
- * The resources that have come since the last definition that worked, and that the group can do without: they replace
- * nothing, and no other critical resource needs them. A new owner only retries them.
- */
-export function newcomersOf({ edit, definition: { resources } }: GroupState): readonly string[] {
-  if (edit === undefined) return [];
-  const proven = edit.proven.resources;
-  const provenOptional = optionalIn(proven);
-  const removed = proven.filter(
-    ({ name }) => !namesOf(resources).includes(name) && !provenOptional.includes(name),
-  );
-  const optional = optionalIn(resources);
-  const established = resources.filter((resource) => {
-    const { name, type } = resource;
-    if (optional.includes(name)) return false;
-    const isKnown = namesOf(proven).includes(name) && !provenOptional.includes(name);
-    return (
-      isKnown || STORAGE_TYPES.includes(type) || removed.some((old) => mayReplace(resource, old))
-    );
-  });
-  const needed = withNeeds(resources, namesOf(established));
-  return namesOf(resources.filter((resource) => !needed.includes(resource)));
-}
-
-/** The failure of the group's last edit, if the group cannot serve without that resource. It outlasts the epoch. */
-export function fatalFailureOf(group: GroupState): ResourceFailure | null {
-  const failure = group.edit?.failure;
-  // A start falls back on the probe that has worked.
-  if (!failure || failure.code === 'PROBE_UNPROVEN') return null;
-  const isDefined = namesOf(group.definition.resources).includes(failure.resource);
-  return isDefined && !newcomersOf(group).includes(failure.resource) ? failure : null;
 }
 
 /** What a start has fixed. A service listens on the addresses that it needs. */

@@ -28,6 +28,9 @@ export const FEATURE_LEVEL = 3;
  */
 export const GENERATION_LEVEL = 3;
 
+/** From this level on, an edit that fails is rolled back (`rollback.ts`). */
+export const ROLLBACK_LEVEL = 3;
+
 const SINCE_LEVEL: Partial<Record<Command['kind'], number>> = {
   'record-data': BASE_LEVEL,
   'stamp-data': BASE_LEVEL,
@@ -57,6 +60,7 @@ const NEWER_MIRROR_FIELDS = ['generation', 'growth', 'lineage', 'over', 'rollbac
 /** The level that a release must know to apply the command. */
 export function levelNeeded(command: Command): number {
   if (usesNewerMirror(command)) return GENERATION_LEVEL;
+  if (command.kind === 'define-group' && command.isDown) return ROLLBACK_LEVEL;
   if (usesBaseFields(command)) return BASE_LEVEL;
   if (command.kind !== 'set-level') return SINCE_LEVEL[command.kind] ?? FIRST_LEVEL;
   return Math.max(FIRST_LEVEL, Math.min(command.level, FEATURE_LEVEL));

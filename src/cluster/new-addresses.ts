@@ -3,8 +3,9 @@
  * typing error would take another machine's clients. An address that has served is never probed at a start: that would
  * delay each failover, and a switch that still answers for the old owner would prevent it.
  */
+
+import { optionalIn } from './critical.ts';
 import type { GroupDefinition } from './definition.ts';
-import { optionalIn } from './edit.ts';
 import type { GroupState } from './state.ts';
 
 /** The names of the resources. */

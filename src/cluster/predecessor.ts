@@ -7,7 +7,8 @@ import {
   withUnknownWriters,
   withWriter,
 } from './disk-past.ts';
-import { fatalFailureOf, formerDefinitions } from './edit.ts';
+import { formerDefinitions } from './edit.ts';
+import { fatalFailureOf } from './level-2-edits.ts';
 import { lookup } from './queries.ts';
 import type { GroupState } from './state.ts';
 

@@ -153,7 +153,7 @@ const dataPastFields = {
   diskWriters: list(diskWritersSchema),
   /** For the present and the removed services (`data-past.ts`). Missing: there are none, or the level is too low. */
   serviceData: list(serviceDataSchema).optional(),
-  /** By resource: where an optional one could not be stopped. No owner starts it until an operator restarts it. */
+  /** Only release 0.2.0 adds to this, or reads it (`level-2-edits.ts`). */
   abandoned: table(fields({ node: name, epoch })).optional(),
 };
 
@@ -174,6 +174,13 @@ export const resourceOrderSchema = fields({
   failure: resourceFailureSchema.nullable(),
 });
 export type ResourceOrder = z.infer<typeof resourceOrderSchema>;
+
+/** `failure` null: the group has lost its owner during the edit. The failure of an optional resource undoes nothing. */
+export const failedEditSchema = fields({
+  revision: counter,
+  failure: resourceFailureSchema.nullable(),
+  isRolledBack: z.boolean(),
+});
 
 export const groupStateSchema = fields({
   definition: groupDefinitionSchema,
@@ -212,10 +219,15 @@ export const groupStateSchema = fields({
   edit: fields({
     /** Their resources may still run, so their claims still count. */
     former: list(groupDefinitionSchema, FORMER_LIMIT),
-    /** The definition before the first of these edits. */
+    /** The last definition that has served, or that came while the group was down. */
     proven: groupDefinitionSchema,
+    /** Missing: the edit began before `ROLLBACK_LEVEL`. */
+    rollsBack: z.literal(true).optional(),
+    /** What the owner retries, because no rollback can help. */
     failure: resourceFailureSchema.nullable(),
   }).optional(),
+  /** The last edit has failed. The next definition removes this. */
+  failedEdit: failedEditSchema.optional(),
   /** By resource, for the current epoch. Missing: none. */
   orders: table(resourceOrderSchema).optional(),
   /** The resources in maintenance. */

@@ -10,9 +10,11 @@ import { apply } from './apply.ts';
 import { firstUnmanaged } from './apply-edits.ts';
 import { type Refused, without, withVolume } from './apply-result.ts';
 import type { Command } from './command.ts';
+import { optionalIn } from './critical.ts';
 import type { GroupDefinition, VolumeDefinition } from './definition.ts';
 import { differenceOf, interrupts, textOf } from './difference.ts';
-import { type Edit, editOn, mayChangeInPlace, optionalIn, touchedBy, withoutEdit } from './edit.ts';
+import { type Edit, editOn, mayChangeInPlace, touchedBy, withoutEdit } from './edit.ts';
+import { ROLLBACK_LEVEL } from './level.ts';
 import { allowsNode, policyOf } from './policy.ts';
 import { groupOf, inMaintenance, isInUse, membersInOrder } from './queries.ts';
 import type { ClusterState, GroupState } from './state.ts';
@@ -46,8 +48,13 @@ export type Change = {
   readonly takesFrom?: readonly string[];
 };
 
-/** The changes in the order in which they must be made. */
-export function changesFor(state: ClusterState, wanted: Wanted, by: string): readonly Change[] {
+/** The changes in the order in which they must be made. `down`: the groups whose owners do not serve them. */
+export function changesFor(
+  state: ClusterState,
+  wanted: Wanted,
+  by: string,
+  down: readonly GroupId[] = [],
+): readonly Change[] {
   const named = new Set(wanted.groups.map(({ group }) => group));
   const others = Object.keys(state.groups).filter((name) => !named.has(name));
   const gone = others.filter((name) => wanted.prune || wanted.gone.includes(name));
@@ -56,7 +63,7 @@ export function changesFor(state: ClusterState, wanted: Wanted, by: string): rea
     ...capacities(state, wanted, by),
     ...inOrderOfClaims(state, [
       ...definedVolumes(state, wanted, by),
-      ...wanted.groups.flatMap((definition) => defining(state, definition, by)),
+      ...wanted.groups.flatMap((definition) => defining(state, definition, by, down)),
       ...gone.flatMap((name) => deleting(state, name, by)),
       ...deletedVolumes(state, wanted, by),
     ]),
@@ -104,7 +111,12 @@ function withPendingInForce(state: ClusterState, name: GroupId): ClusterState {
   return { ...state, groups: { ...state.groups, [name]: changed } };
 }
 
-function defining(state: ClusterState, definition: GroupDefinition, by: string): readonly Change[] {
+function defining(
+  state: ClusterState,
+  definition: GroupDefinition,
+  by: string,
+  down: readonly GroupId[],
+): readonly Change[] {
   const { group: name } = definition;
   const before = groupOf(state, name);
   const differences = differenceOf(before?.definition ?? null, definition);
@@ -112,7 +124,9 @@ function defining(state: ClusterState, definition: GroupDefinition, by: string):
   const recalls = before?.pending != null && differences.length === 0;
   if (differences.length === 0 && !recalls) return [];
   const changesResources = before !== null && interrupts(before, definition);
-  const edit = changesResources ? editInPlace(state, before, definition) : null;
+  const moves = before?.owner != null && !allowsNode(policyOf(definition), before.owner);
+  // A move in the middle of an edit would roll it back.
+  const edit = changesResources && !moves ? editInPlace(state, before, definition) : null;
   const stops = changesResources && edit === null;
   const expectedRevision = before?.revision ?? 0;
   const command: Command = {
@@ -122,11 +136,11 @@ function defining(state: ClusterState, definition: GroupDefinition, by: string):
     by,
     ...(stops ? { whenDown: true as const } : {}),
     ...(edit && { inPlace: true as const }),
+    ...(edit && state.level >= ROLLBACK_LEVEL && down.includes(name) && { isDown: true as const }),
   };
   const what = before === null ? 'create' : 'change';
   const told = recalls ? ['the pending change is cancelled'] : differences;
   const both = before && { definitions: { before: before.definition, after: definition } };
-  const moves = before?.owner != null && !allowsNode(policyOf(definition), before.owner);
   const optional = optionalIn(before?.definition.resources ?? []);
   const ended = edit === null ? [] : [...edit.stops, ...edit.restarts];
   const isFelt = stops || moves || ended.some((resource) => !optional.includes(resource));

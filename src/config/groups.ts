@@ -1,4 +1,5 @@
 /** Reads `groups:`. */
+
 import { servicesOf } from '../cluster/data-past.ts';
 import {
   type GroupDefinition,
@@ -8,17 +9,17 @@ import {
   type ResourceDefinition,
 } from '../cluster/definition.ts';
 import { faultOfGroupCycle, withNeeds } from '../cluster/dependencies.ts';
-import { optionalIn, STORAGE_TYPES } from '../cluster/edit.ts';
 import { excessOfGroups } from '../cluster/group-limit.ts';
 import { allowsNode, DEFAULT_POLICY, policyOf } from '../cluster/policy.ts';
 import { isPowerFence } from '../cluster/power-duty.ts';
 import { PROBLEMS } from '../lib/problems.ts';
 import { classOf } from '../resources/manifests.ts';
 import { nodesWithoutDevice } from '../resources/types/power-fence/manifest.ts';
-import type { Path } from './fault.ts';
+import type { Fault, Path } from './fault.ts';
 import { checkNode, type Nodes } from './members.ts';
 import { checkLegs } from './mirror.ts';
 import { checkNfs } from './nfs.ts';
+import { checkOptional } from './optional.ts';
 import { readPolicy } from './policy.ts';
 import {
   checkDependencies,
@@ -34,12 +35,16 @@ import type { Source } from './source.ts';
 import { checkStack } from './stack.ts';
 import { Uses } from './uses.ts';
 
-/** Returns the groups that could be read, and reports the others to `source`. */
+/**
+ * Returns the groups that could be read, and reports the others to `source`.
+ * `newRules`: the severity of a mistake that an older release has accepted.
+ */
 export function readGroups(
   source: Source,
   uses: Uses,
   raw: readonly unknown[],
   nodes: Nodes,
+  newRules: Fault['severity'] = 'error',
 ): readonly GroupDefinition[] {
   const groups = raw.flatMap((each, index): readonly GroupDefinition[] => {
     const path = ['groups', index];
@@ -54,6 +59,7 @@ export function readGroups(
       owners,
     });
     checkStack(source, name ?? '', resources);
+    checkOptional(source, resources, newRules);
     if (read === null) return [];
     const definitions = resources.map(({ definition }) => definition);
     const group = { group: read.name, resources: definitions, preferred: read.preferred };
@@ -178,7 +184,6 @@ function readResources(
   checkLegs(source, resources, hosts);
   checkNfs(source, resources);
   warnOfEarlyStart(source, resources);
-  warnOfNeededOptions(source, resources);
   const fitted = fitServices(source, resources);
   warnOfUnusedAddresses(source, fitted);
   return fitted;
@@ -207,17 +212,6 @@ export function warnOfWeakFence(
   if (parameters['accept-late-writes'] === true) {
     const detail = 'a write of the old owner may still reach the disk after a takeover';
     source.warn(at('accept-late-writes'), detail, 'remove this key, or accept it');
-  }
-}
-
-function warnOfNeededOptions(source: Source, resources: readonly PlacedResource[]): void {
-  const optional = optionalIn(resources.map(({ definition }) => definition));
-  for (const { path, definition } of resources) {
-    if (definition.critical !== false || optional.includes(definition.name)) continue;
-    const [why, remedy] = STORAGE_TYPES.includes(definition.type)
-      ? ['storage is always critical', 'remove this key']
-      : ['a critical resource needs it', 'list it last, or set `needs` of the resources after it'];
-    source.warn([...path, 'critical'], `${definition.name} stays critical: ${why}`, remedy);
   }
 }
 

@@ -36,8 +36,8 @@ export type ConfigOverrides = {
 };
 
 /**
- * Calls `warned` for each warning. On a node that has run before, conflicting claims are only warnings. An older
- * release may have accepted the file, and the node must start after an upgrade.
+ * Calls `warned` for each warning. On a node that has run before, conflicting claims and a wrong `critical: false` are
+ * only warnings. An older release may have accepted the file, and the node must start after an upgrade.
  *
  * @throws {HoldfastError} with the code of the first error, and all errors in `context.faults`
  */
@@ -117,7 +117,7 @@ function readFile(
     const { host, port } = file.metrics;
     uses.use('DUPLICATE_ADDRESS', 'address', `${host} port ${port}`, ['metrics']);
   }
-  const groups = readGroups(source, uses, listAt(raw, 'groups'), nodes);
+  const groups = readGroups(source, uses, listAt(raw, 'groups'), nodes, conflicts);
   const volumes = readVolumes(source, uses, nodes);
   checkClaims(source, { members, groups, volumes }, conflicts);
   const timeouts = readTimeouts(source) ?? DEFAULT_TIMEOUTS;

@@ -25,6 +25,7 @@ import type {
   SnapshotMeta,
 } from '../raft/types.ts';
 import type { WitnessRecord } from '../raft/witness/record.ts';
+import type { GroupResources } from '../resources/run/group-resources.ts';
 import type { GroupRun } from '../resources/run/group-run.ts';
 import type { RunPhase } from '../resources/run/run-types.ts';
 import type { WitnessProblem } from './witness/store.ts';
@@ -146,10 +147,14 @@ export type NodeContext = {
     isLeaving: boolean;
     idle: boolean;
     hasAny(...phases: readonly RunPhase[]): boolean;
-    owned(
-      group: GroupId,
-    ):
-      | { readonly run: Readonly<Omit<GroupRun, 'step'>>; isStalledOn(resource: string): boolean }
+    owned(group: GroupId):
+      | {
+          readonly run: Readonly<
+            Pick<GroupRun, 'group' | 'epoch' | 'phase' | 'runs' | 'suspended'>
+          >;
+          readonly resources: Readonly<Omit<GroupResources, 'step' | 'run'>>;
+          isStalledOn(resource: string): boolean;
+        }
       | undefined;
     states(only?: readonly GroupId[]): readonly LocalGroup[];
   }>;

@@ -7,9 +7,10 @@
 
 import type { Applied } from '../cluster/apply.ts';
 import type { Command } from '../cluster/command.ts';
+import { optionalIn } from '../cluster/critical.ts';
 import { BASE_LEVEL } from '../cluster/level.ts';
 import { soonMs } from '../cluster/timing.ts';
-import { MOST_WAITS, type OwnerWait } from '../detector/heartbeat.ts';
+import { MOST_LEFTOVERS, MOST_WAITS, type OwnerWait } from '../detector/heartbeat.ts';
 import { MOST_MIRROR_REPORTS } from '../detector/mirror-report.ts';
 import type { Epoch, Millis, NodeId } from '../lib/ids.ts';
 import { PROBLEMS } from '../lib/problems.ts';
@@ -27,6 +28,7 @@ import { Flusher } from './adapters/flusher.ts';
 import { GuardianLink } from './adapters/guardian-link.ts';
 import { GuardianWatch } from './adapters/guardian-watch.ts';
 import { HelloRounds } from './adapters/hello-rounds.ts';
+import { Leftovers } from './adapters/leftovers.ts';
 import { LockCaller } from './adapters/lock-caller.ts';
 import { longestWaits } from './adapters/owner-waits.ts';
 import { PingKeys } from './adapters/ping-keys.ts';
@@ -66,6 +68,7 @@ export class Runtime {
   readonly #resets: ConnectionResets | undefined;
   readonly #holds: ClientHolds | undefined;
   readonly #locks: LockCaller;
+  readonly leftovers: Leftovers;
   readonly #executor: Executor;
   readonly #flusher: Flusher;
   readonly #reloader: Reloader;
@@ -117,17 +120,22 @@ export class Runtime {
     this.#locks = new LockCaller({ ...ports, crash });
     this.#resets = world.clientTcp && new ConnectionResets({ ...ports, crash }, world.clientTcp);
     this.#holds = world.clientTcp && new ClientHolds(ports, world.clientTcp);
+    this.leftovers = new Leftovers(ports);
     this.#executor = new Executor(
       {
         ...ports,
         beforeAction: (action) => this.#holds?.beforeAction(action) ?? null,
         afterSuccess: (action) => this.#resets?.afterAction(action),
+        afterFailedKill: ({ definition, context }) => {
+          if (optionalIn(context.resources).includes(definition.name))
+            void this.leftovers.check(definition, context);
+        },
       },
       this.watcher,
     );
     this.#flusher = new Flusher(ports);
     this.#reloader = new Reloader(ports);
-    this.#preflight = new PreflightProbe(ports, this.#executor);
+    this.#preflight = new PreflightProbe(ports, this.#executor, this.leftovers);
     this.witness = new WitnessCaller(ports);
     this.questions = new Questions(ports, this.mirrors);
     this.#volumes = new VolumeCaller(ports);
@@ -166,6 +174,7 @@ export class Runtime {
     this.#holds?.stop();
     this.#locks.stop();
     this.#preflight.stop();
+    this.leftovers.stop();
     this.#flusher.stop();
     this.#reloader.stop();
     this.watcher.stop();
@@ -316,6 +325,7 @@ export class Runtime {
         break;
       case 'act':
         this.#reloader.interrupt(output);
+        this.leftovers.forget(output.context.group, output.definition.name);
         this.#executor.perform(output);
         break;
       case 'reload':
@@ -398,8 +408,10 @@ export class Runtime {
     const signed = this.#signer?.signed(output) ?? output.heartbeat;
     const ownerWaits = this.ownerWaits().slice(0, MOST_WAITS);
     const mirrors = this.mirrors.reports().slice(0, MOST_MIRROR_REPORTS);
+    const leftovers = this.leftovers.list().slice(0, MOST_LEFTOVERS);
     const heartbeat = {
       ...signed,
+      ...(leftovers.length > 0 && { leftovers }),
       ...(ownerWaits.length > 0 && { ownerWaits }),
       ...(mirrors.length > 0 && { mirrors }),
     };

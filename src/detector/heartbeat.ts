@@ -117,6 +117,11 @@ export type OwnerWait = Readonly<z.infer<typeof ownerWaitSchema>>;
 /** A heartbeat carries this many waits of each kind. Of further groups, only the node that waits has the times. */
 export const MOST_WAITS = 16;
 
+export const leftoverSchema = z.object({ group: id, resource: name });
+/** An optional resource that could not be stopped on a node, and may still run there. */
+export type Leftover = Readonly<z.infer<typeof leftoverSchema>>;
+export const MOST_LEFTOVERS = 4;
+
 export const heartbeatSchema = z.object({
   from: id,
   /** Random at every start of a daemon. */
@@ -141,6 +146,8 @@ export const heartbeatSchema = z.object({
   waits: list(waitTimeSchema).optional(),
   /** Only for `why`: the first few groups that wait on the sender (`daemon/adapters/owner-waits.ts`). */
   ownerWaits: list(ownerWaitSchema).optional(),
+  /** Only for operators: the first few (`daemon/adapters/leftovers.ts`). */
+  leftovers: list(leftoverSchema).optional(),
   /** Only for operators: the first few mirrors of the sender that are not redundant. */
   mirrors: list(mirrorReportSchema).optional(),
   /** The code of the problem that the sender has with the witness. */

@@ -122,6 +122,7 @@ export class PeerWatch {
       ...(this.newest?.lapses && { lapses: this.newest.lapses }),
       ...(this.newest?.waits && { waits: this.newest.waits }),
       ...(this.newest?.ownerWaits && { ownerWaits: this.newest.ownerWaits }),
+      ...(this.newest?.leftovers && { leftovers: this.newest.leftovers }),
       ...(this.newest?.mirrors && { mirrors: this.newest.mirrors }),
       level: this.newest?.level,
     };

@@ -1153,19 +1153,25 @@ export const PROBLEMS = {
     remedy:
       'run `holdfast restart GROUP`; if the resource keeps no data there, `holdfast restart GROUP RESOURCE` is enough',
   },
-  RESOURCE_ABANDONED: {
+  MUST_BE_CRITICAL: {
+    cause: 'a resource with `critical: false` may run on two nodes at once, and this one must not',
+    remedy: 'remove `critical: false`',
+  },
+  RESOURCE_LEFT_RUNNING: {
     cause:
-      'a former owner could not stop this resource, which is not critical, so no other node starts a second instance',
+      'a resource that is not critical could not be stopped, so its group has gone on without waiting for it',
     remedy:
-      'stop the resource by hand on that node, or reboot the node; then run `holdfast restart GROUP RESOURCE`',
+      'stop it by hand on that node, or reboot the node; for `steps`, see "Resources that are not critical"',
   },
   PROBE_UNPROVEN: {
     cause: 'a new probe has never succeeded; it restarts nothing, and a start uses the old probe',
     remedy: 'correct `readiness` or `monitor`, or run `holdfast apply --rollback GROUP`',
   },
   EDIT_FAILED: {
-    cause: 'a resource does not work with its new definition, which a failover would use too',
-    remedy: 'correct the file and apply it again, or run `holdfast apply --rollback GROUP`',
+    cause:
+      'an edit fails, and no rollback helps: a resource does not stop, or release 0.2.0 began the edit',
+    remedy:
+      'correct the resource or its `stop`, and apply the file again; the owner retries meanwhile',
   },
   STORAGE_NEEDS_EPOCH: {
     cause: 'disks and file systems restart only with their whole group',

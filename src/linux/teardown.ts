@@ -6,6 +6,8 @@ import type { Rule } from './network/rules.ts';
 export type Teardown = Step & {
   /** A failure of this step needs no reset, usually because the next owner fences the disk of this resource. */
   readonly isFenced?: boolean;
+  /** It ends an optional application, so neither a proof nor a freeze waits for it. A freeze runs it too. */
+  readonly isOptional?: boolean;
 };
 
 type Step =

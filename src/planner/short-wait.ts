@@ -1,8 +1,11 @@
 /**
  * Decides whether the next owner of a group may rely on a dark owner's own silence. That owner's daemon may stand
- * still, so a fence must make each application harmless. Reference: src/daemon/peers/README.md, "The short wait".
+ * still, so a fence must make each critical application harmless.
+ *
+ * Reference: src/daemon/peers/README.md, "The short wait".
  */
 
+import { criticalIn } from '../cluster/critical.ts';
 import { needsFencedStorage, withNeeds } from '../cluster/dependencies.ts';
 import { formerDefinitions } from '../cluster/edit.ts';
 import { policyOf } from '../cluster/policy.ts';
@@ -28,7 +31,7 @@ export function allowsShortWait(
   definition: GroupState['definition'],
   classOf: PlannerInput['classOf'],
 ): boolean {
-  const { resources } = definition;
+  const resources = criticalIn(definition.resources);
   const isFenced = resources.every(
     (resource) =>
       classOf(resource) !== 'application' ||

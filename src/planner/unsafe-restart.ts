@@ -8,7 +8,7 @@
  */
 import { failureText } from '../cluster/apply-edits.ts';
 import { unsafeRestartIn } from '../cluster/data-past.ts';
-import { fatalFailureOf } from '../cluster/edit.ts';
+import { fatalFailureOf } from '../cluster/level-2-edits.ts';
 import type { ClusterState, GroupState } from '../cluster/state.ts';
 import { followersOf } from './neighbours.ts';
 

@@ -1,8 +1,14 @@
 import { describe, expect, it } from 'vitest';
 import { apply } from '../../src/cluster/apply.ts';
 import type { Command } from '../../src/cluster/command.ts';
-import { DISK_TYPES, type ResourceDefinition } from '../../src/cluster/definition.ts';
-import { editOf, newcomersOf, optionalIn, STORAGE_TYPES } from '../../src/cluster/edit.ts';
+import { nodeFenceOf, optionalIn } from '../../src/cluster/critical.ts';
+import {
+  DISK_TYPES,
+  type ResourceDefinition,
+  STORAGE_TYPES,
+} from '../../src/cluster/definition.ts';
+import { editOf } from '../../src/cluster/edit.ts';
+import { newcomersOf } from '../../src/cluster/level-2-edits.ts';
 import type { ClusterState } from '../../src/cluster/state.ts';
 import { changesFor } from '../../src/cluster/wanted.ts';
 import { assertDefined } from '../../src/lib/assert.ts';
@@ -53,12 +59,30 @@ it.each<[string, Resources, readonly string[]]>([
   expect(editOf(ALL, after)).toEqual({ starts: [], stops: [], restarts });
 });
 
+it.each<[string, Resources, string | undefined]>([
+  ['a volume', [resource('shared', 'volume', [])], 'shared'],
+  [
+    'a mount behind a power fence',
+    [resource('power', 'power-fence', []), resource('data', 'filesystem', [])],
+    'power',
+  ],
+  ['a disk and a power fence', [resource('power', 'power-fence', []), LUN], undefined],
+  ['only a power fence', [resource('power', 'power-fence', [])], undefined],
+])('what fences an application that needs %s', (_, needs, fence) => {
+  const app = resource(
+    'app',
+    'application',
+    needs.map(({ name }) => name),
+  );
+  expect(nodeFenceOf(app, [...needs, app])?.name).toBe(fence);
+});
+
 it('a resource that a critical one needs is not optional', () => {
   expect(optionalIn(ALL)).toEqual(['exporter']);
   expect(optionalIn([...ALL, resource('web', 'application', ['exporter'])])).toEqual([]);
 });
 
-describe('a group that serves', () => {
+describe('a group that serves at level 2', () => {
   const guard = { group: 'shop', expectedEpoch: 1, node: 'n1' } as const;
   const definitionOf = (resources: Resources, group = 'shop') => ({
     group,

@@ -3,9 +3,8 @@ import { describe, expect, it } from 'vitest';
 import type { Command } from '../../src/cluster/command.ts';
 import { leftBehind } from '../../src/cluster/predecessor.ts';
 import type { ClusterState } from '../../src/cluster/state.ts';
-import { classOf } from '../../src/resources/manifests.ts';
 import { failoverEnvironment } from '../../src/resources/programs/failover-environment.ts';
-import { GroupRun } from '../../src/resources/run/group-run.ts';
+import { GroupResources } from '../../src/resources/run/group-resources.ts';
 import type { RunEffect } from '../../src/resources/run/run-types.ts';
 import { applyAll, assign, definition, founded, group } from '../cluster/a-cluster.ts';
 import { contextOf, resource } from './support/definitions.ts';
@@ -14,7 +13,7 @@ const WEB = 'web';
 
 /** One ownership on one node, played with agents that do what they are asked, but for what `fails`. */
 class Ownership {
-  readonly #run: GroupRun;
+  readonly #run: GroupResources;
   readonly #fails: readonly string[];
   readonly #byForce: string;
   readonly commands: Command[] = [];
@@ -24,13 +23,12 @@ class Ownership {
     const { epoch, owner } = group(state);
     this.#fails = fails;
     this.#byForce = byForce;
-    this.#run = new GroupRun({
+    this.#run = new GroupResources({
       group: WEB,
       epoch,
       node: owner ?? '',
       incarnation: 1,
       resources: definition(WEB).resources,
-      classOf,
       visibleFromMs: 0,
       restarts: { count: 3, windowMs: 60_000 },
       killTimeoutMs: 1_000,

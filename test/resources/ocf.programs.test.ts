@@ -65,7 +65,7 @@ END
     [ -f "$state.refuse" ] && { echo "ocf-exit-reason:the moon is full" >&2; exit "$(cat "$state.refuse")"; }
     [ -f "$state.hang" ] && sleep 600
     alive || { setsid sleep 600 > /dev/null 2>&1 < /dev/null & echo $! > "$state.pid"; } ;;
-  stop) alive && kill "$(cat "$state.pid")"; rm -f "$state.pid" ;;
+  stop) [ -f "$state.refuse" ] && exit 5; alive && kill "$(cat "$state.pid")"; rm -f "$state.pid" ;;
   monitor)
     [ -f "$state.monitor" ] && { echo "one of two legs" >&2; exit "$(cat "$state.monitor")"; }
     alive || exit 7 ;;
@@ -131,6 +131,25 @@ describe('an OCF agent', () => {
     };
     await reset(lab);
     await clause.run(lab);
+  });
+
+  it.each([
+    ['has never started counts as stopped', false, 0],
+    ['has started may still run', true, 5],
+  ])('whose stop fails, and that %s', async (_, hasStarted, status) => {
+    const definition = define();
+    await agent.prepare(definition, context);
+    if (!hasStarted) writeFileSync(`${state}.refuse`, '5');
+    await agent.start(definition, context);
+    writeFileSync(`${state}.refuse`, '5');
+    expect(await agent.kill(definition, context)).toMatchObject({ status });
+    rmSync(`${state}.refuse`);
+  });
+
+  it('that does not exist has nothing to kill', async () => {
+    const definition = define({ agent: 'test:typo' });
+    expect(await agent.prepare(definition, context)).toMatchObject({ code: 'OCF_AGENT_MISSING' });
+    expect(await agent.kill(definition, context)).toMatchObject({ status: 0 });
   });
 
   it('can be frozen by the guardian only while it runs a process', async () => {

@@ -38,10 +38,10 @@ export function possibleHeirs(
 }
 
 /** Undefined: that epoch has ended on this node. */
-export function runOf(
+export function ownedIn(
   node: NodeContext,
   { group, epoch }: { readonly group: GroupId; readonly epoch: Epoch },
 ) {
-  const run = node.groups.owned(group)?.run;
-  return run?.epoch === epoch ? run : undefined;
+  const owned = node.groups.owned(group);
+  return owned?.run.epoch === epoch ? owned : undefined;
 }

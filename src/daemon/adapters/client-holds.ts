@@ -28,7 +28,7 @@ import {
 import type { GroupContext, News, Output } from '../effects.ts';
 import type { OfKind } from '../events.ts';
 import type { ClientTcp, Ports } from '../world.ts';
-import { possibleHeirs, runOf, Warnings } from './client-errands.ts';
+import { ownedIn, possibleHeirs, Warnings } from './client-errands.ts';
 
 type HoldPorts = Pick<Ports, 'clock' | 'node' | 'agents' | 'mesh' | 'logger'>;
 type Syns = readonly Uint8Array[];
@@ -89,7 +89,7 @@ export class ClientHolds {
   beforeAction(action: OfKind<Output, 'act'>): Promise<unknown> | null {
     const { clock, node } = this.#ports;
     const { context } = action;
-    const run = runOf(node, context);
+    const run = ownedIn(node, context)?.resources;
     if (run === undefined) return null;
     const hasServed = this.#served.has(context.epoch);
     const addresses = addressesToHold(action, run, hasServed);
@@ -205,7 +205,7 @@ export class ClientHolds {
     if (this.#inKernel.get(address) !== hold || this.#stopped.signal.aborted) return;
     this.#inKernel.delete(address);
     const held = await this.#tcp.release(address);
-    const run = runOf(node, context);
+    const run = ownedIn(node, context)?.resources;
     if (run === undefined || !isStarted(run, definition)) return this.#relay(hold, held);
     const syns = [...this.#takeRelayed(address), ...held];
     if (syns.length === 0) return;

@@ -5,7 +5,7 @@
  * the copies. When it starts an address, it tickles the connections of the earlier epochs (`clients/README.md`).
  * No action waits for any of this, and the driver and its trace never see a connection.
  */
-import type { ResourceDefinition } from '../../cluster/definition.ts';
+import { criticalIn } from '../../cluster/critical.ts';
 import { WITHDRAWN } from '../../lib/clock.ts';
 import type { Epoch, Millis } from '../../lib/ids.ts';
 import type { ClientMessage } from '../../mesh/control.ts';
@@ -15,7 +15,7 @@ import { addressOf, isFloatingIp, isStarted } from '../clients/hold-rule.ts';
 import type { GroupContext, Output } from '../effects.ts';
 import type { OfKind } from '../events.ts';
 import type { ClientTcp, Ports } from '../world.ts';
-import { possibleHeirs, runOf, Warnings } from './client-errands.ts';
+import { ownedIn, possibleHeirs, Warnings } from './client-errands.ts';
 
 type ResetPorts = Pick<Ports, 'clock' | 'node' | 'mesh' | 'logger' | 'crash'>;
 type ListMessage = OfKind<ClientMessage, 'connections' | 'connections-stored'>;
@@ -103,11 +103,11 @@ export class ConnectionResets {
   async #list(): Promise<void> {
     const { node } = this.#ports;
     for (const [epoch, context] of this.#owned)
-      if (runOf(node, context) === undefined) this.#owned.delete(epoch);
+      if (ownedIn(node, context) === undefined) this.#owned.delete(epoch);
     // An edit may have removed an address.
     const owned = [...this.#owned.values()].map((context) => ({
       ...context,
-      resources: runOf(node, context)?.definitions ?? [],
+      resources: ownedIn(node, context)?.resources.definitions ?? [],
     }));
     const found = await this.#askKernel(owned.flatMap(addressesOf));
     this.#stopped.signal.throwIfAborted();
@@ -138,11 +138,10 @@ export class ConnectionResets {
 
   /** Otherwise a socket may close here without the client's knowledge, so it must stay in the list. */
   #isReachable(context: GroupContext): boolean {
-    const run = runOf(this.#ports.node, context);
-    if (run?.runs !== true) return false;
-    const isWanted = (address: ResourceDefinition) =>
-      isFloatingIp(address) && address.critical !== false;
-    return context.resources.filter(isWanted).every((address) => isStarted(run, address));
+    const owned = ownedIn(this.#ports.node, context);
+    if (owned?.run.runs !== true) return false;
+    const addresses = criticalIn(context.resources).filter(isFloatingIp);
+    return addresses.every((address) => isStarted(owned.resources, address));
   }
 
   #publish(event: PublisherEvent): void {
@@ -169,7 +168,7 @@ export class ConnectionResets {
     for (const pauseMs of TICKLE_PAUSES_MS) {
       if (pauseMs > 0) await clock.after(pauseMs, this.#stopped.signal);
       if (this.#series.get(address) !== series) return;
-      const run = runOf(node, context);
+      const run = ownedIn(node, context)?.run;
       if (run?.runs !== true || run.suspended) break;
       await this.#tcp.tickle(address, connections).catch((error: unknown) => {
         this.#warnings.warn('the connections of an earlier owner cannot be reset', error);

@@ -7,6 +7,7 @@
  * start here until the action ends, and the executor kills the resource once more.
  */
 import { isDeepStrictEqual } from 'node:util';
+import { optionalIn } from '../../cluster/critical.ts';
 import { powerTargets } from '../../cluster/power-duty.ts';
 import { groupOf, memberOf } from '../../cluster/queries.ts';
 import type { OwnerWait } from '../../detector/heartbeat.ts';
@@ -45,6 +46,8 @@ type ExecutorPorts = Pick<Ports, 'clock' | 'agents' | 'node' | 'post'> &
     /** Work that must come first, and is quick. It never rejects. An adoption has none. */
     readonly beforeAction?: (action: Action) => Promise<unknown> | null;
     readonly afterSuccess?: (action: Action) => void;
+    /** No other action on its resource has been asked for since. */
+    readonly afterFailedKill?: (action: Action) => void;
   };
 
 type Attempt = Action & {
@@ -117,7 +120,10 @@ export class Executor {
     void this.#run(attempt, before).then((end) => {
       if (this.#attempts.get(key) === attempt) {
         this.#attempts.delete(key);
-        if (verb === 'kill' && !end.ok) this.#leftBehind.set(key, attempt);
+        if (verb === 'kill' && !end.ok) {
+          this.#leftBehind.set(key, attempt);
+          this.#ports.afterFailedKill?.(action);
+        }
       }
       if (end.ok) this.#ports.afterSuccess?.(action);
       this.#ports.post({ kind: 'action-done', group, epoch, resource: definition.name, verb, end });
@@ -132,10 +138,13 @@ export class Executor {
     attempt?.stopClock?.note('lease', isHeld);
   }
 
-  /** The actions that are under way. The waits for a link and for free space have no deadline on this node. */
+  /** The actions of critical resources. The waits for a link and for free space have no deadline on this node. */
   waits(): readonly OwnerWait[] {
     const now = this.#ports.clock.now();
-    return Array.from(this.#attempts.values(), (attempt) => {
+    const awaited = [...this.#attempts.values()].filter(
+      ({ context, definition }) => !optionalIn(context.resources).includes(definition.name),
+    );
+    return awaited.map((attempt) => {
       const { verb, definition, context, askedMs, deadline } = attempt;
       const leftMs = deadline
         ? deadline.atMs - deadline.clock.now()
@@ -150,11 +159,9 @@ export class Executor {
     });
   }
 
-  /** An action of this group is still making or ending something, so a new start would fail. */
-  busy(group: GroupId): boolean {
-    return [...this.#making.keys(), ...this.#attempts.keys()].some((key) =>
-      key.startsWith(`${group}/`),
-    );
+  /** An action is still making or ending this resource, so a new start would fail. */
+  busy(group: GroupId, resource: string): boolean {
+    return this.#making.has(`${group}/${resource}`) || this.#attempts.has(`${group}/${resource}`);
   }
 
   /** Resolves when no agent makes anything of this group, and late results are undone. Null: none does now. */

@@ -94,13 +94,14 @@ export class Growths {
     const { group, epoch, node } = context;
     const stack = resourcesToGrow(context.resources, question);
     const requireOwnership = (): void => {
-      const run = this.#node.groups.owned(group)?.run;
+      const { run, resources } = this.#node.groups.owned(group) ?? {};
       // An application that waits for free space keeps its group in the phase `starting`.
       const isOurs =
         run?.epoch === epoch &&
         run.runs &&
         this.#node.lease.covers(epoch, this.#options.clock.now());
-      const started = isOurs ? run.resources().filter(({ state }) => state === 'started') : [];
+      const started =
+        (isOurs && resources?.states().filter(({ state }) => state === 'started')) || [];
       const down = stack.find(({ name }) => !started.some((resource) => resource.name === name));
       if (down === undefined) return;
       const detail = `${down.name} of ${group} does not run on ${node}`;

@@ -7,9 +7,9 @@
  * An inherited group keeps its secret. It also keeps its list until every agent has adopted its resource.
  */
 import { z } from 'zod';
+import { criticalIn, nodeFenceOf } from '../../cluster/critical.ts';
 import type { ResourceClass, ResourceDefinition } from '../../cluster/definition.ts';
 import { needsFencedStorage } from '../../cluster/dependencies.ts';
-import { mayStayUndone } from '../../cluster/edit.ts';
 import { isPowerFence } from '../../cluster/power-duty.ts';
 import { hashOfSecret } from '../../cluster/teardown-hash.ts';
 import type { Freeze, FromGuardian, RegisteredGroup } from '../../lease/guardian/messages.ts';
@@ -296,11 +296,13 @@ export class GuardianLink {
   #canFreeze({ resources }: GroupContext): boolean {
     const hasSteps = ({ type }: ResourceDefinition) =>
       this.#ports.agents.get(type)?.freezeSteps !== undefined;
-    return !resources.some(isPowerFence) && resources.filter(isApplication).every(hasSteps);
+    return (
+      !resources.some(isPowerFence) && criticalIn(resources).filter(isApplication).every(hasSteps)
+    );
   }
 
   #freeze({ context, idle }: Guarded): Freeze | undefined {
-    const lists = context.resources
+    const lists = criticalIn(context.resources)
       .filter((resource) => isApplication(resource) && !idle.includes(resource.name))
       .map(
         (resource) =>
@@ -325,13 +327,18 @@ export class GuardianLink {
     kind: ResourceClass,
   ): readonly Teardown[] {
     const steps = this.#ports.agents.get(resource.type)?.teardown(resource, context) ?? [];
+    const { resources } = context;
+    const isCritical = criticalIn(resources).includes(resource);
+    // The packet filter silences an optional address. The proof still waits for it.
     const isFenced =
-      (kind === 'application' && needsFencedStorage(resource, context.resources)) ||
-      mayStayUndone(resource, context.resources);
+      !isCritical || (kind === 'application' && needsFencedStorage(resource, resources));
+    const isOptional =
+      !isCritical && kind === 'application' && nodeFenceOf(resource, resources) === undefined;
     return steps.map((step) => ({
       ...(step.kind === 'run-command' && { timeoutMs: resource.stopTimeoutMs }),
       ...step,
       ...(isFenced && { isFenced }),
+      ...(isOptional && { isOptional }),
     }));
   }
 

@@ -4,7 +4,7 @@
  * A round costs one frame for each device, however many groups and addresses use that device. The agents name the
  * devices in a loop of its own, so that a slow answer of the kernel delays no hello.
  */
-import { optionalIn } from '../../cluster/edit.ts';
+import { optionalIn } from '../../cluster/critical.ts';
 import { groupOf } from '../../cluster/queries.ts';
 import { ClientNetwork, type Reach, worstOf } from '../../detector/client-network.ts';
 import { nodeView } from '../../detector/view.ts';

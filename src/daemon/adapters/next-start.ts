@@ -23,13 +23,17 @@ export async function checkNextStart(
 ): Promise<OfKind<Reply, 'next-start'>> {
   const { driver, world } = runtime;
   const group = groupOf(driver.replica.state, question.group);
-  const run = driver.groups.owned(question.group)?.run;
-  if (group === null || run?.epoch !== group.epoch) return { kind: 'next-start', refusal: null };
-  const context = { ...contextOf(driver, group), resources: run.definitions };
+  const owned = driver.groups.owned(question.group);
+  if (group === null || owned?.run.epoch !== group.epoch)
+    return { kind: 'next-start', refusal: null };
+  const { resources } = owned;
+  const context = { ...contextOf(driver, group), resources: resources.definitions };
   const log = { state: () => driver.replica.state, submit: runtime.submit.bind(runtime) };
   const dataRecords = dataRecordsOf(log, context);
-  const running = run.resources().flatMap(({ name, state }) => (state === 'started' ? name : []));
-  const checks = run.definitions
+  const running = resources
+    .states()
+    .flatMap(({ name, state }) => (state === 'started' ? name : []));
+  const checks = resources.definitions
     .filter(({ name }) => question.resources.includes(name) && running.includes(name))
     .map(async (resource) => {
       const { code, detail } = await callAgent(world, {

@@ -3,10 +3,13 @@
  * It also ends what would keep this node ineligible forever: the leftovers of a run, stray units, and the users
  * of a detached mount.
  */
+
+import { criticalIn } from '../../cluster/critical.ts';
 import type { ResourceDefinition } from '../../cluster/definition.ts';
-import { optionalIn } from '../../cluster/edit.ts';
+import { newcomersOf } from '../../cluster/level-2-edits.ts';
 import { newAddressesOf } from '../../cluster/new-addresses.ts';
 import { groupOf, inMaintenance, memberOf, modeOf } from '../../cluster/queries.ts';
+import { nextOwnersDefinition } from '../../cluster/rollback.ts';
 import { definitionUpTo } from '../../cluster/up-to.ts';
 import { volumeDirectoriesOf } from '../../cluster/volume-queries.ts';
 import { WITHDRAWN } from '../../lib/clock.ts';
@@ -19,6 +22,7 @@ import { contextOf } from '../owner/owned-group.ts';
 import type { Ports } from '../world.ts';
 import { callAgent, failed } from './call-agent.ts';
 import type { Executor } from './executor.ts';
+import type { Leftovers } from './leftovers.ts';
 
 /** A check may take this many intervals. Then the node counts as ineligible. */
 const TIMEOUT = 5;
@@ -32,27 +36,34 @@ const NOT_IDLE = ['DISK_MOUNTED', 'DISK_HAS_HOLDERS', 'DISK_IN_USE'];
 export class PreflightProbe {
   readonly #ports: Ports;
   readonly #executor: Executor;
+  readonly #leftovers: Leftovers;
   readonly #stop = new AbortController();
   /** `group/resource` of each stray that is stopping. */
   readonly #strays = new Set<string>();
 
-  constructor(ports: Ports, executor: Executor) {
+  constructor(ports: Ports, executor: Executor, leftovers: Leftovers) {
     this.#ports = ports;
     this.#executor = executor;
+    this.#leftovers = leftovers;
   }
 
   /** Always ends with a `preflight-checked` event. */
   async check(group: GroupId): Promise<void> {
     const context = this.#context(group);
     const surveying = context === null ? undefined : this.#survey(context);
-    const outcomes = this.#executor.busy(group) ? [HELD] : await this.#askAgents(group);
+    const needed = this.#needed(context);
+    const others = context?.resources.filter((resource) => !needed.includes(resource)) ?? [];
+    const warnings = context === null ? [] : this.#glanceAt(others, context);
+    const isBusy = needed.some(({ name }) => this.#executor.busy(group, name));
+    const outcomes = isBusy ? [HELD] : await this.#askAgents(group, needed);
     const { lacks, accounts }: Survey = surveying === undefined ? { lacks: [] } : await surveying;
-    const optional = optionalIn(context?.resources ?? []);
     const bar =
       outcomes.find(({ status }) => status !== 0) ??
-      lacks.find(({ isCertain, resource }) => isCertain && !optional.includes(resource ?? ''));
+      lacks.find(
+        ({ isCertain, resource }) => isCertain && !others.some(({ name }) => name === resource),
+      );
     const code = bar === undefined ? null : (bar.code ?? 'NODE_NOT_ELIGIBLE');
-    const doubt = lacks[0] ?? outcomes.find((outcome) => outcome.code !== null);
+    const doubt = lacks[0] ?? [...outcomes, ...warnings].find((outcome) => outcome.code !== null);
     const warning = code === null ? doubt?.code : undefined;
     const detail = (bar ?? doubt)?.missing?.replace(/[^ -~]/g, '?').slice(-MOST_NAME_BYTES);
     const initiators = this.#context(group)
@@ -75,11 +86,21 @@ export class PreflightProbe {
     this.#stop.abort(WITHDRAWN);
   }
 
-  async #askAgents(group: GroupId): Promise<readonly Outcome[]> {
+  /** The resources without which a new owner would not serve. */
+  #needed(context: GroupContext | null): readonly ResourceDefinition[] {
+    const group = context && groupOf(this.#ports.node.replica.state, context.group);
+    const newcomers = group === null ? [] : newcomersOf(group);
+    return criticalIn(context?.resources ?? []).filter(({ name }) => !newcomers.includes(name));
+  }
+
+  async #askAgents(
+    group: GroupId,
+    resources: readonly ResourceDefinition[],
+  ): Promise<readonly Outcome[]> {
     const context = this.#context(group);
     if (context === null) return [failed('UNKNOWN_GROUP', group)];
     const dataRecords = this.#dataRecords(context);
-    const calls = context.resources.map((resource) =>
+    const calls = resources.map((resource) =>
       callAgent(this.#ports, {
         type: resource.type,
         timeoutMs: this.#ports.node.config.timeouts.preflightIntervalMs * TIMEOUT,
@@ -90,17 +111,24 @@ export class PreflightProbe {
     );
     const outcomes = await Promise.all(calls);
     const isDiskHeld = outcomes.some(({ code }) => NOT_IDLE.includes(code ?? ''));
-    for (const [at, resource] of context.resources.entries()) {
+    for (const [at, resource] of resources.entries()) {
       const { code, detail = '' } = outcomes[at] ?? {};
       if (code === 'UNIT_STRAY') void this.#stopUnit(resource, context, detail);
       if (isDiskHeld && resource.type === 'filesystem') void this.#endRemnant(resource, context);
     }
     if (outcomes.some(({ status }) => status !== 0)) this.#killLeftovers(group);
-    // What an optional resource lacks is only a warning.
-    const optional = optionalIn(context.resources);
-    return outcomes.map((outcome, at) =>
-      optional.includes(context.resources[at]?.name ?? '') ? { ...outcome, status: 0 } : outcome,
-    );
+    return outcomes;
+  }
+
+  /** The check waits for none of these resources. What they have lacked so far is only a warning. */
+  #glanceAt(resources: readonly ResourceDefinition[], context: GroupContext): readonly Outcome[] {
+    const { group } = context;
+    for (const resource of resources.filter(({ name }) => !this.#executor.busy(group, name))) {
+      void this.#leftovers.check(resource, context).then(async (outcome) => {
+        if (outcome?.code === 'UNIT_STRAY') await this.#stopUnit(resource, context, outcome.detail);
+      });
+    }
+    return resources.flatMap(({ name }) => this.#leftovers.warningOf(group, name) ?? []);
   }
 
   /** A service that `maintenance --up-to` leaves out need not fit its data, or no node might be left for the repair. */
@@ -195,6 +223,7 @@ export class PreflightProbe {
   #context(name: GroupId): GroupContext | null {
     const group = groupOf(this.#ports.node.replica.state, name);
     if (group === null) return null;
-    return { ...contextOf(this.#ports.node, group), newAddresses: newAddressesOf(group) };
+    const next = { ...group, definition: nextOwnersDefinition(group) };
+    return { ...contextOf(this.#ports.node, next), newAddresses: newAddressesOf(next) };
   }
 }

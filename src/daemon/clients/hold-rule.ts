@@ -4,11 +4,12 @@
  * An address usually comes before the applications and goes after them. In both gaps, the kernel or the application
  * would refuse a client that the group serves a moment later. The same holds for a restart in place.
  */
+import { criticalIn } from '../../cluster/critical.ts';
 import type { ResourceDefinition } from '../../cluster/definition.ts';
 import type { GroupState } from '../../cluster/state.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { classOf, MANIFESTS } from '../../resources/manifests.ts';
-import type { GroupRun } from '../../resources/run/group-run.ts';
+import type { GroupResources } from '../../resources/run/group-resources.ts';
 import { DEFAULT_HOLD_MS } from '../../resources/types/floating-ip/manifest.ts';
 import type { Output } from '../effects.ts';
 import type { OfKind } from '../events.ts';
@@ -16,7 +17,7 @@ import type { OfKind } from '../events.ts';
 /** A login takes several round trips, and a busy server needs a while to check a password. */
 export const LOGIN_MS: Millis = 150;
 
-type Run = Pick<GroupRun, 'phase' | 'resources'>;
+type Run = Pick<GroupResources, 'phase' | 'states'>;
 
 export const isFloatingIp = ({ type }: ResourceDefinition): boolean => type === 'floating-ip';
 export const addressOf = ({ parameters }: ResourceDefinition): string =>
@@ -30,10 +31,10 @@ export function addressesToHold(
   run: Run,
   hasServed = false,
 ): readonly ResourceDefinition[] {
-  if (!context.resources.some(isApplication)) return [];
-  const wanted = context.resources.filter(
-    (resource) => isFloatingIp(resource) && holdMsOf(resource) > 0,
-  );
+  const critical = criticalIn(context.resources);
+  const isCritical = critical.some(({ name }) => name === definition.name);
+  if (!isCritical || !critical.some(isApplication)) return [];
+  const wanted = critical.filter((resource) => isFloatingIp(resource) && holdMsOf(resource) > 0);
   if (hasServed && run.phase === 'starting')
     return ['stop', 'prepare', 'start'].includes(verb) ? wanted : [];
   // An address on a virtual MAC is there in advance, and answers as soon as that MAC has started.
@@ -41,9 +42,6 @@ export function addressesToHold(
     return wanted.filter(({ name, parameters }) =>
       [name, parameters['on']].includes(definition.name),
     );
-  // The other applications still serve while an optional one stops.
-  if (run.resources().some(({ name, isDispensable }) => name === definition.name && isDispensable))
-    return [];
   // An address that is away may be back before the stop is over.
   return verb === 'stop' && run.phase === 'stopping' && isApplication(definition) ? wanted : [];
 }
@@ -52,7 +50,7 @@ export function addressesToHold(
 export function servesOthers({ verb, definition }: OfKind<Output, 'act'>, run: Run): boolean {
   return (
     run.phase === 'starting' &&
-    run.resources().some((resource) => {
+    run.states().some((resource) => {
       const isEnding = verb === 'stop' && resource.name === definition.name;
       return classOf(resource) === 'application' && resource.state === 'started' && !isEnding;
     })
@@ -91,5 +89,5 @@ export function holdMsOf({ parameters }: ResourceDefinition): Millis {
 }
 
 export function isStarted(run: Run, { name }: Pick<ResourceDefinition, 'name'>): boolean {
-  return run.resources().some((resource) => resource.name === name && resource.state === 'started');
+  return run.states().some((resource) => resource.name === name && resource.state === 'started');
 }

@@ -1,6 +1,6 @@
 /**
- * Follows what operators change in a group that runs here: new definitions, restarts and reloads. The run carries them
- * out (`resources/run/run-edit.ts`). This class says when they are complete, so that the commands can wait for that.
+ * Follows what operators change in a group that runs here: new definitions, restarts and reloads. This class says when
+ * they are complete, so that the commands can wait for that. `resources/run/group-resources.ts` carries them out.
  *
  * A new probe is *unproven* until it has succeeded once. A typing error in it must not restart a healthy application.
  */
@@ -10,8 +10,8 @@ import { editOf } from '../../cluster/edit.ts';
 import type { GroupState, ResourceOrder } from '../../cluster/state.ts';
 import { isEqual } from '../../lib/equal.ts';
 import { classOf } from '../../resources/manifests.ts';
-import type { GroupRun } from '../../resources/run/group-run.ts';
-import type { RunOutcome } from '../../resources/run/run-types.ts';
+import type { GroupResources } from '../../resources/run/group-resources.ts';
+import type { RunOutcome, RunResource } from '../../resources/run/run-types.ts';
 
 type Resources = readonly ResourceDefinition[];
 type Guard = Pick<Extract<Command, { kind: 'edited' }>, 'group' | 'expectedEpoch' | 'node'>;
@@ -106,38 +106,50 @@ export class GroupChanges {
   }
 
   /** The reports that are due now. */
-  reports(run: GroupRun, committed: GroupState): readonly Command[] {
+  reports(resources: GroupResources, committed: GroupState): readonly Command[] {
     const restarts = [...this.restarts].flatMap(([resource, id]) => {
-      const outcome = run.restartOutcome(resource);
+      const outcome = resources.restartOutcome(resource);
       if (outcome.kind === 'pending') return [];
       this.restarts.delete(resource);
       return this.orderDone(resource, id, failureOf(outcome));
     });
-    return [...restarts, ...this.editReport(run, committed)];
+    return [...restarts, ...this.editReport(resources, committed)];
   }
 
-  private editReport(run: GroupRun, { edit, revision }: GroupState): readonly Command[] {
+  private editReport(
+    resources: GroupResources,
+    { edit, revision }: GroupState,
+  ): readonly Command[] {
     if (edit === undefined || revision !== this.revision) return [];
-    const outcome = run.editOutcome.kind === 'done' ? this.probesOutcome(run) : run.editOutcome;
+    const outcome = this.editOutcome(resources);
     if (outcome.kind === 'pending') return [];
-    const [failure, { hasLeftovers }] = [failureOf(outcome), run];
+    const [failure, { hasLeftovers }] = [failureOf(outcome), resources];
     const news = [revision, failure?.resource, hasLeftovers].join();
     if (news === this.reported) return [];
     this.reported = news;
     return [{ kind: 'edited', ...this.guard, revision, failure, hasLeftovers }];
   }
 
-  /** Only a resource that is watched can answer. */
-  private probesOutcome(run: GroupRun): RunOutcome {
-    const open = run
-      .resources()
-      .filter(({ failure, unmanaged }) => failure === undefined && !unmanaged)
-      .filter(({ state, isDispensable }) => state === 'started' || !isDispensable)
-      .flatMap(({ name }) => this.unproven.get(name) ?? []);
-    const failure = open.find((unproven) => unproven.failure !== null)?.failure;
-    if (failure) return { kind: 'failed', failure };
-    return { kind: open.length === 0 ? 'done' : 'pending' };
+  /** The failure of an optional resource counts last, because it rolls nothing back. */
+  private editOutcome(resources: GroupResources): RunOutcome {
+    const { editOutcome } = resources;
+    if (editOutcome.kind !== 'done') return editOutcome;
+    // Only a resource that is watched can answer.
+    const managed = resources.states().filter(({ unmanaged }) => !unmanaged);
+    const probesOf = (states: readonly RunResource[]) =>
+      states.flatMap(({ name }) => this.unproven.get(name) ?? []);
+    const ofCritical = probesOf(managed.filter(({ isOptional }) => !isOptional));
+    const failure =
+      ofCritical.length > 0
+        ? failureAmong(ofCritical)
+        : (resources.optionalFailure ?? failureAmong(probesOf(managed)));
+    if (failure !== null) return { kind: 'failed', failure };
+    return { kind: ofCritical.length > 0 ? 'pending' : 'done' };
   }
+}
+
+function failureAmong(probes: readonly Unproven[]): ResourceFailure | null {
+  return probes.find(({ failure }) => failure !== null)?.failure ?? null;
 }
 
 function failureOf(outcome: RunOutcome): ResourceFailure | null {

@@ -30,10 +30,9 @@ export const handoverSchema = z.object({
   isExtended: z.boolean(),
   /** An address is being repaired. The next daemon has the group frozen, and starts the addresses again. */
   isRepairing: z.literal(true).optional(),
-  /** The resources without which the group serves, and those of them that are down. Missing: none. */
+  /** See `Inheritance` in `resources/run/run-types.ts`. */
   dispensable: list(name).optional(),
   idle: list(name).optional(),
-  /** The required resources that have not worked since an edit changed them. Missing: none. */
   changed: list(name).optional(),
   /** The resources whose new probe has not succeeded yet. Missing: none. */
   unproven: list(name).optional(),

@@ -5,7 +5,7 @@
  * Any other group dies soon after its lease. A successor relies on that, or on a fence that costs this node more than
  * the group: a volume's.
  *
- * Reference: src/README.md, "A lost lease silences".
+ * Reference: src/lease/README.md, "A lost lease silences".
  */
 import type { ResourceDefinition } from '../../cluster/definition.ts';
 import { needsFencedStorage } from '../../cluster/dependencies.ts';
@@ -26,6 +26,7 @@ export type LapseRule = {
   readonly renewedWithinMs: Millis;
 };
 
+/** `resources` are the critical ones. An optional resource is killed at each lapse. */
 export function lapseRuleOf(
   resources: readonly ResourceDefinition[],
   { waitsForLease }: Pick<GroupPolicy, 'waitsForLease'>,

@@ -151,7 +151,7 @@ export class LocalGroups extends Part<
     return [...this.running.values()].every((owned) => owned.isReadyForRestart);
   }
 
-  owned(group: GroupId): Pick<OwnedGroup, 'run' | 'isStalledOn'> | undefined {
+  owned(group: GroupId): Pick<OwnedGroup, 'run' | 'resources' | 'isStalledOn'> | undefined {
     return this.running.get(group);
   }
 

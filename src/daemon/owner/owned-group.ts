@@ -1,7 +1,7 @@
 /**
  * One group that this node owns, in one epoch. It joins three things:
  *
- * - The run says which resource starts or stops next (`resources/run/group-run.ts`).
+ * - Its resources say what starts or stops next (`resources/run/group-resources.ts`).
  * - The node's lease says whether clients may see the group (`lease/node-lease.ts`).
  * - The guardian tears the group down if this process cannot.
  *
@@ -15,20 +15,22 @@
  *
  * Operators may change its definition, or restart and reload a resource, within the epoch (`group-changes.ts`).
  *
- * For a restart, the group leaves a `handover.ts`. The next daemon follows `adoption.ts`.
+ * For a restart, the group leaves a `handover.ts`. The next daemon follows `resources/run/adoption.ts`.
  *
- * Reference: src/README.md, "Ownership and lease" and "Restart and disarm".
+ * Reference: src/lease/README.md, "Ownership and lease" and "Restart and disarm".
  */
 
 import { OWNER_RESTARTED } from '../../cluster/apply-ownership.ts';
 import type { Command } from '../../cluster/command.ts';
+import { criticalIn } from '../../cluster/critical.ts';
 import { withNeeds } from '../../cluster/dependencies.ts';
-import { fatalFailureOf, newcomersOf } from '../../cluster/edit.ts';
+import { fatalFailureOf, newcomersOf } from '../../cluster/level-2-edits.ts';
 import { newAddressesOf } from '../../cluster/new-addresses.ts';
 import { resolveGroup } from '../../cluster/parameters.ts';
 import { policyOf } from '../../cluster/policy.ts';
 import { leftBehind } from '../../cluster/predecessor.ts';
 import { groupOf } from '../../cluster/queries.ts';
+import { isUnproven } from '../../cluster/rollback.ts';
 import type { GroupState } from '../../cluster/state.ts';
 import { runDefinition } from '../../cluster/up-to.ts';
 import { volumeDirectoriesOf } from '../../cluster/volume-queries.ts';
@@ -38,7 +40,8 @@ import { isEqual } from '../../lib/equal.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { beforeStopMs, killTimeoutMs } from '../../planner/stop-budget.ts';
 import { classOf } from '../../resources/manifests.ts';
-import { GroupRun } from '../../resources/run/group-run.ts';
+import { GroupResources } from '../../resources/run/group-resources.ts';
+import type { GroupRun } from '../../resources/run/group-run.ts';
 import type {
   ActionEnd,
   Inheritance,
@@ -46,12 +49,12 @@ import type {
   RunEvent,
   RunResourceState,
 } from '../../resources/run/run-types.ts';
+import { restsAfterFailure } from '../../resources/run/run-view.ts';
 import { timeThatSuffices, withTimeToStart } from '../../resources/run/start-time.ts';
 import { isStorage } from '../../resources/verdict.ts';
 import { type Context, Part } from '../context.ts';
 import { type Effect, type GroupContext, log, report } from '../effects.ts';
 import type { NodeEvent, OfKind, Ownership, OwnershipEvent } from '../events.ts';
-import { adoptionTimeoutMs, type InheritedFreeze, isPostponed, judgeAdoption } from './adoption.ts';
 import { GroupChanges } from './group-changes.ts';
 import { comesBackInTime, type Handover } from './handover.ts';
 import { type LapseRule, lapseRuleOf } from './lapse-rule.ts';
@@ -93,11 +96,10 @@ type Cover =
 const QUICK_RESTART_MS: Millis = 200;
 /** One lost frame must not end the wait for an owner that has just answered. */
 const PROBES_AFTER_AN_ANSWER = 3;
-const SPARED_LISTS = ['dispensable', 'idle', 'changed', 'unproven'] as const;
-const UP_OR_SUSPENDED: readonly RunResourceState[] = ['started', 'suspending', 'suspended'];
+const HANDOVER_LISTS = ['dispensable', 'idle', 'changed', 'unproven'] as const;
 
 export class OwnedGroup extends Part<keyof Node> {
-  readonly run: GroupRun;
+  readonly resources: GroupResources;
   /** What heartbeats say about the resources. */
   resourceReport: ResourceReport = {};
   /** The last answer of each resource's monitor. */
@@ -116,8 +118,8 @@ export class OwnedGroup extends Part<keyof Node> {
   private committed: GroupState | null = null;
   /** Heartbeats name the resources by their position in this list. */
   private reportedNames: readonly string[];
-  /** The resources of an earlier epoch's edit that have not worked yet. */
-  private readonly onTrial: Inheritance;
+  /** What is left of an edit of release 0.2.0, which no failover rolls back. */
+  private readonly olderEdit: Inheritance;
   private readonly effects: Effect[] = [];
   /** The end of the short wait. Null: this epoch waits for the earlier leases. */
   private readonly shortWaitEndMs: Millis | null;
@@ -132,10 +134,6 @@ export class OwnedGroup extends Part<keyof Node> {
   private awaitsDaemon: boolean;
   /** What the guardian was told last. */
   private handover: Handover | null = null;
-  /** `stopping`: a graceful stop waits for the end of the adoption. Null: none, or it has succeeded. */
-  private adoption: 'running' | 'stopping' | 'failed' | null = null;
-  private readonly afterAdoption: RunEvent[] = [];
-  private inheritedFreeze: InheritedFreeze = 'impossible';
   /** Whether the agents can tell the guardian how to freeze the group, and whether the guardian was told to. */
   private guardianFreeze: 'impossible' | 'unwanted' | 'wanted' = 'impossible';
   private restartWithinMs: Millis | null = null;
@@ -169,22 +167,23 @@ export class OwnedGroup extends Part<keyof Node> {
     this.state = { definition, epoch, reason, previousOwner, foundClean, unmanaged };
     this.awaitsDaemon = comesBackInTime(node);
     assert(nodeNumber > 0, 'an owner is a member');
-    this.run = new GroupRun({
+    this.resources = new GroupResources({
       ...this.ownership,
       node: config.node,
       incarnation,
       bootId,
       resources,
-      classOf,
       visibleFromMs: now + group.leaseRemainderMs,
       restarts: policyOf(group.definition).restarts,
       killTimeoutMs: killTimeoutMs(config.timeouts.leaseMs),
-      abandoned: inherited ? null : (group.abandoned ?? {}),
     });
     const revision = inherited ? null : group.revision;
     this.changes = new GroupChanges(this.guard, revision, inherited?.unproven);
     const failure = fatalFailureOf(group);
-    this.onTrial = { dispensable: newcomersOf(group), changed: failure ? [failure.resource] : [] };
+    this.olderEdit = {
+      dispensable: newcomersOf(group),
+      changed: failure ? [failure.resource] : [],
+    };
     if (!inherited && group.edit !== undefined)
       this.changes.doubtNewProbes(
         resolveGroup(group.edit.proven, config.node).resources,
@@ -192,12 +191,16 @@ export class OwnedGroup extends Part<keyof Node> {
       );
   }
 
+  get run(): GroupRun {
+    return this.resources.run;
+  }
+
   step(event: OwnedGroupEvent, now: Millis): readonly Effect[] {
     switch (event.kind) {
       case 'deadline':
         if (now >= this.hardMs) this.lose(now);
         if (now >= (this.heldReport?.untilMs ?? Infinity)) this.sendHeldReport();
-        if (now >= this.run.nextDeadlineMs) this.stepRun(event, now);
+        if (now >= this.resources.nextDeadlineMs) this.stepRun(event, now);
         break;
       case 'lease-changed':
         if (now >= this.hardMs) this.lose(now);
@@ -205,13 +208,9 @@ export class OwnedGroup extends Part<keyof Node> {
         break;
       case 'timeouts':
         break;
-      case 'committed': {
+      case 'committed':
         this.committed = event.group;
-        const { abandoned = {} } = event.group;
-        if (!isEqual(abandoned, this.run.abandoned))
-          this.stepRun({ kind: 'abandoned', resources: abandoned }, now);
         break;
-      }
       case 'probe-tried':
         this.changes.probeTried(event.resource, event.detail);
         break;
@@ -222,7 +221,7 @@ export class OwnedGroup extends Part<keyof Node> {
         break;
       }
       case 'begin':
-        this.stepRun({ kind: 'begin', ...this.onTrial }, now);
+        this.stepRun({ kind: 'begin', ...this.olderEdit }, now);
         this.probeAddresses();
         break;
       case 'addresses-probed':
@@ -235,7 +234,7 @@ export class OwnedGroup extends Part<keyof Node> {
         break;
       case 'restart':
         this.restartWithinMs = event.withinMs;
-        if (this.run.changed.length > 0) this.stepRun({ kind: 'daemon-restarts' }, now);
+        this.stepRun({ kind: 'daemon-restarts' }, now);
         break;
       case 'stop':
         if (!this.isReadyForRestart) this.planStop('release', now);
@@ -301,10 +300,9 @@ export class OwnedGroup extends Part<keyof Node> {
         this.stepRun(event, now);
     }
     // A daemon that is about to end leaves an edit to the next one.
-    const isInCharge = this.adoption === null && !this.isReadyForRestart;
-    if (isInCharge && this.run.phase !== 'down') this.followOperators(now);
+    if (this.isInCharge && !this.isReadyForRestart) this.followOperators(now);
     this.limitPlannedStop(now);
-    if (this.adoption === null && this.run.phase !== 'down') this.updateHandover(now);
+    if (this.isInCharge) this.updateHandover(now);
     if (this.isAdopting) this.isReadyForRestart = this.staysFrozenInRestart(now);
     // The daemon may end at any moment now, and a stop would be cut short. The next daemon stops the group.
     if (this.isReadyForRestart) this.effects.push(...this.plannedStop.end('', now));
@@ -313,7 +311,7 @@ export class OwnedGroup extends Part<keyof Node> {
 
   get nextDeadlineMs(): Millis {
     const ownMs = Math.min(this.heldReport?.untilMs ?? Infinity, this.plannedStop.nextDeadlineMs);
-    return Math.min(this.run.nextDeadlineMs, this.hardMs, ownMs);
+    return Math.min(this.resources.nextDeadlineMs, this.hardMs, ownMs);
   }
 
   /** Whether a `deadline` can change anything. A restart names no deadline of its own. */
@@ -324,7 +322,7 @@ export class OwnedGroup extends Part<keyof Node> {
   /** The group serves, and only an event can change that. */
   get isSteady(): boolean {
     if (this.restartWithinMs !== null || this.nextDeadlineMs !== Infinity) return false;
-    return this.isCompletelyUp && this.run.resources().every(({ state }) => state === 'started');
+    return this.isCompletelyUp && this.resources.states().every(({ state }) => state === 'started');
   }
 
   /** The group waits for its first grant, or for one after a lapse. */
@@ -334,7 +332,7 @@ export class OwnedGroup extends Part<keyof Node> {
 
   /** Null: no lease of an earlier owner holds the start back. */
   waitForOldLease(now: Millis): OwnerWait | null {
-    if (this.run.phase !== 'starting' || this.run.mayBeSeen) return null;
+    if (this.run.phase !== 'starting' || this.run.situation.mayBeSeen) return null;
     const leftMs = Math.max(0, this.run.nextDeadlineMs - now);
     return { ...this.ownership, lastedMs: now - this.assignedMs, leftMs };
   }
@@ -352,18 +350,24 @@ export class OwnedGroup extends Part<keyof Node> {
   }
 
   get isAdopting(): boolean {
-    return this.adoption === 'running' || this.adoption === 'stopping';
+    return this.run.situation.adoption.isRunning;
   }
 
   /** The group is stalled by this resource, or by one that needs it. */
   isStalledOn(resource: string): boolean {
-    const resources = this.run.resources();
+    const resources = this.resources.states();
     // No monitor runs during an adoption. Stalled storage shows only in that its adoption does not end.
     const awaited = resources.filter(
       (each) => this.isAdopting && each.state === 'starting' && isStorage(each),
     );
     const stalled = [...stalledAmong(resources, this.health), ...awaited].map(({ name }) => name);
-    return withNeeds(this.run.definitions, stalled).some(({ name }) => name === resource);
+    return withNeeds(this.resources.definitions, stalled).some(({ name }) => name === resource);
+  }
+
+  /** This daemon's agents know all that runs of the group. */
+  private get isInCharge(): boolean {
+    const { adoption } = this.run.situation;
+    return !adoption.isRunning && !adoption.hasFailed && this.run.phase !== 'down';
   }
 
   /** The fields with which a report names this epoch. */
@@ -375,31 +379,35 @@ export class OwnedGroup extends Part<keyof Node> {
     if (this.cover.kind !== 'lapsed') return Infinity;
     const { sinceMs, rule, hasGrace } = this.cover;
     // What is not adopted cannot stop gracefully, so its stop does not wait long for the lease.
-    const mayWait = hasGrace && this.adoption !== 'stopping';
+    const mayWait = hasGrace && !this.run.situation.adoption.delaysStop;
     return sinceMs + (mayWait ? rule.renewedWithinMs : rule.silentWithinMs);
   }
 
   private get isCompletelyUp(): boolean {
     const { run } = this;
-    return run.phase === 'serving' && this.areRequired((state) => state === 'started');
+    return run.phase === 'serving' && this.areRequired('started');
   }
 
-  private areRequired(holds: (state: RunResourceState) => boolean): boolean {
-    return this.run.resources().every(({ state, isDispensable }) => isDispensable || holds(state));
+  /** Each resource without which the group does not serve is in one of these states. */
+  private areRequired(...states: readonly RunResourceState[]): boolean {
+    const { slots, change } = this.run.situation;
+    return slots.all.every(
+      ({ action, definition }) => action.is(...states) || change.servesWithout(definition.name),
+    );
   }
 
   /** The group was completely up, and a lapse has suspended it. A switch that reboots also begins a repair. */
   private get isOnlySuspended(): boolean {
     const { run, cover } = this;
     if (cover.kind !== 'lapsed' || run.phase !== 'serving') return false;
-    return this.areRequired((state) => UP_OR_SUSPENDED.includes(state));
+    return this.areRequired('started', 'suspending', 'suspended');
   }
 
   /** The group was completely up, and only its addresses are being repaired. */
   private get isOnlyRepairing(): boolean {
     const { run } = this;
     if (!run.isRepairing || run.phase !== 'serving') return false;
-    return this.areRequired((state) => state === 'started' || state === 'repairing');
+    return this.areRequired('started', 'repairing');
   }
 
   /** A policy can change within an epoch, so each use looks the rule up. */
@@ -407,31 +415,31 @@ export class OwnedGroup extends Part<keyof Node> {
     if (this.cover.kind === 'lapsed') return this.cover.rule;
     const { replica, config } = this.node;
     const { definition } = groupOf(replica.state, this.ownership.group) ?? this.state;
-    return lapseRuleOf(this.context.resources, policyOf(definition), config.timeouts);
+    return lapseRuleOf(criticalIn(this.context.resources), policyOf(definition), config.timeouts);
   }
 
   private get unmanaged(): string[] {
-    return this.run.resources().flatMap(({ name, unmanaged }) => (unmanaged ? [name] : []));
+    return this.resources.states().flatMap(({ name, unmanaged }) => (unmanaged ? [name] : []));
   }
 
   /** A flush only pays while clients are served. Otherwise it would prolong their outage. */
   private get isWorthFlushing(): boolean {
-    const isAiling = this.run.resources().some(({ name, isDispensable }) => {
+    const isAiling = criticalIn(this.context.resources).some(({ name }) => {
       const { isStalled, isSuspect } = this.health.get(name) ?? {};
-      return !isDispensable && (isStalled || isSuspect);
+      return isStalled || isSuspect;
     });
-    return this.isCompletelyUp && this.adoption === null && !isAiling;
+    return this.isCompletelyUp && this.isInCharge && !isAiling;
   }
 
   private followOperators(now: Millis): void {
-    const { committed, changes, run } = this;
+    const { committed, changes, resources } = this;
     if (committed === null) return;
     if (committed.revision !== changes.revision) this.edit(committed, now);
     for (const [resource, order] of changes.takeOrders(committed)) {
       if (order.verb === 'restart') this.stepRun({ kind: 'restart-resource', resource }, now);
       else this.reload(resource, order.id);
     }
-    this.effects.push(...changes.reports(run, committed).map((command) => report(command)));
+    this.effects.push(...changes.reports(resources, committed).map((command) => report(command)));
   }
 
   private edit(group: GroupState, now: Millis): void {
@@ -442,17 +450,19 @@ export class OwnedGroup extends Part<keyof Node> {
     this.reportedNames = resources.map(({ name }) => name);
     this.state = { ...this.state, definition };
     this.isHandoverStale = true;
-    if (this.run.hasServed) this.changes.doubtNewProbes(this.run.definitions, resources);
+    if (this.run.hasServed) this.changes.doubtNewProbes(this.resources.definitions, resources);
     if (group.edit !== undefined) {
       this.context = { ...this.context, newAddresses: newAddressesOf(group) };
       const proven = resolveGroup(group.edit.proven, this.context.node).resources;
       this.changes.recallProbes(proven, resources);
     }
-    this.stepRun({ kind: 'edit', resources, restarts: policyOf(definition).restarts }, now);
+    const { restarts } = policyOf(definition);
+    this.stepRun({ kind: 'edit', resources, restarts, isProven: !isUnproven(group) }, now);
   }
 
   private reload(resource: string, orderId: number): void {
-    const { state = 'stopped' } = this.run.resources().find(({ name }) => name === resource) ?? {};
+    const { state = 'stopped' } =
+      this.resources.states().find(({ name }) => name === resource) ?? {};
     if (state === 'started') {
       this.effects.push({ kind: 'reload', orderId, ...this.subjectOf(resource) });
       return;
@@ -473,9 +483,11 @@ export class OwnedGroup extends Part<keyof Node> {
   }
 
   private beginFlush(now: Millis): void {
-    const leftOut = this.run
-      .resources()
-      .flatMap(({ name, state, unmanaged }) => (unmanaged || state !== 'started' ? name : []));
+    const leftOut = this.resources
+      .states()
+      .flatMap(({ name, state, unmanaged, isOptional }) =>
+        isOptional || unmanaged || state !== 'started' ? name : [],
+      );
     this.effects.push(...this.plannedStop.beginFlush(this.context, leftOut, now));
   }
 
@@ -499,7 +511,7 @@ export class OwnedGroup extends Part<keyof Node> {
 
   /** A dark owner whose daemon stalls does not fall silent. Its kernel then answers for the address. */
   private probeAddresses(): void {
-    if (this.shortWaitEndMs === null || this.run.mayBeSeen || !this.run.runs) return;
+    if (this.shortWaitEndMs === null || this.run.situation.mayBeSeen || !this.run.runs) return;
     const timeoutMs = this.node.config.timeouts.shortWaitMs / 2;
     this.effects.push({ kind: 'probe-addresses', context: this.context, timeoutMs });
   }
@@ -508,46 +520,13 @@ export class OwnedGroup extends Part<keyof Node> {
     const { serveUntilMs, downByMs } = event;
     const { state, awaitsDaemon, isExtended, isRepairing, dispensable, idle, changed } =
       event.handover;
-    this.adoption = 'running';
+    const adopts = { canFreeze: event.canFreeze === true };
     this.awaitsDaemon = awaitsDaemon;
-    this.stepRun({ kind: 'begin', adopts: true, dispensable, idle, changed }, now);
+    this.stepRun({ kind: 'begin', adopts, dispensable, idle, changed }, now);
     this.stepRun({ kind: 'unmanaged', resources: state.unmanaged }, now);
     const inherited = { epoch: state.epoch, serveUntilMs, downByMs, isExtended };
-    if (event.canFreeze) this.inheritedFreeze = 'possible';
     if (now >= serveUntilMs || isRepairing) this.lapse(now);
     else this.effects.push({ kind: 'lease', event: { kind: 'inherit', ...inherited } });
-  }
-
-  /** Returns the event that the run gets in place of this one. */
-  private duringAdoption(event: RunEvent): RunEvent {
-    if (event.kind === 'stop') this.adoption = 'stopping';
-    if (isPostponed(event)) {
-      this.afterAdoption.push(event);
-      return { kind: 'deadline' };
-    }
-    const judged = judgeAdoption(event, this.run.resources(), this.inheritedFreeze);
-    return judged.kind === 'failed' ? this.failAdoption(judged.why) : judged;
-  }
-
-  private failAdoption(why: string): RunEvent {
-    const { group } = this.ownership;
-    const failure = { code: OWNER_RESTARTED, detail: `the new daemon could not adopt it: ${why}` };
-    this.adoption = 'failed';
-    this.isReadyForRestart = false;
-    this.effects.push(
-      { kind: 'tear-down', ...this.ownership },
-      log('warn', 'the group needs a new start', { group, ...failure }),
-      report({ kind: 'takeover-failed', ...this.guard, ...failure }),
-    );
-    return { kind: 'lease', state: 'lost', adoptionFailure: failure.detail };
-  }
-
-  private endAdoption(): void {
-    this.adoption = null;
-    this.effects.push(
-      { kind: 'handover', ...this.ownership, handover: null },
-      log('info', 'the group was adopted from the earlier daemon', this.ownership),
-    );
   }
 
   /** After a short lapse, a restart may still get its extension. Without that, the leader would move the group. */
@@ -569,7 +548,7 @@ export class OwnedGroup extends Part<keyof Node> {
     const staysFrozen = freezes && this.isOnlySuspended;
     // The next daemon takes a repair for a lapse, and a lapse would cost the group its extension.
     const isRepairing = freezes && !isExtended && this.isOnlyRepairing;
-    const isWhole = this.isCompletelyUp || isRepairing || this.run.lacksOnlyTrials;
+    const isWhole = this.isCompletelyUp || isRepairing || restsAfterFailure(this.run.situation);
     const servesOn = (isExtended || (awaitsDaemon && comesBackInTime(this.node))) && isWhole;
     const hasTime = restartWithinMs !== null && lease.remainingMs(now) > restartWithinMs / 2;
     this.isReadyForRestart = staysFrozen
@@ -583,10 +562,11 @@ export class OwnedGroup extends Part<keyof Node> {
       return;
     }
     const { unmanaged } = this;
-    const spared = this.sparedResources;
+    const unproven = this.changes.unprovenNames;
+    const lists = { ...this.resources.inheritance, ...(unproven.length > 0 && { unproven }) };
     const isSame =
       !this.isHandoverStale &&
-      SPARED_LISTS.every((list) => isEqual(spared[list], before?.[list])) &&
+      HANDOVER_LISTS.every((list) => isEqual(lists[list], before?.[list])) &&
       before?.isExtended === isExtended &&
       (before.isRepairing === true) === isRepairing &&
       before.state.unmanaged.join() === unmanaged.join();
@@ -600,28 +580,13 @@ export class OwnedGroup extends Part<keyof Node> {
       nodeNumber,
       ...(volumeDirectories && { volumeDirectories }),
       state: { ...this.state, definition, unmanaged },
-      ...spared,
+      ...lists,
       awaitsDaemon,
       isExtended,
       ...(isRepairing && { isRepairing }),
     };
     const { handover, ownership } = this;
     this.effects.push({ kind: 'handover', ...ownership, handover, ...(freezes && { freezes }) });
-  }
-
-  /** The lists of a handover that are not empty. */
-  private get sparedResources(): Pick<Handover, (typeof SPARED_LISTS)[number]> {
-    const { idle, changed } = this.run;
-    const unproven = this.changes.unprovenNames;
-    const dispensable = this.run
-      .resources()
-      .flatMap(({ name, isDispensable }) => (isDispensable ? name : []));
-    return {
-      ...(dispensable.length > 0 && { dispensable }),
-      ...(idle.length > 0 && { idle }),
-      ...(changed.length > 0 && { changed }),
-      ...(unproven.length > 0 && { unproven }),
-    };
   }
 
   /** waiting | lapsed -> covered, or covered -> lapsed. If a pause delays the soft step, the hard one waits too. */
@@ -644,10 +609,6 @@ export class OwnedGroup extends Part<keyof Node> {
     const rule = this.lapseRule;
     this.cover = { kind: 'lapsed', sinceMs: now, rule, hasGrace: false };
     this.effects.push(log('warn', `the lease of ${this.ownership.group} has lapsed`));
-    if (this.isAdopting && this.inheritedFreeze !== 'impossible') {
-      this.inheritedFreeze = rule.isDiskFenced ? 'frozen' : 'impossible';
-      if (rule.isDiskFenced) this.effects.push({ kind: 'freeze', ...this.ownership });
-    }
     this.stepRun({ kind: 'lease', state: 'suspend', isDiskFenced: rule.isDiskFenced }, now);
   }
 
@@ -657,12 +618,7 @@ export class OwnedGroup extends Part<keyof Node> {
   }
 
   private stepRun(event: RunEvent, now: Millis): void {
-    const told = this.isAdopting ? this.duringAdoption(event) : event;
-    const waitsToStop = this.adoption === 'stopping';
-    for (const effect of this.run.step(told, now)) this.followRun(effect, now);
-    if (this.adoption === null)
-      for (const postponed of this.afterAdoption.splice(0)) this.stepRun(postponed, now);
-    if (waitsToStop && this.adoption === null) this.stepRun({ kind: 'stop' }, now);
+    for (const effect of this.resources.step(event, now)) this.followRun(effect, now);
     if (this.run.suspended && this.run.silent) this.beginGrace();
     this.updateReport();
   }
@@ -683,7 +639,7 @@ export class OwnedGroup extends Part<keyof Node> {
   }
 
   private updateReport(): void {
-    const byName = new Map(this.run.resources().map((resource) => [resource.name, resource]));
+    const byName = new Map(this.resources.states().map((resource) => [resource.name, resource]));
     // A group that stops takes no new resource.
     const absent = { type: '', state: 'stopped', code: null, unmanaged: false } as const;
     const resources = this.reportedNames.map((name) => byName.get(name) ?? { name, ...absent });
@@ -702,41 +658,41 @@ export class OwnedGroup extends Part<keyof Node> {
         effects.push({ kind: 'redefine', context: this.context });
         break;
       case 'adopted':
-        if (this.isAdopting) this.endAdoption();
+        effects.push(
+          { kind: 'handover', ...ownership, handover: null },
+          log('info', 'the group was adopted from the earlier daemon', ownership),
+        );
+        break;
+      case 'adoption-failed': {
+        const facts = { group: ownership.group, code: OWNER_RESTARTED, detail: effect.detail };
+        this.isReadyForRestart = false;
+        effects.push(
+          { kind: 'tear-down', ...ownership },
+          log('warn', 'the group needs a new start', facts),
+        );
+        break;
+      }
+      case 'freeze':
+        effects.push({ kind: 'freeze', ...ownership });
         break;
       case 'notice':
         effects.push(log('warn', effect.detail, ownership));
         break;
+      case 'adopt':
+        effects.push({
+          kind: 'adopt',
+          timeoutMs: effect.timeoutMs,
+          ...this.subjectOf(effect.resource),
+        });
+        break;
       case 'act':
+        this.act(effect);
+        break;
       case 'watch': {
         // A new watch begins without a complaint.
-        if (effect.kind === 'watch') this.forgetMonitor(effect.resource);
-        const subject = this.subjectOf(effect.resource);
-        const trial = effect.kind === 'watch' ? this.changes.trialOf(effect.resource) : undefined;
-        const isRemoved =
-          this.inheritedFreeze === 'frozen' && classOf(subject.definition) === 'address';
-        const adopts = this.adoption !== null && !isRemoved;
-        if (adopts && effect.kind === 'act' && effect.verb === 'start') {
-          effects.push({
-            kind: 'adopt',
-            timeoutMs: adoptionTimeoutMs(effect.timeoutMs),
-            ...subject,
-          });
-        } else if (
-          effect.kind === 'act' &&
-          (effect.verb === 'start' || effect.verb === 'prepare')
-        ) {
-          const definition = this.changes.forStart(subject.definition);
-          effects.push({ ...effect, ...subject, definition });
-        } else effects.push({ ...effect, ...subject, ...(trial && { trial }) });
-        // Only a renewal opens the packet filter for an address that starts in the middle of an epoch.
-        const isStart = effect.kind === 'act' && effect.verb === 'start' && !adopts;
-        if (
-          isStart &&
-          this.committed?.phase === 'serving' &&
-          classOf(subject.definition) === 'address'
-        )
-          effects.push({ kind: 'lease', event: { kind: 'due' } });
+        this.forgetMonitor(effect.resource);
+        const trial = this.changes.trialOf(effect.resource);
+        effects.push({ ...effect, ...this.subjectOf(effect.resource), ...(trial && { trial }) });
         break;
       }
       case 'check-writes':
@@ -750,8 +706,7 @@ export class OwnedGroup extends Part<keyof Node> {
         effects.push({ ...effect, group: ownership.group });
         break;
       case 'propose':
-        // An agent may not find a resource that it has not adopted. Then only the guardian can prove the stop.
-        if (this.adoption !== 'failed') this.propose(effect.command, now);
+        this.propose(effect.command, now);
         break;
       case 'state':
         effects.push({ kind: 'local', ...ownership, state: effect.phase, detail: effect.detail });
@@ -763,6 +718,21 @@ export class OwnedGroup extends Part<keyof Node> {
         if (effect.verb === 'begin') this.beginLease();
         else this.endLease();
     }
+  }
+
+  private act(effect: OfKind<RunEffect, 'act'>): void {
+    const { verb, resource } = effect;
+    const subject = this.subjectOf(resource);
+    const isStart = verb === 'start' || verb === 'prepare';
+    const definition = isStart ? this.changes.forStart(subject.definition) : subject.definition;
+    this.effects.push({ ...effect, ...subject, definition });
+    // Only a renewal opens the packet filter for an address that starts in the middle of an epoch.
+    if (
+      verb === 'start' &&
+      classOf(definition) === 'address' &&
+      this.committed?.phase === 'serving'
+    )
+      this.effects.push({ kind: 'lease', event: { kind: 'due' } });
   }
 
   /** A clean stop of the group says nothing about an optional resource, which may have been killed. */

@@ -84,7 +84,7 @@ export function stalledAmong(
   return resources.filter(
     (resource) =>
       !resource.unmanaged &&
-      !resource.isDispensable &&
+      !resource.isOptional &&
       (health.get(resource.name)?.isStalled || isSlowTakeover(resource)),
   );
 }

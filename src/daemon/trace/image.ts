@@ -32,10 +32,18 @@ import { Progress } from '../../raft/progress.ts';
 import { Engagement } from '../../raft/witness/engagement.ts';
 import { WitnessProxy } from '../../raft/witness/proxy.ts';
 import { WriteQueue } from '../../raft/write-queue.ts';
+import { Action } from '../../resources/run/action.ts';
+import { Adoption } from '../../resources/run/adoption.ts';
+import { Change } from '../../resources/run/change.ts';
+import { GroupResources } from '../../resources/run/group-resources.ts';
 import { GroupRun } from '../../resources/run/group-run.ts';
 import { Kills } from '../../resources/run/kills.ts';
 import { RepairBudget } from '../../resources/run/repair-budget.ts';
+import { Retry } from '../../resources/run/retry.ts';
 import { Slots } from '../../resources/run/run-slots.ts';
+import { StorageProof } from '../../resources/run/storage-proof.ts';
+import { Supervised } from '../../resources/run/supervised.ts';
+import { Supervisor } from '../../resources/run/supervisor.ts';
 import { MemberRun } from '../../volume/member-run.ts';
 import { Deference } from '../consensus/deference.ts';
 import { EarlyElection } from '../consensus/early-election.ts';
@@ -118,7 +126,15 @@ const CLASSES: Readonly<Record<string, { readonly prototype: object }>> = {
   LocalGroups,
   OwnedGroup,
   PlannedStop,
+  GroupResources,
   GroupRun,
+  Action,
+  Adoption,
+  Change,
+  Retry,
+  StorageProof,
+  Supervised,
+  Supervisor,
   Slots,
   NodeLease,
   LeaseHolder,

@@ -10,7 +10,7 @@
  * - A renewal moves only the deadline of the epochs that it names.
  * - It never registers an epoch that has ended.
  * - It renews no group that it has frozen, until the daemon has suspended that group too.
- * - It publishes the secret only when every address and every process is down.
+ * - It publishes the secret only when every address and every critical process is down.
  *
  * Reference: src/lease/README.md, "Ownership and lease".
  */
@@ -28,7 +28,7 @@ import {
   type RegisteredGroup as Registration,
   type ToGuardian,
 } from './messages.ts';
-import { isVital, silences, timeOf, undoEssential, undoRest } from './undo-steps.ts';
+import { isVital, silences, timeOf, undoEssential, undoOptional, undoRest } from './undo-steps.ts';
 
 type Renew = Extract<ToGuardian, { kind: 'renew' }>;
 type Frozen = Extract<ToGuardian, { kind: 'frozen' }>;
@@ -267,6 +267,7 @@ export class Guardian {
     const { clock, filter, log, undo } = this.#options;
     log(`freezing ${group} epoch ${epoch}`);
     const undone = [...teardown.filter(silences), ...steps].map(undo);
+    this.#endOptional({ group, teardown });
     const isFrozen = await Promise.all([...undone, filter.suspend(addresses)]).then(
       () => true,
       (error: unknown) => void log(`${group} cannot be frozen: ${String(error)}`),
@@ -430,10 +431,9 @@ export class Guardian {
     const { group, epoch } = registration;
     this.#options.log(`tearing down ${group} epoch ${epoch}`);
     const undo = (item: Teardown) => this.#options.undo(item).then(() => void left.delete(item));
-    const failures = await undoEssential(registration.teardown, {
-      clock: this.#options.clock,
-      undo,
-    });
+    const essential = undoEssential(registration.teardown, { clock: this.#options.clock, undo });
+    this.#endOptional(registration);
+    const failures = await essential;
     for (const item of left.keys()) left.set(item, 0);
     if (left.size === 0) this.#overdue.delete(`${group}/${epoch}`);
     if (failures.length === 0) this.#publish(registration);
@@ -442,6 +442,13 @@ export class Guardian {
     for (const failure of all) this.#options.log(`${group}: ${failure}`);
     if (all.length === 0) this.#forget(group);
     this.#options.tell({ kind: 'torn-down', group, epoch, failures: all });
+  }
+
+  #endOptional({ group, teardown }: Pick<Registration, 'group' | 'teardown'>): void {
+    this.#inBackground(`optional resources of ${group}`, async () => {
+      for (const { item, reason } of await undoOptional(teardown, this.#options))
+        this.#options.log(`${group}: ${item.kind} of an optional resource: ${reason}`);
+    });
   }
 
   /**

@@ -16,7 +16,7 @@ import {
 } from '../../linux/process/process.ts';
 import type { Teardown } from '../../linux/teardown.ts';
 import type { RegisteredGroup } from './messages.ts';
-import { undoEssential, undoRest } from './undo-steps.ts';
+import { undoEssential, undoOptional, undoRest } from './undo-steps.ts';
 
 export type LeftOverGroup = Pick<RegisteredGroup, 'group' | 'epoch' | 'teardown'>;
 
@@ -170,7 +170,7 @@ async function endTeardown(first: LeftOver, options: UndoLeftOverOptions): Promi
   let whole = true;
   const attempt = (name: string, item: Teardown) =>
     undo(clusterId, item).catch((error: unknown) => {
-      whole = false;
+      whole &&= item.isOptional === true;
       log(`${name}: ${item.kind}: ${String(error)}`);
     });
   for (const table of volumes) await attempt(table, { kind: 'suspend-volume', table });
@@ -183,8 +183,11 @@ async function endTeardown(first: LeftOver, options: UndoLeftOverOptions): Promi
     log(`left over of ${group} epoch ${epoch}: ${item.kind}`);
     return attempt(group, item);
   };
-  await undoEssential([...owners.keys()], { clock, undo: once });
-  await undoRest([...owners.keys()], { clock, undo: once });
+  const [steps, ports] = [[...owners.keys()], { clock, undo: once }];
+  await Promise.all([
+    undoEssential(steps, ports).then(() => undoRest(steps, ports)),
+    undoOptional(steps, ports),
+  ]);
   if (whole) rmSync(path, { force: true });
   return whole;
 }

@@ -9,7 +9,7 @@ import type { RegisteredVolume, ToGuardian } from './messages.ts';
 type Check = (value: unknown) => boolean;
 /** A check for each field of each kind. The compiler finds a missing one. */
 type Kinds<T extends { kind: string }> = {
-  [One in T as One['kind']]: Record<Exclude<keyof One, 'kind' | 'isFenced'>, Check>;
+  [One in T as One['kind']]: Record<Exclude<keyof One, 'kind' | 'isFenced' | 'isOptional'>, Check>;
 };
 
 const text: Check = (value) => typeof value === 'string';

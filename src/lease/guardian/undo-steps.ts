@@ -1,4 +1,4 @@
-/** Runs the steps of a teardown: first those that the proof waits for, and then the rest. */
+/** Runs the steps of a teardown: first those that the proof waits for, and then the rest. Optional ones run beside. */
 import type { Clock } from '../../lib/clock.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { withDeadline } from '../../linux/deadline.ts';
@@ -19,7 +19,8 @@ const NEXT_STEP_AFTER_MS: Millis = 2_000;
  * The steps that the proof waits for. The others can be slow, and what they remove is harmless: a mount or map of a
  * fenced disk, a device without an address, a drop-in of a stopped unit.
  */
-const isEssential = ({ kind }: Teardown) =>
+const isEssential = ({ kind, isOptional }: Teardown) =>
+  isOptional !== true &&
   kind !== 'unmount-lazily' &&
   kind !== 'remove-maps' &&
   kind !== 'delete-link' &&
@@ -51,12 +52,25 @@ export function undoEssential(
   return undoInOrder(essential, ATTEMPTS, ports);
 }
 
+/** Tries each step of the optional applications once. A repetition could hit their next start. */
+export function undoOptional(
+  items: readonly Teardown[],
+  ports: Ports,
+): Promise<readonly UndoFailure[]> {
+  const optional = items.filter(({ isOptional }) => isOptional === true);
+  return undoInOrder(
+    optional.toSorted((a, b) => rankOf(a) - rankOf(b)),
+    1,
+    ports,
+  );
+}
+
 /** Tries each of the other steps once. */
 export function undoRest(
   items: readonly Teardown[],
   ports: Ports,
 ): Promise<readonly UndoFailure[]> {
-  const rest = items.filter((item) => !isEssential(item));
+  const rest = items.filter((item) => !isEssential(item) && item.isOptional !== true);
   return undoInOrder(rest, 1, ports);
 }
 

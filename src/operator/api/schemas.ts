@@ -69,6 +69,9 @@ const memberStatus = fields({
     .optional()
     .describe('how often its lease has lapsed since its daemon started, and the last lapse'),
   clash: text.optional().describe('which other member has its name at the storage'),
+  leftovers: list(fields({ group: name, resource: name }))
+    .optional()
+    .describe('optional resources that could not be stopped there, and may still run'),
   waits: text.describe('on the leader: why it does not have its requested role yet, or empty'),
   self: z.boolean(),
   leader: z.boolean(),
@@ -194,7 +197,12 @@ const groupStatus = fields({
   pending: z.boolean().optional().describe('a new definition waits until the group has stopped'),
   edit: fields({ failure: resourceFailureSchema.nullable() })
     .optional()
-    .describe('its owner is changing it in place, or a resource fails with its new definition'),
+    .describe('its owner is changing it in place; it retries a `failure` that no rollback can end'),
+  failedEdit: state.failedEditSchema
+    .optional()
+    .describe(
+      'its last edit has failed; without a `failure`, the group has lost its owner during it',
+    ),
   orders: table(state.resourceOrderSchema)
     .optional()
     .describe('by resource: the last restart or reload that was asked for in this epoch'),

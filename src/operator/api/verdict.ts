@@ -29,6 +29,7 @@ export function verdictOf(status: Facts): Verdict {
         ? about('node', node)(`${node} gets no disk: ${clash}`, 'problems INITIATOR_CLASH')
         : [],
     ),
+    ...members.flatMap(leftoverAlerts),
     ...linkAlerts(status),
     ...witnessAlerts(status),
     ...clusterAlerts(status),
@@ -107,6 +108,13 @@ function nodeAlerts(
   if (state !== 'alive') return alert(`${lost}${node} ${is}`, `why ${node}`);
   if (reboot !== undefined) return alert(`${node} is ${reboot} for a reboot`, `reboot ${node}`);
   return mode === 'online' ? [] : alert(`${node} is in ${mode}`, `online ${node}`);
+}
+
+function leftoverAlerts({ node, leftovers = [] }: MemberStatus): Alert[] {
+  return leftovers.flatMap(({ group, resource }) => {
+    const text = `${resource} of ${group} has not stopped, and may still run on ${node}`;
+    return about('node', node)(text, 'problems RESOURCE_LEFT_RUNNING');
+  });
 }
 
 /** One alert for each interconnect. The links of a dead node do not count. */
@@ -335,8 +343,8 @@ function groupAlerts(status: GroupStatus, { members, volumes, mode: clusterMode 
     ...unusual,
     ...(status.edit?.failure
       ? alert(
-          `the new definition of ${group} fails for ${status.edit.failure.resource}: ${status.edit.failure.code}`,
-          `apply --rollback ${group}`,
+          `the edit of ${group} fails for ${status.edit.failure.resource}: ${status.edit.failure.code}`,
+          'problems EDIT_FAILED',
         )
       : []),
     ...(status.mayBeUnreachable

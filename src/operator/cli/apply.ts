@@ -107,12 +107,13 @@ async function make(
   if (!context.json) context.print(renderChanges(terminal, asked));
   if (dryRun) return printResult(context, asked, []);
   const gone = changes.filter(({ subject, what }) => subject === 'group' && what === 'delete');
+  const edited = changes.flatMap(({ name, edit }) => (edit === undefined ? [] : name));
   const follows = groups.filter((group) => !unready.includes(group));
   const next = unready.map(
     (group) => `${group} waits for its mirror; next: holdfast mirror create ${group}`,
   );
   const goal: Goal = (status) => [
-    ...groupsFollowFile(follows)(status),
+    ...groupsFollowFile(follows, edited)(status),
     ...groupsVanish(gone.map(({ name }) => name))(status),
   ];
   if (changes.length === 0) {

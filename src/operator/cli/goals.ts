@@ -1,7 +1,7 @@
 /** Says how far each group and volume has followed an order. `await-result.ts` waits for these goals. */
 import { failureText } from '../../cluster/apply-edits.ts';
 import type { Mode, ResourceFailure, ResourceVerb } from '../../cluster/command.ts';
-import { STORAGE_TYPES } from '../../cluster/edit.ts';
+import { STORAGE_TYPES } from '../../cluster/definition.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { ClusterStatus, GroupStatus, OrderAnswer, VolumeStatus } from '../api/operator.ts';
 import { awaitedCopyText, isCatchingUp, mirrorText, unequalLegs } from '../explain/mirror-text.ts';
@@ -79,8 +79,8 @@ function overtaken(name: string, text: string): Progress {
   return { name, state: 'overtaken', text };
 }
 
-/** As `groupsSettle`, and each owner has carried out the new definition. */
-export function groupsFollowFile(names: readonly string[]): Goal {
+/** As `groupsSettle`, and each owner has carried out the new definition. This command has edited the `changed` ones. */
+export function groupsFollowFile(names: readonly string[], changed: readonly string[] = []): Goal {
   return (status) =>
     status.groups
       .filter(({ group }) => names.includes(group))
@@ -91,17 +91,38 @@ export function groupsFollowFile(names: readonly string[]): Goal {
             name,
             `${name} starts when its mirror exists: \`holdfast mirror create ${name}\``,
           );
-        if (edit === undefined || phase !== 'serving') return settles(status, group);
-        if (edit.failure === null)
-          return waits(
-            group,
-            `${name}: ${stepsOf(group) || `${group.owner} checks that the new definition works`}`,
-          );
-        const remedy = `correct the file, or run \`holdfast apply --rollback ${name}\``;
-        const rest = group.served ? `${name} is still served` : `${name} is not served`;
-        const text = `${failureText(edit.failure)}\n    ${rest}, and keeps the new definition; ${remedy}`;
-        return { name, state: 'failed', text };
+        const failed = changed.includes(name) && !group.pending ? group.failedEdit : undefined;
+        if (edit?.failure && phase === 'serving') {
+          const outlook = `${name} is ${group.served ? 'still' : 'not'} served, and its owner retries the change`;
+          return { name, state: 'failed', text: `${failureText(edit.failure)}\n    ${outlook}` };
+        }
+        const step = failed
+          ? 'returns to the previous definition'
+          : 'checks that the new definition works';
+        const progress =
+          edit === undefined || phase !== 'serving'
+            ? settles(status, group)
+            : waits(group, `${name}: ${stepsOf(group) || `${group.owner} ${step}`}`);
+        // The command fails only when the group is back, so that it can say so.
+        if (failed === undefined || progress.state === 'waiting') return progress;
+        return {
+          name,
+          state: 'failed',
+          text: `${failedEditText(name, failed)}\n    ${progress.text}`,
+        };
       });
+}
+
+function failedEditText(
+  name: string,
+  { failure, isRolledBack }: NonNullable<GroupStatus['failedEdit']>,
+): string {
+  if (failure === null)
+    return `${name} has lost its owner during the edit, so the edit is rolled back; repeat the command`;
+  const outcome = isRolledBack
+    ? `the edit is rolled back, and ${name} has its previous resources again`
+    : `${name} keeps the new definition, and Holdfast retries ${failure.resource}, which is not critical`;
+  return `${failureText(failure)}\n    ${outcome}`;
 }
 
 /**

@@ -6,7 +6,7 @@ import type { ClusterState } from '../../cluster/state.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { RestartAnswer } from '../api/operator.ts';
 import { awaitResult, type WaitOptions } from './await-result.ts';
-import { type CommandContext, printResult, stateOf } from './command.ts';
+import { type CommandContext, printResult, stateOf, statusOf } from './command.ts';
 import { confirm } from './confirm.ts';
 import type { ExitCode } from './exit-codes.ts';
 import { groupRestarts, groupStarts, groupStops } from './goals.ts';
@@ -35,12 +35,13 @@ function dependentsTexts(state: ClusterState, group: string, until: string): Lin
 }
 
 /** A stop succeeds without an optional resource that cannot be stopped. */
-async function warnOfAbandoned(context: CommandContext, group: string): Promise<void> {
-  const { abandoned = {} } = groupOf(await stateOf(context), group) ?? {};
-  for (const [resource, { node }] of Object.entries(abandoned))
-    context.notice(
-      `${resource} could not be stopped, and may still run on ${node}. Stop it by hand there.`,
-    );
+async function warnOfLeftovers(context: CommandContext, group: string): Promise<void> {
+  for (const { node, leftovers = [] } of (await statusOf(context)).data.members) {
+    for (const { resource } of leftovers.filter((leftover) => leftover.group === group))
+      context.notice(
+        `${resource} has not stopped, and may still run on ${node}. Stop it by hand there.`,
+      );
+  }
 }
 
 export async function start(
@@ -62,7 +63,7 @@ export async function stop(
   for (const text of dependentsTexts(await stateOf(context), group, `${group} runs`))
     context.notice(text);
   const results = await awaitResult(context, options, groupStops(group), 0);
-  if (options.wait) await warnOfAbandoned(context, group);
+  if (options.wait) await warnOfLeftovers(context, group);
   return printResult(context, answer, [
     ...orAccepted(results, group, 'stop'),
     `it stays stopped, also after a reboot, until you run \`holdfast start ${group}\``,
@@ -109,7 +110,7 @@ export async function deleteGroup(
   // A graceful stop may take longer than one request to the daemon may last.
   await context.client.post(pathOf(group, 'stop'), {});
   await awaitResult(context, { wait: true, timeout }, groupStops(group), 0);
-  await warnOfAbandoned(context, group);
+  await warnOfLeftovers(context, group);
   const answer = await context.client.post(pathOf(group, 'delete'), {});
   return printResult(context, answer, [
     `${group} is deleted; the data on its disks are not touched`,

@@ -91,6 +91,7 @@ export function whyGroup(
     ...unwell(group)
       .slice(group.why === '' && !group.unsafeRestart ? 1 : 0)
       .map(now),
+    ...lastRollback(group).map(now),
     ...lapsesOf(status, group.owner),
     ...(group.mode === 'standby' ? stopOrder(own) : unusualMode(name, group.mode, own)),
     ...unusualMode('The whole cluster', status.mode, ofCluster),
@@ -114,19 +115,27 @@ const volumesOf = ({ volumes = [] }: ClusterStatus, group: GroupStatus) =>
 /** The problem code with which the planner waits. */
 const waitOf = ({ why }: GroupStatus) => /^([A-Z_]+): /.exec(why)?.[1];
 
-/** With these codes, a resource waits for an operator. */
-const NOT_RETRIED: readonly unknown[] = ['MOUNT_ADOPTED', 'RESOURCE_ABANDONED'];
-
 function unwell({ served, resources, edit }: GroupStatus): readonly string[] {
   const conditions = resources
     .filter(({ code, detail }) => served && (code ?? detail))
     .map((resource) => {
-      const isRetried = resource.state === 'failed' && !NOT_RETRIED.includes(resource.code);
+      const isRetried = resource.state === 'failed' && resource.code !== 'MOUNT_ADOPTED';
       const outlook = isRetried ? ' Holdfast retries it, and the rest of the group runs on.' : '';
       return `${resource.resource} is ${conditionText(resource)}.${outlook}`;
     });
-  if (!served || !edit?.failure) return conditions;
-  return [...conditions, `Its new definition fails for ${failureText(edit.failure)}.`];
+  if (served && edit?.failure)
+    return [...conditions, `Its edit fails for ${failureText(edit.failure)}.`];
+  return conditions;
+}
+
+function lastRollback({ failedEdit }: GroupStatus): readonly string[] {
+  if (failedEdit?.isRolledBack !== true) return [];
+  const { revision, failure } = failedEdit;
+  const cause =
+    failure === null
+      ? 'the group lost its owner meanwhile'
+      : `it failed for ${failureText(failure)}`;
+  return [`Its last edit, revision ${revision}, was rolled back, because ${cause}.`];
 }
 
 function servedAnswer(status: ClusterStatus, own: History, group: GroupStatus): readonly string[] {

@@ -3,6 +3,7 @@
  * and tied to the lease. Any other OCF agent runs as it is.
  */
 
+import { whyNeverTwice } from '../../config/optional.ts';
 import { mapValues } from '../../lib/map.ts';
 import { isLoopback } from '../../resources/values.ts';
 import { isFalse, millisOf, type Primitive } from './cib.ts';
@@ -30,6 +31,9 @@ type Surroundings = {
 export function translatePrimitive(primitive: Primitive, around: Surroundings): Translation {
   const translated = translateAgent(primitive, around);
   if (!isFalse(primitive.meta['critical'])) return translated;
+  const { type, agent } = translated.resource;
+  const why = whyNeverTwice(String(type), agent);
+  if (why !== null) return { ...translated, dropped: [...translated.dropped, 'critical'] };
   return { ...translated, resource: { ...translated.resource, critical: false } };
 }
 

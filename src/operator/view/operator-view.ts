@@ -56,7 +56,7 @@ import type { Metrics } from '../metrics/metrics.ts';
 import { changeInterconnect } from './interconnect-change.ts';
 import { checkInterconnects, MirrorCommands } from './mirror-commands.ts';
 import { eventsOf } from './observe.ts';
-import { clusterStatus } from './status.ts';
+import { clusterStatus, groupsThatAreDown } from './status.ts';
 import { refuseResourceRestart, refuseUnsafeChanges } from './unsafe-changes.ts';
 import { witnessStatus } from './witness-status.ts';
 
@@ -400,7 +400,9 @@ export class OperatorView implements Daemon {
   readonly apply: Daemon['apply'] = async (request, by) => {
     for (const own of Object.values(request.addresses ?? {}))
       Object.values(own).forEach(parseAddress);
-    const planned = changesFor(this.#state, request, by);
+    const editsAny = request.groups.some(({ group }) => groupOf(this.#state, group) !== null);
+    const down = editsAny ? groupsThatAreDown(this.#runtime) : [];
+    const planned = changesFor(this.#state, request, by, down);
     await this.#refuseImpossible(planned);
     await refuseUnsafeChanges(this.#runtime, planned);
     for (const { definitions } of planned)

@@ -4,8 +4,8 @@
  * The event loop waits meanwhile. So each list is indexed once (`GroupFacts`), and never searched for each group.
  */
 
+import { optionalIn } from '../../cluster/critical.ts';
 import type { Member } from '../../cluster/definition.ts';
-import { optionalIn } from '../../cluster/edit.ts';
 import { clashFor, clashOf } from '../../cluster/initiators.ts';
 import { mirrorObjection } from '../../cluster/mirror.ts';
 import { allowsNode, policyOf } from '../../cluster/policy.ts';
@@ -104,6 +104,12 @@ export function clusterStatus(runtime: Runtime, version: string): ClusterStatus 
   return { verdict: verdictOf(status), ...status };
 }
 
+/** The groups that have an owner and are not served, as this node sees them. */
+export function groupsThatAreDown(runtime: Runtime): readonly GroupId[] {
+  const { groups } = clusterStatus(runtime, '');
+  return groups.flatMap(({ group, owner, served }) => (owner === null || served ? [] : group));
+}
+
 /** One line for the service manager: "follower, leader node2; serves ledger". */
 export function serviceSummary(driver: NodeContext): string {
   const { raft, replica, config, groups } = driver;
@@ -150,7 +156,7 @@ function noMajority(configuration: Configuration, alive: (node: NodeId) => boole
 }
 
 function memberStatus(
-  { driver, world }: Runtime,
+  { driver, world, leftovers }: Runtime,
   { view, raft, version }: { readonly view: View; readonly raft: RaftStatus; version: string },
   member: Member,
 ): MemberStatus {
@@ -173,8 +179,10 @@ function memberStatus(
   const [release = null] = links
     .toSorted((a, b) => (a.silentMs ?? Infinity) - (b.silentMs ?? Infinity))
     .flatMap(({ interconnect }) => world.mesh.greeting?.(node, interconnect)?.release ?? []);
+  const left = self ? leftovers.list() : (seen?.leftovers ?? []);
   return {
     ...member,
+    ...(left.length > 0 && state === 'alive' && { leftovers: left }),
     reboot: driver.replica.state.members[node]?.reboot?.step,
     mode: driver.replica.state.members[node]?.mode ?? 'online',
     role: driver.replica.state.members[node]?.role ?? 'voter',
@@ -340,7 +348,7 @@ function groupStatus(facts: GroupFacts, group: GroupState): GroupStatus {
       state: facts.local.get(name)?.state ?? 'stopped',
       epoch: owned?.run.epoch ?? 0,
       leaseRemainingMs: isCovered ? driver.lease.remainingMs(now) : null,
-      resources: (owned?.run.resources() ?? []).map((resource) => ({
+      resources: (owned?.resources.states() ?? []).map((resource) => ({
         resource: resource.name,
         type: resource.type,
         state: resource.state,
@@ -354,6 +362,7 @@ function groupStatus(facts: GroupFacts, group: GroupState): GroupStatus {
     locationPreference: group.locationPreference,
     ...(group.pending && { pending: true }),
     ...(group.edit && group.owner !== null && { edit: { failure: group.edit.failure } }),
+    ...(group.failedEdit && { failedEdit: group.failedEdit }),
     ...(group.orders && group.owner !== null && { orders: group.orders }),
     ...(disarmed && { disarmed }),
     ...(extension && { extension }),

@@ -5,9 +5,9 @@
 import { dependentsOf } from '../../cluster/apply-edits.ts';
 import { KINDS } from '../../cluster/claims/kinds.ts';
 import { claimsIn } from '../../cluster/claims/rule.ts';
+import { optionalIn } from '../../cluster/critical.ts';
 import { servicesOf } from '../../cluster/data-past.ts';
 import type { GroupDefinition, ResourceDefinition } from '../../cluster/definition.ts';
-import { optionalIn } from '../../cluster/edit.ts';
 import { groupOf } from '../../cluster/queries.ts';
 import type { ClusterState, GroupState } from '../../cluster/state.ts';
 import { runDefinition } from '../../cluster/up-to.ts';

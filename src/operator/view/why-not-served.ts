@@ -3,7 +3,7 @@
  * A follower applies the planner's rules to its own view.
  */
 import { failureText } from '../../cluster/apply-edits.ts';
-import { fatalFailureOf } from '../../cluster/edit.ts';
+import { fatalFailureOf } from '../../cluster/level-2-edits.ts';
 import { extensionOf, inMaintenance, modeOf } from '../../cluster/queries.ts';
 import type { GroupState } from '../../cluster/state.ts';
 import { runDefinition, runsUpTo } from '../../cluster/up-to.ts';
@@ -98,7 +98,7 @@ export function whyNotServed(seen: SeenGroups, group: GroupState): string {
     const { code, why } = waitForLease(owner, others);
     if (waitsForLease(report)) return `${code}: ${why}`;
   }
-  const editFailure = fatalFailureOf(group);
+  const editFailure = group.edit?.rollsBack ? group.edit.failure : fatalFailureOf(group);
   if (phase === 'serving' && !isMaintained) {
     if (isServed(seen, group)) return '';
     if (editFailure !== null) return `EDIT_FAILED: ${failureText(editFailure)}`;
@@ -131,10 +131,11 @@ function leaderWaitsWith(seen: SeenGroups, group: GroupState, code: ProblemCode)
 }
 
 function progressOf(view: View, group: GroupState): string {
-  const note = ownersReport(view, group)?.resources?.note;
-  return note === undefined
-    ? ''
-    : ` (${runDefinition(group).resources[note.at]?.name}: ${note.detail})`;
+  const { note, codes = [] } = ownersReport(view, group)?.resources ?? {};
+  if (note === undefined) return '';
+  const code = codes.find(({ at }) => at === note.at)?.code;
+  const words = [runDefinition(group).resources[note.at]?.name, code, note.detail];
+  return ` (${words.filter(Boolean).join(': ')})`;
 }
 
 function candidatesOf({ driver, view }: SeenGroups, group: GroupState): readonly Candidate[] {

@@ -5,18 +5,15 @@
  * What outlives three kills gets the gentlest answer that is safe:
  *
  * - It is left behind if it can do no harm: storage, a route, or an application whose disk the next owner fences.
- * - An optional application is *abandoned*: the log notes that it may still run here, and no later owner starts it.
- *   Until that entry is committed, it counts as the next kind. Only steps are never worth a reset (`mayStayUndone`).
  * - Another application blocks the group. The owner keeps its lease, so no other node starts the group.
  *   The machine resets only if the owner loses that lease.
  * - An address resets the machine, because it may still answer (P4).
  *
  * Compare Pacemaker's `on-fail=block` and `on-fail=fence`.
  */
-import { mayStayUndone, needsPowerFence } from '../../cluster/edit.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { MAX_KILLS } from '../../planner/stop-budget.ts';
-import { isGivenUp, type Slot, type Slots } from './run-slots.ts';
+import type { Slot, Slots } from './run-slots.ts';
 
 /** The pause between two kills of an application that blocks its group. */
 export const BLOCKED_RETRY_MS: Millis = 10_000;
@@ -27,7 +24,6 @@ const MUTE: readonly string[] = ['route', 'routing-rule'];
 const FATES = {
   left: 'it is left behind, and the next owner fences its disk',
   mute: 'it is left behind',
-  abandons: 'the group goes on without it',
   blocks: 'the group stays blocked on this node',
   resets: 'the machine is reset',
 } as const;
@@ -43,7 +39,6 @@ export class Kills {
   /** Until then, a group that is being killed waits for the applications that a fence makes harmless. */
   private waitsUntilMs: Millis = Infinity;
   private retryMs: Millis = Infinity;
-  private readonly reported = new Set<Slot>();
 
   constructor(slots: Slots, briefMs: Millis) {
     this.slots = slots;
@@ -57,18 +52,6 @@ export class Kills {
   /** An application that keeps the group on this node. */
   get blocker(): Slot | undefined {
     return this.givenUp('blocks')[0];
-  }
-
-  /** An application that must not get a second instance. The run does not end while there is one. */
-  get survivor(): Slot | undefined {
-    return this.blocker ?? this.givenUp('abandons')[0];
-  }
-
-  /** The optional applications that the run must report as abandoned now. Each is returned once. */
-  takeAbandoned(): readonly Slot[] {
-    const due = this.givenUp('abandons').filter((slot) => !this.reported.has(slot));
-    for (const slot of due) this.reported.add(slot);
-    return due;
   }
 
   /** The resources that only a reset makes safe. */
@@ -86,19 +69,19 @@ export class Kills {
   /** The timeout of the attempt that begins now. */
   begin(slot: Slot, now: Millis): Millis {
     if (slot.class !== 'application') return this.briefMs;
-    if (slot.failures === 0 || isGivenUp(slot)) {
+    if (slot.action.facts.failedKills === 0 || slot.action.isGivenUp) {
       this.untilMs.set(slot, now + slot.definition.stopTimeoutMs);
     }
     return Math.max(0, (this.untilMs.get(slot) ?? now) - now) + this.briefMs;
   }
 
-  /** Counts a failed attempt. Returns a line for the log, or null for a repetition while the group is blocked. */
+  /** Follows a failed attempt. Returns a line for the log, or null for a repetition while the group is blocked. */
   failed(slot: Slot, now: Millis): string | null {
-    slot.failures += 1;
+    const { failedKills } = slot.action.facts;
     if (this.blocker !== undefined) this.retryMs = Math.min(this.retryMs, now + BLOCKED_RETRY_MS);
-    if (slot.failures > MAX_KILLS) return null;
-    const next = isGivenUp(slot) ? FATES[this.fateOf(slot)] : 'it is tried again';
-    return `kill ${slot.failures} of ${MAX_KILLS} of ${slot.definition.name} failed, ${next}`;
+    if (failedKills > MAX_KILLS) return null;
+    const next = slot.action.isGivenUp ? FATES[this.fateOf(slot)] : 'it is tried again';
+    return `kill ${failedKills} of ${MAX_KILLS} of ${slot.definition.name} failed, ${next}`;
   }
 
   /** The whole group is killed from now on. */
@@ -116,9 +99,9 @@ export class Kills {
     if (this.slots.sparesAFence) return [];
     const slow = this.slots.all.filter(
       (slot) =>
-        slot.class === 'application' && slot.state === 'killing' && this.slots.isFenced(slot),
+        slot.class === 'application' && slot.action.is('killing') && this.slots.isFenced(slot),
     );
-    for (const slot of slow) slot.failures = MAX_KILLS;
+    for (const slot of slow) slot.action.giveUp();
     return slow;
   }
 
@@ -126,19 +109,16 @@ export class Kills {
   retries(now: Millis): readonly Slot[] {
     if (now < this.retryMs) return [];
     this.retryMs = Infinity;
-    return this.givenUp('blocks').filter(({ state }) => state === 'failed');
+    return this.givenUp('blocks').filter(({ action }) => action.is('failed'));
   }
 
   private givenUp(fate: keyof typeof FATES): readonly Slot[] {
-    return this.slots.all.filter((slot) => isGivenUp(slot) && this.fateOf(slot) === fate);
+    return this.slots.all.filter((slot) => slot.action.isGivenUp && this.fateOf(slot) === fate);
   }
 
   private fateOf(slot: Slot): keyof typeof FATES {
     if (slot.class === 'address') return MUTE.includes(slot.definition.type) ? 'mute' : 'resets';
     if (slot.class !== 'application' || this.slots.isFenced(slot)) return 'left';
-    if (this.slots.isAbandoned(slot)) return 'mute';
-    const resources = this.slots.all.map(({ definition }) => definition);
-    if (this.isLeaseLost) return mayStayUndone(slot.definition, resources) ? 'mute' : 'resets';
-    return slot.isOptional && !needsPowerFence(slot.definition, resources) ? 'abandons' : 'blocks';
+    return this.isLeaseLost ? 'resets' : 'blocks';
   }
 }

@@ -5,7 +5,7 @@ import type { ResourceClass } from '../../cluster/definition.ts';
 import type { Millis } from '../../lib/ids.ts';
 import type { Phase, PhaseTiming } from '../../lib/phases.ts';
 import { LONGEST_PROGRAM_MESSAGE, shortened } from '../../lib/shortened.ts';
-import type { Slot } from './run-slots.ts';
+import type { Resource } from './run-slots.ts';
 import type { ActionEnd, RunOptions } from './run-types.ts';
 
 export type Reporter = Pick<RunOptions, 'group' | 'epoch' | 'node' | 'incarnation'>;
@@ -13,7 +13,6 @@ export type Reporter = Pick<RunOptions, 'group' | 'epoch' | 'node' | 'incarnatio
 export type Report =
   | { readonly kind: 'fenced'; readonly disk: string }
   | { readonly kind: 'power-fenced'; readonly bootId: string }
-  | { readonly kind: 'abandon'; readonly resource: string }
   | { readonly kind: 'serving'; readonly timings: readonly PhaseTiming[] }
   | Pick<CommandOf<'repair'>, 'kind' | 'resource' | 'action' | 'code' | 'detail'>
   | { readonly kind: 'stopped'; readonly clean: boolean }
@@ -27,13 +26,16 @@ export function reportOf({ group, epoch, node }: Reporter, report: Report): Comm
 }
 
 /** The message of a probe or a program reaches terminals and mails. So it becomes one short line. */
-export function repairOf(slot: Slot, code: string, text: string): Report {
-  const action =
-    slot.class === 'address' ? 'put-back' : slot.class === 'application' ? 'restart' : 'remount';
+export function repairOf(
+  { definition, class: kind }: Resource,
+  code: string,
+  text: string,
+): Report {
+  const action = kind === 'address' ? 'put-back' : kind === 'application' ? 'restart' : 'remount';
   const detail = shortened(text, LONGEST_PROGRAM_MESSAGE)
     .replace(/[\p{C}\s]+/gu, ' ')
     .trim();
-  return { kind: 'repair', resource: slot.definition.name, action, code, detail };
+  return { kind: 'repair', resource: definition.name, action, code, detail };
 }
 
 /** The phases that one start is worth; an application has more, since it runs and may recover before it answers. */

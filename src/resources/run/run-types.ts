@@ -1,6 +1,6 @@
-/** The events and effects of a `GroupRun`. They are plain data, so a trace can record and replay them. */
+/** The events and effects of `GroupResources`. They are plain data, so a trace can record and replay them. */
 import type { Command, ResourceFailure } from '../../cluster/command.ts';
-import type { ResourceClass, ResourceDefinition } from '../../cluster/definition.ts';
+import type { ResourceDefinition } from '../../cluster/definition.ts';
 import type { Epoch, GroupId, Millis, NodeId } from '../../lib/ids.ts';
 
 export type ActionVerb = 'prepare' | 'start' | 'stop' | 'kill' | 'suspend' | 'resume' | 'repair';
@@ -21,6 +21,9 @@ export type RunResourceState =
 
 export type RunPhase = 'starting' | 'serving' | 'stopping' | 'killing' | 'down';
 
+/** The answer of an adopted mount that has lost no write since its adoption. */
+export const MOUNT_ADOPTED = 'MOUNT_ADOPTED';
+
 export type ActionEnd = {
   readonly ok: boolean;
   readonly code: string | null;
@@ -35,21 +38,35 @@ export type ActionEnd = {
   readonly hasRecovered?: boolean;
   /** `stop` only: it ended by force, and not gracefully. */
   readonly byForce?: boolean;
-  /** An adoption only: the application may be frozen, so it needs a `resume`. */
-  readonly isFrozen?: true;
 };
 
-/** What an earlier daemon or epoch knew of the spared resources. Missing: there are none. */
+/** What an earlier daemon has left unfinished. Each list has names of resources. Missing: it is empty. */
 export type Inheritance = {
+  /** The group serves without these: they are optional, or a change only adds or removes them. */
   readonly dispensable?: readonly string[] | undefined;
-  /** Those of them that were down. */
-  readonly idle?: readonly string[] | undefined;
-  /** The required resources that have not worked since an edit changed them. Their failure spares the rest. */
+  /** The other resources of an open change. */
   readonly changed?: readonly string[] | undefined;
+  /** Those of both lists that are down, and need no adoption. */
+  readonly idle?: readonly string[] | undefined;
 };
 
-/** By resource: the node on which an optional resource could not be stopped, and may still run. */
-export type Abandoned = Readonly<Record<string, { readonly node: NodeId }>>;
+/**
+ * What the run means for an optional resource.
+ *
+ * - `not-yet`, `adopting`, `ready`: it may stay as it is, be adopted, or start.
+ * - `stopping`, `failed`: it must stop, because its needs are about to, as planned or after a failure.
+ * - `lost`: it must be killed, because the lease or its storage is gone.
+ */
+export type Outlook = 'not-yet' | 'adopting' | 'ready' | 'stopping' | 'failed' | 'lost';
+
+/**
+ * What the optional resources mean for the run. `supervised.ts` says what a hazard is.
+ *
+ * - `in-the-way`: one is using its short time to end. The run stops nothing, and kills no storage.
+ * - `ending`: a hazard is not down. The run goes on, but does not end.
+ * - `unsafe`: a hazard has outlived its kills. The run ends, but does not report `stopped`.
+ */
+export type Clearance = 'in-the-way' | 'ending' | 'unsafe' | 'clear';
 
 /** How far an edit or a restart has come. */
 export type RunOutcome =
@@ -57,18 +74,16 @@ export type RunOutcome =
   | { readonly kind: 'failed'; readonly failure: ResourceFailure };
 
 export type RunEvent =
-  /**
-   * `adopts`: an earlier daemon has started the resources. None needs preparation, and a kill covers all.
-   * Without it, `dispensable` names the resources that an edit has added, and that have never worked.
-   */
-  | ({ readonly kind: 'begin'; readonly adopts?: true } & Inheritance)
-  /** The group has a new definition with the same storage. */
+  /** `adopts`: an earlier daemon has started the resources. `canFreeze`: its guardian can freeze them. */
+  | ({ readonly kind: 'begin'; readonly adopts?: { readonly canFreeze: boolean } } & Inheritance)
+  /** The group has a new definition with the same storage. `isProven`: no rollback would lead away from it. */
   | {
       readonly kind: 'edit';
       readonly resources: readonly ResourceDefinition[];
       readonly restarts: RunOptions['restarts'];
+      readonly isProven: boolean;
     }
-  /** The daemon is about to restart. It leaves the next try of a failing resource on trial to its successor. */
+  /** The daemon is about to restart. It leaves an edit, and the next try of a failed change, to its successor. */
   | { readonly kind: 'daemon-restarts' }
   /** An operator wants this resource restarted, with all that needs it. */
   | { readonly kind: 'restart-resource'; readonly resource: string }
@@ -96,9 +111,7 @@ export type RunEvent =
       /** For a suspicion: the time since the resource was last found well. Default: 0. */
       readonly lastedMs?: Millis;
     }
-  | { readonly kind: 'lease'; readonly state: 'serve' | 'resume' }
-  // With `adoptionFailure`, the lease is still valid, but a new daemon could not adopt the group.
-  | { readonly kind: 'lease'; readonly state: 'lost'; readonly adoptionFailure?: string }
+  | { readonly kind: 'lease'; readonly state: 'serve' | 'resume' | 'lost' }
   /** `isDiskFenced`: only a successor kills this group, so it may also wait in a start, and stop gracefully. */
   | { readonly kind: 'lease'; readonly state: 'suspend'; readonly isDiskFenced?: boolean }
   /** A committed `release`, or the daemon is asked to stop. */
@@ -111,8 +124,6 @@ export type RunEvent =
   | { readonly kind: 'predecessors'; readonly untilMs: Millis }
   /** The report `power-fenced` of this epoch is committed. */
   | { readonly kind: 'power-fenced' }
-  /** The log has another list of abandoned resources. */
-  | { readonly kind: 'abandoned'; readonly resources: Abandoned }
   | { readonly kind: 'deadline' };
 
 export type RunEffect =
@@ -131,12 +142,18 @@ export type RunEffect =
    * A hold ends with its action.
    */
   | { readonly kind: 'hold-action'; readonly resource: string; readonly isHeld: boolean }
-  /** Syncs the mounts before this application starts again. It takes as long as the disk does, and changes nothing. */
+  /** Syncs the mounts before this optional application starts again. It has no timeout, and changes nothing. */
   | { readonly kind: 'check-writes'; readonly resource: string }
-  /** `GroupRun.definitions` has changed. It comes before the first action that relies on the change. */
+  /** `GroupResources.definitions` has changed. It comes before the first action that relies on the change. */
   | { readonly kind: 'redefined'; readonly resources: readonly ResourceDefinition[] }
-  /** Each resource of the earlier daemon is adopted or down. From here on, a `start` is a real one. */
+  /** The agent takes over what an earlier daemon has started. It answers as it does to a `start`. */
+  | { readonly kind: 'adopt'; readonly resource: string; readonly timeoutMs: Millis }
+  /** The guardian must freeze the group, because the agents have not adopted all of it. */
+  | { readonly kind: 'freeze' }
+  /** Each critical resource of the earlier daemon is adopted or down. */
   | { readonly kind: 'adopted' }
+  /** The guardian must tear the group down. */
+  | { readonly kind: 'adoption-failed'; readonly detail: string }
   /** For the log: something has happened that leaves the phase as it is. */
   | { readonly kind: 'notice'; readonly detail: string }
   | { readonly kind: 'watch'; readonly resource: string }
@@ -155,14 +172,11 @@ export type RunOptions = {
   /** Of this machine. Missing: unknown. */
   readonly bootId?: string;
   readonly resources: readonly ResourceDefinition[];
-  readonly classOf: (resource: ResourceDefinition) => ResourceClass;
   /** Nothing visible outside before this time on the local clock, or an earlier one that is told later. */
   readonly visibleFromMs: Millis;
   /** How often a broken resource is repaired here before the group is given away. */
   readonly restarts: { readonly count: number; readonly windowMs: Millis };
   readonly killTimeoutMs: Millis;
-  /** Missing: none. Null: a new daemon has not read the log yet, so only a required resource may start. */
-  readonly abandoned?: Abandoned | null;
 };
 
 export type RunResource = {
@@ -175,8 +189,7 @@ export type RunResource = {
   readonly detail?: string;
   /** Under maintenance. */
   readonly unmanaged: boolean;
-  /** The group serves without it. */
-  readonly isDispensable?: true;
+  readonly isOptional?: true;
   /** Why it is down and waits for its next try. */
   readonly failure?: ResourceFailure;
 };

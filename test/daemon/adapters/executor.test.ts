@@ -160,13 +160,13 @@ describe('an action that does not return', () => {
     perform('kill');
     await clock.advance(2_000);
     expect(did).toEqual(['kill']);
-    expect(executor.busy('g')).toBe(true);
+    expect(executor.busy('g', 'it')).toBe(true);
     perform('start');
     await clock.advance(501);
     expect(ends.at(-1)?.[1]).toMatchObject({ ok: false, code: 'RESOURCE_HELD' });
     await clock.advance(8_000);
     expect(did).toEqual(['kill', 'start', 'kill']);
-    expect(executor.busy('g')).toBe(false);
+    expect(executor.busy('g', 'it')).toBe(false);
   });
 
   it('is interrupted by a suspension when it makes something heard again', async () => {
@@ -236,7 +236,7 @@ describe('a kill that has failed', () => {
       await clock.advance(1_001);
       expect(did).toHaveLength(kills);
     }
-    expect(executor.busy('g')).toBe(false);
+    expect(executor.busy('g', 'it')).toBe(false);
   });
 
   it('keeps a start away while it is repeated', async () => {

@@ -22,11 +22,13 @@ function anOwner({
 } = {}) {
   const host = new Host(...resources);
   host.nowMs = nowMs;
-  const run = { epoch, runs, resources: () => resources.map(({ name }) => ({ name, state })) };
+  const states = () => resources.map(({ name }) => ({ name, state }));
   const groups = { web: { ...web, definition: { ...web.definition, resources } } };
   const node = aNode({
     replica: { state: { ...assigned, groups } },
-    groups: { owned: () => ({ run }) } as unknown as NodeContext['groups'],
+    groups: {
+      owned: () => ({ run: { epoch, runs }, resources: { states } }),
+    } as unknown as NodeContext['groups'],
     lease: { covers: (asked, now) => asked === leasedEpoch && now < LEASE_END_MS },
   });
   const clock = { now: () => host.nowMs, after: () => new Promise<void>(() => {}) };

@@ -123,11 +123,11 @@ it('the guardian learns the stop timeout of a command, and whether a fence makes
   ]);
 });
 
-it('the guardian resets no machine for optional steps', () => {
+it('the guardian resets no machine for an optional resource, and waits only for an optional address', () => {
   const agent = { teardown: () => [{ kind: 'run-command' }] } as unknown as ResourceAgent;
   const sent: ToGuardian[] = [];
   const link = new GuardianLink({
-    agents: new Map(['steps', 'ocf'].map((type) => [type, agent])),
+    agents: new Map(['steps', 'ocf', 'floating-ip'].map((type) => [type, agent])),
     guardian: { send: (message) => sent.push(message) },
     secret: () => 'the secret',
     post: () => {},
@@ -137,10 +137,12 @@ it('the guardian resets no machine for optional steps', () => {
     { ...any, name: 'optional', type: 'steps', critical: false as const },
     { ...any, name: 'critical', type: 'steps' },
     { ...any, name: 'agent', type: 'ocf', critical: false as const },
+    { ...any, name: 'spare', type: 'floating-ip', critical: false as const },
   ]);
   link.perform({ kind: 'guard', context: { ...context, resources }, publishTo: [] });
   const steps = sent.flatMap((message) => (message.kind === 'register' ? message.teardown : []));
-  expect(steps.map(isVital)).toEqual([false, true, true]);
+  expect(steps.map(isVital)).toEqual([false, false, true, false]);
+  expect(steps.map(({ isOptional }) => isOptional === true)).toEqual([false, true, false, true]);
 });
 
 it('a new guardian repeats the teardown of an inherited group, until one has finished it', () => {

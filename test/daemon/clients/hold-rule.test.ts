@@ -43,7 +43,7 @@ function held(
   });
   return addressesToHold(
     { kind: 'act', verb, definition, context, timeoutMs: 1 },
-    { phase, resources: () => slots },
+    { phase, states: () => slots },
   ).map((address) => address.name);
 }
 
@@ -82,7 +82,7 @@ it('a restart in place spares the listeners while another application serves', (
     ];
     const context = {} as GroupContext;
     const action = { kind: 'act', verb: 'stop', definition: app, context, timeoutMs: 1 } as const;
-    return servesOthers(action, { phase, resources: () => slots });
+    return servesOthers(action, { phase, states: () => slots });
   };
   expect(spares('started', 'starting')).toBe(true);
   expect([spares('stopped', 'starting'), spares('started', 'stopping')]).toEqual([false, false]);
@@ -101,13 +101,22 @@ it('a hold that spares listeners still covers the ports of the services that res
   const slots = services.map((service) => ({ ...service, code: null, unmanaged: false }));
   const context = { resources } as GroupContext;
   const action = { kind: 'act', verb: 'stop', definition: SECOND, context, timeoutMs: 1 } as const;
-  expect(portsInRestart(action, { phase: 'starting', resources: () => slots })).toEqual([
+  expect(portsInRestart(action, { phase: 'starting', states: () => slots })).toEqual([
     5_432, 7_000,
   ]);
 });
 
 it('a suspended address holds too, because the lease may return during the stop', () => {
   expect(held('stop app', 'stopping', { states: { ip: 'suspended' } })).toEqual(['ip', 'second']);
+});
+
+it('an optional resource makes no client wait', () => {
+  const exporter = {
+    ...assertDefined(USUAL[3], 'the application'),
+    name: 'exporter',
+    critical: false,
+  } as const;
+  expect(held('stop exporter', 'stopping', { resources: [...USUAL, exporter] })).toEqual([]);
 });
 
 it('an address without an application holds nothing', () => {

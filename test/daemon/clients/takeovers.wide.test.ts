@@ -38,8 +38,10 @@ async function until(holds: () => boolean): Promise<void> {
 const state = (node: string) => cluster.machine(node).driver.replica.state;
 const runOn = (node: string) => cluster.machine(node).daemon?.driver.groups.owned('g')?.run;
 const stateOn = (node: string, name: string) =>
-  runOn(node)
-    ?.resources()
+  cluster
+    .machine(node)
+    .daemon?.driver.groups.owned('g')
+    ?.resources.states()
     .find((resource) => resource.name === name)?.state;
 const statesOf = (clients: readonly TcpClient[]) => [
   ...new Set(clients.map((client) => client.state)),

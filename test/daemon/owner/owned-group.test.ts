@@ -103,7 +103,7 @@ it('the log has the trouble of a stop that has succeeded', () => {
   const owner = new Owner(founded);
   owner.step({ kind: 'caught-up' });
   owner.commit(assign('web', 0, 'n1'));
-  const resource = owner.groups.owned('web')?.run.resources()[0]?.name ?? '';
+  const resource = owner.groups.owned('web')?.resources.states()[0]?.name ?? '';
   const linesAfter = (detail: string) => {
     const end = { ok: true, code: null, detail, startedMs: 0, endedMs: 0, spawnedMs: null };
     return ofKind(owner.step({ kind: 'action-done', ...WEB, resource, verb: 'stop', end }), 'log');

@@ -55,6 +55,16 @@ it.each(['block-address', 'freeze-cgroup'])('tears down if %s fails', async (kin
   expect(await doneAt(stage, 1_350)).toContain('kill-process-group');
 });
 
+it('kills an optional application at the freeze, and keeps the group if that fails', async () => {
+  const optional = { kind: 'kill-cgroup', path: '/exporter', isOptional: true } as const;
+  const stage = await aStage({ teardown: [...new Stage().message().teardown, optional] });
+  stage.resisting.set('kill-cgroup', 1);
+  expect((await doneAt(stage, 1_350)).toSorted()).toEqual(
+    [...FREEZE, 'kill-cgroup fails'].toSorted(),
+  );
+  expect(stage.guardian.groups).toMatchObject([{ graceEndMs: 1_350 + FOR_MS }]);
+});
+
 it('renews the group only after the daemon has suspended it too', async () => {
   const stage = await frozenStage();
   await stage.guardian.receive(stage.message(FREEZABLE), stage.renewal(LATER));

@@ -61,6 +61,15 @@ it('a slow command delays no other step, and the watchdog is fed until its time 
   expect([done.at(-1), trouble()]).toEqual(['publish', null]);
 });
 
+it('neither the proof nor the watchdog waits for an optional application', async () => {
+  const steps = [{ ...command('slow'), isOptional: true }, PROCESS];
+  const { clock, done, trouble } = await tearingDown(steps, { slow: 200_000 });
+  await clock.advance(10);
+  expect(done).toEqual(['process', 'publish']);
+  await clock.advance(199_000);
+  expect(trouble()).toBeNull();
+});
+
 it('a step that has failed is tried again while a slow command runs', async () => {
   const steps = [PROCESS, command('slow')];
   const { clock, done, trouble } = await tearingDown(steps, { slow: 60_000 }, ['process']);

@@ -36,7 +36,7 @@ it('a slow start is awaited, and each step is printed once', async () => {
   expect([await result, progress]).toEqual([SERVED, ['ledger: it recovers']]);
 });
 
-it('the trial of a new definition, and the proof of the storage, are told as what they are', async () => {
+it('the check of a new definition, and the proof of the storage, are told as what they are', async () => {
   const goal = groupsFollowFile(['ledger']);
   const edit = { failure: null };
   const trial = wait({ edit }, 1_000, goal);
@@ -48,6 +48,30 @@ it('the trial of a new definition, and the proof of the storage, are told as wha
     ['ledger: checking lun0'],
   ]);
 });
+
+it.each([
+  [
+    { resource: 'web', code: 'APPLICATION_EXITED', detail: 'oops' },
+    true,
+    /web.*oops.*rolled back.*is served/s,
+  ],
+  [null, true, /lost its owner.*repeat the command/],
+  [
+    { resource: 'mail', code: 'OCF_FAILED', detail: '' },
+    false,
+    /keeps the new definition.*retries mail/,
+  ],
+])(
+  'an edit that has failed for %j fails only its own command',
+  async (failure, isRolledBack, says) => {
+    const change = { failedEdit: { revision: 2, failure, isRolledBack } };
+    const own = wait(change, Infinity, groupsFollowFile(['ledger'], ['ledger']));
+    await expect(own.result).rejects.toMatchObject({
+      context: { detail: expect.stringMatching(says) },
+    });
+    expect(await wait(change, Infinity, groupsFollowFile(['ledger'])).result).toEqual(SERVED);
+  },
+);
 
 it.each([
   ['PREFLIGHT_UNKNOWN', 'ledger: waiting for the nodes to check that they can run it'],

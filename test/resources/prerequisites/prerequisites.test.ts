@@ -3,6 +3,7 @@
 import { expect, it } from 'vitest';
 import { emptyState, firstState } from '../../../src/cluster/state.ts';
 import type { Executor } from '../../../src/daemon/adapters/executor.ts';
+import { Leftovers } from '../../../src/daemon/adapters/leftovers.ts';
 import { PreflightProbe } from '../../../src/daemon/adapters/preflight-probe.ts';
 import type { NodeEvent } from '../../../src/daemon/events.ts';
 import type { Ports } from '../../../src/daemon/world.ts';
@@ -97,6 +98,7 @@ it.each([
   await new PreflightProbe(
     ports as unknown as Ports,
     { busy: () => false } as unknown as Executor,
+    new Leftovers(ports as unknown as Ports),
   ).check('db');
   expect(events).toEqual([{ kind: 'preflight-checked', group: 'db', ...verdict }]);
 });

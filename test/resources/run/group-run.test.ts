@@ -5,6 +5,8 @@ import {
   acts,
   begin,
   done,
+  isSilent,
+  isSuspended,
   play,
   playUntil,
   proposed,
@@ -116,7 +118,7 @@ describe('a lease that stutters', () => {
     const suspended = run.step({ kind: 'lease', state: 'suspend' }, 0);
     expect(acts(suspended)).toEqual(['suspend mac', 'suspend ip', 'suspend ledger']);
     play(run, suspended);
-    expect(run.suspended).toBe(true);
+    expect(isSuspended(run)).toBe(true);
     const resumed = run.step({ kind: 'lease', state: 'resume' }, 0);
     expect(acts(resumed)).toEqual(['resume mac']);
     expect(acts(done(run, 'resume', 'mac'))).toEqual(['resume ip']);
@@ -155,7 +157,7 @@ describe('a lease that stutters', () => {
     run.step({ kind: 'lease', state: 'suspend' }, 0);
     expect(acts(done(run, 'start', 'mac'))).toEqual(['suspend mac']);
     expect(acts(done(run, 'suspend', 'mac'))).toEqual([]);
-    expect(run.silent).toBe(true);
+    expect(isSilent(run)).toBe(true);
   });
 
   it('serves when the last start and a renewal cross each other', () => {
@@ -196,9 +198,9 @@ describe('a lease that stutters', () => {
     run.step({ kind: 'lease', state: 'suspend' }, 0);
     done(run, 'suspend', 'mac');
     done(run, 'suspend', 'ip');
-    expect(run.silent).toBe(false);
+    expect(isSilent(run)).toBe(false);
     done(run, 'suspend', 'ledger');
-    expect(run.silent).toBe(true);
+    expect(isSilent(run)).toBe(true);
   });
 
   it.each([
@@ -229,7 +231,7 @@ describe('a lease that stutters', () => {
       run.step({ kind: 'stop' }, 0);
       const lapse = play(run, run.step({ kind: 'lease', state: 'suspend' }, 0));
       expect(acts(lapse)).toEqual(['suspend mac', 'suspend ip']);
-      expect(run.silent).toBe(false);
+      expect(isSilent(run)).toBe(false);
       playUntil(run, run.step({ kind: 'lease', state: 'resume' }, 0), 'resume ip');
       expect(states(run)['ip']).toBe('resuming');
       done(run, 'resume', 'ip', 0, comesBack);
@@ -244,7 +246,7 @@ describe('a lease that stutters', () => {
     run.step({ kind: 'lease', state: 'suspend' }, 0);
     run.step({ kind: 'lease', state: 'resume' }, 0);
     for (const name of ['mac', 'ip', 'ledger']) done(run, 'suspend', name);
-    expect(run.silent).toBe(false);
+    expect(isSilent(run)).toBe(false);
     for (const name of ['mac', 'ip']) done(run, 'resume', name);
     run.step({ kind: 'stop' }, 0);
     expect(acts(done(run, 'resume', 'ledger'))).toEqual([]);

@@ -1,20 +1,14 @@
 /** A run under maintenance, and what it tells of a stop that hangs. */
 import { describe, expect, test } from 'vitest';
-import type { ResourceClass } from '../../../src/cluster/definition.ts';
 import { killTimeoutMs, stopBudgetMs } from '../../../src/planner/stop-budget.ts';
-import { GroupRun } from '../../../src/resources/run/group-run.ts';
+import { GroupResources } from '../../../src/resources/run/group-resources.ts';
 import type { ActionVerb, RunEffect } from '../../../src/resources/run/run-types.ts';
 import { definition } from '../../cluster/a-cluster.ts';
 
-const CLASSES: Readonly<Record<string, ResourceClass>> = {
-  disk: 'disk',
-  filesystem: 'mount',
-  'floating-ip': 'address',
-};
 const { resources } = definition('web');
 
 class Bench {
-  readonly run: GroupRun;
+  readonly run: GroupResources;
   /** Actions that never end well. */
   readonly hangs = new Set<string>();
   readonly said: string[] = [];
@@ -22,20 +16,19 @@ class Bench {
   now = 0;
 
   constructor(of = resources) {
-    this.run = new GroupRun({
+    this.run = new GroupResources({
       group: 'web',
       epoch: 1,
       node: 'n1',
       incarnation: 1,
       resources: of,
-      classOf: ({ type }) => CLASSES[type] ?? 'application',
       visibleFromMs: 0,
       restarts: { count: 2, windowMs: 60_000 },
       killTimeoutMs: killTimeoutMs(50),
     });
   }
 
-  step(event: Parameters<GroupRun['step']>[0]): readonly string[] {
+  step(event: Parameters<GroupResources['step']>[0]): readonly string[] {
     const before = this.effects.length;
     const todo = [...this.run.step(event, this.now)];
     for (let effect = todo.shift(); effect !== undefined; effect = todo.shift()) {
@@ -89,7 +82,7 @@ describe('maintenance', () => {
     expect(bench.watches()).toEqual(['unwatch app']);
     expect(bench.step(broken('app'))).toEqual([]);
     expect(bench.run.phase).toBe('serving');
-    expect(bench.run.resources().find(({ name }) => name === 'app')).toMatchObject({
+    expect(bench.run.states().find(({ name }) => name === 'app')).toMatchObject({
       unmanaged: true,
     });
   });
@@ -157,9 +150,7 @@ describe('a stop that hangs (pain 11: a stop that times out powers the node off)
       effect.kind === 'propose' ? [effect.command] : [],
     );
     expect(proposed).toContainEqual(expect.objectContaining({ kind: 'stopped', clean: false }));
-    expect(bench.run.resources().find(({ name }) => name === 'data')?.code).toBe(
-      'ACTION_TIMED_OUT',
-    );
+    expect(bench.run.states().find(({ name }) => name === 'data')?.code).toBe('ACTION_TIMED_OUT');
     expect(bench.effects.some(({ kind }) => kind === 'self-fence')).toBe(false);
   });
 

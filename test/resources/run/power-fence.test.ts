@@ -1,7 +1,6 @@
 /** When a run starts its power fence, and what waits for it. */
 import { expect, it } from 'vitest';
-import { classOf } from '../../../src/resources/manifests.ts';
-import { GroupRun } from '../../../src/resources/run/group-run.ts';
+import { GroupResources } from '../../../src/resources/run/group-resources.ts';
 import type { RunEvent } from '../../../src/resources/run/run-types.ts';
 import { resource } from '../../cluster/a-cluster.ts';
 
@@ -9,7 +8,7 @@ const OLD_LEASE_MS = 100;
 
 /** Returns a function that steps the run, and lists its actions and reports. Only `fails` fails. */
 function aRun(fails = '') {
-  const run = new GroupRun({
+  const run = new GroupResources({
     group: 'web',
     epoch: 2,
     node: 'n2',
@@ -20,7 +19,6 @@ function aRun(fails = '') {
       resource('disk', 'disk'),
       resource('app', 'application', ['power', 'disk']),
     ],
-    classOf,
     visibleFromMs: OLD_LEASE_MS,
     restarts: { count: 0, windowMs: 1 },
   });

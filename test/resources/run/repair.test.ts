@@ -1,6 +1,6 @@
 /** What a run does about a broken address or mount. */
 import { describe, expect, it } from 'vitest';
-import type { GroupRun } from '../../../src/resources/run/group-run.ts';
+import type { GroupResources } from '../../../src/resources/run/group-resources.ts';
 import {
   acts,
   begin,
@@ -14,7 +14,7 @@ import {
 } from './a-run.ts';
 
 describe('a repair in place', () => {
-  const breaks = (run: GroupRun, name: string, code: string, now = 0) =>
+  const breaks = (run: GroupResources, name: string, code: string, now = 0) =>
     run.step({ kind: 'broken', resource: name, code, detail: '' }, now);
 
   it.each(['NOT_RUNNING', 'LINK_DOWN'])(

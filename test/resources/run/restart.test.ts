@@ -1,13 +1,15 @@
 /** A run kills at once only without a lease or without its storage, and resets the machine only for safety. */
 import { describe, expect, it } from 'vitest';
 import type { ResourceDefinition } from '../../../src/cluster/definition.ts';
-import type { GroupRun } from '../../../src/resources/run/group-run.ts';
+import type { GroupResources } from '../../../src/resources/run/group-resources.ts';
 import { BLOCKED_RETRY_MS } from '../../../src/resources/run/kills.ts';
 import type { RunEffect } from '../../../src/resources/run/run-types.ts';
 import {
   acts,
   begin,
+  blockerOf,
   done,
+  isSilent,
   play,
   playUntil,
   proposed,
@@ -22,14 +24,18 @@ const WITH_WEB = [...RESOURCES, slow(resource('web', 'application', ['ledger']))
 /** No disk makes it harmless. */
 const POOL = [slow(resource('pool', 'ocf', []))];
 
-const breaks = (run: GroupRun, name: string, code = 'APPLICATION_NOT_ANSWERING', detail = '') =>
-  run.step({ kind: 'broken', resource: name, code, detail }, 0);
+const breaks = (
+  run: GroupResources,
+  name: string,
+  code = 'APPLICATION_NOT_ANSWERING',
+  detail = '',
+) => run.step({ kind: 'broken', resource: name, code, detail }, 0);
 const commands = (effects: readonly RunEffect[]) =>
   effects.flatMap((effect) => (effect.kind === 'propose' ? effect.command : []));
 const timeouts = (effects: readonly RunEffect[]) =>
   effects.flatMap((effect) => (effect.kind === 'act' ? effect.timeoutMs : []));
 const resets = (effects: readonly RunEffect[]) => effects.some(({ kind }) => kind === 'self-fence');
-const failsThrice = (run: GroupRun, name: string) =>
+const failsThrice = (run: GroupResources, name: string) =>
   [1, 2, 3].flatMap(() => done(run, 'kill', name, 0, false));
 
 describe('a restart in place', () => {
@@ -90,13 +96,13 @@ describe('a restart in place', () => {
     const run = serving(WITH_WEB);
     breaks(run, 'ledger');
     const lapse = run.step({ kind: 'lease', state: 'suspend' }, 0);
-    expect([acts(lapse), run.silent]).toEqual([
+    expect([acts(lapse), isSilent(run)]).toEqual([
       ['suspend mac', 'suspend ip', 'suspend ledger'],
       false,
     ]);
     expect(acts(done(run, 'stop', 'web'))).toEqual([]);
     play(run, lapse);
-    expect([states(run)['ledger'], run.silent]).toEqual(['suspended', true]);
+    expect([states(run)['ledger'], isSilent(run)]).toEqual(['suspended', true]);
     expect(acts(play(run, run.step({ kind: 'lease', state: 'resume' }, 0)))).toContain(
       'stop ledger',
     );
@@ -245,12 +251,12 @@ describe('the kills of an application', () => {
 });
 
 describe('an application without a disk that outlives its stop and its kills', () => {
-  function blocked(): GroupRun {
+  function blocked(): GroupResources {
     const run = serving(POOL);
     breaks(run, 'pool');
     done(run, 'stop', 'pool', 0, false);
     const all = failsThrice(run, 'pool');
-    expect([run.blockedBy, resets(all), proposed(all)]).toEqual(['pool', false, []]);
+    expect([blockerOf(run), resets(all), proposed(all)]).toEqual(['pool', false, []]);
     expect(all).not.toContainEqual({ kind: 'lease', verb: 'end' });
     return run;
   }
@@ -261,7 +267,7 @@ describe('an application without a disk that outlives its stop and its kills', (
       const now = (round + 1) * BLOCKED_RETRY_MS;
       expect(run.nextDeadlineMs).toBe(now);
       expect(timeouts(run.step({ kind: 'deadline' }, now))).toEqual([91_000]);
-      expect(run.blockedBy).toBe('pool');
+      expect(blockerOf(run)).toBe('pool');
       const end = done(run, 'kill', 'pool', now, ok);
       expect(proposed(end)).toEqual(ok ? ['stopped', 'takeover-failed'] : []);
     }

@@ -1,11 +1,12 @@
 /** The graceful stop of a group that its own disk fences, while its lease has lapsed. */
 import { expect, it } from 'vitest';
-import type { GroupRun } from '../../../src/resources/run/group-run.ts';
+import type { GroupResources } from '../../../src/resources/run/group-resources.ts';
 import type { RunEffect } from '../../../src/resources/run/run-types.ts';
 import {
   acts,
   begin,
   done,
+  isSilent,
   play,
   playUntil,
   proposed,
@@ -23,9 +24,9 @@ const SHOP = [
   resource('web', 'application', ['cache']),
 ];
 
-const lapse = (run: GroupRun, isDiskFenced = true) =>
+const lapse = (run: GroupResources, isDiskFenced = true) =>
   run.step({ kind: 'lease', state: 'suspend', isDiskFenced }, 0);
-const stop = (run: GroupRun) => run.step({ kind: 'stop' }, 0);
+const stop = (run: GroupResources) => run.step({ kind: 'stop' }, 0);
 
 it('thaws what the stopping application needs, watches none of it, and keeps the grace', () => {
   const run = serving(SHOP);
@@ -33,7 +34,7 @@ it('thaws what the stopping application needs, watches none of it, and keeps the
   const effects = playUntil(run, stop(run), 'stop web');
   expect(acts(effects)).toEqual(['stop web', 'resume ledger', 'resume cache']);
   expect([watching(effects), states(run)['ip']]).toEqual([['unwatch web'], 'suspended']);
-  expect(run.silent).toBe(true);
+  expect(isSilent(run)).toBe(true);
   const rest = acts(play(run, done(run, 'stop', 'web')));
   expect([rest.slice(0, 2), run.phase]).toEqual([['stop cache', 'stop ledger'], 'down']);
 });
@@ -43,9 +44,9 @@ it('thaws them again after a lapse during the stop, but only behind silent addre
   stop(run);
   playUntil(run, lapse(run), 'suspend ip');
   expect(states(run)).toMatchObject({ ledger: 'suspended', cache: 'suspended' });
-  expect(run.silent).toBe(false);
+  expect(isSilent(run)).toBe(false);
   expect(acts(done(run, 'suspend', 'ip'))).toEqual(['resume ledger', 'resume cache']);
-  expect(run.silent).toBe(true);
+  expect(isSilent(run)).toBe(true);
 });
 
 it('thaws nothing that a group without the fence of a disk needs', () => {
@@ -73,7 +74,7 @@ function lapsedRestart() {
   expect(holds(play(run, lapse(run)))).toEqual([['web', true]]);
   return run;
 }
-const renew = (run: GroupRun) => run.step({ kind: 'lease', state: 'resume' }, 0);
+const renew = (run: GroupResources) => run.step({ kind: 'lease', state: 'resume' }, 0);
 
 it.each([
   ['the lease returns', renew],
@@ -87,7 +88,7 @@ it.each([
 
 it('a restart in place begins no further stop without a lease', () => {
   const run = lapsedRestart();
-  expect([acts(done(run, 'stop', 'web')), run.silent]).toEqual([[], true]);
+  expect([acts(done(run, 'stop', 'web')), isSilent(run)]).toEqual([[], true]);
   expect(acts(play(run, renew(run)))).toContain('stop cache');
   expect(run.phase).toBe('serving');
 });

@@ -14,8 +14,7 @@ import { monotonicClock as clock } from '../../../src/linux/clock.ts';
 import { deleteAddress } from '../../../src/linux/network/network.ts';
 import { addRule, deleteRule, hasRule } from '../../../src/linux/network/rules.ts';
 import type { ResourceAgent } from '../../../src/resources/agent.ts';
-import { classOf } from '../../../src/resources/manifests.ts';
-import { GroupRun } from '../../../src/resources/run/group-run.ts';
+import { GroupResources } from '../../../src/resources/run/group-resources.ts';
 import type { RunEvent } from '../../../src/resources/run/run-types.ts';
 import { ApplicationAgent } from '../../../src/resources/types/application/agent.ts';
 import { RouteAgent } from '../../../src/resources/types/route/agent.ts';
@@ -60,13 +59,12 @@ function begin(below: readonly ResourceDefinition[], isCutOff: boolean) {
     needs: below.slice(0, at).map(({ name }) => name),
   }));
   const context = contextOf({ resources: [...resources, ...contextOf().resources] });
-  const run = new GroupRun({
+  const run = new GroupResources({
     ...context,
     resources,
     incarnation: 1,
     visibleFromMs: 0,
     killTimeoutMs: 20_000,
-    classOf,
     restarts: { count: 1, windowMs: 60_000 },
   });
   const done: { readonly act: string; readonly atMs: number }[] = [];
@@ -96,10 +94,9 @@ function begin(below: readonly ResourceDefinition[], isCutOff: boolean) {
   step({ kind: 'lease', state: 'serve' });
   /** Waits until the run has acted and all is up. Returns the actions since the last call. */
   const settled = async () => {
-    await until(
-      () => done.length > 0 && run.resources().every(({ state }) => state === 'started'),
-      { what: 'all is up' },
-    );
+    await until(() => done.length > 0 && run.states().every(({ state }) => state === 'started'), {
+      what: 'all is up',
+    });
     return done.splice(0);
   };
   const repaired = async () => {
@@ -111,7 +108,7 @@ function begin(below: readonly ResourceDefinition[], isCutOff: boolean) {
     return all.at(-1)?.atMs ?? Number.NaN;
   };
   const waits = () =>
-    until(() => run.resources().some(({ state }) => state === 'repairing'), { what: 'it waits' });
+    until(() => run.states().some(({ state }) => state === 'repairing'), { what: 'it waits' });
   return { run, step, settled, repaired, waits };
 }
 

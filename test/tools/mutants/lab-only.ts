@@ -63,8 +63,8 @@ export const LAB_ONLY: readonly Mutant[] = [
     },
     {
       file: 'src/resources/run/group-run.ts',
-      find: "case 'broken':",
-      replace: "case 'broken': if (event.code !== '') break;",
+      find: 'const isBearable =',
+      replace: "if (code !== '') return;\n    const isBearable =",
     },
   ].map((edit) => ({
     name: 'no-self-silencing',

@@ -86,8 +86,8 @@ export const NEEDLESS_HARM: readonly Mutant[] = [
   {
     name: 'restart-kills',
     file: 'src/resources/run/group-run.ts',
-    find: 'if (!isVisible(slot) && isVisible(other)) other.forced = true;',
-    replace: 'if (isVisible(other)) other.forced = true;',
+    find: 'if (!isVisible(slot) && isVisible(user)) user.action.force();',
+    replace: 'if (isVisible(user)) user.action.force();',
     breaks: 'A restart in place is an orderly stop and a start.',
     caughtBy: {
       file: 'test/resources/run/restart.test.ts',

@@ -148,6 +148,7 @@ export class Process extends Ledger {
   readonly usesDisk: boolean;
   /** A kill has failed to end it. */
   hasSurvived = false;
+  isBeingKilled = false;
   /** It waits in the kernel, and ends as soon as that wait does. */
   isKillPending = false;
   readonly #options: Options;
@@ -168,6 +169,7 @@ export class Process extends Ledger {
 
   survive(): void {
     this.hasSurvived = true;
+    this.isStopping = true;
     this.isKillPending = this.isUnkillable;
   }
 
@@ -213,8 +215,9 @@ class Application extends ApplicationAgent {
   }
 
   override async kill(definition: ResourceDefinition, context: ActionContext) {
-    await this.#options.clock.after(1, context.signal);
     const process = this.#options.kernel.applications.get(keyOf(definition.name));
+    if (process instanceof Process) process.isBeingKilled = true;
+    await this.#options.clock.after(1, context.signal);
     if (process instanceof Process && (process.isUnkillable || cannotStop(definition)))
       process.survive();
     return cannotStop(definition) ? STOP_FAILED : await super.kill(definition, context);

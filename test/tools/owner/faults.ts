@@ -2,6 +2,7 @@
 import type { ResourceDefinition } from '../../../src/cluster/definition.ts';
 import { changesFor } from '../../../src/cluster/wanted.ts';
 import type { Millis } from '../../../src/lib/ids.ts';
+import { groupsThatAreDown } from '../../../src/operator/view/status.ts';
 import { setMode } from '../simulation/faults/operators.ts';
 import type { Trouble } from './agents.ts';
 import { COMEBACK_MS, type LoneOwner } from './lone-owner.ts';
@@ -48,7 +49,8 @@ function editing(
       capacities: {},
       prune: false,
     };
-    for (const { command } of changesFor(state, wanted, by)) owner.order(command);
+    for (const { command } of changesFor(state, wanted, by, groupsThatAreDown(owner.node.runtime)))
+      owner.order(command);
   });
 }
 

@@ -1,57 +1,32 @@
-/**
- * Faults that the owner still has, each as the shortest script that shows it. Each test expects the broken rule, and so
- * proves that the random test can see the fault. Its fix must turn the expectation into "no violation".
- */
+/** Faults that the owner must not have again, each as the shortest script that would show it. */
 import { expect, it } from 'vitest';
+import { SCRIPTS, type ScriptName } from './named-scripts.ts';
 import { play } from './play.ts';
-import type { Extra } from './resources.ts';
-import { RULES } from './rules.ts';
-import type { Script, Strike } from './script.ts';
 
-function strike(fault: Strike['fault'], more: Partial<Strike> = {}): Strike {
-  const usual = { resource: 'app', mistake: null, lastsMs: 15_000, afterSteps: null } as const;
-  return { fault, ...usual, afterMs: 20_000, ...more };
-}
+/** `extras`: what the group's definition has in the end. `running`: the applications that run beside `app`. */
+type Finding = { name: ScriptName; extras: readonly string[]; running: readonly string[] };
 
-function script(isBearable: boolean, extras: readonly Extra[], ...strikes: Strike[]): Script {
-  return { seed: 1, hasDisk: true, hasPowerFence: false, isBearable, extras, strikes };
-}
-
-const BROKEN_EXPORTER = { resource: 'exporter', mistake: 'missing-program' } as const;
-
-it.each<[string, Script, string]>([
-  [
-    'an optional resource that cannot stop, in a blackout',
-    script(true, [], strike('added-or-removed', BROKEN_EXPORTER), strike('blackout')),
-    RULES.spared,
-  ],
-  [
-    'an edit after the removal of an optional resource that cannot stop',
-    script(
-      false,
-      [],
-      strike('added-or-removed', BROKEN_EXPORTER),
-      strike('added-or-removed', { resource: 'exporter' }),
-      strike('added-or-removed', { resource: 'second' }),
-    ),
-    RULES.settled,
-  ],
-  [
-    'a power loss after a failed addition',
-    script(
-      false,
-      [],
-      strike('added-or-removed', { resource: 'sidecar', mistake: 'unknown-user' }),
-      strike('power-loss'),
-    ),
-    RULES.settled,
-  ],
-  [
-    'a healthy optional resource without the disk, in a blackout',
-    script(true, ['mailer'], strike('blackout', { lastsMs: 25_000 })),
-    RULES.spared,
-  ],
-])('finds the open fault of %s', async (_, scripted, rule) => {
-  const { violation, story } = await play(scripted);
-  expect(violation?.rule, story()).toBe(rule);
+it.each<Finding>([
+  // An optional resource that cannot stop must not get the critical application killed at a lapse.
+  { name: 'a blackout beside a missing program', extras: ['exporter'], running: [] },
+  { name: 'a blackout beside a wrong stop', extras: ['exporter'], running: ['exporter'] },
+  // Nor may it hold up a later edit. The process that no stop can end is left to an operator.
+  { name: 'an edit after the removal of a missing program', extras: ['second'], running: [] },
+  { name: 'an edit after the removal of a wrong stop', extras: ['second'], running: ['exporter'] },
+  // The failed addition is rolled back, so the next owner neither checks nor retries it.
+  { name: 'a power loss after a failed addition', extras: [], running: [] },
+  // The lapse kills the optional resource and only freezes `app`. The optional resource starts again afterwards.
+  {
+    name: 'a blackout beside an optional resource without the disk',
+    extras: ['mailer'],
+    running: ['mailer'],
+  },
+])('serves the group after $name', async ({ name, extras, running }) => {
+  const { violation, end, story } = await play(SCRIPTS[name]);
+  expect(violation, story()).toBeNull();
+  expect(end, story()).toEqual({
+    isServed: true,
+    resources: ['app', 'data', 'ip', 'lun', ...extras].sort(),
+    running: ['app', ...running],
+  });
 });

@@ -1,8 +1,10 @@
 /** Plays one script: the group starts, the strikes come, all faults end, and the group must settle. */
 import { createHash } from 'node:crypto';
+import { optionalIn } from '../../../src/cluster/critical.ts';
 import type { Output } from '../../../src/daemon/effects.ts';
 import type { NodeEvent } from '../../../src/daemon/events.ts';
 import type { Millis } from '../../../src/lib/ids.ts';
+import { clusterStatus } from '../../../src/operator/view/status.ts';
 import type { Violation } from '../simulation/cluster.ts';
 import { declareRepaired, setMode } from '../simulation/faults/operators.ts';
 import { fewestStrikes } from '../simulation/shrink.ts';
@@ -19,6 +21,16 @@ export type Outcome = {
   /** Of each effect of the daemon and its time. A change that only rearranges the code keeps it. */
   readonly digest: string;
   readonly story: () => string;
+  /** Null: the script has ended with a violation. */
+  readonly end: End | null;
+};
+
+/** The group when it has settled. The lists are sorted by name. */
+type End = {
+  readonly isServed: boolean;
+  readonly resources: readonly string[];
+  /** The applications that run. */
+  readonly running: readonly string[];
 };
 
 /** Longer than the longest pause before a retry, plus a start. */
@@ -38,14 +50,25 @@ const SHRINK_ATTEMPTS = 200;
 
 export async function play(script: Script): Promise<Outcome> {
   const game = new Game(script);
+  const { owner } = game;
+  let end: End | null = null;
   try {
     await game.play();
+    if (owner.violations.length === 0) end = endOf(owner);
   } finally {
-    game.owner.end();
+    owner.end();
   }
-  const { violations, score } = game.owner;
-  const story = () => score.draw([NODE], STORY_LINES);
-  return { violation: violations[0] ?? null, digest: game.digest.digest('hex'), story };
+  const story = () => owner.score.draw([NODE], STORY_LINES);
+  return { violation: owner.violations[0] ?? null, digest: game.digest.digest('hex'), story, end };
+}
+
+function endOf({ node, group, rules }: LoneOwner): End {
+  const running = rules.processes.filter(({ isRunning }) => isRunning);
+  return {
+    isServed: clusterStatus(node.runtime, 'simulated').groups[0]?.served === true,
+    resources: group.definition.resources.map(({ name }) => name).sort(),
+    running: running.map(({ definition }) => definition.name).sort(),
+  };
 }
 
 /** Leaves out each strike and each extra resource without which the script still breaks this rule. */
@@ -143,7 +166,10 @@ class Game {
     if (output.kind === 'self-fence' && this.owner.rules.isSparing)
       this.owner.report(RULES.spared, NODE, output.cause);
     const group = output.kind === 'applied' ? output.after.groups[GROUP] : undefined;
-    if (group !== undefined) this.#definitions.add(group.definition.resources);
+    if (group === undefined) return;
+    this.#definitions.add(group.definition.resources);
+    for (const name of optionalIn(group.definition.resources))
+      this.owner.rules.everOptional.add(name);
   }
 
   #strikeFrom(at: number): void {

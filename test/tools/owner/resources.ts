@@ -15,7 +15,7 @@ export const MISTAKES = {
   'wrong-command': { command: ['typo'] },
   /** Its stop fails. So does its kill, as that of an OCF agent or of steps does. */
   'wrong-stop': { stop: ['typo'] },
-  /** Both of these, like an agent whose program is missing. */
+  /** Both of these. That is harder than a real agent, which counts as stopped what has never started. */
   'missing-program': { command: ['typo'], stop: ['typo'] },
   /** Its start fails, and so does the check of a standby. */
   'unknown-user': { user: 'typo' },

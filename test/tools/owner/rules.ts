@@ -24,6 +24,8 @@ export const LOOK_EVERY_MS: Millis = 500;
 export class Rules {
   /** Only optional resources have trouble, so no critical application may end. */
   isSparing = false;
+  /** The resources that some definition has called optional. */
+  readonly everOptional = new Set<string>();
   readonly #owner: LoneOwner;
   /** The applications that have failed since the storage's last proof began, by name. */
   readonly #doubted = new Map<string, Process>();
@@ -71,8 +73,10 @@ export class Rules {
   }
 
   mountStops(): void {
-    for (const { definition, usesDisk } of this.processes)
-      if (usesDisk) this.#report('unmount', definition.name);
+    // The group waits only a short time for an optional process that outlives its kill.
+    for (const { definition, usesDisk, hasSurvived } of this.processes)
+      if (usesDisk && !(hasSurvived && this.everOptional.has(definition.name)))
+        this.#report('unmount', definition.name);
   }
 
   /** Call it every `LOOK_EVERY_MS`. */
@@ -81,7 +85,12 @@ export class Rules {
     const { node } = owner;
     const { kernel } = node;
     if (kernel === null) return;
-    for (const { isRunning, epoch } of this.processes.filter(isWithinReach))
+    // A daemon may hang in the middle of its kill of an optional process. P5 does not cover that process.
+    const isExcused = ({ isBeingKilled, definition }: Process) =>
+      isBeingKilled && this.everOptional.has(definition.name);
+    for (const { isRunning, epoch } of this.processes.filter(
+      (process) => isWithinReach(process) && !isExcused(process),
+    ))
       if (isRunning) owner.acted(node, { what: 'append', group: GROUP, epoch });
     for (const [address, epoch] of kernel.addresses)
       if (kernel.answers(address)) owner.acted(node, { what: 'answer', group: GROUP, epoch });

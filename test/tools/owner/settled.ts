@@ -1,7 +1,8 @@
 /** What must hold when the faults have ended. Only wrong definitions and unkillable processes are left then. */
+
+import { criticalIn } from '../../../src/cluster/critical.ts';
 import type { ResourceDefinition } from '../../../src/cluster/definition.ts';
 import { withNeeds } from '../../../src/cluster/dependencies.ts';
-import { optionalIn } from '../../../src/cluster/edit.ts';
 import { isEqual } from '../../../src/lib/equal.ts';
 import { clusterStatus } from '../../../src/operator/view/status.ts';
 import { classOf } from '../../../src/resources/manifests.ts';
@@ -39,11 +40,9 @@ export function whyUnsettled(owner: LoneOwner, earlier: readonly Resources[]): s
   // A critical resource that cannot stop may block the whole group.
   if (earlier.some((former) => criticalIn(former).some(isStuck)))
     return CODE.test(says) ? null : `no code: ${state}`;
-  // A resource that has failed since its addition keeps nothing else down.
-  const proven = namesOf(criticalIn(edit?.proven.resources ?? resources));
-  const isDown = criticalIn(resources).some(
-    (resource) => cannotStart(resource) && proven.includes(resource.name),
-  );
+  // A wrong definition stays only if it came while the group was down. Any other one must be rolled back.
+  const isWrong = (all: Resources) => criticalIn(all).some(cannotStart);
+  const isDown = isWrong(resources) && isWrong(edit?.proven.resources ?? resources);
   const hasExcuse = ({ name }: ResourceDefinition) =>
     isDown || !withNeeds(resources, [name]).every(isSound);
   if (!lacking.every(hasExcuse) || surplus.length > 0) return state;
@@ -59,12 +58,9 @@ function runs({ rules, node }: LoneOwner, resource: ResourceDefinition): boolean
   if (classOf(resource) !== 'application') return true;
   const process = rules.processes.find(({ definition }) => definition.name === name);
   const command = process?.definition.parameters['command'];
+  // A new daemon cannot tell that an optional process has outlived its kill, and adopts it.
+  if (process?.hasSurvived && resource.critical === false) return true;
   return process?.isRunning === true && isEqual(command, parameters['command']);
-}
-
-function criticalIn(resources: Resources): Resources {
-  const optional = optionalIn(resources);
-  return resources.filter(({ name }) => !optional.includes(name));
 }
 
 const namesOf = (resources: Resources) => resources.map(({ name }) => name);

@@ -2,7 +2,10 @@
  * The agents of a simulated machine: they do on its kernel what those of production do on a real
  * one, and fail as fate says. The disk agent is production's own, over a simulated storage network.
  */
+
+import { optionalIn } from '../../../src/cluster/critical.ts';
 import type { ResourceDefinition } from '../../../src/cluster/definition.ts';
+import { needsFencedStorage } from '../../../src/cluster/dependencies.ts';
 import type { Teardown } from '../../../src/linux/teardown.ts';
 import {
   type ActionContext,
@@ -162,9 +165,13 @@ abstract class SimulatedAgent implements ResourceAgent {
     this.options = options;
   }
 
-  async preflight(_definition: ResourceDefinition, { group }: ActionContext): Promise<Outcome> {
+  async preflight(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
     const { kernel, sabotage } = this.options;
-    if (!kernel.holds(group) || sabotage.has('idle-proof')) return OK;
+    const optional = optionalIn(context.resources);
+    const isHeld = optional.includes(definition.name)
+      ? this.look(definition, context) === OK
+      : kernel.holds(context.group, optional);
+    if (!isHeld || sabotage.has('idle-proof')) return OK;
     return failed('RESOURCE_HELD', 'something is left here');
   }
 
@@ -489,10 +496,8 @@ export class ApplicationAgent extends SimulatedAgent {
     });
   }
 
-  protected async up(
-    { name, parameters }: ResourceDefinition,
-    context: ActionContext,
-  ): Promise<Outcome> {
+  protected async up(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
+    const { name, parameters, critical } = definition;
     const { kernel } = this.options;
     const { group, epoch } = context;
     const key = `${group}/${name}`;
@@ -505,7 +510,11 @@ export class ApplicationAgent extends SimulatedAgent {
     const acts = (what: 'append' | 'acknowledge'): void =>
       this.options.acts({ what, group, epoch });
     const acknowledgesAtOnce = this.options.sabotage.has('fsync');
-    const shows = (records: readonly string[]): void => this.options.read(group, mount, records);
+    // An optional application that needs no storage is given no proof of it, and does not read it.
+    const reads = critical !== false || needsFencedStorage(definition, context.resources);
+    const shows = (records: readonly string[]): void => {
+      if (reads) this.options.read(group, mount, records);
+    };
     const ledger = new Ledger(mount, {
       acts,
       acknowledgesAtOnce,

@@ -383,8 +383,8 @@ export class Cluster {
   #stopsUnseen({ kernel, daemon }: Machine, group: string): boolean {
     const setting = this.options.groups.find(({ name }) => name === group);
     const isDiskFenced = setting?.volume === undefined && !setting?.policy?.waitsForLease;
-    const told = [...(kernel?.applications ?? [])].flatMap(([key, { isStopping }]) =>
-      key.startsWith(`${group}/`) ? [isStopping] : [],
+    const told = [...(kernel?.applications ?? [])].flatMap(([key, { isStopping, isRunning }]) =>
+      key.startsWith(`${group}/`) && (isStopping || isRunning) ? [isStopping] : [],
     );
     const isGroupStopping = daemon?.driver.groups.owned(group)?.run.phase === 'stopping';
     const isStopping = told.includes(true) && (isGroupStopping || !told.includes(false));

@@ -84,75 +84,70 @@ it('an exporter comes, fails with an alert, returns and goes, and the applicatio
   expectSameProcess(app);
 });
 
-it('an optional resource that cannot be stopped delays no move, and gets no second instance', async () => {
+const alerts = () => status().verdict.dangers.map(({ text }) => text);
+const order = (command: Command) => void cluster.machine('node3').runtime.submit(command, 1_000);
+const isRolledBack = () => group().failedEdit?.isRolledBack && group().edit === undefined;
+
+it('an optional resource that cannot be stopped delays no move, and an alert names its node', async () => {
   await serve({ ...EXPORTER, needs: [] });
-  await until(() => processOf('exporter')?.isRunning);
-  const next = cluster.machine('node2');
-  const copy = () => next.kernel?.applications.get('g/exporter');
-  const order = (command: Command) => void cluster.machine('node3').runtime.submit(command, 1_000);
+  await cluster.clock.advance(3_000);
   owner().illness.failStop = 'exporter';
   order({ kind: 'release', group: 'g', expectedEpoch: 1, to: 'node2', reason: 'move', by: 'test' });
-  const alerts = () => status().verdict.dangers.map(({ text }) => text);
-  await until(() => group().epoch === 2 && status().verdict.served === 'served');
-  await cluster.clock.advance(3_000);
-  expect(alerts()).toContain(
-    'exporter of g is failed: RESOURCE_ABANDONED: it may still run on node1',
+  await until(() => cluster.machine('node2').kernel?.applications.get('g/exporter')?.isRunning);
+  await until(
+    () => alerts().join() === 'exporter of g has not stopped, and may still run on node1',
   );
-  void next.restartDaemon(300);
-  await cluster.clock.advance(10_000);
-  expect([group().owner, group().epoch, copy()]).toEqual(['node2', 2, undefined]);
-  expect(processOf('exporter')?.isRunning).toBe(true);
-
+  expect(status().groups[0]?.candidates).toContainEqual(
+    expect.objectContaining({ node: 'node1', code: null }),
+  );
   owner().kernel?.kill('g/exporter');
-  order({ kind: 'order-resource', group: 'g', resource: 'exporter', verb: 'restart', by: 'test' });
-  await until(() => copy()?.isRunning && status().verdict.level === 'ok');
+  await until(() => status().verdict.level === 'ok');
 });
 
-it('an added resource that cannot start is reported, and a rollback ends that', async () => {
-  const app = await serve();
-  owner().illness.failStart = 'exporter';
-  await apply([...GROUP.resources, SIDECAR]);
-  await until(() => group().edit?.failure?.resource === 'exporter');
-  expect(status().verdict.dangers[0]?.command).toBe('holdfast apply --rollback g');
+it('it can be removed too, and the alert lasts until it is gone', async () => {
+  const app = await serve(EXPORTER);
+  await until(() => processOf('exporter')?.isRunning);
+  owner().illness.failStop = 'exporter';
   await apply(GROUP.resources);
+  await until(() => group().edit === undefined && /may still run on node1/.test(alerts().join()));
+  owner().kernel?.kill('g/exporter');
   await until(() => status().verdict.level === 'ok');
   expectSameProcess(app);
 });
 
-it('a new probe that never succeeds is reported, and restarts nothing', async () => {
+it('an added resource that cannot start is rolled back, and the application keeps its process', async () => {
+  const app = await serve();
+  owner().illness.failStart = 'exporter';
+  await apply([...GROUP.resources, SIDECAR]);
+  await until(() => isRolledBack() && status().verdict.level === 'ok');
+  expect([group().failedEdit?.failure?.resource, group().definition.resources]).toEqual([
+    'exporter',
+    GROUP.resources,
+  ]);
+  expectSameProcess(app);
+});
+
+it('a new probe that never succeeds is rolled back, and restarts nothing', async () => {
   const app = await serve();
   const probe = { ...APP, parameters: { ...APP.parameters, readiness: ['tcp', 'typo:1'] } };
   await apply(GROUP.resources.map((resource) => (resource === APP ? probe : resource)));
-  await until(() => group().edit?.failure?.code === 'PROBE_UNPROVEN');
+  await until(isRolledBack);
+  expect(group().failedEdit?.failure?.code).toBe('PROBE_UNPROVEN');
   await cluster.clock.advance(10_000);
   expectSameProcess(app);
 });
 
-it('a failover serves without an added resource that has never worked', async () => {
+it('a failover during an edit starts the definition that has served', async () => {
   await serve();
-  for (const { illness } of cluster.machines) illness.failStart = 'exporter';
+  for (const { illness } of cluster.machines) illness.hangStart = 'exporter';
   await apply([...GROUP.resources, SIDECAR]);
-  await until(() => group().edit?.failure);
   owner().killDaemon();
-  await until(() => group().epoch > 1 && group().phase === 'serving' && group().edit?.failure);
-  await cluster.clock.advance(10_000);
-  expect([group().epoch, group().phase]).toEqual([2, 'serving']);
-});
-
-it('a changed resource that fails does not keep the application down on the next owner', async () => {
-  await serve(SIDECAR);
-  for (const { illness } of cluster.machines) illness.failStart = 'exporter';
-  await apply([...GROUP.resources, { ...SIDECAR, parameters: { command: ['typo'] } }]);
-  await until(() => group().edit?.failure);
-  owner().killDaemon();
-  const appOfHeir = () => cluster.owner('g')?.kernel?.applications.get('g/app');
-  await until(() => group().epoch > 1 && appOfHeir()?.isRunning);
-  await cluster.clock.advance(15_000);
-  expect([group().epoch, appOfHeir()?.isRunning]).toEqual([2, true]);
-  expect(status().groups[0]?.why).toMatch(/^EDIT_FAILED: exporter/);
-  for (const { illness } of cluster.machines) illness.failStart = null;
-  await apply([...GROUP.resources, SIDECAR]);
-  await until(() => group().phase === 'serving' && group().edit === undefined);
+  await until(() => isRolledBack() && group().phase === 'serving');
+  expect(group()).toMatchObject({
+    epoch: 2,
+    failedEdit: { failure: null },
+    definition: { resources: GROUP.resources },
+  });
 });
 
 it('a daemon that dies while a failed exporter waits for the disk leaves the application alone', async () => {
@@ -200,7 +195,7 @@ it('the next daemon adopts a group whose optional resource is down, and starts t
   expectSameProcess(app);
 });
 
-it('the guardian freezes a removed resource that is still stopping, and the next owner lacks it', async () => {
+it('the guardian freezes a removed resource that is still stopping, and the next owner starts it again', async () => {
   await serve(SIDECAR);
   owner().illness.hangStop = 'exporter';
   await apply(GROUP.resources);
@@ -209,16 +204,28 @@ it('the guardian freezes a removed resource that is still stopping, and the next
   await until(() => group().epoch > 1 && group().edit === undefined);
   expect(processOf('exporter')?.isRunning).toBe(false);
   owner().start();
-  await until(() => cluster.machines.every(({ kernel }) => !kernel?.running().has('g/exporter')));
+  const hosts = () => cluster.machines.filter(({ kernel }) => kernel?.running().has('g/exporter'));
+  await until(
+    () =>
+      hosts()
+        .map(({ name }) => name)
+        .join() === group().owner,
+  );
 });
 
 it.each([0, 700, 950, 1_000, 1_050, 3_000])(
-  'a daemon that restarts %i ms after a changed resource has failed leaves the application alone',
+  'a daemon that restarts %i ms after a restarted resource has failed leaves the application alone',
   async (afterMs) => {
     const app = await serve(SIDECAR);
     owner().illness.failStart = 'exporter';
-    await apply([...GROUP.resources, { ...SIDECAR, parameters: { command: ['typo'] } }]);
-    await until(() => group().edit?.failure);
+    order({
+      kind: 'order-resource',
+      group: 'g',
+      resource: 'exporter',
+      verb: 'restart',
+      by: 'test',
+    });
+    await until(() => group().orders?.['exporter']?.failure);
     for (let restarts = 0; restarts < 2; restarts += 1) {
       await cluster.clock.advance(afterMs);
       void owner().restartDaemon(300);
@@ -226,8 +233,7 @@ it.each([0, 700, 950, 1_000, 1_050, 3_000])(
       expectSameProcess(app);
     }
     owner().illness.failStart = null;
-    await apply([...GROUP.resources, SIDECAR]);
-    await until(() => group().edit === undefined && status().verdict.level === 'ok');
+    await until(() => status().verdict.level === 'ok');
     expectSameProcess(app);
   },
 );

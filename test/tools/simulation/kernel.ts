@@ -109,10 +109,11 @@ export class Kernel {
   }
 
   /** Something of the group can be seen here: a node that holds something takes nothing. */
-  holds(group: string): boolean {
+  holds(group: string, except: readonly string[] = []): boolean {
     if (this.mounts.get(group)?.isInTree === true) return true;
     for (const [key, application] of this.applications) {
-      if (key.startsWith(`${group}/`) && application.isAlive) return true;
+      const counts = key.startsWith(`${group}/`) && !except.includes(key.slice(group.length + 1));
+      if (counts && application.isAlive) return true;
     }
     return false;
   }

@@ -10,13 +10,14 @@ import './engine.ts';
 import type { Millis } from '../../../src/lib/ids.ts';
 import { clusterStatus } from '../../../src/operator/view/status.ts';
 import { whatIf } from '../../../src/operator/what-if/what-if.ts';
-import { LONGEST_PAUSE_MS } from '../../../src/resources/run/setbacks.ts';
+import { LONGEST_PAUSE_MS } from '../../../src/resources/run/retry.ts';
 import { healthy } from './agents.ts';
 import { snapshotOf } from './checkers/answers.ts';
 import { whyUnsettled } from './checkers/configuration.ts';
 import { whyUnfollowed } from './checkers/edits.ts';
 import { Cluster, INTERCONNECTS, type Violation } from './cluster.ts';
 import type { Effect } from './effects.ts';
+import { repairOptional } from './faults/edits.ts';
 import { CHANGES_OF_MEMBERS, declareRepaired, setMode, setRole } from './faults/operators.ts';
 import { bringDataBack } from './faults/service-data.ts';
 import { faultNamed, targetOf } from './faults.ts';
@@ -316,6 +317,7 @@ class History {
     for (const name of names) {
       const machine = cluster.machine(name);
       machine.undoRollback();
+      repairOptional(machine);
       machine.illness = healthy();
       Object.assign(machine.log, { syncMs: 1, nextFails: 'no' });
       if (machine.log.full) machine.setLogFull(false);

@@ -412,6 +412,8 @@ const SCENARIOS = {
     ...patient,
     faults: [
       'edit',
+      'edit-fails',
+      'optional-broken',
       'resource-restarted',
       'application-stopped',
       'helper-dies',

@@ -16,7 +16,7 @@ import { assignments, type Variables, variablesIn } from '../../../linux/process
 import type { Teardown } from '../../../linux/teardown.ts';
 import { OK, type Outcome, type ResourceAgent } from '../../agent.ts';
 import { type Action, BaseAgent, keyOf } from '../../base-agent.ts';
-import { FROZEN, failed, notRunning, stillRuns } from '../../outcome.ts';
+import { FROZEN, failed, notRunning, outcomeOf, stillRuns } from '../../outcome.ts';
 import { misconfigured } from '../../parameters.ts';
 import { ApplicationRun } from '../../programs/application-run.ts';
 import { failoverEnvironment } from '../../programs/failover-environment.ts';
@@ -37,6 +37,9 @@ const LOG_TAIL_BYTES = 4_096;
 /** The result of a probe is reused for this long, because a shell agent costs tens of milliseconds. */
 const PROBE_LASTS_MS: Millis = 5_000;
 
+/** OCF_ERR_INSTALLED and OCF_NOT_RUNNING. Pacemaker also reads both from a probe as "stopped". */
+const NOT_THERE: readonly number[] = [5, 7];
+
 type Probed = { readonly atMs: Millis; readonly outcome: Outcome };
 
 type OcfAction = Action<typeof ocfSchema>;
@@ -50,6 +53,8 @@ export class OcfAgent extends BaseAgent<typeof ocfSchema> {
   readonly #suspended = new Set<string>();
   /** The resources that still ran after their last stop. */
   readonly #doubted = new Set<string>();
+  /** How far each resource has come since its last stop. Missing: this daemon does not know. */
+  readonly #reached = new Map<string, 'prepared' | 'start-failed' | 'up'>();
   readonly #probed = new Map<string, Probed>();
 
   constructor(options: OcfOptions) {
@@ -90,6 +95,7 @@ export class OcfAgent extends BaseAgent<typeof ocfSchema> {
 
   /** Makes the cgroup, so that the guardian knows it before anything runs in it. */
   protected override async onPrepare(action: OcfAction): Promise<Outcome> {
+    if (!this.#reached.has(keyOf(action))) this.#reached.set(keyOf(action), 'prepared');
     await this.#checkParameters(action);
     await this.#homes.make(action);
     return OK;
@@ -98,7 +104,11 @@ export class OcfAgent extends BaseAgent<typeof ocfSchema> {
   protected async onStart(action: OcfAction): Promise<Outcome> {
     await this.#checkParameters(action);
     this.#probed.delete(keyOf(action));
-    return await this.#inside(action, 'start', action.startTimeoutMs);
+    if (this.#reached.get(keyOf(action)) === 'prepared')
+      this.#reached.set(keyOf(action), 'start-failed');
+    const outcome = await this.#inside(action, 'start', action.startTimeoutMs);
+    if (outcome.status === 0) this.#reached.set(keyOf(action), 'up');
+    return outcome;
   }
 
   protected override onNote(action: OcfAction): unknown {
@@ -107,6 +117,7 @@ export class OcfAgent extends BaseAgent<typeof ocfSchema> {
 
   /** Without `start`: not every agent leaves a running resource alone. */
   protected override async onAdopt(action: OcfAction, cgroup: unknown): Promise<Outcome> {
+    this.#reached.set(keyOf(action), 'up');
     await this.#homes.make(action);
     if (cgroup !== this.#homes.made(action)) return notRunning('it has another cgroup');
     // A frozen process would fail the monitor, which judges it after the thaw.
@@ -122,6 +133,7 @@ export class OcfAgent extends BaseAgent<typeof ocfSchema> {
     const untilMs = clock.now() + stopTimeoutMs;
     const outcome = await this.#inside(action, 'stop', stopTimeoutMs);
     if (outcome.status !== 0) return outcome;
+    this.#reached.delete(keyOf(action));
     const bound = { clock, timeoutMs: untilMs - clock.now(), signal: action.signal };
     const haveEnded = await stragglersEnd(this.#homes.made(action), bound);
     await this.#homes.clear(action);
@@ -134,11 +146,20 @@ export class OcfAgent extends BaseAgent<typeof ocfSchema> {
     this.#probed.delete(keyOf(action));
     this.#suspended.delete(keyOf(action));
     await this.#homes.clear(action);
-    const outcome = await this.#inside(action, 'stop', stopTimeoutMs);
+    const stop = await outcomeOf(() => this.#inside(action, 'stop', stopTimeoutMs));
     await this.#homes.clear(action);
+    const outcome = stop.status !== 0 && (await this.#hasNeverRun(action)) ? OK : stop;
+    if (outcome.status === 0) this.#reached.delete(keyOf(action));
     // A kill has little time, so it asks the monitor only if that has contradicted a stop.
     const isDoubted = outcome.status === 0 && this.#doubted.has(keyOf(action));
     return isDoubted ? ((await this.#stillRuns(action)) ?? outcome) : outcome;
+  }
+
+  /** What fails a start often fails the stop too, such as a missing program. Then there is nothing to stop. */
+  async #hasNeverRun(action: OcfAction): Promise<boolean> {
+    const reached = this.#reached.get(keyOf(action));
+    if (reached !== 'start-failed') return reached === 'prepared';
+    return NOT_THERE.includes((await this.#monitor(action)).status);
   }
 
   /** The resource may live outside the cgroup: in the kernel, or in another daemon. */

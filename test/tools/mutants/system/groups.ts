@@ -1,20 +1,21 @@
-/** What starts and stops when: src/resources/run/group-run.ts, src/daemon/adapters/executor.ts, the planner. */
+/** What starts and stops when: src/resources/run/, src/daemon/adapters/executor.ts, the planner. */
 import type { SystemMutant } from './system-mutant.ts';
 
 const run = 'src/resources/run/group-run.ts';
+const rules = 'src/resources/run/next-action.ts';
 const executor = 'src/daemon/adapters/executor.ts';
 const placement = 'src/planner/placement.ts';
 
 export const GROUPS: readonly SystemMutant[] = [
   {
     name: 'mount-before-fence',
-    file: run,
-    find: 'if (!idle || !this.slots.mayLeanOn(slot)) continue;',
-    replace: "if (!idle || (slot.class !== 'mount' && !this.slots.mayLeanOn(slot))) continue;",
+    file: rules,
+    find: 'if (!needs.every((need) => mayBeUsed(need, run)))',
+    replace: "if (slot.class !== 'mount' && !needs.every((need) => mayBeUsed(need, run)))",
     also: [
       {
-        file: run,
-        find: 'if (usesDisks && !this.slots.disksAreOurs(slot)) continue;',
+        file: rules,
+        find: "if (usesDisks && !slots.disksAreOurs(slot)) return waitsFor('disks');",
         replace: 'void usesDisks;',
       },
     ],
@@ -24,9 +25,9 @@ export const GROUPS: readonly SystemMutant[] = [
   },
   {
     name: 'visible-without-a-lease',
-    file: run,
-    find: 'return this.leaseValid && !this.suspended && this.mayBeSeen;',
-    replace: 'return !this.suspended && this.mayBeSeen;',
+    file: rules,
+    find: "return lease === 'valid' && mayBeSeen;",
+    replace: "return (lease === 'valid' || lease === 'awaited') && mayBeSeen;",
     breaks: 'Ownership and lease: nothing is visible without a lease',
     scenario: 'unheard owners',
     within: 6,
@@ -34,8 +35,8 @@ export const GROUPS: readonly SystemMutant[] = [
   {
     name: 'repair-outlives-the-lease',
     file: run,
-    find: "['started', 'resuming', 'repairing']",
-    replace: "['started', 'resuming']",
+    find: "action.is('started', 'resuming', 'repairing')",
+    replace: "action.is('started', 'resuming')",
     also: [
       {
         file: 'src/resources/run/run-slots.ts',
@@ -50,16 +51,16 @@ export const GROUPS: readonly SystemMutant[] = [
   {
     name: 'stopped-said-at-the-beginning',
     file: run,
-    find: "        if (this.runs) this.enter('stopping', '');\n",
+    find: "        if (this.runs) this.enter({ phase: 'stopping', cause: null }, '');\n",
     replace: `        if (this.runs) {
-          this.enter('stopping', '');
+          this.enter({ phase: 'stopping', cause: null }, '');
           this.report({ kind: 'stopped', clean: true });
         }
 `,
     also: [
       {
         file: run,
-        find: "        this.lose('SUPERSEDED', 'a newer epoch of the group exists');\n",
+        find: "else this.lose({ code: 'SUPERSEDED', detail: 'a newer epoch of the group exists' });",
         replace: '',
       },
     ],
@@ -70,7 +71,7 @@ export const GROUPS: readonly SystemMutant[] = [
   {
     name: 'restart-without-asking-the-disk',
     file: run,
-    find: "    for (const other of this.slots.storage) if (isInUse(other)) other.proof = 'due';\n",
+    find: '    this.proof.demand(this.slots.storage);\n',
     replace: '',
     breaks: 'P3: an application starts anew only on what is on the disk',
     scenario: 'applications',
@@ -79,7 +80,7 @@ export const GROUPS: readonly SystemMutant[] = [
   {
     name: 'epoch-not-compared',
     file: run,
-    find: "        this.lose('SUPERSEDED', 'a newer epoch of the group exists');\n",
+    find: "else this.lose({ code: 'SUPERSEDED', detail: 'a newer epoch of the group exists' });",
     replace: '',
     also: [
       {

@@ -5,6 +5,7 @@ import { GROUPS } from './groups.ts';
 import { LEASES } from './leases.ts';
 import { MECHANISMS } from './mechanisms.ts';
 import { MEMBERS } from './members.ts';
+import { OWNER } from './owner.ts';
 import { OWNERSHIP } from './ownership.ts';
 import { POWER } from './power.ts';
 import { PULSE } from './pulse.ts';
@@ -23,6 +24,7 @@ export const SYSTEM: readonly SystemMutant[] = [
   ...DISKS,
   ...POWER,
   ...GROUPS,
+  ...OWNER,
   ...VOLUMES,
   ...WITNESS,
   ...ANSWERS,

@@ -78,8 +78,8 @@ export const MECHANISMS: readonly SystemMutant[] = [
   {
     name: 'no-epoch',
     file: run,
-    find: "case 'broken':",
-    replace: "case 'broken': if (event.code === 'DISK_FENCED') break;",
+    find: 'const isBearable =',
+    replace: "if (code === 'DISK_FENCED') return;\n    const isBearable =",
     also: [
       { file: run, find: "case 'superseded':", replace: "case 'superseded': break;" },
       {

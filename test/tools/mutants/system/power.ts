@@ -34,8 +34,8 @@ export const POWER: readonly SystemMutant[] = [
   },
   {
     name: 'start-before-power-fenced',
-    file: 'src/resources/run/run-slots.ts',
-    find: 'if (this.awaitsPowerFenced && isPowerFence(need.definition)) return false;',
+    file: 'src/resources/run/next-action.ts',
+    find: 'if (awaitsPowerFenced && isPowerFence(need.definition)) return false;',
     replace: '',
     breaks: 'Fencing: the fenced resources start only after `power-fenced` is committed',
     scenario: 'interrupted fences',

@@ -3,9 +3,10 @@
  * `node seek.ts SCENARIO SEEDS`. Prints one line of JSON, `{"seed":…,"rule":…,"words":…}` or
  * `{"seed":null}`. `../hook.ts` loads the mutant.
  */
+import type { ScriptName } from '../../owner/named-scripts.ts';
 import { readRegression } from '../../simulation/regression.ts';
 import type { ScenarioName } from '../../simulation/scenarios.ts';
-import { EXPLORATION } from './system-mutant.ts';
+import { EXPLORATION, LONE_OWNER } from './system-mutant.ts';
 
 type Found = {
   readonly seed: number | null;
@@ -20,6 +21,8 @@ process.stdout.write(`${JSON.stringify(await found())}\n`);
 
 async function found(): Promise<Found> {
   if (scenario.startsWith(EXPLORATION)) return await explored(scenario.slice(EXPLORATION.length));
+  if (scenario.startsWith(LONE_OWNER))
+    return await playedAlone(scenario.slice(LONE_OWNER.length) as ScriptName);
   const { play } = await import('../../simulation/run.ts');
   const { scenarioScript } = await import('../../simulation/scenarios.ts');
   for (let seed = 1; seed <= Number(seeds); seed += 1) {
@@ -31,6 +34,15 @@ async function found(): Promise<Found> {
     return { seed, rule: first.rule, words: `${first.node}: ${first.words}` };
   }
   return { seed: null };
+}
+
+/** A script of the owner's random test. */
+async function playedAlone(name: ScriptName): Promise<Found> {
+  const { play } = await import('../../owner/play.ts');
+  const { SCRIPTS } = await import('../../owner/named-scripts.ts');
+  const { violation } = await play(SCRIPTS[name]);
+  if (violation === null) return { seed: null };
+  return { seed: 1, rule: violation.rule, words: violation.words };
 }
 
 /** Every history of a scope, instead of seeds. */

@@ -1,0 +1,158 @@
+import { expect, it } from 'vitest';
+import { apply } from '../../src/cluster/apply.ts';
+import type { Command } from '../../src/cluster/command.ts';
+import type { ResourceDefinition } from '../../src/cluster/definition.ts';
+import { ROLLBACK_LEVEL } from '../../src/cluster/level.ts';
+import { DEFAULT_POLICY } from '../../src/cluster/policy.ts';
+import { nextOwnersDefinition } from '../../src/cluster/rollback.ts';
+import { type ClusterState, FORMER_LIMIT, stateSchema } from '../../src/cluster/state.ts';
+import { changesFor } from '../../src/cluster/wanted.ts';
+import { assertDefined } from '../../src/lib/assert.ts';
+import { whyRestartIsUnsafe } from '../../src/planner/unsafe-restart.ts';
+import { changed, resource } from '../resources/run/a-run.ts';
+import { applyAll, assign, founded } from './a-cluster.ts';
+
+type Resources = readonly ResourceDefinition[];
+
+const IP = { ...resource('ip', 'floating-ip', []), parameters: { address: '192.0.2.1/24' } };
+const PROVEN = [resource('lun', 'disk', []), IP, resource('db', 'postgresql', ['lun', 'ip'])];
+const MISTYPED = changed(PROVEN, 'db', { parameters: { port: 1 } });
+const GUARD = { group: 'shop', expectedEpoch: 1, node: 'n1' } as const;
+const NOTHING_ELSE = { gone: [], capacities: {}, prune: false };
+
+const shop = ({ groups }: ClusterState) => assertDefined(groups['shop'], 'the group');
+
+function commandFor(
+  state: ClusterState,
+  resources: Resources,
+  { group = 'shop', isDown = false } = {},
+) {
+  const wanted = { groups: [{ group, preferred: [], resources }], ...NOTHING_ELSE };
+  return assertDefined(changesFor(state, wanted, 't', isDown ? [group] : [])[0], 'a change')
+    .command;
+}
+
+const edited = (state: ClusterState, resources: Resources, isDown = false) =>
+  applyAll(state, commandFor(state, resources, { isDown }));
+
+function reported(state: ClusterState, failing: string | null, hasLeftovers = false) {
+  const failure =
+    failing === null ? null : { resource: failing, code: 'START_FAILED', detail: 'oops' };
+  const { revision, epoch: expectedEpoch, owner } = shop(state);
+  const guard = { group: 'shop', expectedEpoch, node: owner ?? '' };
+  return applyAll(state, { kind: 'edited', ...guard, revision, failure, hasLeftovers });
+}
+
+const starting = (level: number) =>
+  applyAll(edited({ ...founded, level }, PROVEN), assign('shop', 0, 'n1'));
+const servingAt = (level: number) =>
+  applyAll(starting(level), { kind: 'serving', ...GUARD, timings: [] });
+const SERVING = servingAt(ROLLBACK_LEVEL);
+
+it('a critical resource that fails brings the proven resources back, with its error', () => {
+  const state = reported(edited(SERVING, MISTYPED), 'db');
+  expect(shop(state)).toMatchObject({
+    definition: { resources: PROVEN },
+    revision: 3,
+    failedEdit: { revision: 2, failure: { detail: 'oops' }, isRolledBack: true },
+  });
+  expect(state.history.at(-1)?.detail).toMatch(
+    /^revision 2 has failed, and is rolled back: db.*oops/,
+  );
+  expect(whyRestartIsUnsafe(state, shop(state))).toBeNull();
+  expect(shop(reported(state, null)).edit).toBeUndefined();
+  expect(shop(edited(state, MISTYPED)).failedEdit).toBeUndefined();
+});
+
+it.each<[string, Command]>([
+  ['a failover', assign('shop', 1, 'n2')],
+  ['a stop', { kind: 'stopped', ...GUARD, clean: true, proof: 'owner', secret: null }],
+  ['a failure', { kind: 'takeover-failed', ...GUARD, code: 'DISK_FENCED', detail: '' }],
+])('%s during an edit rolls it back', (_, command) => {
+  const editing = edited(SERVING, MISTYPED);
+  expect(nextOwnersDefinition(shop(editing)).resources).toEqual(PROVEN);
+  const { definition, failedEdit } = shop(applyAll(editing, command));
+  expect([definition.resources, failedEdit]).toEqual([
+    PROVEN,
+    { revision: 2, failure: null, isRolledBack: true },
+  ]);
+});
+
+it('the next owner tells the history of that rollback', () => {
+  const state = reported(applyAll(edited(SERVING, MISTYPED), assign('shop', 1, 'n2')), null);
+  expect(state.history.at(-1)?.detail).toMatch(/revision 2 was rolled back/);
+});
+
+it('an edit that has worked stays through a failover', () => {
+  const state = applyAll(reported(edited(SERVING, MISTYPED), null), assign('shop', 1, 'n2'));
+  expect(shop(state).definition.resources).toEqual(MISTYPED);
+});
+
+it('an optional resource that fails undoes nothing', () => {
+  const wanted = [...PROVEN, { ...resource('mail', 'steps', []), critical: false } as const];
+  const { definition, edit, failedEdit } = shop(reported(edited(SERVING, wanted), 'mail'));
+  expect([definition.resources, edit, failedEdit?.isRolledBack]).toEqual([
+    wanted,
+    undefined,
+    false,
+  ]);
+});
+
+it.each([
+  ['is starting', starting(ROLLBACK_LEVEL), false],
+  ['is not served by its owner', SERVING, true],
+])('a group that %s takes a definition for good', (_, state, isDown) => {
+  const repaired = applyAll(edited(state, MISTYPED, isDown), assign('shop', 1, 'n2'));
+  expect(shop(repaired).definition.resources).toEqual(MISTYPED);
+});
+
+it('a group that is down only for an open edit still returns to what has served', () => {
+  const again = edited(
+    edited(SERVING, MISTYPED),
+    changed(PROVEN, 'db', { parameters: { port: 2 } }),
+    true,
+  );
+  expect(shop(reported(again, 'db')).definition.resources).toEqual(PROVEN);
+});
+
+it('the longest series of edits leaves a state that every member can read', () => {
+  let state = SERVING;
+  for (let port = 1; port <= FORMER_LIMIT; port += 1)
+    state = edited(state, changed(PROVEN, 'db', { parameters: { port } }));
+  expect(stateSchema.safeParse(reported(state, 'db')).error).toBeUndefined();
+});
+
+it('both addresses stay claimed until the owner has returned', () => {
+  const other = { ...IP, parameters: { address: '192.0.2.2/24' } };
+  const state = reported(edited(SERVING, changed(PROVEN, 'ip', other)), 'ip');
+  const isFree = (now: ClusterState, address: ResourceDefinition) =>
+    apply(now, 9, commandFor(now, [address], { group: 'rival' })).outcome.ok;
+  expect([isFree(state, IP), isFree(state, other)]).toEqual([false, false]);
+  expect(isFree(reported(state, null), other)).toBe(true);
+});
+
+it('a renamed service gets its record of the data back', () => {
+  const renamed = edited(SERVING, changed(PROVEN, 'db', { name: 'main' }));
+  expect(shop(reported(renamed, 'main')).serviceData).toEqual(shop(SERVING).serviceData);
+});
+
+it('an edit of release 0.2.0 is never rolled back, also after the upgrade', () => {
+  const upgraded = applyAll(edited(servingAt(2), MISTYPED), {
+    kind: 'set-level',
+    level: ROLLBACK_LEVEL,
+  });
+  const state = applyAll(reported(upgraded, 'db'), assign('shop', 1, 'n2'));
+  expect(shop(state)).toMatchObject({
+    definition: { resources: MISTYPED },
+    edit: { failure: { resource: 'db' } },
+  });
+});
+
+it('an edit that also takes the group off its owner waits for the stop', () => {
+  const policy = { ...DEFAULT_POLICY, never: ['n1'] };
+  const wanted = {
+    groups: [{ group: 'shop', preferred: [], policy, resources: MISTYPED }],
+    ...NOTHING_ELSE,
+  };
+  expect(changesFor(SERVING, wanted, 't')).toMatchObject([{ command: { whenDown: true } }]);
+});
