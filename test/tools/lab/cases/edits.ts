@@ -3,9 +3,11 @@
  * checker `needless-harm` proves that the application keeps its process and its epoch.
  */
 
-import { NOTHING_TO_HEAL } from '../faults/fault.ts';
+import { OCF_AGENTS } from '../../sandbox/needs.ts';
+import { daemonFiles } from '../daemon-command.ts';
+import { awaitedLater, NOTHING_TO_HEAL } from '../faults/fault.ts';
 import { powerLoss } from '../faults/machine.ts';
-import { isolate } from '../faults/network.ts';
+import { isolate, partition } from '../faults/network.ts';
 import { restart as daemonRestart } from '../faults/operator.ts';
 import { storagePause } from '../faults/storage.ts';
 import type { Answer } from '../lab.ts';
@@ -16,6 +18,7 @@ import { pgbench } from '../workloads/databases.ts';
 import type { Resource } from '../workloads/workload.ts';
 import type { Case } from './case.ts';
 import { growDisk } from './growth.ts';
+import { bearable } from './lapses.ts';
 import { afterWrites } from './services.ts';
 import { NATIVE } from './sites.ts';
 import { groupWhen, hiccup, said, servedElsewhere, severe } from './steps.ts';
@@ -31,6 +34,20 @@ const NOTIFY = {
   start: ['touch', '/run/notified'],
   stop: ['sh', '-c', 'test ! -e /run/no-stop && rm -f /run/notified'],
 };
+
+/** The nodes lack the program `mail`, so this agent can neither start nor stop. */
+const MAIL = {
+  name: 'mail',
+  type: 'ocf',
+  agent: 'heartbeat:MailTo',
+  parameters: { email: 'root@localhost' },
+  critical: false,
+};
+
+/** The link that says that these steps have started on a node. */
+function startedMarkOf({ group }: Round, resource: string): string {
+  return `${daemonFiles.state}/output/${group.name}/${resource}.log.started`;
+}
 
 /** It ends when the file `expired` appears, and does not start again while that is there. */
 function exporterOf({ group }: Round): Resource {
@@ -123,12 +140,12 @@ async function editUnderLoad(round: Round): Promise<void> {
 async function applyMistakes(round: Round): Promise<void> {
   const { resources } = round.group.definition;
   const typo = withDatabase(round, { readiness: { tcp: '127.0.0.1:1' } });
-  await fails(round, apply(round, typo), /PROBE_UNPROVEN.*still served.*--rollback/s);
-  await fails(round, apply(round, [...resources, BROKEN]), /oops.*still served/s);
+  await fails(round, apply(round, typo), /PROBE_UNPROVEN.*rolled back.*is served/s);
+  await fails(round, apply(round, [...resources, BROKEN]), /oops.*rolled back.*is served/s);
 
   const steps = { name: 'steps', type: 'steps', start: ['true'], stop: ['false'] };
-  await succeeds(round, apply(round, [...resources, steps]), /stops broken; starts steps/);
-  await fails(round, apply(round, resources), /steps: STEP_FAILED/);
+  await succeeds(round, apply(round, [...resources, steps]), /in place: starts steps/);
+  await fails(round, apply(round, resources), /steps: STEP_FAILED.*still served/s);
   await succeeds(round, apply(round, [...resources, { ...steps, stop: ['true'] }]), /is served/);
   await succeeds(round, apply(round, resources), /stops steps/);
 }
@@ -180,52 +197,94 @@ async function restartSmartly(round: Round): Promise<void> {
 async function failOverInEdit(round: Round): Promise<void> {
   const { resources } = round.group.definition;
   const { owner, other, epoch } = round.roles();
-  const deaf = {
-    name: 'deaf',
+  const slow = {
+    name: 'slow',
     type: 'application',
-    command: ['sh', '-c', 'trap "" TERM; exec sleep 4242'],
-    'stop-timeout': '5min',
+    command: ['sleep', '4242'],
+    readiness: { tcp: '127.0.0.1:1' },
+    'start-timeout': '5min',
   };
-  await succeeds(round, apply(round, [...resources, deaf]), /starts deaf/);
-  await succeeds(round, apply(round, [...resources, exporterOf(round)], '--no-wait'), /stops deaf/);
+  const wanted = [{ ...round.group.definition, resources: [...resources, slow] }];
+  const command = awaitedLater(
+    fails(round, round.site.apply(wanted, '', other), /rolled back; repeat the command/),
+  );
   await groupWhen(round, other, 'the edit is under way', ({ edit }) => edit !== undefined);
   const boot = await round.inject(powerLoss, owner);
-  const next = await servedElsewhere(round, owner, epoch);
-  await groupWhen(round, next, 'the new definition runs', (status) => {
-    const exporter = status.resources.find(({ resource }) => resource === 'exporter');
-    return status.edit === undefined && exporter?.state === 'started';
-  });
+  await servedElsewhere(round, owner, epoch);
+  await command();
   const { guests } = await round.site.recorder.observe();
   const left = guests
     .flatMap(({ processes }) => processes)
     .filter(({ command }) => /4242/.test(command));
-  round.check('the removed resource runs nowhere', left.length === 0);
-  await succeeds(round, round.site.apply([round.group.definition], '', next), /stops exporter/);
+  round.check('the added resource runs nowhere', left.length === 0);
   await boot();
 }
 
+/** Finding 5 of the review of 0.2.0. The addition is now rolled back, so the next owner does not retry it. */
 async function failOverAfterMistakes(round: Round): Promise<void> {
+  const { resources } = round.group.definition;
   const { owner, epoch } = round.roles();
-  const typo = withDatabase(round, { readiness: { tcp: '127.0.0.1:1' } });
-  await fails(round, apply(round, [...typo, BROKEN]), /still served/);
+  const helper = {
+    name: 'helper',
+    type: 'application',
+    command: ['sleep', '1d'],
+    'environment-file': '/etc/missing',
+  };
+  await fails(round, apply(round, [...resources, helper]), /etc\/missing.*rolled back/s);
   const boot = await round.inject(powerLoss, owner);
-  const next = await servedElsewhere(round, owner, epoch);
-  await groupWhen(
-    round,
-    next,
-    'the mistake is reported again',
-    ({ served, edit }) => served && edit?.failure != null,
-  );
-  await succeeds(round, round.site.apply([round.group.definition], '', next), /stops broken/);
+  await servedElsewhere(round, owner, epoch);
   await boot();
+}
+
+/** Findings 2 and 6 of that review. The optional resources are now killed in the blackout, and start again after it. */
+async function outliveBrokenAgent(round: Round): Promise<void> {
+  const { resources } = round.group.definition;
+  const { owner, epoch } = round.roles();
+  const exporter = {
+    name: 'exporter',
+    type: 'application',
+    critical: false,
+    needs: ['floating-ip'],
+    command: ['sleep', '4246'],
+  };
+  await fails(
+    round,
+    apply(round, [...resources, exporter, MAIL]),
+    /mail: OCF.*keeps the new definition/s,
+  );
+  const serverPid = () => owner.ok(`head -n1 ${round.group.directories[0]}/data/postmaster.pid`);
+  const before = await serverPid();
+  const reconnect = await round.inject(bearable(partition), owner, { lasts: 15_000 });
+  const exporterRuns = async () => (await owner.exec("pgrep -xf '[^ ]*sleep 4246'")).status === 0;
+  await round.until('the exporter is killed', async () => !(await exporterRuns()));
+  await round.until('the exporter is back', exporterRuns);
+  await reconnect();
+  await exporterIs(round, 'started');
+  round.check('the database keeps its process', (await serverPid()) === before);
+
+  await succeeds(round, apply(round, resources), /stops exporter, mail/);
+  const edit = severe('a second address for the database', async () => {
+    await succeeds(
+      round,
+      apply(round, [SECOND, ...resources], '--yes'),
+      /restarts postgresql.*is served/s,
+    );
+    await succeeds(round, apply(round, resources, '--yes'), /is served/);
+    return NOTHING_TO_HEAL;
+  });
+  await round.inject(edit, owner);
+  round.check('the group keeps its epoch', round.roles().epoch === epoch);
 }
 
 async function renameDatabase(round: Round): Promise<void> {
   const { owner, epoch } = round.roles();
   const rename = severe('rename of the database', async () => {
     const mistaken = { name: 'main', readiness: { tcp: '127.0.0.1:1' }, 'start-timeout': '3s' };
-    await fails(round, apply(round, withDatabase(round, mistaken)), /is not served/);
-    await succeeds(round, apply(round, round.group.definition.resources), /stops main/);
+    await fails(
+      round,
+      apply(round, withDatabase(round, mistaken)),
+      /main: .*rolled back.*is served/s,
+    );
     return async () => {};
   });
   await round.inject(rename, owner);
@@ -322,23 +381,15 @@ async function moveWithFailingStop(round: Round): Promise<void> {
   });
   await round.inject(move, owner);
   round.check('the group has moved', round.roles().owner !== owner);
-  await groupWhen(round, owner, 'the former owner warns', ({ preflight }) =>
-    preflight.some(({ node, code }) => node === owner.name && code === 'RESOURCE_HELD'),
-  );
-  await groupWhen(round, owner, 'the steps are abandoned', (status) =>
-    status.resources.some(({ code }) => code === 'RESOURCE_ABANDONED'),
-  );
-  await succeeds(round, site.holdfast(`why ${group.name}`), /may still run on \w+\.\n/);
-  const bounce = severe('stop and start', async () => {
-    await succeeds(round, site.holdfast(`stop ${group.name}`), /notify could not be stopped/);
-    await succeeds(round, site.holdfast(`start ${group.name}`), /is served/);
-    return async () => {};
-  });
-  await round.inject(bounce, round.roles().owner);
-  await round.roles().owner.ok('test ! -e /run/notified');
-  await owner.ok('rm /run/no-stop /run/notified');
-  await succeeds(round, site.holdfast(`restart ${group.name} notify`), /is restarted/);
+  const alert = `notify of ${group.name} has not stopped, and may still run on ${owner.name}`;
+  const hasAlert = async () => (await site.holdfast('status')).output.includes(alert);
+  await round.until('an alert names the former owner', hasAlert);
   await round.roles().owner.ok('test -e /run/notified');
+  await groupWhen(round, owner, 'the former owner is eligible', ({ preflight }) =>
+    preflight.some(({ node, eligible }) => node === owner.name && eligible),
+  );
+  await owner.ok(`rm /run/no-stop /run/notified ${startedMarkOf(round, 'notify')}`);
+  await round.until('the alert has ended', async () => !(await hasAlert()));
   await succeeds(round, apply(round, resources), /stops notify/);
 }
 
@@ -351,7 +402,7 @@ async function failOverWithFailingStop(round: Round): Promise<void> {
   const next = await servedElsewhere(round, owner, epoch);
   await heal();
   await said(round, owner, /is down here/);
-  await owner.ok('rm /run/no-stop /run/notified');
+  await owner.ok(`rm /run/no-stop /run/notified ${startedMarkOf(round, 'notify')}`);
   await succeeds(round, round.site.apply([round.group.definition], '', next), /stops notify/);
 }
 
@@ -360,7 +411,11 @@ async function restartDaemonInFailedEdit(round: Round): Promise<void> {
   const { owner, epoch } = round.roles();
   const web = { name: 'web', type: 'application', command: ['sleep', '4244'] };
   await succeeds(round, apply(round, [...resources, web]), /starts web/);
-  await fails(round, apply(round, [...resources, { ...BROKEN, name: 'web' }]), /oops/);
+  await fails(
+    round,
+    apply(round, [...resources, { ...BROKEN, name: 'web' }]),
+    /oops.*rolled back/s,
+  );
   await (await round.inject(daemonRestart, owner))();
   await afterWrites(round, 20);
   await succeeds(round, apply(round, resources), /stops web/);
@@ -377,7 +432,7 @@ export const EDIT_CASES: readonly Case[] = [
   {
     ...UNDER_PGBENCH,
     name: 'mistaken-edits',
-    about: 'a wrong probe, command or stop command is reported, and harms nothing else',
+    about: 'a wrong probe, command or stop command is rolled back, and harms nothing else',
     play: unnoticed(applyMistakes),
   },
   {
@@ -395,7 +450,7 @@ export const EDIT_CASES: readonly Case[] = [
   {
     ...UNDER_PGBENCH,
     name: 'failover-in-an-edit',
-    about: 'the owner loses its power while a removed resource stops',
+    about: 'the owner loses its power while an added resource starts, and the edit is rolled back',
     play: failOverInEdit,
   },
   {
@@ -407,13 +462,13 @@ export const EDIT_CASES: readonly Case[] = [
   {
     ...UNDER_PGBENCH,
     name: 'failover-after-mistaken-edits',
-    about: 'a wrong probe and a broken new resource do not keep the database down on the next node',
+    about: 'a new resource that no node can start leaves the standbys eligible',
     play: failOverAfterMistakes,
   },
   {
     ...UNDER_PGBENCH,
     name: 'renamed-database',
-    about: 'a renamed database that cannot start counts as an outage, and a rollback ends it',
+    about: 'a renamed database that cannot start gets its old name back, and serves again',
     play: renameDatabase,
   },
   {
@@ -443,8 +498,20 @@ export const EDIT_CASES: readonly Case[] = [
   {
     ...UNDER_PGBENCH,
     name: 'daemon-restart-in-a-failed-edit',
-    about: 'the daemon restarts while a changed second application fails, and the database runs on',
+    about:
+      'the daemon restarts after a changed second application was rolled back, and the database runs on',
     play: unnoticed(restartDaemonInFailedEdit),
+  },
+  {
+    site: {
+      setup: growing,
+      workloads: [{ ...pgbench, needs: { ...pgbench.needs, ...OCF_AGENTS } }],
+    },
+    name: 'broken-optional-agent',
+    about:
+      'the database outlives a blackout beside an agent that cannot stop, and an exporter without its disk',
+    play: outliveBrokenAgent,
+    recoveryLimitMs: 30_000,
   },
   {
     site: NATIVE,

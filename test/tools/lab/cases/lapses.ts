@@ -20,7 +20,7 @@ import { GUESTS, NATIVE } from './sites.ts';
 import { answered, groupWhen, hiccup, said, servedElsewhere } from './steps.ts';
 
 /** A drawn round may have groups with the stricter rule, so the fault itself promises less. */
-const bearable = (fault: Fault): Fault => ({ ...fault, bearableMs: () => LONGEST_LAPSE_MS });
+export const bearable = (fault: Fault): Fault => ({ ...fault, bearableMs: () => LONGEST_LAPSE_MS });
 
 const outage =
   (fault: Fault, durationMs: number): Case['play'] =>

@@ -120,7 +120,7 @@ export const disarm: Fault = {
     ),
 };
 
-/** Applies other resources. The heal repeats the group's own definition until the cluster has taken it. */
+/** Applies other resources. The heal repeats the group's own definition until no failover can roll that back. */
 const withResources =
   (change: (resources: readonly Resource[]) => readonly Resource[]): Fault['inject'] =>
   async ({ site, group: { definition } }) => {
@@ -128,9 +128,12 @@ const withResources =
     const sent = awaitedLater(site.apply([changed], '--no-wait'));
     const undoOnce = async () => {
       // A node that lags behind may find that nothing differs.
-      const leader = (await site.currentStatus())?.node;
+      const { node: leader, groups = [] } = (await site.currentStatus()) ?? {};
       const node = site.lab.nodes.find(({ name }) => name === leader);
-      return node !== undefined && (await site.apply([definition], '--no-wait', node)).status === 0;
+      if (node === undefined) return false;
+      const { status, output } = await site.apply([definition], '--no-wait --json', node);
+      const isEditing = groups.some(({ group, edit }) => group === definition.name && edit);
+      return status === 0 && !isEditing && /"changes":\s*\[\]/.test(output);
     };
     return async () => {
       await sent();
@@ -176,6 +179,40 @@ export const edit: Fault = {
   inject: withResources((resources) => [
     ...resources.map((resource) => ({ ...resource, 'start-timeout': '2min' })),
     { name: 'exporter', type: 'application', critical: false, command: ['sleep', '1'] },
+  ]),
+};
+
+/** Adds a critical resource that cannot start. The rollback must not disturb a client. */
+export const mistakenEdit: Fault = {
+  ...edit,
+  name: 'mistaken-edit',
+  inject: withResources((resources) => [
+    ...resources,
+    { name: 'typo', type: 'application', command: ['sh', '-c', 'exit 3'] },
+  ]),
+};
+
+/** Adds optional resources that do not stop: one ignores its signal, and one has a slow stop command that fails. */
+export const brokenOptional: Fault = {
+  ...edit,
+  name: 'broken-optional',
+  inject: withResources((resources) => [
+    ...resources,
+    {
+      name: 'deaf',
+      type: 'application',
+      critical: false,
+      command: ['sh', '-c', 'trap "" TERM; exec sleep 1d'],
+      'stop-timeout': '8s',
+    },
+    {
+      name: 'notify',
+      type: 'steps',
+      critical: false,
+      needs: [],
+      start: ['true'],
+      stop: ['sh', '-c', 'sleep 2; exit 1'],
+    },
   ]),
 };
 

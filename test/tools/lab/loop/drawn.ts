@@ -10,14 +10,14 @@ export type DrawnRun = {
   readonly seed?: number;
 };
 
+const EDITS = 'edit,mistaken-edit,broken-optional,apply';
 const SITES_OF_LONG = {
   postgresql: '--workload postgresql,ledger',
   'two-servers': '--setup two-servers --workload redis,redis',
   'two-disks': '--setup two-disks --workload mariadb,nginx',
   'samba-and-mail': '--workload samba,opensmtpd',
   hiccups: '--workload pgbench --hiccup-pairs',
-  growing:
-    '--setup growing --workload pgbench --faults grow,edit,apply,power-loss,daemon-kill,isolate',
+  growing: `--setup growing --workload pgbench --faults grow,${EDITS},power-loss,daemon-kill,isolate`,
 };
 const MINUTES_IN_LONG = 10;
 const minutesOfASite = (MINUTES_IN_LONG / Object.keys(SITES_OF_LONG).length).toFixed(2);
