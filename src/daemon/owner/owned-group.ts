@@ -42,30 +42,18 @@ import { beforeStopMs, killTimeoutMs } from '../../planner/stop-budget.ts';
 import { classOf } from '../../resources/manifests.ts';
 import { GroupResources } from '../../resources/run/group-resources.ts';
 import type { GroupRun } from '../../resources/run/group-run.ts';
-import type {
-  ActionEnd,
-  Inheritance,
-  RunEffect,
-  RunEvent,
-  RunResourceState,
-} from '../../resources/run/run-types.ts';
-import { restsAfterFailure } from '../../resources/run/run-view.ts';
-import { timeThatSuffices, withTimeToStart } from '../../resources/run/start-time.ts';
+import type { ActionEnd, Inheritance, RunEffect, RunEvent } from '../../resources/run/run-types.ts';
+import { isCompletelyUp } from '../../resources/run/run-view.ts';
+import { withTimeToStart } from '../../resources/run/start-time.ts';
 import { isStorage } from '../../resources/verdict.ts';
 import { type Context, Part } from '../context.ts';
 import { type Effect, type GroupContext, log, report } from '../effects.ts';
 import type { NodeEvent, OfKind, Ownership, OwnershipEvent } from '../events.ts';
 import { GroupChanges } from './group-changes.ts';
-import { comesBackInTime, type Handover } from './handover.ts';
+import { comesBackInTime, type Handover, handoverOf, stayOf } from './handover.ts';
 import { type LapseRule, lapseRuleOf } from './lapse-rule.ts';
 import { PlannedStop, type StopRequest } from './planned-stop.ts';
-import {
-  type Health,
-  type ResourceReport,
-  recoveryOf,
-  reportOn,
-  stalledAmong,
-} from './resource-report.ts';
+import { type ResourceReport, ResourceReporter } from './resource-report.ts';
 import type { Departure } from './stop-turns.ts';
 
 type Node = Context<'config' | 'incarnation' | 'comebackMs' | 'bootId' | 'replica' | 'lease'>;
@@ -96,28 +84,16 @@ type Cover =
 const QUICK_RESTART_MS: Millis = 200;
 /** One lost frame must not end the wait for an owner that has just answered. */
 const PROBES_AFTER_AN_ANSWER = 3;
-const HANDOVER_LISTS = ['dispensable', 'idle', 'changed', 'unproven'] as const;
 
 export class OwnedGroup extends Part<keyof Node> {
   readonly resources: GroupResources;
-  /** What heartbeats say about the resources. */
-  resourceReport: ResourceReport = {};
-  /** The last answer of each resource's monitor. */
-  private readonly health = new Map<string, Health>();
-  /** By resource: its monitor's last estimate of a crash recovery. */
-  private readonly recoveriesMs = new Map<string, Millis>();
-  /** The configured start timeouts that this epoch has raised, by resource. */
-  private readonly raised = new Map<string, Millis>();
-  /** How long a start needed that would have failed with its configured timeout. */
-  private readonly neededMs = new Map<string, Millis>();
+  private readonly reporter: ResourceReporter;
   private readonly ownership: Ownership;
   /** Its resources are those of the run. */
   private context: GroupContext;
   private readonly changes: GroupChanges;
   /** Null: an inherited group waits for the log. */
   private committed: GroupState | null = null;
-  /** Heartbeats name the resources by their position in this list. */
-  private reportedNames: readonly string[];
   /** What is left of an edit of release 0.2.0, which no failover rolls back. */
   private readonly olderEdit: Inheritance;
   private readonly effects: Effect[] = [];
@@ -147,9 +123,7 @@ export class OwnedGroup extends Part<keyof Node> {
     this.ownership = { group: group.definition.group, epoch: group.epoch };
     const configured = contextOf(node, group);
     const resources = withTimeToStart(configured.resources, group);
-    for (const [at, { name, startTimeoutMs }] of configured.resources.entries()) {
-      if (resources[at]?.startTimeoutMs !== startTimeoutMs) this.raised.set(name, startTimeoutMs);
-    }
+    this.reporter = new ResourceReporter(configured.resources, resources);
     const { nodeNumber, volumeDirectories } = inherited ?? configured;
     this.context = {
       ...configured,
@@ -160,7 +134,6 @@ export class OwnedGroup extends Part<keyof Node> {
       ...(!inherited && { newAddresses: newAddressesOf(group) }),
     };
     this.plannedStop = new PlannedStop(this.ownership.group);
-    this.reportedNames = resources.map(({ name }) => name);
     this.assignedMs = now;
     this.shortWaitEndMs = group.shortWaitMs === undefined ? null : now + group.shortWaitMs;
     const { definition, epoch, reason, previousOwner, foundClean, unmanaged } = group;
@@ -193,6 +166,11 @@ export class OwnedGroup extends Part<keyof Node> {
 
   get run(): GroupRun {
     return this.resources.run;
+  }
+
+  /** What heartbeats say about the resources. */
+  get resourceReport(): ResourceReport {
+    return this.reporter.report;
   }
 
   step(event: OwnedGroupEvent, now: Millis): readonly Effect[] {
@@ -272,16 +250,15 @@ export class OwnedGroup extends Part<keyof Node> {
         break;
       case 'health': {
         const { resource, code, detail } = event;
-        this.health.set(resource, event);
-        this.updateReport();
+        this.reporter.noteHealth(resource, event);
+        this.reporter.update(this.resources.states());
         const state = code === null ? 'well' : 'degraded';
         this.effects.push({ kind: 'local', ...this.ownership, state, detail });
         break;
       }
       case 'recovery-estimate':
-        if (event.recoveryMs === null) this.recoveriesMs.delete(event.resource);
-        else this.recoveriesMs.set(event.resource, event.recoveryMs);
-        this.updateReport();
+        this.reporter.noteRecovery(event.resource, event.recoveryMs);
+        this.reporter.update(this.resources.states());
         break;
       case 'action-done':
         if (event.verb === 'start' && event.end.ok) this.measureStart(event.resource, event.end);
@@ -292,7 +269,7 @@ export class OwnedGroup extends Part<keyof Node> {
         this.stepRun(event, now);
         break;
       case 'unmanaged': {
-        if (this.unmanaged.sort().join() !== event.resources.toSorted().join())
+        if (this.resources.unmanaged.toSorted().join() !== event.resources.toSorted().join())
           this.stepRun(event, now);
         break;
       }
@@ -322,7 +299,10 @@ export class OwnedGroup extends Part<keyof Node> {
   /** The group serves, and only an event can change that. */
   get isSteady(): boolean {
     if (this.restartWithinMs !== null || this.nextDeadlineMs !== Infinity) return false;
-    return this.isCompletelyUp && this.resources.states().every(({ state }) => state === 'started');
+    return (
+      isCompletelyUp(this.run.situation) &&
+      this.resources.states().every(({ state }) => state === 'started')
+    );
   }
 
   /** The group waits for its first grant, or for one after a lapse. */
@@ -360,7 +340,7 @@ export class OwnedGroup extends Part<keyof Node> {
     const awaited = resources.filter(
       (each) => this.isAdopting && each.state === 'starting' && isStorage(each),
     );
-    const stalled = [...stalledAmong(resources, this.health), ...awaited].map(({ name }) => name);
+    const stalled = [...this.reporter.stalledAmong(resources), ...awaited].map(({ name }) => name);
     return withNeeds(this.resources.definitions, stalled).some(({ name }) => name === resource);
   }
 
@@ -383,33 +363,6 @@ export class OwnedGroup extends Part<keyof Node> {
     return sinceMs + (mayWait ? rule.renewedWithinMs : rule.silentWithinMs);
   }
 
-  private get isCompletelyUp(): boolean {
-    const { run } = this;
-    return run.phase === 'serving' && this.areRequired('started');
-  }
-
-  /** Each resource without which the group does not serve is in one of these states. */
-  private areRequired(...states: readonly RunResourceState[]): boolean {
-    const { slots, change } = this.run.situation;
-    return slots.all.every(
-      ({ action, definition }) => action.is(...states) || change.servesWithout(definition.name),
-    );
-  }
-
-  /** The group was completely up, and a lapse has suspended it. A switch that reboots also begins a repair. */
-  private get isOnlySuspended(): boolean {
-    const { run, cover } = this;
-    if (cover.kind !== 'lapsed' || run.phase !== 'serving') return false;
-    return this.areRequired('started', 'suspending', 'suspended');
-  }
-
-  /** The group was completely up, and only its addresses are being repaired. */
-  private get isOnlyRepairing(): boolean {
-    const { run } = this;
-    if (!run.isRepairing || run.phase !== 'serving') return false;
-    return this.areRequired('started', 'repairing');
-  }
-
   /** A policy can change within an epoch, so each use looks the rule up. */
   private get lapseRule(): LapseRule {
     if (this.cover.kind === 'lapsed') return this.cover.rule;
@@ -418,17 +371,12 @@ export class OwnedGroup extends Part<keyof Node> {
     return lapseRuleOf(criticalIn(this.context.resources), policyOf(definition), config.timeouts);
   }
 
-  private get unmanaged(): string[] {
-    return this.resources.states().flatMap(({ name, unmanaged }) => (unmanaged ? [name] : []));
-  }
-
   /** A flush only pays while clients are served. Otherwise it would prolong their outage. */
   private get isWorthFlushing(): boolean {
-    const isAiling = criticalIn(this.context.resources).some(({ name }) => {
-      const { isStalled, isSuspect } = this.health.get(name) ?? {};
-      return isStalled || isSuspect;
-    });
-    return this.isCompletelyUp && this.isInCharge && !isAiling;
+    const isAiling = criticalIn(this.context.resources).some(({ name }) =>
+      this.reporter.isAiling(name),
+    );
+    return isCompletelyUp(this.run.situation) && this.isInCharge && !isAiling;
   }
 
   private followOperators(now: Millis): void {
@@ -447,7 +395,7 @@ export class OwnedGroup extends Part<keyof Node> {
     const configured = resolveGroup(definition, this.context.node).resources;
     const resources = withTimeToStart(configured, group);
     this.changes.revision = group.revision;
-    this.reportedNames = resources.map(({ name }) => name);
+    this.reporter.follow(resources);
     this.state = { ...this.state, definition };
     this.isHandoverStale = true;
     if (this.run.hasServed) this.changes.doubtNewProbes(this.resources.definitions, resources);
@@ -536,57 +484,40 @@ export class OwnedGroup extends Part<keyof Node> {
     return now >= cover.sinceMs + node.config.timeouts.leaseMs;
   }
 
-  /**
-   * The next daemon may adopt a group that is completely up, if the lease leaves it time to come.
-   * A group that the guardian can keep frozen leaves it much more time.
-   */
   private updateHandover(now: Millis): void {
-    const { awaitsDaemon, handover: before, restartWithinMs } = this;
-    const { lease } = this.node;
-    const isExtended = lease.isExtended && this.cover.kind === 'covered';
+    const { cover, ownership, restartWithinMs, node } = this;
+    const isExtended = node.lease.isExtended && cover.kind === 'covered';
     const freezes = this.guardianFreeze !== 'impossible' && this.lapseRule.isDiskFenced;
-    const staysFrozen = freezes && this.isOnlySuspended;
-    // The next daemon takes a repair for a lapse, and a lapse would cost the group its extension.
-    const isRepairing = freezes && !isExtended && this.isOnlyRepairing;
-    const isWhole = this.isCompletelyUp || isRepairing || restsAfterFailure(this.run.situation);
-    const servesOn = (isExtended || (awaitsDaemon && comesBackInTime(this.node))) && isWhole;
-    const hasTime = restartWithinMs !== null && lease.remainingMs(now) > restartWithinMs / 2;
-    this.isReadyForRestart = staysFrozen
-      ? this.staysFrozenInRestart(now)
-      : servesOn && this.staysUp && isExtended && lease.isSettled && hasTime;
-    if (!servesOn && !staysFrozen) {
-      this.handover = null;
+    const isInTime = this.awaitsDaemon && comesBackInTime(node);
+    const stay = stayOf(this.run, {
+      isLapsed: cover.kind === 'lapsed',
+      isExtended,
+      isInTime,
+      freezes,
+    });
+    const hasTime = restartWithinMs !== null && node.lease.remainingMs(now) > restartWithinMs / 2;
+    this.isReadyForRestart =
+      stay === 'frozen'
+        ? this.staysFrozenInRestart(now)
+        : stay !== null && this.staysUp && isExtended && node.lease.isSettled && hasTime;
+    const before = this.handover;
+    this.handover = stay && handoverOf(this.resources, { ...this.handoverFacts, isExtended, stay });
+    const { handover } = this;
+    if (handover === null) {
       // The guardian must know this before an action changes a resource.
-      if (before !== null)
-        this.effects.unshift({ kind: 'handover', ...this.ownership, handover: null });
+      if (before !== null) this.effects.unshift({ kind: 'handover', ...ownership, handover });
       return;
     }
-    const { unmanaged } = this;
-    const unproven = this.changes.unprovenNames;
-    const lists = { ...this.resources.inheritance, ...(unproven.length > 0 && { unproven }) };
-    const isSame =
-      !this.isHandoverStale &&
-      HANDOVER_LISTS.every((list) => isEqual(lists[list], before?.[list])) &&
-      before?.isExtended === isExtended &&
-      (before.isRepairing === true) === isRepairing &&
-      before.state.unmanaged.join() === unmanaged.join();
-    if (isSame && freezes === (this.guardianFreeze === 'wanted')) return;
+    const isKnown = !this.isHandoverStale && isEqual(handover, before);
+    if (isKnown && freezes === (this.guardianFreeze === 'wanted')) return;
     if (this.guardianFreeze !== 'impossible') this.guardianFreeze = freezes ? 'wanted' : 'unwanted';
-    const { node, nodeNumber, volumeDirectories, resources } = this.context;
-    const definition = { ...this.state.definition, resources };
     this.isHandoverStale = false;
-    this.handover = {
-      node,
-      nodeNumber,
-      ...(volumeDirectories && { volumeDirectories }),
-      state: { ...this.state, definition, unmanaged },
-      ...lists,
-      awaitsDaemon,
-      isExtended,
-      ...(isRepairing && { isRepairing }),
-    };
-    const { handover, ownership } = this;
     this.effects.push({ kind: 'handover', ...ownership, handover, ...(freezes && { freezes }) });
+  }
+
+  private get handoverFacts() {
+    const { context, state, awaitsDaemon, changes } = this;
+    return { context, state, awaitsDaemon, unproven: changes.unprovenNames };
   }
 
   /** waiting | lapsed -> covered, or covered -> lapsed. If a pause delays the soft step, the hard one waits too. */
@@ -620,15 +551,13 @@ export class OwnedGroup extends Part<keyof Node> {
   private stepRun(event: RunEvent, now: Millis): void {
     for (const effect of this.resources.step(event, now)) this.followRun(effect, now);
     if (this.run.suspended && this.run.silent) this.beginGrace();
-    this.updateReport();
+    this.reporter.update(this.resources.states());
   }
 
-  private measureStart(resource: string, { startedMs, endedMs, quietMs }: ActionEnd): void {
-    const neededMs = quietMs ?? endedMs - startedMs;
-    if (neededMs <= (this.raised.get(resource) ?? Infinity)) return;
-    this.neededMs.set(resource, neededMs);
-    const detail = `${resource}: START_TIMEOUT_SHORT ${timeThatSuffices(neededMs)}`;
-    this.effects.push({ kind: 'local', ...this.ownership, state: 'degraded', detail });
+  private measureStart(resource: string, end: ActionEnd): void {
+    const detail = this.reporter.measureStart(resource, end);
+    if (detail !== null)
+      this.effects.push({ kind: 'local', ...this.ownership, state: 'degraded', detail });
   }
 
   /** A stop that has succeeded may still have left something undone. */
@@ -636,17 +565,6 @@ export class OwnedGroup extends Part<keyof Node> {
     if (code !== null || detail === '') return;
     const facts = { ...this.ownership, resource, detail };
     this.effects.push(log('warn', 'a resource stopped with errors', facts));
-  }
-
-  private updateReport(): void {
-    const byName = new Map(this.resources.states().map((resource) => [resource.name, resource]));
-    // A group that stops takes no new resource.
-    const absent = { type: '', state: 'stopped', code: null, unmanaged: false } as const;
-    const resources = this.reportedNames.map((name) => byName.get(name) ?? { name, ...absent });
-    this.resourceReport = {
-      ...reportOn(resources, this.health, this.neededMs),
-      ...recoveryOf(resources, this.recoveriesMs),
-    };
   }
 
   private followRun(effect: RunEffect, now: Millis): void {
@@ -690,7 +608,7 @@ export class OwnedGroup extends Part<keyof Node> {
         break;
       case 'watch': {
         // A new watch begins without a complaint.
-        this.forgetMonitor(effect.resource);
+        this.reporter.forgetMonitor(effect.resource);
         const trial = this.changes.trialOf(effect.resource);
         effects.push({ ...effect, ...this.subjectOf(effect.resource), ...(trial && { trial }) });
         break;
@@ -702,7 +620,7 @@ export class OwnedGroup extends Part<keyof Node> {
         effects.push({ ...effect, group: ownership.group });
         break;
       case 'unwatch':
-        this.forgetMonitor(effect.resource);
+        this.reporter.forgetMonitor(effect.resource);
         effects.push({ ...effect, group: ownership.group });
         break;
       case 'propose':
@@ -744,11 +662,6 @@ export class OwnedGroup extends Part<keyof Node> {
     );
     const isInDoubt = definition.critical === false && this.context.clean === true;
     return { definition, context: isInDoubt ? { ...this.context, clean: null } : this.context };
-  }
-
-  private forgetMonitor(resource: string): void {
-    this.health.delete(resource);
-    this.recoveriesMs.delete(resource);
   }
 
   private propose(command: Command, now: Millis): void {

@@ -4,11 +4,11 @@
  * for the next round of `group-status.ts`.
  */
 
-import { isDisk } from '../../cluster/definition.ts';
+import { isDisk, type ResourceDefinition } from '../../cluster/definition.ts';
 import type { LocalGroup } from '../../detector/heartbeat.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { beginningOf } from '../../lib/shortened.ts';
-import type { RunResource } from '../../resources/run/run-types.ts';
+import type { ActionEnd, RunResource } from '../../resources/run/run-types.ts';
 import { timeThatSuffices } from '../../resources/run/start-time.ts';
 import { isStorage } from '../../resources/verdict.ts';
 
@@ -34,6 +34,7 @@ export const LONGEST_DETAIL = 80;
 const WARNING =
   /^\S+: (?:FILESYSTEM_(?:FILLING|FULL|HIDDEN)|APPLICATION_DEGRADED|PROBE_\w+|SERVICE_\w+|PATH_NOT_TRUSTED) (.*)/;
 
+type Definitions = readonly ResourceDefinition[];
 type Condition = { readonly state: string; readonly code: string | null; readonly detail?: string };
 /** `warning` says how full a file system is, or why an application is degraded. */
 type Reported = Condition & { readonly warning?: string | undefined };
@@ -47,6 +48,76 @@ export type Health = {
   readonly isStalled?: true;
   readonly isSuspect?: true;
 };
+
+/** Keeps what the monitors and the starts of one run have shown, and makes the report from it. */
+export class ResourceReporter {
+  report: ResourceReport = {};
+  /** A heartbeat names the resources by their position in this list. */
+  private names: readonly string[] = [];
+  /** The last answer of each resource's monitor. */
+  private readonly health = new Map<string, Health>();
+  /** By resource: its monitor's last estimate of a crash recovery. */
+  private readonly recoveriesMs = new Map<string, Millis>();
+  /** The configured start timeouts that this epoch has raised, by resource. */
+  private readonly raised = new Map<string, Millis>();
+  /** How long a start needed that would have failed with its configured timeout. */
+  private readonly neededMs = new Map<string, Millis>();
+
+  /** `inForce` are the `configured` resources with the start timeouts of this epoch. */
+  constructor(configured: Definitions, inForce: Definitions) {
+    this.follow(inForce);
+    for (const [at, { name, startTimeoutMs }] of configured.entries()) {
+      if (inForce[at]?.startTimeoutMs !== startTimeoutMs) this.raised.set(name, startTimeoutMs);
+    }
+  }
+
+  /** The readers know the committed definition, which is ahead of the run during an edit. */
+  follow(committed: Definitions): void {
+    this.names = committed.map(({ name }) => name);
+  }
+
+  noteHealth(resource: string, health: Health): void {
+    this.health.set(resource, health);
+  }
+
+  noteRecovery(resource: string, recoveryMs: Millis | null): void {
+    if (recoveryMs === null) this.recoveriesMs.delete(resource);
+    else this.recoveriesMs.set(resource, recoveryMs);
+  }
+
+  forgetMonitor(resource: string): void {
+    this.health.delete(resource);
+    this.recoveriesMs.delete(resource);
+  }
+
+  /** Returns a line for the log. Null: the configured timeout would have sufficed. */
+  measureStart(resource: string, { startedMs, endedMs, quietMs }: ActionEnd): string | null {
+    const neededMs = quietMs ?? endedMs - startedMs;
+    if (neededMs <= (this.raised.get(resource) ?? Infinity)) return null;
+    this.neededMs.set(resource, neededMs);
+    return `${resource}: START_TIMEOUT_SHORT ${timeThatSuffices(neededMs)}`;
+  }
+
+  isAiling(resource: string): boolean {
+    const { isStalled, isSuspect } = this.health.get(resource) ?? {};
+    return isStalled === true || isSuspect === true;
+  }
+
+  stalledAmong(resources: readonly RunResource[]): readonly RunResource[] {
+    return stalledAmong(resources, this.health);
+  }
+
+  update(states: readonly RunResource[]): void {
+    const byName = new Map(states.map((resource) => [resource.name, resource]));
+    // An edit has added it, and the run has not got it yet.
+    const absent = { type: '', state: 'stopped', code: null, unmanaged: false } as const;
+    const resources = this.names.map((name) => byName.get(name) ?? { name, ...absent });
+    this.report = {
+      ...reportOn(resources, this.health, this.neededMs),
+      ...recoveryOf(resources, this.recoveriesMs),
+    };
+  }
+}
 
 /**
  * `resources` are in the order of the group's definition. Both maps go by their names. `neededMs` has the starts that
@@ -77,7 +148,7 @@ export function reportOn(
 }
 
 /** The resources that the group waits for. It moves if that lasts. */
-export function stalledAmong(
+function stalledAmong(
   resources: readonly RunResource[],
   health: ReadonlyMap<string, Health>,
 ): readonly RunResource[] {

@@ -71,6 +71,7 @@ import { OwnedGroup } from '../owner/owned-group.ts';
 import { PlannedStop } from '../owner/planned-stop.ts';
 import { Preflight } from '../owner/preflight.ts';
 import { Reannouncer } from '../owner/reannouncer.ts';
+import { ResourceReporter } from '../owner/resource-report.ts';
 import { Restart } from '../owner/restart.ts';
 import { BootReport } from '../peers/boot-report.ts';
 import { Detection } from '../peers/detection.ts';
@@ -147,6 +148,7 @@ const CLASSES: Readonly<Record<string, { readonly prototype: object }>> = {
   Kills,
   RepairBudget,
   GroupChanges,
+  ResourceReporter,
   Restart,
   RollbackGuard,
   WitnessLink,

@@ -82,6 +82,11 @@ export class GroupResources {
     });
   }
 
+  /** The names of the resources in maintenance. */
+  get unmanaged(): readonly string[] {
+    return namesOf(this.states().filter(({ unmanaged }) => unmanaged));
+  }
+
   /** It has crashed or was killed, and has not started since. */
   hasFailed(name: string): boolean {
     return this.find(name)?.action.facts.isUnclean === true;

@@ -2,7 +2,7 @@
 import { isUp, mayShow, type Situation } from './next-action.ts';
 import { isVisible, type Slot } from './run-slots.ts';
 import { causeOf } from './run-state.ts';
-import type { Outlook, RunOutcome } from './run-types.ts';
+import type { Outlook, RunOutcome, RunResourceState } from './run-types.ts';
 
 /** For an optional resource that needs these critical ones directly. */
 export function outlookFor(names: readonly string[], run: Situation): Outlook {
@@ -42,6 +42,20 @@ export function outcomeOf(slots: readonly Slot[], { change }: Situation): RunOut
 export function isIdle({ definition, action }: Slot, { change, proof }: Situation): boolean {
   const isDown = action.is('stopped') && !action.isInDoubt && !proof.isOwed && proof.isGiven;
   return isDown && change.touches(definition.name);
+}
+
+/** The group serves, and each resource that it needs for that is in one of these states. */
+export function servesWithAll(
+  states: readonly RunResourceState[],
+  { state, slots, change }: Situation,
+): boolean {
+  const fits = ({ action, definition }: Slot) =>
+    action.is(...states) || change.servesWithout(definition.name);
+  return state.phase === 'serving' && slots.all.every(fits);
+}
+
+export function isCompletelyUp(run: Situation): boolean {
+  return servesWithAll(['started'], run);
 }
 
 /** A change has failed, and all other resources run. The next daemon can adopt them, and try the change again. */
