@@ -31,6 +31,16 @@ export function withAddedAddresses(before: GroupState, after: GroupState): Group
   return addedAddresses.length === 0 ? withoutAddedAddresses(after) : { ...after, addedAddresses };
 }
 
+/** `after` is `before` with its proven definition. An address that only the failed edit has replaced has served. */
+export function withProvenAddresses(before: GroupState, after: GroupState): GroupState {
+  const addressOf = ({ definition }: GroupState, name: string) =>
+    addressesIn(definition).find((resource) => resource.name === name)?.parameters['address'];
+  const addedAddresses = (before.addedAddresses ?? []).filter(
+    (name) => addressOf(before, name) === addressOf(after, name),
+  );
+  return addedAddresses.length === 0 ? withoutAddedAddresses(after) : { ...after, addedAddresses };
+}
+
 /** The group serves. An address that an edit has added may not have started yet. */
 export function withServedAddresses(group: GroupState): GroupState {
   return group.edit === undefined ? withoutAddedAddresses(group) : group;

@@ -13,7 +13,7 @@ import { isEqual } from '../lib/equal.ts';
 import type { ResourceFailure } from './command.ts';
 import { withDataOfRollback } from './data-past.ts';
 import type { GroupDefinition } from './definition.ts';
-import { withAddedAddresses } from './new-addresses.ts';
+import { withProvenAddresses } from './new-addresses.ts';
 import type { GroupState } from './state.ts';
 
 /** Whether the group's resources have changed since the last definition that has served. */
@@ -51,5 +51,5 @@ export function rolledBack(group: GroupState, failure: ResourceFailure | null = 
     failedEdit: { revision, failure, isRolledBack: true },
     unmanaged: group.unmanaged.filter((name) => names.includes(name)),
   };
-  return withDataOfRollback(withAddedAddresses(group, restored));
+  return withDataOfRollback(withProvenAddresses(group, restored));
 }

@@ -3,6 +3,7 @@ import { apply } from '../../src/cluster/apply.ts';
 import type { Command } from '../../src/cluster/command.ts';
 import type { ResourceDefinition } from '../../src/cluster/definition.ts';
 import { ROLLBACK_LEVEL } from '../../src/cluster/level.ts';
+import { newAddressesOf } from '../../src/cluster/new-addresses.ts';
 import { DEFAULT_POLICY } from '../../src/cluster/policy.ts';
 import { nextOwnersDefinition } from '../../src/cluster/rollback.ts';
 import { type ClusterState, FORMER_LIMIT, stateSchema } from '../../src/cluster/state.ts';
@@ -129,6 +130,15 @@ it('both addresses stay claimed until the owner has returned', () => {
     apply(now, 9, commandFor(now, [address], { group: 'rival' })).outcome.ok;
   expect([isFree(state, IP), isFree(state, other)]).toEqual([false, false]);
   expect(isFree(reported(state, null), other)).toBe(true);
+});
+
+it('a failover does not probe the address that has served, because a frozen owner may answer for it', () => {
+  const editing = edited(
+    SERVING,
+    changed(PROVEN, 'ip', { parameters: { address: '192.0.2.2/24' } }),
+  );
+  expect(newAddressesOf(shop(editing))).toEqual(['ip']);
+  expect(newAddressesOf(shop(applyAll(editing, assign('shop', 1, 'n2'))))).toEqual([]);
 });
 
 it('a renamed service gets its record of the data back', () => {
