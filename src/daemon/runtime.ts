@@ -325,7 +325,8 @@ export class Runtime {
         break;
       case 'act':
         this.#reloader.interrupt(output);
-        this.leftovers.forget(output.context.group, output.definition.name);
+        if (output.verb === 'prepare')
+          this.leftovers.forget(output.context.group, output.definition.name);
         this.#executor.perform(output);
         break;
       case 'reload':

@@ -177,7 +177,7 @@ export class Action {
     this.own.isForced = true;
   }
 
-  /** Nothing waits for the kill that is under way any more. */
+  /** Nothing waits for its end any more, as if all its kills had failed. */
   giveUp(): void {
     this.own.failedKills = MAX_KILLS;
   }

@@ -2,9 +2,10 @@
  * One optional resource. It starts when its needs are up, and ends before they do. After a failure it stops, and
  * starts again after a pause. It is never frozen: a lapse kills it.
  *
- * An optional resource may run twice. So if its kill fails, it counts as down, and `daemon/adapters/leftovers.ts`
- * raises the alert. The exception is a *hazard*: an address (P4), or an application that only a fence of the whole
- * node keeps from the data (P2). The kill of a hazard is repeated, and the next owner waits for the lease.
+ * An optional resource may run on two nodes. So if its kill fails, nothing waits for it any more, and
+ * `daemon/adapters/leftovers.ts` raises the alert. Here it starts again only after a kill has succeeded.
+ * A *hazard* is an address (P4), or an application that only a fence of the whole node keeps from the data (P2).
+ * It gets three kills at once, and if they fail, the next owner waits for the lease.
  */
 import { servicesOf } from '../../cluster/data-past.ts';
 import type { ResourceDefinition } from '../../cluster/definition.ts';
@@ -76,7 +77,6 @@ export class Supervised {
     return this.goal.kind === 'up' && this.resource.action.is('started');
   }
 
-  /** Nothing of it runs, as far as anyone here can tell or change. */
   get isDown(): boolean {
     return this.goal.kind !== 'adopted' && this.resource.action.is('stopped');
   }
@@ -221,11 +221,9 @@ export class Supervised {
   private failed(verb: ActionVerb, { code: given, detail }: ActionEnd, now: Millis): void {
     const { action } = this.resource;
     const code = given ?? (verb === 'stop' || verb === 'kill' ? 'STOP_FAILED' : 'START_FAILED');
-    if (verb === 'kill' && !this.isHazard) {
-      action.succeed(verb);
-      this.noteEnded();
-    } else action.fail(verb, code);
-    const isKillDue = action.is('failed') && action.facts.isForced && !action.isGivenUp;
+    action.fail(verb, code);
+    if (verb === 'kill' && !this.isHazard) action.giveUp();
+    const isKillDue = action.facts.isForced && !action.isGivenUp;
     if (isKillDue) this.notice(`${verb} of ${this.name}: ${code}: ${detail}`);
     else this.setBack(code, detail, now);
   }

@@ -102,7 +102,8 @@ export class Supervisor {
   /** The outgoing resources that the edit still waits for. */
   get retiring(): readonly Supervised[] {
     const isAwaited = (supervised: Supervised) =>
-      supervised.isHazard || supervised.killAtMs === null || this.now < waitEndMs(supervised);
+      supervised.isHazard ||
+      (this.now < waitEndMs(supervised) && !supervised.resource.action.isGivenUp);
     return this.all.filter(
       (supervised) => this.retires(supervised) && !supervised.isDown && isAwaited(supervised),
     );

@@ -170,6 +170,18 @@ describe('an optional application that cannot be stopped', () => {
     expect([run.phase, proposed(effects), resets(effects)]).toEqual(['down', ['stopped'], false]);
   });
 
+  test('starts again on this node only after a kill has succeeded', () => {
+    const run = serving([...RESOURCES, NOTIFY]);
+    run.step({ kind: 'restart-resource', resource: 'notify' }, 0);
+    outlive(run, 'notify', 1);
+    expect(run.restartOutcome('notify').kind).toBe('failed');
+    expect(acts(play(run, wait(run), 1_000))).toEqual([
+      'kill notify',
+      'prepare notify',
+      'start notify',
+    ]);
+  });
+
   test('can be removed, and delays no later edit', () => {
     const run = serving([...RESOURCES, NOTIFY]);
     edit(run, RESOURCES);

@@ -95,13 +95,6 @@ export const OWNER: readonly OwnerMutant[] = [
     file: supervisor,
     find: 'this.now < waitEndMs(supervised) &&\n      !supervised.resource.action.isGivenUp &&',
     replace: '',
-    also: [
-      {
-        file: supervised,
-        find: "if (verb === 'kill' && !this.isHazard) {",
-        replace: "if (verb === 'kill' && now < 0) {",
-      },
-    ],
     breaks: 'Every wait ends: the run waits only a short time for an optional resource',
     rule: 'settled',
     scenario: 'lone owner: a restart below an unkillable optional resource',
