@@ -85,7 +85,7 @@ export const DESCRIPTIONS: Readonly<Record<string, string>> = {
   'monitor-interval': 'The time between two health checks.',
   'monitor-timeout': 'A health check fails after this time.',
   critical:
-    'With false, a failure raises an alert and is retried, but never moves or stops the rest. Such a resource may run twice. Default: true.',
+    'With false, a failure is retried and never moves or stops the rest. Such a resource may run twice. Default: true.',
   'failure-threshold':
     'How many health checks must fail in a row before the resource counts as failed. Default: 3.',
 };

@@ -50,10 +50,11 @@ import { type Context, Part } from '../context.ts';
 import { type Effect, type GroupContext, log, report } from '../effects.ts';
 import type { NodeEvent, OfKind, Ownership, OwnershipEvent } from '../events.ts';
 import { GroupChanges } from './group-changes.ts';
-import { comesBackInTime, type Handover, handoverOf, stayOf } from './handover.ts';
+import type { Handover } from './handover.ts';
 import { type LapseRule, lapseRuleOf } from './lapse-rule.ts';
 import { PlannedStop, type StopRequest } from './planned-stop.ts';
 import { type ResourceReport, ResourceReporter } from './resource-report.ts';
+import { comesBackInTime, handoverOf, stayOf } from './stay.ts';
 import type { Departure } from './stop-turns.ts';
 
 type Node = Context<'config' | 'incarnation' | 'comebackMs' | 'bootId' | 'replica' | 'lease'>;

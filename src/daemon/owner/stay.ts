@@ -1,0 +1,69 @@
+/** Decides whether a group would wait for the next daemon, and makes its handover (`handover.ts`). */
+import type { GroupResources } from '../../resources/run/group-resources.ts';
+import type { GroupRun } from '../../resources/run/group-run.ts';
+import { isCompletelyUp, restsAfterFailure, servesWithAll } from '../../resources/run/run-view.ts';
+import type { Context } from '../context.ts';
+import type { GroupContext } from '../effects.ts';
+import type { Handover } from './handover.ts';
+
+/** The condition in which a group would wait for the next daemon. */
+export type Stay = 'serving' | 'repairing' | 'frozen';
+
+type Cover = {
+  readonly isLapsed: boolean;
+  readonly isExtended: boolean;
+  /** A new daemon would come within an ordinary lease. */
+  readonly isInTime: boolean;
+  /** The guardian can keep the group frozen. */
+  readonly freezes: boolean;
+};
+
+/**
+ * The next daemon may adopt a group that is completely up, if the lease leaves it time to come. A group that the
+ * guardian can keep frozen leaves it much more time. Null: the guardian tears the group down if this daemon ends.
+ */
+export function stayOf(
+  { situation, isRepairing }: GroupRun,
+  { isLapsed, isExtended, isInTime, freezes }: Cover,
+): Stay | null {
+  // A switch that reboots also begins a repair.
+  if (freezes && isLapsed && servesWithAll(['started', 'suspending', 'suspended'], situation))
+    return 'frozen';
+  if (!isExtended && !isInTime) return null;
+  // The next daemon takes a repair for a lapse, and a lapse would cost the group its extension.
+  const mayRepair = isRepairing && freezes && !isExtended;
+  if (mayRepair && servesWithAll(['started', 'repairing'], situation)) return 'repairing';
+  return isCompletelyUp(situation) || restsAfterFailure(situation) ? 'serving' : null;
+}
+
+type Facts = Pick<Handover, 'state' | 'awaitsDaemon' | 'isExtended'> & {
+  readonly context: GroupContext;
+  readonly stay: Stay;
+  readonly unproven: readonly string[];
+};
+
+export function handoverOf(
+  { definitions, unmanaged, inheritance }: GroupResources,
+  { context, state, stay, unproven, awaitsDaemon, isExtended }: Facts,
+): Handover {
+  const { node, nodeNumber, volumeDirectories } = context;
+  return {
+    node,
+    nodeNumber,
+    ...(volumeDirectories && { volumeDirectories }),
+    state: { ...state, definition: { ...state.definition, resources: definitions }, unmanaged },
+    ...inheritance,
+    ...(unproven.length > 0 && { unproven }),
+    awaitsDaemon,
+    isExtended,
+    ...(stay === 'repairing' && { isRepairing: true }),
+  };
+}
+
+/** Whether a new daemon could come within an ordinary lease after a crash. The timeouts may change within an epoch. */
+export function comesBackInTime({
+  comebackMs,
+  config: { timeouts },
+}: Context<'config' | 'comebackMs'>): boolean {
+  return comebackMs < timeouts.leaseMs - timeouts.teardownMs - timeouts.heartbeatMs;
+}
