@@ -69,7 +69,7 @@ END
   monitor)
     [ -f "$state.monitor" ] && { echo "one of two legs" >&2; exit "$(cat "$state.monitor")"; }
     alive || exit 7 ;;
-  validate-all) ;;
+  validate-all) [ -f "$state.invalid" ] && exit "$(cat "$state.invalid")" ;;
   *) exit 3 ;;
 esac
 exit 0
@@ -144,6 +144,20 @@ describe('an OCF agent', () => {
     writeFileSync(`${state}.refuse`, '5');
     expect(await agent.kill(definition, context)).toMatchObject({ status });
     rmSync(`${state}.refuse`);
+  });
+
+  it.each([
+    ['refuses its parameters has nothing to kill', '6', '0', 0],
+    ['only says that its parameters fail has nothing to kill', '1', '1', 0],
+    ['has valid parameters, and fails, may still run', '1', '0', 5],
+  ])('that %s', async (_, monitor, invalid, status) => {
+    const definition = define();
+    await agent.prepare(definition, context);
+    const answers = Object.entries({ refuse: monitor, monitor, invalid });
+    for (const [file, answer] of answers) writeFileSync(`${state}.${file}`, answer);
+    await agent.start(definition, context);
+    expect(await agent.kill(definition, context)).toMatchObject({ status });
+    for (const [file] of answers) rmSync(`${state}.${file}`);
   });
 
   it('that does not exist has nothing to kill', async () => {
