@@ -4,7 +4,7 @@
  * (`resources/run/supervisor.ts`).
  */
 import { isDisk, type ResourceDefinition, STORAGE_TYPES } from './definition.ts';
-import { withNeeds } from './dependencies.ts';
+import { needsFencedStorage, withNeeds } from './dependencies.ts';
 import { isPowerFence } from './power-duty.ts';
 
 type Resources = readonly ResourceDefinition[];
@@ -25,6 +25,11 @@ export function criticalIn(resources: Resources): Resources {
 export function optionalIn(resources: Resources): readonly string[] {
   const critical = criticalIn(resources);
   return resources.filter((resource) => !critical.includes(resource)).map(({ name }) => name);
+}
+
+/** A command of such a resource may keep the group's file system in use. */
+export function isOptionalOnStorage(resource: ResourceDefinition, all: Resources): boolean {
+  return optionalIn(all).includes(resource.name) && needsFencedStorage(resource, all);
 }
 
 /**

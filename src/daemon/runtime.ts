@@ -320,8 +320,11 @@ export class Runtime {
       case 'update-teardown':
       case 'handover':
       case 'tear-down':
+        this.guardian.perform(output);
+        break;
       case 'unregister':
         this.guardian.perform(output);
+        this.#executor.endEpoch(output);
         break;
       case 'act':
         this.#reloader.interrupt(output);

@@ -7,7 +7,7 @@
  * start here until the action ends, and the executor kills the resource once more.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { optionalIn } from '../../cluster/critical.ts';
+import { isOptionalOnStorage, optionalIn } from '../../cluster/critical.ts';
 import { powerTargets } from '../../cluster/power-duty.ts';
 import { groupOf, memberOf } from '../../cluster/queries.ts';
 import type { OwnerWait } from '../../detector/heartbeat.ts';
@@ -26,9 +26,10 @@ import {
 } from '../../resources/agent.ts';
 import { classOf } from '../../resources/manifests.ts';
 import type { ActionEnd, ActionVerb } from '../../resources/run/run-types.ts';
+import { STOP_WITHIN_MS } from '../../resources/run/supervisor.ts';
 import { isStorage } from '../../resources/verdict.ts';
 import type { GroupContext, Output } from '../effects.ts';
-import type { OfKind } from '../events.ts';
+import type { OfKind, Ownership } from '../events.ts';
 import { LONGEST_LAPSE_MS } from '../owner/lapse-rule.ts';
 import { LONGEST_DETAIL } from '../owner/resource-report.ts';
 import type { Ports } from '../world.ts';
@@ -157,6 +158,17 @@ export class Executor {
         leftMs: verb === 'repair' || attempt.awaitsFreeSpace ? null : Math.max(0, leftMs),
       };
     });
+  }
+
+  /** The stop command of an optional resource would keep the detached mount alive, and so this node ineligible. */
+  endEpoch({ group, epoch }: Ownership): void {
+    for (const { context, definition, abort } of this.#attempts.values()) {
+      if (context.group !== group || context.epoch !== epoch) continue;
+      if (!isOptionalOnStorage(definition, context.resources)) continue;
+      this.#ports.clock.alarm(STOP_WITHIN_MS.stopping, () =>
+        abort.abort(new HoldfastError('ACTION_INTERRUPTED')),
+      );
+    }
   }
 
   /** An action is still making or ending this resource, so a new start would fail. */

@@ -7,7 +7,7 @@
  * An inherited group keeps its secret. It also keeps its list until every agent has adopted its resource.
  */
 import { z } from 'zod';
-import { criticalIn, nodeFenceOf } from '../../cluster/critical.ts';
+import { criticalIn, isOptionalOnStorage, nodeFenceOf } from '../../cluster/critical.ts';
 import type { ResourceClass, ResourceDefinition } from '../../cluster/definition.ts';
 import { needsFencedStorage } from '../../cluster/dependencies.ts';
 import { isPowerFence } from '../../cluster/power-duty.ts';
@@ -19,6 +19,7 @@ import { parseJson } from '../../lib/json.ts';
 import { valuesAt } from '../../lib/map.ts';
 import type { Teardown } from '../../linux/teardown.ts';
 import { classOf } from '../../resources/manifests.ts';
+import { STOP_WITHIN_MS } from '../../resources/run/supervisor.ts';
 import type { GroupContext, GuardianOutput } from '../effects.ts';
 import type { OfKind, Ownership } from '../events.ts';
 import { type Handover, handoverSchema } from '../owner/handover.ts';
@@ -334,9 +335,13 @@ export class GuardianLink {
       !isCritical || (kind === 'application' && needsFencedStorage(resource, resources));
     const isOptional =
       !isCritical && kind === 'application' && nodeFenceOf(resource, resources) === undefined;
+    // Such a command keeps the detached mount alive, and so this node ineligible.
+    const limitMs = isOptionalOnStorage(resource, resources) ? STOP_WITHIN_MS.stopping : Infinity;
     return steps.map((step) => ({
-      ...(step.kind === 'run-command' && { timeoutMs: resource.stopTimeoutMs }),
       ...step,
+      ...(step.kind === 'run-command' && {
+        timeoutMs: Math.min(limitMs, step.timeoutMs ?? resource.stopTimeoutMs),
+      }),
       ...(isFenced && { isFenced }),
       ...(isOptional && { isOptional }),
     }));

@@ -88,6 +88,27 @@ describe('an old epoch', () => {
   });
 });
 
+it.each([
+  ['ends soon if it may hold the storage', ['lun'], ['ACTION_INTERRUPTED']],
+  ['keeps its time otherwise', [], []],
+])('after its epoch, the kill of an optional resource %s', async (_, needs, codes) => {
+  const { clock, ends, executor } = anExecutor((time) => ({
+    kill: (_definition, { signal }) => time.after(60_000, signal).then(() => OK),
+  }));
+  const kill = action('kill', 5);
+  const definition = { ...kill.definition, needs, critical: false } as const;
+  const resources = [{ ...kill.definition, name: 'lun', type: 'disk' }, definition];
+  executor.perform({
+    ...kill,
+    definition,
+    timeoutMs: 40_000,
+    context: { ...kill.context, resources },
+  });
+  executor.endEpoch({ group: 'g', epoch: 5 });
+  await clock.advance(6_000);
+  expect(ends.map(([, { code }]) => code)).toEqual(codes);
+});
+
 describe('a start that ends a little after its kill', () => {
   async function startedAgain() {
     const delaysMs = [800, 0];

@@ -6,8 +6,9 @@ import { GuardianLink } from '../../../src/daemon/adapters/guardian-link.ts';
 import type { NodeEvent } from '../../../src/daemon/events.ts';
 import { contextOf } from '../../../src/daemon/owner/owned-group.ts';
 import type { ToGuardian } from '../../../src/lease/guardian/messages.ts';
-import { isVital } from '../../../src/lease/guardian/undo-steps.ts';
+import { isVital, timeOf } from '../../../src/lease/guardian/undo-steps.ts';
 import type { ResourceAgent } from '../../../src/resources/agent.ts';
+import { resource } from '../../resources/run/a-run.ts';
 import { groupNamed } from '../a-group.ts';
 import { aNode } from '../a-node.ts';
 
@@ -143,6 +144,27 @@ it('the guardian resets no machine for an optional resource, and waits only for 
   const steps = sent.flatMap((message) => (message.kind === 'register' ? message.teardown : []));
   expect(steps.map(isVital)).toEqual([false, false, true, false]);
   expect(steps.map(({ isOptional }) => isOptional === true)).toEqual([false, true, false, true]);
+});
+
+it('the stop command of an optional resource holds the storage only for a short time', () => {
+  const agent = { teardown: () => [{ kind: 'run-command' }] } as unknown as ResourceAgent;
+  const sent: ToGuardian[] = [];
+  const link = new GuardianLink({
+    agents: new Map([['steps', agent]]),
+    guardian: { send: (message) => sent.push(message) },
+    secret: () => 'the secret',
+    post: () => {},
+  });
+  const context = contextOf(aNode(), firstState(groupNamed('db', [])));
+  const optional = { critical: false, stopTimeoutMs: 40_000 } as const;
+  const resources = [
+    resource('lun', 'disk', []),
+    { ...resource('on-storage', 'steps', ['lun']), ...optional },
+    { ...resource('beside', 'steps', []), ...optional },
+  ];
+  link.perform({ kind: 'guard', context: { ...context, resources }, publishTo: [] });
+  const steps = sent.flatMap((message) => (message.kind === 'register' ? message.teardown : []));
+  expect(steps.map(timeOf)).toEqual([5_000, 40_000]);
 });
 
 it('a new guardian repeats the teardown of an inherited group, until one has finished it', () => {
