@@ -18,7 +18,7 @@ import { withAddedAddresses } from './new-addresses.ts';
 import { groupsNeededBy } from './policy.ts';
 import { hasPowerFence, isPowerFence } from './power-duty.ts';
 import { groupCount, groupOf, isInUse } from './queries.ts';
-import { isUnproven, wouldRollBack } from './rollback.ts';
+import { isUnproven, takesEditForGood, wouldRollBack } from './rollback.ts';
 import {
   type ClusterState,
   DELETED_LIMIT,
@@ -60,7 +60,7 @@ export const defineGroup: Rule<'define-group'> = (state, command) => {
   const group =
     before === null
       ? created(state, definition)
-      : redefined(state, withEdit(state, withoutFailedEdit(before), command), definition);
+      : redefined(state, withoutFailedEdit(withEdit(state, before, command)), definition);
   const defined = { revision: group.revision, definition };
   const detail = [`revision ${group.revision}, by ${by}`, ...differences].join('; ');
   const deleted = state.deleted.filter((other) => other !== name);
@@ -104,9 +104,8 @@ function withEdit(
   const former = [...formerDefinitions(group), group.definition];
   const edit = { former, proven: group.edit?.proven ?? group.definition, failure: null };
   if (level < ROLLBACK_LEVEL) return { ...group, edit };
-  // A group that is down only for an open edit still has a definition to return to.
-  const isForGood = group.phase !== 'serving' || (isDown === true && !wouldRollBack(group));
-  if (isForGood) return { ...group, edit: { ...edit, proven: definition, rollsBack: true } };
+  if (takesEditForGood(group, isDown === true))
+    return { ...group, edit: { ...edit, proven: definition, rollsBack: true } };
   const continuesOlderEdit = isUnproven(group) && !wouldRollBack(group);
   return { ...group, edit: continuesOlderEdit ? edit : { ...edit, rollsBack: true } };
 }

@@ -76,11 +76,12 @@ export function touchedBy({ starts, stops, restarts }: Edit): readonly string[] 
 }
 
 /** Such as `in place: starts exporter; restarts web`. */
-export function editText({ stops, restarts, starts }: Edit): string {
+export function editText({ stops, restarts, starts }: Edit, isForGood = false): string {
   const steps = Object.entries({ stops, restarts, starts }).flatMap(([verb, names]) =>
     names.length === 0 ? [] : `${verb} ${names.join(', ')}`,
   );
-  return `in place: ${steps.join('; ') || 'restarts nothing'}`;
+  const risk = isForGood ? '; the group is not served, so a failure is not rolled back' : '';
+  return `in place: ${steps.join('; ') || 'restarts nothing'}${risk}`;
 }
 
 /** Whether the group can get this definition within its epoch. */

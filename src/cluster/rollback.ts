@@ -31,6 +31,18 @@ export function wouldRollBack(group: GroupState): boolean {
   return group.edit?.rollsBack === true && isUnproven(group);
 }
 
+/**
+ * Whether a further edit would be kept even if it fails. `isDown`: the owner does not serve the group.
+ * A group that is down only for an open edit, or for its rollback, still has a definition to return to.
+ */
+export function takesEditForGood(group: GroupState, isDown: boolean): boolean {
+  const { phase, edit, failedEdit, failures } = group;
+  if (phase !== 'serving' && phase !== 'taking-over') return true;
+  const hasProvenFailed = edit?.failure !== null || (phase !== 'serving' && failures.length > 0);
+  const isReturning = failedEdit?.isRolledBack === true && !hasProvenFailed;
+  return (isDown || phase !== 'serving') && !wouldRollBack(group) && !isReturning;
+}
+
 /** `failure` null: the group has lost its owner. Does nothing unless `wouldRollBack`. */
 export function rolledBack(group: GroupState, failure: ResourceFailure | null = null): GroupState {
   const { edit, revision } = group;

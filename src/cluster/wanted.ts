@@ -17,6 +17,7 @@ import { type Edit, editOn, mayChangeInPlace, touchedBy, withoutEdit } from './e
 import { ROLLBACK_LEVEL } from './level.ts';
 import { allowsNode, policyOf } from './policy.ts';
 import { groupOf, inMaintenance, isInUse, membersInOrder } from './queries.ts';
+import { takesEditForGood } from './rollback.ts';
 import type { ClusterState, GroupState } from './state.ts';
 import { volumeOf } from './volume-queries.ts';
 import { inOrderOfClaims } from './wanted-order.ts';
@@ -43,6 +44,8 @@ export type Change = {
   readonly interrupts: boolean;
   /** Set if the owner changes the running group in place. */
   readonly edit?: Edit;
+  /** That edit is not rolled back if it fails. */
+  readonly isForGood?: boolean;
   readonly command: Command;
   /** The groups and volumes whose claims it takes over. Their changes come earlier, and must be in force first. */
   readonly takesFrom?: readonly string[];
@@ -129,6 +132,7 @@ function defining(
   const edit = changesResources && !moves ? editInPlace(state, before, definition) : null;
   const stops = changesResources && edit === null;
   const expectedRevision = before?.revision ?? 0;
+  const isDown = state.level >= ROLLBACK_LEVEL && down.includes(name);
   const command: Command = {
     kind: 'define-group',
     definition,
@@ -136,7 +140,7 @@ function defining(
     by,
     ...(stops ? { whenDown: true as const } : {}),
     ...(edit && { inPlace: true as const }),
-    ...(edit && state.level >= ROLLBACK_LEVEL && down.includes(name) && { isDown: true as const }),
+    ...(edit && isDown && { isDown: true as const }),
   };
   const what = before === null ? 'create' : 'change';
   const told = recalls ? ['the pending change is cancelled'] : differences;
@@ -144,7 +148,12 @@ function defining(
   const optional = optionalIn(before?.definition.resources ?? []);
   const ended = edit === null ? [] : [...edit.stops, ...edit.restarts];
   const isFelt = stops || moves || ended.some((resource) => !optional.includes(resource));
-  const how = { interrupts: isFelt, ...(edit && { edit }) };
+  const isForGood = before !== null && takesEditForGood(before, isDown);
+  const how = {
+    interrupts: isFelt,
+    ...(edit && { edit }),
+    ...(edit && isForGood && { isForGood }),
+  };
   return [{ subject: 'group', name, what, words: told, ...both, ...how, command }];
 }
 

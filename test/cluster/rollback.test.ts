@@ -116,6 +116,27 @@ it('a group that is down only for an open edit still returns to what has served'
   expect(shop(reported(again, 'db')).definition.resources).toEqual(PROVEN);
 });
 
+it.each([
+  ['in place', reported(edited(SERVING, MISTYPED), 'db')],
+  ['on the next owner', applyAll(edited(SERVING, MISTYPED), assign('shop', 1, 'n2'))],
+])('a group that is returning %s keeps its way back through a second edit', (_, returning) => {
+  expect(shop(reported(edited(returning, MISTYPED, true), 'db')).definition.resources).toEqual(
+    PROVEN,
+  );
+});
+
+it('a group whose rollback has failed takes a definition for good, and the plan says so', () => {
+  const stuck = reported(reported(edited(SERVING, MISTYPED), 'db'), 'db', true);
+  const wanted = {
+    groups: [{ group: 'shop', preferred: [], resources: MISTYPED }],
+    ...NOTHING_ELSE,
+  };
+  expect(changesFor(stuck, wanted, 't', ['shop'])).toMatchObject([{ isForGood: true }]);
+  expect(shop(reported(edited(stuck, MISTYPED, true), 'db')).definition.resources).toEqual(
+    MISTYPED,
+  );
+});
+
 it('the longest series of edits leaves a state that every member can read', () => {
   let state = SERVING;
   for (let port = 1; port <= FORMER_LIMIT; port += 1)

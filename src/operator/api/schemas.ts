@@ -450,6 +450,7 @@ const change = fields({
   edit: fields({ starts: list(name), stops: list(name), restarts: list(name) })
     .optional()
     .describe('what the owner does to the running group; missing: it is no change in place'),
+  isForGood: z.boolean().optional().describe('that edit is not rolled back if it fails'),
 });
 const applyAnswer = fields({ changes: list(change), done: z.boolean() });
 export type ApplyAnswer = z.infer<typeof applyAnswer>;

@@ -133,12 +133,14 @@ function renderChanges(
 ): readonly string[] {
   if (changes.length === 0) return ['nothing differs'];
   const marks = { create: '+', change: '~', delete: '-' } as const;
-  return changes.flatMap(({ subject, name, what, words, definitions, interrupts, edit }) => {
-    const values = definitions ? changedValues(definitions.before, definitions.after) : [];
-    return [
-      `${marks[what]} ${subject} ${name}${interrupts ? paint(terminal, 'red', '  INTERRUPTS SERVICE') : ''}`,
-      ...(values.length > 0 ? values : words).map((line) => `    ${line}`),
-      ...(edit === undefined ? [] : [`    ${editText(edit)}`]),
-    ];
-  });
+  return changes.flatMap(
+    ({ subject, name, what, words, definitions, interrupts, edit, isForGood }) => {
+      const values = definitions ? changedValues(definitions.before, definitions.after) : [];
+      return [
+        `${marks[what]} ${subject} ${name}${interrupts ? paint(terminal, 'red', '  INTERRUPTS SERVICE') : ''}`,
+        ...(values.length > 0 ? values : words).map((line) => `    ${line}`),
+        ...(edit === undefined ? [] : [`    ${editText(edit, isForGood)}`]),
+      ];
+    },
+  );
 }

@@ -100,7 +100,7 @@ export function groupsFollowFile(names: readonly string[], changed: readonly str
           ? 'returns to the previous definition'
           : 'checks that the new definition works';
         const progress =
-          edit === undefined || phase !== 'serving'
+          edit === undefined || phase !== 'serving' || FINAL.test(group.why)
             ? settles(status, group)
             : waits(group, `${name}: ${stepsOf(group) || `${group.owner} ${step}`}`);
         // The command fails only when the group is back, so that it can say so.
@@ -108,19 +108,23 @@ export function groupsFollowFile(names: readonly string[], changed: readonly str
         return {
           name,
           state: 'failed',
-          text: `${failedEditText(name, failed)}\n    ${progress.text}`,
+          text: `${failedEditText(group, failed)}\n    ${progress.text}`,
         };
       });
 }
 
 function failedEditText(
-  name: string,
+  { group: name, edit }: GroupStatus,
   { failure, isRolledBack }: NonNullable<GroupStatus['failedEdit']>,
 ): string {
   if (failure === null)
     return `${name} has lost its owner during the edit, so the edit is rolled back; repeat the command`;
+  const has =
+    edit === undefined
+      ? 'has its previous resources again'
+      : 'has not returned to its previous resources';
   const outcome = isRolledBack
-    ? `the edit is rolled back, and ${name} has its previous resources again`
+    ? `the edit is rolled back, and ${name} ${has}`
     : `${name} keeps the new definition, and Holdfast retries ${failure.resource}, which is not critical`;
   return `${failureText(failure)}\n    ${outcome}`;
 }

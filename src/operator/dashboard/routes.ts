@@ -194,9 +194,9 @@ async function define(asked: Asked) {
   }
   const { changes } = (await daemon.post<ApplyAnswer>('/v1/apply', { groups, ...safety }, author))
     .data;
-  const lines = changes.flatMap(({ words, definitions, edit }) => {
+  const lines = changes.flatMap(({ words, definitions, edit, isForGood }) => {
     const values = definitions ? changedValues(definitions.before, definitions.after) : [];
-    return [...(values.length > 0 ? values : words), ...(edit ? [editText(edit)] : [])];
+    return [...(values.length > 0 ? values : words), ...(edit ? [editText(edit, isForGood)] : [])];
   });
   return { data: { lines, interrupts: changes.some((change) => change.interrupts) } };
 }

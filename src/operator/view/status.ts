@@ -104,10 +104,16 @@ export function clusterStatus(runtime: Runtime, version: string): ClusterStatus 
   return { verdict: verdictOf(status), ...status };
 }
 
-/** The groups that have an owner and are not served, as this node sees them. */
+/** The groups that their owners do not serve, as this node sees them. A restart or a pause does not count. */
 export function groupsThatAreDown(runtime: Runtime): readonly GroupId[] {
   const { groups } = clusterStatus(runtime, '');
-  return groups.flatMap(({ group, owner, served }) => (owner === null || served ? [] : group));
+  const hasFailed = ({ why, edit, orders = {} }: GroupStatus) =>
+    edit !== undefined ||
+    why.startsWith('STOP_BLOCKED') ||
+    Object.values(orders).some(({ failure }) => failure !== null);
+  return groups
+    .filter((group) => group.owner !== null && !group.served && hasFailed(group))
+    .map(({ group }) => group);
 }
 
 /** One line for the service manager: "follower, leader node2; serves ledger". */

@@ -107,6 +107,8 @@ export function whyNotServed(seen: SeenGroups, group: GroupState): string {
     if (isAlive && report?.state === 'starting') return `${owner} is restarting a resource${more}`;
     return `its owner, ${owner}, does not report that it serves${more}`;
   }
+  if (phase === 'serving' && group.edit !== undefined)
+    return 'its edit or the rollback waits for the end of its maintenance';
   if (phase === 'taking-over' && editFailure !== null)
     return `EDIT_FAILED: ${failureText(editFailure)}`;
   const failure = group.failures.at(-1);
