@@ -327,7 +327,11 @@ export function isBusy({ groups, volumes = [] }: ClusterStatus): boolean {
 function settles(status: ClusterStatus, group: GroupStatus): Progress {
   const { group: name, owner, upTo, why, pending } = group;
   if (isInStandby(status, group)) {
-    if (owner === null) return reached(name, `${name} is stopped`);
+    const remark =
+      group.failedEdit?.failure === null
+        ? '; its last edit was interrupted and is rolled back, so apply that file again'
+        : '';
+    if (owner === null) return reached(name, `${name} is stopped${remark}`);
     const isUsual = !/^[A-Z_]+: /.test(why) || USUAL_STEP.test(why);
     return waits(group, `${name} is stopping on ${owner}${isUsual ? '' : `: ${why}`}`);
   }

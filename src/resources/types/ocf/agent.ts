@@ -39,9 +39,6 @@ const PROBE_LASTS_MS: Millis = 5_000;
 
 /** OCF_ERR_INSTALLED and OCF_NOT_RUNNING. Pacemaker also reads both from a probe as "stopped". */
 const NOT_THERE: readonly number[] = [5, 7];
-/** OCF_ERR_ARGS, OCF_ERR_PERM and OCF_ERR_CONFIGURED: the agent does not work with these parameters. */
-const REFUSED: readonly number[] = [2, 4, 6];
-const ERR_GENERIC = 1;
 
 type Probed = { readonly atMs: Millis; readonly outcome: Outcome };
 
@@ -158,18 +155,11 @@ export class OcfAgent extends BaseAgent<typeof ocfSchema> {
     return isDoubted ? ((await this.#stillRuns(action)) ?? outcome) : outcome;
   }
 
-  /**
-   * What fails a start often fails the stop too, such as a missing program or a mistyped parameter. Then there is
-   * nothing to stop. Many agents check their parameters before every verb, and some only say "failed".
-   */
+  /** What fails a start often fails the stop too, such as a missing program. Then there is nothing to stop. */
   async #hasNeverRun(action: OcfAction): Promise<boolean> {
     const reached = this.#reached.get(keyOf(action));
     if (reached !== 'start-failed') return reached === 'prepared';
-    const { status } = await this.#monitor(action);
-    if (status !== ERR_GENERIC) return NOT_THERE.includes(status) || REFUSED.includes(status);
-    const call = this.#callOf(action, 'validate-all', action.monitorTimeoutMs * PART);
-    const validation = await this.#program(action).call(call, action.signal);
-    return validation.status === ERR_GENERIC || REFUSED.includes(validation.status);
+    return NOT_THERE.includes((await this.#monitor(action)).status);
   }
 
   /** The resource may live outside the cgroup: in the kernel, or in another daemon. */

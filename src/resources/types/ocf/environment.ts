@@ -9,7 +9,7 @@
 import type { Millis } from '../../../lib/ids.ts';
 import { LONGEST_PROGRAM_MESSAGE, shortened } from '../../../lib/shortened.ts';
 
-export type OcfVerb = 'start' | 'stop' | 'reload' | 'monitor' | 'meta-data' | 'validate-all';
+export type OcfVerb = 'start' | 'stop' | 'reload' | 'monitor' | 'meta-data';
 
 export type OcfCall = {
   readonly root: string;
