@@ -47,6 +47,8 @@ type Step =
       readonly environment: readonly string[];
       /** Default: the stop timeout of its resource. */
       readonly timeoutMs?: number;
+      /** The command runs in this cgroup, which is made for it, and killed after it. */
+      readonly cgroup?: string;
     }
   /** Removes the drop-in of a systemd unit. The command `reload` makes systemd read the unit again. */
   | { readonly kind: 'remove-drop-in'; readonly path: string; readonly reload: readonly string[] }

@@ -15,7 +15,14 @@ import type { PacketFilter } from './network/packet-filter.ts';
 import { deleteRoute } from './network/routes.ts';
 import { deleteRule } from './network/rules.ts';
 import { askSegment } from './network/segment-client.ts';
-import { askToFreeze, isPopulated, killCgroup, sealCgroup } from './process/cgroup.ts';
+import {
+  askToFreeze,
+  createCgroup,
+  inCgroup,
+  isPopulated,
+  killCgroup,
+  sealCgroup,
+} from './process/cgroup.ts';
 import { killGroup } from './process/process.ts';
 import { run } from './process/run.ts';
 import { variablesIn } from './process/variables.ts';
@@ -55,7 +62,7 @@ export async function undo(item: Teardown, options: UndoOptions): Promise<void> 
     case 'remove-maps':
       return await removeMapsLazily(item, options);
     case 'run-command':
-      return await runCommand(item, { ...options, timeoutMs: item.timeoutMs ?? options.timeoutMs });
+      return await runStopCommand(item, options);
     case 'remove-drop-in':
       if (!existsSync(item.path)) return;
       await removeDropIn(item.path);
@@ -114,6 +121,21 @@ function freeze({ path, needsProcess }: Extract<Teardown, { kind: 'freeze-cgroup
   if (needsProcess && isPopulated(path) !== true)
     throw new HoldfastError('CGROUP_FAILED', { path, what: 'freeze', reason: 'it has no process' });
   askToFreeze(path);
+}
+
+/** A child that has left the command's process group must not outlive the command: it may hold a file system. */
+async function runStopCommand(
+  { argv, environment, cgroup, timeoutMs }: Extract<Teardown, { kind: 'run-command' }>,
+  options: UndoOptions,
+): Promise<void> {
+  const bound = { ...options, timeoutMs: timeoutMs ?? options.timeoutMs };
+  if (cgroup === undefined) return await runCommand({ argv, environment }, bound);
+  createCgroup(cgroup);
+  try {
+    await runCommand({ argv: inCgroup(cgroup, argv), environment }, bound);
+  } finally {
+    await killCgroup(cgroup, options);
+  }
 }
 
 /** @throws HoldfastError UNDO_FAILED, COMMAND_*; the signal's reason when it aborts. */

@@ -65,11 +65,12 @@ END
     [ -f "$state.refuse" ] && { echo "ocf-exit-reason:the moon is full" >&2; exit "$(cat "$state.refuse")"; }
     [ -f "$state.hang" ] && sleep 600
     alive || { setsid sleep 600 > /dev/null 2>&1 < /dev/null & echo $! > "$state.pid"; } ;;
-  stop) [ -f "$state.refuse" ] && exit 5; alive && kill "$(cat "$state.pid")"; rm -f "$state.pid" ;;
+  stop) [ -f "$state.stray" ] && { setsid sleep 600 > /dev/null 2>&1 < /dev/null & echo $! > "$state.stray"; }
+    [ -f "$state.refuse" ] && exit 5; alive && kill "$(cat "$state.pid")"; rm -f "$state.pid" ;;
   monitor)
     [ -f "$state.monitor" ] && { echo "one of two legs" >&2; exit "$(cat "$state.monitor")"; }
     alive || exit 7 ;;
-  validate-all) [ -f "$state.invalid" ] && exit "$(cat "$state.invalid")" ;;
+  validate-all) ;;
   *) exit 3 ;;
 esac
 exit 0
@@ -147,17 +148,28 @@ describe('an OCF agent', () => {
   });
 
   it.each([
-    ['refuses its parameters has nothing to kill', '6', '0', 0],
-    ['only says that its parameters fail has nothing to kill', '1', '1', 0],
-    ['has valid parameters, and fails, may still run', '1', '0', 5],
-  ])('that %s', async (_, monitor, invalid, status) => {
+    ['fails every verb for its parameters is not started, and has nothing to kill', false, 0],
+    ['has understood its parameters, and then fails every verb, may still run', true, 5],
+  ])('that %s', async (_, hasUnderstood, status) => {
     const definition = define();
+    if (hasUnderstood) await agent.preflight(definition, context);
     await agent.prepare(definition, context);
-    const answers = Object.entries({ refuse: monitor, monitor, invalid });
-    for (const [file, answer] of answers) writeFileSync(`${state}.${file}`, answer);
-    await agent.start(definition, context);
+    const files = [`${state}.refuse`, `${state}.monitor`];
+    for (const file of files) writeFileSync(file, '1');
+    expect(await agent.start(definition, context)).toMatchObject({ status: 1 });
+    expect(existsSync(`${state}.env.start`)).toBe(hasUnderstood);
     expect(await agent.kill(definition, context)).toMatchObject({ status });
-    for (const [file] of answers) rmSync(`${state}.${file}`);
+    for (const file of files) rmSync(file);
+  });
+
+  it('leaves no child of its stop behind when the guardian runs it', async () => {
+    const definition = define();
+    await agent.start(definition, context);
+    writeFileSync(`${state}.stray`, '');
+    const guardian = processLab(agent, () => agent, definition);
+    for (const step of agent.teardown(definition, context)) await guardian.undo(step);
+    const pid = Number(readFileSync(`${state}.stray`, 'utf8'));
+    expect([pid > 1, isAlive(pid)]).toEqual([true, false]);
   });
 
   it('that does not exist has nothing to kill', async () => {

@@ -58,7 +58,12 @@ const teardown = oneOf<Teardown>({
   'unmount-lazily': { path: text },
   'suspend-volume': { table: text },
   'remove-maps': { stem: text, disks: list(text) },
-  'run-command': { argv: command, environment: list(text), timeoutMs: optional(number) },
+  'run-command': {
+    argv: command,
+    environment: list(text),
+    timeoutMs: optional(number),
+    cgroup: optional(text),
+  },
   'remove-drop-in': { path: text, reload: command },
   'withdraw-port': { segment: text, address: text, node: text },
 });

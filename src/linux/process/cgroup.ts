@@ -40,6 +40,11 @@ export function createCgroup(path: string): void {
   attempt(path, 'create', () => mkdirSync(path, { recursive: true }));
 }
 
+/** The command line of a shell that enters the group, and then becomes the program. */
+export function inCgroup(path: string, argv: readonly string[]): readonly string[] {
+  return ['/bin/sh', '-c', 'echo $$ > "$0" && exec "$@"', join(path, 'cgroup.procs'), ...argv];
+}
+
 /**
  * Freezes every process of the group, and waits until the kernel confirms it.
  *

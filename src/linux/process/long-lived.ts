@@ -3,8 +3,8 @@
  * process group does not reach it. Short commands use `run.ts`.
  */
 
-import { join } from 'node:path';
 import { open } from '../files.ts';
+import { inCgroup } from './cgroup.ts';
 import { type Ending, type Launched, launch, requireProgram } from './launch.ts';
 import { isRunning, type ProcessMark } from './process.ts';
 import { commandEnvironment } from './run.ts';
@@ -35,9 +35,6 @@ export type LongLivedOptions = {
     | { readonly kind: 'pipes' };
 };
 
-/** `$0` is the group's list of processes; the shell enters it and becomes the program. */
-const ENTER_CGROUP = 'echo $$ > "$0" && exec "$@"';
-
 /** @throws HoldfastError COMMAND_NOT_FOUND, COMMAND_NOT_STARTED */
 export async function startLongLived(options: LongLivedOptions): Promise<LongLived> {
   const { mark, ended, input, output, errors, unref } = await begin(options);
@@ -62,8 +59,7 @@ async function begin({ argv, ...options }: LongLivedOptions): Promise<Launched> 
   const { cgroup = null, output, directory = null, signal } = options;
   const environment = { ...commandEnvironment(), ...options.environment };
   const wanted = { environment, directory, signal };
-  const command =
-    cgroup === null ? argv : ['/bin/sh', '-c', ENTER_CGROUP, join(cgroup, 'cgroup.procs'), ...argv];
+  const command = cgroup === null ? argv : inCgroup(cgroup, argv);
   const input = output.kind === 'pipes' ? 'pipe' : (output.input ?? 'nothing');
   const opening = output.kind === 'pipes' ? null : open(output.path, 'a', 0o640);
   // The shell would be started, and only end with status 127 a moment later.

@@ -16,7 +16,7 @@ import {
 } from '../../linux/process/cgroup.ts';
 import { boundLog } from '../../linux/process/program-log.ts';
 import { asUser, withoutRights } from '../../linux/process/user.ts';
-import { type Variables, variablesIn } from '../../linux/process/variables.ts';
+import { assignments, type Variables, variablesIn } from '../../linux/process/variables.ts';
 import type { Teardown } from '../../linux/teardown.ts';
 import { type Action, keyOf } from '../base-agent.ts';
 import type { applicationSchema } from '../types/application/manifest.ts';
@@ -99,6 +99,13 @@ export class ProcessHomes {
       ...(path === null ? [] : [{ kind: 'kill-cgroup', path } as const]),
       ...(run?.marks ?? []).map((mark) => ({ kind: 'kill-process-group', ...mark }) as const),
     ];
+  }
+
+  /** The guardian's step that runs a stop command. It has its own cgroup, because the daemon may kill the home. */
+  stopCommand(action: Action, argv: readonly string[], environment: Variables): Teardown {
+    const home = this.made(action);
+    const cgroup = home !== null && { cgroup: `${home}@stop` };
+    return { kind: 'run-command', argv, environment: assignments(environment), ...cgroup };
   }
 
   logPath(action: Action): string {

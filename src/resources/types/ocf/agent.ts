@@ -8,11 +8,12 @@
  * Reference: OCF Resource Agent API 1.1.
  */
 
+import { isEqual } from '../../../lib/equal.ts';
 import { HoldfastError, hasCode } from '../../../lib/error.ts';
 import type { Millis } from '../../../lib/ids.ts';
 import { getOrInsert } from '../../../lib/map.ts';
 import { isPopulated } from '../../../linux/process/cgroup.ts';
-import { assignments, type Variables, variablesIn } from '../../../linux/process/variables.ts';
+import { type Variables, variablesIn } from '../../../linux/process/variables.ts';
 import type { Teardown } from '../../../linux/teardown.ts';
 import { OK, type Outcome, type ResourceAgent } from '../../agent.ts';
 import { type Action, BaseAgent, keyOf } from '../../base-agent.ts';
@@ -55,6 +56,8 @@ export class OcfAgent extends BaseAgent<typeof ocfSchema> {
   readonly #doubted = new Set<string>();
   /** How far each resource has come since its last stop. Missing: this daemon does not know. */
   readonly #reached = new Map<string, 'prepared' | 'start-failed' | 'up'>();
+  /** The parameters with which the agent has last told whether the resource runs. */
+  readonly #understood = new Map<string, OcfAction['parameters']>();
   readonly #probed = new Map<string, Probed>();
 
   constructor(options: OcfOptions) {
@@ -104,6 +107,8 @@ export class OcfAgent extends BaseAgent<typeof ocfSchema> {
   protected async onStart(action: OcfAction): Promise<Outcome> {
     await this.#checkParameters(action);
     this.#probed.delete(keyOf(action));
+    const refusal = await this.#refusalOfParameters(action);
+    if (refusal !== null) return refusal;
     if (this.#reached.get(keyOf(action)) === 'prepared')
       this.#reached.set(keyOf(action), 'start-failed');
     const outcome = await this.#inside(action, 'start', action.startTimeoutMs);
@@ -155,6 +160,16 @@ export class OcfAgent extends BaseAgent<typeof ocfSchema> {
     return isDoubted ? ((await this.#stillRuns(action)) ?? outcome) : outcome;
   }
 
+  /**
+   * Many agents fail every verb for a mistyped parameter. After a start, nothing could then prove that the resource is
+   * down. So new parameters get a probe first. A failover needs none, because the standby's check has made it.
+   */
+  async #refusalOfParameters(action: OcfAction): Promise<Outcome | null> {
+    if (isEqual(this.#understood.get(keyOf(action)), action.parameters)) return null;
+    const probe = await this.#monitor(action);
+    return isVerdict(probe) ? null : probe;
+  }
+
   /** What fails a start often fails the stop too, such as a missing program. Then there is nothing to stop. */
   async #hasNeverRun(action: OcfAction): Promise<boolean> {
     const reached = this.#reached.get(keyOf(action));
@@ -199,7 +214,7 @@ export class OcfAgent extends BaseAgent<typeof ocfSchema> {
     const environment = this.#environment(action, 'stop', action.stopTimeoutMs);
     return [
       ...this.#homes.teardown(action),
-      { kind: 'run-command', argv: [program.path, 'stop'], environment: assignments(environment) },
+      this.#homes.stopCommand(action, [program.path, 'stop'], environment),
     ];
   }
 
@@ -231,7 +246,9 @@ export class OcfAgent extends BaseAgent<typeof ocfSchema> {
     };
     try {
       const { status, stderr } = await program.call(call, action.signal);
-      return outcomeOfStatus(status, program.type, reasonIn(stderr));
+      const outcome = outcomeOfStatus(status, program.type, reasonIn(stderr));
+      if (isVerdict(outcome)) this.#understood.set(keyOf(action), action.parameters);
+      return outcome;
     } catch (error) {
       if (hasCode(error, 'COMMAND_TIMED_OUT')) return failed('MONITOR_TIMED_OUT', error.message);
       throw error;
@@ -288,10 +305,15 @@ export function instanceOf(resource: string, group: string): string {
   return `${group}-${resource}-${group.length}`;
 }
 
+/** The monitor says that the resource runs, perhaps degraded, or that it does not. */
+function isVerdict({ status }: Outcome): boolean {
+  return status === 0 || status === 7 || status === 8 || status >= 190;
+}
+
 /** A node that does not own the resource is eligible only if the resource is not running there. */
 function preflightOf(probe: Outcome): Outcome {
   if (probe.status === 7) return OK;
-  if (probe.status === 0 || probe.status === 8 || probe.status >= 190) {
+  if (isVerdict(probe)) {
     return failed('RESOURCE_HELD', `it runs here, although this node does not own it`);
   }
   return probe;

@@ -10,7 +10,6 @@ import { dirname } from 'node:path';
 import { HoldfastError } from '../../../lib/error.ts';
 import { mkdir, readlink, rename, rm, symlink } from '../../../linux/files.ts';
 import { textOf } from '../../../linux/kernel-files.ts';
-import { assignments } from '../../../linux/process/variables.ts';
 import type { Teardown } from '../../../linux/teardown.ts';
 import { OK, type Outcome } from '../../agent.ts';
 import { type Action, BaseAgent, keyOf } from '../../base-agent.ts';
@@ -130,7 +129,7 @@ export class StepsAgent extends BaseAgent<typeof stepsSchema> {
     const argv = ['sh', '-c', STOP_ONCE, this.#link(action), boot(), ...stop];
     return [
       ...this.#homes.teardown(action, run),
-      { kind: 'run-command', argv, environment: assignments(environment) },
+      this.#homes.stopCommand(action, argv, environment),
     ];
   }
 
