@@ -59,7 +59,7 @@ describe('an incident with passwords, a snapshot and a crash', () => {
 it.each(['/nowhere/trace', '/dev/null', '/etc/passwd'])(
   '%s is refused with a code',
   async (path) => {
-    const { code, stdout } = await holdfast(['--json', 'replay', path]);
+    const { code, stdout } = await holdfast(['--json', 'debug', 'replay', path]);
     expect(stdout).toMatch('TRACE_UNREADABLE');
     expect(code).not.toBe(0);
   },
