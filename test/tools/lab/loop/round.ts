@@ -185,9 +185,11 @@ export class Round {
     for (const { heal } of this.#lasting) void heal();
     let healedAt = Date.now();
     const afterHeals = async () => {
-      if (this.#healing.size > 0) healedAt = Date.now();
+      // A heal may end during the look, which then does not show its effect yet.
+      const isHealing = this.#healing.size > 0;
+      if (isHealing) healedAt = Date.now();
       const found = await troubles(this.site, healedAt);
-      return this.#healing.size > 0 ? ['a fault has not ended yet', ...found] : found;
+      return isHealing ? ['a fault has not ended yet', ...found] : found;
     };
     if (this.#background.length > 0) recoveries.push(await this.#recoverBesideUser(afterHeals));
     for (const { heal } of this.#background) await heal();
