@@ -36,7 +36,7 @@ const NOTIFY = {
 };
 
 /** The nodes lack the program `mail`, so this agent can neither start nor stop. */
-const MAIL = {
+export const MAIL = {
   name: 'mail',
   type: 'ocf',
   agent: 'heartbeat:MailTo',

@@ -5,6 +5,7 @@
 import { beforeAll, expect, test, vi } from 'vitest';
 import { FEATURE_LEVEL } from '../../../../src/cluster/level.ts';
 import { OCF_AGENTS, POSTGRESQL, POSTGRESQL_BIN } from '../../sandbox/needs.ts';
+import { MAIL } from '../cases/edits.ts';
 import { floatingAddress } from '../lab-config.ts';
 import { Stage, type WrittenGroup } from './stage.ts';
 
@@ -16,14 +17,6 @@ const EXPORTER = {
   type: 'application',
   critical: false,
   command: ['sleep', '4245'],
-};
-/** The nodes lack the program `mail`, so this agent can neither start nor stop. */
-const MAIL = {
-  name: 'mail',
-  type: 'ocf',
-  agent: 'heartbeat:MailTo',
-  parameters: { email: 'root@localhost' },
-  critical: false,
 };
 const BROKEN = {
   name: 'broken',
