@@ -70,3 +70,7 @@ function cycleAmong(all: readonly Dependent[]): readonly string[] | null {
   }
   return null;
 }
+
+export function namesOf(resources: readonly { readonly name: string }[]): readonly string[] {
+  return resources.map(({ name }) => name);
+}

@@ -9,7 +9,7 @@ import { isEqual } from '../lib/equal.ts';
 import type { NodeId } from '../lib/ids.ts';
 import { servicesOf } from './data-past.ts';
 import { type GroupDefinition, type ResourceDefinition, STORAGE_TYPES } from './definition.ts';
-import { withNeeds } from './dependencies.ts';
+import { namesOf, withNeeds } from './dependencies.ts';
 import { resolveGroup } from './parameters.ts';
 import { isInUse, lookup } from './queries.ts';
 import { FORMER_LIMIT, type GroupState } from './state.ts';
@@ -125,8 +125,4 @@ function launchOf(name: string, all: Resources) {
     .map((need) => String(need.parameters['address']));
   const fixed = Object.entries(parameters).filter(([key]) => !settings.includes(key));
   return { type, parameters: Object.fromEntries(fixed), addresses: addresses.sort() };
-}
-
-function namesOf(resources: Resources): readonly string[] {
-  return resources.map(({ name }) => name);
 }

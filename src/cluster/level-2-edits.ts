@@ -9,7 +9,7 @@ import type { ResourceFailure } from './command.ts';
 import { optionalIn } from './critical.ts';
 import { servicesOf } from './data-past.ts';
 import { type ResourceDefinition, STORAGE_TYPES } from './definition.ts';
-import { withNeeds } from './dependencies.ts';
+import { namesOf, withNeeds } from './dependencies.ts';
 import { formerDefinitions } from './edit.ts';
 import { lookup } from './queries.ts';
 import type { GroupState } from './state.ts';
@@ -76,8 +76,4 @@ function mayReplace(added: ResourceDefinition, removed: ResourceDefinition): boo
   return (
     servicesOf({ resources: pair }).length > 0 && pair.every(({ type }) => type !== 'floating-ip')
   );
-}
-
-function namesOf(resources: readonly ResourceDefinition[]): readonly string[] {
-  return resources.map(({ name }) => name);
 }

@@ -38,8 +38,9 @@ export function wouldRollBack(group: GroupState): boolean {
 export function takesEditForGood(group: GroupState, isDown: boolean): boolean {
   const { phase, edit, failedEdit, failures } = group;
   if (phase !== 'serving' && phase !== 'taking-over') return true;
-  const hasProvenFailed = edit?.failure !== null || (phase !== 'serving' && failures.length > 0);
-  const isReturning = failedEdit?.isRolledBack === true && !hasProvenFailed;
+  const isRollbackOpen = failedEdit?.isRolledBack === true && edit !== undefined;
+  const isReturning =
+    isRollbackOpen && edit.failure === null && (phase === 'serving' || failures.length === 0);
   return (isDown || phase !== 'serving') && !wouldRollBack(group) && !isReturning;
 }
 

@@ -14,6 +14,7 @@
 import type { ResourceFailure } from '../../cluster/command.ts';
 import { criticalIn } from '../../cluster/critical.ts';
 import type { ResourceDefinition } from '../../cluster/definition.ts';
+import { namesOf } from '../../cluster/dependencies.ts';
 import { editOf, touchedBy } from '../../cluster/edit.ts';
 import { isEqual } from '../../lib/equal.ts';
 import type { Millis } from '../../lib/ids.ts';
@@ -258,8 +259,4 @@ function failureAmong(optional: readonly Supervised[]): ResourceFailure | null {
 
 function pendingUnless(failure: ResourceFailure | null): RunOutcome {
   return failure === null ? { kind: 'pending' } : { kind: 'failed', failure };
-}
-
-function namesOf(resources: readonly { readonly name: string }[]): readonly string[] {
-  return resources.map(({ name }) => name);
 }
