@@ -9,9 +9,10 @@ import { readFile } from '../files.ts';
 const MAX_ID = 0xffff_fffe;
 const GROUP_FILE = '/etc/group';
 /** In both files, a line begins with the name, the password and the number. */
-const LINE = /^([^:\n]+):[^:\n]*:(\d+)(?::([^:\n]*)|$)/gm;
+const LINE = /^([^:\n]+):[^:\n]*:(\d+)(?::([^:\n]*)(.*)|$)/gm;
 
-type LocalUser = { readonly name: string; readonly uid: string; readonly gid: string };
+/** A line of the user database. */
+export type Login = Readonly<Record<'name' | 'uid' | 'gid' | 'home' | 'shell', string>>;
 type LocalGroup = {
   readonly name: string;
   readonly gid: string;
@@ -19,9 +20,16 @@ type LocalGroup = {
   readonly members: readonly string[];
 };
 
-export async function localUsers(): Promise<readonly LocalUser[]> {
-  const lines = (await readFile('/etc/passwd', 'utf8')).matchAll(LINE);
-  return [...lines].map(([, name = '', uid = '', gid = '']) => ({ name, uid, gid }));
+export async function localUsers(): Promise<readonly Login[]> {
+  return loginsIn(await readFile('/etc/passwd', 'utf8'));
+}
+
+/** @param text in the format of /etc/passwd */
+export function loginsIn(text: string): readonly Login[] {
+  return [...text.matchAll(LINE)].map(([, name = '', uid = '', gid = '', rest = '']) => {
+    const [home = '', shell = ''] = rest.split(':').slice(2);
+    return { name, uid, gid, home, shell };
+  });
 }
 
 export async function localGroups(): Promise<readonly LocalGroup[]> {

@@ -7,7 +7,7 @@ import { open } from '../files.ts';
 import { inCgroup } from './cgroup.ts';
 import { type Ending, type Launched, launch, requireProgram } from './launch.ts';
 import { isRunning, type ProcessMark } from './process.ts';
-import { commandEnvironment } from './run.ts';
+import { commandEnvironment, type RunOptions } from './run.ts';
 
 export type LongLived = Omit<Launched, 'output' | 'errors'> & {
   /** Null unless the pipes were asked for. */
@@ -20,10 +20,8 @@ export type Pipes = {
   readonly errors: NodeJS.ReadableStream;
 };
 
-export type LongLivedOptions = {
+export type LongLivedOptions = Pick<RunOptions, 'environment' | 'baseEnvironment'> & {
   readonly argv: readonly string[];
-  /** Added to the daemon's own environment. */
-  readonly environment?: Readonly<Record<string, string>>;
   readonly directory?: string | null;
   /** The program does not start if this signal aborts first. */
   readonly signal?: AbortSignal | undefined;
@@ -57,7 +55,10 @@ export function adoptLongLived(mark: ProcessMark): LongLived {
 
 async function begin({ argv, ...options }: LongLivedOptions): Promise<Launched> {
   const { cgroup = null, output, directory = null, signal } = options;
-  const environment = { ...commandEnvironment(), ...options.environment };
+  const environment = {
+    ...(options.baseEnvironment ?? commandEnvironment()),
+    ...options.environment,
+  };
   const wanted = { environment, directory, signal };
   const command = cgroup === null ? argv : inCgroup(cgroup, argv);
   const input = output.kind === 'pipes' ? 'pipe' : (output.input ?? 'nothing');

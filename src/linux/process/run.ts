@@ -22,8 +22,10 @@ export type RunOptions = {
   readonly signal?: AbortSignal | undefined;
   /** Written to the command's standard input, which is then closed. */
   readonly input?: string;
-  /** Added to the daemon's own environment. */
+  /** Added to `baseEnvironment`. */
   readonly environment?: Readonly<Record<string, string>>;
+  /** Default: `commandEnvironment`. */
+  readonly baseEnvironment?: Readonly<Record<string, string>> | undefined;
   readonly timeoutMs: Millis;
   /** Counts the timeout. Default: the monotonic clock. */
   readonly clock?: Clock | undefined;
@@ -99,7 +101,7 @@ export async function run(argv: readonly string[], options: RunOptions): Promise
   const starting = launch({
     argv,
     signal: over.signal,
-    environment: { ...commandEnvironment(), ...options.environment },
+    environment: { ...(options.baseEnvironment ?? commandEnvironment()), ...options.environment },
     directory: options.directory ?? null,
     input: options.input === undefined ? 'nothing' : 'pipe',
     output: 'pipes',

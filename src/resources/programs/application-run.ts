@@ -38,7 +38,10 @@ export type Surroundings = {
   readonly cgroup: string | null;
   readonly logPath: string;
   readonly directory: string | null;
+  /** Added to `baseEnvironment`. These values may be secrets. */
   readonly environment: Readonly<Record<string, string>>;
+  /** Default: the environment of Holdfast's own tools. */
+  readonly baseEnvironment?: Readonly<Record<string, string>> | undefined;
   /** The arguments before each command. They set its user and capabilities. */
   readonly prefix: readonly string[];
 };
@@ -306,11 +309,12 @@ export class ApplicationRun {
     signal: AbortSignal,
     input: 'pipe' | 'nothing' = 'nothing',
   ): Promise<LongLived> {
-    const { directory, environment, prefix, cgroup } = this.surroundings;
+    const { directory, environment, baseEnvironment, prefix, cgroup } = this.surroundings;
     const [path] = await Promise.all([this.#openLog(), this.#require(argv)]);
     return await startLongLived({
       argv: [...prefix, ...argv],
       environment,
+      baseEnvironment,
       directory,
       cgroup,
       signal,

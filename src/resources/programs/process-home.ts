@@ -14,6 +14,7 @@ import {
   isPopulated,
   killCgroup,
 } from '../../linux/process/cgroup.ts';
+import { programEnvironment } from '../../linux/process/program-environment.ts';
 import { boundLog } from '../../linux/process/program-log.ts';
 import { asUser, withoutRights } from '../../linux/process/user.ts';
 import { assignments, type Variables, variablesIn } from '../../linux/process/variables.ts';
@@ -32,6 +33,8 @@ export type ProcessHomeOptions = {
   readonly logDirectory: string;
   /** False: process groups even where cgroups could be used. */
   readonly cgroups?: boolean;
+  /** The commands are Holdfast's own tools, such as a container engine's client. They keep the daemon's environment. */
+  readonly runsTools?: true;
 };
 
 export class ProcessHomes {
@@ -82,13 +85,18 @@ export class ProcessHomes {
   async newRun(action: Action<typeof stepsSchema | typeof applicationSchema>, more: Variables) {
     const { user, directory = null, environment } = action.parameters;
     const bound = { signal: action.signal, timeoutMs: action.startTimeoutMs * LOOKUP_SHARE };
+    const [prefix, baseEnvironment] = await Promise.all([
+      user === undefined ? withoutRights() : asUser(user, bound),
+      this.#options.runsTools ? undefined : programEnvironment(user, bound),
+    ]);
     return new ApplicationRun({
       clock: this.#options.clock,
       cgroup: this.made(action),
       logPath: this.logPath(action),
       directory,
       environment: { ...variablesIn(environment), ...(await readEnvironmentFile(action)), ...more },
-      prefix: user === undefined ? withoutRights() : await asUser(user, bound),
+      baseEnvironment,
+      prefix,
     });
   }
 

@@ -37,8 +37,9 @@ export type ProbeOptions = {
   readonly clock?: Clock;
   /** The cgroup of the application. */
   readonly cgroup?: string | null;
-  /** These three apply to a command. Without them it runs as the daemon's user, without its capabilities. */
+  /** These four apply to a command. Without them it runs as the daemon's user, without its capabilities. */
   readonly environment?: Variables;
+  readonly baseEnvironment?: Variables | undefined;
   readonly directory?: string | null;
   readonly prefix?: readonly string[];
 };

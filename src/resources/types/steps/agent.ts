@@ -123,7 +123,9 @@ export class StepsAgent extends BaseAgent<typeof stepsSchema> {
   protected onTeardown(action: StepsAction): readonly Teardown[] {
     const run = this.#runs.get(keyOf(action));
     if (run === undefined) return [];
-    const { directory, prefix, environment } = run.surroundings;
+    const { directory, prefix, baseEnvironment, environment: own } = run.surroundings;
+    // The guardian adds these to the environment of its tools. An empty `LC_ALL` counts as none.
+    const environment = { LC_ALL: '', ...baseEnvironment, ...own };
     const inDirectory = directory === null ? [] : ['env', '-C', directory];
     const stop = [...inDirectory, ...prefix, ...(action.parameters.stop ?? ['true'])];
     const argv = ['sh', '-c', STOP_ONCE, this.#link(action), boot(), ...stop];
