@@ -10,7 +10,7 @@ import {
 } from './apply-result.ts';
 import { expectedData, servicesOf, withExpectedData } from './data-past.ts';
 import { inMaintenance } from './queries.ts';
-import type { ExpectedData } from './service-data.ts';
+import type { DataRecord, ExpectedData } from './service-data.ts';
 import type { ClusterState, GroupState } from './state.ts';
 import { runDefinition } from './up-to.ts';
 
@@ -32,11 +32,15 @@ export const recordData: GroupRule<'record-data'> = (state, group, command) => {
   const unsealed = before?.stamp && { stamp: { atMs: before.stamp.atMs } };
   const after: Recorded = { ...before, ...unsealed, kind: 'recorded', record };
   if (isEqual(before, after)) return acceptGroup(state, group);
-  const detail = record.version === '' ? resource : `${resource}, version ${record.version}`;
+  const { program = 'version', version } = record;
+  const detail = version === '' ? resource : `${resource}, ${program} ${version}`;
   const line = { event: 'data-recorded', node, detail } as const;
-  const isNews = !isEqual(before?.record, record);
+  // Clients change the needs, and must not be able to flood the history.
+  const isNews = !isEqual(before && withoutNeeds(before.record), withoutNeeds(record));
   return acceptGroup(state, withExpectedData(group, service, after), isNews ? line : undefined);
 };
+
+const withoutNeeds = ({ needs: _needs, ...rest }: DataRecord) => rest;
 
 /** Keeps the newest stamp of the recorded data. */
 export const stampData: GroupRule<'stamp-data'> = (state, group, { resource, identity, stamp }) =>

@@ -10,7 +10,7 @@ import type { ExpectedData, ServiceData } from './service-data.ts';
 import type { ClusterState, GroupState } from './state.ts';
 
 /** The types whose manifest has `service`. */
-const SERVICE_TYPES = ['mariadb', 'nginx', 'opensmtpd', 'postgresql', 'redis', 'samba'];
+const SERVICE_TYPES = ['mariadb', 'mysql', 'nginx', 'opensmtpd', 'postgresql', 'redis', 'samba'];
 
 const ANY: ExpectedData = { kind: 'any' };
 const ANY_OR_NONE: ExpectedData = { kind: 'any-or-none' };

@@ -31,6 +31,12 @@ export const GENERATION_LEVEL = 3;
 /** From this level on, an edit that fails is rolled back (`rollback.ts`). */
 export const ROLLBACK_LEVEL = 3;
 
+/**
+ * From this level on, a record of data names its program and its needs, the type `mysql` exists, and a service may have
+ * the parameters `program` and `user`.
+ */
+export const PROGRAM_LEVEL = 3;
+
 const SINCE_LEVEL: Partial<Record<Command['kind'], number>> = {
   'record-data': BASE_LEVEL,
   'stamp-data': BASE_LEVEL,
@@ -61,6 +67,7 @@ const NEWER_MIRROR_FIELDS = ['generation', 'growth', 'lineage', 'over', 'rollbac
 export function levelNeeded(command: Command): number {
   if (usesNewerMirror(command)) return GENERATION_LEVEL;
   if (command.kind === 'define-group' && command.isDown) return ROLLBACK_LEVEL;
+  if (namesProgram(command)) return PROGRAM_LEVEL;
   if (usesBaseFields(command)) return BASE_LEVEL;
   if (command.kind !== 'set-level') return SINCE_LEVEL[command.kind] ?? FIRST_LEVEL;
   return Math.max(FIRST_LEVEL, Math.min(command.level, FEATURE_LEVEL));
@@ -73,6 +80,17 @@ function usesNewerMirror(command: Command): boolean {
       return interconnect !== null || beforeCopy !== null;
     });
   return command.kind.startsWith('mirror-') && NEWER_MIRROR_FIELDS.some((key) => key in command);
+}
+
+function namesProgram(command: Command): boolean {
+  if (command.kind === 'record-data')
+    return 'program' in command.record || 'needs' in command.record;
+  if (command.kind !== 'define-group') return false;
+  return command.definition.resources.some(
+    ({ type, parameters }) =>
+      type === 'mysql' ||
+      (FIRST_SERVICES.includes(type) && ('program' in parameters || 'user' in parameters)),
+  );
 }
 
 /** Release 0.2.0 refuses these commands at the first level, and all replicas must refuse the same. */

@@ -7,15 +7,31 @@
 import { z } from 'zod';
 import { counter, epoch, fields, finite, list, name, text } from '../lib/schema.ts';
 
+const needSchema = fields({
+  kind: z.enum(['locale', 'library', 'file']),
+  name: text,
+  /** What uses it, such as `the database shop`. */
+  of: text,
+  /** A setting names it, so the server would not start or admit clients without it. */
+  isRequired: z.literal(true).optional(),
+  /** The node that serves the data lacks it too. */
+  isMissing: z.literal(true).optional(),
+});
+/** Something that the data use on their node, and that does not move with the group (`resources/service/needs.ts`). */
+export type Need = z.infer<typeof needSchema>;
+
 export const dataRecordSchema = fields({
   /** Tells these data from all others, and from a copy of them. Only the agent interprets it. */
   identity: text,
-  /** The major version that the data need, such as `15` or `10.11`. Empty: any version fits. */
+  /** The version that has written the data, such as `15` or `10.11`. Empty: that is not known, so any version fits. */
   version: text,
+  /** The program that has this version, such as `Valkey`. Missing: that is not known, or the type has only one. */
+  program: text.optional(),
   /** The accounts that own the files, each as `NAME=UID:GID`. */
   accounts: list(text),
   /** The local accounts of the service's users, as `NAME=UID:GID`, `@GROUP=GID` or `NAME in @GROUP`. */
   fileOwners: list(text).optional(),
+  needs: list(needSchema).optional(),
 });
 export type DataRecord = z.infer<typeof dataRecordSchema>;
 

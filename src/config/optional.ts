@@ -8,7 +8,7 @@ import type { Fault } from './fault.ts';
 import type { PlacedResource } from './resources.ts';
 import type { Source } from './source.ts';
 
-const DATABASE_TYPES: readonly string[] = ['mariadb', 'postgresql'];
+const DATABASE_TYPES: readonly string[] = ['mariadb', 'mysql', 'postgresql'];
 
 /** The agents of ClusterLabs' `resource-agents` for which a second instance does harm. */
 const OCF_AGENTS: Readonly<Record<string, RegExp>> = {

@@ -1582,9 +1582,24 @@ export const PROBLEMS = {
     remedy: 'read the message, and check the settings of the service and the owners of its files',
   },
   SERVICE_VERSION_UNFIT: {
-    cause: "this node lacks the major version that the service's data requires",
+    cause: "this node lacks the program or the version that the service's data requires",
     remedy:
       'install that version; to upgrade the data, stop the service and run `holdfast data accept GROUP`',
+  },
+  SERVICE_NEED_MISSING: {
+    cause: "this node lacks a locale, a library or a file that the service's data use",
+    remedy: 'install it on this node; until then, only a failover brings the group here',
+  },
+  SERVICE_NEED_MISSING_TOO: {
+    cause:
+      "like the owner, this node lacks a locale or a library that a part of the service's data uses",
+    remedy: 'install it on every node',
+  },
+  SERVICE_SHADOWED: {
+    cause:
+      "another server answers the clients on the owner that use the service's usual socket or localhost",
+    remedy:
+      "stop and disable the other server, or change the service's socket and addresses; see docs/recipes.md",
   },
   SERVICE_ACCOUNT_UNFIT: {
     cause:

@@ -12,6 +12,7 @@ export const CLAIMS_BY_TYPE: Readonly<Record<string, readonly ClaimRule[]>> = {
   filesystem: [{ parameter: 'directory', kind: 'mount point' }],
   'floating-ip': [{ parameter: 'address', kind: 'IP address' }],
   mariadb: [{ parameter: 'directory', kind: 'directory' }],
+  mysql: [{ parameter: 'directory', kind: 'directory' }],
   'nfs-export': [
     { parameter: 'directory', kind: 'export' },
     { parameter: 'options', kind: 'fsid' },

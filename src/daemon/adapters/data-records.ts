@@ -3,8 +3,10 @@ import type { Applied } from '../../cluster/apply.ts';
 import { clipped } from '../../cluster/apply-result.ts';
 import type { Command } from '../../cluster/command.ts';
 import { expectedData, unsafeRestartIn } from '../../cluster/data-past.ts';
+import { PROGRAM_LEVEL } from '../../cluster/level.ts';
 import { groupOf } from '../../cluster/queries.ts';
 import type { ClusterState } from '../../cluster/state.ts';
+import { isEqual } from '../../lib/equal.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { abortable } from '../../linux/deadline.ts';
@@ -32,12 +34,19 @@ export function dataRecordsOf(
     const known = groupOf(log.state(), group);
     return known && unsafeRestartIn(known, expectedData(log.state(), known, resource));
   };
+  const expected: DataRecords['expected'] = (resource) => {
+    const known = groupOf(log.state(), group);
+    return known === null ? { kind: 'any' } : expectedData(log.state(), known, resource);
+  };
   return {
-    expected(resource) {
-      const known = groupOf(log.state(), group);
-      return known === null ? { kind: 'any' } : expectedData(log.state(), known, resource);
-    },
-    async commit(resource, record, signal) {
+    expected,
+    async commit(resource, wanted, signal) {
+      const { program: _program, needs: _needs, ...older } = wanted;
+      const record = log.state().level < PROGRAM_LEVEL ? older : wanted;
+      // During an upgrade, each check would otherwise propose the same record again.
+      const before = expected(resource);
+      if (before.kind === 'recorded' && !before.stamp?.seal && isEqual(before.record, record))
+        return;
       const command = { kind: 'record-data', ...guard, node, resource, record } as const;
       let outcome: Applied | null = null;
       while (outcome === null) {

@@ -1,5 +1,7 @@
 import { expect, it, vi } from 'vitest';
 import type { Applied } from '../../../src/cluster/apply.ts';
+import type { Command } from '../../../src/cluster/command.ts';
+import { BASE_LEVEL, levelNeeded, PROGRAM_LEVEL } from '../../../src/cluster/level.ts';
 import { dataRecordsOf } from '../../../src/daemon/adapters/data-records.ts';
 import { takingOver } from '../../cluster/a-cluster.ts';
 
@@ -51,3 +53,18 @@ it('proposes a finding about a restart only if the cluster does not have it', ()
   records.judgeRestart('db', 'a typo');
   expect(submit.mock.calls).toMatchObject([[{ unsafe: 'a typo' }, expect.any(Number)]]);
 });
+
+it.each([BASE_LEVEL, PROGRAM_LEVEL])(
+  'proposes as much of a record as level %d knows',
+  async (level) => {
+    const submit = vi.fn(async (_: Command): Promise<Applied> => ({ ok: true, epoch: 7 }));
+    const log = { state: () => ({ ...takingOver, level }), submit };
+    const records = dataRecordsOf(log, { group: 'web', node: 'n1', epoch: 7 });
+    await records.commit(
+      'db',
+      { ...record, program: 'Valkey', needs: [] },
+      new AbortController().signal,
+    );
+    expect(submit.mock.calls.map(([command]) => levelNeeded(command))).toEqual([level]);
+  },
+);
