@@ -166,7 +166,12 @@ export type ResourceAgent = {
    * signal has aborted.
    */
   flush?(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;
-  /** Services only: whether the running server would start again. Changes nothing. RESTART_UNSAFE: it would not. */
+  /**
+   * Whether this node has the program, unit or device of the resource. The definition may be one that is not committed,
+   * and an older one may run here. So unlike `preflight`, it changes and remembers nothing about the resource.
+   */
+  checkPresent?(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;
+  /** Services only: whether the running server would start again. RESTART_UNSAFE: it would not, and the log is told. */
   checkNextStart?(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;
   /** Makes the running resource read its settings again, as an operator has asked. It must not end the resource. */
   reload?(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;

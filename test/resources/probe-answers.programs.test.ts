@@ -7,8 +7,9 @@ import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { acceptedConnections } from '../../src/linux/network/listening.ts';
 import { ask, cannotRun, refuses, untilReady } from '../../src/resources/programs/readiness.ts';
+import { choose, NOTHING_INSTALLED } from '../../src/resources/service/installation.ts';
 import type { Site } from '../../src/resources/service/port.ts';
-import { probe as mariadb } from '../../src/resources/types/mariadb/probe.ts';
+import { service as mariadbService } from '../../src/resources/types/mariadb/program.ts';
 import { probe as nginx } from '../../src/resources/types/nginx/probe.ts';
 import { probe as opensmtpd } from '../../src/resources/types/opensmtpd/probe.ts';
 import { probe as postgresql } from '../../src/resources/types/postgresql/probe.ts';
@@ -16,6 +17,7 @@ import { probe as samba } from '../../src/resources/types/samba/probe.ts';
 import { scratch } from '../tools/scratch.ts';
 import { until } from '../tools/until.ts';
 
+const mariadb = mariadbService.probe;
 const bound = { timeoutMs: 10_000, signal: new AbortController().signal };
 const CANNOT_RUN = { status: 190, code: 'PROBE_CANNOT_RUN' };
 const DEGRADED = { status: 190, code: 'APPLICATION_DEGRADED' };
@@ -42,6 +44,7 @@ async function serve(accept: (socket: Socket) => void) {
     ips: ['127.0.0.1'],
     endpoints: [endpoint],
     port,
+    ...choose(mariadbService, { user: 'daemon' }, NOTHING_INSTALLED, null),
   };
   return { server, site, endpoint };
 }

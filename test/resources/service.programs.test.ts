@@ -5,7 +5,7 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { monotonicClock as clock } from '../../src/linux/clock.ts';
 import { OK } from '../../src/resources/agent.ts';
 import { ProcessHomes } from '../../src/resources/programs/process-home.ts';
-import { as, type Service } from '../../src/resources/service/port.ts';
+import { as, type Service, UNPRIVILEGED } from '../../src/resources/service/port.ts';
 import { ServiceAgent } from '../../src/resources/service/service-agent.ts';
 import { DRAFT, Setup } from '../../src/resources/service/setup.ts';
 import { ApplicationAgent } from '../../src/resources/types/application/agent.ts';
@@ -16,9 +16,10 @@ import { contextOf, resource } from './support/definitions.ts';
 
 const tools = { clock, logDirectory: tmpdir(), cgroups: false, log: () => {} };
 const service: Service = {
-  programs: async () => ['no-such-server'],
+  programName: 'no-such-server',
+  servers: async () => [],
   application: ({ ips }) => ({ command: ['server', ...ips] }),
-  user: null,
+  needsRoot: true,
   accounts: [],
   create: async () => {},
   vet: async () => {},
@@ -72,7 +73,7 @@ it('a set-up takes only a missing file for an empty one', async () => {
 });
 
 it("a set-up hands a secret to the service's user, and to nobody else", async () => {
-  const setup = new Setup(null, new AbortController().signal, as('daemon'));
+  const setup = new Setup(null, new AbortController().signal, as(UNPRIVILEGED));
   await expect(
     setup.feed('secret', 'sh', '-c', '(id -un; stat -c%a -; cat) >&2; false'),
   ).rejects.toThrow('daemon\n600\nsecret');

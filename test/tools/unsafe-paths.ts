@@ -14,7 +14,7 @@ const PROVIDERS = /^src\/linux\/(files|descriptors|host\/(path-walk|trusted-path
 const ADVICE =
   /^src\/(lib\/problems\.ts|operator\/(cli\/(doctor\/|guesses|recipes)|dashboard\/page\/))/;
 /** Their `setup` runs each command as the service's user, unless they ask for `asRoot`. */
-const WITH_OWN_USER = /^src\/resources\/types\/(postgresql|mariadb|redis)\//;
+const WITH_OWN_USER = /^src\/resources\/types\/(postgresql|mariadb|mysql|mysql-family|redis)\//;
 
 /** For each reason: the files, and how many of their calls and commands need it. */
 export const PATH_EXCEPTIONS: Readonly<Record<string, Readonly<Record<string, number>>>> = {
@@ -47,11 +47,14 @@ export const PATH_EXCEPTIONS: Readonly<Record<string, Readonly<Record<string, nu
     'linux/disk/gfs2-suspend.ts': 5,
     'linux/mapped-file.ts': 2,
     'linux/undo.ts': 3,
+    'resources/service/local-clients.ts': 1,
     'resources/service/local-directories.ts': 1,
+    'resources/service/remarks.ts': 1,
     'resources/types/container/agent.ts': 1,
     'resources/types/container/place.ts': 2,
-    'resources/types/mariadb/program.ts': 2,
+    'resources/types/mysql-family/family.ts': 2,
     'resources/types/nfs-server/agent.ts': 3,
+    'resources/types/nginx/program.ts': 2,
     'resources/types/nginx/root-paths.ts': 1,
     'resources/types/ocf/program.ts': 1,
     'resources/types/postgresql/program.ts': 2,
@@ -66,8 +69,10 @@ export const PATH_EXCEPTIONS: Readonly<Record<string, Readonly<Record<string, nu
     {
       'resources/service/data-directory.ts': 3,
       'resources/service/includes.ts': 1,
+      'resources/service/local-clients.ts': 1,
       'resources/service/setup.ts': 10,
       'resources/service/stamp.ts': 1,
+      'resources/types/nginx/own-configuration.ts': 1,
       'resources/types/nginx/program.ts': 1,
       'resources/types/opensmtpd/spool.ts': 3,
       'resources/types/samba/program.ts': 1,

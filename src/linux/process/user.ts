@@ -29,18 +29,22 @@ export async function asUser(user: string, bound: RunOptions): Promise<readonly 
   return ['setpriv', ...identity, '--init-groups', ...rights, '--'];
 }
 
+/** The name of a user, and that of the user's primary group. */
+export type UserAndGroup = { readonly name: string; readonly group: string };
+
 /**
- * For the local account of a service, whose primary group has the same name. The look-up of supplementary groups asks
- * every name service. If one of them hangs, the service gets only its groups of /etc/group, and can still start.
+ * For the account of a service. The look-up of supplementary groups asks every name service. If one of them hangs, the
+ * service gets only its groups of /etc/group, and can still start.
  */
-export async function asServiceUser(user: string): Promise<readonly string[]> {
+export async function asServiceUser(account: UserAndGroup): Promise<readonly string[]> {
+  const { name, group } = account;
   // setpriv looks a number up as a name first, which would ask the name service again.
-  const groups = await groupsOf(user);
-  const supplementary = groups.join() === user ? '--clear-groups' : `--groups=${groups.join()}`;
-  return ['setpriv', `--reuid=${user}`, `--regid=${user}`, supplementary];
+  const groups = await groupsOf(account);
+  const supplementary = groups.join() === group ? '--clear-groups' : `--groups=${groups.join()}`;
+  return ['setpriv', `--reuid=${name}`, `--regid=${group}`, supplementary];
 }
 
-async function groupsOf(user: string): Promise<readonly string[]> {
+async function groupsOf({ name: user, group }: UserAndGroup): Promise<readonly string[]> {
   try {
     const { stdout } = await run(['id', '-Gnz', '--', user], { timeoutMs: GROUPS_TIMEOUT_MS });
     if (stdout === '') throw new HoldfastError('USER_UNKNOWN', { user });
@@ -49,7 +53,7 @@ async function groupsOf(user: string): Promise<readonly string[]> {
     if (!hasCode(error, 'COMMAND_TIMED_OUT')) throw error;
   }
   const local = (await localGroups()).filter(({ members }) => members.includes(user));
-  return [user, ...local.map(({ name }) => name)];
+  return [group, ...local.map(({ name }) => name)];
 }
 
 /**

@@ -49,7 +49,7 @@ export const RECIPES: ReadonlyMap<string, Recipe> = new Map(
     postgresql: {
       about: 'A PostgreSQL database',
       write: ({ data, run }) => ({
-        install: 'apt install postgresql',
+        install: 'apt install postgresql && systemctl disable --now postgresql',
         notes: [
           `The first start creates the database. Its settings are in ${data}. Set a password on the owner:`,
           `  su - postgres -c "psql -h ${run} -c '\\password'"`,
@@ -65,7 +65,7 @@ export const RECIPES: ReadonlyMap<string, Recipe> = new Map(
     mariadb: {
       about: 'A MariaDB database',
       write: ({ data, run }) => ({
-        install: 'apt install mariadb-server',
+        install: 'apt install mariadb-server && systemctl disable --now mariadb',
         notes: [
           `The first start creates the database. Its settings are in ${data}/my.cnf.`,
           'Use InnoDB tables: MyISAM does not survive a crash. Create users as root on the owner:',
@@ -76,7 +76,7 @@ export const RECIPES: ReadonlyMap<string, Recipe> = new Map(
     redis: {
       about: 'A Redis server that syncs each write',
       write: ({ data }) => ({
-        install: 'apt install redis-server',
+        install: 'apt install redis-server && systemctl disable --now redis-server',
         notes: [
           `The first start writes a random password into ${data}/redis.conf. Add your settings there.`,
         ],

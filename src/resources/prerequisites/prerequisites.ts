@@ -9,7 +9,7 @@ import type { Clock } from '../../lib/clock.ts';
 import type { GroupId, Millis } from '../../lib/ids.ts';
 import { withDeadline } from '../../linux/deadline.ts';
 import { type HostFacts, hostFacts } from './host-facts.ts';
-import { type Needs, type Survey, survey } from './survey.ts';
+import { type Lack, type Needs, type Survey, survey, surveyCommands } from './survey.ts';
 
 export type PrerequisitesOptions = {
   readonly clock: Clock;
@@ -52,6 +52,11 @@ export class Prerequisites {
       await withDeadline({ clock, timeoutMs: FIRST_WAIT_MS, work, late: () => null });
     }
     return entry.last;
+  }
+
+  /** As `surveyCommands`, with new facts. */
+  ofCommands(needs: Needs, starting: Needs['resources']): Promise<readonly Lack[]> {
+    return surveyCommands(needs, starting, (this.#options.facts ?? hostFacts)());
   }
 
   ofOwner(needs: Needs): Survey {

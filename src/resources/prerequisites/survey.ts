@@ -64,6 +64,26 @@ export async function survey(
   return { lacks, ...(accounts !== null && { accounts }) };
 }
 
+/**
+ * The users and programs that are missing for some resources of a running group. The others have had their chance to
+ * bring them, so a lack counts unless one of `starting` could still remove it.
+ */
+export async function surveyCommands(
+  needs: Needs,
+  starting: readonly ResourceDefinition[],
+  host: HostFacts,
+): Promise<readonly Lack[]> {
+  const alone = starting.filter(
+    (resource) =>
+      isOnlyScript(resource, { ...needs, resources: starting, beside: [] }) &&
+      !('recover' in resource.parameters || 'environment-file' in resource.parameters),
+  );
+  const found = alone.flatMap((resource) =>
+    [missingUser, missingProgram].map((check) => check(resource, needs, host)),
+  );
+  return (await Promise.all(found)).filter((lack) => lack !== null);
+}
+
 /** The resources of the groups that `group` runs `with`, directly or through others, as `node` reads them. */
 export function resourcesBeside(
   group: GroupId,

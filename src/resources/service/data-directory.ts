@@ -11,11 +11,12 @@ import { isEqual } from '../../lib/equal.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import { exposedPart, requireProtected, trustedPath } from '../../linux/host/trusted-path.ts';
 import type { Mount } from '../../linux/mounts.ts';
-import { outcomeOfError } from '../outcome.ts';
+import type { Outcome } from '../agent.ts';
+import { outcomeOf, outcomeOfError } from '../outcome.ts';
 import type { FoundData } from './decide.ts';
 import { localOwners } from './file-owners.ts';
 import { MARKER, type Mark, mark, readMark } from './identity.ts';
-import type { Installation } from './installation.ts';
+import { recordedAccounts, writtenBy } from './installation.ts';
 import { discardForeignDirectories } from './local-directories.ts';
 import { checkSaving, type ResourceNames, recordLoss, refuseAfterLoss } from './loss.ts';
 import {
@@ -25,7 +26,7 @@ import {
   type SharedStorage,
   sharedStorage,
 } from './places.ts';
-import type { Inspection, Place, Service } from './port.ts';
+import type { Inspection, Place, Site } from './port.ts';
 import { decideOrRefuse } from './refusal.ts';
 import {
   findingAfterRefusal,
@@ -45,7 +46,8 @@ export type DataOptions = StampOptions & {
   /** From the manifest, for a program that does not sync all that it acknowledges. */
   readonly needsSyncMount: boolean;
   readonly names: ResourceNames;
-  readonly installed: Installation;
+  /** The committed record now, which may be newer than `expected`. */
+  readonly record: () => DataRecord | null;
   readonly commit: (record: DataRecord) => Promise<void>;
   readonly restartFinding: () => string | null;
   readonly judgeRestart: (unsafe: string | null) => void;
@@ -66,16 +68,17 @@ type Directory = {
 };
 
 /**
- * Runs before the server is launched, and returns the arguments that `Service.launchOptions` adds to its command.
+ * Runs before the server is launched, and returns the result of `readSettings`.
  *
+ * @param readSettings changes nothing; it runs beside the last checks, because clients wait
  * @throws HoldfastError SERVICE_DATA_MISSING or SERVICE_DATA_DIFFERENT, with the directory unchanged; the other codes
  *   that begin with SERVICE_; PATH_NOT_TRUSTED
  */
-export async function prepareData(
+export async function prepareData<T>(
   options: DataOptions,
-  logLimitBytes: number,
-): Promise<readonly string[]> {
-  const { service, site, setup, expected, installed } = options;
+  readSettings: () => Promise<T>,
+): Promise<T> {
+  const { service, site, setup, expected } = options;
   await discardForeignDirectories(site, (uid) => isServiceUser(options, uid), setup);
   const directory = await examine(options);
   const decision = decideOrRefuse(site, expected, directory.found);
@@ -84,16 +87,16 @@ export async function prepareData(
   if (decision === 'adopt') {
     const has = (name: string) => directory.asOwner.exists(`${directory.path}/${name}`);
     const brought = { has, mayBeEmpty: expected.kind === 'any-or-none' };
-    await service.vet(site, directory.asOwner, brought, installed.versions);
+    await service.vet(site, directory.asOwner, brought);
   }
   if (decision === 'create') await create(options, directory);
-  else await giveToUser(service, directory.inParent, directory.path);
-  if (decision === 'adopt') await giveCopiesToUser(service, directory);
+  else await giveToUser(options, directory.inParent, directory.path);
+  if (decision === 'adopt') await giveCopiesToUser(options, directory);
   if (decision !== 'serve') await service.adopt?.(site, setup);
   await service.configure(site, setup);
-  const launchOptions = service.launchOptions?.(site, setup, logLimitBytes);
-  // Clients wait, so this runs beside the other steps. Their errors say more, and come first.
-  launchOptions?.catch(() => {});
+  const settings = readSettings();
+  // The errors of the other steps say more, and come first.
+  settings.catch(() => {});
   const inspection = await inspect(options, directory.storage);
   if (directory.found.kind === 'marked')
     await refuseAfterLoss(options, directory.found, options.names);
@@ -101,25 +104,29 @@ export async function prepareData(
   if (decision !== 'serve')
     await setup.asRoot.run('sync', '-f', ...options.mountPoints.map(onlyDirectory));
   const own = await ownMark(options, directory.found);
-  const record = expected.kind === 'recorded' ? await noteUpgrade(options, expected.record) : null;
+  const record = expected.kind === 'recorded' ? expected.record : null;
   await addSyncOption(inspection.syncMounts, setup);
-  await inspection.prepareLaunch?.(installed.versions, { followsLoss: own.loss !== undefined });
+  await inspection.prepareLaunch?.({ followsLoss: own.loss !== undefined });
   await renewStamp(options, own).catch(async (error: unknown) => {
     if (!(error instanceof HoldfastError)) throw error;
     // The server may run without a stamp, and the monitor reports the error. A commit ends the seal instead.
     if (record !== null && committedSeal(expected)) await options.commit(record);
   });
   options.judgeRestart(null);
-  return (await launchOptions) ?? [];
+  return await settings;
 }
 
 /**
  * Checks the data of a running service, and keeps their record and their stamp up to date. It records data that have no
  * record, as after an upgrade of Holdfast. It tells the cluster whether the service would start again.
  *
+ * @param checkNode runs if the service would start again; its finding is the result
  * @throws HoldfastError what the next start would throw; SERVICE_DATA_LOCAL also for a place that is only read
  */
-export async function auditData(options: DataOptions): Promise<void> {
+export async function auditData(
+  options: DataOptions,
+  checkNode: (inspection: Inspection) => Promise<Outcome>,
+): Promise<Outcome> {
   const { site, setup } = options;
   const saving = await recordLoss(options);
   const { own, inspection, storage, verdict, finding } = await judgeNextStart(options, saving);
@@ -128,13 +135,16 @@ export async function auditData(options: DataOptions): Promise<void> {
   // A new stamp ends a finding of loss, so that needs proof of a repair.
   const isDue = own.loss === undefined ? await isStampDue(site, setup) : saving.kind === 'safe';
   if (isDue) await renewStamp(options, own);
+  await completeRecord(options);
   await noteFileOwners(options, inspection);
+  const ofNode = await outcomeOf(() => checkNode(inspection));
   await inspection.audit?.();
   const onlyRead = inspection.places.filter((place) => !isWritten(place));
   await checkPlaces([...((await inspection.readPlaces?.()) ?? []), ...onlyRead], storage, setup);
   requireSyncOption(inspection.syncMounts, refusals);
   if (verdict.kind === 'unknown' && finding !== null)
     throw setupFailure(`${finding}; that cannot be checked again: ${verdict.reason}`);
+  return ofNode;
 }
 
 /**
@@ -152,11 +162,12 @@ export async function withdrawRepairedFinding(options: DataOptions): Promise<voi
   await judgeNextStart({ ...options, judgeRestart }, saving);
 }
 
-/** Why the running service would not start again, by a check that begins now. Null: no reason is known. */
+/** Why the running service would not start again, by a check that begins now. The cluster keeps it. Null: no reason. */
 export async function findingOfNextStart(options: DataOptions): Promise<string | null> {
   let finding: string | null = null;
   const judgeRestart = (unsafe: string | null) => {
     finding = unsafe;
+    options.judgeRestart(unsafe);
   };
   const saving = await checkSaving(options);
   await judgeNextStart({ ...options, judgeRestart }, saving).catch((error: unknown) => {
@@ -208,7 +219,7 @@ async function examine(options: DataOptions): Promise<Directory> {
   const path = await setup.wait(trustedPath(site.directory));
   const storage = await setup.wait(sharedStorage(options.mountPoints));
   const mount = requireShared(storage, path, '`directory`');
-  if (service.user === null) await setup.wait(requireProtected(site.directory));
+  if (service.needsRoot) await setup.wait(requireProtected(site.directory));
   const isExposed = await setup.wait(canBeRedirected(site.directory, path));
   const inParent = isExposed ? setup : setup.asRoot;
   const top = await setup.metadata(path);
@@ -238,12 +249,13 @@ function setupOfOwner(
     : setup.as(['setpriv', `--reuid=${uid}`, `--regid=${gid}`, '--clear-groups']);
 }
 
-function isServiceUser({ service, installed }: DataOptions, uid: number): boolean {
-  return installed.accounts.some((account) => account.startsWith(`${service.user}=${uid}:`));
+function isServiceUser({ service, site }: DataOptions, uid: number): boolean {
+  return !service.needsRoot && site.account.uid === `${uid}`;
 }
 
 /** Fills a draft and renames it, so a power loss leaves all of the new data or none. */
-async function create({ service, site, setup }: DataOptions, { path, inParent }: Directory) {
+async function create(options: DataOptions, { path, inParent }: Directory) {
+  const { service, site, setup } = options;
   const draft = `${path}${DRAFT}`;
   // If a third user controls the parent, neither root nor the service's user may create the directory.
   const isClosed = await inParent.succeeds(
@@ -257,23 +269,25 @@ async function create({ service, site, setup }: DataOptions, { path, inParent }:
   );
   if (isClosed) await setup.wait(requireProtected(dirname(path)));
   await inParent.run('rm', '-rf', '--one-file-system', draft, `${path}/${MARKER}`);
-  await inParent.run('install', '-d', '-m', service.user === null ? '755' : '700', draft);
-  await giveToUser(service, inParent, draft);
+  await inParent.run('install', '-d', '-m', service.needsRoot ? '755' : '700', draft);
+  await giveToUser(options, inParent, draft);
   await service.create(draft, site, setup);
   await setup.run('sync', '-f', draft);
   // rename(2) replaces only an empty directory.
   await inParent.run('mv', '-T', draft, path);
 }
 
-async function giveToUser({ user }: Service, inParent: Setup, path: string): Promise<void> {
-  if (user !== null) await inParent.giveTo(`${user}:${user}`, path);
+async function giveToUser({ service, site }: DataOptions, inParent: Setup, path: string) {
+  if (!service.needsRoot) await inParent.giveTo(ownerOf(site), path);
 }
 
 /** A plain `cp` or an unpacked backup leaves files of root in the user's directory. */
-async function giveCopiesToUser({ user }: Service, { path, inParent, isExposed }: Directory) {
-  if (user === null || isExposed) return;
-  await inParent.changeOwners(path, '--from=+0:+0', `${user}:${user}`);
+async function giveCopiesToUser({ service, site }: DataOptions, directory: Directory) {
+  if (service.needsRoot || directory.isExposed) return;
+  await directory.inParent.changeOwners(directory.path, '--from=+0:+0', ownerOf(site));
 }
+
+const ownerOf = ({ account }: Site) => `${account.name}:${account.group}`;
 
 /** Adds the directory itself to the places, and checks those that are written. `syncMounts` need the option `sync`. */
 async function inspect(
@@ -292,32 +306,52 @@ async function inspect(
 /** The mark of data that may be served. Data without a record get their mark and their record here. */
 async function ownMark(options: DataOptions, found: FoundData): Promise<Mark> {
   if (found.kind === 'marked') return found;
-  const { service, site, setup, installed } = options;
+  const { service, site, setup } = options;
   await mark(site, setup);
   const own = await readMark(service, site, setup);
   if (own === null) throw setupFailure(`${site.directory}/${MARKER} is not a regular file`);
-  const version = (await service.dataVersion?.(site, setup)) ?? installed.versions[0] ?? '';
-  await options.commit({ identity: own.identity, version, accounts: installed.accounts });
+  // This node's version says nothing about data that its server has never opened.
+  const version = await service.dataVersion?.(site, setup);
+  const release =
+    version === undefined && found.kind === 'none'
+      ? writtenBy(site.server)
+      : { version: version ?? '' };
+  await options.commit({ identity: own.identity, ...release, accounts: recordedAccounts(site) });
   return own;
 }
 
 /** Users come and go while the server runs, so the record follows the accounts of the node that serves. */
-async function noteFileOwners(
-  { expected, commit }: DataOptions,
-  inspection: Inspection,
-): Promise<void> {
-  if (expected.kind !== 'recorded' || inspection.fileOwners === undefined) return;
+async function noteFileOwners(options: DataOptions, inspection: Inspection): Promise<void> {
+  const record = options.record();
+  if (record === null || inspection.fileOwners === undefined) return;
   const fileOwners = await localOwners(
     await inspection.fileOwners(inspection.places.filter(isWritten)),
   );
-  if (!isEqual(fileOwners, expected.record.fileOwners ?? []))
-    await commit({ ...expected.record, fileOwners });
+  if (!isEqual(fileOwners, record.fileOwners ?? []))
+    await options.commit({ ...record, fileOwners });
 }
 
-/** A newer program writes a format that the older ones of other nodes cannot read. Returns the current record. */
-async function noteUpgrade({ service, installed, commit }: DataOptions, before: DataRecord) {
-  const after = { ...before, version: installed.versions[0] ?? '' };
-  if (!service.readsOlderData || isEqual(before, after)) return before;
-  await commit(after);
-  return after;
+/**
+ * Call it when the server has started. From now on it may write a format that older servers cannot read. If the power
+ * fails before this commit, such a server refuses those data by itself, and its start fails.
+ */
+export async function noteStartedServer({
+  service,
+  site,
+  record,
+  commit,
+}: Pick<DataOptions, 'service' | 'site' | 'record' | 'commit'>): Promise<void> {
+  const before = record();
+  if (before === null || service.dataVersion !== undefined) return;
+  const after = { ...before, ...writtenBy(site.server) };
+  if (!isEqual(before, after)) await commit(after);
+}
+
+/**
+ * An earlier daemon may have started the server, and not have recorded it in full. The installed server counts only if
+ * the record agrees with it, because a package may have been upgraded since that start.
+ */
+async function completeRecord(options: DataOptions): Promise<void> {
+  const { version } = options.record() ?? {};
+  if (version === '' || version === options.site.server.version) await noteStartedServer(options);
 }

@@ -9,12 +9,19 @@ import type { Service } from './port.ts';
 
 const port = z.int().min(1).max(65_535);
 
+const plainPath = matching(
+  /^\/[\w/.@+-]+$/,
+  'an absolute path of letters, digits and _ . @ + -',
+).transform((path) => resolve(path));
+
 const commonSchema = z.strictObject({
-  directory: matching(
-    /^\/[\w/.@+-]+$/,
-    'an absolute path of letters, digits and _ . @ + -',
-  ).transform((path) => resolve(path)),
+  directory: plainPath,
   port,
+  program: plainPath.exactOptional(),
+  user: matching(
+    /^(?!root$)[a-z_][\w.-]{0,31}$/i,
+    'the name of a user other than root',
+  ).exactOptional(),
   readiness: probe.optional(),
   monitor: probe.optional(),
 });
@@ -31,6 +38,10 @@ type Options = Pick<Manifest, 'summary' | 'timeouts'> & {
   readonly holds: string;
   /** A directory that the program dictates. */
   readonly directory?: string;
+  /** The usual name of the server's program. */
+  readonly program: string;
+  /** Who the parameter `user` is, and its default. Missing: the program has no such choice. */
+  readonly user?: string;
   readonly needsSyncMount?: true;
   /** For a database: the MiB of its log that a slow machine recovers in a second (`recovery.ts`). */
   readonly recoveryRate?: number;
@@ -51,7 +62,11 @@ export function serviceManifest(options: Options): Manifest {
   const ofDatabase = hasRecoveryTime
     ? serviceSchema
     : serviceSchema.omit({ 'recovery-time': true });
-  const schema: typeof commonSchema = recoveryRate === undefined ? commonSchema : ofDatabase;
+  const withUser: typeof commonSchema = recoveryRate === undefined ? commonSchema : ofDatabase;
+  const schema: z.ZodObject<
+    Omit<typeof commonSchema.shape, 'user'>,
+    z.core.$strict
+  > = options.user === undefined ? withUser.omit({ user: true }) : withUser;
   return {
     summary,
     class: 'application',
@@ -64,6 +79,8 @@ export function serviceManifest(options: Options): Manifest {
     descriptions: {
       directory: `Holds ${options.holds}. The first start creates it, on a file system of the group.`,
       port: `The TCP port on the floating addresses. Default: ${options.port}.`,
+      program: `The path of \`${options.program}\` on every node. Default: where the common systems install it.`,
+      ...(options.user !== undefined && { user: options.user }),
       readiness: 'Replaces the built-in probe. A command does not run as root.',
       monitor: 'Replaces the health check after the start. A command does not run as root.',
       ...(hasRecoveryTime && {

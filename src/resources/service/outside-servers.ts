@@ -12,7 +12,7 @@
  *
  * The search runs only while the resource's own server is down. It goes on in maintenance, when no monitor asks.
  */
-import { join, relative } from 'node:path';
+import { basename, dirname, isAbsolute, join, relative } from 'node:path';
 import type { ResourceDefinition } from '../../cluster/definition.ts';
 import { type Clock, WITHDRAWN } from '../../lib/clock.ts';
 import { isEqual } from '../../lib/equal.ts';
@@ -21,11 +21,12 @@ import { realpath } from '../../linux/files.ts';
 import { KeyedMutex } from '../../linux/keyed-mutex.ts';
 import { isWithin, mountAt, mountOver, mounts } from '../../linux/mounts.ts';
 import { type FoundProcess, findProcesses } from '../../linux/process/find.ts';
+import { searchPath } from '../../linux/process/run.ts';
 import type { ActionContext } from '../agent.ts';
 import { keyOf } from '../base-agent.ts';
 import type { ApplicationAgent } from '../types/application/agent.ts';
 import { pidIn } from '../types/application/pid-file.ts';
-import type { Service } from './port.ts';
+import type { Service, Site } from './port.ts';
 import { setupFailure } from './setup.ts';
 
 const LOOK_EVERY_MS: Millis = 100;
@@ -41,6 +42,8 @@ export type Subject = {
   /** The file system is no longer mounted, and `directory` comes from `detachedPathOf`. */
   readonly isDetached?: true;
   readonly pidFile: string | undefined;
+  /** Asked at each look, because a new daemon learns the program and the account only after its adoption. */
+  readonly site: () => Pick<Site, 'server' | 'account'>;
 };
 
 type Look = { hasTakenIn: boolean; isToolRunning: boolean; lookalikes: readonly FoundProcess[] };
@@ -48,17 +51,15 @@ type Look = { hasTakenIn: boolean; isToolRunning: boolean; lookalikes: readonly 
 export class OutsideServers {
   readonly #applications: ApplicationAgent;
   readonly #programs: Service['byHand'];
-  readonly #user: Service['user'];
   readonly #clock: Clock;
   readonly #turns = new KeyedMutex();
   readonly #searches = new Map<string, AbortController>();
   /** Each directory without links, as /proc names it. */
   readonly #realPaths = new Map<string, string>();
 
-  constructor(applications: ApplicationAgent, { byHand, user }: Service, clock: Clock) {
+  constructor(applications: ApplicationAgent, { byHand }: Service, clock: Clock) {
     this.#applications = applications;
     this.#programs = byHand;
-    this.#user = user;
     this.#clock = clock;
   }
 
@@ -82,9 +83,10 @@ export class OutsideServers {
     return this.#searches.has(keyOf(application));
   }
 
-  async isToolRunning(): Promise<boolean> {
+  async isToolRunning(subject: Subject): Promise<boolean> {
     const tool = this.#programs?.tool;
-    return tool !== undefined && (await this.#find([tool])).some(({ isInstalled }) => isInstalled);
+    if (tool === undefined) return false;
+    return (await this.#find([tool], subject)).some(({ isInstalled }) => isInstalled);
   }
 
   /** Looks once. Returns whether a server was taken in. @throws HoldfastError CGROUP_FAILED */
@@ -125,26 +127,34 @@ export class OutsideServers {
     }
   }
 
-  #find(programs: readonly string[]): Promise<readonly FoundProcess[]> {
-    return findProcesses({ programs, directories: this.#programs?.directories, user: this.#user });
+  #find(programs: readonly string[], { site }: Subject): Promise<readonly FoundProcess[]> {
+    const { server, account } = site();
+    const directories = async () => [
+      ...(isAbsolute(server.path) ? [dirname(server.path)] : []),
+      ...((await this.#programs?.directories?.()) ?? []),
+      ...searchPath(),
+    ];
+    return findProcesses({ programs, directories, user: account.name });
   }
 
-  #look({ application, directory, isDetached, pidFile }: Subject) {
+  #look(subject: Subject) {
+    const { application, directory, isDetached, pidFile } = subject;
     return this.#turns.run(keyOf(application), async () => {
       const look: Look = { hasTakenIn: false, isToolRunning: false, lookalikes: [] };
       if (this.#programs === undefined) return look;
-      const { server, tool } = this.#programs;
+      const { tool } = this.#programs;
+      const names = [...this.#programs.servers, basename(subject.site().server.path)];
       const path = this.#realPaths.get(directory) ?? directory;
       const location = { path, mount: isDetached ? 'elsewhere' : 'visible' };
       for (let pass = 0; pass < MOST_PASSES; pass += 1) {
-        const found = await this.#find(tool === undefined ? [server] : [server, tool]);
+        const found = await this.#find(tool === undefined ? names : [...names, tool], subject);
         look.isToolRunning = found.some(
           ({ program, isInstalled }) => isInstalled && program === tool,
         );
         // Beside a running server, a second one fails at its lock and ends by itself.
         if (!look.hasTakenIn && this.#applications.runs(application)) break;
         const onData = found.filter(
-          (process) => process.program === server && isEqual(process.directory, location),
+          (process) => names.includes(process.program) && isEqual(process.directory, location),
         );
         const servers = onData.filter(({ isInstalled }) => isInstalled);
         look.lookalikes = onData.filter(({ isInstalled }) => !isInstalled);

@@ -3,10 +3,23 @@
  * `service-agent.ts` supervises it like any application.
  */
 import type { Parameter } from '../../cluster/definition.ts';
+import type { Need } from '../../cluster/service-data.ts';
+import type { Login } from '../../linux/host/accounts.ts';
+import type { UserAndGroup } from '../../linux/process/user.ts';
 import type { Outcome } from '../agent.ts';
+import type { StoppingServer } from '../programs/outside-waits.ts';
 import type { ProbeOptions } from '../programs/readiness.ts';
 import type { RestartVerdict } from './restart-finding.ts';
 import type { Setup } from './setup.ts';
+
+/** `program` tells forks apart, such as Redis and Valkey. `version` is empty if every version reads the same data. */
+export type Release = { readonly program?: string; readonly version: string };
+
+/** An installed server program. `path` is absolute, or a name in PATH. */
+export type Server = Release & { readonly path: string };
+
+/** The owner of a service's data. Its ids are empty if this node lacks it. */
+export type Account = Login & UserAndGroup;
 
 /** Where a service runs. No value needs quotes in a file of settings. */
 export type Site = {
@@ -22,6 +35,11 @@ export type Site = {
   readonly ips: readonly string[];
   readonly endpoints: readonly string[];
   readonly port: number;
+  /** The first of `servers` that fits the record of the data. */
+  readonly server: Server;
+  /** All that this node has. */
+  readonly servers: readonly Server[];
+  readonly account: Account;
 };
 
 /** A file or directory that holds data of a service. */
@@ -41,8 +59,31 @@ export type Place = {
 /** Users and groups, each by its name or its number. */
 export type FileOwners = { readonly users: readonly string[]; readonly groups: readonly string[] };
 
-/** The major versions of a program on this node, newest first. */
-type Versions = readonly string[];
+/** What a running server uses on its node. `unread` lists each `Need.of` that could not be asked this time. */
+export type Usage = { readonly needs: readonly Need[]; readonly unread?: readonly string[] };
+
+/** Where a server's settings, or its defaults, tell it to listen. */
+export type WantedPlaces = {
+  /** Addresses, wildcards or host names. */
+  readonly hosts: readonly string[];
+  /** The settings name no host. */
+  readonly isDefault?: boolean;
+  /** Absolute paths of Unix sockets. */
+  readonly sockets: readonly string[];
+};
+
+/** How clients on the owner reach a server (`local-clients.ts`). */
+export type LocalAccess = {
+  wanted(site: Site, setup: Setup): Promise<WantedPlaces>;
+  /** The arguments that make the server listen on exactly these addresses. */
+  listenOn(ips: readonly string[]): readonly string[];
+  /** The directories in /run that this type's packages make only while their units run. Root creates no others. */
+  readonly packageDirectories: readonly string[];
+  /** The server's own socket. */
+  socket(site: Site): string;
+  /** For a server that starts as long as it gets any one of its addresses: whether it has got the first. */
+  hasFirstAddress?(site: Site): Promise<boolean>;
+};
 
 /** A directory with content that has no record yet. */
 export type Brought = {
@@ -75,7 +116,7 @@ export type Inspection = {
   /** More places with the use `read`, if finding them would delay a start. Only the monitor asks. */
   readPlaces?(): Promise<readonly Place[]>;
   /** The last step of a start, after all checks have passed. It also clears away what a crash has left. */
-  prepareLaunch?(installed: Versions, launch: Launch): Promise<void>;
+  prepareLaunch?(launch: Launch): Promise<void>;
   /**
    * The monitor calls it if the places are in order. It finds the faults that make the program itself refuse to start.
    * A fault with which it would start, but without some writes, belongs into `Service.saving`. Default: safe.
@@ -85,6 +126,10 @@ export type Inspection = {
   fileOwners?(written: readonly Place[]): Promise<FileOwners>;
   /** The monitor calls it if the service would start again. What this throws becomes a warning. */
   audit?(): Promise<void>;
+  /** The monitor calls it (`needs.ts`). Null: the server does not tell now. */
+  usage?(): Promise<Usage | null>;
+  /** The monitor calls it. Remarks about the user's settings that have no effect (`remarks.ts`). */
+  overrides?(): Promise<readonly string[]>;
 };
 
 /**
@@ -92,18 +137,34 @@ export type Inspection = {
  * and `inspect` (`data-directory.ts`). Each step may be repeated after a power loss, and throws HoldfastError.
  */
 export type Service = {
-  /** Runs the server and its set-up, and owns its directory. Null: the server needs root. */
-  readonly user: string | null;
+  /** The server and its set-up run as root. Otherwise they run as `Site.account`, which owns the directory. */
+  readonly needsRoot: boolean;
   /** The names that the owner of its data has in the distributions. It needs the same ids on all nodes. */
   readonly accounts: readonly string[];
-  /** Missing: every version reads the same data. */
-  installedVersions?(): Promise<Versions>;
-  /** The major version that the data need. Default: the newest installed one. */
+  /** The usual name of the server's program. */
+  readonly programName: string;
+  /** Where the common systems install that program, unless the parameter `program` names it. A path need not exist. */
+  servers(): Promise<readonly string[]>;
+  /** The other programs that a node needs for this server. `toolOf` of `installation.ts` finds them. */
+  tools?(server: string): readonly string[];
+  /**
+   * `ask` gives the output of `--version`, after its options. Null: the program is a server of another type.
+   * Missing: every version reads the same data.
+   */
+  identify?(
+    server: string,
+    ask: (...options: string[]) => Promise<string>,
+  ): Promise<Release | null>;
+  /** Sorts the installed servers, the first choice first. Default: the order of `servers`. */
+  preferred?(servers: readonly Server[]): readonly Server[];
+  /** Whether a version can take over what another has written, even after a crash. Default: only the same can. */
+  canRead?(installed: string, written: string): boolean;
+  /** For data that name their own version. Of other data, the record learns it when a server has started on them. */
   dataVersion?(site: Site, setup: Setup): Promise<string>;
+  /** Where the common systems keep a `Need` of the kind `library`, relative to the directory of the server. */
+  readonly libraryPlaces?: readonly string[];
   /** Any stranger can make an account the owner of a file. That changes which standbys fit (`file-owners.ts`). */
   readonly strangersAddFileOwners?: true;
-  /** A newer major version can take the data over, even after a crash. */
-  readonly readsOlderData?: boolean;
   /** A subdirectory that the program creates once. If it was replaced, the data are different. */
   readonly anchor?: string;
   /** A few files that only the server writes, and that any restore replaces (`stamp.ts`). They need not exist. */
@@ -119,8 +180,6 @@ export type Service = {
   };
   /** What the program itself uses to tell its instances apart. */
   identifier?(site: Site, setup: Setup): Promise<string>;
-  /** A node that lacks one of these programs is ineligible. */
-  programs(): Promise<readonly string[]>;
   /** The parameters of its `application`. */
   application(site: Site): Readonly<Record<string, Parameter> & { command: readonly string[] }>;
   /**
@@ -129,15 +188,15 @@ export type Service = {
    */
   pidFile?(site: Site): string;
   /**
-   * For a server that works in its data directory (`outside-servers.ts`): the name of its processes, and that of the
-   * tool with which operators restart it.
+   * For a server that works in its data directory (`outside-servers.ts`): the names of its processes, and that of
+   * the tool with which operators restart it.
    */
   readonly byHand?: {
-    readonly server: string;
+    readonly servers: readonly string[];
     /** Nothing keeps a second server from writing to the same data. */
     readonly lacksLock?: true;
     readonly tool?: string;
-    /** Where both are installed. Default: PATH. */
+    /** Where both may be installed, besides PATH and the directory of `Site.server`. */
     readonly directories?: () => Promise<readonly string[]>;
   };
   /** Whether the running server has begun to shut down. It is asked only after the server has turned a probe away. */
@@ -145,7 +204,7 @@ export type Service = {
   /** Fills the empty directory `draft` with new data. */
   create(draft: string, site: Site, setup: Setup): Promise<void>;
   /** Refuses content that the server would ignore or harm, and says how to convert it. Changes nothing. */
-  vet(site: Site, setup: Setup, brought: Brought, installed: Versions): Promise<void>;
+  vet(site: Site, setup: Setup, brought: Brought): Promise<void>;
   /** Adds what new or vetted data still lack. */
   adopt?(site: Site, setup: Setup): Promise<void>;
   /** Prepares `site.run`. Changes nothing on the shared disk. */
@@ -161,18 +220,25 @@ export type Service = {
    */
   launchOptions?(site: Site, setup: Setup, logLimitBytes: number): Promise<readonly string[]>;
   /** A command that prints how many bytes of log the running server would replay after a crash now. */
-  pendingLogQuery?(site: Site): readonly string[];
+  pendingLogQuery?(site: Site): Promise<readonly string[]>;
   /** The signal or the command that makes the running server read its settings again. Missing: it has neither. */
-  reload?(site: Site): string | readonly string[];
+  reload?(site: Site, setup: Setup): Promise<string | readonly string[]>;
   /** Before a planned stop: makes the running server write what its shutdown would have to write. */
   flush?(site: Site, setup: Setup): Promise<void>;
+  /** As `EndWaits` of `programs/outside-waits.ts`. Missing: the server's stop waits for nobody outside. */
+  endWaits?(server: StoppingServer, site: Site, setup: Setup): Promise<string | null>;
+  /** Missing: the user's settings can add addresses themselves, and the server has no usual socket. */
+  readonly localAccess?: LocalAccess | undefined;
   /** Removes what a start has left outside the server's processes. Each stop calls it after they have ended. */
   cleanUp?(site: Site): Promise<void>;
   /** Make it with `probeOf` of `probe.ts`. */
   probe(site: Site, bound: ProbeOptions): Promise<Outcome>;
 };
 
-/** A probe's command that runs as `user`. It has no supplementary groups, because their look-up can hang. */
-export function as(user: string, ...argv: readonly string[]): readonly string[] {
-  return ['setpriv', `--reuid=${user}`, `--regid=${user}`, '--clear-groups', ...argv];
+/** The user of the probes of a server that needs root. */
+export const UNPRIVILEGED: UserAndGroup = { name: 'daemon', group: 'daemon' };
+
+/** A probe's command that runs as this user. It has no supplementary groups, because their look-up can hang. */
+export function as({ name, group }: UserAndGroup, ...argv: readonly string[]): readonly string[] {
+  return ['setpriv', `--reuid=${name}`, `--regid=${group}`, '--clear-groups', ...argv];
 }

@@ -18,7 +18,8 @@
 import { assertDefined } from '../../lib/assert.ts';
 import { monotonicClock as clock } from '../../linux/clock.ts';
 import { firstAnswer, type Greeting } from '../../linux/network/first-answer.ts';
-import type { Outcome } from '../agent.ts';
+import type { UserAndGroup } from '../../linux/process/user.ts';
+import { OK, type Outcome } from '../agent.ts';
 import { isTrouble } from '../programs/busy-spells.ts';
 import {
   askPrograms,
@@ -38,6 +39,8 @@ export type Protocol = Silences & {
   /** Answers to the query that only a restart fixes. */
   readonly fatal?: RegExp;
   readonly greeting: (site: Site) => Greeting;
+  /** Whether the operator's settings may make a healthy server hang up, or speak another protocol. Default: no. */
+  readonly takesAnyAnswer?: (site: Site) => Promise<boolean>;
   /** Judges the answer to the greeting: well, degraded or starting. */
   readonly judge: (answer: string, bound: ProbeOptions) => Outcome | Promise<Outcome>;
 };
@@ -75,6 +78,8 @@ async function greet(protocol: Protocol, site: Site, bound: ProbeOptions): Promi
   const first = await send();
   // A server that exits also closes its connections, but only once.
   const answer = first.kind === 'closed' ? await send() : first;
+  const hasReacted = answer.kind === 'answered' || answer.kind === 'closed';
+  if (hasReacted && (await protocol.takesAnyAnswer?.(site))) return OK;
   switch (answer.kind) {
     case 'answered':
       return await protocol.judge(answer.text, bound);
@@ -94,9 +99,9 @@ async function greet(protocol: Protocol, site: Site, bound: ProbeOptions): Promi
 type GivenProbes = Partial<Record<'readiness' | 'monitor', readonly string[] | undefined>>;
 
 /** The operator's own probes, as parameters of an application. Their commands do not run as root. */
-export function givenProbes({ readiness, monitor }: GivenProbes, { user }: Service) {
+export function givenProbes({ readiness, monitor }: GivenProbes, user: UserAndGroup) {
   const withUser = (probe: readonly string[]) =>
-    probe[0] === 'command' ? ['command', ...as(user ?? 'daemon', ...probe.slice(1))] : probe;
+    probe[0] === 'command' ? ['command', ...as(user, ...probe.slice(1))] : probe;
   return {
     ...(readiness && { readiness: withUser(readiness) }),
     ...(monitor && { monitor: withUser(monitor) }),

@@ -1,16 +1,18 @@
 /** Runs a service as an application, with the service's own set-up and probe. */
 import { withNeeds } from '../../cluster/dependencies.ts';
+import type { DataRecord } from '../../cluster/service-data.ts';
 import { assertDefined } from '../../lib/assert.ts';
 import type { Clock } from '../../lib/clock.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { abortable, withDeadline } from '../../linux/deadline.ts';
 import { isWithin } from '../../linux/mounts.ts';
-import { isInstalled } from '../../linux/process/run.ts';
+import { loginVariables } from '../../linux/process/program-environment.ts';
 import { asServiceUser } from '../../linux/process/user.ts';
+import { assignments } from '../../linux/process/variables.ts';
 import { OK, type Outcome, type ResourceAgent } from '../agent.ts';
 import { type Action, BaseAgent, type Changed, keyOf } from '../base-agent.ts';
 import { MANIFESTS } from '../manifests.ts';
-import { FROZEN, failed, noProgram, outcomeOf } from '../outcome.ts';
+import { FROZEN, failed, outcomeOf } from '../outcome.ts';
 import { misconfigured, reused } from '../parameters.ts';
 import { mountsOf } from '../prerequisites/survey.ts';
 import type { ProcessHomeOptions } from '../programs/process-home.ts';
@@ -26,20 +28,19 @@ import {
   auditData,
   type DataOptions,
   findingOfNextStart,
-  prepareData,
+  noteStartedServer,
   withdrawRepairedFinding,
 } from './data-directory.ts';
 import { judgeOwners } from './file-owners.ts';
-import {
-  type Installation,
-  judgeFit,
-  RecentInstallation,
-  readInstallation,
-} from './installation.ts';
+import { judgeFit, judgePrograms } from './installation.ts';
+import { Installations } from './installations.ts';
+import { Launcher } from './launcher.ts';
 import { recordLoss } from './loss.ts';
 import { serviceSchema } from './manifest.ts';
+import { judgeMissing } from './needs.ts';
+import { NodeChecks } from './node-checks.ts';
 import { detachedPathOf, OutsideServers, type Subject, TOOL_WAIT_MS } from './outside-servers.ts';
-import type { Service, Site } from './port.ts';
+import { type Service, type Site, UNPRIVILEGED } from './port.ts';
 import { givenProbes } from './probe.ts';
 import { logLimitBytes, recoveryMs } from './recovery.ts';
 import { Setup } from './setup.ts';
@@ -48,6 +49,7 @@ import { type StampOptions, sealData } from './stamp.ts';
 
 type ServiceAction = Action<typeof serviceSchema>;
 type Resource = Omit<ServiceAction, 'signal'>;
+type Options = ProcessHomeOptions & { readonly log?: (line: string) => void };
 
 /** The monitor waits for the check of the data until this share of its timeout is over. */
 const MONITOR_SHARE = 0.8;
@@ -64,20 +66,22 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
   readonly #service: Service;
   readonly #applications: ApplicationAgent;
   readonly #clock: Clock;
-  readonly #installation: RecentInstallation;
+  readonly #installations: Installations;
+  readonly #nodeChecks: NodeChecks;
   readonly #audits: Audits;
   readonly #outside: OutsideServers;
   /** The resources whose last start has not succeeded. Such a server may not have opened its files yet. */
   readonly #unready = new Set<string>();
-  /** The arguments that switch to the service's user, as last looked up. */
-  #userPrefix: readonly string[] | null = null;
+  /** For each user: the arguments that switch to it, as last looked up. */
+  readonly #userPrefixes = new Map<string, readonly string[]>();
 
-  constructor(options: ProcessHomeOptions, service: Service) {
+  constructor(options: Options, service: Service) {
     super();
     this.#service = service;
     this.#applications = new ApplicationAgent(options);
     this.#clock = options.clock;
-    this.#installation = new RecentInstallation(service, options.clock);
+    this.#installations = new Installations(service, options.clock);
+    this.#nodeChecks = new NodeChecks(options.clock, options.log ?? (() => {}));
     this.#audits = new Audits(options.clock);
     this.#outside = new OutsideServers(this.#applications, service, options.clock);
   }
@@ -91,45 +95,53 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
   protected async onPreflight(action: ServiceAction): Promise<Outcome> {
     const outcome = await this.#applications.preflight(...this.#asApplication(action));
     if (outcome.status !== 0) return outcome;
-    for (const program of await this.#service.programs()) {
-      if (!(await isInstalled(program))) return noProgram(program);
-    }
-    const installed = await this.#installation.get();
-    return installed === null ? OK : await this.#judgeNode(action, installed);
+    if ((await this.#installations.of(action.parameters).get()) === null) return OK;
+    const fit = await this.#judgeNode(action);
+    if (fit.status !== 0) return fit;
+    const needs = recordOf(action)?.needs ?? [];
+    const lack = await this.#installations.judgeNeeds(this.#siteOf(action), needs);
+    return lack.code === null ? fit : { ...lack, status: 0 };
   }
 
   protected async onStart(action: ServiceAction): Promise<Outcome> {
-    if (siteOf(action).ips.length === 0) throw misconfigured(action, 'needs', 'no floating-ip');
+    if (this.#siteOf(action).ips.length === 0)
+      throw misconfigured(action, 'needs', 'no floating-ip');
     // A file may name a volume that another file defines.
     if (!mountsOf(action).some((point) => isWithin(action.parameters.directory, point)))
       throw misconfigured(action, 'directory', 'it would not move with the group');
-    const [installed, prefix] = await abortable(
-      Promise.all([readInstallation(this.#service), this.#lookUpUser()]),
-      action.signal,
-    );
-    const fit = await this.#judgeNode(action, installed);
+    await abortable(this.#installations.of(action.parameters).renew(), action.signal);
+    const fit = await this.#judgeNode(action);
     if (fit.status !== 0) return fit;
-    const setUp: OwnLogic['setUp'] = (command, signal) => {
-      const setup = new Setup(command, signal, prefix);
-      const options = this.#dataOptions({ ...action, signal }, setup, installed);
-      return prepareData(options, logLimitBytes(action));
-    };
+    const prefix = await abortable(this.#lookUpUser(action), action.signal);
+    // A package may be upgraded during a long start.
+    const site = this.#siteOf(action);
+    const optionsOf = (setup: Setup, signal: AbortSignal) => ({
+      ...this.#dataOptions({ ...action, signal }, setup),
+      site,
+    });
     const subject = this.#subjectOf(action);
     this.#outside.endSearch(subject);
+    this.#nodeChecks.forget(site.run);
     this.#unready.add(keyOf(action));
-    const outcome = await this.#startOwnServer(action, setUp);
-    if (outcome.status === 0 || DEGRADED.has(outcome.status)) this.#unready.delete(keyOf(action));
+    const launcher = new Launcher({ optionsOf, prefix, logLimitBytes: logLimitBytes(action) });
+    const outcome = await this.#startOwnServer(action, launcher);
+    if (outcome.status !== 0 && !DEGRADED.has(outcome.status)) return outcome;
+    this.#unready.delete(keyOf(action));
+    await noteStartedServer(optionsOf(new Setup(null, action.signal, prefix), action.signal));
     if (outcome.status === 0) this.#outside.beginSearch(subject);
     return outcome;
   }
 
-  /** A start that an operator's tool has crossed says nothing about this node, so it is repeated. */
-  async #startOwnServer(action: ServiceAction, setUp: OwnLogic['setUp']): Promise<Outcome> {
+  /**
+   * A start says nothing about this node if an operator's tool has crossed it, or if it may have failed only at a local
+   * address. So it is repeated.
+   */
+  async #startOwnServer(action: ServiceAction, launcher: Launcher): Promise<Outcome> {
     const subject = this.#subjectOf(action);
     const [definition, context] = this.#asApplication(action);
     // A server that fails to start removes its PID file too, so only the status counts.
     const isGracefulExit: OwnLogic['isGracefulExit'] = async ({ status }) => status === 0;
-    const starting = { ...context, setUp, isGracefulExit };
+    const starting = { ...context, setUp: launcher.setUp, isGracefulExit };
     await this.#outside.takeInBeforeStart(subject);
     let isCrossed = this.#applications.runsForeign(action);
     for (let tries = 1; ; tries += 1) {
@@ -138,9 +150,10 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
         await this.#stopForeignServers(action);
       }
       const outcome = await this.#applications.start(definition, starting);
-      if (outcome.status === 0 || tries === MOST_TRIES) return outcome;
+      if (outcome.status === 0) return await launcher.confirm(outcome);
+      if (tries === MOST_TRIES) return outcome;
       isCrossed = (await this.#outside.takeIn(subject)) || outcome.code === 'APPLICATION_STOPPED';
-      if (!isCrossed) return outcome;
+      if (!isCrossed && !launcher.giveUpAddresses(outcome)) return outcome;
     }
   }
 
@@ -167,8 +180,10 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
   /** Trouble with the data of a running server is only a warning, because a restart would be refused. */
   protected async onMonitor(action: ServiceAction): Promise<Outcome> {
     const untilMs = this.#clock.now() + action.monitorTimeoutMs * MONITOR_SHARE;
+    // The probe needs the names of the client program and of its user.
+    await this.#installations.of(action.parameters).get();
     const answer = await this.#applications.monitor(...this.#asApplication(action));
-    const health = await judgeShutdown(answer, this.#service, siteOf(action));
+    const health = await judgeShutdown(answer, this.#service, this.#siteOf(action));
     const isAnswering = health.status === 0 ? health !== FROZEN : DEGRADED.has(health.status);
     if (!isAnswering) return health;
     const finding = await this.#audits.finding(
@@ -185,35 +200,47 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
     return { ...finding, status: 190, detail };
   }
 
+  readonly checkPresent = this.verb(async (action) => {
+    await abortable(this.#installations.of(action.parameters).renew(), action.signal);
+    const fit = await this.#judgeFit(action);
+    const required = recordOf(action)?.needs?.filter(({ isRequired }) => isRequired) ?? [];
+    return fit.status === 0
+      ? judgeMissing(await this.#installations.missing(this.#siteOf(action), required))
+      : fit;
+  });
+
   readonly checkNextStart = this.verb(async (action) => {
-    const installed = await this.#installation.get();
+    const installed = await this.#installations.of(action.parameters).get();
     // The checks may fail only because this node no longer fits the data.
-    if (installed === null || this.#judgeFit(action, installed).status !== 0) return OK;
+    if (installed === null || (await this.#judgeFit(action)).status !== 0) return OK;
     const setup = await this.#setupOutsideStart(action);
-    const finding = await findingOfNextStart(this.#dataOptions(action, setup, installed));
+    const finding = await findingOfNextStart(this.#dataOptions(action, setup));
     return finding === null ? OK : failed('RESTART_UNSAFE', finding);
   });
 
   readonly reload = this.verb(async (action) => {
+    const setup = await this.#setupOutsideStart(action);
     const [definition, context] = this.#asApplication(action);
-    const how = this.#service.reload?.(siteOf(action));
+    const how = await this.#service.reload?.(this.#siteOf(action), setup);
     if (how === undefined) return await this.#applications.reload(definition, context);
-    if (this.#service.user === null) {
+    if (this.#service.needsRoot) {
       // Root is about to obey settings that no monitor may have seen yet.
       const { status, detail } = await outcomeOf(async () => {
-        await this.#service.inspect(siteOf(action), await this.#setupOutsideStart(action));
+        const { problem } = await this.#installations.of(action.parameters).renew();
+        if (problem !== undefined) return problem;
+        await this.#service.inspect(this.#siteOf(action), setup);
         return OK;
       });
       if (status !== 0) return failed('RELOAD_FAILED', detail);
     }
-    const prefix = this.#userPrefix ?? (await this.#lookUpUser());
-    const reload = typeof how === 'string' ? how : [...prefix, ...how];
+    const reload = typeof how === 'string' ? how : [...(await this.#prefixOf(action)), ...how];
     const parameters = { ...definition.parameters, reload };
     return await this.#applications.reload({ ...definition, parameters }, context);
   });
 
   readonly flush = this.verb(async (action) => {
-    await this.#service.flush?.(siteOf(action), await this.#setupOutsideStart(action));
+    const setup = await this.#setupOutsideStart(action);
+    await this.#service.flush?.(this.#siteOf(action), setup);
     return OK;
   });
 
@@ -223,7 +250,7 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
     const stop = () => this.#applications.stop(...this.#asApplication(action));
     const isOwnRunning = this.#applications.runs(action) && !this.#applications.runsForeign(action);
     // A tool that waits for this server's end starts another one, perhaps too late for the search below.
-    const isToolWaiting = await this.#outside.isToolRunning();
+    const isToolWaiting = await this.#outside.isToolRunning(this.#subjectOf(action));
     const wasSaving = isOwnRunning && (await this.#confirmSaving(action));
     const own = isOwnRunning ? await stop() : null;
     if (own !== null && own.status !== 0) return own;
@@ -262,12 +289,13 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
   }
 
   async #audit(action: ServiceAction): Promise<Outcome> {
-    const installed = await this.#installation.get();
-    if (installed === null) return OK;
-    const fit = this.#judgeFit(action, installed);
-    const check = fit.status === 0 ? auditData : withdrawRepairedFinding;
+    if ((await this.#installations.of(action.parameters).get()) === null) return OK;
+    const fit = await this.#judgeFit(action);
     const checked = await outcomeOf(async () => {
-      await check(this.#dataOptions(action, await this.#setupOutsideStart(action), installed));
+      const options = this.#dataOptions(action, await this.#setupOutsideStart(action));
+      if (fit.status === 0)
+        return await auditData(options, (inspection) => this.#nodeChecks.look(options, inspection));
+      await withdrawRepairedFinding(options);
       return OK;
     });
     return fit.status === 0 ? checked : fit;
@@ -275,7 +303,7 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
 
   /** A server that refuses the question only has no estimate, because the probe judges its health. */
   async #estimateRecovery(action: ServiceAction): Promise<Pick<Outcome, 'recoveryMs'>> {
-    const query = this.#service.pendingLogQuery?.(siteOf(action));
+    const query = await this.#service.pendingLogQuery?.(this.#siteOf(action));
     if (query === undefined) return {};
     const { status, detail: printed } = await outcomeOf(async () => {
       const setup = await this.#setupOutsideStart(action);
@@ -305,53 +333,65 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
 
   async #afterStop(action: ServiceAction, wasGraceful: boolean): Promise<Outcome> {
     if (this.#service.cleanUp)
-      await abortable(this.#service.cleanUp(siteOf(action)), action.signal);
+      await abortable(this.#service.cleanUp(this.#siteOf(action)), action.signal);
     if (wasGraceful)
       await sealData(this.#stampOptions(action, await this.#setupOutsideStart(action)));
     return OK;
   }
 
-  async #setupOutsideStart({ signal }: ServiceAction): Promise<Setup> {
-    return new Setup(null, signal, this.#userPrefix ?? (await this.#lookUpUser()));
+  async #setupOutsideStart(action: ServiceAction): Promise<Setup> {
+    await this.#installations.of(action.parameters).get();
+    return new Setup(null, action.signal, await this.#prefixOf(action));
   }
 
-  async #lookUpUser(): Promise<readonly string[]> {
-    const { user } = this.#service;
-    this.#userPrefix = user === null ? [] : await asServiceUser(user);
-    return this.#userPrefix;
+  async #prefixOf(action: Resource): Promise<readonly string[]> {
+    const { account } = this.#siteOf(action);
+    return this.#userPrefixes.get(account.name) ?? (await this.#lookUpUser(action));
   }
 
-  #judgeFit(action: ServiceAction, installed: Installation): Outcome {
-    const expected = recordsOf(action).expected(action.name);
-    return expected.kind === 'recorded' ? judgeFit(this.#service, installed, expected.record) : OK;
+  async #lookUpUser(action: Resource): Promise<readonly string[]> {
+    const { account } = this.#siteOf(action);
+    const prefix = this.#service.needsRoot ? [] : await asServiceUser(account);
+    this.#userPrefixes.set(account.name, prefix);
+    return prefix;
+  }
+
+  async #judgeFit(action: ServiceAction): Promise<Outcome> {
+    const site = this.#siteOf(action);
+    const installation = this.#installations.of(action.parameters);
+    const programs =
+      installation.known?.problem ?? (await judgePrograms(this.#service, site, action.parameters));
+    const fit = programs.status === 0 ? judgeFit(this.#service, site, recordOf(action)) : programs;
+    // The operator may install the package at any moment, and must not wait for the next reading.
+    if (programs.status !== 0 || fit.code === 'USER_UNKNOWN') installation.expire();
+    return fit;
   }
 
   /** For a node on which the server does not run yet. Where it runs, the record follows the owners of the files. */
-  async #judgeNode(action: ServiceAction, installed: Installation): Promise<Outcome> {
-    const fit = this.#judgeFit(action, installed);
-    const expected = recordsOf(action).expected(action.name);
-    if (fit.status !== 0 || expected.kind !== 'recorded') return fit;
-    return await judgeOwners(expected.record.fileOwners ?? [], this.#service);
+  async #judgeNode(action: ServiceAction): Promise<Outcome> {
+    const fit = await this.#judgeFit(action);
+    if (fit.status !== 0) return fit;
+    return await judgeOwners(recordOf(action)?.fileOwners ?? [], this.#service);
   }
 
   #stampOptions(action: ServiceAction, setup: Setup): StampOptions {
     const records = recordsOf(action);
     return {
       service: this.#service,
-      site: siteOf(action),
+      site: this.#siteOf(action),
       setup,
       expected: records.expected(action.name),
       proposeStamp: (identity, stamp) => records.stamp(action.name, identity, stamp),
     };
   }
 
-  #dataOptions(action: ServiceAction, setup: Setup, installed: Installation): DataOptions {
+  #dataOptions(action: ServiceAction, setup: Setup): DataOptions {
     return {
       ...this.#stampOptions(action, setup),
       mountPoints: mountsOf(action),
       needsSyncMount: MANIFESTS.get(action.type)?.service?.needsSyncMount ?? false,
       names: { service: action.name, storage: storageOf(action) },
-      installed,
+      record: () => recordOf(action),
       commit: (record) => recordsOf(action).commit(action.name, record, action.signal),
       restartFinding: () => recordsOf(action).restartFinding(action.name),
       judgeRestart: (unsafe) => recordsOf(action).judgeRestart(action.name, unsafe),
@@ -383,30 +423,58 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
 
   #subjectOf(action: ServiceAction): Subject {
     const [application] = this.#asApplication(action);
-    const site = siteOf(action);
-    return { application, directory: site.directory, pidFile: this.#service.pidFile?.(site) };
+    const site = () => this.#siteOf(action);
+    const { directory } = action.parameters;
+    return { application, directory, pidFile: this.#service.pidFile?.(site()), site };
   }
 
   #asApplication<Context extends Resource>(action: Context) {
-    const site = siteOf(action);
-    const { application, probe, pidFile } = this.#service;
+    const site = this.#siteOf(action);
+    const { application, probe, pidFile, endWaits, needsRoot } = this.#service;
     const logic: OwnLogic = {
       probe: (bound) => probe(site, bound),
+      endWaits:
+        endWaits &&
+        (async (server) =>
+          endWaits(
+            server,
+            site,
+            await this.#setupOutsideStart({ ...action, signal: server.signal }),
+          )),
       async isGracefulExit({ status, signal }, pid) {
         const isStatusKnown = status !== null || signal !== null;
         if (isStatusKnown || pidFile === undefined) return status === 0;
         return (await pidIn(pidFile(site))) !== pid;
       },
     };
-    const probes = givenProbes(action.parameters, this.#service);
+    const probes = givenProbes(action.parameters, needsRoot ? UNPRIVILEGED : site.account);
     const own = application(site);
-    const command = [...(this.#userPrefix ?? []), ...own.command];
+    // Only the server gets its user's home, because the steps of its set-up may run as root.
+    const login = needsRoot ? [] : ['env', ...assignments(loginVariables(site.account))];
+    const command = [
+      ...(this.#userPrefixes.get(site.account.name) ?? []),
+      ...login,
+      ...own.command,
+    ];
     const parameters = reused(action.parameters, { directory: '/', ...own, ...probes, command });
     return [
       { ...action, parameters },
       { ...action, ...logic },
     ] as const;
   }
+
+  #siteOf(action: Resource): Site {
+    return {
+      ...placeOf(action),
+      ...this.#installations.choose(action.parameters, recordOf(action)),
+    };
+  }
+}
+
+/** Null if there is none. The actions that get no records do not depend on them. */
+function recordOf({ dataRecords, name }: Resource): DataRecord | null {
+  const expected = dataRecords?.expected(name);
+  return expected?.kind === 'recorded' ? expected.record : null;
 }
 
 const recordsOf = ({ dataRecords }: Resource) =>
@@ -421,7 +489,7 @@ function storageOf({ resources, parameters }: ServiceAction): string {
   return (mount ?? resources.find(({ type }) => type === 'volume'))?.name ?? 'FILESYSTEM';
 }
 
-function siteOf({ group, name, needs, resources, parameters }: Resource): Site {
+function placeOf({ group, name, needs, resources, parameters }: Resource) {
   const addresses = withNeeds(resources, needs)
     .filter(({ type }) => type === 'floating-ip')
     .map((resource) => String(resource.parameters['address']));
@@ -429,5 +497,6 @@ function siteOf({ group, name, needs, resources, parameters }: Resource): Site {
   const endpoints = ips.map((ip) => `${ip.includes(':') ? `[${ip}]` : ip}:${parameters.port}`);
   const run = `/run/holdfast.${group}/${name}`;
   const cache = `/var/cache/holdfast.${group}/${name}`;
-  return { ...parameters, group, run, cache, addresses, ips, endpoints };
+  const { directory, port } = parameters;
+  return { directory, port, group, run, cache, addresses, ips, endpoints };
 }

@@ -9,6 +9,7 @@ export { manifest as 'floating-ip' } from './floating-ip/manifest.ts';
 export { manifest as luks } from './luks/manifest.ts';
 export { manifest as mariadb } from './mariadb/manifest.ts';
 export { manifest as mirror } from './mirror/manifest.ts';
+export { manifest as mysql } from './mysql/manifest.ts';
 export { manifest as 'nfs-export' } from './nfs-export/manifest.ts';
 export { manifest as 'nfs-server' } from './nfs-server/manifest.ts';
 export { manifest as nginx } from './nginx/manifest.ts';

@@ -312,7 +312,7 @@ describe('MariaDB', () => {
     await shell('touch $data/my.cnf; echo 99.1.2-MariaDB > $data/mariadb_upgrade_info');
     await expectRefusal('SERVICE_VERSION_UNFIT', /99\.1/);
     await shell('touch $data/mysql.ibd');
-    await expectRefusal('SERVICE_DATA_UNSUITABLE', /mysqldump/);
+    await expectRefusal('SERVICE_DATA_UNSUITABLE', /use the type mysql/);
   });
 });
 

@@ -10,6 +10,8 @@ type Options = {
   readonly mountPoint: string;
   readonly fstype: FilesystemType;
   readonly mountOption: string | undefined;
+  /** For truncate(1). */
+  readonly size?: string | undefined;
 };
 
 /** XFS needs 300 MB. */
@@ -31,9 +33,9 @@ export class LoopDisk {
 
   /** Mounts a new, empty file system in place of the present one. */
   format(): void {
-    const { image, fstype } = this.#options;
+    const { image, fstype, size = SIZE } = this.#options;
     this.remove();
-    must('truncate', '-s', SIZE, image);
+    must('truncate', '-s', size, image);
     must(...FORMAT[fstype], image);
     this.#mount();
   }

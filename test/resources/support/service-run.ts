@@ -12,7 +12,8 @@ import type { Outcome } from '../../../src/resources/agent.ts';
 import { MANIFESTS } from '../../../src/resources/manifests.ts';
 import type { Service } from '../../../src/resources/service/port.ts';
 import { ServiceAgent } from '../../../src/resources/service/service-agent.ts';
-import { SERVICE_FIXTURES } from '../../tools/contract/services/index.ts';
+import { OTHER_BUILDS, SERVICE_FIXTURES } from '../../tools/contract/services/index.ts';
+import { provideBuild } from '../../tools/sandbox/builds.ts';
 import { provide } from '../../tools/sandbox/packages.ts';
 import { scratch } from '../../tools/scratch.ts';
 import { until } from '../../tools/until.ts';
@@ -20,7 +21,7 @@ import { contextOf, resource } from './definitions.ts';
 import { type FilesystemType, LoopDisk } from './loop-disk.ts';
 import { MemoryDataRecords } from './memory-data-records.ts';
 
-type Verb = 'preflight' | 'start' | 'monitor' | 'stop' | 'kill';
+type Verb = 'preflight' | 'start' | 'monitor' | 'reload' | 'stop' | 'kill';
 
 type Options = {
   /** Default: the type's own. */
@@ -28,6 +29,8 @@ type Options = {
   readonly fstype?: FilesystemType;
   /** Default: the one that the type needs. */
   readonly mountOption?: string;
+  /** The server also takes localhost and its usual socket. Tests run side by side, so give it a `port` of its own. */
+  readonly hasLocalClients?: boolean;
   /** More parameters of the resource. */
   readonly parameters?: ResourceDefinition['parameters'];
 };
@@ -76,12 +79,16 @@ export async function expectOnlyWarnings(
 
 /**
  * Mounts an empty disk for a service, and starts nothing. The end of the test removes everything. The resource has the
- * name of its type. `directory` is the mount point, `data` the service's directory, and `home` lies on the local disk.
+ * name of its fixture. `directory` is the mount point, `data` the service's directory, and `home` is on the local disk.
  */
 export async function prepareService(type: string, options: Options = {}) {
-  const fixture = assertDefined(SERVICE_FIXTURES[type], `a fixture for ${type}`);
-  const manifest = assertDefined(MANIFESTS.get(type), type);
+  const fixture = assertDefined(
+    SERVICE_FIXTURES[type] ?? OTHER_BUILDS[type],
+    `a fixture for ${type}`,
+  );
+  const manifest = assertDefined(MANIFESTS.get(fixture.type ?? type), type);
   provide(fixture.needs);
+  if (fixture.build !== undefined) provideBuild(fixture.build);
   if (fixture.fixedDirectory !== undefined) await lockForThisTest(type);
   const home = scratch('holdfast-service-');
   const group = basename(home);
@@ -94,6 +101,7 @@ export async function prepareService(type: string, options: Options = {}) {
     image: join(home, 'disk.img'),
     mountPoint: directory,
     fstype: options.fstype ?? 'ext4',
+    size: fixture.diskSize,
     mountOption: options.mountOption ?? (manifest.service?.needsSyncMount ? 'sync' : undefined),
   });
   onTestFinished(() => disk.remove());
@@ -101,14 +109,19 @@ export async function prepareService(type: string, options: Options = {}) {
 
   // The services listen on their usual ports, so each process of the tests has its own address.
   const ip = `127.77.${(process.pid >> 7) % 256}.${(process.pid % 128) + 1}`;
-  const parameters = { directory: data, ...options.parameters };
+  const parameters = { directory: data, ...fixture.parameters, ...options.parameters };
   const address = resource('floating-ip', { address: `${ip}/8` }, { name: 'address' });
   const definition = resource(
-    type,
+    fixture.type ?? type,
     manifest.schema.parse(parameters) as ResourceDefinition['parameters'],
     { ...manifest.timeouts, name: type, needs: ['address'] },
   );
-  const agent = new ServiceAgent({ clock, logDirectory: home }, options.service ?? fixture.service);
+  const given = options.service ?? fixture.service;
+  const service = options.hasLocalClients ? given : { ...given, localAccess: undefined };
+  /** Another agent for this service, as on a standby or after a restart of the daemon. */
+  const newAgent = () => new ServiceAgent({ clock, logDirectory: home }, service);
+  const agent = newAgent();
+  const port = String(definition.parameters['port']);
   const records = new MemoryDataRecords();
   const resources = [resource('filesystem', { directory }), address, definition];
   const context = contextOf({
@@ -124,9 +137,10 @@ export async function prepareService(type: string, options: Options = {}) {
       rmSync(`${parent}/holdfast.${group}`, { recursive: true, force: true });
   });
 
+  const environment = { ...process.env, ip, port, PGPORT: port, data, run, home, disk: directory };
   /** Runs shell text with the variables of a fixture, and returns its output. @throws if a command fails */
   const shell = async (script: string, variables: Record<string, string> = {}): Promise<string> => {
-    const env = { ...process.env, ip, data, run, home, disk: directory, ...variables };
+    const env = { ...environment, ...variables };
     const limits = { cwd: '/', env, timeout: 120_000, killSignal: 'SIGKILL' } as const;
     return (await promisify(execFile)('sh', ['-ec', script], limits)).stdout;
   };
@@ -170,6 +184,9 @@ export async function prepareService(type: string, options: Options = {}) {
   };
   return {
     type,
+    group,
+    environment,
+    newAgent,
     home,
     directory,
     data,

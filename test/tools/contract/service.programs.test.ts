@@ -1,17 +1,21 @@
 import { describe, expect, it } from 'vitest';
+import { assertDefined } from '../../../src/lib/assert.ts';
 import { MANIFESTS } from '../../../src/resources/manifests.ts';
 import type { Service } from '../../../src/resources/service/port.ts';
 import { requireKernel } from '../../linux/support/kernel.ts';
 import { prepareService } from '../../resources/support/service-run.ts';
 import { interruptedFirstStarts, ioErrors, serviceContract } from './service.ts';
-import { SERVICE_FIXTURES } from './services/index.ts';
+import { stopBesideOutsider } from './service-on-node.ts';
+import { OTHER_BUILDS, SERVICE_FIXTURES } from './services/index.ts';
+import { nginx } from './services/nginx.ts';
 import { redis } from './services/redis.ts';
 
 await requireKernel('XFS');
 
 it('has a fixture for every type of service', () => {
   const types = [...MANIFESTS].filter(([, { service }]) => service).map(([type]) => type);
-  expect(Object.keys(SERVICE_FIXTURES).toSorted()).toEqual(types.toSorted());
+  const fixtures = Object.entries({ ...SERVICE_FIXTURES, ...OTHER_BUILDS });
+  expect(new Set(fixtures.map(([name, { type = name }]) => type))).toEqual(new Set(types));
 });
 
 for (const [type, fixture] of Object.entries(SERVICE_FIXTURES)) serviceContract(type, fixture);
@@ -25,8 +29,8 @@ describe('the contract notices', { timeout: 120_000 }, () => {
         const inspection = await redis.service.inspect(site, setup);
         return {
           ...inspection,
-          async prepareLaunch(installed, launch) {
-            await inspection.prepareLaunch?.(installed, launch);
+          async prepareLaunch(launch) {
+            await inspection.prepareLaunch?.(launch);
             await setup.run('sh', '-ec', `cd ${site.directory}; ${script}`);
           },
         };
@@ -38,6 +42,16 @@ describe('the contract notices', { timeout: 120_000 }, () => {
   it('a step that does not sync its file', async () => {
     const careless = await redisAfter('[ -e key ] || echo secret > key; grep secret key');
     await expect(interruptedFirstStarts(careless)).rejects.toThrow('echo secret');
+  });
+
+  it('a stop that waits for a download', async () => {
+    const patient = await prepareService('nginx', {
+      service: { ...nginx.service, endWaits: async () => null },
+    });
+    const [download] = Object.values(nginx.outsiders);
+    await expect(
+      stopBesideOutsider(patient, assertDefined(download, 'a download')),
+    ).rejects.toThrow('killed');
   });
 
   it('a repair that drops acknowledged data', async () => {

@@ -7,6 +7,8 @@ import { assertDefined } from '../../../src/lib/assert.ts';
 import { Setup } from '../../../src/resources/service/setup.ts';
 import { prepareService, type ServiceRun } from '../../resources/support/service-run.ts';
 import { until } from '../until.ts';
+import { nodeContract } from './service-on-node.ts';
+import { expectNewData, serving, start, takeOver } from './service-steps.ts';
 import type { ServiceFixture } from './services/fixture.ts';
 
 const DEGRADED = 190;
@@ -36,6 +38,7 @@ export function serviceContract(type: string, fixture: ServiceFixture): void {
       async (fstype) => ioErrors(await prepareService(type, { fstype }), 2),
     );
     if (fixture.service.saving !== undefined) savingContract(type, fixture);
+    nodeContract(type, fixture);
   });
 }
 
@@ -286,28 +289,4 @@ export async function ioErrors(service: ServiceRun, rounds: number): Promise<voi
     );
   }
   await service.write('last');
-}
-
-/** A new service that has stored the word "first". */
-async function serving(type: string): Promise<ServiceRun> {
-  const service = await prepareService(type);
-  await expectNewData(service);
-  return service;
-}
-
-async function expectNewData(service: ServiceRun): Promise<void> {
-  await start(service);
-  await service.admit();
-  await service.write('first');
-  expect(await service.read()).toEqual(['first']);
-}
-
-async function start({ act }: ServiceRun): Promise<void> {
-  expect(await act('start')).toMatchObject({ status: 0, code: null, detail: '' });
-}
-
-async function takeOver(service: ServiceRun): Promise<void> {
-  await service.act('kill');
-  service.disk.remount();
-  await start(service);
 }

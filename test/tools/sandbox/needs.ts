@@ -41,6 +41,8 @@ export const MAIL_SERVER: Needs = { '/usr/sbin/smtpd': 'opensmtpd' };
 export const MARIADB: Needs = { 'mariadbd-safe': 'mariadb-server' };
 export const NGINX: Needs = { nginx: 'nginx' };
 export const OCF_AGENTS: Needs = { '/usr/lib/ocf/resource.d/heartbeat/Dummy': 'resource-agents' };
+export const PGBACKREST: Needs = { pgbackrest: 'pgbackrest' };
+export const PGBOUNCER: Needs = { pgbouncer: 'pgbouncer' };
 export const POSTGRESQL: Needs = {
   [`${POSTGRESQL_BIN}/postgres`]: `postgresql-${POSTGRESQL_VERSION}`,
 };

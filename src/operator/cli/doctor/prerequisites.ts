@@ -1,5 +1,6 @@
 /** Checks what the groups need of this machine: users, programs, free ports and an open firewall. */
 
+import { servicesOf } from '../../../cluster/data-past.ts';
 import { resolveGroup } from '../../../cluster/parameters.ts';
 import { volumesUsedBy } from '../../../cluster/volume-queries.ts';
 import { PROBLEMS } from '../../../lib/problems.ts';
@@ -10,6 +11,7 @@ import {
   survey,
   writersOf,
 } from '../../../resources/prerequisites/survey.ts';
+import { readRemarks } from '../../../resources/service/remarks.ts';
 import type { GroupStatus } from '../../api/operator.ts';
 import { hasHiddenValues } from '../../server/disclosure.ts';
 import { type Defined, resourcesOf } from './disks.ts';
@@ -40,9 +42,15 @@ export async function examinePrerequisites(
     const needs = { clusterId, group, resources, beside, volumeDirectories };
     const known = status?.groups.find((candidate) => candidate.group === group);
     const { lacks } = await survey(needs, host, known?.owner === node ? 'owner' : 'standby');
-    const own = lacks.map(({ resource, code, detail, isCertain }) =>
-      (isCertain ? failure : warning)(`${resource} of ${group}: ${detail}`, PROBLEMS[code].remedy),
-    );
+    const own = [
+      ...lacks.map(({ resource, code, detail, isCertain }) =>
+        (isCertain ? failure : warning)(
+          `${resource} of ${group}: ${detail}`,
+          PROBLEMS[code].remedy,
+        ),
+      ),
+      ...(known?.owner === node ? await remarksAbout(needs) : []),
+    ];
     const others = known?.preflight.filter(({ code }) => code === 'USER_DIFFERS') ?? [];
     return others.length === 0 ? own : [...own, await differing(needs, others, host)];
   });
@@ -54,6 +62,16 @@ export async function examinePrerequisites(
     ];
   }
   return found.length > 0 ? found : [good('the groups lack no user, program or port here')];
+}
+
+async function remarksAbout({ group, resources }: Needs): Promise<Findings> {
+  const remedy = 'correct or remove that setting; see docs/recipes.md';
+  const all = servicesOf({ resources }).map(async ({ name }) =>
+    (await readRemarks(group, name)).map((remark) =>
+      warning(`${name} of ${group}: ${remark}`, remedy),
+    ),
+  );
+  return (await Promise.all(all)).flat();
 }
 
 async function differing(needs: Needs, others: Groups[number]['preflight'], host: HostFacts) {

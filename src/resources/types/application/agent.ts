@@ -25,6 +25,7 @@ import type { ApplicationRun } from '../../programs/application-run.ts';
 import { BusySpells, isTrouble } from '../../programs/busy-spells.ts';
 import { readEnvironmentFile } from '../../programs/environment-file.ts';
 import { failoverEnvironment } from '../../programs/failover-environment.ts';
+import { type EndWaits, whileEndingWaits } from '../../programs/outside-waits.ts';
 import { OUTPUT_BYTES, ownMessage, tellsOfRecovery } from '../../programs/own-messages.ts';
 import { type ProcessHomeOptions, ProcessHomes } from '../../programs/process-home.ts';
 import { ask, type Probe, untilReady, untilReleased } from '../../programs/readiness.ts';
@@ -61,6 +62,7 @@ export type OwnLogic = {
   readonly probe?: Probe;
   /** Whether the main process was shut down, and has not crashed. The status is known only for a child. Default: no. */
   readonly isGracefulExit?: (ending: Ending, pid: number) => Promise<boolean>;
+  readonly endWaits?: EndWaits | undefined;
 };
 
 type ApplicationAction = Action<typeof applicationSchema> & OwnLogic;
@@ -234,7 +236,7 @@ export class ApplicationAgent extends BaseAgent<typeof applicationSchema> {
     const lastMs = Math.max(untilMs, clock.now() + leastMs);
     const areTold =
       (stop === null || refusal !== null) && send === 'signal' && stopSignal === 'SIGTERM';
-    const obeyed =
+    const untilEnded = async () =>
       (await run.untilGone(lastMs, action)) &&
       (await stragglersEnd(run.surroundings.cgroup, {
         clock,
@@ -242,13 +244,14 @@ export class ApplicationAgent extends BaseAgent<typeof applicationSchema> {
         signal,
         areTold,
       }));
+    const { result: obeyed, notWaitedFor } = await whileEndingWaits(run, action, untilEnded);
     await run.end(WIND_UP_MS * (1 - LAST_CHANCE), signal);
     this.#running.delete(key);
     this.#past.set(key, { epoch: action.epoch, orderly: obeyed });
     const killed = obeyed ? [] : [`did not exit on ${stopSignal} and was killed`];
     return {
       ...OK,
-      detail: [refusal ?? [], ...killed].flat().join('; '),
+      detail: [refusal ?? [], ...notWaitedFor, ...killed].flat().join('; '),
       ...(obeyed ? {} : { byForce: true }),
     };
   }

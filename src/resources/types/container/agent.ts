@@ -29,13 +29,13 @@ import {
   watchUntilEmpty,
 } from '../../../linux/process/cgroup.ts';
 import { sendSignal } from '../../../linux/process/process.ts';
-import { run } from '../../../linux/process/run.ts';
+import { isInstalled, run } from '../../../linux/process/run.ts';
 import { variablesIn } from '../../../linux/process/variables.ts';
 import type { Teardown } from '../../../linux/teardown.ts';
-import type { Outcome, ResourceAgent } from '../../agent.ts';
+import { OK, type Outcome, type ResourceAgent } from '../../agent.ts';
 import { type Action, BaseAgent, type Changed } from '../../base-agent.ts';
 import { besideContainers } from '../../container-volumes.ts';
-import { failed } from '../../outcome.ts';
+import { failed, noProgram } from '../../outcome.ts';
 import { reused } from '../../parameters.ts';
 import { readEnvironmentFile } from '../../programs/environment-file.ts';
 import type { ProcessHomeOptions } from '../../programs/process-home.ts';
@@ -68,7 +68,7 @@ export class ContainerAgent extends BaseAgent<typeof containerSchema> {
   constructor(options: Options) {
     super();
     this.#options = options;
-    this.#clients = new ApplicationAgent(options);
+    this.#clients = new ApplicationAgent({ ...options, runsTools: true });
   }
 
   readonly freezeSteps: NonNullable<ResourceAgent['freezeSteps']> = (definition, context) => {
@@ -76,6 +76,11 @@ export class ContainerAgent extends BaseAgent<typeof containerSchema> {
     const ofClient = this.#clients.freezeSteps(this.#client(action), action);
     return ofClient && [{ kind: 'freeze-cgroup', path: placeOf(action).cgroup }, ...ofClient];
   };
+
+  readonly checkPresent = this.verb(async ({ parameters }) => {
+    const [program = ''] = engineOf(parameters).info;
+    return (await isInstalled(program)) ? OK : noProgram(program);
+  });
 
   protected async onPreflight(action: ContainerAction): Promise<Outcome> {
     const { cgroup } = placeOf(action);

@@ -56,7 +56,7 @@ import {
   verdictOutcome,
 } from './outcomes.ts';
 import { type DiskParameters, diskParameters, isRealDisk, typeOn } from './parameters.ts';
-import { whereabouts } from './whereabouts.ts';
+import { deviceOfDisk, whereabouts } from './whereabouts.ts';
 
 export type DiskAgentOptions = {
   /** Name of this node's initiator port on emulated disks. */
@@ -90,6 +90,8 @@ export function createDiskAgent(options: DiskAgentOptions): ResourceAgent {
   const agent = new DiskAgent(options);
   return {
     preflight: (definition, context) => agent.preflight(definition, context),
+    checkPresent: (definition, { signal }) =>
+      guarded(signal, () => deviceOfDisk(definition).then(() => OK)),
     initiators: (definition) => (isRealDisk(definition) ? initiatorNames() : []),
     prepare: (definition, context) =>
       agent.throughPause(definition, context, () => agent.validate(definition, context)),

@@ -129,6 +129,12 @@ export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
     return { device: through, address, ...(device !== through && { virtualDevice: device }) };
   };
 
+  readonly checkPresent = this.verb(async ({ parameters: { address, device, on } }) => {
+    if (device !== undefined) await link(device);
+    else if (on === undefined) await requireDeviceFor(address);
+    return OK;
+  });
+
   readonly checkUnused = this.verb(async (action) => {
     const { address, 'duplicate-check': isWanted = true } = action.parameters;
     if (!isWanted) return OK;
@@ -351,11 +357,7 @@ export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
     const known = this.#knownPlace(action);
     const isFixed = (device ?? on) !== undefined || this.#running.has(keyOf(action));
     if (known !== null && isFixed) return known;
-    const found = await deviceFor(address);
-    if (found === null) {
-      const detail = `no device has an address in the network of ${address}; correct it, or add \`device\``;
-      throw new HoldfastError('DEVICE_NOT_FOUND', { detail });
-    }
+    const found = await requireDeviceFor(address);
     this.#found.set(address, found);
     return { address, device: found, through: found };
   }
@@ -396,4 +398,12 @@ async function look({ address, device, through }: Place): Promise<Outcome> {
   // The address is prepared, but not reachable yet.
   if (device !== through && found?.up !== true) return notRunning(`${device} is down`);
   return found?.up === true && found.carrier ? OK : failed('LINK_DOWN', device);
+}
+
+/** @throws HoldfastError DEVICE_NOT_FOUND */
+async function requireDeviceFor(address: string): Promise<string> {
+  const found = await deviceFor(address);
+  if (found !== null) return found;
+  const detail = `no device has an address in the network of ${address}; correct it, or add \`device\``;
+  throw new HoldfastError('DEVICE_NOT_FOUND', { detail });
 }

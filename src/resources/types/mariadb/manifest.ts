@@ -5,6 +5,8 @@ import { serviceManifest } from '../../service/manifest.ts';
 export const manifest = serviceManifest({
   summary: 'A MariaDB database.',
   holds: 'the database and `my.cnf`',
+  program: 'mariadbd',
+  user: 'The user of the server. Default: mysql.',
   port: 3306,
   recoveryRate: 8,
   // MariaDB syncs its rows, but not all files that define a table. A power loss after ALTER TABLE would break it.

@@ -12,6 +12,8 @@ const TOKEN = /#.*|"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|[{};]|(?:\$\{|\\.|[^\s{;]
 /** A relative path begins here in the packages of Debian and Red Hat. */
 const PREFIX = '/usr/share/nginx';
 
+const FILE_DIRECTIVE = /^ssl_(\w*certificate(_key)?|dhparam|crl)$|^auth_basic_user_file$/;
+
 /** A directory that takes uploads, and the directory in which nginx receives them. */
 export type Uploads = { readonly root: string; readonly temporary: string };
 
@@ -68,6 +70,46 @@ export function includesIn(text: string, base: string): readonly string[] {
   );
 }
 
+/** The libraries that nginx loads as root because of this file. */
+export function modulesIn(text: string, prefix: string): readonly string[] {
+  return [...directivesIn(text)].flatMap(({ words: [name, path] }) =>
+    name === 'load_module' && path !== undefined ? below(prefix, path) : [],
+  );
+}
+
+/** The directives of a file that stand outside all blocks. */
+export const namesAtTop = (text: string) => namesIn(text, []);
+
+/** The directives of a file that stand directly in its block `http`. */
+export const namesInHttpBlock = (text: string) => namesIn(text, ['http']);
+
+function namesIn(text: string, blocks: readonly string[]): readonly string[] {
+  const open: string[] = [];
+  const names: string[] = [];
+  for (const {
+    words: [name = ''],
+    end,
+  } of directivesIn(text)) {
+    if (end === '}') open.pop();
+    else if (end === '{') open.push(name);
+    else if (open.join() === blocks.join()) names.push(name);
+  }
+  return names;
+}
+
+/** The files that a start reads, each with the directive that names it. @param dump what `nginx -T` prints */
+export function filesIn(dump: string): readonly (readonly [string, string])[] {
+  const [, ...included] = [...dump.matchAll(/^# configuration file (.+):$/gm)];
+  const named = [...directivesIn(dump)].filter(({ words: [name = ''] }) =>
+    FILE_DIRECTIVE.test(name),
+  );
+  return [
+    ...included.map(([, path = '']) => ['include', path] as const),
+    ...named.map(({ words: [name = '', path = ''] }) => [name, path] as const),
+    ...modulesIn(dump, PREFIX).map((path) => ['load_module', path] as const),
+  ];
+}
+
 /** The paths that nginx creates as root because of this file. A relative one begins in `prefix`. */
 export function createdIn(text: string, prefix: string): readonly CreatedPath[] {
   return [...directivesIn(text)].flatMap(({ words: [origin = '', value = ''] }) => {
@@ -87,6 +129,8 @@ function namesCreatedPath(directive: string, value: string): boolean {
 /** The paths that are compiled into nginx. */
 export type Build = {
   readonly prefix: string;
+  /** The directory of the package's own configuration. */
+  readonly settings: string;
   /** nginx opens this log before it reads its settings. Empty if it uses its standard error. */
   readonly errorLogs: readonly CreatedPath[];
   /** The default directories for temporary files. Each origin is the directive that replaces the default. */
@@ -97,16 +141,17 @@ export type Build = {
 export function buildIn(version: string): Build {
   const option = (name: string) => new RegExp(` --${name}=(\\S+)`).exec(version)?.[1];
   const prefix = option('prefix') ?? '/usr/local/nginx';
-  const modules = ['proxy', 'fastcgi', 'uwsgi', 'scgi'].filter(
+  const modules = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].filter(
     (name) => !version.includes(`--without-http_${name}_module`),
   );
   const log = option('error-log-path') ?? 'logs/error.log';
   return {
     prefix,
+    settings: dirname(below(prefix, option('conf-path') ?? 'conf/nginx.conf')),
     errorLogs: log === 'stderr' ? [] : [{ origin: 'the built-in log', path: below(prefix, log) }],
     temporary: modules.map((name) => ({
       origin: `${name}_temp_path`,
-      path: below(prefix, option(`http-${name}-temp-path`) ?? `${name}_temp`),
+      path: below(prefix, option(`http-${name.replace('_', '-')}-temp-path`) ?? `${name}_temp`),
     })),
   };
 }

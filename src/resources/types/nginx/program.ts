@@ -1,63 +1,101 @@
-/** nginx. Each start writes the main configuration, which includes the operator's own. */
+/**
+ * nginx, in one of two forms. Usually each start writes the main configuration, which includes the operator's
+ * `server.conf`. A site that has moved in brings its own `nginx.conf` instead (`own-configuration.ts`).
+ */
 
 import { requireSafeToCreate } from '../../service/created-paths.ts';
+import { firstInstalled } from '../../service/installation.ts';
+import { filesNeeded } from '../../service/needs.ts';
 import { essentials, requireSettings } from '../../service/places.ts';
 import type { Service, Site } from '../../service/port.ts';
-import { type Setup, unsuitable } from '../../service/setup.ts';
+import { unsuitable } from '../../service/setup.ts';
 import { hasClosedPort } from '../../service/shutdown.ts';
-import { directoriesIn } from './places.ts';
+import { configurationOptions, generatedFileOf, hasOwnConfiguration } from './own-configuration.ts';
+import { directoriesIn, filesIn } from './places.ts';
 import { probe } from './probe.ts';
-import { protectRootPaths } from './root-paths.ts';
+import { buildOf, protectRootPaths } from './root-paths.ts';
 import { incomingOf, mountIncoming, reportUnprotected, unmountIncoming } from './uploads.ts';
 
 export const service: Service = {
-  user: null,
+  needsRoot: true,
   accounts: ['www-data', 'nginx'],
-  programs: async () => ['nginx'],
+  programName: 'nginx',
+  servers: () => firstInstalled('nginx', '/usr/local/nginx/sbin/nginx'),
 
-  application: ({ run }) => ({
-    command: ['nginx', '-c', `${run}/nginx.conf`],
+  application: ({ server, run }) => ({
+    command: [server.path],
     'pid-file': `${run}/pid`,
     // It finishes the running requests.
     'stop-signal': 'SIGQUIT',
   }),
+  launchOptions: configurationOptions,
+
+  // nginx answers an upload only when it has stored it, so no acknowledged write is lost.
+  async endWaits(server) {
+    server.signalMain('SIGTERM');
+    return 'the requests that were still running';
+  },
 
   pidFile: ({ run }) => `${run}/pid`,
 
   // Unlike a bare SIGHUP, it reports an error in the settings.
-  reload: ({ run }) => ['nginx', '-c', `${run}/nginx.conf`, '-s', 'reload'],
+  reload: async (site, setup) => [
+    site.server.path,
+    ...(await configurationOptions(site, setup)),
+    '-s',
+    'reload',
+  ],
 
   create: (draft, _site, setup) => setup.run('install', '-d', `${draft}/www`),
 
-  async vet({ directory }, _setup, { has }) {
-    if (await has('www')) return;
-    throw unsuitable(`${directory} has files, but no www; move the pages into ${directory}/www`);
+  async vet(site, setup, { has }) {
+    const { directory } = site;
+    if ((await has('www')) || (await hasOwnConfiguration(site, setup))) return;
+    throw unsuitable(
+      `${directory} has files, but no www; move the pages into ${directory}/www, or bring your own nginx.conf`,
+    );
   },
 
-  async adopt({ directory }, setup) {
-    await setup.addFile(`${directory}/alive`, 'alive\n');
-    await setup.addFile(`${directory}/server.conf`, '');
+  async adopt(site, setup) {
+    if (await hasOwnConfiguration(site, setup)) return;
+    await setup.addFile(`${site.directory}/alive`, 'alive\n');
+    await setup.addFile(`${site.directory}/server.conf`, '');
   },
 
   async configure(site, setup) {
-    await setup.generate(`${site.run}/nginx.conf`, configuration(site, await workerUser(setup)));
+    if (await hasOwnConfiguration(site, setup)) {
+      await setup.run('install', '-d', site.run);
+      return await setup.run('rm', '-f', generatedFileOf(site));
+    }
+    const { settings } = await buildOf(site, setup);
+    await setup.generate(generatedFileOf(site), configuration(site, settings));
   },
 
   async inspect(site, setup) {
-    const { directory, run } = site;
-    await requireSettings(`${directory}/server.conf`, setup);
-    const { errorLogs } = await protectRootPaths(site, setup);
-    const dump = await setup.output('nginx', '-T', '-c', `${run}/nginx.conf`);
+    const { directory } = site;
+    const isOwn = await hasOwnConfiguration(site, setup);
+    await requireSettings(`${directory}/${isOwn ? 'nginx' : 'server'}.conf`, setup);
+    const { errorLogs } = await protectRootPaths(site, setup, { isOwn });
+    const dump = await setup.output(
+      site.server.path,
+      '-T',
+      ...(await configurationOptions(site, setup)),
+    );
     const { places, uploads } = directoriesIn(dump);
+    const protectUploads = async () => (isOwn ? undefined : await mountIncoming(site, setup));
+    const isUnused = async () => !isOwn && (await setup.exists(`${directory}/nginx.conf`));
     return {
-      places: [...essentials(directory, 'www'), ...places],
-      prepareLaunch: () => mountIncoming(site, setup),
+      places: [...(isOwn ? [] : essentials(directory, 'www')), ...places],
+      prepareLaunch: protectUploads,
       async audit() {
         // An older Holdfast may have started this server.
-        await mountIncoming(site, setup);
+        await protectUploads();
         await reportUnprotected(uploads, setup);
         await requireSafeToCreate(errorLogs, setup);
       },
+      usage: async () => ({ needs: filesNeeded(filesIn(dump)) }),
+      overrides: async () =>
+        (await isUnused()) ? ['it ignores nginx.conf while server.conf exists'] : [],
     };
   },
 
@@ -67,20 +105,17 @@ export const service: Service = {
   probe,
 };
 
-async function workerUser(setup: Setup): Promise<string> {
-  return (await setup.succeeds('id', '-u', 'www-data')) ? 'www-data' : 'nginx';
-}
-
-function configuration(site: Site, user: string): string {
-  const { directory, run, endpoints } = site;
-  return `user ${user};
+/** `settings` is the directory of the package's own configuration. */
+function configuration(site: Site, settings: string): string {
+  const { directory, run, endpoints, account } = site;
+  return `user ${account.name} ${account.group};
 worker_processes auto;
 worker_shutdown_timeout 20s;
 pid ${run}/pid;
 error_log stderr;
 events {}
 http {
-  include /etc/nginx/mime.types;
+  include ${settings}/mime.types;
   access_log syslog:server=unix:/dev/log,nohostname;
   client_body_temp_path ${incomingOf(site)};
   server {

@@ -5,6 +5,8 @@
  *
  * Reference: ngx_init_cycle and ngx_create_paths in nginx's src/core.
  */
+import { dirname } from 'node:path';
+import { requireProtected } from '../../../linux/host/trusted-path.ts';
 import {
   type CreatedPath,
   exposedParent,
@@ -13,27 +15,47 @@ import {
 import { readProtectedSettings } from '../../service/includes.ts';
 import type { Site } from '../../service/port.ts';
 import type { Setup } from '../../service/setup.ts';
-import { type Build, buildIn, createdIn, includesIn } from './places.ts';
+import { generatedFileOf, ownFileOf } from './own-configuration.ts';
+import {
+  type Build,
+  buildIn,
+  createdIn,
+  includesIn,
+  modulesIn,
+  namesInHttpBlock,
+} from './places.ts';
 
 /**
  * Call this before each run of nginx. The caller can only warn about `Build.errorLogs`, because no setting moves them.
  *
  * @throws HoldfastError PATH_NOT_TRUSTED
  */
-export async function protectRootPaths(site: Site, setup: Setup): Promise<Build> {
-  const [{ stderr }, texts] = await Promise.all([
-    setup.ask('nginx', '-V'),
-    readProtectedSettings(`${site.run}/nginx.conf`, (text) => includesIn(text, site.run), setup),
+export async function protectRootPaths(
+  site: Site,
+  setup: Setup,
+  { isOwn }: { readonly isOwn: boolean },
+): Promise<Build> {
+  const file = isOwn ? ownFileOf(site) : generatedFileOf(site);
+  const [build, texts] = await Promise.all([
+    buildOf(site, setup),
+    readProtectedSettings(file, (text) => includesIn(text, dirname(file)), setup),
   ]);
-  const build = buildIn(stderr);
   await requireSafeToCreate(
     texts.flatMap((text) => createdIn(text, build.prefix)),
     setup,
   );
+  for (const module of texts.flatMap((text) => modulesIn(text, build.prefix)))
+    await setup.wait(requireProtected(module));
   const [main = ''] = texts;
-  const inUse = build.temporary.filter(({ origin }) => !main.includes(`${origin} `));
-  await replaceExposedDefaults(inUse, main, site, setup);
+  const replaced = namesInHttpBlock(main);
+  const inUse = build.temporary.filter(({ origin }) => !replaced.includes(origin));
+  if (isOwn) await requireSafeToCreate(inUse, setup);
+  else await replaceExposedDefaults(inUse, main, site, setup);
   return build;
+}
+
+export async function buildOf({ server }: Site, setup: Setup): Promise<Build> {
+  return buildIn((await setup.ask(server.path, '-V')).stderr);
 }
 
 /**
@@ -43,11 +65,11 @@ export async function protectRootPaths(site: Site, setup: Setup): Promise<Build>
 async function replaceExposedDefaults(
   defaults: readonly CreatedPath[],
   main: string,
-  { run, cache }: Site,
+  site: Site,
   setup: Setup,
 ): Promise<void> {
   // No name of a resource has a plus, so no database has ever owned this directory.
-  const parent = `${cache}+temporary`;
+  const parent = `${site.cache}+temporary`;
   const lines: string[] = [];
   for (const { path, origin } of defaults) {
     const exposed = await setup.wait(exposedParent(path).catch(() => path));
@@ -55,5 +77,8 @@ async function replaceExposedDefaults(
   }
   if (lines.length === 0) return;
   await setup.run('install', '-d', parent);
-  await setup.generate(`${run}/nginx.conf`, main.replace('http {\n', `http {\n${lines.join('')}`));
+  await setup.generate(
+    generatedFileOf(site),
+    main.replace('http {\n', `http {\n${lines.join('')}`),
+  );
 }

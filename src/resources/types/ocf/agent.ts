@@ -81,6 +81,11 @@ export class OcfAgent extends BaseAgent<typeof ocfSchema> {
   });
 
   /** A resource that runs on a node that does not own it makes the node ineligible. */
+  readonly checkPresent = this.verb(async (action) => {
+    await this.#program(action).metaData(action.signal);
+    return OK;
+  });
+
   protected async onPreflight(action: OcfAction): Promise<Outcome> {
     const key = keyOf(action);
     const left = await this.#homes.inhabited(action);

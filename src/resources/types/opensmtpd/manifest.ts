@@ -6,6 +6,7 @@ export const manifest = serviceManifest({
   summary:
     'A mail server that delivers into maildirs. Mount its disk on /var/spool/smtpd, and set `wait-for-lease`.',
   holds: '`rules.conf`',
+  program: 'smtpd',
   port: 25,
   directory: '/var/spool/smtpd/settings',
   needsSyncMount: true,

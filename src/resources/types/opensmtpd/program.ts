@@ -2,6 +2,7 @@
 
 import { idsIn, isRegularId } from '../../service/file-owners.ts';
 import { expandIncludes } from '../../service/includes.ts';
+import { filesNeeded } from '../../service/needs.ts';
 import { essentials, requireSettings } from '../../service/places.ts';
 import type { FileOwners, Place, Service, Site } from '../../service/port.ts';
 import type { RestartVerdict } from '../../service/restart-finding.ts';
@@ -16,13 +17,15 @@ match from any for domain <domains> action "keep"
 `;
 
 export const service: Service = {
-  user: null,
-  accounts: ['opensmtpq'],
+  needsRoot: true,
+  // Debian, Fedora and a build from the source.
+  accounts: ['opensmtpq', 'smtpq', '_smtpq'],
   strangersAddFileOwners: true,
-  programs: async () => ['smtpd'],
+  programName: 'smtpd',
+  servers: async () => ['smtpd'],
 
-  application: ({ run }) => ({
-    command: ['smtpd', '-d', '-f', `${run}/smtpd.conf`],
+  application: ({ server, run }) => ({
+    command: [server.path, '-d', '-f', `${run}/smtpd.conf`],
   }),
 
   create: (draft, _site, setup) => setup.addFile(`${draft}/rules.conf`, RULES),
@@ -48,14 +51,21 @@ export const service: Service = {
     const rules = await readRules(`${site.directory}/rules.conf`, setup);
     return {
       places: [...essentials(SPOOL, 'queue', 'mail'), ...placesIn(rules)],
-      prepareLaunch: () => prepareSpool(setup),
+      prepareLaunch: () => prepareSpool(site.account, setup),
       checkRestart: () => checkSyntax(site, setup),
+      usage: async () => ({ needs: filesNeeded(tlsFilesIn(rules)) }),
       fileOwners: (written) => recipients(written, setup),
     };
   },
 
   probe,
 };
+
+/** As in `pki NAME cert "PATH"`. */
+function tlsFilesIn(rules: string) {
+  const lines = rules.matchAll(/^\s*(pki|ca)\s+\S+\s+(?:cert|key)\s+"([^"]+)"/gm);
+  return [...lines].map(([, setting = '', path = '']) => [setting, path] as const);
+}
 
 /** A mailbox belongs to its recipient. A stranger can send mail to any system account, so those do not count. */
 async function recipients(places: readonly Place[], setup: Setup): Promise<FileOwners> {
@@ -66,8 +76,8 @@ async function recipients(places: readonly Place[], setup: Setup): Promise<FileO
   };
 }
 
-async function checkSyntax({ run }: Site, setup: Setup): Promise<RestartVerdict> {
-  const { status, stderr } = await setup.ask('smtpd', '-n', '-f', `${run}/smtpd.conf`);
+async function checkSyntax({ server, run }: Site, setup: Setup): Promise<RestartVerdict> {
+  const { status, stderr } = await setup.ask(server.path, '-n', '-f', `${run}/smtpd.conf`);
   if (status === 0) return { kind: 'safe' };
   const reason = `smtpd ended with status ${status}: ${stderr.trim()}`;
   // Any other status means that smtpd is missing or was killed.

@@ -1,9 +1,9 @@
 /** Prepares the spool of OpenSMTPD for a start, so that the server delivers each mail that it has accepted. */
 import { requireProtected } from '../../../linux/host/trusted-path.ts';
+import { type Account, as } from '../../service/port.ts';
 import type { Setup } from '../../service/setup.ts';
 
 export const SPOOL = '/var/spool/smtpd';
-const AS_QUEUE_USER = ['setpriv', '--reuid=opensmtpq', '--regid=opensmtpq', '--clear-groups'];
 
 /**
  * OpenSMTPD accepts a mail by renaming its directory from `incoming` into the queue, and its start empties `incoming`.
@@ -25,15 +25,16 @@ done`;
 /** OpenSMTPD ignores a mail that is newer than its own start, and the last owner's clock may have been ahead. */
 const DATE_BACK = `find ${SPOOL}/queue/ -type f -newermt now -exec touch {} +`;
 
-export async function prepareSpool(setup: Setup): Promise<void> {
+export async function prepareSpool(queueUser: Account, setup: Setup): Promise<void> {
+  const { name, group } = queueUser;
   // OpenSMTPD insists on these owners and modes.
   await setup.run('chmod', '711', SPOOL);
   await setup.wait(requireProtected(SPOOL));
-  await setup.run('install', '-dm770', '-g', 'opensmtpq', `${SPOOL}/offline`);
-  await setup.run('install', '-dm700', '-o', 'opensmtpq', `${SPOOL}/purge`, `${SPOOL}/temporary`);
-  await setup.giveTo('opensmtpq:root', `${SPOOL}/queue`);
+  await setup.run('install', '-dm770', '-g', group, `${SPOOL}/offline`);
+  await setup.run('install', '-dm700', '-o', name, `${SPOOL}/purge`, `${SPOOL}/temporary`);
+  await setup.giveTo(`${name}:root`, `${SPOOL}/queue`);
   if (await setup.exists(`${SPOOL}/incoming`))
-    await setup.giveTo('opensmtpq:root', `${SPOOL}/incoming`);
+    await setup.giveTo(`${name}:root`, `${SPOOL}/incoming`);
 
-  await setup.as(AS_QUEUE_USER).run('sh', '-ec', `${QUEUE_COMPLETE_MAILS}\n${DATE_BACK}`);
+  await setup.as(as(queueUser)).run('sh', '-ec', `${QUEUE_COMPLETE_MAILS}\n${DATE_BACK}`);
 }

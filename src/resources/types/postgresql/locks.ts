@@ -5,9 +5,11 @@
  *
  * Reference: CreateLockFile in PostgreSQL's src/backend/utils/init/miscinit.c; proc_sysvipc(5).
  */
+import { dirname } from 'node:path';
 import { textOf } from '../../../linux/kernel-files.ts';
 import { findProcesses } from '../../../linux/process/find.ts';
 import { statusOf } from '../../../linux/process/process.ts';
+import { searchPath } from '../../../linux/process/run.ts';
 import type { Site } from '../../service/port.ts';
 import type { Setup } from '../../service/setup.ts';
 import { programDirectories } from './versions.ts';
@@ -28,7 +30,7 @@ export async function removeStaleLocks(site: Site, setup: Setup): Promise<void> 
   const pid = Math.abs(Number(await setup.read('head', '-n1', lock)));
   const isHeld =
     statusOf(pid, 'Uid') === file.uid &&
-    (hasCreatedSharedMemory(pid) || (await runsPostgres(pid))) &&
+    (hasCreatedSharedMemory(pid) || (await runsPostgres(pid, site))) &&
     // Only root can look into every process.
     (await setup.asRoot.succeeds('test', directory, '-ef', `/proc/${pid}/cwd`));
   if (!isHeld) await setup.run('rm', '-f', lock, socketLockOf(site));
@@ -40,7 +42,12 @@ function hasCreatedSharedMemory(pid: number): boolean {
   return segments.some((line) => Number(line.trim().split(/\s+/)[4]) === pid);
 }
 
-async function runsPostgres(pid: number): Promise<boolean> {
-  const wanted = { programs: ['postgres'], directories: programDirectories, user: 'postgres' };
-  return (await findProcesses(wanted)).some((server) => server.isInstalled && server.pid === pid);
+async function runsPostgres(pid: number, { server, account }: Site): Promise<boolean> {
+  const directories = async () => [
+    dirname(server.path),
+    ...(await programDirectories()),
+    ...searchPath(),
+  ];
+  const wanted = { programs: ['postgres'], directories, user: account.name };
+  return (await findProcesses(wanted)).some((found) => found.isInstalled && found.pid === pid);
 }

@@ -5,6 +5,8 @@ import { serviceManifest } from '../../service/manifest.ts';
 export const manifest = serviceManifest({
   summary: 'A PostgreSQL database.',
   holds: 'the database and `postgresql.conf`',
+  program: 'postgres',
+  user: 'The user of the server, who must also be a superuser of the database. Default: postgres.',
   port: 5432,
   recoveryRate: 16,
   hasRecoveryTime: true,

@@ -9,7 +9,7 @@ import { as } from '../../service/port.ts';
 import { probeOf } from '../../service/probe.ts';
 import { psql } from './psql.ts';
 
-/** Reads a table, and prints why clients cannot commit, or nothing. */
+/** Reads a table, and prints why clients cannot commit or why commits are not archived, or nothing. */
 const QUERY = `select case
   when pg_is_in_recovery() then
     'it is read-only because of standby.signal or recovery.signal; pg_promote() ends the recovery'
@@ -17,6 +17,9 @@ const QUERY = `select case
     and current_setting('synchronous_commit') <> 'local'
     and not exists (select from pg_stat_replication where sync_state in ('sync', 'quorum')) then
     'commits wait, because no standby of synchronous_standby_names is connected'
+  when current_setting('archive_mode') <> 'off' then
+    (select 'archive_command fails for ' || last_failed_wal from pg_stat_archiver
+      where last_failed_time > greatest(last_archived_time, pg_postmaster_start_time()))
   end from pg_database limit 1`.replace(/\s+/g, ' ');
 const PROTOCOL_3_0 = 0x3_0000;
 /** The server checks this before the login, and the code is the same in every language. */
@@ -24,7 +27,7 @@ const CANNOT_CONNECT_NOW = 'C57P03';
 
 export const probe = probeOf({
   async query(site, call) {
-    const { status, stdout, stderr } = await call(as('postgres', ...psql(site, QUERY)));
+    const { status, stdout, stderr } = await call(as(site.account, ...psql(site, QUERY)));
     if (status === 0) return stdout.trim() === '' ? OK : degraded(stdout.trim());
     const message = /(?:FATAL|ERROR|fe_sendauth): +(.*)/s.exec(stderr)?.[1];
     if (message === undefined) return refuses(stderr || `psql ended with status ${status}`);

@@ -1,28 +1,47 @@
 /** PostgreSQL, from the programs of the distribution. The distribution's own instance is not used. */
+import { dirname } from 'node:path';
 import { HoldfastError } from '../../../lib/error.ts';
+import { compareVersions } from '../../service/installation.ts';
 import type { Service, Site } from '../../service/port.ts';
 import type { RestartVerdict } from '../../service/restart-finding.ts';
 import { type Setup, setupFailure, unsuitable } from '../../service/setup.ts';
 import { linesOfPidFile } from '../application/pid-file.ts';
 import { launchOptions } from './launch-options.ts';
+import { localAccess } from './local-access.ts';
 import { removeStaleLocks, socketLockOf } from './locks.ts';
 import { loginFiles, places } from './places.ts';
 import { probe } from './probe.ts';
 import { psql } from './psql.ts';
-import { dataVersion, installations, programDirectories, programsOf } from './versions.ts';
+import { endWaits, reportInterrupted } from './shutdown.ts';
+import { overrides, usage } from './usage.ts';
+import { dataVersion, identify, programDirectories, programsOf, servers } from './versions.ts';
 
 const DURABLE = ['--fsync=on', '--full-page-writes=on'];
 const PENDING_LOG = `select pg_wal_lsn_diff(pg_current_wal_lsn(), redo_lsn)
   from pg_control_checkpoint() where not pg_is_in_recovery()`;
+/** A line that only cannot match, such as hostssl without TLS, also has an error. But it keeps its type. */
+const FAULTY_LOGIN = `select format('pg_hba.conf, line %s: %s', line_number, error) from pg_hba_file_rules
+  where type is null`;
+/** Only plain names count, and only where the server would look for them in its own directory alone. */
+const MISSING_PRELOAD = `select format('shared_preload_libraries names %s, which is not installed', library)
+  from (select setting from pg_file_settings where lower(name) = 'shared_preload_libraries'
+      order by seqno desc limit 1) as wanted,
+    regexp_split_to_table(wanted.setting, '[\\s,"]+') as library, pg_config
+  where library ~ '^\\w+$' and pg_config.name = 'PKGLIBDIR'
+    and not exists (select from pg_file_settings where lower(name) = 'dynamic_library_path')
+    and (pg_stat_file(pg_config.setting || '/' || library || '.so', true)).size is null`;
 const NEW_DATABASE = ['--no-sync', '--locale=C.UTF-8', '--data-checksums'];
 const LOGINS = ['--auth-local=peer', '--auth-host=scram-sha-256'];
 
 export const service: Service = {
-  user: 'postgres',
+  needsRoot: false,
   accounts: ['postgres'],
-  programs: async () => ((await installations()).size === 0 ? ['postgres'] : []),
-  installedVersions: async () => [...(await installations()).keys()],
+  programName: 'postgres',
+  servers,
+  identify,
+  preferred: (found) => found.toSorted((a, b) => compareVersions(b.version, a.version)),
   dataVersion,
+  libraryPlaces: ['../lib', '../lib64', '../lib/postgresql', '../lib64/pgsql'],
   anchor: 'global',
   controlFiles: async ({ directory }) => [`${directory}/global/pg_control`],
 
@@ -45,7 +64,7 @@ export const service: Service = {
   }),
 
   pidFile: socketLockOf,
-  byHand: { server: 'postgres', tool: 'pg_ctl', directories: programDirectories },
+  byHand: { servers: ['postgres'], tool: 'pg_ctl', directories: programDirectories },
   // The eighth line has the server's state, in every language.
   isShuttingDown: async ({ directory }) =>
     (await linesOfPidFile(`${directory}/postmaster.pid`))[7] === 'stopping',
@@ -58,8 +77,8 @@ export const service: Service = {
     throw new HoldfastError('SERVICE_DATA_MISSING', { detail: `${control} is missing or empty` });
   },
 
-  async create(draft, _site, setup) {
-    await setup.run(`${await programsOf('newest')}/initdb`, ...NEW_DATABASE, ...LOGINS, draft);
+  async create(draft, { server }, setup) {
+    await setup.run(`${dirname(server.path)}/initdb`, ...NEW_DATABASE, ...LOGINS, draft);
     await setup.run('sed', '-i', '$a host all all samenet scram-sha-256', `${draft}/pg_hba.conf`);
   },
 
@@ -75,7 +94,7 @@ export const service: Service = {
         `${directory} has no postgresql.conf; copy the settings there, on Debian from /etc/postgresql`,
       );
     }
-    await programsOf(await dataVersion(site, setup));
+    programsOf(site, await dataVersion(site, setup));
     // With this file, PostgreSQL makes a copy of a running server consistent.
     if (!(await has('backup_label'))) await refuseLiveCopy(site, setup);
   },
@@ -84,8 +103,8 @@ export const service: Service = {
   adopt: ({ directory }, setup) => setup.run('chmod', 'g-w,o=', directory),
 
   async configure(site, setup) {
-    const programs = await programsOf(await dataVersion(site, setup));
-    await setup.asRoot.run('install', '-d', '-o', 'postgres', site.run);
+    const programs = programsOf(site, await dataVersion(site, setup));
+    await setup.asRoot.run('install', '-d', '-o', site.account.name, site.run);
     // The link outlives a restart of the daemon. No name of a resource has a plus.
     await setup.asRoot.run('ln', '-sfT', programs, `${site.run}+bin`);
   },
@@ -94,13 +113,20 @@ export const service: Service = {
     places: await places(site, setup),
     readPlaces: () => loginFiles(site, setup),
     prepareLaunch: () => removeStaleLocks(site, setup),
-    checkRestart: () => checkLogins(site, setup),
-    audit: () => checkpointTablespaces(site, setup),
+    checkRestart: () => checkSettings(site, setup),
+    async audit() {
+      await checkpointTablespaces(site, setup);
+      await reportInterrupted(site, setup);
+    },
+    usage: () => usage(site, setup),
+    overrides: () => overrides(site, setup),
   }),
 
   launchOptions,
-  reload: () => 'SIGHUP',
-  pendingLogQuery: (site) => psql(site, PENDING_LOG),
+  localAccess,
+  endWaits,
+  reload: async () => 'SIGHUP',
+  pendingLogQuery: async (site) => psql(site, PENDING_LOG),
   flush: (site, setup) => setup.run(...psql(site, 'checkpoint')),
 
   probe,
@@ -120,15 +146,13 @@ async function refuseLiveCopy({ directory }: Site, setup: Setup): Promise<void> 
   );
 }
 
-/** A reload ignores a faulty pg_hba.conf, but a start fails. Only a running server can check that file. */
-async function checkLogins(site: Site, setup: Setup): Promise<RestartVerdict> {
-  // A line that only cannot match, such as hostssl without TLS, also has an error. But it keeps its type.
-  const firstError = `select format('line %s: %s', line_number, error) from pg_hba_file_rules
-    where type is null limit 1`;
+/** A reload ignores these faults, but a start fails. Only a running server can check them. */
+async function checkSettings(site: Site, setup: Setup): Promise<RestartVerdict> {
+  const firstError = `(${FAULTY_LOGIN}) union all (${MISSING_PRELOAD}) limit 1`;
   const { status, stdout, stderr } = await setup.ask(...psql(site, firstError));
   if (status !== 0) return { kind: 'unknown', reason: stderr.trim() };
   if (stdout === '') return { kind: 'safe' };
-  return { kind: 'unsafe', error: setupFailure(`pg_hba.conf, ${stdout.trim()}`) };
+  return { kind: 'unsafe', error: setupFailure(stdout.trim()) };
 }
 
 /**

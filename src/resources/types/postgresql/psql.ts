@@ -2,7 +2,7 @@
 import type { Site } from '../../service/port.ts';
 import type { Setup } from '../../service/setup.ts';
 
-/** These settings override those of the database `postgres`, whose owner need not be a superuser. */
+/** These settings override those of a database, whose owner need not be a superuser. */
 const SETTINGS = [
   // Otherwise a user's function in the schema `public` could run with the superuser's rights (CVE-2018-1058).
   'search_path=pg_catalog',
@@ -10,13 +10,20 @@ const SETTINGS = [
   'local_preload_libraries=',
   'client_min_messages=error',
 ];
-const CONNECTION = `options='${SETTINGS.map((setting) => `-c ${setting}`).join(' ')}'`;
+const OPTIONS = `options='${SETTINGS.map((setting) => `-c ${setting}`).join(' ')}'`;
 
-export function psql({ run, port }: Site, sql: string): readonly string[] {
-  return [`${run}+bin/psql`, '-XAtw', '-h', run, `-p${port}`, '-d', CONNECTION, '-c', sql];
+export function psql({ run, port }: Site, sql: string, database = 'postgres'): readonly string[] {
+  // The owner of a database chooses its name.
+  const connection = `dbname='${database.replace(/['\\]/g, '\\$&')}' ${OPTIONS}`;
+  return [`${run}+bin/psql`, '-XAtw', '-h', run, `-p${port}`, '-d', connection, '-c', sql];
 }
 
 /** Asks the server's own parser, which follows includes. It changes nothing, and works beside a running server. */
 export function settingOf(name: string, { directory, run }: Site, setup: Setup): Promise<string> {
   return setup.output(`${run}+bin/postgres`, '-C', name, '-D', directory);
+}
+
+/** The items of a setting that is a list. */
+export function itemsOf(list: string): readonly string[] {
+  return (list.match(/"[^"]+"|[^,\s]+/g) ?? []).map((item) => item.replaceAll('"', ''));
 }

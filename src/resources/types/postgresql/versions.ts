@@ -1,50 +1,48 @@
 /** Finds the installed major versions of PostgreSQL. A database runs only with the one that has made it. */
+import { basename, dirname } from 'node:path';
 import { HoldfastError } from '../../../lib/error.ts';
 import { readdir } from '../../../linux/files.ts';
-import { isInstalled, searchPath } from '../../../linux/process/run.ts';
-import { compareVersions, versionOf } from '../../service/installation.ts';
-import type { Site } from '../../service/port.ts';
+import type { Release, Site } from '../../service/port.ts';
 import type { Setup } from '../../service/setup.ts';
 
-/** Debian's packages and PostgreSQL's own RPMs name a directory after the version. */
+/** Debian, PostgreSQL's own RPMs and SUSE name a directory after the version. */
 const LAYOUTS = [
   { parent: '/usr/lib/postgresql', pattern: /^([\d.]+)$/ },
   { parent: '/usr', pattern: /^pgsql-([\d.]+)$/ },
+  { parent: '/usr/lib', pattern: /^postgresql(\d\d)$/ },
 ];
+/** Red Hat's packages, and a build from the source. */
+const UNVERSIONED = ['/usr/bin', '/usr/local/pgsql/bin'];
 
-/** The directory of the programs for each major version, newest first. */
-export async function installations(): Promise<ReadonlyMap<string, string>> {
-  const found = new Map<string, string>();
-  if (await isInstalled('/usr/bin/postgres')) {
-    found.set(await versionOf(['/usr/bin/postgres'], /\) (9\.\d|\d+)/), '/usr/bin');
-  }
-  for (const [version, programs] of await versionedDirectories()) found.set(version, programs);
-  return new Map([...found].sort(([a], [b]) => compareVersions(b, a)));
-}
-
-/** Each directory from which an operator may run PostgreSQL's programs. Unlike `installations`, it runs none. */
+/** Each directory that may hold PostgreSQL's programs. */
 export async function programDirectories(): Promise<readonly string[]> {
-  return [...(await versionedDirectories()).values(), ...searchPath()];
+  const versioned = LAYOUTS.map(async ({ parent, pattern }) => {
+    const names = await readdir(parent).catch(() => []);
+    return names.filter((name) => pattern.test(name)).map((name) => `${parent}/${name}/bin`);
+  });
+  return [...(await Promise.all(versioned)).flat(), ...UNVERSIONED];
 }
 
-async function versionedDirectories(): Promise<ReadonlyMap<string, string>> {
-  const found = new Map<string, string>();
-  for (const { parent, pattern } of LAYOUTS) {
-    for (const name of await readdir(parent).catch(() => [])) {
-      const version = pattern.exec(name)?.[1];
-      const programs = `${parent}/${name}/bin`;
-      if (version && (await isInstalled(`${programs}/postgres`))) found.set(version, programs);
-    }
-  }
-  return found;
+export async function servers(): Promise<readonly string[]> {
+  return (await programDirectories()).map((directory) => `${directory}/postgres`);
 }
 
-/** @throws HoldfastError SERVICE_VERSION_UNFIT */
-export async function programsOf(version: string | 'newest'): Promise<string> {
-  const installed = await installations();
-  const programs = version === 'newest' ? [...installed.values()][0] : installed.get(version);
-  if (programs !== undefined) return programs;
-  const here = [...installed.keys()].join(', ') || 'none';
+/** A start should not wait for a program if its path names the version. */
+export async function identify(
+  server: string,
+  ask: () => Promise<string>,
+): Promise<Release | null> {
+  const home = dirname(dirname(server));
+  const { pattern } = LAYOUTS.find(({ parent }) => parent === dirname(home)) ?? {};
+  const version = pattern?.exec(basename(home))?.[1] ?? /\) (9\.\d|\d+)/.exec(await ask())?.[1];
+  return version === undefined ? null : { version };
+}
+
+/** The directory of the programs of this version. @throws HoldfastError SERVICE_VERSION_UNFIT */
+export function programsOf({ servers: installed }: Site, version: string): string {
+  const server = installed.find((candidate) => candidate.version === version);
+  if (server !== undefined) return dirname(server.path);
+  const here = installed.map((candidate) => candidate.version).join(', ') || 'none';
   throw new HoldfastError('SERVICE_VERSION_UNFIT', {
     detail: `the data need version ${version}, but this node has ${here}; pg_upgrade converts older data`,
   });

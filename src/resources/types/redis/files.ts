@@ -18,6 +18,8 @@ export type RedisFiles = {
   readonly isLogEnabled: boolean;
   /** The last value of each setting, by its name in lower case. */
   readonly settings: ReadonlyMap<string, string>;
+  /** All settings in their order. Some may appear several times. */
+  readonly lines: readonly Setting[];
   /** The patterns of all `include` lines. */
   readonly includes: readonly string[];
 };
@@ -43,6 +45,7 @@ export async function filesOf({ directory }: Site, setup: Setup): Promise<RedisF
     configuredDirectory: settings.get('dir') ?? '.',
     isLogEnabled: settings.get('appendonly')?.toLowerCase() === 'yes',
     settings,
+    lines,
     includes: lines.filter(([name]) => name === 'include').map(([, pattern]) => pattern),
   };
 }

@@ -13,16 +13,17 @@ import type { Launch, Loss, Site } from '../../service/port.ts';
 import type { RestartVerdict } from '../../service/restart-finding.ts';
 import { type Setup, unsuitable } from '../../service/setup.ts';
 import { currentLog, existingLog, filesOf, type RedisFiles } from './files.ts';
+import { toolOf } from './installed.ts';
 import { isConverted } from './snapshot.ts';
 
 const KEPT = '.kept';
 const KEPT_LATER = '.kept-later';
 
-/** $0 is redis.conf, and $1 the socket. Ends when Redis has rewritten its log. */
+/** $0 is redis.conf, $1 the socket, and $2 the client program. Ends when Redis has rewritten its log. */
 const TURN_ON = String.raw`password=$(sed -nE "s/^requirepass +([\"']?)(.*)\1$/\2/p" "$0" | tail -n1)
 [ -z "$password" ] || export REDISCLI_AUTH="$password"
-redis-cli -e -s "$1" config set appendonly yes > /dev/null 2>&1 || { echo 'the log cannot be turned on' >&2; exit 1; }
-while redis-cli -s "$1" info persistence | grep -qE '^aof_rewrite_(in_progress|scheduled):1'; do sleep 0.1; done`;
+"$2" -e -s "$1" config set appendonly yes > /dev/null 2>&1 || { echo 'the log cannot be turned on' >&2; exit 1; }
+while "$2" -s "$1" info persistence | grep -qE '^aof_rewrite_(in_progress|scheduled):1'; do sleep 0.1; done`;
 
 /** Asks the kernel, because Redis may not let the probe in. */
 export async function checkOpenLog(site: Site, setup: Setup): Promise<RestartVerdict> {
@@ -59,7 +60,8 @@ export async function turnLogOn(site: Site, setup: Setup): Promise<void> {
   const files = await filesOf(site, setup);
   // Redis 6, which has no manifest, would neither stop nor save a snapshot until the rewrite has succeeded.
   if ((await existingLog(site, files, setup)) !== files.manifest) return;
-  await setup.run('sh', '-c', TURN_ON, `${site.directory}/redis.conf`, `${site.run}/socket`);
+  const [settings, socket] = [`${site.directory}/redis.conf`, `${site.run}/socket`];
+  await setup.run('sh', '-c', TURN_ON, settings, socket, toolOf(site, 'cli'));
 }
 
 export async function describeLoss(site: Site, setup: Setup): Promise<Loss> {

@@ -23,6 +23,7 @@
 import { dirname } from 'node:path';
 import type { Site } from '../../service/port.ts';
 import { type Setup, setupFailure, unsuitable } from '../../service/setup.ts';
+import { toolOf } from './installed.ts';
 
 /** A block of a file system is a multiple of this. */
 const SMALLEST_BLOCK_BYTES = 1024;
@@ -30,13 +31,13 @@ const SMALLEST_BLOCK_BYTES = 1024;
 const LARGEST_WRITE_BYTES = 16 * 1024 * 1024;
 
 /**
- * Prints the verdict of `redis-check-aof` on the log $1, and works in the directory $2. Since Redis 7, the tool takes
+ * Prints the verdict of `redis-check-aof`, which is $3, on the log $1, and works in $2. Since Redis 7, the tool takes
  * any file for a manifest if one of its lines begins with "file", as a key may. So it gets a real manifest.
  * The tool also quotes from a snapshot, so only the last verdict is its own.
  */
 const CHECK = `mkdir -p "$2"; cd "$2"; ln -sfT "$1" log; echo 'file log seq 1 type b' > manifest
-if [[ $(redis-check-aof 2>&1) == *manifest* ]]; then input=manifest; else input=log; fi
-{ redis-check-aof $input | grep -aE '^(AOF analyzed:|RDB preamble .* not sane)' || true; } | tail -n1`;
+if [[ $("$3" 2>&1) == *manifest* ]]; then input=manifest; else input=log; fi
+{ "$3" $input | grep -aE '^(AOF analyzed:|RDB preamble .* not sane)' || true; } | tail -n1`;
 
 /** A command from shell text. Its arguments begin at `$1`. */
 const script = (text: string, ...argv: readonly (string | number)[]) => [
@@ -138,9 +139,11 @@ async function isStaleAt(log: string, offset: number, setup: Setup): Promise<boo
 }
 
 /** The length of the whole commands and transactions before the first damage. Null if the tool cannot tell. */
-async function readableBytes(log: string, { run }: Site, setup: Setup): Promise<number | null> {
+async function readableBytes(log: string, site: Site, setup: Setup): Promise<number | null> {
   if (!(await setup.succeeds('test', '-w', log))) throw setupFailure(`Redis may not write ${log}`);
-  const { stdout } = await setup.ask(...script(CHECK, log, `${run}/log-check`));
+  const { stdout } = await setup.ask(
+    ...script(CHECK, log, `${site.run}/log-check`, toolOf(site, 'check-aof')),
+  );
   const bytes = /ok_up_to=(\d+)/.exec(stdout)?.[1];
   return bytes === undefined ? null : Number(bytes);
 }

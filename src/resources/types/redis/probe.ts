@@ -7,6 +7,7 @@ import { OK, type Outcome } from '../../agent.ts';
 import { degraded, refuses, starting } from '../../programs/readiness.ts';
 import { as } from '../../service/port.ts';
 import { firstLine, probeOf } from '../../service/probe.ts';
+import { toolOf } from './installed.ts';
 
 const REPLICA = 'Redis is a replica, so its master can erase its keys; run REPLICAOF NO ONE';
 const SCRIPT = 'a script blocks Redis';
@@ -16,12 +17,13 @@ const SYNCING = { appendfsync: 'always', 'no-appendfsync-on-rewrite': 'no' };
 const MOST_DESCRIPTORS = 256;
 
 export const probe = probeOf({
-  async query({ directory, run }, call) {
-    const lines = await call(as('redis', 'grep', '^requirepass ', `${directory}/redis.conf`));
+  async query(site, call) {
+    const { directory, run, account } = site;
+    const lines = await call(as(account, 'grep', '^requirepass ', `${directory}/redis.conf`));
     const password = /requirepass +(["']?)(.*)\1$/.exec(lines.stdout)?.[2];
     const ask = (...command: readonly string[]) =>
       call(
-        as('redis', 'redis-cli', '-s', `${run}/socket`, ...command),
+        as(account, toolOf(site, 'cli'), '-s', `${run}/socket`, ...command),
         password ? { REDISCLI_AUTH: password } : {},
       );
     // A client's script can put any amount of any text into the section of the error statistics.

@@ -3,7 +3,9 @@
  * and overwrites it at the next stop. So it must never start without a current log.
  */
 
-import { compareVersions, versionOf } from '../../service/installation.ts';
+import { basename } from 'node:path';
+import { HoldfastError } from '../../../lib/error.ts';
+import { compareVersions } from '../../service/installation.ts';
 import { essentials, filesIn } from '../../service/places.ts';
 import type { Place, Service, Site } from '../../service/port.ts';
 import { randomPassword, type Setup } from '../../service/setup.ts';
@@ -16,6 +18,7 @@ import {
   settingsPlaces,
   tlsOnlyPort,
 } from './files.ts';
+import { identify, SERVERS, toolOf } from './installed.ts';
 import {
   checkOpenLog,
   describeLoss,
@@ -25,41 +28,26 @@ import {
 } from './log-off.ts';
 import { fillCopiedLog, repairLog } from './log-repair.ts';
 import { probe } from './probe.ts';
+import { ENFORCED, localAccess, overrides, usage } from './settings.ts';
 import { convertSnapshot, keepForeignSnapshot, reportKeptSnapshot } from './snapshot.ts';
 import { vet, vetSettings } from './vet.ts';
 
-/** Redis syncs each write before it answers, so an unfinished command at the end of its log was not acknowledged. */
-const DURABLE = [
-  '--appendonly',
-  'yes',
-  '--appendfsync',
-  'always',
-  '--no-appendfsync-on-rewrite',
-  'no',
-  '--aof-load-truncated',
-  'yes',
-];
-/** The settings of a distribution ask for the opposite. */
-const FOREGROUND = ['--daemonize', 'no', '--supervised', 'no'];
-/** Redis then prints to the application's log, where Holdfast finds the reason for a failed start. */
-const LOG_TO_OUTPUT = ['--logfile', ''];
-
 export const service: Service = {
-  user: 'redis',
-  accounts: ['redis'],
-  programs: async () => ['redis-server', 'redis-cli'],
-  installedVersions: async () => [await versionOf(['redis-server'], /v=(\d+\.\d+)/)],
-  readsOlderData: true,
+  needsRoot: false,
+  accounts: ['redis', 'valkey'],
+  programName: 'redis-server',
+  servers: async () => SERVERS,
+  tools: (server) => [basename(toolOf({ server: { path: server } }, 'cli'))],
+  identify,
+  canRead: (installed, written) => compareVersions(installed, written) >= 0,
 
-  application: ({ directory, run, ips }) => ({
+  application: ({ server, directory, run, ips }) => ({
     command: [
-      'redis-server',
+      server.path,
       `${directory}/redis.conf`,
       '--dir',
       directory,
-      ...DURABLE,
-      ...FOREGROUND,
-      ...LOG_TO_OUTPUT,
+      ...Object.entries(ENFORCED).flatMap(([name, value]) => [`--${name}`, value]),
       '--pidfile',
       `${run}/pid`,
       '--unixsocket',
@@ -72,7 +60,8 @@ export const service: Service = {
   }),
 
   pidFile: ({ run }) => `${run}/pid`,
-  byHand: { server: 'redis-server', lacksLock: true },
+  byHand: { servers: SERVERS, lacksLock: true },
+  localAccess,
 
   async controlFiles(site, setup) {
     const files = await filesOf(site, setup);
@@ -100,8 +89,13 @@ export const service: Service = {
     const files = await filesOf(site, setup);
     return {
       places: await placesOf(site, files, setup),
-      async prepareLaunch([version = ''], launch) {
-        await setup.asRoot.generate(overridesOf(site.run), overrides(site, files, version));
+      usage: async () => usage(files),
+      overrides: async () => overrides(site, files),
+      async prepareLaunch(launch) {
+        await refuseNewerLog(site, files, setup);
+        await setup.asRoot.generate(overridesOf(site.run), lastSettings(site, files));
+        // The user's socket is a link to Holdfast's, and `unixsocketperm` decides who may connect.
+        if (files.settings.get('unixsocket')) await setup.run('chmod', '711', site.run);
         await prepareAclFile(site, files, setup);
         await keepForeignSnapshot(site, files, setup);
         await repairLog(await currentLog(site, files, setup), site, setup);
@@ -122,11 +116,24 @@ export const service: Service = {
 /** It lies outside the directory that Redis's user owns, because root writes it. No name of a resource has a plus. */
 const overridesOf = (run: string) => `${run}+overrides.conf`;
 
-function overrides(site: Site, files: RedisFiles, version: string): string {
+const hasLogParts = ({ server }: Site) => compareVersions(server.version, '7.0') >= 0;
+
+/**
+ * Redis 7 converts the log before it loads any key, so even a start that has failed may have done that. An older Redis
+ * would not find the parts, and would start empty.
+ */
+async function refuseNewerLog(site: Site, files: RedisFiles, setup: Setup): Promise<void> {
+  if (hasLogParts(site) || (await existingLog(site, files, setup)) !== files.manifest) return;
+  throw new HoldfastError('SERVICE_VERSION_UNFIT', {
+    detail: `${files.logDirectory} needs version 7.0, but this node has ${site.server.version}`,
+  });
+}
+
+function lastSettings(site: Site, files: RedisFiles): string {
   const lines = [
     `port ${tlsOnlyPort(site, files) === null ? site.port : 0}`,
-    // Otherwise Redis ignores a stop while it cannot save a snapshot, as on a full disk. Its log has all writes.
-    ...(compareVersions(version, '7.0') >= 0 ? ['shutdown-on-sigterm force'] : []),
+    // Otherwise a stop waits for a replica that lags, and fails if it cannot save a snapshot. The log has all writes.
+    ...(hasLogParts(site) ? ['shutdown-on-sigterm force now'] : []),
   ];
   return `${lines.join('\n')}\n`;
 }
@@ -152,8 +159,8 @@ async function placesOf(site: Site, files: RedisFiles, setup: Setup): Promise<re
   ];
 }
 
-function prepareRun({ run }: Site, setup: Setup): Promise<void> {
-  return setup.asRoot.run('install', '-dm700', '-o', 'redis', run);
+function prepareRun({ run, account }: Site, setup: Setup): Promise<void> {
+  return setup.asRoot.run('install', '-dm700', '-o', account.name, run);
 }
 
 async function beginLog({ directory }: Site, files: RedisFiles, setup: Setup): Promise<void> {

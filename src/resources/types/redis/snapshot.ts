@@ -8,6 +8,7 @@
 import type { Site } from '../../service/port.ts';
 import { DRAFT, type Setup, unsuitable } from '../../service/setup.ts';
 import type { RedisFiles } from './files.ts';
+import { toolOf } from './installed.ts';
 
 const CONVERTED = '.converted';
 const NOT_LOADED = '.not-loaded';
@@ -19,8 +20,8 @@ const TOLERANCE_MS = 2_000;
 const LONGEST_SAVE_MS = 600_000;
 
 /** @throws HoldfastError SERVICE_DATA_UNSUITABLE if the snapshot is damaged, or from a newer Redis */
-export async function vetSnapshot(path: string, setup: Setup): Promise<void> {
-  const { status, stdout } = await setup.ask('redis-check-rdb', path);
+export async function vetSnapshot(path: string, site: Site, setup: Setup): Promise<void> {
+  const { status, stdout } = await setup.ask(toolOf(site, 'check-rdb'), path);
   const error = /RDB ERROR DETECTED.*\n(.*)/.exec(stdout)?.[1];
   // The tool also prints the scripts that clients have stored.
   if (status === 0 || error === undefined) return;

@@ -47,7 +47,7 @@ export async function vet(site: Site, setup: Setup, { mayBeEmpty }: Brought): Pr
     // Once the data have moved here, what remains in their old place is outdated.
     if (files.isLogEnabled && !entries.includes(MARKER))
       await refuseLeftBehind([manifest, singleLog], site, files, setup);
-    return await vetSnapshot(path, setup);
+    return await vetSnapshot(path, site, setup);
   }
   if (log !== null) return;
 

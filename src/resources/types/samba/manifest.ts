@@ -5,6 +5,7 @@ import { serviceManifest } from '../../service/manifest.ts';
 export const manifest = serviceManifest({
   summary: 'A Samba file server with the share "files".',
   holds: '`files`, `shares.conf` and the accounts',
+  program: 'smbd',
   port: 445,
   // Even with `sync always`, Samba syncs neither names nor a copy that a client asks the server to make.
   needsSyncMount: true,

@@ -5,21 +5,23 @@
  */
 import { OK } from '../../agent.ts';
 import { refuses } from '../../programs/readiness.ts';
-import { as } from '../../service/port.ts';
+import { toolOf } from '../../service/installation.ts';
+import { as, UNPRIVILEGED } from '../../service/port.ts';
 import { probeOf } from '../../service/probe.ts';
 
-const CLIENT = ['smbclient', '-s', '/dev/null', '-U', 'daemon', '--use-kerberos=off'];
+const OPTIONS = ['-s', '/dev/null', '-U', 'daemon', '--use-kerberos=off'];
 /** A server that demands a newer dialect answers with an error, which is enough. */
 const SMB_3_0_2 = 0x0302;
 
 export const probe = probeOf({
-  async query({ directory, ips, port }, call) {
+  async query({ directory, ips, port, server }, call) {
     // Only root can enter this directory.
     const login = await call(['head', `${directory}/private/monitor`]);
     const password = /^password = (.*)/m.exec(login.stdout)?.[1];
     if (password === undefined) return refuses(login.stderr || 'the monitor has no password');
+    const client = await toolOf(server.path, 'smbclient');
     const { status, stdout, stderr } = await call(
-      as('daemon', ...CLIENT, `//${ips[0]}/probe`, '-p', `${port}`, '-c', 'ls'),
+      as(UNPRIVILEGED, client, ...OPTIONS, `//${ips[0]}/probe`, '-p', `${port}`, '-c', 'ls'),
       { PASSWD: password },
     );
     // smbclient reports its own errors in the same form as the server's, so the greeting decides.

@@ -3,14 +3,16 @@
 import { requireSafeToCreate } from '../../service/created-paths.ts';
 import { idsIn, isRegularId } from '../../service/file-owners.ts';
 import { readProtectedSettings } from '../../service/includes.ts';
+import { firstInstalled, toolOf } from '../../service/installation.ts';
 import { essentials, requireSettings } from '../../service/places.ts';
 import type { FileOwners, Place, Service, Site } from '../../service/port.ts';
+import { overridden } from '../../service/remarks.ts';
 import { randomPassword, type Setup, unsuitable } from '../../service/setup.ts';
 import { createdIn, includesIn, placesIn } from './places.ts';
 import { probe } from './probe.ts';
 
-const SERVER = ['smbd', '--foreground', '--no-process-group', '--debug-stdout'];
-const DURABLE = ['--option=strict sync=yes', '--option=sync always=yes'];
+const FOREGROUND = ['--foreground', '--no-process-group', '--debug-stdout'];
+const DURABLE = { 'strict sync': 'yes', 'sync always': 'yes' };
 /**
  * As tests of find(1). A client can give its own directory to any of its groups. So there, a system group such as
  * docker does not count: each node's packages choose its number.
@@ -18,15 +20,23 @@ const DURABLE = ['--option=strict sync=yes', '--option=sync always=yes'];
 const SHARED_DIRECTORY = `-type d -perm /g=ws ( -uid 0 -o ${isRegularId('-gid')} )`;
 
 export const service: Service = {
-  user: null,
+  needsRoot: true,
   accounts: [],
-  programs: async () => ['smbd', 'smbclient', 'smbpasswd', 'pdbedit', 'testparm'],
+  programName: 'smbd',
+  servers: () => firstInstalled('smbd', '/usr/local/samba/sbin/smbd'),
+  tools: () => ['smbclient', 'smbpasswd', 'pdbedit', 'testparm'],
 
-  application: ({ run }) => ({
-    command: [...SERVER, ...DURABLE, '-s', `${run}/smb.conf`],
+  application: ({ server, run }) => ({
+    command: [
+      server.path,
+      ...FOREGROUND,
+      ...Object.entries(DURABLE).map(([name, value]) => `--option=${name}=${value}`),
+      '-s',
+      `${run}/smb.conf`,
+    ],
   }),
 
-  reload: () => 'SIGHUP',
+  reload: async () => 'SIGHUP',
 
   create: (draft, _site, setup) => setup.run('install', '-dm2770', '-g', 'users', `${draft}/files`),
 
@@ -52,8 +62,9 @@ export const service: Service = {
     for (const name of ['shares.conf', 'private', 'state']) {
       await requireSettings(`${directory}/${name}`, setup);
     }
-    await readProtectedSettings(`${directory}/shares.conf`, includesIn, setup);
-    const settings = await setup.output('testparm', '-s', '--skip-logic-checks', `${run}/smb.conf`);
+    const texts = await readProtectedSettings(`${directory}/shares.conf`, includesIn, setup);
+    const testparm = await toolOf(site.server.path, 'testparm');
+    const settings = await setup.output(testparm, '-s', '--skip-logic-checks', `${run}/smb.conf`);
     // testparm creates nothing, but pdbedit and the server do.
     await requireSafeToCreate(createdIn(settings), setup);
     const places = placesIn(settings);
@@ -66,15 +77,24 @@ export const service: Service = {
         await admitMonitor(site, setup);
       },
       fileOwners: (written) => fileOwners(site, setup, { settings, written }),
+      overrides: async () => overridden(DURABLE, (name) => globalValue(texts.join('\n'), name)),
     };
   },
 
   probe,
 };
 
+/** testparm prints no value that equals Samba's default. A share's own value is not overridden. */
+function globalValue(text: string, name: string): string | undefined {
+  const sections = text.split(/^(?=\s*\[)/m).filter((section) => /^\s*\[global\]/i.test(section));
+  return [...sections.join('').matchAll(new RegExp(`^\\s*${name}\\s*=\\s*(\\w+)`, 'gim'))].at(
+    -1,
+  )?.[1];
+}
+
 /** Samba's accounts, the forced ones, and the groups that share a directory at the top of a share. */
 async function fileOwners(
-  { run }: Site,
+  { run, server }: Site,
   setup: Setup,
   { settings, written }: { readonly settings: string; readonly written: readonly Place[] },
 ): Promise<FileOwners> {
@@ -84,7 +104,7 @@ async function fileOwners(
     // A directory server has the same accounts for all nodes, and may have thousands.
     /passdb backend = ldap/.test(settings)
       ? ''
-      : setup.output('pdbedit', '-L', '-s', `${run}/smb.conf`),
+      : setup.output(await toolOf(server.path, 'pdbedit'), '-L', '-s', `${run}/smb.conf`),
     idsIn(written, setup, { id: '%G', tests: SHARED_DIRECTORY }),
   ]);
   return {
@@ -94,13 +114,13 @@ async function fileOwners(
 }
 
 /** The monitor logs in as the system user daemon. */
-async function admitMonitor({ directory, run }: Site, setup: Setup): Promise<void> {
+async function admitMonitor({ directory, run, server }: Site, setup: Setup): Promise<void> {
   const login = `${directory}/private/monitor`;
   if (await setup.exists(login)) return;
   const password = randomPassword();
   await setup.feed(
     `${password}\n${password}\n`,
-    'smbpasswd',
+    await toolOf(server.path, 'smbpasswd'),
     '-c',
     `${run}/smb.conf`,
     '-sa',

@@ -127,6 +127,8 @@ export class SystemdAgent extends BaseAgent<typeof systemdSchema> {
     ];
   };
 
+  readonly checkPresent = this.verb(async (action) => usable(await this.#systemctl.state(action)));
+
   protected async onPreflight(action: UnitAction): Promise<Outcome> {
     const state = await this.#systemctl.state(action);
     const refusal = usable(state);

@@ -2,14 +2,22 @@
  * What the contract suite must know about a type of service.
  *
  * A script is text for `sh -e`, and runs as root. It gets `$ip`, the mount point `$disk`, the service's directory
- * `$data`, the directory of its sockets `$run`, and `$home`, a directory on the local disk.
+ * `$data`, its `$port`, the directory of its sockets `$run`, and `$home`, a directory on the local disk.
  */
 import type { Service } from '../../../../src/resources/service/port.ts';
+import type { Build } from '../../sandbox/builds.ts';
 import type { Needs } from '../../sandbox/packages.ts';
 
 export type ServiceFixture = {
   readonly service: Service;
+  /** Default: the name of the fixture. */
+  readonly type?: string;
   readonly needs: Needs;
+  readonly build?: Build;
+  /** More parameters of the resource. */
+  readonly parameters?: Readonly<Record<string, string>>;
+  /** The size of its disk, for truncate(1). */
+  readonly diskSize?: string;
   /** A directory that the program dictates. The disk is mounted on its parent. */
   readonly fixedDirectory?: string;
   /** Lets the client in, while the service runs on new data. */
@@ -26,6 +34,21 @@ export type ServiceFixture = {
   readonly essentials: readonly string[];
   /** Gives the running service a place for data below `$home`. */
   readonly localPlace: string;
+  /** Parties outside the group for which the program itself would wait at its stop. */
+  readonly outsiders: Readonly<Record<string, Outsider>>;
+  /** Creates the local file `$file`, and makes the next start use it. Missing: the type tracks no needs. */
+  readonly needFile?: string;
+  /** Adds a setting that Holdfast overrides. Missing: it overrides none. */
+  readonly override?: string;
+  /** Required for a type that has `Service.localAccess`. These scripts also get the directory `$sockets`. */
+  readonly localClients?: {
+    /** Makes the next start put a socket into that directory. */
+    readonly settings: string;
+    /** The name of that socket. */
+    readonly socket: string;
+    /** Prints all stored words through it. */
+    readonly read: string;
+  };
   /** Required for a type that has `Service.saving`. Each script acts on the running server. */
   readonly saving?: {
     readonly turnOff: string;
@@ -46,5 +69,20 @@ export type ServiceFixture = {
     readonly refusal?: { readonly code: string; readonly advice: string; readonly convert: string };
   };
 };
+
+export type Outsider = {
+  /** Runs before a restart of the service. */
+  readonly settings?: string;
+  /** Runs in the background. All its processes are stopped by a signal once `isReady` succeeds. */
+  readonly begin: string;
+  readonly isReady: string;
+};
+
+/** Writes a key and its certificate into `$file`. */
+export const NEW_CERTIFICATE =
+  'openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=test -keyout $file -out $file.crt; cat $file.crt >> $file';
+
+/** Succeeds when the server has sent a client more than that client has read. */
+export const HAS_BACKLOG = `ss -Htn src $ip:$port | awk '$3 > 10000' | grep .`;
 
 export const CURL = "curl -sSf --noproxy '*'";

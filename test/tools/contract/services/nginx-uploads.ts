@@ -42,10 +42,10 @@ export const nginxWithUploads: Service = {
     const inspection = await nginx.inspect(site, setup);
     return {
       ...inspection,
-      async prepareLaunch(versions) {
+      async prepareLaunch(launch) {
         await setup.giveTo('root:www-data', `${site.directory}/passwords`);
         await setup.giveTo('www-data:www-data', `${site.directory}/www/uploads`);
-        await inspection.prepareLaunch?.(versions, { followsLoss: false });
+        await inspection.prepareLaunch?.(launch);
       },
     };
   },

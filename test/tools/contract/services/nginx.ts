@@ -1,5 +1,5 @@
 import { NGINX } from '../../sandbox/needs.ts';
-import { CURL, type ServiceFixture } from './fixture.ts';
+import { CURL, HAS_BACKLOG, NEW_CERTIFICATE, type ServiceFixture } from './fixture.ts';
 import { nginxWithUploads } from './nginx-uploads.ts';
 
 const CLIENT_IP = '127.0.0.9';
@@ -14,6 +14,14 @@ export const nginx: ServiceFixture = {
   harden: `echo 'allow ${CLIENT_IP}; deny all;' >> $data/server.conf`,
   essentials: ['$data/www', '$data/server.conf'],
   localPlace: 'echo "location /more/ { root $home; dav_methods PUT; }" >> $data/server.conf',
+  outsiders: {
+    'a slow download': {
+      begin: `truncate -s 1G $data/www/large; exec ${CLIENT} --limit-rate 1K -o /dev/null http://$ip/large`,
+      isReady: HAS_BACKLOG,
+    },
+  },
+  needFile: `${NEW_CERTIFICATE}; echo "ssl_certificate $file; ssl_certificate_key $file;" >> $data/server.conf`,
+  override: 'touch $data/nginx.conf',
   existing: {
     // By default, nginx writes nothing itself.
     make: 'cp -a /var/www/html $data; mkdir $data/uploads; echo old > $data/uploads/old',

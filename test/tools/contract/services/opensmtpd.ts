@@ -1,6 +1,6 @@
 import { service } from '../../../../src/resources/types/opensmtpd/program.ts';
 import { MAIL_SERVER } from '../../sandbox/needs.ts';
-import { CURL, type ServiceFixture } from './fixture.ts';
+import { CURL, NEW_CERTIFICATE, type ServiceFixture } from './fixture.ts';
 
 const ENVELOPE = '--mail-from client@example.net --mail-rcpt nobody@localhost';
 const SEND = `printf 'Subject: %s\\r\\n\\r\\n' $word | ${CURL} ${ENVELOPE} -T - smtp://$ip/client.example`;
@@ -20,6 +20,13 @@ export const opensmtpd: ServiceFixture = {
     echo 'smtp max-message-size 1M' >> $data/rules.conf`,
   essentials: ['$data/rules.conf', '$disk/queue', '$disk/mail'],
   localPlace: `printf 'action "more" maildir "%s"\\n' $home >> $data/rules.conf`,
+  outsiders: {
+    'a client that sends nothing': {
+      begin: 'exec bash -c "exec 3<> /dev/tcp/$ip/$port; sleep 900"',
+      isReady: 'ss -Htn src $ip:$port | grep .',
+    },
+  },
+  needFile: `${NEW_CERTIFICATE}; printf 'pki mail cert "%s"\\npki mail key "%s"\\n' $file $file >> $data/rules.conf`,
   existing: {
     // The mail waits in the queue. Debian's aliases would send it to root.
     make: `mkdir $data; chmod 711 $disk

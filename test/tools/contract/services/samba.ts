@@ -1,6 +1,6 @@
 import { service } from '../../../../src/resources/types/samba/program.ts';
 import { SAMBA } from '../../sandbox/needs.ts';
-import type { ServiceFixture } from './fixture.ts';
+import { HAS_BACKLOG, type ServiceFixture } from './fixture.ts';
 
 /** The client is root, because a test must add no account to the machine. */
 export const SMB_CLIENT = 'smbclient //$ip/files -s /dev/null -U root%secret';
@@ -20,6 +20,15 @@ export const samba: ServiceFixture = {
     smbpasswd -c $run/smb.conf -d daemon`,
   essentials: ['$data/files', '$data/private', '$data/shares.conf'],
   localPlace: `printf '[more]\\npath = %s\\nread only = no\\n' $home >> $data/shares.conf`,
+  outsiders: {
+    'a slow download': {
+      settings: `mkdir $data/large; truncate -s 1G $data/large/file
+        printf '[large]\\npath = %s\\n' $data/large >> $data/shares.conf`,
+      begin: `${SMB_CLIENT.replace('/files', '/large')} -c 'get file -' | sleep 900`,
+      isReady: HAS_BACKLOG,
+    },
+  },
+  override: "printf '[global]\\nsync always = no\\n' >> $data/shares.conf",
   existing: {
     make: `private /etc/samba /var/lib/samba /var/cache/samba /var/log/samba
       mkdir -p $data/documents /run/samba

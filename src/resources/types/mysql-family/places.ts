@@ -1,50 +1,60 @@
-/** Where MariaDB keeps its data: in the places that its options name, behind links, and in remote tablespaces. */
+/** Where MariaDB or MySQL keeps its data: in the places of its options, behind links, and in remote tablespaces. */
 import { isAbsolute } from 'node:path';
-import { HoldfastError } from '../../../lib/error.ts';
 import { includedFrom } from '../../service/includes.ts';
 import { essentials, filesIn } from '../../service/places.ts';
 import type { Place, Site } from '../../service/port.ts';
 import type { Setup } from '../../service/setup.ts';
+import type { Dialect } from './dialect.ts';
+import type { Option } from './options.ts';
 
-/** The command line overrides `datadir`, and the names of the binary log and the relay log. */
-const PATH_OPTIONS = [
-  'innodb-data-home-dir',
-  'innodb-log-group-home-dir',
-  'innodb-undo-directory',
-  'aria-log-dir-path',
-  'log-tc',
-  'log-ddl-recovery',
-  'master-info-file',
-  'relay-log-info-file',
-  'rocksdb-datadir',
-  'rocksdb-wal-dir',
-];
 /** These are options themselves, and not the beginning of a longer name. */
-const WHOLE_OPTIONS = ['relay-log', 'file-key-management'];
+const WHOLE_OPTIONS = ['log-bin', 'relay-log', 'file-key-management'];
 /** Links to settings, certificates and logs do not prevent a start, wherever they lead. */
 const NO_DATA = /\.(cnf|d|pem|crt|key|sock|pid|log|err)$/;
 const SETTINGS = /\.(cnf|d)$/;
 /** Prints each include in these files or directories. */
 const FIND_INCLUDES = 'for path; do grep -sh "^\\s*!include" "$path" "$path"/*.cnf; done';
-/** MariaDB's own limit. */
+/** The server's own limit. */
 const DEEPEST_INCLUDE = 10;
 
-export async function places({ directory }: Site, setup: Setup): Promise<readonly Place[]> {
-  const [options, pointers, included] = await Promise.all([
-    optionsOf(`${directory}/my.cnf`, setup),
-    filesIn(directory, setup, '-type', 'l', '-o', '-name', '*.isl'),
+export async function places(
+  dialect: Dialect,
+  { directory }: Site,
+  setup: Setup,
+  options: readonly Option[],
+): Promise<readonly Place[]> {
+  const [pointers, included] = await Promise.all([
+    // The user's `socket` becomes a link into /run, under any name.
+    filesIn(
+      directory,
+      setup,
+      '-type',
+      'l',
+      '!',
+      '-lname',
+      '/run/holdfast.*/socket',
+      '-o',
+      '-name',
+      '*.isl',
+    ),
     includedFrom(`${directory}/my.cnf`, (paths) => includesIn(paths, setup), DEEPEST_INCLUDE),
   ]);
   // MariaDB also takes the beginning of an option's name, unless that is an option itself. The last value wins.
   const valueFor = (option: string) =>
     options.findLast(
-      ({ name }) => !WHOLE_OPTIONS.includes(name) && name.includes('-') && option.startsWith(name),
+      ({ name }) =>
+        name === option ||
+        (!WHOLE_OPTIONS.includes(name) && name.includes('-') && option.startsWith(name)),
     )?.value;
-  const configured = PATH_OPTIONS.flatMap((option): Place[] => {
-    const value = valueFor(option);
-    if (!value) return [];
-    return [{ path: within(directory, value), origin: `the option ${option}`, use: 'written' }];
-  });
+  const configured = dialect.pathOptions.flatMap((option) =>
+    (valueFor(option)?.match(/[^;]+/g) ?? []).map(
+      (path): Place => ({
+        path: within(directory, path),
+        origin: `the option ${option}`,
+        use: 'written',
+      }),
+    ),
+  );
   // InnoDB would create a missing first file again, and so lose all of its tables.
   const home = within(directory, valueFor('innodb-data-home-dir') ?? '');
   const system = (valueFor('innodb-data-file-path') ?? 'ibdata1').split(';').map(
@@ -60,14 +70,15 @@ export async function places({ directory }: Site, setup: Setup): Promise<readonl
   // Without these keys, encrypted tables are unreadable. It is normal that each node has its own TLS files.
   const keys = [
     valueFor('file-key-management-filename'),
+    valueFor('keyring-file-data'),
     /^FILE:(.+)/.exec(valueFor('file-key-management-filekey') ?? '')?.[1],
-  ].flatMap((key) => (key ? read(within(directory, key), 'a key of file-key-management') : []));
+  ].flatMap((key) => (key ? read(within(directory, key), 'a key of the encryption') : []));
   const linkedSettings = pointers
     .filter((name) => SETTINGS.test(name))
     .map((name) => read(`${directory}/${name}`));
   return [
     ...configured,
-    ...essentials(directory, 'mysql', ...links),
+    ...essentials(directory, ...dialect.essentials, ...links),
     ...system,
     ...remote,
     ...keys,
@@ -89,18 +100,6 @@ async function includesIn(paths: readonly string[], setup: Setup): Promise<reado
 /** Unlike `resolve`, this leaves `..` to the kernel, because the directory may be a link. */
 const within = (directory: string, path: string) =>
   isAbsolute(path) ? path : `${directory}/${path}`;
-
-/** Asks the server's own parser, which follows includes and knows its option groups. */
-async function optionsOf(file: string, setup: Setup) {
-  if (!(await setup.exists(file))) {
-    throw new HoldfastError('SERVICE_DATA_MISSING', { detail: `${file} is missing` });
-  }
-  const printed = await setup.output('mariadbd', `--defaults-file=${file}`, '--print-defaults');
-  return printed.split(/\s--/).flatMap((option) => {
-    const [, name, value = ''] = /^(?:loose[-_])?([\w-]+)=(.*)$/.exec(option) ?? [];
-    return name === undefined ? [] : [{ name: name.replaceAll('_', '-').toLowerCase(), value }];
-  });
-}
 
 /** `CREATE TABLE … DATA DIRECTORY` leaves a file that holds the path of the table. */
 async function remoteTablespaces(directory: string, setup: Setup): Promise<readonly Place[]> {

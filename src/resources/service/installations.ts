@@ -1,0 +1,68 @@
+/** Remembers what this node has for the services of one type, so that their regular checks start no program. */
+import type { DataRecord, Need } from '../../cluster/service-data.ts';
+import type { Clock } from '../../lib/clock.ts';
+import type { Millis } from '../../lib/ids.ts';
+import { getOrInsert } from '../../lib/map.ts';
+import { OK, type Outcome } from '../agent.ts';
+import {
+  choose,
+  type Installation,
+  type Named,
+  NOTHING_INSTALLED,
+  readInstallation,
+} from './installation.ts';
+import { judgeStandby, missingHere } from './needs.ts';
+import { as, type Service, type Site } from './port.ts';
+import { Recent } from './recent.ts';
+import { Setup } from './setup.ts';
+
+/** A path may lie on a network file system that hangs. */
+const NEEDS_TIMEOUT_MS: Millis = 30_000;
+
+export class Installations {
+  readonly #service: Service;
+  readonly #clock: Clock;
+  /** By the parameters `program` and `user`. */
+  readonly #installations = new Map<string, Recent<Installation>>();
+  /** By `Site.run`. `question` has all that the answer depends on, apart from the machine. */
+  readonly #lacks = new Map<
+    string,
+    { readonly question: string; readonly answer: Recent<Outcome> }
+  >();
+
+  constructor(service: Service, clock: Clock) {
+    this.#service = service;
+    this.#clock = clock;
+  }
+
+  of({ program, user }: Named): Recent<Installation> {
+    const read = () => readInstallation(this.#service, { program, user });
+    return getOrInsert(
+      this.#installations,
+      `${program} ${user}`,
+      () => new Recent(read, this.#clock),
+    );
+  }
+
+  /** As `choose` of `installation.ts`, from the last reading. */
+  choose(named: Named, record: DataRecord | null) {
+    return choose(this.#service, named, this.of(named).known ?? NOTHING_INSTALLED, record);
+  }
+
+  /** Looks now, with the rights of the service's user. */
+  async missing(site: Site, needs: readonly Need[]): Promise<readonly Need[]> {
+    const prefix = this.#service.needsRoot ? [] : as(site.account);
+    const setup = new Setup(null, AbortSignal.timeout(NEEDS_TIMEOUT_MS), prefix);
+    return await missingHere({ service: this.#service, site, setup }, needs);
+  }
+
+  /** As `judgeStandby`, from a recent look. A node that cannot tell counts as having all. */
+  async judgeNeeds(site: Site, needs: readonly Need[]): Promise<Outcome> {
+    if (needs.length === 0) return OK;
+    const question = JSON.stringify([site.server, site.account, needs]);
+    const read = async () => judgeStandby(await this.missing(site, needs));
+    if (this.#lacks.get(site.run)?.question !== question)
+      this.#lacks.set(site.run, { question, answer: new Recent(read, this.#clock) });
+    return (await this.#lacks.get(site.run)?.answer.get()) ?? OK;
+  }
+}

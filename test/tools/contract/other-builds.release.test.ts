@@ -1,0 +1,21 @@
+/** The contract of the services, held against the builds that Debian 12 lacks. */
+import { expect, it } from 'vitest';
+import { requireKernel } from '../../linux/support/kernel.ts';
+import { stoppedService } from '../../resources/support/service-run.ts';
+import { provideBuild } from '../sandbox/builds.ts';
+import { serviceContract } from './service.ts';
+import { OTHER_BUILDS } from './services/index.ts';
+
+await requireKernel('XFS');
+
+for (const [name, fixture] of Object.entries(OTHER_BUILDS)) serviceContract(name, fixture);
+
+it('Redis 6 does not start empty on a log that a failed start of Redis 7 has converted', async () => {
+  const { act, definition, records } = await stoppedService('redis');
+  records.change('redis', { version: '6.0' });
+  const program = `${provideBuild('redis-6')}/bin/redis-server`;
+  expect(await act('start', { parameters: { ...definition.parameters, program } })).toMatchObject({
+    code: 'SERVICE_VERSION_UNFIT',
+    detail: expect.stringContaining('appendonlydir needs version 7.0'),
+  });
+});
