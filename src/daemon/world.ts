@@ -147,7 +147,7 @@ export type World = {
   readonly rollback?: RollbackPorts;
   readonly agents: ReadonlyMap<string, ResourceAgent>;
   /** Missing: the machines of this world do not differ. */
-  readonly prerequisites?: Pick<Prerequisites, 'ofStandby'>;
+  readonly prerequisites?: Pick<Prerequisites, 'ofStandby' | 'ofCommands'>;
   /** Answers an operator's question about this machine. Missing: each question fails. */
   readonly inspect?: (question: Question) => Promise<Reply>;
   readonly guardian: Guardian;

@@ -1,5 +1,6 @@
 /** Questions about one machine, and their replies. They come from an operator, or from the other node of a mirror. */
 import { z } from 'zod';
+import { groupDefinitionSchema } from '../cluster/definition.ts';
 import { generationSchema } from '../cluster/mirror-generation.ts';
 import { counter, id, list, text } from '../lib/schema.ts';
 import { labelSchema } from '../mirror/label.ts';
@@ -31,7 +32,13 @@ export const questionSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('output'), group: id, resource: id, cursor: cursorSchema }),
   z.object({ kind: z.literal('rescan'), group: id }),
   z.object({ kind: z.literal('grow'), group: id, ...growFields }),
-  z.object({ kind: z.literal('next-start'), group: id, resources: list(id) }),
+  /** `resources` are running services. `wanted` asks for `lack`, and release 0.2.0 ignores it. */
+  z.object({
+    kind: z.literal('next-start'),
+    group: id,
+    resources: list(id),
+    wanted: z.object({ definition: groupDefinitionSchema, resources: list(id) }).optional(),
+  }),
   /** Asks for the export of a leg on this interconnect. The secret is valid for one connection. */
   z.object({
     kind: z.literal('mirror-export'),
@@ -112,7 +119,7 @@ export const replySchema = z.discriminatedUnion('kind', [
       .nullable(),
     problem,
   }),
-  z.object({ kind: z.literal('next-start'), refusal: text.nullable() }),
+  z.object({ kind: z.literal('next-start'), refusal: text.nullable(), lack: text.optional() }),
   z.object({ kind: z.literal('failed'), detail: text }),
 ]);
 export type Reply = z.infer<typeof replySchema>;

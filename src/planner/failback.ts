@@ -39,7 +39,7 @@ export function goElsewhere(input: PlannerInput, group: GroupState, owner: NodeI
 /** A new definition has excluded the owner. It serves on until another node can take the group. */
 function leaveExcluded(input: PlannerInput, group: GroupState, owner: NodeId): Decision {
   if (allowsNode(policyOf(group.definition), owner)) return nothing;
-  const all = candidatesFor(input, group);
+  const all = candidatesFor(input, group, { isPlanned: true });
   const [best] = all;
   if (best?.eligible) return release(group, best.node, 'move', `the exclusion of ${owner}`);
   return waiting('NODE_NOT_ALLOWED', `still runs on ${owner}: ${explain(all)}`);
@@ -49,7 +49,7 @@ function leaveExcluded(input: PlannerInput, group: GroupState, owner: NodeId): D
 function leaveTwin(input: PlannerInput, group: GroupState, owner: NodeId): Decision {
   const clash = clashFor(input.state, group, owner);
   if (clash === null) return nothing;
-  const [best] = candidatesFor(input, group);
+  const [best] = candidatesFor(input, group, { isPlanned: true });
   return best?.eligible
     ? release(group, best.node, 'move', `the cluster, since ${clash}`)
     : nothing;
@@ -60,7 +60,7 @@ function follow(input: PlannerInput, group: GroupState, owner: NodeId): Decision
     const needed = groupOf(input.state, name);
     const at = needed === null ? null : whereabouts(needed);
     if (at === null || at === owner) continue;
-    const [best, ...others] = candidatesFor(input, group);
+    const [best, ...others] = candidatesFor(input, group, { isPlanned: true });
     if (best?.eligible) return release(group, best.node, 'move', `to be with ${name}`);
     const why = `runs on ${owner} and not with ${name}`;
     return waiting('NOT_WITH_GROUP', `${why}: ${explain(best ? [best, ...others] : [])}`);
@@ -81,7 +81,7 @@ function keepApart(input: PlannerInput, group: GroupState, owner: NodeId): Decis
   );
   if (rival === undefined) return nothing;
   const { group: other } = rival.definition;
-  const all = candidatesFor(input, group);
+  const all = candidatesFor(input, group, { isPlanned: true });
   const [best] = all;
   if (best?.eligible) return release(group, best.node, 'move', `to be apart from ${other}`);
   return waiting('APART_FROM_GROUP', `runs together with ${other} on ${owner}: ${explain(all)}`);

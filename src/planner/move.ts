@@ -39,7 +39,14 @@ export function canMove(
   }
   const unsafe = whyRestartIsUnsafe(state, known);
   if (unsafe !== null) return failure({ code: 'RESTART_UNSAFE', detail: unsafe });
-  const candidates = ranking({ state, view, group: known, maxPreflightAgeMs, first: to });
+  const candidates = ranking({
+    state,
+    view,
+    group: known,
+    maxPreflightAgeMs,
+    first: to,
+    isPlanned: true,
+  });
   const others = candidates.filter(({ node }) => node !== known.owner);
   const asked = to === null ? others : others.filter(({ node }) => node === to);
   const [best] = asked;

@@ -49,6 +49,8 @@ export type PlacementQuestion = {
   readonly first?: NodeId | null;
   /** Comes after all others that have not failed more often. */
   readonly last?: NodeId | null;
+  /** The group still serves, so a node that could serve only a part of its data is no choice. */
+  readonly isPlanned?: boolean;
 };
 
 export const QUARANTINE = { losses: 3, windowMs: 600_000 } as const;
@@ -62,7 +64,7 @@ export function isQuarantined(state: ClusterState, node: NodeId): boolean {
 export function candidatesFor(
   input: PlannerInput,
   group: GroupState,
-  wishes: Pick<PlacementQuestion, 'first' | 'last'> = {},
+  wishes: Pick<PlacementQuestion, 'first' | 'last' | 'isPlanned'> = {},
 ): readonly Candidate[] {
   const { state, view } = input;
   return ranking({ state, view, group, maxPreflightAgeMs: maxPreflightAgeMs(input), ...wishes });
@@ -142,6 +144,11 @@ function judge(question: PlacementQuestion, member: MemberState): Candidate {
   if (lasting !== null) return no('GIVEN_UP', `failed with ${lasting.code}`);
   const last = faults.at(-1);
   const warning = warningAbout(question.view, group, node);
+  if (question.isPlanned && group.phase === 'serving' && lacksNeed(question.view, group, node))
+    return no(
+      'SERVICE_NEED_MISSING',
+      `lacks ${preflightFor(seen, group.definition.group)?.detail ?? 'what the data need'}`,
+    );
   const buts = [
     ...(warning === null ? [] : [`warns of ${warning}`]),
     ...(last === undefined ? [] : [`failed ${times(failures)} with ${last.code}`]),
@@ -149,6 +156,13 @@ function judge(question: PlacementQuestion, member: MemberState): Candidate {
   ];
   const why = buts.length === 0 ? 'eligible' : `eligible, but ${buts.join(', and ')}`;
   return { ...known, eligible: true, code: null, why };
+}
+
+/** The node lacks a locale, a library or a file with which the owner serves the data. */
+function lacksNeed(view: View, group: GroupState, node: NodeId): boolean {
+  return (
+    preflightFor(nodeView(view, node), group.definition.group)?.code === 'SERVICE_NEED_MISSING'
+  );
 }
 
 /**
@@ -207,6 +221,7 @@ function rankOf(
     candidate.eligible ? 0 : 1,
     candidate.node === question.first ? 0 : 1,
     candidate.quarantined ? 1 : 0,
+    isSecondChoice(question, candidate.node) ? 1 : 0,
     candidate.failures,
     followersLeftBehind(question, candidate.node),
     candidate.node === question.last ? 1 : 0,
@@ -215,11 +230,24 @@ function rankOf(
   ];
 }
 
+/**
+ * A node that lacks a need of the data comes after all others, but only until those have failed since the last start.
+ * Otherwise it would never get its turn.
+ */
+function isSecondChoice({ view, group }: PlacementQuestion, node: NodeId): boolean {
+  if (lacksNeed(view, group, node)) return true;
+  const hasFailed = group.failures.some(
+    (failure) => failure.node === node && failure.epoch >= group.servedEpoch,
+  );
+  return hasFailed && Object.keys(view.nodes).some((other) => lacksNeed(view, group, other));
+}
+
 /** Groups that must be beside this one, and could not be there. */
 function followersLeftBehind({ state, view, group }: PlacementQuestion, node: NodeId): number {
   const seen = nodeView(view, node);
-  return followersOf(state, group.definition.group).filter(({ definition, owner }) => {
-    return owner !== node && preflightFor(seen, definition.group)?.eligible !== true;
+  return followersOf(state, group.definition.group).filter((follower) => {
+    const isEligible = preflightFor(seen, follower.definition.group)?.eligible === true;
+    return follower.owner !== node && (!isEligible || lacksNeed(view, follower, node));
   }).length;
 }
 

@@ -194,7 +194,7 @@ function wantedElsewhere(input: PlannerInput, group: GroupState, owner: NodeId):
   const barring = barringVolume(input.state, group, owner);
   if (member?.mode !== 'standby' && !leaves && barring === undefined)
     return goElsewhere(input, group, owner);
-  const candidates = candidatesFor(input, group, { last: owner });
+  const candidates = candidatesFor(input, group, { last: owner, isPlanned: true });
   const best = candidates[0];
   if (best === undefined || !best.eligible) return noNode(group, candidates);
   if (barring !== undefined)

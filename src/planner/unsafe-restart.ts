@@ -1,25 +1,68 @@
 /**
- * Keeps a group where it is while its owner knows that it would not start again. A service may run on with a tablespace
- * on a local disk, or with a syntax error in its settings. A move would stop it, and every node would refuse the start.
+ * Answers the question that every planned stop asks: would the group start again? A service may run on with a
+ * tablespace on a local disk, or with a syntax error in its settings. A group may run on while one that it starts after
+ * is stopped.
  *
- * The finding is committed state, so it outlives a restart of the daemon, a lapse of the lease and a change of the
- * leader. It holds back a move, a standby of the node, a reboot and a failback alike. It never holds back a failover,
- * because an owner that is lost or stalled serves no client.
+ * The answer comes from committed state, so it outlives a restart of the daemon, a lapse of the lease and a change of
+ * the leader. It holds back a new definition, a move, a restart, a standby of the node, a reboot and a failback alike.
+ * It never holds back a failover, because an owner that is lost or stalled serves no client.
  */
 import { failureText } from '../cluster/apply-edits.ts';
 import { unsafeRestartIn } from '../cluster/data-past.ts';
 import { fatalFailureOf } from '../cluster/level-2-edits.ts';
+import { policyOf } from '../cluster/policy.ts';
+import { groupOf, modeOf } from '../cluster/queries.ts';
 import type { ClusterState, GroupState } from '../cluster/state.ts';
+import type { GroupId } from '../lib/ids.ts';
 import { followersOf } from './neighbours.ts';
 
+/** How a stop differs from that of the whole group for a start with the same definition. */
+export type StopPlan = {
+  /** The command may be the remedy for these faults of the group, or does not meet them. */
+  readonly except?: readonly Fault[];
+  /** The groups that it will start after. Default: those of its present definition. */
+  readonly after?: readonly GroupId[];
+};
+
+export type Fault = 'data' | 'edit' | 'order';
+
 /** Why the group must not stop, or null. Groups that run `with` it count too, since they would have to follow. */
-export function whyRestartIsUnsafe(state: ClusterState, group: GroupState): string | null {
-  return firstAmongTied(state, group, (member) => faultOfData(member) ?? faultOfEdit(member));
+export function whyRestartIsUnsafe(
+  state: ClusterState,
+  group: GroupState,
+  { except = [], after }: StopPlan = {},
+): string | null {
+  return firstAmongTied(state, group, (member) => {
+    const needed = (member === group && after) || policyOf(member.definition).after;
+    return (
+      (except.includes('data') ? null : faultOfData(member)) ??
+      (except.includes('edit') ? null : faultOfEdit(member)) ??
+      (except.includes('order') ? null : faultOfOrder(state, member, needed))
+    );
+  });
 }
 
-/** For a command that may be the remedy for a failed edit: a new definition, or the restart of one resource. */
-export function whyDataForbidRestart(state: ClusterState, group: GroupState): string | null {
-  return firstAmongTied(state, group, faultOfData);
+function faultOfOrder(
+  state: ClusterState,
+  group: GroupState,
+  after: readonly GroupId[],
+): string | null {
+  for (const name of after) {
+    const hindrance = whyNotComing(state, groupOf(state, name));
+    if (hindrance !== null)
+      return `${group.definition.group} starts after ${name}, which ${hindrance}`;
+  }
+  return null;
+}
+
+/** Null: the group is served, or on its way. A group that follows it must not wait for the end of that move. */
+function whyNotComing(state: ClusterState, needed: GroupState | null): string | null {
+  if (needed === null) return 'is not defined';
+  if (modeOf(state, needed) === 'standby') return 'is stopped';
+  if (needed.upTo !== undefined) return 'is in maintenance';
+  if (needed.phase === 'serving') return null;
+  const hasFailed = needed.failures.some(({ epoch }) => epoch > needed.servedEpoch);
+  return hasFailed || (needed.owner ?? needed.releaseTo) === null ? 'is not served' : null;
 }
 
 function faultOfData(group: GroupState): string | null {

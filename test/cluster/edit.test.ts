@@ -12,7 +12,7 @@ import { newcomersOf } from '../../src/cluster/level-2-edits.ts';
 import type { ClusterState } from '../../src/cluster/state.ts';
 import { changesFor } from '../../src/cluster/wanted.ts';
 import { assertDefined } from '../../src/lib/assert.ts';
-import { whyDataForbidRestart, whyRestartIsUnsafe } from '../../src/planner/unsafe-restart.ts';
+import { whyRestartIsUnsafe } from '../../src/planner/unsafe-restart.ts';
 import { MANIFESTS } from '../../src/resources/manifests.ts';
 import { resource } from '../resources/run/a-run.ts';
 import { applyAll, assign, founded } from './a-cluster.ts';
@@ -157,7 +157,7 @@ describe('a group that serves at level 2', () => {
       const state = applyAll(serving, changeTo(serving, after).command, report);
       const group = assertDefined(state.groups['shop'], 'the group');
       expect(whyRestartIsUnsafe(state, group)?.includes('--rollback shop') ?? false).toBe(isFatal);
-      expect(whyDataForbidRestart(state, group)).toBeNull();
+      expect(whyRestartIsUnsafe(state, group, { except: ['edit'] })).toBeNull();
       if (isFatal) expect(newcomersOf(group)).not.toContain(name);
     },
   );

@@ -1,9 +1,11 @@
 /** A group whose owner has found that it would not start again stays, unless that owner serves nobody. */
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import type { Command } from '../../src/cluster/command.ts';
-import { BASE_LEVEL } from '../../src/cluster/level.ts';
+import { PROGRAM_LEVEL } from '../../src/cluster/level.ts';
 import { policyOf } from '../../src/cluster/policy.ts';
 import type { ClusterState } from '../../src/cluster/state.ts';
+import { assertDefined } from '../../src/lib/assert.ts';
+import { canRestart } from '../../src/planner/group-verbs.ts';
 import { canMove } from '../../src/planner/planner.ts';
 import { applyAll, assign, definition, founded, mode, resource } from '../cluster/a-cluster.ts';
 import { alive, dead, Leader, runs, type Seen } from './a-plan.ts';
@@ -11,7 +13,12 @@ import { alive, dead, Leader, runs, type Seen } from './a-plan.ts';
 const record = { identity: 'ours', version: '', accounts: [] };
 
 /** Defines a group with a service, and lets n1 serve it in the next epoch. */
-function withService(state: ClusterState, group: string, companions: string[] = []): ClusterState {
+function withService(
+  state: ClusterState,
+  group: string,
+  companions: string[] = [],
+  after: string[] = [],
+): ClusterState {
   const plain = definition(group);
   const resources = [resource('db', 'redis')];
   const guard = { group, expectedEpoch: state.lastEpoch + 1, node: 'n1' };
@@ -19,7 +26,7 @@ function withService(state: ClusterState, group: string, companions: string[] = 
     state,
     {
       kind: 'define-group',
-      definition: { ...plain, resources, policy: { ...policyOf(plain), with: companions } },
+      definition: { ...plain, resources, policy: { ...policyOf(plain), with: companions, after } },
       expectedRevision: state.groups[group]?.revision ?? 0,
       by: 'op',
     },
@@ -33,7 +40,7 @@ function judged(unsafe: string | null, group = 'web', expectedEpoch = 1): Comman
   return { kind: 'judge-restart', group, expectedEpoch, resource: 'db', unsafe };
 }
 
-const safe = withService(applyAll(founded, { kind: 'set-level', level: BASE_LEVEL }), 'web');
+const safe = withService(applyAll(founded, { kind: 'set-level', level: PROGRAM_LEVEL }), 'web');
 const unsafe = applyAll(safe, judged('a local tablespace'));
 
 function leader(state: ClusterState, owner: Seen = alive(runs(1))): Leader {
@@ -92,4 +99,86 @@ it('it holds back the groups that it runs with, also through others', () => {
   expect(move(applyAll(chain, judged('a typo', 'last', 3)))).toMatch(
     /^RESTART_UNSAFE: db of last /,
   );
+});
+
+describe('a group that starts after another', () => {
+  const level = applyAll(founded, { kind: 'set-level', level: PROGRAM_LEVEL });
+  const both = withService(withService(level, 'base'), 'web', [], ['base']);
+  const stopped = applyAll(both, mode({ kind: 'group', group: 'base' }, 'standby'));
+  const refusal = 'web starts after base, which is stopped';
+
+  it('neither moves nor restarts while that one is stopped', () => {
+    expect(move(both)).toBe('yes');
+    expect(move(stopped)).toBe(`RESTART_UNSAFE: ${refusal}`);
+    expect(canRestart(stopped, 'web')).toMatchObject({ error: { detail: refusal } });
+  });
+
+  it('stays on a node in standby meanwhile', () => {
+    const standby = applyAll(stopped, mode({ kind: 'node', node: 'n1' }, 'standby'));
+    expect(leader(standby, alive(runs(2))).plan()).toContain('web waits: RESTART_UNSAFE');
+  });
+
+  it('may follow while that one moves, but not once its start has failed', () => {
+    const moving = applyAll(both, assign('base', 1, 'n2'));
+    expect(move(moving)).toBe('yes');
+    const failure = {
+      group: 'base',
+      expectedEpoch: 3,
+      node: 'n2',
+      code: 'APPLICATION_EXITED',
+      detail: '',
+    };
+    const failing = applyAll(
+      moving,
+      { kind: 'takeover-failed', ...failure },
+      assign('base', 3, 'n3'),
+    );
+    expect(move(failing)).toContain('which is not served');
+  });
+});
+
+describe('a standby that lacks a need of the data', () => {
+  const lack = { code: 'SERVICE_NEED_MISSING', detail: 'locale de_DE', ageMs: 100 };
+  const lacking = alive({ preflight: [{ group: 'web', eligible: true, ...lack }] });
+  const standby = (state: ClusterState) =>
+    applyAll(state, mode({ kind: 'node', node: 'n1' }, 'standby'));
+  const plan = (state: ClusterState, n1: Seen, n3: Seen) =>
+    new Leader(state, { n1, n2: lacking, n3 });
+  const lost = dead(5_000, { proofOfDeath: true });
+
+  it('gets a failover only if no better node is left', () => {
+    expect(plan(safe, lost, alive({ eligible: ['web'] })).command()).toMatchObject({ node: 'n3' });
+    expect(plan(safe, lost, lacking).command()).toMatchObject({ kind: 'assign', node: 'n2' });
+  });
+
+  it('comes after a node with another warning or an old failure, but not after one that fails now', () => {
+    const warned = alive({
+      preflight: [{ group: 'web', eligible: true, code: 'PORT_IN_USE', ageMs: 100 }],
+    });
+    expect(plan(safe, lost, warned).command()).toMatchObject({ node: 'n3' });
+    const withFailure = (epoch: number): ClusterState => {
+      const web = assertDefined(safe.groups['web'], 'web');
+      const failures = [{ node: 'n3', epoch, code: 'APPLICATION_EXITED', detail: '' }];
+      return { ...safe, groups: { web: { ...web, failures } } };
+    };
+    const healthy = alive({ eligible: ['web'] });
+    expect(plan(withFailure(0), lost, healthy).command()).toMatchObject({ node: 'n3' });
+    expect(plan(withFailure(1), lost, healthy).command()).toMatchObject({ node: 'n2' });
+  });
+
+  it('gets no planned move', () => {
+    expect(plan(standby(safe), alive(runs(1)), lacking).plan()).toEqual([
+      'web waits: NO_ELIGIBLE_NODE',
+    ]);
+  });
+
+  it('is passed for the sake of a group that runs with this one', () => {
+    const tied = withService(safe, 'db', ['web']);
+    const preflight = [
+      { group: 'web', eligible: true, code: null, ageMs: 100 },
+      { group: 'db', eligible: true, ...lack },
+    ];
+    const nodes = { n1: lost, n2: alive({ preflight }), n3: alive({ eligible: ['web', 'db'] }) };
+    expect(new Leader(tied, nodes).plan().join()).not.toContain('n2');
+  });
 });

@@ -63,7 +63,10 @@ export class PreflightProbe {
         ({ isCertain, resource }) => isCertain && !others.some(({ name }) => name === resource),
       );
     const code = bar === undefined ? null : (bar.code ?? 'NODE_NOT_ELIGIBLE');
-    const doubt = lacks[0] ?? [...outcomes, ...warnings].find((outcome) => outcome.code !== null);
+    // The planner keeps planned moves away from a node with this warning, so no guess may hide it.
+    const need = outcomes.find((outcome) => outcome.code === 'SERVICE_NEED_MISSING');
+    const doubt =
+      need ?? lacks[0] ?? [...outcomes, ...warnings].find((outcome) => outcome.code !== null);
     const warning = code === null ? doubt?.code : undefined;
     const detail = (bar ?? doubt)?.missing?.replace(/[^ -~]/g, '?').slice(-MOST_NAME_BYTES);
     const initiators = this.#context(group)

@@ -9,6 +9,7 @@ import { dependentsOf } from '../../cluster/apply-edits.ts';
 import { checkCommand } from '../../cluster/codec.ts';
 import type { Command } from '../../cluster/command.ts';
 import { servicesOf } from '../../cluster/data-past.ts';
+import { namesOf } from '../../cluster/dependencies.ts';
 import { formerDefinitions } from '../../cluster/edit.ts';
 import { isTooNew } from '../../cluster/level.ts';
 import { hasRedundantMirror } from '../../cluster/mirror.ts';
@@ -55,6 +56,7 @@ import type {
 import type { Metrics } from '../metrics/metrics.ts';
 import { changeInterconnect } from './interconnect-change.ts';
 import { checkInterconnects, MirrorCommands } from './mirror-commands.ts';
+import { checkBeforeDrain, isHeard, type NextStart, whyNoNextStart } from './next-start.ts';
 import { eventsOf } from './observe.ts';
 import { clusterStatus, groupsThatAreDown } from './status.ts';
 import { refuseResourceRestart, refuseUnsafeChanges } from './unsafe-changes.ts';
@@ -145,8 +147,10 @@ export class OperatorView implements Daemon {
 
   readonly move: Daemon['move'] = async ({ group, to, locationPreferenceMs }, by) => {
     const { driver, world } = this.#runtime;
-    const state = this.#state;
     const about = { group, to: to ?? 'any' };
+    const known = groupOf(this.#state, group);
+    if (known !== null) await this.#requireNextStart(known, 'RESTART_UNSAFE');
+    const state = this.#state;
     const view = driver.detection.view(world.clock.now(), withTiedGroups(state, group));
     const question = { state, view, maxPreflightAgeMs: maxPreflightAgeMs(driver.config) };
     const may = canMove(question, group, to);
@@ -189,9 +193,9 @@ export class OperatorView implements Daemon {
   readonly restartGroup: Daemon['restartGroup'] = async (group, by) => {
     const may = canRestart(await this.#currentState(), group);
     if (!may.ok) throw refusal(may.error, { group });
-    const detail = await this.#whyNoNextStart(may.value, () => true);
-    if (detail !== null) throw new HoldfastError('RESTART_UNSAFE', { group, detail });
-    const { epoch } = may.value;
+    const { epoch, definition } = may.value;
+    const wanted = { definition, resources: namesOf(definition.resources), on: 'any' } as const;
+    await this.#requireNextStart(may.value, 'RESTART_UNSAFE', { wanted });
     const guard = { group, expectedEpoch: epoch };
     await this.#order({ kind: 'release', ...guard, to: null, reason: 'restart', by }, { group });
     return this.#answer({ epoch });
@@ -212,9 +216,12 @@ export class OperatorView implements Daemon {
     const known = groupOf(state, group);
     if (known !== null) {
       const affected = verb === 'restart' ? dependentsOf(known, resource) : [resource];
-      const detail = await this.#whyNoNextStart(known, (name) => affected.includes(name));
-      const code = verb === 'restart' ? 'RESTART_UNSAFE' : 'RELOAD_FAILED';
-      if (detail !== null) throw new HoldfastError(code, { group, detail });
+      const { definition } = known;
+      const services = namesOf(servicesOf(definition)).filter((name) => affected.includes(name));
+      const wanted = { definition, resources: affected, on: 'owner' } as const;
+      if (verb === 'restart')
+        await this.#requireNextStart(known, 'RESTART_UNSAFE', { services, wanted });
+      else await this.#requireNextStart(known, 'RELOAD_FAILED', { services });
     }
     await this.#order({ kind: 'order-resource', ...request, by }, { group });
     const { epoch = 0, orders } = groupOf(this.#state, group) ?? {};
@@ -231,6 +238,8 @@ export class OperatorView implements Daemon {
         return await this.#order({ kind: 'set-up-to', group, resource, by });
       throw new HoldfastError('BAD_REQUEST', { detail: '`upTo` needs the mode `maintenance`' });
     }
+    if (subject.kind === 'node' && mode === 'standby')
+      await checkBeforeDrain(this.#runtime, subject.node);
     if (subject.kind !== 'volume')
       return await this.#order({ kind: 'set-mode', subject, mode, by });
     if (mode === 'maintenance') {
@@ -281,8 +290,16 @@ export class OperatorView implements Daemon {
     return this.#answer({ leases: nodes, groups });
   };
 
-  readonly reboot: Daemon['reboot'] = (node, by) =>
-    this.#order({ kind: 'reboot', node, step: 'queued', bootId: '', detail: `by ${by}` });
+  readonly reboot: Daemon['reboot'] = async (node, by) => {
+    await checkBeforeDrain(this.#runtime, node);
+    return await this.#order({
+      kind: 'reboot',
+      node,
+      step: 'queued',
+      bootId: '',
+      detail: `by ${by}`,
+    });
+  };
 
   readonly cancelReboot: Daemon['cancelReboot'] = (node, by) =>
     this.#order({ kind: 'reboot', node, step: 'cancelled', bootId: '', detail: `by ${by}` });
@@ -489,26 +506,14 @@ export class OperatorView implements Daemon {
 
   /** Does not wait for a node that no member hears. */
   async #ask<Q extends Question>(node: string, question: Q) {
-    const { driver, world, questions } = this.#runtime;
-    const seen = driver.detection.view(world.clock.now(), []).nodes[node];
-    if (seen?.state === 'dead' && !seen.heardByOthers)
+    if (!isHeard(this.#runtime, node))
       throw new HoldfastError('NODE_UNANSWERED', { node, detail: 'it is not heard' });
-    return await questions.ask(node, question);
+    return await this.#runtime.questions.ask(node, question);
   }
 
-  /** Has the owner check the affected services now. An owner that does not answer refuses nothing. */
-  async #whyNoNextStart(
-    { definition, owner }: GroupState,
-    isAffected: (resource: string) => boolean,
-  ): Promise<string | null> {
-    const services = servicesOf(definition).map(({ name }) => name);
-    const resources = services.filter(isAffected);
-    if (owner === null || resources.length === 0) return null;
-    const question = { kind: 'next-start', group: definition.group, resources } as const;
-    return await this.#ask(owner, question).then(
-      (reply) => reply.refusal,
-      () => null,
-    );
+  async #requireNextStart(group: GroupState, code: ProblemCode, start?: NextStart): Promise<void> {
+    const detail = await whyNoNextStart(this.#runtime, group, start);
+    if (detail !== null) throw new HoldfastError(code, { group: group.definition.group, detail });
   }
 
   #view(): View {

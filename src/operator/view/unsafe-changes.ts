@@ -8,6 +8,8 @@ import { claimsIn } from '../../cluster/claims/rule.ts';
 import { optionalIn } from '../../cluster/critical.ts';
 import { servicesOf } from '../../cluster/data-past.ts';
 import type { GroupDefinition, ResourceDefinition } from '../../cluster/definition.ts';
+import { namesOf } from '../../cluster/dependencies.ts';
+import { policyOf } from '../../cluster/policy.ts';
 import { groupOf } from '../../cluster/queries.ts';
 import type { ClusterState, GroupState } from '../../cluster/state.ts';
 import { runDefinition } from '../../cluster/up-to.ts';
@@ -18,9 +20,10 @@ import type { Runtime } from '../../daemon/runtime.ts';
 import { isEqual } from '../../lib/equal.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { GroupId, Millis } from '../../lib/ids.ts';
-import { whyDataForbidRestart, whyRestartIsUnsafe } from '../../planner/unsafe-restart.ts';
+import { type Fault, whyRestartIsUnsafe } from '../../planner/unsafe-restart.ts';
 import { OK } from '../../resources/agent.ts';
 import { isStorage } from '../../resources/verdict.ts';
+import { whyNoNextStart } from './next-start.ts';
 
 const PROBE_LIMIT_MS: Millis = 3_000;
 
@@ -42,19 +45,52 @@ export async function refuseUnsafeChanges(
     return [{ group, definition: definitions.after, ...(edit && { edit }) }];
   });
   if (restarts.length === 0) return;
-  refuseUnsafeRestarts(runtime, restarts);
-  for (const restart of restarts) refuseOtherDirectory(runtime.driver.replica.state, restart);
+  const { state } = runtime.driver.replica;
+  const created = changes.flatMap(({ subject, what, name }) =>
+    subject === 'group' && what === 'create' ? name : [],
+  );
+  for (const restart of restarts) {
+    await refuseUnsafeRestart(runtime, restart, created);
+    refuseOtherDirectory(state, restart);
+  }
   await refuseTakenAddresses(runtime, restarts);
 }
 
-/** Another disk, mount point or directory of a service passes, because it may be the remedy. */
-function refuseUnsafeRestarts({ driver }: Runtime, restarts: readonly Restart[]): void {
-  for (const { group, definition, edit } of restarts) {
-    if (edit !== undefined && !includesService(group, edit.restarts)) continue;
-    const detail = whyDataForbidRestart(driver.replica.state, group);
-    if (detail !== null && isEqual(storageOf(group.definition), storageOf(definition)))
-      throw new HoldfastError('RESTART_UNSAFE', { detail });
-  }
+/**
+ * A new definition may be the remedy for a failed edit. With another disk, mount point or directory of a service, it
+ * may also be the remedy for a fault of the data. `created` names the groups that the same command defines.
+ */
+async function refuseUnsafeRestart(
+  runtime: Runtime,
+  { group, definition, edit }: Restart,
+  created: readonly GroupId[],
+): Promise<void> {
+  const meetsData =
+    (edit === undefined || includesService(group, edit.restarts)) &&
+    isEqual(storageOf(group.definition), storageOf(definition));
+  const except: Fault[] = ['edit'];
+  if (!meetsData) except.push('data');
+  if (edit !== undefined) except.push('order');
+  const after = policyOf(definition).after.filter((name) => !created.includes(name));
+  const known = whyRestartIsUnsafe(runtime.driver.replica.state, group, { except, after });
+  const detail =
+    known ??
+    (await whyNodesRefuse(runtime, { group, definition, ...(edit && { edit }) }, meetsData));
+  if (detail !== null) throw new HoldfastError('RESTART_UNSAFE', { detail });
+}
+
+/** An edit that only adds or removes resources stops nothing that must start again, and is rolled back if it fails. */
+async function whyNodesRefuse(
+  runtime: Runtime,
+  { group, definition, edit }: Restart,
+  meetsData: boolean,
+) {
+  if (group.phase !== 'serving' || edit?.restarts.length === 0) return null;
+  const wanted =
+    edit === undefined
+      ? ({ definition, resources: namesOf(definition.resources), on: 'any' } as const)
+      : ({ definition, resources: [...edit.starts, ...edit.restarts], on: 'owner' } as const);
+  return await whyNoNextStart(runtime, group, { ...(!meetsData && { services: [] }), wanted });
 }
 
 /**
@@ -62,7 +98,8 @@ function refuseUnsafeRestarts({ driver }: Runtime, restarts: readonly Restart[])
  * typing error, or holds a copy that lacks the latest writes. A service that is known to be in trouble may get one.
  */
 function refuseOtherDirectory(state: ClusterState, { group, definition }: Restart): void {
-  const isHealthy = group.phase === 'serving' && whyRestartIsUnsafe(state, group) === null;
+  const isHealthy =
+    group.phase === 'serving' && whyRestartIsUnsafe(state, group, { except: ['order'] }) === null;
   const [before, after] = [group.definition, definition].map(({ resources }) =>
     placesOf(resources.filter(isStorage)),
   );
@@ -91,7 +128,7 @@ function successorOf(service: ResourceDefinition, before: Resources, after: Reso
 export function refuseResourceRestart(state: ClusterState, name: GroupId, resource: string): void {
   const group = groupOf(state, name);
   if (group === null) return;
-  const unsafe = whyDataForbidRestart(state, group);
+  const unsafe = whyRestartIsUnsafe(state, group, { except: ['edit', 'order'] });
   if (unsafe !== null && includesService(group, dependentsOf(group, resource)))
     throw new HoldfastError('RESTART_UNSAFE', { detail: unsafe });
 }

@@ -194,7 +194,7 @@ function gone(seen: NodeView): NodeView {
     silentMs: SILENT_MS,
     heardByOthers: false,
     preflight: [],
-    groups: [],
+    // As in a real failover, the leader still knows what the owner has reported last, such as its accounts.
   };
 }
 

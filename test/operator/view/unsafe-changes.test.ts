@@ -30,10 +30,39 @@ const serving = applyAll(
 const changes = (state: ClusterState, resources: Resources) =>
   changesFor(state, { groups: [shop(resources)], gone: [], capacities: {}, prune: false }, 't');
 
-function check(state: ClusterState, resources: Resources): Promise<void> {
-  const runtime = { driver: { replica: { state }, config: { node: 'n1' } } } as unknown as Runtime;
+/** `lacks` has what each node answers that it lacks. */
+function check(
+  state: ClusterState,
+  resources: Resources,
+  lacks: Record<string, string> = {},
+): Promise<void> {
+  const runtime = {
+    driver: {
+      replica: { state },
+      config: { node: 'n1' },
+      detection: { view: () => ({ nodes: {} }) },
+    },
+    world: { clock: { now: () => 0 } },
+    questions: { ask: async (node: string) => ({ refusal: null, lack: lacks[node] }) },
+  } as unknown as Runtime;
   return refuseUnsafeChanges(runtime, changes(state, resources));
 }
+
+it('a group stops for a definition only if some node could start it', async () => {
+  const more = [...STORAGE, { ...LUN, name: 'second' }, DB];
+  const lacks = { n1: 'no disk', n2: 'no disk' };
+  await expect(check(serving, more, lacks)).resolves.toBeUndefined();
+  await expect(check(serving, more, { ...lacks, n3: 'no disk' })).rejects.toThrow(
+    'n1 could not start shop again (no disk); nor could n2 or n3',
+  );
+});
+
+it('a resource restarts for an edit only if its owner could start it', async () => {
+  const other = [...STORAGE, { ...DB, parameters: { ...DB.parameters, port: 1 } }];
+  await expect(check(serving, other, { n1: 'no program' })).rejects.toMatchObject({
+    code: 'RESTART_UNSAFE',
+  });
+});
 
 it.each([
   ['under its name', MISTYPED],

@@ -159,3 +159,13 @@ describe('a budget', () => {
     expect(overruns(took, {})).toEqual([]);
   });
 });
+
+test('a supposed failover passes a standby with other accounts than the lost owner, as the real one does', () => {
+  const standby = (accounts: number) =>
+    alive({ preflight: [{ group: 'web', eligible: true, code: null, ageMs: 0, accounts }] });
+  const groups = [{ group: 'web', epoch: 1, state: 'serving', accounts: 7 }] as const;
+  const nodes = { n1: alive({ groups }), n2: standby(8), n3: standby(7) };
+  const real = new Leader(serving, { ...nodes, n1: dead(5_000, { proofOfDeath: true, groups }) });
+  expect(real.command()).toMatchObject({ kind: 'assign', node: 'n3' });
+  expect(told(snapshot(serving, nodes), 'n1 dies')).toMatchObject({ owners: { web: 'n3' } });
+});

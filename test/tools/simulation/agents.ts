@@ -51,6 +51,8 @@ export type Illness = {
   isFull: boolean;
   /** The major version of the services' program. */
   serviceVersion: string;
+  /** It lacks a locale that a part of the services' data uses. */
+  lacksLocale: boolean;
   /** Its BMC. */
   board: 'works' | 'fails' | 'lies' | 'silent';
   /** No client reaches the machine, and its addresses have no link. */
@@ -94,6 +96,7 @@ export function healthy(): Illness {
     linkDown: false,
     isFull: false,
     serviceVersion: '15',
+    lacksLocale: false,
     board: 'works',
     cardDead: false,
     vlanMissing: false,

@@ -248,7 +248,12 @@ it.each([
   Object.assign(agent, { checkNextStart: async () => ({ status: 1, code, detail: 'a typo' }) });
   const ask = (resource: string) =>
     checkNextStart(runtime, { kind: 'next-start', group: 'g', resources: [resource] });
-  expect([(await ask('app')).refusal, (await ask('ip')).refusal]).toEqual([refusal, null]);
+  let refusals: readonly (string | null)[] = [];
+  void Promise.all(['app', 'ip'].map(ask)).then((replies) => {
+    refusals = replies.map((reply) => reply.refusal);
+  });
+  await until(() => refusals.length > 0);
+  expect(refusals).toEqual([refusal, null]);
 });
 
 it('an application that its own tools stop again and again restarts in its epoch', async () => {

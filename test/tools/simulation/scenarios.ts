@@ -401,6 +401,7 @@ const SCENARIOS = {
       'data-vanish',
       'data-swapped',
       'data-rolled-back',
+      'locale-missing',
       'application-dies',
       'move',
       'power-loss',

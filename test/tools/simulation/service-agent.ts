@@ -40,7 +40,11 @@ export class ServiceAgent extends ApplicationAgent {
       expected?.kind !== 'recorded' ||
       expected.record.version === this.options.illness().serviceVersion
     ) {
-      return await super.preflight(definition, context);
+      const outcome = await super.preflight(definition, context);
+      const isLacking = outcome.status === 0 && this.options.illness().lacksLocale;
+      return isLacking
+        ? { ...outcome, code: 'SERVICE_NEED_MISSING', missing: 'locale de_DE' }
+        : outcome;
     }
     const missing = `${definition.type} ${expected.record.version}`;
     return { ...failed('SERVICE_VERSION_UNFIT', missing), missing };

@@ -151,6 +151,27 @@ it('a standby with another version is a danger, although the other standby fits'
   expect(printedStatus()).toContain('node2 cannot take it: SERVICE_VERSION_UNFIT (postgresql 15)');
 });
 
+it('a failover passes the standby that lacks a locale, and takes it when no other is left', async () => {
+  startChecked(create());
+  await until(isServed);
+  const lacking = cluster.machine('node2');
+  faultNamed('locale-missing').begin({
+    cluster,
+    machine: lacking,
+    other: lacking,
+    group: 'g',
+    amount: 0,
+  });
+  await until(() => status().verdict.line.includes('may not work on node2'));
+  expect(printedStatus()).toContain('node2 may fail with it: SERVICE_NEED_MISSING (locale de_DE)');
+  cluster.machine('node1').illness.failStart = 'app';
+  await begin('application-dies');
+  await until(() => isServed() && group()?.owner === 'node3');
+  cluster.machine('node3').illness.failStart = 'app';
+  cluster.machine('node3').kernel?.kill('g/app');
+  await until(() => isServed() && group()?.owner === 'node2');
+});
+
 it('data that fit no node can be mounted, upgraded and accepted', async () => {
   startChecked(create());
   await until(isServed);

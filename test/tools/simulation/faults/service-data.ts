@@ -1,4 +1,7 @@
-/** The data of a service that has served vanish, or others or a backup take their place. Later they come back. */
+/**
+ * The data of a service that has served vanish, or others or a backup take their place. Later they come back.
+ * Or a machine lacks what a part of the data needs.
+ */
 import type { Cluster } from '../cluster.ts';
 import type { Fault, Target } from '../faults.ts';
 import type { SimulatedData } from '../service-agent.ts';
@@ -57,5 +60,16 @@ export const serviceDataFaults: readonly Fault[] = [
       isStampedEverywhere(target)
         ? replaceData(target, (own) => ({ ...own, content: 'a backup', stamp: { atMs: 0 } }))
         : undefined,
+  },
+  {
+    name: 'locale-missing',
+    rate: 4,
+    longestMs: 6_000,
+    begin: ({ machine: { illness } }) => {
+      illness.lacksLocale = true;
+      return () => {
+        illness.lacksLocale = false;
+      };
+    },
   },
 ];
