@@ -15,7 +15,7 @@ const PATTERNS_OF_RELEASE = {
   'mirror-nodes': /#mirror-(restart|export|stuck|copy|split|blackout|lost|two|.*-dies|.*-writes)/,
   'mirror-disks': /mirror|equal-legs/,
   docker: /\/containers\/|\/container\.|\/firewalls\./,
-  services: /\/resources\/|\/contract\/|nfs|container|storage-(services|stack)/,
+  services: /\/resources\/|\/contract\/|nfs|container|storage-(services|stack)|other-builds/,
   fencing: /\/fencing\/|half-sent-write|path|udev|#third-hand|#stranger|#target-|#login-/,
   takeovers: /./,
 } as const;

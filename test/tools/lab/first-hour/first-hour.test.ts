@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { leftBehind } from './inventory.ts';
-import { commandsUnder, TWO_NODES } from './manual.ts';
+import { commandsUnder, MOST_COMMANDS, TWO_NODES } from './manual.ts';
 
 describe.each([
   ['Deploy it', TWO_NODES],
@@ -8,11 +8,16 @@ describe.each([
 ])('"%s" in the manual', (heading, machines) => {
   const commands = commandsUnder(heading, TWO_NODES);
 
-  it('leads from apt on two nodes to a database in at most ten commands', () => {
+  it('leads from apt on two nodes to a database in at most twelve commands', () => {
     const installing = commands.filter(({ text }) => text.startsWith('apt install'));
     expect(installing.map(({ on }) => on)).toEqual(machines);
     expect(commands.at(-1)?.shows.join()).toContain('accepting connections');
-    expect(commands.length).toBeLessThanOrEqual(10);
+    expect(commands.length).toBeLessThanOrEqual(MOST_COMMANDS);
+  });
+
+  it("turns the package's own database off on both servers", () => {
+    const disabling = commands.filter(({ text }) => text === 'systemctl disable --now postgresql');
+    expect(disabling.map(({ on }) => on)).toEqual(TWO_NODES);
   });
 
   it('hides no second command in a line', () => {

@@ -11,7 +11,7 @@ export type Command = {
 };
 
 /** For two servers and a database. A command that is typed on both machines counts twice. */
-export const MOST_COMMANDS = 10;
+export const MOST_COMMANDS = 12;
 export const TWO_NODES: readonly string[] = ['node1', 'node2'];
 export const THREE_NODES: readonly string[] = ['node1', 'node2', 'node3'];
 
