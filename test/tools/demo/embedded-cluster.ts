@@ -17,6 +17,7 @@ import type { ClusterStatus, GroupStatus } from '../../../src/operator/api/opera
 import { Load } from '../lab/clients.ts';
 import { until } from '../lab/kernel/index.ts';
 import {
+  compileCacheOf,
   type EmbeddedConfig,
   type EmbeddedOptions,
   GROUP,
@@ -61,11 +62,10 @@ export class EmbeddedCluster {
     return new EmbeddedCluster(directory, await writeConfig(directory, options));
   }
 
-  /** For processes that belong to this cluster; Node keeps what it compiled for the next start. */
+  /** For processes that belong to this cluster. */
   get environment(): Readonly<Record<string, string | undefined>> {
-    const compiled = process.env['NODE_COMPILE_CACHE'] ?? join(this.directory, 'compiled');
     return {
-      NODE_COMPILE_CACHE: compiled,
+      NODE_COMPILE_CACHE: compileCacheOf(this.directory),
       ...process.env,
       HOLDFAST_SELF_FENCE: 'exit',
       [MARK]: this.directory,

@@ -7,6 +7,7 @@ import type { Timeouts } from '../../../src/cluster/timing.ts';
 import { loadOrCreateIdentity } from '../../../src/mesh/identity.ts';
 import { timeoutKeys } from '../lab/lab-config.ts';
 import { freeEndpoints } from './loopback.ts';
+import { MARK } from './processes.ts';
 
 export const NODES = ['node1', 'node2', 'node3'] as const;
 export const GROUP = 'ledger';
@@ -47,6 +48,10 @@ export type EmbeddedOptions = {
   readonly growing?: boolean;
 };
 
+/** Where Node keeps what it has compiled for the next start. */
+export const compileCacheOf = (directory: string): string =>
+  process.env['NODE_COMPILE_CACHE'] ?? join(directory, 'compiled');
+
 export async function writeConfig(
   directory: string,
   {
@@ -84,11 +89,14 @@ export async function writeConfig(
     device,
     adapter: 'emulated',
   };
+  // A program inherits nothing from its daemon.
+  const environment = { [MARK]: directory, NODE_COMPILE_CACHE: compileCacheOf(directory) };
   const idle = {
     name: 'idle',
     type: 'application',
     needs: ['disk'],
     command: IDLE,
+    environment,
   };
   const ledger = [
     {
@@ -96,6 +104,7 @@ export async function writeConfig(
       type: 'application',
       needs: ['disk'],
       command: perNode(Object.fromEntries(commands)),
+      environment,
       readiness: perNode(Object.fromEntries(NODES.map((node) => [node, { tcp: targets[node] }]))),
     },
     {
