@@ -12,7 +12,7 @@ import { cgroupBase, isPopulated } from '../../../src/linux/process/cgroup.ts';
 import { until } from '../until.ts';
 
 /** The variable that carries the mark; its value is chosen by whoever starts the processes. */
-export const MARK = 'HOLDFAST_STAGE_MARK';
+export const MARK = 'MARK_OF_HOLDFAST_STAGE';
 
 const FIRST_PARENT = process.ppid;
 const PARENT_CHECK_MS = 500;
