@@ -3,6 +3,7 @@
 import { durationText } from '../lib/duration.ts';
 import { accept, type Rule, refuse, withMember, without } from './apply-result.ts';
 import type { CommandOf } from './command.ts';
+import { ROUTED_LEVEL } from './level.ts';
 import { isName, NAME_RULE } from './name.ts';
 import { lookup, memberOf, membersInOrder } from './queries.ts';
 import type { ClusterState } from './state.ts';
@@ -40,6 +41,7 @@ export const setInterconnect: Rule<'set-interconnect'> = (state, command) => {
   if (unknownPeer !== undefined) return refuse('UNKNOWN_NODE', `node ${unknownPeer}`);
   const needed = whyLocksNeed(state, command);
   if (needed !== null) return refuse('VOLUME_NEEDS_INTERCONNECT', needed);
+  const fewest = state.level < ROUTED_LEVEL ? 2 : 1;
   let after = state;
   for (const member of membersInOrder(state)) {
     const { node, addresses: before } = member.member;
@@ -48,7 +50,7 @@ export const setInterconnect: Rule<'set-interconnect'> = (state, command) => {
       return refuse('ADDRESS_INVALID', `${node} needs an address on the new interconnect ${over}`);
     }
     const addresses = address === null ? without(before, over) : { ...before, [over]: address };
-    if (Object.keys(addresses).length < 2) {
+    if (Object.keys(addresses).length < fewest) {
       return refuse('TOO_FEW_INTERCONNECTS', `add another interconnect before you remove ${over}`);
     }
     after = withMember(after, { ...member, member: { ...member.member, addresses } });

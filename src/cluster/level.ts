@@ -37,6 +37,9 @@ export const ROLLBACK_LEVEL = 3;
  */
 export const PROGRAM_LEVEL = 3;
 
+/** From this level on, one interconnect is enough, and a floating address may be `routed`. */
+export const ROUTED_LEVEL = 3;
+
 const SINCE_LEVEL: Partial<Record<Command['kind'], number>> = {
   'record-data': BASE_LEVEL,
   'stamp-data': BASE_LEVEL,
@@ -68,6 +71,7 @@ export function levelNeeded(command: Command): number {
   if (usesNewerMirror(command)) return GENERATION_LEVEL;
   if (command.kind === 'define-group' && command.isDown) return ROLLBACK_LEVEL;
   if (namesProgram(command)) return PROGRAM_LEVEL;
+  if (hasKeyRouted(command)) return ROUTED_LEVEL;
   if (usesBaseFields(command)) return BASE_LEVEL;
   if (command.kind !== 'set-level') return SINCE_LEVEL[command.kind] ?? FIRST_LEVEL;
   return Math.max(FIRST_LEVEL, Math.min(command.level, FEATURE_LEVEL));
@@ -90,6 +94,13 @@ function namesProgram(command: Command): boolean {
     ({ type, parameters }) =>
       type === 'mysql' ||
       (FIRST_SERVICES.includes(type) && ('program' in parameters || 'user' in parameters)),
+  );
+}
+
+function hasKeyRouted(command: Command): boolean {
+  if (command.kind !== 'define-group') return false;
+  return command.definition.resources.some(
+    ({ type, parameters }) => type === 'floating-ip' && 'routed' in parameters,
   );
 }
 

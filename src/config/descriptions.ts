@@ -15,7 +15,8 @@ export const DESCRIPTIONS: Readonly<Record<string, string>> = {
     'The address on which this node serves /metrics for Prometheus. Default: no port is opened.',
   notifications:
     'Where to send notifications about failovers, and about the alerts of `holdfast status`.',
-  interconnects: 'The names of the heartbeat networks. Use at least two that cannot fail together.',
+  interconnects:
+    'The names of the heartbeat networks. One is enough; two keep a network fault from causing a failover.',
   members: 'The nodes of the cluster. Use an odd number of nodes, or two with a witness.',
   witness: 'The third voter for two servers: disk:IDENTITY, or HOST:PORT/KEY of a network witness.',
   groups: 'Failover groups. The history keeps their definitions, so write no passwords here.',

@@ -27,9 +27,8 @@ export function readInterconnects(source: Source, uses: Uses): readonly Intercon
       .join(', '),
   );
   const [common] = new Set(used).size === 1 && used.length > 1 ? used : [];
-  if (names.length < 2) {
-    const detail = `the file names ${names.length} of at least 2 interconnects`;
-    source.error('TOO_FEW_INTERCONNECTS', path, detail);
+  if (names.length === 0) {
+    source.error('TOO_FEW_INTERCONNECTS', path, 'the file names no interconnect');
   } else if (common && common !== names.toSorted().join(', ')) {
     const detail = `all members have their addresses on ${common}, but this list differs`;
     source.error('CONFIG_INVALID', path, detail, 'use the same names here and in `addresses:`');

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { BASE_LEVEL, ROUTED_LEVEL } from '../../src/cluster/level.ts';
 import {
   beginChange,
   DEFAULT_TIMEOUTS,
@@ -89,4 +90,16 @@ test('the history keeps the return of a member', () => {
     silentMs: 420,
   });
   expect(refusal(state, { ...command, node: 'n9' })).toContain('UNKNOWN_NODE');
+});
+
+test('the second interconnect can go only when no member has release 0.2.0', () => {
+  const removal = {
+    kind: 'set-interconnect',
+    interconnect: 'net-b',
+    addresses: null,
+    by: 'ada',
+  } as const;
+  expect(refusal({ ...founded, level: BASE_LEVEL }, removal)).toBe('TOO_FEW_INTERCONNECTS');
+  const { members } = applyAll({ ...founded, level: ROUTED_LEVEL }, removal);
+  expect(Object.keys(members['n1']?.member.addresses ?? {})).toEqual(['net-a']);
 });

@@ -323,9 +323,12 @@ describe('a configuration with one mistake is refused at its place:', () => {
     expect(faultsOf(edited(from, to))).toEqual(expected);
   });
 
-  it('one interconnect', () => {
+  it('no interconnect, although one is enough', () => {
     const text = VALID.replace('[lan-a, lan-b]', '[lan-a]').replace(/, lan-b: "[^"]*"/g, '');
-    expect(faultsOf(text)).toEqual(['TOO_FEW_INTERCONNECTS interconnects @ [lan-a']);
+    expect(faultsOf(text)).toEqual([]);
+    expect(faultsOf(text.replace('[lan-a]', '[]'))).toEqual([
+      'TOO_FEW_INTERCONNECTS interconnects @ [',
+    ]);
   });
 
   it('a disk, a mount point, an address and a MAC address that another group uses', () => {

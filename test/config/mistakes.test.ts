@@ -68,7 +68,7 @@ const IN_GROUPS = [
 ] as const;
 
 const IN_NODE = [
-  ['one interconnect', '[lan-a, lan-b]', '[lan-a]'],
+  ['no interconnect', '[lan-a, lan-b]', '[]'],
   ['a renamed interconnect', '[lan-a, lan-b]', '[lan-a, lan-c]'],
   ['a renamed member', 'name: node1', 'name: one'],
   ['a slow detection', 'timeouts: {}', 'timeouts: { detection: 5s }'],

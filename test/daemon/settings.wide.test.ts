@@ -112,6 +112,16 @@ test('every link is replaced, and no lease is lost', async () => {
   expectUndisturbed();
 });
 
+test('a cluster gives up its second interconnect and gets it back, but keeps its last one', async () => {
+  expect(await apply({ interconnects: ['ic1'] })).toBe('done');
+  await cluster.clock.advance(1_000);
+  for (const { driver } of cluster.machines) expect(driver.config.interconnects).toEqual(['ic1']);
+  expect(await apply({ interconnects: [] }, { cutOff: true })).toBe('TOO_FEW_INTERCONNECTS');
+  const addresses = Object.fromEntries([1, 2, 3].map((n) => [`node${n}`, memberOf(n).addresses]));
+  expect(await apply({ interconnects: ['ic1', 'ic2'], addresses })).toBe('done');
+  expectUndisturbed();
+});
+
 test('a new interconnect that stays silent stops the later steps', async () => {
   cluster.cut('node2', 'ic3', true);
   expect(await apply(RENEWED)).toBe('INTERCONNECT_SILENT');
@@ -130,7 +140,6 @@ test("a member's last working interconnect changes only with --cut-off, and --ye
 
 test('impossible settings are refused, and change nothing', async () => {
   const before = cluster.state;
-  expect(await apply({ interconnects: ['ic1'] })).toBe('TOO_FEW_INTERCONNECTS');
   expect(await apply({ interconnects: ['ic1', 'ic2', 'ic3'] })).toBe('ADDRESS_INVALID');
   expect(await apply({ addresses: { node1: { ic1: 'nowhere' } } })).toBe('ADDRESS_INVALID');
   expect(await apply({ addresses: { node1: { ic1: '10.1.0.2:7100' } } })).toBe('DUPLICATE_ADDRESS');

@@ -57,12 +57,7 @@ const FAULTS: readonly (readonly [string, ProblemCode, string, readonly Change[]
     'lease',
     [[['timeouts'], { detection: '1s', lease: '1300ms' }]],
   ],
-  [
-    'a single interconnect',
-    'TOO_FEW_INTERCONNECTS',
-    '1 of at least 2',
-    [[['interconnects'], ['lan-a']]],
-  ],
+  ['no interconnect', 'TOO_FEW_INTERCONNECTS', 'names no interconnect', [[['interconnects'], []]]],
   ['no members', 'CONFIG_INVALID', 'members', [[['members'], undefined]]],
   ['a peer id that is none', 'CONFIG_INVALID', 'peer-id', [[['members', 2, 'peer-id'], 'Qm']]],
 ];

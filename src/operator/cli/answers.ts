@@ -69,6 +69,14 @@ export async function askAddresses(interconnects: readonly string[], known: Addr
   return addresses;
 }
 
+/** Asks for an address on an interconnect that the cluster can do without. */
+export async function askSecondAddress(over: string, known: Addresses): Promise<Addresses> {
+  const text = `Address on a second interconnect, ${over} (leave it empty if there is none)`;
+  return await ask(text, '', async (answer) =>
+    answer === '' ? known : await addressesOf([`${over}=${answer}`], known),
+  );
+}
+
 /**
  * Adds arguments such as `lan-a=10.1.0.1:7400` to `known`, and tries to listen on each address.
  * @throws {HoldfastError} ADDRESS_*, NAME_*, DUPLICATE_*, PORT_IN_USE, LISTEN_FAILED

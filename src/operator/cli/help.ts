@@ -21,9 +21,10 @@ exits. An option overrides the environment, and the environment overrides the fi
 
 Environment:
 ${ENVIRONMENT}`,
-  init: `Writes the key and the configuration file of the first node. Give it at least two addresses, each on
-its own interconnect (a network between the nodes). The default port is 7400. On a terminal, the
-command asks for missing values. Add nodes with --invite, or later with \`holdfast invite\`.
+  init: `Writes the key and the configuration file of the first node. Give it one address on each
+interconnect (a network between the nodes). One interconnect is enough. With two, a fault in one
+network causes no failover. The default port is 7400. On a terminal, the command asks for missing
+values. Add nodes with --invite, or later with \`holdfast invite\`.
 
   holdfast init --cluster shop --node node1 --start --invite node2 node3 \\
     --address lan-a=10.1.0.1:7400 --address lan-b=10.2.0.1:7400`,
@@ -90,7 +91,8 @@ rolled back. A group that was down keeps its new definition; --rollback restores
 command lists the recipes. On a terminal, it asks for missing values.
 
   holdfast recipe redis --disk naa.6001405… --address 192.0.2.10/24 > redis.yaml
-  holdfast recipe postgresql --mirror node1=/dev/vdb,node2=/dev/vdb --address 192.0.2.10/24`,
+  holdfast recipe postgresql --mirror node1=/dev/vdb,node2=/dev/vdb --address 192.0.2.10/24
+  holdfast recipe postgresql --mirror node1=/dev/vdb,node2=/dev/vdb --routed 10.0.1.50,10.0.2.50`,
   'group import': `Reads cib.xml, or the output of \`pcs cluster cib\` or \`crm configure show\`; - means stdin.
 It lists the settings that have no equivalent in Holdfast, and what to use instead.
 It never overwrites a file.

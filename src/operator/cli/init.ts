@@ -12,6 +12,7 @@ import {
   ask,
   askAddresses,
   askNode,
+  askSecondAddress,
   checkName,
   expectAnswers,
 } from './answers.ts';
@@ -153,15 +154,17 @@ export function nextSteps(path: string, joins: readonly Join[] | null): Lines {
 
 /** Checks the flags, and then asks for missing values. @throws {HoldfastError} what `answers.ts` throws */
 async function complete({ cluster, node, address = [], invite = [] }: InitOptions) {
-  expectAnswers({ '--cluster': cluster, '--node': node, '--address (at least twice)': address[1] });
+  expectAnswers({ '--cluster': cluster, '--node': node, '--address': address[0] });
   if (cluster !== undefined) checkName(cluster);
   if (node !== undefined) checkName(node, invite);
   for (const [at, name] of invite.entries()) checkName(name, invite.slice(0, at));
   const given = await addressesOf(address);
-  const two = [...new Set([...Object.keys(given), 'lan-a', 'lan-b'])].slice(0, 2);
   return {
     clusterId: cluster ?? (await ask('Name of the cluster', 'cluster', checkName)),
     node: node ?? (await askNode(invite)),
-    addresses: address.length >= 2 ? given : await askAddresses(two, given),
+    addresses:
+      address.length > 0
+        ? given
+        : await askSecondAddress('lan-b', await askAddresses(['lan-a'], given)),
   };
 }

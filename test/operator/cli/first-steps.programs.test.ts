@@ -1,5 +1,5 @@
 /** What a new user meets: the questions of `init`, the choice of the timeouts, and a machine without a cluster. */
-import { spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -41,6 +41,14 @@ it('init in a virtual machine asks again after each wrong answer', async () => {
     timeouts: { leaseMs: 6_000 },
     members: [{ node: 'n1', addresses: { 'lan-a': first, 'lan-b': other } }],
   });
+});
+
+it('init takes a single address', async () => {
+  const [only] = await freeEndpoints(1);
+  const own = join(directory, 'one-network');
+  const argv = ['init', '--cluster', 'shop', '--node', 'n1', '--address', `lan=${only}`];
+  execFileSync(process.execPath, [LAUNCHER, ...argv, '--data-directory', own]);
+  expect(await loadConfig(join(own, 'holdfast.yaml'))).toMatchObject({ interconnects: ['lan'] });
 });
 
 it.each([

@@ -61,6 +61,7 @@ export class Cluster {
   readonly clock = new VirtualClock({ together: true });
   readonly effects = new Effects();
   readonly options: Setting;
+  readonly interconnects: readonly Interconnect[];
   /** Of the nodes' files. */
   readonly timeouts: DerivedTimeouts;
   longestDetectionMs = DEFAULT_TIMEOUTS.detectionMs;
@@ -101,6 +102,7 @@ export class Cluster {
 
   constructor(options: Setting, sabotage: readonly Sabotage[] = []) {
     this.options = options;
+    this.interconnects = options.oneInterconnect ? INTERCONNECTS.slice(0, 1) : INTERCONNECTS;
     this.timeouts = deriveTimeouts({
       ...DEFAULT_TIMEOUTS,
       leaseMs: options.leaseMs ?? SHORT_LEASE_MS,
@@ -239,9 +241,9 @@ export class Cluster {
     if (made !== undefined) return made;
     const { options } = this;
     const isFounder = this.founders.some(({ name }) => name === node);
-    const founders = this.founders.map(({ number }) => memberOf(number));
+    const founders = this.founders.map(({ number }) => this.memberOf(number));
     const joined = isFounder ? {} : { invited: true };
-    const members = isFounder ? founders : [...founders, memberOf(this.machine(node).number)];
+    const members = isFounder ? founders : [...founders, this.memberOf(this.machine(node).number)];
     const { detectionMs, leaseMs } = this.timeouts;
     const nodes = this.machines.map(({ name }) => name);
     const { defaults = false } = options;
@@ -260,7 +262,7 @@ export class Cluster {
       dataDirectory: '/nowhere',
       socketPath: '/nowhere/holdfast.sock',
       timeouts: { detectionMs, leaseMs },
-      interconnects: INTERCONNECTS,
+      interconnects: this.interconnects,
       members,
       ...joined,
       witness: options.witness ? WITNESS_ADDRESS : undefined,
@@ -269,6 +271,14 @@ export class Cluster {
     };
     this.#configs.set(node, config);
     return config;
+  }
+
+  memberOf(number: number): Member {
+    const member = memberOf(number);
+    const used = Object.entries(member.addresses).filter(([over]) =>
+      this.interconnects.includes(over),
+    );
+    return { ...member, addresses: Object.fromEntries(used) };
   }
 
   /** Where the group would like to run. */
@@ -284,7 +294,7 @@ export class Cluster {
         this.clock.schedule(0.1, () => machine.hear(evidence));
         continue;
       }
-      for (const over of INTERCONNECTS) {
+      for (const over of this.interconnects) {
         this.network.datagram(from, machine.name, over, () => {
           if (!machine.isFrozen) machine.hear(evidence);
         });
@@ -466,7 +476,7 @@ export class Cluster {
         other !== machine &&
         other.isAwake &&
         machine.standstills.showAgainst(other.standstills, heartbeatMs) &&
-        INTERCONNECTS.some((over) => this.#isHeard(other, machine, over)),
+        this.interconnects.some((over) => this.#isHeard(other, machine, over)),
     );
   }
 

@@ -53,6 +53,8 @@ export type Setting = {
   /** The last so many nodes are no founders: they are there to join; missing: none. */
   readonly spares?: number;
   readonly witness?: boolean;
+  /** Missing: there are two. */
+  readonly oneInterconnect?: true;
   readonly groups: readonly GroupSetting[];
   readonly volumes?: readonly VolumeSetting[];
   /** All groups prefer the nodes in one order, so one blow fails all of them over; missing: each its own. */
@@ -142,14 +144,14 @@ export type ScriptOptions = {
 const RATES = [1, 1.00049, 0.99951, 1.0002, 0.9998] as const;
 const LONG_LEASE_MS: Millis = 1_200;
 /** One seed in so many has it; where failover follows failover it makes most of them wait. */
-const LONG_LEASE_EVERY = {
+const LONG_LEASE_EVERY: Partial<Record<Family, number>> = {
   mixed: 5,
   storm: 20,
   living: 20,
   witness: 20,
   volume: 5,
   mirror: 5,
-} as const;
+};
 const BMC_GAP_MS: Millis = 5_000;
 
 /**
@@ -157,7 +159,7 @@ const BMC_GAP_MS: Millis = 5_000;
  * one node, and whoever owns most of them is struck down as soon as it serves. `living`: a
  * storm with the faults of `faults/living.ts` as well. `witness`: a storm on two servers and a witness.
  * `volume`: a storm on one or two volumes, and on the groups that use them. `mirror`: a storm on one or two mirrors.
- * `hiccups`: no real fault, and the default settings.
+ * `hiccups`: no real fault, and the default settings. `one-network`: the other families with a single interconnect.
  * Unless `faults` are chosen, half of the seeds of the other families have hiccups too.
  */
 export const FAMILIES = [
@@ -168,17 +170,37 @@ export const FAMILIES = [
   'volume',
   'mirror',
   'hiccups',
+  'one-network',
 ] as const;
 export type Family = (typeof FAMILIES)[number];
 
 export function scriptOf(options: ScriptOptions): Script {
   if (options.family === 'hiccups') return hiccupsOf(options);
+  if (options.family === 'one-network') return oneNetworkOf(options);
   const { sickStandby = options.seed % 5 === 4 } = options;
   if (options.family === 'mirror' && sickStandby) return sickStandbyOf(options);
   const script = realFaultsOf(options);
   const { faults, seed, pulse = faults === undefined && Math.floor(seed / 2) % 3 > 0 } = options;
   const whole = pulse ? withPulse(script, options) : script;
   return faults === undefined ? withHiccups(whole) : whole;
+}
+
+/** Their number is prime, so that each family still gets all the variants that it derives from the seed. */
+const ON_ONE_NETWORK = [
+  'mixed',
+  'mirror',
+  'witness',
+  'hiccups',
+  'living',
+  'mixed',
+  'mirror',
+] as const;
+
+/** Each fault of a single interconnect now parts the nodes. No checker makes an allowance for that. */
+function oneNetworkOf(options: ScriptOptions): Script {
+  const family = ON_ONE_NETWORK[options.seed % ON_ONE_NETWORK.length] ?? 'mixed';
+  const script = scriptOf({ ...options, family });
+  return { ...script, setting: { ...script.setting, oneInterconnect: true } };
 }
 
 /** The lease is long beside the detection. In every other seed it is the default one. */
@@ -390,9 +412,8 @@ function sickStandbyOf(options: ScriptOptions): Script {
 /** A lease that is long beside the detection of failures leaves room between the two. */
 function leaseOf({ seed, leaseMs, family = 'mixed' }: ScriptOptions): Pick<Setting, 'leaseMs'> {
   if (leaseMs !== undefined) return { leaseMs };
-  return family !== 'hiccups' && seed % LONG_LEASE_EVERY[family] === 0
-    ? { leaseMs: LONG_LEASE_MS }
-    : {};
+  const every = LONG_LEASE_EVERY[family];
+  return every !== undefined && seed % every === 0 ? { leaseMs: LONG_LEASE_MS } : {};
 }
 
 /** In each fifth history of these families, a daemon that comes back soon after a crash adopts its groups. */

@@ -30,6 +30,13 @@ it.each(seeds(3, 40))(
   },
 );
 
+it.each(seeds(1, 42))(
+  'one interconnect is enough: npm run sim -- --family one-network --seed %i',
+  async (seed) => {
+    await expectGuaranteesKept(scriptOf({ seed, family: 'one-network' }));
+  },
+);
+
 for (const name of ['slow restarts', 'silent storage', 'hung applications'] as const) {
   it.each(seeds(2, 8))(`the scenario "${name}" ends in time, seed %i`, async (seed) => {
     await expectGuaranteesKept(scenarioScript(name, seed));

@@ -20,6 +20,11 @@ describe('a cluster under random faults', () => {
     await expectGuaranteesKept(scenarioScript(name, seed));
   });
 
+  it.each([7, 8])('needs no second interconnect: --family one-network --seed %i', async (seed) => {
+    const { failovers } = await expectGuaranteesKept(scriptOf({ seed, family: 'one-network' }));
+    expect(failovers).toBeGreaterThan(0);
+  });
+
   it('has one history for each seed', async () => {
     const first = await printOf(2);
     expect(first.lines).toBeGreaterThan(3_000);

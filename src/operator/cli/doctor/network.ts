@@ -175,11 +175,14 @@ async function knock(address: string): Promise<PortOutcome> {
 const { good, unknown, warning, failure } = findingsOf('interconnects');
 
 /**
- * Two interconnects that share a NIC, a subnet or a switch fail together. The nodes then cannot tell a dead peer
- * from a dead network.
+ * With one interconnect, the nodes cannot tell a dead peer from a dead network. That costs availability, and never
+ * safety, so it is a warning. The same goes for two that share a NIC, a subnet or a switch.
  */
 export function checkInterconnects(all: readonly InterconnectFacts[]): Findings {
-  const lonely = failure('there is only one interconnect', 'add one on a separate network');
+  const lonely = warning(
+    'there is only one interconnect: the data are safe, but a fault in that network can move or pause groups',
+    'with a second one on a separate network, groups would go on serving; a bond of two NICs also helps',
+  );
   const here = all.filter(({ device }) => device !== null);
   const pairs = here.flatMap((a, i) => here.slice(i + 1).map((b) => pair(a, b)));
   return [...(all.length < 2 ? [lonely] : []), ...all.flatMap(single), ...pairs];
@@ -205,22 +208,22 @@ function pair(a: InterconnectFacts, b: InterconnectFacts): Finding {
     );
   }
   if (a.device !== null && a.device === b.device) {
-    return failure(`${names} share the device ${a.device}: they fail together`, APART);
+    return warning(`${names} share the device ${a.device}: they fail together`, APART);
   }
   const nic = shared(a.nics, b.nics);
   if (nic !== undefined) {
-    return failure(`${names} share the port ${nic}: they fail together`, APART);
+    return warning(`${names} share the port ${nic}: they fail together`, APART);
   }
   if (a.subnet !== null && a.subnet === b.subnet) {
     const text = `${names} are in one subnet, ${a.subnet}: the kernel may send both over one device`;
-    return failure(text, 'give each interconnect a subnet of its own');
+    return warning(text, 'give each interconnect a subnet of its own');
   }
   const slot = shared(a.slots, b.slots);
   if (slot !== undefined) {
     return warning(`${names} are two ports of one NIC (${slot})`, APART);
   }
   const both = shared(a.switches, b.switches);
-  if (both !== undefined) return failure(`${names} end at one switch (${both})`, TWO_SWITCHES);
+  if (both !== undefined) return warning(`${names} end at one switch (${both})`, TWO_SWITCHES);
   if (a.switches.length === 0 || b.switches.length === 0) {
     const text = `${names} use separate devices, but their switches are not known`;
     return unknown(text, 'install lldpd on the nodes, or turn one switch off and watch the status');

@@ -128,16 +128,16 @@ describe('interconnects', () => {
   });
 
   it.each<readonly [string, readonly InterconnectFacts[], RegExp]>([
-    ['only one', [a], /^failure: there is only one interconnect/],
+    ['only one', [a], /^warning: there is only one interconnect: the data are safe/],
     [
       'one device',
       [a, { ...b, device: 'eth0' }],
-      /^failure: lan-a and lan-b share the device eth0/,
+      /^warning: lan-a and lan-b share the device eth0/,
     ],
-    ['two VLANs of one port', [a, { ...b, nics: ['eth0'] }], /^failure: .* share the port eth0/],
-    ['one subnet', [a, { ...b, subnet: a.subnet }], /^failure: .* in one subnet, 10.1.0.0\/24/],
+    ['two VLANs of one port', [a, { ...b, nics: ['eth0'] }], /^warning: .* share the port eth0/],
+    ['one subnet', [a, { ...b, subnet: a.subnet }], /^warning: .* in one subnet, 10.1.0.0\/24/],
     ['one card', [a, { ...b, slots: a.slots }], /^warning: .* two ports of one NIC/],
-    ['one switch', [a, { ...b, switches: ['sw1'] }], /^failure: .* end at one switch/],
+    ['one switch', [a, { ...b, switches: ['sw1'] }], /^warning: .* end at one switch/],
     ['no LLDP', [a, { ...b, switches: [] }], /^unknown: .* their switches are not known/],
     ['no carrier', [a, { ...b, carrier: false }], /^failure: lan-b: eth1 has no carrier/],
     ['no device', [a, { ...b, device: null }], /^failure: lan-b: no network device/],

@@ -1,6 +1,6 @@
 /** Interconnects: cuts of every shape, and weather. */
 import type { Millis } from '../../../../src/lib/ids.ts';
-import { type Cluster, INTERCONNECTS } from '../cluster.ts';
+import type { Cluster } from '../cluster.ts';
 import type { Fault, Target } from '../faults.ts';
 import type { Weather } from '../network.ts';
 
@@ -20,8 +20,8 @@ function both(a: string, b: string, over: readonly string[]): readonly Path[] {
   ]);
 }
 
-function one(amount: number): string {
-  return INTERCONNECTS[amount % INTERCONNECTS.length] ?? 'ic1';
+function one({ interconnects }: Cluster, amount: number): string {
+  return interconnects[amount % interconnects.length] ?? 'ic1';
 }
 
 function weather(cluster: Cluster, paths: readonly Path[], what: Weather): () => void {
@@ -41,7 +41,7 @@ export function cutAll({ cluster, amount }: Target, spreadMs: Millis): () => voi
     cut(
       cluster,
       cluster.machines.flatMap((other) =>
-        other === machine ? [] : both(machine.name, other.name, INTERCONNECTS),
+        other === machine ? [] : both(machine.name, other.name, cluster.interconnects),
       ),
     ),
   );
@@ -52,7 +52,7 @@ export function cutAll({ cluster, amount }: Target, spreadMs: Millis): () => voi
   };
 }
 
-/** One card carries both interconnects and the clients' network. The storage network and the witness stay. */
+/** One card carries all interconnects and the clients' network. The storage network and the witness stay. */
 export const deadCard: Fault = {
   name: 'card-dead',
   rate: 4,
@@ -61,7 +61,7 @@ export const deadCard: Fault = {
     const others = cluster.machines.filter((other) => other !== machine);
     const mend = cut(
       cluster,
-      others.flatMap((other) => both(machine.name, other.name, INTERCONNECTS)),
+      others.flatMap((other) => both(machine.name, other.name, cluster.interconnects)),
     );
     machine.illness = { ...machine.illness, cardDead: true };
     for (const tell of machine.kernel?.linkWatchers ?? []) tell();
@@ -78,7 +78,7 @@ export const networkFaults: readonly Fault[] = [
     rate: 4,
     longestMs: 4_000,
     begin: ({ cluster, machine, other, amount }) =>
-      cut(cluster, [[machine.name, other.name, one(amount)]]),
+      cut(cluster, [[machine.name, other.name, one(cluster, amount)]]),
   },
   {
     name: 'cut-pair',
@@ -87,7 +87,11 @@ export const networkFaults: readonly Fault[] = [
     begin: ({ cluster, machine, other, amount }) =>
       cut(
         cluster,
-        both(machine.name, other.name, amount % 3 === 0 ? [one(amount)] : INTERCONNECTS),
+        both(
+          machine.name,
+          other.name,
+          amount % 3 === 0 ? [one(cluster, amount)] : cluster.interconnects,
+        ),
       ),
   },
   {
@@ -98,7 +102,9 @@ export const networkFaults: readonly Fault[] = [
       const names = cluster.machines.map(({ name }) => name);
       return cut(
         cluster,
-        names.flatMap((a) => names.filter((b) => a < b).flatMap((b) => both(a, b, [one(amount)]))),
+        names.flatMap((a) =>
+          names.filter((b) => a < b).flatMap((b) => both(a, b, [one(cluster, amount)])),
+        ),
       );
     },
   },
@@ -112,7 +118,7 @@ export const networkFaults: readonly Fault[] = [
       return cut(
         cluster,
         others.flatMap((other) =>
-          INTERCONNECTS.flatMap((over): readonly Path[] => [
+          cluster.interconnects.flatMap((over): readonly Path[] => [
             ...(way !== 0 ? [[machine.name, other.name, over] as const] : []),
             ...(way !== 1 ? [[other.name, machine.name, over] as const] : []),
           ]),
@@ -132,7 +138,7 @@ export const networkFaults: readonly Fault[] = [
       const right = rest.filter((_, i) => i % 2 === 1);
       return cut(
         cluster,
-        left.flatMap((a) => right.flatMap((b) => both(a.name, b.name, INTERCONNECTS))),
+        left.flatMap((a) => right.flatMap((b) => both(a.name, b.name, cluster.interconnects))),
       );
     },
   },
@@ -158,7 +164,7 @@ export const networkFaults: readonly Fault[] = [
       ];
       return cut(
         cluster,
-        apart.flatMap(([a, b]) => both(a.name, b.name, INTERCONNECTS)),
+        apart.flatMap(([a, b]) => both(a.name, b.name, cluster.interconnects)),
       );
     },
   },
@@ -172,7 +178,7 @@ export const networkFaults: readonly Fault[] = [
       const pairs = names.flatMap((a) => names.filter((b) => a < b).map((b) => [a, b] as const));
       return cut(
         cluster,
-        pairs.flatMap(([a, b], i) => both(a, b, [one((amount >> (i % 8)) & 1)])),
+        pairs.flatMap(([a, b], i) => both(a, b, [one(cluster, (amount >> (i % 8)) & 1)])),
       );
     },
   },
@@ -181,7 +187,7 @@ export const networkFaults: readonly Fault[] = [
     rate: 4,
     longestMs: 3_000,
     begin: ({ cluster, machine, other, amount }) =>
-      weather(cluster, both(machine.name, other.name, INTERCONNECTS), {
+      weather(cluster, both(machine.name, other.name, cluster.interconnects), {
         lossPerMille: (amount % 7) * 30,
         jitterMs: amount % 40,
         delayMs: amount % 11,
@@ -194,7 +200,7 @@ export const networkFaults: readonly Fault[] = [
     begin: ({ cluster, amount }) => {
       const names = cluster.machines.map(({ name }) => name);
       const paths = names.flatMap((a) =>
-        names.filter((b) => a < b).flatMap((b) => both(a, b, [one(amount)])),
+        names.filter((b) => a < b).flatMap((b) => both(a, b, [one(cluster, amount)])),
       );
       const what = { lossPerMille: amount % 100, jitterMs: amount % 150, delayMs: amount % 60 };
       return weather(cluster, paths, what);

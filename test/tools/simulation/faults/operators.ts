@@ -2,7 +2,6 @@
 import type { Command, MemberRole } from '../../../../src/cluster/command.ts';
 import { clashOf } from '../../../../src/cluster/initiators.ts';
 import { MAX_EPOCH } from '../../../../src/lib/ids.ts';
-import { memberOf } from '../cluster.ts';
 import type { Fault } from '../faults.ts';
 import type { Machine } from '../machine.ts';
 import { EPOCH_MS } from '../world.ts';
@@ -77,7 +76,11 @@ function join(via: Machine, role: 'voter' | 'learner'): undefined {
     expiresAtMs: EPOCH_MS + A_YEAR_MS,
     by: 'simulation',
   };
-  const admission: Command = { kind: 'admit-member', member: memberOf(number), invitation: peerId };
+  const admission: Command = {
+    kind: 'admit-member',
+    member: cluster.memberOf(number),
+    invitation: peerId,
+  };
   const { runtime } = daemon;
   void runtime.submit(invite, LIMIT_MS).then(async (invited) => {
     if (invited?.ok && (await runtime.submit(admission, LIMIT_MS))?.ok) cluster.admit(node);

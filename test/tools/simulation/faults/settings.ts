@@ -1,7 +1,7 @@
 /** Operators change the times and the addresses, and replace machines. */
 import type { Timeouts } from '../../../../src/cluster/timing.ts';
 import { AdmissionServer } from '../../../../src/operator/view/admission-server.ts';
-import { type Cluster, INTERCONNECTS, memberOf } from '../cluster.ts';
+import type { Cluster } from '../cluster.ts';
 import type { Fault, Target } from '../faults.ts';
 import { networkFaults } from './networks.ts';
 import { ask, REPLACED } from './operators.ts';
@@ -23,7 +23,7 @@ function replace(target: Target, replaces: string): void {
   const config = cluster.configOf(node);
   const peerId = `${replaces}+`;
   const invitation = `invitation-${peerId}`;
-  const { addresses } = memberOf(number);
+  const { addresses } = cluster.memberOf(number);
   const request = { clusterId: config.clusterId, node, peerId, addresses, proof: new Uint8Array() };
   const terms = { peerId: invitation, node, role: 'voter', replaces, expiresAtMs: 4e12 } as const;
   const attempt = async (): Promise<void> => {
@@ -96,9 +96,9 @@ export const settingFaults: readonly Fault[] = [
     longestMs: 1,
     begin: ({ cluster, machine, other, amount }) => {
       // A member that misses new addresses on all interconnects is cut off for good, so only one changes.
-      const [interconnect] = INTERCONNECTS;
+      const [interconnect, spare] = cluster.interconnects;
       const addresses = { [machine.name]: `10.1.9.${machine.number}:${1_024 + (amount % 1_000)}` };
-      if (!cluster.isReplacing)
+      if (interconnect !== undefined && spare !== undefined && !cluster.isReplacing)
         ask(other, { kind: 'set-interconnect', interconnect, addresses, by });
       return undefined;
     },

@@ -6,7 +6,6 @@
  *
  * Reference: Linux fs/dlm/{member,recoverd}.c.
  */
-import { INTERCONNECTS } from '../cluster.ts';
 import type { Kernel } from '../kernel.ts';
 import type { Machine } from '../machine.ts';
 
@@ -94,9 +93,9 @@ export class Lockspace<U extends User> {
 
 /** The real port routes the locks over any interconnect that works in both directions. */
 function hasRoute(a: Machine, b: Machine): boolean {
-  const { network } = a.cluster;
+  const { network, interconnects } = a.cluster;
   if (a.illness.locksCut || b.illness.locksCut) return false;
-  return INTERCONNECTS.some(
+  return interconnects.some(
     (over) => network.isWhole(a.name, b.name, over) && network.isWhole(b.name, a.name, over),
   );
 }
