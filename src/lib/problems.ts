@@ -308,6 +308,11 @@ export const PROBLEMS = {
     cause: 'the condition after --if is not recognized',
     remedy: 'use one of the conditions that the message lists',
   },
+  DRILL_FAILED: {
+    cause:
+      'the group has moved, but an optional resource has failed on the new owner, and clients may depend on it',
+    remedy: 'read its output with `holdfast logs GROUP`; if it moves a route, move the group back',
+  },
   BUDGET_EXCEEDED: {
     cause: 'the group is running, but a phase of its failover took longer than its time budget',
     remedy:
@@ -342,7 +347,8 @@ export const PROBLEMS = {
   WOULD_CUT_OFF: {
     cause:
       'no other interconnect reaches these members, so they could miss the change and lose the cluster',
-    remedy: 'bring them or the other interconnect back first; or accept the risk with --cut-off',
+    remedy:
+      'bring them back, or repair or add another interconnect first; or accept the risk with --cut-off',
   },
   INTERCONNECT_SILENT: {
     cause:
@@ -1019,8 +1025,8 @@ export const PROBLEMS = {
   },
   TOO_FEW_INTERCONNECTS: {
     cause:
-      'the cluster has fewer than two interconnects, so a single cable failure would partition it',
-    remedy: 'define a second interconnect, on another network',
+      'the nodes need an interconnect, and they need two until all of them are upgraded from 0.2.0',
+    remedy: 'name a network that connects the nodes in `interconnects:`',
   },
   TOO_MANY_GROUPS: {
     cause: 'this many groups would create enough work to delay the heartbeats',
@@ -1129,6 +1135,11 @@ export const PROBLEMS = {
   ADDRESS_DUPLICATE: {
     cause: 'another machine answers for a floating address (an IP address conflict)',
     remedy: 'find that machine by the MAC address in the message, and remove the address from it',
+  },
+  ADDRESS_PRECONFIGURED: {
+    cause: 'this node has a routed floating address although it does not serve the group',
+    remedy:
+      "usually a cloud's guest agent has configured it; turn that off, and remove the address or its local route",
   },
   ADDRESS_TAKEN: {
     cause:

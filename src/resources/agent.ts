@@ -150,11 +150,14 @@ export type ResourceAgent = {
   ): Promise<boolean>;
   /** Addresses only: announces all that this node serves again, because clients may have heard another machine. */
   announceAgain?(): void;
-  /** Addresses only: where clients reach it on this node, whether or not it runs here. May reject. */
+  /**
+   * Addresses only: where clients reach it on this node, whether or not it runs here. Null: it is routed, so they may
+   * arrive on any device. May reject.
+   */
   clientPlace?(
     definition: ResourceDefinition,
     context: Omit<ActionContext, 'signal'>,
-  ): Promise<ClientPlace>;
+  ): Promise<ClientPlace | null>;
   /** Addresses only, before `apply` stops a group: ADDRESS_TAKEN if any machine has it. Changes nothing. */
   checkUnused?(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;
   /** Does the work that is invisible outside, such as making a device that stays down. Needs no lease. */

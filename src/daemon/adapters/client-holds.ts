@@ -183,9 +183,8 @@ export class ClientHolds {
     const { context, definition, untilMs, sparing } = hold;
     const place = await agents.get(definition.type)?.clientPlace?.(definition, context);
     if (place === undefined) return;
-    const { device, virtualDevice } = place;
     await this.#tcp.hold(addressOf(definition), {
-      devices: virtualDevice === undefined ? [device] : [device, virtualDevice],
+      devices: place === null ? 'all' : [place.device, place.virtualDevice ?? []].flat(),
       // To the kernel, 0 means no timeout.
       forMs: Math.max(1, untilMs - clock.now()),
       sparesListeners: sparing !== null,

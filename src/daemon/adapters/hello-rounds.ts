@@ -97,7 +97,9 @@ export class HelloRounds {
     const places = critical.flatMap(
       (resource) => agents.get(resource.type)?.clientPlace?.(resource, context) ?? [],
     );
-    return await Promise.all(places).catch(() => []);
+    const found: readonly (ClientPlace | null)[] = await Promise.all(places).catch(() => []);
+    // A hello does not pass a router.
+    return found.filter((place) => place !== null);
   }
 
   async #repeatRounds(): Promise<void> {

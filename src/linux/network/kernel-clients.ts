@@ -21,6 +21,7 @@ import { ConnectionList } from './connection-list.ts';
 import { type Entrance, HoldFilter, PRIORITIES } from './hold-filter.ts';
 import { portsOpenAt } from './listening.ts';
 import { uint32 } from './netlink.ts';
+import { allDevices } from './network.ts';
 import type { Nftables } from './nftables.ts';
 import { tableOf } from './packet-filter.ts';
 import { PacketLog } from './packet-log.ts';
@@ -44,7 +45,7 @@ export type KernelClientsOptions = {
 
 export type HoldOrder = {
   /** SYNs that arrive on another device are not held. */
-  readonly devices: readonly string[];
+  readonly devices: readonly string[] | 'all';
   readonly forMs: Millis;
   /** Ports at which a program listens now are not held, and neither are translated ones. */
   readonly sparesListeners?: boolean;
@@ -113,7 +114,8 @@ export class KernelClients {
   }
 
   async hold(text: string, order: HoldOrder): Promise<void> {
-    const { devices, forMs, sparesListeners, exceptPorts = [] } = order;
+    const { forMs, sparesListeners, exceptPorts = [] } = order;
+    const devices = order.devices === 'all' ? await allDevices() : order.devices;
     const address = parseAddress(text);
     const open = sparesListeners ? await portsOpenAt(address.text) : null;
     const spared = open && { sparedPorts: open.filter((port) => !exceptPorts.includes(port)) };

@@ -198,6 +198,14 @@ export async function hasAddress(address: string): Promise<boolean> {
   return [...all.keys()].some((place) => place.endsWith(ending));
 }
 
+/** The device that has the address. Null: none. */
+export async function deviceWith(address: string): Promise<string | null> {
+  const { family, bytes } = parseAddress(address);
+  const all = await addressQueries[family].ask();
+  const found = all.values().find((assigned) => assigned.bytes.equals(bytes));
+  return found === undefined ? null : await deviceAt(found.index);
+}
+
 /** The device that has the address, or else an address of its own in the narrowest network around it. Null: none. */
 export async function deviceFor(address: string): Promise<string | null> {
   const { family, bytes } = parseAddress(address);
@@ -208,10 +216,20 @@ export async function deviceFor(address: string): Promise<string | null> {
   const found =
     all.find((assigned) => assigned.bytes.equals(bytes)) ??
     around.sort((a, b) => b.prefix - a.prefix)[0];
-  if (found === undefined) return null;
-  const answer = await ask({ type: RTM_GETLINK, flags: 0, body: linkHeader(found.index, 0, 0) });
+  return found === undefined ? null : await deviceAt(found.index);
+}
+
+/** The name of the device with this index. Null: it is gone. */
+export async function deviceAt(index: number): Promise<string | null> {
+  const answer = await ask({ type: RTM_GETLINK, flags: 0, body: linkHeader(index, 0, 0) });
   if (answer.refusal === 'ENODEV') return null;
-  return accept(answer, { look: address }).messages.map(decodeLink)[0]?.name ?? null;
+  return accept(answer, { look: `device ${index}` }).messages.map(decodeLink)[0]?.name ?? null;
+}
+
+/** The names of all network devices. */
+export async function allDevices(): Promise<readonly string[]> {
+  const answer = await ask({ type: RTM_GETLINK, flags: NLM_F_DUMP, body: linkHeader(0, 0, 0) });
+  return accept(answer, { look: 'devices' }).messages.map((message) => decodeLink(message).name);
 }
 
 function haveOnePrefix(first: Uint8Array, other: Uint8Array, bits: number): boolean {

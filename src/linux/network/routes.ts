@@ -4,9 +4,9 @@
  *
  * Reference: rtnetlink(7), ip-route(8) "prepend".
  */
-import { familyNumber, parseAddress } from './address.ts';
+import { type Address, familyNumber, parseAddress } from './address.ts';
 import { ask, attribute, attributes, NLM_F_CREATE, NLM_F_DUMP, uint32 } from './netlink.ts';
-import { accept, findLink, link } from './network.ts';
+import { accept, deviceAt, findLink, link } from './network.ts';
 import {
   encodeRoute,
   MAIN_TABLE,
@@ -26,6 +26,7 @@ import {
 
 /** Answer the entry of the table and not what follows from it. */
 const RTM_F_FIB_MATCH = 0x2000;
+const RTN_LOCAL = 2;
 /**
  * Of IPv6, where none is given. The kernel's own default, 1024, is also the administrator's, and of two routes
  * with one metric it would use both.
@@ -56,19 +57,38 @@ export async function addRoute(route: Route): Promise<void> {
  */
 async function sourceTowards(gateway: string | null, index: number): Promise<string | null> {
   if (gateway === null) return null;
-  const asked = parseAddress(gateway);
-  const header = Buffer.alloc(12);
-  header.writeUInt8(familyNumber(asked), 0);
-  header.writeUInt8(asked.prefix, 1);
-  header.writeUInt32LE(RTM_F_FIB_MATCH, 8);
-  const body = Buffer.concat([
-    header,
-    attribute(RTA_DST, asked.bytes),
-    attribute(RTA_OIF, uint32(index)),
-  ]);
-  const [found] = (await ask({ type: RTM_GETROUTE, flags: 0, body })).messages;
+  const found = await lookUp(parseAddress(gateway), index);
   if (found?.readUInt8(5) !== PROTOCOLS.floating) return null;
   return attributes(found, 12).get(RTA_PREFSRC)?.join('.') ?? null;
+}
+
+/** The entry by which the kernel would send to this address, through the device `index` if given. */
+async function lookUp(asked: Address, index?: number): Promise<Buffer | undefined> {
+  const header = Buffer.alloc(12);
+  header.writeUInt8(familyNumber(asked), 0);
+  header.writeUInt8(8 * asked.bytes.length, 1);
+  header.writeUInt32LE(RTM_F_FIB_MATCH, 8);
+  const through = index === undefined ? [] : [attribute(RTA_OIF, uint32(index))];
+  const body = Buffer.concat([header, attribute(RTA_DST, asked.bytes), ...through]);
+  return (await ask({ type: RTM_GETROUTE, flags: 0, body })).messages[0];
+}
+
+/** Whether this machine takes packets to the address for its own. A local route does that without any device. */
+export async function isLocal(address: string): Promise<boolean> {
+  return (await lookUp(parseAddress(address)))?.readUInt8(7) === RTN_LOCAL;
+}
+
+/** Addresses for documentation (RFC 5737, RFC 3849), to which hardly a machine has a route of its own. */
+const FAR_AWAY = { 4: '203.0.113.255', 6: '2001:db8:ffff::ffff' } as const;
+
+/**
+ * The device of the default route. Null if there is no such route, or if it has several next hops. It asks for one
+ * route, because a node that speaks BGP may have a million.
+ */
+export async function defaultDevice(family: 4 | 6): Promise<string | null> {
+  const found = await lookUp(parseAddress(FAR_AWAY[family]));
+  const index = found && attributes(found, 12).get(RTA_OIF)?.readUInt32LE(0);
+  return index === undefined ? null : await deviceAt(index);
 }
 
 /** A route, or a device, that is gone is a success. */

@@ -89,6 +89,7 @@ const resources = list(
     unit: text.optional().describe('of the type `systemd`'),
     address: text.optional().describe('of the type `floating-ip`, without the prefix length'),
     critical: z.literal(false).optional().describe('its failure never moves or stops the group'),
+    isRoute: z.literal(true).optional().describe('it leads a routed address to the owner'),
     state: text,
     code: text.nullable(),
     detail: text.optional().describe('the progress of a start, or advice'),

@@ -368,7 +368,7 @@ function groupAlerts(status: GroupStatus, { members, volumes, mode: clusterMode 
         ? alert(`${node} cannot take ${group}: ${code}`, why)
         : [],
     ),
-    ...resources.flatMap(({ resource, state, code, detail }) => {
+    ...resources.flatMap(({ resource, state, code, detail, isRoute }) => {
       const subject = `${resource} of ${group} is`;
       if (code === 'FENCED_NODE_CAN_WRITE') {
         return alert(
@@ -382,6 +382,10 @@ function groupAlerts(status: GroupStatus, { members, volumes, mode: clusterMode 
       }
       if (unmanaged.includes(resource)) {
         return alert(`${subject} in maintenance`, `${online} --resource ${resource}`);
+      }
+      if (isRoute && state === 'failed') {
+        const outage = `clients are cut off from ${group} unless its address already leads to ${owner}`;
+        return alert(`${outage}: ${resource} has failed`, why, 'critical');
       }
       if (['started', 'unknown', 'adopting'].includes(state)) return [];
       return alert(`${subject} ${conditionText({ state, code, detail })}`, why);

@@ -1,9 +1,13 @@
-/** `holdfast group drill` moves a group, waits until it is served again, and checks each phase against its budget. */
+/**
+ * `holdfast group drill` moves a group, waits until it is served again, and checks each phase against its budget.
+ * Its optional resources must start too, because clients may depend on one, such as the route to its address.
+ */
 
 import type { GroupPolicy } from '../../cluster/policy.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import { overruns } from '../../planner/budget.ts';
-import type { Timeline } from '../api/operator.ts';
+import type { GroupStatus, Timeline } from '../api/operator.ts';
+import { conditionText } from '../api/verdict.ts';
 import { renderTimeline } from './chart.ts';
 import { type CommandContext, groupStatusOf, printResult, snapshotOf } from './command.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
@@ -12,7 +16,7 @@ import { waitFor } from './wait-for.ts';
 
 type DrillOptions = { readonly within?: number; readonly back?: boolean; readonly timeout: number };
 
-/** @throws HoldfastError BUDGET_EXCEEDED, or WAIT_TIMED_OUT when it is not served in time. */
+/** @throws HoldfastError BUDGET_EXCEEDED, DRILL_FAILED, or WAIT_TIMED_OUT when it is not served in time. */
 export async function drill(
   context: CommandContext,
   group: string,
@@ -37,6 +41,17 @@ type Failover = {
   readonly limitMs: number;
 };
 
+const isFailed = ({ state }: GroupStatus['resources'][number]) => state === 'failed';
+
+/** The optional resources are up, or one has failed, so that others may never start. */
+function hasSettled({ resources }: GroupStatus): boolean {
+  const optional = resources.filter(({ critical }) => critical === false);
+  return (
+    optional.some(isFailed) ||
+    optional.every(({ state }) => ['started', 'degraded'].includes(state))
+  );
+}
+
 async function failOver(
   context: CommandContext,
   { group, to, budgets, limitMs }: Failover,
@@ -48,11 +63,11 @@ async function failOver(
     { group, to, locationPreferenceMs: 0 },
     { wait: true, timeout: limitMs },
   );
-  await waitFor(
+  const { resources } = await waitFor(
     context,
     async () => {
       const now = await groupStatusOf(context, group);
-      if (now.phase === 'serving' && now.epoch > epoch) return now;
+      if (now.phase === 'serving' && now.epoch > epoch && hasSettled(now)) return now;
       context.progress(
         `${group}: ${now.phase}${now.owner ? ` on ${now.owner}` : ''}, epoch ${now.epoch}`,
       );
@@ -60,6 +75,11 @@ async function failOver(
     },
     limitMs,
   );
+  const failed = resources.filter(({ critical }) => critical === false).find(isFailed);
+  if (failed !== undefined) {
+    const detail = `${failed.resource} is ${conditionText(failed)}`;
+    throw new HoldfastError('DRILL_FAILED', { group, detail });
+  }
   const query = `group=${encodeURIComponent(group)}`;
   const answer = await context.client.get<readonly Timeline[]>(`/v1/timeline?${query}`);
   const timeline = answer.data.at(-1);

@@ -267,6 +267,12 @@ function addRecipe(program: Command, act: Act): void {
       ),
     )
     .option('--address <ip/prefix>', "a free address in the clients' network")
+    .addOption(
+      new Option(
+        '--routed <ips>',
+        'behind a load balancer instead: a second address of each node, with commas',
+      ).conflicts(['address', 'virtualMac']),
+    )
     .option('--device <device>', 'the network interface (default: the one in that network)')
     .option('--virtual-mac', 'move a MAC address too (default: if a test on --device succeeds)')
     .option('--no-virtual-mac', 'put the address on the interface itself, and skip that test')

@@ -7,10 +7,12 @@ import { checkVirtualMac, trialOn } from './doctor/virtual-mac.ts';
 import type { ExitCode } from './exit-codes.ts';
 import { type Choices, groupsFile, RECIPES, type Recipe } from './recipes.ts';
 
-export type RecipeOptions = Partial<Omit<Choices, 'macReason' | 'storage'>> &
+export type RecipeOptions = Partial<Omit<Choices, 'macReason' | 'storage' | 'network'>> &
   Pick<Choices, 'engine' | 'port' | 'volume'> & {
     readonly disk?: string | undefined;
     readonly mirror?: string;
+    readonly address?: string;
+    readonly routed?: string;
   };
 
 /** @throws {HoldfastError} USAGE, NAME_INVALID */
@@ -52,24 +54,26 @@ async function choose(
     throw usage(`this service needs ${chosen.directory}; leave out --directory`);
   expectAnswers({
     '--disk': options.disk ?? options.mirror,
-    '--address': options.address,
+    '--address': options.address ?? options.routed,
     ...(hasImage ? { '--image': options.image } : {}),
   });
   const storage = await chooseStorage(options);
-  const address = await answer(
-    options.address,
-    'Floating address, such as 192.0.2.10/24',
-    checkAddress,
-  );
+  if (options.routed !== undefined && chosen.needsNetwork)
+    throw usage("this recipe admits the clients of the address's network, so it needs --address");
+  const network = await chooseNetwork(options);
   const device = options.device === undefined ? undefined : word(options.device);
   const image = hasImage ? await answer(options.image, 'Image', word) : '';
-  const mac = await chooseMac(context, device, options.virtualMac);
+  const mac = await chooseMac(
+    context,
+    device,
+    network.kind === 'routed' ? false : options.virtualMac,
+  );
   return {
     ...options,
     ...mac,
     group,
     storage,
-    address,
+    network,
     device,
     directory,
     image,
@@ -87,6 +91,12 @@ async function chooseStorage({ disk, mirror }: RecipeOptions): Promise<Choices['
     throw usage('--mirror takes two nodes with their disks, such as node1=/dev/vdb,node2=/dev/vdb');
   const written = legs.map(([node = '', device = '']) => `"${checkName(node)}": ${word(device)}`);
   return { type: 'mirror', legs: `{ ${written.join(', ')} }` };
+}
+
+async function chooseNetwork({ address, routed }: RecipeOptions): Promise<Choices['network']> {
+  if (routed !== undefined) return { kind: 'routed', addresses: routed.split(',').map(word) };
+  const question = 'Floating address, such as 192.0.2.10/24';
+  return { kind: 'shared', addresses: [await answer(address, question, checkAddress)] };
 }
 
 async function chooseMac({ client }: CommandContext, device?: string, wanted?: boolean) {

@@ -7,8 +7,8 @@ export type Choices = {
   readonly storage:
     | { readonly type: 'disk'; readonly identity: string }
     | { readonly type: 'mirror'; readonly legs: string };
-  /** The floating address with its prefix length. */
-  readonly address: string;
+  /** `shared`: one address with its prefix length. `routed`: one for each node, without it. */
+  readonly network: { readonly kind: 'shared' | 'routed'; readonly addresses: readonly string[] };
   /** Undefined: the device that has the address's network. */
   readonly device: string | undefined;
   readonly virtualMac: boolean;
@@ -22,13 +22,18 @@ export type Choices = {
   readonly volume: string;
 };
 
-/** `host` is the address as it stands before a port. `data` and `run` are the directories of a service. */
-type Site = Choices & Readonly<Record<'ip' | 'host' | 'data' | 'run', string>>;
+/**
+ * `address` is the first one, and `host` is how it stands before a port. `data` and `run` are the directories of a
+ * service.
+ */
+type Site = Choices & Readonly<Record<'address' | 'ip' | 'host' | 'data' | 'run', string>>;
 
 export type Recipe = {
   readonly about: string;
   /** A mount point that the service dictates. */
   readonly directory?: string;
+  /** Its file names the network of the address, which a routed one lacks. */
+  readonly needsNetwork?: true;
   write(site: Site): {
     /** The command that prepares a node with Debian. */
     readonly install: string;
@@ -48,11 +53,16 @@ export const RECIPES: ReadonlyMap<string, Recipe> = new Map(
   Object.entries<Recipe>({
     postgresql: {
       about: 'A PostgreSQL database',
-      write: ({ data, run }) => ({
+      write: ({ data, run, network }) => ({
         install: 'apt install postgresql && systemctl disable --now postgresql',
         notes: [
           `The first start creates the database. Its settings are in ${data}. Set a password on the owner:`,
           `  su - postgres -c "psql -h ${run} -c '\\password'"`,
+          ...(network.kind === 'routed'
+            ? [
+                `It admits only the owner's own subnets. Add those of the clients to ${data}/pg_hba.conf.`,
+              ]
+            : []),
         ],
         afterAddress: [
           '- type: postgresql',
@@ -102,6 +112,7 @@ export const RECIPES: ReadonlyMap<string, Recipe> = new Map(
     },
     nfs: {
       about: 'An NFS server whose clients keep their open files and locks',
+      needsNetwork: true,
       write: ({ directory, ip, host, address }) => ({
         install:
           'apt install nfs-kernel-server && systemctl mask --now nfs-server nfs-mountd nfsdcld rpc-statd',
@@ -161,11 +172,25 @@ export const RECIPES: ReadonlyMap<string, Recipe> = new Map(
   }),
 );
 
+const BEHIND_BALANCER = [
+  "Give the load balancer all floating addresses as its targets, with a check of the service's port.",
+  "Never check a node's own address: it may answer although the node does not serve.",
+];
+
 export function groupsFile(name: string, recipe: Recipe, choices: Choices): string {
-  const { group, storage, address, device, directory, virtualMac, macReason } = choices;
+  const { group, storage, network, device, directory, virtualMac, macReason } = choices;
+  const [address = ''] = network.addresses;
+  const isRouted = network.kind === 'routed';
   const [ip = ''] = address.split('/');
   const [data, run] = [`${directory}/data`, `/run/holdfast.${group}/${name}`];
-  const own = recipe.write({ ...choices, ip, host: ip.includes(':') ? `[${ip}]` : ip, data, run });
+  const own = recipe.write({
+    ...choices,
+    address,
+    ip,
+    host: ip.includes(':') ? `[${ip}]` : ip,
+    data,
+    run,
+  });
   const { ofGroup = '', ofFilesystem = '', ofAddress = '' } = own;
   const header = [`${recipe.about}. Prepare every node:`, `  ${own.install}`, ...own.notes];
   if (storage.type === 'mirror')
@@ -173,6 +198,7 @@ export function groupsFile(name: string, recipe: Recipe, choices: Choices): stri
       'Both disks must be empty. After `holdfast apply`, run this once on a node with a leg:',
       `  holdfast mirror create ${group}`,
     );
+  if (isRouted) header.push(...BEHIND_BALANCER);
   const choice = `# ${virtualMac ? 'With' : 'Without'} a virtual MAC, because ${macReason}.`;
   const onDevice = device === undefined || virtualMac ? '' : `, device: "${device}"`;
   const resources = [
@@ -180,10 +206,14 @@ export function groupsFile(name: string, recipe: Recipe, choices: Choices): stri
       ? `- { type: disk, identity: ${storage.identity} }`
       : `- { type: mirror, legs: ${storage.legs} }`,
     `- { type: filesystem, directory: ${directory}${ofFilesystem} }`,
-    ...(device === undefined ? [] : [choice.replace(/\s+/g, ' ')]),
+    ...(device === undefined || isRouted ? [] : [choice.replace(/\s+/g, ' ')]),
     ...(virtualMac ? [`- { type: virtual-mac, parent: "${device}" }`] : []),
     ...(own.beforeAddress ?? []),
-    `- { type: floating-ip, address: ${address}${onDevice}${ofAddress} }`,
+    ...network.addresses.map((written, at) =>
+      isRouted
+        ? `- { name: address-${at + 1}, type: floating-ip, address: ${written}, routed: true${onDevice}${ofAddress} }`
+        : `- { type: floating-ip, address: ${written}${onDevice}${ofAddress} }`,
+    ),
     ...(own.afterAddress ?? [`- { type: ${name}, directory: ${data} }`]),
   ];
   return [

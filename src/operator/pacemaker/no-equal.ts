@@ -10,6 +10,8 @@ const NO_REPLICATION =
 const ONE_WRITER =
   'Only one node uses a disk. Mount it in one group, and share it with `nfs-export`.';
 
+const ROUTED = 'Use a `floating-ip` with `routed: true`; see "Routed networks" in the manual.';
+
 export const DISK_FENCE = /^fence_(scsi|mpath)$/;
 
 /** By the last part of the agent's name. */
@@ -32,6 +34,12 @@ const AGENTS = [
   [/^fence_kdump$/, 'A `disk` is fenced without a reset, so a crash dump can finish.'],
   [/^iscsi$/, 'Log in to the storage on every node at boot. A standby node must see the disk.'],
   [/^crypt$/, 'Put a `luks` resource between the disk and the file system.'],
+  [/^(azure-lb|gcp-ilb)$/, `Its port would stay open on a node that has lost its lease. ${ROUTED}`],
+  [
+    /^(\w+-vpc-move-(ip|route|vip)|ocivip|powervs-(move-ip|subnet))$/,
+    `No lease would guard the address that it adds. ${ROUTED}`,
+  ],
+  [/^aws(eip|vip)$/, `Its late stop could take the address from the next owner. ${ROUTED}`],
   [/^nfsnotify$/, 'An `nfs-server` notifies its clients itself.'],
   [/^IPsrcaddr$/, 'Add a `route` with the floating address as `source`.'],
   [

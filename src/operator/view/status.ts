@@ -10,6 +10,7 @@ import { clashFor, clashOf } from '../../cluster/initiators.ts';
 import { mirrorObjection } from '../../cluster/mirror.ts';
 import { allowsNode, policyOf } from '../../cluster/policy.ts';
 import { extensionOf } from '../../cluster/queries.ts';
+import { routeStepsIn } from '../../cluster/routed.ts';
 import type { GroupState, HistoryEntry } from '../../cluster/state.ts';
 import { runDefinition, runsUpTo } from '../../cluster/up-to.ts';
 import { missingVolume, volumesUsedBy } from '../../cluster/volume-queries.ts';
@@ -319,6 +320,7 @@ function groupStatus(facts: GroupFacts, group: GroupState): GroupStatus {
   const ownerWait = ownerWaitOf(view, facts.ownWaits, group);
   const unsafeRestart = whyRestartIsUnsafe(driver.replica.state, group);
   const optional = optionalIn(group.definition.resources);
+  const routeSteps = routeStepsIn(group.definition.resources);
   const running =
     group.owner === null ? [] : runDefinition(group).resources.map((resource) => resource.name);
   // An owner with a long lease needs no majority to know that it serves.
@@ -346,6 +348,7 @@ function groupStatus(facts: GroupFacts, group: GroupState): GroupStatus {
       ...(type === 'systemd' && { unit: String(parameters['unit']) }),
       ...(type === 'floating-ip' && { address: parseCidr(parameters['address'])?.address }),
       ...(optional.includes(resource) && { critical: false as const }),
+      ...(routeSteps.includes(resource) && { isRoute: true as const }),
       ...(running.includes(resource)
         ? conditionOf(running.indexOf(resource))
         : { state: 'stopped', code: null }),

@@ -8,6 +8,7 @@ import { readFirewall } from '../../linux/network/firewall.ts';
 import type { FirewallRules } from '../../linux/network/firewall-rules.ts';
 import { portsOnAllAddresses } from '../../linux/network/listening.ts';
 import { deviceFor } from '../../linux/network/network.ts';
+import { defaultDevice } from '../../linux/network/routes.ts';
 import { requireProgram } from '../../linux/process/launch.ts';
 import { commandEnvironment } from '../../linux/process/run.ts';
 import { idsOf } from '../../linux/process/user.ts';
@@ -22,6 +23,7 @@ export type HostFacts = {
   /** The path of a program with all links followed, if there is no such program. */
   missingProgram(program: string): Promise<string | null>;
   deviceFor(address: string): Promise<string | null>;
+  defaultDevice(family: 4 | 6): Promise<string | null>;
   lacksIpv6(device: string): Promise<boolean>;
 };
 
@@ -44,6 +46,7 @@ export function hostFacts(): HostFacts {
       return program.includes('/') ? await trustedPath(program).catch(() => null) : program;
     }),
     deviceFor,
+    defaultDevice: once(defaultDevice),
     lacksIpv6: once((device) =>
       readFile(`/proc/sys/net/ipv6/conf/${device}/disable_ipv6`, 'utf8').then(
         (text) => text.trim() !== '0',

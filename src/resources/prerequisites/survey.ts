@@ -190,8 +190,9 @@ async function placeOf({ type, parameters }: ResourceDefinition, needs: Needs, h
   if (given === undefined) return null;
   const address = parseCidr(given.address)?.address ?? '';
   const mac = needs.resources.find(({ name }) => name === given.on);
-  const device =
-    given.device ?? (given.on ? virtualMacDevice(given.on, needs) : await host.deviceFor(address));
+  const usual = () =>
+    given.routed ? host.defaultDevice(isIP(address) === 6 ? 6 : 4) : host.deviceFor(address);
+  const device = given.device ?? (given.on ? virtualMacDevice(given.on, needs) : await usual());
   if (device === null) return null;
   const parent = given.on ? String(mac?.parameters['parent']) : device;
   const ports =

@@ -250,7 +250,11 @@ const TICKLES: Scenarios = {
   },
 };
 
-async function servesAll(it: Scenario, count = 1, devices = [PUBLIC]): Promise<void> {
+async function servesAll(
+  it: Scenario,
+  count = 1,
+  devices: HoldOrder['devices'] = [PUBLIC],
+): Promise<void> {
   stage.setRouterRules(`${STRICT_ROUTER} ${NO_SECOND_SYN}`);
   await it.hold({ devices });
   await it.connect(count);
@@ -353,6 +357,10 @@ const HOLDS: Scenarios = {
     probe.destroy();
     for (const socket of it.accepted) socket.end('goodbye');
     await clients.reach({ closed: 2 });
+  },
+
+  async 'the hold of a routed address covers whichever device a client arrives on'(it) {
+    await servesAll(it, 1, 'all');
   },
 
   async 'a replay takes only SYNs for its address'(it) {

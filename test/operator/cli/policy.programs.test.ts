@@ -385,6 +385,20 @@ describe('drill', () => {
     ]);
   });
 
+  it.each([
+    ['failed', 1, 'route is failed: STEP_FAILED'],
+    ['starting', 6, 'WAIT_TIMED_OUT'],
+    ['started', 0, ''],
+  ])('with an optional resource that is %s exits with %i', async (state, exitStatus, message) => {
+    const route = { resource: 'route', type: 'steps', critical: false as const, state };
+    const resources = [{ ...route, code: state === 'failed' ? 'STEP_FAILED' : null }];
+    const groups = QUORATE.groups.map((group) => ({ ...group, resources }));
+    here.daemon.clusterStatus = { ...QUORATE, groups };
+    here.daemon.servesAfterMove = true;
+    const { code, stderr } = await ask('group', 'drill', 'ledger', '--timeout', '2s');
+    expect([code, stderr]).toEqual([exitStatus, expect.stringContaining(message)]);
+  });
+
   it('holds the failover against the budget', async () => {
     here.daemon.servesAfterMove = true;
     const slow = await ask('group', 'drill', 'ledger', '--within', '1ms');

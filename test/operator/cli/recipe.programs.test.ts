@@ -43,6 +43,20 @@ describe.each([...RECIPES.keys()])('the recipe %s', (name) => {
 });
 
 describe('holdfast recipe', () => {
+  it.each([...RECIPES.keys()].filter((name) => name !== 'nfs'))(
+    'gives %s behind a load balancer one routed address for each node',
+    async (name) => {
+      const text = await printed(name, { routed: '10.0.1.50,10.0.2.50' });
+      const { wanted, faults } = checkGroupsFile(name, text, ['node1']);
+      expect(faults).toEqual([]);
+      const addresses = wanted?.groups[0]?.resources.filter(({ type }) => type === 'floating-ip');
+      expect(addresses?.map(({ parameters }) => parameters)).toEqual([
+        { address: '10.0.1.50/32', routed: true },
+        { address: '10.0.2.50/32', routed: true },
+      ]);
+    },
+  );
+
   it('lists exactly the recipes that the laboratory tries', async () => {
     expect((await printed(undefined)).match(/^\w+/gm)).toEqual(SERVICES.map(({ name }) => name));
   });
@@ -53,6 +67,8 @@ describe('holdfast recipe', () => {
     ['redis', { disk: '/dev/sda' }, 'never a device name'],
     ['redis', { directory: '/srv/a b' }, 'use only letters'],
     ['redis', { mirror: 'a=/dev/vdb' }, 'takes two nodes'],
+    ['redis', { routed: '10.0.1.50/24' }, 'without a prefix length'],
+    ['nfs', { routed: '10.0.1.50' }, 'needs --address'],
     ['redis', { virtualMac: true }, 'needs --device'],
     ['opensmtpd', { directory: '/srv/mail' }, 'needs /var/spool/smtpd'],
   ])('refuses %s with %j', async (name, options, words) => {

@@ -30,3 +30,15 @@ it('names the parameters of a fence device and the check level that it leaves ou
     { id: 'pdu', advice: 'A power-fence does not take action, pcmk_delay_max.' },
   ]);
 });
+
+it.each([
+  ['azure-lb params port=61000', /lost its lease/],
+  ['gcp-ilb params port=60000', /lost its lease/],
+  ['aws-vpc-move-ip params ip=192.0.2.1', /No lease would guard/],
+  ['gcp-vpc-move-vip params alias_ip=192.0.2.1', /No lease would guard/],
+])('does not take over %s, which no lease guards', (primitive, advice) => {
+  const crm = `node a\nnode b\nnode c\nprimitive ip IPaddr2 params ip=192.0.2.9\nprimitive p ${primitive}`;
+  expect(translate(crm, 'eth0').listed).toMatchObject([
+    { id: 'p', advice: expect.stringMatching(advice) },
+  ]);
+});

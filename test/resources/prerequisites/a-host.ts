@@ -8,6 +8,7 @@ export function aHost(changes: Partial<HostFacts> = {}): HostFacts {
     ids: async () => '100:100',
     missingProgram: async () => null,
     deviceFor: async () => 'eth0',
+    defaultDevice: async () => 'eth1',
     lacksIpv6: async () => false,
     ...changes,
   };

@@ -93,6 +93,16 @@ describe('a taken port', () => {
     expect(await lacks(address(), app({ monitor: ['tcp', '192.0.2.11:80'] }))).toEqual([]);
   });
 
+  it('is also found for a routed address, which lies in no network of the node', async () => {
+    const routed = resource('floating-ip', {
+      address: '198.18.0.9/32',
+      routed: true,
+      ports: ['80'],
+    });
+    const host = { takenPorts: async () => new Set([80]), deviceFor: async () => null };
+    expect(await lacksOn(host)(routed, app())).toEqual(TAKEN);
+  });
+
   it('is wanted if the group has only the address', async () => {
     expect(await lacks(address({ ports: ['80'] }))).toEqual([]);
   });

@@ -40,7 +40,7 @@ function lifeOf(stage: NetworkStage, address: string): readonly Scenario[] {
       name: `${address} finds the device of its network, and a stranger to all networks finds none`,
       run: async () => {
         const bare = resource('floating-ip', { address: String(definition.parameters['address']) });
-        equal((await floatingIp.clientPlace(bare, context)).device, PUBLIC);
+        equal((await floatingIp.clientPlace(bare, context))?.device, PUBLIC);
         await floatingIp.prepare(bare, context);
         await lease(address);
         equal((await floatingIp.start(bare, context)).status, 0);

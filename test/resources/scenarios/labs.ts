@@ -82,6 +82,10 @@ export function labs(disks: DiskStage, directory: string): Readonly<Record<strin
     'virtual-mac': lab(virtualMac, MAC),
     'floating-ip of IPv4': lab(floatingIp, addressOn(PUBLIC, '192.0.2.9/24')),
     'floating-ip of IPv6': lab(floatingIp, addressOn(PUBLIC, '2001:db8::9/64')),
+    'floating-ip that is routed': lab(
+      floatingIp,
+      resource('floating-ip', { address: '198.18.0.8/32', routed: true, device: PUBLIC }),
+    ),
     'floating-ip on a virtual MAC': lab(stacked, addressOnMac('192.0.2.10/24'), [MAC]),
     'a route of IPv4': lab(
       route,

@@ -17,6 +17,7 @@ import { followerScenarios } from '../../resources/scenarios/followers.ts';
 import { heldDiskScenarios } from '../../resources/scenarios/held-disks.ts';
 import { labs } from '../../resources/scenarios/labs.ts';
 import { manyAddressScenarios } from '../../resources/scenarios/many-addresses.ts';
+import { routedScenarios } from '../../resources/scenarios/routed-addresses.ts';
 import { savedRulesetScenarios } from '../../resources/scenarios/saved-rulesets.ts';
 import { sourceScenarios } from '../../resources/scenarios/sources.ts';
 import { strangeLinkScenarios } from '../../resources/scenarios/strange-links.ts';
@@ -51,6 +52,7 @@ try {
   const briefScenarios = () => [
     ...(inGuest ? flakyScenarios(disks) : []),
     ...addressScenarios(network),
+    ...routedScenarios(network),
     ...flushScenarios(network),
     ...savedRulesetScenarios(network),
     ...sourceScenarios(network),

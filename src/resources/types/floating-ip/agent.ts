@@ -9,6 +9,9 @@
  * The agent refuses a new address that another machine has (`cluster/new-addresses.ts`). Once the address has served,
  * it only reports a duplicate, and defends the address with a new announcement (RFC 5227 §2.4).
  *
+ * A `routed` address has the same guard, but no frame ever names it: no announcement and no probe. A network that
+ * routes an address may answer ARP for it, so an answer would prove nothing.
+ *
  * Reference: RFC 5227, RFC 4861 §7.2.6; VRRP, RFC 9568.
  */
 
@@ -25,10 +28,12 @@ import {
   addressState,
   deleteAddress,
   deviceFor,
+  deviceWith,
   findLink,
   hasAddress,
   link,
 } from '../../../linux/network/network.ts';
+import { defaultDevice, isLocal } from '../../../linux/network/routes.ts';
 import type { Teardown } from '../../../linux/teardown.ts';
 import { OK, type Outcome, type ResourceAgent } from '../../agent.ts';
 import { type Action, BaseAgent, type Changed, keyOf } from '../../base-agent.ts';
@@ -37,9 +42,10 @@ import type { AgentTools } from '../../manifest.ts';
 import { failed, notRunning, outcomeOf } from '../../outcome.ts';
 import type { Prerequisites } from '../../prerequisites/prerequisites.ts';
 import { devicesOf } from '../virtual-mac/agent.ts';
-import { Announcer, LIFETIME_S } from './announcer.ts';
+import { Announcer } from './announcer.ts';
 import { DuplicateCheck } from './duplicate-check.ts';
 import { floatingIpSchema } from './manifest.ts';
+import { LIFETIME_S, Renewer } from './renewer.ts';
 
 export type FloatingIpOptions = Pick<AgentTools, 'clock' | 'filter' | 'log'> & {
   /** Missing: the monitor does not look at the firewall. */
@@ -49,6 +55,7 @@ export type FloatingIpOptions = Pick<AgentTools, 'clock' | 'filter' | 'log'> & {
 };
 
 type Running = {
+  renewer: Renewer | null;
   announcer: Announcer | null;
   /** From the last start. A monitor's context does not have it. */
   isLeaseChecked: () => boolean;
@@ -96,6 +103,9 @@ export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
     if ((await this.#options.filter.layout()) === 'bridge' && found.kind !== 'bridge') {
       return failed('ADDRESS_UNGUARDED', `${through} is not a bridge`);
     }
+    if (action.parameters.routed && (await isLocal(address))) {
+      return failed('ADDRESS_PRECONFIGURED', `this node accepts packets for ${address}`);
+    }
     if ((await addressState(device, address)) !== 'absent') {
       return failed('ADDRESS_DUPLICATE', `${address} is still on ${device} of this node`);
     }
@@ -116,7 +126,9 @@ export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
     context,
     timeoutMs,
   ) => {
-    const { address, through } = await this.#placeOf(this.action(definition, context));
+    const action = this.action(definition, context);
+    if (action.parameters.routed) return false;
+    const { address, through } = await this.#placeOf(action);
     return await probeMachine(through, address, { ...this.#options, timeoutMs });
   };
 
@@ -125,23 +137,25 @@ export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
   }
 
   readonly clientPlace: NonNullable<ResourceAgent['clientPlace']> = async (definition, context) => {
-    const { address, device, through } = await this.#placeOf(this.action(definition, context));
+    const action = this.action(definition, context);
+    if (action.parameters.routed) return null;
+    const { address, device, through } = await this.#placeOf(action);
     return { device: through, address, ...(device !== through && { virtualDevice: device }) };
   };
 
-  readonly checkPresent = this.verb(async ({ parameters: { address, device, on } }) => {
-    if (device !== undefined) await link(device);
-    else if (on === undefined) await requireDeviceFor(address);
+  readonly checkPresent = this.verb(async ({ parameters }) => {
+    if (parameters.device !== undefined) await link(parameters.device);
+    else if (parameters.on === undefined) await findDevice(parameters);
     return OK;
   });
 
   readonly checkUnused = this.verb(async (action) => {
-    const { address, 'duplicate-check': isWanted = true } = action.parameters;
+    const { address, 'duplicate-check': isWanted = true, routed } = action.parameters;
     if (!isWanted) return OK;
     // A node does not answer its own probe.
     if (await hasAddress(address))
       return failed('ADDRESS_TAKEN', `this node already has ${address}`);
-    return await this.#askNetwork(action);
+    return routed ? OK : await this.#askNetwork(action);
   });
 
   /** On a virtual MAC that is still down it also adds the address: no frame passes, but a program can bind to it. */
@@ -169,13 +183,24 @@ export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
     const through = await addAddress(device, address, LIFETIME_S);
     const untilMs = await this.#waitUntilLive(action);
     running.isLeaseChecked = action.isLeaseChecked ?? (() => true);
-    if (running.announcer === null) {
-      const isLeaseChecked = () => running.isLeaseChecked();
-      running.announcer = new Announcer({ ...this.#options, device, address, isLeaseChecked });
-      running.announcer.start();
-    }
-    running.announcer.announce(through, untilMs);
+    if (running.renewer === null) this.#beginUpkeep(action, device);
+    running.announcer?.announce(through, untilMs);
     return OK;
+  }
+
+  #beginUpkeep(action: AddressAction, device: string): void {
+    const running = this.#stateOf(action);
+    const options = { ...this.#options, device, address: action.parameters.address };
+    const renewer = new Renewer(options);
+    running.renewer = renewer;
+    renewer.start();
+    if (action.parameters.routed) return;
+    running.announcer = new Announcer({
+      ...options,
+      isLeaseChecked: () => running.isLeaseChecked(),
+      restoreRoute: () => renewer.renew(),
+    });
+    running.announcer.start();
   }
 
   protected async onStop(action: AddressAction): Promise<Outcome> {
@@ -202,10 +227,9 @@ export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
     const { filter, log } = this.#options;
     const { address, device } = await this.#placeOf(action);
     const running = this.#stateOf(action);
-    running.leaving = Promise.all([running.leaving, running.announcer?.stop()])
+    running.leaving = endUpkeep(running)
       .then(() => deleteAddress(device, address))
       .catch((error: unknown) => log(`${address} stays on ${device}: ${String(error)}`));
-    running.announcer = null;
     running.guarded = false;
     try {
       await filter.suspend([address]);
@@ -254,6 +278,7 @@ export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
       if (action.signal.aborted) return;
       if (outcome.status !== last) changed(outcome);
       last = outcome.status;
+      if (action.parameters.routed) return;
       if (outcome.status !== 0 || clock.now() - askedMs <= aloneEveryMs) return;
       askedMs = Infinity;
       void this.#probes.run(this.#knownPlace(action)?.through ?? '', async () => {
@@ -273,7 +298,7 @@ export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
   }
 
   #needsCheck({ name, epoch, parameters, newAddresses = [] }: AddressAction): boolean {
-    if (parameters['duplicate-check'] === false) return false;
+    if (parameters.routed || parameters['duplicate-check'] === false) return false;
     return newAddresses.includes(name) && this.#foundFree.get(parameters.address) !== epoch;
   }
 
@@ -294,7 +319,7 @@ export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
     return holder ? failed('ADDRESS_TAKEN', `${holder} already has ${address}`) : OK;
   }
 
-  /** The probe names the floating address as its sender, so the gateway takes it for an announcement. */
+  /** Unless the address is routed, the probe names it as its sender, and the gateway takes that for an announcement. */
   async #askGateway(action: AddressAction): Promise<Outcome> {
     const { gateway } = action.parameters;
     const { address, device } = await this.#placeOf(action);
@@ -303,7 +328,10 @@ export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
     const timeoutMs = Math.min(PROBE_TIMEOUT_MS, action.monitorTimeoutMs / 2);
     const names = { own: address, neighbour: gateway };
     const asking = { clock, timeoutMs, signal: action.signal };
-    if ((await probeNeighbour(device, names, asking)) !== null) return OK;
+    const heard = action.parameters.routed
+      ? await probeDuplicate(device, gateway, asking)
+      : await probeNeighbour(device, names, asking);
+    if (heard !== null) return OK;
     const outcome = failed('GATEWAY_SILENT', `${gateway} through ${device}`);
     const moves = action.parameters['gateway-loss'] === 'move';
     return moves ? outcome : { ...outcome, status: 190 };
@@ -357,7 +385,7 @@ export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
     const known = this.#knownPlace(action);
     const isFixed = (device ?? on) !== undefined || this.#running.has(keyOf(action));
     if (known !== null && isFixed) return known;
-    const found = await requireDeviceFor(address);
+    const found = await findDevice(action.parameters);
     this.#found.set(address, found);
     return { address, device: found, through: found };
   }
@@ -372,6 +400,7 @@ export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
   #stateOf(action: AddressAction): Running {
     this.#handled.add(action.parameters.address);
     const fresh = {
+      renewer: null,
       announcer: null,
       intruder: null,
       leaving: null,
@@ -385,8 +414,17 @@ export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
     const key = keyOf(action);
     const state = this.#running.get(key);
     this.#running.delete(key);
-    await Promise.all([state?.announcer?.stop(), state?.leaving]);
+    if (state !== undefined) await endUpkeep(state);
   }
+}
+
+/** Resolves when no renewal and no earlier removal is under way. */
+async function endUpkeep(running: Running): Promise<void> {
+  const { renewer, announcer, leaving } = running;
+  running.renewer = null;
+  running.announcer = null;
+  announcer?.stop();
+  await Promise.all([renewer?.stop(), leaving]);
 }
 
 async function look({ address, device, through }: Place): Promise<Outcome> {
@@ -401,9 +439,13 @@ async function look({ address, device, through }: Place): Promise<Outcome> {
 }
 
 /** @throws HoldfastError DEVICE_NOT_FOUND */
-async function requireDeviceFor(address: string): Promise<string> {
-  const found = await deviceFor(address);
+async function findDevice({ address, routed }: AddressAction['parameters']): Promise<string> {
+  const found = routed
+    ? ((await deviceWith(address)) ?? (await defaultDevice(parseAddress(address).family)))
+    : await deviceFor(address);
   if (found !== null) return found;
-  const detail = `no device has an address in the network of ${address}; correct it, or add \`device\``;
+  const detail = routed
+    ? `no default route leads through a single device; give ${address} a \`device\`, such as lo`
+    : `no device has an address in the network of ${address}; correct it, or add \`device\``;
   throw new HoldfastError('DEVICE_NOT_FOUND', { detail });
 }

@@ -10,6 +10,7 @@ import {
   name,
   oneFamily,
   oneOfDevices,
+  parseCidr,
   parseDuration,
   parsed,
   parseEndpoint,
@@ -37,9 +38,41 @@ const hold = parsed(
   { type: ['string', 'number', 'boolean'] },
 );
 
+/** `checkPrefix` says whether it may lack its prefix length. */
+const floatingAddress = parsed((value) => {
+  if (typeof value !== 'string') return null;
+  const address = cidr.safeParse(withPrefix(value)).data ?? null;
+  return value.includes('/') ? address : (parseCidr(address)?.address ?? null);
+}, 'an address with its prefix length, such as 192.0.2.10/24');
+
+/** An address without a prefix length gets that of a single host. */
+function withPrefix(address: string): string {
+  return address.includes('/') ? address : `${address}/${address.includes(':') ? 128 : 32}`;
+}
+
+type Given = { readonly address: string; readonly routed?: boolean | undefined };
+
+/** A shorter prefix on a routed address would give the owner a route that bypasses the router to that network. */
+function checkPrefix({ address, routed }: Given, context: z.RefinementCtx): void {
+  const [host = '', length] = address.split('/');
+  const refuse = (message: string) =>
+    context.addIssue({ code: 'custom', path: ['address'], message });
+  if (!routed && length === undefined) refuse(`expected ${floatingAddress.description}`);
+  else if (routed && withPrefix(address) !== withPrefix(host))
+    refuse(`expected ${host} without a prefix length, because it is routed`);
+}
+
+function refuseArpKeys(given: Given, context: z.RefinementCtx): void {
+  for (const key of ['on', 'duplicate-check'].filter((key) => given.routed && key in given)) {
+    const message = `\`${key}\` relies on ARP, which a routed address does not use; remove it`;
+    context.addIssue({ code: 'custom', message });
+  }
+}
+
 export const floatingIpSchema = z
   .strictObject({
-    address: cidr,
+    address: floatingAddress,
+    routed: z.boolean().optional(),
     device: deviceName.optional(),
     on: name.optional(),
     gateway: ipAddress.optional(),
@@ -52,7 +85,10 @@ export const floatingIpSchema = z
   .superRefine((given, context) => {
     if (given.on !== undefined) oneOfDevices(given, context);
   })
-  .superRefine(oneFamily);
+  .superRefine(oneFamily)
+  .superRefine(checkPrefix)
+  .superRefine(refuseArpKeys)
+  .overwrite((given) => ({ ...given, address: withPrefix(given.address) }));
 
 export const manifest: Manifest = {
   summary: 'A floating (virtual) IP address that moves with the group.',
@@ -63,8 +99,10 @@ export const manifest: Manifest = {
   refersTo: { on: 'virtual-mac' },
   timeouts: seconds({ start: 5, stop: 5, interval: 1, monitor: 3 }),
   descriptions: {
+    routed:
+      'A load balancer, BGP or a provider delivers the address, without ARP. It then has no prefix length.',
     device:
-      'The network interface. Default: the one on which the node has an address of the same network.',
+      'The network interface. Default: the one in the same network, or with `routed` that of the default route.',
     gateway: 'A node takes the group only if it can reach this gateway.',
     ports:
       'Each node checks that these TCP ports are free and open. Default: those of a service or probe.',
