@@ -1,15 +1,18 @@
 /** What both kinds of laboratory have while they are up: machines, networks, a client and a directory. */
 import { Journal } from './journal.ts';
-import type { Client } from './kernel/client.ts';
+import { Client } from './kernel/client.ts';
 import { LabError } from './kernel/lab-error.ts';
 import type { Cut, Network } from './kernel/network.ts';
 import type { RunDirectory } from './kernel/run-directory.ts';
+import type { Machine } from './lab.ts';
+import { Router } from './routed/router.ts';
 
-export abstract class BaseLab<Guest> {
+export abstract class BaseLab<Guest extends Machine> {
   readonly journal: Journal = new Journal();
   protected runDirectory: RunDirectory | undefined;
   protected network: Network | undefined;
-  protected ownClient: Client | undefined;
+  router: Router | undefined;
+  #behindRouter: Client | undefined;
   protected guests: readonly Guest[] = [];
 
   /** 0 is the storage guest, 1 to n are the nodes. */
@@ -28,7 +31,11 @@ export abstract class BaseLab<Guest> {
   }
 
   get client(): Client {
-    return this.whileUp(this.ownClient);
+    return this.#behindRouter ?? this.atSwitch;
+  }
+
+  get atSwitch(): Client {
+    return Client.inNamespace(this.namespace);
   }
 
   get directory(): string {
@@ -49,6 +56,12 @@ export abstract class BaseLab<Guest> {
 
   restoreAll(): Promise<void> {
     return this.whileUp(this.network).restoreAll();
+  }
+
+  /** Call it before the nodes boot. */
+  protected async buildRouter(): Promise<void> {
+    this.router = new Router(this.atSwitch, this.directory);
+    this.#behindRouter = await this.router.up(this.nodes);
   }
 
   protected whileUp<T>(part: T | undefined): T {

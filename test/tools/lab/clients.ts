@@ -101,7 +101,7 @@ export class Watch {
   constructor(lab: Lab, ...addresses: readonly string[]) {
     const ready = Promise.withResolvers<void>();
     this.ready = ready.promise;
-    const child = lab.client.spawn([
+    const child = lab.atSwitch.spawn([
       node,
       `${repositoryRoot}/test/tools/lab/recording/watch/main.ts`,
       ...addresses,

@@ -9,6 +9,7 @@ import { buildServer } from '../ledger/build-server.ts';
 import { daemonFiles } from './daemon-command.ts';
 import { guestAddress } from './kernel/index.ts';
 import type { Lab } from './lab.ts';
+import { ownAddress } from './routed/addresses.ts';
 
 export const GROUP = 'ledger';
 export const VOLUME = 'shared';
@@ -75,6 +76,14 @@ export async function installLedger(lab: Lab): Promise<void> {
   for (const { share } of lab.nodes) cpSync(program, join(share, 'ledger/server'));
 }
 
+function addressesOf({ router }: Lab, node: number): Readonly<Record<string, string>> {
+  if (router !== undefined) return { vpc: `${ownAddress(node)}:${MESH_PORT}` };
+  return {
+    'lan-a': `${guestAddress(node, 1)}:${MESH_PORT}`,
+    'lan-b': `${guestAddress(node, 2)}:${MESH_PORT}`,
+  };
+}
+
 /** The file of one node: the same for all but for `node`. */
 export function labConfig(
   options: LabConfigOptions,
@@ -85,10 +94,7 @@ export function labConfig(
     name: `node${guest.id}`,
     number: guest.id,
     'peer-id': peerIds[i],
-    addresses: {
-      'lan-a': `${guestAddress(guest.id, 1)}:${MESH_PORT}`,
-      'lan-b': `${guestAddress(guest.id, 2)}:${MESH_PORT}`,
-    },
+    addresses: addressesOf(lab, guest.id),
   }));
   const file = {
     cluster: options.clusterName ?? `lab-${lab.namespace}`,
@@ -98,7 +104,7 @@ export function labConfig(
     ...(watchdog === undefined ? {} : { watchdog }),
     // In the share, so that the host can read it.
     log: { trace: '/lab/trace' },
-    interconnects: ['lan-a', 'lan-b'],
+    interconnects: Object.keys(addressesOf(lab, 1)),
     members,
     witness: options.witness,
     volumes: options.volumes,

@@ -6,6 +6,7 @@
 import type { Journal } from './journal.ts';
 import type { Client } from './kernel/client.ts';
 import type { Cut } from './kernel/network.ts';
+import type { Router } from './routed/router.ts';
 
 /** What a command said. */
 export type Answer = {
@@ -52,7 +53,11 @@ export type Lab = {
   readonly directory: string;
   readonly nodes: readonly Machine[];
   readonly storage: Machine;
+  /** Where the clients run: at the switches, or behind the router. */
   readonly client: Client;
+  readonly atSwitch: Client;
+  /** Undefined: the nodes share their networks. */
+  readonly router: Router | undefined;
   readonly journal: Journal;
   /** 0 is the storage, 1 to n are the nodes. */
   guest(id: number): Machine;

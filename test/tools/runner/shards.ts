@@ -5,6 +5,7 @@ import type { Unit } from './units.ts';
 const PATTERNS_OF_RELEASE = {
   volumes: /^test\/volume\/|\/lab\/volume[.-]|#volume-|#control-one-speaker-volume$/,
   nvme: /nvme/,
+  routed: /#routed-|first-cloud|route-scripts/,
   'mirror-kernel': /ordinary-mirror/,
   kernel: /ordinary-kernel/,
   installation: /\/first-(hour|mirror)\./,

@@ -6,11 +6,12 @@ import { isInSandbox } from './sandbox.ts';
 const HOME = '/opt/holdfast-builds';
 const LIMIT_MS = 1_200_000;
 
-/** `docs/limits.md` lists these versions. */
+/** `docs/limits.md` lists the versions of the databases. */
 const BUILDS = {
   'postgresql-18': ['postgresql=18'],
   'redis-6': ['redis-server=6'],
   'redis-8': ['redis-server=8'],
+  moto: ['moto=5', 'flask', 'flask-cors', 'awscli=2'],
   valkey: ['valkey-server=9'],
   'mysql-8': ['mysql-server=8.4', 'mysql-client=8.4'],
   'mysql-9': ['mysql-server=9', 'mysql-client=9'],

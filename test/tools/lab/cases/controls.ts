@@ -17,6 +17,7 @@ import { growing } from '../setups/growing.ts';
 import { twoDisks, twoServers } from '../setups/plain.ts';
 import { carelessServer } from '../workloads/careless-server.ts';
 import { container } from '../workloads/file-services.ts';
+import { balanced, ownAddresses } from '../workloads/routed.ts';
 import { type Case, schedule } from './case.ts';
 import {
   loseLegWithoutLog,
@@ -27,6 +28,7 @@ import {
 } from './mirrors.ts';
 import { killUnsupervisedDaemon, loseMajority } from './owners.ts';
 import { WITH_MULTIPATHD } from './paths.ts';
+import { loseOtherNodes, ROUTED } from './routed.ts';
 import { afterWrites, ON_A_STACK, ON_A_VOLUME } from './services.ts';
 import { GUESTS, NATIVE } from './sites.ts';
 import { servedAfter } from './steps.ts';
@@ -205,6 +207,7 @@ const ON_EACH_SETUP = [
   { ...NATIVE, setup: twoDisks },
   { ...NATIVE, setup: twoServers },
   { ...NATIVE, setup: growing },
+  { ...ROUTED, workloads: [balanced] },
   withLongLease(WITH_MULTIPATHD),
   withLongLease(ON_A_STACK),
   withLongLease(ON_A_VOLUME),
@@ -223,6 +226,15 @@ const ON_EACH_SETUP = [
 );
 
 const OF_THE_MECHANISMS = [
+  control(
+    'own-addresses',
+    {
+      about: "a balancer that checks a node's own address keeps clients on a frozen owner",
+      site: { ...ROUTED, workloads: [ownAddresses] },
+      play: loseOtherNodes,
+    },
+    /^hung-clients: .* still waited/,
+  ),
   control(
     'guardian',
     {

@@ -54,7 +54,9 @@ export const EACH_FAULT: readonly Case[] = [
       'stop owner for 3000; after 20 restart it; after 4000 restart it; at daemon-starts daemon-kill it',
     ),
   },
-  ...FAULTS.filter(({ fits }) => fits?.({ nodes: 3, spareMb: 0, localDisks: 0 }) ?? true).map(
+  ...FAULTS.filter(
+    ({ fits }) => fits?.({ nodes: 3, spareMb: 0, localDisks: 0, isRouted: false }) ?? true,
+  ).map(
     ({ name }): Case => ({
       site: NATIVE,
       name: `only-${name}`,

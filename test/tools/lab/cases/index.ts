@@ -20,6 +20,7 @@ import { OWNER_CASES } from './owners.ts';
 import { PATH_CASES } from './paths.ts';
 import { REDIS_LOG_OFF_CASES } from './redis-log-off.ts';
 import { RESERVATION_CASES } from './reservations.ts';
+import { ROUTED_CASES } from './routed.ts';
 import { SERVICE_CASES } from './services.ts';
 import { SICK_LEG_CASES } from './sick-legs.ts';
 import { TAKEOVER_CASES } from './takeovers.ts';
@@ -57,5 +58,6 @@ export const CASES: readonly Case[] = [
   ...GROWTH_CASES,
   ...TCP_CLIENT_CASES,
   ...EDIT_CASES,
+  ...ROUTED_CASES,
   ...CONTROLS,
 ];

@@ -210,6 +210,27 @@ describe('one-speaker', () => {
     expect(found(FAILOVER, answersAt(11_050, hungBeside(3)))).toEqual(reported);
   });
 
+  it('excuses a hung daemon beside a cut from its peers only if no probe can find its address', () => {
+    const journal = [
+      ...during(10_000, 12_000, { kind: 'hung', node: 1, process: 'daemon' }),
+      ...during(10_000, 10_200, ...cuts([{ guest: 1, network: 1 }])),
+    ];
+    expect(found(FAILOVER, answersAt(11_550, journal))).toEqual(reported);
+    expect(found(FAILOVER, { ...answersAt(11_550, journal), isRouted: true })).toEqual([]);
+  });
+
+  it('judges all addresses of a group together', () => {
+    const other = '10.0.1.50';
+    const groups = FAILOVER.groups.map((group) => ({
+      ...group,
+      addresses: [...group.addresses, other],
+    }));
+    const late = frames(1, 11_050, 11_150).map((frame) => ({ ...frame, address: other }));
+    expect(found(FAILOVER, { groups, heard: inOrder([...FAILOVER.heard, ...late]) })).toEqual(
+      reported,
+    );
+  });
+
   it('gives a machine that was frozen beyond its lease 50 ms', () => {
     const long = during(10_000, 20_000, { kind: 'frozen', node: 1 });
     expect(found(FAILOVER, answersAt(20_050, long))).toEqual([]);

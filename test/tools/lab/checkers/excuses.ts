@@ -52,14 +52,18 @@ function stopsDaemon(entry: JournalEntry): entry is Exclude<JournalEntry, { kind
   return entry.kind !== 'cut' && (!('process' in entry) || entry.process === 'daemon');
 }
 
-/** The probe and its answer pass the cable of this node, and that of the node which takes a group over. */
+/**
+ * The probe and its answer pass the cable of this node, and that of the node which takes a group over. A routed address
+ * has no probe, so there it is enough that the nodes are cut off from each other.
+ */
 function hidesFromProbe(
-  { assignments, fromAt }: Recording,
+  { assignments, fromAt, isRouted }: Recording,
   entry: JournalEntry,
   node: number,
 ): boolean {
   if (entry.kind === 'frozen') return entry.node === node;
-  if (entry.kind !== 'cut' || entry.cut.network !== PUBLIC) return false;
+  const networks = isRouted ? [PUBLIC, 1] : [PUBLIC];
+  if (entry.kind !== 'cut' || !networks.includes(entry.cut.network)) return false;
   const ends = 'between' in entry.cut ? entry.cut.between : [entry.cut.guest];
   const successors = assignments.flatMap(({ node: owner, at }) => (at >= fromAt ? owner : []));
   return ends.some((end) => end === node || successors.includes(end));

@@ -21,7 +21,8 @@ function findingsOf(record: RoundRecord, { group, connectedAt, endedAt }: Wait):
   );
   if (serving === undefined) return [];
   const { node } = serving;
-  const dueAt = serving.at + toldWithinMs(record);
+  const { routeLagMs = 0 } = record.groups.find(({ name }) => name === group) ?? {};
+  const dueAt = serving.at + toldWithinMs(record) + routeLagMs;
   const waitedUntilAt = endedAt ?? record.toAt;
   if (waitedUntilAt <= dueAt) return [];
   // docs/clients.md: "The next owner's daemon started after the old owner failed."

@@ -63,9 +63,12 @@ export function leaksIn(
 }
 
 function partsOf(group: WatchedGroup, view: GuestView, isOwner: boolean): readonly string[] {
-  const { address, directories, program, luns } = group;
+  const { addresses, directories, program, luns } = group;
   const parts = [
-    { part: `the address ${address}`, isThere: view.floating.includes(address) },
+    ...addresses.map((address) => ({
+      part: `the address ${address}`,
+      isThere: view.floating.includes(address),
+    })),
     ...directories.map((directory) => ({
       part: `a mount at ${directory}`,
       isThere: view.mounts.some(({ path }) => `${path}/`.startsWith(`${directory}/`)),

@@ -7,6 +7,7 @@
  */
 import { LONGEST_STAY_MS } from '../../../../src/lease/guardian/messages.ts';
 import type { JournalEntry } from '../journal.ts';
+import { PUBLIC } from '../kernel/network.ts';
 import { isReplayed } from '../recording/log-tail.ts';
 import type { Recording } from '../recording/record.ts';
 import { type Checker, contains, moment, overlap, type Period, periodOf } from './checker.ts';
@@ -164,7 +165,7 @@ function lacksDaemon(entry: JournalEntry): entry is JournalEntry & { readonly no
 }
 
 function mayHaveMajority(
-  { nodes, hasWitness }: Recording,
+  { nodes, hasWitness, isRouted }: Recording,
   lasting: readonly JournalEntry[],
   node: number,
 ): boolean {
@@ -178,12 +179,14 @@ function mayHaveMajority(
   const reachesWitness = (id: number) =>
     sends(id, STORAGE.node, STORAGE.network) && sends(STORAGE.node, id, STORAGE.network);
   if (hasWitness && reachesWitness(node)) return true;
+  const reaches = (from: number, to: number) =>
+    isRouted
+      ? sends(from, to, 1) && sends(from, to, PUBLIC)
+      : INTERCONNECTS.some((network) => sends(from, to, network));
   const reachedFrom = (first: number) => {
     const reached = new Set([first]);
     // A set also visits what is added during the loop.
-    for (const from of reached)
-      for (const to of nodes)
-        if (INTERCONNECTS.some((network) => sends(from, to, network))) reached.add(to);
+    for (const from of reached) for (const to of nodes) if (reaches(from, to)) reached.add(to);
     return reached;
   };
   const connected = [...reachedFrom(node)].filter((other) => reachedFrom(other).has(node));

@@ -1,10 +1,11 @@
 /**
- * P4: only one node answers an address. Once the owner of an epoch was heard on the public network, no owner of an
+ * P4: only one node answers on the addresses of a group. Once the owner of an epoch was heard on the public network, no owner of an
  * older epoch is heard again, and neither is a node that has no epoch.
  */
 import { PUBLIC } from '../kernel/network.ts';
 import {
   assignmentsOf,
+  framesOf,
   type Recording,
   type RoundRecord,
   type WatchedGroup,
@@ -26,7 +27,7 @@ export const oneSpeaker: Checker<WithWrites> = {
   lacks: ({ groups }) => (groups.length > 0 ? null : 'no group has an address'),
   check: (record) =>
     record.groups.flatMap((group) => {
-      const frames = record.heard.filter(({ address }) => address === group.address);
+      const frames = framesOf(record, group);
       return [
         ...unheardOwners(record, group, frames),
         ...unheardAnswers(record, group, frames),
@@ -57,7 +58,7 @@ function doubleAnswers(
   }
   return [...Map.groupBy(late, ({ guest }) => guest)].map(([node, own]) => {
     const [from, to] = [own[0], own.at(-1)].map((frame) => moment(record, frame?.at ?? 0));
-    return `node${node} answered for ${group.address} after its successor: ${own.length} frames from ${from} to ${to}`;
+    return `node${node} answered for ${own[0]?.address} after its successor: ${own.length} frames from ${from} to ${to}`;
   });
 }
 
@@ -67,7 +68,8 @@ function unheardOwners(
   group: WatchedGroup,
   frames: readonly Heard[],
 ): readonly string[] {
-  if (frames.length === 0) return [`deaf: no node was heard to answer for ${group.address}`];
+  if (frames.length === 0)
+    return [`deaf: no node was heard to answer for ${group.addresses.join(', ')}`];
   const hasPublicCut = record.journal.some(
     (entry) => entry.kind === 'cut' && entry.cut.network === PUBLIC,
   );

@@ -82,11 +82,12 @@ export const QUIET: RoundRecord = {
   toAt: END_AT,
   nodes: [1, 2, 3],
   hasWitness: false,
+  isRouted: false,
   timeouts: DEFAULT_TIMEOUTS,
   groups: [
     {
       name: 'db',
-      address: ADDRESS,
+      addresses: [ADDRESS],
       luns: [0],
       directories: ['/srv/db'],
       program: '^server',

@@ -1,5 +1,10 @@
 /** `status` agrees with the clients. It may lag behind them, because a monitor needs time to notice an outage. */
-import type { RoundRecord, StatusSample, WatchedGroup } from '../recording/record.ts';
+import {
+  framesOf,
+  type RoundRecord,
+  type StatusSample,
+  type WatchedGroup,
+} from '../recording/record.ts';
 import { type Checker, moment, seconds } from './checker.ts';
 
 /** A group with a slower monitor gets that monitor's time. */
@@ -30,7 +35,7 @@ function lastingDisagreement(
   );
   const hasAnswer = (fromAt: number) =>
     answers.some((at) => at >= fromAt && at <= fromAt + ANSWERED_WITHIN_MS);
-  const frames = record.heard.filter(({ address }) => address === group.address);
+  const frames = framesOf(record, group);
   /** How the sample disagrees with the clients. Null: it does not. */
   const disagreement = ({ says, owner, at }: StatusSample): string | null => {
     const around = [hasAnswer(at - ANSWERED_WITHIN_MS), hasAnswer(at)];

@@ -53,6 +53,7 @@ export type Fault = {
     readonly spareMb?: number;
     readonly localDisks?: number;
     readonly lab?: Lab['kind'];
+    readonly isRouted?: boolean;
   }) => boolean;
   /** How often it is drawn, compared with the others. The default is 1. */
   readonly weight?: number;

@@ -5,11 +5,21 @@ import * as mirror from './mirror.ts';
 import * as network from './network.ts';
 import * as operator from './operator.ts';
 import * as process from './process.ts';
+import * as routed from './routed.ts';
 import * as storage from './storage.ts';
 import * as user from './user.ts';
 
 /** Ordered by name, so that a seed draws the same faults wherever they are written. */
-export const FAULTS: readonly Fault[] = [machine, process, network, storage, mirror, operator, user]
+export const FAULTS: readonly Fault[] = [
+  machine,
+  process,
+  network,
+  routed,
+  storage,
+  mirror,
+  operator,
+  user,
+]
   .flatMap((file) => Object.values(file))
   .filter((value): value is Fault => typeof value === 'object')
   .sort((a, b) => (a.name < b.name ? -1 : 1));

@@ -4,12 +4,17 @@ import { expect, it } from 'vitest';
 import { checkGroupsFile } from '../../../../src/config/groups-file.ts';
 import { commandsUnder, TWO_NODES } from './manual.ts';
 
-it('"Deploy it" writes a file that has no fault', () => {
-  const commands = commandsUnder('Deploy it', TWO_NODES);
-  const recipe = commands.find(({ text }) => text.startsWith('holdfast recipe'))?.text ?? '';
-  const here = recipe.replace('holdfast', `${process.execPath} src/holdfast.js`).replace(/>.*/, '');
-  const text = execFileSync('sh', ['-c', here], { encoding: 'utf8' });
-  const { wanted, faults } = checkGroupsFile('db.yaml', text, TWO_NODES);
-  expect(faults).toEqual([]);
-  expect(wanted?.groups.map(({ group }) => group)).toEqual(['db']);
-});
+it.each(['Deploy it', 'Deploy it on two cloud VMs'])(
+  '"%s" writes a file that has no fault',
+  (heading) => {
+    const commands = commandsUnder(heading, TWO_NODES);
+    const recipe = commands.find(({ text }) => text.startsWith('holdfast recipe'))?.text ?? '';
+    const here = recipe
+      .replace('holdfast', `${process.execPath} src/holdfast.js`)
+      .replace(/>.*/, '');
+    const text = execFileSync('sh', ['-c', here], { encoding: 'utf8' });
+    const { wanted, faults } = checkGroupsFile('db.yaml', text, TWO_NODES);
+    expect(faults).toEqual([]);
+    expect(wanted?.groups.map(({ group }) => group)).toEqual(['db']);
+  },
+);

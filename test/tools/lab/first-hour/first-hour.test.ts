@@ -5,6 +5,7 @@ import { commandsUnder, MOST_COMMANDS, TWO_NODES } from './manual.ts';
 describe.each([
   ['Deploy it', TWO_NODES],
   ['Deploy it on a mirror', ['witness', ...TWO_NODES]],
+  ['Deploy it on two cloud VMs', ['witness', ...TWO_NODES]],
 ])('"%s" in the manual', (heading, machines) => {
   const commands = commandsUnder(heading, TWO_NODES);
 

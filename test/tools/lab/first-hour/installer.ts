@@ -19,6 +19,8 @@ import { run } from '../kernel/host.ts';
 import { LabError, until } from '../kernel/index.ts';
 import { guestAddress } from '../kernel/network.ts';
 import type { Lab, Machine } from '../lab.ts';
+import { FLOATING_IP } from '../lab-config.ts';
+import { BALANCER, ownAddress } from '../routed/addresses.ts';
 import type { Report } from '../scenario.ts';
 import { type Command, commandsUnder } from './manual.ts';
 
@@ -67,7 +69,8 @@ export class Installer {
     await run(['ssh-keygen', '-q', '-t', 'ed25519', '-N', '', '-f', key]);
     appendFileSync(this.sshConfig, `${SSH_CONFIG}IdentityFile ${key}\n`);
     for (const node of this.#lab.nodes) {
-      appendFileSync(this.sshConfig, `Host ${node.name}\nHostName ${guestAddress(node.id, 3)}\n`);
+      const address = this.#lab.router ? ownAddress(node.id) : guestAddress(node.id, 3);
+      appendFileSync(this.sshConfig, `Host ${node.name}\nHostName ${address}\n`);
       await node.ok(
         `set -e; mkdir -p /root/.ssh; cd /root/.ssh
          cp ${hand(node, key)} .; ssh-keygen -y -f id_ed25519 > authorized_keys; echo '${SSH_CONFIG}' > config
@@ -156,10 +159,19 @@ export class Installer {
     return until(look, { what, ...WAIT }, () => last);
   }
 
+  /** Waits until the load balancer has found the owner. */
+  async balanced(): Promise<void> {
+    const isReady = async () =>
+      (await this.#anyNode().exec(`pg_isready -h ${BALANCER}`)).status === 0;
+    await until(isReady, { what: 'the balancer has a healthy target', ...WAIT });
+  }
+
   /** Checks that the floating address answers with the row that the manual's reader has written. */
   async checkOrder(when: string): Promise<void> {
     await this.served();
-    const query = `PGPASSWORD=${PASSWORD} psql -h 10.99.3.100 -U postgres -Atc 'select id from orders'`;
+    if (this.#lab.router) await this.balanced();
+    const address = this.#lab.router ? BALANCER : FLOATING_IP;
+    const query = `PGPASSWORD=${PASSWORD} psql -h ${address} -U postgres -Atc 'select id from orders'`;
     const answer = (await this.#anyNode().exec(query)).output.trim();
     this.#report.check(`the row is there ${when}`, answer === '42', answer);
   }

@@ -16,18 +16,24 @@ export const TWO_NODES: readonly string[] = ['node1', 'node2'];
 export const THREE_NODES: readonly string[] = ['node1', 'node2', 'node3'];
 
 const MANUAL = new URL('../../../../docs/', import.meta.url);
-const BLOCK = /(?<=^```console\n).*?(?=^```$)/gms;
+const FENCE = '```';
 const COMMAND = /^(\w+)# ((?:.*\\\n)*.*)\n((?:(?!\w+# ).*\n)*)/gm;
 
-/** The commands between this heading, on any page, and the next. The prompt `each#` gives one for each of `nodes`. */
-export function commandsUnder(heading: string, nodes = THREE_NODES): readonly Command[] {
+/** The blocks of one language between this heading, on any page, and the next, without their fences. */
+export function blockUnder(heading: string, language: string): string {
   const sections = readdirSync(MANUAL)
     .filter((name) => name.endsWith('.md'))
     .flatMap((page) => readFileSync(new URL(page, MANUAL), 'utf8').split(/^#{2,} /m))
     .filter((text) => text.startsWith(`${heading}\n`));
-  const blocks = sections.length === 1 ? sections[0]?.match(BLOCK) : null;
-  if (!blocks) throw new LabError('USAGE', `the manual needs one "${heading}" with commands`);
-  return [...blocks.join('').matchAll(COMMAND)].flatMap(
+  const block = new RegExp(`(?<=^${FENCE}${language}\\n).*?(?=^${FENCE}$)`, 'gms');
+  const blocks = sections.length === 1 ? sections[0]?.match(block) : null;
+  if (!blocks) throw new LabError('USAGE', `the manual needs one "${heading}" with ${language}`);
+  return blocks.join('');
+}
+
+/** The commands under a heading. The prompt `each#` gives one for each of `nodes`. */
+export function commandsUnder(heading: string, nodes = THREE_NODES): readonly Command[] {
+  return [...blockUnder(heading, 'console').matchAll(COMMAND)].flatMap(
     ([, prompt = '', text = '', output = '']) => {
       const shows = output.split('\n').filter((line) => line !== '');
       return (prompt === 'each' ? nodes : [prompt]).map((on) => ({ on, text, shows }));

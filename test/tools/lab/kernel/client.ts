@@ -11,15 +11,25 @@ import { run } from './host.ts';
 export type ClientProcess = ChildProcessByStdio<Writable, Readable, Readable>;
 
 export class Client {
-  readonly #namespace: string;
+  /** The command that enters its network namespace. */
+  readonly #enter: readonly [string, ...string[]];
 
-  constructor(namespace: string) {
-    this.#namespace = namespace;
+  private constructor(enter: readonly [string, ...string[]]) {
+    this.#enter = enter;
+  }
+
+  static inNamespace(name: string): Client {
+    return new Client(['ip', 'netns', 'exec', name]);
+  }
+
+  static besideProcess(pid: number): Client {
+    return new Client(['nsenter', `--target=${pid}`, '--net']);
   }
 
   /** Starts a process in the namespace; it dies with this process. */
   spawn(argv: readonly string[], env: Readonly<Record<string, string>> = {}): ClientProcess {
-    return spawn('ip', [...this.#enter(), 'setpriv', '--pdeathsig', 'KILL', ...argv], {
+    const [file, ...enter] = this.#enter;
+    return spawn(file, [...enter, 'setpriv', '--pdeathsig', 'KILL', ...argv], {
       stdio: ['pipe', 'pipe', 'pipe'],
       env: { ...process.env, ...env },
     });
@@ -27,7 +37,7 @@ export class Client {
 
   /** Runs a program to its end and answers its output. @throws LabError COMMAND_FAILED */
   run(argv: readonly string[], timeoutMs?: number): Promise<string> {
-    const all = ['ip', ...this.#enter(), ...argv] as const;
+    const all = [...this.#enter, ...argv] as const;
     return run(all, timeoutMs === undefined ? {} : { timeoutMs });
   }
 
@@ -36,9 +46,5 @@ export class Client {
       () => true,
       () => false,
     );
-  }
-
-  #enter(): readonly string[] {
-    return ['netns', 'exec', this.#namespace];
   }
 }

@@ -14,7 +14,6 @@ import { identityOf } from '../../../../src/linux/disk/block-device.ts';
 import { type Needs, provide } from '../../sandbox/packages.ts';
 import { BaseLab } from '../base-lab.ts';
 import type { Lab, Reservation } from '../lab.ts';
-import { Client } from './client.ts';
 import { debianImage } from './debian-image.ts';
 import { goBack, goFirst } from './go-first.ts';
 import { Guest } from './guest.ts';
@@ -47,6 +46,8 @@ export type LabOptions = {
   readonly systemd?: boolean;
   /** With `systemd`: the nodes boot Debian's ordinary kernel under QEMU, without acceleration. */
   readonly qemu?: boolean;
+  /** Each node has one NIC, in a subnet of its own: see `../routed/router.ts`. */
+  readonly isRouted?: boolean;
   /** Leaves the run directory (consoles, logs, disk images) when the laboratory ends. */
   readonly keep?: boolean;
   readonly say?: (line: string) => void;
@@ -92,6 +93,7 @@ export class KernelLab extends BaseLab<Guest> implements Lab {
       clocks: false,
       systemd: false,
       qemu: false,
+      isRouted: false,
       keep: false,
       say: () => {},
       ...options,
@@ -107,10 +109,10 @@ export class KernelLab extends BaseLab<Guest> implements Lab {
     await directory.open(all.keep);
     this.runDirectory = directory;
     try {
-      this.network = new Network(directory.namespace, this.journal);
-      this.ownClient = new Client(directory.namespace);
+      this.network = new Network(directory.namespace, this.journal, all.isRouted);
       await this.network.up(all.nodes);
       this.guests = await this.#makeGuests(directory, all, system);
+      if (all.isRouted) await this.buildRouter();
       // The nodes boot while the target is set up; login waits for both.
       const storage = this.boot(0);
       await Promise.all(this.nodes.map(async (node) => this.#join(node, storage)));
@@ -123,6 +125,7 @@ export class KernelLab extends BaseLab<Guest> implements Lab {
   /** up → nothing: every guest off, namespace and run directory gone. */
   async down(): Promise<void> {
     await Promise.all(this.guests.map((guest) => guest.powerOff()));
+    this.router?.down();
     await this.runDirectory?.close();
     await goBack();
     this.runDirectory = undefined;

@@ -9,6 +9,7 @@
  */
 
 import type { Journal } from '../journal.ts';
+import { isOfANode, ownAddress } from '../routed/addresses.ts';
 import { run } from './host.ts';
 
 export type NetworkNumber = 0 | 1 | 2 | 3;
@@ -47,9 +48,11 @@ export class Network {
   readonly namespace: string;
   /** Its lasting cuts are the rules of the table. */
   readonly #journal: Journal;
+  readonly #isRouted: boolean;
   #lastChange: Promise<unknown> = Promise.resolve();
 
-  constructor(namespace: string, journal: Journal) {
+  constructor(namespace: string, journal: Journal, isRouted: boolean) {
+    this.#isRouted = isRouted;
     this.namespace = namespace;
     this.#journal = journal;
   }
@@ -96,7 +99,9 @@ export class Network {
 
   /** Replaces all rules in one transaction, after the changes that were asked for earlier. */
   async #writeRules(): Promise<void> {
-    const rules = this.#cuts.flatMap(rulesOf).map((rule) => `add rule bridge lab ${rule} drop\n`);
+    const rules = this.#cuts
+      .flatMap(this.#isRouted ? routedRulesOf : rulesOf)
+      .map((rule) => `add rule bridge lab ${rule} drop\n`);
     const write = () => this.#nft(`flush table bridge lab\n${rules.join('')}`);
     this.#lastChange = this.#lastChange.then(write, write);
     await this.#lastChange;
@@ -113,11 +118,34 @@ function rulesOf(cut: Cut): readonly string[] {
     const [a, b] = cut.between.map((guest) => tapOf(guest, cut.network));
     return [`between iifname "${a}" oifname "${b}"`, `between iifname "${b}" oifname "${a}"`];
   }
-  const { guest, network, direction, lossPercent } = cut;
+  const tap = tapOf(cut.guest, cut.network);
+  return inDirections(cut, `from iifname "${tap}"`, `to oifname "${tap}"`);
+}
+
+/** With one NIC, a cut of the first interconnect drops what the nodes send each other, as a wrong firewall rule does. */
+function routedRulesOf(cut: Cut): readonly string[] {
+  if (cut.network !== 1) return rulesOf(cut);
+  const from = (guest: number) => `from iifname "${tapOf(guest, PUBLIC)}"`;
+  if ('between' in cut) {
+    const [a, b] = cut.between;
+    return [`${from(a)} ip daddr ${ownAddress(b)}`, `${from(b)} ip daddr ${ownAddress(a)}`];
+  }
+  const to = `to oifname "${tapOf(cut.guest, PUBLIC)}"`;
+  return inDirections(
+    cut,
+    `${from(cut.guest)} ${isOfANode('daddr')}`,
+    `${to} ${isOfANode('saddr')}`,
+  );
+}
+
+function inDirections(
+  { direction, lossPercent }: Extract<Cut, { guest: number }>,
+  fromGuest: string,
+  toGuest: string,
+): readonly string[] {
   const share = lossPercent === undefined ? '' : ` numgen random mod 100 < ${lossPercent}`;
-  const tap = tapOf(guest, network);
   return [
-    ...(direction === 'to-guest' ? [] : [`from iifname "${tap}"${share}`]),
-    ...(direction === 'from-guest' ? [] : [`to oifname "${tap}"${share}`]),
+    ...(direction === 'to-guest' ? [] : [fromGuest + share]),
+    ...(direction === 'from-guest' ? [] : [toGuest + share]),
   ];
 }

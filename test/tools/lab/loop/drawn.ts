@@ -38,6 +38,9 @@ export const DRAWN: readonly DrawnRun[] = [
     }),
   ),
   { name: 'hostile-user', tier: 'release', argv: '--hostile-user --rounds 30' },
+  { name: 'routed-1', tier: 'release', argv: '--setup routed --rounds 30' },
+  { name: 'routed-2', tier: 'release', argv: '--setup routed --rounds 30' },
+  { name: 'routed-hiccups', tier: 'release', argv: '--setup routed --hiccup-pairs --rounds 20' },
   // Thirty rounds in two runs, so that each one fits the time of a test.
   { name: 'mirror-1', tier: 'release', argv: '--setup mirror --rounds 15' },
   { name: 'mirror-2', tier: 'release', argv: '--setup mirror --rounds 15' },

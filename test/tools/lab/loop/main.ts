@@ -37,7 +37,7 @@ const names = (list: readonly { readonly name: string }[]) =>
 
 const USAGE = `usage: npm run chaos -- [OPTION…]
   --setup NAME         default three-nodes
-  --workload NAME,…    one group for each; default postgresql, and on a mirror also ledger
+  --workload NAME,…    one group for each; default postgresql, unless the set-up has its own
   --seed N             from 0 to ${LARGEST_SEED}; default 1
   --minutes N          begin no round after this time; default 5
   --rounds N           or after this many
@@ -138,13 +138,15 @@ function searchOf(values: Values, command: string): Search {
   const { setup, workloads } = choice;
   const seed = parseSeed(values.seed);
   const lab = labOf(choice);
-  const { nodes = 3, spareMb = 0, localDisks = 0 } = setup.machines(workloads.length, lab);
+  const machines = setup.machines(workloads.length, lab);
+  const { nodes = 3, spareMb = 0, localDisks = 0, isRouted = false } = machines;
   const usual = FAULTS.map(({ name }) => name).filter((name) => !setup.except?.includes(name));
   const wanted = allNamed('fault', FAULTS, values.faults ?? (setup.faults ?? usual).join());
   const unwanted = values.except === undefined ? [] : allNamed('fault', FAULTS, values.except);
   const faults = wanted.filter(
     (fault) =>
-      !unwanted.includes(fault) && (fault.fits?.({ nodes, spareMb, localDisks, lab }) ?? true),
+      !unwanted.includes(fault) &&
+      (fault.fits?.({ nodes, spareMb, localDisks, lab, isRouted }) ?? true),
   );
   const table = {
     faults,

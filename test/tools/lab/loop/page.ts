@@ -93,7 +93,7 @@ function chartOf(record: RoundRecord): string {
     ),
     ...groups.flatMap((group) => {
       const owners = assignmentsOf(record, group.name);
-      const turns = turnsOf(record.heard, group.address, 500);
+      const turns = group.addresses.flatMap((address) => turnsOf(record.heard, address, 500));
       return [
         lane(
           `${group.name}: owner`,

@@ -36,7 +36,7 @@ export type SiteChoice = {
   readonly workloads: readonly Workload[];
   /** By default the set-up's first back end, unless a workload needs guests. */
   readonly lab?: LabKind | undefined;
-  /** By default Holdfast's own, or with guests a longer `detection`. */
+  /** By default the set-up's, or Holdfast's own, or with guests a longer `detection`. */
   readonly timeouts?: Timeouts | undefined;
   /** The daemons run with the mutant `no-SABOTAGE`. */
   readonly sabotage?: string | undefined;
@@ -50,6 +50,8 @@ export type SiteChoice = {
 
 type Definition = { readonly name: string; readonly resources: readonly Resource[] };
 export type SiteGroup = WatchedGroup & {
+  /** Where the clients connect. */
+  readonly address: string;
   /** A case that replaces a leg changes this. */
   readonly legs?: number[];
   readonly clients: Clients;
@@ -64,7 +66,9 @@ export const labOf = ({ setup, workloads, lab }: SiteChoice): LabKind =>
   lab ?? (workloads.some(({ needsGuests }) => needsGuests) ? 'kernel' : setup.labs[0]);
 
 export const timeoutsOf = (choice: SiteChoice): Timeouts =>
-  choice.timeouts ?? (labOf(choice) === 'kernel' ? GUEST_TIMEOUTS : DEFAULT_TIMEOUTS);
+  choice.timeouts ??
+  choice.setup.timeouts ??
+  (labOf(choice) === 'kernel' ? GUEST_TIMEOUTS : DEFAULT_TIMEOUTS);
 
 /** A group is named after its workload. A second one of that kind also gets its number. */
 export const groupNames = (workloads: readonly Workload[]): readonly string[] =>
@@ -185,14 +189,16 @@ async function openMachines(choice: SiteChoice, say: (line: string) => void): Pr
     throw refuse(`the set-up ${setup.name} needs --lab ${setup.labs[0]}`);
   if (setup.hasOneGroup && workloads.length > 1)
     throw refuse(`the set-up ${setup.name} takes only one workload`);
+  const machines = setup.machines(workloads.length, kind);
   for (const workload of workloads) {
+    if ((workload.route !== undefined) !== (machines.isRouted ?? false))
+      throw refuse(`${workload.name} does not fit the network of the set-up ${setup.name}`);
     if (workload.needsGuests && kind !== 'kernel')
       throw refuse(`${workload.name} needs --lab kernel`);
     const isAlone = workloads.indexOf(workload) === workloads.lastIndexOf(workload);
-    if (!isAlone && (workload.fixedDirectory || workload.needsGuests))
+    if (!isAlone && (workload.fixedDirectory || workload.needsGuests || workload.route))
       throw refuse(`a node can run only one ${workload.name}`);
   }
-  const machines = setup.machines(workloads.length, kind);
   const needs = Object.assign(
     {},
     SYSTEMD,
@@ -216,7 +222,7 @@ async function startDaemons(
   stalls: StallMeter,
 ): Promise<FailoverLab> {
   const { setup, workloads, sabotage } = choice;
-  for (const workload of workloads) workload.prepare?.(lab);
+  for (const workload of workloads) await workload.prepare?.(lab);
   const isScsiGuest = lab.kind === 'kernel' && setup.machines(1, 'kernel').transport !== 'nvme';
   const script = [
     ...(lab.kind === 'kernel' ? [FRESH_GUEST] : []),
@@ -256,7 +262,9 @@ async function startGroups(
   for (const [index, workload] of workloads.entries()) {
     const name = assertDefined(groupNames(workloads)[index], 'a name');
     const directory = setup.directory ?? workload.fixedDirectory ?? `/srv/${name}`;
-    const place = { lab, group: name, index, address: floatingAddress(index), directory };
+    const { route } = workload;
+    const address = route?.entrance ?? floatingAddress(index);
+    const place = { lab, group: name, index, address, directory };
     const { keys, mountOptions = [], resources } = await workload.define(place);
     const { stamps, luns, directories, mirror, ...storage } = await setup.storage(
       place,
@@ -275,12 +283,13 @@ async function startGroups(
       resources: [...storage.resources, ...resources, ...stampers],
     };
     const secret = await startGroup(all, definition, workload, place, mirror?.create);
-    const { address } = place;
     const clients = new Clients(workload, { ...place, secret });
     const program = workload.program(place);
     groups.push({
       name,
       address,
+      addresses: route?.addresses ?? [address],
+      ...(route && { routeLagMs: route.lagMs }),
       luns,
       ...(mirror && { legs: lab.nodes.map(() => mirror.disk) }),
       directories,

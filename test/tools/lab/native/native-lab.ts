@@ -8,7 +8,6 @@ import { existsSync, mkdirSync, renameSync, rmdirSync, writeFileSync } from 'nod
 import { join } from 'node:path';
 import { provide } from '../../sandbox/packages.ts';
 import { BaseLab } from '../base-lab.ts';
-import { Client } from '../kernel/client.ts';
 import { run } from '../kernel/host.ts';
 import { type LabOptions, repositoryRoot } from '../kernel/kernel-lab.ts';
 import { LabError } from '../kernel/lab-error.ts';
@@ -42,6 +41,7 @@ export class NativeLab extends BaseLab<NativeHost> implements Lab {
       lunSizeMb: 256,
       spareMb: 0,
       needs: {},
+      isRouted: false,
       keep: false,
       say: () => {},
       ...options,
@@ -54,8 +54,7 @@ export class NativeLab extends BaseLab<NativeHost> implements Lab {
     this.runDirectory = directory;
     try {
       const cables = new Cables(directory.namespace);
-      this.network = new Network(directory.namespace, this.journal);
-      this.ownClient = new Client(directory.namespace);
+      this.network = new Network(directory.namespace, this.journal, all.isRouted);
       await this.network.up(-1);
       await cables.up();
       const tools = await buildTools(directory.path);
@@ -75,6 +74,7 @@ export class NativeLab extends BaseLab<NativeHost> implements Lab {
         { length: all.nodes + 1 },
         (_, id) => new NativeHost({ ...shared, cgroup, id }),
       );
+      if (all.isRouted) await this.buildRouter();
       await this.boot(0);
       await Promise.all(this.nodes.map(({ id }) => this.boot(id)));
     } catch (error) {
@@ -88,6 +88,7 @@ export class NativeLab extends BaseLab<NativeHost> implements Lab {
     await Promise.all(this.guests.map((host) => host.powerOff()));
     for (const host of this.guests) host.remove();
     if (this.#cgroup !== undefined && existsSync(this.#cgroup)) rmdirSync(this.#cgroup);
+    this.router?.down();
     await this.runDirectory?.close();
     this.runDirectory = undefined;
     this.#cgroup = undefined;

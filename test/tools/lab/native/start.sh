@@ -44,5 +44,7 @@ echo 1 > /proc/sys/net/ipv4/conf/all/arp_ignore; echo 2 > /proc/sys/net/ipv4/con
     echo addr add 10.99.$n.$((10 + lab_id))/24 dev eth$n
   done
 } | ip -batch -
+# In a routed laboratory: see ../routed/router.ts.
+[ ! -e /lab/network.sh ] || . /lab/network.sh
 [ "$lab_id" = 0 ] || export LD_PRELOAD=$LAB_TOOLS/sg-shim.so
 exec sh $HOLDFAST_ROOT/test/tools/lab/kernel/guest/agent.sh 2>/dev/null

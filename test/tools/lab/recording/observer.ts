@@ -9,6 +9,7 @@
 
 import { guestAddress } from '../kernel/network.ts';
 import type { Lab, Reservation } from '../lab.ts';
+import { ownAddress } from '../routed/addresses.ts';
 
 export type Mount = {
   /** Null: its device is no LUN. It may still lie on one, as a logical volume does. */
@@ -43,6 +44,8 @@ export type Observation = {
 };
 
 const LOOK_LIMIT_MS = 5_000;
+/** Of the shared network, or of the routed one. */
+const PUBLIC_ADDRESS = /^10\.(99\.3|0|100)\./;
 
 /** Prints one line for each fact, with its kind as the first word. */
 const LOOK = `for l in /dev/lab/lun*; do
@@ -50,7 +53,7 @@ const LOOK = `for l in /dev/lab/lun*; do
     for f in ext4 xfs; do [ ! -d /sys/fs/$f/\${d##*/} ] || echo "used $l"; done
   done
   while read -r l; do echo "mount $l"; done < /proc/mounts
-  ip -o -4 addr show | sed -n 's/.* inet \\(10\\.99\\.3\\.[0-9]*\\).*/address \\1/p'
+  ip -o -4 addr show | sed -n 's/.* inet \\([0-9.]*\\).*/address \\1/p'
   ip -o link show type macvlan | sed 's/^/macvlan /'
   ps -ww -N --ppid 2 -o pid=,ppid=,stat=,cgroup:400=,args= | sed 's/  */ /g; s/^ */process /'`;
 
@@ -128,7 +131,8 @@ async function look(lab: Lab, id: number, limitMs: number): Promise<GuestView> {
     })),
     floating: facts('address')
       .flat()
-      .filter((address) => address !== guestAddress(id, 3)),
+      .filter((address) => PUBLIC_ADDRESS.test(address))
+      .filter((address) => address !== guestAddress(id, 3) && address !== ownAddress(id)),
     virtualMacs: facts('macvlan').length,
     lunsInUse: facts('used').map(([link]) => lunOf(link)),
     processes: facts('process').map(([pid, parent, state = '', cgroups = '', ...argv]) => ({

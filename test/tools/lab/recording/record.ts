@@ -12,7 +12,10 @@ import type { Heard } from './watch/heard.ts';
 /** How a group looks from outside. */
 export type WatchedGroup = {
   readonly name: string;
-  readonly address: string;
+  /** Its floating addresses. Only one node may answer on all of them together. */
+  readonly addresses: readonly string[];
+  /** In a routed network: how long the clients' packets may go to the old owner after the next one serves. */
+  readonly routeLagMs?: number;
   /** The LUNs that only its owner may write. */
   readonly luns: readonly number[];
   /** With a mirror: the number of the local disk that is its leg, for each node in turn. */
@@ -61,6 +64,8 @@ export type Recording = {
   readonly toAt: number;
   readonly nodes: readonly number[];
   readonly hasWitness: boolean;
+  /** The nodes have one NIC each, and no ARP probe reaches another node. */
+  readonly isRouted: boolean;
   readonly timeouts: Timeouts;
   readonly groups: readonly WatchedGroup[];
   readonly journal: readonly JournalEntry[];
@@ -168,6 +173,14 @@ export type RoundRecord = Recording & {
 
 /** The number in a node's name. */
 export const nodeNumber = (name: string): number => Number(name.replace('node', ''));
+
+/** The frames in which a node was heard to answer for the group. */
+export function framesOf(
+  { heard }: Pick<Recording, 'heard'>,
+  group: WatchedGroup,
+): readonly Heard[] {
+  return heard.filter(({ address }) => group.addresses.includes(address));
+}
 
 /** The owners of a group in the order of their epochs. */
 export function assignmentsOf(

@@ -52,7 +52,7 @@ export class Recorder {
     this.#tails = lab.nodes.map((node) => new LogTail(node, 'start'));
     const stamped = groups.flatMap(({ luns, hasStamper }) => (hasStamper ? luns : []));
     this.#disks = stamped.map((lun) => new Landings(lab, lun));
-    this.#watch = new Watch(lab, ...groups.map(({ address }) => address));
+    this.#watch = new Watch(lab, ...groups.flatMap(({ addresses }) => addresses));
   }
 
   /** Start it while the groups are served. Whoever starts it stops it. */
@@ -111,6 +111,7 @@ export class Recorder {
       toAt,
       nodes: lab.nodes.map(({ id }) => id),
       hasWitness,
+      isRouted: lab.router !== undefined,
       timeouts,
       groups: this.groups,
       journal: lab.journal.since(fromAt),

@@ -2,18 +2,17 @@
  * A new user follows docs/mirror.md on two fresh machines, with node3 as the witness, up to a served PostgreSQL. Then
  * the daemons restart, each node loses its power while it owns the group, and the standby and the owner shut down.
  */
-import { packageVersion } from '../../../../config/package/bundle.ts';
-import { buildWitnessDeb } from '../../../../config/package/deb.ts';
-import { hand, Installer, LIMIT_MS } from '../first-hour/installer.ts';
-import { commandsUnder, TWO_NODES } from '../first-hour/manual.ts';
+import { Installer, LIMIT_MS } from '../first-hour/installer.ts';
+import { TWO_NODES } from '../first-hour/manual.ts';
+import {
+  deployOnMirror,
+  losePowerOfEach,
+  NEEDS_OF_A_MIRROR,
+  serversOf,
+} from '../first-hour/on-a-mirror.ts';
 import { until } from '../kernel/index.ts';
-import type { Machine } from '../lab.ts';
 import type { Scenario, ScenarioContext } from '../scenario.ts';
 
-const WITNESS = 3;
-/** Gives the second disk of a guest the name that it has in the guide. */
-const NAME_THE_DISK = `echo 'KERNEL=="ubdb", SYMLINK+="disk/by-id/virtio-db"' > /etc/udev/rules.d/70-lab.rules
-  udevadm control --reload; udevadm trigger --settle /dev/ubdb; test -b /dev/disk/by-id/virtio-db`;
 /** When the unit has stopped, this writes its result, and then each map and each program of a mirror that is left. */
 const NOTE_LEFTOVERS = `mkdir -p /run/systemd/system/holdfast.service.d
   echo '{ echo $SERVICE_RESULT; cat /sys/block/dm-*/dm/name /sys/block/nbd*/backend 2>/dev/null
@@ -24,13 +23,14 @@ const NOTE_LEFTOVERS = `mkdir -p /run/systemd/system/holdfast.service.d
 export const firstMirror: Scenario = {
   name: 'first-mirror',
   about: 'docs/mirror.md on fresh machines; a restart, a power loss and a shutdown of each',
-  lab: { systemd: true, memoryMb: 900, localDisks: 1 },
+  lab: NEEDS_OF_A_MIRROR,
   async run(context) {
     const installer = new Installer(context.lab, context.report);
     try {
-      await deploy(context, installer);
+      await deployOnMirror(context, installer, 'Deploy it on a mirror');
+      await installer.follow('Use it, and break it', TWO_NODES);
       await restartDaemons(context, installer);
-      await losePower(context, installer);
+      await losePowerOfEach(context, installer);
       await shutDown(context, installer);
       await (await installer.served()).ok('holdfast mirror verify db', LIMIT_MS);
     } finally {
@@ -39,29 +39,6 @@ export const firstMirror: Scenario = {
     return context.report.done();
   },
 };
-
-const serversOf = ({ lab }: ScenarioContext): readonly Machine[] => lab.nodes.slice(0, 2);
-
-async function deploy(context: ScenarioContext, installer: Installer): Promise<void> {
-  const witness = context.lab.guest(WITNESS);
-  await installer.prepare(['qemu-utils', 'dmsetup']);
-  const deb = await installer.build(packageVersion(), buildWitnessDeb);
-  await witness.ok(`mv ${hand(witness, deb)} /root`);
-  for (const server of serversOf(context)) await server.ok(NAME_THE_DISK, LIMIT_MS);
-  for (const command of commandsUnder('Deploy it on a mirror', TWO_NODES)) {
-    if (command.on !== 'witness') await installer.type(command);
-    else {
-      await installer.type({ ...command, on: witness.name });
-      // A person types more slowly than the witness starts.
-      const listens = async () => (await witness.ok('ss -Hltn sport 7401')).trim() !== '';
-      await until(listens, { what: 'the witness listens', limitMs: LIMIT_MS, intervalMs: 1_000 });
-    }
-  }
-  await installer.redundant();
-  await installer.follow('Use it, and break it', TWO_NODES);
-  // The reader of the guide has not synced the packages, which a power loss would then take.
-  for (const server of serversOf(context)) await server.ok('sync', LIMIT_MS);
-}
 
 /** The unit must neither end the export, nor keep the next daemon from adopting the link. */
 async function restartDaemons(context: ScenarioContext, installer: Installer): Promise<void> {
@@ -79,18 +56,6 @@ async function restartDaemons(context: ScenarioContext, installer: Installer): P
   await installer.checkOrder('after a restart of both daemons');
   await installer.redundant();
   context.report.check('the same export still runs', (await exportPid()) === before);
-}
-
-/** After each boot, the daemon has to get the kernel's modules by itself. */
-async function losePower(context: ScenarioContext, installer: Installer): Promise<void> {
-  for (const _ of TWO_NODES) {
-    const owner = await installer.served();
-    await owner.powerOff();
-    await installer.checkOrder(`after ${owner.name} lost its power`);
-    await context.lab.boot(owner.id);
-    await installer.voting(TWO_NODES);
-    await installer.redundant();
-  }
 }
 
 /** The daemon must remove its maps and end its programs while the network is still there. */

@@ -2,6 +2,7 @@
 
 import type { Scenario } from '../scenario.ts';
 import { boot } from './boot.ts';
+import { firstCloud } from './first-cloud.ts';
 import { firstHour } from './first-hour.ts';
 import { firstMirror } from './first-mirror.ts';
 import { halfSentWrite } from './half-sent-write.ts';
@@ -31,6 +32,7 @@ export const scenarios: readonly Scenario[] = [
   ineligibleNodes,
   firstHour,
   firstMirror,
+  firstCloud,
   ordinaryKernel,
   ordinaryMirror,
   networkDevices,

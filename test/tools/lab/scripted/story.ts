@@ -12,7 +12,7 @@ const LET_GO_LIMIT_MS = 90_000;
 /** The group of `FailoverLab`, for the checkers. */
 export const USUAL_GROUP: WatchedGroup = {
   name: GROUP,
-  address: FLOATING_IP,
+  addresses: [FLOATING_IP],
   luns: [0],
   directories: [MOUNT_POINT],
   program: null,

@@ -1,4 +1,5 @@
 /** A set-up is the machine room of a run: nodes, witness and storage. It puts its storage below each workload. */
+import type { Timeouts } from '../../../../src/cluster/timing.ts';
 import type { System } from '../../sandbox/systems.ts';
 import type { FailoverLabOptions } from '../failover-lab.ts';
 import type { LabOptions } from '../kernel/index.ts';
@@ -38,6 +39,8 @@ export type Setup = {
   readonly except?: readonly string[];
   /** The default of `--workload`, if it is not PostgreSQL alone. */
   readonly workloads?: string;
+  /** Its default, if that is not the one of the back end. */
+  readonly timeouts?: Timeouts;
   /** Its disks are small. So after this many rounds, a run goes on with a new cluster. */
   readonly roundsOfACluster?: number;
   /** It has storage for only one group. */

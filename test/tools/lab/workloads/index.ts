@@ -2,6 +2,7 @@
 import { mariadb, pgbench, postgresql, redis } from './databases.ts';
 import { container, nfs, nginx, opensmtpd, samba } from './file-services.ts';
 import { ledger } from './ledger.ts';
+import { balanced, bgp, ownAddresses, provider } from './routed.ts';
 import type { Workload } from './workload.ts';
 
 /** One for each recipe, in the order of `holdfast recipe`. */
@@ -16,4 +17,12 @@ export const SERVICES: readonly Workload[] = [
   container,
 ];
 
-export const WORKLOADS: readonly Workload[] = [...SERVICES, pgbench, ledger];
+export const WORKLOADS: readonly Workload[] = [
+  ...SERVICES,
+  pgbench,
+  ledger,
+  balanced,
+  bgp,
+  provider,
+  ownAddresses,
+];

@@ -13,6 +13,7 @@ export type Place = {
   readonly group: string;
   /** Counts the groups from 0. */
   readonly index: number;
+  /** Where the clients connect. */
   readonly address: string;
   /** Where the group's file system is mounted. */
   readonly directory: string;
@@ -45,10 +46,16 @@ export type Workload = {
   readonly needsGuests?: true;
   /** A mount point that the program dictates. */
   readonly fixedDirectory?: string;
+  /** Only for a routed network. Clients connect to `entrance`. For the others, see `WatchedGroup`. */
+  readonly route?: {
+    readonly entrance: string;
+    readonly addresses: readonly string[];
+    readonly lagMs: number;
+  };
   /** See `WatchedGroup.program`. */
   program(place: Place): string | null;
   /** Called once, before any daemon runs. */
-  prepare?(lab: Lab): void;
+  prepare?(lab: Lab): void | Promise<void>;
   /** Shell text for each node after each boot. */
   readonly afterBoot?: string;
   define(place: Place): Promise<ServiceGroup>;

@@ -8,6 +8,7 @@ echo "127.0.1.1 $name" >> /etc/hosts
 echo 1 > /proc/sys/net/ipv4/conf/all/arp_ignore; echo 2 > /proc/sys/net/ipv4/conf/all/arp_announce
 echo 1 > /proc/sys/kernel/sysrq
 . $HOLDFAST_ROOT/test/tools/lab/kernel/guest/network.sh
+[ ! -e /lab/network.sh ] || . /lab/network.sh
 echo "InitiatorName=iqn.2026-01.lab:$name" > /etc/iscsi/initiatorname.iscsi
 # Power loss leaves a dirty journal: the mount replays it. Nothing else of a guest survives.
 mkdir -p /var/lib/holdfast && mount -t ext4 /dev/ubda /var/lib/holdfast
