@@ -44,7 +44,7 @@ if [ "$1" = 0 ]; then
     systemctl --quiet disable "$unit" || true
   done
   systemctl is-active --quiet holdfast.service 2>/dev/null ||
-    /usr/lib/holdfast/guardian --undo /run/holdfast/left-over.json || true
+    /usr/lib/holdfast/bin/guardian --undo /run/holdfast/left-over.json || true
 fi
 
 %postun

@@ -1,4 +1,4 @@
-/** The shell script that starts a bundled program. It finds its files beside itself, wherever they were unpacked. */
+/** The shell script that starts a bundled program. Node is beside it, and the bundle is in the directory above. */
 import { NO_DEBUGGER } from '../../src/linux/host/signals.ts';
 
 export type LauncherOptions = {
@@ -17,7 +17,7 @@ export function launcher(name: string, { options = [], cache }: LauncherOptions 
     '#!/bin/sh',
     'here=$(dirname "$(readlink -f "$0")")',
     ...(cache === undefined ? [] : [useCache]),
-    ['exec "$here/node"', NO_DEBUGGER, ...options, `"$here/${name}.js" "$@"`].join(' '),
+    ['exec "$here/node"', NO_DEBUGGER, ...options, `"\${here%/*}/${name}.js" "$@"`].join(' '),
     '',
   ].join('\n');
 }

@@ -26,6 +26,16 @@ import { manualPages } from './manual.ts';
 import { checkNode, type Native } from './native.ts';
 
 const LIBRARY = 'usr/lib/holdfast';
+/**
+ * The directory of a library that has its programs. SELinux labels the files of a `bin` as `bin_t`, and the others as
+ * `lib_t`. A service that starts from a `lib_t` stays in systemd's own domain, in which Node cannot run.
+ */
+const PROGRAMS = 'bin';
+/**
+ * Release 0.2.0 had these programs in the library itself, so links stay there. During an upgrade, its daemon and its
+ * guardian still start `node`. systemd and udev use the other two until they have read their new files.
+ */
+const MOVED_PROGRAMS = ['node', 'guardian', 'path-gate'];
 const UNITS = 'usr/lib/systemd/system';
 const SHARED = 'usr/share/holdfast';
 const DOCUMENTATION = 'usr/share/doc/holdfast';
@@ -51,10 +61,12 @@ export async function layOut(
   const at = (...parts: readonly string[]): string => join(stage, ...parts);
   await bundle({ version, native, outDirectory: at(LIBRARY) });
   copyNode(native, at(LIBRARY), at(DOCUMENTATION));
-  write(at(LIBRARY, 'holdfast'), launcher('holdfast', { cache: COMPILE_CACHE }));
-  write(at(LIBRARY, 'guardian'), launcher('guardian'));
+  write(at(LIBRARY, PROGRAMS, 'holdfast'), launcher('holdfast', { cache: COMPILE_CACHE }));
+  write(at(LIBRARY, PROGRAMS, 'guardian'), launcher('guardian'));
+  copy('config/udev/path-gate', at(LIBRARY, PROGRAMS, 'path-gate'));
+  for (const name of MOVED_PROGRAMS) symlinkSync(join(PROGRAMS, name), at(LIBRARY, name));
   mkdirSync(at('usr/bin'));
-  symlinkSync('../lib/holdfast/holdfast', at('usr/bin/holdfast'));
+  symlinkSync(`../lib/holdfast/${PROGRAMS}/holdfast`, at('usr/bin/holdfast'));
 
   for (const name of readdirSync(join(root, 'config'))) {
     if (!['package', 'systemd', 'udev'].includes(name)) copy(`config/${name}`, at(SHARED, name));
@@ -63,7 +75,6 @@ export async function layOut(
     const directory = name.endsWith('.service') ? UNITS : `${SHARED}/systemd`;
     copy(`config/systemd/${name}`, at(directory, name));
   }
-  copy('config/udev/path-gate', at(LIBRARY, 'path-gate'));
   copy('config/udev/10-holdfast.rules', at('usr/lib/udev/rules.d/10-holdfast.rules'));
   copy('src/lib/PROBLEMS.md', at(SHARED, 'PROBLEMS.md'));
   // The pages keep their places, so that their links to each other and to config/ work.
@@ -92,9 +103,12 @@ export async function layOutWitness(stage: string, version: string, native: Nati
   const documentation = join(stage, `${DOCUMENTATION}-witness`);
   await bundle({ version, native, outDirectory: library, onlyWitness: true });
   copyNode(native, library, documentation);
-  write(join(library, 'witness'), launcher('witness', { options: SMALL_NODE }));
+  write(join(library, PROGRAMS, 'witness'), launcher('witness', { options: SMALL_NODE }));
   mkdirSync(join(stage, 'usr/bin'));
-  symlinkSync('../lib/holdfast-witness/witness', join(stage, 'usr/bin/holdfast-witness'));
+  symlinkSync(
+    `../lib/holdfast-witness/${PROGRAMS}/witness`,
+    join(stage, 'usr/bin/holdfast-witness'),
+  );
   const unit = 'holdfast-witness.service';
   copy(`config/package/witness/${unit}`, join(stage, UNITS, unit));
   copy('docs/witness.md', join(documentation, 'README.md'));
@@ -107,8 +121,9 @@ function copyChangelog(documentation: string): void {
 }
 
 function copyNode(native: Native, library: string, documentation: string): void {
-  copy(native.node, join(library, 'node'));
-  checkNode(join(library, 'node'), native.architecture);
+  const node = join(library, PROGRAMS, 'node');
+  copy(native.node, node);
+  checkNode(node, native.architecture);
   if (native.nodeLicence !== null) copy(native.nodeLicence, join(documentation, 'copyright.node'));
 }
 

@@ -4,7 +4,15 @@
  * containers (test/e2e/containers).
  */
 import { type ChildProcess, execFileSync, spawn, spawnSync } from 'node:child_process';
-import { existsSync, globSync, mkdirSync, readFileSync, unlinkSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  globSync,
+  mkdirSync,
+  readFileSync,
+  realpathSync,
+  unlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { dirname, join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
@@ -87,6 +95,14 @@ test('it installs, says its version, and is as it was packed', () => {
   expect(dpkg('--verify', 'holdfast')).toContain('usr/lib/holdfast/guardian.js');
   dpkg('--install', deb);
   expect(dpkg('--verify', 'holdfast')).toBe('');
+});
+
+test('the paths that release 0.2.0 uses during an upgrade still lead to the programs', () => {
+  for (const name of ['node', 'guardian', 'path-gate']) {
+    const program = realpathSync(at('usr/lib/holdfast/bin', name));
+    expect(realpathSync(at('usr/lib/holdfast', name))).toBe(program);
+  }
+  execFileSync(at('usr/lib/holdfast/guardian'), ['--undo', join(place, 'left-over.json')]);
 });
 
 test('it has the manual with all that it names, and man pages', () => {

@@ -48,6 +48,12 @@ export const POSTGRESQL: Needs = {
 };
 export const REDIS: Needs = { 'redis-server': 'redis-server' };
 export const SAMBA: Needs = { smbd: 'samba', smbclient: 'smbclient' };
+/** The policy's package compiles this file when it is installed. */
+export const FILE_CONTEXTS = '/etc/selinux/default/contexts/files/file_contexts';
+export const SELINUX: Needs = {
+  matchpathcon: 'selinux-utils',
+  [FILE_CONTEXTS]: 'selinux-policy-default',
+};
 export const SHELLS: Needs = { zsh: 'zsh', fish: 'fish' };
 export const STRACE: Needs = { strace: 'strace' };
 export const SYSTEMD: Needs = { 'systemd-analyze': 'systemd', 'dbus-daemon': 'dbus-daemon' };
@@ -81,6 +87,7 @@ export const PROGRAMS_TIER: Needs = {
   ...POSTGRESQL,
   ...REDIS,
   ...SAMBA,
+  ...SELINUX,
   ...SHELLS,
   ...STRACE,
   ...SYSTEMD,
