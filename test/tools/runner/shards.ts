@@ -8,6 +8,7 @@ const PATTERNS_OF_RELEASE = {
   routed: /#routed-|first-cloud|route-scripts/,
   'mirror-kernel': /ordinary-mirror/,
   kernel: /ordinary-kernel/,
+  distributions: /\/(network-reloads|acceptance)\./,
   installation: /\/first-(hour|mirror)\./,
   upkeep: /\/first-hour\/|\/packages\./,
   'hostile-user': /#hostile-user$/,

@@ -1,6 +1,7 @@
 /** The scenarios that are no round of the fault loop. `npm run lab` plays them. */
 
 import type { Scenario } from '../scenario.ts';
+import { acceptance } from './acceptance.ts';
 import { boot } from './boot.ts';
 import { firstCloud } from './first-cloud.ts';
 import { firstHour } from './first-hour.ts';
@@ -9,6 +10,7 @@ import { halfSentWrite } from './half-sent-write.ts';
 import { ineligibleNodes } from './ineligible-nodes.ts';
 import { leftovers } from './leftovers.ts';
 import { networkDevices } from './network-devices.ts';
+import { networkReloads } from './network-reloads.ts';
 import { nfsLocks } from './nfs-locks.ts';
 import { nvme } from './nvme.ts';
 import { ordinaryKernel } from './ordinary-kernel.ts';
@@ -36,6 +38,8 @@ export const scenarios: readonly Scenario[] = [
   ordinaryKernel,
   ordinaryMirror,
   networkDevices,
+  networkReloads,
+  acceptance,
   secondDay,
   slowReboot,
   volume,
