@@ -33,8 +33,7 @@ const AS_UBUNTU = `set -e
   ${INSTALL} --no-install-recommends netplan.io
   mkdir -p /etc/netplan; install -m 600 /dev/null /etc/netplan/lab.yaml
   echo 'network: { version: 2, ethernets: { eth2: { addresses: [10.99.2.12/24] } } }' > /etc/netplan/lab.yaml
-  ip address flush dev eth2; systemctl start systemd-networkd; netplan apply
-  /lib/systemd/systemd-networkd-wait-online --interface=eth2:routable`;
+  ip address flush dev eth2; systemctl start systemd-networkd; netplan apply`;
 
 const PATIENT = 'start-timeout: 60s, stop-timeout: 60s, monitor-timeout: 60s';
 const GROUP = `groups:
@@ -84,6 +83,8 @@ async function deploy({ lab, installer }: Story): Promise<void> {
   const install = (node: Machine, tools: string) =>
     node.ok(`${tools}\n${INSTALL} /root/holdfast_*.deb`, INSTALL_LIMIT_MS);
   await Promise.all([install(lab.guest(1), AS_RHEL), install(lab.guest(2), AS_UBUNTU)]);
+  const hasAddress = async () => (await lab.guest(2).ok('ip address')).includes('10.99.2.12/');
+  await until(hasAddress, { what: 'netplan has set the address of node2', ...WAIT });
   const witness = await networkWitness(lab);
   installer.secret = await witnessSecret(lab);
   const type = (on: string, text: string) => installer.type({ on, text, shows: [] });
