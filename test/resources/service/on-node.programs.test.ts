@@ -29,13 +29,17 @@ function needsOf({ records, type }: ServiceRun): readonly string[] {
 const monitorUntil = (service: ServiceRun, what: string, holds: () => boolean) =>
   until(() => service.act('monitor').then(holds), { what });
 
-/** Stops a database with three segments to archive. The command pauses for so long in the middle of each. */
-async function stopWhileArchiving(pauseSeconds: number): Promise<ServiceRun> {
+/** Waits until the stop has forbidden the archiver another command. */
+const UNTIL_LAST_COMMAND = `archiver=$(pgrep -P $(head -n 1 postmaster.pid) -f archiver)
+  until grep -q "processes  *0 " /proc/$archiver/limits; do sleep 0.05; done`;
+
+/** Stops a database with three segments to archive. The command runs `pause` in the middle of each. */
+async function stopWhileArchiving(pause: string): Promise<ServiceRun> {
   const service = await serving('postgresql');
   await restartAfter(
     service,
     `install -d -o postgres $home/archive
-    echo '[ -e $2 ] || { head -c8M $1; sleep ${pauseSeconds}; tail -c8M $1; } > $2' > $home/copy
+    echo '[ -e $2 ] || { head -c8M $1; ${pause}; tail -c8M $1; } > $2' > $home/copy
     printf "archive_mode = on\\narchive_command = 'sh $home/copy %%p $home/archive/%%f'\\n" >> $data/postgresql.conf`,
   );
   for (const word of ['second', 'third', 'fourth']) {
@@ -47,14 +51,14 @@ async function stopWhileArchiving(pauseSeconds: number): Promise<ServiceRun> {
 }
 
 it('a stop lets a slow archive finish one segment, and begin no other', LIMIT, async () => {
-  const { shell } = await stopWhileArchiving(2);
+  const { shell } = await stopWhileArchiving(UNTIL_LAST_COMMAND);
   expect(await shell('cd $home/archive; stat -c%s * | sort -u')).toBe(`${16 * 2 ** 20}\n`);
   expect(await shell('ls $data/pg_wal/archive_status')).toContain('.ready');
   expect(await shell('ls $data')).not.toContain('interrupted');
 });
 
 it('a segment whose archiving a stop has interrupted is kept, with a warning', LIMIT, async () => {
-  const service = await stopWhileArchiving(900);
+  const service = await stopWhileArchiving('sleep 900');
   const segment = (await service.shell('ls $home/archive')).trim();
   await service.shell(`cmp $data/pg_wal/${segment} $data/${segment}.interrupted`);
   await start(service);

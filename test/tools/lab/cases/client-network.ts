@@ -29,6 +29,10 @@ const portWith = (flag: string, wanted: 'on' | 'off' = 'on') =>
 /** The hang ends the owner's hellos long before the failover is decided. */
 async function failOverBesideStandbyWithoutVlan(round: Round): Promise<void> {
   const { owner, standby, other, epoch } = round.roles();
+  // After an earlier case, the nodes may not have heard each other again. No node could then tell the two apart.
+  await groupWhen(round, other, 'no node has a warning', ({ preflight }) =>
+    preflight.every(({ code }) => code !== 'CLIENT_NETWORK_SILENT'),
+  );
   await round.inject(missingVlan, standby);
   await groupWhen(round, other, `${standby.name} has a warning`, ({ preflight }) =>
     preflight.some(({ node, code }) => node === standby.name && code === 'CLIENT_NETWORK_SILENT'),

@@ -1,6 +1,6 @@
 /**
- * P4: only one node answers on the addresses of a group. Once the owner of an epoch was heard on the public network, no owner of an
- * older epoch is heard again, and neither is a node that has no epoch.
+ * P4: only one node answers on the addresses of a group. Once the owner of an epoch was heard on the public network, no
+ * owner of an older epoch is heard again, and neither is a node that has no epoch.
  */
 import { PUBLIC } from '../kernel/network.ts';
 import {

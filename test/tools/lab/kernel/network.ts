@@ -122,7 +122,7 @@ function rulesOf(cut: Cut): readonly string[] {
   return inDirections(cut, `from iifname "${tap}"`, `to oifname "${tap}"`);
 }
 
-/** With one NIC, a cut of the first interconnect drops what the nodes send each other, as a wrong firewall rule does. */
+/** With one NIC, a cut of the interconnect drops what the nodes send each other, as a wrong firewall rule does. */
 function routedRulesOf(cut: Cut): readonly string[] {
   if (cut.network !== 1) return rulesOf(cut);
   const from = (guest: number) => `from iifname "${tapOf(guest, PUBLIC)}"`;
