@@ -55,6 +55,8 @@ export type Setting = {
   readonly witness?: boolean;
   /** Missing: there are two. */
   readonly oneInterconnect?: true;
+  /** No probe of an address reaches another node. Missing: they share the clients' network. */
+  readonly routed?: true;
   readonly groups: readonly GroupSetting[];
   readonly volumes?: readonly VolumeSetting[];
   /** All groups prefer the nodes in one order, so one blow fails all of them over; missing: each its own. */
@@ -200,7 +202,8 @@ const ON_ONE_NETWORK = [
 function oneNetworkOf(options: ScriptOptions): Script {
   const family = ON_ONE_NETWORK[options.seed % ON_ONE_NETWORK.length] ?? 'mixed';
   const script = scriptOf({ ...options, family });
-  return { ...script, setting: { ...script.setting, oneInterconnect: true } };
+  const routing = options.seed % 5 < 2 && ({ routed: true, hellos: false } as const);
+  return { ...script, setting: { ...script.setting, oneInterconnect: true, ...routing } };
 }
 
 /** The lease is long beside the detection. In every other seed it is the default one. */

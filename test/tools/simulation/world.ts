@@ -127,7 +127,7 @@ function agentsOf({ machine, kernel, clock, random }: Parts): Agents {
       const isLinked = ({ illness }: Machine) =>
         isOnClientNetwork(illness) && !illness.portIsolated;
       const others = cluster.answering(group).filter((other) => other !== machine);
-      if (isLinked(machine) && others.some(isLinked)) return true;
+      if (!cluster.options.routed && isLinked(machine) && others.some(isLinked)) return true;
       for (const { darkExcuse } of cluster.machines) darkExcuse.unanswered(group);
       return false;
     },
