@@ -5,7 +5,7 @@ import { createServer } from 'node:net';
 import { expect, it } from 'vitest';
 import { judgeStandby } from '../../../src/resources/service/needs.ts';
 import { service as nginx } from '../../../src/resources/types/nginx/program.ts';
-import { expectNewData, serving, start } from '../../tools/contract/service-steps.ts';
+import { expectNewData, restartAfter, serving, start } from '../../tools/contract/service-steps.ts';
 import { NEW_CERTIFICATE } from '../../tools/contract/services/fixture.ts';
 import { until } from '../../tools/until.ts';
 import { prepareService, type ServiceRun } from '../support/service-run.ts';
@@ -13,12 +13,6 @@ import { prepareService, type ServiceRun } from '../support/service-run.ts';
 const LIMIT = { timeout: 120_000 };
 const SQL = 'PGPASSWORD=secret $run+bin/psql -XAtq -U postgres -h $ip';
 const PORT = 20_000 + (process.pid % 10_000);
-
-async function restartAfter(service: ServiceRun, script: string): Promise<void> {
-  await service.shell(script);
-  await service.act('stop');
-  await start(service);
-}
 
 function needsOf({ records, type }: ServiceRun): readonly string[] {
   const expected = records.expected(type);

@@ -12,7 +12,7 @@ import type { Service } from '../../../src/resources/service/port.ts';
 import { readRemarks } from '../../../src/resources/service/remarks.ts';
 import { prepareService, type ServiceRun } from '../../resources/support/service-run.ts';
 import { until } from '../until.ts';
-import { expectNewData, serving, start, takeOver } from './service-steps.ts';
+import { expectNewData, restartAfter, serving, start, takeOver } from './service-steps.ts';
 import type { Outsider, ServiceFixture } from './services/fixture.ts';
 
 /** Each program would wait at least twice as long by itself. */
@@ -55,12 +55,6 @@ export async function stopBesideOutsider(service: ServiceRun, outsider: Outsider
   expect(stopped.status).toBe(0);
   await takeOver(service);
   expect(await service.read()).toEqual(['first', 'last']);
-}
-
-async function restartAfter(service: ServiceRun, script: string, variables = {}): Promise<void> {
-  await service.shell(script, variables);
-  await service.act('stop');
-  await start(service);
 }
 
 function recordOf({ records, type }: ServiceRun) {

@@ -25,3 +25,13 @@ export async function takeOver(service: ServiceRun): Promise<void> {
   service.disk.remount();
   await start(service);
 }
+
+export async function restartAfter(
+  service: ServiceRun,
+  script: string,
+  variables = {},
+): Promise<void> {
+  await service.shell(script, variables);
+  await service.act('stop');
+  await start(service);
+}

@@ -14,7 +14,7 @@ export async function identify(
 }
 
 /** The tools lie beside the server, and their names begin like its own. */
-export function toolOf(
+export function redisTool(
   { server }: { readonly server: Pick<Server, 'path'> },
   tool: 'cli' | 'check-aof' | 'check-rdb',
 ): string {

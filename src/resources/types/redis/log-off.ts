@@ -13,7 +13,7 @@ import type { Launch, Loss, Site } from '../../service/port.ts';
 import type { RestartVerdict } from '../../service/restart-finding.ts';
 import { type Setup, unsuitable } from '../../service/setup.ts';
 import { currentLog, existingLog, filesOf, type RedisFiles } from './files.ts';
-import { toolOf } from './installed.ts';
+import { redisTool } from './installed.ts';
 import { isConverted } from './snapshot.ts';
 
 const KEPT = '.kept';
@@ -61,7 +61,7 @@ export async function turnLogOn(site: Site, setup: Setup): Promise<void> {
   // Redis 6, which has no manifest, would neither stop nor save a snapshot until the rewrite has succeeded.
   if ((await existingLog(site, files, setup)) !== files.manifest) return;
   const [settings, socket] = [`${site.directory}/redis.conf`, `${site.run}/socket`];
-  await setup.run('sh', '-c', TURN_ON, settings, socket, toolOf(site, 'cli'));
+  await setup.run('sh', '-c', TURN_ON, settings, socket, redisTool(site, 'cli'));
 }
 
 export async function describeLoss(site: Site, setup: Setup): Promise<Loss> {

@@ -23,7 +23,7 @@
 import { dirname } from 'node:path';
 import type { Site } from '../../service/port.ts';
 import { type Setup, setupFailure, unsuitable } from '../../service/setup.ts';
-import { toolOf } from './installed.ts';
+import { redisTool } from './installed.ts';
 
 /** A block of a file system is a multiple of this. */
 const SMALLEST_BLOCK_BYTES = 1024;
@@ -142,7 +142,7 @@ async function isStaleAt(log: string, offset: number, setup: Setup): Promise<boo
 async function readableBytes(log: string, site: Site, setup: Setup): Promise<number | null> {
   if (!(await setup.succeeds('test', '-w', log))) throw setupFailure(`Redis may not write ${log}`);
   const { stdout } = await setup.ask(
-    ...script(CHECK, log, `${site.run}/log-check`, toolOf(site, 'check-aof')),
+    ...script(CHECK, log, `${site.run}/log-check`, redisTool(site, 'check-aof')),
   );
   const bytes = /ok_up_to=(\d+)/.exec(stdout)?.[1];
   return bytes === undefined ? null : Number(bytes);

@@ -7,7 +7,7 @@ import { OK, type Outcome } from '../../agent.ts';
 import { degraded, refuses, starting } from '../../programs/readiness.ts';
 import { as } from '../../service/port.ts';
 import { firstLine, probeOf } from '../../service/probe.ts';
-import { toolOf } from './installed.ts';
+import { redisTool } from './installed.ts';
 
 const REPLICA = 'Redis is a replica, so its master can erase its keys; run REPLICAOF NO ONE';
 const SCRIPT = 'a script blocks Redis';
@@ -23,7 +23,7 @@ export const probe = probeOf({
     const password = /requirepass +(["']?)(.*)\1$/.exec(lines.stdout)?.[2];
     const ask = (...command: readonly string[]) =>
       call(
-        as(account, toolOf(site, 'cli'), '-s', `${run}/socket`, ...command),
+        as(account, redisTool(site, 'cli'), '-s', `${run}/socket`, ...command),
         password ? { REDISCLI_AUTH: password } : {},
       );
     // A client's script can put any amount of any text into the section of the error statistics.

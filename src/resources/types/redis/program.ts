@@ -18,7 +18,7 @@ import {
   settingsPlaces,
   tlsOnlyPort,
 } from './files.ts';
-import { identify, SERVERS, toolOf } from './installed.ts';
+import { identify, redisTool, SERVERS } from './installed.ts';
 import {
   checkOpenLog,
   describeLoss,
@@ -37,7 +37,7 @@ export const service: Service = {
   accounts: ['redis', 'valkey'],
   programName: 'redis-server',
   servers: async () => SERVERS,
-  tools: (server) => [basename(toolOf({ server: { path: server } }, 'cli'))],
+  tools: (server) => [basename(redisTool({ server: { path: server } }, 'cli'))],
   identify,
   canRead: (installed, written) => compareVersions(installed, written) >= 0,
 

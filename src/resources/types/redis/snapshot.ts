@@ -8,7 +8,7 @@
 import type { Site } from '../../service/port.ts';
 import { DRAFT, type Setup, unsuitable } from '../../service/setup.ts';
 import type { RedisFiles } from './files.ts';
-import { toolOf } from './installed.ts';
+import { redisTool } from './installed.ts';
 
 const CONVERTED = '.converted';
 const NOT_LOADED = '.not-loaded';
@@ -21,7 +21,7 @@ const LONGEST_SAVE_MS = 600_000;
 
 /** @throws HoldfastError SERVICE_DATA_UNSUITABLE if the snapshot is damaged, or from a newer Redis */
 export async function vetSnapshot(path: string, site: Site, setup: Setup): Promise<void> {
-  const { status, stdout } = await setup.ask(toolOf(site, 'check-rdb'), path);
+  const { status, stdout } = await setup.ask(redisTool(site, 'check-rdb'), path);
   const error = /RDB ERROR DETECTED.*\n(.*)/.exec(stdout)?.[1];
   // The tool also prints the scripts that clients have stored.
   if (status === 0 || error === undefined) return;
