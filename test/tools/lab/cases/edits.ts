@@ -324,12 +324,13 @@ async function restartAfterTypo(round: Round): Promise<void> {
   for (const command of [restart, `restart ${group.name}`])
     await fails(round, site.holdfast(command, other), /RESTART_UNSAFE.*shared_bufers/s);
 
-  // Only a start finds this mistake.
-  await owner.ok(`sed -i "s/^shared_bufers.*/shared_preload_libraries = 'typo'/" ${settings}`);
+  // Only a start finds that these are more than all connections.
+  const mistake = 'superuser_reserved_connections = 1000';
+  await owner.ok(`sed -i "s/^shared_bufers.*/${mistake}/" ${settings}`);
   await groupWhen(round, other, 'no finding is left', ({ unsafeRestart }) => !unsafeRestart);
   const order = severe('restart of the database', async () => {
-    await fails(round, site.holdfast(restart, other), /RESTART_FAILED.*typo/s);
-    await owner.ok(`sed -i /typo/d ${settings}`);
+    await fails(round, site.holdfast(restart, other), /RESTART_FAILED.*superuser_reserved/s);
+    await owner.ok(`sed -i '/^${mistake}/d' ${settings}`);
     await succeeds(round, site.holdfast(restart, other), /is restarted/);
     return async () => {};
   });
