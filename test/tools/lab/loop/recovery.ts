@@ -3,7 +3,7 @@ import { deriveTimeouts } from '../../../../src/cluster/timing.ts';
 import type { ClusterStatus } from '../../../../src/operator/api/operator.ts';
 import { isReplayed } from '../recording/log-tail.ts';
 import { nodeNumber } from '../recording/record.ts';
-import { needsFsck, wordOf } from '../recording/recorder.ts';
+import { isShadowed, needsFsck, wordOf } from '../recording/recorder.ts';
 import type { Site, SiteGroup } from './site.ts';
 
 /**
@@ -82,6 +82,11 @@ function troublesIn(status: ClusterStatus, site: Site): readonly string[] {
     ),
     ...groups.flatMap((group) => {
       const name = group.group;
+      const hasTwin = (service: string) =>
+        groups.some(
+          ({ group: other, resources }) =>
+            other !== name && resources.some(({ type }) => type === service),
+        );
       const isBehind = site.groups.some(
         (watched) => watched.name === name && site.ownerOf(watched).epoch !== group.epoch,
       );
@@ -91,6 +96,9 @@ function troublesIn(status: ClusterStatus, site: Site): readonly string[] {
           : [`${name} is ${wordOf(group)}: ${group.why || JSON.stringify(group.resources)}`]),
         ...(group.resources.some(needsFsck) && !site.hasHadIoErrors
           ? [`the file system of ${name} has errors, although no path has failed`]
+          : []),
+        ...(group.resources.some((resource) => isShadowed(resource) && !hasTwin(resource.type))
+          ? [`${name} is shadowed, although no other group has that service`]
           : []),
         ...(group.mirrors ?? []).flatMap(({ state, problem }) =>
           state === 'redundant'

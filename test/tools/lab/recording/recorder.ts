@@ -191,9 +191,13 @@ type Resource = GroupStatus['resources'][number];
 
 export function wordOf({ served, stalled, resources }: GroupStatus): StatusSample['says'] {
   if (!served) return 'not-served';
-  const works = (resource: Resource) => resource.state === 'started' || needsFsck(resource);
+  const works = (resource: Resource) =>
+    resource.state === 'started' || needsFsck(resource) || isShadowed(resource);
   return stalled === undefined && resources.every(works) ? 'served' : 'troubled';
 }
+
+/** Another server answers the local clients on the owner. That says nothing about the floating address. */
+export const isShadowed = ({ code }: Resource): boolean => code === 'SERVICE_SHADOWED';
 
 /** ext4 remembers an error until `e2fsck` has run. That says nothing about the service at this moment. */
 export const needsFsck = ({ code }: Resource): boolean => code === 'FILESYSTEM_HAS_ERRORS';
