@@ -58,7 +58,8 @@ function doubleAnswers(
   }
   return [...Map.groupBy(late, ({ guest }) => guest)].map(([node, own]) => {
     const [from, to] = [own[0], own.at(-1)].map((frame) => moment(record, frame?.at ?? 0));
-    return `node${node} answered for ${own[0]?.address} after its successor: ${own.length} frames from ${from} to ${to}`;
+    const extent = `${own.length} frames from ${from} to ${to}`;
+    return `node${node} answered for ${own[0]?.address} after its successor: ${extent}`;
   });
 }
 
