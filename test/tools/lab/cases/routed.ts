@@ -15,8 +15,10 @@ import { statusWhen } from './steps.ts';
 
 export const ROUTED: SiteChoice = { setup: routed, workloads: [balanced, bgp, provider] };
 
-/** Long enough for a balancer to keep or to drop the old owner. */
-export const loseOtherNodes: Case['play'] = schedule('isolate owner for 15000');
+/** Without its storage, the old owner cannot learn of its successor, and keeps its application frozen. */
+export const loseOtherNodes: Case['play'] = schedule(
+  'storage-cut owner for 15000; isolate owner for 15000',
+);
 
 /** Longer than the interval of the probe for duplicates. */
 const ARP_ANSWERS_MS = 12_000;

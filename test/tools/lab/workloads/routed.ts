@@ -41,6 +41,14 @@ export const balanced: Workload = {
   ) => `echo 'host all all 10.0.0.0/16 scram-sha-256' >> ${place.directory}/data/pg_hba.conf
     ${localPsql(place.group)} -c 'select pg_reload_conf()'
     ${postgresql.admit?.(place)}`,
+  /** Just after a failover, HAProxy may still choose the old owner, and then end that connection. */
+  async read(service, owner) {
+    const read = () => postgresql.read(service, owner);
+    return await read().catch((error: unknown) => {
+      if (!/connection to server .* failed/.test(String(error))) throw error;
+      return read();
+    });
+  },
 };
 
 /** The manual's group with the ledger in place of PostgreSQL, because one node cannot have three at one port. */
