@@ -44,6 +44,8 @@ export class SimulatedMirror {
   #generations = { count: 0, last: '' };
   /** By node, oldest first. */
   readonly #images = new Map<string, { readonly image: Image; readonly generations: number }[]>();
+  /** The legs that have got an old image, and that the log still counts as current. */
+  #restoredUnnoticed: readonly string[] = [];
 
   constructor(cluster: Cluster, group: string, random: Random) {
     this.cluster = cluster;
@@ -93,8 +95,12 @@ export class SimulatedMirror {
       ({ generations }) => !isCurrent || generations + 2 <= this.#generations.count,
     );
     const image = images[choice % images.length]?.image;
-    if (image === undefined || this.on(node) !== null || (isCurrent && current.length < 2))
+    const hasOtherWholeLeg = current.some(
+      (leg) => leg !== node && !this.#restoredUnnoticed.includes(leg),
+    );
+    if (image === undefined || this.on(node) !== null || (isCurrent && !hasOtherWholeLeg))
       return false;
+    if (isCurrent) this.#restoredUnnoticed = [...this.#restoredUnnoticed, node];
     const disk = this.disk(node);
     const { generation } = this.cluster.sabotage.has('restore-keeps-generation') ? disk : image;
     disk.restore({ ...image, generation });
@@ -154,7 +160,9 @@ export class SimulatedMirror {
     const last = JSON.stringify(mirror?.generation ?? null);
     if (last !== this.#generations.last)
       this.#generations = { count: this.#generations.count + 1, last };
-    this.checker.committed(mirror ? currentLegs(mirror) : [], state.groups[this.group]);
+    const current = mirror ? currentLegs(mirror) : [];
+    this.#restoredUnnoticed = this.#restoredUnnoticed.filter((leg) => current.includes(leg));
+    this.checker.committed(current, state.groups[this.group]);
   }
 
   lostPower(node: string): void {
