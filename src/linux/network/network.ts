@@ -192,10 +192,7 @@ export async function addressState(device: string, address: string): Promise<Add
 
 /** Whether any device of this machine has the address. */
 export async function hasAddress(address: string): Promise<boolean> {
-  const { family, bytes } = parseAddress(address);
-  const ending = placeOf('', bytes);
-  const all = await addressQueries[family].ask();
-  return [...all.keys()].some((place) => place.endsWith(ending));
+  return (await deviceWith(address)) !== null;
 }
 
 /** The device that has the address. Null: none. */
@@ -208,15 +205,15 @@ export async function deviceWith(address: string): Promise<string | null> {
 
 /** The device that has the address, or else an address of its own in the narrowest network around it. Null: none. */
 export async function deviceFor(address: string): Promise<string | null> {
+  return (await deviceWith(address)) ?? (await deviceAround(address));
+}
+
+async function deviceAround(address: string): Promise<string | null> {
   const { family, bytes } = parseAddress(address);
-  const all = [...(await addressQueries[family].ask()).values()];
-  const around = all.filter(
-    (assigned) => !assigned.isFloating && haveOnePrefix(assigned.bytes, bytes, assigned.prefix),
-  );
-  const found =
-    all.find((assigned) => assigned.bytes.equals(bytes)) ??
-    around.sort((a, b) => b.prefix - a.prefix)[0];
-  return found === undefined ? null : await deviceAt(found.index);
+  const [narrowest] = [...(await addressQueries[family].ask()).values()]
+    .filter((own) => !own.isFloating && haveOnePrefix(own.bytes, bytes, own.prefix))
+    .sort((a, b) => b.prefix - a.prefix);
+  return narrowest === undefined ? null : await deviceAt(narrowest.index);
 }
 
 /** The name of the device with this index. Null: it is gone. */
@@ -283,7 +280,7 @@ function decodeAddress(message: Buffer) {
   } as const;
 }
 
-function placeOf(index: number | '', bytes: Uint8Array): string {
+function placeOf(index: number, bytes: Uint8Array): string {
   return `${index} ${Buffer.from(bytes).toString('hex')}`;
 }
 
