@@ -33,8 +33,8 @@ async function accept(story: Story): Promise<void> {
   const { lab, report, installer } = story;
   await installer.prepare(['qemu-utils', 'dmsetup']);
   await installer.build(packageVersion(), buildWitnessDeb);
-  // `mirror create` would refuse this disk, unless the script erases it.
-  await lab.guest(2).ok(`mkfs.ext4 -q ${DISK}`, LIMIT_MS);
+  // A signature shows whether the script has erased the disk.
+  await lab.guest(2).ok(`mkswap ${DISK}`, LIMIT_MS);
 
   const refused = await runScript(story, 'no');
   report.check('without consent, the script ends', refused.status === 2, `${refused.status}`);
