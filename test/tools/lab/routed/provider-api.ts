@@ -35,6 +35,8 @@ export function providerApi(address: string, route: (server: number) => void): S
       response.writeHead(status, { 'content-type': 'application/json' }).end(JSON.stringify(body));
     const [, kind, id, action] = new URL(request.url ?? '', 'http://api').pathname.split('/');
     if (kind === 'lab') return reply(200, { done: inject(id, action) });
+    // The metadata service knows a server by its address, and has no part in an outage of the API.
+    if (kind === 'hetzner') return response.end(request.socket.remoteAddress?.split('.')[2]);
     const body = request.method === 'POST' ? await json(request).catch(() => null) : null;
     if (outages[0]?.kind === 'refuses')
       return reply(503, { error: { code: 'unavailable', message: 'the API is down' } });

@@ -1,6 +1,7 @@
 /** The scripts in config/routes, with each provider's own command. `moto` stands for AWS. */
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
@@ -11,6 +12,7 @@ import { until } from '../../until.ts';
 import { providerApi } from './provider-api.ts';
 
 const ADDRESS = '10.100.1.9';
+const MAC = '02:00:00:00:00:01';
 /** No program listens there. */
 const NO_API = 'http://127.0.0.1:1';
 
@@ -25,6 +27,27 @@ function call(file: string, argv: readonly string[], variables: Variables) {
     ),
   );
 }
+
+/** Starts one machine's metadata service, and returns its URL. Each question needs the `token`, as in IMDSv2. */
+async function metadata(answers: Variables, token?: string): Promise<string> {
+  const server = createServer(({ method, url = '', headers }, response) => {
+    if (method === 'PUT' && url === '/latest/api/token') return response.end(token);
+    const answer = headers['x-aws-ec2-metadata-token'] === token ? answers[url] : undefined;
+    return response.writeHead(answer === undefined ? 404 : 200).end(answer);
+  }).listen(0, '127.0.0.1');
+  afterAll(() => void server.close());
+  await once(server, 'listening');
+  return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+}
+
+const ofInstance = (nic: string) =>
+  metadata(
+    {
+      '/latest/meta-data/mac': MAC,
+      [`/latest/meta-data/network/interfaces/macs/${MAC}/interface-id`]: nic,
+    },
+    'a-token',
+  );
 
 async function aws(): Promise<Provider> {
   const bin = join(provideBuild('moto'), 'bin');
@@ -67,19 +90,21 @@ async function aws(): Promise<Provider> {
     interfaces.push(nic);
     tables.push(table);
   }
+  const services = await Promise.all(interfaces.map(ofInstance));
   return {
-    nodes: interfaces.map((INTERFACE) => ({
+    nodes: services.map((METADATA) => ({
       ...account,
       ADDRESS,
       ROUTE_TABLES: tables.join(' '),
-      INTERFACE,
+      METADATA,
     })),
     withoutApi: { AWS_ENDPOINT_URL: NO_API },
   };
 }
 
+provide({ hcloud: 'hcloud-cli', curl: 'curl' });
+
 async function hetzner(): Promise<Provider> {
-  provide({ hcloud: 'hcloud-cli' });
   const server = providerApi(ADDRESS, () => {}).listen(0, '127.0.0.1');
   afterAll(() => void server.close());
   await once(server, 'listening');
@@ -88,8 +113,10 @@ async function hetzner(): Promise<Provider> {
     HCLOUD_TOKEN: 'x'.repeat(64),
     HCLOUD_ENDPOINT: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
   };
+  const ofServer = (id: string) => metadata({ '/hetzner/v1/metadata/instance-id': id });
+  const services = await Promise.all(['1', '2'].map(ofServer));
   return {
-    nodes: ['1', '2'].map((SERVER) => ({ ...account, SERVER })),
+    nodes: services.map((METADATA) => ({ ...account, METADATA })),
     withoutApi: { HCLOUD_ENDPOINT: NO_API },
   };
 }
@@ -113,8 +140,11 @@ describe.each(Object.entries({ aws: await aws(), hetzner: await hetzner() }))(
       expect(await checks()).toEqual([1, 0]);
     });
 
-    it('fails a claim without the API, and only warns in a check', async () => {
-      const cutOff = { ...first, ...withoutApi };
+    it.each([
+      ['the API', withoutApi],
+      ['the metadata service', { METADATA: NO_API }],
+    ])('fails a claim without %s, and only warns in a check', async (_, outage) => {
+      const cutOff = { ...first, ...outage };
       expect((await script('claim', cutOff)).status).not.toBe(0);
       expect(await script('check', cutOff)).toMatchObject({
         status: 190,

@@ -82,13 +82,13 @@ export const bgp: Workload = {
 export const provider: Workload = {
   ...ledgerUnder(BY_API),
   name: 'provider',
-  needs: { hcloud: 'hcloud-cli' },
+  needs: { hcloud: 'hcloud-cli', curl: 'curl' },
   async prepare(lab) {
     const api = join(import.meta.dirname, '../routed/provider-api.ts');
     await once(routerOf(lab).serve([process.execPath, api, addressUnder(BY_API)]).stdout, 'data');
   },
   afterBoot: `mkdir -p /usr/share/holdfast /etc/holdfast; cp -r $HOLDFAST_ROOT/config/routes /usr/share/holdfast
-    (umask 077; printf '%s\\n' FLOATING_IP=1 SERVER=$(hostname | tr -dc 0-9) HCLOUD_TOKEN=${'x'.repeat(64)} \\
+    (umask 077; printf '%s\\n' FLOATING_IP=1 HCLOUD_TOKEN=${'x'.repeat(64)} METADATA=http://${PROVIDER}:${API_PORT} \\
       HCLOUD_ENDPOINT=http://${PROVIDER}:${API_PORT} > /etc/holdfast/route.env)`,
 };
 
