@@ -45,6 +45,8 @@ const IFA_FLAGS = 8;
 const IFA_RT_PRIORITY = 9;
 const IFA_F_NODAD = 0x02;
 const IFA_F_DADFAILED = 0x08;
+const RT_SCOPE_UNIVERSE = 0;
+const RT_SCOPE_HOST = 254;
 const IFF_UP = 0x1;
 const IFF_LOWER_UP = 0x1_0000;
 /** Of an IPv4 address that has no network of its own. */
@@ -96,6 +98,8 @@ export async function link(name: string): Promise<Link> {
  * Adds a floating address or renews its lifetime, and returns its device. The node's own connections must not use it
  * as their source:
  * - IPv4: it is added as /32, with a last-resort route to its network. Exception: see `arpNeedsNetwork`.
+ * - An IPv4 address that has no network gets the scope `host`. The kernel takes a device's first address as the source
+ *   if none has the gateway in its network, as on a machine whose own address is a /32. It skips one of this scope.
  * - IPv6: it is deprecated from the start (RFC 4862 §5.5.4; RFC 6724 §5, rule 3).
  *
  * IPv6 skips the kernel's duplicate detection, which takes a second. The agent has probed already.
@@ -111,10 +115,11 @@ export async function addAddress(
   const on = await link(device);
   const isIpv6 = parsed.family === 6;
   const isHosts = !isIpv6 && !arpNeedsNetwork(device);
+  const scope = !isIpv6 && parsed.prefix === HOST_PREFIX ? RT_SCOPE_HOST : RT_SCOPE_UNIVERSE;
   // Or removing the first address of a network would take the others along.
   if (!isIpv6 && !isHosts) setIpv4Option(device, 'promote_secondaries', 1);
   const body = Buffer.concat([
-    addressHeader(isHosts ? { ...parsed, prefix: HOST_PREFIX } : parsed, on.index),
+    addressHeader(isHosts ? { ...parsed, prefix: HOST_PREFIX } : parsed, on.index, scope),
     attribute(IFA_LOCAL, parsed.bytes),
     attribute(IFA_ADDRESS, parsed.bytes),
     attribute(IFA_CACHEINFO, lifetime(lifetimeS, isIpv6 ? 0 : lifetimeS)),
@@ -399,10 +404,11 @@ function linkHeader(index: number, flags: number, change: number): Buffer {
 }
 
 /** struct ifaddrmsg */
-function addressHeader(address: Address, index: number): Buffer {
+function addressHeader(address: Address, index: number, scope = RT_SCOPE_UNIVERSE): Buffer {
   const header = Buffer.alloc(8);
   header.writeUInt8(familyNumber(address), 0);
   header.writeUInt8(address.prefix, 1);
+  header.writeUInt8(scope, 3);
   header.writeUInt32LE(index, 4);
   return header;
 }

@@ -61,6 +61,21 @@ function scenariosOf(stage: NetworkStage, { address, router }: Family) {
       equal(await addressState(PUBLIC, address), 'absent');
     },
 
+    async 'is no source of the node, even if it comes before an own address without a network'() {
+      const [own, far] = address.includes(':')
+        ? ['2001:db8:7::7', '2001:db8:8::8']
+        : ['198.18.7.7', '198.18.8.8'];
+      must('ip', 'link', 'add', 'uplink', 'up', 'type', 'veth');
+      try {
+        await addAddress('uplink', `${address}/${address.includes(':') ? 128 : 32}`);
+        must('ip', 'addr', 'add', own, 'dev', 'uplink', ...nodad);
+        must('ip', 'route', 'add', far, 'dev', 'uplink');
+        match(must('ip', 'route', 'get', far), new RegExp(` src ${own} `));
+      } finally {
+        must('ip', 'link', 'del', 'uplink');
+      }
+    },
+
     async 'needs a `device` on a node without a default route'() {
       must('ip', 'route', 'del', 'default', 'via', router);
       const { code, detail } = await floatingIp.preflight(routed(), context);
