@@ -27,6 +27,7 @@ describe('a routed address', () => {
     ['a network', { address: '10.0.1.50/24' }, /10.0.1.50 without a prefix length/],
     ['a virtual MAC', { on: 'virtual-mac' }, /`on` relies on ARP/],
     ['a probe', { 'duplicate-check': true }, /`duplicate-check` relies on ARP/],
+    ['a gateway behind lo', { device: 'lo', gateway: '10.0.1.1' }, /lo reaches none/],
     ['loopback', { address: '127.0.0.9' }, /an address with its prefix length/],
     ['no key and no prefix length', { routed: false }, /an address with its prefix length/],
   ])('with %s is refused', (_name, more, message) => {

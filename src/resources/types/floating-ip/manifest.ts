@@ -69,6 +69,16 @@ function refuseArpKeys(given: Given, context: z.RefinementCtx): void {
   }
 }
 
+function refuseGatewayOnLoopback(
+  { device, gateway }: Partial<Record<'device' | 'gateway', unknown>>,
+  context: z.RefinementCtx,
+): void {
+  if (device !== 'lo' || gateway === undefined) return;
+  const message =
+    'the `gateway` is asked through the `device`, and lo reaches none; remove one of them';
+  context.addIssue({ code: 'custom', message });
+}
+
 export const floatingIpSchema = z
   .strictObject({
     address: floatingAddress,
@@ -87,6 +97,7 @@ export const floatingIpSchema = z
   })
   .superRefine(oneFamily)
   .superRefine(checkPrefix)
+  .superRefine(refuseGatewayOnLoopback)
   .superRefine(refuseArpKeys)
   .overwrite((given) => ({ ...given, address: withPrefix(given.address) }));
 
