@@ -60,6 +60,7 @@ describe('before it changes a machine', () => {
   it.each([
     ['a mounted disk', { 'b.mounts': '\n/home\n' }, 'of b is in use'],
     ['a member of a cluster', { 'b.member': '' }, 'b is already a node'],
+    ['one machine with two names', { 'b.boot': 'a\n' }, 'the same machine'],
     ['an unknown system', { 'w.installer': '' }, 'w has neither dnf nor apt-get'],
     ['two versions of a package', { 'holdfast_2_amd64.deb': '' }, 'exactly one package'],
   ])('it refuses %s', (_, files, message) => {

@@ -6,6 +6,7 @@ set -euo pipefail
 export LC_ALL=C
 
 readonly USAGE='usage: acceptance.sh [--packages DIRECTORY] [--ssh-config FILE] SERVER=DISK SERVER=DISK WITNESS'
+readonly BOOT_ID=/proc/sys/kernel/random/boot_id
 readonly MOUNT=/srv/acceptance WRITES_BEFORE_CRASH=200 WAIT_S=600 SSH_BROKEN=255
 
 refuse() { echo "$1" >&2; exit 2; }
@@ -101,7 +102,7 @@ END
 # The owner prints each number after it has synced it. It goes on writing while it resets itself without a sync.
 crash_owner() {
   local boot status=0
-  boot=$(on "$node1" 'sync; cat /proc/sys/kernel/random/boot_id')
+  boot=$(on "$node1" "sync; cat $BOOT_ID")
   echo "Crashing $node1 while it writes."
   on "$node1" "mountpoint $MOUNT >&2; touch $MOUNT/writes; sync $MOUNT
     for number in \$(seq $((10 * WRITES_BEFORE_CRASH))); do
@@ -114,7 +115,7 @@ crash_owner() {
   on "$node2" "test ! -e $MOUNT/writes || cat $MOUNT/writes" >"$scratch/stored"
   acknowledged=$(($(wc -l <"$scratch/acknowledged")))
   lost=$(($(comm -23 <(sort "$scratch/acknowledged") <(sort "$scratch/stored") | wc -l)))
-  wait_until 'node1 has booted' "$node1" "! grep $boot /proc/sys/kernel/random/boot_id"
+  wait_until 'node1 has booted' "$node1" "! grep $boot $BOOT_ID"
   wait_until 'both legs are current again' "$node2" "holdfast status --json | grep -F '\"redundant\"'"
   on "$node2" 'holdfast mirror verify acceptance'
 }
@@ -173,6 +174,8 @@ exec 3<&0 </dev/null
 check_machine "$node1" holdfast
 check_machine "$node2" holdfast
 check_machine "$witness" holdfast-witness
+boots=$(for machine in "${machines[@]}"; do on "$machine" "cat $BOOT_ID"; done | sort -u | wc -l)
+((boots == 3)) || refuse 'Two of these names lead to the same machine.'
 check_disk "$node1" "$disk1"
 check_disk "$node2" "$disk2"
 echo "This ERASES $disk1 of $node1 and $disk2 of $node2, installs packages, and CRASHES $node1."

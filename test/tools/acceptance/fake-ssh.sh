@@ -20,6 +20,7 @@ answer() { cat "$machine.$1" 2>/dev/null || true; }
 case $script in
 'command -v '*) answer installer ;;
 'test ! -e /etc/holdfast/'*) [[ ! -e $machine.member ]] ;;
+'cat '*/boot_id) cat "$machine.boot" 2>/dev/null || echo "$machine" ;;
 *MOUNTPOINT*) answer mounts ;;
 'cat >'* | 'holdfast init '* | 'holdfast join '*) cat >>"$machine.received"; answer output ;;
 'cat /var/lib/holdfast-witness/secret') answer secret ;;
