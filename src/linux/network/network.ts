@@ -98,8 +98,8 @@ export async function link(name: string): Promise<Link> {
  * Adds a floating address or renews its lifetime, and returns its device. The node's own connections must not use it
  * as their source:
  * - IPv4: it is added as /32, with a last-resort route to its network. Exception: see `arpNeedsNetwork`.
- * - An IPv4 address that has no network gets the scope `host`. The kernel takes a device's first address as the source
- *   if none has the gateway in its network, as on a machine whose own address is a /32. It skips one of this scope.
+ * - Routed IPv4: it has the scope `host`. Otherwise the kernel would take it if it came first on a device whose own
+ *   address is a /32. Any other address must not have that scope, because ARP requests would not name it as the sender.
  * - IPv6: it is deprecated from the start (RFC 4862 §5.5.4; RFC 6724 §5, rule 3).
  *
  * IPv6 skips the kernel's duplicate detection, which takes a second. The agent has probed already.
@@ -110,12 +110,13 @@ export async function addAddress(
   device: string,
   address: string,
   lifetimeS = FOR_EVER,
+  { isRouted = false } = {},
 ): Promise<Link> {
   const parsed = parseAddress(address);
   const on = await link(device);
   const isIpv6 = parsed.family === 6;
   const isHosts = !isIpv6 && !arpNeedsNetwork(device);
-  const scope = !isIpv6 && parsed.prefix === HOST_PREFIX ? RT_SCOPE_HOST : RT_SCOPE_UNIVERSE;
+  const scope = !isIpv6 && isRouted ? RT_SCOPE_HOST : RT_SCOPE_UNIVERSE;
   // Or removing the first address of a network would take the others along.
   if (!isIpv6 && !isHosts) setIpv4Option(device, 'promote_secondaries', 1);
   const body = Buffer.concat([

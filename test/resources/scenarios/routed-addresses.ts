@@ -67,10 +67,11 @@ function scenariosOf(stage: NetworkStage, { address, router }: Family) {
         : ['198.18.7.7', '198.18.8.8'];
       must('ip', 'link', 'add', 'uplink', 'up', 'type', 'veth');
       try {
-        await addAddress('uplink', `${address}/${address.includes(':') ? 128 : 32}`);
+        await start(routed({ device: 'uplink' }));
         must('ip', 'addr', 'add', own, 'dev', 'uplink', ...nodad);
         must('ip', 'route', 'add', far, 'dev', 'uplink');
         match(must('ip', 'route', 'get', far), new RegExp(` src ${own} `));
+        await floatingIp.stop(routed({ device: 'uplink' }), context);
       } finally {
         must('ip', 'link', 'del', 'uplink');
       }
@@ -93,6 +94,8 @@ function scenariosOf(stage: NetworkStage, { address, router }: Family) {
       const prefix = address.includes(':') ? 128 : 32;
       const plain = resource('floating-ip', { address: `${address}/${prefix}`, device: PUBLIC });
       await start(plain);
+      // With a narrower scope, ARP requests from a virtual MAC would name the node's own address.
+      match(must('ip', 'addr', 'show', 'to', address), /scope global/);
       const { mac } = await link(PUBLIC);
       await until(() => stage.macOf(address) === mac, { what: 'the control is announced' });
       await floatingIp.stop(plain, context);

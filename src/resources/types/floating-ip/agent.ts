@@ -180,7 +180,8 @@ export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
     const running = this.#stateOf(action);
     await running.leaving;
     if (!running.guarded) await filter.guard([address]);
-    const through = await addAddress(device, address, LIFETIME_S);
+    const isRouted = action.parameters.routed === true;
+    const through = await addAddress(device, address, LIFETIME_S, { isRouted });
     const untilMs = await this.#waitUntilLive(action);
     running.isLeaseChecked = action.isLeaseChecked ?? (() => true);
     if (running.renewer === null) this.#beginUpkeep(action, device);
@@ -191,7 +192,7 @@ export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
   #beginUpkeep(action: AddressAction, device: string): void {
     const running = this.#stateOf(action);
     const options = { ...this.#options, device, address: action.parameters.address };
-    const renewer = new Renewer(options);
+    const renewer = new Renewer({ ...options, isRouted: action.parameters.routed === true });
     running.renewer = renewer;
     renewer.start();
     if (action.parameters.routed) return;

@@ -9,6 +9,7 @@ import { addAddress, addressState } from '../../../linux/network/network.ts';
 export type RenewerOptions = {
   readonly device: string;
   readonly address: string;
+  readonly isRouted?: boolean;
   readonly clock: Clock;
   readonly log: (line: string) => void;
 };
@@ -57,9 +58,9 @@ export class Renewer {
 
   /** Never brings back an address that was removed. */
   async #addAgain(): Promise<void> {
-    const { device, address } = this.#options;
+    const { device, address, isRouted = false } = this.#options;
     const state = await addressState(device, address);
     if (state === 'absent' || state === 'duplicate' || this.#stopped.signal.aborted) return;
-    await addAddress(device, address, LIFETIME_S);
+    await addAddress(device, address, LIFETIME_S, { isRouted });
   }
 }
