@@ -11,7 +11,7 @@
  *
  * Reference: src/detector/README.md, "Failure detection"; RFC 9747 (BFD's echo).
  */
-import type { NodeId } from '../lib/ids.ts';
+import type { Millis, NodeId } from '../lib/ids.ts';
 
 /** `from` and `to` are incarnations, which are no secret. An echo repeats all fields. */
 export type Ping = {
@@ -31,14 +31,14 @@ export type PulsePeer = {
   readonly addresses: readonly string[];
 };
 
-/** `late`: one ping got no answer. A peer begins as `lost`. */
+/** `late`: no ping was answered for most of a `detection`. A peer begins as `lost`. */
 export type PulseLevel = 'answers' | 'late' | 'lost' | 'dark';
 
 export type PulseEvent =
   | { readonly kind: 'peers'; readonly peers: readonly PulsePeer[] }
   | { readonly kind: 'packet'; readonly packet: PulsePacket }
-  /** `ticksAhead` have passed. `isLate`: this process has stalled. */
-  | { readonly kind: 'tick'; readonly isLate: boolean };
+  /** `ticksAhead` have passed. `isLate`: this process has stalled. `beatTicks` is from `beatTicksOf`. */
+  | { readonly kind: 'tick'; readonly isLate: boolean; readonly beatTicks: number };
 
 export type PulseEffect =
   | { readonly kind: 'ping'; readonly address: string; readonly ping: Ping }
@@ -47,10 +47,26 @@ export type PulseEffect =
   | { readonly kind: 'marked'; readonly node: NodeId };
 
 export const TICKS_IN_A_DETECTION = 10;
-/** Between two pings to a peer that answers. Any other peer is asked at each tick, on all its addresses. */
-const BEAT_TICKS = 4;
+const LONGEST_BEAT_TICKS = 4;
+/** More pings would cost an idle node too much. */
+const WANTED_BEAT_MS: Millis = 40;
+const LATE_TICKS = 8;
 /** A peer that stays silent for this long is asked only at each beat again. */
 const HURRIED_TICKS = 600;
+
+/**
+ * The *beat* is the time between two pings to a peer that answers. Any other peer is asked at each tick, on all its
+ * addresses. A dead peer is dark after one `detection` and at most one beat.
+ */
+export function beatTicksOf(detectionMs: Millis): number {
+  const wanted = Math.floor((WANTED_BEAT_MS * TICKS_IN_A_DETECTION) / detectionMs);
+  return Math.max(1, Math.min(LONGEST_BEAT_TICKS, wanted));
+}
+
+/** How long ago a peer that becomes dark now has given its last sign of life, at most. */
+export function silenceUntilDarkMs(detectionMs: Millis): Millis {
+  return detectionMs * (1 + beatTicksOf(detectionMs) / TICKS_IN_A_DETECTION);
+}
 
 type Watch = {
   peer: PulsePeer;
@@ -84,7 +100,7 @@ export class Pulse {
 
   step(event: PulseEvent): readonly PulseEffect[] {
     if (event.kind === 'packet') this.#read(event.packet);
-    else if (event.kind === 'tick') this.#advance(event.isLate);
+    else if (event.kind === 'tick') this.#advance(event);
     else
       this.#watches = new Map(event.peers.map((peer) => [peer.incarnation, this.#watchOf(peer)]));
     return this.#effects.splice(0);
@@ -117,23 +133,23 @@ export class Pulse {
     if (watch.level === 'dark') this.#enter(watch, 'lost');
   }
 
-  #advance(isLate: boolean): void {
+  #advance({ isLate, beatTicks }: Extract<PulseEvent, { kind: 'tick' }>): void {
     this.#tick += this.ticksAhead;
     const tick = this.#tick;
-    if (isLate) this.#hurriesUntil = tick + BEAT_TICKS;
-    this.ticksAhead = tick < this.#hurriesUntil ? 1 : BEAT_TICKS - (tick % BEAT_TICKS);
+    if (isLate) this.#hurriesUntil = tick + beatTicks;
+    this.ticksAhead = tick < this.#hurriesUntil ? 1 : beatTicks - (tick % beatTicks);
     for (const watch of this.#watches.values()) {
       this.#judge(watch);
       const silence = tick - watch.answered;
-      if (silence > BEAT_TICKS && silence < HURRIED_TICKS) this.ticksAhead = 1;
-      if (watch.level !== 'answers' || tick % BEAT_TICKS === 0) this.#ask(watch);
+      if (silence > beatTicks && silence < HURRIED_TICKS) this.ticksAhead = 1;
+      if (watch.level !== 'answers' || tick % beatTicks === 0) this.#ask(watch);
     }
   }
 
   #judge(watch: Watch): void {
     const silence = this.#tick - watch.answered;
     if (silence < TICKS_IN_A_DETECTION) {
-      this.#enter(watch, silence < 2 * BEAT_TICKS ? 'answers' : 'late');
+      this.#enter(watch, silence < LATE_TICKS ? 'answers' : 'late');
       return;
     }
     // The ping of this tick may be answered, so a mark with this tick is about a later silence.

@@ -2,11 +2,13 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import {
+  beatTicksOf,
   type Ping,
   Pulse,
   type PulseEvent,
   type PulseLevel,
   type PulsePacket,
+  silenceUntilDarkMs,
 } from '../../src/detector/pulse.ts';
 
 /** Incarnation 1 watches incarnation 2, or the reverse. */
@@ -16,8 +18,10 @@ class End {
   readonly told: string[] = [];
   level: PulseLevel = 'lost';
   tick = 0;
+  readonly nextTick: Extract<PulseEvent, { kind: 'tick' }>;
 
-  constructor(incarnation = 1) {
+  constructor(incarnation = 1, beatTicks = 4) {
+    this.nextTick = { kind: 'tick', isLate: false, beatTicks };
     this.pulse = new Pulse(incarnation);
     this.watch(3 - incarnation);
   }
@@ -46,7 +50,7 @@ class End {
 
   runTo(tick: number, isAnswered = (_: Ping) => false): this {
     while (this.tick < tick)
-      for (const ping of this.step({ kind: 'tick', isLate: false }).filter(isAnswered))
+      for (const ping of this.step(this.nextTick).filter(isAnswered))
         this.receive({ ...ping, isEcho: true });
     return this;
   }
@@ -72,6 +76,18 @@ it('a peer that answers costs one ping in four ticks', () => {
 it('a silent peer is late, lost and dark, and in the end is asked less often', () => {
   const end = steady().runTo(700);
   expect([end.told, end.pulse.ticksAhead]).toEqual([SILENCE, 4]);
+});
+
+it.each([
+  [100, 4, 140],
+  [200, 2, 240],
+  [1_000, 1, 1_100],
+  [6_000, 1, 6_600],
+])('a `detection` of %i ms has a beat of %i, and darkness within %i ms', (ms, beat, darkMs) => {
+  expect(beatTicksOf(ms)).toBe(beat);
+  expect(silenceUntilDarkMs(ms)).toBeCloseTo(darkMs);
+  const end = new End(1, beat).receive().runTo(20, always).forget().runTo(40);
+  expect(end.told).toEqual(['late 28', 'lost 30', `dark ${30 + beat}`]);
 });
 
 it('a cut link loses no peer, and the pings stay on the other link', () => {
@@ -145,7 +161,7 @@ it('a mark is reported once, and only by a node that has missed the silence', ()
 
 it('a process that has stood still accuses no peer, and looks for a mark at the next tick', () => {
   const end = steady();
-  end.step({ kind: 'tick', isLate: true });
+  end.step({ ...end.nextTick, isLate: true });
   expect([end.told, end.pulse.ticksAhead]).toEqual([[], 1]);
 });
 
@@ -165,9 +181,16 @@ it('under any loss and delay, a node has lost its peer before that peer finds it
   const delays = fc.array(delay, { minLength: 1, maxLength: 2 });
   const weather = fc.array(fc.tuple(delays, delays), { minLength: 12, maxLength: 12 });
   let darkTicks = 0;
-  const property = fc.property(weather, fc.nat(39), (spells, phase) => {
+  // Release 0.2.0 always has the longest beat, so the two sides may differ.
+  const beats = fc.array(fc.integer({ min: 1, max: 4 }), { minLength: 2, maxLength: 2 });
+  const property = fc.property(weather, fc.nat(39), beats, (spells, phase, beatTicks) => {
     const side = (index: number, start: number) => {
-      return { index, start, end: new End(index + 1), inbox: new Map<PulsePacket, number>() };
+      return {
+        index,
+        start,
+        end: new End(index + 1, beatTicks[index]),
+        inbox: new Map<PulsePacket, number>(),
+      };
     };
     const [a, b] = [side(0, 0), side(1, phase / 10 + 0.05)];
     const next = ({ start, end }: typeof a) => start + end.tick + end.pulse.ticksAhead;
@@ -183,7 +206,7 @@ it('under any loss and delay, a node has lost its peer before that peer finds it
       const now = next(first);
       for (const [packet, at] of first.inbox)
         if (at <= now && first.inbox.delete(packet)) first.end.receive(packet);
-      for (const ping of first.end.step({ kind: 'tick', isLate: false }))
+      for (const ping of first.end.step(first.end.nextTick))
         carry(first, { ...ping, isEcho: true }, carry(other, { ...ping, isEcho: false }, now));
       if (first.end.level !== 'dark') continue;
       darkTicks += 1;

@@ -3,6 +3,7 @@
  * Packets wait in the socket until the next tick, and wake no thread.
  */
 import {
+  beatTicksOf,
   type Ping,
   Pulse,
   type PulseEvent,
@@ -50,7 +51,7 @@ export class PulseTimer {
     this.#cancel = clock.alarm(delayMs, () => {
       this.read();
       const isLate = clock.now() > this.#lateMs;
-      this.#step({ kind: 'tick', isLate });
+      this.#step({ kind: 'tick', isLate, beatTicks: beatTicksOf(detectionMs) });
       if (isLate) {
         this.#stallEndedMs = clock.now();
         this.#ports.post({ kind: 'check-lease' });

@@ -13,6 +13,7 @@
  */
 import type { DerivedTimeouts } from '../../cluster/timing.ts';
 import type { Heartbeat } from '../../detector/heartbeat.ts';
+import { silenceUntilDarkMs } from '../../detector/pulse.ts';
 import { assert, assertDefined } from '../../lib/assert.ts';
 import type { Millis, NodeId } from '../../lib/ids.ts';
 import { type Context, type Darkness, type NodeContext, Part } from '../context.ts';
@@ -114,7 +115,9 @@ export class PulseVoter extends Part<keyof Node> {
     const owner = this.ownerOf(node);
     owner.darkness = { kind: 'dark', sinceMs: now };
     this.judge(owner);
-    return [{ kind: 'dark', node, silentMs: this.node.config.timeouts.detectionMs }];
+    return [
+      { kind: 'dark', node, silentMs: silenceUntilDarkMs(this.node.config.timeouts.detectionMs) },
+    ];
   }
 
   /** dark → ended */
