@@ -150,7 +150,7 @@ export type NodeContext = {
     owned(group: GroupId):
       | {
           readonly run: Readonly<
-            Pick<GroupRun, 'group' | 'epoch' | 'phase' | 'runs' | 'suspended'>
+            Pick<GroupRun, 'group' | 'epoch' | 'phase' | 'runs' | 'suspended' | 'awaitsAddresses'>
           >;
           readonly resources: Readonly<Omit<GroupResources, 'step' | 'run'>>;
           isStalledOn(resource: string): boolean;

@@ -65,6 +65,8 @@ export type ActionContext = {
   readonly storageClock?: Clock | undefined;
   /** `start` only: it is frozen now and its addresses are gone, so a probe would tell nothing. */
   readonly isHeld?: (() => boolean) | undefined;
+  /** `start` only: it is an early start, and its addresses are not up yet. It must not succeed until they are. */
+  readonly awaitsAddresses?: (() => boolean) | undefined;
 };
 
 /** Port: the committed records of the data of this group's services, by the name of the resource. */

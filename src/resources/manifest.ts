@@ -57,6 +57,8 @@ export type Manifest = Form & {
     readonly port: number;
     /** Some programs lose acknowledged data without the mount option `sync`. */
     readonly needsSyncMount: boolean;
+    /** It is a database, whose start may begin before its addresses are up (`run/README.md`, "An early start"). */
+    readonly startsEarly: boolean;
     /** For a database: the default of `recovery-rate`. */
     readonly recoveryRate?: number;
   };

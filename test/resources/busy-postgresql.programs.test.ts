@@ -79,7 +79,7 @@ describe('the type postgresql', { timeout: 120_000 }, () => {
   it('is only degraded on a full disk', async () => {
     const { directory, data, act } = await database();
     // Each new session now tries to write this cache.
-    must('sh', '-c', `rm ${data}/global/pg_internal.init`);
+    must('sh', '-c', `rm -f ${data}/global/pg_internal.init`);
     expect(works('cp', '/dev/zero', `${directory}/ballast`)).toBe(false);
     expect(await act('monitor')).toMatchObject({ status: 190 });
   });

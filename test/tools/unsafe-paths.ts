@@ -37,6 +37,7 @@ export const PATH_EXCEPTIONS: Readonly<Record<string, Readonly<Record<string, nu
     'linux/host/watchdog.ts': 1,
     'linux/kernel-files.ts': 1,
     'linux/network/listening.ts': 1,
+    'linux/network/nonlocal-bind.ts': 1,
     'linux/process/cgroup.ts': 7,
     'mirror/kernel/kernel-mirror.ts': 6,
     'operator/cli/doctor/machine.ts': 1,
@@ -149,7 +150,8 @@ const IN_ARGV = `(?<!'(?:podman|docker)', )'(?:/usr)?(?:/bin/)?${PROGRAM}',`;
 /** As the first word of a shell's command. */
 const IN_SCRIPT = `(?<=(?:^|['\`;&|{]|then|do|exec|execdir) *)${PROGRAM} (?:[-"$/\\d]|[io]f=|\\S+ ["$/])`;
 const COMMAND = new RegExp(`${IN_ARGV}|${IN_SCRIPT}`, 'gm');
-const AS_ROOT = /\basRoot\s*\.(?:run|feed|addFile|addDirectory|generate)\(/g;
+const AS_ROOT =
+  /\basRoot\s*\.(?:run|feed|addFile|addDirectory|generate|output(?=\('(?:install|ln)'))\(/g;
 
 const REMEDY =
   '(use linux/host/trusted-path.ts, or correct the reasons in test/tools/unsafe-paths.ts)';

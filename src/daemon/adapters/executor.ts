@@ -34,6 +34,7 @@ import { LONGEST_LAPSE_MS } from '../owner/lapse-rule.ts';
 import { LONGEST_DETAIL } from '../owner/resource-report.ts';
 import type { Ports } from '../world.ts';
 import { callAgent, failed } from './call-agent.ts';
+import { ownedIn } from './client-errands.ts';
 import { blamedOn, waitForFreeSpace, whatIsFull } from './free-space.ts';
 import { StartHold } from './start-hold.ts';
 import { StorageClock } from './storage-clock.ts';
@@ -142,9 +143,10 @@ export class Executor {
   /** The actions of critical resources. The waits for a link and for free space have no deadline on this node. */
   waits(): readonly OwnerWait[] {
     const now = this.#ports.clock.now();
-    const awaited = [...this.#attempts.values()].filter(
-      ({ context, definition }) => !optionalIn(context.resources).includes(definition.name),
-    );
+    const awaited = [...this.#attempts.values()]
+      .filter(({ context, definition }) => !optionalIn(context.resources).includes(definition.name))
+      // An early start is not what the group waits for.
+      .filter((attempt) => attempt.verb !== 'start' || !this.#awaitsAddresses(attempt));
     return awaited.map((attempt) => {
       const { verb, definition, context, askedMs, deadline } = attempt;
       const leftMs = deadline
@@ -304,6 +306,7 @@ export class Executor {
           signal,
           storageClock,
           isHeld: () => attempt.hold?.isFrozen === true,
+          awaitsAddresses: () => this.#awaitsAddresses(attempt),
           isDiskFenced: attempt.isDiskFenced,
           progress: this.#progress(attempt, (withinMs) => {
             noteDeadline(withinMs);
@@ -317,6 +320,10 @@ export class Executor {
         }),
       late: failed('ACTION_TIMED_OUT', `${verb} took longer than ${Math.round(timeoutMs)} ms`),
     });
+  }
+
+  #awaitsAddresses({ context, definition }: Attempt): boolean {
+    return ownedIn(this.#ports.node, context)?.run.awaitsAddresses(definition.name) ?? false;
   }
 
   #holdOf({ definition, context, abort }: Attempt): StartHold {

@@ -148,6 +148,9 @@ export class OwnedGroup extends Part<keyof Node> {
       bootId,
       resources,
       visibleFromMs: now + group.leaseRemainderMs,
+      allowsEarlyStart:
+        this.shortWaitEndMs !== null &&
+        lapseRuleOf(criticalIn(resources), policyOf(definition), config.timeouts).isDiskFenced,
       restarts: policyOf(group.definition).restarts,
       killTimeoutMs: killTimeoutMs(config.timeouts.leaseMs),
     });

@@ -49,6 +49,9 @@ export type Recipe = {
   };
 };
 
+/** Of PostgreSQL. */
+export const RECOVERY_TIME = '10s';
+
 export const RECIPES: ReadonlyMap<string, Recipe> = new Map(
   Object.entries<Recipe>({
     postgresql: {
@@ -58,6 +61,7 @@ export const RECIPES: ReadonlyMap<string, Recipe> = new Map(
         notes: [
           `The first start creates the database. Its settings are in ${data}. Set a password on the owner:`,
           `  su - postgres -c "psql -h ${run} -c '\\password'"`,
+          'A new database refills its cache with pg_prewarm after a failover. For one that you bring, see the manual.',
           ...(network.kind === 'routed'
             ? [
                 `It admits only the owner's own subnets. Add those of the clients to ${data}/pg_hba.conf.`,
@@ -68,7 +72,7 @@ export const RECIPES: ReadonlyMap<string, Recipe> = new Map(
           '- type: postgresql',
           `  directory: ${data}`,
           '  # Limits the crash recovery in a failover. A longer time, or none, allows more writes per second.',
-          '  recovery-time: 3s',
+          `  recovery-time: ${RECOVERY_TIME}`,
         ],
       }),
     },

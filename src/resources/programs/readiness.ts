@@ -53,6 +53,8 @@ type StartOptions = Omit<ProbeOptions, 'timeoutMs'> & {
   readonly leastPauseMs: Millis;
   /** Gets each answer that is not "ready". */
   readonly heard?: (answer: Outcome) => void;
+  /** Answers in place of the probe, at no cost to the application. Null: only the probe can tell. */
+  readonly askQuickly?: () => Promise<Outcome | null>;
   /** How the application ended; null while it runs. */
   readonly ended: () => Promise<Outcome | null>;
 };
@@ -127,7 +129,8 @@ export async function untilReady(probe: Probe, options: StartOptions): Promise<O
     await untilReleased(clock, { isHeld, signal });
     const ended = await options.ended();
     if (ended !== null) return ended;
-    const { status, code, detail } = await ask(probe, { ...options, timeoutMs });
+    const quick = (await options.askQuickly?.()) ?? null;
+    const { status, code, detail } = quick ?? (await ask(probe, { ...options, timeoutMs }));
     if (isHeld?.()) continue;
     if (code !== 'PROBE_CANNOT_RUN') {
       if (status === 0 || DEGRADED.has(status)) return null;
@@ -142,7 +145,7 @@ export async function untilReady(probe: Probe, options: StartOptions): Promise<O
       timeoutMs = Math.max(timeoutMs, Math.min(2 * timeoutMs, leftMs));
     }
     const pauseMs = pauseBeforeAskingMs(leastPauseMs, startClock.now() - sinceMs);
-    await clock.after(Math.min(pauseMs, LONGEST_PAUSE_MS), signal);
+    await clock.after(quick ? leastPauseMs : Math.min(pauseMs, LONGEST_PAUSE_MS), signal);
   }
 }
 

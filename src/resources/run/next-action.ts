@@ -1,5 +1,6 @@
 /** The rules that say whether a critical resource starts or stops now, and otherwise what it waits for. */
 import { isPowerFence } from '../../cluster/power-duty.ts';
+import { MANIFESTS } from '../manifests.ts';
 import type { Adoption } from './adoption.ts';
 import type { Change } from './change.ts';
 import { isVisible, type Slot, type Slots } from './run-slots.ts';
@@ -13,6 +14,8 @@ export type Situation = {
   readonly lease: LeaseState;
   /** The rest of the predecessor's lease is over, or what it allowed is known to be down. */
   readonly mayBeSeen: boolean;
+  /** As in `RunOptions`. */
+  readonly allowsEarlyStart: boolean;
   /** The log does not name this epoch as a target of the power fence yet. So nothing may rely on the fence. */
   readonly awaitsPowerFenced: boolean;
   readonly slots: Slots;
@@ -68,15 +71,28 @@ export function nextToStart(slot: Slot, run: Situation): Next {
     const arePrepared = needs.every((need) => need.action.facts.isPrepared);
     return arePrepared ? { kind: 'act', verb: 'prepare' } : waitsFor('needs');
   }
-  if (!needs.every((need) => mayBeUsed(need, run))) return waitsFor('needs');
+  const isEarly = mayStartEarly(slot, run);
+  if (!isEarly && !needs.every((need) => mayBeUsed(need, run))) return waitsFor('needs');
   if (proof.stageOf(slot) === 'due') return waitsFor('storage-proof');
   // Until the old lease is over, the target of a power fence may still prove its stop.
-  if ((isVisible(slot) || isPowerFence(definition)) && !mayShow(run)) return waitsFor('lease');
+  const needsLease = isVisible(slot) || isPowerFence(definition);
+  if (needsLease && !isEarly && !mayShow(run)) return waitsFor('lease');
   const usesDisks = slot.class === 'mount' || slot.class === 'application';
   if (usesDisks && !slots.disksAreOurs(slot)) return waitsFor('disks');
   if (slot.class === 'application' && !proof.isGiven) return waitsFor('storage-proof');
   const isRemoved = adoption.isFrozen && slot.class === 'address';
   return { kind: 'act', verb: adoption.isRunning && !isRemoved ? 'adopt' : 'start' };
+}
+
+/** See README.md, "An early start". The database lacks only its floating addresses. */
+function mayStartEarly(slot: Slot, run: Situation): boolean {
+  if (!run.allowsEarlyStart || run.mayBeSeen || run.lease !== 'valid') return false;
+  if (run.adoption.isRunning || !MANIFESTS.get(slot.definition.type)?.service?.startsEarly)
+    return false;
+  // An address on a virtual MAC is on the node in advance, where this node's own or forwarded packets would reach it.
+  const mayComeLater = ({ definition: { type, parameters }, action }: Slot) =>
+    type === 'floating-ip' && parameters['on'] === undefined && action.is('prepared');
+  return run.slots.allNeedsOf(slot).every((need) => mayBeUsed(need, run) || mayComeLater(need));
 }
 
 /** Whether a resource that the change touches may start, or be killed once more. */
@@ -123,14 +139,16 @@ export function mayThaw({ lease, state, slots }: Situation): boolean {
   return lease === 'lapsed-behind-fence' && state.phase === 'stopping' && slots.areAddressesSilent;
 }
 
-function mayBeInterrupted(slot: Slot, { state }: Situation): boolean {
+function mayBeInterrupted(slot: Slot, { state, slots }: Situation): boolean {
   const { action } = slot;
   if (action.is('stopping', 'killing')) return false;
   if (action.is('preparing')) return slot.awaitsFreeSpace;
   if (!action.is('starting')) return true;
   // A start that makes progress may take hours. After a failure, a start may wait in vain for what has failed.
+  // An early start would wait for addresses that a stopping group does not start.
   const { progress, hold } = action.facts;
   const isInVain =
-    slot.class === 'application' && (slot.owed === 'stop' || causeOf(state) !== null);
+    slot.class === 'application' &&
+    (slot.owed === 'stop' || causeOf(state) !== null || slots.awaitsAddresses(slot));
   return progress !== null || hold === 'held' || isInVain;
 }

@@ -1,6 +1,6 @@
 /** The critical resources of one run, and the questions that their dependencies answer. */
 import type { ResourceClass, ResourceDefinition } from '../../cluster/definition.ts';
-import { needsFencedStorage } from '../../cluster/dependencies.ts';
+import { needsFencedStorage, withNeeds } from '../../cluster/dependencies.ts';
 import { isPowerFence } from '../../cluster/power-duty.ts';
 import { assert } from '../../lib/assert.ts';
 import { classOf } from '../manifests.ts';
@@ -25,6 +25,13 @@ export type Slot = Resource & {
 };
 
 const SILENT: readonly RunResourceState[] = ['stopped', 'preparing', 'prepared', 'suspended'];
+const ONCE_STARTED: readonly RunResourceState[] = [
+  'started',
+  'suspending',
+  'suspended',
+  'resuming',
+  'repairing',
+];
 
 /** On loss of the lease: what clients see first, then what works for them, then the mounts. */
 const LOSS_RANK: Readonly<Record<ResourceClass, number>> = {
@@ -59,6 +66,18 @@ export class Slots {
       assert(need !== undefined, `${definition.name} needs ${name}, which the run lacks`);
       return need;
     });
+  }
+
+  /** All that this one needs, directly or through others. */
+  allNeedsOf({ definition }: Slot): readonly Slot[] {
+    const needs = withNeeds(this.definitions, definition.needs);
+    return this.all.filter((slot) => needs.includes(slot.definition));
+  }
+
+  /** Whether this resource needs an address that has not come up yet. That is so during an early start. */
+  awaitsAddresses(slot: Slot): boolean {
+    const isMissing = (need: Slot) => need.class === 'address' && !need.action.is(...ONCE_STARTED);
+    return this.allNeedsOf(slot).some(isMissing);
   }
 
   /** The resources that need this one directly. */

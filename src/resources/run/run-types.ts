@@ -174,6 +174,8 @@ export type RunOptions = {
   readonly resources: readonly ResourceDefinition[];
   /** Nothing visible outside before this time on the local clock, or an earlier one that is told later. */
   readonly visibleFromMs: Millis;
+  /** The predecessor is dark, and the group's own disk fences it. So a database may start during the wait. */
+  readonly allowsEarlyStart?: boolean;
   /** How often a broken resource is repaired here before the group is given away. */
   readonly restarts: { readonly count: number; readonly windowMs: Millis };
   readonly killTimeoutMs: Millis;

@@ -120,15 +120,16 @@ export async function prepareData<T>(
  * Checks the data of a running service, and keeps their record and their stamp up to date. It records data that have no
  * record, as after an upgrade of Holdfast. It tells the cluster whether the service would start again.
  *
+ * @param saving the answer of `recordLoss`
  * @param checkNode runs if the service would start again; its finding is the result
  * @throws HoldfastError what the next start would throw; SERVICE_DATA_LOCAL also for a place that is only read
  */
 export async function auditData(
   options: DataOptions,
+  saving: RestartVerdict,
   checkNode: (inspection: Inspection) => Promise<Outcome>,
 ): Promise<Outcome> {
   const { site, setup } = options;
-  const saving = await recordLoss(options);
   const { own, inspection, storage, verdict, finding } = await judgeNextStart(options, saving);
   const refusals = await addSyncOption(inspection.syncMounts, setup);
   if (verdict.kind === 'unsafe') throw verdict.error;

@@ -43,6 +43,7 @@ type Options = Pick<Manifest, 'summary' | 'timeouts'> & {
   /** Who the parameter `user` is, and its default. Missing: the program has no such choice. */
   readonly user?: string;
   readonly needsSyncMount?: true;
+  readonly startsEarly?: true;
   /** For a database: the MiB of its log that a slow machine recovers in a second (`recovery.ts`). */
   readonly recoveryRate?: number;
   /** The database stays safe with a small log, so it takes `recovery-time`. */
@@ -56,6 +57,7 @@ export function serviceManifest(options: Options): Manifest {
     timeouts,
     directory,
     needsSyncMount = false,
+    startsEarly = false,
     recoveryRate,
     hasRecoveryTime,
   } = options;
@@ -91,7 +93,12 @@ export function serviceManifest(options: Options): Manifest {
         'recovery-rate': `The MiB of log that a crash recovery replays in a second. Default: ${recoveryRate}.`,
       }),
     },
-    service: { port: options.port, needsSyncMount, ...(recoveryRate && { recoveryRate }) },
+    service: {
+      port: options.port,
+      needsSyncMount,
+      startsEarly,
+      ...(recoveryRate && { recoveryRate }),
+    },
     provesStop: true,
     createAgent: async (tools) => {
       const { ServiceAgent } = await import('./service-agent.ts');

@@ -15,7 +15,9 @@ import { judgeMissing, needsToRecord } from './needs.ts';
 import type { Inspection } from './port.ts';
 import { readRemarks, remarksFileOf } from './remarks.ts';
 
-/** The looks get at most one part in so many of the time. */
+/** Such a look needs no pause, which would keep the audit after a change from seeing that change. */
+const QUICK_LOOK_MS: Millis = 1_000;
+/** Slower looks get at most one part in so many of the time. */
 const PAUSE_FACTOR = 20;
 /** A stalled disk makes one look very slow. */
 const LONGEST_PAUSE_MS: Millis = 600_000;
@@ -41,9 +43,19 @@ export class NodeChecks {
       { finding: OK, remarks: (await inspection.overrides?.()) ?? [] },
     ]);
     await this.#publish(options, remarks);
-    const pauseMs = Math.min(PAUSE_FACTOR * (this.#clock.now() - beganMs), LONGEST_PAUSE_MS);
+    const tookMs = this.#clock.now() - beganMs;
+    const pauseMs = tookMs < QUICK_LOOK_MS ? 0 : Math.min(PAUSE_FACTOR * tookMs, LONGEST_PAUSE_MS);
     this.#last.set(options.site.run, { finding, untilMs: beganMs + pauseMs });
     return finding;
+  }
+
+  /**
+   * A client can add a need without changing any file, as with CREATE EXTENSION. The planner must know that before the
+   * next move, so each monitor asks, unless the looks are slow.
+   */
+  async haveNeedsChanged(options: DataOptions, inspection: Inspection): Promise<boolean> {
+    if (this.#clock.now() < (this.#last.get(options.site.run)?.untilMs ?? 0)) return false;
+    return !isEqual(await needsNow(options, inspection), options.record()?.needs ?? []);
   }
 
   /** The next look happens at once. */
@@ -62,12 +74,16 @@ export class NodeChecks {
   }
 }
 
+async function needsNow(options: DataOptions, inspection: Inspection) {
+  const usage = (await inspection.usage?.(options.setup)) ?? null;
+  return await needsToRecord(options, usage, options.record()?.needs ?? []);
+}
+
 async function noteNeeds(options: DataOptions, inspection: Inspection): Promise<LocalReport> {
   const record = options.record();
   if (record === null) return joined([]);
   const { needs: recorded = [], ...rest } = record;
-  const usage = (await inspection.usage?.()) ?? null;
-  const needs = await needsToRecord(options, usage, recorded);
+  const needs = await needsNow(options, inspection);
   if (!isEqual(needs, recorded)) await options.commit(needs.length > 0 ? { ...rest, needs } : rest);
   return { finding: judgeMissing(needs.filter(({ isMissing }) => isMissing)), remarks: [] };
 }

@@ -107,14 +107,16 @@ export type Loss = {
 };
 
 /**
- * What one reading of a service's settings has shown, and the steps that go on from it. Each start and each check of
- * the monitor makes a new one.
+ * What one reading of a service's settings has shown, and the steps that go on from it. Each start and each audit
+ * makes a new one.
  */
 export type Inspection = {
   /** Where the data are. */
   readonly places: readonly Place[];
   /** More places with the use `read`, if finding them would delay a start. Only the monitor asks. */
   readPlaces?(): Promise<readonly Place[]>;
+  /** More files or directories whose change needs an audit at once (`audit-pace.ts`). */
+  readonly watched?: readonly string[];
   /** The last step of a start, after all checks have passed. It also clears away what a crash has left. */
   prepareLaunch?(launch: Launch): Promise<void>;
   /**
@@ -126,8 +128,8 @@ export type Inspection = {
   fileOwners?(written: readonly Place[]): Promise<FileOwners>;
   /** The monitor calls it if the service would start again. What this throws becomes a warning. */
   audit?(): Promise<void>;
-  /** The monitor calls it (`needs.ts`). Null: the server does not tell now. */
-  usage?(): Promise<Usage | null>;
+  /** Each monitor calls it (`needs.ts`), also after the audit that made it. Null: the server does not tell now. */
+  usage?(setup: Setup): Promise<Usage | null>;
   /** The monitor calls it. Remarks about the user's settings that have no effect (`remarks.ts`). */
   overrides?(): Promise<readonly string[]>;
 };
@@ -231,6 +233,10 @@ export type Service = {
   readonly localAccess?: LocalAccess | undefined;
   /** Removes what a start has left outside the server's processes. Each stop calls it after they have ended. */
   cleanUp?(site: Site): Promise<void>;
+  /**
+   * Tells without a program whether the starting server with this process id admits clients. Null: only `probe` can.
+   */
+  readiness?(site: Site, pid: number): Promise<Outcome | null>;
   /** Make it with `probeOf` of `probe.ts`. */
   probe(site: Site, bound: ProbeOptions): Promise<Outcome>;
 };

@@ -23,9 +23,9 @@ import { ApplicationAgent, type OwnLogic } from '../types/application/agent.ts';
 import { pidIn } from '../types/application/pid-file.ts';
 import { parseCidr } from '../values.ts';
 import { DEGRADED } from '../verdict.ts';
+import { AuditPace } from './audit-pace.ts';
 import { Audits } from './audits.ts';
 import {
-  auditData,
   type DataOptions,
   findingOfNextStart,
   noteStartedServer,
@@ -49,6 +49,12 @@ import { type StampOptions, sealData } from './stamp.ts';
 
 type ServiceAction = Action<typeof serviceSchema>;
 type Resource = Omit<ServiceAction, 'signal'>;
+/** `prefix` switches to the service's user. */
+type NodeLook = {
+  readonly fit: Outcome;
+  readonly prefix: readonly string[];
+  readonly atMs: Millis;
+};
 type Options = ProcessHomeOptions & { readonly log?: (line: string) => void };
 
 /** The monitor waits for the check of the data until this share of its timeout is over. */
@@ -57,6 +63,8 @@ const MONITOR_SHARE = 0.8;
 const AFTER_STOP_TIMEOUT_MS: Millis = 2_000;
 /** A stop waits no longer to learn whether the server saves its writes. Without an answer, it leaves no seal. */
 const BEFORE_STOP_TIMEOUT_MS: Millis = 2_000;
+/** For this long, a start relies on the programs and the account that its `prepare` has found. */
+const LOOK_COUNTS_MS: Millis = 2_000;
 /** An operator's tool may cross a start or a stop again and again, as in a loop of a script. */
 const MOST_TRIES = 5;
 
@@ -69,9 +77,12 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
   readonly #installations: Installations;
   readonly #nodeChecks: NodeChecks;
   readonly #audits: Audits;
+  readonly #auditPace: AuditPace;
   readonly #outside: OutsideServers;
   /** The resources whose last start has not succeeded. Such a server may not have opened its files yet. */
   readonly #unready = new Set<string>();
+  /** By resource: the look at this node that `prepare` has begun for the next start. */
+  readonly #looksAhead = new Map<string, Promise<NodeLook>>();
   /** For each user: the arguments that switch to it, as last looked up. */
   readonly #userPrefixes = new Map<string, readonly string[]>();
 
@@ -82,12 +93,23 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
     this.#clock = options.clock;
     this.#installations = new Installations(service, options.clock);
     this.#nodeChecks = new NodeChecks(options.clock, options.log ?? (() => {}));
+    this.#auditPace = new AuditPace(this.#nodeChecks);
     this.#audits = new Audits(options.clock);
     this.#outside = new OutsideServers(this.#applications, service, options.clock);
   }
 
-  protected override onPrepare = this.#passOn('prepare');
-  protected override onResume = this.#passOn('resume');
+  /** What needs no disk runs beside the fence and the mount. */
+  protected override onPrepare(action: ServiceAction): Promise<Outcome> {
+    const look = this.#lookAtNode(action);
+    // The start looks again, and reports the error.
+    look.catch(() => {});
+    this.#looksAhead.set(keyOf(action), look);
+    return this.#applications.prepare(...this.#asApplication(action));
+  }
+
+  protected override onResume(action: ServiceAction): Promise<Outcome> {
+    return this.#applications.resume(...this.#asApplication(action));
+  }
 
   readonly freezeSteps: NonNullable<ResourceAgent['freezeSteps']> = (definition, context) =>
     this.#applications.freezeSteps(...this.#asApplication(this.action(definition, context)));
@@ -109,10 +131,8 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
     // A file may name a volume that another file defines.
     if (!mountsOf(action).some((point) => isWithin(action.parameters.directory, point)))
       throw misconfigured(action, 'directory', 'it would not move with the group');
-    await abortable(this.#installations.of(action.parameters).renew(), action.signal);
-    const fit = await this.#judgeNode(action);
+    const { fit, prefix } = await abortable(this.#lookForStart(action), action.signal);
     if (fit.status !== 0) return fit;
-    const prefix = await abortable(this.#lookUpUser(action), action.signal);
     // A package may be upgraded during a long start.
     const site = this.#siteOf(action);
     const optionsOf = (setup: Setup, signal: AbortSignal) => ({
@@ -122,6 +142,7 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
     const subject = this.#subjectOf(action);
     this.#outside.endSearch(subject);
     this.#nodeChecks.forget(site.run);
+    this.#auditPace.forget(site.run);
     this.#unready.add(keyOf(action));
     const launcher = new Launcher({ optionsOf, prefix, logLimitBytes: logLimitBytes(action) });
     const outcome = await this.#startOwnServer(action, launcher);
@@ -130,6 +151,21 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
     await noteStartedServer(optionsOf(new Setup(null, action.signal, prefix), action.signal));
     if (outcome.status === 0) this.#outside.beginSearch(subject);
     return outcome;
+  }
+
+  /** The fence may have taken long. So only a recent look counts, and only if it has found nothing. */
+  async #lookForStart(action: ServiceAction): Promise<NodeLook> {
+    const ahead = await this.#looksAhead.get(keyOf(action))?.catch(() => undefined);
+    this.#looksAhead.delete(keyOf(action));
+    const counts = ahead?.fit.status === 0 && this.#clock.now() - ahead.atMs < LOOK_COUNTS_MS;
+    return counts ? ahead : await this.#lookAtNode(action);
+  }
+
+  async #lookAtNode(action: ServiceAction): Promise<NodeLook> {
+    await this.#installations.of(action.parameters).renew();
+    const fit = await this.#judgeNode(action);
+    const prefix = fit.status === 0 ? await this.#lookUpUser(action) : [];
+    return { fit, prefix, atMs: this.#clock.now() };
   }
 
   /**
@@ -293,8 +329,7 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
     const fit = await this.#judgeFit(action);
     const checked = await outcomeOf(async () => {
       const options = this.#dataOptions(action, await this.#setupOutsideStart(action));
-      if (fit.status === 0)
-        return await auditData(options, (inspection) => this.#nodeChecks.look(options, inspection));
+      if (fit.status === 0) return await this.#auditPace.auditIfDue(options);
       await withdrawRepairedFinding(options);
       return OK;
     });
@@ -417,10 +452,6 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
     return this.#applications.teardown(...this.#asApplication(action));
   }
 
-  #passOn(verb: 'prepare' | 'resume') {
-    return (action: ServiceAction) => this.#applications[verb](...this.#asApplication(action));
-  }
-
   #subjectOf(action: ServiceAction): Subject {
     const [application] = this.#asApplication(action);
     const site = () => this.#siteOf(action);
@@ -430,9 +461,10 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
 
   #asApplication<Context extends Resource>(action: Context) {
     const site = this.#siteOf(action);
-    const { application, probe, pidFile, endWaits, needsRoot } = this.#service;
+    const { application, probe, readiness, pidFile, endWaits, needsRoot } = this.#service;
     const logic: OwnLogic = {
       probe: (bound) => probe(site, bound),
+      quickProbe: readiness && ((pid) => readiness(site, pid)),
       endWaits:
         endWaits &&
         (async (server) =>

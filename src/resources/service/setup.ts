@@ -59,6 +59,10 @@ export class Setup {
     return new Setup(this.#command, this.#signal, prefix);
   }
 
+  get isOfStart(): boolean {
+    return this.#command !== null;
+  }
+
   /** Only for paths that no other user controls. */
   get asRoot(): Setup {
     return this.as([]);

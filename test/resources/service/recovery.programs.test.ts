@@ -74,7 +74,7 @@ describe('postgresql', () => {
       return (await service.shell(show('max_wal_size'))).trim();
     };
     expect(await sizeWith({})).toBe('1GB');
-    expect(await sizeWith({ 'recovery-time': 3_000 })).toBe('48MB');
+    expect(await sizeWith({ 'recovery-time': 3_000 })).toBe('96MB');
     expect(await sizeWith({ 'recovery-time': 1 })).toBe('32MB');
     await service.shell('echo max_wal_size = 40MB >> $data/postgresql.conf');
     expect(await sizeWith({ 'recovery-time': 3_000 })).toBe('40MB');

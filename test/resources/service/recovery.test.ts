@@ -31,7 +31,7 @@ it('a target and a rate limit the log, and the estimate of a full log is the tar
 it('without a target the log has no limit, and the estimate uses the rate of the type', () => {
   const database = { type: 'postgresql', parameters: {} };
   expect(logLimitBytes(database)).toBe(Infinity);
-  expect([200, 160 * MIB].map((bytes) => recoveryMs(database, bytes))).toEqual([0, 10_000]);
+  expect([200, 160 * MIB].map((bytes) => recoveryMs(database, bytes))).toEqual([0, 5_000]);
 });
 
 it.each([

@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { Setup } from '../../../src/resources/service/setup.ts';
 import { until } from '../../tools/until.ts';
-import { runService, type ServiceRun } from '../support/service-run.ts';
+import { A_MINUTE_PASSES, runService, type ServiceRun } from '../support/service-run.ts';
 
 vi.setConfig({ testTimeout: 120_000 });
 
@@ -82,6 +82,7 @@ it("an nginx whose built-in paths belong to the workers' user still starts", asy
   const made = "find /var/cache/holdfast.$(basename $home) -user www-data -printf '%f'";
   expect(await service.shell(made)).toBe('proxy_temp_path');
   option = 'error-log-path';
+  await service.shell(A_MINUTE_PASSES);
   expect(await monitor(service)).toMatchObject(WARNING);
   await service.act('stop');
   expect(await service.act('start')).toMatchObject(WELL);

@@ -35,6 +35,9 @@ type Options = {
   readonly parameters?: ResourceDefinition['parameters'];
 };
 
+/** Shell text after which the next monitor audits the data, although no file of settings has changed. */
+export const A_MINUTE_PASSES = 'touch -cd "1 minute ago" $data/holdfast.id';
+
 export type ServiceRun = Awaited<ReturnType<typeof prepareService>>;
 
 /** Prepares a service, and starts it for the first time. */

@@ -401,6 +401,18 @@ export class Cluster {
     return isDiskFenced && isStopping && kernel?.answers(`${group}/ip`) === false;
   }
 
+  /**
+   * P4: a database that its own disk fences may start beside the one of the old owner, as long as this machine
+   * does not answer on the address.
+   */
+  #startsUnseen({ kernel, daemon }: Machine, group: string): boolean {
+    const setting = this.options.groups.find(({ name }) => name === group);
+    const isDiskFenced = setting?.volume === undefined && !setting?.policy?.waitsForLease;
+    const hasServed = daemon?.driver.groups.owned(group)?.run.hasServed ?? true;
+    const isUnseen = !hasServed && kernel?.answers(`${group}/ip`) === false;
+    return setting?.service === true && isDiskFenced && isUnseen;
+  }
+
   /** Something of the group can be seen on one more machine. */
   shown(group: string): void {
     this.#judgeVisible(group);
@@ -558,7 +570,8 @@ export class Cluster {
         isExcused:
           machine.isExcused ||
           machine.darkExcuse.coversApplication(group) ||
-          this.#stopsUnseen(machine, group),
+          this.#stopsUnseen(machine, group) ||
+          this.#startsUnseen(machine, group),
       })),
     );
   }

@@ -131,6 +131,7 @@ function settingOf(options: ScenarioClusterOptions): Setting {
         target: {},
         ...(volume && { volume }),
         ...(mirror && { mirror }),
+        ...(group.resources.some(({ type }) => type === 'postgresql') && { service: true }),
       };
     }),
     volumes: volumes.map(({ volume: name, disk, nodes: allowed, onExpulsion }) => ({

@@ -148,6 +148,25 @@ const SCENARIOS = {
   'dark and cut': { ...pulsed, safetyMs: 1_600, moves: true, strikes: ownerMeets('isolated') },
   'dark and frozen': { ...pulsed, strikes: darkOwners('machine-frozen', 'machine-paused') },
   'dark and stopped': { ...pulsed, strikes: darkOwners('stopped-and-cut') },
+  'dark databases': {
+    ...pulsed,
+    services: true,
+    strikes: darkOwners('stopped-and-cut', 'machine-frozen', 'isolated'),
+  },
+  'early starts': {
+    ...pulsed,
+    services: true,
+    faults: [
+      'power-loss',
+      'isolated',
+      'stopped-and-cut',
+      'machine-frozen',
+      'daemon-killed',
+      'application-dies',
+      'filter-flushed',
+      'move',
+    ],
+  },
   'dark and deceived': { ...pulsed, strikes: deceivedOwners },
   'dark of two': {
     ...pulsed,

@@ -16,6 +16,7 @@ import { type AgentOptions, ApplicationAgent } from './agents.ts';
 import type { Cluster } from './cluster.ts';
 
 const CREATION_MS = 10;
+const LOOK_EVERY_MS = 5;
 
 /** As long as the refusals of the real agent, which also say how to convert the data. */
 export const REFUSAL = `${'the directory does not hold the recorded data, '.repeat(8)}so nothing was changed`;
@@ -85,7 +86,10 @@ export class ServiceAgent extends ApplicationAgent {
     }
     records.stamp(definition.name, identity, stamp);
     checkers.serviceData.launched(group, node, content);
-    return await super.up(definition, context);
+    const outcome = await super.up(definition, context);
+    while (outcome.status === 0 && context.awaitsAddresses?.())
+      await clock.after(LOOK_EVERY_MS, signal);
+    return outcome;
   }
 
   #decide({ name }: ResourceDefinition, { group, dataRecords }: ActionContext): DataDecision {

@@ -13,6 +13,7 @@ import type { ResourceDefinition } from '../../../cluster/definition.ts';
 import { HoldfastError } from '../../../lib/error.ts';
 import type { Epoch, Millis } from '../../../lib/ids.ts';
 import { hideValues } from '../../../lib/secrets.ts';
+import { allowNonlocalBind } from '../../../linux/network/nonlocal-bind.ts';
 import { isMember, moveToCgroup, watchUntilEmpty } from '../../../linux/process/cgroup.ts';
 import type { Ending } from '../../../linux/process/launch.ts';
 import { isRunning, type ProcessMark } from '../../../linux/process/process.ts';
@@ -23,6 +24,7 @@ import { type Action, BaseAgent, type Changed, keyOf } from '../../base-agent.ts
 import { FROZEN, failed, notRunning, outcomeOfError } from '../../outcome.ts';
 import type { ApplicationRun } from '../../programs/application-run.ts';
 import { BusySpells, isTrouble } from '../../programs/busy-spells.ts';
+import { launchBeforeAddresses } from '../../programs/early-start.ts';
 import { readEnvironmentFile } from '../../programs/environment-file.ts';
 import { failoverEnvironment } from '../../programs/failover-environment.ts';
 import { type EndWaits, whileEndingWaits } from '../../programs/outside-waits.ts';
@@ -60,6 +62,8 @@ export type OwnLogic = {
   /** Resolves with more arguments for `command`. */
   readonly setUp?: (command: Command, signal: AbortSignal) => Promise<readonly string[]>;
   readonly probe?: Probe;
+  /** Asks whether the main process is ready, at no cost to it. Null: only `probe` can tell. */
+  readonly quickProbe?: ((pid: number) => Promise<Outcome | null>) | undefined;
   /** Whether the main process was shut down, and has not crashed. The status is known only for a child. Default: no. */
   readonly isGracefulExit?: (ending: Ending, pid: number) => Promise<boolean>;
   readonly endWaits?: EndWaits | undefined;
@@ -173,7 +177,8 @@ export class ApplicationAgent extends BaseAgent<typeof applicationSchema> {
       clock: this.#options.clock,
       action,
       work: ({ signal, heard }) => this.#start({ ...action, signal }, heard),
-      look: async ({ report }) => {
+      look: async ({ report, wait }) => {
+        if (action.awaitsAddresses?.()) wait('');
         const run = this.#running.get(keyOf(action));
         if (run !== undefined) report('words', await wordsOf(run, action));
       },
@@ -345,9 +350,10 @@ export class ApplicationAgent extends BaseAgent<typeof applicationSchema> {
   /** Null when it was started, else why not. */
   async #begin(
     run: ApplicationRun,
-    { parameters, signal, startTimeoutMs, storageClock, setUp, isHeld }: ApplicationAction,
+    action: ApplicationAction,
     untilMs: Millis,
   ): Promise<Outcome | null> {
+    const { parameters, signal, startTimeoutMs, storageClock, setUp, isHeld } = action;
     const { recover, command, prestart, start = [] } = parameters;
     const leftMs = () => Math.max(1, untilMs - this.#options.clock.now());
     const options = await setUp?.((argv) => run.command(argv, leftMs(), { signal }), signal);
@@ -368,7 +374,15 @@ export class ApplicationAgent extends BaseAgent<typeof applicationSchema> {
     if (prestart) {
       if (!run.waits) await run.prestart(command, signal);
       run.begin();
-    } else await run.supervise([...command, ...(options ?? [])], signal);
+      return null;
+    }
+    await launchBeforeAddresses({
+      clock: this.#options.clock,
+      action,
+      allowNonlocalBind,
+      launch: () => run.supervise([...command, ...(options ?? [])], signal),
+      isAlive: () => run.isAlive(),
+    });
     return null;
   }
 
@@ -392,7 +406,7 @@ async function started(
   untilMs: Millis,
   heard: Start['heard'],
 ): Promise<Outcome> {
-  const { parameters, signal, probe } = action;
+  const { parameters, signal, probe, quickProbe } = action;
   const { surroundings, logProblem, spawnedMs } = run;
   const ifEnded = async () => ((await run.lives()) ? null : await ended(run, action));
   let recovers = tellsOfRecovery(parameters.progress);
@@ -407,6 +421,8 @@ async function started(
       heard(answer);
     },
     ended: ifEnded,
+    askQuickly: async () =>
+      parameters.readiness ? null : ((await quickProbe?.(run.mainMark?.pid ?? 0)) ?? null),
   };
   const failure = (await untilReady(parameters.readiness ?? probe, options)) ?? (await ifEnded());
   const detail = logProblem === null ? '' : `its output is lost: ${logProblem}`;

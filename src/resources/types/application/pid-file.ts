@@ -65,8 +65,8 @@ export async function linesOfPidFile(path: string): Promise<readonly string[]> {
   return (await firstBytes(path).catch(() => '')).split('\n').map((line) => line.trim());
 }
 
-/** The program's user can replace the file by a link or a pipe at any moment. */
-async function firstBytes(path: string): Promise<string> {
+/** Reads a small file, which the program's user can replace by a link or a pipe at any moment. */
+export async function firstBytes(path: string): Promise<string> {
   // Deployments often reach the directory through a link of their own user, so only the last part must be trusted.
   return await readRegular(join(await realpath(dirname(path)), basename(path)), MOST_BYTES);
 }

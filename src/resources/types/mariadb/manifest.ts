@@ -11,6 +11,7 @@ export const manifest = serviceManifest({
   recoveryRate: 8,
   // MariaDB syncs its rows, but not all files that define a table. A power loss after ALTER TABLE would break it.
   needsSyncMount: true,
+  startsEarly: true,
   timeouts: seconds({ start: 300, stop: 900, interval: 10, monitor: 20 }),
   load: () => import('./program.ts'),
 });

@@ -46,7 +46,7 @@ export async function inspectionOf(
 ): Promise<Inspection> {
   return {
     places: await places(dialect, site, setup, options),
-    usage: () => usage(dialect, site, setup, options),
+    usage: (current) => usage(dialect, site, current, options),
     overrides: async () => overrides(site, dialect, options),
   };
 }

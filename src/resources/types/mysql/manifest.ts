@@ -9,6 +9,7 @@ export const manifest = serviceManifest({
   user: 'The user of the server. Default: mysql.',
   port: 3306,
   recoveryRate: 8,
+  startsEarly: true,
   timeouts: seconds({ start: 900, stop: 900, interval: 10, monitor: 20 }),
   load: () => import('./program.ts'),
 });

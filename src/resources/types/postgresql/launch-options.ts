@@ -2,10 +2,14 @@
 import type { Site } from '../../service/port.ts';
 import { MIB } from '../../service/recovery.ts';
 import { type Setup, setupFailure } from '../../service/setup.ts';
-import { settingOf } from './psql.ts';
+import { settingOf, settingsFilesOf } from './settings.ts';
+import { isSet } from './settings-files.ts';
 import { dataVersion } from './versions.ts';
 
 const FIRST_WITH_SYNCFS = 14;
+const FIRST_WITH_PREFETCH = 15;
+/** With one of these files, the server replays a log that another server has written. */
+const OF_ANOTHER_SERVER = ['standby.signal', 'recovery.signal', 'backup_label'];
 /** With a smaller `max_wal_size`, the server refuses to start. */
 const LEAST_SEGMENTS = 2;
 
@@ -16,7 +20,7 @@ export async function launchOptions(
 ): Promise<readonly string[]> {
   const options = await Promise.all([
     durableCommits(site, setup),
-    syncMethod(site, setup),
+    fastRecovery(site, setup),
     logLimitBytes === Infinity ? [] : boundedLog(site, setup, logLimitBytes),
   ]);
   return options.flat();
@@ -32,9 +36,25 @@ async function durableCommits(site: Site, setup: Setup): Promise<readonly string
 }
 
 /** By default, a recovery opens and syncs each file of the database before it replays anything. */
-async function syncMethod(site: Site, setup: Setup): Promise<readonly string[]> {
-  const hasSyncfs = Number(await dataVersion(site, setup)) >= FIRST_WITH_SYNCFS;
-  return hasSyncfs ? ['--recovery-init-sync-method=syncfs'] : [];
+async function fastRecovery(site: Site, setup: Setup): Promise<readonly string[]> {
+  const version = Number(await dataVersion(site, setup));
+  const skipsPrefetch = version >= FIRST_WITH_PREFETCH && (await isPrefetchNeedless(site, setup));
+  return [
+    ...(version >= FIRST_WITH_SYNCFS ? ['--recovery-init-sync-method=syncfs'] : []),
+    ...(skipsPrefetch ? ['--recovery-prefetch=off'] : []),
+  ];
+}
+
+/**
+ * With `full_page_writes`, the server's own log has each page that a crash recovery needs. The prefetch reads many of
+ * them from the disk all the same, and the replay waits for that.
+ */
+async function isPrefetchNeedless(site: Site, setup: Setup): Promise<boolean> {
+  const [files, ...signals] = await Promise.all([
+    settingsFilesOf(site, setup),
+    ...OF_ANOTHER_SERVER.map((name) => setup.metadata(`${site.directory}/${name}`)),
+  ]);
+  return !isSet('recovery_prefetch', files) && signals.every((signal) => signal === null);
 }
 
 /**

@@ -2,7 +2,8 @@
 import { isAbsolute } from 'node:path';
 import type { LocalAccess } from '../../service/port.ts';
 import { linesOfPidFile } from '../application/pid-file.ts';
-import { itemsOf, settingOf } from './psql.ts';
+import { itemsOf } from './psql.ts';
+import { settingOf } from './settings.ts';
 
 export const localAccess: LocalAccess = {
   async wanted(site, setup) {

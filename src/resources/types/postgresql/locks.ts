@@ -25,7 +25,10 @@ export async function removeStaleLocks(site: Site, setup: Setup): Promise<void> 
   const lock = `${directory}/postmaster.pid`;
   const file = await setup.metadata(lock);
   // A lock file that appears from now on belongs to a server that an operator has just started.
-  if (file === null) return await setup.run('rm', '-f', socketLockOf(site));
+  if (file === null) {
+    if (await setup.metadata(socketLockOf(site))) await setup.run('rm', '-f', socketLockOf(site));
+    return;
+  }
   // A server for a single user writes its number with a minus.
   const pid = Math.abs(Number(await setup.read('head', '-n1', lock)));
   const isHeld =

@@ -8,8 +8,9 @@ export const manifest = serviceManifest({
   program: 'postgres',
   user: 'The user of the server, who must also be a superuser of the database. Default: postgres.',
   port: 5432,
-  recoveryRate: 16,
+  recoveryRate: 32,
   hasRecoveryTime: true,
+  startsEarly: true,
   timeouts: seconds({ start: 300, stop: 300, interval: 10, monitor: 20 }),
   load: () => import('./program.ts'),
 });

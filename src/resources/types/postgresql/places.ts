@@ -1,22 +1,15 @@
 /** Where PostgreSQL keeps its data. Reference: its manual, "File Locations" and "Database File Layout". */
-import { dirname, isAbsolute } from 'node:path';
 import { HoldfastError } from '../../../lib/error.ts';
-import { includedFrom } from '../../service/includes.ts';
 import { essentials, filesIn } from '../../service/places.ts';
 import type { Place, Site } from '../../service/port.ts';
 import type { Setup } from '../../service/setup.ts';
-import { settingOf } from './psql.ts';
+import { settingOf, settingsFilesOf } from './settings.ts';
+import { requiredIncludes } from './settings-files.ts';
 import { dataVersion } from './versions.ts';
 
 /** Links to certificates, logs and temporary files may lead anywhere. */
 const DATA = /^(base|global|pg_\w+)(\/|$)/;
 const DISPOSABLE = /^(pg_log|pg_stat_tmp|base\/pgsql_tmp)(\/|$)/;
-/** Prints the name of the file, a zero byte and the line, for each include in these files or directories. */
-const FIND_INCLUDES = 'for path; do grep -sHZi "^\\s*include" "$path" "$path"/*.conf; done';
-/** `include_if_exists` is the way to have settings of one node, so it does not count. */
-const INCLUDE = /^(.+)\0\s*include(?:_dir)?\b[\s=]*(?:'([^']+)'|([^\s#]+))/gim;
-/** PostgreSQL's own limit. */
-const DEEPEST_INCLUDE = 10;
 /** In the control file, after the system identifier and the file's own version. */
 const CATALOG_VERSION_OFFSET = 12;
 
@@ -24,12 +17,8 @@ export async function places(site: Site, setup: Setup): Promise<readonly Place[]
   const { directory } = site;
   const [links, restored, included] = await Promise.all([
     filesIn(directory, setup, '-type', 'l'),
-    setup.read('cut', '-d', ' ', '-f2-', `${directory}/tablespace_map`),
-    includedFrom(
-      `${directory}/postgresql.conf`,
-      (paths) => includesIn(paths, setup),
-      DEEPEST_INCLUDE,
-    ),
+    restoredTablespaces(site, setup),
+    includedFiles(site, setup),
     requireOwnDirectory(site, setup),
   ]);
   const linked = links
@@ -39,8 +28,7 @@ export async function places(site: Site, setup: Setup): Promise<readonly Place[]
     ...links
       .filter(isTablespace)
       .map((name) => essential(`${directory}/${name}`, `the link ${name}`)),
-    // The first start after a restore makes links from this file.
-    ...(restored.match(/.+/g) ?? []).map((path) => essential(path, 'tablespace_map')),
+    ...restored.map((path) => essential(path, 'tablespace_map')),
   ];
   return [
     ...linked,
@@ -80,12 +68,17 @@ export function loginFiles(site: Site, setup: Setup): Promise<readonly Place[]> 
   return Promise.all(['hba_file', 'ident_file'].map(placeOf));
 }
 
-async function includesIn(paths: readonly string[], setup: Setup): Promise<readonly Place[]> {
-  const { stdout } = await setup.ask('sh', '-c', FIND_INCLUDES, 'sh', ...paths);
-  return [...stdout.matchAll(INCLUDE)].map(([, file = '', quoted, bare = '']) => {
-    const path = quoted ?? bare;
-    return read(isAbsolute(path) ? path : `${dirname(file)}/${path}`, `an include in ${file}`);
-  });
+async function includedFiles(site: Site, setup: Setup): Promise<readonly Place[]> {
+  const files = await settingsFilesOf(site, setup);
+  const includes = await requiredIncludes(`${site.directory}/postgresql.conf`, files);
+  return includes.map(({ path, file }) => read(path, `an include in ${file}`));
+}
+
+/** The links that a restore has left to the first start. */
+async function restoredTablespaces({ directory }: Site, setup: Setup): Promise<readonly string[]> {
+  const map = `${directory}/tablespace_map`;
+  if ((await setup.metadata(map)) === null) return [];
+  return (await setup.read('cut', '-d', ' ', '-f2-', map)).match(/.+/g) ?? [];
 }
 
 /** `data_directory` overrides `-D`, and Debian's postgresql.conf sets it to the node's local database. */

@@ -5,8 +5,9 @@
  */
 import { OK } from '../../agent.ts';
 import { degraded, refuses, starting } from '../../programs/readiness.ts';
-import { as } from '../../service/port.ts';
+import { as, type Service } from '../../service/port.ts';
 import { probeOf } from '../../service/probe.ts';
+import { linesOfPidFile } from '../application/pid-file.ts';
 import { psql } from './psql.ts';
 
 /** Reads a table, and prints why clients cannot commit or why commits are not archived, or nothing. */
@@ -21,6 +22,8 @@ const QUERY = `select case
     (select 'archive_command fails for ' || last_failed_wal from pg_stat_archiver
       where last_failed_time > greatest(last_archived_time, pg_postmaster_start_time()))
   end from pg_database limit 1`.replace(/\s+/g, ' ');
+/** The first version whose lock file has the server's state. */
+const FIRST_WITH_STATE = 10;
 const PROTOCOL_3_0 = 0x3_0000;
 /** The server checks this before the login, and the code is the same in every language. */
 const CANNOT_CONNECT_NOW = 'C57P03';
@@ -46,6 +49,17 @@ export const probe = probeOf({
     return at < 0 ? OK : starting(fields[at + 1]?.slice(1) ?? '');
   },
 });
+
+/** As pg_ctl does, this reads the lock file: its first line names the server, and the eighth has its state. */
+export const readiness: NonNullable<Service['readiness']> = async ({ directory, server }, pid) => {
+  if (Number(server.version) < FIRST_WITH_STATE) return null;
+  const lines = await linesOfPidFile(`${directory}/postmaster.pid`);
+  const state = lines[7] ?? '';
+  if (state === '') return refuses('it has not begun its start');
+  if (Number(lines[0]) !== pid) return null;
+  if (state === 'ready') return OK;
+  return state === 'starting' ? starting('the database system is starting up') : null;
+};
 
 function startupMessage(): Buffer {
   const message = Buffer.concat([Buffer.alloc(8), Buffer.from('user\0holdfast_probe\0\0')]);

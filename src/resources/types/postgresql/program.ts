@@ -2,7 +2,7 @@
 import { dirname } from 'node:path';
 import { HoldfastError } from '../../../lib/error.ts';
 import { compareVersions } from '../../service/installation.ts';
-import type { Service, Site } from '../../service/port.ts';
+import type { Server, Service, Site } from '../../service/port.ts';
 import type { RestartVerdict } from '../../service/restart-finding.ts';
 import { type Setup, setupFailure, unsuitable } from '../../service/setup.ts';
 import { linesOfPidFile } from '../application/pid-file.ts';
@@ -10,8 +10,9 @@ import { launchOptions } from './launch-options.ts';
 import { localAccess } from './local-access.ts';
 import { removeStaleLocks, socketLockOf } from './locks.ts';
 import { loginFiles, places } from './places.ts';
-import { probe } from './probe.ts';
+import { probe, readiness } from './probe.ts';
 import { psql } from './psql.ts';
+import { rememberSettings } from './settings.ts';
 import { endWaits, reportInterrupted } from './shutdown.ts';
 import { overrides, usage } from './usage.ts';
 import { dataVersion, identify, programDirectories, programsOf, servers } from './versions.ts';
@@ -31,6 +32,10 @@ const MISSING_PRELOAD = `select format('shared_preload_libraries names %s, which
     and not exists (select from pg_file_settings where lower(name) = 'dynamic_library_path')
     and (pg_stat_file(pg_config.setting || '/' || library || '.so', true)).size is null`;
 const NEW_DATABASE = ['--no-sync', '--locale=C.UTF-8', '--data-checksums'];
+const LIBRARY_PLACES = ['../lib', '../lib64', '../lib/postgresql', '../lib64/pgsql'];
+/** It changes the line that an operator would edit, because a line at the end would override that edit. */
+const PREWARM = `s/^#shared_preload_libraries = ''/shared_preload_libraries = 'pg_prewarm'/
+$a pg_prewarm.autoprewarm_interval = 1min`;
 const LOGINS = ['--auth-local=peer', '--auth-host=scram-sha-256'];
 
 export const service: Service = {
@@ -41,7 +46,7 @@ export const service: Service = {
   identify,
   preferred: (found) => found.toSorted((a, b) => compareVersions(b.version, a.version)),
   dataVersion,
-  libraryPlaces: ['../lib', '../lib64', '../lib/postgresql', '../lib64/pgsql'],
+  libraryPlaces: LIBRARY_PLACES,
   anchor: 'global',
   controlFiles: async ({ directory }) => [`${directory}/global/pg_control`],
 
@@ -80,6 +85,7 @@ export const service: Service = {
   async create(draft, { server }, setup) {
     await setup.run(`${dirname(server.path)}/initdb`, ...NEW_DATABASE, ...LOGINS, draft);
     await setup.run('sed', '-i', '$a host all all samenet scram-sha-256', `${draft}/pg_hba.conf`);
+    await addPrewarm(draft, server, setup);
   },
 
   async vet(site, setup, { has }) {
@@ -103,22 +109,27 @@ export const service: Service = {
   adopt: ({ directory }, setup) => setup.run('chmod', 'g-w,o=', directory),
 
   async configure(site, setup) {
-    const programs = programsOf(site, await dataVersion(site, setup));
-    await setup.asRoot.run('install', '-d', '-o', site.account.name, site.run);
+    const [version] = await Promise.all([
+      dataVersion(site, setup),
+      // These changes need not freeze with the lease, and a command in the cgroup takes longer.
+      setup.asRoot.output('install', '-d', '-o', site.account.name, site.run),
+    ]);
     // The link outlives a restart of the daemon. No name of a resource has a plus.
-    await setup.asRoot.run('ln', '-sfT', programs, `${site.run}+bin`);
+    await setup.asRoot.output('ln', '-sfT', programsOf(site, version), `${site.run}+bin`);
   },
 
   inspect: async (site, setup) => ({
     places: await places(site, setup),
     readPlaces: () => loginFiles(site, setup),
+    watched: [`${site.directory}/pg_tblspc`],
     prepareLaunch: () => removeStaleLocks(site, setup),
     checkRestart: () => checkSettings(site, setup),
     async audit() {
+      await rememberSettings(site, setup);
       await checkpointTablespaces(site, setup);
       await reportInterrupted(site, setup);
     },
-    usage: () => usage(site, setup),
+    usage: (current) => usage(site, current),
     overrides: () => overrides(site, setup),
   }),
 
@@ -129,8 +140,16 @@ export const service: Service = {
   pendingLogQuery: async (site) => psql(site, PENDING_LOG),
   flush: (site, setup) => setup.run(...psql(site, 'checkpoint')),
 
+  readiness,
   probe,
 };
+
+/** After each start, this library reads the pages again that were in the cache. Red Hat packages it separately. */
+async function addPrewarm(draft: string, { path }: Server, setup: Setup): Promise<void> {
+  const places = LIBRARY_PLACES.map((place) => `${dirname(path)}/${place}/pg_prewarm.so`);
+  const found = await Promise.all(places.map((place) => setup.exists(place)));
+  if (found.includes(true)) await setup.run('sed', '-i', PREWARM, `${draft}/postgresql.conf`);
+}
 
 /**
  * The files of such a copy are from different moments, and PostgreSQL may serve them without a complaint. The second

@@ -1,6 +1,5 @@
-/** How Holdfast asks PostgreSQL: the running server as its superuser, and the program about its settings. */
+/** How Holdfast asks the running server, as its superuser. */
 import type { Site } from '../../service/port.ts';
-import type { Setup } from '../../service/setup.ts';
 
 /** These settings override those of a database, whose owner need not be a superuser. */
 const SETTINGS = [
@@ -16,11 +15,6 @@ export function psql({ run, port }: Site, sql: string, database = 'postgres'): r
   // The owner of a database chooses its name.
   const connection = `dbname='${database.replace(/['\\]/g, '\\$&')}' ${OPTIONS}`;
   return [`${run}+bin/psql`, '-XAtw', '-h', run, `-p${port}`, '-d', connection, '-c', sql];
-}
-
-/** Asks the server's own parser, which follows includes. It changes nothing, and works beside a running server. */
-export function settingOf(name: string, { directory, run }: Site, setup: Setup): Promise<string> {
-  return setup.output(`${run}+bin/postgres`, '-C', name, '-D', directory);
 }
 
 /** The items of a setting that is a list. */

@@ -19,7 +19,7 @@ import { sendSignal, statusOf } from '../../../linux/process/process.ts';
 import type { StoppingServer } from '../../programs/outside-waits.ts';
 import type { Site } from '../../service/port.ts';
 import { type Setup, unsuitable, WRITE_WHOLE } from '../../service/setup.ts';
-import { settingOf } from './psql.ts';
+import { settingOf } from './settings.ts';
 
 /** In the control file, after the system identifier and two versions. */
 const STATE_OFFSET = 16;

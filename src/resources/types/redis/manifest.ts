@@ -8,6 +8,7 @@ export const manifest = serviceManifest({
   program: 'redis-server',
   user: 'The user of the server. Default: redis or valkey.',
   port: 6379,
+  startsEarly: true,
   timeouts: seconds({ start: 120, stop: 300, interval: 5, monitor: 10 }),
   load: () => import('./program.ts'),
 });

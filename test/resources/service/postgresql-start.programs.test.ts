@@ -1,0 +1,3 @@
+import { postgresqlStart } from './postgresql-start.ts';
+
+postgresqlStart('postgresql');
