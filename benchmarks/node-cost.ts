@@ -1,4 +1,4 @@
-/** What daemon and guardian of a node cost: CPU time, packets and memory. */
+/** What daemon and guardian of a node cost, with the programs that they run: CPU time, packets and memory. */
 import { setTimeout as pause } from 'node:timers/promises';
 import { DAEMON_PATTERN, GUARDIAN_PATTERN } from '../test/tools/lab/daemon-command.ts';
 import type { Machine } from '../test/tools/lab/lab.ts';
@@ -37,11 +37,11 @@ export async function idleCost(nodes: readonly Machine[], seconds: number) {
   };
 }
 
-/** Of the daemon and its guardian. */
+/** Of the daemon, its guardian, and their children that have ended (proc_pid_stat(5), utime to cstime). */
 async function cost(machine: Machine): Promise<Cost> {
   const text = await machine.ok(
     `for p in $(pgrep -f '${DAEMON_PATTERN}|${GUARDIAN_PATTERN}'); do
-       set -- $(sed 's/.*) //' /proc/$p/stat); echo "ticks $(( \${12} + \${13} ))"
+       set -- $(sed 's/.*) //' /proc/$p/stat); echo "ticks $(( \${12} + \${13} + \${14} + \${15} ))"
      done
      for d in eth1 eth2; do
        echo "packets $(cat /sys/class/net/$d/statistics/tx_packets)"

@@ -1,6 +1,7 @@
 /** Three nodes of Holdfast that run one service with the file of `holdfast recipe`. */
-import { DEFAULT_TIMEOUTS } from '../../src/cluster/timing.ts';
+import { DEFAULT_TIMEOUTS, VIRTUAL_MACHINE_TIMEOUTS } from '../../src/cluster/timing.ts';
 import { assertDefined } from '../../src/lib/assert.ts';
+import { MANIFESTS } from '../../src/resources/manifests.ts';
 import { FailoverLab } from '../../test/tools/lab/failover-lab.ts';
 import type { Lab } from '../../test/tools/lab/lab.ts';
 import { FLOATING_IP, GROUP, MOUNT_POINT } from '../../test/tools/lab/lab-config.ts';
@@ -9,7 +10,7 @@ import { openLab } from '../../test/tools/lab/open-lab.ts';
 import type { Resource } from '../../test/tools/lab/workloads/workload.ts';
 import { COMPILER } from '../../test/tools/sandbox/needs.ts';
 import { faultNamed } from '../failover/faults.ts';
-import type { Scenario } from './scenarios.ts';
+import type { Scenario, SetUp } from './scenarios.ts';
 import type { Login, Service } from './services.ts';
 import type { Run } from './summary.ts';
 import { buildClients, LONG_COMMAND_MS, runTrial, type Trial } from './trial.ts';
@@ -34,20 +35,28 @@ export function formatCommand(lun: number): string {
   return `mkfs.ext4 -qF -m0 -J size=16 -E lazy_itable_init=0 ${device} && blockdev --flushbufs ${device}`;
 }
 
-/** `recoveryTime` is a duration, `none`, or `recipe` for the one that the recipe prints. */
+export type ClusterOptions = {
+  readonly setUp: SetUp;
+  /** Replaces the one that the recipe prints. */
+  readonly recoveryTime?: string | undefined;
+  /** The `holdfast.js` of the daemons. Default: that of the work tree. */
+  readonly daemon?: string;
+};
+
 export async function startCluster(
   lab: Lab,
   service: Service,
-  recoveryTime: string,
+  options: ClusterOptions,
 ): Promise<Cluster> {
   const { workload } = service;
   const program = await buildClients(service, lab.directory);
   const all = await FailoverLab.start({
     lab,
     groups: [],
-    timeouts: DEFAULT_TIMEOUTS,
+    timeouts: options.setUp === 'virtual' ? VIRTUAL_MACHINE_TIMEOUTS : DEFAULT_TIMEOUTS,
     clients: false,
     bundled: true,
+    ...(options.daemon !== undefined && { program: options.daemon }),
     say: () => {},
   });
   await all.whole();
@@ -57,7 +66,7 @@ export async function startCluster(
   const resources: readonly Resource[] = [
     { name: 'lun', type: 'disk', ...(await lab.diskParameters(0)) },
     { type: 'filesystem', disk: 'lun', directory: MOUNT_POINT, options: recipe.mountOptions ?? [] },
-    ...recipe.resources.map((resource) => withTarget(resource, recoveryTime)),
+    ...recipe.resources.map((resource) => withTarget(resource, options)),
   ];
   const printed = await startGroup(
     all,
@@ -70,10 +79,12 @@ export async function startCluster(
   return { all, service, program, login, recoveryTime: target === undefined ? null : `${target}` };
 }
 
-function withTarget(resource: Resource, recoveryTime: string): Resource {
+/** It names the rate too, so another version of Holdfast gets the same limit on the log. */
+function withTarget(resource: Resource, { setUp, recoveryTime }: ClusterOptions): Resource {
   const { 'recovery-time': printed, ...rest } = resource;
-  if (printed === undefined || recoveryTime === 'recipe') return resource;
-  return recoveryTime === 'none' ? rest : { ...rest, 'recovery-time': recoveryTime };
+  if (printed === undefined || setUp === 'untuned') return rest;
+  const rate = MANIFESTS.get(String(resource['type']))?.service?.recoveryRate;
+  return { ...rest, 'recovery-time': recoveryTime ?? printed, 'recovery-rate': rate };
 }
 
 /** Begins with a whole cluster, and gives the old owner its power back at the end. */
@@ -92,5 +103,9 @@ export async function runFault(
   const timeline = (await all.timelines(next.id)).find(({ epoch }) => epoch === next.epoch);
   await fault.repair(all, owner);
   const phases = Object.entries(timeline?.phasesMs ?? {});
-  return { ...run, phasesMs: Object.fromEntries(phases.map(([key, ms]) => [key, Math.round(ms)])) };
+  return {
+    ...run,
+    phasesMs: Object.fromEntries(phases.map(([key, ms]) => [key, Math.round(ms)])),
+    ...(timeline && { timelineMs: Math.round(timeline.totalMs) }),
+  };
 }

@@ -3,23 +3,33 @@ import { parseArgs } from 'node:util';
 import { readDuration } from '../../src/lib/duration.ts';
 import { messageOf } from '../../src/lib/error.ts';
 import { LabError } from '../../test/tools/lab/kernel/index.ts';
-import { SCENARIOS } from './scenarios.ts';
-import { SERVICES } from './services.ts';
+import { COMPARED, SCENARIOS } from './scenarios.ts';
+import { postgresql, SERVICES } from './services.ts';
 
-const USAGE = `usage: npm run bench -- clients [--service NAME[,NAME…]] [--scenario NAME[,NAME…]] [--runs 3]
-    [--load-seconds 60] [--scale 30] [--recovery-time recipe|none|DURATION] [--json]
+const USAGE = `usage: npm run bench -- clients [--service NAME[,NAME…]] [--scenario NAME[,NAME…]] [--runs N]
+    [--load-seconds 60] [--scale 30] [--recovery-time DURATION] [--against COMMIT] [--json]
 
   --service        ${SERVICES.map(({ workload }) => workload.name).join(', ')}
   --scenario       ${SCENARIOS.map(({ name }) => name).join(', ')}
+  --runs           of each scenario; default: 3, or 5 with --against
   --load-seconds   how long the load runs before each fault of a loaded scenario
   --scale          the size of the loaded database, as pgbench counts it
-  --recovery-time  replaces the target that the recipe prints, to show its price`;
+  --recovery-time  replaces the target that the recipe prints, to show its price
+  --against        compares the work tree with this commit, in turns; for one service, by default PostgreSQL`;
 
 /** `bench peers` has them too. */
 export const LOAD_OPTIONS = {
   'load-seconds': { type: 'string', default: '60' },
   scale: { type: 'string', default: '30' },
 } as const;
+
+const DEFAULTS_AGAINST = {
+  service: postgresql.workload.name,
+  scenario: Object.values(COMPARED)
+    .map(({ scenario }) => scenario)
+    .join(),
+  runs: '5',
+};
 
 const refusal = (cause: string) => new LabError('USAGE', `${cause}\n${USAGE}`);
 
@@ -28,12 +38,19 @@ export function readOptions(args: readonly string[]) {
   const values = valuesOf(args);
   if (values.help) throw new LabError('USAGE', USAGE);
   const recoveryTime = values['recovery-time'];
-  if (!['recipe', 'none'].includes(recoveryTime) && !readDuration(recoveryTime))
+  if (recoveryTime !== undefined && !readDuration(recoveryTime))
     throw refusal(`--recovery-time ${recoveryTime} is no duration with a unit`);
+  const { against: commit } = values;
+  const defaults = commit === undefined ? { runs: '3' } : DEFAULTS_AGAINST;
+  const { service, scenario, runs } = { ...defaults, ...values };
+  const services = chosen(SERVICES, ({ workload }) => workload.name, service);
+  const [only = postgresql, ...others] = services;
+  if (commit !== undefined && others.length > 0) throw refusal('--against takes one service');
   return {
-    services: chosen(SERVICES, ({ workload }) => workload.name, values.service),
-    scenarios: chosen(SCENARIOS, ({ name }) => name, values.scenario),
-    runs: count('runs', values.runs),
+    services,
+    scenarios: chosen(SCENARIOS, ({ name }) => name, scenario),
+    runs: count('runs', runs),
+    against: commit === undefined ? null : { commit, service: only },
     load: loadFrom(values),
     recoveryTime,
   };
@@ -53,9 +70,10 @@ function valuesOf(args: readonly string[]) {
   const options = {
     service: { type: 'string' },
     scenario: { type: 'string' },
-    runs: { type: 'string', default: '3' },
+    runs: { type: 'string' },
     ...LOAD_OPTIONS,
-    'recovery-time': { type: 'string', default: 'recipe' },
+    'recovery-time': { type: 'string' },
+    against: { type: 'string' },
     json: { type: 'boolean', default: false },
     help: { type: 'boolean', default: false },
   } as const;

@@ -24,6 +24,10 @@ export type Service = {
   fill(login: Login, scale: number): Argv;
   /** Runs until it is killed, or until the server goes away. */
   load(login: Login, scale: number): Argv;
+  /** The same, but it only reads. `prepare` warms the cache, and ends the work that earlier writes leave to readers. */
+  readonly readOnly?: { prepare(login: Login): Argv; load(login: Login): Argv };
+  /** The transactions per second in a line that the load writes to stderr each second. Null: it is another line. */
+  readonly rateIn?: (line: string) => number | null;
   /** Prints a counter that each transaction of the load raises by one. */
   transactions(login: Login): Argv;
   /** Prints one receipt in each line. */
@@ -57,6 +61,14 @@ const pgbench = (login: Login, ...options: Argv): Argv => [
   conninfo(login),
 ];
 
+const ENDLESS_PGBENCH = [
+  '--no-vacuum',
+  '--protocol=prepared',
+  `--client=${LOAD_CLIENTS}`,
+  '--time=86400',
+  '--progress=1',
+];
+
 export const postgresql: Service = {
   workload: workloads.postgresql,
   library: {
@@ -65,14 +77,15 @@ export const postgresql: Service = {
   },
   secret: PASSWORD,
   fill: (login, scale) => pgbench(login, '--initialize', '--quiet', `--scale=${scale}`),
-  load: (login) =>
-    pgbench(
-      login,
-      '--no-vacuum',
-      '--protocol=prepared',
-      `--client=${LOAD_CLIENTS}`,
-      '--time=86400',
-    ),
+  load: (login) => pgbench(login, ...ENDLESS_PGBENCH),
+  readOnly: {
+    prepare: (login) => psql(login, 'vacuum (disable_page_skipping)'),
+    load: (login) => pgbench(login, ...ENDLESS_PGBENCH, '--select-only'),
+  },
+  rateIn(line) {
+    const rate = /^progress: [\d.]+ s, ([\d.]+) tps/.exec(line)?.[1];
+    return rate === undefined ? null : Number(rate);
+  },
   transactions: (login) => psql(login, 'select count(*) from pgbench_history'),
   receipts: (login) => psql(login, 'select word from receipts'),
   checkpoint: (login) => psql(login, 'checkpoint'),

@@ -1,14 +1,18 @@
 /** From all runs to the last line of the benchmark. Pure. A figure that was not measured is null, and never 0. */
+import { mapValues } from '../../src/lib/map.ts';
 import { quantile } from '../quantile.ts';
 import type { Experience } from './experience.ts';
-import { SCENARIOS, type Scenario, type ScenarioName } from './scenarios.ts';
+import { COMPARED, SCENARIOS, type Scenario, type ScenarioName } from './scenarios.ts';
 
 export type Run = Experience & {
   readonly acknowledged: number;
   readonly lost: number;
   /** Of the load before the fault. */
   readonly transactionsPerSecond?: number;
+  /** From the fault to the end of the first second with 90 % of that throughput. */
+  readonly throughputBackMs?: number;
   /** As the cluster's own history tells. */
+  readonly timelineMs?: number;
   readonly phasesMs?: Readonly<Record<string, number>>;
 };
 
@@ -29,6 +33,18 @@ export type ToyRuns = {
   readonly outagesMs: Partial<Record<Scenario['fault'] | 'open-files', readonly number[]>>;
   readonly failed: string | null;
 };
+
+export const NO_TOY: ToyRuns = { outagesMs: {}, failed: null };
+
+/** Each key is the work tree's median, divided by that of the other commit. `other` has the runs of that commit. */
+export function compared(own: ServiceRuns, other: ServiceRuns) {
+  const ratios = mapValues(COMPARED, ({ scenario, figure }) => {
+    const medianOf = ({ runs }: ServiceRuns) =>
+      median(runs[scenario]?.flatMap((run) => run[figure] ?? []));
+    return ratio(medianOf(own), medianOf(other));
+  });
+  return { ...ratios, other: summaryOf(other, NO_TOY) };
+}
 
 /** The first service is also at the top, so that the usual reader needs no search. */
 export function lastLine(services: readonly ServiceRuns[], toy: ToyRuns) {
@@ -57,13 +73,16 @@ function summaryOf({ runs: byName, ...service }: ServiceRuns, toy: ToyRuns) {
     const outageMs = median(runs.map((run) => run.outageMs));
     const transactionsPerSecond = median(runs.flatMap((run) => run.transactionsPerSecond ?? []));
     const toToy = ratio(outageMs, median(toy.outagesMs[fault]));
-    return [{ name, fault, state, outageMs, ratio: toToy, transactionsPerSecond, runs }];
+    const throughputBackMs = median(runs.flatMap((run) => run.throughputBackMs ?? []));
+    return [
+      { name, fault, state, outageMs, ratio: toToy, transactionsPerSecond, throughputBackMs, runs },
+    ];
   });
   const ratioOf = (name: ScenarioName) =>
     scenarios.find((scenario) => scenario.name === name)?.ratio ?? null;
   const all = scenarios.flatMap(({ runs }) => runs);
   // The recovery of a loaded database may outlast `hold-clients`.
-  const held = scenarios.filter(({ name }) => name !== 'loaded-power-loss');
+  const held = scenarios.filter(({ fault, state }) => fault === 'move' || state !== 'loaded');
   const idle = [ratioOf('idle-power-loss'), ratioOf('many-files')].filter(
     (other) => other !== null,
   );
@@ -96,6 +115,6 @@ function median(values: readonly number[] = []): number | null {
   return values.length === 0 ? null : quantile(values, 0.5);
 }
 
-function ratio(ms: number | null, toyMs: number | null): number | null {
-  return ms === null || toyMs === null ? null : Math.round((100 * ms) / toyMs) / 100;
+function ratio(ms: number | null, baseMs: number | null): number | null {
+  return ms === null || baseMs === null ? null : Math.round((100 * ms) / baseMs) / 100;
 }

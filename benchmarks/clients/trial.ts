@@ -2,6 +2,7 @@
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as pause } from 'node:timers/promises';
+import { assertDefined } from '../../src/lib/assert.ts';
 import { monotonicClock } from '../../src/linux/clock.ts';
 import type { Client, ClientProcess } from '../../test/tools/lab/kernel/client.ts';
 import { run } from '../../test/tools/lab/kernel/host.ts';
@@ -14,10 +15,15 @@ import {
   readyMsOf,
   TOLD_WITHIN_MS,
 } from './experience.ts';
+import { Generator, usualRate } from './load.ts';
 import type { Login, Service } from './services.ts';
 import type { Run } from './summary.ts';
 
-export type Load = { readonly seconds: number; readonly scale: number };
+export type Load = {
+  readonly seconds: number;
+  readonly scale: number;
+  readonly isReadOnly?: boolean;
+};
 
 export type Trial = {
   readonly client: Pick<Client, 'spawn' | 'run'>;
@@ -65,10 +71,13 @@ export async function runTrial(trial: Trial): Promise<Run> {
   const processes: ClientProcess[] = [];
   const events: ClientEvent[] = [];
   try {
+    if (load?.isReadOnly && service.readOnly)
+      await client.run(service.readOnly.prepare(login), LONG_COMMAND_MS);
     if (service.checkpoint) await client.run(service.checkpoint(login), LONG_COMMAND_MS);
-    const throughput = load && { transactionsPerSecond: await warmUp(trial, load, processes) };
-    for (const address of trial.addresses ?? [login.address])
-      processes.push(startClients(trial, address, events));
+    const before = load && (await warmUp(trial, load, processes));
+    const addresses = trial.addresses ?? [login.address];
+    const clients = addresses.map((address) => startClients(trial, address, events));
+    processes.push(...clients);
     const lastEvents = () => JSON.stringify(events.slice(-5));
     const hasWritten = (sinceMs: number) =>
       events.some(({ kind, endedMs }) => kind === 'stored' && endedMs >= sinceMs);
@@ -83,39 +92,51 @@ export async function runTrial(trial: Trial): Promise<Run> {
       { what: 'the service is back', limitMs: RECOVERY_LIMIT_MS, intervalMs: 250 },
       lastEvents,
     );
+    // The load has ended with its connections, and comes back as an application's pool would.
+    const loadAgain = load && before?.usualPerSecond ? startLoad(trial, load, processes) : null;
     await pause(2 * TOLD_WITHIN_MS);
     while (!hasWritten(readyMs) && now() < readyMs + LONGEST_WATCH_MS) await pause(250);
     const endMs = now();
     const seen = [...events];
+    // The usual rate was measured without them.
+    for (const started of clients) started.kill('SIGKILL');
+    const backMs = (await loadAgain?.untilBack(before?.usualPerSecond ?? 0)) ?? null;
     const list = await client.run(service.receipts(login), LONG_COMMAND_MS);
     return {
       ...experienceOf(seen, { faultMs, endMs }),
       acknowledged: seen.filter(({ kind }) => kind === 'stored').length,
       lost: lostWrites(seen, list),
-      ...throughput,
+      ...(before && { transactionsPerSecond: before.transactionsPerSecond }),
+      ...(backMs !== null && { throughputBackMs: Math.round(backMs - faultMs) }),
     };
   } finally {
     for (const started of processes) started.kill('SIGKILL');
   }
 }
 
-/** Starts the load, and leaves it running. Returns its transactions per second. */
-async function warmUp(trial: Trial, load: Load, processes: ClientProcess[]): Promise<number> {
+function startLoad({ client, service, login }: Trial, load: Load, processes: ClientProcess[]) {
+  const argv = load.isReadOnly ? service.readOnly?.load(login) : service.load(login, load.scale);
+  const generator = new Generator(client.spawn(assertDefined(argv, 'a read-only load')), service);
+  processes.push(generator.process);
+  return generator;
+}
+
+/** Starts the load, and leaves it running. `usualPerSecond` is null if the load prints no progress. */
+async function warmUp(trial: Trial, load: Load, processes: ClientProcess[]) {
   const { client, service, login } = trial;
   const count = async () => Number(await client.run(service.transactions(login), LONG_COMMAND_MS));
   const before = await count();
-  const generator = client.spawn(service.load(login, load.scale));
-  processes.push(generator);
-  let complaint = '';
-  generator.stdout.resume();
-  generator.stderr.on('data', (text) => (complaint = String(text)));
+  const generator = startLoad(trial, load, processes);
   const beganMs = now();
   await pause(1_000 * load.seconds);
   const tookMs = now() - beganMs;
-  const transactions = (await count()) - before;
-  if (transactions > 0 && generator.exitCode === null)
-    return Math.round((1_000 * transactions) / tookMs);
-  throw new LabError('EXPECTATION_FAILED', `the load does not run: ${complaint}`);
+  const usualPerSecond = generator.rates.length === 0 ? null : usualRate(generator.rates);
+  const perSecond = load.isReadOnly
+    ? (usualPerSecond ?? 0)
+    : (1_000 * ((await count()) - before)) / tookMs;
+  if (perSecond > 0 && generator.process.exitCode === null)
+    return { transactionsPerSecond: Math.round(perSecond), usualPerSecond };
+  throw new LabError('EXPECTATION_FAILED', `the load does not run: ${generator.complaint}`);
 }
 
 /** Starts the program of `buildClients`, and appends what it reports to `events`. */

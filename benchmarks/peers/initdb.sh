@@ -1,4 +1,4 @@
-# initdb.sh DIRECTORY: creates the database for Pacemaker, with the checksums and the logins of Holdfast's.
+# initdb.sh DIRECTORY MAX_WAL_SIZE: creates the database for Pacemaker, with the checksums and the logins of Holdfast's.
 set -e
 install -d -o postgres -m 700 "$1"
 cd /
@@ -6,4 +6,4 @@ echo "$PASSWORD" | setpriv --reuid=postgres --regid=postgres --init-groups bash 
   '"$0/initdb" --no-sync --locale=C.UTF-8 --data-checksums --auth-local=peer --auth-host=scram-sha-256 \
     --pwfile=<(cat) "$1"' "$POSTGRESQL_BIN" "$1"
 echo 'host all all samenet scram-sha-256' >> "$1/pg_hba.conf"
-echo "listen_addresses = '*'" >> "$1/postgresql.conf"
+printf '%s\n' "listen_addresses = '*'" "max_wal_size = $2" 'checkpoint_warning = 0' >> "$1/postgresql.conf"

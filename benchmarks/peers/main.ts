@@ -5,7 +5,7 @@
  * away with `fence_scsi`, and the file system mounted. The others have no disk to take over; `fenced` is
  * Pacemaker with a power switch that answers at once.
  *
- * The tuning `postgresql` has a loaded database in place of the small application: see `postgresql.ts`.
+ * The tunings for PostgreSQL have a loaded database in place of the small application: see `postgresql.ts`.
  */
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
@@ -25,7 +25,7 @@ import { faultNamed } from '../failover/faults.ts';
 import { Prober } from '../failover/prober.ts';
 import { spread } from '../quantile.ts';
 import { keepResults } from '../results.ts';
-import { loadedPowerLoss } from './postgresql.ts';
+import { loadedPowerLoss, maxWalSizeOf, TUNINGS, type Tuning } from './postgresql.ts';
 import { runScript } from './scripts.ts';
 
 const PROGRAMS = {
@@ -37,10 +37,10 @@ const PROGRAMS = {
 const PATRONI = { patroni: 'patroni python3-etcd', etcd: 'etcd-server' };
 /** `tuned`: as far as documentation allows (Corosync's times, VRRP's interval). */
 const PEERS = {
-  holdfast: ['default', 'postgresql'],
+  holdfast: ['default', ...TUNINGS],
   keepalived: ['default', 'tuned'],
-  pacemaker: ['default', 'tuned', 'fenced', 'disk', 'disk-tuned', 'postgresql'],
-  patroni: ['postgresql'],
+  pacemaker: ['default', 'tuned', 'fenced', 'disk', 'disk-tuned', ...TUNINGS],
+  patroni: TUNINGS,
 } as const;
 const failover = join(import.meta.dirname, '../failover');
 
@@ -140,18 +140,19 @@ async function holdfast(runs: number): Promise<object> {
   }
 }
 
-async function postgresql(peer: string, runs: number): Promise<object> {
+async function postgresql(peer: string, tuning: Tuning, runs: number): Promise<object> {
   if (peer === 'patroni') provide(PATRONI, say);
   const before = loadAverage();
   const seen: Run[] = [];
   while (seen.length < runs) {
-    seen.push(await loadedPowerLoss(peer, pgbench, say));
-    say(`${peer} postgresql ${seen.length}/${runs}: ${seen.at(-1)?.outageMs} ms`);
+    seen.push(await loadedPowerLoss(peer, tuning, pgbench, say));
+    say(`${peer} ${tuning} ${seen.length}/${runs}: ${seen.at(-1)?.outageMs} ms`);
   }
   const outages = seen.map(({ outageMs }) => outageMs);
   return {
     peer,
-    tuning: 'postgresql',
+    tuning,
+    maxWalSize: maxWalSizeOf(tuning),
     fault: 'power-loss',
     runs,
     outageMs: spread(outages),
@@ -168,7 +169,8 @@ async function postgresql(peer: string, runs: number): Promise<object> {
  */
 async function entry(peer: string, tuning: string, runs: number): Promise<object> {
   try {
-    if (tuning === 'postgresql') return await postgresql(peer, runs);
+    const ofDatabase = TUNINGS.find((known) => known === tuning);
+    if (ofDatabase !== undefined) return await postgresql(peer, ofDatabase, runs);
     return await (peer === 'holdfast' ? holdfast(runs) : measure(peer, tuning, runs));
   } catch (error) {
     const [failed = ''] = String(error).split('\n');
@@ -182,7 +184,7 @@ const table: object[] = [];
 for (const [peer, tunings] of Object.entries(PEERS)) {
   if (values.peer !== undefined && !values.peer.split(',').includes(peer)) continue;
   for (const tuning of tunings) {
-    if (tuning === 'postgresql' && laboratory !== 'native') continue;
+    if (tuning.startsWith('postgresql') && laboratory !== 'native') continue;
     if (values.tuning !== undefined && !values.tuning.split(',').includes(tuning)) continue;
     table.push(await entry(peer, tuning, Number(values.runs)));
   }

@@ -1,7 +1,7 @@
 # node.sh WHAT TUNING NODE, in a node: starts a peer of Holdfast with an address and the small application.
 set -e
 what=$1 tuning=$2 me=$3 ip=10.99.3.100
-case $tuning in disk* | postgresql) data=/srv/data ;; *) data=/run/peer ;; esac
+case $tuning in disk* | postgresql*) data=/srv/data ;; *) data=/run/peer ;; esac
 mkdir -p $data
 cat > /run/application <<END
 #!/bin/sh

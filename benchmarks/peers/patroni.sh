@@ -1,7 +1,9 @@
-# patroni.sh NODE DATA STATE LOGS, in a node: starts etcd and Patroni with their defaults. The arguments after the first
+# patroni.sh NODE TUNING MAX_WAL_SIZE DATA STATE LOGS, in a node: starts etcd and Patroni. The last three arguments
 # are directories: for the database, for the log of etcd, and for the output of both programs.
 set -e
-me=$1 data=$2/postgresql state=$3 logs=$4 net=10.99.3
+me=$1 tuning=$2 wal=$3 data=$4/postgresql state=$5 logs=$6 net=10.99.3
+# These are the least values that Patroni's manual allows, and that it enforces since version 3.2.
+[ "$tuning" = postgresql ] && times= || times='ttl: 20, loop_wait: 1, retry_timeout: 3'
 ip=$net.1$me
 install -d -o postgres "$data"
 cat > "$data/patroni.yml" <<END
@@ -12,7 +14,7 @@ etcd3: {hosts: '$net.11:2379,$net.12:2379,$net.13:2379'}
 # The nodes share a kernel, which none of them may reset.
 watchdog: {mode: 'off'}
 bootstrap:
-  dcs: {}
+  dcs: {$times}
   initdb: [data-checksums]
   pg_hba: [host all all samenet scram-sha-256, host replication all samenet scram-sha-256]
 postgresql:
@@ -21,7 +23,7 @@ postgresql:
   data_dir: $data/data
   bin_dir: $POSTGRESQL_BIN
   pgpass: $data/pgpass
-  parameters: {unix_socket_directories: $data}
+  parameters: {unix_socket_directories: $data, max_wal_size: $wal, checkpoint_warning: 0}
   authentication:
     superuser: {username: postgres, password: $PASSWORD}
     replication: {username: replica, password: $PASSWORD}

@@ -4,7 +4,13 @@
  *
  * Pacemaker has the disk, the mount and the address of Holdfast. Each node of Patroni has a LUN of the same storage,
  * and a client of its own, so that no proxy adds to its outage.
+ *
+ * All sides get the same tuning. `postgresql` leaves the database and the cluster manager at their defaults.
+ * `postgresql-tuned` gives each database the WAL limit of Holdfast's recipe, and each peer its shortest timeouts.
  */
+import { readDuration } from '../../src/lib/duration.ts';
+import { RECOVERY_TIME } from '../../src/operator/cli/recipes.ts';
+import { logLimitBytes, MIB } from '../../src/resources/service/recovery.ts';
 import { guestAddress, until } from '../../test/tools/lab/kernel/index.ts';
 import type { Lab } from '../../test/tools/lab/lab.ts';
 import { FLOATING_IP } from '../../test/tools/lab/lab-config.ts';
@@ -13,6 +19,9 @@ import { type Login, PASSWORD, postgresql, psql } from '../clients/services.ts';
 import type { Run } from '../clients/summary.ts';
 import { buildClients, LONG_COMMAND_MS, type Load, runTrial } from '../clients/trial.ts';
 import { runScript } from './scripts.ts';
+
+export const TUNINGS = ['postgresql', 'postgresql-tuned'] as const;
+export type Tuning = (typeof TUNINGS)[number];
 
 type Say = (line: string) => void;
 type Peer = { readonly login: Login; readonly addresses: readonly string[] };
@@ -24,19 +33,27 @@ const DATA = '/srv/data';
 const FORM_LIMIT_MS = 180_000;
 const CLIENTS_NETWORK = 3;
 
-export async function loadedPowerLoss(peer: string, load: Load, say: Say): Promise<Run> {
+export async function loadedPowerLoss(
+  peer: string,
+  tuning: Tuning,
+  load: Load,
+  say: Say,
+): Promise<Run> {
   const lab = await openServiceLab(postgresql, peer === 'patroni' ? 3 : 1, say);
   try {
-    if (peer === 'holdfast') return await underHoldfast(lab, load);
-    const started = await (peer === 'patroni' ? startPatroni(lab) : startPacemaker(lab));
+    if (peer === 'holdfast') return await underHoldfast(lab, tuning, load);
+    const started = await (peer === 'patroni'
+      ? startPatroni(lab, tuning)
+      : startPacemaker(lab, tuning));
     return await underPeer(lab, started, load);
   } finally {
     await lab.down();
   }
 }
 
-async function underHoldfast(lab: Lab, load: Load): Promise<Run> {
-  const cluster = await startCluster(lab, postgresql, 'recipe');
+async function underHoldfast(lab: Lab, tuning: Tuning, load: Load): Promise<Run> {
+  const setUp = tuning === 'postgresql' ? 'untuned' : 'recipe';
+  const cluster = await startCluster(lab, postgresql, { setUp });
   await lab.client.run(postgresql.fill(cluster.login, load.scale), LONG_COMMAND_MS);
   return await runFault(cluster, 'power-loss', { clients: 'busy', options: IMPATIENT, load });
 }
@@ -61,13 +78,13 @@ async function underPeer(lab: Lab, { login, addresses }: Peer, load: Load): Prom
   });
 }
 
-async function startPacemaker(lab: Lab): Promise<Peer> {
+async function startPacemaker(lab: Lab, tuning: Tuning): Promise<Peer> {
   const first = lab.guest(1);
   await first.ok(`${formatCommand(0)} && ${mountCommand(0)}`, LONG_COMMAND_MS);
-  await runScript(first, 'initdb.sh', `${DATA}/postgresql`);
+  await runScript(first, 'initdb.sh', `${DATA}/postgresql ${maxWalSizeOf(tuning)}`);
   await first.ok(`umount ${DATA} && blockdev --flushbufs /dev/lab/lun0`, LONG_COMMAND_MS);
   await Promise.all(
-    lab.nodes.map((node) => runScript(node, 'node.sh', `pacemaker postgresql ${node.id}`)),
+    lab.nodes.map((node) => runScript(node, 'node.sh', `pacemaker ${tuning} ${node.id}`)),
   );
   await runScript(first, 'resources.sh', 'postgresql');
   const login = { address: FLOATING_IP, secret: PASSWORD };
@@ -75,11 +92,15 @@ async function startPacemaker(lab: Lab): Promise<Peer> {
   return { login, addresses: [FLOATING_IP] };
 }
 
-async function startPatroni(lab: Lab): Promise<Peer> {
+async function startPatroni(lab: Lab, tuning: Tuning): Promise<Peer> {
   for (const node of lab.nodes)
     await node.ok(`${formatCommand(node.id - 1)} && ${mountCommand(node.id - 1)}`, LONG_COMMAND_MS);
   for (const node of lab.nodes)
-    await runScript(node, 'patroni.sh', `${node.id} ${DATA} /var/lib/holdfast /lab`);
+    await runScript(
+      node,
+      'patroni.sh',
+      `${node.id} ${tuning} ${maxWalSizeOf(tuning)} ${DATA} /var/lib/holdfast /lab`,
+    );
   const addresses = lab.nodes.map(({ id }) => guestAddress(id, CLIENTS_NETWORK));
   const options = 'connect_timeout=10 target_session_attrs=read-write';
   const login = { address: addresses.join(), secret: PASSWORD, options };
@@ -87,6 +108,13 @@ async function startPatroni(lab: Lab): Promise<Peer> {
     and application_name like 'node%'`;
   await untilTrue(lab, login, areStreaming, 'Patroni has two replicas');
   return { login, addresses };
+}
+
+/** As Holdfast sets it for its recipe, or PostgreSQL's default. */
+export function maxWalSizeOf(tuning: Tuning): string {
+  if (tuning === 'postgresql') return '1024MB';
+  const parameters = { 'recovery-time': readDuration(RECOVERY_TIME) ?? 0 };
+  return `${Math.floor(logLimitBytes({ type: 'postgresql', parameters }) / MIB)}MB`;
 }
 
 const mountCommand = (lun: number): string =>

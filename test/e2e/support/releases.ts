@@ -13,13 +13,13 @@ const root = fileURLToPath(new URL('../../..', import.meta.url));
 /** Release 0.2.0, with which the upgrade tests begin. `../README.md` says when to move it. */
 export const PREVIOUS_COMMIT = 'febdd9237f40927eee345e56f3d928a44cbce271';
 
-/** Lays the pinned commit out there; answers its program. @throws if the clone lacks the commit. */
-export function layPrevious(directory: string): string {
-  const words = ['archive', PREVIOUS_COMMIT, 'src', 'package.json'];
+/** Lays an earlier commit out there; answers its program. @throws if the clone lacks the commit. */
+export function layPrevious(directory: string, commit = PREVIOUS_COMMIT): string {
+  const words = ['archive', '--end-of-options', commit, 'src', 'package.json'];
   const git = spawnSync('git', words, { cwd: root, maxBuffer: 256 * 1024 * 1024 });
   if (git.status !== 0) {
     throw new Error(
-      `The upgrade tests need commit ${PREVIOUS_COMMIT}. Use a clone with its history: ` +
+      `This needs commit ${commit}. Use a clone with its history: ` +
         `run "git fetch --unshallow".\n${git.error?.message ?? git.stderr}`,
     );
   }

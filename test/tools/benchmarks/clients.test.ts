@@ -1,7 +1,13 @@
 /** The command line and the last line of the benchmark `clients`. */
 import { expect, it } from 'vitest';
+import { backAtMs, usualRate } from '../../../benchmarks/clients/load.ts';
 import { readOptions } from '../../../benchmarks/clients/options.ts';
-import { lastLine, type Run, type ServiceRuns } from '../../../benchmarks/clients/summary.ts';
+import {
+  compared,
+  lastLine,
+  type Run,
+  type ServiceRuns,
+} from '../../../benchmarks/clients/summary.ts';
 
 const run = (outageMs: number, more: Partial<Run> = {}): Run => ({
   outageMs,
@@ -69,6 +75,36 @@ it('what was not measured is null, and a failure makes the result incomplete', (
     complete: false,
     ratios: { ...ratios, openFiles: null },
   });
+});
+
+it('against another commit, each key compares the medians of its own figure', () => {
+  const own = {
+    'loaded-move': [run(400), run(9_000), run(300)],
+    'warm-up': [run(1, { throughputBackMs: 5_000 })],
+    'virtual-power-loss': [run(1_500)],
+  };
+  const other = { 'loaded-move': [run(800)], 'warm-up': [run(1, { throughputBackMs: 20_000 })] };
+  expect(compared(service(own), service(other))).toMatchObject({
+    loadedMove: 0.5,
+    warmUp: 0.25,
+    virtualPowerLoss: null,
+    loadedPowerLoss: null,
+    untunedPowerLoss: null,
+  });
+});
+
+it('--against measures PostgreSQL five times, in the scenarios that it compares', () => {
+  const { against, runs, scenarios } = readOptions(['--against', 'abc']);
+  expect([against?.commit, against?.service.workload.name, runs]).toEqual(['abc', 'postgresql', 5]);
+  expect(scenarios).toHaveLength(5);
+  expect(() => readOptions(['--against=abc', '--service=redis,mariadb'])).toThrow('one service');
+});
+
+it('the throughput is back with the first second that has 90 % of the warm rate', () => {
+  const rates = (...all: number[]) => all.map((perSecond, atMs) => ({ atMs, perSecond }));
+  const usual = usualRate(rates(10, 20, 30, 100, 100, 140));
+  expect(usual).toBe(100);
+  expect([backAtMs(rates(5, 89, 90, 200), usual), backAtMs(rates(89), usual)]).toEqual([2, null]);
 });
 
 it('PostgreSQL comes first, in whichever order the services are named', () => {
