@@ -39,6 +39,7 @@ function anExecutor(
       agents: new Map([['thing', agent]]),
       node: aNode({
         replica: { state: { ...emptyState, groups: { g: { epoch: 5 } as GroupState } } },
+        groups: { owned: () => undefined },
       }),
       post: (event) => event.kind === 'action-done' && ends.push([event.verb, event.end]),
     },
