@@ -52,7 +52,8 @@ async function* runScenarios(cluster: Cluster, options: Options, { setUp, runs }
   for (const { name, fault, state, setUp: wanted } of options.scenarios) {
     const isReadOnly = state === 'read-only';
     if (wanted !== setUp || (isReadOnly && service.readOnly === undefined)) continue;
-    const load = state === 'loaded' || isReadOnly ? { ...options.load, isReadOnly } : null;
+    const load =
+      state === 'loaded' || isReadOnly ? { ...options.load, isReadOnly, comesBack: true } : null;
     if (load !== null && !isFilled) {
       await prepare(service.fill(login, load.scale));
       isFilled = true;

@@ -23,6 +23,8 @@ export type Load = {
   readonly seconds: number;
   readonly scale: number;
   readonly isReadOnly?: boolean;
+  /** After the fault, the load runs again until its throughput is back. */
+  readonly comesBack?: boolean;
 };
 
 export type Trial = {
@@ -93,7 +95,8 @@ export async function runTrial(trial: Trial): Promise<Run> {
       lastEvents,
     );
     // The load has ended with its connections, and comes back as an application's pool would.
-    const loadAgain = load && before?.usualPerSecond ? startLoad(trial, load, processes) : null;
+    const loadAgain =
+      load?.comesBack && before?.usualPerSecond ? startLoad(trial, load, processes) : null;
     await pause(2 * TOLD_WITHIN_MS);
     while (!hasWritten(readyMs) && now() < readyMs + LONGEST_WATCH_MS) await pause(250);
     const endMs = now();
