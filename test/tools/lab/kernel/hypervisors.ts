@@ -30,6 +30,8 @@ export function userModeLinux(hardware: Hardware, words: readonly string[]): str
     'seccomp=auto',
     // User-mode Linux 7.2 corrupts its memory when a process with an io_uring forks, as Node does.
     'sysctl.kernel.io_uring_disabled=2',
+    // A vector device stops for good if it finds no free memory for a packet. This keeps a 32nd of it free.
+    `sysctl.vm.min_free_kbytes=${32 * memoryMb}`,
     ...disks.map((image, i) => `ubd${i}=${image}`),
     // gro=1 is required: without it iSCSI stalls.
     ...networks.map(
