@@ -75,7 +75,8 @@ function begin(below: readonly ResourceDefinition[], isCutOff: boolean) {
   };
   const peers = { self: context.node, nodes: isCutOff ? { node2: { links: {} } } : {} };
   const detection = { view: () => peers };
-  const node = { replica: { state: { groups: {} } }, detection } as unknown as NodeContext;
+  const groups = { owned: () => run };
+  const node = { replica: { state: { groups: {} } }, detection, groups } as unknown as NodeContext;
   const watcher = new Watcher({ clock, agents, post });
   const executor = new Executor({ clock, agents, post, node }, watcher);
   const step = (event: RunEvent): void => {

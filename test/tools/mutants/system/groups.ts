@@ -10,8 +10,8 @@ export const GROUPS: readonly SystemMutant[] = [
   {
     name: 'mount-before-fence',
     file: rules,
-    find: 'if (!needs.every((need) => mayBeUsed(need, run)))',
-    replace: "if (slot.class !== 'mount' && !needs.every((need) => mayBeUsed(need, run)))",
+    find: 'if (!isEarly && !needs.every(',
+    replace: "if (slot.class !== 'mount' && !isEarly && !needs.every(",
     also: [
       {
         file: rules,
