@@ -36,6 +36,7 @@ export const FIREWALLS: Needs = {
 };
 export const GFS2: Needs = { 'mkfs.gfs2': 'gfs2-utils' };
 export const IPTABLES: Needs = { iptables: 'iptables' };
+export const JQ: Needs = { jq: 'jq' };
 export const LOGIND: Needs = { '/usr/share/pam-configs/systemd': 'libpam-systemd' };
 export const MAIL_SERVER: Needs = { '/usr/sbin/smtpd': 'opensmtpd' };
 export const MARIADB: Needs = { 'mariadbd-safe': 'mariadb-server' };
@@ -80,6 +81,7 @@ export const PROGRAMS_TIER: Needs = {
   ...ENGINES.docker,
   ...GFS2,
   ...IPTABLES,
+  ...JQ,
   ...MAIL_SERVER,
   ...MARIADB,
   ...NGINX,
