@@ -26,7 +26,10 @@ function aClone() {
     writeFileSync(join(cwd, 'package-lock.json'), lock);
     const { status, stdout, stderr } = run(['test/tools/setup.sh'], fails);
     expect(stdout).toBe('');
-    return { status, installs: stderr.includes('called: npm install') };
+    const installs = stderr.includes('called: npm install');
+    // npm itself prints nothing for a minute.
+    expect(stderr.startsWith('Installing the npm packages')).toBe(installs);
+    return { status, installs };
   };
   return { run, setUp };
 }

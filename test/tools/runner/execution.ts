@@ -1,6 +1,7 @@
 /** Runs units, and sees to it that each one leaves a result in the record. A failure does not end the run. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { ROOT, TIERS, type TierName } from '../tiers.ts';
 import { bin } from './checks.ts';
@@ -27,6 +28,11 @@ const SIDE_BY_SIDE: readonly TierName[] = ['fast', 'wide', 'programs'];
 const CONTAINERS = 'test/e2e/containers/';
 /** A command after these words is ended even if this process is killed. */
 const TIED = ['setpriv', '--pdeathsig', 'TERM'];
+/** Biome and vitest would otherwise leave files in the user's home directory. */
+const TOOL_DIRECTORIES = {
+  XDG_CACHE_HOME: join(ROOT, 'node_modules/.cache/xdg-cache'),
+  XDG_DATA_HOME: join(ROOT, 'node_modules/.cache/xdg-data'),
+};
 
 /** The units of one batch share a vitest. Each laboratory has its own, so that its leftovers cannot harm the next. */
 function batchOf(unit: Test): string {
@@ -52,7 +58,7 @@ async function execute(
   if (signal.aborted) return { ok: false, output: '' };
   const child = spawn(file, argv, {
     cwd: ROOT,
-    env: { ...process.env, ...env },
+    env: { ...process.env, ...TOOL_DIRECTORIES, ...env },
     stdio: ['ignore', stdio, stdio],
     detached: true,
   });

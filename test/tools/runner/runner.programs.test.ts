@@ -6,6 +6,7 @@ import {
   cpSync,
   existsSync,
   mkdirSync,
+  readdirSync,
   readFileSync,
   rmSync,
   symlinkSync,
@@ -122,6 +123,14 @@ function aProject(files: Readonly<Record<string, string>>) {
   }
   return { cwd, write, run, interruptAfter, record, recordPath };
 }
+
+it('leaves nothing in the home directory', () => {
+  const home = scratch('holdfast-home-');
+  const wrapper = ['env', '-u', 'XDG_CACHE_HOME', '-u', 'XDG_DATA_HOME', `HOME=${home}`];
+  const { stdout } = npmTest(['fast', 'lint', 'linux/clock'], { wrapper });
+  expect(stdout).toContain('Running 2 of');
+  expect(readdirSync(home)).toEqual([]);
+});
 
 it('records each file and test with the commit, and goes on after every kind of failure', () => {
   const { cwd, run, record } = aProject({
