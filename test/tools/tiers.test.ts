@@ -1,6 +1,8 @@
 /** A file's path decides where it runs. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { filesOf, filesRunBy, tierOf } from './tiers.ts';
+import { filesOf, filesRunBy, ROOT, TIERS, tierOf } from './tiers.ts';
 
 describe('the name of a file', () => {
   it.each([
@@ -28,4 +30,9 @@ it('core and long together run each file of programs once', () => {
   expect(programs.sort()).toEqual(filesOf('programs'));
   for (const name of ['life', 'restart', 'upgrade'])
     expect(core).toContain(`test/e2e/${name}.programs.test.ts`);
+});
+
+it('the README gives `npm test` the same time as the runner does', () => {
+  const [line] = readFileSync(join(ROOT, 'README.md'), 'utf8').match(/^npm test .*/m) ?? [];
+  expect(line).toContain(`about ${TIERS.fast.minutes} minutes on two idle cores`);
 });

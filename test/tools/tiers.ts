@@ -4,7 +4,7 @@ import { resolve } from 'node:path';
 
 export const ROOT: string = resolve(import.meta.dirname, '../..');
 
-/** `minutes` is the usual time on two cores. A tier that `needsRoot` runs in the sandbox. */
+/** `minutes` is the usual time on two idle cores. A tier that `needsRoot` runs in the sandbox. */
 export const TIERS = {
   fast: {
     holds: 'pure code, clusters on a virtual clock, failovers of real daemons',

@@ -88,7 +88,7 @@ async function main(): Promise<number> {
   const { holds, minutes } = TIERS[tier];
   console.log(
     chosen.length === units.length
-      ? `Running the tier ${tier}: ${holds}. This takes about ${minutes} minutes.`
+      ? `Running the tier ${tier}: ${holds}. This takes about ${minutes} minutes on two idle cores.`
       : `Running ${chosen.length} of the ${units.length} files and cases of the tier ${tier}.`,
   );
   for (const recorded of tiersOf(chosen)) prepareRecord(recorded);
