@@ -136,7 +136,9 @@ export class OwnedGroup extends Part<keyof Node> {
     };
     this.plannedStop = new PlannedStop(this.ownership.group);
     this.assignedMs = now;
-    this.shortWaitEndMs = group.shortWaitMs === undefined ? null : now + group.shortWaitMs;
+    // A part of the group may lack an address, and could not probe it. Once it serves, no later epoch waits.
+    const shortWaitMs = group.epochUpTo === undefined ? group.shortWaitMs : undefined;
+    this.shortWaitEndMs = shortWaitMs === undefined ? null : now + shortWaitMs;
     const { definition, epoch, reason, previousOwner, foundClean, unmanaged } = group;
     this.state = { definition, epoch, reason, previousOwner, foundClean, unmanaged };
     this.awaitsDaemon = comesBackInTime(node);

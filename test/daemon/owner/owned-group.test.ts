@@ -219,6 +219,24 @@ it('only a short wait probes the addresses, each time for half of it, and only u
   expect(ofKind(effects, 'probe-addresses')).toEqual([]);
 });
 
+it('a part of the group waits for the whole lease, because it cannot probe the addresses that it lacks', () => {
+  const owner = new Owner(founded);
+  owner.step({ kind: 'caught-up' });
+  owner.commit(
+    assign('web', 0, 'n3'),
+    { kind: 'set-up-to', group: 'web', resource: 'data', by: 'root' },
+    assign('web', 1, 'n1', { leaseRemainderMs: 100, shortWaitMs: 50 }),
+  );
+  owner.acknowledge();
+  owner.step({ kind: 'addresses-probed', ...WEB, epoch: 2, isAnswered: false });
+  const phaseAfter = (ms: number) => {
+    owner.wait(ms);
+    owner.finish();
+    return owner.phase;
+  };
+  expect([99, 1].map(phaseAfter)).toEqual(['starting', 'serving']);
+});
+
 it('a silent probe does not end the short wait early', () => {
   const owner = new Owner(founded);
   owner.step({ kind: 'caught-up' });
