@@ -27,6 +27,10 @@ const SHUT_DOWN = ['1', '2'];
 const IN_PRODUCTION = '6';
 /** The title of a process that serves a connection names the peer, as `HOST(PORT)` or `[local]`. */
 const SESSION = /^postgres: .*(\(\d+\)|\[local\])/;
+const CHECKPOINTER = /^postgres: (.*: )?checkpointer/;
+const LOGGER = /^postgres: (.*: )?logger/;
+/** From this version on, SIGUSR2 no longer asks the checkpointer for the last checkpoint. */
+const FIRST_WITH_OTHER_SIGNALS = 18;
 const ARCHIVER = /^postgres: (.*: )?archiver/;
 /** After the last checkpoint, the replicas get the first time, and an archive command that runs gets the second. */
 const GRACE_MS: Readonly<Record<'replicas' | 'archive', Millis>> = {
@@ -48,6 +52,7 @@ export async function endWaits(
   site: Site,
   setup: Setup,
 ): Promise<string | null> {
+  if (Number(site.server.version) < FIRST_WITH_OTHER_SIGNALS) await endLoneCheckpointer(server);
   const control = `${site.directory}/global/pg_control`;
   const state = await setup.output('od', '-An', '-tu4', `-j${STATE_OFFSET}`, '-N4', control);
   if (state === IN_PRODUCTION) {
@@ -67,6 +72,19 @@ export async function endWaits(
   // The server would wait another five seconds for an archive command that ignores its signal.
   for (const pid of server.others()) sendSignal(pid, 'SIGKILL');
   return 'its archive or a replica';
+}
+
+/**
+ * When its other processes have ended, the server tells the checkpointer to write the last checkpoint and to exit. It
+ * forgets that, and waits for ever, if the stop came just as it restarted after a crash. A move on a full disk provokes
+ * this, because its flush crashes the server. A checkpointer that already has the signal ignores another one.
+ */
+async function endLoneCheckpointer(server: StoppingServer): Promise<void> {
+  const all = server.others();
+  const [checkpointer] = await withTitle(CHECKPOINTER, all);
+  const loggers = await withTitle(LOGGER, all);
+  if (checkpointer !== undefined && all.length === 1 + loggers.length)
+    sendSignal(checkpointer, 'SIGUSR2');
 }
 
 /** With this limit, the archiver still records the end of its present command, and fails to start another one. */
