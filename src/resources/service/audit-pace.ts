@@ -16,7 +16,11 @@ const PRINT_STATE = `for path; do set -- "$@" "$path"/*.conf "$path"/*.cnf; done
 stat -Lc '%n %d %i %.9Z' -- "$@" 2>&1 | cksum`;
 
 /** `state` is from before the audit, so a change during the audit causes another one. */
-type CleanAudit = { readonly inspection: Inspection; readonly state: string };
+type CleanAudit = {
+  readonly inspection: Inspection;
+  readonly watched: readonly string[];
+  readonly state: string;
+};
 
 export class AuditPace {
   readonly #nodeChecks: NodeChecks;
@@ -34,20 +38,22 @@ export class AuditPace {
     const saving = await recordLoss(options);
     const last = this.#clean.get(site.run);
     this.forget(site.run);
-    const state = await stateOf(last ? watchedIn(last.inspection) : [], options);
+    const state = await stateOf(last?.watched ?? [], options);
     const stillCounts =
       saving.kind === 'safe' &&
       last?.state === state &&
       !(await isStampDue(site, setup)) &&
       !(await this.#nodeChecks.haveNeedsChanged(options, last.inspection));
-    let inspection = last?.inspection;
-    const outcome = stillCounts
-      ? OK
-      : await auditData(options, saving, (newest) => {
-          inspection = newest;
-          return this.#nodeChecks.look(options, newest);
-        });
-    if (outcome.status === 0 && inspection) this.#clean.set(site.run, { inspection, state });
+    if (stillCounts) {
+      this.#clean.set(site.run, last);
+      return OK;
+    }
+    let clean: CleanAudit | undefined;
+    const outcome = await auditData(options, saving, async (inspection) => {
+      clean = { inspection, watched: await watchedIn(inspection), state };
+      return await this.#nodeChecks.look(options, inspection);
+    });
+    if (outcome.status === 0 && clean) this.#clean.set(site.run, clean);
     return outcome;
   }
 
@@ -57,8 +63,9 @@ export class AuditPace {
   }
 }
 
-function watchedIn({ places, watched = [] }: Inspection): readonly string[] {
-  return [...places.filter(({ use }) => use === 'read').map(({ path }) => path), ...watched];
+async function watchedIn(inspection: Inspection): Promise<readonly string[]> {
+  const read = inspection.places.filter(({ use }) => use === 'read');
+  return [...read.map(({ path }) => path), ...((await inspection.watched?.()) ?? [])];
 }
 
 async function stateOf(paths: readonly string[], options: DataOptions): Promise<string> {

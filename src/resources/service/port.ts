@@ -116,7 +116,7 @@ export type Inspection = {
   /** More places with the use `read`, if finding them would delay a start. Only the monitor asks. */
   readPlaces?(): Promise<readonly Place[]>;
   /** More files or directories whose change needs an audit at once (`audit-pace.ts`). */
-  readonly watched?: readonly string[];
+  watched?(): Promise<readonly string[]>;
   /** The last step of a start, after all checks have passed. It also clears away what a crash has left. */
   prepareLaunch?(launch: Launch): Promise<void>;
   /**

@@ -15,13 +15,18 @@ it('a clean audit counts until a minute is over, or a file or a need changes', {
   };
   const untilCalm = () => expect.poll(isAudited, { timeout: 30_000 }).toBe(false);
   await shell(
-    `mkdir $data/d; echo "include_dir 'd'" >> $data/postgresql.conf; touch $data/d/a.conf`,
+    `mkdir $data/d; echo "include_dir 'd'" >> $data/postgresql.conf; touch $data/d/a.conf
+    mv $data/pg_ident.conf $data/ident
+    echo "include_if_exists '$home/own'" >> $data/postgresql.conf
+    echo "ident_file = '$data/ident'" >> $data/postgresql.conf`,
   );
   for (const change of [
     A_MINUTE_PASSES,
     'echo >> $data/pg_hba.conf',
     'echo >> $data/d/a.conf',
     'touch $data/d/b.conf',
+    'touch $home/own',
+    'echo >> $data/ident',
     'touch $data/pg_tblspc',
     `su postgres -c "$run+bin/psql -h $run -c 'create extension citext'"`,
   ]) {

@@ -4,7 +4,7 @@ import { essentials, filesIn } from '../../service/places.ts';
 import type { Place, Site } from '../../service/port.ts';
 import type { Setup } from '../../service/setup.ts';
 import { settingOf, settingsFilesOf } from './settings.ts';
-import { requiredIncludes } from './settings-files.ts';
+import { allIncludes, requiredIncludes } from './settings-files.ts';
 import { dataVersion } from './versions.ts';
 
 /** Links to certificates, logs and temporary files may lead anywhere. */
@@ -66,6 +66,16 @@ export function loginFiles(site: Site, setup: Setup): Promise<readonly Place[]> 
   const placeOf = async (setting: string) =>
     read(await settingOf(setting, site, setup), `the setting ${setting}`);
   return Promise.all(['hba_file', 'ident_file'].map(placeOf));
+}
+
+/** What is no place of a start, but can spoil the next one: tablespaces, the files for logins, and optional includes. */
+export async function watchedPaths(site: Site, setup: Setup): Promise<readonly string[]> {
+  const [logins, files] = await Promise.all([
+    loginFiles(site, setup),
+    settingsFilesOf(site, setup),
+  ]);
+  const paths = [...logins, ...allIncludes(files)].map(({ path }) => path);
+  return [`${site.directory}/pg_tblspc`, ...paths];
 }
 
 async function includedFiles(site: Site, setup: Setup): Promise<readonly Place[]> {

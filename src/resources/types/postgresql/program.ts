@@ -9,7 +9,7 @@ import { linesOfPidFile } from '../application/pid-file.ts';
 import { launchOptions } from './launch-options.ts';
 import { localAccess } from './local-access.ts';
 import { removeStaleLocks, socketLockOf } from './locks.ts';
-import { loginFiles, places } from './places.ts';
+import { loginFiles, places, watchedPaths } from './places.ts';
 import { probe, readiness } from './probe.ts';
 import { psql } from './psql.ts';
 import { rememberSettings } from './settings.ts';
@@ -121,7 +121,7 @@ export const service: Service = {
   inspect: async (site, setup) => ({
     places: await places(site, setup),
     readPlaces: () => loginFiles(site, setup),
-    watched: [`${site.directory}/pg_tblspc`],
+    watched: () => watchedPaths(site, setup),
     prepareLaunch: () => removeStaleLocks(site, setup),
     checkRestart: () => checkSettings(site, setup),
     async audit() {

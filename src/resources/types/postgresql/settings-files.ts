@@ -63,12 +63,13 @@ function includeIn({ file, text }: Line): Include | readonly [] {
   return { path: isAbsolute(path) ? path : `${dirname(file)}/${path}`, file, isOptional };
 }
 
+export function allIncludes({ lines }: SettingsFiles): readonly Include[] {
+  return lines.flatMap(includeIn);
+}
+
 /** The includes that `first` leads to. `include_if_exists` is for the settings of one node, so it is not followed. */
-export function requiredIncludes(
-  first: string,
-  { lines }: SettingsFiles,
-): Promise<readonly Include[]> {
-  const required = lines.flatMap(includeIn).filter(({ isOptional }) => !isOptional);
+export function requiredIncludes(first: string, files: SettingsFiles): Promise<readonly Include[]> {
+  const required = allIncludes(files).filter(({ isOptional }) => !isOptional);
   const isIn = (file: string, path: string) =>
     file === path || (file.startsWith(`${path}/`) && !file.includes('/', path.length + 1));
   return includedFrom(first, async (paths) =>
