@@ -78,8 +78,13 @@ try {
 
   await report('a member that was away gets its snapshot', async () => {
     cluster.powerOff(spare);
-    await cluster.seen(leader, 'it is dead', ({ members }) =>
-      members.some(({ state }) => state === 'dead'),
+    // Until then, the leader would keep the entries that the member lacks.
+    await cluster.seen(leader, 'it has been silent for a lease', ({ members }) =>
+      members.some(
+        ({ node, links }) =>
+          node === spare &&
+          links.every(({ silentMs }) => (silentMs ?? 0) > PATIENT_TIMEOUTS.leaseMs),
+      ),
     );
     const order = (mode: string) =>
       ask(cluster.config.socketOf(leader), 'POST', '/v1/mode', {
