@@ -88,7 +88,12 @@ function restless(input: PlannerInput, { waiting, lost }: PlannerOutput): readon
   const underWay = groupsInFocus(input).filter(
     (group) => isInUse(group) && group.phase !== 'serving',
   );
+  // A group that restarts in place is not frozen by a lapse, but it too begins to wait without an event.
+  const unleased = Object.values(input.view.nodes).flatMap(({ groups }) =>
+    groups.flatMap(({ group, lacksLease }) => (lacksLease ? group : [])),
+  );
   return [
+    ...unleased,
     ...underWay.map(({ definition }) => definition.group),
     ...waiting.flatMap((wait) => (waitsForCommand(wait) ? [] : wait.group)),
     ...lost,
