@@ -31,7 +31,7 @@ import { defineVolume, ruleOnVolume } from './apply-volumes.ts';
 import { refuseVolumeConflict } from './claims/first-level.ts';
 import { refuseConflict } from './claims/rule.ts';
 import type { Command, CommandEnvelope } from './command.ts';
-import { repair, report, withLine } from './history.ts';
+import { lastServed, repair, report, resumed, withLine } from './history.ts';
 import { inheritInitiators, setInitiators } from './initiators.ts';
 import { BASE_LEVEL, isTooNew, levelNeeded } from './level.ts';
 import { abandon } from './level-2-edits.ts';
@@ -59,7 +59,8 @@ export function applyEntry(
   if (!result.ok) return { state: before, outcome: result };
   const { state, line, ...outcome } = result;
   if (line === null || ('by' in command && isEqual(before, state))) return { state, outcome };
-  return { state: withLine(state, line, { index, atMs, limit: historyLimit }), outcome };
+  const dated = 'unservedMs' in command ? { ...line, unservedMs: command.unservedMs } : line;
+  return { state: withLine(state, dated, { index, atMs, limit: historyLimit }), outcome };
 }
 
 /** Applies a command without a date, to see what it would do. */
@@ -136,6 +137,8 @@ const GROUP_RULES: { readonly [K in GroupCommand['kind']]: GroupRule<K> } = {
   abandon,
   report,
   repair,
+  resumed,
+  'last-served': lastServed,
   'takeover-failed': ownership.takeoverFailed,
   stopped: ownership.stopped,
   expired: ownership.expired,

@@ -58,6 +58,11 @@ const expiresAtMs = finite;
 /** The operator, or the part of the program, that gave the order. */
 const by = text;
 const timings = list(phaseTimingSchema);
+/**
+ * Only for the history: the group was last known to be served this long before the entry's date. Null: its proposer
+ * does not know when. Missing: the entry ends no service, or the level is below `OUTAGE_LEVEL`.
+ */
+export const unservedMs = finite.nullable().optional();
 
 export const invitationFields = {
   /** The peer id of the one-time key. */
@@ -201,6 +206,7 @@ export const commandSchema = z.discriminatedUnion('kind', [
   // Gives the group to a new owner, in the cluster's next epoch.
   kind('assign', {
     ...guard,
+    unservedMs,
     node: name,
     reason: reasonSchema,
     evidence: evidenceSchema,
@@ -214,6 +220,7 @@ export const commandSchema = z.discriminatedUnion('kind', [
   // A graceful hand-over: the owner stops and reports `stopped`. Then the leader assigns the group.
   kind('release', {
     ...guard,
+    unservedMs,
     to: name.nullable(),
     reason: reasonSchema,
     by,
@@ -244,6 +251,7 @@ export const commandSchema = z.discriminatedUnion('kind', [
   kind('vouch', { nodes: list(name), groups: list(name), by }),
   kind('stopped', {
     ...guard,
+    unservedMs,
     node: name,
     /** False: the resources were torn down by force. */
     clean: z.boolean(),
@@ -324,9 +332,20 @@ export const commandSchema = z.discriminatedUnion('kind', [
   kind('report', { ...guard, node: name, timings }),
   // The owner repairs a broken resource in place. Only the history keeps it.
   kind('repair', { ...guard, node: name, ...repairFields, code: name, detail: text }),
-  kind('takeover-failed', { ...guard, node: name, code: name, detail: text }),
+  // The owner serves again after an interruption within this epoch, which may be over by now. Only for the history.
+  kind('resumed', {
+    group: name,
+    epoch,
+    node: name,
+    unservedMs: finite,
+    lastedMs: finite,
+    isPlanned: z.boolean(),
+  }),
+  // The leader did not know when this epoch last served, but this node does. Only the history keeps it.
+  kind('last-served', { group: name, epoch, node: name, unservedMs: finite }),
+  kind('takeover-failed', { ...guard, node: name, code: name, detail: text, unservedMs }),
   // The owner is gone, and the leader has seen the last lease of every unfinished epoch run out.
-  kind('expired', { ...guard, detail: text }),
+  kind('expired', { ...guard, detail: text, unservedMs }),
   kind('set-mode', {
     subject: z.discriminatedUnion('kind', [aNode, aGroup, aResource, kind('cluster', {})]),
     mode: modeSchema,

@@ -1,7 +1,13 @@
 /** Writes the history. It is for people, and it forgets: what a decision needs stands in the rest of the state. */
 import type { PhaseTiming } from '../lib/phases.ts';
 import { acceptGroup, clipped, type GroupRule, type Line } from './apply-result.ts';
-import { type ClusterState, type HistoryEntry, REPAIR_LIMIT, TIMING_LIMIT } from './state.ts';
+import {
+  type ClusterState,
+  type HistoryEntry,
+  INTERRUPTION_LIMIT,
+  REPAIR_LIMIT,
+  TIMING_LIMIT,
+} from './state.ts';
 
 type Place = { readonly index: number; readonly atMs: number | undefined; readonly limit: number };
 
@@ -59,6 +65,43 @@ export const repair: GroupRule<'repair'> = (
     detail: detail === '' ? code : `${code}: ${detail}`,
   });
 };
+
+/** A lease may lapse all day. So the oldest interruptions of an epoch share a line, and push no other line out. */
+export const resumed: GroupRule<'resumed'> = (state, group, command) => {
+  const { epoch, node, lastedMs, isPlanned } = command;
+  const own = state.history.filter((entry) => entry.event === 'resumed' && entry.epoch === epoch);
+  const [first, second] = own.length < INTERRUPTION_LIMIT ? [] : own;
+  const history =
+    first === undefined || second === undefined
+      ? state.history
+      : state.history.flatMap((entry) => {
+          if (entry === first) return [];
+          return entry === second ? joined(first, second) : entry;
+        });
+  const interruption = { lastedMs, isPlanned, count: 1 };
+  return acceptGroup({ ...state, history }, group, { event: 'resumed', epoch, node, interruption });
+};
+
+/** Several nodes may know when an epoch last served. The first answer suffices. */
+export const lastServed: GroupRule<'last-served'> = (state, group, { epoch, node }) => {
+  const isKnown = state.history.some(
+    (line) => line.event === 'last-served' && line.epoch === epoch,
+  );
+  return acceptGroup(state, group, isKnown ? undefined : { event: 'last-served', epoch, node });
+};
+
+/** One line for the interruptions of two lines. It keeps the place and the date of the second. */
+function joined(first: HistoryEntry, second: HistoryEntry): HistoryEntry {
+  if (first.interruption === undefined || second.interruption === undefined) return second;
+  const startOf = ({ atMs = 0, unservedMs }: HistoryEntry) => atMs - (unservedMs ?? 0);
+  const earlierMs = Math.max(0, startOf(second) - startOf(first));
+  const interruption = {
+    lastedMs: earlierMs + second.interruption.lastedMs,
+    isPlanned: first.interruption.isPlanned && second.interruption.isPlanned,
+    count: first.interruption.count + second.interruption.count,
+  };
+  return { ...second, unservedMs: (second.unservedMs ?? 0) + earlierMs, interruption };
+}
 
 /** The lines that the log entry at `index` has written. */
 export function linesOf({ history }: ClusterState, index: number): readonly HistoryEntry[] {

@@ -40,6 +40,9 @@ export const PROGRAM_LEVEL = 3;
 /** From this level on, one interconnect is enough, and a floating address may be `routed`. */
 export const ROUTED_LEVEL = 3;
 
+/** From this level on, the history records when each outage began, and the interruptions within an epoch. */
+export const OUTAGE_LEVEL = 3;
+
 const SINCE_LEVEL: Partial<Record<Command['kind'], number>> = {
   'record-data': BASE_LEVEL,
   'stamp-data': BASE_LEVEL,
@@ -72,6 +75,7 @@ export function levelNeeded(command: Command): number {
   if (command.kind === 'define-group' && command.isDown) return ROLLBACK_LEVEL;
   if (namesProgram(command)) return PROGRAM_LEVEL;
   if (hasKeyRouted(command)) return ROUTED_LEVEL;
+  if ('unservedMs' in command) return OUTAGE_LEVEL;
   if (usesBaseFields(command)) return BASE_LEVEL;
   if (command.kind !== 'set-level') return SINCE_LEVEL[command.kind] ?? FIRST_LEVEL;
   return Math.max(FIRST_LEVEL, Math.min(command.level, FEATURE_LEVEL));

@@ -21,6 +21,7 @@ import {
   resourceFailureSchema,
   resourceVerbSchema,
   roleSchema,
+  unservedMs,
 } from './command.ts';
 import {
   type GroupDefinition,
@@ -53,6 +54,8 @@ export const RESTORABLE_LIMIT = 512;
 export const WRITER_LIMIT = 8;
 /** Lines of the history about the repairs of one group. */
 export const REPAIR_LIMIT = 5;
+/** Lines of the history about the interruptions of one epoch. */
+export const INTERRUPTION_LIMIT = 5;
 /** Phases in one line of the history. */
 export const TIMING_LIMIT = 64;
 
@@ -331,6 +334,8 @@ export const historyEntrySchema = fields({
     'data-accepted',
     'serving',
     'repair',
+    'resumed',
+    'last-served',
     'takeover-failed',
     'mode',
     'level',
@@ -391,6 +396,10 @@ export const historyEntrySchema = fields({
   silentMs: counter.optional(),
   /** Only in `repair`. */
   repair: fields(repairFields).optional(),
+  /** In `resumed`, `last-served`, and a line that ends a group's service: when the outage began (`command.ts`). */
+  unservedMs,
+  /** Only in `resumed`. With a `count` above 1, `lastedMs` spans all these interruptions. */
+  interruption: fields({ lastedMs: finite, isPlanned: z.boolean(), count: counter }).optional(),
   /** Only in `stopped`: every resource was stopped gracefully, not by force. */
   clean: z.boolean().optional(),
   /** The wall clock in the log entry, in milliseconds since 1970. */

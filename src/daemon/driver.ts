@@ -460,7 +460,7 @@ export class Driver implements NodeContext {
         this.tell({ kind: 'wake', groups: effect.groups }, this.leader);
         break;
       case 'report-changed':
-        this.tell(effect, this.heartbeats);
+        this.tell(effect, this.heartbeats, this.detection);
         this.tell({ kind: 'wake', groups: [effect.group] }, this.leader);
         break;
 

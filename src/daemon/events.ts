@@ -71,6 +71,8 @@ export type OwnershipEvent = Ownership &
         readonly detail: string;
         /** It waits for something that all nodes share (`resources/verdict.ts`). */
         readonly isStalled?: true;
+        /** With `isStalled`: the time since the resource was last found well. */
+        readonly lastedMs?: Millis;
         /** Its probe has failed, but not often enough yet. */
         readonly isSuspect?: true;
       }
@@ -168,6 +170,8 @@ export type NodeEvent =
       readonly handover: Handover;
       /** The guardian can freeze the group. It may have done so already, if `serveUntilMs` has passed. */
       readonly canFreeze?: true;
+      /** Only for the history: the group is frozen, and is killed at this time. */
+      readonly graceEndMs?: Millis;
     })
   | OfKind<LeaseEvent, 'renewed'>
   | { readonly kind: 'guardian-state'; readonly state: 'answering' | 'silent' }

@@ -133,6 +133,11 @@ export class FailureDetector {
     return this.peers.get(node)?.incarnation ?? null;
   }
 
+  /** Since the node's daemon was last known to live; null: never heard. */
+  goneMs(node: NodeId, now: Millis): Millis | null {
+    return this.peers.get(node)?.goneMs(now) ?? null;
+  }
+
   isAlive(node: NodeId): boolean {
     return this.peers.get(node)?.state === 'alive';
   }

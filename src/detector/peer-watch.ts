@@ -98,6 +98,12 @@ export class PeerWatch {
     return heard.length === 0 ? null : now - Math.max(...heard);
   }
 
+  /** As `silentMs`, but the last heartbeat may be much older than a crash. */
+  goneMs(now: Millis): Millis | null {
+    const silentMs = this.silentMs(now);
+    return silentMs === null ? null : Math.min(silentMs, this.ending(now).endedAgoMs ?? Infinity);
+  }
+
   view(self: NodeId, heardByOthers: boolean, now: Millis, only?: readonly GroupId[]): NodeView {
     const links: Record<Interconnect, LinkView> = {};
     for (const [over, link] of this.links) {

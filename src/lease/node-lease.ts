@@ -89,9 +89,12 @@ export class NodeLease {
   private held: Held = NO_LEASE;
   private nextRequest: NextRequest = { kind: 'at', atMs: 0 };
   private readonly effects: LeaseEffect[] = [];
+  /** `lastValidMs` at the last step. */
+  private heldUntilMs: Millis = 0;
 
   /** Every step looks at the clock first, so an expiry is reported before the event's own effects. */
   step(event: LeaseEvent, now: Millis): readonly LeaseEffect[] {
+    this.heldUntilMs = this.lastValidMs(now);
     if (this.held.kind !== 'none' && now >= this.held.end.serveUntilMs) this.hold(NO_LEASE);
     this.take(event, now);
     return this.effects.splice(0);
@@ -139,6 +142,11 @@ export class NodeLease {
   /** The time until the soft expiry; 0 without a lease. */
   remainingMs(now: Millis): Millis {
     return this.held.kind === 'none' ? 0 : Math.max(0, this.held.end.serveUntilMs - now);
+  }
+
+  /** Only for the history: the last moment at which this node could serve. 0: it has had no lease. */
+  lastValidMs(now: Millis): Millis {
+    return this.held.kind === 'none' ? this.heldUntilMs : Math.min(now, this.held.end.serveUntilMs);
   }
 
   /** What a request has named. Empty if its answer no longer counts. */

@@ -2,9 +2,10 @@
 import { expect, test } from 'vitest';
 import { applyEntry } from '../../src/cluster/apply.ts';
 import type { Command } from '../../src/cluster/command.ts';
+import { OUTAGE_LEVEL } from '../../src/cluster/level.ts';
 import { leftBehind } from '../../src/cluster/predecessor.ts';
 import { revisionsOf } from '../../src/cluster/queries.ts';
-import { type ClusterState, REVISION_LIMIT } from '../../src/cluster/state.ts';
+import { type ClusterState, INTERRUPTION_LIMIT, REVISION_LIMIT } from '../../src/cluster/state.ts';
 import { withTimeToStart } from '../../src/resources/run/start-time.ts';
 import { applyAll, assign, definition, founded, group, serving } from './a-cluster.ts';
 
@@ -141,4 +142,34 @@ test('a member says how its last reboot ended', () => {
   expect(endAfter(step('done', 'b'))).toBe('done');
   expect(endAfter(step('failed'))).toBe('failed');
   expect(endAfter(step('cancelled'))).toBe('cancelled');
+});
+
+const RESUMED = {
+  kind: 'resumed',
+  group: 'web',
+  epoch: 1,
+  node: 'n1',
+  unservedMs: 120,
+  lastedMs: 100,
+  isPlanned: false,
+} as const;
+
+test('the oldest interruptions of an epoch share a line that spans them all', () => {
+  let state = { ...serving, level: OUTAGE_LEVEL };
+  for (let second = 1; second <= INTERRUPTION_LIMIT + 2; second++)
+    state = applyEntry(state, 99 + second, { command: RESUMED, atMs: 1_000 * second }).state;
+  const lines = state.history.slice(serving.history.length);
+  expect(lines).toHaveLength(INTERRUPTION_LIMIT);
+  expect(lines.slice(0, 2)).toMatchObject([
+    { atMs: 3_000, unservedMs: 2_120, interruption: { lastedMs: 2_100, count: 3 } },
+    { atMs: 4_000, unservedMs: 120, interruption: { lastedMs: 100, count: 1 } },
+  ]);
+});
+
+test.each<Command>([
+  RESUMED,
+  { kind: 'expired', group: 'web', expectedEpoch: 1, detail: '', unservedMs: null },
+])('the date of an outage waits until no member runs release 0.2.0: $kind', (command) => {
+  const { outcome } = applyEntry({ ...serving, level: OUTAGE_LEVEL - 1 }, 99, { command });
+  expect(outcome).toMatchObject({ code: 'FEATURE_LEVEL_LOW' });
 });

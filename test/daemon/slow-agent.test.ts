@@ -120,7 +120,10 @@ it('stops and starts in place, and every node can say why', async () => {
 
   const words = 'node1 began to restart pool (OCF_FAILED: one of two legs)';
   expect(why()).toContain(words);
-  const line = assertDefined(history().at(-1), 'a line');
+  const line = assertDefined(
+    history().findLast(({ event }) => event === 'repair'),
+    'a line',
+  );
   expect(notificationOf(line, { cluster: 'c', from: 'node3' })).toMatchObject({
     severity: 'warning',
     text: expect.stringContaining(words),

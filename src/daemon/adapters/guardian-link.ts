@@ -120,8 +120,9 @@ export class GuardianLink {
       // A renewal may have reached a frozen group, and its daemon has ended before the thaw.
       const serveUntilMs = graceEndMs === undefined ? inherited.serveUntilMs : 0;
       const can = freeze !== undefined && ({ canFreeze: true } as const);
+      const grace = graceEndMs !== undefined && { graceEndMs };
       if (handover?.node === node)
-        this.#ports.post({ kind: 'inherited', handover, serveUntilMs, downByMs, ...can });
+        this.#ports.post({ kind: 'inherited', handover, serveUntilMs, downByMs, ...grace, ...can });
       else this.#tearDown({ group, epoch });
     }
   }

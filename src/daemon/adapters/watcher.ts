@@ -238,7 +238,7 @@ export class Watcher {
     const resource = definition.name;
     const code = after === null ? null : String(after.code ?? after.status);
     const detail = after === null ? resource : `${resource}: ${code} ${after.detail}`;
-    const stall = isStalled && { isStalled };
+    const stall = isStalled && { isStalled, lastedMs: this.#ports.clock.now() - watch.wellMs };
     const doubt = judgement.failures > 0 && ({ isSuspect: true } as const);
     this.#ports.post({ kind: 'health', group, epoch, resource, code, detail, ...stall, ...doubt });
   }

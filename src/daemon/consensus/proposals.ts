@@ -13,18 +13,23 @@
  *
  * When too many commands wait, a new one is refused. An owner makes a report only once, so that waits in a backlog.
  *
+ * A commit through the witness keeps the other server from taking over, and a mere line of history is not worth that.
+ * So while that server is away, a `resumed` waits until another entry has been committed.
+ *
  * Reference: Raft thesis §6.3.
  */
 import type { Applied } from '../../cluster/apply.ts';
 import { encodeEnvelope } from '../../cluster/codec.ts';
 import type { Command, CommandEnvelope } from '../../cluster/command.ts';
+import { HISTORY_LIMIT } from '../../cluster/state.ts';
 import { assert } from '../../lib/assert.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { keepNewest } from '../../lib/map.ts';
 import { Part } from '../context.ts';
-import { type Asker, type Effect, log } from '../effects.ts';
+import { type Asker, type Effect, log, report } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
 import { FINAL_OBJECTIONS, type Objection, objectionTo } from '../leader/objections.ts';
+import { aged, dated, lateDateFor } from './outage-dates.ts';
 
 export type ProposalsEvent =
   | OfKind<NodeEvent, 'propose' | 'propose-refused' | 'turn-ended'>
@@ -36,6 +41,7 @@ type Pending = {
   readonly request: Request;
   readonly command: Command;
   readonly asker: Asker;
+  readonly submittedMs: Millis;
   deadlineMs: Millis;
   nextTryMs: Millis;
 };
@@ -54,11 +60,15 @@ const TOO_MANY: Objection = {
   detail: 'too many commands are queued',
 };
 
-export class Proposals extends Part<'config' | 'incarnation' | 'replica' | 'raft' | 'detection'> {
+export class Proposals extends Part<
+  'config' | 'incarnation' | 'replica' | 'raft' | 'detection' | 'witness' | 'members'
+> {
   /** This node's commands, by `keyOf` their request. */
   private readonly pending = new Map<string, Pending>();
   /** Reports of owners that did not fit into `pending`. Oldest first. */
   private readonly backlog: Submitted[] = [];
+  /** Reports of interruptions that wait for the other server. Oldest first. */
+  private deferred: Submitted[] = [];
   /** Commands of other nodes that arrived in this turn. */
   private readonly forwarded: CommandEnvelope[] = [];
   /** Requests that this node appended in its current term, until they are applied. */
@@ -72,8 +82,12 @@ export class Proposals extends Part<'config' | 'incarnation' | 'replica' | 'raft
 
   step(event: ProposalsEvent, now: Millis): readonly Effect[] {
     switch (event.kind) {
-      case 'submit':
-        return this.submit(event);
+      case 'submit': {
+        const submitted = { ...event, submittedMs: now };
+        if (event.command.kind !== 'resumed') return this.submit(submitted);
+        this.deferred = [...this.deferred, submitted].slice(-HISTORY_LIMIT);
+        return [];
+      }
       case 'propose': {
         const { from: origin, requestId, incarnation, command } = event;
         const envelope = { origin, requestId, incarnation, command };
@@ -82,6 +96,7 @@ export class Proposals extends Part<'config' | 'incarnation' | 'replica' | 'raft
         return [];
       }
       case 'turn-ended':
+        if (this.deferred.length > 0 && !this.reliesOnWitness) this.submitDeferred();
         if (this.idle && this.forwarded.length === 0) return [];
         this.offered.clear();
         for (const proposal of this.backlog.splice(0, MAX_PENDING - this.pending.size))
@@ -110,8 +125,11 @@ export class Proposals extends Part<'config' | 'incarnation' | 'replica' | 'raft
           { ok: false, code, detail: event.detail },
         );
       }
-      case 'applied':
-        return this.applied(event);
+      case 'applied': {
+        this.submitDeferred();
+        const date = event.outcome.ok ? lateDateFor(event.envelope.command, this.node, now) : null;
+        return [...this.applied(event), ...(date === null ? [] : [report(date)])];
+      }
       case 'leadership':
         this.appended.clear();
         for (const pending of this.pending.values()) pending.nextTryMs = 0;
@@ -139,6 +157,15 @@ export class Proposals extends Part<'config' | 'incarnation' | 'replica' | 'raft
     return next;
   }
 
+  private get reliesOnWitness(): boolean {
+    const { witness, members, detection } = this.node;
+    return witness.isVoter && !members.peers.every((peer) => detection.isAlive(peer));
+  }
+
+  private submitDeferred(): void {
+    this.backlog.push(...this.deferred.splice(0));
+  }
+
   private submit(submitted: Submitted): Effect[] {
     const { asker, deadlineMs } = submitted;
     const hasCapacity = this.pending.size < MAX_PENDING;
@@ -153,14 +180,14 @@ export class Proposals extends Part<'config' | 'incarnation' | 'replica' | 'raft
     return [];
   }
 
-  private add({ command, asker, deadlineMs }: Submitted): void {
+  private add(submitted: Submitted): void {
     const { config, incarnation } = this.node;
     const request = { origin: config.node, incarnation, requestId: ++this.lastRequestId };
-    this.pending.set(keyOf(request), { request, command, asker, deadlineMs, nextTryMs: 0 });
+    this.pending.set(keyOf(request), { ...submitted, request, nextTryMs: 0 });
   }
 
   private attempt(pending: Pending, now: Millis, wallMs: Millis): Effect[] {
-    const { request, command, asker } = pending;
+    const { request, asker } = pending;
     const { config, raft } = this.node;
     const leads = raft.leader === config.node;
     const isPlanVoid = asker.kind === 'planner' && !(leads && asker.term === raft.term);
@@ -168,6 +195,7 @@ export class Proposals extends Part<'config' | 'incarnation' | 'replica' | 'raft
     if (now >= pending.deadlineMs) return this.expire(pending);
     if (now < pending.nextTryMs) return [];
     pending.nextTryMs = now + Math.min(1_000, config.timeouts.electionTimeoutMs);
+    const command = aged(pending.command, now - pending.submittedMs);
     if (leads) return this.append({ ...request, command }, now, wallMs);
     if (raft.leader === null) return [];
     const { origin: from, ...ids } = request;
@@ -190,7 +218,8 @@ export class Proposals extends Part<'config' | 'incarnation' | 'replica' | 'raft
     if (this.seen.has(key) || this.appended.has(key)) return [];
     const objection = objectionTo(envelope, this.node, { now, wallMs });
     if (objection !== null) return this.object(envelope, objection);
-    const data = encodeEnvelope({ ...envelope, atMs: Math.round(wallMs) });
+    const command = dated(envelope.command, this.node, now);
+    const data = encodeEnvelope({ ...envelope, command, atMs: Math.round(wallMs) });
     if (data.byteLength > MAX_COMMAND_BYTES) {
       return this.object(envelope, {
         code: 'COMMAND_TOO_LARGE',

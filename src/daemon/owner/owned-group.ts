@@ -21,9 +21,10 @@
  */
 
 import { OWNER_RESTARTED } from '../../cluster/apply-ownership.ts';
-import type { Command } from '../../cluster/command.ts';
+import type { Command, CommandOf } from '../../cluster/command.ts';
 import { criticalIn } from '../../cluster/critical.ts';
 import { withNeeds } from '../../cluster/dependencies.ts';
+import { OUTAGE_LEVEL } from '../../cluster/level.ts';
 import { fatalFailureOf, newcomersOf } from '../../cluster/level-2-edits.ts';
 import { newAddressesOf } from '../../cluster/new-addresses.ts';
 import { resolveGroup } from '../../cluster/parameters.ts';
@@ -51,9 +52,10 @@ import { type Effect, type GroupContext, log, report } from '../effects.ts';
 import type { NodeEvent, OfKind, Ownership, OwnershipEvent } from '../events.ts';
 import { GroupChanges } from './group-changes.ts';
 import type { Handover } from './handover.ts';
-import { type LapseRule, lapseRuleOf } from './lapse-rule.ts';
+import { type LapseRule, LONGEST_LAPSE_MS, lapseRuleOf } from './lapse-rule.ts';
 import { PlannedStop, type StopRequest } from './planned-stop.ts';
 import { type ResourceReport, ResourceReporter } from './resource-report.ts';
+import { ServiceRecord } from './service-record.ts';
 import { comesBackInTime, handoverOf, stayOf } from './stay.ts';
 import type { Departure } from './stop-turns.ts';
 
@@ -105,6 +107,7 @@ export class OwnedGroup extends Part<keyof Node> {
   private cover: Cover = { kind: 'waiting' };
   private heldReport: { readonly command: Command; readonly untilMs: Millis } | null = null;
   private readonly plannedStop: PlannedStop;
+  private readonly service = new ServiceRecord();
   private state: Handover['state'];
   /** A resource has begun or ended since, so the agents' notes in the handover are out of date. */
   private isHandoverStale = false;
@@ -180,6 +183,7 @@ export class OwnedGroup extends Part<keyof Node> {
   }
 
   step(event: OwnedGroupEvent, now: Millis): readonly Effect[] {
+    if ('lastedMs' in event) this.service.doubt(now - (event.lastedMs ?? 0));
     switch (event.kind) {
       case 'deadline':
         if (now >= this.hardMs) this.lose(now);
@@ -289,6 +293,7 @@ export class OwnedGroup extends Part<keyof Node> {
     if (this.isAdopting) this.isReadyForRestart = this.staysFrozenInRestart(now);
     // The daemon may end at any moment now, and a stop would be cut short. The next daemon stops the group.
     if (this.isReadyForRestart) this.effects.push(...this.plannedStop.end('', now));
+    this.recordService(now);
     return this.effects.splice(0);
   }
 
@@ -476,11 +481,20 @@ export class OwnedGroup extends Part<keyof Node> {
       event.handover;
     const adopts = { canFreeze: event.canFreeze === true };
     this.awaitsDaemon = awaitsDaemon;
+    this.service.inherit(this.inheritedServiceEndMs(event), now);
     this.stepRun({ kind: 'begin', adopts, dispensable, idle, changed }, now);
     this.stepRun({ kind: 'unmanaged', resources: state.unmanaged }, now);
     const inherited = { epoch: state.epoch, serveUntilMs, downByMs, isExtended };
     if (now >= serveUntilMs || isRepairing) this.lapse(now);
     else this.effects.push({ kind: 'lease', event: { kind: 'inherit', ...inherited } });
+  }
+
+  /** The guardian forgets the end of a lease that has lapsed. But its deadline for the kill was counted from there. */
+  private inheritedServiceEndMs(event: OfKind<NodeEvent, 'inherited'>): Millis {
+    const { serveUntilMs, downByMs, graceEndMs } = event;
+    const { leaseMs, teardownMs } = this.node.config.timeouts;
+    if (graceEndMs !== undefined) return graceEndMs - LONGEST_LAPSE_MS - teardownMs;
+    return serveUntilMs > 0 ? serveUntilMs : downByMs - leaseMs;
   }
 
   /** After a short lapse, a restart may still get its extension. Without that, the leader would move the group. */
@@ -674,7 +688,35 @@ export class OwnedGroup extends Part<keyof Node> {
     this.sendHeldReport();
     if (command.kind === 'repair' && command.action === 'restart')
       this.heldReport = { command, untilMs: now + QUICK_RESTART_MS };
+    else if (command.kind === 'stopped') this.effects.push(report(this.dated(command, now)));
     else this.effects.push(report(command));
+  }
+
+  /** Tells the history of an interruption that has just ended. */
+  private recordService(now: Millis): void {
+    const { run } = this;
+    const { adoption, change } = run.situation;
+    const isUp = adoption.isRunning ? run.runs && !adoption.isFrozen : run.phase === 'serving';
+    const isHindered =
+      run.suspended || run.isRepairing || this.resourceReport.stalled !== undefined;
+    const facts = {
+      serves: isUp && !isHindered,
+      isPlanned: change.isOpen,
+      leasedUntilMs: this.node.lease.lastValidMs(now),
+    };
+    const ended = this.service.observe(facts, now);
+    if (ended === null || this.node.replica.state.level < OUTAGE_LEVEL) return;
+    const lastedMs = Math.round(ended.lastedMs);
+    const interruption = { ...ended, lastedMs, unservedMs: lastedMs };
+    const { node } = this.context;
+    this.effects.push(report({ kind: 'resumed', ...this.ownership, node, ...interruption }));
+  }
+
+  private dated(command: CommandOf<'stopped'>, now: Millis): Command {
+    this.recordService(now);
+    const unservedMs = this.service.unservedMs(now);
+    if (unservedMs === null || this.node.replica.state.level < OUTAGE_LEVEL) return command;
+    return { ...command, unservedMs };
   }
 
   private sendHeldReport(): void {

@@ -7,10 +7,11 @@ import { type DetectorEvent, FailureDetector } from '../../detector/detector.ts'
 import type { GroupStatus, GroupStatusSource } from '../../detector/group-status.ts';
 import type { Heartbeat, LocalGroup } from '../../detector/heartbeat.ts';
 import { isHeardBy, type View, withSelf } from '../../detector/view.ts';
-import type { GroupId, Millis, NodeId } from '../../lib/ids.ts';
+import type { Epoch, GroupId, Millis, NodeId } from '../../lib/ids.ts';
 import { type Context, Part } from '../context.ts';
 import { type Effect, log } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
+import { LastServed } from './last-served.ts';
 
 type Node = Context<
   | 'config'
@@ -20,9 +21,17 @@ type Node = Context<
   | 'members'
   | 'groups'
   | 'preflight'
+  | 'lease'
   | 'lapses'
   | 'reach'
 >;
+
+type LastSign = { readonly node: NodeId; readonly atMs: Millis };
+
+type DetectionEvent =
+  | DetectorEvent
+  | OfKind<NodeEvent, 'lease-round'>
+  | OfKind<Effect, 'report-changed'>;
 
 /** A peer that has not heard a daemon by this age is probably down. */
 const NEW_FOR_MS: Millis = 5_000;
@@ -31,6 +40,7 @@ const MOST_STALLED = 8;
 
 export class Detection extends Part<keyof Node> {
   nextDeadlineMs: Millis = 0;
+  private readonly lastServed = new LastServed();
   private readonly detector: FailureDetector;
   private readonly startedMs: Millis;
   /** The last delay of the event loop. Heartbeats report it for two intervals. */
@@ -45,18 +55,30 @@ export class Detection extends Part<keyof Node> {
     this.detector = new FailureDetector({ ...timeouts, self, interconnects }, now);
   }
 
-  step(event: DetectorEvent | OfKind<NodeEvent, 'lease-round'>, now: Millis): readonly Effect[] {
+  step(event: DetectionEvent, now: Millis): readonly Effect[] {
+    if (event.kind === 'report-changed') {
+      this.followService([event.group], now);
+      return [];
+    }
     if (event.kind === 'lease-round') {
       const untilMs = event.stalled ? now + this.node.config.timeouts.leaseMs : 0;
       this.stalled.set(event.from, { groups: event.stalled ?? [], untilMs });
       return [];
     }
     if (event.kind === 'deadline' && now < this.nextDeadlineMs) return [];
+    const { timeouts } = this.node.config;
     if (event.kind === 'woke-late') {
-      this.late = { byMs: event.byMs, untilMs: now + 2 * this.node.config.timeouts.heartbeatMs };
+      this.late = { byMs: event.byMs, untilMs: now + 2 * timeouts.heartbeatMs };
     }
+    const sender = event.kind === 'heartbeat' ? this.lastSignOf(event.heartbeat.from, now) : null;
+    if (sender !== null) this.lastServed.noteSign(sender.node, sender.atMs, now, timeouts);
     const { effects, nextDeadlineMs } = this.detector.step(event, now);
     this.nextDeadlineMs = nextDeadlineMs;
+    for (const effect of effects) {
+      if (effect.kind === 'said') this.followService(effect.groups, now, sender);
+      // Only a heartbeat can bring the reports of a new daemon.
+      if (effect.kind === 'node-changed' && sender) this.followService(undefined, now, sender);
+    }
     return effects.flatMap((effect) =>
       effect.kind === 'node-changed' ? [lineAbout(effect), effect] : effect,
     );
@@ -82,6 +104,12 @@ export class Detection extends Part<keyof Node> {
     if (seen === undefined || isHeardBy(view, seen)) return {};
     const stalled = this.node.groups.states().filter((group) => group.stalled !== undefined);
     return { stalled: stalled.slice(0, MOST_STALLED).map(({ resources: _, ...stall }) => stall) };
+  }
+
+  /** Since the group was last known to be served in this epoch. Null: this daemon has not seen that. */
+  unservedMs(group: GroupId, epoch: Epoch, now: Millis): Millis | null {
+    const lastMs = this.lastServed.lastMs(group, epoch, (node) => this.lastSignOf(node, now).atMs);
+    return lastMs === null ? null : Math.round(now - lastMs);
   }
 
   incarnationOf(node: NodeId): number | null {
@@ -139,6 +167,24 @@ export class Detection extends Part<keyof Node> {
       })),
     });
     return { revision: `${isOffering} ${hindrance}`, read };
+  }
+
+  /** This node may have hung itself, so only its lease speaks for it. */
+  private lastSignOf(node: NodeId, now: Millis): LastSign {
+    const { config, lease } = this.node;
+    if (node === config.node) return { node, atMs: lease.lastValidMs(now) };
+    return { node, atMs: now - (this.detector.goneMs(node, now) ?? 0) };
+  }
+
+  /** `sender`: the node whose heartbeat has brought the change, as it was known before that heartbeat. */
+  private followService(
+    groups: readonly GroupId[] | undefined,
+    now: Millis,
+    sender: LastSign | null = null,
+  ): void {
+    const heardMs = (node: NodeId) =>
+      (node === sender?.node ? sender : this.lastSignOf(node, now)).atMs;
+    this.lastServed.follow(this.view(now, groups), groups, heardMs);
   }
 }
 

@@ -73,10 +73,12 @@ import { Preflight } from '../owner/preflight.ts';
 import { Reannouncer } from '../owner/reannouncer.ts';
 import { ResourceReporter } from '../owner/resource-report.ts';
 import { Restart } from '../owner/restart.ts';
+import { ServiceRecord } from '../owner/service-record.ts';
 import { BootReport } from '../peers/boot-report.ts';
 import { Detection } from '../peers/detection.ts';
 import { ExtensionExpiry } from '../peers/extension-expiry.ts';
 import { HeartbeatSender } from '../peers/heartbeat-sender.ts';
+import { LastServed } from '../peers/last-served.ts';
 import { Members } from '../peers/members.ts';
 import { PulseOwner } from '../peers/pulse-owner.ts';
 import { PulseVoter } from '../peers/pulse-voter.ts';
@@ -111,6 +113,7 @@ const CLASSES: Readonly<Record<string, { readonly prototype: object }>> = {
   GroupStatusSender,
   GroupStatusReceiver,
   Detection,
+  LastServed,
   FailureDetector,
   PeerWatch,
   LinkWatch,
@@ -127,6 +130,7 @@ const CLASSES: Readonly<Record<string, { readonly prototype: object }>> = {
   LocalGroups,
   OwnedGroup,
   PlannedStop,
+  ServiceRecord,
   GroupResources,
   GroupRun,
   Action,

@@ -194,6 +194,12 @@ const groupStatus = fields({
   failoverEstimate: failoverEstimate
     .optional()
     .describe('the outage if its owner lost its power now; only for a group with a database'),
+  unservedMs: millis
+    .nullable()
+    .optional()
+    .describe(
+      'while it is not served, or stalled: the time since this node last knew it to be served; null: unknown',
+    ),
   unsafeRestart: text.optional().describe('why it would not start again, and so does not move'),
   pending: z.boolean().optional().describe('a new definition waits until the group has stopped'),
   edit: fields({ failure: resourceFailureSchema.nullable() })
@@ -323,6 +329,11 @@ const timeline = fields({
   timings: list(phaseTimingSchema).describe('each on the monotonic clock of its own node'),
   totalMs: millis,
   phasesMs: z.partialRecord(z.enum(PHASES), millis),
+  outage: fields({ knownMs: millis, unknownMs: millis })
+    .optional()
+    .describe(
+      'the whole outage that this takeover has ended; in `unknownMs`, no node knows whether the group was served',
+    ),
   overruns: list(overrun).optional().describe("phases that exceeded the group's current budgets"),
 });
 export type Timeline = z.infer<typeof timeline>;

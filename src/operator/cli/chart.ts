@@ -5,6 +5,7 @@ import { PHASES, type PhaseTiming } from '../../lib/phases.ts';
 import type { Timeline } from '../api/operator.ts';
 import { layoutPhases, titleOf } from '../explain/chart/timeline-chart.ts';
 import { KINDS } from '../explain/chart/timeline-svg.ts';
+import { outageSentence } from '../explain/periods.ts';
 import { paint, type Terminal } from './terminal.ts';
 
 const STYLES = { lost: 'yellow', taken: 'red', up: 'green' } as const;
@@ -54,6 +55,7 @@ export function renderTimeline(terminal: Terminal, timeline: Timeline): readonly
           `  between the phases: ${durationText(restMs)}, for commits, the old lease and any retries`,
         ]
       : []),
+    ...[outageSentence(timeline)].flatMap((sentence) => (sentence ? `  ${sentence}` : [])),
     ...(timeline.overruns ?? []).map(({ phase, tookMs, budgetMs }) => {
       const text = `${phase} took ${durationText(tookMs)}, its budget is ${durationText(budgetMs)}`;
       return paint(terminal, 'red', `  ${text}`);

@@ -32,7 +32,22 @@ export function stoppedText({ group, mode, why }: GroupStatus): string | null {
   return `stopped on purpose; \`holdfast start ${group}\` starts it`;
 }
 
+/** The history mentions the beginning of an outage if its entry came at least this much later. */
+const LATE_ENTRY_MS: Millis = 1_000;
+
 export function entryText(entry: HistoryEntry): string {
+  return `${eventText(entry)}${lastServiceText(entry)}`;
+}
+
+function lastServiceText({ event, unservedMs, interruption }: HistoryEntry): string {
+  if (event === 'last-served') return '';
+  if (unservedMs === null) return '; when it last served is unknown';
+  if (unservedMs === undefined || unservedMs - (interruption?.lastedMs ?? 0) < LATE_ENTRY_MS)
+    return '';
+  return `; the outage began ${durationText(unservedMs)} earlier`;
+}
+
+function eventText(entry: HistoryEntry): string {
   const { event, node, from, reason, detail } = entry;
   const who = node ?? 'no node';
   const aim = node === null ? '' : ` to ${node}`;
@@ -91,6 +106,13 @@ export function entryText(entry: HistoryEntry): string {
       return `${who} could not stop ${detail}, and gave the group up without that resource`;
     case 'repair':
       return `${who} ${REPAIR_TEXTS[entry.repair?.action ?? 'restart']} ${entry.repair?.resource}${more}`;
+    case 'resumed': {
+      const { lastedMs = 0, count = 1 } = entry.interruption ?? {};
+      const what = count === 1 ? 'an interruption of' : `${count} interruptions within`;
+      return `served by ${who} again, after ${what} ${durationText(lastedMs)}`;
+    }
+    case 'last-served':
+      return `${who} last saw it served ${durationText(entry.unservedMs ?? 0)} earlier`;
     case 'takeover-failed':
       if (isGiveBack(entry)) return `${who} no longer ran the group, and gave it back${more}`;
       return `the group failed on ${who}${more}`;

@@ -53,6 +53,7 @@ import type {
   Daemon,
   InviteRequest,
 } from '../api/operator.ts';
+import { outagesByEpoch } from '../explain/periods.ts';
 import type { Metrics } from '../metrics/metrics.ts';
 import { changeInterconnect } from './interconnect-change.ts';
 import { checkInterconnects, MirrorCommands } from './mirror-commands.ts';
@@ -118,10 +119,12 @@ export class OperatorView implements Daemon {
   };
 
   readonly timelines: Daemon['timelines'] = async ({ group }) => {
+    const outages = outagesByEpoch(this.#state.history);
     const all = timelines(this.#state.history, { volumes: true }).map((timeline) => {
       const definition = groupOf(this.#state, timeline.group)?.definition;
       const budgets = definition === undefined ? {} : policyOf(definition).budgetsMs;
-      return { ...timeline, overruns: overruns(timeline, budgets) };
+      const outage = outages.get(timeline.epoch);
+      return { ...timeline, ...(outage && { outage }), overruns: overruns(timeline, budgets) };
     });
     return this.#answer(group === null ? all : all.filter((entry) => entry.group === group));
   };

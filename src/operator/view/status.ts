@@ -325,6 +325,7 @@ function groupStatus(facts: GroupFacts, group: GroupState): GroupStatus {
     group.owner === null ? [] : runDefinition(group).resources.map((resource) => resource.name);
   // An owner with a long lease needs no majority to know that it serves.
   const noQuorum = isCovered && driver.lease.isExtended ? '' : facts.noQuorum;
+  const served = noQuorum === '' && isServed(facts, group);
   const conditionOf = (at: number) => {
     const condition = unpackResource(report, at);
     // The new daemon calls a resource stopped until it has adopted it, although the resource keeps running.
@@ -341,7 +342,7 @@ function groupStatus(facts: GroupFacts, group: GroupState): GroupStatus {
     previousOwner: group.previousOwner,
     reason: facts.retries.has(group.epoch) ? 'retry' : group.reason,
     why: noQuorum === '' ? whyNotServed(facts, group) : noQuorum,
-    served: noQuorum === '' && isServed(facts, group),
+    served,
     resources: group.definition.resources.map(({ name: resource, type, parameters }) => ({
       resource,
       type,
@@ -376,6 +377,9 @@ function groupStatus(facts: GroupFacts, group: GroupState): GroupStatus {
     ...(disarmed && { disarmed }),
     ...(extension && { extension }),
     ...(stalled && { stalled }),
+    ...((!served || stalled) && {
+      unservedMs: driver.detection.unservedMs(name, group.servedEpoch, now),
+    }),
     ...(mayBeUnreachable && stalled === undefined && { mayBeUnreachable }),
     ...(flooded.length > 0 && { flooded }),
     ...(wait && { wait: { code: wait.code, lastedMs: wait.lastedMs, leftMs: wait.leftMs } }),

@@ -216,6 +216,22 @@ export const WORST_CASES: Cases = {
   serving: [[takingOver, { group: 'g1', expectedEpoch: 2, node: 'n2', timings: [] }]],
   report: [[busy, { ...owner, timings: [] }]],
   repair: [[busy, { ...owner, resource: 'app', action: 'restart', code: 'X', detail: '' }]],
+  resumed: [
+    [
+      busy,
+      {
+        group: guard.group,
+        epoch: guard.expectedEpoch,
+        node: owner.node,
+        unservedMs: 1,
+        lastedMs: 1,
+        isPlanned: false,
+      },
+    ],
+  ],
+  'last-served': [
+    [busy, { group: guard.group, epoch: guard.expectedEpoch, node: owner.node, unservedMs: 1 }],
+  ],
   'takeover-failed': [[busy, { ...owner, code: 'X', detail: '' }]],
   expired: [[busy, { ...guard, detail: '' }]],
   'set-mode': [[busy, { subject: { kind: 'node', node: 'n1' }, mode: 'online', by }]],

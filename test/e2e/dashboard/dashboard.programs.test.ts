@@ -247,10 +247,12 @@ describe('the dashboard', () => {
     expect(complaints).toEqual([]);
   });
 
-  test('says that the daemon is gone, and comes back with it', async () => {
+  test('keeps the last state when the daemon is gone, and comes back with it', async () => {
     cluster.powerOff(seenBy);
     await page.locator('#verdict', { hasText: 'DAEMON_UNREACHABLE' }).waitFor();
-    expect(await page.locator('#groups').isVisible()).toBe(false);
+    await page.getByRole('heading', { name: `${seenBy} does not answer` }).waitFor();
+    expect(await page.locator('.outdated #groups').isVisible()).toBe(true);
+    expect(await page.locator('#cluster button:enabled').allTextContents()).toEqual([GROUP]);
     cluster.startDaemon(seenBy);
     await cluster.rejoined(seenBy);
     await page.getByRole('heading', { name: 'Everything is served' }).waitFor();
@@ -264,7 +266,7 @@ describe('the dashboard', () => {
     };
     const { epoch } = await calmOf(cluster);
     if ((await page.locator('.inside').count()) === 0) await toggleGroup();
-    await press(`One resource… ${GROUP}`);
+    await press(`Reload or restart a resource… ${GROUP}`);
     await page.getByRole('combobox', { name: 'Resource' }).selectOption('server');
     await page.getByRole('combobox', { name: 'Action' }).selectOption('restart');
     await press('Do it');

@@ -114,6 +114,28 @@ describe('the dashboard on a bad day', () => {
     expect(await page.getByRole('link', { name: 'Grafana' }).getAttribute('href')).toBe(GRAFANA);
   });
 
+  test("names each node's groups on its card", async () => {
+    const groupsOf = (node: string) =>
+      page.locator(`th[data-node=${node}] .own-groups`).allTextContents();
+    expect(await Promise.all(['node1', 'node2', 'node3'].map(groupsOf))).toEqual([
+      [],
+      ['serves ledger'],
+      ['serves mail'],
+    ]);
+  });
+
+  test('keeps its last state when its node is off, and links to a node that was alive', async () => {
+    await page.route('**/v1/**', (route) => route.abort());
+    const link = page.locator('#way-out a');
+    await link.waitFor();
+    expect(await link.getAttribute('href')).toBe(`https://node2:${the.port}/`);
+    expect(await page.locator('.outdated .place').first().isVisible()).toBe(true);
+    expect(await misfitsOf(page, WIDTHS.phone)).toEqual([]);
+    expect(await violationsOf(page)).toEqual([]);
+    await page.unrouteAll();
+    await link.waitFor({ state: 'detached' });
+  });
+
   test('offers "Why" for each danger, and "Move" only where a node can take the group', async () => {
     expect(await page.locator('#dangers li:not(:has(button))').count()).toBe(0);
     await page.getByRole('button', { name: 'Move mail', disabled: false }).waitFor();

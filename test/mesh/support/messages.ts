@@ -137,6 +137,16 @@ export function everyCommand(): readonly Command[] {
       code: 'X',
       detail: '',
     },
+    {
+      kind: 'resumed',
+      group: 'db',
+      epoch: 1,
+      node: 'b',
+      unservedMs: 9,
+      lastedMs: 8,
+      isPlanned: false,
+    },
+    { kind: 'last-served', group: 'db', epoch: 1, node: 'c', unservedMs: 9 },
     { ...guard, kind: 'takeover-failed', node: 'b', code: 'NO_JOURNAL', detail: '' },
     { kind: 'set-mode', subject: { kind: 'cluster' }, mode: 'maintenance', by: 'operator' },
     {

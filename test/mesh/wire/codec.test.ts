@@ -98,6 +98,8 @@ const COMMAND_KINDS: Readonly<Record<Command['kind'], true>> = {
   serving: true,
   report: true,
   repair: true,
+  resumed: true,
+  'last-served': true,
   'takeover-failed': true,
   'set-mode': true,
   'set-level': true,

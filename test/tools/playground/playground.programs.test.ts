@@ -5,9 +5,12 @@ import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
+import { readDuration } from '../../../src/lib/duration.ts';
+import type { ClusterStatus } from '../../../src/operator/api/operator.ts';
 import { launch, misfitsOf, violationsOf, WIDTHS } from '../../e2e/dashboard/browser.ts';
 import { endOf, LIMIT_MS } from '../../e2e/support/workspace.ts';
 import { PATIENCE_MS } from '../demo/embedded-cluster.ts';
+import { NODES } from '../demo/embedded-config.ts';
 import { marked, signalAll } from '../demo/processes.ts';
 import { CURL } from '../sandbox/needs.ts';
 import { provide } from '../sandbox/packages.ts';
@@ -73,8 +76,13 @@ test('the command line and curl reach the cluster', async () => {
 test('the first screen of the dashboard follows a failover and a switchover', async () => {
   const owner = await printed(/(?<=kill-node )\w+/);
   const row = page.locator('[data-owners-of=ledger]');
+  await page.locator(`th[data-node=${owner}]`).getByText('serves ledger').waitFor();
+  await page.evaluate(`new MutationObserver(() => {
+    window.wasBlank ||= !document.querySelector('[data-owners-of=ledger]').checkVisibility();
+  }).observe(document.body, { attributes: true, childList: true, subtree: true })`);
   await typeSuggested('kill-node');
   await row.getByText(new RegExp(`^failover from ${owner} to node\\d: \\d`)).waitFor();
+  expect(await page.evaluate('window.wasBlank')).toBe(false);
   await printed(/the client could not write for \d/);
   expect(await typeSuggested('holdfast why')).toContain('failed over');
   await expect(shell(`kill-node ${owner}`)).rejects.toThrow(`${owner} is not running`);
@@ -88,6 +96,48 @@ test('the first screen of the dashboard follows a failover and a switchover', as
   expect((box?.y ?? Infinity) + (box?.height ?? 0)).toBeLessThan(740);
   expect(await violationsOf(page)).toEqual([]);
   for (const width of Object.values(WIDTHS)) expect(await misfitsOf(page, width)).toEqual([]);
+});
+
+/** Reads `33.2 s` or `1 min 23 s`. */
+const millisOf = (text: string): number =>
+  (text.match(/[\d.]+ (ms|s|min)/g) ?? []).reduce(
+    (sum, part) => sum + (readDuration(part) ?? 0),
+    0,
+  );
+
+test('the dashboard outlives all nodes, and does not understate their outage', async () => {
+  const row = page.locator('[data-owners-of=ledger]');
+  const { groups }: ClusterStatus = JSON.parse(await typeSuggested('curl')).data;
+  const owner = groups[0]?.owner;
+  const lastNote = () => row.locator('.outages .mark').last().textContent();
+  for (const node of NODES.filter((node) => node !== owner)) await shell(`kill-node ${node}`);
+  // The outage must be much longer than the takeover that ends it.
+  await row.getByText(/^state unknown: \d\d\.\d s so far/).waitFor();
+  const rightOf = async (selector: string) => {
+    const { x = 0, width = 0 } = (await row.locator(selector).last().boundingBox()) ?? {};
+    return Math.round(x + width);
+  };
+  expect(await rightOf('.outage.unknown')).toBe(await rightOf('.track'));
+  expect(await rightOf('.owned')).toBeLessThan(await rightOf('.track'));
+
+  await shell(`kill-node ${owner}`);
+  await page.getByRole('heading', { name: `${owner} does not answer` }).waitFor();
+  await page.getByText(/^This page shows the state of \w+ +\d+ \d\d:/).waitFor();
+  await page.locator('.outdated').getByText('no answer for').waitFor();
+  expect(await page.locator('#way-out').textContent()).toMatch(
+    /holdfast dashboard on node\d or node\d/,
+  );
+  expect(await violationsOf(page)).toEqual([]);
+
+  output = output.replaceAll('could not write', '');
+  for (const node of NODES) await shell(`revive-node ${node}`);
+  const waitedMs = millisOf(await printed(/(?<=could not write for ).*(?=, and)/));
+  await page.getByRole('heading', { name: 'Everything is served' }).waitFor();
+  await row
+    .getByText(/^(outage on|failover from) [^:]*: (up to )?(\d\d\.\d s|\d+ min \d+ s)$/)
+    .waitFor();
+  // The client finds the owner only with its next attempt.
+  expect(millisOf((await lastNote()) ?? '')).toBeGreaterThan(0.9 * waitedMs);
 });
 
 test('an unknown node is refused with the names of the real ones', async () => {

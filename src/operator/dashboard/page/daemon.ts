@@ -14,7 +14,7 @@ const authorization = () => ({ authorization: `Bearer ${localStorage.getItem(SES
 export async function ask<T>(path: string, init: RequestInit = {}): Promise<Answer<T>> {
   const signal = AbortSignal.timeout(LIMIT_MS.question);
   const response = await fetch(path, { headers: authorization(), signal, ...init }).catch(() => {
-    throw new Error('The dashboard does not answer. Try the dashboard of another node.');
+    throw new Error('The dashboard does not answer.\nTry the dashboard of another node.');
   });
   if (response.ok) return await response.json();
   const { code, cause, remedy, context }: Problem = await response.json();

@@ -6,6 +6,8 @@ import { ask } from './daemon.ts';
 import type { User } from './roles.ts';
 
 export type Facts = Readonly<{
+  /** When the status arrived, on the browser's wall clock. */
+  atMs: number;
   user: User;
   /** The address of the operator's Grafana. */
   grafana: Answer<string | null>;
@@ -20,6 +22,7 @@ export async function loadFacts(old: Facts | null): Promise<Facts> {
     ask<User>('/v1/user'),
     ask<ClusterStatus>('/v1/status'),
   ]);
+  const atMs = Date.now();
   const isSameUser = JSON.stringify(user) === JSON.stringify(old?.user);
   const past = <T>(path: string, known: Answer<T> | undefined) =>
     isSameUser && known?.appliedIndex === status.appliedIndex ? known : ask<T>(path);
@@ -28,7 +31,7 @@ export async function loadFacts(old: Facts | null): Promise<Facts> {
     past('/v1/timeline', old?.timelines),
     old?.grafana ?? ask<string | null>('/v1/grafana'),
   ]);
-  return { user, grafana, status, history, timelines };
+  return { atMs, user, grafana, status, history, timelines };
 }
 
 /** Takes a second if a node is dead, so the status does not wait for it. Old figures would mislead. */

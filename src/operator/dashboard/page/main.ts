@@ -13,6 +13,7 @@ import { act } from './orders.ts';
 import { followTheme } from './theme.ts';
 import { groupsView } from './view-groups.ts';
 import { grafanaView, historyView } from './view-history.ts';
+import { lostHeadline, lostView } from './view-lost.ts';
 import { nodesView } from './view-nodes.ts';
 import { ownersView } from './view-owners.ts';
 import { alertsView, headline, lastView } from './view-verdict.ts';
@@ -33,14 +34,19 @@ const opened = new Map<string, string>();
 
 function draw(): void {
   const asksPassword = trouble?.name === 'SIGN_IN_NEEDED';
-  const { tone, title, text } = headline(facts, trouble);
+  const lost = facts && trouble && { facts, trouble, forMs: Math.max(1, Date.now() - facts.atMs) };
+  const { tone, title, text } = lost
+    ? lostHeadline(lost.facts, lost.forMs)
+    : headline(facts, trouble);
   byId('sign-in').hidden = !asksPassword;
   byId('verdict').hidden = asksPassword;
   byId('verdict').className = tone;
-  show(byId('verdict'), h('h2', {}, title), h('p', {}, text));
+  const way = lost ? lostView(lost.facts, lost.trouble) : [];
+  show(byId('verdict'), h('h2', {}, title), h('p', {}, text), ...way);
   document.title = `${asksPassword ? 'Sign in' : title} · Holdfast`;
-  // Old facts would look like the present.
-  byId('cluster').hidden = facts === null || trouble !== null;
+  byId('cluster').hidden = facts === null || SIGNED_OUT.includes(trouble?.name ?? '');
+  // Old facts must not look like the present.
+  byId('cluster').classList.toggle('outdated', lost !== null);
   byId('account').hidden = facts === null || location.protocol !== 'https:';
   if (facts === null) return;
   show(byId('cluster-name'), facts.status.clusterId);
@@ -49,12 +55,19 @@ function draw(): void {
   show(byId('last'), ...lastView(facts));
   show(byId('groups'), ...groupsView(facts, opened));
   byId('owners-section').hidden = facts.status.data.groups.length === 0;
-  show(byId('owners'), ...ownersView(facts, Date.now()));
+  show(byId('owners'), ...ownersView(facts, lost?.forMs ?? 0));
   byId('volumes-section').hidden = !facts.status.data.volumes?.length;
   show(byId('volumes'), ...volumesView(facts, opened));
   show(byId('nodes'), ...nodesView(facts, latencies, byId('nodes').clientWidth));
   show(byId('history'), historyView(facts.history.data, null));
   show(byId('grafana'), grafanaView(facts.grafana.data));
+  if (lost) disableRequests();
+}
+
+/** Each button but those that open a group needs an answer. The next `draw` enables them again. */
+function disableRequests(): void {
+  for (const button of byId('cluster').querySelectorAll('button'))
+    button.disabled ||= button.dataset['action'] !== 'open';
 }
 
 async function refresh(): Promise<void> {

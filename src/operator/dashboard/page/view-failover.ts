@@ -3,6 +3,7 @@
 import { durationText } from '../../../lib/duration.ts';
 import type { Timeline } from '../../api/operator.ts';
 import { timelineChart, waitsOf } from '../../explain/chart/timeline-chart.ts';
+import { outageSentence } from '../../explain/periods.ts';
 import { type Child, h, quiet } from './dom.ts';
 
 const keyOf = ({ generation, epoch }: Timeline) => String(generation ?? epoch);
@@ -46,6 +47,7 @@ function chartView(timeline: Timeline): readonly Child[] {
   // No clock places the waits of a volume on the axis, so they get a sentence and no row.
   const restMs = timeline.generation === undefined ? 0 : timeline.totalMs - chart.endMs;
   const waitingText = ` Commits, the old lease and any retries took ${durationText(restMs)} of that.`;
+  const outage = outageSentence(timeline);
   return [
     h('table', { class: 'chart' }, h('tbody', {}, ...rows)),
     h(
@@ -53,6 +55,7 @@ function chartView(timeline: Timeline): readonly Child[] {
       {},
       h('b', {}, `${durationText(timeline.totalMs)} in all.`),
       restMs >= 1 ? quiet(waitingText) : '',
+      outage === '' ? '' : ` But ${outage}.`,
     ),
   ];
 }

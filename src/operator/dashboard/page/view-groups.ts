@@ -139,7 +139,7 @@ function insideView(facts: Facts, status: GroupStatus, epoch: string) {
     mayInterrupt && status.owner !== null ? button('restart', 'Restart', refusal) : '',
     mayInterrupt ? button('stop', 'Stop', refusal) : '',
     may(user, 'move', group) && status.phase === 'serving'
-      ? button('resource', 'One resource…', refusal)
+      ? button('resource', 'Reload or restart a resource…', refusal)
       : '',
     may(user, 'define', group) ? button('edit', 'Edit', refusal) : '',
     may(user, 'define', group) ? button('delete', 'Delete', refusal) : '',

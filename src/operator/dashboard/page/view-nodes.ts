@@ -22,6 +22,7 @@ type Line = Readonly<{ kind: string; name: string; joint(member: MemberStatus): 
 
 const TONES = { alive: 'good', suspect: 'warn', dead: 'bad' } as const;
 const MOST_DISKS = 6;
+const MOST_GROUPS = 4;
 const COLUMN_PX = 130;
 const DISK_PROBLEM = /^(DISK|DEVICE)_|RESERVATION/;
 
@@ -42,9 +43,15 @@ export function nodesView(
   ];
   const columns = Math.max(3, Math.floor(widthPx / COLUMN_PX) - 1);
   const parts = Map.groupBy(members, (_, at) => Math.floor(at / columns));
+  const ownedBy = Map.groupBy(groups, ({ owner }) => owner);
   const tables = [...parts.values()].map((part) => {
     const cards = part.map((member) =>
-      card(member, may(user, 'move', ALL), refusalOfOrders(status.data)),
+      card(
+        member,
+        ownedBy.get(member.node) ?? [],
+        may(user, 'move', ALL),
+        refusalOfOrders(status.data),
+      ),
     );
     const rows = lines.map(({ kind, name, joint }) => {
       const cells = part
@@ -118,7 +125,22 @@ function witnessCard(witness: WitnessStatus): HTMLElement {
   );
 }
 
-function card(member: MemberStatus, mayOrder: boolean, refusal: string | null): HTMLElement {
+/** `serves a, b`, and `owns c` for the groups that the node has but does not serve. */
+function groupLines(owned: readonly GroupStatus[]): Child[] {
+  const byVerb = Map.groupBy(owned, ({ served }) => (served ? 'serves' : 'owns'));
+  return [...byVerb].map(([verb, groups]) => {
+    const names = groups.slice(0, MOST_GROUPS).map(({ group }) => group);
+    const more = groups.length > names.length ? ` and ${groups.length - names.length} more` : '';
+    return h('span', { class: 'own-groups' }, `${verb} ${names.join(', ')}${more}`);
+  });
+}
+
+function card(
+  member: MemberStatus,
+  owned: readonly GroupStatus[],
+  mayOrder: boolean,
+  refusal: string | null,
+): HTMLElement {
   const { node, state, mode, refused, leader, raft, role, version } = member;
   const button = buttonsFor('node', node);
   const toggle =
@@ -130,6 +152,7 @@ function card(member: MemberStatus, mayOrder: boolean, refusal: string | null): 
     h('b', {}, node),
     mark(tone, isOut ? mode : refused === null ? state : `refused: ${refused}`),
     quiet(about.join(', ')),
+    ...groupLines(owned),
     h('div', { class: 'buttons' }, button('why', 'Why'), mayOrder ? toggle : ''),
   ];
   return h(

@@ -3,6 +3,7 @@ import type { HistoryEntry } from '../../../cluster/state.ts';
 import { durationText } from '../../../lib/duration.ts';
 import type { Alert } from '../../api/operator.ts';
 import { entryText, localTime } from '../../explain/entry.ts';
+import { outageSentence } from '../../explain/periods.ts';
 import { buttonsFor, type Child, h, mark, quiet, type Tone } from './dom.ts';
 import type { Facts } from './facts.ts';
 import { ALL, may } from './roles.ts';
@@ -14,7 +15,7 @@ const TONES = { ok: 'good', warning: 'warn', critical: 'bad' } as const;
 const MOST_ALERTS = 8;
 
 export function headline(facts: Facts | null, trouble: Error | null): Headline {
-  if (facts === null || trouble !== null) {
+  if (facts === null) {
     return { tone: 'unknown', title: 'The state is unknown', text: trouble?.message ?? '' };
   }
   const { verdict, groups, volumes = [], members, node, quorate } = facts.status.data;
@@ -75,6 +76,7 @@ const MINOR: readonly HistoryEntry['event'][] = [
   'data-recorded',
   'stopped',
   'expired',
+  'last-served',
   'level',
   'forgotten',
   'location-preference',
@@ -102,5 +104,6 @@ export function lastView({ history, timelines }: Facts): readonly Child[] {
   const moved = `${reason === 'failover' ? 'failed over' : 'moved'} from ${from} to ${to}`;
   const started = `${reason === 'restart' ? 'restarted' : 'started'} on ${to}`;
   const sentence = `${group} ${from === null || from === to ? started : moved}.`;
-  return [h('p', {}, sentence), quiet(`${when} · the takeover took ${durationText(totalMs)}`)];
+  const length = outageSentence(timeline) || `the takeover took ${durationText(totalMs)}`;
+  return [h('p', {}, sentence), quiet(`${when} · ${length}`)];
 }

@@ -1,0 +1,59 @@
+/**
+ * Writes into a command how long its group has not been served, so that the history can tell when an outage began.
+ *
+ * The entry's own date is of no use for that: without a majority, it may come hours after the failure. The commands
+ * carry a duration and no time, because the clocks of two nodes need not agree.
+ */
+import type { Command, CommandOf } from '../../cluster/command.ts';
+import { OUTAGE_LEVEL } from '../../cluster/level.ts';
+import { groupOf } from '../../cluster/queries.ts';
+import { stallOf } from '../../detector/reach.ts';
+import { localGroup, nodeView } from '../../detector/view.ts';
+import type { Millis } from '../../lib/ids.ts';
+import type { Context } from '../context.ts';
+
+const ENDINGS = ['assign', 'release', 'stopped', 'takeover-failed', 'expired'] as const;
+
+function mayEndService(command: Command): command is CommandOf<(typeof ENDINGS)[number]> {
+  return ENDINGS.some((kind) => kind === command.kind);
+}
+
+/** An owner's report, after it has waited this long for a leader. */
+export function aged(command: Command, waitedMs: Millis): Command {
+  if (!('unservedMs' in command) || typeof command.unservedMs !== 'number') return command;
+  return { ...command, unservedMs: Math.round(command.unservedMs + waitedMs) };
+}
+
+/** The leader adds what it knows to a command that ends a group's service, unless the owner has done so. */
+export function dated(
+  command: Command,
+  { config, replica, detection }: Context<'config' | 'replica' | 'detection'>,
+  now: Millis,
+): Command {
+  if (!mayEndService(command)) return command;
+  const group = groupOf(replica.state, command.group);
+  if (replica.state.level < OUTAGE_LEVEL || command.unservedMs !== undefined) return command;
+  if (group?.owner == null || group.servedEpoch !== command.expectedEpoch) return command;
+  const unservedMs = detection.unservedMs(command.group, group.servedEpoch, now);
+  if (command.kind !== 'release') return { ...command, unservedMs };
+  // After an ordinary release, the owner serves on until it begins to stop.
+  const view = detection.view(now, [command.group]);
+  const isOrdinary =
+    (unservedMs ?? Infinity) < config.timeouts.silenceMs &&
+    localGroup(nodeView(view, group.owner), command.group)?.state === 'serving' &&
+    stallOf(view, command.group, group.owner) === undefined;
+  return isOrdinary ? command : { ...command, unservedMs };
+}
+
+/** A leader that started during an outage cannot date it. Null: there is a date, or this node has none either. */
+export function lateDateFor(
+  command: Command,
+  { config, detection }: Context<'config' | 'detection'>,
+  now: Millis,
+): Command | null {
+  if (!mayEndService(command) || command.unservedMs !== null) return null;
+  const { group, expectedEpoch: epoch } = command;
+  const unservedMs = detection.unservedMs(group, epoch, now);
+  if (unservedMs === null) return null;
+  return { kind: 'last-served', group, epoch, node: config.node, unservedMs };
+}

@@ -1,0 +1,152 @@
+/** The outages in the history, against the pauses that the client of a simulated cluster has seen. */
+import { expect, it } from 'vitest';
+import { assertDefined } from '../../src/lib/assert.ts';
+import { lengthOf, periodsOf } from '../../src/operator/explain/periods.ts';
+import { clusterStatus } from '../../src/operator/view/status.ts';
+import { INTERCONNECTS } from '../tools/simulation/cluster.ts';
+import { startChecked } from '../tools/simulation/expect-promises.ts';
+import {
+  ScenarioCluster,
+  type ScenarioClusterOptions,
+} from '../tools/simulation/scenario-cluster.ts';
+
+const DOWN_MS = 5_000;
+/** The client pauses between two writes, and repeats a write only after a while. */
+const CLIENT_LAG_MS = 900;
+
+/** node1 serves. */
+async function serving(options: ScenarioClusterOptions = { nodes: 3 }) {
+  const cluster = new ScenarioCluster(options);
+  startChecked(cluster);
+  const client = assertDefined(cluster.clients[0], 'a client');
+  const until = async (holds: () => boolean) =>
+    expect(await cluster.clock.until(holds, 60_000), cluster.story()).toBe(true);
+  const untilServed = () => {
+    const fromMs = cluster.clock.now();
+    return until(() => client.servedMs > fromMs);
+  };
+  await untilServed();
+  await cluster.clock.advance(3_000);
+  const outages = () => {
+    const entries = cluster.history.filter(({ group }) => group === 'g');
+    return periodsOf({ entries, oldestMs: 0, owner: null }).flatMap((period) =>
+      period.kind === 'outage' ? lengthOf(period, period.startMs) : [],
+    );
+  };
+  /** Returns how long the client has waited, and the outages since the start. */
+  async function suffer(begin: () => void, end: () => void) {
+    begin();
+    await cluster.clock.advance(DOWN_MS);
+    const lastServedMs = client.servedMs;
+    end();
+    await untilServed();
+    const waitedMs = client.servedMs - lastServedMs;
+    await cluster.clock.advance(1_000);
+    return { waitedMs, outages: outages() };
+  }
+  const each = (verb: 'powerOff' | 'powerOn' | 'start', ...nodes: readonly string[]) => {
+    for (const node of nodes) cluster.machine(node)[verb]();
+  };
+  const boot = (...nodes: readonly string[]) => {
+    each('powerOn', ...nodes);
+    each('start', ...nodes);
+  };
+  return { cluster, until, untilServed, outages, suffer, each, boot };
+}
+
+it.each([
+  ['the owner is left alone', ['node2', 'node3'], ['node2']],
+  ['the owner and the majority are lost, and the owner returns', ['node1', 'node2'], ['node1']],
+  ['the owner and the majority are lost, and another node returns', ['node1', 'node2'], ['node2']],
+])('the history has the whole outage if %s', async (_, lost, back) => {
+  const { suffer, each, boot } = await serving();
+  const { waitedMs, outages } = await suffer(
+    () => each('powerOff', ...lost),
+    () => boot(...back),
+  );
+  expect(outages).toEqual([{ knownMs: expect.any(Number), unknownMs: 0 }]);
+  expect(Math.abs(waitedMs - (outages[0]?.knownMs ?? 0))).toBeLessThan(CLIENT_LAG_MS);
+});
+
+it('the stale report of a daemon that wakes from a hang does not shorten the outage', async () => {
+  const { cluster, suffer, each } = await serving();
+  const { waitedMs, outages } = await suffer(
+    () => {
+      cluster.machine('node1').stopDaemon();
+      each('powerOff', 'node2');
+    },
+    () => cluster.machine('node1').continueDaemon(),
+  );
+  expect(outages[0]?.knownMs).toBeGreaterThan(waitedMs - CLIENT_LAG_MS);
+});
+
+it('after all nodes were off, the beginning of the outage is unknown', async () => {
+  const { suffer, each, boot } = await serving();
+  const all = ['node1', 'node2', 'node3'];
+  const { waitedMs, outages } = await suffer(
+    () => each('powerOff', ...all),
+    () => boot(...all),
+  );
+  expect(outages).toHaveLength(1);
+  expect(outages[0]?.unknownMs).toBeGreaterThan(waitedMs);
+});
+
+it('a node without a majority says since when it has not seen the group served', async () => {
+  const { cluster, each } = await serving();
+  each('powerOff', 'node1', 'node2');
+  await cluster.clock.advance(DOWN_MS);
+  const [group] = clusterStatus(cluster.machine('node3').runtime, '').groups;
+  expect(group?.unservedMs).toBeGreaterThanOrEqual(DOWN_MS);
+  expect(group?.unservedMs).toBeLessThan(DOWN_MS + cluster.timeouts.leaseMs);
+});
+
+/** Cuts the interconnects of all nodes, or heals them. */
+function cutAll(cluster: ScenarioCluster, isCut: boolean): void {
+  for (const { name } of cluster.machines)
+    for (const over of INTERCONNECTS) cluster.cut(name, over, isCut);
+}
+
+it('a lapse that begins no epoch is an outage', async () => {
+  const { cluster, suffer } = await serving();
+  const { waitedMs, outages } = await suffer(
+    () => cutAll(cluster, true),
+    () => cutAll(cluster, false),
+  );
+  expect(cluster.history.at(-1)).toMatchObject({ event: 'resumed', epoch: 1 });
+  expect(Math.abs(waitedMs - (outages[0]?.knownMs ?? 0))).toBeLessThan(CLIENT_LAG_MS);
+});
+
+it('so is the time for which a group stays frozen while its daemon is replaced', async () => {
+  const { cluster, suffer } = await serving({ nodes: 3, leaseMs: 1_200, comebackMs: 100 });
+  const owner = cluster.machine('node1');
+  const { waitedMs, outages } = await suffer(
+    () => {
+      cutAll(cluster, true);
+      cluster.clock.schedule(2_500, () => owner.killDaemon());
+      cluster.clock.schedule(2_600, () => owner.start());
+    },
+    () => cutAll(cluster, false),
+  );
+  expect(cluster.history.at(-1)).toMatchObject({ event: 'resumed', epoch: 1 });
+  expect(outages[0]?.knownMs).toBeGreaterThan(DOWN_MS - cluster.timeouts.leaseMs);
+  expect(outages[0]?.knownMs).toBeLessThan(waitedMs + CLIENT_LAG_MS);
+});
+
+it('a server that goes on with the witness reports an interruption only when its peer is back', async () => {
+  const { cluster, until, untilServed, outages } = await serving({ nodes: 2, witness: true });
+  const peer = cluster.machine('node2');
+  const { runtime } = cluster.machine('node1');
+  await until(() => runtime.driver.witness.isVoter);
+  peer.powerOff();
+  await cluster.clock.advance(DOWN_MS);
+  const before = outages().length;
+  const { commitIndex } = runtime.driver.raft;
+  // A lease that is void comes back with the next renewal, in the same term.
+  runtime.post({ kind: 'woke-late', byMs: cluster.timeouts.leaseMs });
+  await untilServed();
+  await cluster.clock.advance(1_000);
+  expect([runtime.driver.raft.commitIndex, outages().length]).toEqual([commitIndex, before]);
+  peer.powerOn();
+  peer.start();
+  await until(() => outages().length > before);
+});
