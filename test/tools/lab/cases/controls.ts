@@ -7,7 +7,7 @@ import { mostEpochsOfOneFault } from '../../epoch-bound.ts';
 import { STATUS_MAY_LAG_MS } from '../checkers/status.ts';
 import { DAEMON_PATTERN, daemonFiles } from '../daemon-command.ts';
 import { move } from '../faults/operator.ts';
-import { applicationKill } from '../faults/process.ts';
+import { applicationKill, daemonKill } from '../faults/process.ts';
 import { hostileUser } from '../faults/user.ts';
 import { LEDGER_PORT, LEDGER_PROGRAM } from '../lab-config.ts';
 import { RECOVERY_LIMIT_MS, type Round } from '../loop/round.ts';
@@ -56,6 +56,11 @@ async function blockClients({ site }: Round): Promise<void> {
   await site.lab.client.run(['nft', `table inet wall { ${chain}; }`]);
   await pause(1.6 * STATUS_MAY_LAG_MS);
   await site.lab.client.run(['nft', 'delete table inet wall']);
+}
+
+/** The record then has a fault that Holdfast notices, and a long pause of the clients that the history lacks. */
+async function blockClientsBesideFault(round: Round): Promise<void> {
+  await Promise.all([blockClients(round), round.inject(daemonKill, round.roles().standby)]);
 }
 
 async function removeProgram(round: Round): Promise<void> {
@@ -193,6 +198,15 @@ const OF_THE_CHECKERS = [
       play: blockClients,
     },
     /^status: .* no client got an answer/,
+  ),
+  control(
+    'outages',
+    {
+      about: "a firewall drops the clients' packets after a standby's daemon has crashed",
+      site: NATIVE,
+      play: blockClientsBesideFault,
+    },
+    /^outages: .* the history shows no outage/,
   ),
 ];
 

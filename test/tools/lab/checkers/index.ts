@@ -12,6 +12,7 @@ import { needlessHarm } from './needless-harm.ts';
 import { noMajority } from './no-majority.ts';
 import { oneSpeaker } from './one-speaker.ts';
 import { oneWriter } from './one-writer.ts';
+import { outages } from './outages.ts';
 import { recovery } from './recovery.ts';
 import { rootFiles } from './root-files.ts';
 import { status } from './status.ts';
@@ -36,6 +37,7 @@ export const CHECKERS: readonly Checker[] = [
   needlessHarm,
   status,
   hungClients,
+  outages,
 ];
 
 export type Violation = { readonly checker: string; readonly text: string };

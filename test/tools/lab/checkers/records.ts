@@ -1,5 +1,7 @@
 /** A made-up record of a quiet minute, which the tests of the checkers change. node1 owns `db` in epoch 1. */
+import type { HistoryEntry } from '../../../../src/cluster/state.ts';
 import { DEFAULT_TIMEOUTS } from '../../../../src/cluster/timing.ts';
+import { entry } from '../../../operator/server/fake-history.ts';
 import type { LogEntry } from '../recording/log-tail.ts';
 import type { GuestView, Observation, Process } from '../recording/observer.ts';
 import type { InjectedFault, Landing, RoundRecord } from '../recording/record.ts';
@@ -33,6 +35,12 @@ export const logged = (node: number, event: string, facts = {}): LogEntry => ({
   event,
   facts,
 });
+
+export const lineOf = (
+  atMs: number,
+  event: HistoryEntry['event'],
+  more: Partial<HistoryEntry> = {},
+): HistoryEntry => entry(0, { atMs, event, group: 'db', epoch: 1, node: 'node1', ...more });
 
 export const running = (pid: number, command: string, more: Partial<Process> = {}): Process => ({
   pid,
@@ -112,6 +120,7 @@ export const QUIET: RoundRecord = {
   audits: [{ group: 'db', lost: [], phantoms: [], problem: null }],
   comparisons: [],
   recoveries: [{ when: 'after all faults have ended', waitedMs: 0, troubles: [] }],
+  history: [lineOf(-1_000, 'assigned', { from: null }), lineOf(-500, 'serving')],
   first: lookAt(1, 1),
   last: lookAt(1, 1),
 };
@@ -125,5 +134,10 @@ export const FAILOVER: RoundRecord = {
   landings: [...stamps(1, 1, 0, 10_000), ...stamps(2, 2, 11_000, END_AT)],
   takeovers: [{ group: 'db', epoch: 2, guestMs: 10_300 + GUEST_CLOCK_MS }],
   statuses: QUIET.statuses.map((sample) => ({ ...sample, owner: sample.at < 10_200 ? 1 : 2 })),
+  history: [
+    ...(QUIET.history ?? []),
+    lineOf(10_200, 'assigned', { epoch: 2, node: 'node2', from: 'node1', unservedMs: 200 }),
+    lineOf(11_000, 'serving', { epoch: 2, node: 'node2' }),
+  ],
   last: lookAt(2, 2),
 };

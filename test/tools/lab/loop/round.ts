@@ -3,9 +3,12 @@
  * played by the same function, `playRound`.
  */
 import { setTimeout as pause } from 'node:timers/promises';
+import { OUTAGE_LEVEL } from '../../../../src/cluster/level.ts';
+import { HISTORY_LIMIT, type HistoryEntry } from '../../../../src/cluster/state.ts';
 import { deriveTimeouts } from '../../../../src/cluster/timing.ts';
 import { assertDefined } from '../../../../src/lib/assert.ts';
 import { messageOf } from '../../../../src/lib/error.ts';
+import type { ClusterSnapshot } from '../../../../src/operator/what-if/what-if.ts';
 import { maxPreflightAgeMs } from '../../../../src/planner/planner-input.ts';
 import { lastLook, until } from '../../until.ts';
 import type { Checker } from '../checkers/checker.ts';
@@ -272,8 +275,10 @@ export async function playRound(
   const audits = hasRecovered ? await Promise.all(site.groups.map(audit)) : [];
   const comparisons = hasRecovered ? await compareAllLegs(site) : [];
   if (hasRecovered) await forgetFailures(round);
+  const recording = await takeRecord(site);
   const record = {
-    ...(await takeRecord(site)),
+    ...recording,
+    history: hasRecovered ? await historyOf(site) : null,
     faults: round.faults,
     background: round.background,
     rootFiles: await site.rootFiles.take(),
@@ -300,6 +305,19 @@ export async function takeRecord(site: Site) {
   const recording = await site.recorder.take();
   const writes = site.groups.flatMap(({ clients }) => clients.writes.splice(0));
   return { ...recording, stalls: site.stalls.take(), writes };
+}
+
+/** The newest history of any node. Guests have wall clocks of their own, and release 0.2.0 dates no outage. */
+async function historyOf({ lab, all }: Site): Promise<RoundRecord['history']> {
+  if (lab.kind === 'kernel') return null;
+  const askAll = async <T>(path: string) =>
+    (await Promise.all(lab.nodes.map(({ id }) => all.ask<T>(id, path)))).filter(
+      (answer) => answer !== undefined,
+    );
+  const snapshots = await askAll<ClusterSnapshot>('/v1/plan/snapshot');
+  if (snapshots.some(({ state }) => state.level < OUTAGE_LEVEL)) return null;
+  const histories = await askAll<readonly HistoryEntry[]>(`/v1/history?limit=${HISTORY_LIMIT}`);
+  return histories.toSorted((a, b) => (b.at(-1)?.index ?? 0) - (a.at(-1)?.index ?? 0))[0] ?? [];
 }
 
 async function compareAllLegs(site: Site): Promise<readonly LegComparison[]> {

@@ -2,6 +2,7 @@
  * What is known about a round when it is over. The checkers are pure functions of it.
  * A name that ends in `At` is a time of the host's wall clock, in milliseconds. Nodes are numbers, counted from 1.
  */
+import type { HistoryEntry } from '../../../../src/cluster/state.ts';
 import type { Timeouts } from '../../../../src/cluster/timing.ts';
 import type { JournalEntry } from '../journal.ts';
 import type { LogEntry } from './log-tail.ts';
@@ -166,6 +167,8 @@ export type RoundRecord = Recording & {
   readonly audits: readonly Audit[];
   readonly comparisons: readonly LegComparison[];
   readonly recoveries: readonly Recovery[];
+  /** The cluster's history after the recovery. Null: there is none that dates outages on the host's clock. */
+  readonly history: readonly HistoryEntry[] | null;
   /** The machines before the first fault. */
   readonly first: Observation;
   /** The machines after the recovery. Null: the cluster did not recover. */
