@@ -275,6 +275,7 @@ const FOR_PEOPLE: readonly string[] = [
   'operator/cli/doctor/doctor.ts',
   'planner/timeline.ts',
   'operator/view/failover-estimate.ts',
+  'operator/view/served-since.ts',
   'cluster/history.ts',
   'cluster/state.ts',
   'daemon/consensus/replica.ts',

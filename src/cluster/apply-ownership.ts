@@ -6,6 +6,7 @@
  * P1: one `assign` gives out an epoch, once, and the counter only grows.
  */
 
+import { OWNER_RESTARTED } from '../lib/give-back.ts';
 import { type Epoch, MAX_EPOCH, type NodeId } from '../lib/ids.ts';
 import {
   acceptGroup,
@@ -28,8 +29,7 @@ import { type ClusterState, FAILURE_LIMIT, type GroupState, LOSS_LIMIT } from '.
 import { hashOfSecret } from './teardown-hash.ts';
 import { missingVolume } from './volume-queries.ts';
 
-/** A restarted daemon gave its group back. That says nothing about the node's eligibility. */
-export const OWNER_RESTARTED = 'OWNER_RESTARTED';
+export { OWNER_RESTARTED };
 
 const SHA256_HEX = /^[0-9a-f]{64}$/;
 

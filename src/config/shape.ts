@@ -2,8 +2,10 @@
  * Reads one part of a file with one schema, and turns each issue into a fault with its position. The parts are read
  * separately, so that a mistake in one resource hides no mistake in another.
  */
+
 import { z } from 'zod';
 import { isProblemCode } from '../lib/error.ts';
+import { nearest } from '../lib/nearest.ts';
 import type { Path } from './fault.ts';
 import type { Source } from './source.ts';
 import { causeAndRemedy, expectation } from './wording.ts';
@@ -86,29 +88,4 @@ export function listAt(raw: unknown, key: string): readonly unknown[] {
 export function textAt(raw: unknown, key: string): string | null {
   const value = valueAt(raw, key);
   return typeof value === 'string' ? value : null;
-}
-
-/** Finds a known key that means the same, or differs only by a typo, case, dashes or underscores. */
-function nearest(key: string, known: readonly string[]): string | null {
-  const plain = (text: string): string => text.toLowerCase().replace(/[-_]/g, '');
-
-  const ranked = known
-    .map((each) => ({ each, distance: editDistance(plain(key), plain(each)) }))
-    .toSorted((a, b) => a.distance - b.distance);
-  const best = ranked[0];
-  return best !== undefined && best.distance <= Math.max(1, key.length / 4) ? best.each : null;
-}
-
-/** Levenshtein's distance, one row at a time. */
-function editDistance(a: string, b: string): number {
-  let row = Array.from({ length: b.length + 1 }, (_, column) => column);
-  for (let i = 1; i <= a.length; i += 1) {
-    const next = [i];
-    for (let j = 1; j <= b.length; j += 1) {
-      const replaced = (row[j - 1] ?? 0) + (a[i - 1] === b[j - 1] ? 0 : 1);
-      next.push(Math.min(replaced, (row[j] ?? 0) + 1, (next[j - 1] ?? 0) + 1));
-    }
-    row = next;
-  }
-  return row[b.length] ?? 0;
 }

@@ -8,9 +8,12 @@ export const GIVE_BACK_DETAILS = {
   restart: 'the daemon has restarted',
 } as const;
 
+/** The code of such a failure. It says nothing about the node's eligibility. */
+export const OWNER_RESTARTED = 'OWNER_RESTARTED';
+
 /** Tells such an entry of the history from a real failure. An adoption that fails has the same code, but kills. */
 export function isGiveBack({ event, detail }: Record<'event' | 'detail', string>): boolean {
-  const details = Object.values(GIVE_BACK_DETAILS).map((why) => `OWNER_RESTARTED: ${why}`);
+  const details = Object.values(GIVE_BACK_DETAILS).map((why) => `${OWNER_RESTARTED}: ${why}`);
   return event === 'takeover-failed' && details.includes(detail);
 }
 

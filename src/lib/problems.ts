@@ -134,7 +134,7 @@ export const PROBLEMS = {
   },
   NODE_NOT_ELIGIBLE: {
     cause: 'the node cannot take the group now',
-    remedy: 'read the reason in `holdfast status`, fix it, and repeat the command',
+    remedy: 'read the reason in `holdfast why GROUP`, fix it, and repeat the command',
   },
   CLUSTER_EXISTS: {
     cause: 'the cluster already exists',
@@ -381,9 +381,7 @@ export const PROBLEMS = {
   GROUP_RESTS: {
     cause:
       'the group has failed on every eligible node, so the leader backs off and retries at long intervals',
-    remedy:
-      'read `holdfast logs GROUP`, fix the cause, and run `holdfast cleanup GROUP`; ' +
-      'to reach its files, run `holdfast maintenance --group GROUP --up-to RESOURCE`',
+    remedy: 'read `holdfast logs GROUP`, fix the cause, and run `holdfast cleanup GROUP`',
   },
   NODE_BUSY: {
     cause:
@@ -409,7 +407,8 @@ export const PROBLEMS = {
   },
   NO_ELIGIBLE_NODE: {
     cause: 'no online node can run the group now',
-    remedy: 'read the reason for each node in `holdfast status`; the leader retries automatically',
+    remedy:
+      'read the reason for each node in `holdfast why GROUP`; the leader retries automatically',
   },
   NODE_DEAD: {
     cause: 'the node is unreachable on every interconnect (heartbeat network)',
@@ -952,7 +951,7 @@ export const PROBLEMS = {
   // config
   CONFIG_NOT_FOUND: {
     cause: 'the configuration file cannot be read',
-    remedy: 'name an existing, readable file with --config; config/three-nodes.yaml is an example',
+    remedy: 'correct the path of the file, or make the file readable for this user',
   },
   IMPORT_NOT_WRITTEN: {
     cause: 'the groups file cannot be created; the import never overwrites a file',

@@ -126,7 +126,9 @@ export function backoffOf(group: GroupState, candidates: readonly Candidate[]): 
   const mount = definition.resources.findLast(({ type }) => type === 'filesystem');
   const parts = [
     cause,
-    `to repair it: \`holdfast maintenance --group ${definition.group} --up-to ${mount?.name ?? 'RESOURCE'}\``,
+    ...(mount
+      ? [`to repair it: \`holdfast maintenance --group ${definition.group} --up-to ${mount.name}\``]
+      : []),
     dataRemedy ?? `to try again: \`holdfast cleanup ${definition.group}\``,
   ];
   return waiting('GROUP_RESTS', parts.join('; '));

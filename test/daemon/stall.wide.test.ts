@@ -90,7 +90,7 @@ describe('storage that does not answer', () => {
     for (const node of ALL) {
       expect(status(node).verdict).toMatchObject({
         level: 'critical',
-        line: 'served; g waits for its storage on node1; no move helps',
+        line: 'served; g waits for its storage on node1; no other node can take it',
       });
       expect(why(node)).toContain(
         'OWNER_STALLED: node1 waits for its storage; no move helps (node2:',
@@ -166,7 +166,9 @@ it('a gateway that is gone moves the group only if the owner alone lacks it, and
   await boot();
   withoutGateway = new Set(ALL);
   await cluster.clock.advance(20_000);
-  expect(status().verdict.line).toBe('served; g waits for its gateway on node1; no move helps');
+  expect(status().verdict.line).toBe(
+    'served; g waits for its gateway on node1; no other node can take it',
+  );
   expect(ends).toEqual([]);
   withoutGateway = new Set(['node1']);
   await until(() => cluster.serving() === 'node2', 20_000);
@@ -196,7 +198,9 @@ describe('a lost link', () => {
     await boot();
     setLinks(ALL, false);
     await cluster.clock.advance(20_000);
-    expect(status().verdict.line).toBe('served; g waits for its link on node1; no move helps');
+    expect(status().verdict.line).toBe(
+      'served; g waits for its link on node1; no other node can take it',
+    );
     setLinks(['node2', 'node3'], true);
     await cluster.clock.advance(4_000);
     setLinks(['node1'], true);

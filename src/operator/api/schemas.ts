@@ -148,6 +148,13 @@ const groupStatus = fields({
   previousOwner: name.nullable(),
   reason: z.enum([...reasonSchema.options, 'retry']).describe('`retry`: a first start has failed'),
   served: z.boolean().describe('the owner is alive, and reports that it answers clients'),
+  servedEpoch: epoch.optional().describe('the newest epoch that has answered clients; 0: none'),
+  servedSince: fields({
+    atMs: millis.describe('in milliseconds since 1970'),
+    isExact: z.boolean().describe('false: the history has forgotten the start, which was earlier'),
+  })
+    .optional()
+    .describe('when the owner began to serve it in this epoch'),
   why: text.describe('why it is not served, or why it cannot move; or empty'),
   resources: resources.describe('as the owner reports them; `unknown` while it is not heard'),
   local: fields({
@@ -257,6 +264,7 @@ const alert = fields({
     'of the node, the interconnect, the group or the volume; empty for the cluster',
   ),
   text,
+  outlook: text.optional().describe('what happens next; unlike `text`, it may count down'),
   command: text.describe('what to type next'),
   isPlanned: z
     .boolean()

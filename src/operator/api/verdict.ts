@@ -6,7 +6,16 @@
  *
  * Notifications and alerts follow these alerts. The leader tells them, so mark one that it cannot see as `isLocal`.
  */
+
+import { inParentheses } from '../explain/entry.ts';
 import { causeText, isCatchingUp, lossOfSource, unequalLegs } from '../explain/mirror-text.ts';
+import {
+  moveOutlook,
+  outageLine,
+  type ProblemLine,
+  problemText,
+  refusalsText,
+} from '../explain/problem-line.ts';
 import type {
   Alert,
   ClusterStatus,
@@ -43,7 +52,7 @@ export function verdictOf(status: Facts): Verdict {
   const warnings = alerts.filter(({ level }) => level === 'warning');
   const [first, ...rest] = served === 'served' ? alerts : [...disarmed, ...warnings];
   const more = rest.length === 0 ? '' : ` (and ${rest.length} more)`;
-  const line = first === undefined ? served : `${served}; ${first.text}${more}`;
+  const line = first === undefined ? served : `${served}; ${problemText(first)}${more}`;
   return { level: alerts[0]?.level ?? 'ok', served, line, dangers: alerts };
 }
 
@@ -54,6 +63,12 @@ export function conditionText({
   detail,
 }: Pick<GroupStatus['resources'][number], 'state' | 'code' | 'detail'>): string {
   return [state, code, detail].filter(Boolean).join(': ');
+}
+
+/** The status with only some of its groups and volumes, and with the verdict on those. */
+export function narrowed(status: ClusterStatus, part: Partial<Facts>): ClusterStatus {
+  const facts = { ...status, ...part };
+  return { ...facts, verdict: verdictOf(facts) };
 }
 
 function servedText({ quorate, groups, volumes = [] }: Facts): string {
@@ -129,11 +144,12 @@ function linkAlerts({ node: self, members, listenProblems = [] }: Facts): Alert[
     .filter(({ interconnect }) => !own.some(({ name }) => name === interconnect));
   const others = [...Map.groupBy(all, (link) => link.interconnect)].flatMap(([name, links]) => {
     const lost = (what: string, node: string) =>
-      about('link', name)(`redundancy lost: ${name} does not ${what}`, `why ${node}`);
+      about('link', name)(`redundancy lost: ${what}`, `why ${node}`);
     const cut = links.filter(({ state }) => state === 'dead').map(({ node }) => node);
-    if (cut[0] !== undefined) return lost(`reach ${cut.join(', ')}`, cut[0]);
+    if (cut[0] !== undefined) return lost(`${name} does not reach ${cut.join(', ')}`, cut[0]);
     const far = links.find(({ unheard }) => unheard !== undefined);
-    if (far) return lost(`connect ${far.node} and ${far.unheard?.join(', ')}`, far.node);
+    if (far)
+      return lost(`${far.node} does not hear ${far.unheard?.join(', ')} on ${name}`, far.node);
     const text = mtuMismatches(members).get(name);
     return text === undefined ? [] : about('link', name)(text, 'problems MTU_MISMATCH');
   });
@@ -245,7 +261,6 @@ const NO_LOST_STANDBY = [
   'INITIATOR_CLASH',
   'MIRROR_LEG_STALE',
 ];
-const BACKS_OFF = 'GROUP_RESTS: ';
 
 /** The node has failed its check, and neither its mode nor the group's policy keeps the group off it anyway. */
 function isLostStandby({ candidates }: GroupStatus, node: string, code: string | null): boolean {
@@ -282,10 +297,12 @@ function mirrorOutageAlerts(status: GroupStatus, mirror: MirrorStatus): Alert[] 
   return loss === null ? [] : alert(loss.text, `why ${group}`);
 }
 
-function groupAlerts(status: GroupStatus, { members, volumes, mode: clusterMode }: Facts) {
+function groupAlerts(status: GroupStatus, { members, volumes, mode: clusterMode }: Facts): Alert[] {
   const { group, mode, served, owner, preflight, resources, unmanaged = [], mirrors = [] } = status;
   const alert = about('group', group);
   const [why, online] = [`why ${group}`, `online --group ${group}`];
+  const critical = (line: ProblemLine): Alert[] =>
+    alert(line.text, why, 'critical').map((raised) => ({ ...raised, ...line }));
   const unusual = {
     online: [],
     standby: alert(`${group} is stopped`, `start ${group}`),
@@ -309,18 +326,14 @@ function groupAlerts(status: GroupStatus, { members, volumes, mode: clusterMode 
     const text = `${group} is not served, and ${full.resource} is full: delete files on ${owner}`;
     return [...alert(text, `problems ${FULL}`, 'critical'), ...unusual];
   }
-  if (!served && status.why.startsWith(BACKS_OFF)) {
-    const backsOff = `${group} is not served, and is backing off: ${status.why.slice(BACKS_OFF.length)}`;
-    return [...alert(backsOff, 'problems GROUP_RESTS', 'critical'), ...unusual];
-  }
-  if (!served && status.stalled === 'network') {
-    const text = `${group} is not served: ${owner} is cut off from the clients' network`;
-    return [...alert(text, why, 'critical'), ...unusual];
-  }
   if (!served) {
-    const down = alert(`${group} is not served`, why, 'critical');
+    const down = critical(outageLine(status, members));
     const marks = isOnItsWay(status, members) && { isPlanned: true };
     return [...down.map((raised) => ({ ...raised, ...marks })), ...unusual];
+  }
+  if (status.stalled !== undefined) {
+    const text = `${group} waits for its ${status.stalled} on ${owner}`;
+    return [...critical({ text, outlook: moveOutlook(status) }), ...unusual];
   }
   const hasSpare = members.some(
     (member) =>
@@ -332,13 +345,9 @@ function groupAlerts(status: GroupStatus, { members, volumes, mode: clusterMode 
       ) &&
       preflight.some(({ node, eligible }) => eligible && node === member.node),
   );
-  if (status.stalled !== undefined) {
-    const outlook = hasSpare ? 'it moves if that lasts' : 'no move helps';
-    const text = `${group} waits for its ${status.stalled} on ${owner}; ${outlook}`;
-    return [...alert(text, why, 'critical'), ...unusual];
-  }
   // `redundancyAlerts` names the cause then.
   const lacksLeg = mirrors.some((mirror) => unequalLegs(mirror) !== null);
+  const isAlone = !hasSpare && !status.pinned && !lacksLeg;
   return [
     ...unusual,
     ...(status.edit?.failure
@@ -359,13 +368,17 @@ function groupAlerts(status: GroupStatus, { members, volumes, mode: clusterMode 
     ...(status.unsafeRestart
       ? alert(`${group} would not survive a restart or a failover`, why)
       : []),
-    ...(hasSpare || status.pinned || lacksLeg ? [] : alert(`no other node can take ${group}`, why)),
-    ...preflight.flatMap(({ node, eligible, code }) =>
-      eligible && code !== null ? alert(`${group} may not work on ${node}: ${code}`, why) : [],
+    ...(isAlone ? alert(noSpareText(status), why) : []),
+    ...preflight.flatMap(({ node, eligible, code, detail = '' }) =>
+      eligible && code !== null
+        ? alert(`${group} may not work on ${node}: ${code}${inParentheses(detail)}`, why)
+        : [],
     ),
-    ...preflight.flatMap(({ node, eligible, code }) =>
-      !eligible && (UNFIT.includes(code) || (hasSpare && isLostStandby(status, node, code)))
-        ? alert(`${node} cannot take ${group}: ${code}`, why)
+    ...preflight.flatMap(({ node, eligible, code, detail = '' }) =>
+      !eligible &&
+      !isAlone &&
+      (UNFIT.includes(code) || (hasSpare && isLostStandby(status, node, code)))
+        ? alert(`${node} cannot take ${group}: ${code}${inParentheses(detail)}`, why)
         : [],
     ),
     ...resources.flatMap(({ resource, state, code, detail, isRoute }) => {
@@ -388,9 +401,16 @@ function groupAlerts(status: GroupStatus, { members, volumes, mode: clusterMode 
         return alert(`${outage}: ${resource} has failed`, why, 'critical');
       }
       if (['started', 'unknown', 'adopting'].includes(state)) return [];
+      if (state === 'prepared' && code === null)
+        return alert(`${resource} of ${group} has not started yet`, why);
       return alert(`${subject} ${conditionText({ state, code, detail })}`, why);
     }),
   ];
+}
+
+function noSpareText(status: GroupStatus): string {
+  const refusals = refusalsText(status);
+  return `no other node can take ${status.group}${refusals && `: ${refusals}`}`;
 }
 
 /** Counts the voters with the witness, and those of them that this node hears. `without` counts as lost. */

@@ -25,7 +25,12 @@ export type ApplyOptions = WaitOptions & {
   readonly cutOff?: boolean;
 };
 
-export async function apply(context: CommandContext, options: ApplyOptions): Promise<ExitCode> {
+export async function apply(
+  context: CommandContext,
+  options: ApplyOptions,
+  { args: [stray] }: { readonly args: readonly string[] } = { args: [] },
+): Promise<ExitCode> {
+  if (stray !== undefined) throw usage(`name one file, with -f: \`holdfast apply -f ${stray}\``);
   const { file, rollback, revision, cutOff, prune = false } = options;
   if ((file === undefined) === (rollback === undefined)) {
     throw usage('name a file with -f, or a group with --rollback');

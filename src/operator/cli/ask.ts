@@ -2,28 +2,67 @@
 
 import type { HistoryEntry } from '../../cluster/state.ts';
 import { HoldfastError, hasCode } from '../../lib/error.ts';
+import { nearest } from '../../lib/nearest.ts';
 import { writeOutput } from '../../linux/host/trusted-path.ts';
 import type { Answer, ClusterStatus, Explanation, Timeline } from '../api/operator.ts';
+import { narrowed } from '../api/verdict.ts';
 import { titleOf } from '../explain/chart/timeline-chart.ts';
 import { timelineSvg } from '../explain/chart/timeline-svg.ts';
 import { renderTimeline } from './chart.ts';
-import { type CommandContext, printAnswer, printResult } from './command.ts';
+import { checkOf } from './check.ts';
+import { type CommandContext, printAnswer, printResult, statusOf, usage } from './command.ts';
+import { namesIn } from './completion.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
 import { renderHistory } from './render-history.ts';
-import { renderGroups, renderMembers, renderStatus, renderVolumes } from './render-status.ts';
+import { renderGroupsAlone, renderMembers, renderStatus, renderVolumes } from './render-status.ts';
 import { renderWhy } from './render-why.ts';
 import type { Lines, Terminal } from './terminal.ts';
 
 type Current = { readonly current?: boolean };
+type StatusOptions = Current & { readonly check?: boolean; readonly watch?: boolean };
 
-export async function status(context: CommandContext, { current = false }: Current) {
-  const answer = await context.client.get<ClusterStatus>(`/v1/status?current=${current}`);
+/** With a `group`, the status and its verdict leave the other groups out. @throws {HoldfastError} UNKNOWN_GROUP */
+export async function status(
+  context: CommandContext,
+  group: string | undefined,
+  { current = false, check = false, watch = false }: StatusOptions,
+): Promise<ExitCode> {
+  if (watch) throw usage('to redraw the status as it changes, run `holdfast watch --status`');
+  const whole = await context.client.get<ClusterStatus>(`/v1/status?current=${current}`);
+  const answer = group === undefined ? whole : { ...whole, data: statusOfGroup(whole.data, group) };
+  if (check) {
+    const { line, exitCode } = checkOf(answer);
+    printResult(context, answer, [line]);
+    return exitCode;
+  }
   printResult(context, answer, renderStatus(context.terminal, answer));
   return current && answer.stale ? EXIT.stale : EXIT.ok;
 }
 
+function statusOfGroup(whole: ClusterStatus, group: string): ClusterStatus {
+  const found = whole.groups.find((candidate) => candidate.group === group);
+  if (found === undefined)
+    throw new HoldfastError('UNKNOWN_GROUP', {
+      group,
+      ...guessFor(group, namesIn(whole, 'groups')),
+    });
+  const volumes =
+    found.volumes && whole.volumes?.filter(({ volume }) => found.volumes?.includes(volume));
+  return narrowed(whole, { groups: [found], volumes });
+}
+
+/** A fact for the error about a mistyped name. */
+function guessFor(name: string, known: readonly string[]): { readonly 'did you mean'?: string } {
+  const guess = nearest(name, known);
+  return guess === null ? {} : { 'did you mean': guess };
+}
+
+/** The text has the alerts of the groups too, which only the whole status knows. */
+export function groups(context: CommandContext, options: Current): Promise<ExitCode> {
+  return overview(context.json ? 'groups' : 'status', renderGroupsAlone)(context, options);
+}
+
 export const members = overview('members', renderMembers);
-export const groups = overview('groups', renderGroups);
 export const volumes = overview('volumes', renderVolumes);
 
 function overview<T>(part: string, render: (terminal: Terminal, data: T) => Lines) {
@@ -98,5 +137,9 @@ async function explanationOf(
     }
   }
   if (subject === 'timeouts') return await client.get<Explanation>('/v1/timeouts/why');
-  throw new HoldfastError('UNKNOWN_SUBJECT', { subject });
+  const { data } = await statusOf({ client });
+  throw new HoldfastError('UNKNOWN_SUBJECT', {
+    subject,
+    ...guessFor(subject, namesIn(data, 'all')),
+  });
 }

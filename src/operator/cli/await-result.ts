@@ -2,10 +2,13 @@
  * Waits until the cluster has carried an order out, and prints each step.
  *
  * Only the leader knows whether another try follows, and this node may not lead. So the wait fails only when its reason
- * has lasted: the cluster says that it has stopped trying, or no node does anything. A slow start is no failure.
+ * has lasted: the cluster says that it has stopped trying, each node refuses the group, or no node does anything.
+ * A slow start is no failure.
  */
 import { HoldfastError } from '../../lib/error.ts';
-import type { ClusterStatus } from '../api/operator.ts';
+import { lastOutputIn } from '../../lib/last-output.ts';
+import type { ClusterStatus, GroupStatus } from '../api/operator.ts';
+import { remediesIn } from '../explain/explanation.ts';
 import { type CommandContext, statusOf } from './command.ts';
 import { type Goal, isBusy, type Progress } from './goals.ts';
 import type { Lines } from './terminal.ts';
@@ -15,6 +18,7 @@ export type WaitOptions = { readonly wait: boolean; readonly timeout: number };
 
 /** An application without a readiness probe counts as served until it exits. So a first start must last this long. */
 export const STEADY_MS = 2_000;
+/** Longer than the interval at which a node checks again whether it can take a group. */
 const FAILED_MS = 3_000;
 /** Longer than the leader waits for the nodes' first reports about a new group. */
 const IDLE = { leastMs: 15_000, leases: 2.5 };
@@ -44,11 +48,12 @@ export async function awaitResult(
     for (const { text, state } of open)
       if (state === 'waiting' && !told.has(text)) context.progress(text);
     told = new Set(open.map(({ text }) => text));
-    facts = causesOf(status, open);
-    const patienceMs = patienceFor(status, open);
-    // A short try may fall between two looks, but it leaves a new epoch.
-    const epochs = status.groups.map(({ epoch }) => epoch);
-    const situation = (results ?? [patienceMs, open.length, ...epochs]).join();
+    // One failure makes the goal impossible, whatever becomes of the other groups.
+    const failed = open.filter(({ state }) => state === 'failed');
+    const decisive = failed.length > 0 ? failed : open;
+    facts = causesOf(status, decisive);
+    const patienceMs = failed.length > 0 ? FAILED_MS : patienceFor(status, open);
+    const situation = (results ?? [patienceMs, ...triesOf(status, decisive)]).join();
     const now = context.clock.now();
     if (situation !== since.situation) since = { situation, ms: now };
     if (results !== null) return now - since.ms >= steadyMs ? results : null;
@@ -58,30 +63,42 @@ export async function awaitResult(
   return await waitFor(context, look, options.timeout, () => facts);
 }
 
+/** A short try may fall between two looks, but it leaves a new epoch. The tries of other groups do not count. */
+function triesOf({ groups }: ClusterStatus, awaited: readonly Progress[]): readonly string[] {
+  return awaited.map(({ name }) => `${name} ${groups.find(({ group }) => group === name)?.epoch}`);
+}
+
 function patienceFor(status: ClusterStatus, open: readonly Progress[]): number {
-  if (open.every(({ state }) => state === 'failed')) return FAILED_MS;
+  const names = open.map(({ name }) => name);
   const isCopying = status.groups.some(
     ({ group, mirrors }) =>
-      mirrors?.some(({ state }) => state === 'copying') && open.some(({ name }) => name === group),
+      mirrors?.some(({ state }) => state === 'copying') && names.includes(group),
   );
-  if (isCopying || isBusy(status)) return Infinity;
+  if (isCopying || isBusy(status, names)) return Infinity;
   return Math.max(IDLE.leastMs, IDLE.leases * (status.timeouts?.leaseMs ?? 0));
 }
 
 function causesOf({ groups }: ClusterStatus, open: readonly Progress[]) {
   const lines = open.flatMap(({ name, text }) => {
-    const { failures = [], preflight = [] } = groups.find(({ group }) => group === name) ?? {};
-    const lacks = preflight.flatMap(({ node, eligible, code, detail }) =>
-      eligible || detail === undefined ? [] : `${node} cannot take it: ${code} (${detail})`,
-    );
-    const last = failures.at(-1);
-    if (last === undefined || (text.includes(last.code) && text.includes(last.detail)))
-      return [text, ...lacks];
-    return [
-      text,
-      ...lacks,
-      `its last failure, on ${last.node}: ${last.code} ${last.detail}`.trim(),
-    ];
+    const group = groups.find((candidate) => candidate.group === name);
+    return [text, ...(group === undefined ? [] : furtherCauses(group, text))];
   });
   return { detail: lines.join('\n    ') };
+}
+
+/** What the line `told` leaves out about the group: the rest of its last failure, and the remedies. */
+function furtherCauses({ group, failures, preflight }: GroupStatus, told: string): Lines {
+  const refusals = preflight.filter(({ eligible }) => !eligible);
+  const lacks = refusals.flatMap(({ node, code, detail }) =>
+    detail === undefined || told.includes(detail)
+      ? []
+      : `${node} cannot take it: ${code} (${detail})`,
+  );
+  const untold = failures
+    .slice(-1)
+    .filter(({ detail }) => detail === '' || !told.includes(lastOutputIn(detail) ?? detail))
+    .map(({ node, code, detail }) => `its last failure, on ${node}: ${code} ${detail}`.trim());
+  const codes = [...failures.slice(-1), ...refusals].map(({ code }) => code ?? '');
+  const remedies = remediesIn(codes).map((remedy) => remedy.replace(/\bGROUP\b/g, group));
+  return [...lacks, ...untold, ...remedies];
 }

@@ -42,7 +42,8 @@ export async function completeNames(context: CommandContext, kind: string): Prom
   return EXIT.ok;
 }
 
-function namesIn(
+/** `kind`: groups, resources, volumes, definitions, nodes or all. */
+export function namesIn(
   { groups, members, volumes = [] }: ClusterStatus,
   kind: string,
 ): readonly string[] {

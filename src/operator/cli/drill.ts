@@ -8,15 +8,17 @@ import { HoldfastError } from '../../lib/error.ts';
 import { overruns } from '../../planner/budget.ts';
 import type { GroupStatus, Timeline } from '../api/operator.ts';
 import { conditionText } from '../api/verdict.ts';
+import { awaitResult } from './await-result.ts';
 import { renderTimeline } from './chart.ts';
 import { type CommandContext, groupStatusOf, printResult, snapshotOf } from './command.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
+import { groupRestarts } from './goals.ts';
 import { orderMove } from './order-move.ts';
 import { waitFor } from './wait-for.ts';
 
 type DrillOptions = { readonly within?: number; readonly back?: boolean; readonly timeout: number };
 
-/** @throws HoldfastError BUDGET_EXCEEDED, DRILL_FAILED, or WAIT_TIMED_OUT when it is not served in time. */
+/** @throws HoldfastError BUDGET_EXCEEDED, DRILL_FAILED, or an error of `awaitResult` if the group is not served. */
 export async function drill(
   context: CommandContext,
   group: string,
@@ -63,14 +65,13 @@ async function failOver(
     { group, to, locationPreferenceMs: 0 },
     { wait: true, timeout: limitMs },
   );
+  await awaitResult(context, { wait: true, timeout: limitMs }, groupRestarts(group, epoch), 0);
   const { resources } = await waitFor(
     context,
     async () => {
       const now = await groupStatusOf(context, group);
-      if (now.phase === 'serving' && now.epoch > epoch && hasSettled(now)) return now;
-      context.progress(
-        `${group}: ${now.phase}${now.owner ? ` on ${now.owner}` : ''}, epoch ${now.epoch}`,
-      );
+      if (now.phase === 'serving' && hasSettled(now)) return now;
+      context.progress(`${group}: waiting for its optional resources`);
       return null;
     },
     limitMs,

@@ -3,12 +3,14 @@ import { failureText } from '../../cluster/apply-edits.ts';
 import type { Mode, ResourceFailure, ResourceVerb } from '../../cluster/command.ts';
 import { STORAGE_TYPES } from '../../cluster/definition.ts';
 import { HoldfastError } from '../../lib/error.ts';
+import { lasts } from '../../lib/problems.ts';
 import type { ClusterStatus, GroupStatus, OrderAnswer, VolumeStatus } from '../api/operator.ts';
 import { awaitedCopyText, isCatchingUp, mirrorText, unequalLegs } from '../explain/mirror-text.ts';
+import { failureLine, refusalLine } from '../explain/problem-line.ts';
 
 export type Progress = {
   readonly name: string;
-  /** `failed`: the cluster says that it has stopped trying. `overtaken`: a later command has undone this one. */
+  /** `failed`: no node will try again soon. `overtaken`: a later command has undone this one. */
   readonly state: 'reached' | 'waiting' | 'failed' | 'overtaken';
   readonly text: string;
 };
@@ -20,6 +22,22 @@ const USUAL_STEP =
   /^(BOOT_GRACE|OWNER_NOT_RUNNING|OWNER_STOPPING|PREFLIGHT_UNKNOWN|GROUP_STANDBY|VOLUME_NOT_MOUNTED): /;
 /** While a node has not yet checked a new group, the planner lists that as the node's objection. */
 const NOT_CHECKED = /: [^:]+: PREFLIGHT_UNKNOWN.*$/;
+
+/** An operator keeps the group off the node. */
+const BY_OPERATOR = [
+  'NODE_NOT_ALLOWED',
+  'NODE_STANDBY',
+  'NODE_LEAVING',
+  'IN_MAINTENANCE',
+  'MIRROR_NO_LEG',
+];
+/** These objections end when another group or a volume starts, stops or moves. */
+const OF_OTHERS: readonly (string | null)[] = [
+  'NOT_WITH_GROUP',
+  'APART_FROM_GROUP',
+  'CAPACITY_EXCEEDED',
+  'VOLUME_NOT_MOUNTED',
+];
 
 /** A node that has just given a group up checks its eligibility again. */
 const ENDS_WITH_COPY: readonly (string | null)[] = [null, 'MIRROR_LEG_STALE', 'PREFLIGHT_UNKNOWN'];
@@ -52,7 +70,7 @@ export function groupRestarts(name: string, endedEpoch: number): Goal {
     groupStarts(name)(status).map((progress) => {
       const isOld = status.groups.some(({ group, epoch }) => group === name && epoch <= endedEpoch);
       if (progress.state !== 'reached' || !isOld) return progress;
-      return { name, state: 'waiting', text: `${name} has not restarted yet` };
+      return { name, state: 'waiting', text: `${name} has not stopped yet` };
     });
 }
 
@@ -312,8 +330,15 @@ export function allSettles(name?: string): Goal {
   ];
 }
 
-/** A node starts, stops or prepares something, so a goal that waits may still be reached. */
-export function isBusy({ groups, volumes = [] }: ClusterStatus): boolean {
+/**
+ * A node starts, stops or prepares something, so one of the `awaited` groups and volumes may still reach its goal.
+ * Other groups count too, because one may have to start or to make room first. They cannot help a group that each
+ * node refuses for a reason of its own.
+ */
+export function isBusy(status: ClusterStatus, awaited: readonly string[]): boolean {
+  const own = status.groups.filter(({ group }) => awaited.includes(group));
+  const isAlone = own.length === awaited.length && own.every(standsAlone);
+  const { groups, volumes = [] } = isAlone ? { groups: own } : status;
   const isChanging = (group: GroupStatus) =>
     group.owner === null
       ? group.preflight.some(({ code }) => code === 'IMAGE_MISSING')
@@ -347,6 +372,8 @@ function settles(status: ClusterStatus, group: GroupStatus): Progress {
       : `; starting ${starting.map((resource) => resource.resource).join(', ')}`;
   if (isUnchecked(group))
     return waits(group, `${name}: waiting for the nodes to check that they can run it`);
+  const problem = failureLine(group) ?? refusalLine(group);
+  if (problem !== null && owner === null) return waits(group, problem.text);
   const news = withoutUsualCode(why) || `${owner} is about to stop it`;
   return waits(group, `${name}: ${news}${step}`);
 }
@@ -355,6 +382,21 @@ function settles(status: ClusterStatus, group: GroupStatus): Progress {
 function isUnchecked({ why, candidates }: GroupStatus): boolean {
   const codes = new Set(candidates.map(({ code }) => code));
   return why.startsWith('NO_ELIGIBLE_NODE') && codes.size === 1 && codes.has('PREFLIGHT_UNKNOWN');
+}
+
+/** No node can take the group, and no other group or volume is the reason. */
+function standsAlone(group: GroupStatus): boolean {
+  return (
+    refusalLine(group) !== null && !group.candidates.some(({ code }) => OF_OTHERS.includes(code))
+  );
+}
+
+/** Each node has refused the group, and will do so until an operator acts. */
+function isRefusedForGood(group: GroupStatus): boolean {
+  const codes = group.candidates.map(({ code }) => code ?? '');
+  const isMistake = (code: string) => lasts(code) || code === 'DISK_NOT_FOUND';
+  const isDefinite = (code: string) => isMistake(code) || BY_OPERATOR.includes(code);
+  return refusalLine(group) !== null && codes.some(isMistake) && codes.every(isDefinite);
 }
 
 function withoutUsualCode(why: string): string {
@@ -404,6 +446,7 @@ function reached(name: string, text: string): Progress {
   return { name, state: 'reached', text };
 }
 
-function waits({ group: name, why }: GroupStatus, text: string): Progress {
-  return { name, state: FINAL.test(why) ? 'failed' : 'waiting', text };
+function waits(group: GroupStatus, text: string): Progress {
+  const hasFailed = FINAL.test(group.why) || isRefusedForGood(group);
+  return { name: group.group, state: hasFailed ? 'failed' : 'waiting', text };
 }

@@ -31,7 +31,14 @@ values. Add nodes with --invite, or later with \`holdfast invite\`.
   'config check': `Prints each error with its line, column, cause and remedy. The command reads only the file, so it
 needs no daemon. The exit status is 5 if the file has an error, and 0 if it has only warnings.`,
   status: `Without --current, this node answers immediately from its own copy of the cluster state. The output
-begins with STALE if the node has no quorum. If a group is not served, run \`holdfast why GROUP\`.`,
+begins with STALE if the node has no quorum. If a group is not served, run \`holdfast why GROUP\`.
+With a group, the command leaves out the other groups and their alerts.
+
+--check is for Nagios, Icinga and Zabbix. It has its own exit statuses: 0 without alerts, 1 for a
+warning, 2 for a critical alert, and 3 if the state is unknown, as when no daemon answers.
+
+  holdfast status ledger
+  holdfast status --check`,
   why: `Prints the answer first, then what you can do, then the evidence in chronological order. A number
 such as #1036 refers to an entry of \`holdfast history\`, and "now" marks what this node observes.
 

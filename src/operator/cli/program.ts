@@ -109,15 +109,24 @@ function addNouns(program: Command, act: Act): void {
 }
 
 function addQuestions(program: Command, act: Act): void {
+  const current = [
+    '--current',
+    'ask a majority first; exit with status 4 if none answers',
+  ] as const;
+  command(program, 'status [group]', 'show the health of the cluster, and its alerts')
+    .option(...current)
+    .option('--check', 'print one line, and exit like a monitoring plugin')
+    // `status` itself refuses this option, and names the right command.
+    .addOption(new Option('--watch').hideHelp())
+    .action(act(questions, 'status'));
   const overviews = [
-    ['status', 'show the health of the cluster, and its alerts'],
     ['members', 'list the nodes, their versions and network links'],
     ['groups', 'list the failover groups, and where they run'],
     ['volumes', 'list the shared volumes (experimental)'],
   ] as const;
   for (const [name, description] of overviews) {
     command(program, name, description)
-      .option('--current', 'ask a majority first; exit with status 4 if none answers')
+      .option(...current)
       .action(act(questions, name));
   }
   command(program, 'why <subject>', 'explain the state of a group, volume or node').action(
@@ -228,6 +237,8 @@ function addDefinitions(program: Command, act: Act): void {
     .option('--dry-run', 'only show the changes')
     .option('--yes', 'allow changes that interrupt a running service')
     .option('--cut-off', "allow a change of a member's last working interconnect")
+    // `apply` itself refuses a file without -f, and says what to type.
+    .allowExcessArguments()
     .action(act(() => import('./apply.ts'), 'apply'));
   command(program, 'delete <group>', 'stop and delete a group; its data are kept')
     .option('-y, --yes', 'do not ask for confirmation')

@@ -1,39 +1,45 @@
 /**
  * Renders the status. The most urgent facts come first: a stale answer, the verdict, the alerts, then the tables.
- * No line is wider than the terminal, or than 80 columns in a pipe.
+ * No line is wider than the terminal. In a pipe, only an alert may be wider than 80 columns.
  */
 
 import { durationText } from '../../lib/duration.ts';
 import { PROBLEMS } from '../../lib/problems.ts';
 import type {
+  Alert,
   Answer,
   ClusterStatus,
   GroupStatus,
   MemberStatus,
+  Verdict,
   VolumeStatus,
 } from '../api/operator.ts';
 import { conditionText, mtuMismatches } from '../api/verdict.ts';
 import {
   estimateText,
-  failureText,
   groupModeText,
   inParentheses,
   linkTroubles,
   mountedOn,
   mountText,
-  stoppedText,
+  servedSinceText,
   waitText,
   witnessText,
 } from '../explain/entry.ts';
 import { mirrorText } from '../explain/mirror-text.ts';
-import { waitSentences } from '../explain/wait-times.ts';
+import { alertLine, pastFailuresText, problemText, waitCodeOf } from '../explain/problem-line.ts';
 import { renderStaleness } from './command.ts';
+import { counted } from './render-faults.ts';
 import { type Cell, renderTable } from './table.ts';
 import { type Lines, paint, type Style, type Terminal, wrapped } from './terminal.ts';
 
 const PIPE_WIDTH = 80;
-/** The line about a mirror's legs says this already. */
-const TOLD_BY_LEGS: readonly (string | null)[] = ['MIRROR_LEG_STALE', 'MIRROR_NOT_CREATED'];
+/** The line about a mirror's legs, or the one about the group's failures, says this already. */
+const TOLD_ELSEWHERE: readonly (string | null)[] = [
+  'MIRROR_LEG_STALE',
+  'MIRROR_NOT_CREATED',
+  'GIVEN_UP',
+];
 const LEVEL_STYLES = { ok: 'green', warning: 'yellow', critical: 'red' } as const;
 const STATE_STYLES = { alive: 'green', suspect: 'yellow', dead: 'red' } as const;
 
@@ -43,14 +49,8 @@ export function renderStatus(terminal: Terminal, answer: Answer<ClusterStatus>):
   const note = `note: NO_PULSE for ${noPulse.join(', ')}: ${cause} -> ${remedy}`;
   return [
     ...renderStaleness(bounded(terminal), answer),
-    ...prose(terminal, verdict.line, LEVEL_STYLES[verdict.level]),
-    ...verdict.dangers.flatMap(({ level, text, command }) => {
-      const [alert, next] = [`  ${level}: ${text}`, `-> ${command}`];
-      const both = prose(terminal, `${alert} ${next}`);
-      return both.length === 1
-        ? both
-        : [alert, `    ${next}`].flatMap((line) => prose(terminal, line));
-    }),
+    ...prose(terminal, headline(verdict), LEVEL_STYLES[verdict.level]),
+    ...renderAlerts(terminal, verdict.dangers),
     ...(logProblem ? prose(terminal, `  to do: ${PROBLEMS[logProblem].remedy}`) : []),
     ...(mtuMismatches(members).size > 0
       ? prose(terminal, `  to do: ${PROBLEMS.MTU_MISMATCH.remedy}`)
@@ -62,8 +62,24 @@ export function renderStatus(terminal: Terminal, answer: Answer<ClusterStatus>):
     ...(noPulse.length > 0 ? prose(terminal, note) : []),
     ...(witness ? prose(terminal, `witness ${witness.address} ${witnessText(witness)}`) : []),
     ...(volumes ? ['', ...renderVolumes(terminal, volumes)] : []),
-    ...(volumes && groups.length === 0 ? [] : ['', ...renderGroups(terminal, groups)]),
+    ...(volumes && groups.length === 0
+      ? []
+      : ['', ...renderGroups(terminal, groups, verdict.dangers)]),
   ];
+}
+
+function headline({ served, dangers }: Verdict): string {
+  return dangers.length === 0 ? served : `${served}; ${counted(dangers.length, 'alert')}`;
+}
+
+/** In a pipe, each alert stays on one line, so that grep finds all of it. A terminal never splits its command. */
+function renderAlerts(terminal: Terminal, alerts: readonly Alert[]): Lines {
+  return alerts.flatMap((alert) => {
+    const line = `  ${alert.level}: ${alertLine(alert)}`;
+    if (!terminal.wraps || line.length <= terminal.width) return line;
+    const parts = [`  ${alert.level}: ${problemText(alert)}`, `    -> ${alert.command}`];
+    return parts.flatMap((part) => prose(terminal, part));
+  });
 }
 
 function bounded(terminal: Terminal): Terminal {
@@ -158,35 +174,56 @@ export function renderVolumes(terminal: Terminal, volumes: readonly VolumeStatus
   ];
 }
 
-export function renderGroups(terminal: Terminal, groups: readonly GroupStatus[]): Lines {
+/** The groups with their alerts, for `holdfast groups`. Without quorum, that is why no group is served. */
+export function renderGroupsAlone(terminal: Terminal, { groups, verdict }: ClusterStatus): Lines {
+  const alerts = verdict.dangers.filter(
+    ({ kind, level }) => kind === 'group' || (kind === 'cluster' && level === 'critical'),
+  );
+  const above = alerts.length === 0 ? [] : [...renderAlerts(terminal, alerts), ''];
+  return [...above, ...renderGroups(terminal, groups, alerts)];
+}
+
+function renderGroups(
+  terminal: Terminal,
+  groups: readonly GroupStatus[],
+  alerts: readonly Alert[],
+): Lines {
   if (groups.length === 0) return ['no groups are defined; `holdfast apply -f FILE` defines them'];
-  const head = ['GROUP', 'PHASE', 'OWNER', 'EPOCH', 'MODE', 'REASON'];
-  const rows = groups.map(
-    ({ group, phase, served, owner, epoch, mode, reason, upTo }): readonly Cell[] => [
+  const head = ['GROUP', 'PHASE', 'OWNER', 'ADDRESS', 'SINCE', 'MODE'];
+  const rows = groups.map((status): readonly Cell[] => {
+    const { group, phase, served, owner, mode, upTo, resources } = status;
+    return [
       group,
       {
         text: phase === 'serving' && !served ? (upTo?.isUp ? 'partly up' : 'unconfirmed') : phase,
         style: served ? 'green' : 'yellow',
       },
       owner ?? '-',
-      String(epoch),
+      resources.flatMap(({ address }) => address ?? []).join(', ') || '-',
+      servedSinceText(status) || '-',
       { text: groupModeText(mode), style: mode === 'online' ? null : 'yellow' },
-      reason,
-    ],
-  );
+    ];
+  });
+  const bySubject = Map.groupBy(alerts, ({ kind, name }) => `${kind} ${name}`);
+  const alertsOf = ({ group }: GroupStatus) =>
+    ['cluster ', `group ${group}`].flatMap((subject) => bySubject.get(subject) ?? []);
   return [
     ...renderTable(bounded(terminal), head, rows),
-    ...groups.flatMap((group) => detail(terminal, group)),
+    ...groups.flatMap((group) => detail(terminal, group, alertsOf(group))),
   ];
 }
 
-/** The details below the table: why the group is not served, its failures, and its resources. */
-function detail(terminal: Terminal, status: GroupStatus): Lines {
-  const { group, owner, epoch, served, why, local, preflight, resources, mirrors = [] } = status;
-  const rows = resources.map(({ resource, type, state, code, detail }): readonly Cell[] => [
+/** The notes and the resources of a group. They repeat nothing that its `alerts` have said. */
+function detail(terminal: Terminal, status: GroupStatus, alerts: readonly Alert[]): Lines {
+  const { group, owner, epoch, served, local, resources, mirrors = [] } = status;
+  const isTold = (text: string) => alerts.some((alert) => problemText(alert).includes(text));
+  const rows = resources.map(({ resource, type, state, code, detail = '' }): readonly Cell[] => [
     resource,
     type,
-    { text: conditionText({ state, code, detail }), style: code === null ? null : 'red' },
+    {
+      text: conditionText({ state, code, detail: isTold(detail) ? '' : detail }),
+      style: code === null ? null : 'red',
+    },
   ]);
   const lease =
     local.leaseRemainingMs === null || local.epoch !== epoch
@@ -194,16 +231,10 @@ function detail(terminal: Terminal, status: GroupStatus): Lines {
       : ` (lease ${durationText(local.leaseRemainingMs)})`;
   const isBehind = local.state !== 'stopped' && local.epoch !== epoch;
   const notes = [
-    ...(why === '' ? [] : [stoppedText(status) ?? `${served ? 'waits' : 'not served'}: ${why}`]),
-    ...waitSentences(status),
+    ...(served ? servedNotes(status) : stopNotes(status, alerts)),
     ...(isBehind ? [`epoch ${local.epoch} is still ${local.state} on this node`] : []),
     ...mirrors.map((mirror) => `legs of ${mirror.resource}: ${mirrorText(mirror)}`),
-    ...preflight.flatMap(({ node, eligible, code, detail = '' }) =>
-      (eligible && code === null) || TOLD_BY_LEGS.includes(code)
-        ? []
-        : `${node} ${eligible ? 'may fail with' : 'cannot take'} it: ${code ?? 'unknown'}${inParentheses(detail)}`,
-    ),
-    ...failureLines(status),
+    ...objectionNotes(status, isTold),
     ...(status.failoverEstimate ? [estimateText(status.failoverEstimate)] : []),
   ];
   const indented = { ...bounded(terminal), width: bounded(terminal).width - 2 };
@@ -215,16 +246,26 @@ function detail(terminal: Terminal, status: GroupStatus): Lines {
   ];
 }
 
-/** A line for each reason on each node, however often it was tried. A program's message is printed only once. */
-function failureLines({ group, failures, why }: GroupStatus): Lines {
-  const alike = Map.groupBy(failures, ({ node, code }) => `${node} ${code}`);
-  const newest = [...alike.values()].flatMap((all) =>
-    all.slice(-1).map((last) => ({ ...last, group, times: all.length })),
-  );
-  return newest.map((failure, at) => {
-    const { detail } = failure;
-    const isRepeated =
-      why.includes(detail) || newest.slice(0, at).some((earlier) => earlier.detail === detail);
-    return failureText(isRepeated ? { ...failure, detail: '' } : failure);
+function servedNotes(status: GroupStatus): Lines {
+  const { why, stalled } = status;
+  const failures = pastFailuresText(status);
+  return [
+    // A stall has an alert.
+    ...(why === '' || stalled !== undefined ? [] : [`waits: ${why}`]),
+    ...(failures === null ? [] : [`earlier, it ${failures}`]),
+  ];
+}
+
+/** An outage that an operator has asked for has no critical alert, which would say what holds its owner up. */
+function stopNotes(status: GroupStatus, alerts: readonly Alert[]): Lines {
+  const isTold = alerts.some(({ level }) => level === 'critical');
+  return status.owner !== null && waitCodeOf(status) !== '' && !isTold ? [status.why] : [];
+}
+
+function objectionNotes({ preflight }: GroupStatus, isTold: (text: string) => boolean): Lines {
+  return preflight.flatMap(({ node, eligible, code, detail = '' }) => {
+    const cause = `${code ?? 'unknown'}${inParentheses(detail)}`;
+    if ((eligible && code === null) || TOLD_ELSEWHERE.includes(code) || isTold(cause)) return [];
+    return `${node} ${eligible ? 'may fail with' : 'cannot take'} it: ${cause}`;
   });
 }

@@ -19,7 +19,7 @@ import { tailOf } from '../../linux/process/program-log.ts';
 import { homeOf } from '../../resources/programs/process-home.ts';
 import type { ApplyAnswer, ClusterEvent, ClusterStatus, Timeline } from '../api/operator.ts';
 import { modeBody, moveBody, resourceBody } from '../api/requests.ts';
-import { verdictOf } from '../api/verdict.ts';
+import { narrowed } from '../api/verdict.ts';
 import { whyGroup, whyNode } from '../explain/why.ts';
 import { whyVolume } from '../explain/why-volume.ts';
 import { badRequest, checked } from '../server/http.ts';
@@ -110,8 +110,7 @@ async function status({ daemon, user }: Asked) {
   const volumes = whole.data.volumes?.filter((volume) => isVisible(user, volume));
   // `waits` and `refused` may name any group.
   const members = whole.data.members.map((member) => ({ ...member, waits: '' }));
-  const part = { ...whole.data, groups, volumes, members, refused: [] };
-  return { ...whole, data: { ...part, verdict: verdictOf(part) } };
+  return { ...whole, data: narrowed(whole.data, { groups, volumes, members, refused: [] }) };
 }
 
 async function history({ daemon, user }: Asked) {

@@ -323,6 +323,12 @@ export function localTime(atMs: Millis): string {
   return `${month} ${day.replace(/^0/, ' ')} ${clock}`;
 }
 
+/** `Dec 18 17:05:09`, or `before Dec 18 17:05:09`. Empty if the group is not served, or the time is unknown. */
+export function servedSinceText({ servedSince }: Pick<GroupStatus, 'servedSince'>): string {
+  if (servedSince === undefined) return '';
+  return `${servedSince.isExact ? '' : 'before '}${localTime(servedSince.atMs)}`;
+}
+
 /** `#1036 Dec 18 17:05:09`: an index that `holdfast history` shows as well, and when it was committed. */
 export function placeInLog(index: number, atMs: Millis | undefined): string {
   return atMs === undefined ? `#${index}` : `#${index} ${localTime(atMs)}`;

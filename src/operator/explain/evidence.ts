@@ -217,7 +217,7 @@ export function openFailures(history: History, group: GroupStatus): Failures {
   );
 }
 
-export function isService(entry: HistoryEntry, { group }: GroupStatus): boolean {
+function isService(entry: HistoryEntry, { group }: GroupStatus): boolean {
   return entry.event === 'serving' && entry.group === group && entry.upTo === undefined;
 }
 

@@ -1,4 +1,4 @@
-/** Says since when a group waits, and how much time is left. `status` and `why` print the same sentences. */
+/** Says since when a group waits, and how much time is left. `holdfast why` prints these sentences. */
 import type { OwnerWait } from '../../detector/heartbeat.ts';
 import { durationText } from '../../lib/duration.ts';
 import type { GroupStatus } from '../api/operator.ts';

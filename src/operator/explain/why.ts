@@ -29,7 +29,6 @@ import {
   type Failures,
   failureEvidence,
   handover,
-  isService,
   meaningOf,
   objections,
   openFailures,
@@ -47,13 +46,12 @@ import {
   remediesIn,
 } from './explanation.ts';
 import { mirrorText } from './mirror-text.ts';
+import { failureLine, problemText, refusalLine, waitCodeOf } from './problem-line.ts';
 import { waitSentences } from './wait-times.ts';
 import { mirrorEvidence, mirrorOutage } from './why-mirror.ts';
 import { pauseAdvice } from './why-timeouts.ts';
 
 const NODE_EVENTS = ['member-admitted', 'member-removed', 'role', 'mode', 'rebooted'];
-/** The planner waits because of earlier failures. */
-const AFTER_FAILURES = ['RETRY_BACKS_OFF', 'GROUP_RESTS', 'GIVEN_UP', 'FAILOVERS_SPENT'];
 /** An operator wants these objections, so they need no remedy while the group is served. */
 const WANTED = [
   'NODE_NOT_ALLOWED',
@@ -77,13 +75,13 @@ export function whyGroup(
   const own = history.filter((entry) => entry.group === name);
   const ofCluster = history.filter((entry) => entry.group === null && entry.node === null);
   const failures = openFailures(own, group);
-  const failing = status.quorate ? failuresOfOutage(own, group, failures) : [];
+  const isFailing = status.quorate && failureLine(group) !== null;
   const sentences = [
     ...waitSentences(group).map(now),
     ...epochEvidence(status, history, group),
     ...failureEvidence(own, group, failures),
     ...[...new Set(failures.map(({ code }) => code))].flatMap(meaningOf),
-    ...(failing.length > 0 ? afterFailures(group) : []),
+    ...(isFailing ? afterFailures(group) : []),
     ...volumesOf(status, group).map(({ volume, served, why }) =>
       now(`Its data is on volume ${volume}${served ? '' : `, which is not served: ${why}`}.`),
     ),
@@ -102,18 +100,13 @@ export function whyGroup(
     group.mode !== 'standby' && status.mode !== 'standby' && group.extension === undefined;
   const outage = status.quorate && isWanted ? mirrorOutage(group, own) : null;
   if (outage !== null) return explanation({ kind: 'group', name, ...outage, sentences });
-  const answer = group.served
-    ? servedAnswer(status, own, group)
-    : outageAnswer(status, group, failing);
+  const answer = group.served ? servedAnswer(status, own, group) : outageAnswer(status, group);
   const remedies = groupRemedies(status, group, failures);
   return explanation({ kind: 'group', name, answer, remedies, sentences });
 }
 
 const volumesOf = ({ volumes = [] }: ClusterStatus, group: GroupStatus) =>
   volumes.filter(({ volume }) => group.volumes?.includes(volume));
-
-/** The problem code with which the planner waits. */
-const waitOf = ({ why }: GroupStatus) => /^([A-Z_]+): /.exec(why)?.[1];
 
 function unwell({ served, resources, edit }: GroupStatus): readonly string[] {
   const conditions = resources
@@ -181,8 +174,9 @@ function outlook(status: ClusterStatus, group: GroupStatus): string {
   const clean = eligible.filter((node) => !failures.some((failure) => failure.node === node));
   if (clean.length > 0) {
     const { voters, heard } = votesOf(status, owner);
-    const but = 2 * heard > voters ? '' : `, but without ${owner} there is no majority`;
-    return `${clean.join(' or ')} could take it now${but}.`;
+    const too = heard + 1 < voters ? ' too' : '';
+    const risk = 2 * heard > voters ? '' : ` If ${owner} fails${too}, the cluster loses quorum.`;
+    return `${clean.join(' or ')} could take it now.${risk}`;
   }
   if (eligible.length > 0)
     return `Only ${eligible.join(' or ')} could try it, and it has failed there before.`;
@@ -192,21 +186,8 @@ function outlook(status: ClusterStatus, group: GroupStatus): string {
   return follows ? 'It follows the group that it runs with.' : 'No other node can take it now.';
 }
 
-/** The failures since the group last served. None if another cause keeps it down. */
-function failuresOfOutage(own: History, group: GroupStatus, failures: Failures): Failures {
-  const code = waitOf(group);
-  const isStarting = group.owner === null || group.phase === 'taking-over';
-  if (group.served || !isStarting || (code && !AFTER_FAILURES.includes(code))) return [];
-  const servedEpoch = own.findLast((entry) => isService(entry, group))?.epoch ?? 0;
-  return failures.filter(({ epoch }) => epoch >= servedEpoch);
-}
-
-function outageAnswer(
-  { quorate, node }: ClusterStatus,
-  status: GroupStatus,
-  failing: Failures,
-): readonly string[] {
-  const { group, owner, why } = status;
+function outageAnswer({ quorate, node }: ClusterStatus, status: GroupStatus): readonly string[] {
+  const { group, why } = status;
   if (!quorate)
     return [
       `${node} has no quorum, so it cannot tell whether another node serves ${group}.`,
@@ -214,18 +195,21 @@ function outageAnswer(
     ];
   const stopped = stoppedText(status);
   if (stopped !== null) return [`${group} is ${stopped}.`];
-  const last = failureEvidence([], status, failing).at(-1);
-  if (last === undefined) return [`${group} is not served: ${why}.`];
-  const nodes = [...new Set(failing.map((failure) => failure.node))].sort().join(', ');
-  return [
-    `${group} is not served: it has failed on ${nodes}.${owner === null ? '' : ` ${owner} tries now.`}`,
-    last.text,
-  ];
+  const line = failureLine(status) ?? refusalLine(status);
+  return [line === null ? `${group} is not served: ${why}.` : `${problemText(line)}.`];
 }
 
 function afterFailures(group: GroupStatus): readonly Sentence[] {
-  const code = waitOf(group);
-  return code === undefined ? [now(`${group.why}.`)] : meaningOf(code);
+  const code = waitCodeOf(group);
+  return code === '' ? [now(`${group.why}.`)] : meaningOf(code);
+}
+
+/** The cause of a backoff may lie on the group's disk, which no node has mounted then. */
+function repairInPlace(status: GroupStatus): readonly string[] {
+  const mount = status.resources.findLast(({ type }) => type === 'filesystem');
+  if (mount === undefined || waitCodeOf(status) !== 'GROUP_RESTS') return [];
+  const command = `holdfast maintenance --group ${status.group} --up-to ${mount.resource}`;
+  return [`To reach its files, run \`${command}\`.`];
 }
 
 function groupRemedies(
@@ -256,6 +240,7 @@ function groupRemedies(
       ? ["Read the application's output: `holdfast logs GROUP`."]
       : []),
     ...remediesIn([...codes, why, isOwnerDead ? 'NODE_DEAD' : '', ...bars]),
+    ...repairInPlace(group),
     ...ordersFor(status, 'group', group.group),
   ];
   const needsCleanup =

@@ -9,6 +9,7 @@ import { isGiveBack } from '../../lib/give-back.ts';
 import type { Millis, NodeId } from '../../lib/ids.ts';
 import type { Alert, ClusterStatus } from '../api/operator.ts';
 import { entryText, subjectText } from '../explain/entry.ts';
+import { problemText } from '../explain/problem-line.ts';
 import type { AlertReport } from './alert-watch.ts';
 
 export type Severity = (typeof SEVERITIES)[number];
@@ -97,7 +98,7 @@ export function notificationOfAlerts(
   const topic = `${ended ? 'ended' : 'danger'}/${level}`;
   const named = dangers
     .slice(0, MOST.named)
-    .map(({ text, command }) => (ended ? text : `${text} (\`${command}\`)`));
+    .map((alert) => (ended ? alert.text : `${problemText(alert)} (\`${alert.command}\`)`));
   const more = dangers.length > MOST.named ? ` (and ${dangers.length - MOST.named} more)` : '';
   // The line names a likely cause of an outage, and shows whether an end is good news.
   const now = ended || level === 'critical' ? `. Now: ${verdict.line}` : '';

@@ -34,6 +34,7 @@ import { verdictOf } from '../api/verdict.ts';
 import { reasonText, servedEpochs } from '../explain/entry.ts';
 import { failoverEstimate, lastTakeovers } from './failover-estimate.ts';
 import { mirrorStatuses, reportsByLeg, type SeenMirrors } from './mirror-status.ts';
+import { servedSinceIn } from './served-since.ts';
 import { volumeStatuses } from './volume-status.ts';
 import {
   isAdopting,
@@ -73,6 +74,7 @@ export function clusterStatus(runtime: Runtime, version: string): ClusterStatus 
     mirrors: { state, view, reports: reportsByLeg(view, runtime.mirrors.reports()) },
     epochs: servedEpochs(state.history),
     takeovers: lastTakeovers(state.history),
+    servedSince: servedSinceIn(state.history),
     noPulse: driver.pulse.missing(now),
     retries: new Set(
       state.history.flatMap((entry) => (reasonText(entry) === 'retry' ? entry.epoch : [])),
@@ -249,6 +251,7 @@ type GroupFacts = SeenGroups & {
   readonly noQuorum: string;
   readonly epochs: ReadonlyMap<Epoch, boolean>;
   readonly takeovers: ReadonlyMap<GroupId, HistoryEntry>;
+  readonly servedSince: ReturnType<typeof servedSinceIn>;
   readonly noPulse: readonly NodeId[];
   readonly retries: ReadonlySet<Epoch>;
   readonly ownWaits: ReadonlyMap<GroupId, OwnerWait>;
@@ -326,6 +329,7 @@ function groupStatus(facts: GroupFacts, group: GroupState): GroupStatus {
   // An owner with a long lease needs no majority to know that it serves.
   const noQuorum = isCovered && driver.lease.isExtended ? '' : facts.noQuorum;
   const served = noQuorum === '' && isServed(facts, group);
+  const servedSince = served ? facts.servedSince(group) : undefined;
   const conditionOf = (at: number) => {
     const condition = unpackResource(report, at);
     // The new daemon calls a resource stopped until it has adopted it, although the resource keeps running.
@@ -343,6 +347,8 @@ function groupStatus(facts: GroupFacts, group: GroupState): GroupStatus {
     reason: facts.retries.has(group.epoch) ? 'retry' : group.reason,
     why: noQuorum === '' ? whyNotServed(facts, group) : noQuorum,
     served,
+    servedEpoch: group.servedEpoch,
+    ...(servedSince && { servedSince }),
     resources: group.definition.resources.map(({ name: resource, type, parameters }) => ({
       resource,
       type,

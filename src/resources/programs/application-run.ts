@@ -4,8 +4,10 @@
  *
  * A prestarted program waits for the line `start` on its standard input. Until then it may only load itself.
  */
+
 import type { Clock } from '../../lib/clock.ts';
 import type { Millis } from '../../lib/ids.ts';
+import { lastOutputText } from '../../lib/last-output.ts';
 import { hideValues } from '../../lib/secrets.ts';
 import { abortable, withDeadline } from '../../linux/deadline.ts';
 import {
@@ -203,8 +205,7 @@ export class ApplicationRun {
 
   /** Why the newest program has ended, in its own words and worded to follow how. Empty if it printed nothing. */
   async lastOutput(): Promise<string> {
-    const quote = lastMessage(await this.output(OUTPUT_BYTES));
-    return quote === '' ? '' : `, its last output: ${quote} (${this.surroundings.logPath})`;
+    return lastOutputText(lastMessage(await this.output(OUTPUT_BYTES)), this.surroundings.logPath);
   }
 
   /** Runs a command and returns its status. Kills it at the deadline. */

@@ -142,7 +142,7 @@ describe('the dashboard', () => {
     );
     await page.locator('.chart th', { hasText: /^serve$/ }).waitFor();
     await page.locator('.inside li', { hasText: 'failover' }).first().waitFor();
-    await page.getByRole('heading', { name: `Alert: ${owner} is dead` }).waitFor();
+    await page.getByRole('heading', { name: `Needs attention: ${owner}` }).waitFor();
     await page.locator('.line', { hasText: /since \w+ +\d+ \d\d:/ }).waitFor();
     await page.locator('[data-action=move]:enabled').waitFor();
     expect(await page.locator('.chart tr:not(:has(.bar))').count()).toBe(0);

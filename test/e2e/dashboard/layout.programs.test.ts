@@ -90,7 +90,7 @@ describe('the dashboard on a bad day', () => {
   test('answers in order, and shows what is cut', async () => {
     const headings = await page.getByRole('heading', { level: 2 }).allTextContents();
     expect(headings.slice(0, 4)).toEqual([
-      'Alert: node1 is dead',
+      expect.stringMatching(/^Needs attention: node1, /),
       'Alerts',
       'Last event',
       'Groups',

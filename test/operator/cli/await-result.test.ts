@@ -20,6 +20,10 @@ type Change = Partial<GroupStatus>;
 const SERVED = ['ledger is served on node2'];
 const failures = [{ epoch: 6, node: 'node3', code: 'USER_UNKNOWN', detail: 'no user pg' }];
 const down = (why: string): Change => ({ phase: 'unowned', owner: null, served: false, why });
+const refused = (...codes: readonly string[]): Change => ({
+  ...down('NO_ELIGIBLE_NODE: x'),
+  candidates: codes.map((code, at) => ({ node: `node${at + 1}`, code, why: code })),
+});
 const starting: Change = { phase: 'taking-over', served: false, why: 'it recovers' };
 
 /** The group differs from a served one until `untilMs`. */
@@ -75,7 +79,7 @@ it.each([
 
 it.each([
   ['PREFLIGHT_UNKNOWN', 'ledger: waiting for the nodes to check that they can run it'],
-  ['DISK_NOT_FOUND', 'ledger: NO_ELIGIBLE_NODE: node1: no'],
+  ['LINK_DOWN', 'ledger cannot start: LINK_DOWN on node1'],
 ])('the progress while the only node has %s', async (code, expected) => {
   const candidates = [{ node: 'node1', code, why: 'no' }];
   const { result, progress } = wait({ ...down('NO_ELIGIBLE_NODE: node1: no'), candidates }, 500);
@@ -84,7 +88,7 @@ it.each([
 
 it('a restart is not complete while the old epoch still serves', async () => {
   const { result, progress } = wait({ epoch: 1 }, 1_000, groupRestarts('ledger', 1));
-  expect([await result, progress]).toEqual([SERVED, ['ledger has not restarted yet']]);
+  expect([await result, progress]).toEqual([SERVED, ['ledger has not stopped yet']]);
 });
 
 it.each<[string, Change, Goal]>([
@@ -112,7 +116,7 @@ it.each<[string, Change, number]>([
 
 it.each<[string, Change, Goal]>([
   ['no user pg', { ...down('GIVEN_UP: x'), failures }, allSettles()],
-  ['DISK_NOT_FOUND', down('NO_ELIGIBLE_NODE: node2: DISK_NOT_FOUND'), allSettles()],
+  ['DISK_NOT_FOUND', refused('DISK_NOT_FOUND'), allSettles()],
   ['about to stop', { pending: true }, allSettles()],
   ['is stopping on node2', { mode: 'standby' }, allSettles()],
   ['and not on node3', { failures }, groupMoves('ledger', 'node1', 'node3')],
@@ -133,6 +137,42 @@ it('an application that exits right after its start has not come up', async () =
   });
   const result = awaitResult(context, { wait: true, timeout: 60_000 }, allSettles());
   await expect(result).rejects.toMatchObject({ code: 'RESULT_NOT_REACHED' });
+});
+
+/** When the wait for `goal` fails, beside a group `other` that starts again and again. */
+async function failureBesideAnother(change: Change, goal = groupsFollowFile(['ledger'])) {
+  const { context } = aContext((_path, nowMs) => ({
+    ...QUORATE,
+    groups: QUORATE.groups.flatMap((group) => [
+      { ...group, ...change },
+      { ...group, ...starting, group: 'other', epoch: 7 + Math.floor(nowMs / 1_000) },
+    ]),
+  }));
+  const error = await awaitResult(context, { wait: true, timeout: 60_000 }, goal).catch((e) => e);
+  return [error.code, context.clock.now()];
+}
+
+it.each<[string[], string, number]>([
+  [['COMMAND_NOT_FOUND', 'COMMAND_NOT_FOUND'], 'RESULT_NOT_REACHED', 3_000],
+  [['DISK_NOT_FOUND', 'NODE_STANDBY'], 'RESULT_NOT_REACHED', 3_000],
+  [['DISK_NOT_FOUND', 'PREFLIGHT_UNKNOWN'], 'RESULT_NOT_REACHED', 15_000],
+  [['DISK_NOT_FOUND', 'NODE_DEAD'], 'RESULT_NOT_REACHED', 15_000],
+  [['LINK_DOWN', 'LINK_DOWN'], 'RESULT_NOT_REACHED', 15_000],
+  [['DISK_NOT_FOUND', 'NOT_WITH_GROUP'], 'WAIT_TIMED_OUT', 60_000],
+])('the refusals %j end a wait with %s after %d ms', async (codes, ...expected) => {
+  expect(await failureBesideAnother(refused(...codes))).toEqual(expected);
+});
+
+it('one group that has failed ends the wait for several', async () => {
+  const goal = groupsFollowFile(['ledger', 'other']);
+  expect(await failureBesideAnother(down('GIVEN_UP: x'), goal)).toEqual([
+    'RESULT_NOT_REACHED',
+    3_000,
+  ]);
+});
+
+it('a refusal that the next check of the nodes takes back is no failure', async () => {
+  expect(await wait(refused('DISK_NOT_FOUND'), 2_500).result).toEqual(SERVED);
 });
 
 it('a timeout says what is missing', async () => {

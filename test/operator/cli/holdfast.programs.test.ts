@@ -206,7 +206,7 @@ describe('a command line that is not understood exits with 2 and asks nothing:',
   it.each([
     [['bogus']],
     [['status', '--fast']],
-    [['status', 'everything']],
+    [['status', 'ledger', 'everything']],
     [['move']],
     [['timeline', '--last', '0']],
     [['history', '--limit', 'all']],

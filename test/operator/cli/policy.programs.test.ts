@@ -377,7 +377,7 @@ describe('drill', () => {
   it('that is never served ends with its limit', async () => {
     const { code, stderr } = await ask('group', 'drill', 'ledger', 'node1', '--timeout', '500ms');
     expect(code).toBe(6);
-    expect(stderr).toMatch(/^ledger: \w+ on node/);
+    expect(stderr).toMatch(/^ledger has not stopped yet/);
     expect(here.daemon.asked).toContainEqual([
       'move',
       { group: 'ledger', to: 'node1', locationPreferenceMs: 0 },
@@ -397,6 +397,14 @@ describe('drill', () => {
     here.daemon.servesAfterMove = true;
     const { code, stderr } = await ask('group', 'drill', 'ledger', '--timeout', '2s');
     expect([code, stderr]).toEqual([exitStatus, expect.stringContaining(message)]);
+  });
+
+  it('does not wait for a group that has failed on every node', async () => {
+    const failed = { owner: null, phase: 'unowned', served: false, why: 'GIVEN_UP: x' } as const;
+    const groups = QUORATE.groups.map((group) => ({ ...group, ...failed }));
+    here.daemon.clusterStatus = { ...QUORATE, groups };
+    const { code, stderr } = await ask('group', 'drill', 'ledger');
+    expect([code, stderr]).toEqual([1, expect.stringContaining('RESULT_NOT_REACHED')]);
   });
 
   it('holds the failover against the budget', async () => {

@@ -44,7 +44,7 @@ describe('status', () => {
 
   it('of three nodes, one of them dead', () => {
     expect(`\n${renderStatus(plain, answer(QUORATE)).join('\n')}\n`).toBe(`
-served; redundancy lost: node1 is dead
+served; 1 alert
   warning: redundancy lost: node1 is dead -> holdfast why node1
 
 cluster lab  quorate  leader node2  term 7  commit 1042
@@ -55,8 +55,8 @@ node2         alive  online  leader  0.1.0    2/2 up
 node3 (here)  alive  online  voter   0.1.0    -
   node1: silent for 1 min 23 s on lan-a, lan-b
 
-GROUP   PHASE    OWNER  EPOCH  MODE    REASON
-ledger  serving  node2  6      online  failover
+GROUP   PHASE    OWNER  ADDRESS  SINCE  MODE
+ledger  serving  node2  -        -      online
 
 ledger on node2:
   RESOURCE  TYPE         STATE
@@ -70,9 +70,8 @@ ledger on node2:
 STALE: node3 cannot reach a majority of the cluster.
 This is its last known state (log index 1042). It may be out of date.
 
-no quorum: this node serves nothing; node1 is dead (and 1 more)
-  critical: only 1 of 3 voters is heard; 2 are needed
-    -> holdfast problems NO_QUORUM
+no quorum: this node serves nothing; 3 alerts
+  critical: only 1 of 3 voters is heard; 2 are needed -> holdfast problems NO_QUORUM
   warning: node1 is dead -> holdfast why node1
   warning: node2 is dead -> holdfast why node2
 
@@ -87,21 +86,18 @@ node3 (here)  alive  online  voter  0.1.0    -
   node2: silent for 4.2 s on lan-a
   node2: no heartbeat yet on lan-b
 
-GROUP   PHASE        OWNER  EPOCH  MODE    REASON
-ledger  unconfirmed  node2  6      online  failover
+GROUP   PHASE        OWNER  ADDRESS  SINCE  MODE
+ledger  unconfirmed  node2  -        -      online
 
 ledger on node2:
-  not served: node2 owns it and is not heard; without a majority no other node
-    may take it
   node3 cannot take it: IDENTITY_MISMATCH
-  node3 gave up ledger: key 0x99 (FOREIGN_RESERVATION, epoch 5).
   RESOURCE  TYPE         STATE
   disk      disk         unknown
   server    application  unknown
 `);
   });
 
-  it('has one line for each reason on each node, however often a group was tried', () => {
+  it('has one line for the earlier failures of a served group, however many they are', () => {
     const [group] = QUORATE.groups;
     if (group === undefined) throw new Error('the fixture has a group');
     const failures = Array.from({ length: 60 }, (_, i) => {
@@ -115,9 +111,42 @@ ledger on node2:
     });
     const lines = renderStatus(plain, answer({ ...QUORATE, groups: [{ ...group, failures }] }));
     expect(lines.filter((line) => line.includes('MOUNT_FAILED'))).toEqual([
-      '  node1 could not start ledger: exit 32 (MOUNT_FAILED, epoch 58, 20 times).',
-      '  node2 could not start ledger (MOUNT_FAILED, epoch 59, 20 times).',
-      '  node3 stopped serving ledger (MOUNT_FAILED, epoch 60, 20 times).',
+      '  earlier, it failed on all 3 nodes: MOUNT_FAILED: exit 32',
+    ]);
+  });
+
+  it('shows the addresses of each group, and since when it is served', () => {
+    const atMs = new Date(2026, 11, 18, 3, 5, 9).getTime();
+    const ip = { resource: 'ip', type: 'floating-ip', state: 'started', code: null };
+    const groups = QUORATE.groups.flatMap((group) => [
+      {
+        ...group,
+        resources: [{ ...ip, address: '10.0.0.9' }],
+        servedSince: { atMs, isExact: true },
+      },
+      { ...group, group: 'old', servedSince: { atMs, isExact: false } },
+    ]);
+    expect(renderStatus(plain, answer({ ...QUORATE, groups })).join('\n')).toContain(`
+GROUP   PHASE    OWNER  ADDRESS   SINCE                   MODE
+ledger  serving  node2  10.0.0.9  Dec 18 03:05:09         online
+old     serving  node2  -         before Dec 18 03:05:09  online
+`);
+  });
+
+  it('says why the stop of a stopped group hangs, although that is no outage', () => {
+    const why = 'STOP_BLOCKED: node2 cannot stop server';
+    const change = { mode: 'standby', phase: 'releasing', served: false, why } as const;
+    const groups = QUORATE.groups.map((group) => ({ ...group, ...change }));
+    expect(renderStatus(plain, answer({ ...QUORATE, groups }))).toContain(`  ${why}`);
+  });
+
+  it('says what is wrong with a resource only once', () => {
+    const sick = { resource: 'app', type: 'application', state: 'degraded', code: 'SLOW' };
+    const resources = [{ ...sick, detail: 'the pool is sick' }];
+    const groups = QUORATE.groups.map((group) => ({ ...group, resources }));
+    const lines = renderStatus(plain, answer({ ...QUORATE, groups }));
+    expect(lines.filter((line) => line.includes('pool'))).toEqual([
+      '  warning: app of ledger is degraded: SLOW: the pool is sick -> holdfast why ledger',
     ]);
   });
 
@@ -188,7 +217,7 @@ ledger on node2 (lease 310 ms):
         : member,
     );
     const lines = renderStatus(plain, answer({ ...QUORATE, members }));
-    expect(lines[0]).toBe('served; redundancy lost: node1 is refused: WRONG_CLUSTER');
+    expect(lines[1]).toContain('warning: redundancy lost: node1 is refused: WRONG_CLUSTER');
     expect(lines).toContain('  node1: refused: WRONG_CLUSTER on lan-a, lan-b');
     expect(lines.join()).not.toContain('dead');
   });
@@ -214,9 +243,12 @@ ledger on node2 (lease 310 ms):
       const long = JSON.parse(
         text.replace(/node\d|ledger|lan-\d|server|lab/g, (name) => name.padEnd(64, 'x')),
       );
-      for (const terminal of [{ ...plain, wraps: true }, terminalOf({}, {})]) {
-        expect(renderStatus(terminal, long).filter((line) => line.length > 80)).toEqual([]);
-      }
+      const tooWide = (terminal: Terminal) =>
+        renderStatus(terminal, long).filter((line) => line.length > 80);
+      expect(tooWide({ ...plain, wraps: true })).toEqual([]);
+      // In a pipe, an alert is one line, however long it is.
+      const alert = /^ {2}(warning|critical): .* -> holdfast /;
+      expect(tooWide(terminalOf({}, {})).filter((line) => !alert.test(line))).toEqual([]);
     },
   );
 

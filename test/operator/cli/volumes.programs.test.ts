@@ -167,7 +167,7 @@ it('an expulsion and a restarted recovery are told everywhere', async () => {
   for (const over of INTERCONNECTS) cluster.cut('node3', over, false);
   await cluster.clock.until(() => false, 3_000);
   expect(await ask('status')).toMatch(
-    /^served; node3 was expelled from shared, and waits for its kernel to unmount/,
+    /^served; \d alerts? warning: node3 was expelled from shared, and waits for its kernel to unmount/,
   );
   expect(await ask('why', 'shared')).toMatch(
     /reboot.*node3 was expelled; silence.*`holdfast doctor` on that node says how long/,

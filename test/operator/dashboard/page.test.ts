@@ -4,10 +4,8 @@ import { HoldfastError } from '../../../src/lib/error.ts';
 import type { ClusterStatus, GroupStatus } from '../../../src/operator/api/operator.ts';
 import { roleOf } from '../../../src/operator/cli/dashboard.ts';
 import { refusalOfMove, targetsOf } from '../../../src/operator/dashboard/page/offers.ts';
-import { headingText, sinceText } from '../../../src/operator/dashboard/page/words.ts';
-import { localTime } from '../../../src/operator/explain/entry.ts';
+import { headingText } from '../../../src/operator/dashboard/page/words.ts';
 import { INQUORATE, QUORATE, withVerdict } from '../server/fake-daemon.ts';
-import { HISTORY } from '../server/fake-history.ts';
 
 const ledger = QUORATE.groups[0] as GroupStatus;
 
@@ -22,35 +20,16 @@ describe('the heading', () => {
   it.each<[string, Partial<ClusterStatus>]>([
     ['Everything is served', { members }],
     ['No groups', { members, groups: [] }],
-    ['Alert: node1 is dead', {}],
-    ['Alert: no other node can take ledger', { members, groups: [{ ...ledger, preflight: [] }] }],
+    ['Needs attention: node1', {}],
+    ['Needs attention: ledger', { members, groups: [{ ...ledger, preflight: [] }] }],
     [
-      'Alert: ledger waits for its storage',
+      'Needs attention: ledger, node1, old',
       { groups: [parked, { ...ledger, stalled: 'storage' }] },
     ],
     ['Not served: ledger', { groups: [{ ...ledger, served: false }] }],
     ['No quorum', INQUORATE],
   ])('says "%s"', (words, change) => {
     expect(headingText(withVerdict({ ...QUORATE, ...change }), true)).toContain(words);
-  });
-});
-
-describe('the time in the line of a group', () => {
-  const history = HISTORY.map((entry) => ({ ...entry, atMs: entry.index * 1_000 }));
-
-  it('is when its epoch began to serve', () => {
-    expect(sinceText(ledger, history)).toBe(`since ${localTime(1_041_000)}`);
-  });
-
-  it('is missing while it is down, and before its start is committed', () => {
-    expect(sinceText({ ...ledger, served: false }, history)).toBe('');
-    expect(sinceText({ ...ledger, epoch: 7 }, history)).toBe('');
-  });
-
-  it('is a bound if the history has forgotten the start', () => {
-    expect(sinceText({ ...ledger, group: 'old' }, history.slice(1))).toBe(
-      `since before ${localTime(1_036_000)}`,
-    );
   });
 });
 

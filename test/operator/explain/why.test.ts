@@ -139,7 +139,7 @@ describe('why a group', () => {
   });
 
   it.each<readonly [Partial<GroupStatus>, string]>([
-    [{}, 'node3 could take it now, but without node2 there is no majority.'],
+    [{}, 'node3 could take it now. If node2 fails too, the cluster loses quorum.'],
     [{ failures: [FAILURE] }, 'Only node3 could try it, and it has failed there before.'],
     [
       { candidates: [{ node: 'node3', code: 'NODE_STANDBY', why: '' }] },
@@ -177,9 +177,9 @@ describe('why a group', () => {
     const why =
       whyGroup(status, [line(31, { event: 'takeover-failed' })], 'ledger') ?? expect.fail();
     expect(renderWhy(terminalOf({}, {}), why).slice(0, 6)).toEqual([
-      'ledger is not served: it has failed on node3.',
-      expect.stringMatching(/^node3 could not start ledger: word/),
-      expect.stringMatching(/…$/),
+      expect.stringMatching(/^ledger failed on node3: APPLICATION_EXITED: word/),
+      expect.stringContaining('[...]'),
+      'end; another try follows.',
       '',
       'What to do:',
       "- Read the application's output: `holdfast logs ledger`.",

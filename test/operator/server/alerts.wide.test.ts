@@ -159,7 +159,8 @@ describe('patience', () => {
     ];
     expect([await blip(CLEAR_MS), await blip(LOOK_EVERY_MS)]).toEqual([[], []]);
     expect(await blip(0)).toEqual([
-      'critical lab: ledger is not served (`holdfast why ledger`). Now: not served: ledger',
+      'critical lab: ledger is not served: node2 does not report that it serves ' +
+        '(`holdfast why ledger`). Now: not served: ledger',
     ]);
   });
 
@@ -307,9 +308,7 @@ it('a cluster tells each trouble once: a dead link, an outage that commits nothi
   cluster.cutPath(first, other, 'ic1', true);
   cluster.cutPath(other, first, 'ic1', true);
   expect(await after(GAP_MS)).toEqual([
-    expect.stringContaining(
-      `warning lab: redundancy lost: ic1 does not connect ${first} and ${other}`,
-    ),
+    expect.stringContaining(`warning lab: redundancy lost: ${first} does not hear ${other} on ic1`),
   ]);
   cluster.healAll();
   expect(await after(GAP_MS)).toEqual([expect.stringMatching(/ended: .*ic1.*Now: served$/)]);

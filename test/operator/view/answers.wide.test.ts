@@ -1,7 +1,7 @@
 /** What the nodes of a running cluster tell an operator. */
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { assertDefined } from '../../../src/lib/assert.ts';
-import { renderGroups } from '../../../src/operator/cli/render-status.ts';
+import { renderGroupsAlone } from '../../../src/operator/cli/render-status.ts';
 import { terminalOf } from '../../../src/operator/cli/terminal.ts';
 import { entryText } from '../../../src/operator/explain/entry.ts';
 import { whyGroup } from '../../../src/operator/explain/why.ts';
@@ -78,8 +78,8 @@ it('status, why and history call a stopped group stopped, and say how to start i
   await start();
   setMode(cluster.machine('node1'), { kind: 'group', group: 'g' }, 'standby');
   await cluster.clock.advance(1_000);
-  const table = renderGroups(terminalOf({}, {}), status().groups).join('\n');
-  expect(table).toMatch(/^g .* stopped .*stopped on purpose; `holdfast start g` starts it/ms);
+  const table = renderGroupsAlone(terminalOf({}, {}), status()).join('\n');
+  expect(table).toMatch(/g is stopped -> holdfast start g$.*^g .* stopped$/ms);
   expect(why()?.answer).toEqual(['g is stopped on purpose; `holdfast start g` starts it.']);
   expect(history()).toMatch(/g was told to stop, by .*\(by a stop of the group\)/s);
   expect(table + JSON.stringify(why()) + history()).not.toMatch(/standby/i);
@@ -87,7 +87,7 @@ it('status, why and history call a stopped group stopped, and say how to start i
 
 it('neither why nor plan promises a node to a group that fails everywhere', async () => {
   await start('app');
-  expect(why()?.answer[0]).toBe('g is not served: it has failed on node1, node2, node3.');
+  expect(why()?.answer[0]).toMatch(/^g failed on all 3 nodes: MOUNT_FAILED: .*; next try in/);
   expect(JSON.stringify(why()) + history()).not.toMatch(/could take|\bboot\b/);
   expect(whatIf(snapshotOf(cluster.machine('node3').runtime), [])).toMatchObject({
     value: { steps: [], waiting: [{ code: 'GROUP_RESTS' }] },
@@ -110,8 +110,10 @@ it('each node names the program that a standby lacks', async () => {
   vi.spyOn(assertDefined(agent, 'an agent'), 'preflight').mockResolvedValue(noProgram('smbd'));
   await cluster.clock.advance(6_000);
   for (const { name } of cluster.machines) {
-    const lines = renderGroups(terminalOf({}, {}), status(name).groups);
-    expect(lines).toContain('  node2 cannot take it: COMMAND_NOT_FOUND (smbd)');
+    const lines = renderGroupsAlone(terminalOf({}, {}), status(name));
+    expect(lines.filter((line) => line.includes('smbd'))).toEqual([
+      '  warning: node2 cannot take g: COMMAND_NOT_FOUND (smbd) -> holdfast why g',
+    ]);
   }
   expect(JSON.stringify(why())).toContain('node2 cannot take g: COMMAND_NOT_FOUND (smbd)');
 });

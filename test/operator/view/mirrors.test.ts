@@ -13,7 +13,7 @@ import type { ClusterStatus, GroupStatus } from '../../../src/operator/api/opera
 import { rebootWaitsFor } from '../../../src/operator/api/reboot-wait.ts';
 import { disarm, move, setMode } from '../../../src/operator/cli/act.ts';
 import { groupsFollowFile } from '../../../src/operator/cli/goals.ts';
-import { renderGroups } from '../../../src/operator/cli/render-status.ts';
+import { renderGroupsAlone } from '../../../src/operator/cli/render-status.ts';
 import { localTime } from '../../../src/operator/explain/entry.ts';
 import { whyGroup } from '../../../src/operator/explain/why.ts';
 import { createMetrics } from '../../../src/operator/metrics/metrics.ts';
@@ -133,9 +133,9 @@ describe('status', () => {
         n2: reports({ problem: { code: 'MIRROR_DEVICE_OPEN', detail: '7 (backup)' } }),
       }),
     ],
-  ])('shows "%s"', (text, { groups }) => {
+  ])('shows "%s"', (text, status) => {
     const terminal = { ...aContext(() => null).context.terminal, wraps: true, width: 120 };
-    expect(renderGroups(terminal, groups)).toContain(`  legs of disk: ${text}`);
+    expect(renderGroupsAlone(terminal, status)).toContain(`  legs of disk: ${text}`);
   });
 
   it('warns of one current leg, and counts a copy as planned', () => {

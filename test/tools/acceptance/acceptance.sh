@@ -96,7 +96,7 @@ END
   # Without --force, the file system of an earlier run would be refused.
   on "$node1" 'holdfast apply -f /root/acceptance.yaml; holdfast mirror create acceptance --force'
   wait_until 'both legs are current' "$node1" "holdfast status --json | grep -F '\"redundant\"'"
-  wait_until 'node2 could take over' "$node1" "holdfast why acceptance | grep -F 'node2 could take it now.'"
+  wait_until 'node2 could take over' "$node1" "holdfast why acceptance | grep -Fx 'node2 could take it now.'"
 }
 
 # The owner prints each number after it has synced it. It goes on writing while it resets itself without a sync.

@@ -1,4 +1,5 @@
 import { expect, it, onTestFinished } from 'vitest';
+import { problemText } from '../../../src/operator/explain/problem-line.ts';
 import { POSTGRESQL } from '../sandbox/needs.ts';
 import { FailoverLab } from './failover-lab.ts';
 import type { Lab } from './lab.ts';
@@ -34,7 +35,7 @@ it('a full disk moves nothing, and a group that fails everywhere backs off until
     const { groups: seen } = await all.waitForStatus(
       (id % 3) + 1,
       ({ verdict }) =>
-        [verdict.line, ...verdict.dangers.map(({ text }) => text)].some((text) => words.test(text)),
+        [verdict.line, ...verdict.dangers.map(problemText)].some((text) => words.test(text)),
       `says ${words}`,
     );
     return seen[0];
@@ -62,9 +63,7 @@ it('a full disk moves nothing, and a group that fails everywhere backs off until
   await owner.ok(
     `echo nonsense here >> ${settings}; kill -INT $(head -n 1 ${DIRECTORY}/data/postmaster.pid)`,
   );
-  const backingOff = await told(
-    /is not served, and is backing off: it has failed on every eligible node/,
-  );
+  const backingOff = await told(/failed on all 3 nodes: .*; next try in/);
   // The first owner has a second try if it had served for a minute.
   expect(backingOff?.epoch).toBeLessThanOrEqual(epoch + 3);
   const order = /`holdfast (maintenance [^`]+)`/.exec(backingOff?.why ?? '')?.[1] ?? '';

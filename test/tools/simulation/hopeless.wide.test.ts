@@ -64,17 +64,15 @@ describe('a group that fails everywhere for a reason that may pass', () => {
     expect(tries()).toBe(NODES);
   }
 
-  it('backs off, and every node says so, with the last failure and the commands', async () => {
+  it('backs off, and every node says so, with the last failure and the next try', async () => {
     await rest();
     for (const node of ['node1', 'node2', 'node3']) {
       expect(statusOn(node).verdict.dangers, node).toMatchObject([
         {
           level: 'critical',
-          text:
-            'g is not served, and is backing off: ' +
-            'it has failed on every eligible node, last on node3 with MOUNT_FAILED ' +
-            '(start of app: fate says no); to repair it: `holdfast maintenance --group g --up-to data`; ' +
-            'to try again: `holdfast cleanup g`',
+          text: 'g failed on all 3 nodes: MOUNT_FAILED: start of app: fate says no',
+          outlook: expect.stringMatching(/^next try in 1\d\.\d s$/),
+          command: 'holdfast why g',
         },
       ]);
     }

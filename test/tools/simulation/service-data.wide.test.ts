@@ -79,14 +79,11 @@ describe.each([
     startChecked(create());
     const bringBack = await strike(fault);
     await until(isRefusedByAll);
-    for (const text of [
-      printedStatus(),
-      JSON.stringify(whyGroup(status(), cluster.history, 'g')),
-    ]) {
-      expect(text).toContain(REFUSAL);
-      expect(text).toContain(code);
-      expect(text).toContain('`holdfast data accept g');
-    }
+    expect(printedStatus()).toMatch(
+      new RegExp(`g failed on all 3 nodes: ${code}: .* -> holdfast why g`),
+    );
+    const why = JSON.stringify(whyGroup(status(), cluster.history, 'g'));
+    for (const text of [REFUSAL, code, '`holdfast data accept g']) expect(why).toContain(text);
     expect(group()?.why).toContain(REFUSAL);
     bringBack();
     await until(isServed);
@@ -148,7 +145,7 @@ it('a standby with another version is a danger, although the other standby fits'
   startChecked(create());
   cluster.machine('node2').illness.serviceVersion = '16';
   await until(() => isServed() && status().verdict.line.includes('node2 cannot take g'));
-  expect(printedStatus()).toContain('node2 cannot take it: SERVICE_VERSION_UNFIT (postgresql 15)');
+  expect(printedStatus()).toContain('node2 cannot take g: SERVICE_VERSION_UNFIT (postgresql 15)');
 });
 
 it('a failover passes the standby that lacks a locale, and takes it when no other is left', async () => {
@@ -163,7 +160,7 @@ it('a failover passes the standby that lacks a locale, and takes it when no othe
     amount: 0,
   });
   await until(() => status().verdict.line.includes('may not work on node2'));
-  expect(printedStatus()).toContain('node2 may fail with it: SERVICE_NEED_MISSING (locale de_DE)');
+  expect(printedStatus()).toContain('g may not work on node2: SERVICE_NEED_MISSING (locale de_DE)');
   cluster.machine('node1').illness.failStart = 'app';
   await begin('application-dies');
   await until(() => isServed() && group()?.owner === 'node3');

@@ -20,6 +20,7 @@ import { releaseVersion } from '../../../linux/host/release.ts';
 import type { Answer, ClusterStatus } from '../../api/operator.ts';
 import { votesOf } from '../../api/verdict.ts';
 import { witnessText } from '../../explain/entry.ts';
+import { problemText } from '../../explain/problem-line.ts';
 import { pauseAdvice } from '../../explain/why-timeouts.ts';
 import type { ClusterSnapshot } from '../../what-if/what-if.ts';
 import { type CommandContext, snapshotOf, statusOf } from '../command.ts';
@@ -231,13 +232,20 @@ export function checkGroups(status: ClusterStatus): Findings {
   const { good, warning, failure } = findingsOf('groups');
   return status.groups.flatMap(({ group, served, owner, why }) => {
     const what = status.quorate ? 'is not served' : 'is not served, as far as this node can tell';
-    if (!served) return failure(`${group} ${what}: ${why}`, `run \`holdfast why ${group}\``);
     const alerts = status.verdict.dangers.filter(
       ({ kind, name }) => kind === 'group' && name === group,
     );
+    if (!served) {
+      const outage = alerts.find(({ level }) => level === 'critical');
+      const text = outage ? problemText(outage) : `${group} ${what}: ${why}`;
+      return failure(text, `run \`holdfast why ${group}\``);
+    }
     if (alerts.length === 0) return good(`${group} is served by ${owner}`);
-    return alerts.map(({ level, text, command }) =>
-      (level === 'critical' ? failure : warning)(text, `run \`${command}\``),
+    return alerts.map((alert) =>
+      (alert.level === 'critical' ? failure : warning)(
+        problemText(alert),
+        `run \`${alert.command}\``,
+      ),
     );
   });
 }

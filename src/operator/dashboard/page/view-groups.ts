@@ -1,6 +1,6 @@
 /** One line for each group. An open group also shows its resources, its measured times and its log. */
 import type { GroupStatus, MirrorStatus } from '../../api/operator.ts';
-import { estimateText } from '../../explain/entry.ts';
+import { estimateText, servedSinceText } from '../../explain/entry.ts';
 import { mirrorText } from '../../explain/mirror-text.ts';
 import { buttonsFor, type Child, h, mark, quiet, type Tone } from './dom.ts';
 import type { Facts } from './facts.ts';
@@ -8,7 +8,6 @@ import { refusalOfMove, refusalOfOrders } from './offers.ts';
 import { may } from './roles.ts';
 import { failoverView } from './view-failover.ts';
 import { historyView } from './view-history.ts';
-import { sinceText } from './words.ts';
 
 const TONES: Readonly<Record<string, Tone>> = {
   started: 'good',
@@ -49,9 +48,12 @@ export function groupsView(facts: Facts, opened: ReadonlyMap<string, string>): r
         : owner === null && status.failures.length > 0
           ? button('cleanup', 'Clean up', refusal)
           : button('move', 'Move', refusalOfMove(facts.status.data, status));
+    const since = servedSinceText(status);
+    // An outage and a stall have an alert, which says why.
+    const wait = served && status.stalled === undefined ? why : '';
     const notes = [
-      sinceText(status, facts.history.data),
-      { online: why, standby: 'stopped', maintenance: `in maintenance${reach}` }[mode],
+      since && `since ${since}`,
+      { online: wait, standby: 'stopped', maintenance: `in maintenance${reach}` }[mode],
     ];
     return foldedLine(group, {
       state: served ? mark('good', `served by ${owner}`) : down,

@@ -1,9 +1,11 @@
 /** The first three answers: is everything served, are there alerts, and what happened last. */
 import type { HistoryEntry } from '../../../cluster/state.ts';
 import { durationText } from '../../../lib/duration.ts';
+import { isGiveBack } from '../../../lib/give-back.ts';
 import type { Alert } from '../../api/operator.ts';
 import { entryText, localTime } from '../../explain/entry.ts';
 import { outageSentence } from '../../explain/periods.ts';
+import { problemText } from '../../explain/problem-line.ts';
 import { buttonsFor, type Child, h, mark, quiet, type Tone } from './dom.ts';
 import type { Facts } from './facts.ts';
 import { ALL, may } from './roles.ts';
@@ -44,11 +46,11 @@ export function alertsView({ status }: Facts): Child {
   const { dangers } = status.data.verdict;
   if (dangers.length === 0) return h('p', {}, mark('good', 'There are no alerts.'));
   const items = dangers.slice(0, MOST_ALERTS).map((alert) => {
-    const { level, text, command } = alert;
+    const { level, command } = alert;
     return h(
       'li',
       {},
-      h('div', {}, mark(TONES[level], text), h('code', {}, command)),
+      h('div', {}, mark(TONES[level], problemText(alert)), h('code', {}, command)),
       whyButton(alert),
     );
   });
@@ -97,7 +99,10 @@ export function lastView({ history, timelines }: Facts): readonly Child[] {
   const when = atMs === undefined ? `#${entry.index}` : localTime(atMs);
   const timeline = timelines.data.find(({ epoch }) => epoch === entry.epoch);
   if (timeline === undefined || (event !== 'serving' && event !== 'assigned')) {
-    return [h('p', {}, `${group === null ? '' : `${group}: `}${entryText(entry)}`), quiet(when)];
+    // The alert and "Why" have the words of a program that has failed.
+    const isFailure = (event === 'takeover-failed' && !isGiveBack(entry)) || event === 'repair';
+    const text = entryText(isFailure ? { ...entry, detail: '' } : entry);
+    return [h('p', {}, `${group === null ? '' : `${group}: `}${text}`), quiet(when)];
   }
   const { from, to, reason, totalMs } = timeline;
   if (event === 'assigned') return [h('p', {}, `${to} began to take ${group} over.`), quiet(when)];

@@ -1,9 +1,12 @@
-/** Words the heading and a group's line. It uses no DOM, so its tests need no browser. */
-import type { HistoryEntry } from '../../../cluster/state.ts';
-import type { ClusterStatus, GroupStatus } from '../../api/operator.ts';
-import { localTime } from '../../explain/entry.ts';
+/** Words the heading. It uses no DOM, so its tests need no browser. */
+import type { Alert, ClusterStatus } from '../../api/operator.ts';
 
-/** Names an outage, or else the worst alert. `seesAll`: the status has all groups of the cluster. */
+const MOST_SUBJECTS = 3;
+
+/**
+ * Names what is down, or else what has an alert. The alerts themselves say what is wrong.
+ * `seesAll`: the status has all groups of the cluster.
+ */
 export function headingText(status: ClusterStatus, seesAll: boolean): string {
   const { verdict, quorate, groups, volumes = [] } = status;
   const down = new Set([
@@ -14,25 +17,15 @@ export function headingText(status: ClusterStatus, seesAll: boolean): string {
   const isOutage = verdict.dangers.some(
     ({ level, name }) => level === 'critical' && down.has(name),
   );
-  const [worst] = verdict.dangers;
-  if (worst !== undefined && quorate && !isOutage)
-    return `Alert: ${worst.text.replace(/^(redundancy lost|no redundancy): /, '')}`;
+  if (verdict.dangers.length > 0 && quorate && !isOutage)
+    return `Needs attention: ${subjectsText(verdict.dangers)}`;
   if (verdict.served === 'served')
     return seesAll ? 'Everything is served' : 'Your groups are served';
   return verdict.served.replace(/^./, (first) => first.toUpperCase());
 }
 
-/** Since when the owner serves the group in its epoch. Empty if the group is not served, or the time is unknown. */
-export function sinceText(
-  { group, served, epoch }: GroupStatus,
-  history: readonly HistoryEntry[],
-): string {
-  if (!served) return '';
-  const own = history.filter((entry) => entry.group === group);
-  const start = own.find((entry) => entry.event === 'serving' && entry.epoch === epoch);
-  if (start?.atMs !== undefined) return `since ${localTime(start.atMs)}`;
-  // The history forgets its oldest entries. If it still has an assignment, the start is not committed yet.
-  const oldestMs = history[0]?.atMs;
-  if (oldestMs === undefined || own.some(({ event }) => event === 'assigned')) return '';
-  return `since before ${localTime(oldestMs)}`;
+function subjectsText(alerts: readonly Alert[]): string {
+  const subjects = [...new Set(alerts.map(({ name }) => name || 'the cluster'))];
+  const more = subjects.length - MOST_SUBJECTS;
+  return subjects.slice(0, MOST_SUBJECTS).join(', ') + (more > 0 ? ` and ${more} more` : '');
 }

@@ -36,6 +36,7 @@ const SAME: readonly (readonly [RegExp, string])[] = [
   [/\s+/g, ' '],
   [/\b\d+(\.\d+)? (ms|s|min|h)( \d+ (s|min))?\b/g, 'TIME'],
   [/#\d+( \w{3} \d+ [\d:]{8})?/g, '#'],
+  [/\b\w{3} \d+ [\d:]{8}/g, 'DATE'],
   [/\b(term|commit) \d+/g, '$1'],
   [/,? elect TIME\b/g, ''],
   [/\bleader node\d/g, 'leader'],

@@ -62,7 +62,10 @@ it('the report begins with what is wrong, and folds what is good', () => {
 
 it.each([
   [{}, /^$/],
-  [{ served: false, why: 'it backs off' }, /^failure: ledger is not served: it backs off$/],
+  [
+    { served: false, phase: 'taking-over' as const },
+    /^failure: ledger is not served: node2 is starting it$/,
+  ],
   [{ served: false, mode: 'standby' as const }, /^failure: ledger is not served/],
   [{ stalled: 'storage' as const }, /^failure: ledger waits for its storage/],
   [

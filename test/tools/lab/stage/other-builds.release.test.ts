@@ -56,7 +56,7 @@ describe('PostgreSQL 18', () => {
     await follow(stage, 'Upgrade a database to a new major version', adapt);
     await expect
       .poll(() => statusOn(stage, 2), SOON)
-      .toMatch(/node2 cannot take it: \w+ \(version 18\)/);
+      .toMatch(/node2 cannot take db: \w+ \(version 18\)/);
     expect(await loseOwner(stage)).not.toBe(2);
     expect(await sqlOn(stage, 'table orders; show server_version')).toMatch(/^42\n18/);
   });
@@ -90,7 +90,7 @@ describe('the type redis', () => {
     await ask(stage, 'redis', 'set order 42');
     await expect
       .poll(() => statusOn(stage, 3), SOON)
-      .toMatch(/node2 cannot take it: \w+ \(Redis 8\.\d+\)/);
+      .toMatch(/node2 cannot take db: \w+ \(Redis 8\.\d+\)/);
     expect(await loseOwner(stage)).toBe(3);
     expect(await ask(stage, 'redis', 'get order')).toBe('42');
   });

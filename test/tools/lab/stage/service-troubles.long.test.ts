@@ -137,7 +137,7 @@ it('status names a standby that lacks the library of an extension', async () => 
   await sqlOn(stage, 'create extension pgcrypto');
   await expect
     .poll(status, SOON)
-    .toMatch(/node3 may fail with it: SERVICE_NEED_MISSING \(library pgcrypto.so\)/);
+    .toMatch(/db may not work on node3: SERVICE_NEED_MISSING \(library pgcrypto.so\)/);
   await stage.ok(3, `mv /tmp/pgcrypto.so ${EXTENSION}`);
   await expect.poll(status, SOON).not.toContain('SERVICE_NEED_MISSING');
 });
@@ -148,7 +148,7 @@ it('a standby that lacks a locale gets no move, and the failover that was predic
   await sqlOn(stage, 'create table orders as select 43', 'shop');
   await expect
     .poll(status, SOON)
-    .toMatch(/node2 may fail with it: SERVICE_NEED_MISSING \(locale de_DE.UTF-8\)/);
+    .toMatch(/db may not work on node2: SERVICE_NEED_MISSING \(locale de_DE.UTF-8\)/);
   await expectRefusal(
     () => stage.run(3, 'holdfast move db node2'),
     /node2: lacks locale de_DE.UTF-8/,

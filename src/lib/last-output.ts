@@ -1,0 +1,16 @@
+/**
+ * A program's last output inside the detail of a failure. The log stores a detail as one text, also in the entries of
+ * earlier releases. So the wording is a format: this file writes it, and reads the program's own words back.
+ */
+
+const QUOTED = /, its last output: (.+) \(\/.*?\)/s;
+
+/** Follows a text such as "the process ended with status 1". Empty if the program has printed nothing. */
+export function lastOutputText(output: string, logPath: string): string {
+  return output === '' ? '' : `, its last output: ${output} (${logPath})`;
+}
+
+/** Null: the detail quotes no program. */
+export function lastOutputIn(detail: string): string | null {
+  return QUOTED.exec(detail)?.[1] ?? null;
+}

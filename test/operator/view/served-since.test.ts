@@ -1,0 +1,17 @@
+import { expect, it } from 'vitest';
+import { servedSinceIn } from '../../../src/operator/view/served-since.ts';
+import { HISTORY } from '../server/fake-history.ts';
+
+const since = servedSinceIn(HISTORY.map((entry) => ({ ...entry, atMs: entry.index * 1_000 })));
+
+it('a group is served since its epoch began to serve', () => {
+  expect(since({ epoch: 6, servedEpoch: 6 })).toEqual({ atMs: 1_041_000, isExact: true });
+});
+
+it('the time is missing before the start is committed', () => {
+  expect(since({ epoch: 7, servedEpoch: 6 })).toBeUndefined();
+});
+
+it('the time is a bound if the history has forgotten the start', () => {
+  expect(since({ epoch: 2, servedEpoch: 2 })).toEqual({ atMs: 3_000, isExact: false });
+});
