@@ -1,14 +1,16 @@
-/** Finds in the history since when the owner of a group has served it. */
+/** Finds in the history since when the owner of a group has served it without an interruption. */
 import type { GroupState, HistoryEntry } from '../../cluster/state.ts';
 import type { GroupStatus } from '../api/operator.ts';
 
 /** Reads the history once for all groups. The answer is undefined until the group's start is committed. */
 export function servedSinceIn(history: readonly HistoryEntry[]) {
-  const starts = history.filter(({ event, upTo }) => event === 'serving' && upTo === undefined);
+  const starts = history.filter(
+    ({ event, upTo }) => event === 'resumed' || (event === 'serving' && upTo === undefined),
+  );
   const byEpoch = Map.groupBy(starts, ({ epoch }) => epoch);
   return (group: Pick<GroupState, 'epoch' | 'servedEpoch'>): GroupStatus['servedSince'] => {
     if (group.servedEpoch !== group.epoch) return undefined;
-    const start = byEpoch.get(group.epoch)?.[0];
+    const start = byEpoch.get(group.epoch)?.at(-1);
     // The history forgets its oldest entries.
     const atMs = (start ?? history[0])?.atMs;
     return atMs === undefined ? undefined : { atMs, isExact: start !== undefined };

@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { assertDefined } from '../../../src/lib/assert.ts';
 import { servedSinceIn } from '../../../src/operator/view/served-since.ts';
 import { HISTORY } from '../server/fake-history.ts';
 
@@ -6,6 +7,19 @@ const since = servedSinceIn(HISTORY.map((entry) => ({ ...entry, atMs: entry.inde
 
 it('a group is served since its epoch began to serve', () => {
   expect(since({ epoch: 6, servedEpoch: 6 })).toEqual({ atMs: 1_041_000, isExact: true });
+});
+
+it('an interruption within the epoch begins the time anew', () => {
+  const start = assertDefined(
+    HISTORY.findLast(({ event }) => event === 'serving'),
+    'a start',
+  );
+  const history = [
+    { ...start, atMs: 1 },
+    { ...start, event: 'resumed', atMs: 2 },
+  ] as const;
+  const group = { epoch: 6, servedEpoch: 6 };
+  expect(servedSinceIn(history)(group)).toEqual({ atMs: 2, isExact: true });
 });
 
 it('the time is missing before the start is committed', () => {
