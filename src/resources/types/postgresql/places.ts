@@ -68,7 +68,7 @@ export function loginFiles(site: Site, setup: Setup): Promise<readonly Place[]> 
   return Promise.all(['hba_file', 'ident_file'].map(placeOf));
 }
 
-/** What is no place of a start, but can spoil the next one: tablespaces, the files for logins, and optional includes. */
+/** A change of these can spoil the next start: the tablespaces, the files for logins, and each include. */
 export async function watchedPaths(site: Site, setup: Setup): Promise<readonly string[]> {
   const [logins, files] = await Promise.all([
     loginFiles(site, setup),
