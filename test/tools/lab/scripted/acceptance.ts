@@ -43,7 +43,6 @@ async function accept(story: Story): Promise<void> {
 
   const { status, lines } = await runScript(story, 'erase');
   report.check('with consent, it passes', status === 0 && lines.includes('PASSED'), `${status}`);
-  if (status !== 0) await tellNetworks(story);
   const count = (what: string) =>
     Number(lines.find((line) => line.startsWith(`${what}: `))?.split(': ')[1]);
   report.check('the owner has acknowledged writes', count('acknowledged writes') > 0);
@@ -70,13 +69,6 @@ async function runScript(story: Story, answer: string) {
   }
   const [status] = await ended;
   return { status, lines };
-}
-
-/** The script cannot tell why it has lost a machine, but the serial line still reaches it. */
-async function tellNetworks({ lab, report }: Story): Promise<void> {
-  const look = 'for turn in 1 2; do ip -s link show wire3; sleep 3; done; nft list ruleset';
-  for (const node of lab.nodes.filter(({ isOn }) => isOn))
-    report.say(`--- ${node.name}\n${(await node.exec(look, LIMIT_MS)).output}`);
 }
 
 /** User-mode Linux cannot always boot by itself after a reset. */
