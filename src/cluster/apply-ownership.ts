@@ -29,8 +29,6 @@ import { type ClusterState, FAILURE_LIMIT, type GroupState, LOSS_LIMIT } from '.
 import { hashOfSecret } from './teardown-hash.ts';
 import { missingVolume } from './volume-queries.ts';
 
-export { OWNER_RESTARTED };
-
 const SHA256_HEX = /^[0-9a-f]{64}$/;
 
 /** `any phase -> taking-over`, in a new epoch. */

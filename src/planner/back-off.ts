@@ -5,8 +5,9 @@
  *
  * The first try of a node never waits, so a failover loses no time.
  */
-import { OWNER_RESTARTED } from '../cluster/apply-ownership.ts';
+
 import type { GroupState } from '../cluster/state.ts';
+import { OWNER_RESTARTED } from '../lib/give-back.ts';
 import type { Millis, NodeId } from '../lib/ids.ts';
 import { type Wait, waiting } from './decision.ts';
 import { ageOf, type PlannerInput } from './planner-input.ts';

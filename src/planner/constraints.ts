@@ -1,10 +1,10 @@
 /** Rules that delay a group or prefer a node for it. They apply with and without an owner. */
 
-import { OWNER_RESTARTED } from '../cluster/apply-ownership.ts';
 import { policyOf } from '../cluster/policy.ts';
 import { groupOf, isInUse } from '../cluster/queries.ts';
 import type { ClusterState, GroupState } from '../cluster/state.ts';
 import { runsUpTo } from '../cluster/up-to.ts';
+import { OWNER_RESTARTED } from '../lib/give-back.ts';
 import type { NodeId } from '../lib/ids.ts';
 import { lasts } from '../lib/problems.ts';
 import { type Decision, expire, waiting } from './decision.ts';

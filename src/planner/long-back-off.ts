@@ -9,10 +9,11 @@
  * An epoch that has served for a minute was no failed try, and the count begins again after it.
  * Whatever gives a node another try, `back-off.ts` puts a pause before it.
  */
-import { OWNER_RESTARTED } from '../cluster/apply-ownership.ts';
+
 import { diskPasts } from '../cluster/disk-past.ts';
 import { lookup } from '../cluster/queries.ts';
 import type { GroupState, TakeoverFailure } from '../cluster/state.ts';
+import { OWNER_RESTARTED } from '../lib/give-back.ts';
 import type { Millis, NodeId } from '../lib/ids.ts';
 import { nextTryMs, waitForRetry } from './back-off.ts';
 import { remedyForData, type Wait, waiting } from './decision.ts';

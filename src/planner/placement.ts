@@ -6,7 +6,6 @@
  * that it reaches the group's disks and holds none of its resources (src/fencing/README.md, "Outside a takeover").
  */
 
-import { OWNER_RESTARTED } from '../cluster/apply-ownership.ts';
 import { clashFor } from '../cluster/initiators.ts';
 import { mirrorObjection } from '../cluster/mirror.ts';
 import { allowsNode, policyOf } from '../cluster/policy.ts';
@@ -22,6 +21,7 @@ import {
   preflightFor,
   type View,
 } from '../detector/view.ts';
+import { OWNER_RESTARTED } from '../lib/give-back.ts';
 import type { Millis, NodeId } from '../lib/ids.ts';
 import { lasts } from '../lib/problems.ts';
 import { followersOf, loadOf, objection } from './neighbours.ts';

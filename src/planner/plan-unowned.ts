@@ -1,12 +1,11 @@
 /** Rules for a group without an owner: at boot, after a release, after a failure, or after its owner stopped. */
 
-import { OWNER_RESTARTED } from '../cluster/apply-ownership.ts';
 import type { Evidence, Reason } from '../cluster/command.ts';
 import { mirrorObjection } from '../cluster/mirror.ts';
 import { allowsNode, policyOf } from '../cluster/policy.ts';
 import type { ClusterState, GroupState } from '../cluster/state.ts';
 import { nodeView, preflightFor } from '../detector/view.ts';
-import { STOPPED_GRACEFULLY } from '../lib/give-back.ts';
+import { OWNER_RESTARTED, STOPPED_GRACEFULLY } from '../lib/give-back.ts';
 import type { Millis, NodeId } from '../lib/ids.ts';
 import { failoversSpent, preferredLocation, waitForNeededGroups } from './constraints.ts';
 import { assign, type Decision, noNode, waiting } from './decision.ts';

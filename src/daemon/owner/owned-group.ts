@@ -20,7 +20,6 @@
  * Reference: src/lease/README.md, "Ownership and lease" and "Restart and disarm".
  */
 
-import { OWNER_RESTARTED } from '../../cluster/apply-ownership.ts';
 import type { Command, CommandOf } from '../../cluster/command.ts';
 import { criticalIn } from '../../cluster/critical.ts';
 import { withNeeds } from '../../cluster/dependencies.ts';
@@ -38,6 +37,7 @@ import { volumeDirectoriesOf } from '../../cluster/volume-queries.ts';
 import type { OwnerWait } from '../../detector/heartbeat.ts';
 import { assert, assertDefined } from '../../lib/assert.ts';
 import { isEqual } from '../../lib/equal.ts';
+import { OWNER_RESTARTED } from '../../lib/give-back.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { beforeStopMs, killTimeoutMs } from '../../planner/stop-budget.ts';
 import { classOf } from '../../resources/manifests.ts';

@@ -4,11 +4,11 @@
  * A sentence from the history carries the log index that proves it. A sentence about the present has no index.
  */
 
-import { OWNER_RESTARTED } from '../../cluster/apply-ownership.ts';
 import { isDisk, isSharedDisk } from '../../cluster/definition.ts';
 import type { HistoryEntry } from '../../cluster/state.ts';
 import { durationText } from '../../lib/duration.ts';
 import { isProblemCode } from '../../lib/error.ts';
+import { OWNER_RESTARTED } from '../../lib/give-back.ts';
 import { PROBLEMS } from '../../lib/problems.ts';
 import { waitedMs } from '../../planner/timeline.ts';
 import type { ClusterStatus, GroupStatus, Sentence } from '../api/operator.ts';
