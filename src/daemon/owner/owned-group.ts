@@ -102,6 +102,8 @@ export class OwnedGroup extends Part<keyof Node> {
   private readonly effects: Effect[] = [];
   /** The end of the short wait. Null: this epoch waits for the earlier leases. */
   private readonly shortWaitEndMs: Millis | null;
+  /** `context` before any edit. An address that an edit removes may still be on the old owner. */
+  private readonly firstContext: GroupContext;
   private readonly assignedMs: Millis;
   private probesLeft = 0;
   private cover: Cover = { kind: 'waiting' };
@@ -137,6 +139,7 @@ export class OwnedGroup extends Part<keyof Node> {
       ...(inherited ? { clean: group.foundClean } : leftBehind(group)),
       ...(!inherited && { newAddresses: newAddressesOf(group) }),
     };
+    this.firstContext = this.context;
     this.plannedStop = new PlannedStop(this.ownership.group);
     this.assignedMs = now;
     // A part of the group may lack an address, and could not probe it. Once it serves, no later epoch waits.
@@ -472,7 +475,7 @@ export class OwnedGroup extends Part<keyof Node> {
   private probeAddresses(): void {
     if (this.shortWaitEndMs === null || this.run.situation.mayBeSeen || !this.run.runs) return;
     const timeoutMs = this.node.config.timeouts.shortWaitMs / 2;
-    this.effects.push({ kind: 'probe-addresses', context: this.context, timeoutMs });
+    this.effects.push({ kind: 'probe-addresses', context: this.firstContext, timeoutMs });
   }
 
   private inherit(event: OfKind<NodeEvent, 'inherited'>, now: Millis): void {
