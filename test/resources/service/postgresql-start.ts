@@ -94,19 +94,24 @@ export function postgresqlStart(type: string): void {
       expect(await show('recovery_prefetch')).toBe(value);
     });
 
-    it.each([
-      ['with', `${PSQL} -c 'create table other ()'`],
-      ['without', ':'],
-    ])('can be stopped in its own restart after a crash, %s a log to replay', async (_, write) => {
-      const { act, shell } = await audited(type, `${PSQL} -c 'create table kept as select 1'`);
+    it('can be stopped in its own recovery after a crash', async () => {
+      const { act, shell } = await audited(type);
       await act('start');
-      await shell(write);
-      // A pipe in place of a file holds the recovery at its beginning, until the server has begun to stop.
+      await shell(`${PSQL} -c 'create table kept as select 1'`);
+      // A pipe in place of a file holds the recovery at its beginning, until the stop has reached it.
       await shell(`cd $data; server=$(head -n1 postmaster.pid); file=pg_logical/replorigin_checkpoint
         mv $file saved; mkfifo -m 666 $file
-        kill -KILL $(pgrep -P $server -f 'background writer')
-        { mv saved $file; kill -INT $server; until grep -q stopping postmaster.pid; do :; done; cat $file; } > $file`);
-      expect(await act('stop')).toMatchObject({ status: 0 });
+        writer() { pgrep -P $server -f 'background [w]riter'; }
+        kill -KILL $(writer)
+        exec > $file; mv saved $file
+        until next=$(writer); do :; done
+        kill -INT $server
+        while [ -e /proc/$next ]; do :; done
+        cat $file`);
+      expect(await act('stop')).toMatchObject({
+        status: 0,
+        detail: expect.stringContaining('crash recovery'),
+      });
       expect(await act('start')).toMatchObject(WELL);
       expect(await shell(`${PSQL} -c 'table kept'`)).toBe('1\n');
     });

@@ -7,6 +7,11 @@
  *    immediate shutdown changes nothing in them. A segment keeps its `.ready` file until it is archived, so the next
  *    server archives the rest. Replicas fetch the rest from that server.
  *
+ * A server that restarts itself after a crash has one more wait. If the stop comes just before the replay, the server
+ * never tells its checkpointer to exit. A move on a full disk provokes that, because its flush crashes the server. The
+ * next start repeats the recovery anyway, so an immediate shutdown loses nothing. With nothing to replay, the control
+ * file looks like that of a healthy server, so that stop ends only at its timeout.
+ *
  * A plain archive command that is killed leaves half a file, and may later take it for the whole one. Nothing shows
  * from outside whether that has happened. So the stop first keeps a copy of the segment, and the monitor warns until an
  * operator has compared it with the archive.
@@ -24,13 +29,10 @@ import { settingOf } from './settings.ts';
 /** In the control file, after the system identifier and two versions. */
 const STATE_OFFSET = 16;
 const SHUT_DOWN = ['1', '2'];
+const IN_CRASH_RECOVERY = '4';
 const IN_PRODUCTION = '6';
 /** The title of a process that serves a connection names the peer, as `HOST(PORT)` or `[local]`. */
 const SESSION = /^postgres: .*(\(\d+\)|\[local\])/;
-const CHECKPOINTER = /^postgres: (.*: )?checkpointer/;
-const LOGGER = /^postgres: (.*: )?logger/;
-/** From this version on, SIGUSR2 no longer asks the checkpointer for the last checkpoint. */
-const FIRST_WITH_OTHER_SIGNALS = 18;
 const ARCHIVER = /^postgres: (.*: )?archiver/;
 /** After the last checkpoint, the replicas get the first time, and an archive command that runs gets the second. */
 const GRACE_MS: Readonly<Record<'replicas' | 'archive', Millis>> = {
@@ -52,13 +54,16 @@ export async function endWaits(
   site: Site,
   setup: Setup,
 ): Promise<string | null> {
-  if (Number(site.server.version) < FIRST_WITH_OTHER_SIGNALS) await endLoneCheckpointer(server);
   const control = `${site.directory}/global/pg_control`;
   const state = await setup.output('od', '-An', '-tu4', `-j${STATE_OFFSET}`, '-N4', control);
   if (state === IN_PRODUCTION) {
     const sessions = await withTitle(SESSION, server.others());
     for (const pid of sessions) sendSignal(pid, 'SIGTERM');
     return sessions.length === 0 ? null : 'a client or a subscriber';
+  }
+  if (state === IN_CRASH_RECOVERY) {
+    server.signalMain('SIGQUIT');
+    return 'the end of its crash recovery';
   }
   // The last checkpoint has written this file.
   const waitedMs = Math.abs(Date.now() - ((await setup.metadata(control))?.mtimeMs ?? 0));
@@ -72,19 +77,6 @@ export async function endWaits(
   // The server would wait another five seconds for an archive command that ignores its signal.
   for (const pid of server.others()) sendSignal(pid, 'SIGKILL');
   return 'its archive or a replica';
-}
-
-/**
- * When its other processes have ended, the server tells the checkpointer to write the last checkpoint and to exit. It
- * forgets that, and waits for ever, if the stop came just as it restarted after a crash. A move on a full disk provokes
- * this, because its flush crashes the server. A checkpointer that already has the signal ignores another one.
- */
-async function endLoneCheckpointer(server: StoppingServer): Promise<void> {
-  const all = server.others();
-  const [checkpointer] = await withTitle(CHECKPOINTER, all);
-  const loggers = await withTitle(LOGGER, all);
-  if (checkpointer !== undefined && all.length === 1 + loggers.length)
-    sendSignal(checkpointer, 'SIGUSR2');
 }
 
 /** With this limit, the archiver still records the end of its present command, and fails to start another one. */
