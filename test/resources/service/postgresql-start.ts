@@ -4,7 +4,8 @@ import { Setup } from '../../../src/resources/service/setup.ts';
 import { service as postgresql } from '../../../src/resources/types/postgresql/program.ts';
 import { prepareService } from '../support/service-run.ts';
 
-const PSQL = 'setpriv --reuid=postgres --regid=postgres --clear-groups $run+bin/psql -XAtw -h $run';
+const AS_OWNER = 'setpriv --reuid=$(stat -c %u $data) --regid=$(stat -c %g $data) --clear-groups';
+const PSQL = `${AS_OWNER} $run+bin/psql -XAtw -h $run -d postgres`;
 const WELL = { status: 0, detail: '' };
 
 /** A stopped server with these settings. Its monitor has left the memo. */
