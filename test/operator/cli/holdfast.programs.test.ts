@@ -225,7 +225,7 @@ describe('a command line that is not understood exits with 2 and asks nothing:',
 
   it('but help and version are no mistakes', async () => {
     expect((await holdfast(['--help'])).code).toBe(0);
-    expect(await holdfast(['--version'])).toMatchObject({ code: 0, stdout: '0.2.0\n' });
+    expect(await holdfast(['--version'])).toMatchObject({ code: 0, stdout: '0.3.0\n' });
   });
 });
 
