@@ -10,4 +10,4 @@ groups:
       - type: postgresql
         directory: /srv/db/data
         # Limits the crash recovery in a failover. A longer time, or none, allows more writes per second.
-        recovery-time: 10s
+        recovery-time: 20s

@@ -50,7 +50,7 @@ export type Recipe = {
 };
 
 /** Of PostgreSQL. */
-export const RECOVERY_TIME = '10s';
+export const RECOVERY_TIME = '20s';
 
 export const RECIPES: ReadonlyMap<string, Recipe> = new Map(
   Object.entries<Recipe>({
