@@ -14,3 +14,8 @@ export function lastOutputText(output: string, logPath: string): string {
 export function lastOutputIn(detail: string): string | null {
   return QUOTED.exec(detail)?.[1] ?? null;
 }
+
+/** The signal that has ended the quoted program. Null: it has exited by itself, or the detail quotes none. */
+export function fatalSignalIn(detail: string): string | null {
+  return /\bSIG[A-Z0-9]+$/.exec(detail.slice(0, Math.max(0, detail.search(QUOTED))))?.[0] ?? null;
+}

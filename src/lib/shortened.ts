@@ -1,4 +1,7 @@
-/** Fits a program's message into a field of limited size, without hiding that something is missing. */
+/**
+ * Fits a program's message into a field of limited size, without hiding that something is missing.
+ * A cut may split a surrogate pair. The half is replaced, because some readers of JSON refuse it.
+ */
 
 const GAP = ' [...] ';
 const END = '...';
@@ -10,12 +13,13 @@ const END = '...';
 export function shortened(message: string, limit: number): string {
   if (message.length <= limit) return message;
   const half = Math.floor((limit - GAP.length) / 2);
-  return message.slice(0, half) + GAP + message.slice(-half);
+  return (message.slice(0, half) + GAP + message.slice(-half)).toWellFormed();
 }
 
 /** Returns at most `limit` characters. In a very small field, two halves would both be too short to name the cause. */
 export function beginningOf(message: string, limit: number): string {
-  return message.length <= limit ? message : `${message.slice(0, limit - END.length)}${END}`;
+  if (message.length <= limit) return message;
+  return `${message.slice(0, limit - END.length)}${END}`.toWellFormed();
 }
 
 /** The log keeps 1000 characters about a failure. This leaves space for the names of the resource and of its log. */

@@ -12,3 +12,11 @@ it('a longer message keeps its cause and its remedy, and shows the gap', () => {
 it('keeps only the beginning for a very small field', () => {
   expect([beginningOf('short', 8), beginningOf('far too long', 8)]).toEqual(['short', 'far t...']);
 });
+
+it('a cut leaves no half of a character', () => {
+  const faces = '😀'.repeat(20);
+  expect([shortened(faces, 13), beginningOf(faces, 8)].map((cut) => cut.isWellFormed())).toEqual([
+    true,
+    true,
+  ]);
+});

@@ -15,6 +15,7 @@ it.each([
     "[ERROR] unknown variable 'typo'\n[ERROR] Aborting\n",
     "[ERROR] unknown variable 'typo' | [ERROR] Aborting",
   ],
+  ['no colours', '\x1b[31mFATAL\x1b[39m: typo\n\x1b[0m\n', 'FATAL: typo'],
   ['no error from long before the end', `FATAL:  wrong password\n${'fine\n'.repeat(5)}`, 'fine'],
 ])('the last message has %s', (_, output, quote) => {
   expect(lastMessage(output)).toBe(quote);

@@ -68,6 +68,18 @@ export function withPresent(
   return [...past.slice(0, -1), { ...last, endMs: startMs }, outage];
 }
 
+/**
+ * For a group that should run, and that no node can start. A refusal leaves no entry, so the history may be silent, or
+ * end with a planned stop. `sinceMs` is the time of the group's newest entry, or else that of the oldest one of all.
+ */
+export function withBlockedStart(periods: readonly Period[], sinceMs: number): readonly Period[] {
+  const last = periods.at(-1);
+  if (last === undefined) return [openOutage(null, sinceMs)];
+  if (last.kind !== 'outage' || !last.isPlanned) return periods;
+  const startMs = Math.max(last.startMs, sinceMs);
+  return [...periods.slice(0, -1), { ...last, endMs: startMs }, openOutage(null, startMs)];
+}
+
 function openOutage(from: string | null, startMs: number): Outage {
   const span = { startMs, endMs: null, knownFromMs: startMs };
   return { kind: 'outage', isPlanned: false, from, to: null, ...span };
@@ -90,8 +102,10 @@ function withLateDate(entry: HistoryEntry, entries: readonly HistoryEntry[]): Hi
 function ownerBefore(entries: readonly HistoryEntry[], owner: string | null): string | null {
   const first = entries.find(({ event }) => event === 'serving' || ENDINGS.includes(event));
   if (first === undefined) return owner;
-  if (first.event === 'assigned' || first.event === 'released') return first.from;
-  return first.unservedMs === undefined ? null : first.node;
+  if (first.event === 'released') return first.from;
+  // Only an entry that ends a service has a date. Without one, the group may have been down for long.
+  if (first.unservedMs === undefined && detectionMs(first) === undefined) return null;
+  return first.event === 'assigned' ? first.from : first.node;
 }
 
 const ENDINGS: readonly HistoryEntry['event'][] = [
@@ -108,8 +122,8 @@ class Periods {
   private servedEpoch: Epoch = 0;
   /** The date of the newest `assigned`. */
   private assignedMs: number | null = null;
-  /** The open outage has its beginning from an entry that knew it. */
-  private isDated = false;
+  /** What the entries so far say about the beginning of the open outage. */
+  private beginning: 'undated' | 'unknown' | 'known' = 'undated';
   /** The open outage is a stop that lasts until an operator ends it. */
   private isStop = false;
 
@@ -146,12 +160,14 @@ class Periods {
         event === 'released' && reason !== 'failover' && entry.unservedMs === undefined;
       this.close(atMs);
       this.all.push({ ...openOutage(last.owner, atMs), isPlanned });
-      this.isDated = false;
+      this.beginning = 'undated';
       this.isStop = isPlanned && reason === 'boot';
     }
-    if (!this.isDated) this.date(entry, atMs);
+    // The owner may know more than the leader: that its application had hung, for example.
+    const mayRefine = this.beginning === 'known' && typeof entry.unservedMs === 'number';
+    if (this.beginning === 'undated' || mayRefine) this.date(entry, atMs);
     if (event === 'assigned') this.assignedMs = atMs;
-    if (event === 'takeover-failed') this.fail(atMs);
+    if (event === 'takeover-failed' || (isLossOfOwner(entry) && !this.isStop)) this.fail(atMs);
   }
 
   /** Moves the beginning of the open outage to where the entry puts it. */
@@ -163,7 +179,7 @@ class Periods {
     const startMs = Math.max(served.startMs, lastServedMs);
     const knownFromMs = unservedMs === null ? Math.max(startMs, outage.startMs) : startMs;
     this.all.splice(-2, 2, { ...served, endMs: startMs }, { ...outage, startMs, knownFromMs });
-    this.isDated = true;
+    this.beginning = unservedMs === null ? 'unknown' : 'known';
   }
 
   /** A start that fails is an outage, also if the group has never served, or was stopped on purpose before. */
@@ -196,6 +212,12 @@ class Periods {
     const outage = { ...openOutage(owner, startMs), endMs, isPlanned, to: owner, knownFromMs };
     this.all.splice(at, 1, { ...served, endMs: startMs }, outage, { ...served, startMs: endMs });
   }
+}
+
+function isLossOfOwner({ event, evidence }: HistoryEntry): boolean {
+  return (
+    event === 'assigned' && (evidence?.kind === 'silence' || evidence?.kind === 'proof-of-death')
+  );
 }
 
 /** An entry of release 0.2.0 has no `unservedMs`, but an assignment says how long the detection took. */

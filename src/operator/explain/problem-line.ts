@@ -9,7 +9,7 @@
 
 import { durationText } from '../../lib/duration.ts';
 import { OWNER_RESTARTED } from '../../lib/give-back.ts';
-import { lastOutputIn } from '../../lib/last-output.ts';
+import { fatalSignalIn, lastOutputIn } from '../../lib/last-output.ts';
 import { beginningOf, shortened } from '../../lib/shortened.ts';
 import type { Alert, GroupStatus, MemberStatus } from '../api/operator.ts';
 import { inParentheses } from './entry.ts';
@@ -165,8 +165,11 @@ function retryOutlook(status: GroupStatus): string {
 /** The program's own words in quotation marks. If no program has spoken, the code and Holdfast's finding. */
 function wordsOf({ code, detail }: Pick<Failure, 'code' | 'detail'>): string {
   const output = lastOutputIn(detail);
-  if (output !== null) return `"${beginningOf(output, LONGEST_WORDS)}"`;
-  return detail === '' ? code : `${code}: ${briefly(detail)}`;
+  if (output === null) return detail === '' ? code : `${code}: ${briefly(detail)}`;
+  const quote = `"${beginningOf(output, LONGEST_WORDS)}"`;
+  // A program that is killed has no time to say why, so its last words alone would mislead.
+  const signal = fatalSignalIn(detail);
+  return signal === null ? quote : `${signal} after ${quote}`;
 }
 
 function briefly(text: string): string {
@@ -185,6 +188,12 @@ export function refusalLine(status: GroupStatus): ProblemLine | null {
     text: `${status.group} cannot start: ${refusals}`,
     outlook: 'it starts as soon as a node can run it',
   };
+}
+
+/** The group should run and has no owner, because it has failed or because the nodes refuse it. */
+export function isBlocked(status: GroupStatus): boolean {
+  const isRefused = refusalLine(status) !== null && refusalsText(status) !== '';
+  return isRefused || (AFTER_FAILURES.includes(waitCodeOf(status)) && status.owner === null);
 }
 
 /** Such as `LINK_DOWN on node2, node3; NODE_DEAD on node4`. Empty if no node has refused the group. */

@@ -13,6 +13,14 @@ export function servedSinceIn(history: readonly HistoryEntry[]) {
     const start = byEpoch.get(group.epoch)?.at(-1);
     // The history forgets its oldest entries.
     const atMs = (start ?? history[0])?.atMs;
-    return atMs === undefined ? undefined : { atMs, isExact: start !== undefined };
+    if (atMs === undefined) return undefined;
+    return start === undefined
+      ? { atMs, isExact: false }
+      : { atMs: atMs - delayMs(start), isExact: true };
   };
+}
+
+/** The entry of an interruption may be committed long after its end. */
+function delayMs({ unservedMs, interruption }: HistoryEntry): number {
+  return interruption === undefined ? 0 : Math.max(0, (unservedMs ?? 0) - interruption.lastedMs);
 }

@@ -5,6 +5,7 @@
  * Reference: PostgreSQL's `log_startup_progress_interval` and `update_process_title`; proc(5).
  */
 
+import { stripVTControlCharacters } from 'node:util';
 import { shortened } from '../../lib/shortened.ts';
 import { readFile } from '../../linux/files.ts';
 import { processesBelow } from '../../linux/process/cgroup.ts';
@@ -33,10 +34,10 @@ const LINE_LENGTH = 300;
 
 /**
  * The last line of `output`, behind the error that has led to it. A server's last line often says only "database
- * system is shut down" or "Aborting". Empty if there is no output.
+ * system is shut down" or "Aborting". It has no colours. Empty if there is no output.
  */
 export function lastMessage(output: string): string {
-  const lines = output
+  const lines = stripVTControlCharacters(output)
     .split('\n')
     .map((line) => line.trim())
     .filter((line) => line !== '')

@@ -1,6 +1,7 @@
 /** The periods of service and the outages in a history. `test/tools/playground` looks at them in a browser. */
 import { describe, expect, it } from 'vitest';
 import type { HistoryEntry } from '../../../src/cluster/state.ts';
+import { assertDefined } from '../../../src/lib/assert.ts';
 import { entryText } from '../../../src/operator/explain/entry.ts';
 import {
   outageName,
@@ -8,9 +9,10 @@ import {
   outagesByEpoch,
   type Period,
   periodsOf,
+  withBlockedStart,
   withPresent,
 } from '../../../src/operator/explain/periods.ts';
-import { entry, TIMINGS } from '../server/fake-history.ts';
+import { entry, HISTORY, TIMINGS } from '../server/fake-history.ts';
 
 const at = (atMs: number, event: HistoryEntry['event'], change: Partial<HistoryEntry> = {}) =>
   entry(atMs, { atMs, event, epoch: 5, node: 'node1', ...change });
@@ -79,6 +81,24 @@ describe("a group's periods", () => {
     );
   });
 
+  it('an owner that has seen its application hang moves the beginning back', () => {
+    const hang = [
+      at(3_000, 'released', { reason: 'move', unservedMs: 100 }),
+      at(4_000, 'stopped', { unservedMs: 2_500 }),
+    ];
+    expect(periods(...BOOT, ...hang, ...failover({}))).toContain(
+      '1500-5130 failover from node1 to node2',
+    );
+  });
+
+  it('a switchover during which the old owner dies is a failover', () => {
+    const move = at(3_000, 'released', { reason: 'move' });
+    const { evidence } = assertDefined(HISTORY[1], 'an assignment after a silence');
+    expect(periods(...BOOT, move, ...failover({ evidence }))).toContain(
+      '3000-5130 failover from node1 to node2',
+    );
+  });
+
   it('the late stop of an old epoch is no outage', () => {
     expect(periods(...BOOT, ...failover({}), at(9_000, 'stopped')).at(-1)).toBe('5130- node2');
   });
@@ -124,7 +144,14 @@ describe("a group's periods", () => {
 
   it('an owner whose start the history has forgotten serves from its oldest entry', () => {
     expect(periods()).toEqual(['0- node1']);
-    expect(periods(at(5_000, 'assigned', NEXT))).toEqual(['0-5000 node1', '5000- failed on node1']);
+    expect(periods(at(5_000, 'assigned', { ...NEXT, unservedMs: 0 }))).toEqual([
+      '0-5000 node1',
+      '5000- failed on node1',
+    ]);
+  });
+
+  it('the start of a group whose stop the history has forgotten proves no earlier service', () => {
+    expect(periods(...failover({}))).toEqual(['5130- node2']);
   });
 
   it('a deleted group leaves nothing to a new one with its name', () => {
@@ -161,4 +188,19 @@ it('a node without a majority that has no service in its history says that the s
     { atMs: 9_000, oldestMs: 500, isQuorate: false },
   );
   expect(present.map(textOf)).toEqual(['500?- state unknown']);
+});
+
+it.each([
+  [[], ['3000- failed to start']],
+  [
+    [...BOOT, at(2_000, 'released', { reason: 'boot' })],
+    ['1000-2000 node1', '2000-3000 stopped on node1', '3000- failed to start'],
+  ],
+  [
+    [...BOOT, at(2_000, 'takeover-failed')],
+    ['1000-2000 node1', '2000- failed on node1'],
+  ],
+])('a group that no node can start has an outage (%#)', (entries, expected) => {
+  const past = periodsOf({ entries, oldestMs: 0, owner: null });
+  expect(withBlockedStart(past, 3_000).map(textOf)).toEqual(expected);
 });

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { lastOutputText } from '../../../src/lib/last-output.ts';
 import type { GroupStatus } from '../../../src/operator/api/operator.ts';
-import { outageLine, problemText } from '../../../src/operator/explain/problem-line.ts';
+import { isBlocked, outageLine, problemText } from '../../../src/operator/explain/problem-line.ts';
 import { QUORATE } from '../server/fake-daemon.ts';
 
 type Change = Partial<GroupStatus>;
@@ -117,4 +117,26 @@ it.each<[string, Change]>([
 it('a program that says much is quoted only briefly', () => {
   const line = lineOf({ ...RESTS, failures: [exited('node1', 0, 'word '.repeat(150))] });
   expect(line).toMatch(/^web failed on node1: "[word ]{157}\.\.\."; another try follows$/);
+});
+
+it.each([
+  ['SIGKILL', 'ready', 'SIGKILL after "ready"'],
+  ['status 1', 'got SIGHUP, its last output: x', '"got SIGHUP, its last output: x"'],
+])('a program that ends with %s after the words "%s"', (how, output, words) => {
+  const detail = `the process ended with ${how}${lastOutputText(output, '/var/log/app.log')}`;
+  const failures = [{ ...exited('node3', 0), detail }];
+  expect(lineOf({ ...UNOWNED, failures })).toBe(
+    `web failed on node3: ${words}; another try follows`,
+  );
+});
+
+it.each<[boolean, Change]>([
+  [true, RESTS],
+  [true, { ...UNOWNED, why: 'NO_ELIGIBLE_NODE: x', candidates: candidates('LINK_DOWN') }],
+  [false, { ...UNOWNED, why: 'NO_ELIGIBLE_NODE: x', candidates: candidates('PREFLIGHT_UNKNOWN') }],
+  [false, { ...FAILED, why: 'GROUP_STANDBY: x' }],
+])('the start is blocked: %s (%#)', (expected, change) => {
+  expect(isBlocked({ ...QUORATE.groups[0], served: false, ...change } as GroupStatus)).toBe(
+    expected,
+  );
 });

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { assertDefined } from '../../../src/lib/assert.ts';
 import { servedSinceIn } from '../../../src/operator/view/served-since.ts';
-import { HISTORY } from '../server/fake-history.ts';
+import { entry, HISTORY } from '../server/fake-history.ts';
 
 const since = servedSinceIn(HISTORY.map((entry) => ({ ...entry, atMs: entry.index * 1_000 })));
 
@@ -20,6 +20,12 @@ it('an interruption within the epoch begins the time anew', () => {
   ] as const;
   const group = { epoch: 6, servedEpoch: 6 };
   expect(servedSinceIn(history)(group)).toEqual({ atMs: 2, isExact: true });
+});
+
+it('an interruption that is committed late has ended before its entry', () => {
+  const interruption = { lastedMs: 500, isPlanned: false, count: 1 };
+  const late = entry(1, { event: 'resumed', atMs: 9_000, unservedMs: 3_000, interruption });
+  expect(servedSinceIn([late])({ epoch: 6, servedEpoch: 6 })?.atMs).toBe(6_500);
 });
 
 it('the time is missing before the start is committed', () => {

@@ -8,8 +8,10 @@ import {
   outageName,
   type Period,
   periodsOf,
+  withBlockedStart,
   withPresent,
 } from '../../explain/periods.ts';
+import { isBlocked } from '../../explain/problem-line.ts';
 import { type Child, h, mark, quiet } from './dom.ts';
 import type { Facts } from './facts.ts';
 import { axisFor } from './time-axis.ts';
@@ -34,7 +36,9 @@ export function ownersView({ status, history, atMs }: Facts, lostForMs: number):
     const owner = group.phase === 'serving' && group.upTo === undefined ? group.owner : null;
     const past = periodsOf({ entries, oldestMs, owner });
     const present = { atMs: factsMs, oldestMs, isQuorate: quorate };
-    return { ...group, periods: withPresent(past, group, present) };
+    const periods = withPresent(past, group, present);
+    if (!quorate || !isBlocked(group)) return { ...group, periods };
+    return { ...group, periods: withBlockedStart(periods, entries.at(-1)?.atMs ?? oldestMs) };
   });
   const { lengthMs, labels } = axisFor(
     rows.flatMap(({ periods }) => periods),
