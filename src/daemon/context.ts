@@ -114,6 +114,7 @@ export type NodeContext = {
   readonly detection: {
     view(now: Millis, only?: readonly GroupId[]): View;
     unservedMs(group: GroupId, epoch: Epoch, now: Millis): Millis | null;
+    isCutOffFromClients(group: GroupId, now: Millis): boolean;
     incarnationOf(node: NodeId): number | null;
     isAlive(node: NodeId): boolean;
     isNewToPeers(now: Millis): boolean;

@@ -261,7 +261,7 @@ export class Driver implements NodeContext {
         this.tell(event, this.pulse, this.heartbeats);
         break;
       case 'reach-changed':
-        this.tell(event, this.reach);
+        this.tell(event, this.reach, this.groups);
         break;
       case 'refusal':
         this.tell(event, this.members);

@@ -22,9 +22,13 @@ export function reachOf(view: View, group: GroupId, node: NodeId): Reach | null 
 }
 
 export function isCutOff(view: View, group: GroupId, node: NodeId): boolean {
-  const reach = reachOf(view, group, node);
-  return (reach === 'lost' || reach === 'never-linked') && isAny(view, group, ['linked']);
+  return isAlone(reachOf(view, group, node)) && isAnyLinked(view, group);
 }
+
+export const isAlone = (reach: Reach | null): boolean =>
+  reach === 'lost' || reach === 'never-linked';
+
+export const isAnyLinked = (view: View, group: GroupId): boolean => isAny(view, group, ['linked']);
 
 /**
  * Whether clients may be unable to reach the node. When an owner fails, the healthy standby may lose its only partner.

@@ -1,5 +1,6 @@
 /** The outages in the history, against the pauses that the client of a simulated cluster has seen. */
 import { expect, it } from 'vitest';
+import type { Reach } from '../../src/detector/client-network.ts';
 import { assertDefined } from '../../src/lib/assert.ts';
 import { lengthOf, periodsOf } from '../../src/operator/explain/periods.ts';
 import { clusterStatus } from '../../src/operator/view/status.ts';
@@ -114,6 +115,20 @@ it('a lapse that begins no epoch is an outage', async () => {
   );
   expect(cluster.history.at(-1)).toMatchObject({ event: 'resumed', epoch: 1 });
   expect(Math.abs(waitedMs - (outages[0]?.knownMs ?? 0))).toBeLessThan(CLIENT_LAG_MS);
+});
+
+it("so is a cut from the clients' network that ends before a move", async () => {
+  const { cluster, outages } = await serving();
+  const report = (node: string, reach: Reach) =>
+    cluster.machine(node).runtime.post({ kind: 'reach-changed', changes: [{ group: 'g', reach }] });
+  report('node2', 'linked');
+  await cluster.clock.advance(1_000);
+  report('node1', 'lost');
+  await cluster.clock.advance(2_000);
+  report('node1', 'linked');
+  await cluster.clock.advance(2_000);
+  expect(cluster.history.at(-1)).toMatchObject({ event: 'resumed', epoch: 1 });
+  expect(outages()[0]?.knownMs).toBeGreaterThan(1_000);
 });
 
 it('so is the time for which a group stays frozen while its daemon is replaced', async () => {

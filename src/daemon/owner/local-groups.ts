@@ -29,13 +29,14 @@ type LocalGroupsEvent =
   | OwnershipEvent
   | OfKind<Effect, 'lease-changed' | 'predecessors' | 'superseded' | 'timeouts'>
   | OfKind<NodeEvent, 'deadline' | 'turn-ended' | 'heartbeat' | 'leave' | 'restart' | 'inherited'>
+  | OfKind<NodeEvent, 'reach-changed'>
   | OfKind<Effect, 'applied' | 'restore' | 'group-ended'>
   | OfKind<Effect, 'heartbeat-due'>
   /** The replica holds every entry that was committed before this daemon started. */
   | { readonly kind: 'caught-up' };
 
 export class LocalGroups extends Part<
-  'config' | 'incarnation' | 'comebackMs' | 'bootId' | 'replica' | 'members' | 'lease'
+  'config' | 'incarnation' | 'comebackMs' | 'bootId' | 'replica' | 'members' | 'lease' | 'detection'
 > {
   private readonly running = new Map<GroupId, OwnedGroup>();
   /** The running groups that are not steady. Only they cost work in each turn. */
@@ -101,6 +102,8 @@ export class LocalGroups extends Part<
         });
       case 'lease-changed':
         return event.subjects.flatMap(([group]) => this.tell(group, event, now));
+      case 'reach-changed':
+        return event.changes.flatMap(({ group }) => this.tell(group, event, now));
       case 'timeouts':
         return this.tellAll(event, now);
       case 'leave':

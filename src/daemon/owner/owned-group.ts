@@ -59,11 +59,14 @@ import { ServiceRecord } from './service-record.ts';
 import { comesBackInTime, handoverOf, stayOf } from './stay.ts';
 import type { Departure } from './stop-turns.ts';
 
-type Node = Context<'config' | 'incarnation' | 'comebackMs' | 'bootId' | 'replica' | 'lease'>;
+type Node = Context<
+  'config' | 'incarnation' | 'comebackMs' | 'bootId' | 'replica' | 'lease' | 'detection'
+>;
 
 export type OwnedGroupEvent =
   | OwnershipEvent
   | OfKind<Effect, 'lease-changed' | 'timeouts'>
+  | OfKind<NodeEvent, 'reach-changed'>
   | OfKind<RunEvent, 'begin' | 'stop' | 'superseded' | 'unmanaged' | 'predecessors' | 'deadline'>
   | OfKind<RunEvent, 'power-fenced'>
   /** The group as the log has it now. It is never older than what an earlier daemon has handed over. */
@@ -258,6 +261,9 @@ export class OwnedGroup extends Part<keyof Node> {
         const awaits = this.awaitsDaemon && ({ awaitsDaemon: true } as const);
         return [report({ kind: 'teardown-hash', ...this.guard, secretHash, ...awaits })];
       }
+      case 'reach-changed':
+        // Only `recordService` follows it.
+        break;
       case 'unfreezable':
         this.guardianFreeze = 'impossible';
         break;
@@ -700,8 +706,10 @@ export class OwnedGroup extends Part<keyof Node> {
     const { run } = this;
     const { adoption, change } = run.situation;
     const isUp = adoption.isRunning ? run.runs && !adoption.isFrozen : run.phase === 'serving';
-    const isHindered =
-      run.suspended || run.isRepairing || this.resourceReport.stalled !== undefined;
+    const isStalled =
+      this.resourceReport.stalled !== undefined ||
+      this.node.detection.isCutOffFromClients(this.ownership.group, now);
+    const isHindered = run.suspended || run.isRepairing || isStalled;
     const facts = {
       serves: isUp && !isHindered,
       isPlanned: change.isOpen,

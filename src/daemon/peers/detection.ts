@@ -3,9 +3,11 @@
  * in the same form.
  */
 import { FEATURE_LEVEL } from '../../cluster/level.ts';
+import { REACHES } from '../../detector/client-network.ts';
 import { type DetectorEvent, FailureDetector } from '../../detector/detector.ts';
 import type { GroupStatus, GroupStatusSource } from '../../detector/group-status.ts';
 import type { Heartbeat, LocalGroup } from '../../detector/heartbeat.ts';
+import { isAlone, isAnyLinked } from '../../detector/reach.ts';
 import { isHeardBy, type View, withSelf } from '../../detector/view.ts';
 import type { Epoch, GroupId, Millis, NodeId } from '../../lib/ids.ts';
 import { type Context, Part } from '../context.ts';
@@ -110,6 +112,12 @@ export class Detection extends Part<keyof Node> {
   unservedMs(group: GroupId, epoch: Epoch, now: Millis): Millis | null {
     const lastMs = this.lastServed.lastMs(group, epoch, (node) => this.lastSignOf(node, now).atMs);
     return lastMs === null ? null : Math.round(now - lastMs);
+  }
+
+  /** `isCutOff` for this node. It reads no report of a local group, so such a group may ask in the middle of a step. */
+  isCutOffFromClients(group: GroupId, now: Millis): boolean {
+    const reach = REACHES[this.node.reach.of(group).reach ?? -1] ?? null;
+    return isAlone(reach) && isAnyLinked(this.detector.view(now, [group]), group);
   }
 
   incarnationOf(node: NodeId): number | null {

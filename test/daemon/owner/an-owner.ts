@@ -52,7 +52,7 @@ export class Owner {
       raft: { leader: 'n2' },
       volumes: { mountsAny: false },
       members: { isRemoved: false },
-      detection: { isNewToPeers: () => this.isNewToPeers },
+      detection: { isNewToPeers: () => this.isNewToPeers, isCutOffFromClients: () => false },
     });
     this.groups = new LocalGroups(this.node);
     this.#holder = new LeaseHolder(this.node);
