@@ -15,6 +15,7 @@ import {
   type ProblemLine,
   problemText,
   refusalsText,
+  waitCodeOf,
 } from '../explain/problem-line.ts';
 import type {
   Alert,
@@ -308,7 +309,10 @@ function groupAlerts(status: GroupStatus, { members, volumes, mode: clusterMode 
     standby: alert(`${group} is stopped`, `start ${group}`),
     maintenance: alert(`${group} is in maintenance`, online),
   }[mode];
-  if (mode === 'standby' || clusterMode === 'standby') return unusual;
+  if (mode === 'standby' || clusterMode === 'standby')
+    return waitCodeOf(status) === 'STOP_BLOCKED'
+      ? alert(outageLine(status, members).text, why)
+      : unusual;
   if (volumes?.some(({ mode, volume }) => mode === 'standby' && status.volumes?.includes(volume)))
     return unusual;
   if (status.upTo !== undefined && !served) {

@@ -17,7 +17,7 @@ export function checkOf({ data, stale, answeredBy }: Answer<ClusterStatus>): Che
   const { verdict, groups, members } = data;
   if (stale && verdict.level !== 'critical')
     return check('unknown', `no majority has confirmed the answer of ${answeredBy}`);
-  const served = groups.filter((group) => group.served).length;
+  const served = groups.filter((group) => group.served && group.stalled === undefined).length;
   const alive = members.filter(({ state }) => state === 'alive').length;
   const performance = `groups_served=${served};;;0;${groups.length} nodes_alive=${alive};;;0;${members.length}`;
   const [worst, ...others] = verdict.dangers;

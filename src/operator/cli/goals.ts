@@ -333,9 +333,11 @@ export function allSettles(name?: string): Goal {
 /**
  * A node starts, stops or prepares something, so one of the `awaited` groups and volumes may still reach its goal.
  * Other groups count too, because one may have to start or to make room first. They cannot help a group that each
- * node refuses for a reason of its own.
+ * node refuses for a reason of its own. Nothing changes without a majority, or on an owner that is dead.
  */
 export function isBusy(status: ClusterStatus, awaited: readonly string[]): boolean {
+  if (!status.quorate) return false;
+  const dead = status.members.filter(({ state }) => state === 'dead').map(({ node }) => node);
   const own = status.groups.filter(({ group }) => awaited.includes(group));
   const isAlone = own.length === awaited.length && own.every(standsAlone);
   const { groups, volumes = [] } = isAlone ? { groups: own } : status;
@@ -346,7 +348,8 @@ export function isBusy(status: ClusterStatus, awaited: readonly string[]): boole
         group.edit?.failure === null ||
         Object.values(group.orders ?? {}).some(({ isDone }) => !isDone);
   const states = volumes.flatMap(({ nodes }) => nodes.map(({ state }) => state));
-  return groups.some(isChanging) || states.includes('joining') || states.includes('leaving');
+  const living = groups.filter(({ owner }) => owner === null || !dead.includes(owner));
+  return living.some(isChanging) || states.includes('joining') || states.includes('leaving');
 }
 
 function settles(status: ClusterStatus, group: GroupStatus): Progress {

@@ -258,8 +258,9 @@ function servedNotes(status: GroupStatus): Lines {
 
 /** An outage that an operator has asked for has no critical alert, which would say what holds its owner up. */
 function stopNotes(status: GroupStatus, alerts: readonly Alert[]): Lines {
-  const isTold = alerts.some(({ level }) => level === 'critical');
-  return status.owner !== null && waitCodeOf(status) !== '' && !isTold ? [status.why] : [];
+  const code = waitCodeOf(status);
+  const isTold = alerts.some(({ level, text }) => level === 'critical' || text.includes(code));
+  return status.owner !== null && code !== '' && !isTold ? [status.why] : [];
 }
 
 function objectionNotes({ preflight }: GroupStatus, isTold: (text: string) => boolean): Lines {

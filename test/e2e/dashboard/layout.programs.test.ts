@@ -217,6 +217,7 @@ describe('the dashboard on a bad day', () => {
     the.grant({ look: ['*'] });
     the.daemon.clusterStatus = { ...INQUORATE, groups, members: [...INQUORATE.members, ...more] };
     await page.locator('#verdict.bad', { hasText: 'cannot reach a majority' }).waitFor();
+    await page.locator('#verdict.bad #way-out').waitFor();
     await page
       .getByRole('button', { name: /^(Move|Standby|Stop|Restart|Edit|Delete|Output) / })
       .first()

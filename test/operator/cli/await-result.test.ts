@@ -175,6 +175,16 @@ it('a refusal that the next check of the nodes takes back is no failure', async 
   expect(await wait(refused('DISK_NOT_FOUND'), 2_500).result).toEqual(SERVED);
 });
 
+it.each<[string, Change, boolean]>([
+  ['whose owner is dead', { ...starting, owner: 'node1' }, true],
+  ['without a majority', starting, false],
+])('the wait for a start %s fails before its timeout', async (_what, change, quorate) => {
+  const groups = QUORATE.groups.map((group) => ({ ...group, ...change }));
+  const { context } = aContext(() => ({ ...QUORATE, quorate, groups }));
+  const result = awaitResult(context, { wait: true, timeout: 60_000 }, allSettles());
+  await expect(result).rejects.toMatchObject({ code: 'RESULT_NOT_REACHED' });
+});
+
 it('a timeout says what is missing', async () => {
   await expect(wait(starting).result).rejects.toMatchObject({
     code: 'WAIT_TIMED_OUT',

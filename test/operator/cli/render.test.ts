@@ -137,7 +137,8 @@ old     serving  node2  -         before Dec 18 03:05:09  online
     const why = 'STOP_BLOCKED: node2 cannot stop server';
     const change = { mode: 'standby', phase: 'releasing', served: false, why } as const;
     const groups = QUORATE.groups.map((group) => ({ ...group, ...change }));
-    expect(renderStatus(plain, answer({ ...QUORATE, groups }))).toContain(`  ${why}`);
+    const lines = renderStatus(plain, answer({ ...QUORATE, groups }));
+    expect(lines.filter((line) => line.includes('node2 cannot stop server'))).toHaveLength(1);
   });
 
   it('says what is wrong with a resource only once', () => {

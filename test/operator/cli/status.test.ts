@@ -51,6 +51,17 @@ it.each<[number, string, ClusterStatus]>([
       '| groups_served=0;;;0;1 nodes_alive=1;;;0;3',
     INQUORATE,
   ],
+  [
+    1,
+    'WARNING - ledger is not served: node2 cannot stop db (STOP_BLOCKED) -> holdfast why ledger ' +
+      '| groups_served=0;;;0;1 nodes_alive=3;;;0;3',
+    {
+      ...HEALTHY,
+      groups: [
+        { ...ledger, mode: 'standby', served: false, why: 'STOP_BLOCKED: node2 cannot stop db' },
+      ],
+    },
+  ],
 ])('a check exits with %d: %s', async (exitCode, line, cluster) => {
   expect(await run(cluster, undefined, true)).toEqual({ exitCode, printed: [`HOLDFAST ${line}`] });
 });

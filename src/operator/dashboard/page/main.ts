@@ -13,7 +13,7 @@ import { act } from './orders.ts';
 import { followTheme } from './theme.ts';
 import { groupsView } from './view-groups.ts';
 import { grafanaView, historyView } from './view-history.ts';
-import { lostHeadline, lostView } from './view-lost.ts';
+import { lostHeadline, lostView, wayOut } from './view-lost.ts';
 import { nodesView } from './view-nodes.ts';
 import { ownersView } from './view-owners.ts';
 import { alertsView, headline, lastView } from './view-verdict.ts';
@@ -41,7 +41,8 @@ function draw(): void {
   byId('sign-in').hidden = !asksPassword;
   byId('verdict').hidden = asksPassword;
   byId('verdict').className = tone;
-  const way = lost ? lostView(lost.facts, lost.trouble) : [];
+  const inquorate = facts === null || facts.status.data.quorate ? [] : [wayOut(facts)];
+  const way = lost ? lostView(lost.facts, lost.trouble) : inquorate;
   show(byId('verdict'), h('h2', {}, title), h('p', {}, text), ...way);
   document.title = `${asksPassword ? 'Sign in' : title} · Holdfast`;
   byId('cluster').hidden = facts === null || SIGNED_OUT.includes(trouble?.name ?? '');

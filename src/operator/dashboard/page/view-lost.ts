@@ -15,7 +15,12 @@ export function lostHeadline({ status, atMs }: Facts, lostForMs: number) {
 }
 
 /** The way to another node, and the error. */
-export function lostView({ status }: Facts, trouble: Error): readonly Child[] {
+export function lostView(facts: Facts, trouble: Error): readonly Child[] {
+  return [wayOut(facts), h('p', {}, quiet(trouble.message.split('\n', 1).join('')))];
+}
+
+/** A node without a majority needs it too, because the other nodes may have one. */
+export function wayOut({ status }: Facts): Child {
   const others = otherNodes(status.data.members, new URL(location.href));
   const names = others.flatMap(({ node, href }, at) => [
     at === 0 ? '' : at === others.length - 1 ? ' or ' : ', ',
@@ -24,8 +29,5 @@ export function lostView({ status }: Facts, trouble: Error): readonly Child[] {
   const way = others.some(({ href }) => href !== null)
     ? ['For the present state, open the dashboard of ']
     : ['For the present state, run ', h('code', {}, 'holdfast dashboard'), ' on '];
-  return [
-    others.length === 0 ? '' : h('p', { id: 'way-out' }, ...way, ...names, '.'),
-    h('p', {}, quiet(trouble.message.split('\n', 1).join(''))),
-  ];
+  return others.length === 0 ? '' : h('p', { id: 'way-out' }, ...way, ...names, '.');
 }
