@@ -52,10 +52,11 @@ export async function misfitsOf(page: Page, width: number): Promise<readonly str
   }).map((element) => element.textContent)`);
 }
 
-/** With HOLDFAST_SCREENSHOTS=1, renews a picture beside this file. */
+/** Saves a picture for a person to look at, if HOLDFAST_SCREENSHOTS names a directory. */
 export async function picture(page: Page, name: string): Promise<void> {
-  if (process.env['HOLDFAST_SCREENSHOTS'] !== '1') return;
-  await page.screenshot({ path: `${import.meta.dirname}/screenshots/${name}.png`, fullPage: true });
+  const directory = process.env['HOLDFAST_SCREENSHOTS'];
+  if (directory === undefined) return;
+  await page.screenshot({ path: `${directory}/${name}.png`, fullPage: true });
 }
 
 export async function signIn(page: Page, name: string, password: string): Promise<void> {

@@ -1,7 +1,7 @@
 /**
  * The dashboard in a real browser on a running cluster: what it shows, what it does when the owner's
  * power is cut, what a keyboard can do, and what axe says. One scenario; each chapter leaves a whole
- * cluster to the next. With HOLDFAST_SCREENSHOTS=1 the pictures beside this file are taken again.
+ * cluster to the next.
  */
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';

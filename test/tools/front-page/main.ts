@@ -1,6 +1,7 @@
 /**
- * `npm run front-page`: regenerates the README's samples, figures, screenshot and chart. It runs the PostgreSQL demo,
- * so it needs root on Debian 12 or 13, and an otherwise idle machine. It changes no file unless the whole run succeeds.
+ * `npm run front-page`: regenerates the README's samples, figures, screenshot and chart, and the manual's screenshot.
+ * It runs the PostgreSQL demo, so it needs root on Debian 12 or 13, and an otherwise idle machine. It changes no file
+ * unless the whole run succeeds.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { DEFAULT_TIMEOUTS, VIRTUAL_MACHINE_TIMEOUTS } from '../../../src/cluster/timing.ts';
@@ -18,10 +19,10 @@ import { serveDashboard } from '../playground/dashboard.ts';
 import { BROWSER } from '../sandbox/needs.ts';
 import { provide } from '../sandbox/packages.ts';
 import { enterSandbox, whyNoSandbox } from '../sandbox/sandbox.ts';
-import { CHART, outageChart, savedOutageMs } from './outage-chart.ts';
+import { CHART, outageChart, savedFigures } from './outage-chart.ts';
 import { fillReadme } from './readme.ts';
 
-const SCREENSHOT = new URL('../../../docs/images/dashboard.png', import.meta.url);
+const IMAGES = new URL('../../../docs/images/', import.meta.url);
 const COMMAND_LIMIT_MS = 60_000;
 
 /** Runs the demo. While the first owner is down, it also asks the next one why. */
@@ -52,8 +53,8 @@ async function askWhy({ all }: NativeStage, node: string): Promise<string> {
   return `${node}# holdfast ${argv}\n${output.split('\n\n')[0]}\n…`;
 }
 
-/** The first screen of the dashboard, down to the time axis, as a PNG file. */
-async function screenshot({ all }: NativeStage): Promise<Buffer> {
+/** PNG files by their names: the dashboard down to the time axis, and the whole page with an open group. */
+async function screenshots({ all }: NativeStage): Promise<Record<string, Buffer>> {
   const node = all.lab.guest(1);
   if (!(node instanceof NativeHost)) throw new Error('this is not the native laboratory');
   const dashboard = await serveDashboard(`${node.root}${daemonFiles.socket}`);
@@ -63,9 +64,15 @@ async function screenshot({ all }: NativeStage): Promise<Buffer> {
     await page.goto(dashboard.link);
     await page.locator('#verdict.good').waitFor();
     const box = assertDefined(await page.locator('#owners-section').boundingBox(), 'the time axis');
-    return await page.screenshot({
+    const top = await page.screenshot({
       clip: { x: 0, y: 0, width: 1000, height: box.y + box.height + 10 },
     });
+    await page.getByLabel('Colours').selectOption('dark');
+    await page.getByRole('button', { name: all.groupName, exact: true }).click();
+    await page.locator('.chart th', { hasText: /^serve$/ }).waitFor();
+    await page.locator('.inside li').first().waitFor();
+    const whole = await page.screenshot({ fullPage: true });
+    return { 'dashboard.png': top, 'dashboard-group.png': whole };
   } finally {
     await browser.close();
     await dashboard.stop();
@@ -85,7 +92,7 @@ async function virtualMachineOutageMs(): Promise<number> {
 async function physicalMachineRun() {
   const stage = await nativeStage(console.log, DEFAULT_TIMEOUTS);
   try {
-    return { ...(await recordDemo(stage)), picture: await screenshot(stage) };
+    return { ...(await recordDemo(stage)), pictures: await screenshots(stage) };
   } finally {
     await stage.down();
   }
@@ -100,14 +107,14 @@ if (lack !== null) {
 }
 enterSandbox();
 provide(BROWSER);
-const { samples, outageMs, picture } = await physicalMachineRun();
+const { samples, outageMs, pictures } = await physicalMachineRun();
 const figures = {
   idle: durationText(outageMs),
-  loaded: durationText(savedOutageMs('holdfast', 'postgresql')),
+  ...savedFigures(),
   virtual: durationText(await virtualMachineOutageMs()),
 };
 writeFileSync(README, fillReadme(readFileSync(README, 'utf8'), { samples, figures }));
-writeFileSync(SCREENSHOT, picture);
+for (const [name, png] of Object.entries(pictures)) writeFileSync(new URL(name, IMAGES), png);
 writeFileSync(CHART, outageChart());
 console.log(`Wrote README.md and docs/images: ${JSON.stringify(figures)}`);
 process.exit();
