@@ -1,17 +1,15 @@
 /** The README agrees with the saved benchmark results, and has a place for all that `npm run front-page` writes. */
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { durationText } from '../../../src/lib/duration.ts';
 import { README } from '../demo/shop-file.ts';
-import { CHART, outageChart, savedOutageMs } from './outage-chart.ts';
+import { CHART, outageChart, savedFigures } from './outage-chart.ts';
 import { fillReadme } from './readme.ts';
 
 const page = readFileSync(README, 'utf8');
 
-it('the chart and the outage under load are those of the saved results (else: npm run front-page)', () => {
+it('the chart and the outages under load are those of the saved results (else: npm run front-page)', () => {
   expect(readFileSync(CHART, 'utf8')).toBe(outageChart());
-  const figures = { loaded: durationText(savedOutageMs('holdfast', 'postgresql')) };
-  expect(fillReadme(page, { samples: {}, figures })).toBe(page);
+  expect(fillReadme(page, { samples: {}, figures: savedFigures() })).toBe(page);
 });
 
 it('every sample and figure is replaced, and nothing else', () => {

@@ -1,39 +1,35 @@
 /** The README's chart of the outage beside the peers, from the saved results of `npm run bench -- peers`. */
 import { readFileSync } from 'node:fs';
+import { quantile } from '../../../benchmarks/quantile.ts';
 import { assertDefined } from '../../../src/lib/assert.ts';
 import { durationText } from '../../../src/lib/duration.ts';
 
 type Result = {
   peer: string;
   tuning: string;
+  maxWalSize: string;
   outageMs: { p50: number };
-  /** Of each run, if the benchmark has a load. */
-  transactionsPerSecond?: readonly number[];
+  /** Of each run. */
+  transactionsPerSecond: readonly number[];
+  /** Of each run. */
+  lost: readonly number[];
 };
-type Bar = readonly [label: string, peer: string, tuning: string];
 
 export const CHART = new URL('../../../docs/images/outage.svg', import.meta.url);
 const RESULTS = new URL('../../../benchmarks/results/peers-native.json', import.meta.url);
 
-const SECTIONS: Readonly<Record<string, readonly Bar[]>> = {
-  'PostgreSQL under pgbench': [
-    ['Holdfast, tuned (WAL limit)', 'holdfast', 'postgresql'],
-    ['Pacemaker', 'pacemaker', 'postgresql'],
-    ['Patroni', 'patroni', 'postgresql'],
-  ],
-  'A small server that starts in 20 ms': [
-    ['Holdfast', 'holdfast', 'default'],
-    ['Pacemaker', 'pacemaker', 'disk'],
-    ['Pacemaker, tuned, no disk', 'pacemaker', 'tuned'],
-    ['keepalived, no disk', 'keepalived', 'default'],
-    ['keepalived, tuned, no disk', 'keepalived', 'tuned'],
-  ],
+const PEERS = { holdfast: 'Holdfast', pacemaker: 'Pacemaker', patroni: 'Patroni' };
+/** The heading of each tuning. All bars under one heading have the same settings. */
+const HEADINGS: Readonly<Record<string, (maxWalSize: string) => string>> = {
+  postgresql: () => 'The defaults of PostgreSQL and of each cluster manager',
+  'postgresql-tuned': (maxWalSize) =>
+    `max_wal_size = ${maxWalSize} on every side, and the shortest safe timeouts of each`,
 };
 
 const WIDTH = 760;
 const ROW = 24;
-const BARS_X = 230;
-const BARS_WIDTH = 310;
+const BARS_X = 110;
+const BARS_WIDTH = 320;
 
 function savedResult(peer: string, tuning: string): Result {
   const results: readonly Result[] = JSON.parse(readFileSync(RESULTS, 'utf8'));
@@ -42,28 +38,38 @@ function savedResult(peer: string, tuning: string): Result {
 }
 
 /** The median outage after a power loss, in ms. */
-export function savedOutageMs(peer: string, tuning: string): number {
+function savedOutageMs(peer: string, tuning: string): number {
   return savedResult(peer, tuning).outageMs.p50;
 }
 
-/** A short outage may be paid for with throughput, so a bar under load shows both. */
-function captionOf({ outageMs, transactionsPerSecond }: Result): string {
-  const outage = durationText(outageMs.p50);
-  if (transactionsPerSecond === undefined) return outage;
-  return `${outage}, at ${transactionsPerSecond.join(' and ')} transactions/s`;
+/** Holdfast's outages under load, by the names of their places in the README. */
+export function savedFigures() {
+  return {
+    untuned: durationText(savedOutageMs('holdfast', 'postgresql')),
+    loaded: durationText(savedOutageMs('holdfast', 'postgresql-tuned')),
+  };
+}
+
+/** A short outage may be paid for with throughput or with data, so each bar shows all three. */
+function captionOf({ outageMs, transactionsPerSecond, lost }: Result): string {
+  const throughput = `${quantile(transactionsPerSecond, 0.5)} transactions/s`;
+  const lostInAll = lost.reduce((sum, count) => sum + count);
+  return `${durationText(outageMs.p50)}; ${throughput}; lost writes: ${lostInAll}`;
 }
 
 /** All bars have one linear scale. The background is opaque, so the chart is also readable on a dark page. */
 export function outageChart(): string {
-  const all = Object.values(SECTIONS).flat();
-  const longestMs = Math.max(...all.map(([, peer, tuning]) => savedOutageMs(peer, tuning)));
-  const title = 'How long clients get no answer after the active node loses power';
+  const outagesOf = (tuning: string) =>
+    Object.keys(PEERS).map((peer) => savedOutageMs(peer, tuning));
+  const longestMs = Math.max(...Object.keys(HEADINGS).flatMap(outagesOf));
+  const title = 'How long a loaded PostgreSQL takes no writes after its node loses power';
   const elements = [`<text x="16" y="28" font-size="16" font-weight="bold">${title}</text>`];
   let y = 28;
-  for (const [section, bars] of Object.entries(SECTIONS)) {
+  for (const [tuning, headingOf] of Object.entries(HEADINGS)) {
     y += ROW + 10;
-    elements.push(`<text x="16" y="${y}" fill="#59636e">${section}</text>`);
-    for (const [label, peer, tuning] of bars) {
+    const heading = headingOf(savedResult('holdfast', tuning).maxWalSize);
+    elements.push(`<text x="16" y="${y}" fill="#59636e">${heading}</text>`);
+    for (const [peer, label] of Object.entries(PEERS)) {
       y += ROW;
       const result = savedResult(peer, tuning);
       const width = Math.round((BARS_WIDTH * result.outageMs.p50) / longestMs);
