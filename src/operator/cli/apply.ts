@@ -11,7 +11,7 @@ import type { Answer, ApplyAnswer, MemberStatus } from '../api/operator.ts';
 import { awaitResult, type WaitOptions } from './await-result.ts';
 import { type CommandContext, printResult, stateOf, usage } from './command.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
-import { type Goal, groupsFollowFile, groupsVanish } from './goals.ts';
+import { type Goal, groupsFollowFile, groupsVanish, unlessRefused } from './goals.ts';
 import { renderFaults } from './render-faults.ts';
 import { paint, type Terminal } from './terminal.ts';
 
@@ -113,12 +113,13 @@ async function make(
   if (dryRun) return printResult(context, asked, []);
   const gone = changes.filter(({ subject, what }) => subject === 'group' && what === 'delete');
   const edited = changes.flatMap(({ name, edit }) => (edit === undefined ? [] : name));
+  const defined = changes.flatMap(({ subject, name }) => (subject === 'group' ? name : []));
   const follows = groups.filter((group) => !unready.includes(group));
   const next = unready.map(
     (group) => `${group} waits for its mirror; next: holdfast mirror create ${group}`,
   );
   const goal: Goal = (status) => [
-    ...groupsFollowFile(follows, edited)(status),
+    ...unlessRefused(defined, groupsFollowFile(follows, edited))(status),
     ...groupsVanish(gone.map(({ name }) => name))(status),
   ];
   if (changes.length === 0) {

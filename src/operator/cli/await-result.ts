@@ -20,7 +20,7 @@ export type WaitOptions = { readonly wait: boolean; readonly timeout: number };
 export const STEADY_MS = 2_000;
 /** Longer than the interval at which a node checks again whether it can take a group. */
 const FAILED_MS = 3_000;
-/** Longer than the leader waits for the nodes' first reports about a new group. */
+/** Longer than the leader waits for the first reports about a new group, and than a node remembers a lack. */
 const IDLE = { leastMs: 15_000, leases: 2.5 };
 
 /**

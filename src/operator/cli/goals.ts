@@ -83,6 +83,23 @@ export function whileNodeIs(node: string, wanted: Mode, goal: Goal): Goal {
   };
 }
 
+/**
+ * The goal fails at once if each node refuses one of the groups that this command has `defined`. Their checks are new.
+ * The refusal of another group may be older than the operator's repair, so it gets the usual patience.
+ */
+export function unlessRefused(defined: readonly string[], goal: Goal): Goal {
+  return (status) => {
+    const refused = status.groups
+      .filter((group) => defined.includes(group.group) && isRefusedForGood(group))
+      .map(({ group }) => group);
+    return goal(status).map((progress) =>
+      progress.state === 'waiting' && refused.includes(progress.name)
+        ? { ...progress, state: 'failed' }
+        : progress,
+    );
+  };
+}
+
 function goalOfGroup(
   name: string,
   judge: (status: ClusterStatus, group: GroupStatus) => Progress,
@@ -450,6 +467,5 @@ function reached(name: string, text: string): Progress {
 }
 
 function waits(group: GroupStatus, text: string): Progress {
-  const hasFailed = FINAL.test(group.why) || isRefusedForGood(group);
-  return { name: group.group, state: hasFailed ? 'failed' : 'waiting', text };
+  return { name: group.group, state: FINAL.test(group.why) ? 'failed' : 'waiting', text };
 }

@@ -12,7 +12,9 @@ import {
   groupsFollowFile,
   groupsVanish,
   nodeEmpties,
+  unlessRefused,
 } from '../../../src/operator/cli/goals.ts';
+import { SURVEY_AGAIN_MS } from '../../../src/resources/prerequisites/prerequisites.ts';
 import { QUORATE } from '../server/fake-daemon.ts';
 import { aContext } from './a-context.ts';
 
@@ -140,7 +142,10 @@ it('an application that exits right after its start has not come up', async () =
 });
 
 /** When the wait for `goal` fails, beside a group `other` that starts again and again. */
-async function failureBesideAnother(change: Change, goal = groupsFollowFile(['ledger'])) {
+async function failureBesideAnother(
+  change: Change,
+  goal = unlessRefused(['ledger'], groupsFollowFile(['ledger'])),
+) {
   const { context } = aContext((_path, nowMs) => ({
     ...QUORATE,
     groups: QUORATE.groups.flatMap((group) => [
@@ -172,7 +177,14 @@ it('one group that has failed ends the wait for several', async () => {
 });
 
 it('a refusal that the next check of the nodes takes back is no failure', async () => {
-  expect(await wait(refused('DISK_NOT_FOUND'), 2_500).result).toEqual(SERVED);
+  const goal = unlessRefused(['ledger'], allSettles());
+  expect(await wait(refused('DISK_NOT_FOUND'), 2_500, goal).result).toEqual(SERVED);
+});
+
+it('a command right after a repair waits until the nodes have checked again', async () => {
+  const goal = unlessRefused([], allSettles());
+  const stale = wait(refused('COMMAND_NOT_FOUND'), SURVEY_AGAIN_MS + 3_000, goal);
+  expect(await stale.result).toEqual(SERVED);
 });
 
 it.each<[string, Change, boolean]>([
