@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { lastMessage } from '../../src/resources/programs/own-messages.ts';
+import { lastMessage, withoutEscapes } from '../../src/resources/programs/own-messages.ts';
 
 it.each([
   ['nothing', '\n', ''],
@@ -15,7 +15,11 @@ it.each([
     "[ERROR] unknown variable 'typo'\n[ERROR] Aborting\n",
     "[ERROR] unknown variable 'typo' | [ERROR] Aborting",
   ],
-  ['no colours', '\x1b[31mFATAL\x1b[39m: typo\n\x1b[0m\n', 'FATAL: typo'],
+  [
+    'the exception before its stack',
+    `Error: no config\n${'    at main (app.js:1:1)\n'.repeat(9)}\nNode.js v24\n`,
+    'Error: no config | Node.js v24',
+  ],
   ['no error from long before the end', `FATAL:  wrong password\n${'fine\n'.repeat(5)}`, 'fine'],
 ])('the last message has %s', (_, output, quote) => {
   expect(lastMessage(output)).toBe(quote);
@@ -25,4 +29,11 @@ it('a very long line keeps its beginning and its end', () => {
   const quote = lastMessage(`cause ${'x'.repeat(1_000)} remedy`);
   expect(quote).toMatch(/^cause x+ \[\.\.\.\] x+ remedy$/);
   expect(quote.length).toBeLessThanOrEqual(300);
+});
+
+it.each([
+  ['\x1b[31mFATAL\x1b[39m: pass\x1b[1mword', 'FATAL: password'],
+  ['\x1b\x1b[0m[31m', '[31m'],
+])('no escape character is left of %j', (output, plain) => {
+  expect(withoutEscapes(output)).toBe(plain);
 });

@@ -30,7 +30,7 @@ import {
 import { prepareLog, tailOf } from '../../linux/process/program-log.ts';
 import { commandEnvironment } from '../../linux/process/run.ts';
 import type { ActionContext } from '../agent.ts';
-import { lastMessage, OUTPUT_BYTES } from './own-messages.ts';
+import { lastMessage, OUTPUT_BYTES, withoutEscapes } from './own-messages.ts';
 
 type Command = readonly string[];
 type Caller = Pick<ActionContext, 'signal' | 'storageClock'>;
@@ -200,7 +200,7 @@ export class ApplicationRun {
   /** The same with those values, for a search. Hide them in what you quote. */
   async secretOutput(mostBytes: number): Promise<string> {
     if (this.logProblem !== null) return '';
-    return await tailOf(this.surroundings.logPath, this.#logOffset, mostBytes);
+    return withoutEscapes(await tailOf(this.surroundings.logPath, this.#logOffset, mostBytes));
   }
 
   /** Why the newest program has ended, in its own words and worded to follow how. Empty if it printed nothing. */

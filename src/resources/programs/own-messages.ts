@@ -5,7 +5,6 @@
  * Reference: PostgreSQL's `log_startup_progress_interval` and `update_process_title`; proc(5).
  */
 
-import { stripVTControlCharacters } from 'node:util';
 import { shortened } from '../../lib/shortened.ts';
 import { readFile } from '../../linux/files.ts';
 import { processesBelow } from '../../linux/process/cgroup.ts';
@@ -25,8 +24,18 @@ const RECOVERY_TITLE =
   /^postgres: (?:.*: )?(?:startup (recovering \w+)|checkpointer (performing end-of-recovery checkpoint))/;
 const MIB = 2 ** 20;
 
-/** The severities of PostgreSQL, MariaDB, nginx and most logging libraries, the worst first. */
-const SEVERITIES = [/\bPANIC\b/, /\bFATAL\b|\[emerg\]/, /\bERROR\b/];
+/** The severities of PostgreSQL, MariaDB, nginx and most logging libraries, the worst first; then exceptions. */
+const SEVERITIES = [
+  /\bPANIC\b/,
+  /\bFATAL\b|\[emerg\]/,
+  /\bERROR\b/,
+  /(?:Error|Exception):|^panic:/,
+];
+/** The stack that Node.js and Java print after an exception. */
+const STACK_FRAME = /^(?:at \S|\.\.\. \d+ more$)/;
+/** Each escape character, with its control sequence if it begins one (ECMA-48, 5.4). */
+// biome-ignore lint/suspicious/noControlCharactersInRegex: that character is what it looks for
+const ESCAPE = /\x1b(?:\[[0-?]*[ -/]*[@-~])?/g;
 /** An error further back is probably about a client, and not about the program's end. */
 const LAST_LINES = 5;
 /** Two such lines fit into an entry of the history. */
@@ -34,13 +43,13 @@ const LINE_LENGTH = 300;
 
 /**
  * The last line of `output`, behind the error that has led to it. A server's last line often says only "database
- * system is shut down" or "Aborting". It has no colours. Empty if there is no output.
+ * system is shut down" or "Aborting". Empty if there is no output.
  */
 export function lastMessage(output: string): string {
-  const lines = stripVTControlCharacters(output)
+  const lines = output
     .split('\n')
     .map((line) => line.trim())
-    .filter((line) => line !== '')
+    .filter((line) => line !== '' && !STACK_FRAME.test(line))
     .slice(-LAST_LINES);
   const [cause] = SEVERITIES.flatMap((severity) => lines.filter((line) => severity.test(line)));
   const causeAt = cause === undefined ? -1 : lines.indexOf(cause);
@@ -48,6 +57,11 @@ export function lastMessage(output: string): string {
     .filter((_, at) => at === causeAt || at === lines.length - 1)
     .map((line) => shortened(line, LINE_LENGTH))
     .join(' | ');
+}
+
+/** A program's colours must not reach the operator's terminal. Call it before you hide secrets, which they may split. */
+export function withoutEscapes(output: string): string {
+  return output.replace(ESCAPE, '');
 }
 
 /** Whether the messages also show progress after the start. A hung program may print any line, at each probe. */
