@@ -11,7 +11,7 @@
  *
  * This file blames no node. `reach.ts` compares the results of all nodes.
  */
-import type { NodeId } from '../lib/ids.ts';
+import type { Millis, NodeId } from '../lib/ids.ts';
 
 /** A heartbeat carries positions in this list. So add new values at the end. */
 export const REACHES = [
@@ -34,6 +34,7 @@ export const REACHES = [
  */
 export type Reach = (typeof REACHES)[number];
 
+export const ROUND_MS: Millis = 1_000;
 /** A hello is fresh for this many rounds. */
 const FRESH_ROUNDS = 3;
 /**

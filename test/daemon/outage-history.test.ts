@@ -1,6 +1,6 @@
 /** The outages in the history, against the pauses that the client of a simulated cluster has seen. */
 import { expect, it } from 'vitest';
-import type { Reach } from '../../src/detector/client-network.ts';
+import { type Reach, ROUND_MS, SILENT_ROUNDS } from '../../src/detector/client-network.ts';
 import { assertDefined } from '../../src/lib/assert.ts';
 import { lengthOf, periodsOf } from '../../src/operator/explain/periods.ts';
 import { clusterStatus } from '../../src/operator/view/status.ts';
@@ -121,14 +121,15 @@ it("so is a cut from the clients' network that ends before a move", async () => 
   const { cluster, outages } = await serving();
   const report = (node: string, reach: Reach) =>
     cluster.machine(node).runtime.post({ kind: 'reach-changed', changes: [{ group: 'g', reach }] });
+  const silenceMs = SILENT_ROUNDS * ROUND_MS;
   report('node2', 'linked');
-  await cluster.clock.advance(1_000);
+  await cluster.clock.advance(silenceMs);
   report('node1', 'lost');
   await cluster.clock.advance(2_000);
   report('node1', 'linked');
   await cluster.clock.advance(2_000);
   expect(cluster.history.at(-1)).toMatchObject({ event: 'resumed', epoch: 1 });
-  expect(outages()[0]?.knownMs).toBeGreaterThan(1_000);
+  expect(outages()[0]?.knownMs).toBeGreaterThan(silenceMs + 1_000);
 });
 
 it('so is the time for which a group stays frozen while its daemon is replaced', async () => {
@@ -163,5 +164,19 @@ it('a server that goes on with the witness reports an interruption only when its
   expect([runtime.driver.raft.commitIndex, outages().length]).toEqual([commitIndex, before]);
   peer.powerOn();
   peer.start();
+  await until(() => outages().length > before);
+});
+
+it('it does not wait if it has committed another entry without its peer', async () => {
+  const { cluster, until, outages } = await serving({ nodes: 2, witness: true });
+  const { runtime } = cluster.machine('node1');
+  await until(() => runtime.driver.witness.isVoter);
+  cluster.machine('node2').powerOff();
+  await cluster.clock.advance(DOWN_MS);
+  const subject = { kind: 'node', node: 'node2' } as const;
+  void runtime.submit({ kind: 'set-mode', subject, mode: 'standby', by: 'test' }, DOWN_MS);
+  await until(() => cluster.history.at(-1)?.event === 'mode');
+  const before = outages().length;
+  runtime.post({ kind: 'woke-late', byMs: cluster.timeouts.leaseMs });
   await until(() => outages().length > before);
 });

@@ -6,7 +6,7 @@
  */
 import { optionalIn } from '../../cluster/critical.ts';
 import { groupOf } from '../../cluster/queries.ts';
-import { ClientNetwork, type Reach, worstOf } from '../../detector/client-network.ts';
+import { ClientNetwork, type Reach, ROUND_MS, worstOf } from '../../detector/client-network.ts';
 import { nodeView } from '../../detector/view.ts';
 import { WITHDRAWN } from '../../lib/clock.ts';
 import type { GroupId, Millis } from '../../lib/ids.ts';
@@ -21,7 +21,6 @@ type RoundPorts = Pick<Ports, 'clock' | 'node' | 'agents' | 'post' | 'crash'>;
 /** Only groups that have a floating address. */
 type Places = ReadonlyMap<GroupId, readonly ClientPlace[]>;
 
-const ROUND_MS: Millis = 1_000;
 /** Heartbeats come at least once a second. A daemon that has missed two may send no hellos either. */
 const RUNNING_WITHIN_MS: Millis = 2_500;
 /** The pause between two searches for the devices. It is one round while no group has an address. */

@@ -14,7 +14,7 @@
  * When too many commands wait, a new one is refused. An owner makes a report only once, so that waits in a backlog.
  *
  * A commit through the witness keeps the other server from taking over, and a mere line of history is not worth that.
- * So while that server is away, a `resumed` waits until another entry has been committed.
+ * So while that server is away, a `resumed` waits, unless another entry has been committed without it.
  *
  * Reference: Raft thesis §6.3.
  */
@@ -69,6 +69,8 @@ export class Proposals extends Part<
   private readonly backlog: Submitted[] = [];
   /** Reports of interruptions that wait for the other server. Oldest first. */
   private deferred: Submitted[] = [];
+  /** The commit index when the other server was last there. */
+  private sharedIndex = 0;
   /** Commands of other nodes that arrived in this turn. */
   private readonly forwarded: CommandEnvelope[] = [];
   /** Requests that this node appended in its current term, until they are applied. */
@@ -96,7 +98,7 @@ export class Proposals extends Part<
         return [];
       }
       case 'turn-ended':
-        if (this.deferred.length > 0 && !this.reliesOnWitness) this.submitDeferred();
+        this.submitDeferred();
         if (this.idle && this.forwarded.length === 0) return [];
         this.offered.clear();
         for (const proposal of this.backlog.splice(0, MAX_PENDING - this.pending.size))
@@ -126,7 +128,6 @@ export class Proposals extends Part<
         );
       }
       case 'applied': {
-        this.submitDeferred();
         const date = event.outcome.ok ? lateDateFor(event.envelope.command, this.node, now) : null;
         return [...this.applied(event), ...(date === null ? [] : [report(date)])];
       }
@@ -163,6 +164,9 @@ export class Proposals extends Part<
   }
 
   private submitDeferred(): void {
+    const { commitIndex } = this.node.raft;
+    if (!this.reliesOnWitness) this.sharedIndex = commitIndex;
+    else if (commitIndex <= this.sharedIndex) return;
     this.backlog.push(...this.deferred.splice(0));
   }
 

@@ -34,6 +34,7 @@ import { isUnproven } from '../../cluster/rollback.ts';
 import type { GroupState } from '../../cluster/state.ts';
 import { runDefinition } from '../../cluster/up-to.ts';
 import { volumeDirectoriesOf } from '../../cluster/volume-queries.ts';
+import { ROUND_MS, SILENT_ROUNDS } from '../../detector/client-network.ts';
 import type { OwnerWait } from '../../detector/heartbeat.ts';
 import { assert, assertDefined } from '../../lib/assert.ts';
 import { isEqual } from '../../lib/equal.ts';
@@ -262,7 +263,8 @@ export class OwnedGroup extends Part<keyof Node> {
         return [report({ kind: 'teardown-hash', ...this.guard, secretHash, ...awaits })];
       }
       case 'reach-changed':
-        // Only `recordService` follows it.
+        // If `recordService` now finds this node cut off, the silence has begun this long ago.
+        this.service.doubt(now - SILENT_ROUNDS * ROUND_MS);
         break;
       case 'unfreezable':
         this.guardianFreeze = 'impossible';

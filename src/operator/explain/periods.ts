@@ -116,6 +116,9 @@ const ENDINGS: readonly HistoryEntry['event'][] = [
   'expired',
 ];
 
+/** If a start waits longer for its owner, no node could take the group. */
+const USUAL_START_WAIT_MS: Millis = 5_000;
+
 /** Collects the periods of one group, entry by entry. */
 class Periods {
   readonly all: Period[] = [];
@@ -126,6 +129,8 @@ class Periods {
   private beginning: 'undated' | 'unknown' | 'known' = 'undated';
   /** The open outage is a stop that lasts until an operator ends it. */
   private isStop = false;
+  /** When an operator has ordered the end of that stop. */
+  private startOrderedMs: number | null = null;
 
   serve(owner: string, startMs: number): void {
     this.all.push({ kind: 'served', owner, startMs, endMs: null });
@@ -134,7 +139,8 @@ class Periods {
   follow(entry: HistoryEntry): void {
     const { event, epoch, node, atMs } = entry;
     if (atMs === undefined) return;
-    if (event === 'resumed') this.interrupt(entry, atMs);
+    if (event === 'mode') this.startOrderedMs = entry.detail.startsWith('online,') ? atMs : null;
+    else if (event === 'resumed') this.interrupt(entry, atMs);
     // An older epoch may report its stop after the next owner has begun to serve.
     else if (ENDINGS.includes(event) && epoch >= this.servedEpoch) this.end(entry, atMs);
     else if (event === 'serving' && node !== null && entry.upTo === undefined) {
@@ -162,12 +168,20 @@ class Periods {
       this.all.push({ ...openOutage(last.owner, atMs), isPlanned });
       this.beginning = 'undated';
       this.isStop = isPlanned && reason === 'boot';
+      this.startOrderedMs = null;
     }
     // The owner may know more than the leader: that its application had hung, for example.
     const mayRefine = this.beginning === 'known' && typeof entry.unservedMs === 'number';
     if (this.beginning === 'undated' || mayRefine) this.date(entry, atMs);
-    if (event === 'assigned') this.assignedMs = atMs;
-    if (event === 'takeover-failed' || (isLossOfOwner(entry) && !this.isStop)) this.fail(atMs);
+    if (event === 'takeover-failed') this.fail(this.assignedMs ?? atMs);
+    if (event === 'assigned') this.assign(entry, atMs);
+  }
+
+  private assign(entry: HistoryEntry, atMs: number): void {
+    this.assignedMs = atMs;
+    const orderedMs = this.startOrderedMs ?? atMs;
+    const hasFailed = this.isStop ? atMs - orderedMs > USUAL_START_WAIT_MS : isLossOfOwner(entry);
+    if (hasFailed) this.fail(orderedMs);
   }
 
   /** Moves the beginning of the open outage to where the entry puts it. */
@@ -183,13 +197,13 @@ class Periods {
   }
 
   /** A start that fails is an outage, also if the group has never served, or was stopped on purpose before. */
-  private fail(atMs: number): void {
+  private fail(sinceMs: number): void {
     const last = this.all.at(-1);
     if (last?.kind === 'outage' && !this.isStop) {
       this.all.splice(-1, 1, { ...last, isPlanned: false });
       return;
     }
-    const startMs = Math.max(this.assignedMs ?? atMs, last?.startMs ?? 0);
+    const startMs = Math.max(sinceMs, last?.startMs ?? 0);
     this.close(startMs);
     this.all.push(openOutage(null, startMs));
     this.isStop = false;

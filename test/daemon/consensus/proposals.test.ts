@@ -19,7 +19,7 @@ const INVITE = { kind: 'invite', peerId: 'key', node: null, role: 'voter', by: '
 
 function aProposer(leader: string | null = 'node1') {
   const state = applyAll(serving, { ...INVITE, expiresAtMs: TURN_ENDED.wallMs });
-  const node = aNode({ raft: { leader }, replica: { state } });
+  const node = aNode({ raft: { leader }, replica: { state }, witness: { isVoter: false } });
   const proposals = new Proposals(node);
   const effects: Effect[] = [];
   const step = (event: ProposalsEvent, now = 0) => effects.push(...proposals.step(event, now));

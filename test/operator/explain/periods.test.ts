@@ -142,6 +142,16 @@ describe("a group's periods", () => {
     ]);
   });
 
+  it.each([
+    [4_000, ['2000-4130 switchover from node1 to node2']],
+    [20_000, ['2000-3000 stopped on node1', '3000-20130 failed starts before node2 served']],
+  ])('a start that is ordered at 3000 gets its owner at %d', (assignedMs, expected) => {
+    const stop = [at(2_000, 'released', { reason: 'boot' }), at(2_100, 'stopped')];
+    const order = at(3_000, 'mode', { detail: 'online, by root' });
+    const start = [at(assignedMs, 'assigned', NEXT), at(assignedMs + 130, 'serving', NEXT)];
+    expect(periods(...BOOT, ...stop, order, ...start).slice(1, -1)).toEqual(expected);
+  });
+
   it('an owner whose start the history has forgotten serves from its oldest entry', () => {
     expect(periods()).toEqual(['0- node1']);
     expect(periods(at(5_000, 'assigned', { ...NEXT, unservedMs: 0 }))).toEqual([

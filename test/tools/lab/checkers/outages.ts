@@ -32,6 +32,7 @@ export const NOTICED_FAULTS = [
   'restart',
   'rolling-restart',
   'witness-loss',
+  'witness-cut',
 ];
 /** So do these, unless the clients use the same NIC. */
 export const CUTS = ['isolate', 'partition', 'split', 'pair-cut', 'drop-incoming', 'drop-outgoing'];
