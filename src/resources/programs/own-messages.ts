@@ -59,7 +59,7 @@ export function lastMessage(output: string): string {
     .join(' | ');
 }
 
-/** A program's colours must not reach the operator's terminal. Call it before you hide secrets, which they may split. */
+/** A program's colours must not reach the operator's terminal. They may split a secret, so hide secrets afterwards. */
 export function withoutEscapes(output: string): string {
   return output.replace(ESCAPE, '');
 }
