@@ -5,6 +5,7 @@ import { postgresqlStart } from '../../resources/service/postgresql-start.ts';
 import { stoppedService } from '../../resources/support/service-run.ts';
 import { provideBuild } from '../sandbox/builds.ts';
 import { serviceContract } from './service.ts';
+import { start } from './service-steps.ts';
 import { OTHER_BUILDS } from './services/index.ts';
 
 await requireKernel('XFS');
@@ -20,4 +21,16 @@ it('Redis 6 does not start empty on a log that a failed start of Redis 7 has con
     code: 'SERVICE_VERSION_UNFIT',
     detail: expect.stringContaining('appendonlydir needs version 7.0'),
   });
+});
+
+it('Valkey keeps the zeros that end a snapshot', async () => {
+  const service = await stoppedService('valkey');
+  await service.shell('echo rdbchecksum no >> $data/redis.conf');
+  await start(service);
+  await service.act('stop');
+  await start(service);
+  await service.act('kill');
+  await service.shell('cd $data; rm -r appendonlydir; mv dump.rdb appendonly.aof');
+  await start(service);
+  expect(await service.read()).toEqual(['first']);
 });

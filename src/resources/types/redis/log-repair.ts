@@ -64,7 +64,10 @@ export async function repairLog(log: string, site: Site, setup: Setup): Promise<
   if (unwritten === null && !endsInZeros && !(await hasZerosAfterNewline(log, setup))) return;
 
   const readable = await readableBytes(log, site, setup);
-  if (readable === null) return;
+  // A log may begin with a snapshot, which can end in any byte. Its signature is the name of Redis or of a fork.
+  const hasSnapshot = /^[A-Z]/.test(await setup.output('head', '-c1', log));
+  // The tool of Valkey 9 takes its own snapshot for damage, so that is no verdict.
+  if (readable === null || (hasSnapshot && readable === 0)) return;
   const isStale = size - readable <= LARGEST_WRITE_BYTES && (await isStaleAt(log, readable, setup));
   const gap = isStale ? Math.min(readable, unwritten ?? readable) : unwritten;
   if (gap === null && !endsInZeros) return;
@@ -76,8 +79,6 @@ export async function repairLog(log: string, site: Site, setup: Setup): Promise<
     );
   }
   const lineStart = await startOfLine(log, gap ?? size, setup);
-  // A log may begin with a snapshot, which can end in any byte.
-  const hasSnapshot = (await setup.output('head', '-c5', log)) === 'REDIS';
   const length = hasSnapshot ? Math.max(readable, lineStart) : lineStart;
   if (length < size) await cutAndKeep(log, { length, keptFrom: Math.min(readable, length) }, setup);
 }
