@@ -98,13 +98,14 @@ export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
 
   protected async onPreflight(action: AddressAction): Promise<Outcome> {
     const { address, device, through } = await this.#placeOf(action);
+    // This comes first, because `through` is then the device that has the address, and not the right one.
+    if (action.parameters.routed && (await isLocal(address))) {
+      return failed('ADDRESS_PRECONFIGURED', `this node accepts packets for ${address}`);
+    }
     const found = await link(through);
     if (!found.up || !found.carrier) return failed('LINK_DOWN', through);
     if ((await this.#options.filter.layout()) === 'bridge' && found.kind !== 'bridge') {
       return failed('ADDRESS_UNGUARDED', `${through} is not a bridge`);
-    }
-    if (action.parameters.routed && (await isLocal(address))) {
-      return failed('ADDRESS_PRECONFIGURED', `this node accepts packets for ${address}`);
     }
     if ((await addressState(device, address)) !== 'absent') {
       return failed('ADDRESS_DUPLICATE', `${address} is still on ${device} of this node`);
