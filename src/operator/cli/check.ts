@@ -5,7 +5,7 @@
  */
 import { messageOf } from '../../lib/error.ts';
 import type { Answer, ClusterStatus } from '../api/operator.ts';
-import { alertLine } from '../explain/problem-line.ts';
+import { alertLine, servesClients } from '../explain/problem-line.ts';
 
 const CHECK_EXIT = { ok: 0, warning: 1, critical: 2, unknown: 3 } as const;
 
@@ -17,7 +17,7 @@ export function checkOf({ data, stale, answeredBy }: Answer<ClusterStatus>): Che
   const { verdict, groups, members } = data;
   if (stale && verdict.level !== 'critical')
     return check('unknown', `no majority has confirmed the answer of ${answeredBy}`);
-  const served = groups.filter((group) => group.served && group.stalled === undefined).length;
+  const served = groups.filter(servesClients).length;
   const alive = members.filter(({ state }) => state === 'alive').length;
   const performance = `groups_served=${served};;;0;${groups.length} nodes_alive=${alive};;;0;${members.length}`;
   const [worst, ...others] = verdict.dangers;

@@ -231,7 +231,7 @@ function detail(terminal: Terminal, status: GroupStatus, alerts: readonly Alert[
       : ` (lease ${durationText(local.leaseRemainingMs)})`;
   const isBehind = local.state !== 'stopped' && local.epoch !== epoch;
   const notes = [
-    ...(served ? servedNotes(status) : stopNotes(status, alerts)),
+    ...(served ? servedNotes(status) : stopNotes(status, alerts, isTold)),
     ...(isBehind ? [`epoch ${local.epoch} is still ${local.state} on this node`] : []),
     ...mirrors.map((mirror) => `legs of ${mirror.resource}: ${mirrorText(mirror)}`),
     ...objectionNotes(status, isTold),
@@ -257,10 +257,14 @@ function servedNotes(status: GroupStatus): Lines {
 }
 
 /** An outage that an operator has asked for has no critical alert, which would say what holds its owner up. */
-function stopNotes(status: GroupStatus, alerts: readonly Alert[]): Lines {
+function stopNotes(
+  status: GroupStatus,
+  alerts: readonly Alert[],
+  isTold: (text: string) => boolean,
+): Lines {
   const code = waitCodeOf(status);
-  const isTold = alerts.some(({ level, text }) => level === 'critical' || text.includes(code));
-  return status.owner !== null && code !== '' && !isTold ? [status.why] : [];
+  if (status.owner === null || code === '' || isTold(code)) return [];
+  return alerts.some(({ level }) => level === 'critical') ? [] : [status.why];
 }
 
 function objectionNotes({ preflight }: GroupStatus, isTold: (text: string) => boolean): Lines {

@@ -51,6 +51,14 @@ export function alertLine(alert: ProblemLine & Pick<Alert, 'command'>): string {
   return `${problemText(alert)} -> ${alert.command}`;
 }
 
+/** A group that waits for its storage or its network is up, but its clients get no answer. */
+export function servesClients({
+  served,
+  stalled,
+}: Pick<GroupStatus, 'served' | 'stalled'>): boolean {
+  return served && stalled === undefined;
+}
+
 /** The problem code with which `why` begins. Empty if it has none. */
 export function waitCodeOf({ why }: Pick<GroupStatus, 'why'>): string {
   return /^([A-Z_]+): /.exec(why)?.[1] ?? '';

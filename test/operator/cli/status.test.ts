@@ -62,6 +62,12 @@ it.each<[number, string, ClusterStatus]>([
       ],
     },
   ],
+  [
+    2,
+    'CRITICAL - ledger waits for its storage on node2; it moves if that lasts -> holdfast why ledger ' +
+      '| groups_served=0;;;0;1 nodes_alive=3;;;0;3',
+    { ...HEALTHY, groups: [{ ...ledger, stalled: 'storage' }] },
+  ],
 ])('a check exits with %d: %s', async (exitCode, line, cluster) => {
   expect(await run(cluster, undefined, true)).toEqual({ exitCode, printed: [`HOLDFAST ${line}`] });
 });

@@ -5,7 +5,7 @@ import { isGiveBack } from '../../../lib/give-back.ts';
 import type { Alert } from '../../api/operator.ts';
 import { entryText, localTime } from '../../explain/entry.ts';
 import { outageSentence } from '../../explain/periods.ts';
-import { problemText } from '../../explain/problem-line.ts';
+import { problemText, servesClients } from '../../explain/problem-line.ts';
 import { buttonsFor, type Child, h, mark, quiet, type Tone } from './dom.ts';
 import type { Facts } from './facts.ts';
 import { ALL, may } from './roles.ts';
@@ -25,7 +25,7 @@ export function headline(facts: Facts | null, trouble: Error | null): Headline {
   const { length } = verdict.dangers;
   const parts = [
     ...(length === 0 ? [] : [length === 1 ? '1 alert' : `${length} alerts`]),
-    `${groups.filter(({ served }) => served).length} of ${groups.length} groups served`,
+    `${groups.filter(servesClients).length} of ${groups.length} groups served`,
     ...(volumes.length === 0
       ? []
       : [`${volumes.filter(({ served }) => served).length} of ${volumes.length} volumes served`]),
