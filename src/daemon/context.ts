@@ -7,6 +7,7 @@ import type { Member } from '../cluster/definition.ts';
 import type { ClusterState } from '../cluster/state.ts';
 import type { DerivedTimeouts } from '../cluster/timing.ts';
 import type { NodeConfig } from '../config/types.ts';
+import type { Reach } from '../detector/client-network.ts';
 import type { GroupStatus, GroupStatusSource } from '../detector/group-status.ts';
 import type { Heartbeat, LocalGroup, WaitTime } from '../detector/heartbeat.ts';
 import type { PulsePeer } from '../detector/pulse.ts';
@@ -132,7 +133,10 @@ export type NodeContext = {
     darknessOf(node: NodeId): Darkness;
     answers(node: NodeId): boolean;
   }>;
-  readonly reach: { of(group: GroupId): { readonly reach?: number } };
+  readonly reach: {
+    of(group: GroupId): Reach | null;
+    fieldOf(group: GroupId): { readonly reach?: number };
+  };
   readonly leader: { readonly knowsOfStall: boolean; waitTimes(now: Millis): readonly WaitTime[] };
   readonly ledger: Pick<
     LeaseLedger,

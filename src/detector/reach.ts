@@ -50,7 +50,7 @@ export function floodedNodes(view: View, group: GroupId): readonly NodeId[] {
 /** Other nodes are linked, and this one is not, or not yet. A new daemon is eligible before it has sent a hello. */
 export function lagsBehind(view: View, group: GroupId, node: NodeId): boolean {
   const wasHeard = nodeView(view, node)?.level !== undefined;
-  return wasHeard && reachOf(view, group, node) !== 'linked' && isAny(view, group, ['linked']);
+  return wasHeard && reachOf(view, group, node) !== 'linked' && isAnyLinked(view, group);
 }
 
 /** Undefined: the owner waits for nothing. */

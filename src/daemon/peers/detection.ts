@@ -3,7 +3,6 @@
  * in the same form.
  */
 import { FEATURE_LEVEL } from '../../cluster/level.ts';
-import { REACHES } from '../../detector/client-network.ts';
 import { type DetectorEvent, FailureDetector } from '../../detector/detector.ts';
 import type { GroupStatus, GroupStatusSource } from '../../detector/group-status.ts';
 import type { Heartbeat, LocalGroup } from '../../detector/heartbeat.ts';
@@ -116,7 +115,7 @@ export class Detection extends Part<keyof Node> {
 
   /** `isCutOff` for this node. It reads no report of a local group, so such a group may ask in the middle of a step. */
   isCutOffFromClients(group: GroupId, now: Millis): boolean {
-    const reach = REACHES[this.node.reach.of(group).reach ?? -1] ?? null;
+    const reach = this.node.reach.of(group);
     return isAlone(reach) && isAnyLinked(this.detector.view(now, [group]), group);
   }
 
@@ -165,13 +164,13 @@ export class Detection extends Part<keyof Node> {
           ...(detail && hindrance === null && { detail }),
           ageMs: now - atMs,
           ...preflight.accountsOf(group),
-          ...reach.of(group),
+          ...reach.fieldOf(group),
         }),
       ),
       groups: groups.states(only).map((local) => ({
         ...local,
         ...preflight.accountsOf(local.group),
-        ...reach.of(local.group),
+        ...reach.fieldOf(local.group),
       })),
     });
     return { revision: `${isOffering} ${hindrance}`, read };

@@ -15,8 +15,13 @@ export class ReachReport {
     return changes.map(({ group }) => ({ kind: 'report-changed', group }));
   }
 
-  /** The field of a heartbeat. */
-  of(group: GroupId): { readonly reach?: number } {
+  /** Null: this node has no result for the group. */
+  of(group: GroupId): Reach | null {
+    return this.known.get(group) ?? null;
+  }
+
+  /** The same, as the field of a heartbeat. */
+  fieldOf(group: GroupId): { readonly reach?: number } {
     const reach = this.known.get(group);
     return reach === undefined ? {} : { reach: REACHES.indexOf(reach) };
   }
