@@ -18,6 +18,7 @@ import {
 } from './apply-result.ts';
 import type { Mode } from './command.ts';
 import { withServedData } from './data-past.ts';
+import { showsDeath } from './evidence.ts';
 import { clashFor } from './initiators.ts';
 import { mirrorObjection } from './mirror.ts';
 import { withServedAddresses } from './new-addresses.ts';
@@ -67,7 +68,7 @@ export const assign: GroupRule<'assign'> = (state, group, command) => {
     unfinished: [...stillUnfinished, { epoch, node, secretHash: null }],
   };
   const given = { ...state, lastEpoch: epoch };
-  const died = evidence.kind === 'silence' || evidence.kind === 'proof-of-death';
+  const died = showsDeath(evidence);
   const after = died && group.owner !== null ? withLoss(given, group.owner, group.epoch) : given;
   return acceptGroup(after, assigned, { event: 'assigned', node, from, reason, evidence, timings });
 };

@@ -5,10 +5,12 @@
  * when that was (`unservedMs`). If its proposer did not know, another node may add it (`last-served`). If none
  * does, the outage began at an *unknown* time between the group's last report of service and that entry.
  */
+import { showsDeath } from '../../cluster/evidence.ts';
 import type { HistoryEntry } from '../../cluster/state.ts';
 import { durationText } from '../../lib/duration.ts';
 import type { Epoch, Millis } from '../../lib/ids.ts';
 import type { GroupStatus, Timeline } from '../api/operator.ts';
+import { servesClients } from './problem-line.ts';
 
 /** Times are those of the wall clock. `endMs` is null while the period lasts. */
 type Span = Readonly<{ startMs: number; endMs: number | null }>;
@@ -36,15 +38,19 @@ export type Past = Readonly<{
   oldestMs: number;
   /** The node that serves the group now. It counts only if the history has forgotten since when. */
   owner: string | null;
+  /** The group should run, and no node can start it. A refusal leaves no entry, so the history does not say so. */
+  isBlocked?: boolean;
 }>;
 
 /** Oldest first. A time about which the history says nothing has no period. */
-export function periodsOf({ entries, oldestMs, owner }: Past): readonly Period[] {
+export function periodsOf({ entries, oldestMs, owner, isBlocked }: Past): readonly Period[] {
   const own = entries.slice(entries.findLastIndex(({ event }) => event === 'deleted') + 1);
   const forgotten = ownerBefore(own, owner);
   const periods = new Periods();
   if (forgotten !== null) periods.serve(forgotten, oldestMs);
   for (const entry of own) periods.follow(withLateDate(entry, own));
+  if (isBlocked && periods.all.at(-1)?.kind !== 'served')
+    periods.fail(own.at(-1)?.atMs ?? oldestMs);
   return periods.all;
 }
 
@@ -54,30 +60,19 @@ export function periodsOf({ entries, oldestMs, owner }: Past): readonly Period[]
  */
 export function withPresent(
   past: readonly Period[],
-  { served, stalled, unservedMs }: Pick<GroupStatus, 'served' | 'stalled' | 'unservedMs'>,
+  group: Pick<GroupStatus, 'served' | 'stalled' | 'unservedMs'>,
   { atMs, oldestMs, isQuorate }: Readonly<{ atMs: number; oldestMs: number; isQuorate: boolean }>,
 ): readonly Period[] {
   const last = past.at(-1);
   // A new daemon without a majority cannot tell which entries of its log are committed.
   if (last === undefined && !isQuorate)
     return [{ ...openOutage(null, oldestMs), knownFromMs: null }];
-  if (last?.kind !== 'served' || (served && stalled === undefined)) return past;
+  if (last?.kind !== 'served' || servesClients(group)) return past;
+  const { unservedMs } = group;
   const startMs = Math.max(last.startMs, atMs - (unservedMs ?? Infinity));
   const knownFromMs = isQuorate && typeof unservedMs === 'number' ? startMs : null;
   const outage = { ...openOutage(last.owner, startMs), knownFromMs };
   return [...past.slice(0, -1), { ...last, endMs: startMs }, outage];
-}
-
-/**
- * For a group that should run, and that no node can start. A refusal leaves no entry, so the history may be silent, or
- * end with a planned stop. `sinceMs` is the time of the group's newest entry, or else that of the oldest one of all.
- */
-export function withBlockedStart(periods: readonly Period[], sinceMs: number): readonly Period[] {
-  const last = periods.at(-1);
-  if (last === undefined) return [openOutage(null, sinceMs)];
-  if (last.kind !== 'outage' || !last.isPlanned) return periods;
-  const startMs = Math.max(last.startMs, sinceMs);
-  return [...periods.slice(0, -1), { ...last, endMs: startMs }, openOutage(null, startMs)];
 }
 
 function openOutage(from: string | null, startMs: number): Outage {
@@ -177,10 +172,12 @@ class Periods {
     if (event === 'assigned') this.assign(entry, atMs);
   }
 
-  private assign(entry: HistoryEntry, atMs: number): void {
+  private assign({ evidence }: HistoryEntry, atMs: number): void {
     this.assignedMs = atMs;
     const orderedMs = this.startOrderedMs ?? atMs;
-    const hasFailed = this.isStop ? atMs - orderedMs > USUAL_START_WAIT_MS : isLossOfOwner(entry);
+    const hasFailed = this.isStop
+      ? atMs - orderedMs > USUAL_START_WAIT_MS
+      : evidence !== null && showsDeath(evidence);
     if (hasFailed) this.fail(orderedMs);
   }
 
@@ -197,7 +194,7 @@ class Periods {
   }
 
   /** A start that fails is an outage, also if the group has never served, or was stopped on purpose before. */
-  private fail(sinceMs: number): void {
+  fail(sinceMs: number): void {
     const last = this.all.at(-1);
     if (last?.kind === 'outage' && !this.isStop) {
       this.all.splice(-1, 1, { ...last, isPlanned: false });
@@ -226,12 +223,6 @@ class Periods {
     const outage = { ...openOutage(owner, startMs), endMs, isPlanned, to: owner, knownFromMs };
     this.all.splice(at, 1, { ...served, endMs: startMs }, outage, { ...served, startMs: endMs });
   }
-}
-
-function isLossOfOwner({ event, evidence }: HistoryEntry): boolean {
-  return (
-    event === 'assigned' && (evidence?.kind === 'silence' || evidence?.kind === 'proof-of-death')
-  );
 }
 
 /** An entry of release 0.2.0 has no `unservedMs`, but an assignment says how long the detection took. */

@@ -5,6 +5,7 @@
 
 import { apply } from '../../cluster/apply.ts';
 import type { Command, Evidence } from '../../cluster/command.ts';
+import { showsDeath } from '../../cluster/evidence.ts';
 import { groupOf, memberOf } from '../../cluster/queries.ts';
 import type { ClusterState } from '../../cluster/state.ts';
 import { allVolumes, membershipOf, volumeOf } from '../../cluster/volume-queries.ts';
@@ -119,8 +120,8 @@ export function suppose(before: Supposed, what: Scenario): Result<Supposed, BadS
 }
 
 /** The silences and closed connections of a supposed death are made up, so a step does not quote them. */
-export function causeText(node: NodeId | null, { kind, detail }: Evidence): string {
-  return kind === 'silence' || kind === 'proof-of-death' ? `${node} is dead` : detail;
+export function causeText(node: NodeId | null, evidence: Evidence): string {
+  return showsDeath(evidence) ? `${node} is dead` : evidence.detail;
 }
 
 const IF = 'a scenario';

@@ -9,7 +9,6 @@ import {
   outagesByEpoch,
   type Period,
   periodsOf,
-  withBlockedStart,
   withPresent,
 } from '../../../src/operator/explain/periods.ts';
 import { entry, HISTORY, TIMINGS } from '../server/fake-history.ts';
@@ -203,7 +202,11 @@ it('a node without a majority that has no service in its history says that the s
 it.each([
   [[], ['3000- failed to start']],
   [
-    [...BOOT, at(2_000, 'released', { reason: 'boot' })],
+    [
+      ...BOOT,
+      at(2_000, 'released', { reason: 'boot' }),
+      at(3_000, 'mode', { detail: 'online, by ann' }),
+    ],
     ['1000-2000 node1', '2000-3000 stopped on node1', '3000- failed to start'],
   ],
   [
@@ -211,6 +214,6 @@ it.each([
     ['1000-2000 node1', '2000- failed on node1'],
   ],
 ])('a group that no node can start has an outage (%#)', (entries, expected) => {
-  const past = periodsOf({ entries, oldestMs: 0, owner: null });
-  expect(withBlockedStart(past, 3_000).map(textOf)).toEqual(expected);
+  const past = periodsOf({ entries, oldestMs: 3_000, owner: null, isBlocked: true });
+  expect(past.map(textOf)).toEqual(expected);
 });

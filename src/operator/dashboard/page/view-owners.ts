@@ -8,7 +8,6 @@ import {
   outageName,
   type Period,
   periodsOf,
-  withBlockedStart,
   withPresent,
 } from '../../explain/periods.ts';
 import { isBlocked } from '../../explain/problem-line.ts';
@@ -34,11 +33,9 @@ export function ownersView({ status, history, atMs }: Facts, lostForMs: number):
   const rows = groups.map((group) => {
     const entries = entriesOf.get(group.group) ?? [];
     const owner = group.phase === 'serving' && group.upTo === undefined ? group.owner : null;
-    const past = periodsOf({ entries, oldestMs, owner });
+    const past = periodsOf({ entries, oldestMs, owner, isBlocked: quorate && isBlocked(group) });
     const present = { atMs: factsMs, oldestMs, isQuorate: quorate };
-    const periods = withPresent(past, group, present);
-    if (!quorate || !isBlocked(group)) return { ...group, periods };
-    return { ...group, periods: withBlockedStart(periods, entries.at(-1)?.atMs ?? oldestMs) };
+    return { ...group, periods: withPresent(past, group, present) };
   });
   const { lengthMs, labels } = axisFor(
     rows.flatMap(({ periods }) => periods),
