@@ -52,6 +52,8 @@ fi
 if [ "$1" = 0 ]; then
   umount --lazy /run/holdfast/cgroup 2>/dev/null || true
   rm -rf --one-file-system /run/holdfast /run/holdfast.*/ /var/cache/holdfast /var/cache/holdfast.*/ || true
+  # A database's usual socket is a link into one of those directories.
+  find /run /tmp -xdev -maxdepth 2 -lname '/run/holdfast.*/*' -delete || true
   [ ! -d /run/systemd/system ] || systemctl daemon-reload || true
 fi
 

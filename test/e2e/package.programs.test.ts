@@ -266,8 +266,12 @@ describe('the service, as its package comes and goes', () => {
     machine.run(`${AFTER_VOLUME} && mkdir -p holdfast.db/postgresql holdfast-paths/disk`);
     const mask = '/run/udev/rules.d/82-gfs2-withdraw.rules';
     machine.run(`mkdir -p /run/udev/rules.d && echo '# Holdfast' > ${mask}`);
+    machine.run(
+      'mkdir /run/db && cd /run/db && ln -s /run/holdfast.db/postgresql/socket ours && ln -s gone other',
+    );
     machine.run('ln -s gone /run/holdfast-nfs-server && dpkg --purge holdfast');
     expect(machine.run(`ls ${DLM}`)).toBe('');
+    expect(machine.run('ls /run/db')).toBe('other');
     expect(machine.run(`test -e ${mask} || echo gone`)).toBe('gone');
     expect(machine.run('nft list ruleset')).toBe('');
     const search =

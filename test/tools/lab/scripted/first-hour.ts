@@ -37,8 +37,8 @@ async function story(context: ScenarioContext, installer: Installer) {
   await installer.voting(TWO_NODES);
 
   for (const command of commandsUnder('Add a third server')) {
+    if (command.text.startsWith('holdfast invite')) before.push(await inventory(lab.guest(3)));
     await installer.type(command);
-    if (command.text.startsWith('apt ')) before.push(await inventory(lab.guest(3)));
   }
   await installer.voting(THREE_NODES);
   await installer.until('the witness stands by', ({ witness }) => witness?.votes === false);
@@ -69,7 +69,7 @@ async function story(context: ScenarioContext, installer: Installer) {
   return { ...deployed, leftBehind: found };
 }
 
-/** `before` is each machine just after `apt install`, so that Debian's packages do not count as leftovers. */
+/** `before` is each machine before Holdfast's first command, so that Debian's packages do not count as leftovers. */
 async function deploy({ lab, report }: ScenarioContext, installer: Installer) {
   const wanted = commandsUnder('Deploy it', TWO_NODES);
   const earlier = installer.typed.length;
