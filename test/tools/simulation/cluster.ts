@@ -483,12 +483,22 @@ export class Cluster {
   /** An awake machine that can tell gets through to it, so it can find out that its clock stalled. */
   hearsInformant(machine: Machine): boolean {
     const { heartbeatMs } = machine.daemon?.driver.config.timeouts ?? this.timeouts;
-    return this.machines.some(
+    const informants = this.machines.filter(
       (other) =>
         other !== machine &&
         other.isAwake &&
         machine.standstills.showAgainst(other.standstills, heartbeatMs) &&
         this.interconnects.some((over) => this.#isHeard(other, machine, over)),
+    );
+    if (informants.some(({ name, driver }) => machine.standstills.knows(name, driver.incarnation)))
+      return true;
+    // The clock of a new daemon shows nothing. Only the end of the last old connection voids the lease.
+    const staysOpen = (other: Machine, over: Interconnect) =>
+      machine.daemon?.mesh.speaksTo(other.name, over) === true &&
+      !(informants.includes(other) && this.#isHeard(other, machine, over));
+    return (
+      informants.length > 0 &&
+      !this.machines.some((other) => this.interconnects.some((over) => staysOpen(other, over)))
     );
   }
 

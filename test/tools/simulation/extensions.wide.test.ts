@@ -155,6 +155,25 @@ it('control: a paused owner that answers on after that heartbeat is reported', a
   expect(first?.atMs).toBeCloseTo(informedMs + AFTER_THAW_MS, -1);
 });
 
+it.each([
+  ['no old connection is left', false],
+  ['an old connection is cut, and so seems to be left', true],
+])('new daemons show an owner its pause only by their connections: %s', async (_, isOneCut) => {
+  owner.freeze(true);
+  if (isOneCut)
+    faultNamed('partition').begin({ cluster, machine: other, other, group: 'g', amount: 0 });
+  for (const machine of isOneCut ? [other] : [other, cluster.machine('node3')]) {
+    machine.killDaemon();
+    machine.start();
+  }
+  await pass(1_000);
+  owner.thaw();
+  await pass(3);
+  expect(owner.driver.lease.covers(1, owner.hostNow)).toBe(isOneCut);
+  await pass(AFTER_THAW_MS);
+  expect(owner.isUnaware).toBe(isOneCut);
+});
+
 it('a disarmed group still moves on request', async () => {
   await disarm(60_000);
   ask(other, {

@@ -36,6 +36,11 @@ export class Standstills {
     this.#heard.set(from, { incarnation, sinceMs, lastMs: atMs });
   }
 
+  /** Whether this is the daemon of `peer` that the machine has heard last. */
+  knows(peer: string, incarnation: number): boolean {
+    return this.#heard.get(peer)?.incarnation === incarnation;
+  }
+
   /** A new daemon has no sample of any peer's clock. */
   daemonStarted(): void {
     this.#heard.clear();
