@@ -100,7 +100,7 @@ export const LEASES: readonly SystemMutant[] = [
     find: 'mayWait ? rule.renewedWithinMs : rule.silentWithinMs',
     replace: 'rule.renewedWithinMs',
     breaks: 'Ownership and lease: what is not silent when its lease ends is brought down',
-    scenario: 'a-start-that-outlives-its-lease-without-a-guardian.json',
+    scenario: 'a-stop-that-outlives-its-lease-without-a-guardian.json',
     within: 1,
   },
   {
