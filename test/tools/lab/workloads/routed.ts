@@ -2,6 +2,7 @@
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { lastLook } from '../../until.ts';
 import { LEDGER_PORT, LEDGER_PROGRAM, ledgerApplication } from '../lab-config.ts';
 import { localPsql } from '../psql.ts';
 import { BALANCER, PROVIDER, secondAddress } from '../routed/addresses.ts';
@@ -28,6 +29,7 @@ const SECOND_ADDRESSES = [1, 2, 3].map(secondAddress);
 const BALANCER_LAG_MS = 4_000;
 /** A route that has moved late is found by the last tickle. */
 const ROUTE_LAG_MS = 10_000;
+const NO_CONNECTION = /connection to server .* failed/;
 
 export const balanced: Workload = {
   ...postgresql,
@@ -41,13 +43,15 @@ export const balanced: Workload = {
   ) => `echo 'host all all 10.0.0.0/16 scram-sha-256' >> ${place.directory}/data/pg_hba.conf
     ${localPsql(place.group)} -c 'select pg_reload_conf()'
     ${postgresql.admit?.(place)}`,
-  /** Just after a failover, HAProxy may still choose the old owner, and then end that connection. */
+  /** HAProxy's verdicts lag. It may still choose the old owner, or give up one that has just come back. */
   async read(service, owner) {
-    const read = () => postgresql.read(service, owner);
-    return await read().catch((error: unknown) => {
-      if (!/connection to server .* failed/.test(String(error))) throw error;
-      return read();
-    });
+    const [last] = await lastLook(
+      () => Promise.allSettled([postgresql.read(service, owner)]),
+      ([read]) => read.status === 'fulfilled' || !NO_CONNECTION.test(String(read.reason)),
+      { limitMs: BALANCER_LAG_MS, intervalMs: 250 },
+    );
+    if (last.status === 'rejected') throw last.reason;
+    return last.value;
   },
 };
 
