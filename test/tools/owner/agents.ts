@@ -137,6 +137,7 @@ const NO_FILE = {
   records: [],
   isWritable: false,
   holdsProcess: false,
+  lostWrites: 0,
   openFile: () => ({ told: 0 }),
   append: () => {},
   sync: () => {},

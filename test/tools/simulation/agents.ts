@@ -432,6 +432,15 @@ export class AddressAgent extends SimulatedAgent {
 
 export class ApplicationAgent extends SimulatedAgent {
   readonly suspendsStart = () => true;
+  /** By group/resource: how many writes its mount had lost when the daemon ordered its latest start. */
+  readonly #lostBeforeStart = new Map<string, number>();
+
+  override start(definition: ResourceDefinition, context: ActionContext): Promise<Outcome> {
+    const { group, epoch } = context;
+    const lostWrites = this.options.fileOf(group, epoch)?.lostWrites ?? 0;
+    this.#lostBeforeStart.set(`${group}/${definition.name}`, lostWrites);
+    return super.start(definition, context);
+  }
 
   freezeSteps({ name }: ResourceDefinition, { group }: ActionContext): readonly Teardown[] {
     return [{ kind: 'freeze-cgroup', path: `${group}/${name}` }];
@@ -515,8 +524,10 @@ export class ApplicationAgent extends SimulatedAgent {
     const acknowledgesAtOnce = this.options.sabotage.has('fsync');
     // An optional application that needs no storage is given no proof of it, and does not read it.
     const reads = critical !== false || needsFencedStorage(definition, context.resources);
+    // The daemon's proof comes before a start. It cannot cover a write that is lost during that start.
+    const isOvertaken = mount.lostWrites !== this.#lostBeforeStart.get(key);
     const shows = (records: readonly string[]): void => {
-      if (reads) this.options.read(group, mount, records);
+      if (reads && !isOvertaken) this.options.read(group, mount, records);
     };
     const ledger = new Ledger(mount, {
       acts,

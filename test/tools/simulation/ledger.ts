@@ -15,7 +15,14 @@ export type Ending = 'stopped' | 'killed' | 'exited';
 
 export type LedgerFile = Pick<
   Mount,
-  'epoch' | 'records' | 'isWritable' | 'holdsProcess' | 'openFile' | 'append' | 'sync'
+  | 'epoch'
+  | 'records'
+  | 'isWritable'
+  | 'holdsProcess'
+  | 'lostWrites'
+  | 'openFile'
+  | 'append'
+  | 'sync'
 >;
 
 export type LedgerOptions = {

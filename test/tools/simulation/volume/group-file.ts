@@ -12,6 +12,7 @@ export class GroupFile implements LedgerFile {
   readonly epoch: Epoch;
   /** The volume's own checker watches the content. */
   readonly records = [];
+  readonly lostWrites = 0;
   readonly #mount: SharedMount;
   readonly #group: string;
   #isWriting = false;

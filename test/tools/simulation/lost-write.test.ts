@@ -1,0 +1,63 @@
+/** Does a record count as acknowledged if a starting application reads it from the cache, and the disk lacks it? */
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { assertDefined } from '../../../src/lib/assert.ts';
+import { ApplicationAgent } from './agents.ts';
+import { ScenarioCluster } from './scenario-cluster.ts';
+
+const START_MS = 100;
+
+async function served() {
+  const cluster = new ScenarioCluster({ nodes: 3 });
+  onTestFinished(() => cluster.end());
+  cluster.start();
+  await cluster.clock.advance(2_000);
+  const owner = cluster.machine('node1');
+  const kernel = assertDefined(owner.kernel, 'the kernel');
+  const mount = assertDefined(kernel.mounts.get('g'), 'the mount');
+  const application = () => assertDefined(kernel.applications.get('g/app'), 'the application');
+  owner.illness.startDelayMs = START_MS;
+
+  /** Another process writes, and hears of the error. So a process that opens the file later hears nothing. */
+  async function loseAWrite(): Promise<void> {
+    const synced = vi.fn();
+    cluster.san.path('node1', 'a').failWrites = 1;
+    mount.append('lost');
+    mount.sync(mount.openFile(), synced);
+    await cluster.clock.advance(START_MS / 4);
+    expect(synced).toHaveBeenCalledWith(false);
+  }
+
+  async function beginRestart(): Promise<void> {
+    const start = vi.spyOn(ApplicationAgent.prototype, 'start');
+    onTestFinished(() => start.mockRestore());
+    application().kill('exited');
+    await cluster.clock.advance(1.25 * START_MS);
+    expect([start.mock.calls.length, application().isAlive]).toEqual([1, false]);
+  }
+
+  async function rulesBrokenByFailover(): Promise<readonly string[]> {
+    await cluster.clock.advance(START_MS);
+    expect([application().isRunning, mount.records.includes('lost')]).toEqual([true, true]);
+    owner.powerOff();
+    await cluster.clock.advance(2_000);
+    expect(cluster.serving()).not.toBeNull();
+    return cluster.violations.map(({ rule }) => rule);
+  }
+
+  return { mount, loseAWrite, beginRestart, rulesBrokenByFailover };
+}
+
+it('a write that is lost during a start does not count', async () => {
+  const { loseAWrite, beginRestart, rulesBrokenByFailover } = await served();
+  await beginRestart();
+  await loseAWrite();
+  expect(await rulesBrokenByFailover()).toEqual([]);
+});
+
+it('control: a write that was lost before the start, and that the proof has missed, counts', async () => {
+  const { mount, loseAWrite, beginRestart, rulesBrokenByFailover } = await served();
+  vi.spyOn(mount, 'lostWrites', 'get').mockReturnValue(0);
+  await loseAWrite();
+  await beginRestart();
+  expect(await rulesBrokenByFailover()).toEqual(['no acknowledged record is lost']);
+});
