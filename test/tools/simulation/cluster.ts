@@ -493,13 +493,16 @@ export class Cluster {
     if (informants.some(({ name, driver }) => machine.standstills.knows(name, driver.incarnation)))
       return true;
     // The clock of a new daemon shows nothing. Only the end of the last old connection voids the lease.
-    const staysOpen = (other: Machine, over: Interconnect) =>
+    // A new daemon that owns the group shows its newer epoch as well, but the checker does not demand that.
+    return informants.length > 0 && !this.#keepsOldConnection(machine, informants);
+  }
+
+  /** A connection still seems open to `machine` unless one of the `restarted` peers is heard in its place. */
+  #keepsOldConnection(machine: Machine, restarted: readonly Machine[]): boolean {
+    const seemsOpen = (other: Machine, over: Interconnect) =>
       machine.daemon?.mesh.speaksTo(other.name, over) === true &&
-      !(informants.includes(other) && this.#isHeard(other, machine, over));
-    return (
-      informants.length > 0 &&
-      !this.machines.some((other) => this.interconnects.some((over) => staysOpen(other, over)))
-    );
+      !(restarted.includes(other) && this.#isHeard(other, machine, over));
+    return this.machines.some((other) => this.interconnects.some((over) => seemsOpen(other, over)));
   }
 
   /** Over a connection that is there; a new one needs both directions. */
