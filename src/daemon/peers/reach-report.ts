@@ -22,7 +22,7 @@ export class ReachReport {
 
   /** The same, as the field of a heartbeat. */
   fieldOf(group: GroupId): { readonly reach?: number } {
-    const reach = this.known.get(group);
-    return reach === undefined ? {} : { reach: REACHES.indexOf(reach) };
+    const reach = this.of(group);
+    return reach === null ? {} : { reach: REACHES.indexOf(reach) };
   }
 }

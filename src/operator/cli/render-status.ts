@@ -230,8 +230,10 @@ function detail(terminal: Terminal, status: GroupStatus, alerts: readonly Alert[
       ? ''
       : ` (lease ${durationText(local.leaseRemainingMs)})`;
   const isBehind = local.state !== 'stopped' && local.epoch !== epoch;
+  const hasCriticalAlert = alerts.some(({ level }) => level === 'critical');
   const notes = [
-    ...(served ? servedNotes(status) : stopNotes(status, alerts, isTold)),
+    ...(served ? servedNotes(status) : []),
+    ...(served || hasCriticalAlert ? [] : stopNotes(status, isTold)),
     ...(isBehind ? [`epoch ${local.epoch} is still ${local.state} on this node`] : []),
     ...mirrors.map((mirror) => `legs of ${mirror.resource}: ${mirrorText(mirror)}`),
     ...objectionNotes(status, isTold),
@@ -257,14 +259,9 @@ function servedNotes(status: GroupStatus): Lines {
 }
 
 /** An outage that an operator has asked for has no critical alert, which would say what holds its owner up. */
-function stopNotes(
-  status: GroupStatus,
-  alerts: readonly Alert[],
-  isTold: (text: string) => boolean,
-): Lines {
+function stopNotes(status: GroupStatus, isTold: (text: string) => boolean): Lines {
   const code = waitCodeOf(status);
-  if (status.owner === null || code === '' || isTold(code)) return [];
-  return alerts.some(({ level }) => level === 'critical') ? [] : [status.why];
+  return status.owner === null || code === '' || isTold(code) ? [] : [status.why];
 }
 
 function objectionNotes({ preflight }: GroupStatus, isTold: (text: string) => boolean): Lines {

@@ -2,6 +2,7 @@
 import type { GroupStatus, MirrorStatus } from '../../api/operator.ts';
 import { estimateText, servedSinceText } from '../../explain/entry.ts';
 import { mirrorText } from '../../explain/mirror-text.ts';
+import { servesClients } from '../../explain/problem-line.ts';
 import { buttonsFor, type Child, h, mark, quiet, type Tone } from './dom.ts';
 import type { Facts } from './facts.ts';
 import { refusalOfMove, refusalOfOrders } from './offers.ts';
@@ -50,7 +51,7 @@ export function groupsView(facts: Facts, opened: ReadonlyMap<string, string>): r
           : button('move', 'Move', refusalOfMove(facts.status.data, status));
     const since = servedSinceText(status);
     // An outage and a stall have an alert, which says why.
-    const wait = served && status.stalled === undefined ? why : '';
+    const wait = servesClients(status) ? why : '';
     const notes = [
       since && `since ${since}`,
       { online: wait, standby: 'stopped', maintenance: `in maintenance${reach}` }[mode],
