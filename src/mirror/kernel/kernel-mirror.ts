@@ -81,7 +81,7 @@ class KernelMirror implements MirrorPort {
     return {
       export: pair === null ? this.#export.look() : 'none',
       stack: pair && this.#stackAbove(pair),
-      link: this.#link?.look(this.#flushesInFlight()) ?? null,
+      link: this.#link?.look(this.#inFlightAboveLink()) ?? null,
       // `sink` comes first and goes last.
       hasRemains: pair !== null || this.#link !== null || this.#maps.read('sink') !== null,
     };
@@ -349,9 +349,10 @@ class KernelMirror implements MirrorPort {
       if (this.#withTable(role)?.isSuspended) await this.#maps.resumeUnchanged(role);
   }
 
-  #flushesInFlight(): number {
-    const flush = this.#withTable('flush');
-    return flush === null ? 0 : requestsOf(flush.device).inFlight;
+  /** `far` keeps a write with FUA until the flush has ended that the link's device adds to it. */
+  #inFlightAboveLink(): number {
+    const maps = [this.#withTable('far'), this.#withTable('flush')];
+    return maps.reduce((sum, map) => sum + (map === null ? 0 : requestsOf(map.device).inFlight), 0);
   }
 
   #stackAbove(pair: MapStatus): StackFacts {

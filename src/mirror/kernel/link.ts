@@ -91,15 +91,15 @@ export class Link {
     });
   }
 
-  /** The device's own count may lack `flushesInFlight` (see `TABLES.flush`). */
-  look(flushesInFlight: number): LinkFacts {
+  /** `inFlightAbove` is the count of the maps that use the link. Linux 6.1 leaves flushes out of the device's own. */
+  look(inFlightAbove: number): LinkFacts {
     const { reads, writes, flushes, inFlight } = requestsOf(this.device);
     const state =
       this.#socket === null ? { isOpen: false, unansweredMs: 0 } : connectionState(this.#socket);
     return {
       pairing: this.#pairing,
       ...state,
-      inFlight: Math.max(inFlight, flushesInFlight),
+      inFlight: Math.max(inFlight, inFlightAbove),
       finished: reads + writes + flushes,
     };
   }

@@ -10,6 +10,7 @@ import { readFileSync, statSync } from 'node:fs';
 import { constants, open } from 'node:fs/promises';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { MirrorName } from '../../../src/cluster/mirror.ts';
+import { requestsOf } from '../../../src/linux/disk/request-counts.ts';
 import { trackFork } from '../../../src/linux/process/pending-forks.ts';
 import { geometryOf, MIB } from '../../../src/mirror/geometry.ts';
 import { KERNEL_MIRRORS } from '../../../src/mirror/kernel/kernel-mirror.ts';
@@ -168,6 +169,32 @@ const LINUX_CHECKS: typeof MIRROR_PORT_CHECKS = {
     owner.fails('nothing');
     await trial.goAlone();
     assert.equal(await flush.ended, 'acknowledged');
+    await owner.port.down();
+    await standby.port.fence();
+  },
+  async 'a write with FUA is in flight while the other leg flushes it'(trial) {
+    const { owner, standby } = trial;
+    await owner.port.up(owner.device, owner.label, { wipesMetadata: true });
+    await trial.pair({ mark: null, backlog: null });
+    // The first write to a chunk would wait for a flush of the era metadata.
+    assert.equal(await bench.write(7, 'data').ended, 'acknowledged');
+    standby.fails('flushes');
+    sh('dmsetup suspend --nolockfs two-bad');
+    const write = request(`${writeCommand(`/dev/${top()}`, 7 * MIB, 'durable')} oflag=dsync`);
+    const disk = `dm-${sh('dmsetup info -c --noheadings -o minor two')}`;
+    await bench.until(
+      'the flush behind the write',
+      () => standby.textAt(7) === 'durable' && requestsOf(disk).inFlight > 0,
+    );
+    assert.deepEqual([write.end, owner.port.look().link?.inFlight], ['held', 1]);
+    sh('dmsetup resume two-bad');
+    await bench.until(
+      'the failed flush',
+      () => owner.port.look().stack?.hasOtherLegFailed === true,
+    );
+    standby.fails('nothing');
+    await trial.goAlone();
+    assert.equal(await write.ended, 'acknowledged');
     await owner.port.down();
     await standby.port.fence();
   },
