@@ -54,13 +54,14 @@ async function crawlOnStandby(round: Round): Promise<void> {
   const crawledMs = Date.now() - beganAt;
   if (crawledMs > LONGEST_CRAWL_MS)
     round.findings.timing.push(`the service crawled for ${crawledMs} ms`);
-  await dropsSlowLeg(round);
+  // A write with FUA is two requests to that disk, and together they take long enough to count as a hang.
+  await dropsSlowLeg(round, /too slow|does not answer/);
   await afterWrites(round, 500);
 }
 
-async function dropsSlowLeg(round: Round): Promise<void> {
+async function dropsSlowLeg(round: Round, reason: RegExp): Promise<void> {
   const why = await said(round, round.roles().owner, /^history: mirror-alone/);
-  round.check('the owner says why it goes on alone', why.includes('too slow'), why);
+  round.check('the owner says why it goes on alone', reason.test(why), why);
 }
 
 /** The same, under a load like a database's checkpoints: scattered pages, and then a sync. */
@@ -74,7 +75,7 @@ async function sluggishUnderLoad(round: Round, before?: typeof endDaemonForResta
   await afterWrites(round, 10);
   await before?.(round, owner);
   await round.inject(diskSluggish, standby);
-  await dropsSlowLeg(round);
+  await dropsSlowLeg(round, /too slow/);
   await owner.ok('rm /run/load');
   await afterWrites(round, 100);
 }
