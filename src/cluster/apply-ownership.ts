@@ -8,6 +8,7 @@
 
 import { OWNER_RESTARTED } from '../lib/give-back.ts';
 import { type Epoch, MAX_EPOCH, type NodeId } from '../lib/ids.ts';
+import { showsDeath } from '../lib/shows-death.ts';
 import {
   acceptGroup,
   clipped,
@@ -18,7 +19,6 @@ import {
 } from './apply-result.ts';
 import type { Mode } from './command.ts';
 import { withServedData } from './data-past.ts';
-import { showsDeath } from './evidence.ts';
 import { clashFor } from './initiators.ts';
 import { mirrorObjection } from './mirror.ts';
 import { withServedAddresses } from './new-addresses.ts';

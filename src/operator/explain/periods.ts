@@ -5,10 +5,11 @@
  * when that was (`unservedMs`). If its proposer did not know, another node may add it (`last-served`). If none
  * does, the outage began at an *unknown* time between the group's last report of service and that entry.
  */
-import { showsDeath } from '../../cluster/evidence.ts';
+
 import type { HistoryEntry } from '../../cluster/state.ts';
 import { durationText } from '../../lib/duration.ts';
 import type { Epoch, Millis } from '../../lib/ids.ts';
+import { showsDeath } from '../../lib/shows-death.ts';
 import type { GroupStatus, Timeline } from '../api/operator.ts';
 import { servesClients } from './problem-line.ts';
 

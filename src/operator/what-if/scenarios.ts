@@ -5,7 +5,6 @@
 
 import { apply } from '../../cluster/apply.ts';
 import type { Command, Evidence } from '../../cluster/command.ts';
-import { showsDeath } from '../../cluster/evidence.ts';
 import { groupOf, memberOf } from '../../cluster/queries.ts';
 import type { ClusterState } from '../../cluster/state.ts';
 import { allVolumes, membershipOf, volumeOf } from '../../cluster/volume-queries.ts';
@@ -14,6 +13,7 @@ import type { GroupId, NodeId } from '../../lib/ids.ts';
 import { mapValues } from '../../lib/map.ts';
 import type { ProblemCode } from '../../lib/problems.ts';
 import { failure, type Result, success } from '../../lib/result.ts';
+import { showsDeath } from '../../lib/shows-death.ts';
 
 export type Scenario =
   | { readonly kind: 'node-dies' | 'node-standby' | 'node-returns'; readonly node: NodeId }

@@ -1,9 +1,7 @@
-import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { text as readAll } from 'node:stream/consumers';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { Client } from '../../../src/operator/cli/client.ts';
-import { assetAt } from '../../../src/operator/dashboard/assets.ts';
 import { LinkEntrance } from '../../../src/operator/dashboard/entrance.ts';
 import { Dashboard } from '../../../src/operator/dashboard/server.ts';
 import { createOperatorServer, type OperatorServer } from '../../../src/operator/server/server.ts';
@@ -164,50 +162,5 @@ describe('is turned away, and nothing is done:', () => {
       /^(401 DASHBOARD_LINK|403 DASHBOARD_ORIGIN)$/,
     );
     expect(daemon.asked).toEqual([]);
-  });
-});
-
-describe('the files', () => {
-  it('of the page are given out without their types', () => {
-    expect(assetAt('/')?.type).toContain('text/html');
-    const main = assetAt('/operator/dashboard/page/main.ts');
-    expect(main?.type).toContain('text/javascript');
-    expect(main?.body).not.toContain('import type');
-    expect(() => new Function(main?.body.replace(/^import .*$/gm, '') ?? '')).not.toThrow();
-  });
-
-  it('that it imports are all there', () => {
-    const seen = new Set<string>();
-    const follow = (path: string): void => {
-      if (seen.has(path)) return;
-      seen.add(path);
-      const asset = assetAt(path);
-      expect(asset, path).not.toBeNull();
-      for (const [, target = ''] of asset?.body.matchAll(/from '(\.[^']+)'/g) ?? []) {
-        follow(new URL(target, `http://x${path}`).pathname);
-      }
-    };
-    follow('/operator/dashboard/page/main.ts');
-    expect(seen.size).toBeGreaterThan(10);
-  });
-
-  it.each([
-    '/operator/dashboard/server.ts',
-    '/operator/dashboard/page/../server.ts',
-    '/operator/dashboard/page/%2e%2e/server.ts',
-    '/operator/server/server.ts',
-    '/main.ts',
-    '/../package.json',
-    '/operator/dashboard/page/tsconfig.json',
-    '/operator/dashboard/page/missing.ts',
-  ])('%s is nobody’s business', (path) => {
-    expect(assetAt(path)).toBeNull();
-  });
-
-  it('name nothing from elsewhere', () => {
-    for (const name of ['index.html', 'style.css', 'wiring.css']) {
-      const file = new URL(`../../../src/operator/dashboard/page/${name}`, import.meta.url);
-      expect(readFileSync(file, 'utf8')).not.toMatch(/https?:\/\/|url\(/);
-    }
   });
 });
