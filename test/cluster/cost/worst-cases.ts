@@ -218,7 +218,7 @@ export const WORST_CASES: Cases = {
   repair: [[busy, { ...owner, resource: 'app', action: 'restart', code: 'X', detail: '' }]],
   resumed: [
     [
-      busy,
+      { ...busy, level: FEATURE_LEVEL },
       {
         group: guard.group,
         epoch: guard.expectedEpoch,
@@ -230,7 +230,10 @@ export const WORST_CASES: Cases = {
     ],
   ],
   'last-served': [
-    [busy, { group: guard.group, epoch: guard.expectedEpoch, node: owner.node, unservedMs: 1 }],
+    [
+      { ...busy, level: FEATURE_LEVEL },
+      { group: guard.group, epoch: guard.expectedEpoch, node: owner.node, unservedMs: 1 },
+    ],
   ],
   'takeover-failed': [[busy, { ...owner, code: 'X', detail: '' }]],
   expired: [[busy, { ...guard, detail: '' }]],
