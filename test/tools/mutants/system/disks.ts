@@ -133,6 +133,6 @@ export const DISKS: readonly SystemMutant[] = [
     return OK;`,
     breaks: 'Fencing: whoever stops leaves key and reservation in place',
     scenario: 'operators',
-    within: 70,
+    within: 60,
   },
 ];
