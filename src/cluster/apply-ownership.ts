@@ -6,9 +6,9 @@
  * P1: one `assign` gives out an epoch, once, and the counter only grows.
  */
 
+import { showsDeath } from '../lib/evidence.ts';
 import { OWNER_RESTARTED } from '../lib/give-back.ts';
 import { type Epoch, MAX_EPOCH, type NodeId } from '../lib/ids.ts';
-import { showsDeath } from '../lib/shows-death.ts';
 import {
   acceptGroup,
   clipped,

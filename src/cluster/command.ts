@@ -4,6 +4,7 @@
  */
 
 import { z } from 'zod';
+import { EVIDENCE_KINDS } from '../lib/evidence.ts';
 import { PHASES, type PhaseTiming } from '../lib/phases.ts';
 import { counter, epoch, fields, finite, list, name, table, text } from '../lib/schema.ts';
 import {
@@ -37,7 +38,7 @@ export type Reason = z.infer<typeof reasonSchema>;
 
 /** What the leader knew when it decided. `holdfast why` reads it from the history. */
 export const evidenceSchema = fields({
-  kind: z.enum(['silence', 'proof-of-death', 'reported', 'operator', 'boot']),
+  kind: z.enum(EVIDENCE_KINDS),
   observer: name,
   /** How long the owner had been silent on each interconnect. */
   perInterconnectMs: table(finite),

@@ -8,8 +8,8 @@
 
 import type { HistoryEntry } from '../../cluster/state.ts';
 import { durationText } from '../../lib/duration.ts';
+import { showsDeath } from '../../lib/evidence.ts';
 import type { Epoch, Millis } from '../../lib/ids.ts';
-import { showsDeath } from '../../lib/shows-death.ts';
 import type { GroupStatus, Timeline } from '../api/operator.ts';
 import { servesClients } from './problem-line.ts';
 

@@ -9,11 +9,11 @@ import { groupOf, memberOf } from '../../cluster/queries.ts';
 import type { ClusterState } from '../../cluster/state.ts';
 import { allVolumes, membershipOf, volumeOf } from '../../cluster/volume-queries.ts';
 import type { NodeView, View } from '../../detector/view.ts';
+import { showsDeath } from '../../lib/evidence.ts';
 import type { GroupId, NodeId } from '../../lib/ids.ts';
 import { mapValues } from '../../lib/map.ts';
 import type { ProblemCode } from '../../lib/problems.ts';
 import { failure, type Result, success } from '../../lib/result.ts';
-import { showsDeath } from '../../lib/shows-death.ts';
 
 export type Scenario =
   | { readonly kind: 'node-dies' | 'node-standby' | 'node-returns'; readonly node: NodeId }
