@@ -6,6 +6,7 @@
 import { optionalIn } from '../../../src/cluster/critical.ts';
 import type { ResourceDefinition } from '../../../src/cluster/definition.ts';
 import { needsFencedStorage } from '../../../src/cluster/dependencies.ts';
+import { assertDefined } from '../../../src/lib/assert.ts';
 import type { Teardown } from '../../../src/linux/teardown.ts';
 import {
   type ActionContext,
@@ -525,7 +526,8 @@ export class ApplicationAgent extends SimulatedAgent {
     // An optional application that needs no storage is given no proof of it, and does not read it.
     const reads = critical !== false || needsFencedStorage(definition, context.resources);
     // The daemon's proof comes before a start. It cannot cover a write that is lost during that start.
-    const isOvertaken = mount.lostWrites !== this.#lostBeforeStart.get(key);
+    const lostBefore = assertDefined(this.#lostBeforeStart.get(key), 'the count before the start');
+    const isOvertaken = mount.lostWrites > lostBefore;
     const shows = (records: readonly string[]): void => {
       if (reads && !isOvertaken) this.options.read(group, mount, records);
     };

@@ -1,7 +1,8 @@
 /** Does a record count as acknowledged if a starting application reads it from the cache, and the disk lacks it? */
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { assertDefined } from '../../../src/lib/assert.ts';
-import { ApplicationAgent } from './agents.ts';
+import { OK } from '../../../src/resources/agent.ts';
+import { ApplicationAgent, FilesystemAgent } from './agents.ts';
 import { ScenarioCluster } from './scenario-cluster.ts';
 
 const START_MS = 100;
@@ -47,6 +48,17 @@ async function served() {
   return { mount, loseAWrite, beginRestart, rulesBrokenByFailover };
 }
 
+/** The daemon proves a mount by starting its file system again. */
+function blindTheProof(): void {
+  const { start } = FilesystemAgent.prototype;
+  const spy = vi.spyOn(FilesystemAgent.prototype, 'start');
+  onTestFinished(() => spy.mockRestore());
+  spy.mockImplementation(async function (this: FilesystemAgent, ...call) {
+    await start.apply(this, call);
+    return OK;
+  });
+}
+
 it('a write that is lost during a start does not count', async () => {
   const { loseAWrite, beginRestart, rulesBrokenByFailover } = await served();
   await beginRestart();
@@ -56,8 +68,9 @@ it('a write that is lost during a start does not count', async () => {
 
 it('control: a write that was lost before the start, and that the proof has missed, counts', async () => {
   const { mount, loseAWrite, beginRestart, rulesBrokenByFailover } = await served();
-  vi.spyOn(mount, 'lostWrites', 'get').mockReturnValue(0);
+  blindTheProof();
   await loseAWrite();
+  expect(mount.lostWrites).toBeGreaterThan(0);
   await beginRestart();
   expect(await rulesBrokenByFailover()).toEqual(['no acknowledged record is lost']);
 });
