@@ -104,7 +104,9 @@ function request(command: string): TopRequest {
   return new TopRequest(once(child, 'exit').then(([status]) => status === 0));
 }
 
-const top = (): string => `dm-${sh('dmsetup info -c --noheadings -o minor holdfast+g+one')}`;
+const deviceOf = (map: string): string =>
+  `dm-${sh(`dmsetup info -c --noheadings -o minor ${map}`)}`;
+const top = (): string => deviceOf('holdfast+g+one');
 
 sh('modprobe -a loop dm-delay dm-flakey');
 const bench: MirrorBench = {
@@ -181,7 +183,7 @@ const LINUX_CHECKS: typeof MIRROR_PORT_CHECKS = {
     standby.fails('flushes');
     sh('dmsetup suspend --nolockfs two-bad');
     const write = request(`${writeCommand(`/dev/${top()}`, 7 * MIB, 'durable')} oflag=dsync`);
-    const disk = `dm-${sh('dmsetup info -c --noheadings -o minor two')}`;
+    const disk = deviceOf('two');
     await bench.until(
       'the flush behind the write',
       () => standby.textAt(7) === 'durable' && requestsOf(disk).inFlight > 0,
