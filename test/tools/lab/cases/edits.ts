@@ -215,7 +215,7 @@ async function failOverInEdit(round: Round): Promise<void> {
   const { guests } = await round.site.recorder.observe();
   const left = guests
     .flatMap(({ processes }) => processes)
-    .filter(({ command }) => /4242/.test(command));
+    .filter(({ command }) => command.endsWith(slow.command.join(' ')));
   round.check('the added resource runs nowhere', left.length === 0);
   await boot();
 }
