@@ -12,6 +12,7 @@ import { restart as daemonRestart } from '../faults/operator.ts';
 import { storagePause } from '../faults/storage.ts';
 import type { Answer } from '../lab.ts';
 import type { Round } from '../loop/round.ts';
+import type { GuestView } from '../recording/observer.ts';
 import { nodeNumber } from '../recording/record.ts';
 import { growing } from '../setups/growing.ts';
 import { pgbench } from '../workloads/databases.ts';
@@ -21,7 +22,7 @@ import { growDisk } from './growth.ts';
 import { bearable } from './lapses.ts';
 import { afterWrites } from './services.ts';
 import { NATIVE } from './sites.ts';
-import { groupWhen, hiccup, said, servedElsewhere, severe } from './steps.ts';
+import { groupWhen, hiccup, said, servedElsewhere, severe, viewWhen } from './steps.ts';
 
 const UNDER_PGBENCH = { site: { setup: growing, workloads: [pgbench] } } as const;
 const BROKEN = { name: 'broken', type: 'application', command: ['sh', '-c', 'echo oops; exit 3'] };
@@ -204,19 +205,19 @@ async function failOverInEdit(round: Round): Promise<void> {
     readiness: { tcp: '127.0.0.1:1' },
     'start-timeout': '5min',
   };
+  const runsSlow = ({ processes }: GuestView) =>
+    processes.some(({ command }) => command.endsWith(slow.command.join(' ')));
   const wanted = [{ ...round.group.definition, resources: [...resources, slow] }];
   const command = awaitedLater(
     fails(round, round.site.apply(wanted, '', other), /rolled back; repeat the command/),
   );
   await groupWhen(round, other, 'the edit is under way', ({ edit }) => edit !== undefined);
+  await viewWhen(round, owner, 'runs the added resource', runsSlow);
   const boot = await round.inject(powerLoss, owner);
   await servedElsewhere(round, owner, epoch);
   await command();
   const { guests } = await round.site.recorder.observe();
-  const left = guests
-    .flatMap(({ processes }) => processes)
-    .filter(({ command }) => command.endsWith(slow.command.join(' ')));
-  round.check('the added resource runs nowhere', left.length === 0);
+  round.check('the added resource runs nowhere', !guests.some(runsSlow));
   await boot();
 }
 
