@@ -107,6 +107,7 @@ const unrecorded = {
   })),
 };
 const recording = applyAll(unrecorded, { kind: 'set-level', level: FEATURE_LEVEL });
+const upgraded = { ...busy, level: FEATURE_LEVEL };
 const service = { group: 'g1', resource: 'db' };
 const record = { identity: '7', version: '', accounts: [] };
 const editor = { group: 'g1', expectedEpoch: 2, node: 'n2' };
@@ -130,8 +131,7 @@ function mirrored(other: Leg['state'], keys = names.map((name) => `${name}/mirro
   const legs = { n1: { id: 'a', state: 'current' }, n2: { id: 'b', state: other } } as const;
   const mirror = { ...disks, legs, pairing: { id: 1, source: 'n1' }, pairings: 1, mark: 1 };
   return {
-    ...busy,
-    level: FEATURE_LEVEL,
+    ...upgraded,
     groups: mapValues(busy.groups, (known) => ({
       ...known,
       definition: { ...known.definition, resources: [mirrorResource] },
@@ -218,7 +218,7 @@ export const WORST_CASES: Cases = {
   repair: [[busy, { ...owner, resource: 'app', action: 'restart', code: 'X', detail: '' }]],
   resumed: [
     [
-      { ...busy, level: FEATURE_LEVEL },
+      upgraded,
       {
         group: guard.group,
         epoch: guard.expectedEpoch,
@@ -230,10 +230,7 @@ export const WORST_CASES: Cases = {
     ],
   ],
   'last-served': [
-    [
-      { ...busy, level: FEATURE_LEVEL },
-      { group: guard.group, epoch: guard.expectedEpoch, node: owner.node, unservedMs: 1 },
-    ],
+    [upgraded, { group: guard.group, epoch: guard.expectedEpoch, node: owner.node, unservedMs: 1 }],
   ],
   'takeover-failed': [[busy, { ...owner, code: 'X', detail: '' }]],
   expired: [[busy, { ...guard, detail: '' }]],
