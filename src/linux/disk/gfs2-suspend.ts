@@ -28,6 +28,8 @@ import {
   writeSync,
 } from 'node:fs';
 import { dirname } from 'node:path';
+import type { Millis } from '../../lib/ids.ts';
+import { monotonicClock } from '../clock.ts';
 import { linkOf, namesIn, textOf } from '../kernel-files.ts';
 import { isFuseOfUser, isWithin, type Mount, mountOver, parseMountInfo } from '../mounts.ts';
 import {
@@ -45,6 +47,7 @@ import { MappedFiles } from './mapped-files.ts';
 import { makerOfNamespace } from './mount-namespaces.ts';
 
 const COMPLETE = 'complete';
+const SEARCH_AGAIN_MS: Millis = 100;
 
 const listOf = ({ table }: Gfs2) => `/run/holdfast-suspended-${table}`;
 const noteOf = ({ table }: Gfs2) => `/run/holdfast-users-${table}`;
@@ -64,6 +67,7 @@ export async function suspendMount(gfs2: Gfs2): Promise<void> {
       const inode = inodeOf();
       if (inode !== null) gfs2.giveUpLock(inode);
     },
+    isUrgent: () => !isResumed(list.fd),
   };
   const noted = (textOf(noteOf(gfs2)).match(/\d+/g) ?? []).map(Number);
   await new Scan(gfs2, actions).run(noted);
@@ -77,7 +81,7 @@ export async function noteUsers(gfs2: Gfs2): Promise<void> {
   if (!gfs2.isInService) return;
   const users = new Set<number>();
   const note = (pid: number) => void users.add(pid);
-  await new Scan(gfs2, { stop: note, close: note }).run();
+  await new Scan(gfs2, { stop: note, close: note, isUrgent: () => false }).run();
   if (gfs2.isInService) writeFileSync(noteOf(gfs2), [...users].join('\n'), { mode: 0o600 });
 }
 
@@ -106,6 +110,8 @@ type Actions = {
   readonly stop: (pid: number) => void;
   /** A path of the process may begin at a directory. `inodeOf` gives null if that is not on the volume. */
   readonly close: (pid: number, inodeOf: () => string | null) => void;
+  /** A process that the scan misses now would read stale data. */
+  readonly isUrgent: () => boolean;
 };
 
 class Scan {
@@ -126,13 +132,23 @@ class Scan {
   /** Visits these processes, and then all others. The newest come first, because no note knows them. */
   async run(first: readonly number[] = []): Promise<void> {
     this.#tableOf(process.pid);
-    await this.#visitAll(first);
     const visited = new Set(first);
-    await this.#visitAll(newestProcessesFirst().filter((pid) => !visited.has(pid)));
+    const visitRest = () =>
+      this.#visitAll(newestProcessesFirst().filter((pid) => !visited.has(pid)));
+    const withoutFiles = await this.#visitAll(first);
+    // The search for mappings waits for a program, and the other processes must not wait with it.
+    const parts = [
+      this.#stopMappers(withoutFiles),
+      visitRest().then((rest) => this.#stopMappers(rest)),
+    ];
+    // Also after an error, because the caller then closes the list to which each part writes.
+    await Promise.allSettled(parts);
+    await Promise.all(parts);
   }
 
-  async #visitAll(listed: readonly number[]): Promise<void> {
-    let others: number[] = [];
+  /** Returns the processes that it has not stopped. They may still map a file. */
+  async #visitAll(listed: readonly number[]): Promise<readonly number[]> {
+    const others: number[] = [];
     for (const each of listed) {
       await this.#slices.next();
       // In the guardian, the parent is the daemon.
@@ -145,10 +161,18 @@ class Scan {
         others.push(pid);
       }
     }
-    for (const mapped = new MappedFiles(); others.length > 0; ) {
-      const { found, unread } = await mapped.search(others, [this.#device]);
-      for (const pid of found) this.#actions.stop(pid);
-      others = [...unread];
+    return others;
+  }
+
+  async #stopMappers(candidates: readonly number[]): Promise<void> {
+    const mapped = new MappedFiles();
+    for (let unread = candidates; unread.length > 0; ) {
+      const isUrgent = this.#actions.isUrgent();
+      const turn = await mapped.search(unread, [this.#device], { isUrgent });
+      for (const pid of turn.found) this.#actions.stop(pid);
+      if (turn.isMissed && !isUrgent) return;
+      if (turn.isMissed) await monotonicClock.after(SEARCH_AGAIN_MS);
+      unread = turn.unread;
     }
   }
 
@@ -228,11 +252,14 @@ class Scan {
 
 function stop(pid: number, list: number): void {
   const stat = processStat(pid);
-  const isResumed = () => fstatSync(list).nlink === 0;
-  if (stat === null || stat.state === 'T' || isResumed()) return;
+  if (stat === null || stat.state === 'T' || isResumed(list)) return;
   writeSync(list, `${pid} ${stat.startTicks}\n`);
   sendSignal(pid, 'SIGSTOP');
-  if (isResumed()) sendSignal(pid, 'SIGCONT');
+  if (isResumed(list)) sendSignal(pid, 'SIGCONT');
+}
+
+function isResumed(list: number): boolean {
+  return fstatSync(list).nlink === 0;
 }
 
 /**

@@ -60,12 +60,12 @@ export function setRealTime(pid: number, realTime: boolean): boolean {
 }
 
 /**
- * Gives all threads this nice value in the ordinary class. A nice value counts only within a session
+ * Gives all threads of a process this nice value in the ordinary class. A nice value counts only within a session
  * (autogroup), so the leader of a session also raises that. Returns whether the kernel allowed it.
  */
-export function comeFirst(nice: number): Permission {
+export function comeFirst(nice: number, pid: number = process.pid): Permission {
   try {
-    for (const thread of threadsOf(process.pid)) {
+    for (const thread of threadsOf(pid)) {
       assign(thread, SCHED_OTHER); // First, so that no child inherits the priority.
       setPriority(thread, nice);
     }
@@ -73,9 +73,9 @@ export function comeFirst(nice: number): Permission {
     return { allowed: false, reason: String(error) };
   }
   // Everybody of the session comes first then: whoever only started this process from a shell is not meant.
-  if (processStat(process.pid)?.session !== process.pid) return { allowed: true, reason: '' };
+  if (processStat(pid)?.session !== pid) return { allowed: true, reason: '' };
   try {
-    writeFileSync('/proc/self/autogroup', String(nice));
+    writeFileSync(`/proc/${pid}/autogroup`, String(nice));
   } catch {
     // A kernel without autogroups weighs processes, or the cgroups of services.
   }

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { type ChildProcess, execSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { monotonicClock as clock } from '../../../src/linux/clock.ts';
 import { Gfs2 } from '../../../src/linux/disk/gfs2.ts';
 import { continueUsers, noteUsers, suspendMount } from '../../../src/linux/disk/gfs2-suspend.ts';
@@ -60,14 +60,31 @@ async function startStuckUser() {
 
 /** A suspension stops a noted user first, although other users are newer. It still finds those. */
 async function checkSuspendOrder(): Promise<void> {
-  const begin = async () => {
-    const { child } = reader('read');
-    await once(child.stdout, 'data');
-    return child;
-  };
-  const noted = await begin();
+  const noted = await startReader('read');
   await noteUsers(gfs2);
-  const users = [noted, await begin()];
+  await checkSuspensionStops([noted, await startReader('read')]);
+}
+
+/** The first starts of `grep` fail, as on a machine that is overloaded for a while. */
+async function checkSuspensionWaitsForSearch(): Promise<void> {
+  const { PATH } = process.env;
+  const bin = mkdtempSync('/tmp/overloaded-');
+  const script = `#!/bin/sh\necho >>${bin}/starts\n[ $(wc -l <${bin}/starts) -gt 12 ] && exec /bin/grep "$@"\n`;
+  writeFileSync(`${bin}/grep`, script, { mode: 0o755 });
+  const mapper = await startReader('map');
+  process.env['PATH'] = `${bin}:${PATH}`;
+  await checkSuspensionStops([mapper]);
+  process.env['PATH'] = PATH;
+}
+
+async function startReader(way: string): Promise<ChildProcess> {
+  const { child } = reader(way);
+  await once(child.stdout, 'data');
+  return child;
+}
+
+/** In this order. Afterwards the users are dead, and the mount is usable again. */
+async function checkSuspensionStops(users: readonly ChildProcess[]): Promise<void> {
   await suspendMount(gfs2);
   const list = readFileSync(`/run/holdfast-suspended-${gfs2.table}`, 'utf8');
   const pids = users.map(({ pid }) => String(pid));
@@ -106,6 +123,7 @@ for await (const step of steps) {
     assert.match(readFileSync('/proc/mounts', 'utf8'), / gfs2 .*\bcommit=2000000\b/);
     await checkRealLocks('/srv/data/locked', wait);
     await checkSuspendOrder();
+    await checkSuspensionWaitsForSearch();
   }
   console.log(`ok ${step}`);
 }
