@@ -52,28 +52,44 @@ const SEARCH_AGAIN_MS: Millis = 100;
 const listOf = ({ table }: Gfs2) => `/run/holdfast-suspended-${table}`;
 const noteOf = ({ table }: Gfs2) => `/run/holdfast-users-${table}`;
 
-/** Idempotent, and cheap if the suspension still stands. The end of a recovery or of a mount needs another call. */
+/** The suspensions that are under way in this process, by the inode of their list. Each resume ends a list. */
+const underWay = new Map<number, Promise<void>>();
+
+/**
+ * Idempotent, and cheap if the suspension still stands or is under way. The end of a recovery or of a mount needs
+ * another call.
+ */
 export async function suspendMount(gfs2: Gfs2): Promise<void> {
-  const stands =
-    isSuspended(gfs2) &&
-    (gfs2.isBlocked || gfs2.isWithdrawn) &&
-    textOf(listOf(gfs2)).endsWith(COMPLETE);
+  const holdsLocksBack = isSuspended(gfs2) && (gfs2.isBlocked || gfs2.isWithdrawn);
+  const stands = holdsLocksBack && textOf(listOf(gfs2)).endsWith(COMPLETE);
   if (stands || !gfs2.isInService) return;
   using list = opened(listOf(gfs2), 'a');
+  const { ino } = fstatSync(list.fd);
+  if (holdsLocksBack && underWay.has(ino)) return await underWay.get(ino);
+  const suspension = suspendAnew(gfs2, list.fd);
+  underWay.set(ino, suspension);
+  try {
+    await suspension;
+  } finally {
+    if (underWay.get(ino) === suspension) underWay.delete(ino);
+  }
+}
+
+async function suspendAnew(gfs2: Gfs2, list: number): Promise<void> {
   gfs2.setBlocked(true);
   const actions: Actions = {
-    stop: (pid) => stop(pid, list.fd),
+    stop: (pid) => stop(pid, list),
     close: (_pid, inodeOf) => {
       const inode = inodeOf();
       if (inode !== null) gfs2.giveUpLock(inode);
     },
-    isUrgent: () => !isResumed(list.fd),
+    isUrgent: () => !isResumed(list),
   };
   const noted = (textOf(noteOf(gfs2)).match(/\d+/g) ?? []).map(Number);
   await new Scan(gfs2, actions).run(noted);
   // A process may fork, or finish an open(2), during the first pass.
   await new Scan(gfs2, actions).run();
-  writeSync(list.fd, `${COMPLETE}\n`);
+  writeSync(list, `${COMPLETE}\n`);
 }
 
 /** Notes the processes that a suspension would act on now. It touches neither them nor the mount. */

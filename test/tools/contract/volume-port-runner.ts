@@ -16,6 +16,7 @@ import { volumePortContract } from './volume-port.ts';
 const FILE = '/srv/data/file';
 const FROZEN = '/tmp/frozen';
 const gfs2 = new Gfs2('lab:data');
+const SUSPENDED = `/run/holdfast-suspended-${gfs2.table}`;
 const wait = (holds: () => boolean) => until(holds, { what: String(holds), limitMs: 60_000 });
 let readers: { readonly child: ChildProcess; lines: number }[] = [];
 
@@ -77,6 +78,22 @@ async function checkSuspensionWaitsForSearch(): Promise<void> {
   process.env['PATH'] = PATH;
 }
 
+/** A second call joins a suspension that is under way, unless the end of a recovery has lifted it. */
+async function checkSuspensionIsShared(): Promise<void> {
+  const calls = [suspendMount(gfs2), suspendMount(gfs2)];
+  gfs2.setBlocked(false);
+  calls.push(suspendMount(gfs2));
+  assert.ok(gfs2.isBlocked);
+  await Promise.all(calls);
+  assert.equal(readFileSync(SUSPENDED, 'utf8').match(/^complete$/gm)?.length, 2);
+  resume();
+}
+
+function resume(): void {
+  gfs2.setBlocked(false);
+  continueUsers(gfs2);
+}
+
 async function startReader(way: string): Promise<ChildProcess> {
   const { child } = reader(way);
   await once(child.stdout, 'data');
@@ -86,13 +103,12 @@ async function startReader(way: string): Promise<ChildProcess> {
 /** In this order. Afterwards the users are dead, and the mount is usable again. */
 async function checkSuspensionStops(users: readonly ChildProcess[]): Promise<void> {
   await suspendMount(gfs2);
-  const list = readFileSync(`/run/holdfast-suspended-${gfs2.table}`, 'utf8');
+  const list = readFileSync(SUSPENDED, 'utf8');
   const pids = users.map(({ pid }) => String(pid));
   const stopped = [...new Set(list.match(/^\d+/gm))].filter((pid) => pids.includes(pid));
   assert.deepEqual(stopped, pids);
   for (const user of users) user.kill('SIGKILL');
-  gfs2.setBlocked(false);
-  continueUsers(gfs2);
+  resume();
 }
 
 const usual = aVolume({ volume: 'data' });
@@ -124,6 +140,7 @@ for await (const step of steps) {
     await checkRealLocks('/srv/data/locked', wait);
     await checkSuspendOrder();
     await checkSuspensionWaitsForSearch();
+    await checkSuspensionIsShared();
   }
   console.log(`ok ${step}`);
 }
