@@ -1845,6 +1845,12 @@ export const PROBLEMS = {
     cause: 'the disk of the volume or the kernel did not answer in time',
     remedy: 'check the paths to the disk, and the kernel log',
   },
+  VOLUME_PARTLY_SUSPENDED: {
+    cause:
+      'the node could not start `grep` in time, so a process that maps a file of the volume may read stale data',
+    remedy:
+      'check whether this node is overloaded, or has run out of processes or memory; the node keeps trying',
+  },
   VOLUME_LOCKS_BLOCKED: {
     cause: 'a member answers heartbeats but no lock requests, so programs on the volume may hang',
     remedy: 'open TCP port 21064 between the nodes on all interconnects, and compare their MTUs',

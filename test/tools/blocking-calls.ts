@@ -34,7 +34,7 @@ export const EXCEPTIONS: Readonly<Record<string, Readonly<Record<string, number>
     'resources/types/container/agent.ts': 1,
     'linux/disk/block-device.ts': 7,
     'linux/disk/capacity.ts': 1,
-    'linux/disk/gfs2-suspend.ts': 6,
+    'linux/disk/gfs2-suspend.ts': 7,
     'linux/disk/held-files.ts': 2,
     'linux/disk/mount-namespaces.ts': 1,
     'linux/disk/initiator-names.ts': 2,

@@ -28,8 +28,7 @@ import {
   writeSync,
 } from 'node:fs';
 import { dirname } from 'node:path';
-import type { Millis } from '../../lib/ids.ts';
-import { monotonicClock } from '../clock.ts';
+import { HoldfastError } from '../../lib/error.ts';
 import { linkOf, namesIn, textOf } from '../kernel-files.ts';
 import { isFuseOfUser, isWithin, type Mount, mountOver, parseMountInfo } from '../mounts.ts';
 import {
@@ -47,7 +46,6 @@ import { MappedFiles } from './mapped-files.ts';
 import { makerOfNamespace } from './mount-namespaces.ts';
 
 const COMPLETE = 'complete';
-const SEARCH_AGAIN_MS: Millis = 100;
 
 const listOf = ({ table }: Gfs2) => `/run/holdfast-suspended-${table}`;
 const noteOf = ({ table }: Gfs2) => `/run/holdfast-users-${table}`;
@@ -58,6 +56,8 @@ const underWay = new Map<number, Promise<void>>();
 /**
  * Idempotent, and cheap if the suspension still stands or is under way. The end of a recovery or of a mount needs
  * another call.
+ *
+ * @throws HoldfastError VOLUME_PARTLY_SUSPENDED: all is done but the search for mappings. The next call tries again.
  */
 export async function suspendMount(gfs2: Gfs2): Promise<void> {
   const holdsLocksBack = isSuspended(gfs2) && (gfs2.isBlocked || gfs2.isWithdrawn);
@@ -83,12 +83,15 @@ async function suspendAnew(gfs2: Gfs2, list: number): Promise<void> {
       const inode = inodeOf();
       if (inode !== null) gfs2.giveUpLock(inode);
     },
-    isUrgent: () => !isResumed(list),
+    isUrgent: true,
   };
   const noted = (textOf(noteOf(gfs2)).match(/\d+/g) ?? []).map(Number);
-  await new Scan(gfs2, actions).run(noted);
+  const [first, second] = [new Scan(gfs2, actions), new Scan(gfs2, actions)];
+  await first.run(noted);
   // A process may fork, or finish an open(2), during the first pass.
-  await new Scan(gfs2, actions).run();
+  await second.run();
+  if (first.hasMissedMappings || second.hasMissedMappings)
+    throw new HoldfastError('VOLUME_PARTLY_SUSPENDED', { table: gfs2.table });
   writeSync(list, `${COMPLETE}\n`);
 }
 
@@ -97,7 +100,7 @@ export async function noteUsers(gfs2: Gfs2): Promise<void> {
   if (!gfs2.isInService) return;
   const users = new Set<number>();
   const note = (pid: number) => void users.add(pid);
-  await new Scan(gfs2, { stop: note, close: note, isUrgent: () => false }).run();
+  await new Scan(gfs2, { stop: note, close: note, isUrgent: false }).run();
   if (gfs2.isInService) writeFileSync(noteOf(gfs2), [...users].join('\n'), { mode: 0o600 });
 }
 
@@ -127,10 +130,12 @@ type Actions = {
   /** A path of the process may begin at a directory. `inodeOf` gives null if that is not on the volume. */
   readonly close: (pid: number, inodeOf: () => string | null) => void;
   /** A process that the scan misses now would read stale data. */
-  readonly isUrgent: () => boolean;
+  readonly isUrgent: boolean;
 };
 
 class Scan {
+  /** `grep` has not begun in time, so some lists of mappings are unread. */
+  hasMissedMappings = false;
   readonly #device: string;
   readonly #actions: Actions;
   readonly #slices = new Slices();
@@ -182,13 +187,12 @@ class Scan {
 
   async #stopMappers(candidates: readonly number[]): Promise<void> {
     const mapped = new MappedFiles();
+    const { isUrgent } = this.#actions;
     for (let unread = candidates; unread.length > 0; ) {
-      const isUrgent = this.#actions.isUrgent();
       const turn = await mapped.search(unread, [this.#device], { isUrgent });
       for (const pid of turn.found) this.#actions.stop(pid);
-      if (turn.isMissed && !isUrgent) return;
-      if (turn.isMissed) await monotonicClock.after(SEARCH_AGAIN_MS);
-      unread = turn.unread;
+      this.hasMissedMappings ||= turn.isMissed;
+      unread = turn.isMissed ? [] : turn.unread;
     }
   }
 
@@ -268,14 +272,11 @@ class Scan {
 
 function stop(pid: number, list: number): void {
   const stat = processStat(pid);
-  if (stat === null || stat.state === 'T' || isResumed(list)) return;
+  const isResumed = () => fstatSync(list).nlink === 0;
+  if (stat === null || stat.state === 'T' || isResumed()) return;
   writeSync(list, `${pid} ${stat.startTicks}\n`);
   sendSignal(pid, 'SIGSTOP');
-  if (isResumed(list)) sendSignal(pid, 'SIGCONT');
-}
-
-function isResumed(list: number): boolean {
-  return fstatSync(list).nlink === 0;
+  if (isResumed()) sendSignal(pid, 'SIGCONT');
 }
 
 /**

@@ -7,7 +7,7 @@
  */
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import type { Clock } from '../../lib/clock.ts';
-import { HoldfastError } from '../../lib/error.ts';
+import { HoldfastError, hasCode } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { pollUntil } from '../../linux/deadline.ts';
 import { Gfs2, holdDlmMonitor } from '../../linux/disk/gfs2.ts';
@@ -255,7 +255,7 @@ export class Gfs2Mount {
     }
     this.#mountAbort.abort();
     await this.#mounting;
-    await suspendMount(this.gfs2);
+    await this.#suspend();
     await killUsers(abandoned);
     if ((await leaveByForce(abandoned, isFenced)) === 'kept') {
       await killUsers(abandoned);
@@ -367,13 +367,20 @@ export class Gfs2Mount {
     const hasEnded = await pollUntil(bound, isOver);
     if (!hasEnded || this.#recovery !== recovery) return;
     this.#recovery = null;
-    if (isSuspended(this.gfs2)) suspendMount(this.gfs2).catch((error: unknown) => this.fail(error));
+    if (isSuspended(this.gfs2)) this.#suspend().catch((error: unknown) => this.fail(error));
     else this.gfs2.setBlocked(false);
     rmSync(this.#recoveryMark, { force: true });
     // A replay leaves the statistics in the cache without a lock. An update drops them, and no peer may come first.
     const hasReplayed = events.take(`change@/fs/gfs2/${this.gfs2.table}`, 'RECOVERY=Done');
     this.#statisticsMs = clock.now() + (hasReplayed ? PROGRAMS_FIRST_MS : STATISTICS_EVERY_MS);
     notify({ kind: 'recovered', generation });
+  }
+
+  /** The guardian repeats and logs a partial suspension. It must neither fail the mount nor hold up its end. */
+  async #suspend(): Promise<void> {
+    await suspendMount(this.gfs2).catch((error: unknown) => {
+      if (!hasCode(error, 'VOLUME_PARTLY_SUSPENDED')) throw error;
+    });
   }
 
   #addressOf(peer: Peer) {

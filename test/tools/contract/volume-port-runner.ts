@@ -66,16 +66,17 @@ async function checkSuspendOrder(): Promise<void> {
   await checkSuspensionStops([noted, await startReader('read')]);
 }
 
-/** The first starts of `grep` fail, as on a machine that is overloaded for a while. */
-async function checkSuspensionWaitsForSearch(): Promise<void> {
+/** Without a working `grep`, a suspension does the rest, and says so. The next one finds the mapping. */
+async function checkPartialSuspension(): Promise<void> {
   const { PATH } = process.env;
   const bin = mkdtempSync('/tmp/overloaded-');
-  const script = `#!/bin/sh\necho >>${bin}/starts\n[ $(wc -l <${bin}/starts) -gt 12 ] && exec /bin/grep "$@"\n`;
-  writeFileSync(`${bin}/grep`, script, { mode: 0o755 });
-  const mapper = await startReader('map');
+  writeFileSync(`${bin}/grep`, '#!/bin/sh\nexit 126\n', { mode: 0o755 });
+  const [mapper, holder] = [await startReader('map'), await startReader('read')];
   process.env['PATH'] = `${bin}:${PATH}`;
-  await checkSuspensionStops([mapper]);
+  await assert.rejects(suspendMount(gfs2), { code: 'VOLUME_PARTLY_SUSPENDED' });
   process.env['PATH'] = PATH;
+  assert.match(readFileSync(SUSPENDED, 'utf8'), new RegExp(`^${holder.pid} `, 'm'));
+  await checkSuspensionStops([holder, mapper]);
 }
 
 /** A second call joins a suspension that is under way, unless the end of a recovery has lifted it. */
@@ -139,7 +140,7 @@ for await (const step of steps) {
     assert.match(readFileSync('/proc/mounts', 'utf8'), / gfs2 .*\bcommit=2000000\b/);
     await checkRealLocks('/srv/data/locked', wait);
     await checkSuspendOrder();
-    await checkSuspensionWaitsForSearch();
+    await checkPartialSuspension();
     await checkSuspensionIsShared();
   }
   console.log(`ok ${step}`);
