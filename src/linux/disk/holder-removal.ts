@@ -28,7 +28,7 @@ export type RemovalOptions = {
   readonly subject: MountedFilesystem;
   readonly clock: Clock;
   readonly timeoutMs: Millis;
-  /** Users get SIGKILL at most this long after the first of them has got SIGTERM, however long the timeout is. */
+  /** Users get SIGKILL at most this long after the first call of `signal`, however long the timeout is. */
   readonly graceMs?: Millis;
   readonly signal: AbortSignal;
 };
@@ -87,10 +87,13 @@ export class HolderRemoval {
     return waitedMs >= graceMs || this.isOver(killFrom);
   }
 
-  /** `killFrom` is a share of the timeout. */
-  signal(user: FilesystemUser, killFrom = SIGKILL_FROM): void {
+  /**
+   * The first call starts the grace, even without `users`: a scan may never see a process that keeps forking.
+   * `killFrom` is a share of the timeout.
+   */
+  signal(users: readonly FilesystemUser[], killFrom = SIGKILL_FROM): void {
     this.#usersSinceMs ??= this.#options.clock.now();
-    this.#send(user, this.mustKill(killFrom) ? 'SIGKILL' : 'SIGTERM');
+    for (const user of users) this.#send(user, this.mustKill(killFrom) ? 'SIGKILL' : 'SIGTERM');
   }
 
   /**

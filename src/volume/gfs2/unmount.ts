@@ -121,7 +121,7 @@ class VolumeUnmount {
   /** The wait is shorter than a scan, so that the unmount comes before a supervisor has started the users again. */
   #endUsers(users: readonly FilesystemUser[]): Promise<boolean> {
     const { clock, signal } = this.#options;
-    for (const user of users) this.#removal.signal(user, KILL_FROM);
+    this.#removal.signal(users, KILL_FROM);
     return pollUntil({ clock, signal, timeoutMs: EXIT_MS }, () => !users.some(isRunning));
   }
 

@@ -39,7 +39,7 @@ export async function endRemnant(options: RemovalOptions): Promise<readonly stri
     const { copies, loops, users, others } = holders;
     if ([copies, loops, others].some((ofRoot) => ofRoot.length > 0)) break;
     if ((await removal.within(LAST_RESORT, includesRoot(users))) !== false || !isRemnant()) break;
-    for (const user of users) removal.signal(user, KILL_FROM);
+    removal.signal(users, KILL_FROM);
     await removal.endResidents(holders);
     if (isRemnant() && isIdle(subject.source)) removal.endSuspects(holders);
     await clock.after(AGAIN_MS, signal);

@@ -107,7 +107,7 @@ export class FilesystemStop {
     this.#firstScanMs ??= nowMs;
     const hasWaited = nowMs - this.#firstScanMs >= LONGEST_WAIT_MS.forExit;
     const kills = removal.mustKill();
-    if (hasWaited || removal.isOver(SIGTERM_FROM)) for (const user of users) removal.signal(user);
+    if (hasWaited || removal.isOver(SIGTERM_FROM)) removal.signal(users);
     await removal.endResidents(holders);
     if (this.#runningCalls === 0) removal.endSuspects(holders);
     const refusals = [...(await this.#unmount(holders))];
