@@ -39,6 +39,8 @@ export type Abandoned = {
 const AGAIN_MS: Millis = 100;
 const UNFENCED_LIMIT_MS: Millis = 5_000;
 const COMMAND_LIMIT_MS: Millis = 5_000;
+/** This includes the start of Node. A machine that needed longer for that would never detach the mount. */
+const UNMOUNTER_LIMIT_MS: Millis = 40_000;
 
 /**
  * `left`: the kernel has left the lockspace. `kept`: the mount refuses each new access, and stays until a reset.
@@ -100,7 +102,7 @@ export async function detach(abandoned: Abandoned): Promise<void> {
     namespace,
     steps: stepsFor('detach', outermost([...obstacles, ...mounts], mounts)),
   }));
-  await unmountAll(jobs, { timeoutMs: COMMAND_LIMIT_MS });
+  await unmountAll(jobs, { timeoutMs: UNMOUNTER_LIMIT_MS });
   if (residents.length === 0) return;
   // The unmounts may have propagated to the namespaces of users.
   const left = await killUsers(abandoned);
