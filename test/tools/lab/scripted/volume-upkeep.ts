@@ -19,6 +19,8 @@ const QUIET_MS = 1_000;
 /** Longer than GFS2's usual 30 s between two updates of its statistics. */
 const LONG_ISOLATION_MS = 35_000;
 const RETURN_LIMIT_MS = 13 * 60_000;
+/** Six unmounts take turns. Each starts Node, which takes a guest many seconds. */
+const STOP_LIMIT_MS = 4 * LIMIT_MS;
 
 function resetsOf({ lab }: VolumeLab, { name }: Machine): number {
   return (
@@ -112,7 +114,7 @@ async function survive(room: VolumeLab, name: string, trouble: Trouble): Promise
 async function stopInTurns(room: VolumeLab, turns: readonly (readonly number[])[], claim: string) {
   const { lab, all, report } = room;
   for (const turn of turns)
-    await Promise.all(turn.map((id) => all.cluster.node(id).daemon.stop(2 * LIMIT_MS)));
+    await Promise.all(turn.map((id) => all.cluster.node(id).daemon.stop(STOP_LIMIT_MS)));
   const left = await Promise.all(lab.nodes.map((guest) => guest.ok('ls /sys/fs/gfs2')));
   report.check(claim, left.join('') === '');
   await all.cluster.startAll();
