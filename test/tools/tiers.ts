@@ -33,7 +33,7 @@ export const TIERS = {
   },
   release: {
     holds: 'guest kernels, Docker, installations, other systems',
-    minutes: 400,
+    minutes: 380,
     needsRoot: true,
   },
 } as const;
