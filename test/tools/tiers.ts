@@ -33,7 +33,7 @@ export const TIERS = {
   },
   release: {
     holds: 'guest kernels, Docker, installations, other systems',
-    minutes: 380,
+    minutes: 360,
     needsRoot: true,
   },
 } as const;
