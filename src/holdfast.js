@@ -7,13 +7,13 @@
  * (`config/package/bundle.ts`) defines `HOLDFAST_BUNDLED_VERSION`.
  */
 import { spawn } from 'node:child_process';
-import { existsSync } from 'node:fs';
+import { existsSync, realpathSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 
 // Without a listener, Node answers this signal with a debugger that every local user can reach.
 process.on('SIGUSR1', () => {});
 
-const LEAST_NODE = 24;
+const LEAST_NODE = 26;
 /** EX_UNAVAILABLE of sysexits.h: neither a cluster nor a configuration is to blame. */
 const UNAVAILABLE = 69;
 
@@ -75,7 +75,8 @@ if (!bundled && /[\\/]node_modules[\\/]/.test(here)) {
   });
 } else {
   const node = fileURLToPath(new URL('../node_modules/node/bin/node', import.meta.url));
-  if (existsSync(node)) restartWith(node);
+  // After a `git pull`, the project's own Node may be the one that is too old.
+  if (existsSync(node) && realpathSync(node) !== process.execPath) restartWith(node);
   else {
     fail(
       `holdfast needs Node ${LEAST_NODE} or newer; this is ${process.versions.node}`,

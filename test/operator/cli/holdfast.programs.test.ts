@@ -412,6 +412,18 @@ describe('the launcher', () => {
     expect((await watching.ended).code).toBe(0);
   });
 
+  it('asks for `npm install` where the Node of the project is too old as well', async () => {
+    const disguise = join(here.directory, 'outdated.cjs');
+    writeFileSync(
+      disguise,
+      "Object.defineProperty(process.versions, 'node', { value: '24.21.0' });",
+    );
+    const { code, stderr } = await start(['status'], { NODE_OPTIONS: `--require ${disguise}` })
+      .ended;
+    expect(code).toBe(69);
+    expect(stderr).toMatch(/this is 24\.21\.0\n.*npm install/);
+  });
+
   it('works through a link, as npm and a distribution make them', async () => {
     const link = join(here.directory, 'holdfast');
     symlinkSync(LAUNCHER, link);
