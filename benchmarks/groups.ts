@@ -118,7 +118,7 @@ async function measure(cluster: EmbeddedCluster, groups: number): Promise<object
   await phase('idle', () => pause(phaseMs));
   const leader = status.leader ?? '';
   await phase('one move a second', async () => {
-    for (const endMs = performance.now() + phaseMs; performance.now() < endMs; ) {
+    for (const endMs = performance.now() + phaseMs; performance.now() < endMs;) {
       const move = timedMove(
         cluster.config.socketOf(leader),
         `group${movesMs.length % more.length}`,
@@ -128,7 +128,7 @@ async function measure(cluster: EmbeddedCluster, groups: number): Promise<object
     }
   });
   await phase('status and plan', async () => {
-    for (const endMs = performance.now() + phaseMs; performance.now() < endMs; ) {
+    for (const endMs = performance.now() + phaseMs; performance.now() < endMs;) {
       await dataFrom(cluster, leader, 'status');
       await dataFrom(cluster, leader, 'cluster', 'plan', '--if', `${leader} dies`);
     }

@@ -98,7 +98,7 @@ async function peer(setup: Setup): Promise<void> {
       cpu = process.cpuUsage();
     } else {
       await mesh.stop();
-      process.disconnect();
+      process.disconnect?.();
     }
   });
   process.send?.('ready');

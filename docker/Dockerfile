@@ -1,7 +1,7 @@
 # Holdfast as an image: one bundled file, Node, and what a node needs of Debian.
 #   docker build -t holdfast -f docker/Dockerfile .
 # Three nodes with one command: docker compose -f docker/compose.yaml up --build
-ARG BASE=node:24-bookworm-slim
+ARG BASE=node:26-bookworm-slim
 
 FROM ${BASE} AS build
 WORKDIR /source

@@ -240,7 +240,13 @@ function missingHeadingProblems({ path, text }: Source): string[] {
   });
 }
 
+/** fast-check reports a failure only through its promise, so the test would end before it. */
+function propertyProblems({ path, text }: Source): string[] {
+  return /^\s*fc\.assert\(/m.test(text) ? [`${path}: does not await a property`] : [];
+}
+
 const CHECKS_OF_ANY_FILE = [
+  propertyProblems,
   workplaceProblems,
   socketProblems,
   referenceProblems,
@@ -520,6 +526,11 @@ describe('each rule reports a file that breaks it', () => {
       'file operations that the rule cannot see',
       { path: 'src/daemon/x.ts', text: "import * as fs from 'node:fs';" },
       /each file operation by its name/,
+    ],
+    [
+      'a property that is not awaited',
+      { path: 'test/x.test.ts', text: '  fc.assert(property);' },
+      /does not await a property/,
     ],
     [
       'a long line',

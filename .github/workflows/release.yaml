@@ -23,7 +23,7 @@ jobs:
       # Without a cache, so that nothing of another run gets into a release.
       - uses: actions/setup-node@v4
         with:
-          node-version: 24
+          node-version: 26
       - name: Check the tag
         run: |
           version=$(node -p "require('./package.json').version")

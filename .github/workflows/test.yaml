@@ -27,7 +27,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v4
         with:
-          node-version: 24
+          node-version: 26
           cache: npm
       # This installs the dependencies first.
       - run: npm test -- ${{ matrix.tier }}

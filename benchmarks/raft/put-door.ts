@@ -17,7 +17,9 @@ export class PutDoor {
   constructor(put: (value: string) => Promise<void>) {
     this.#put = put;
     this.#server = createServer();
-    this.#server.on('stream', (stream, headers) => this.#take(stream, headers[':path'] ?? ''));
+    this.#server.on('stream', (stream, headers) =>
+      this.#take(stream as ServerHttp2Stream, headers[':path'] ?? ''),
+    );
     // A client that went away has nobody to be told.
     this.#server.on('sessionError', () => undefined);
   }

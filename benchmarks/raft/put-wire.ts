@@ -25,7 +25,7 @@ export function putFrame(key: string, value: string): Buffer {
 
 /** The value of a frame that `putFrame` made; null when it is something else. */
 export function valueOfPut(frame: Buffer): string | null {
-  for (let at = FRAME_HEADER_BYTES; at < frame.byteLength; ) {
+  for (let at = FRAME_HEADER_BYTES; at < frame.byteLength;) {
     const tag = frame[at];
     const low = frame[at + 1] ?? 0;
     const long = low >= 0x80;

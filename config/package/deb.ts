@@ -27,12 +27,19 @@ const CONFFILES = {
   'unattended-upgrades.conf': '/etc/apt/apt.conf.d/90holdfast',
 };
 
+/**
+ * Not `Depends`, with which `dpkg --install` would unpack a Node that cannot start, and fail only afterwards.
+ * The running daemon needs that Node for its guardian, and for its own next start.
+ */
+const NODE_NEEDS = 'Pre-Depends: libc6 (>= 2.28), libatomic1, libstdc++6';
+
 const HOLDFAST = {
   name: 'holdfast',
   layOut,
   scripts: ['debian/preinst', 'debian/postinst', 'debian/prerm', 'debian/postrm'],
   fields: [
-    'Depends: libc6 (>= 2.28), libstdc++6, libnftables1, mount',
+    NODE_NEEDS,
+    'Depends: libnftables1, mount',
     'Recommends: e2fsprogs, iproute2, nftables, openssl',
     'Suggests: xfsprogs, gfs2-utils, lvm2, cryptsetup-bin, multipath-tools, open-iscsi, dmsetup, qemu-utils',
     'Description: high-availability failover cluster',
@@ -51,7 +58,7 @@ const WITNESS: Content = {
   layOut: layOutWitness,
   scripts: ['witness/postinst', 'witness/prerm', 'witness/postrm'],
   fields: [
-    'Depends: libc6 (>= 2.28), libstdc++6',
+    NODE_NEEDS,
     'Description: third voter for Holdfast clusters of two servers',
     ' One small process votes for hundreds of clusters. It holds none of their data.',
   ],

@@ -75,7 +75,7 @@ async function leaveVolumes(
     if (raft.leader !== null || volumes.isUnmounting) hopefulMs = clock.now();
     return volumes.idle || clock.now() > hopefulMs + config.timeouts.quorumLossGraceMs;
   };
-  for (let before = Infinity; !isOver() && mounts() < before; ) {
+  for (let before = Infinity; !isOver() && mounts() < before;) {
     before = mounts();
     const limitMs = turnLimitMs(runtime);
     supervisor?.tell({ EXTEND_TIMEOUT_USEC: Math.ceil(limitMs + REST_MS) * 1_000 });

@@ -101,7 +101,7 @@ export class Conversation {
   async #outrunBy(others: readonly PathId[], path: PathId, signal: AbortSignal): Promise<PrReply> {
     const { clock, pathTimeoutMs = PATH_TIMEOUT_MS } = this.#options;
     const half = () => clock.after(pathTimeoutMs / 2, signal).catch(() => {}); // The abort is seen below.
-    for (await half(); !signal.aborted; ) {
+    for (await half(); !signal.aborted;) {
       const answered = new Set<PathId>();
       const ask = async (other: PathId) => {
         const reply = await this.#persist({ kind: 'read-keys', path: other }, signal);

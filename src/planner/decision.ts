@@ -19,9 +19,7 @@ export type Wait = {
 };
 
 export type Decision =
-  | { readonly kind: 'nothing' }
-  | ({ readonly kind: 'propose' } & Proposal)
-  | Wait;
+  { readonly kind: 'nothing' } | ({ readonly kind: 'propose' } & Proposal) | Wait;
 
 export const nothing: Decision = { kind: 'nothing' };
 

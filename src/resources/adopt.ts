@@ -27,7 +27,7 @@ export async function adoptWithRetries(
   { note, clock }: { readonly note: unknown; readonly clock: Clock },
 ): Promise<Outcome> {
   const { signal } = context;
-  for (let failures = 0; ; ) {
+  for (let failures = 0; ;) {
     const outcome = await adopt(agent, definition, context, note);
     const judged = judge(definition, failures, outcome);
     // The kernel reports a lost write only once, so a refusal of the storage is final (P3).

@@ -2,13 +2,14 @@
  * Random commands on random states: whatever is thrown at the state machine, its promises hold. The
  * model knows only what was accepted: which epoch was given to whom, and what was proven down.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { type Applied, apply } from '../../src/cluster/apply.ts';
 import { decodeState, encodeState } from '../../src/cluster/codec.ts';
 import type { Command } from '../../src/cluster/command.ts';
 import { type ClusterState, FAILURE_LIMIT, HISTORY_LIMIT } from '../../src/cluster/state.ts';
 import { hashOfSecret } from '../../src/cluster/teardown-hash.ts';
+import { outcomeOf } from '../tools/property-outcome.ts';
 import { applyAll, assign, definition, founded, member } from './a-cluster.ts';
 
 const start = applyAll(founded, {
@@ -216,8 +217,8 @@ const script = fc.oneof(
 );
 
 describe('any sequence of commands', () => {
-  test('keeps one owner per epoch, growing epochs, and a true list of unfinished ones', () => {
-    fc.assert(
+  test('keeps one owner per epoch, growing epochs, and a true list of unfinished ones', async () => {
+    await fc.assert(
       fc.property(script, (commands) => {
         expect(run(apply, commands)).toBeNull();
       }),
@@ -225,8 +226,8 @@ describe('any sequence of commands', () => {
     );
   });
 
-  test('gives the same state on every node', () => {
-    fc.assert(
+  test('gives the same state on every node', async () => {
+    await fc.assert(
       fc.property(script, (commands) => {
         const replay = (): ClusterState =>
           commands.reduce((state, [it], i) => apply(state, i, it).state, start);
@@ -277,8 +278,8 @@ describe('any sequence of commands', () => {
     ],
   ];
 
-  test.each(broken)('negative control: %s is found', (_what, machine) => {
-    const outcome = fc.check(
+  test.each(broken)('negative control: %s is found', async (_what, machine) => {
+    const outcome = await outcomeOf(
       fc.property(script, (commands) => run(machine, commands) === null),
       { numRuns: 1_000 },
     );

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import {
   checkCommand,
@@ -78,9 +78,9 @@ describe('log entries', () => {
     expect(why(bytes)).toMatch(words);
   });
 
-  test('a flipped bit is either harmless or a clear error, never an exception', () => {
+  test('a flipped bit is either harmless or a clear error, never an exception', async () => {
     const bytes = encodeEnvelope(wrap(assign('web', 1, 'n1')));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(bytes.length - 1), fc.nat(7), (at, bit) => {
         const bent = Uint8Array.from(bytes, (byte, i) => (i === at ? byte ^ (1 << bit) : byte));
         expect(why(bent)).toMatch(/^(fine|CORRUPT_ENTRY |DATA_FORMAT_UNKNOWN )/);

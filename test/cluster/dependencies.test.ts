@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { faultOfNeeds } from '../../src/cluster/dependencies.ts';
 
@@ -21,7 +21,7 @@ it.each([
   expect(faultOfNeeds(resources)).toBe(fault);
 });
 
-it('in any graph, all resources can start, or the fault names a true cycle', () => {
+it('in any graph, all resources can start, or the fault names a true cycle', async () => {
   const names = [...'abcde'];
   const graphs = fc.tuple(
     ...names.map((name) => fc.subarray(names, { maxLength: 2 }).map((needs) => ({ name, needs }))),
@@ -36,5 +36,5 @@ it('in any graph, all resources can start, or the fault names a true cycle', () 
     for (const [at, next] of cycle.slice(1).entries())
       expect(resources.find(({ name }) => name === cycle[at])?.needs).toContain(next);
   });
-  fc.assert(property, { numRuns: 500 });
+  await fc.assert(property, { numRuns: 500 });
 });

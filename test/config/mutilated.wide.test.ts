@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { checkConfig } from '../../src/config/load.ts';
 import { Source } from '../../src/config/source.ts';
@@ -47,8 +47,8 @@ const slip = fc.oneof(
 );
 
 describe('checkConfig', () => {
-  it('never throws, whatever was done to the file, and has a config or says why not', () => {
-    fc.assert(
+  it('never throws, whatever was done to the file, and has a config or says why not', async () => {
+    await fc.assert(
       fc.property(fc.array(slip, { minLength: 1, maxLength: 4 }), (slips) => {
         const text = slips
           .reduce<readonly string[]>((lines, each) => each(lines), LINES)
@@ -63,8 +63,8 @@ describe('checkConfig', () => {
     );
   });
 
-  it('nor for bytes that were never a file of ours', () => {
-    fc.assert(
+  it('nor for bytes that were never a file of ours', async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: 'binary', maxLength: 300 }), (text) => {
         expect(checkConfig('lab.yaml', text).config).toBeNull();
       }),

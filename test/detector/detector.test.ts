@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { Heartbeat } from '../../src/detector/heartbeat.ts';
 import type { Interconnect, Millis, NodeId } from '../../src/lib/ids.ts';
@@ -437,7 +437,7 @@ type Rhythm = {
   readonly times: number;
 };
 
-test('a heartbeat that changes nothing moves no verdict: whoever looks at everything each time says the same', () => {
+test('a heartbeat that changes nothing moves no verdict: a look at everything each time says the same', async () => {
   const rhythm: fc.Arbitrary<Rhythm> = fc.record({
     node: fc.constantFrom('n2', 'n2', 'n3'),
     over: fc.subarray([...BOTH], { minLength: 1 }),
@@ -456,7 +456,7 @@ test('a heartbeat that changes nothing moves no verdict: whoever looks at everyt
     bench.pass(2_000);
     return bench.effects;
   };
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(rhythm, { maxLength: 12 }), (rhythms) => {
       expect(told(rhythms, false)).toEqual(told(rhythms, true));
     }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   type GroupStatus,
@@ -111,9 +111,9 @@ describe('what heartbeats say of the groups', () => {
     expect(listener.report(0).groups).toEqual([]);
   });
 
-  it('whatever is lost, what is known was said once, and in the end it is the newest', () => {
+  it('whatever is lost, what is known was said once, and in the end it is the newest', async () => {
     const step = fc.record({ changes: fc.boolean(), lost: fc.boolean() });
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.integer({ min: 1, max: 350 }),
         fc.array(step, { maxLength: 80 }),

@@ -1,5 +1,5 @@
 /** The pulse alone. All times are ticks. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import {
   beatTicksOf,
@@ -172,7 +172,7 @@ it('a new list of peers keeps the count of the same daemon only', () => {
   expect([same.runTo(40).told, other.runTo(40).told]).toEqual([SILENCE, []]);
 });
 
-it('under any loss and delay, a node has lost its peer before that peer finds it dark', () => {
+it('under any loss and delay, a node has lost its peer before that peer finds it dark', async () => {
   const delay = fc.oneof(
     fc.constantFrom(0, Infinity),
     fc.nat(150).map((tenths) => tenths / 10),
@@ -214,6 +214,6 @@ it('under any loss and delay, a node has lost its peer before that peer finds it
     }
     return true;
   });
-  fc.assert(property, { numRuns: 200 });
+  await fc.assert(property, { numRuns: 200 });
   expect(darkTicks).toBeGreaterThan(200);
 });

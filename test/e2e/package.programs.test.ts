@@ -18,6 +18,7 @@ import { gunzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { packageVersion, root as repository } from '../../config/package/bundle.ts';
 import { buildDeb } from '../../config/package/deb.ts';
+import { INSTALLED } from '../../config/package/native.ts';
 import { LONG_HELP } from '../../src/operator/cli/help.ts';
 import { requireKernel } from '../linux/support/kernel.ts';
 import { NotifySocket } from '../linux/support/notify-socket.ts';
@@ -33,6 +34,7 @@ const VERSION = '9.9.9';
 const UNIT = 'usr/lib/systemd/system/holdfast.service';
 const LINK = /(?<=\]\()(?!\w+:)[^)#]+/g;
 const ONLY_IN_REPOSITORY = /^(test\/|benchmarks\/|LICENSE$)/;
+const COME_WITH_LIBC = ['libdl', 'libgcc_s', 'libm', 'libpthread'];
 
 provide(SYSTEMD);
 await requireKernel('namespaces', 'nf_tables');
@@ -82,6 +84,22 @@ function words(key: string): readonly string[] {
   const line = new RegExp(`^${key}=(.*)$`, 'm').exec(readFileSync(at(UNIT), 'utf8'))?.[1] ?? '';
   return line.split(' ').map((word, i) => (i === 0 ? at(word) : word));
 }
+
+test('it is not even unpacked where its Node would lack a library', () => {
+  const before = installed();
+  const refused = () => dpkg('--no-force-depends', '--install', deb);
+  expect(refused).toThrow(/pre-depends on/);
+  expect(installed()).toEqual(before);
+});
+
+test('it asks for each library that its Node loads', () => {
+  const needs = execFileSync('dpkg-deb', ['--field', deb, 'Pre-Depends'], { encoding: 'utf8' });
+  const loaded = execFileSync('ldd', [INSTALLED.node], { encoding: 'utf8' });
+  const packages = [...loaded.matchAll(/(lib[\w+]+)\.so\.(\d+) =>/g)]
+    .filter(([, name = '']) => !COME_WITH_LIBC.includes(name))
+    .map(([, name, version]) => `${name}${version}`);
+  expect(needs.match(/lib[\w+]+/g)?.toSorted()).toEqual(packages.toSorted());
+});
 
 test('it installs, says its version, and is as it was packed', () => {
   const before = installed();

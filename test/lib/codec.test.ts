@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { decode, encode, tryDecode } from '../../src/lib/codec.ts';
 
@@ -20,8 +20,8 @@ const plain = fc.letrec((tie) => ({
 })).value;
 
 describe('codec', () => {
-  test('every plain value comes back as it was', () => {
-    fc.assert(
+  test('every plain value comes back as it was', async () => {
+    await fc.assert(
       fc.property(plain, (value) => {
         expect(decode(encode(value))).toEqual(value);
       }),
@@ -65,7 +65,7 @@ describe('codec', () => {
     ]);
   });
 
-  test('a cut frame, a frame with a tail and noise are values, not exceptions', () => {
+  test('a cut frame, a frame with a tail and noise are values, not exceptions', async () => {
     const frame = encode({ group: 'web', epoch: 7 });
     expect(tryDecode(frame.slice(0, -1))).toMatchObject({ ok: false });
     expect(tryDecode(Uint8Array.of(...frame, 1))).toMatchObject({ ok: false });
@@ -73,7 +73,7 @@ describe('codec', () => {
     // An array of 2^32-1 elements that never come, and one that is nested beyond the stack.
     expect(tryDecode(Uint8Array.of(0xdd, 255, 255, 255, 255))).toMatchObject({ ok: false });
     expect(tryDecode(new Uint8Array(200_000).fill(0x91))).toMatchObject({ ok: false });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (noise) => {
         expect(typeof tryDecode(noise).ok).toBe('boolean');
       }),

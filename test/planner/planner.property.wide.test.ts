@@ -4,13 +4,14 @@
  * assigned to a node that cannot have it, and when the trouble ends every group is served again. Nor does
  * the planner want anything before it would be asked, unless something has happened.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { apply } from '../../src/cluster/apply.ts';
 import type { Command } from '../../src/cluster/command.ts';
 import type { ClusterState } from '../../src/cluster/state.ts';
 import { nextLookMs } from '../../src/planner/next-look.ts';
 import { applyAll, definition, founded } from '../cluster/a-cluster.ts';
+import { outcomeOf } from '../tools/property-outcome.ts';
 import { alive, dead, Leader, type Seen } from './a-plan.ts';
 
 const GROUPS = ['web', 'db'] as const;
@@ -222,8 +223,8 @@ function tell(troubles: readonly Trouble[], wrong: Wrong = {}): readonly string[
 describe('whatever happens to the nodes', () => {
   const troubles = fc.array(trouble, { maxLength: 25 });
 
-  test('no group is given to the dead or taken from the well, and all are served in the end', () => {
-    fc.assert(
+  test('no group is given to the dead or taken from the well, and all are served in the end', async () => {
+    await fc.assert(
       fc.property(troubles, (some) => {
         expect(tell(some)).toEqual([]);
       }),
@@ -234,8 +235,8 @@ describe('whatever happens to the nodes', () => {
   test.each<[string, Wrong]>([
     ['takes the dead for living', { blind: true }],
     ['only looks when something happens', { nextLook: () => Number.POSITIVE_INFINITY }],
-  ])('negative control: a leader that %s is found', (_, wrong) => {
-    const outcome = fc.check(
+  ])('negative control: a leader that %s is found', async (_, wrong) => {
+    const outcome = await outcomeOf(
       fc.property(troubles, (some) => tell(some, wrong).length === 0),
       { numRuns: 2_000, endOnFailure: true },
     );

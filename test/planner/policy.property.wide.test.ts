@@ -2,7 +2,7 @@
  * Whatever operators ask of groups and whatever happens to nodes: no assignment breaks what was asked,
  * every plan is applied without a refusal, and when nothing happens any more nothing moves any more.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { apply } from '../../src/cluster/apply.ts';
 import type { Command } from '../../src/cluster/command.ts';
@@ -200,8 +200,8 @@ function worldOf(
 describe('whatever is asked of groups', () => {
   const history = fc.array(event, { maxLength: 30 });
 
-  test('no assignment breaks it, no plan is refused, and calm is calm (pain 23: promoted and demoted in turns)', () => {
-    fc.assert(
+  test('no assignment breaks it, no plan is refused, and calm is calm (pain 23: roles that flap)', async () => {
+    await fc.assert(
       fc.property(policies, preferred, history, (asked, wanted, events) => {
         const world = worldOf(asked, wanted);
         for (const it of events) {

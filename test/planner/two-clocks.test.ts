@@ -8,12 +8,13 @@
  * t + L on the owner's clock. The next owner starts to count when the assignment reaches it, at the
  * earliest at once.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { LeaseLedger } from '../../src/lease/lease-ledger.ts';
 import { NodeLease } from '../../src/lease/node-lease.ts';
 import { seededRandom } from '../../src/lib/random.ts';
 import { group, serving } from '../cluster/a-cluster.ts';
+import { outcomeOf } from '../tools/property-outcome.ts';
 
 const LEASE = { leaseMs: 360, heartbeatMs: 50, teardownMs: 60 };
 const DRIFT = 0.02;
@@ -27,11 +28,7 @@ const clock =
 
 /** What is switched off, so that the check can be seen to fail. */
 type Wrong =
-  | 'nothing'
-  | 'count-from-grant'
-  | 'no-drift'
-  | 'forget-earlier-leader'
-  | 'grant-after-close';
+  'nothing' | 'count-from-grant' | 'no-drift' | 'forget-earlier-leader' | 'grant-after-close';
 
 type Fate = {
   readonly seed: number;
@@ -142,8 +139,8 @@ const fate: fc.Arbitrary<Fate> = fc.record({
 });
 
 describe('two clocks, one lease', () => {
-  test('the next owner is never seen while the last one may be (pain 17: a duplicate address)', () => {
-    fc.assert(
+  test('the next owner is never seen while the last one may be (pain 17: a duplicate address)', async () => {
+    await fc.assert(
       fc.property(fate, (it) => {
         expect(overlap(it, 'nothing')).toBe(0);
       }),
@@ -157,8 +154,8 @@ describe('two clocks, one lease', () => {
     'forget-earlier-leader',
     'grant-after-close',
   ];
-  test.each(wrongs)('negative control: %s is found', (wrong) => {
-    const outcome = fc.check(
+  test.each(wrongs)('negative control: %s is found', async (wrong) => {
+    const outcome = await outcomeOf(
       fc.property(fate, (it) => overlap(it, wrong) === 0),
       { numRuns: 4_000, endOnFailure: true },
     );

@@ -1,9 +1,10 @@
 /** Which configuration is in force, against a model that remembers the whole log; ways of change. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { settled, towards } from '../../src/raft/change.ts';
 import { ConfigurationHistory, membersOf } from '../../src/raft/configuration.ts';
 import type { ChangeTarget, Configuration, Entry } from '../../src/raft/types.ts';
+import { outcomeOf } from '../tools/property-outcome.ts';
 import { command, configuration } from './bench.ts';
 import { disjointQuorum, pathTo } from './majorities.ts';
 
@@ -105,8 +106,8 @@ function perform(givenOperation: Operation, history: ConfigurationHistory, model
 }
 
 describe('the configuration in force', () => {
-  test('is the last one of the log, whatever was appended, truncated, compacted or replaced', () => {
-    fc.assert(
+  test('is the last one of the log, whatever was appended, truncated, compacted or replaced', async () => {
+    await fc.assert(
       fc.property(simple, fc.array(operation, { maxLength: 60 }), (first, operations) => {
         const history = new ConfigurationHistory(0, first);
         const model = new Naive(first);
@@ -123,7 +124,7 @@ describe('the configuration in force', () => {
     );
   });
 
-  test('control: a model that keeps what was truncated is told from it', () => {
+  test('control: a model that keeps what was truncated is told from it', async () => {
     const forgetful = (operations: readonly Operation[]): boolean => {
       const history = new ConfigurationHistory(0, configuration(['a']));
       const model = new Naive(configuration(['a']));
@@ -132,7 +133,7 @@ describe('the configuration in force', () => {
       for (const next of operations) perform(next, history, model);
       return JSON.stringify(history.inForce) === JSON.stringify(model.at(model.lastIndex));
     };
-    const found = fc.check(fc.property(fc.array(operation, { maxLength: 60 }), forgetful), {
+    const found = await outcomeOf(fc.property(fc.array(operation, { maxLength: 60 }), forgetful), {
       numRuns: 1000,
     });
     expect(found.failed).toBe(true);
@@ -150,8 +151,8 @@ describe('a change', () => {
   const same = (a: readonly string[], b: readonly string[]): boolean =>
     [...a].sort().join() === [...b].sort().join();
 
-  test('is refused exactly when nothing would change or not one voter would stay', () => {
-    fc.assert(
+  test('is refused exactly when nothing would change or not one voter would stay', async () => {
+    await fc.assert(
       fc.property(simple, someTarget, (from, target) => {
         const nothing = same(from.voters, target.voters) && same(from.learners, target.learners);
         const nobody = !target.voters.some((node) => from.voters.includes(node));
@@ -161,8 +162,8 @@ describe('a change', () => {
     );
   });
 
-  test('ends in its target, keeps everybody who is to stay, and its quorums meet all the way', () => {
-    fc.assert(
+  test('ends in its target, keeps everybody who is to stay, and its quorums meet all the way', async () => {
+    await fc.assert(
       fc.property(simple, someTarget, (from, target) => {
         const path = pathTo(from, target);
         fc.pre(path !== null);
@@ -180,8 +181,8 @@ describe('a change', () => {
     );
   });
 
-  test('and another one lead from anywhere to anywhere', () => {
-    fc.assert(
+  test('and another one lead from anywhere to anywhere', async () => {
+    await fc.assert(
       fc.property(simple, someTarget, (from, target) => {
         // Where nobody stays, one of the old voters comes along for the first half of the way.
         const voters = [...new Set([...target.voters, ...from.voters.slice(0, 1)])];
@@ -196,8 +197,8 @@ describe('a change', () => {
     );
   });
 
-  test('never leaves a configuration behind that lists a node twice, or nobody who votes', () => {
-    fc.assert(
+  test('never leaves a configuration behind that lists a node twice, or nobody who votes', async () => {
+    await fc.assert(
       fc.property(simple, someNodes(0), someNodes(0), (from, voters, learners) => {
         const first = towards(from, { voters, learners });
         fc.pre(first.ok);

@@ -2,7 +2,7 @@
  * Messages of any values: whatever a broken memory or a stranger sends, a core neither crashes nor
  * breaks an invariant of its own.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { Entry, RaftEvent, RaftMessage } from '../../src/raft/types.ts';
 import { Bench, configuration, entriesOf } from './bench.ts';
@@ -135,20 +135,20 @@ describe('any messages, in any order', () => {
   const acts = fc.array(act, { maxLength: 60 });
   const runs = { numRuns: 400 };
 
-  test('to a follower with a log', () => {
-    fc.assert(
+  test('to a follower with a log', async () => {
+    await fc.assert(
       fc.property(acts, (all) => endure(new Bench({ terms: [1, 1, 2], commitIndex: 1 }), all)),
       runs,
     );
   });
 
-  test('to a leader', () => {
+  test('to a leader', async () => {
     const elected = (): Bench => {
       const bench = new Bench({ terms: [1, 1, 2] });
       bench.lead();
       return bench;
     };
-    fc.assert(
+    await fc.assert(
       fc.property(acts, (all) => endure(elected(), all)),
       runs,
     );

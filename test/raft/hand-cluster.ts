@@ -313,7 +313,7 @@ export class HandCluster {
 
   /** Everything goes its way for so many milliseconds. */
   run(ms: number, done: () => boolean = () => false): void {
-    for (const until = this.now + ms; this.now < until && !done(); ) {
+    for (const until = this.now + ms; this.now < until && !done();) {
       this.now += 1;
       if (this.#prompt) this.settle();
       else this.#exchange();

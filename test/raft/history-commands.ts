@@ -3,7 +3,7 @@
  * until only those are left that matter. The model is what a client may rely on: the list of committed
  * entries only ever grows at its end, and each of its commands was proposed and is there once.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { NodeId } from '../../src/lib/ids.ts';
 import type { ChangeTarget, Entry } from '../../src/raft/types.ts';
 import type { HandCluster } from './hand-cluster.ts';

@@ -6,9 +6,10 @@
  * A history that fails is shrunk to the commands that matter and printed with seed, path and replay
  * path: HOLDFAST_SEED, HOLDFAST_PATH and HOLDFAST_REPLAY_PATH take them.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { membersOf } from '../../src/raft/configuration.ts';
+import { outcomeOf } from '../tools/property-outcome.ts';
 import { HandCluster, type Sabotage } from './hand-cluster.ts';
 import { compare, histories, type Model, propose } from './history-commands.ts';
 
@@ -64,7 +65,7 @@ function recovers(model: Model): void {
     if (configuration.outgoing.length > 0) return false;
     return membersOf(configuration).every((id) => cluster.node(id).appliedIndex === commitIndex);
   };
-  for (const until = cluster.now + RECOVERY_MS; !isOne() && cluster.now < until; ) {
+  for (const until = cluster.now + RECOVERY_MS; !isOne() && cluster.now < until;) {
     const { leader } = cluster;
     if (leader !== null && cluster.committed < enough) propose(model, leader);
     cluster.run(50, isOne);
@@ -95,11 +96,11 @@ function note(seen: Seen, { model, real }: { model: Model; real: HandCluster }):
 }
 
 describe('a history of up to sixty commands', () => {
-  test('breaks no invariant, and leaves a cluster that goes on', () => {
+  test('breaks no invariant, and leaves a cluster that goes on', async () => {
     const seen: Seen = { committed: 0, changes: 0, reads: 0, snapshots: 0, leaders: 0 };
     const parameters = { numRuns: 1_500 };
     const { numRuns } = parameters;
-    fc.assert(
+    await fc.assert(
       property(null, seen),
       PATH === undefined ? parameters : { ...parameters, path: PATH },
     );
@@ -119,8 +120,8 @@ describe('control: what is switched off is found, and shrinks to what matters', 
     ['log-forgotten', /LeaderCompleteness|CommittedOnQuorum|not one cluster/, 12],
     ['vote-forgotten-at-restart', /OneVotePerTerm|ElectionSafety/, 30],
   ];
-  test.each(CONTROLS)('%s', (sabotage, finds, atMost) => {
-    const found = fc.check(property(sabotage), { seed: 1, numRuns: 10_000 });
+  test.each(CONTROLS)('%s', async (sabotage, finds, atMost) => {
+    const found = await outcomeOf(property(sabotage), { seed: 1, numRuns: 10_000 });
     expect(found.failed).toBe(true);
     expect(String(found.errorInstance)).toMatch(finds);
     const [from, commands] = found.counterexample ?? [];

@@ -2,7 +2,7 @@
  * The log in memory against a model that never forgets: a list of every entry from the first one on.
  * Operations are drawn relative to what is there, so that each of them is lawful.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { entryBytes, RaftLog } from '../../src/raft/log.ts';
 import type { Entry } from '../../src/raft/types.ts';
@@ -173,8 +173,8 @@ function everyStep(operations: readonly Operation[], check: (model: Model) => vo
 const histories = fc.array(operation, { maxLength: 25 });
 
 describe('the log', () => {
-  test('knows every entry that it holds, the term just before, and nothing else', () => {
-    fc.assert(
+  test('knows every entry that it holds, the term just before, and nothing else', async () => {
+    await fc.assert(
       fc.property(histories, (operations) =>
         everyStep(operations, ({ log, entries, terms, lastIndex, lastTerm }) => {
           expect([log.lastIndex, log.lastTerm]).toEqual([lastIndex, lastTerm]);
@@ -190,8 +190,8 @@ describe('the log', () => {
     );
   });
 
-  test('keeps all that its snapshot does not cover, and what followers need if it is not too much', () => {
-    fc.assert(
+  test('keeps all that its snapshot does not cover, and what followers need if it is not too much', async () => {
+    await fc.assert(
       fc.property(histories, (operations) =>
         everyStep(operations, ({ log, snapshotIndex }) => {
           expect(log.snapshot?.meta.index ?? 0).toBe(snapshotIndex);
@@ -202,8 +202,8 @@ describe('the log', () => {
     );
   });
 
-  test('slices by place, and by bytes but never nothing', () => {
-    fc.assert(
+  test('slices by place, and by bytes but never nothing', async () => {
+    await fc.assert(
       fc.property(histories, fc.nat(999), fc.nat(999), fc.nat(2000), (operations, a, b, maxBytes) =>
         everyStep(operations, ({ log, entries, lastIndex }) => {
           if (lastIndex < log.firstIndex) return;
@@ -226,8 +226,8 @@ describe('the log', () => {
     );
   });
 
-  test('judges other logs as §5.4.1 says: later last term, then longer', () => {
-    fc.assert(
+  test('judges other logs as §5.4.1 says: later last term, then longer', async () => {
+    await fc.assert(
       fc.property(histories, fc.nat(30), fc.nat(30), (operations, index, term) =>
         everyStep(operations, ({ log, lastIndex, lastTerm }) => {
           const newer = term > lastTerm || (term === lastTerm && index >= lastIndex);
@@ -238,8 +238,8 @@ describe('the log', () => {
     );
   });
 
-  test('finds the last place of a term by walking back, however it does it', () => {
-    fc.assert(
+  test('finds the last place of a term by walking back, however it does it', async () => {
+    await fc.assert(
       fc.property(histories, fc.nat(300), fc.nat(20), (operations, index, term) =>
         everyStep(operations, ({ log, terms, lastIndex }) => {
           let place = Math.min(index, lastIndex);
@@ -253,8 +253,8 @@ describe('the log', () => {
     );
   });
 
-  test('hands each entry to the disk once; put together that is the log', () => {
-    fc.assert(
+  test('hands each entry to the disk once; put together that is the log', async () => {
+    await fc.assert(
       fc.property(histories, (operations) =>
         everyStep(operations, (model) => {
           model.take();

@@ -1,5 +1,5 @@
 /** Majorities against their definition, and the one property that everything rests on: they meet. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { quorumValue, tally } from '../../src/raft/quorum.ts';
 import type { Configuration } from '../../src/raft/types.ts';
@@ -36,8 +36,8 @@ const halves = ({ voters, outgoing }: Configuration): readonly [Configuration, C
 ];
 
 describe('quorumValue', () => {
-  test('is the largest value that all of some quorum have reached', () => {
-    fc.assert(
+  test('is the largest value that all of some quorum have reached', async () => {
+    await fc.assert(
       fc.property(either, values, (config, reached) => {
         const quorums = subsetsOf(NODES).filter((set) => isQuorum(config, set));
         const voters = [...config.voters, ...config.outgoing];
@@ -50,8 +50,8 @@ describe('quorumValue', () => {
     );
   });
 
-  test('of a joint configuration is the smaller one of its halves', () => {
-    fc.assert(
+  test('of a joint configuration is the smaller one of its halves', async () => {
+    await fc.assert(
       fc.property(either, values, (config, reached) => {
         const [incoming, outgoing] = halves(config).map((half) =>
           quorumValue(half, indexOf(reached)),
@@ -62,8 +62,8 @@ describe('quorumValue', () => {
     );
   });
 
-  test('never sinks when a voter gets further', () => {
-    fc.assert(
+  test('never sinks when a voter gets further', async () => {
+    await fc.assert(
       fc.property(
         either,
         values,
@@ -82,8 +82,8 @@ describe('quorumValue', () => {
 });
 
 describe('tally', () => {
-  test('is won when some quorum granted, lost when none can any more', () => {
-    fc.assert(
+  test('is won when some quorum granted, lost when none can any more', async () => {
+    await fc.assert(
       fc.property(either, votes, (config, cast) => {
         const of = (...these: (boolean | undefined)[]): readonly string[] =>
           NODES.filter((node) => these.includes(cast.get(node)));
@@ -95,8 +95,8 @@ describe('tally', () => {
     );
   });
 
-  test('of a joint configuration is the worse one of its halves', () => {
-    fc.assert(
+  test('of a joint configuration is the worse one of its halves', async () => {
+    await fc.assert(
       fc.property(either, votes, (config, cast) => {
         const worst = halves(config)
           .map((half) => tally(half, voteOf(cast)))
@@ -107,8 +107,8 @@ describe('tally', () => {
     );
   });
 
-  test('once decided stays decided, whatever the others answer', () => {
-    fc.assert(
+  test('once decided stays decided, whatever the others answer', async () => {
+    await fc.assert(
       fc.property(either, votes, votes, (config, cast, later) => {
         const before = tally(config, voteOf(cast));
         fc.pre(before !== 'pending');
@@ -119,8 +119,8 @@ describe('tally', () => {
     );
   });
 
-  test('and quorumValue are two sides of one thing', () => {
-    fc.assert(
+  test('and quorumValue are two sides of one thing', async () => {
+    await fc.assert(
       fc.property(either, values, fc.nat(10), (config, reached, index) => {
         const holds = tally(config, (node) => indexOf(reached)(node) >= index) === 'won';
         expect(quorumValue(config, indexOf(reached)) >= index).toBe(holds);
@@ -131,8 +131,8 @@ describe('tally', () => {
 });
 
 describe('quorums meet', () => {
-  test('any two of one configuration, simple or joint', () => {
-    fc.assert(
+  test('any two of one configuration, simple or joint', async () => {
+    await fc.assert(
       fc.property(either, (config) => {
         fc.pre(config.voters.length > 0);
         expect(disjointQuorum(config, config)).toBeNull();
@@ -141,8 +141,8 @@ describe('quorums meet', () => {
     );
   });
 
-  test('of configurations that follow each other on the way of a change', () => {
-    fc.assert(
+  test('of configurations that follow each other on the way of a change', async () => {
+    await fc.assert(
       fc.property(simple, someNodes, (from, voters) => {
         const path = pathTo(from, { voters, learners: [] });
         fc.pre(path !== null);

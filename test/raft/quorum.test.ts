@@ -1,5 +1,5 @@
 /** Majorities, simple and joint: Raft §5.3, §6. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { ConfigurationHistory, membersOf, votersOf } from '../../src/raft/configuration.ts';
 import { quorumValue, tally } from '../../src/raft/quorum.ts';
@@ -28,8 +28,8 @@ function slowly(config: Configuration, reachedBy: (voter: string) => number): nu
 }
 
 describe('quorumValue', () => {
-  test('is what the definition says', () => {
-    fc.assert(
+  test('is what the definition says', async () => {
+    await fc.assert(
       fc.property(someConfiguration, someValues, (config, values) => {
         const reachedBy = (voter: string): number => values[placeOf(voter)] ?? 0;
         expect(quorumValue(config, reachedBy)).toBe(slowly(config, reachedBy));
@@ -37,8 +37,8 @@ describe('quorumValue', () => {
     );
   });
 
-  test('does not care which half is which', () => {
-    fc.assert(
+  test('does not care which half is which', async () => {
+    await fc.assert(
       fc.property(someConfiguration, someValues, (config, values) => {
         const reachedBy = (voter: string): number => values[placeOf(voter)] ?? 0;
         const turned = configuration(config.outgoing, config.voters);
@@ -51,8 +51,8 @@ describe('quorumValue', () => {
 describe('tally', () => {
   const votes = fc.array(fc.constantFrom(true, false, undefined), { minLength: 7, maxLength: 7 });
 
-  test('is decided exactly when no open vote can change it', () => {
-    fc.assert(
+  test('is decided exactly when no open vote can change it', async () => {
+    await fc.assert(
       fc.property(someConfiguration, votes, (config, cast) => {
         const at = (open: boolean) => (voter: string) => ((cast[placeOf(voter)] ?? open) ? 1 : 0);
         const withAll = quorumValue(config, at(true)) >= 1;
@@ -69,8 +69,8 @@ describe('tally', () => {
     maxLength: 7,
   });
 
-  test('any two quorums of one configuration share a voter', () => {
-    fc.assert(
+  test('any two quorums of one configuration share a voter', async () => {
+    await fc.assert(
       fc.property(someConfiguration, manyVotes, manyVotes, (config, first, second) => {
         fc.pre(config.voters.length > 0);
         const won = (cast: readonly (boolean | undefined)[]): boolean =>

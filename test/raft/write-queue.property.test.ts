@@ -3,10 +3,11 @@
  * in memory, in every write, and on the medium. Durable is what memory and medium begin with alike;
  * anything more would be the ABA trap, anything less would hold up commits.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { HardState } from '../../src/raft/types.ts';
 import { WriteQueue } from '../../src/raft/write-queue.ts';
+import { outcomeOf } from '../tools/property-outcome.ts';
 
 type Operation =
   | { readonly kind: 'append'; readonly count: number }
@@ -115,27 +116,27 @@ function play(operations: readonly Operation[], queue?: WriteQueue): void {
 }
 
 describe('what is durable', () => {
-  test('is what memory and medium begin with alike, at every moment', () => {
-    fc.assert(
+  test('is what memory and medium begin with alike, at every moment', async () => {
+    await fc.assert(
       fc.property(histories, (operations) => play(operations)),
       { numRuns: 500 },
     );
   });
 
-  test('control: a queue that does not hear of truncations is found out in a few operations', () => {
+  test('control: a queue that does not hear of truncations is found out in a few operations', async () => {
     class Deaf extends WriteQueue {
       override truncated(): void {
         // The ABA trap: what was written vouches for what took its place.
       }
     }
     const deaf = fc.property(histories, (operations) => play(operations, new Deaf(START, 2)));
-    const found = fc.check(deaf, { numRuns: 200 });
+    const found = await outcomeOf(deaf, { numRuns: 200 });
     expect(found.failed).toBe(true);
     expect(found.counterexample?.[0].length).toBeLessThanOrEqual(3);
   });
 
-  test('an answer to a write that was never issued is a bug of the driver and crashes', () => {
-    fc.assert(
+  test('an answer to a write that was never issued is a bug of the driver and crashes', async () => {
+    await fc.assert(
       fc.property(histories, fc.nat(9), (operations, beyond) => {
         const model = new Model();
         for (const next of operations) model.perform(next);

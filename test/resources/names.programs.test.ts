@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, describe, expect, it } from 'vitest';
 import { isName } from '../../src/cluster/name.ts';
 import { monotonicClock as clock } from '../../src/linux/clock.ts';
@@ -53,8 +53,8 @@ describe.each(Object.entries(MADE))('the %s', (_, [make, count]) => {
     return make(group, name, cluster, node);
   };
 
-  it('is another one for each resource', () => {
-    fc.assert(
+  it('is another one for each resource', async () => {
+    await fc.assert(
       fc.property(cuts, ({ words, seam }) => {
         const all = namesOf(words, seam, count);
         expect(all.flat().every(isName)).toBe(true);

@@ -1,4 +1,4 @@
-# `npm run setup`: installs the npm packages, including Node 24, unless they are installed already.
+# `npm run setup`: installs the npm packages, including Node 26, unless they are installed already.
 # It writes only to the standard error, because other commands run it before they print JSON.
 set -eu
 stamp=node_modules/.holdfast-installed

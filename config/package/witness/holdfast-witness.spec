@@ -5,7 +5,7 @@ Release: 1
 Summary: Third voter for Holdfast clusters of two servers
 License: Apache-2.0
 AutoReqProv: no
-Requires: libc.so.6(GLIBC_2.28)(64bit), libstdc++.so.6()(64bit), coreutils
+Requires: libc.so.6(GLIBC_2.28)(64bit), libatomic.so.1()(64bit), libstdc++.so.6()(64bit), coreutils
 
 %description
 One small process votes for hundreds of clusters. It holds none of their data.

@@ -34,7 +34,7 @@ export class StorageClock implements Clock {
   readonly after = async (delayMs: Millis, signal?: AbortSignal): Promise<void> => {
     const beforeMs = this.#heldMs();
     await this.#clock.after(delayMs, signal);
-    for (let addedMs = 0; addedMs < this.#heldMs() - beforeMs; ) {
+    for (let addedMs = 0; addedMs < this.#heldMs() - beforeMs;) {
       const moreMs = Math.max(LOOK_EVERY_MS, this.#heldMs() - beforeMs - addedMs);
       await this.#clock.after(moreMs, signal);
       addedMs += moreMs;

@@ -16,8 +16,7 @@ import type { NodeEvent, OfKind } from '../events.ts';
 type Node = Context<'replica' | 'raft'>;
 
 type SettingsEvent =
-  | OfKind<NodeEvent, 'start'>
-  | OfKind<Effect, 'applied' | 'restore' | 'admit' | 'heartbeat-due'>;
+  OfKind<NodeEvent, 'start'> | OfKind<Effect, 'applied' | 'restore' | 'admit' | 'heartbeat-due'>;
 
 /** A leader that lasts less long may not get a correction committed. */
 const LASTING_MS = 1_000;

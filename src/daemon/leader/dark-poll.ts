@@ -12,8 +12,7 @@ import { type Effect, report } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
 
 type PollEvent =
-  | OfKind<Effect, 'dark' | 'leadership'>
-  | OfKind<NodeEvent, 'dark-poll-reply' | 'heartbeat'>;
+  OfKind<Effect, 'dark' | 'leadership'> | OfKind<NodeEvent, 'dark-poll-reply' | 'heartbeat'>;
 
 type Poll = {
   readonly requestId: number;

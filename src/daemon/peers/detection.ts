@@ -30,9 +30,7 @@ type Node = Context<
 type LastSign = { readonly node: NodeId; readonly atMs: Millis };
 
 type DetectionEvent =
-  | DetectorEvent
-  | OfKind<NodeEvent, 'lease-round'>
-  | OfKind<Effect, 'report-changed'>;
+  DetectorEvent | OfKind<NodeEvent, 'lease-round'> | OfKind<Effect, 'report-changed'>;
 
 /** A peer that has not heard a daemon by this age is probably down. */
 const NEW_FOR_MS: Millis = 5_000;

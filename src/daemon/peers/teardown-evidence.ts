@@ -15,8 +15,7 @@ import type { Effect } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
 
 type EvidenceEvent =
-  | OfKind<NodeEvent, 'evidence'>
-  | { readonly kind: 'settled'; readonly key: string };
+  OfKind<NodeEvent, 'evidence'> | { readonly kind: 'settled'; readonly key: string };
 
 export class TeardownEvidence extends Part<'config' | 'replica'> {
   /** At most one key for each unfinished epoch. */

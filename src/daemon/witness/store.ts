@@ -27,5 +27,4 @@ export type WitnessStore = {
 export type WitnessProblem = { readonly code: ProblemCode; readonly detail: string };
 
 export type WitnessAnswer =
-  | Exclude<WitnessOutcome, { kind: 'failed' }>
-  | (WitnessProblem & { readonly kind: 'failed' });
+  Exclude<WitnessOutcome, { kind: 'failed' }> | (WitnessProblem & { readonly kind: 'failed' });

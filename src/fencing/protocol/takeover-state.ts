@@ -134,8 +134,7 @@ export type TakeoverFailed = {
 };
 
 export type TakeoverInput =
-  | { readonly kind: 'reply'; readonly reply: PrReply }
-  | { readonly kind: 'deadline' };
+  { readonly kind: 'reply'; readonly reply: PrReply } | { readonly kind: 'deadline' };
 
 export type TakeoverStep = ProtocolStep<TakeoverState>;
 

@@ -119,7 +119,7 @@ export function identityOf(page: Uint8Array): string | null {
   if (page[1] !== 0x83) return null;
   const end = Math.min(page.length, 4 + (((page[2] ?? 0) << 8) | (page[3] ?? 0)));
   const names = new Map<number, string>();
-  for (let at = 4; at + 4 <= end; ) {
+  for (let at = 4; at + 4 <= end;) {
     const length = page[at + 3] ?? 0;
     const association = ((page[at + 1] ?? 0) >> 4) & 3;
     const type = (page[at + 1] ?? 0) & 0x0f;

@@ -224,7 +224,7 @@ export class FilesystemHolders {
       loopDevices().map(async ({ name }) => ({ name, below: await numberBelowLoop(name) })),
     );
     const loops = new Set<string>();
-    for (let known = 0; known !== this.#numbers.size; ) {
+    for (let known = 0; known !== this.#numbers.size;) {
       known = this.#numbers.size;
       for (const { name, below } of backing) {
         if (below === null || !this.#numbers.has(below)) continue;

@@ -188,7 +188,7 @@ class Scan {
   async #stopMappers(candidates: readonly number[]): Promise<void> {
     const mapped = new MappedFiles();
     const { isUrgent } = this.#actions;
-    for (let unread = candidates; unread.length > 0; ) {
+    for (let unread = candidates; unread.length > 0;) {
       const turn = await mapped.search(unread, [this.#device], { isUrgent });
       for (const pid of turn.found) this.#actions.stop(pid);
       this.hasMissedMappings ||= turn.isMissed;

@@ -157,7 +157,7 @@ function statusIn(buffer: Buffer): MapStatus {
   const textAt = (at: number) => buffer.toString('latin1', at, buffer.indexOf(0, at));
   const start = buffer.readUInt32LE(AT.start);
   const targets: Target[] = [];
-  for (let at = start; targets.length < buffer.readUInt32LE(AT.count); ) {
+  for (let at = start; targets.length < buffer.readUInt32LE(AT.count);) {
     const sectors = Number(buffer.readBigUInt64LE(at + 8));
     targets.push({ sectors, type: textAt(at + 24), text: textAt(at + TARGET_BYTES) });
     at = start + buffer.readUInt32LE(at + 20);

@@ -85,7 +85,7 @@ export async function hasCache(
   clock: Clock = monotonicClock,
 ): Promise<boolean> {
   const context = { device: device.path, command: 'MODE SENSE' };
-  for (const untilMs = clock.now() + KERNEL_TIMEOUT_MS; clock.now() < untilMs; ) {
+  for (const untilMs = clock.now() + KERNEL_TIMEOUT_MS; clock.now() < untilMs;) {
     const result = await device.execute({ cdb: MODE_SENSE, out: null, inLength: 64 }, signal);
     if (result.kind === 'completed') {
       if (result.status === 0) return isWriteBack(result.data);

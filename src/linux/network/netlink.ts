@@ -116,7 +116,7 @@ export function uint32(value: number): Buffer {
 /** The attributes that follow a fixed header of `from` bytes; the last of a type wins. */
 export function attributes(body: Buffer, from: number): ReadonlyMap<number, Buffer> {
   const found = new Map<number, Buffer>();
-  for (let at = from; at + 4 <= body.length; ) {
+  for (let at = from; at + 4 <= body.length;) {
     const length = body.readUInt16LE(at);
     if (length < 4 || at + length > body.length) break;
     found.set(body.readUInt16LE(at + 2) & 0x3fff, body.subarray(at + 4, at + length));
@@ -160,7 +160,7 @@ async function receive(fd: number, isList: boolean, take: Reader): Promise<Endin
       ? await callInThreadPool('network', recv, fd, chunk, chunk.length, 0)
       : recv(fd, chunk, chunk.length, 0);
     check(count, 'recv', isList ? getSystemErrorName : lastError);
-    for (let at = 0; at + HEADER <= count; ) {
+    for (let at = 0; at + HEADER <= count;) {
       const length = chunk.readUInt32LE(at);
       const type = chunk.readUInt16LE(at + 4);
       if (length < HEADER) break;

@@ -27,16 +27,7 @@ import type { LegHolder } from '../port.ts';
 import { whileSuspended } from './suspension.ts';
 
 export type Role =
-  | 'top'
-  | 'route'
-  | 'guard'
-  | 'pair'
-  | 'near'
-  | 'far'
-  | 'spare'
-  | 'flush'
-  | 'sink'
-  | 'export';
+  'top' | 'route' | 'guard' | 'pair' | 'near' | 'far' | 'spare' | 'flush' | 'sink' | 'export';
 
 /** Several maps show the group's data. LVM and blkid skip a map whose UUID begins like that of Stratis' inner maps. */
 const PRIVATE = 'stratis-1-private-holdfast-';

@@ -65,7 +65,7 @@ class OutputReader {
       progress(`waiting for ${error.context['node']}: ${error.context['detail']}`);
       return [];
     };
-    for (let former: string | null = null; ; ) {
+    for (let former: string | null = null; ;) {
       const { node, resources } = await this.locate();
       // The last messages of the former owner often say why the group has moved.
       if (former !== null && former !== node) await this.print(former, resources).catch(goOn);

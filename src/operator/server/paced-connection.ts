@@ -95,7 +95,7 @@ class PacedConnection extends Duplex {
 
   async *#piecesIn(turns: Turns): AsyncGenerator<Buffer, null> {
     for await (const chunk of this.socket.iterator({ destroyOnReturn: false })) {
-      for (let unread: Buffer = chunk; unread.length > 0; ) {
+      for (let unread: Buffer = chunk; unread.length > 0;) {
         for (const [request, answered] of this.#unanswered) if (request.complete) await answered;
         await turns.take(this);
         const at = unread.subarray(0, PIECE_BYTES).indexOf(END_OF_HEAD);

@@ -36,8 +36,7 @@ export type Place = {
 
 /** `down`: it must end once. A stop that is not over at `killAtMs` is cut short. */
 type Goal =
-  | { readonly kind: 'adopted' | 'up' }
-  | { readonly kind: 'down'; readonly killAtMs: Millis };
+  { readonly kind: 'adopted' | 'up' } | { readonly kind: 'down'; readonly killAtMs: Millis };
 
 const NEXT_GOALS: Readonly<Record<Goal['kind'], readonly Goal['kind'][]>> = {
   adopted: ['up', 'down'],

@@ -94,7 +94,7 @@ export abstract class LayerAgent<S extends ParameterSchema> extends BaseAgent<S>
     const { clock } = this.#options;
     const { signal, stopTimeoutMs: timeoutMs } = action;
     const untilMs = clock.now() + timeoutMs * TIMEOUT;
-    for (let refusal: string | null = null; ; ) {
+    for (let refusal: string | null = null; ;) {
       const left = await mapsOn(this.#layerOf(action), this.host);
       if (left.length === 0) return OK;
       if (clock.now() >= untilMs) {

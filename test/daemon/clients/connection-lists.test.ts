@@ -1,5 +1,5 @@
 /** The way of a list from its owner to a peer, over a network that loses, repeats and delays messages. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { firstState } from '../../../src/cluster/state.ts';
 import {
@@ -83,7 +83,7 @@ describe('an owner', () => {
     expect(peer.before('g', 2)).toEqual(['new']);
   });
 
-  it('brings a peer up to date after any losses, repeats, delays and restarts of that peer', () => {
+  it('brings a peer up to date after any losses, repeats, delays and restarts of that peer', async () => {
     const event = fc.oneof(
       fc.record({ list: fc.subarray(numbered(5)) }),
       fc.record({ arrives: fc.nat() }),
@@ -108,7 +108,9 @@ describe('an owner', () => {
       deliver(owner, peer, list(['c1', 'last']));
       expect(peer.before('g', 2).toSorted()).toEqual(['c1', 'last']);
     };
-    fc.assert(fc.property(fc.array(event, { maxLength: 40, size: 'max' }), play), { seed: 1 });
+    await fc.assert(fc.property(fc.array(event, { maxLength: 40, size: 'max' }), play), {
+      seed: 1,
+    });
   });
 
   it('sends no message that is too large for a relay', () => {

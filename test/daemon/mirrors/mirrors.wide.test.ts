@@ -89,7 +89,7 @@ async function longestStallWithin(durationMs: number): Promise<number> {
   const { clock, checkers } = cluster;
   let last = { atMs: clock.now(), count: checkers.records.acknowledgements };
   let longestMs = 0;
-  for (const endMs = clock.now() + durationMs; clock.now() < endMs; ) {
+  for (const endMs = clock.now() + durationMs; clock.now() < endMs;) {
     await clock.advance(5);
     longestMs = Math.max(longestMs, clock.now() - last.atMs);
     const count = checkers.records.acknowledgements;

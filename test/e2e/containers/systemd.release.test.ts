@@ -13,7 +13,7 @@ import type { LeftOver } from '../../../src/lease/guardian/left-over.ts';
 import { KNOCK } from '../../resources/support/network-stage.ts';
 import { until } from '../../tools/lab/kernel/index.ts';
 
-const BASE = 'node:24-bookworm-slim';
+const BASE = 'node:26-bookworm-slim';
 const NAME = `holdfast-systemd-${process.pid}`;
 const PATIENCE_MS = 300_000;
 const TIDY = '&& rm -rf /var/lib/apt/lists/*';

@@ -76,7 +76,7 @@ export class Explorer {
   run(only?: Harm): { states: number; ends: number; story: string[] | null } {
     const seen = new Set<string>();
     let ends = 0;
-    for (let level: [World, Trail][] = [[this.#first(), null]]; level.length > 0; ) {
+    for (let level: [World, Trail][] = [[this.#first(), null]]; level.length > 0;) {
       const steps = level.flatMap(([world, before]) =>
         [...this.#moves(world)].map(([label, change]) => ({ world, change, label, before })),
       );

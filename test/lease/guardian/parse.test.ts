@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { parseMessage } from '../../../src/lease/guardian/parse.ts';
 import { register } from './support/guardian-process.ts';
@@ -37,8 +37,8 @@ describe('a line on the pipe', () => {
     expect(parseMessage(JSON.stringify({ ...whole, teardown: inherited }))).toBeNull();
   });
 
-  it('whatever it says, does no harm', () => {
-    fc.assert(fc.property(fc.string(), (line) => parseMessage(line) === null));
-    fc.assert(fc.property(fc.json(), (line) => parseMessage(line) === null));
+  it('whatever it says, does no harm', async () => {
+    await fc.assert(fc.property(fc.string(), (line) => parseMessage(line) === null));
+    await fc.assert(fc.property(fc.json(), (line) => parseMessage(line) === null));
   });
 });

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { parseAddress } from '../../../src/linux/network/address.ts';
 import {
@@ -31,9 +31,9 @@ describe('an address', () => {
     },
   );
 
-  it('of any 16 bytes is read back as those bytes', () => {
+  it('of any 16 bytes is read back as those bytes', async () => {
     const group = fc.integer({ min: 0, max: 0xffff });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(group, { minLength: 8, maxLength: 8 }), (groups) => {
         const text = groups.map((value) => value.toString(16)).join(':');
         const wanted = groups.map((value) => value.toString(16).padStart(4, '0')).join('');

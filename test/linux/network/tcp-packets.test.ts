@@ -1,5 +1,5 @@
 /** Any client can send a SYN. `kernel-clients.programs.test.ts` has the packets that a kernel must accept. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { assertDefined } from '../../../src/lib/assert.ts';
 import { connectionOf, readSyn, synPacket } from '../../../src/linux/network/tcp-packets.ts';
@@ -37,13 +37,13 @@ describe.each([
     expect(others.filter((other) => readSyn(other) !== null)).toEqual([]);
   });
 
-  it('is read and rebuilt without an exception, however it is damaged', () => {
+  it('is read and rebuilt without an exception, however it is damaged', async () => {
     const damage = fc.array(fc.tuple(fc.nat(packet.length - 1), fc.nat(255)));
     const read = (changes: readonly [number, number][]) => {
       const syn = readSyn(changes.reduce((bytes, change) => changed(bytes, ...change), packet));
       if (syn !== null) expect(readSyn(synPacket(syn).bytes)).not.toBeNull();
     };
-    fc.assert(fc.property(damage, read), { seed: 1, numRuns: 500 });
+    await fc.assert(fc.property(damage, read), { seed: 1, numRuns: 500 });
   });
 });
 

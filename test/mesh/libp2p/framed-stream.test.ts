@@ -1,6 +1,6 @@
 /** Frames out of bytes, and the bounds on frames that wait. `back-pressure.programs.test.ts` stalls a real stream. */
 import type { Stream } from '@libp2p/interface';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import * as lengthPrefixed from 'it-length-prefixed';
 import { describe, expect, test } from 'vitest';
 import {
@@ -46,7 +46,7 @@ describe('reading', () => {
   test('frames come out as they were, wherever the bytes were cut', async () => {
     const frames = fc.array(fc.uint8Array({ maxLength: MAX_BYTES, size: 'max' }));
     await fc.assert(
-      fc.asyncProperty(frames, fc.array(fc.nat()), async (sent, cuts) => {
+      fc.property(frames, fc.array(fc.nat()), async (sent, cuts) => {
         const bytes = Buffer.concat(sent.map(prefixed));
         const ends = cuts.map((at) => at % (bytes.length + 1)).toSorted((a, b) => a - b);
         const pieces = [...ends, bytes.length].map((to, i) => bytes.subarray(ends[i - 1] ?? 0, to));
@@ -69,7 +69,7 @@ describe('reading', () => {
 
   test('no bytes make it reject, or deliver more than the bound', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.uint8Array({ maxLength: 600, size: 'max' }), async (bytes) =>
+      fc.property(fc.uint8Array({ maxLength: 600, size: 'max' }), async (bytes) =>
         (await read(bytes)).frames.every(({ length }) => length <= MAX_BYTES),
       ),
       { numRuns: 2000 },

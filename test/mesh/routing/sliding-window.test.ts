@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { SlidingWindow, SPAN } from '../../../src/mesh/routing/sliding-window.ts';
 
@@ -43,7 +43,7 @@ describe('sliding window', () => {
     expect(arrives(window, Number.MAX_SAFE_INTEGER)).toBe(false);
   });
 
-  test('it agrees with a set that remembers everything', () => {
+  test('it agrees with a set that remembers everything', async () => {
     const steps = fc.array(
       fc.oneof(
         { weight: 20, arbitrary: fc.integer({ min: -40, max: 40 }) },
@@ -51,7 +51,7 @@ describe('sliding window', () => {
       ),
       { maxLength: 300 },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(steps, (deltas) => {
         const window = new SlidingWindow();
         const seen = new Set<number>();

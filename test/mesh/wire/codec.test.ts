@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { Command } from '../../../src/cluster/command.ts';
 import { encode } from '../../../src/lib/codec.ts';
@@ -220,8 +220,8 @@ describe('codec', () => {
     expect(carried).toMatchObject({ ok: false, error: { code: 'FRAME_GARBLED' } });
   });
 
-  test('no bytes make it throw', () => {
-    fc.assert(
+  test('no bytes make it throw', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
         const envelope = readEnvelope(bytes);
         if (envelope.ok) readCarried(envelope.value);
@@ -231,10 +231,10 @@ describe('codec', () => {
     );
   });
 
-  test('no single wrong byte makes it throw', () => {
+  test('no single wrong byte makes it throw', async () => {
     const sound = encodeHeartbeat(heartbeat('a', 1));
     const position = fc.integer({ min: 0, max: sound.length - 1 });
-    fc.assert(
+    await fc.assert(
       fc.property(position, fc.integer({ min: 0, max: 255 }), (at, byte) => {
         const bytes = Uint8Array.from(sound);
         bytes[at] = byte;

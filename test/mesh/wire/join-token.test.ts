@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { encode } from '../../../src/lib/codec.ts';
 import { PROBLEMS } from '../../../src/lib/problems.ts';
@@ -94,7 +94,7 @@ describe('refused', () => {
 
   test('every token with one character changed, lost, added or moved', async () => {
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.nat({ max: text.length - 1 }),
         fc.constantFrom(...ALPHABET),
         fc.constantFrom('change', 'lose', 'add', 'swap'),

@@ -77,7 +77,7 @@ export class Explorer {
   #search(wanted: Harm | undefined): readonly string[] | null {
     this.#parents.push(this.#numbers.numberOf(this.#first));
     let number = 0;
-    for (let level = [this.#first]; level.length > 0; ) {
+    for (let level = [this.#first]; level.length > 0;) {
       const nextLevel: World[] = [];
       for (const world of level) {
         const scenes = this.#scenesOf(world);

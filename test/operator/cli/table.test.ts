@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { renderTable } from '../../../src/operator/cli/table.ts';
 import type { Terminal } from '../../../src/operator/cli/terminal.ts';
@@ -26,10 +26,10 @@ INDEX  EVENT
     expect(lines[1]?.length).toBeGreaterThan(40);
   });
 
-  it('fits whenever its columns can be twelve wide, and loses no letter', () => {
+  it('fits whenever its columns can be twelve wide, and loses no letter', async () => {
     const cell = fc.string({ unit: fc.constantFrom('a', 'b', ' '), maxLength: 90 });
     const table = fc.array(fc.tuple(cell, cell, cell), { minLength: 1, maxLength: 5 });
-    fc.assert(
+    await fc.assert(
       fc.property(table, fc.integer({ min: 40, max: 120 }), (cells, width) => {
         const lines = renderTable({ ...terminal, width }, ['A', 'B', 'C'], cells);
         for (const line of lines) expect(line.length).toBeLessThanOrEqual(width);

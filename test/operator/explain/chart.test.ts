@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { PHASES } from '../../../src/lib/phases.ts';
 import { timelineChart, waitsOf } from '../../../src/operator/explain/chart/timeline-chart.ts';
@@ -25,14 +25,14 @@ describe('the chart', () => {
     expect(waits(3)).toEqual([]);
   });
 
-  it('has round ticks, few of them, whatever it lasts', () => {
+  it('has round ticks, few of them, whatever it lasts', async () => {
     expect(timelineChart(TIMELINE).ticks.map(({ label }) => label)).toEqual([
       '0 ms',
       '100 ms',
       '200 ms',
       '300 ms',
     ]);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.double({ min: 0, max: 1e7, noNaN: true }), (durationMs) => {
         const timings = TIMELINE.timings.slice(0, 1).map((timing) => ({ ...timing, durationMs }));
         const { ticks, endMs } = timelineChart({ ...TIMELINE, timings });

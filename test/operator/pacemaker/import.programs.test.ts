@@ -1,7 +1,7 @@
 /** The files beside this test describe one cluster. crmsh 4.4 and crm_simulate 2.1 printed them. */
 import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { checkGroupsFile } from '../../../src/config/groups-file.ts';
@@ -184,17 +184,20 @@ test.each([
   expect([ids(listed), translated]).toEqual([['p'], []]);
 });
 
-test.each(['shop.xml', 'shop.crm'])('a damaged %s is translated or refused with a code', (name) => {
-  const text = read(name);
-  const property = fc.property(fc.nat(text.length), fc.nat(60), (from, length) => {
-    try {
-      translate(text.slice(0, from) + text.slice(from + length));
-    } catch (error) {
-      expect(error).toMatchObject({ code: 'IMPORT_UNREADABLE' });
-    }
-  });
-  fc.assert(property, { numRuns: 60 });
-});
+test.each(['shop.xml', 'shop.crm'])(
+  'a damaged %s is translated or refused with a code',
+  async (name) => {
+    const text = read(name);
+    const property = fc.property(fc.nat(text.length), fc.nat(60), (from, length) => {
+      try {
+        translate(text.slice(0, from) + text.slice(from + length));
+      } catch (error) {
+        expect(error).toMatchObject({ code: 'IMPORT_UNREADABLE' });
+      }
+    });
+    await fc.assert(property, { numRuns: 60 });
+  },
+);
 
 test('a pattern that would backtrack for ever matches nothing, and a class of POSIX matches', () => {
   expect(matches('(a+)+b', 'a'.repeat(60))).toBe(false);

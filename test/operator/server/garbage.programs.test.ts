@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createOperatorServer } from '../../../src/operator/server/server.ts';
 import { suiteScratch } from '../../tools/scratch.ts';
@@ -23,7 +23,7 @@ describe('garbage on the socket', () => {
       fc.json().filter((text) => text !== '{}'),
     );
     await fc.assert(
-      fc.asyncProperty(paths, body, async (path, text) => {
+      fc.property(paths, body, async (path, text) => {
         const { status, json } = await ask(socketPath, 'POST', path, { body: text });
         expect(status).toBe(400);
         expect(json['code']).toBe('BAD_REQUEST');
@@ -35,7 +35,7 @@ describe('garbage on the socket', () => {
 
   it('in place of HTTP ends that connection and no other', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.uint8Array({ minLength: 1, maxLength: 200 }), async (bytes) => {
+      fc.property(fc.uint8Array({ minLength: 1, maxLength: 200 }), async (bytes) => {
         await sendBytes(socketPath, Buffer.concat([Buffer.from(bytes), Buffer.from('\r\n\r\n')]));
       }),
       { numRuns: 50 },

@@ -23,7 +23,7 @@ const operator = () =>
 
 /** A status is too costly to build after each event. */
 async function until(holds: () => boolean): Promise<void> {
-  for (const endMs = cluster.clock.now() + 60_000; !holds() && cluster.clock.now() < endMs; )
+  for (const endMs = cluster.clock.now() + 60_000; !holds() && cluster.clock.now() < endMs;)
     await cluster.clock.advance(10);
   expect(holds(), cluster.score.draw(['node1', 'node2', 'node3'], 70)).toBe(true);
 }

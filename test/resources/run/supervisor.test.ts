@@ -42,7 +42,7 @@ describe('an optional resource that fails', () => {
     const first = play(run, crash(run, 'exporter'));
     expect([acts(first), proposed(first)]).toEqual([['stop exporter'], ['repair']]);
     const pausesMs = [];
-    for (let now = 0; pausesMs.length < 8; ) {
+    for (let now = 0; pausesMs.length < 8;) {
       pausesMs.push(run.nextDeadlineMs - now);
       now = run.nextDeadlineMs;
       playUntil(run, wait(run), 'start exporter', now);

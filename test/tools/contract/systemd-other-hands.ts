@@ -176,7 +176,7 @@ export async function otherHands(stage: Stage): Promise<void> {
     writeFileSync(file('cold'), '');
     const starting = agent.start(late, context);
     await until(() => agent.suspendsStart(late, context), { what: 'ExecStart runs' });
-    for (const untilMs = clock.now() + 2 * late.startTimeoutMs; clock.now() < untilMs; ) {
+    for (const untilMs = clock.now() + 2 * late.startTimeoutMs; clock.now() < untilMs;) {
       deepEqual(await agent.suspend(late, context), OK);
       rmSync(file('cold'), { force: true });
       await clock.after(50);

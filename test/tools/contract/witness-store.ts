@@ -32,7 +32,7 @@ export async function checkWitnessStore(a: WitnessStore, b: WitnessStore): Promi
 /** Adds 1 to the stored number so many times. Returns how often another swap came first. */
 export async function countUp(store: WitnessStore, times: number): Promise<number> {
   let lost = 0;
-  for (let won = 0; won < times; ) {
+  for (let won = 0; won < times;) {
     const expected = await store.read(signal);
     if (await store.swap({ expected, next: String(Number(expected) + 1) }, signal)) won += 1;
     else lost += 1;

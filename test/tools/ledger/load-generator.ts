@@ -91,7 +91,7 @@ export class LoadGenerator {
   }
 
   async #run(): Promise<void> {
-    for (let seq = 1; !this.#abort.signal.aborted; ) {
+    for (let seq = 1; !this.#abort.signal.aborted;) {
       const isAnswered = await this.#append(seq);
       if (isAnswered) seq += 1;
       const pauseMs = isAnswered ? this.#options.thinkMs : this.#options.retryIntervalMs;
@@ -179,7 +179,7 @@ async function listOnce(endpoint: Endpoint): Promise<readonly LedgerRecord[]> {
   const connection = await LineConnection.open(endpoint, 1_000);
   try {
     const all: LedgerRecord[] = [];
-    for (let from: number | null = 0; from !== null; ) {
+    for (let from: number | null = 0; from !== null;) {
       const reply: Reply = await connection.ask({ op: 'list', from }, 10_000);
       if (!reply.ok || reply.op !== 'list') throw new NoAnswer('WRONG_REPLY');
       all.push(...reply.records);

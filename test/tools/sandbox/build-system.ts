@@ -5,7 +5,7 @@ import { provide, refreshLists } from './packages.ts';
 
 // The folder gets its name only when it is complete. Its apt must reach the mirror in the same way as this one.
 const SCRIPT = `set -e; [ ! -e "$2" ] || exit 0
-  sh "$0" "$1" /run/system ca-certificates,e2fsprogs,iproute2,netbase,procps,util-linux-extra
+  sh "$0" "$1" /run/system ca-certificates,e2fsprogs,iproute2,libatomic1,netbase,procps,util-linux-extra
   apt-config dump | grep -E '^Acquire::(https?::|Check-)' > /run/system/etc/apt/apt.conf.d/90mirror || true
   rm -rf "$2.partial"; cp -a /run/system "$2.partial"; mv "$2.partial" "$2"`;
 

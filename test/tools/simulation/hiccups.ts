@@ -29,7 +29,7 @@ export function hiccupStrikes(
 
 function laneStrikes(random: Random, safetyMs: Millis, lane: readonly Hiccup[]): readonly Strike[] {
   const strikes: Strike[] = [];
-  for (let freeMs = 0; freeMs < safetyMs; ) {
+  for (let freeMs = 0; freeMs < safetyMs;) {
     const hiccup = weighed(random, lane);
     const atMs = freeMs + random.below(1_000 + 2 * hiccup.restMs);
     const strike = aimedStrike(random, hiccup, atMs);

@@ -401,7 +401,7 @@ function sickStandbyOf(options: ScriptOptions): Script {
   const random = seededRandom(seed + 2 ** 29);
   const allowed = standbyFaults.filter(({ name }) => options.faults?.includes(name) ?? true);
   const strikes: Strike[] = [];
-  for (let atMs = 0; atMs < safetyMs && allowed.length > 0; ) {
+  for (let atMs = 0; atMs < safetyMs && allowed.length > 0;) {
     const { name: fault, longestMs } = weighed(random, allowed);
     const strike = strikeOf(random, { fault, longestMs, blow: false }, atMs);
     strikes.push(strike);
@@ -434,7 +434,7 @@ function stormStrikes(
 ): readonly Strike[] {
   const gapMs = 60 + random.below(300);
   const strikes: Strike[] = [];
-  for (let atMs = 400; atMs < safetyMs && faults.length > 0; ) {
+  for (let atMs = 400; atMs < safetyMs && faults.length > 0;) {
     const drawn = weighed(random, faults);
     strikes.push(strikeOf(random, drawn, atMs));
     atMs += drawn.blow ? gapMs + random.below(gapMs) : random.below(40);

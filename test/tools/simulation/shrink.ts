@@ -32,9 +32,9 @@ export async function fewestStrikes<T>(
 ): Promise<{ readonly strikes: readonly T[]; readonly attempts: number }> {
   let strikes = all;
   let attempts = 0;
-  for (let chunk = Math.ceil(strikes.length / 2); chunk >= 1; ) {
+  for (let chunk = Math.ceil(strikes.length / 2); chunk >= 1;) {
     let smaller = false;
-    for (let at = 0; at < strikes.length && attempts < maxAttempts; ) {
+    for (let at = 0; at < strikes.length && attempts < maxAttempts;) {
       const fewer = strikes.toSpliced(at, chunk);
       attempts += 1;
       if (await stillBreaks(fewer)) {

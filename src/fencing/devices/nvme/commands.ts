@@ -137,7 +137,7 @@ export function parseCapabilities(namespace: Buffer, persists: boolean): FenceCa
 /** As Linux' `wwid` writes it: `uuid.…`, else `eui.…` of the NGUID, else of the EUI-64. */
 export function parseIdentity(descriptors: Buffer): string | null {
   const found = new Map<number, string>();
-  for (let at = 0; at + 4 <= descriptors.length; ) {
+  for (let at = 0; at + 4 <= descriptors.length;) {
     const [type = 0, length = 0] = descriptors.subarray(at, at + 2);
     if (length === 0) break;
     found.set(type, descriptors.toString('hex', at + 4, at + 4 + length));

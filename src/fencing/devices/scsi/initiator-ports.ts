@@ -22,7 +22,7 @@ export const READ_FULL_STATUS = persistentReserveIn(3, FULL_STATUS_LENGTH);
 export function iscsiNameOf(status: Buffer, key: ReservationKey): string | null {
   if (status.length < 8) return null;
   const end = Math.min(status.length, 8 + status.readUInt32BE(4));
-  for (let at = 8; at + 24 <= end; ) {
+  for (let at = 8; at + 24 <= end;) {
     const transportId = status.subarray(at + 24, at + 24 + status.readUInt32BE(at + 20));
     const isIscsi = transportId.length > 4 && (transportId.readUInt8(0) & 0x0f) === ISCSI;
     if (isIscsi && status.readBigUInt64BE(at) === key) {

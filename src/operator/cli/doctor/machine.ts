@@ -173,7 +173,7 @@ function hasNftablesLibrary(): boolean {
   }
 }
 
-const LEAST_NODE = 24;
+const LEAST_NODE = 26;
 
 export function checkVersions({ command, daemon, node, kernel, missing }: VersionFacts): Findings {
   const { good, warning, failure } = findingsOf('versions');

@@ -472,7 +472,7 @@ export class SystemdAgent extends BaseAgent<typeof systemdSchema> {
     const { signal } = action;
     // A unit that was stopped before the watch, as in maintenance, has nothing to wait for.
     let mayReturn = false;
-    for (let emptiedMs = this.#clock.now(); ; ) {
+    for (let emptiedMs = this.#clock.now(); ;) {
       const emptied = Promise.withResolvers<void>();
       if (watchUntilEmpty(cgroup, signal, emptied.resolve)) {
         await abortable(emptied.promise, signal);

@@ -58,7 +58,7 @@ export class Systemctl {
   ): Promise<Completion> {
     const clock = storageClock ?? this.#clock;
     const untilMs = clock.now() + timeoutMs;
-    for (let lostMs: Millis | undefined; ; ) {
+    for (let lostMs: Millis | undefined; ;) {
       const leftMs = Math.max(1, untilMs - clock.now());
       const answer = await run([...this.command, ...argv], {
         signal,

@@ -22,13 +22,13 @@ import { layPrevious, PREVIOUS_COMMIT } from '../../support/releases.ts';
 import type { Engine } from './engine.ts';
 
 export const root = fileURLToPath(new URL('../../../..', import.meta.url));
-export const BASE = 'node:24-bookworm-slim';
+export const BASE = 'node:26-bookworm-slim';
 export const IMAGE = 'holdfast:test';
 export const PREVIOUS_IMAGE = 'holdfast:previous';
 export const PREVIOUS_VERSION = 'previous';
 
-/** Stays between runs: it belongs to the installed modules, whose Node it contains. */
-const CACHED = join(root, 'node_modules/.cache/holdfast-base.tar');
+/** Stays between runs, until the project's Node changes. */
+const CACHED = join(root, `node_modules/.cache/holdfast-base-${process.version}.tar`);
 const AUTHORITIES = '/etc/ssl/certs/ca-certificates.crt';
 
 export function ensureBaseImage(engine: Engine, say: (line: string) => void): void {
@@ -74,7 +74,12 @@ function makeBase(say: (line: string) => void): void {
   const directory = mkdtempSync(join('/var/tmp', 'holdfast-base-'));
   const quiet = { stdio: ['ignore', 'ignore', 'inherit'] as ('ignore' | 'inherit')[] };
   try {
-    const words = ['--variant=minbase', '--include=ca-certificates', 'bookworm', directory];
+    const words = [
+      '--variant=minbase',
+      '--include=ca-certificates,libatomic1',
+      'bookworm',
+      directory,
+    ];
     execFileSync('debootstrap', words, quiet);
     const at = (...parts: readonly string[]): string => join(directory, ...parts);
     for (const path of ['var/cache/apt', 'var/lib/apt/lists']) {

@@ -283,7 +283,7 @@ describe('versions', () => {
   const sound: VersionFacts = {
     command: '0.1.0',
     daemon: '0.1.0',
-    node: 'v24.1.0',
+    node: 'v26.1.0',
     kernel: '6.1.0-13-amd64',
     missing: [],
   };
@@ -292,7 +292,7 @@ describe('versions', () => {
 
   it.each([
     [{ daemon: '0.0.9' }, /^warning: the daemon has version 0.0.9, this command 0.1.0/],
-    [{ node: 'v22.9.0' }, /^failure: Node v22.9.0 is too old/],
+    [{ node: 'v24.9.0' }, /^failure: Node v24.9.0 is too old/],
     [{ kernel: '5.10.0' }, /^warning: Linux 5.10.0: cgroup.kill/],
     [{ kernel: '4.19.1' }, /^warning: Linux 4.19.1/],
     [{ missing: [{ program: 'nft', package: 'nftables' }] }, /^failure: the program nft/],

@@ -55,12 +55,12 @@ export class Installer {
     const say = (line: string) => this.#report.say(line);
     provide({ ssh: 'openssh-client' }, say);
     const deb = await this.build(packageVersion());
-    const needs = await run(['dpkg-deb', '--field', deb, 'Depends', 'Recommends']);
+    const needs = await run(['dpkg-deb', '--field', deb, 'Pre-Depends', 'Depends', 'Recommends']);
     const wanted = [
       ...FROM_DEBIAN,
       ...more,
       ...needs
-        .replace(/^\w+: /gm, '')
+        .replace(/^[\w-]+: /gm, '')
         .trim()
         .split('\n'),
     ];

@@ -75,13 +75,16 @@ async function emptyDaemons(lab: Lab, report: Report): Promise<void> {
     () => cluster.logTails,
   );
   report.check(
-    'Node 24 runs and answers in every guest',
-    answers.every((a) => a.startsWith('v24.')),
+    "the project's Node runs and answers in every guest",
+    answers.every((a) => a === process.version),
     answers[0],
   );
   await cluster.node(1).daemon.kill();
   report.check('a killed program is gone', !(await cluster.node(1).daemon.isRunning()));
-  report.check('its log is on the host', cluster.node(1).daemon.log.includes('empty daemon v24.'));
+  report.check(
+    'its log is on the host',
+    cluster.node(1).daemon.log.includes(`empty daemon ${process.version}`),
+  );
   await cluster.stopAll();
 }
 

@@ -20,7 +20,7 @@ export const networkDevices: Scenario = {
     const output = await lab.guest(1).ok(
       `for tree in ${repositoryRoot} ${modules}; do mkdir -p $tree; mount-from-host ro $tree $tree; done
       cp /media/host${process.execPath} /usr/local/bin/node
-      for name in nftables nftnl jansson; do cp -a /media/host${LIBRARIES}/lib$name.so.* ${LIBRARIES}; done
+      for name in atomic nftables nftnl jansson; do cp -a /media/host${LIBRARIES}/lib$name.so.* ${LIBRARIES}; done
       unshare --net --mount node ${RUNNER} ${only.join(' ')}`,
       LIMIT_MS,
     );

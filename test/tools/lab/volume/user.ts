@@ -8,15 +8,7 @@ import { clientAddress } from '../kernel/network.ts';
 import type { Lab, Machine } from '../lab.ts';
 
 export type Way =
-  | 'append'
-  | 'flock'
-  | 'fcntl'
-  | 'draft'
-  | 'read'
-  | 'map'
-  | 'path'
-  | 'probe'
-  | 'stamp';
+  'append' | 'flock' | 'fcntl' | 'draft' | 'read' | 'map' | 'path' | 'probe' | 'stamp';
 /** The times are the host's wall clock, to within a few milliseconds. */
 export type Note = { readonly value: number; readonly beganAt: number; readonly endedAt: number };
 

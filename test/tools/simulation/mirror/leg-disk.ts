@@ -31,13 +31,7 @@ export const READ: Request = { kind: 'read' };
 export const REWRITE: Request = { kind: 'rewrite' };
 
 export type DiskTrouble =
-  | 'none'
-  | 'fails'
-  | 'fails-reads'
-  | 'fails-writes'
-  | 'fails-flushes'
-  | 'crawls'
-  | 'hangs';
+  'none' | 'fails' | 'fails-reads' | 'fails-writes' | 'fails-flushes' | 'crawls' | 'hangs';
 
 const FAILED_BY: Readonly<Record<Request['kind'], DiskTrouble>> = {
   read: 'fails-reads',

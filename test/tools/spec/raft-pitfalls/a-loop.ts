@@ -40,7 +40,7 @@ export class ALoop {
 
   /** Time passes, and the loop does what is due. */
   elapse(ms: number): void {
-    for (const until = this.now + ms; this.now < until; ) {
+    for (const until = this.now + ms; this.now < until;) {
       this.now = Math.min(until, Math.max(this.now + 1, this.loop.nextDeadlineMs));
       this.step({ kind: 'deadline' });
     }

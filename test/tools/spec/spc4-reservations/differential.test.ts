@@ -22,7 +22,7 @@ function word(status: Status): string {
 
 function attentionsOf(target: EmulatedTarget, nexus: string): string[] {
   const codes: string[] = [];
-  for (let status = target.testUnitReady(nexus); typeof status === 'object'; ) {
+  for (let status = target.testUnitReady(nexus); typeof status === 'object';) {
     codes.push(status.code);
     status = target.testUnitReady(nexus);
   }
