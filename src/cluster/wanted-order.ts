@@ -2,7 +2,6 @@
  * Orders the changes of one `holdfast apply`, so that a file can move an address or a disk to another group. The group
  * that has it changes first. Two groups that swap their claims have no such order, and the state refuses them.
  */
-import { getOrInsert } from '../lib/map.ts';
 import { conflictsBetween } from './claims/conflicts.ts';
 import { claimsIn, claimsOfCommand } from './claims/rule.ts';
 import type { ClusterState } from './state.ts';
@@ -41,7 +40,7 @@ function giversByTaker(state: ClusterState, changes: readonly Change[]) {
   const givers = new Map<string, Set<string>>();
   for (const { wanted, held } of conflictsBetween(wantedClaims, heldClaims)) {
     if (wanted.holder.name === held.holder.name) continue;
-    getOrInsert(givers, wanted.holder.name, () => new Set()).add(held.holder.name);
+    givers.getOrInsertComputed(wanted.holder.name, () => new Set()).add(held.holder.name);
   }
   return givers;
 }

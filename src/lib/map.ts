@@ -1,14 +1,4 @@
 /** Small tools for maps. */
-type Table<K, V> = { get(key: K): V | undefined; set(key: K, value: V): unknown };
-
-/** Returns the value of the key. If there is none, stores and returns the result of `make`. */
-export function getOrInsert<K, V>(map: Table<K, V>, key: K, make: () => V): V {
-  const known = map.get(key);
-  if (known !== undefined) return known;
-  const made = make();
-  map.set(key, made);
-  return made;
-}
 
 /** Drops the oldest entries until at most `most` are left. */
 export function keepNewest<K>(all: Map<K, unknown> | Set<K>, most: number): void {

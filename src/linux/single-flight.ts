@@ -1,5 +1,4 @@
 /** Callers with the same name share one running call. So a dead disk blocks one thread, however often it is asked. */
-import { getOrInsert } from '../lib/map.ts';
 export class SingleFlight<T> {
   readonly #out = new Map<string, Promise<T>>();
 
@@ -9,6 +8,8 @@ export class SingleFlight<T> {
 
   /** If `question` rejects, each caller gets its error. */
   ask(name: string, question: () => Promise<T>): Promise<T> {
-    return getOrInsert(this.#out, name, () => question().finally(() => this.#out.delete(name)));
+    return this.#out.getOrInsertComputed(name, () =>
+      question().finally(() => this.#out.delete(name)),
+    );
   }
 }

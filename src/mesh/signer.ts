@@ -4,7 +4,6 @@
  */
 import { createPrivateKey, createPublicKey, type KeyObject, sign, verify } from 'node:crypto';
 import { peerIdFromString } from '@libp2p/peer-id';
-import { getOrInsert } from '../lib/map.ts';
 import type { Identity } from './identity.ts';
 import type { Signed, Signer } from './mesh.ts';
 
@@ -18,7 +17,7 @@ export function signerOf(identity: Identity, purpose: string): Signer {
   return {
     sign: (bytes) => sign(null, Buffer.concat([prefix, bytes]), own),
     verify: (peerId, { bytes, signature }) => {
-      const key = getOrInsert(keys, peerId, () => publicKeyOf(peerId));
+      const key = keys.getOrInsertComputed(peerId, () => publicKeyOf(peerId));
       return key !== null && verify(null, Buffer.concat([prefix, bytes]), key, signature);
     },
   };

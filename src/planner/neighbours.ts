@@ -3,7 +3,6 @@ import { groupsNeededBy, policyOf } from '../cluster/policy.ts';
 import { groupOf, memberOf } from '../cluster/queries.ts';
 import type { ClusterState, GroupState } from '../cluster/state.ts';
 import type { GroupId, NodeId } from '../lib/ids.ts';
-import { getOrInsert } from '../lib/map.ts';
 import type { ProblemCode } from '../lib/problems.ts';
 
 export type Objection = { readonly code: ProblemCode; readonly why: string };
@@ -158,14 +157,18 @@ function mapOf({ groups }: ClusterState): Neighbourhood {
     const policy = policyOf(group.definition);
     // A group counts where it is, and where it is on its way to.
     for (const node of [group.owner, whereabouts(group)]) {
-      if (node !== null) getOrInsert(at, node, () => new Map()).set(name, group);
+      if (node !== null) at.getOrInsertComputed(node, () => new Map()).set(name, group);
     }
-    for (const needed of new Set(policy.with)) getOrInsert(followers, needed, () => []).push(group);
-    for (const first of new Set(policy.after)) getOrInsert(dependents, first, () => []).push(group);
+    for (const needed of new Set(policy.with)) {
+      followers.getOrInsertComputed(needed, () => []).push(group);
+    }
+    for (const first of new Set(policy.after)) {
+      dependents.getOrInsertComputed(first, () => []).push(group);
+    }
     for (const other of policy.apart) {
       if (other === name) continue;
-      getOrInsert(rivals, name, () => new Set()).add(other);
-      getOrInsert(rivals, other, () => new Set()).add(name);
+      rivals.getOrInsertComputed(name, () => new Set()).add(other);
+      rivals.getOrInsertComputed(other, () => new Set()).add(name);
     }
   }
   const map = { at, followers, dependents, rivals };

@@ -6,7 +6,6 @@ import type { z } from 'zod';
 import type { ResourceDefinition } from '../cluster/definition.ts';
 import { isEqual } from '../lib/equal.ts';
 import { HoldfastError, isProblemCode } from '../lib/error.ts';
-import { getOrInsert } from '../lib/map.ts';
 import { asWritten } from './programs/values.ts';
 
 export type ParameterSchema = z.ZodObject;
@@ -18,7 +17,7 @@ const derived = new WeakMap<object, object[]>();
 
 /** For parameters that an agent builds from `source`. Returns an equal earlier object, which is checked already. */
 export function reused<T extends object>(source: object, built: T): T {
-  const earlier = getOrInsert(derived, source, () => []);
+  const earlier = derived.getOrInsertComputed(source, () => []);
   const same = earlier.find((candidate) => isEqual(candidate, built));
   if (same === undefined) earlier.push(built);
   return (same ?? built) as T;

@@ -1,6 +1,5 @@
 /** Lists what a group, a volume, a member or the witness needs for itself. `conflicts.ts` compares the lists. */
 import type { NodeId } from '../../lib/ids.ts';
-import { getOrInsert } from '../../lib/map.ts';
 import type { GroupDefinition, ResourceDefinition, VolumeDefinition } from '../definition.ts';
 import { valuesByNode } from '../parameters.ts';
 import { type GroupPolicy, policyOf } from '../policy.ts';
@@ -34,7 +33,7 @@ const ALL_NODES: Claim['nodes'] = { only: [], never: [] };
 const byDefinition = new WeakMap<GroupDefinition, readonly Claim[]>();
 
 export function claimsOfGroup(definition: GroupDefinition): readonly Claim[] {
-  return getOrInsert(byDefinition, definition, () => {
+  return byDefinition.getOrInsertComputed(definition, () => {
     const holder: Holder = { kind: 'group', name: definition.group };
     return definition.resources.flatMap((resource) =>
       claimsOfResource(holder, resource, policyOf(definition)),

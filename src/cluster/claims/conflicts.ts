@@ -1,5 +1,4 @@
 /** Decides which claims exclude each other. The state machine, `holdfast apply` and the file check all ask here. */
-import { getOrInsert } from '../../lib/map.ts';
 import { allowsNode } from '../policy.ts';
 import { type Claim, isSameHolder } from './claims.ts';
 import { KINDS } from './kinds.ts';
@@ -14,8 +13,8 @@ export function* conflictsBetween(
   const at = new Map<string, Claim[]>();
   const below = new Map<string, Claim[]>();
   for (const wanted of wantedClaims) {
-    getOrInsert(at, wanted.value, () => []).push(wanted);
-    for (const parent of wanted.parents) getOrInsert(below, parent, () => []).push(wanted);
+    at.getOrInsertComputed(wanted.value, () => []).push(wanted);
+    for (const parent of wanted.parents) below.getOrInsertComputed(parent, () => []).push(wanted);
   }
   for (const held of heldClaims) {
     const overlapping = [at.get(held.value), below.get(held.value)];

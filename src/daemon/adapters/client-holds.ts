@@ -12,7 +12,6 @@ import type { ResourceDefinition } from '../../cluster/definition.ts';
 import { groupOf } from '../../cluster/queries.ts';
 import { WITHDRAWN } from '../../lib/clock.ts';
 import type { Epoch, GroupId, Millis } from '../../lib/ids.ts';
-import { getOrInsert } from '../../lib/map.ts';
 import { withDeadline } from '../../linux/deadline.ts';
 import { type ClientMessage, MOST_RELAYED_SYNS } from '../../mesh/control.ts';
 import {
@@ -94,7 +93,7 @@ export class ClientHolds {
     const hasServed = this.#served.has(context.epoch);
     const addresses = addressesToHold(action, run, hasServed);
     if (addresses.length === 0) return null;
-    const holds = getOrInsert(this.#holds, context.epoch, () => new Map<string, Hold>());
+    const holds = this.#holds.getOrInsertComputed(context.epoch, () => new Map<string, Hold>());
     const spares = hasServed && servesOthers(action, run);
     const sparing = spares ? { exceptPorts: portsInRestart(action, run) } : null;
     const needed = addresses.flatMap((address) => {

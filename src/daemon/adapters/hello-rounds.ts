@@ -10,7 +10,6 @@ import { ClientNetwork, type Reach, ROUND_MS, worstOf } from '../../detector/cli
 import { nodeView } from '../../detector/view.ts';
 import { WITHDRAWN } from '../../lib/clock.ts';
 import type { GroupId, Millis } from '../../lib/ids.ts';
-import { getOrInsert } from '../../lib/map.ts';
 import type { ClientPlace } from '../../resources/agent.ts';
 import { contextOf } from '../owner/owned-group.ts';
 import type { HelloSocket, Ports } from '../world.ts';
@@ -169,7 +168,7 @@ export class HelloRounds {
       if (this.#ports.node.groups.owned(group) === undefined) continue;
       for (const { device, address } of places) {
         if (this.#networks.get(device)?.wantsClients)
-          getOrInsert(addresses, device, () => []).push(address);
+          addresses.getOrInsertComputed(device, () => []).push(address);
       }
     }
     return addresses;

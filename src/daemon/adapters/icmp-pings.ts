@@ -1,7 +1,6 @@
 /** The pings of the pulse as ICMP echo requests. A peer that cannot be pinged has no pulse, and `status` says so. */
 import { isIP } from 'node:net';
 import type { Ping, PulsePacket } from '../../detector/pulse.ts';
-import { getOrInsert } from '../../lib/map.ts';
 import { type Address, parseAddress } from '../../linux/network/address.ts';
 import { EchoSocket } from '../../linux/network/echo-socket.ts';
 import { resolveHost } from '../../linux/network/name-lookup.ts';
@@ -24,7 +23,7 @@ export class IcmpPings implements PingSocket {
   readonly #targets = new Map<string, Target>();
 
   send(address: string, ping: Tagged<Ping>): void {
-    const target = getOrInsert(this.#targets, address, () => ({
+    const target = this.#targets.getOrInsertComputed(address, () => ({
       ip: null,
       pings: 0,
       lastPing: ping,

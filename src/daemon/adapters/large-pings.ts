@@ -1,7 +1,6 @@
 /** One trial of `mtu-watch.ts`, with ICMP echo. The pulse ignores these pings, because they have another length. */
 import { randomBytes } from 'node:crypto';
 import { isIP } from 'node:net';
-import { getOrInsert } from '../../lib/map.ts';
 import { type Address, parseAddress } from '../../linux/network/address.ts';
 import { EchoSocket } from '../../linux/network/echo-socket.ts';
 import { resolveHost } from '../../linux/network/name-lookup.ts';
@@ -27,7 +26,7 @@ export async function lostLargePings(
   const sockets = new Map<Address['family'], EchoSocket | null>();
   const ping = (ip: Address, dataBytes: number): string => {
     const data = Buffer.alloc(dataBytes - (dataBytes % 2), randomBytes(TOKEN_BYTES));
-    getOrInsert(sockets, ip.family, () => EchoSocket.open(ip.family))?.send(ip, data);
+    sockets.getOrInsertComputed(ip.family, () => EchoSocket.open(ip.family))?.send(ip, data);
     return tokenOf(data);
   };
   try {

@@ -13,7 +13,7 @@ import { createHmac, timingSafeEqual } from 'node:crypto';
 import type { Heartbeat } from '../../detector/heartbeat.ts';
 import type { Ping, PulsePacket } from '../../detector/pulse.ts';
 import type { NodeId } from '../../lib/ids.ts';
-import { getOrInsert, keepNewest } from '../../lib/map.ts';
+import { keepNewest } from '../../lib/map.ts';
 import type { Tagged } from '../world.ts';
 
 export const TAG_BYTES = 16;
@@ -42,7 +42,7 @@ export class PingKeys {
   takeKey({ pingKey, ...heartbeat }: Heartbeat): Heartbeat {
     if (pingKey === undefined) return heartbeat;
     const { from, incarnation } = heartbeat;
-    const pairs = getOrInsert(this.#pairs, from, () => new Map<number, KeyPair>());
+    const pairs = this.#pairs.getOrInsertComputed(from, () => new Map<number, KeyPair>());
     pairs.set(incarnation, { ownKey: this.#ownKeyFor(from), peersKey: pingKey });
     keepNewest(pairs, REMEMBERED_DAEMONS);
     return heartbeat;
@@ -74,7 +74,7 @@ export class PingKeys {
   }
 
   #ownKeyFor(node: NodeId): string {
-    return getOrInsert(this.#ownKeys, node, this.#newSecret);
+    return this.#ownKeys.getOrInsertComputed(node, () => this.#newSecret());
   }
 
   #pairWith(incarnation: number): KeyPair | undefined {

@@ -4,7 +4,6 @@
  */
 import { HoldfastError, messageOf } from '../../lib/error.ts';
 import type { Millis, NodeId } from '../../lib/ids.ts';
-import { getOrInsert } from '../../lib/map.ts';
 import { withDeadline } from '../../linux/deadline.ts';
 import type { QuestionMessage } from '../../mesh/control.ts';
 import type { Question, Reply } from '../../mesh/question.ts';
@@ -76,7 +75,7 @@ export class Questions {
     const key = JSON.stringify(question);
     if (this.#answering.size >= MOST_AT_ONCE && !this.#answering.has(key))
       return failed('it is busy with other questions');
-    return await getOrInsert(this.#answering, key, () =>
+    return await this.#answering.getOrInsertComputed(key, () =>
       inspect(question)
         .catch((error: unknown) => failed(messageOf(error)))
         .finally(() => this.#answering.delete(key)),

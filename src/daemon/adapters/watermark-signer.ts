@@ -3,7 +3,7 @@ import type { Heartbeat, LogWatermark } from '../../detector/heartbeat.ts';
 import { encode } from '../../lib/codec.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
-import { getOrInsert, keepNewest } from '../../lib/map.ts';
+import { keepNewest } from '../../lib/map.ts';
 import type { Output } from '../effects.ts';
 import type { OfKind } from '../events.ts';
 import type { Ports, RollbackPorts } from '../world.ts';
@@ -27,7 +27,7 @@ export class WatermarkSigner {
       ...ownWatermark,
       signature: this.#ports.signer.sign(encode(fieldsOf(ownWatermark))),
     });
-    const own = getOrInsert(this.#signed, keyOf(ownWatermark), sign);
+    const own = this.#signed.getOrInsertComputed(keyOf(ownWatermark), sign);
     keepNewest(this.#signed, REMEMBERED);
     return { ...heartbeat, watermarks: [own, ...(heartbeat.watermarks ?? [])] };
   }

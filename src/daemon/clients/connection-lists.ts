@@ -6,7 +6,7 @@
  */
 import type { ClusterState } from '../../cluster/state.ts';
 import type { Epoch, GroupId, Millis } from '../../lib/ids.ts';
-import { getOrInsert, keepNewest } from '../../lib/map.ts';
+import { keepNewest } from '../../lib/map.ts';
 import type { ClientMessage } from '../../mesh/control.ts';
 import type { OfKind } from '../events.ts';
 
@@ -31,8 +31,8 @@ export class ConnectionLists {
   /** Returns the confirmation. A repeated or overtaken update changes nothing. */
   store(update: OfKind<ClientMessage, 'connections'>): OfKind<ClientMessage, 'connections-stored'> {
     const { from, to, incarnation, requestId, group, epoch } = update;
-    const copies = getOrInsert(this.groups, group, () => new Map<Epoch, Copy>());
-    const copy = getOrInsert(copies, epoch, emptyCopy);
+    const copies = this.groups.getOrInsertComputed(group, () => new Map<Epoch, Copy>());
+    const copy = copies.getOrInsertComputed(epoch, emptyCopy);
     keepNewest(copies, MOST_LISTS);
     if (copy.last?.incarnation !== incarnation || copy.last.requestId < requestId) {
       copy.last = { incarnation, requestId };

@@ -17,7 +17,6 @@ import { groupOf } from '../../cluster/queries.ts';
 import type { MirrorReport } from '../../detector/mirror-report.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
-import { getOrInsert } from '../../lib/map.ts';
 import type { Question, Reply } from '../../mesh/question.ts';
 import { refusalOfLabel } from '../../mirror/labelling.ts';
 import { mayHoldRequests } from '../../mirror/release.ts';
@@ -45,7 +44,7 @@ export class LocalMirrors {
   }
 
   of(name: MirrorName): LegRunner {
-    return getOrInsert(this.#runners, mirrorKey(name), () => {
+    return this.#runners.getOrInsertComputed(mirrorKey(name), () => {
       const port = this.#world.mirrors?.open(name);
       if (port === undefined) throw new HoldfastError('MIRROR_UNSUPPORTED');
       const phase = () =>

@@ -17,7 +17,6 @@ import {
   volumeOf,
 } from '../../cluster/volume-queries.ts';
 import type { Epoch, Millis } from '../../lib/ids.ts';
-import { getOrInsert } from '../../lib/map.ts';
 import { missingRoute } from '../../volume/lock-routes.ts';
 import type { Failure } from '../../volume/member-run.ts';
 import type { Mount } from '../../volume/port.ts';
@@ -271,7 +270,7 @@ export class LocalVolumes extends Part<
   }
 
   private candidacy(volume: string): Candidacy {
-    return getOrInsert(this.candidacies, volume, () => ({
+    return this.candidacies.getOrInsertComputed(volume, () => ({
       lastEpoch: 0,
       detachedEpoch: 0,
       checking: null,

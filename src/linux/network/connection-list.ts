@@ -6,7 +6,6 @@
  */
 import { readFileSync } from 'node:fs';
 import { HoldfastError } from '../../lib/error.ts';
-import { getOrInsert } from '../../lib/map.ts';
 import { cLibrary } from '../native.ts';
 import { type Address, familyNumber, parseAddress } from './address.ts';
 import { askOn, attribute, NLM_F_DUMP, openNetlink } from './netlink.ts';
@@ -70,7 +69,7 @@ async function dump(
     const address = byHex.get(server);
     // A client at the same address, such as a probe, ends with this machine.
     if (address === undefined || client === server) return 'more';
-    getOrInsert(found, address, () => []).push(connection);
+    found.getOrInsertComputed(address, () => []).push(connection);
     count += 1;
     return count < most ? 'more' : 'enough';
   };

@@ -5,7 +5,6 @@
  */
 import { existsSync, writeFileSync } from 'node:fs';
 import { HoldfastError } from '../../lib/error.ts';
-import { getOrInsert } from '../../lib/map.ts';
 import { textOf } from '../kernel-files.ts';
 import { SharedQuery } from '../shared-query.ts';
 import { type Address, familyNumber, parseAddress } from './address.ts';
@@ -76,7 +75,7 @@ const linkQueries = new Map<string, SharedQuery<Link | null>>();
 
 /** The device of this name, or null. */
 export function findLink(name: string): Promise<Link | null> {
-  return getOrInsert(linkQueries, name, () => new SharedQuery(() => readLink(name))).ask();
+  return linkQueries.getOrInsertComputed(name, () => new SharedQuery(() => readLink(name))).ask();
 }
 
 async function readLink(name: string): Promise<Link | null> {

@@ -8,7 +8,6 @@
  * The router is pure. It does not look at the meaning of a message.
  */
 import type { Interconnect, NodeId } from '../../lib/ids.ts';
-import { getOrInsert } from '../../lib/map.ts';
 import type { ProblemCode } from '../../lib/problems.ts';
 import type { Signer } from '../mesh.ts';
 import {
@@ -83,7 +82,7 @@ export class Router {
 
   /** Only open links carry frames. */
   linkChanged(node: NodeId, over: Interconnect, open: boolean): void {
-    const links = getOrInsert(this.#live, node, () => new Set<Interconnect>());
+    const links = this.#live.getOrInsertComputed(node, () => new Set<Interconnect>());
     if (open) links.add(over);
     else links.delete(over);
   }

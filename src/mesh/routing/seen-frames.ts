@@ -3,7 +3,7 @@
  * for each receiver, so a relay recognises copies in the same way as the receiver.
  */
 import type { NodeId } from '../../lib/ids.ts';
-import { getOrInsert, keepNewest } from '../../lib/map.ts';
+import { keepNewest } from '../../lib/map.ts';
 import type { Envelope } from '../wire/codec.ts';
 import { SlidingWindow } from './sliding-window.ts';
 
@@ -24,9 +24,15 @@ export class SeenFrames {
   }
 
   add(frame: FrameId): void {
-    const destinations = getOrInsert(this.#windows, frame.from, () => new Map<NodeId, Lives>());
-    const lives = getOrInsert(destinations, frame.to, () => new Map<number, SlidingWindow>());
-    getOrInsert(lives, frame.incarnation, () => new SlidingWindow()).add(frame.sequence);
+    const destinations = this.#windows.getOrInsertComputed(
+      frame.from,
+      () => new Map<NodeId, Lives>(),
+    );
+    const lives = destinations.getOrInsertComputed(
+      frame.to,
+      () => new Map<number, SlidingWindow>(),
+    );
+    lives.getOrInsertComputed(frame.incarnation, () => new SlidingWindow()).add(frame.sequence);
     keepNewest(lives, INCARNATIONS);
   }
 

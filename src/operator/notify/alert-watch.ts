@@ -9,7 +9,6 @@
  */
 
 import type { Millis } from '../../lib/ids.ts';
-import { getOrInsert } from '../../lib/map.ts';
 import type { Alert, ClusterStatus } from '../api/operator.ts';
 
 /** Alerts of one level that have begun, or that have ended. `dangers` is never empty. */
@@ -84,7 +83,7 @@ export class AlertWatch {
   }
 
   #see(key: string, alert: Alert, now: Millis): void {
-    const watched = getOrInsert(this.#watched, key, () => {
+    const watched = this.#watched.getOrInsertComputed(key, () => {
       return {
         ...FRESH,
         danger: alert,

@@ -4,7 +4,6 @@
  * A mandatory colocation joins two resources into one group. An application must share a group with its disk, or
  * the loss of the disk would not stop it.
  */
-import { getOrInsert } from '../../lib/map.ts';
 import type { Primitive } from './cib.ts';
 import type { Constraint, Pair } from './constraints.ts';
 import type { Note } from './no-equal.ts';
@@ -70,7 +69,7 @@ export class Layout {
     }
     if (left === other)
       return 'It separates resources that other constraints keep together. Decide which rule holds.';
-    getOrInsert(this.apart, left, () => new Set()).add(other);
+    this.apart.getOrInsertComputed(left, () => new Set()).add(other);
     return undefined;
   }
 }
@@ -103,6 +102,6 @@ function depend<T>(graph: Map<T, Set<T>>, later: T, earlier: T): boolean {
     return all;
   };
   if (reached(earlier).has(later)) return false;
-  if (!reached(later).has(earlier)) getOrInsert(graph, later, () => new Set()).add(earlier);
+  if (!reached(later).has(earlier)) graph.getOrInsertComputed(later, () => new Set()).add(earlier);
   return true;
 }

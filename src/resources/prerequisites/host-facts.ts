@@ -1,7 +1,6 @@
 /** What one round of checks knows about this machine. Each fact is read once, however many groups ask for it. */
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
-import { getOrInsert } from '../../lib/map.ts';
 import { readFile } from '../../linux/files.ts';
 import { trustedPath } from '../../linux/host/trusted-path.ts';
 import { readFirewall } from '../../linux/network/firewall.ts';
@@ -58,7 +57,7 @@ export function hostFacts(): HostFacts {
 
 function once<K, T>(read: (key: K) => Promise<T>): (key: K) => Promise<T> {
   const answers = new Map<K, Promise<T>>();
-  return (key) => getOrInsert(answers, key, () => read(key));
+  return (key) => answers.getOrInsertComputed(key, () => read(key));
 }
 
 function codeOf(error: unknown): string {

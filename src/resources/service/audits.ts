@@ -5,7 +5,6 @@
 import { type Clock, WITHDRAWN } from '../../lib/clock.ts';
 import { messageOf } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
-import { getOrInsert } from '../../lib/map.ts';
 import { abortable, type Bound, withDeadline } from '../../linux/deadline.ts';
 import { OK, type Outcome } from '../agent.ts';
 import { failed } from '../outcome.ts';
@@ -28,7 +27,7 @@ export class Audits {
 
   /** Begins the check unless one runs, waits for it within `bound`, and returns the newest finding. */
   async finding(key: string, check: Check, bound: Omit<Bound, 'clock'>): Promise<Outcome> {
-    const audit = getOrInsert(this.#audits, key, () => ({
+    const audit = this.#audits.getOrInsertComputed(key, () => ({
       finding: OK,
       running: null,
       stop: new AbortController(),

@@ -2,7 +2,6 @@
 import type { DataRecord, Need } from '../../cluster/service-data.ts';
 import type { Clock } from '../../lib/clock.ts';
 import type { Millis } from '../../lib/ids.ts';
-import { getOrInsert } from '../../lib/map.ts';
 import { OK, type Outcome } from '../agent.ts';
 import {
   choose,
@@ -37,8 +36,7 @@ export class Installations {
 
   of({ program, user }: Named): Recent<Installation> {
     const read = () => readInstallation(this.#service, { program, user });
-    return getOrInsert(
-      this.#installations,
+    return this.#installations.getOrInsertComputed(
       `${program} ${user}`,
       () => new Recent(read, this.#clock),
     );

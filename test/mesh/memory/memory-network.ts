@@ -8,7 +8,6 @@
  * Deterministic: time and order come from the scheduler, and nothing is random.
  */
 import type { Interconnect, Millis, NodeId } from '../../../src/lib/ids.ts';
-import { getOrInsert } from '../../../src/lib/map.ts';
 import type { Scheduler } from './virtual-time.ts';
 
 /** What travels on a wire. `greeting` is the acceptor's reply, `end` a reset. */
@@ -173,7 +172,10 @@ export class MemoryNetwork {
   }
 
   #direction(wire: Wire, from: NodeId): Direction {
-    const directions = getOrInsert(this.#directions, wire, () => new Map<NodeId, Direction>());
+    const directions = this.#directions.getOrInsertComputed(
+      wire,
+      () => new Map<NodeId, Direction>(),
+    );
     const known = directions.get(from);
     if (known !== undefined) return known;
     const fresh = { path: path(from, otherEnd(wire, from), wire.over), held: [], arrivalMs: 0 };

@@ -8,7 +8,6 @@ import { emptyState } from '../../../src/cluster/state.ts';
 import { changesFor } from '../../../src/cluster/wanted.ts';
 import type { NodeView } from '../../../src/detector/view.ts';
 import { HoldfastError } from '../../../src/lib/error.ts';
-import { getOrInsert } from '../../../src/lib/map.ts';
 import { unreadable } from '../../../src/operator/pacemaker/element.ts';
 import type { Imported } from '../../../src/operator/pacemaker/translate.ts';
 import { whatIf } from '../../../src/operator/what-if/what-if.ts';
@@ -61,9 +60,9 @@ function readStatus(text: string): Status {
     const nodes = /\[ (.*) \]/.exec(line)?.[1]?.split(' ') ?? [];
     clone = /^Clone Set: (\S+)/.exec(line)?.[1] ?? clone;
     if (line.startsWith('Online:')) online.push(...nodes);
-    if (line.startsWith('Started:')) getOrInsert(running, clone, () => []).push(...nodes);
+    if (line.startsWith('Started:')) running.getOrInsertComputed(clone, () => []).push(...nodes);
     const [, id, node] = /^(\S+)\s+\(\S+\):\s+Started ([^\s[]+)/.exec(line) ?? [];
-    if (id && node) getOrInsert(running, id, () => []).push(node);
+    if (id && node) running.getOrInsertComputed(id, () => []).push(node);
   }
   return { online, running };
 }

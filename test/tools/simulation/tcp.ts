@@ -6,7 +6,6 @@
  */
 import type { ClientTcp } from '../../../src/daemon/world.ts';
 import type { Millis } from '../../../src/lib/ids.ts';
-import { getOrInsert } from '../../../src/lib/map.ts';
 import type { Cluster } from './cluster.ts';
 import type { FreezableClock } from './freezable-clock.ts';
 import { isOnClientNetwork } from './hellos.ts';
@@ -198,7 +197,7 @@ export class SimulatedTcp {
   }
 
   #holdsOf(kernel: Kernel): Map<string, Hold> {
-    return getOrInsert(this.#holds, kernel, () => new Map());
+    return this.#holds.getOrInsertComputed(kernel, () => new Map());
   }
 
   #groupAt(address: string): string {

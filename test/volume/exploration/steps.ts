@@ -5,7 +5,6 @@ import { deriveTimeouts } from '../../../src/cluster/timing.ts';
 import { membershipOf } from '../../../src/cluster/volume-queries.ts';
 import type { NodeView } from '../../../src/detector/view.ts';
 import { assertDefined } from '../../../src/lib/assert.ts';
-import { getOrInsert } from '../../../src/lib/map.ts';
 import { classOf } from '../../../src/resources/manifests.ts';
 import type { MemberEvent, MemberRun } from '../../../src/volume/member-run.ts';
 import { assign, group } from '../../cluster/a-cluster.ts';
@@ -270,8 +269,7 @@ export class Steps {
     const leased = machines.flatMap(({ kernel }) =>
       kernel?.lease === 'valid' ? kernel.epoch : [],
     );
-    const command = getOrInsert(
-      this.#planned,
+    const command = this.#planned.getOrInsertComputed(
       `${this.#number(state)} ${leased} ${trouble}`,
       () => {
         const nodes = machines.map(({ node }): [string, NodeView] => [
@@ -305,7 +303,7 @@ export class Steps {
     const key = `${this.#number(world.state)} ${this.#number(command)}`;
     return {
       ...world,
-      state: getOrInsert(this.#applied, key, () => ({
+      state: this.#applied.getOrInsertComputed(key, () => ({
         ...this.#protocol.apply(world.state, 0, command).state,
         history: [],
       })),
@@ -343,8 +341,7 @@ export class Steps {
   #number(value: object, shorter?: () => object): number {
     const known = this.#numbered.get(value);
     if (known !== undefined) return known;
-    const number = getOrInsert(
-      this.#numbers,
+    const number = this.#numbers.getOrInsertComputed(
       JSON.stringify(shorter?.() ?? value),
       () => this.#numbers.size,
     );

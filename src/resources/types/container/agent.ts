@@ -13,7 +13,6 @@
 import { dirname } from 'node:path';
 import type { Parameter, ResourceDefinition } from '../../../cluster/definition.ts';
 import type { Millis } from '../../../lib/ids.ts';
-import { getOrInsert } from '../../../lib/map.ts';
 import { abortable, type Bound, pollUntil } from '../../../linux/deadline.ts';
 import { rm } from '../../../linux/files.ts';
 import { ignoring } from '../../../linux/host/path-walk.ts';
@@ -252,7 +251,7 @@ export class ContainerAgent extends BaseAgent<typeof containerSchema> {
     const { image } = parameters;
     const key = `${parameters.engine} ${image}`;
     const make = () => new ImageSupply({ ...this.#options, engine: engineOf(parameters), image });
-    return getOrInsert(this.#supplies, key, make);
+    return this.#supplies.getOrInsertComputed(key, make);
   }
 }
 

@@ -14,7 +14,6 @@
 
 import { isSharedDisk } from '../../../cluster/definition.ts';
 import { WITHDRAWN } from '../../../lib/clock.ts';
-import { getOrInsert } from '../../../lib/map.ts';
 import { abortable, withDeadline } from '../../../linux/deadline.ts';
 import { refreshCapacity } from '../../../linux/disk/capacity.ts';
 import { extErrorCount, openNameless, WriteRefusal } from '../../../linux/disk/ext-errors.ts';
@@ -325,7 +324,7 @@ export class FilesystemAgent extends BaseAgent<typeof filesystemSchema> {
   }
 
   #writesOf(name: string, directory: string): MountWrites {
-    return getOrInsert(this.#writes, name, () => new MountWrites(directory));
+    return this.#writes.getOrInsertComputed(name, () => new MountWrites(directory));
   }
 
   /** Closes the descriptor that would keep the mount busy. */

@@ -17,7 +17,6 @@
 
 import { HoldfastError } from '../../../lib/error.ts';
 import type { Epoch, Millis } from '../../../lib/ids.ts';
-import { getOrInsert } from '../../../lib/map.ts';
 import { abortable } from '../../../linux/deadline.ts';
 import { KeyedMutex } from '../../../linux/keyed-mutex.ts';
 import { parseAddress } from '../../../linux/network/address.ts';
@@ -409,7 +408,7 @@ export class FloatingIpAgent extends BaseAgent<typeof floatingIpSchema> {
       guarded: false,
       isLeaseChecked: () => false,
     };
-    return getOrInsert(this.#running, keyOf(action), () => fresh);
+    return this.#running.getOrInsertComputed(keyOf(action), () => fresh);
   }
 
   async #forget(action: AddressAction): Promise<void> {

@@ -11,7 +11,6 @@
 import { isEqual } from '../../../lib/equal.ts';
 import { HoldfastError, hasCode } from '../../../lib/error.ts';
 import type { Millis } from '../../../lib/ids.ts';
-import { getOrInsert } from '../../../lib/map.ts';
 import { isPopulated } from '../../../linux/process/cgroup.ts';
 import { type Variables, variablesIn } from '../../../linux/process/variables.ts';
 import type { Teardown } from '../../../linux/teardown.ts';
@@ -298,7 +297,7 @@ export class OcfAgent extends BaseAgent<typeof ocfSchema> {
   #program(action: OcfAction): OcfProgram {
     const name = action.parameters.agent;
     const { places = OCF_PLACES } = this.#options;
-    return getOrInsert(this.#programs, name, () => new OcfProgram(name, places));
+    return this.#programs.getOrInsertComputed(name, () => new OcfProgram(name, places));
   }
 }
 

@@ -9,7 +9,6 @@
  */
 import { hash } from 'node:crypto';
 import { z } from 'zod';
-import { getOrInsert } from '../../../lib/map.ts';
 import { stat } from '../../../linux/files.ts';
 import type { Site } from '../../service/port.ts';
 import type { Setup } from '../../service/setup.ts';
@@ -63,7 +62,7 @@ function askParser(name: string, { directory, run }: Site, setup: Setup): Promis
 }
 
 function readingOf(site: Site, setup: Setup): Promise<Reading> {
-  return getOrInsert(readingsOfStarts, setup, async () => {
+  return readingsOfStarts.getOrInsertComputed(setup, async () => {
     const [files, memo] = await Promise.all([
       readSettingsFiles(site, setup),
       readMemo(site, setup),

@@ -7,7 +7,6 @@
  * LUN did not have it yet in a look after the return. That is never so by mistake, and misses only the few milliseconds
  * between two looks.
  */
-import { getOrInsert } from '../../../../src/lib/map.ts';
 import type { Landing, Recording, WatchedGroup } from '../recording/record.ts';
 import { type Checker, moment, seconds } from './checker.ts';
 
@@ -81,7 +80,7 @@ function takenAt(
   for (const { event, facts, at } of log) {
     if (event !== 'history: fenced' || facts['group'] !== group.name) continue;
     const epoch = Number(facts['epoch']);
-    const disks = getOrInsert(fencedDisks, epoch, () => new Set()).add(facts['detail']);
+    const disks = fencedDisks.getOrInsertComputed(epoch, () => new Set()).add(facts['detail']);
     if (disks.size === group.luns.length) note(epoch, at);
   }
 

@@ -9,7 +9,6 @@
  */
 import type { Runtime } from '../../../../src/daemon/runtime.ts';
 import type { Millis } from '../../../../src/lib/ids.ts';
-import { getOrInsert } from '../../../../src/lib/map.ts';
 import type { ClusterStatus } from '../../../../src/operator/api/operator.ts';
 import { whyGroup } from '../../../../src/operator/explain/why.ts';
 import type { ClusterSnapshot, WhatIf } from '../../../../src/operator/what-if/what-if.ts';
@@ -54,7 +53,7 @@ export class AnswerChecker {
       for (const { group, owner } of groups.filter(({ served }) => served)) {
         const key = `${group} ${owner}`;
         const sinceMs = before.get(key)?.get(node) ?? now;
-        getOrInsert(this.#claims, key, () => new Map()).set(node, sinceMs);
+        this.#claims.getOrInsertComputed(key, () => new Map()).set(node, sinceMs);
         if (now - sinceMs > this.#limitMs)
           this.#report(
             'served is true',

@@ -2,7 +2,6 @@
 import { currentLegs, type MirrorName, mirrorOf } from '../../../../src/cluster/mirror.ts';
 import type { ClusterState } from '../../../../src/cluster/state.ts';
 import type { Epoch, Millis } from '../../../../src/lib/ids.ts';
-import { getOrInsert } from '../../../../src/lib/map.ts';
 import type { Random } from '../../../../src/lib/random.ts';
 import type { BeforeCopyCommand } from '../../../../src/mirror/port.ts';
 import { MirrorChecker } from '../checkers/mirror.ts';
@@ -62,9 +61,8 @@ export class SimulatedMirror {
   }
 
   disk(node: string, device = legDeviceOf(this.group)): LegDisk {
-    const disks = getOrInsert(this.#disks, node, () => new Map<string, LegDisk>());
-    return getOrInsert(
-      disks,
+    const disks = this.#disks.getOrInsertComputed(node, () => new Map<string, LegDisk>());
+    return disks.getOrInsertComputed(
       device,
       () => new LegDisk(({ epoch }) => this.checker.landed(node, epoch)),
     );
@@ -80,7 +78,7 @@ export class SimulatedMirror {
 
   takeImage(node: string): void {
     const taken = { image: this.disk(node).image, generations: this.#generations.count };
-    if (taken.image.label !== null) getOrInsert(this.#images, node, () => []).push(taken);
+    if (taken.image.label !== null) this.#images.getOrInsertComputed(node, () => []).push(taken);
   }
 
   /**
