@@ -389,11 +389,15 @@ describe('the launcher', () => {
   });
 
   it('goes on with the Node of the project where an older one runs it', async () => {
-    // It plays Node 18, which has that version, no `execve` and no TypeScript.
+    // It plays Node 18, which has that version, another path, no `execve` and no TypeScript.
     const [old, disguise] = [join(here.directory, 'node'), join(here.directory, 'disguise.cjs')];
     writeFileSync(
       disguise,
-      "Object.defineProperty(process.versions, 'node', { value: '18.19.0' }); delete process.execve;",
+      [
+        "Object.defineProperty(process.versions, 'node', { value: '18.19.0' });",
+        `process.execPath = '${old}';`,
+        'delete process.execve;',
+      ].join('\n'),
     );
     const words = `'${process.execPath}' --no-experimental-strip-types --require '${disguise}'`;
     writeFileSync(old, `#!/bin/sh\nexec ${words} "$@"\n`, { mode: 0o755 });
