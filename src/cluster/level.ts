@@ -20,7 +20,7 @@ export const FIRST_LEVEL = 1;
 export const BASE_LEVEL = 2;
 
 /** The highest level that this release knows. */
-export const FEATURE_LEVEL = 3;
+export const FEATURE_LEVEL = 4;
 
 /**
  * From this level on, the legs of a mirror have generations (`mirror-generation.ts`), a new mirror gets the second

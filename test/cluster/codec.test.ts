@@ -54,9 +54,9 @@ describe('log entries', () => {
     [
       'a newer format',
       encode([9, {}]),
-      /DATA_FORMAT_UNKNOWN entry: format 9, this program reads 1 to 3/,
+      /DATA_FORMAT_UNKNOWN entry: format 9, this program reads 1 to 4/,
     ],
-    ['format 0', encode([0, {}]), /format 0, this program reads 1 to 3/],
+    ['format 0', encode([0, {}]), /format 0, this program reads 1 to 4/],
     ['no envelope', encode([1, null]), /entry: .*expected object/],
     ['an unknown command', encode([1, wrap({ kind: 'explode' } as never)]), /entry\.command\.kind/],
     [
