@@ -8,7 +8,7 @@ import { withoutEdit } from './edit.ts';
 import { reclaimed } from './level-2-edits.ts';
 import { withoutAddedAddresses } from './new-addresses.ts';
 import { lookup, modeOf, unmanagedIn } from './queries.ts';
-import { rolledBack, wouldRollBack } from './rollback.ts';
+import { exceptFor, rolledBack, wouldRollBack } from './rollback.ts';
 import type { ClusterState, GroupState } from './state.ts';
 import { runDefinition } from './up-to.ts';
 
@@ -41,7 +41,7 @@ export const edited: GroupRule<'edited'> = (state, group, command) => {
     return acceptGroup(
       state,
       rolledBack(group, failure),
-      lineWith(`has failed, and is rolled back: ${text}`),
+      lineWith(`has failed, and is rolled back${exceptFor(edit)}: ${text}`),
     );
   const failed = { ...group, edit: { ...edit, former: hasLeftovers ? edit.former : [], failure } };
   return acceptGroup(
@@ -54,7 +54,7 @@ export const edited: GroupRule<'edited'> = (state, group, command) => {
 /** The entry that has taken the owner away had no line left for this. */
 function remarkOnRollback({ failedEdit }: GroupState): string {
   if (failedEdit?.failure !== null) return '';
-  return `; revision ${failedEdit.revision} was rolled back, because the group lost its owner during that edit`;
+  return `; revision ${failedEdit.revision} was rolled back${exceptFor(failedEdit)}, because the group lost its owner during that edit`;
 }
 
 /** The order replaces the last one for this resource, and ends with the epoch. */

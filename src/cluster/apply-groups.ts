@@ -12,13 +12,13 @@ import { differenceOf, interrupts } from './difference.ts';
 import { writersFor } from './disk-past.ts';
 import { formerDefinitions, mayChangeInPlace, withoutEdit } from './edit.ts';
 import { excessOfGroups } from './group-limit.ts';
-import { BASE_LEVEL, ROLLBACK_LEVEL } from './level.ts';
+import { BASE_LEVEL, NEW_PROGRAM_LEVEL, ROLLBACK_LEVEL } from './level.ts';
 import { isName, NAME_RULE } from './name.ts';
 import { withAddedAddresses } from './new-addresses.ts';
 import { groupsNeededBy } from './policy.ts';
 import { hasPowerFence, isPowerFence } from './power-duty.ts';
 import { groupCount, groupOf, isInUse } from './queries.ts';
-import { isUnproven, takesEditForGood, wouldRollBack } from './rollback.ts';
+import { isUnproven, rollbackFor, takesEditForGood } from './rollback.ts';
 import {
   type ClusterState,
   DELETED_LIMIT,
@@ -104,10 +104,14 @@ function withEdit(
   const former = [...formerDefinitions(group), group.definition];
   const edit = { former, proven: group.edit?.proven ?? group.definition, failure: null };
   if (level < ROLLBACK_LEVEL) return { ...group, edit };
-  if (takesEditForGood(group, isDown === true))
-    return { ...group, edit: { ...edit, proven: definition, rollsBack: true } };
-  const continuesOlderEdit = isUnproven(group) && !wouldRollBack(group);
-  return { ...group, edit: continuesOlderEdit ? edit : { ...edit, rollsBack: true } };
+  const isForGood = takesEditForGood(group, isDown === true);
+  const continuesOlderEdit = isUnproven(group) && !group.edit?.rollsBack;
+  if (continuesOlderEdit && !isForGood) return { ...group, edit };
+  const rollback =
+    level < NEW_PROGRAM_LEVEL
+      ? { proven: isForGood ? definition : edit.proven }
+      : rollbackFor(group, definition, isForGood);
+  return { ...group, edit: { ...edit, ...rollback, rollsBack: true } };
 }
 
 function withoutFailedEdit({ failedEdit: _, ...group }: GroupState): GroupState {

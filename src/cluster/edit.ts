@@ -75,13 +75,26 @@ export function touchedBy({ starts, stops, restarts }: Edit): readonly string[] 
   return [...starts, ...stops, ...restarts];
 }
 
+/** What a failure of an edit would leave in force. */
+export type EditRisk = {
+  /** All of it, because the group is down. */
+  readonly isForGood?: boolean | undefined;
+  /** These resources, because their programs may convert the data (`new-programs.ts`). */
+  readonly newPrograms?: readonly string[] | undefined;
+};
+
 /** Such as `in place: starts exporter; restarts web`. */
-export function editText({ stops, restarts, starts }: Edit, isForGood = false): string {
+export function editText({ stops, restarts, starts }: Edit, risk: EditRisk = {}): string {
   const steps = Object.entries({ stops, restarts, starts }).flatMap(([verb, names]) =>
     names.length === 0 ? [] : `${verb} ${names.join(', ')}`,
   );
-  const risk = isForGood ? '; the group is not served, so a failure is not rolled back' : '';
-  return `in place: ${steps.join('; ') || 'restarts nothing'}${risk}`;
+  return `in place: ${steps.join('; ') || 'restarts nothing'}${riskText(risk)}`;
+}
+
+function riskText({ isForGood, newPrograms }: EditRisk): string {
+  if (isForGood) return '; the group is not served, so a failure is not rolled back';
+  if (newPrograms === undefined) return '';
+  return `; the change of ${newPrograms.join(' and ')} is not rolled back, because a new program may convert the data`;
 }
 
 /** Whether the group can get this definition within its epoch. */

@@ -15,6 +15,11 @@ export function parameterOnNode(parameter: string, node: NodeId): string {
   return `${parameter}${MARK}${node}`;
 }
 
+/** The parameter whose value a key holds, for all nodes or for one. */
+export function parameterOfKey(key: string): string {
+  return key.split(MARK)[0] ?? key;
+}
+
 /** All values of one parameter. `node` is null for the value that names no node. */
 export function valuesByNode({ parameters }: ResourceDefinition, parameter: string) {
   return Object.entries(parameters).flatMap(([key, value]) => {

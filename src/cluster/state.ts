@@ -183,6 +183,8 @@ export const failedEditSchema = fields({
   revision: counter,
   failure: resourceFailureSchema.nullable(),
   isRolledBack: z.boolean(),
+  /** The rollback has left these resources their new programs. Missing: none. */
+  newPrograms: list(name).optional(),
 });
 
 export const groupStateSchema = fields({
@@ -222,8 +224,10 @@ export const groupStateSchema = fields({
   edit: fields({
     /** Their resources may still run, so their claims still count. */
     former: list(groupDefinitionSchema, FORMER_LIMIT),
-    /** The last definition that has served, or that came while the group was down. */
+    /** The last definition that has served, or that came while the group was down, but with the `newPrograms`. */
     proven: groupDefinitionSchema,
+    /** These resources have not served yet, and no rollback takes them back (`new-programs.ts`). Missing: none. */
+    newPrograms: list(name).optional(),
     /** Missing: the edit began before `ROLLBACK_LEVEL`. */
     rollsBack: z.literal(true).optional(),
     /** What the owner retries, because no rollback can help. */

@@ -13,11 +13,18 @@ import type { Command } from './command.ts';
 import { optionalIn } from './critical.ts';
 import type { GroupDefinition, VolumeDefinition } from './definition.ts';
 import { differenceOf, interrupts, textOf } from './difference.ts';
-import { type Edit, editOn, mayChangeInPlace, touchedBy, withoutEdit } from './edit.ts';
+import {
+  type Edit,
+  type EditRisk,
+  editOn,
+  mayChangeInPlace,
+  touchedBy,
+  withoutEdit,
+} from './edit.ts';
 import { ROLLBACK_LEVEL } from './level.ts';
 import { allowsNode, policyOf } from './policy.ts';
 import { groupOf, inMaintenance, isInUse, membersInOrder } from './queries.ts';
-import { takesEditForGood } from './rollback.ts';
+import { rollbackFor, takesEditForGood } from './rollback.ts';
 import type { ClusterState, GroupState } from './state.ts';
 import { volumeOf } from './volume-queries.ts';
 import { inOrderOfClaims } from './wanted-order.ts';
@@ -33,7 +40,7 @@ export type Wanted = WantedSettings & {
   readonly prune: boolean;
 };
 
-export type Change = {
+export type Change = EditRisk & {
   readonly subject: 'group' | 'volume' | 'node' | 'interconnect' | 'cluster';
   readonly name: string;
   readonly what: 'create' | 'change' | 'delete';
@@ -44,8 +51,6 @@ export type Change = {
   readonly interrupts: boolean;
   /** Set if the owner changes the running group in place. */
   readonly edit?: Edit;
-  /** That edit is not rolled back if it fails. */
-  readonly isForGood?: boolean;
   readonly command: Command;
   /** The groups and volumes whose claims it takes over. Their changes come earlier, and must be in force first. */
   readonly takesFrom?: readonly string[];
@@ -128,8 +133,10 @@ function defining(
   if (differences.length === 0 && !recalls) return [];
   const changesResources = before !== null && interrupts(before, definition);
   const moves = before?.owner != null && !allowsNode(policyOf(definition), before.owner);
-  // A move in the middle of an edit would roll it back.
-  const edit = changesResources && !moves ? editInPlace(state, before, definition) : null;
+  const newPrograms = before && rollbackFor(before, definition, false).newPrograms;
+  // A move in the middle of an edit would roll it back. At this level, a failure would do so despite a new program.
+  const needsStop = moves || (newPrograms != null && state.level === ROLLBACK_LEVEL);
+  const edit = changesResources && !needsStop ? editInPlace(state, before, definition) : null;
   const stops = changesResources && edit === null;
   const expectedRevision = before?.revision ?? 0;
   const isDown = state.level >= ROLLBACK_LEVEL && down.includes(name);
@@ -153,6 +160,7 @@ function defining(
     interrupts: isFelt,
     ...(edit && { edit }),
     ...(edit && isForGood && { isForGood }),
+    ...(edit && newPrograms && { newPrograms }),
   };
   return [{ subject: 'group', name, what, words: told, ...both, ...how, command }];
 }

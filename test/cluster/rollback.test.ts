@@ -1,11 +1,11 @@
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { apply } from '../../src/cluster/apply.ts';
 import type { Command } from '../../src/cluster/command.ts';
 import type { ResourceDefinition } from '../../src/cluster/definition.ts';
-import { ROLLBACK_LEVEL } from '../../src/cluster/level.ts';
+import { NEW_PROGRAM_LEVEL, ROLLBACK_LEVEL } from '../../src/cluster/level.ts';
 import { newAddressesOf } from '../../src/cluster/new-addresses.ts';
 import { DEFAULT_POLICY } from '../../src/cluster/policy.ts';
-import { nextOwnersDefinition } from '../../src/cluster/rollback.ts';
+import { isUnproven, nextOwnersDefinition } from '../../src/cluster/rollback.ts';
 import { type ClusterState, FORMER_LIMIT, stateSchema } from '../../src/cluster/state.ts';
 import { changesFor } from '../../src/cluster/wanted.ts';
 import { assertDefined } from '../../src/lib/assert.ts';
@@ -48,7 +48,7 @@ const starting = (level: number) =>
   applyAll(edited({ ...founded, level }, PROVEN), assign('shop', 0, 'n1'));
 const servingAt = (level: number) =>
   applyAll(starting(level), { kind: 'serving', ...GUARD, timings: [] });
-const SERVING = servingAt(ROLLBACK_LEVEL);
+const SERVING = servingAt(NEW_PROGRAM_LEVEL);
 
 it('a critical resource that fails brings the proven resources back, with its error', () => {
   const state = reported(edited(SERVING, MISTYPED), 'db');
@@ -186,4 +186,59 @@ it('an edit that also takes the group off its owner waits for the stop', () => {
     ...NOTHING_ELSE,
   };
   expect(changesFor(SERVING, wanted, 't')).toMatchObject([{ command: { whenDown: true } }]);
+});
+
+describe('an edit with a new program', () => {
+  const UPGRADED = changed(PROVEN, 'db', { parameters: { program: '/opt/19/postgres' } });
+  const WITH_EXPORTER = [...UPGRADED, resource('exporter', 'application', ['db'])];
+  const planOf = (state: ClusterState) =>
+    changesFor(
+      state,
+      { groups: [{ group: 'shop', preferred: [], resources: UPGRADED }], ...NOTHING_ELSE },
+      't',
+    );
+
+  it('is announced by the plan', () => {
+    expect(planOf(SERVING)).toMatchObject([{ newPrograms: ['db'], command: { inPlace: true } }]);
+  });
+
+  it('stays when it fails, and its owner retries it', () => {
+    const group = shop(reported(edited(SERVING, UPGRADED), 'db'));
+    expect(group).toMatchObject({
+      definition: { resources: UPGRADED },
+      edit: { failure: { resource: 'db' }, newPrograms: ['db'] },
+    });
+    expect([isUnproven(group), group.failedEdit]).toEqual([true, undefined]);
+  });
+
+  it('loses only the addition that has failed', () => {
+    const state = reported(edited(SERVING, WITH_EXPORTER), 'exporter');
+    expect(shop(state).definition.resources).toEqual(UPGRADED);
+    expect(state.history.at(-1)?.detail).toMatch(/rolled back, except for the new program of db/);
+    // The owner may not have stopped either of them yet.
+    expect(shop(state).edit?.former.map(({ resources }) => resources)).toEqual([
+      PROVEN,
+      WITH_EXPORTER,
+    ]);
+  });
+
+  it('is what the standbys check, and what the next owner starts', () => {
+    const editing = edited(SERVING, WITH_EXPORTER);
+    expect(nextOwnersDefinition(shop(editing)).resources).toEqual(UPGRADED);
+    expect(shop(applyAll(editing, assign('shop', 1, 'n2'))).definition.resources).toEqual(UPGRADED);
+  });
+
+  it('outlasts the rollback of a second edit', () => {
+    const state = reported(edited(edited(SERVING, UPGRADED), WITH_EXPORTER), 'exporter');
+    expect(shop(state).definition.resources).toEqual(UPGRADED);
+  });
+
+  it('stops the group while a member of release 0.3.0 would roll it back', () => {
+    expect(planOf(servingAt(ROLLBACK_LEVEL))).toMatchObject([{ command: { whenDown: true } }]);
+  });
+
+  it('replays as it ran, in a log of release 0.3.0', () => {
+    const editing = applyAll(servingAt(ROLLBACK_LEVEL), commandFor(SERVING, UPGRADED));
+    expect(shop(reported(editing, 'db')).definition.resources).toEqual(PROVEN);
+  });
 });

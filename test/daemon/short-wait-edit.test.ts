@@ -7,7 +7,7 @@ import { ScenarioCluster } from '../tools/simulation/scenario-cluster.ts';
 import { groupNamed } from './a-group.ts';
 
 const GROUP = groupNamed('g', ['node4', 'node2']);
-const BROKEN = { needs: ['data'], parameters: { command: 'x', readiness: 'typo' } };
+const BROKEN = { needs: ['data'], parameters: { readiness: 'typo' } };
 const WITHOUT_ADDRESS = changed(GROUP.resources, 'app', BROKEN).filter(({ name }) => name !== 'ip');
 
 it('the probes go on for an address that the edit removes, because a rollback brings it back', async () => {

@@ -424,7 +424,8 @@ export class OwnedGroup extends Part<keyof Node> {
     if (group.edit !== undefined) {
       this.context = { ...this.context, newAddresses: newAddressesOf(group) };
       const proven = resolveGroup(group.edit.proven, this.context.node).resources;
-      this.changes.recallProbes(proven, resources);
+      const served = proven.filter(({ name }) => !group.edit?.newPrograms?.includes(name));
+      this.changes.recallProbes(served, resources);
     }
     const { restarts } = policyOf(definition);
     this.stepRun({ kind: 'edit', resources, restarts, isProven: !isUnproven(group) }, now);

@@ -139,6 +139,10 @@ const mirrorStatus = fields({
 });
 export type MirrorStatus = z.infer<typeof mirrorStatus>;
 
+const newPrograms = list(name)
+  .optional()
+  .describe('no rollback takes these resources back, because their programs may convert the data');
+
 const groupStatus = fields({
   group: name,
   mode: modeSchema,
@@ -209,7 +213,7 @@ const groupStatus = fields({
     ),
   unsafeRestart: text.optional().describe('why it would not start again, and so does not move'),
   pending: z.boolean().optional().describe('a new definition waits until the group has stopped'),
-  edit: fields({ failure: resourceFailureSchema.nullable() })
+  edit: fields({ failure: resourceFailureSchema.nullable(), newPrograms })
     .optional()
     .describe('its owner is changing it in place; it retries a `failure` that no rollback can end'),
   failedEdit: state.failedEditSchema
@@ -471,6 +475,7 @@ const change = fields({
     .optional()
     .describe('what the owner does to the running group; missing: it is no change in place'),
   isForGood: z.boolean().optional().describe('that edit is not rolled back if it fails'),
+  newPrograms,
 });
 const applyAnswer = fields({ changes: list(change), done: z.boolean() });
 export type ApplyAnswer = z.infer<typeof applyAnswer>;

@@ -140,12 +140,12 @@ function renderChanges(
   if (changes.length === 0) return ['nothing differs'];
   const marks = { create: '+', change: '~', delete: '-' } as const;
   return changes.flatMap(
-    ({ subject, name, what, words, definitions, interrupts, edit, isForGood }) => {
+    ({ subject, name, what, words, definitions, interrupts, edit, ...risk }) => {
       const values = definitions ? changedValues(definitions.before, definitions.after) : [];
       return [
         `${marks[what]} ${subject} ${name}${interrupts ? paint(terminal, 'red', '  INTERRUPTS SERVICE') : ''}`,
         ...(values.length > 0 ? values : words).map((line) => `    ${line}`),
-        ...(edit === undefined ? [] : [`    ${editText(edit, isForGood)}`]),
+        ...(edit === undefined ? [] : [`    ${editText(edit, risk)}`]),
       ];
     },
   );

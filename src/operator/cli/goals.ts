@@ -1,7 +1,9 @@
 /** Says how far each group and volume has followed an order. `await-result.ts` waits for these goals. */
+
 import { failureText } from '../../cluster/apply-edits.ts';
 import type { Mode, ResourceFailure, ResourceVerb } from '../../cluster/command.ts';
 import { STORAGE_TYPES } from '../../cluster/definition.ts';
+import { exceptFor } from '../../cluster/rollback.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import { lasts } from '../../lib/problems.ts';
 import type { ClusterStatus, GroupStatus, OrderAnswer, VolumeStatus } from '../api/operator.ts';
@@ -129,7 +131,8 @@ export function groupsFollowFile(names: readonly string[], changed: readonly str
         const failed = changed.includes(name) && !group.pending ? group.failedEdit : undefined;
         if (edit?.failure && phase === 'serving') {
           const outlook = `${name} is ${group.served ? 'still' : 'not'} served, and its owner retries the change`;
-          return { name, state: 'failed', text: `${failureText(edit.failure)}\n    ${outlook}` };
+          const lines = [failureText(edit.failure), outlook, ...adviceOnNewPrograms(group)];
+          return { name, state: 'failed', text: lines.join('\n    ') };
         }
         const step = failed
           ? 'returns to the previous definition'
@@ -148,18 +151,29 @@ export function groupsFollowFile(names: readonly string[], changed: readonly str
       });
 }
 
+function adviceOnNewPrograms({ group: name, edit }: GroupStatus): readonly string[] {
+  if (edit?.newPrograms === undefined) return [];
+  return [
+    `the change of ${edit.newPrograms.join(' and ')} is not rolled back, because a new program may have converted the data`,
+    `correct the file; if the old program can still read the data, \`holdfast apply --rollback ${name}\` returns to it`,
+  ];
+}
+
 function failedEditText(
   { group: name, edit }: GroupStatus,
-  { failure, isRolledBack }: NonNullable<GroupStatus['failedEdit']>,
+  failedEdit: NonNullable<GroupStatus['failedEdit']>,
 ): string {
+  const { failure, isRolledBack, newPrograms } = failedEdit;
+  const rolledBack = `the edit is rolled back${exceptFor(failedEdit)}`;
   if (failure === null)
-    return `${name} has lost its owner during the edit, so the edit is rolled back; repeat the command`;
+    return `${name} has lost its owner during the edit, so ${rolledBack}; repeat the command`;
+  if (newPrograms !== undefined) return `${failureText(failure)}\n    ${rolledBack}`;
   const has =
     edit === undefined
       ? 'has its previous resources again'
       : 'has not returned to its previous resources';
   const outcome = isRolledBack
-    ? `the edit is rolled back, and ${name} ${has}`
+    ? `${rolledBack}, and ${name} ${has}`
     : `${name} keeps the new definition, and Holdfast retries ${failure.resource}, which is not critical`;
   return `${failureText(failure)}\n    ${outcome}`;
 }
@@ -374,7 +388,7 @@ function settles(status: ClusterStatus, group: GroupStatus): Progress {
   if (isInStandby(status, group)) {
     const remark =
       group.failedEdit?.failure === null
-        ? '; its last edit was interrupted and is rolled back, so apply that file again'
+        ? `; its last edit was interrupted and is rolled back${exceptFor(group.failedEdit)}, so apply that file again`
         : '';
     if (owner === null) return reached(name, `${name} is stopped${remark}`);
     const isUsual = !/^[A-Z_]+: /.test(why) || USUAL_STEP.test(why);

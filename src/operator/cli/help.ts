@@ -90,7 +90,8 @@ does anything; in a script, pass --yes. It never touches the data on the disks.
 
 To change a node's address, add the new address to the machine first, and remove the old one last.
 The command waits until the groups in the file are served. An edit of a serving group that fails is
-rolled back. A group that was down keeps its new definition; --rollback restores the previous one.`,
+rolled back, except for a changed program, which may have converted the data. A group that was down
+keeps its new definition. --rollback restores the previous one.`,
   show: `Timeouts and policy settings with their default values are left out. To edit a group:
 
   holdfast show db > db.yaml && editor db.yaml && holdfast apply -f db.yaml`,

@@ -193,9 +193,9 @@ async function define(asked: Asked) {
   }
   const { changes } = (await daemon.post<ApplyAnswer>('/v1/apply', { groups, ...safety }, author))
     .data;
-  const lines = changes.flatMap(({ words, definitions, edit, isForGood }) => {
+  const lines = changes.flatMap(({ words, definitions, edit, ...risk }) => {
     const values = definitions ? changedValues(definitions.before, definitions.after) : [];
-    return [...(values.length > 0 ? values : words), ...(edit ? [editText(edit, isForGood)] : [])];
+    return [...(values.length > 0 ? values : words), ...(edit ? [editText(edit, risk)] : [])];
   });
   return { data: { lines, interrupts: changes.some((change) => change.interrupts) } };
 }

@@ -5,6 +5,7 @@
  */
 
 import { failureText } from '../../cluster/apply-edits.ts';
+import { exceptFor } from '../../cluster/rollback.ts';
 import type { HistoryEntry } from '../../cluster/state.ts';
 import { durationText } from '../../lib/duration.ts';
 import type {
@@ -128,7 +129,9 @@ function lastRollback({ failedEdit }: GroupStatus): readonly string[] {
     failure === null
       ? 'the group lost its owner meanwhile'
       : `it failed for ${failureText(failure)}`;
-  return [`Its last edit, revision ${revision}, was rolled back, because ${cause}.`];
+  return [
+    `Its last edit, revision ${revision}, was rolled back${exceptFor(failedEdit)}, because ${cause}.`,
+  ];
 }
 
 function servedAnswer(status: ClusterStatus, own: History, group: GroupStatus): readonly string[] {

@@ -377,7 +377,13 @@ function groupStatus(facts: GroupFacts, group: GroupState): GroupStatus {
     })),
     locationPreference: group.locationPreference,
     ...(group.pending && { pending: true }),
-    ...(group.edit && group.owner !== null && { edit: { failure: group.edit.failure } }),
+    ...(group.edit &&
+      group.owner !== null && {
+        edit: {
+          failure: group.edit.failure,
+          ...(group.edit.newPrograms && { newPrograms: group.edit.newPrograms }),
+        },
+      }),
     ...(group.failedEdit && { failedEdit: group.failedEdit }),
     ...(group.orders && group.owner !== null && { orders: group.orders }),
     ...(disarmed && { disarmed }),

@@ -2,6 +2,7 @@
  * Refuses a new definition before it stops a running group, if the group is known not to start again. The owner would
  * find that out too, but only at the next start, and the group would stay down until somebody corrects the cause.
  */
+
 import { dependentsOf } from '../../cluster/apply-edits.ts';
 import { KINDS } from '../../cluster/claims/kinds.ts';
 import { claimsIn } from '../../cluster/claims/rule.ts';
@@ -9,6 +10,7 @@ import { optionalIn } from '../../cluster/critical.ts';
 import { servicesOf } from '../../cluster/data-past.ts';
 import type { GroupDefinition, ResourceDefinition } from '../../cluster/definition.ts';
 import { namesOf } from '../../cluster/dependencies.ts';
+import { newProgramsOf } from '../../cluster/new-programs.ts';
 import { policyOf } from '../../cluster/policy.ts';
 import { groupOf } from '../../cluster/queries.ts';
 import type { ClusterState, GroupState } from '../../cluster/state.ts';
@@ -79,13 +81,15 @@ async function refuseUnsafeRestart(
   if (detail !== null) throw new HoldfastError('RESTART_UNSAFE', { detail });
 }
 
-/** An edit that only adds or removes resources stops nothing that must start again, and is rolled back if it fails. */
+/** An edit that restarts nothing and replaces no program is rolled back if it fails, so it needs no question. */
 async function whyNodesRefuse(
   runtime: Runtime,
   { group, definition, edit }: Restart,
   meetsData: boolean,
 ) {
-  if (group.phase !== 'serving' || edit?.restarts.length === 0) return null;
+  const isHarmless =
+    edit?.restarts.length === 0 && newProgramsOf(group.definition, definition).length === 0;
+  if (group.phase !== 'serving' || isHarmless) return null;
   const wanted =
     edit === undefined
       ? ({ definition, resources: namesOf(definition.resources), on: 'any' } as const)

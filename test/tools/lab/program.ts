@@ -19,7 +19,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { buildSync, type Plugin } from 'esbuild';
 import { type Bundle, bundle, packageVersion } from '../../../config/package/bundle.ts';
-import { layPrevious, PREVIOUS_COMMIT } from '../../e2e/support/releases.ts';
+import { layPrevious } from '../../e2e/support/releases.ts';
 import { mutatedFiles } from '../mutants/catalogue.ts';
 import { repositoryRoot } from './kernel/index.ts';
 import type { Machine } from './lab.ts';
@@ -38,9 +38,7 @@ export function bundledProgram(mutant?: string): Promise<string> {
   return program;
 }
 
-/** The same for the release with which the upgrade tests begin. */
-export const previousProgram = (): Promise<string> => programOfCommit(PREVIOUS_COMMIT);
-
+/** The same for an earlier commit. */
 export async function programOfCommit(commit: string): Promise<string> {
   using source = mkdtempDisposableSync(join(tmpdir(), 'holdfast-previous-'));
   layPrevious(source.path, commit);

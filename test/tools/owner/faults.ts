@@ -10,6 +10,7 @@ import {
   EXTRAS,
   type Extra,
   GROUP,
+  inEdition,
   keyOf,
   MISTAKES,
   type Mistake,
@@ -91,15 +92,17 @@ const isExtra = (name: string): name is Extra => Object.hasOwn(EXTRAS, name);
 
 /** These concern one resource. */
 export const OF_A_RESOURCE = {
-  'added-or-removed': editing((resources, target) => {
+  'added-or-removed': editing((resources, target, edition) => {
     const { resource } = target;
     if (!isExtra(resource)) return resources;
     const others = resources.filter(({ name }) => name !== resource);
     const isThere = others.length < resources.length;
-    return isThere ? others : [...resources, withMistake(EXTRAS[resource], target)];
+    return isThere
+      ? others
+      : [...resources, withMistake(inEdition(EXTRAS[resource], edition), target)];
   }),
   changed: changing((resource, target, edition) =>
-    withMistake({ ...resource, parameters: { command: [`edition ${edition}`] } }, target),
+    withMistake(inEdition(resource, edition), target),
   ),
   'stop-corrected': changing(({ parameters: { stop: _, ...parameters }, ...resource }) => ({
     ...resource,

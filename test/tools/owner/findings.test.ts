@@ -15,6 +15,9 @@ it.each<Finding>([
   { name: 'an edit after the removal of a wrong stop', extras: ['second'], running: ['exporter'] },
   // The failed addition is rolled back, so the next owner neither checks nor retries it.
   { name: 'a power loss after a failed addition', extras: [], running: [] },
+  // The new program stays, because it may have converted the data. Only the addition is rolled back.
+  { name: 'a power loss right after an upgrade', extras: [], running: [] },
+  { name: 'an upgrade with a mistaken addition', extras: [], running: [] },
   // The lapse kills the optional resource and only freezes `app`. The optional resource starts again afterwards.
   {
     name: 'a blackout beside an optional resource without the disk',

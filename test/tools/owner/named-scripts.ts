@@ -49,6 +49,15 @@ export const SCRIPTS = {
     addition('sidecar', 'unknown-user'),
     strike('power-loss'),
   ),
+  'a power loss right after an upgrade': script(
+    [],
+    strike('changed'),
+    strike('power-loss', { afterMs: 4_900 }),
+  ),
+  'an upgrade with a mistaken addition': script([], strike('changed'), {
+    ...addition('sidecar', 'wrong-command'),
+    afterMs: 4_900,
+  }),
   'a blackout beside an optional resource without the disk': bearable(
     ['mailer'],
     strike('blackout', { lastsMs: 25_000 }),

@@ -29,6 +29,15 @@ export const cannotStop = (resource: ResourceDefinition) => isWrong(resource, 's
 export const cannotStart = (resource: ResourceDefinition) =>
   isWrong(resource, 'command') || lacksUser(resource);
 
+/** Each edit that writes a command gives it a higher edition, as an upgrade of the program would. */
+export function inEdition(resource: ResourceDefinition, edition: number): ResourceDefinition {
+  return { ...resource, parameters: { command: [`edition ${edition}`] } };
+}
+
+export function editionOf({ parameters }: ResourceDefinition): number {
+  return Number(/^edition (\d+)$/.exec(String(parameters['command']))?.[1] ?? 0);
+}
+
 const TIMEOUTS = {
   startTimeoutMs: 10_000,
   stopTimeoutMs: 8_000,

@@ -6,13 +6,14 @@ import type { Millis } from '../../../src/lib/ids.ts';
 import type { Ending } from '../simulation/ledger.ts';
 import type { Process } from './agents.ts';
 import type { LoneOwner } from './lone-owner.ts';
-import { GROUP, keyOf, NODE } from './resources.ts';
+import { editionOf, GROUP, keyOf, NODE } from './resources.ts';
 
 export const RULES = {
   /** The name of the simulation's checker, which works the lease out from the grants. */
   lease: 'no action after its lease',
   guarded: 'the guardian can undo whatever runs',
   proof: 'a failed application starts only after a proof of its storage',
+  downgrade: 'no older program starts on data that a newer one has had',
   unmount: 'no mount stops gracefully below an application',
   spared: 'an optional resource harms no critical one',
   settled: 'the group settles',
@@ -29,6 +30,8 @@ export class Rules {
   readonly #owner: LoneOwner;
   /** The applications that have failed since the storage's last proof began, by name. */
   readonly #doubted = new Map<string, Process>();
+  /** By application: the newest edition that has run on the disk. */
+  readonly #editions = new Map<string, number>();
   readonly #watches = new Map<string, AbortSignal>();
   /** What no guardian knew at the last look. */
   #unguarded: readonly string[] = [];
@@ -60,9 +63,14 @@ export class Rules {
     };
   }
 
-  applicationStarts({ definition: { name }, usesDisk }: Process): void {
+  applicationStarts({ definition, usesDisk }: Process): void {
+    const { name } = definition;
     this.#owner.score.note(NODE, `process of ${name} starts`);
-    if (usesDisk && this.#doubted.has(name)) this.#report('proof', name);
+    if (!usesDisk) return;
+    if (this.#doubted.has(name)) this.#report('proof', name);
+    const [edition, newest] = [editionOf(definition), this.#editions.get(name) ?? 0];
+    if (edition < newest) this.#report('downgrade', `${name} ${edition} after ${newest}`);
+    else this.#editions.set(name, edition);
   }
 
   applicationEnded(process: Process, how: Ending): void {

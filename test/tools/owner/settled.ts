@@ -40,7 +40,7 @@ export function whyUnsettled(owner: LoneOwner, earlier: readonly Resources[]): s
   // A critical resource that cannot stop may block the whole group.
   if (earlier.some((former) => criticalIn(former).some(isStuck)))
     return CODE.test(says) ? null : `no code: ${state}`;
-  // A wrong definition stays only if it came while the group was down. Any other one must be rolled back.
+  // A wrong definition stays only if it came while the group was down, or changes a program on the disk.
   const isWrong = (all: Resources) => criticalIn(all).some(cannotStart);
   const isDown = isWrong(resources) && isWrong(edit?.proven.resources ?? resources);
   const hasExcuse = ({ name }: ResourceDefinition) =>

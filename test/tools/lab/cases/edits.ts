@@ -411,11 +411,12 @@ async function failOverWithFailingStop(round: Round): Promise<void> {
 async function restartDaemonInFailedEdit(round: Round): Promise<void> {
   const { resources } = round.group.definition;
   const { owner, epoch } = round.roles();
-  const web = { name: 'web', type: 'application', command: ['sleep', '4244'] };
+  // A changed program is rolled back only if it does not use the group's storage.
+  const web = { name: 'web', type: 'application', needs: [], command: ['sleep', '4244'] };
   await succeeds(round, apply(round, [...resources, web]), /starts web/);
   await fails(
     round,
-    apply(round, [...resources, { ...BROKEN, name: 'web' }]),
+    apply(round, [...resources, { ...web, command: BROKEN.command }]),
     /oops.*rolled back/s,
   );
   await (await round.inject(daemonRestart, owner))();

@@ -1,4 +1,5 @@
 /** Legs that return from a snapshot. `equal-legs` and `lost-writes` show whether an old one has passed as current. */
+import { COMMIT_OF_0_2_0 } from '../../../e2e/support/releases.ts';
 import { diskErrors, exportKill, restoredLeg } from '../faults/mirror.ts';
 import { groupStop, move, restart, stop } from '../faults/operator.ts';
 import type { Machine } from '../lab.ts';
@@ -200,6 +201,6 @@ export const OLD_LEG_CASES: readonly Case[] = [
     'snapshot-of-previous-release',
     'a mirror of release 0.2.0 serves through its upgrade, and notices an old snapshot',
     restoreAfterUpgrade,
-    { ...ON_A_MIRROR, isOfPreviousRelease: true },
+    { ...ON_A_MIRROR, firstCommit: COMMIT_OF_0_2_0 },
   ),
 ];

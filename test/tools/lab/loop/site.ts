@@ -15,7 +15,7 @@ import { LabError, until } from '../kernel/index.ts';
 import type { Answer, Lab, Machine } from '../lab.ts';
 import { floatingAddress, GUEST_TIMEOUTS } from '../lab-config.ts';
 import { type LabKind, openLab } from '../open-lab.ts';
-import { applyCommand, holdfastCommand, previousProgram } from '../program.ts';
+import { applyCommand, holdfastCommand, programOfCommit } from '../program.ts';
 import {
   type Assignment,
   assignmentsOf,
@@ -42,8 +42,8 @@ export type SiteChoice = {
   readonly sabotage?: string | undefined;
   /** The daemons run without systemd, so nothing replaces one that has ended. */
   readonly isUnsupervised?: true;
-  /** The daemons begin with the previous release, and return to it at each boot. */
-  readonly isOfPreviousRelease?: true;
+  /** The daemons begin with the release of this commit, and return to it at each boot. */
+  readonly firstCommit?: string;
   /** The clocks of the guests can be moved. */
   readonly hasClocks?: true;
 };
@@ -236,7 +236,7 @@ async function startDaemons(
     groups: [],
     clients: false,
     bundled: true,
-    ...(choice.isOfPreviousRelease && { program: await previousProgram() }),
+    ...(choice.firstCommit && { program: await programOfCommit(choice.firstCommit) }),
     sabotage,
     timeouts: timeoutsOf(choice),
     underSystemd: choice.isUnsupervised ? undefined : (setup.environment ?? {}),

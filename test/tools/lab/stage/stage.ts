@@ -15,7 +15,7 @@ import { join } from 'node:path';
 import { stringify } from 'yaml';
 import type { Timeouts } from '../../../../src/cluster/timing.ts';
 import type { GroupStatus } from '../../../../src/operator/api/operator.ts';
-import { layPrevious } from '../../../e2e/support/releases.ts';
+import { COMMIT_OF_0_2_0, layPrevious, PREVIOUS_COMMIT } from '../../../e2e/support/releases.ts';
 import { FailoverLab, formatExt4, networkWitness } from '../failover-lab.ts';
 import { type LabOptions, until } from '../kernel/index.ts';
 import type { Answer, Lab, Machine } from '../lab.ts';
@@ -23,7 +23,9 @@ import { floatingAddress } from '../lab-config.ts';
 import { openLab } from '../open-lab.ts';
 import { bundledProgram } from '../program.ts';
 
-export type Release = 'current' | 'previous';
+export type Release = 'current' | keyof typeof COMMITS;
+
+const COMMITS = { previous: PREVIOUS_COMMIT, '0.2.0': COMMIT_OF_0_2_0 } as const;
 
 export type StageOptions = Pick<LabOptions, 'nodes' | 'luns' | 'lunSizeMb' | 'needs'> & {
   /** What all nodes run at first. The default is `current`. */
@@ -180,11 +182,11 @@ export class Stage {
 }
 
 async function installRelease(node: Machine, release: Release): Promise<void> {
-  const previous = join(node.share, 'previous');
-  if (release === 'previous' && !existsSync(previous)) layPrevious(previous);
+  const sources = join(node.share, release);
+  if (release !== 'current' && !existsSync(sources)) layPrevious(sources, COMMITS[release]);
   const link = join(node.share, 'holdfast.js');
   rmSync(link, { force: true });
-  symlinkSync(release === 'previous' ? 'previous/src/holdfast.js' : await bundledProgram(), link);
+  symlinkSync(release === 'current' ? await bundledProgram() : `${release}/src/holdfast.js`, link);
 }
 
 async function installCommand(node: Machine): Promise<void> {

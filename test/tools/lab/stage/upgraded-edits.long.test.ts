@@ -1,5 +1,5 @@
 /**
- * A cluster of the previous release is upgraded while it has optional resources and edits that it could not finish.
+ * A cluster of release 0.2.0 is upgraded while it has optional resources and edits that it could not finish.
  * Each test continues the one before it.
  */
 import { beforeAll, expect, test, vi } from 'vitest';
@@ -31,7 +31,7 @@ let shop: WrittenGroup;
 beforeAll(async () => {
   stage = await Stage.open({
     needs: { ...POSTGRESQL, ...OCF_AGENTS },
-    release: 'previous',
+    release: '0.2.0',
     // A busy test machine must not cause a failover.
     timeouts: { detectionMs: 2_000, leaseMs: 6_000 },
   });
@@ -52,7 +52,7 @@ const processes = async () => [
 
 let before: readonly string[];
 
-test('the previous release serves beside a broken agent and a failed addition', async () => {
+test('release 0.2.0 serves beside a broken agent and a failed addition', async () => {
   expect(await apply(EXPORTER)).toMatchObject({ status: 0 });
   const setUp = "alter role postgres password 'secret'; create table orders (id int)";
   await stage.ok(

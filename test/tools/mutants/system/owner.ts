@@ -83,11 +83,21 @@ export const OWNER: readonly OwnerMutant[] = [
   {
     name: 'failed-edit-stays',
     file: 'src/cluster/rollback.ts',
-    find: 'return group.edit?.rollsBack === true && isUnproven(group);',
+    find: 'return group.edit?.rollsBack === true && differsFromProven(group);',
     replace: 'return false;',
     breaks: 'Edits: a definition that has not served is rolled back',
     rule: 'settled',
     scenario: 'lone owner: a power loss after a failed addition',
+    within: 1,
+  },
+  {
+    name: 'rollback-returns-to-the-old-program',
+    file: 'src/cluster/new-programs.ts',
+    find: 'if (newProgramsOf(before, after).length === 0) return before.resources;',
+    replace: 'return before.resources;',
+    breaks: 'Edits: no rollback starts an older program on data that a newer one has had',
+    rule: 'downgrade',
+    scenario: 'lone owner: a power loss right after an upgrade',
     within: 1,
   },
   {
