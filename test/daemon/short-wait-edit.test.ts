@@ -2,13 +2,18 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { changesFor } from '../../src/cluster/wanted.ts';
 import { assertDefined } from '../../src/lib/assert.ts';
-import { changed } from '../resources/run/a-run.ts';
+import { changed, resource } from '../resources/run/a-run.ts';
 import { ScenarioCluster } from '../tools/simulation/scenario-cluster.ts';
 import { groupNamed } from './a-group.ts';
 
 const GROUP = groupNamed('g', ['node4', 'node2']);
-const BROKEN = { needs: ['data'], parameters: { readiness: 'typo' } };
-const WITHOUT_ADDRESS = changed(GROUP.resources, 'app', BROKEN).filter(({ name }) => name !== 'ip');
+const BROKEN = {
+  ...resource('broken', 'application', ['data']),
+  parameters: { readiness: 'typo' },
+};
+const WITHOUT_ADDRESS = [...changed(GROUP.resources, 'app', { needs: ['data'] }), BROKEN].filter(
+  ({ name }) => name !== 'ip',
+);
 
 it('the probes go on for an address that the edit removes, because a rollback brings it back', async () => {
   const options = { nodes: 5, pulse: true, leaseMs: 6_000, groups: [GROUP], trusting: true };
