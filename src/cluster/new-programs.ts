@@ -42,8 +42,10 @@ const OF_SERVICES = ['directory', 'port', 'recovery-rate', 'recovery-time', 'use
 
 /** The names of the resources of `after` whose programs take the place of others. A new name alone changes none. */
 export function newProgramsOf(before: GroupDefinition, after: GroupDefinition): readonly string[] {
-  const hasDisplaced = onlyIn(before, after).length > 0;
-  return hasDisplaced ? namesOf(onlyIn(after, before)) : [];
+  const displaced = namesOf(onlyIn(before, after));
+  // Any program that comes may take the place of one whose resource goes.
+  const hasRemoved = displaced.some((name) => !namesOf(after.resources).includes(name));
+  return namesOf(onlyIn(after, before)).filter((name) => hasRemoved || displaced.includes(name));
 }
 
 /**

@@ -77,7 +77,8 @@ it('a program may reach the data of a group that its own group needs', () => {
 
 it('additions and the probes of others are rolled back beside a new program', () => {
   const probed = changed(UPGRADED, 'db', { parameters: { readiness: 'tcp:1' } });
-  expect(back([...probed, EXPORTER])).toEqual(UPGRADED);
+  const after = [...probed, EXPORTER];
+  expect([newPrograms(after), back(after)]).toEqual([['app'], UPGRADED]);
 });
 
 it('an addition stays if the new program needs it', () => {

@@ -54,7 +54,7 @@ test('a mistaken addition is rolled back, and the upgrade beside it stays', asyn
   expect(await ask('/order-42')).toBe('version 1: /order-42');
   const { status, output } = await apply(['2'], [EXPORTER]);
   expect(output).toMatch(
-    /exporter: .*rolled back, except for the new program of store.*is served/s,
+    /exporter: .*rolled back, except for the new program of store\n.*is served/s,
   );
   expect([status, await ask()]).toEqual([1, 'version 2: /order-42']);
 });
