@@ -981,6 +981,10 @@ export const PROBLEMS = {
     cause: 'the new configuration cannot be written',
     remedy: 'check path, permissions and free space, then repeat the command with the same token',
   },
+  DURATION_WITHOUT_UNIT: {
+    cause: 'a duration was written as a bare number, which older releases read as milliseconds',
+    remedy: 'write it with its unit, such as 120s or 500ms',
+  },
   CONFIG_UNWISE: {
     cause: 'the configuration is valid, but gives less protection than you may expect',
     remedy: 'review the setting, and change it unless you chose it deliberately',

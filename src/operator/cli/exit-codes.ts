@@ -49,6 +49,7 @@ const CODES: Partial<Readonly<Record<ProblemCode, ExitCode>>> = {
   CONFIG_SYNTAX: EXIT.configuration,
   CONFIG_UNKNOWN_KEY: EXIT.configuration,
   CONFIG_INVALID: EXIT.configuration,
+  DURATION_WITHOUT_UNIT: EXIT.configuration,
   DUPLICATE_NAME: EXIT.configuration,
   DUPLICATE_ADDRESS: EXIT.configuration,
   CYCLIC_DEPENDENCY: EXIT.configuration,
