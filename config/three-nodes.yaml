@@ -5,7 +5,7 @@
 #
 # The same file serves all three nodes: `holdfast run --config three-nodes.yaml --node node1`.
 # Check it before you use it:            `holdfast config check three-nodes.yaml`.
-# Durations are written 200ms, 2s, 1min, or as a number of milliseconds. Unknown keys are refused.
+# A duration needs its unit: 200ms, 2s, 1min or 1h. Unknown keys are refused.
 
 # The name of the cluster. Its hash is part of every reservation key: two clusters on one storage
 # must not have the same name.

@@ -36,8 +36,9 @@ export type ConfigOverrides = {
 };
 
 /**
- * Calls `warned` for each warning. On a node that has run before, conflicting claims and a wrong `critical: false` are
- * only warnings. An older release may have accepted the file, and the node must start after an upgrade.
+ * Calls `warned` for each warning. On a node that has run before, conflicting claims, a wrong `critical: false` and a
+ * duration without a unit are only warnings. An older release may have accepted the file, and the node must start
+ * after an upgrade.
  *
  * @throws {HoldfastError} with the code of the first error, and all errors in `context.faults`
  */
@@ -55,10 +56,11 @@ export async function loadConfig(
   return config;
 }
 
+/** The dashboard and the commands of an operator may have no right to look into the data directory. */
 async function hasLog({ dataDirectory }: NodeConfig): Promise<boolean> {
   return await access(join(dataDirectory, 'log')).then(
     () => true,
-    () => false,
+    (error: NodeJS.ErrnoException) => error.code === 'EACCES',
   );
 }
 
@@ -69,9 +71,8 @@ export function checkConfig(
   overrides: ConfigOverrides = {},
   conflicts: Fault['severity'] = 'error',
 ) {
-  const { value: config, faults } = checkText(file, text, (source) =>
-    readFile(source, overrides, conflicts),
-  );
+  const read = (source: Source) => readFile(source, overrides, conflicts);
+  const { value: config, faults } = checkText(file, text, read, conflicts);
   return { config, faults };
 }
 

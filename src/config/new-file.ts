@@ -8,10 +8,12 @@ import { writeFile } from 'node:fs/promises';
 import { stringify } from 'yaml';
 import type { Member } from '../cluster/definition.ts';
 import type { Timeouts } from '../cluster/timing.ts';
+import { writtenDuration } from '../lib/duration.ts';
 import { HoldfastError } from '../lib/error.ts';
 import type { Interconnect, NodeId } from '../lib/ids.ts';
 import { faultsToError } from './fault.ts';
 import { checkConfig } from './load.ts';
+import { isMap } from './shape.ts';
 import { Source } from './source.ts';
 import { writtenTimeouts } from './timeouts.ts';
 import type { NodeConfig } from './types.ts';
@@ -55,7 +57,11 @@ export function restoredFileText(old: string, restored: NewNode): string {
 function settingsIn(text: string): object {
   const raw = Object.entries(new Source('the old file', text).value ?? {});
   const replaced = ['node', 'data-directory', 'socket', 'members', 'groups', 'volumes', 'invited'];
-  return Object.fromEntries(raw.filter(([key]) => !replaced.includes(key)));
+  const kept = Object.fromEntries(raw.filter(([key]) => !replaced.includes(key)));
+  // The only duration among them. An older release accepted a number of milliseconds.
+  const { watchdog } = kept;
+  if (!isMap(watchdog) || typeof watchdog['timeout'] !== 'number') return kept;
+  return { ...kept, watchdog: { ...watchdog, timeout: writtenDuration(watchdog['timeout']) } };
 }
 
 function fileText(head: string, newNode: NewNode, more: object): string {
@@ -71,13 +77,16 @@ function fileText(head: string, newNode: NewNode, more: object): string {
 
 /** Writes nothing that the daemon would refuse. @throws {HoldfastError} as `loadConfig` and `writeNewFile` */
 export async function writeConfig(path: string, text: string): Promise<void> {
-  checkedConfig(path, text);
+  configOf(checkConfig(path, text));
   await writeNewFile(path, text);
 }
 
-/** @throws {HoldfastError} as `loadConfig` */
+/** Reads a file that a daemon has run with, perhaps one of an older release. @throws {HoldfastError} as `loadConfig` */
 export function checkedConfig(path: string, text: string, node?: NodeId): NodeConfig {
-  const { config, faults } = checkConfig(path, text, { node });
+  return configOf(checkConfig(path, text, { node }, 'warning'));
+}
+
+function configOf({ config, faults }: ReturnType<typeof checkConfig>): NodeConfig {
   if (config === null) throw faultsToError(faults);
   return config;
 }

@@ -4,8 +4,10 @@
  */
 
 import { z } from 'zod';
+import { writtenDuration } from '../lib/duration.ts';
 import { isProblemCode } from '../lib/error.ts';
 import { nearest } from '../lib/nearest.ts';
+import type { ProblemCode } from '../lib/problems.ts';
 import type { Path } from './fault.ts';
 import type { Source } from './source.ts';
 import { causeAndRemedy, expectation } from './wording.ts';
@@ -24,6 +26,8 @@ export function readPart<S extends z.ZodType>(
   const result = schema.safeParse(given, { error: expectation });
   if (result.success) return result.data;
   const { issues } = result.error;
+  const completed = withOldUnits(source, path, raw, issues);
+  if (completed !== raw) return readPart(source, path, completed, schema);
   const hasUnknownKey = issues.some(({ code }) => code === 'unrecognized_keys');
   for (const issue of issues) {
     const inner = issue.path.filter((part) => typeof part !== 'symbol');
@@ -38,12 +42,42 @@ export function readPart<S extends z.ZodType>(
     const isMissing = inner.reduce(valueAt, raw) === undefined;
     // The unknown key is probably the missing one, misspelt.
     if (hasUnknownKey && (isMissing || inner.length === 0)) continue;
-    const named: unknown = issue.code === 'custom' ? issue.params?.['problem'] : undefined;
-    const code = typeof named === 'string' && isProblemCode(named) ? named : 'CONFIG_INVALID';
     const [detail = '', remedy] = causeAndRemedy(issue.message, at, isMissing);
-    source.error(code, at, detail, remedy);
+    source.error(problemOf(issue), at, detail, remedy);
   }
   return null;
+}
+
+/** In a file that a daemon has run with, a duration without a unit keeps its meaning: milliseconds. */
+function withOldUnits(
+  source: Source,
+  path: Path,
+  raw: unknown,
+  issues: readonly z.core.$ZodIssue[],
+): unknown {
+  if (source.newRules === 'error') return raw;
+  return issues.reduce((part, issue) => {
+    if (problemOf(issue) !== 'DURATION_WITHOUT_UNIT') return part;
+    const inner = issue.path.filter((key) => typeof key !== 'symbol');
+    const ms = inner.reduce(valueAt, part);
+    if (typeof ms !== 'number') return part;
+    const detail = `the duration ${ms} has no unit, and counts as ${ms} ms`;
+    const remedy = `write ${writtenDuration(ms)} to keep that value, or ${ms}s if you meant seconds`;
+    source.tolerate('DURATION_WITHOUT_UNIT', [...path, ...inner], detail, remedy);
+    return withValueAt(part, inner, `${ms}ms`);
+  }, raw);
+}
+
+function problemOf(issue: z.core.$ZodIssue): ProblemCode {
+  const named: unknown = issue.code === 'custom' ? issue.params?.['problem'] : undefined;
+  return typeof named === 'string' && isProblemCode(named) ? named : 'CONFIG_INVALID';
+}
+
+/** Makes a copy, because an alias may share `raw` with other parts of the file. */
+function withValueAt(raw: unknown, [key, ...rest]: Path, value: unknown): unknown {
+  if (key === undefined) return value;
+  const inner = withValueAt(valueAt(raw, key), rest, value);
+  return Array.isArray(raw) ? raw.with(Number(key), inner) : { ...(raw as Raw), [key]: inner };
 }
 
 /** The keys that `schema` allows at `path`. */

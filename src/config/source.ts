@@ -18,6 +18,8 @@ const MAX_ALIASES = 1_024;
 /** The parser compares each key of a map with all keys before it. This allows one map of about 3000 keys. */
 const MAX_KEY_COMPARISONS = 5_000_000;
 
+type Message = { detail: string; remedy?: string | undefined; subject?: string };
+
 /** Reads the text of the file. @throws {HoldfastError} CONFIG_NOT_FOUND, CONFIG_SYNTAX */
 export async function readConfigText(file: string): Promise<string> {
   let text: string;
@@ -42,11 +44,19 @@ export async function readConfigText(file: string): Promise<string> {
 /**
  * Parses the text and lets `read` interpret it. Faults come in file order. After an error, `value` is null and the
  * warnings are left out, because the error may have caused them.
+ * `newRules`: the severity of a mistake that an older release has accepted.
  */
-export function checkText<T>(file: string, text: string, read: (source: Source) => T | null) {
-  const source = new Source(file, text);
+export function checkText<T>(
+  file: string,
+  text: string,
+  read: (source: Source) => T | null,
+  newRules: Fault['severity'] = 'error',
+) {
+  const source = new Source(file, text, newRules);
   const value = source.faults.length === 0 ? read(source) : null;
-  const faults = source.faults.toSorted((a, b) => a.line - b.line || a.column - b.column);
+  const faults = [...source.faults, ...source.tolerated.values()].toSorted(
+    (a, b) => a.line - b.line || a.column - b.column,
+  );
   const errors = faults.filter(({ severity }) => severity === 'error');
   return errors.length > 0 ? { value: null, faults: errors } : { value, faults };
 }
@@ -59,9 +69,13 @@ export class Source {
   readonly #lines = new LineCounter();
   /** What was found so far, in the order in which it was found. */
   readonly faults: Fault[] = [];
+  /** By path. They stay out of `faults`, because the readers skip steps after a fault. */
+  readonly tolerated = new Map<string, Fault>();
+  readonly newRules: Fault['severity'];
 
-  constructor(file: string, text: string) {
+  constructor(file: string, text: string, newRules: Fault['severity'] = 'error') {
     this.file = file;
+    this.newRules = newRules;
     let comparisons = 0;
     this.#document = parseDocument(text, {
       lineCounter: this.#lines,
@@ -94,6 +108,12 @@ export class Source {
 
   warn(path: Path, detail: string, remedy: string): void {
     this.error('CONFIG_UNWISE', path, detail, remedy);
+  }
+
+  /** Warns of a mistake after which the file is read as if it had none. */
+  tolerate(code: ProblemCode, path: Path, detail: string, remedy: string): void {
+    const fault = this.#fault(code, path, this.#offset(path), { detail, remedy });
+    this.tolerated.set(fault.path, { ...fault, severity: 'warning' });
   }
 
   /** As `error`, pointing to the key itself and not to its value. */
@@ -138,18 +158,17 @@ export class Source {
     }
   }
 
-  #report(
-    code: ProblemCode,
-    path: Path,
-    offset: number | null,
-    message: { detail: string; remedy?: string | undefined; subject?: string },
-  ): void {
+  #report(code: ProblemCode, path: Path, offset: number | null, message: Message): void {
+    this.faults.push(this.#fault(code, path, offset, message));
+  }
+
+  #fault(code: ProblemCode, path: Path, offset: number | null, message: Message): Fault {
     const { detail, remedy = PROBLEMS[code].remedy } = message;
     const subject = message.subject ?? subjectAt(this.#document, path);
     const severity = code === 'CONFIG_UNWISE' ? 'warning' : 'error';
     const at = offset === null ? { line: 0, col: 0 } : this.#lines.linePos(offset);
     const place = { file: this.file, line: at.line, column: at.col };
-    this.faults.push({ code, severity, ...place, path: pathText(path), subject, detail, remedy });
+    return { code, severity, ...place, path: pathText(path), subject, detail, remedy };
   }
 
   /** The offset of the value. For a missing value, the offset of its nearest parent. */

@@ -18,9 +18,21 @@ export function writtenDuration(ms: Millis): string {
 
 const UNITS: Readonly<Record<string, number>> = { ms: 1, s: 1_000, min: 60_000, h: 3_600_000 };
 
+export const DURATION_PATTERN = /^\s*(\d+(?:\.\d+)?)\s*(ms|s|min|h)\s*$/;
+
 /** Reads `200ms`, `1.5s`, `2min` or `1h`. Returns null for any other text. */
 export function readDuration(text: string): Millis | null {
-  const [, amount, unit = ''] = /^(\d+(?:\.\d+)?)\s*(ms|s|min|h)$/.exec(text.trim()) ?? [];
+  const [, amount, unit = ''] = DURATION_PATTERN.exec(text) ?? [];
   const ms = Number(amount) * Number(UNITS[unit]);
   return Number.isFinite(ms) ? ms : null;
+}
+
+/**
+ * What to tell the person who wrote a number without a unit, as `CAUSE; REMEDY`. Null for any other value.
+ * systemd and Pacemaker read such a number as seconds, so that is the first suggestion.
+ */
+export function missingUnit(value: unknown): string | null {
+  const amount = typeof value === 'number' || typeof value === 'string' ? `${value}`.trim() : '';
+  if (!/^\d+(\.\d+)?$/.test(amount) || Number(amount) === 0) return null;
+  return `the duration ${amount} has no unit; write ${amount}s, or ${amount}ms if you mean milliseconds`;
 }

@@ -4,14 +4,14 @@ import { isIP, isIPv4, isIPv6 } from 'node:net';
 import { z } from 'zod';
 import { isName } from '../cluster/name.ts';
 import { LONGEST_TIMER_MS } from '../lib/clock.ts';
-import { readDuration } from '../lib/duration.ts';
+import { DURATION_PATTERN, missingUnit, readDuration } from '../lib/duration.ts';
 import type { Millis } from '../lib/ids.ts';
 import { type Endpoint, splitEndpoint } from '../linux/network/endpoint.ts';
 
-/** `200ms`, `2s`, `1.5s`, `2min`, `1h`, or a number of milliseconds; null when it is none of them. */
+/** `200ms`, `2s`, `1.5s`, `2min`, `1h`; null when it is none of them. */
 export function parseDuration(value: unknown): Millis | null {
-  const ms = typeof value === 'string' ? readDuration(value) : value;
-  return typeof ms === 'number' && ms > 0 && ms <= LONGEST_TIMER_MS ? ms : null;
+  const ms = typeof value === 'string' ? readDuration(value) : null;
+  return ms !== null && ms > 0 && ms <= LONGEST_TIMER_MS ? ms : null;
 }
 
 /** Makes a schema from a parser that returns null for invalid input. `json` is the type that editors see. */
@@ -40,9 +40,32 @@ const text = (value: unknown): string | null => (typeof value === 'string' ? val
 const textLike = (pattern: RegExp, expected: string) =>
   parsed((value) => (typeof value === 'string' && pattern.test(value) ? value : null), expected);
 
-export const duration = parsed(parseDuration, 'a duration above zero such as 200ms, 2s or 1min', {
-  type: ['string', 'number'],
-});
+/** Like `parsed`, for a value that may be a duration. A number without a unit gets a fault of its own. */
+export function parsedDuration<T>(
+  parse: (value: unknown) => T | null,
+  expected: string,
+  type: string | string[] = 'string',
+) {
+  return z
+    .unknown()
+    .superRefine((value, context) => {
+      const message = missingUnit(value);
+      if (message === null) return;
+      context.addIssue({
+        code: 'custom',
+        message,
+        params: { problem: 'DURATION_WITHOUT_UNIT' },
+        continue: false,
+      });
+    })
+    .pipe(parsed(parse, expected))
+    .meta({ description: expected, type, pattern: DURATION_PATTERN.source });
+}
+
+export const duration = parsedDuration(
+  parseDuration,
+  'a duration above zero such as 200ms, 2s or 1min',
+);
 
 export const name = parsed(
   (value) => (typeof value === 'string' && isName(value) ? value : null),

@@ -1,6 +1,6 @@
 /** Parsers for the values of options, and options that several commands share. */
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import { readDuration } from '../../lib/duration.ts';
+import { missingUnit, readDuration } from '../../lib/duration.ts';
 
 export const collect = (value: string, before: readonly string[] = []) => [...before, value];
 export const count = integer(1, 9_999_999);
@@ -20,7 +20,9 @@ export function durationOption(flag: string, meaning: string, usual: string): Op
 export function duration(text: string): number {
   const ms = readDuration(text);
   if (ms !== null) return ms;
-  throw new InvalidArgumentError('expected a duration such as 200ms, 2s, 1min or 8h');
+  throw new InvalidArgumentError(
+    missingUnit(text) ?? 'expected a duration such as 200ms, 2s, 1min or 8h',
+  );
 }
 
 /** Adds the options of `await-result.ts`. */

@@ -47,9 +47,12 @@ export const agentParameters = z
   )
   .transform(assignments);
 
+/** A definition holds these as numbers of milliseconds. A test compares the list with the manifests. */
+const DURATIONS = ['hold-clients', 'link-grace', 'recovery-time'];
+
 /** Turns a committed parameter back into its form in a file, so that one schema checks both. */
 export function asWritten(key: string, value: Parameter): unknown {
-  if (key === 'recovery-time' && typeof value === 'number') return writtenDuration(value);
+  if (DURATIONS.includes(key) && typeof value === 'number') return writtenDuration(value);
   if (typeof value !== 'object') return value;
   if (key === 'environment' || key === 'parameters') return variablesIn(value);
   if (key !== 'readiness' && key !== 'monitor') return value;

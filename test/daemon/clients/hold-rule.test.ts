@@ -128,7 +128,7 @@ it('`hold-clients` is false, or a duration of at most two minutes', () => {
     const result = floatingIpSchema.safeParse({ address: '192.0.2.9/24', 'hold-clients': given });
     return result.success ? result.data['hold-clients'] : result.error.issues[0]?.message;
   };
-  expect([false, '2min', 500].map(read)).toEqual([false, 120_000, 500]);
+  expect([false, '2min', '500ms'].map(read)).toEqual([false, 120_000, 500]);
   for (const given of [true, '0s', '121s', 'soon', null])
     expect(read(given)).toBe('expected false, or a duration of at most 2min');
 });
