@@ -1,5 +1,6 @@
 /** `holdfast invite` makes, lists and revokes invitations. The new machine uses the token with `holdfast join`. */
 
+import { missingUnit } from '../../lib/duration.ts';
 import { parseDuration } from '../../resources/values.ts';
 import type { InvitationStatus, InviteAnswer } from '../api/operator.ts';
 import { type CommandContext, printAnswer, printResult, usage } from './command.ts';
@@ -32,7 +33,9 @@ export async function invite(context: CommandContext, options: InviteOptions): P
   }
   const lifetimeMs = parseDuration(options.expires ?? '1h');
   if (lifetimeMs === null) {
-    throw usage('--expires is a duration such as 30min or 1h');
+    throw usage(
+      `--expires: ${missingUnit(options.expires) ?? 'expected a duration such as 30min or 1h'}`,
+    );
   }
   const answer = await client.post<InviteAnswer>('/v1/invitations', {
     node: options.replace ?? options.node ?? null,

@@ -13,6 +13,7 @@ import type { GroupId, NodeId } from '../../lib/ids.ts';
 import type { ProblemCode } from '../../lib/problems.ts';
 import type { ActionContext, Outcome } from '../agent.ts';
 import { MANIFESTS } from '../manifests.ts';
+import { checkParameters } from '../parameters.ts';
 import { mountPointOf } from '../stack/below.ts';
 import { floatingIpSchema } from '../types/floating-ip/manifest.ts';
 import { virtualMacDevice } from '../types/virtual-mac/agent.ts';
@@ -185,8 +186,11 @@ async function accountsOf(needs: Needs, host: HostFacts): Promise<number | null>
 }
 
 /** Null for another type, and for a definition that its agent refuses. */
-async function placeOf({ type, parameters }: ResourceDefinition, needs: Needs, host: HostFacts) {
-  const given = type === 'floating-ip' ? floatingIpSchema.safeParse(parameters).data : undefined;
+async function placeOf(definition: ResourceDefinition, needs: Needs, host: HostFacts) {
+  const given =
+    definition.type === 'floating-ip'
+      ? checkParameters(definition, floatingIpSchema).data
+      : undefined;
   if (given === undefined) return null;
   const address = parseCidr(given.address)?.address ?? '';
   const mac = needs.resources.find(({ name }) => name === given.on);

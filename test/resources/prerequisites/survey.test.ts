@@ -12,7 +12,12 @@ import { aHost } from './a-host.ts';
 
 const app = (parameters = {}) => resource('application', { command: ['/opt/db'], ...parameters });
 const address = (parameters = {}) =>
-  resource('floating-ip', { address: '192.0.2.10/24', device: 'eth0', ...parameters });
+  resource('floating-ip', {
+    address: '192.0.2.10/24',
+    device: 'eth0',
+    'link-grace': 5_000,
+    ...parameters,
+  });
 const DATA = resource('filesystem', { directory: '/srv/data' });
 const STEPS = resource('steps', { start: ['./install'] });
 

@@ -10,6 +10,7 @@ import { connect } from 'node:net';
 import { allowsNode, policyOf } from '../../../cluster/policy.ts';
 import { HISTORY_LIMIT, type HistoryEntry } from '../../../cluster/state.ts';
 import { allVolumes } from '../../../cluster/volume-queries.ts';
+import { placeText } from '../../../config/fault.ts';
 import { isUnfenced } from '../../../config/groups.ts';
 import { loadConfig } from '../../../config/load.ts';
 import type { NodeConfig } from '../../../config/types.ts';
@@ -79,12 +80,17 @@ export async function doctor(context: CommandContext, options: DoctorOptions): P
 
 /** Reads the named file, or else the file of the service. `running` is the cluster of the daemon that answers. */
 export async function nodeFile(options: DoctorOptions, running?: string, usual = SERVICE_FILE) {
-  const { unknown, failure } = findingsOf('configuration');
-  const load = (file: string) => loadConfig(file, { node: options.node, anyNode: true });
-  if (options.config !== undefined) return { config: await load(options.config), found: [] };
+  const { unknown, warning, failure } = findingsOf('configuration');
+  const found: Findings[number][] = [];
+  const load = (file: string) =>
+    loadConfig(file, { node: options.node, anyNode: true }, (fault) => {
+      if (fault.code !== 'DURATION_WITHOUT_UNIT') return;
+      found.push(warning(`${placeText(fault)}: ${fault.path}: ${fault.detail}`, fault.remedy));
+    });
+  if (options.config !== undefined) return { config: await load(options.config), found };
   try {
     const config = await load(usual);
-    if ((running ?? config.clusterId) === config.clusterId) return { config, found: [] };
+    if ((running ?? config.clusterId) === config.clusterId) return { config, found };
   } catch (error) {
     if (!(error instanceof HoldfastError)) throw error;
     const broken = failure(`${usual} has an error`, `run \`holdfast config check ${usual}\``);

@@ -13,6 +13,7 @@ import {
   parseCidr,
   parseDuration,
   parsed,
+  parsedDuration,
   parseEndpoint,
 } from '../../values.ts';
 
@@ -28,14 +29,14 @@ export const DEFAULT_HOLD_MS: Millis = 10_000;
 /** By then, the usual clients have given up. */
 const LONGEST_HOLD_MS: Millis = 120_000;
 
-const hold = parsed(
+const hold = parsedDuration(
   (value) => {
     if (value === false) return value;
     const holdMs = parseDuration(value);
     return holdMs !== null && holdMs <= LONGEST_HOLD_MS ? holdMs : null;
   },
   'false, or a duration of at most 2min',
-  { type: ['string', 'number', 'boolean'] },
+  ['string', 'boolean'],
 );
 
 /** `checkPrefix` says whether it may lack its prefix length. */
