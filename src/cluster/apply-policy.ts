@@ -10,9 +10,10 @@ import {
   refuse,
   withMember,
 } from './apply-result.ts';
+import { withBareTimeoutsNoted } from './bare-timeouts.ts';
 import { withFirstDataEntries } from './data-past.ts';
 import { acceptLateWrites } from './disk-past.ts';
-import { BASE_LEVEL, FEATURE_LEVEL } from './level.ts';
+import { BASE_LEVEL, FEATURE_LEVEL, UNIT_LEVEL } from './level.ts';
 import { groupOf, inMaintenance, memberOf, modeOf } from './queries.ts';
 import type { GroupState } from './state.ts';
 
@@ -81,7 +82,9 @@ export const setLevel: Rule<'set-level'> = (state, { level }) => {
   }
   if (level <= state.level) return accept(state);
   const beginsRecords = state.level < BASE_LEVEL && level >= BASE_LEVEL;
-  const groups = beginsRecords ? mapValues(state.groups, withFirstDataEntries) : state.groups;
+  const recorded = beginsRecords ? mapValues(state.groups, withFirstDataEntries) : state.groups;
+  const beginsUnits = state.level < UNIT_LEVEL && level >= UNIT_LEVEL;
+  const groups = beginsUnits ? mapValues(recorded, withBareTimeoutsNoted) : recorded;
   return accept({ ...state, level, groups }, { event: 'level', detail: `${level}` });
 };
 

@@ -43,6 +43,9 @@ export const ROUTED_LEVEL = 3;
 /** From this level on, the history records when each outage began, and the interruptions within an epoch. */
 export const OUTAGE_LEVEL = 3;
 
+/** From this level on, a duration in a file needs a unit (`bare-timeouts.ts`). */
+export const UNIT_LEVEL = 4;
+
 const SINCE_LEVEL: Partial<Record<Command['kind'], number>> = {
   'record-data': BASE_LEVEL,
   'stamp-data': BASE_LEVEL,

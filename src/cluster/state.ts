@@ -231,6 +231,8 @@ export const groupStateSchema = fields({
   }).optional(),
   /** The last edit has failed. The next definition removes this. */
   failedEdit: failedEditSchema.optional(),
+  /** It had a doubtful timeout when durations began to need a unit (`bare-timeouts.ts`). */
+  hadBareTimeouts: z.literal(true).optional(),
   /** By resource, for the current epoch. Missing: none. */
   orders: table(resourceOrderSchema).optional(),
   /** The resources in maintenance. */

@@ -34,7 +34,7 @@ export function planWithoutLease(
   const extended = waitForExtension(state, group);
   if (extended !== null) return extended;
   // The frozen application may still thaw, but no node could start it again.
-  const unsafe = whyRestartIsUnsafe(state, group);
+  const unsafe = whyRestartIsUnsafe(state, group, { except: ['timeouts'] });
   if (unsafe !== null) return waiting('RESTART_UNSAFE', unsafe);
   const others = candidatesFor(input, group).filter(({ node }) => node !== owner);
   const wait = waitForLease(owner, others);

@@ -8,6 +8,7 @@
  * It never holds back a failover, because an owner that is lost or stalled serves no client.
  */
 import { failureText } from '../cluster/apply-edits.ts';
+import { bareTimeoutOfRestart } from '../cluster/bare-timeouts.ts';
 import { unsafeRestartIn } from '../cluster/data-past.ts';
 import { fatalFailureOf } from '../cluster/level-2-edits.ts';
 import { policyOf } from '../cluster/policy.ts';
@@ -24,7 +25,7 @@ export type StopPlan = {
   readonly after?: readonly GroupId[];
 };
 
-export type Fault = 'data' | 'edit' | 'order';
+export type Fault = 'data' | 'edit' | 'order' | 'timeouts';
 
 /** Why the group must not stop, or null. Groups that run `with` it count too, since they would have to follow. */
 export function whyRestartIsUnsafe(
@@ -37,6 +38,7 @@ export function whyRestartIsUnsafe(
     return (
       (except.includes('data') ? null : faultOfData(member)) ??
       (except.includes('edit') ? null : faultOfEdit(member)) ??
+      (except.includes('timeouts') ? null : bareTimeoutOfRestart(state, member)) ??
       (except.includes('order') ? null : faultOfOrder(state, member, needed))
     );
   });

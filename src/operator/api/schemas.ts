@@ -208,6 +208,7 @@ const groupStatus = fields({
       'while it is not served, or stalled: the time since this node last knew it to be served; null: unknown',
     ),
   unsafeRestart: text.optional().describe('why it would not start again, and so does not move'),
+  bareTimeout: text.optional().describe('a timeout that was probably written without its unit'),
   pending: z.boolean().optional().describe('a new definition waits until the group has stopped'),
   edit: fields({ failure: resourceFailureSchema.nullable() })
     .optional()

@@ -369,6 +369,7 @@ function groupAlerts(status: GroupStatus, { members, volumes, mode: clusterMode 
           `problems ${FLOODED}`,
         )
       : []),
+    ...(status.bareTimeout ? alert(status.bareTimeout, `show ${group}`, 'critical') : []),
     ...(status.unsafeRestart
       ? alert(`${group} would not survive a restart or a failover`, why)
       : []),

@@ -4,6 +4,7 @@
  * The event loop waits meanwhile. So each list is indexed once (`GroupFacts`), and never searched for each group.
  */
 
+import { bareTimeoutIn } from '../../cluster/bare-timeouts.ts';
 import { optionalIn } from '../../cluster/critical.ts';
 import type { Member } from '../../cluster/definition.ts';
 import { clashFor, clashOf } from '../../cluster/initiators.ts';
@@ -322,6 +323,7 @@ function groupStatus(facts: GroupFacts, group: GroupState): GroupStatus {
   const wait = isWaitOver ? undefined : leadersWait;
   const ownerWait = ownerWaitOf(view, facts.ownWaits, group);
   const unsafeRestart = whyRestartIsUnsafe(driver.replica.state, group);
+  const bareTimeout = bareTimeoutIn(driver.replica.state, group);
   const optional = optionalIn(group.definition.resources);
   const routeSteps = routeStepsIn(group.definition.resources);
   const running =
@@ -392,6 +394,7 @@ function groupStatus(facts: GroupFacts, group: GroupState): GroupStatus {
     ...(ownerWait && { ownerWait }),
     ...estimateOf(facts, group, candidates),
     ...(unsafeRestart !== null && { unsafeRestart }),
+    ...(bareTimeout !== null && { bareTimeout }),
     ...(isPinned(driver, group) && { pinned: true }),
     ...(volumes.length > 0 && { volumes }),
     ...(mirrors.length > 0 && { mirrors }),

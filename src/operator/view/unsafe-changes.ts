@@ -3,6 +3,7 @@
  * find that out too, but only at the next start, and the group would stay down until somebody corrects the cause.
  */
 import { dependentsOf } from '../../cluster/apply-edits.ts';
+import { bareTimeoutOfRestart } from '../../cluster/bare-timeouts.ts';
 import { KINDS } from '../../cluster/claims/kinds.ts';
 import { claimsIn } from '../../cluster/claims/rule.ts';
 import { optionalIn } from '../../cluster/critical.ts';
@@ -71,6 +72,7 @@ async function refuseUnsafeRestart(
   const except: Fault[] = ['edit'];
   if (!meetsData) except.push('data');
   if (edit !== undefined) except.push('order');
+  if (edit?.stops.length === 0 && edit.restarts.length === 0) except.push('timeouts');
   const after = policyOf(definition).after.filter((name) => !created.includes(name));
   const known = whyRestartIsUnsafe(runtime.driver.replica.state, group, { except, after });
   const detail =
@@ -124,13 +126,22 @@ function successorOf(service: ResourceDefinition, before: Resources, after: Reso
   return sameName ?? (added.length === 1 ? added[0] : undefined);
 }
 
-/** @throws HoldfastError RESTART_UNSAFE */
+/** @throws HoldfastError RESTART_UNSAFE, DURATION_WITHOUT_UNIT */
 export function refuseResourceRestart(state: ClusterState, name: GroupId, resource: string): void {
   const group = groupOf(state, name);
   if (group === null) return;
+  refuseBareTimeouts(state, [name]);
   const unsafe = whyRestartIsUnsafe(state, group, { except: ['edit', 'order'] });
   if (unsafe !== null && includesService(group, dependentsOf(group, resource)))
     throw new HoldfastError('RESTART_UNSAFE', { detail: unsafe });
+}
+
+/** The remedy stops nothing, so even an order to stop waits for it. @throws HoldfastError DURATION_WITHOUT_UNIT */
+export function refuseBareTimeouts(state: ClusterState, names: readonly GroupId[]): void {
+  for (const group of names.map((name) => groupOf(state, name))) {
+    const detail = group?.phase === 'serving' ? bareTimeoutOfRestart(state, group) : null;
+    if (detail !== null) throw new HoldfastError('DURATION_WITHOUT_UNIT', { detail });
+  }
 }
 
 function includesService({ definition }: GroupState, names: readonly string[]): boolean {
