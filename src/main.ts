@@ -6,6 +6,7 @@
  */
 import { flushCompileCache } from 'node:module';
 import { dirname } from 'node:path';
+import { placeText } from './config/fault.ts';
 import { type ConfigOverrides, loadConfig } from './config/load.ts';
 import type { NodeConfig } from './config/types.ts';
 import { EndRequest, type EndSignal } from './daemon/end-request.ts';
@@ -52,14 +53,15 @@ export async function main(
   endSignal: Promise<EndSignal>,
 ): Promise<void> {
   shareMallocArenas();
-  shareNameLookups(monotonicClock);
+  const names = shareNameLookups(monotonicClock);
   // One small buffer keeps its whole slab alive. With Node's slabs of 64 KB, heartbeats hold several MB.
   Buffer.poolSize = 8_192;
   const supervisor = Supervisor.of(process.env, process.pid);
   const warnings: string[] = [];
   const config = await loadConfig(options.config, overrides, (fault) => {
     // The file names only the founding members. `status` warns if the cluster really has too few voters.
-    if (fault.path !== 'members') warnings.push(`${fault.code}: ${fault.detail}; ${fault.remedy}`);
+    if (fault.path === 'members') return;
+    warnings.push(`${fault.code}: ${placeText(fault)}: ${fault.detail}; ${fault.remedy}`);
   });
   const { log } = config;
   const logger = await createLogger({
@@ -98,6 +100,7 @@ export async function main(
     config,
     logger,
     version,
+    names,
     tracePath: options.trace ?? log?.trace ?? null,
     serve: (view) => {
       const server = createOperatorServer({

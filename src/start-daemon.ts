@@ -26,6 +26,7 @@ import { commandsIn } from './daemon/consensus/replica.ts';
 import { Driver } from './daemon/driver.ts';
 import { handLeadershipOver, leave } from './daemon/leave.ts';
 import { Lifecycle } from './daemon/lifecycle.ts';
+import { AddressFile } from './daemon/log/address-file.ts';
 import { noteFirstStart, refuseForgottenLog } from './daemon/log/first-start.ts';
 import { LevelLogStore } from './daemon/log/level-log-store.ts';
 import { WatermarkFile } from './daemon/log/watermark-file.ts';
@@ -47,9 +48,11 @@ import type { Supervisor } from './linux/host/sd-notify.ts';
 import type { Logger } from './linux/logger/logger.ts';
 import { HelloFrames } from './linux/network/hello-frames.ts';
 import { KernelClients } from './linux/network/kernel-clients.ts';
+import { type NameLookup, resolveHost } from './linux/network/name-lookup.ts';
 import { refuseLoopbackNames } from './linux/network/own-name.ts';
 import { cutLogs, sweepLogs } from './linux/process/program-log.ts';
 import { isIdle } from './linux/thread-pool.ts';
+import { hostNamesOf } from './mesh/address.ts';
 import { loadIdentity } from './mesh/identity.ts';
 import { Libp2pMesh } from './mesh/libp2p/libp2p-mesh.ts';
 import { signerOf } from './mesh/signer.ts';
@@ -68,6 +71,8 @@ export type DaemonOptions = {
   readonly config: NodeConfig;
   readonly logger: Logger;
   readonly version: string;
+  /** It answers each lookup of a host name in this process. */
+  readonly names: NameLookup;
   /** The directory of the trace, or `off`. Null: `trace` in the data directory. */
   readonly tracePath: string | null;
   /** Builds the operator's socket, which belongs to the layer above. */
@@ -96,7 +101,7 @@ const REJOIN_LIMIT_MS: Millis = 3_000;
 const TRACE_END_LIMIT_MS: Millis = 200;
 
 export async function startDaemon(options: DaemonOptions): Promise<RunningDaemon> {
-  const { config, logger, version } = options;
+  const { config, logger, version, names } = options;
   const incarnation = randomInt(1, INCARNATIONS);
   const self = config.members.find((member) => member.node === config.node);
   if (self === undefined) throw new HoldfastError('NODE_NOT_IN_MEMBERS', { node: config.node });
@@ -131,6 +136,10 @@ export async function startDaemon(options: DaemonOptions): Promise<RunningDaemon
     },
     clock.now(),
   );
+  const addressFile = await AddressFile.open(config.dataDirectory);
+  const hostNames = () =>
+    hostNamesOf([self, ...driver.members.all], driver.replica.state.witness ?? config.witness);
+  names.keep(addressFile, hostNames);
   const tracePath = options.tracePath ?? join(config.dataDirectory, 'trace');
   const trace = tracePath === 'off' ? null : new TraceRing({ directory: tracePath, clock, logger });
   const mesh = new Libp2pMesh({
@@ -259,6 +268,14 @@ export async function startDaemon(options: DaemonOptions): Promise<RunningDaemon
     { name: 'runtime', start: () => runtime.start(), stop: () => runtime.stop() },
     // The first deadline applies the log, so the mesh starts with the committed addresses.
     { name: 'replica', start: () => runtime.post({ kind: 'deadline' }) },
+    {
+      name: 'host names',
+      // All at once, so that a slow name server delays the mesh only once.
+      start: () => {
+        for (const name of hostNames()) void resolveHost(name);
+      },
+      stop: () => addressFile.write(),
+    },
     {
       name: 'free space for the log',
       start: () =>

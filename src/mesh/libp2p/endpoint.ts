@@ -45,6 +45,8 @@ export type EndpointOptions = {
   readonly identity: Identity;
   readonly over: Interconnect;
   readonly address: Address;
+  /** The IP address to listen on, if `address` has a host name. */
+  readonly ip?: string;
   /** For the peer's kernel to accept a connection. */
   readonly connectTimeoutMs: Millis;
   /** For the peer's daemon to finish a handshake. Default: `connectTimeoutMs`. */
@@ -130,14 +132,14 @@ export class Endpoint {
   }
 
   #configuration() {
-    const { identity, address, listens = true } = this.#options;
+    const { identity, address, ip = address.host, listens = true } = this.#options;
     const { handshakeTimeoutMs } = this;
     // Spread into net.connect by the transport, whose type names only some of its options.
     const dialOpts = { noDelay: true, ...KEEP_ALIVE, ...sourceAddress(address) };
     return {
       privateKey: identity.privateKey,
       logger: silentLogger,
-      addresses: { listen: listens ? [toMultiaddr(address).toString()] : [] },
+      addresses: { listen: listens ? [toMultiaddr({ ...address, host: ip }).toString()] : [] },
       transports: [tcpWithSmallPackets({ dialOpts })],
       connectionEncrypters: [noise()],
       streamMuxers: [

@@ -3,6 +3,7 @@
  * interconnect, and the router that decides what travels where. This file only connects them.
  */
 
+import { isIPv4 } from 'node:net';
 import type { Connection, Stream } from '@libp2p/interface';
 import type { Member } from '../../cluster/definition.ts';
 import type { Heartbeat } from '../../detector/heartbeat.ts';
@@ -12,8 +13,9 @@ import { HoldfastError } from '../../lib/error.ts';
 import type { Interconnect, Millis, NodeId } from '../../lib/ids.ts';
 import { failure } from '../../lib/result.ts';
 import { splitEndpoint } from '../../linux/network/endpoint.ts';
+import { resolveHost } from '../../linux/network/name-lookup.ts';
 import type { RaftMessage } from '../../raft/types.ts';
-import { type Address, parseAddress } from '../address.ts';
+import { type Address, hostNameOf, parseAddress } from '../address.ts';
 import type { ControlMessage } from '../control.ts';
 import type { Identity } from '../identity.ts';
 import type {
@@ -219,8 +221,16 @@ export class Libp2pMesh implements Mesh {
 
   async #listen(over: Interconnect, address: string): Promise<Own> {
     await this.#options.checkAddress?.(over, address);
-    const endpoint = this.#endpoint(over, parseAddress(address));
-    const other = await this.#options.alsoListen?.(address);
+    const own = parseAddress(address);
+    const name = hostNameOf(address);
+    const ip = name === null ? own.host : await resolveHost(name);
+    if (ip === null) {
+      const context = { address, interconnect: over, reason: 'the name has no known address' };
+      throw new HoldfastError('ADDRESS_NOT_LOCAL', context);
+    }
+    const endpoint = this.#endpoint(over, own, ip);
+    // Guardians send to a name by IPv4.
+    const other = await this.#options.alsoListen?.(isIPv4(ip) ? `${ip}:${own.port}` : address);
     const stop = async () => void (await Promise.all([endpoint.stop(), other?.stop()]));
     try {
       await endpoint.start();
@@ -228,15 +238,18 @@ export class Libp2pMesh implements Mesh {
       await stop();
       throw error;
     }
-    return { address, endpoint, stop };
+    if (name === null) return { address, endpoint, stop };
+    const hasMoved = async () => ((await resolveHost(name)) ?? ip) !== ip;
+    return { address, endpoint, hasMoved, stop };
   }
 
-  #endpoint(over: Interconnect, address: Address): Endpoint {
+  #endpoint(over: Interconnect, address: Address, ip: string): Endpoint {
     const { identity, connectTimeoutMs, handshakeTimeoutMs } = this.#options;
     return new Endpoint({
       identity,
       over,
       address,
+      ip,
       connectTimeoutMs,
       handshakeTimeoutMs,
       admits: (peerId, direction) => this.#admits(peerId, direction),

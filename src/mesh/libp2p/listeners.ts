@@ -2,15 +2,21 @@
  * Keeps one listener on each interconnect, at the address that this node should have now.
  *
  * A new listener starts before the old one stops. If the machine does not have the new address yet, the
- * old listener stays, and the next attempt follows a second later.
+ * old listener stays, and the next attempt follows a second later. A listener at a host name follows that name.
  */
 import type { Clock } from '../../lib/clock.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Interconnect } from '../../lib/ids.ts';
+import { hostNameOf } from '../address.ts';
 import type { ListenProblem } from '../mesh.ts';
 
 type Addresses = ReadonlyMap<Interconnect, string>;
-export type Listener = { readonly address: string; readonly stop: () => Promise<void> };
+export type Listener = {
+  readonly address: string;
+  /** Only for a host name: whether the name has got another IP address. */
+  readonly hasMoved?: () => Promise<boolean>;
+  readonly stop: () => Promise<void>;
+};
 
 type ListenersOptions<One> = {
   readonly clock: Clock;
@@ -22,6 +28,9 @@ type ListenersOptions<One> = {
 };
 
 const RETRY_MS = 1_000;
+const NAME_CHECK_MS = 5_000;
+/** No answer of a name server mends these. */
+const LASTING = ['PORT_IN_USE', 'NAME_IS_LOOPBACK'];
 
 export class Listeners<One extends Listener> {
   readonly open = new Map<Interconnect, One>();
@@ -52,20 +61,24 @@ export class Listeners<One extends Listener> {
   /**
    * `spare` addresses stand in for wanted ones that fail. So a machine that was renumbered while it was off
    * can come back with a corrected file. One listener is enough, because the other addresses may come later.
+   * A host name may have no address yet, or an outdated one. The node then starts without a listener, and keeps trying.
    * @throws {HoldfastError} an error of `listen` if no listener opens, or PORT_IN_USE if `needsFreePorts` is set;
    *   no listener is open then
    */
   async start(spare: Addresses, needsFreePorts: boolean): Promise<void> {
     const errors: HoldfastError[] = [];
+    let waitsForName = false;
     for (const [over, address] of this.#wanted) {
       const error = await this.#listen(over, address);
       if (error === null) continue;
       errors.push(error);
+      waitsForName ||= hostNameOf(address) !== null && !LASTING.includes(error.code);
       const other = spare.get(over) ?? address;
       if (other !== address) await this.#listen(over, other);
     }
+    const isHopeless = this.open.size === 0 && !waitsForName;
     const fatal = errors.find(
-      ({ code }) => this.open.size === 0 || (needsFreePorts && code === 'PORT_IN_USE'),
+      ({ code }) => isHopeless || (needsFreePorts && code === 'PORT_IN_USE'),
     );
     if (fatal !== undefined) {
       await this.stop();
@@ -94,12 +107,13 @@ export class Listeners<One extends Listener> {
       for (const over of this.open.keys())
         if (!this.#wanted.has(over)) await this.#replace(over, null);
       for (const [over, address] of this.#wanted) {
-        const error =
-          this.open.get(over)?.address === address ? null : await this.#listen(over, address);
-        if (error === null) continue;
-        failed(over, error);
+        const listener = this.open.get(over);
+        const isCurrent = listener?.address === address && !(await listener.hasMoved?.());
+        const error = isCurrent ? null : await this.#listen(over, address);
+        if (error !== null) failed(over, error);
+        else if (hostNameOf(address) === null) continue;
         // The wait rejects only when the loop is woken.
-        ends.push(clock.after(RETRY_MS, signal).catch(() => undefined));
+        ends.push(clock.after(error ? RETRY_MS : NAME_CHECK_MS, signal).catch(() => undefined));
       }
       await Promise.race(ends);
     }

@@ -59,3 +59,55 @@ test('a machine that was renumbered while it was off starts with an address of i
   expect([...bound]).toEqual(['a2']);
   await listeners.stop();
 });
+
+/** `name.ip` is what the host name leads to. */
+function machineWithName(name: { ip: string | null }, ...local: string[]) {
+  const clock = new VirtualClock();
+  const bound = new Set<string>();
+  const listen = async (_: string, address: string) => {
+    const { ip } = name;
+    if (ip === '127.0.1.1') throw new HoldfastError('NAME_IS_LOOPBACK');
+    if (ip === null || !local.includes(ip)) throw new HoldfastError('ADDRESS_NOT_LOCAL');
+    bound.add(ip);
+    const hasMoved = async () => name.ip !== ip;
+    return { address, hasMoved, stop: async () => void bound.delete(ip) };
+  };
+  const ignore = () => undefined;
+  const listeners = new Listeners({ clock: clock.host(), listen, changed: ignore, failed: ignore });
+  listeners.want(addresses({ a: 'node1.example:7400' }));
+  return { clock, bound, listeners };
+}
+
+test.each([null, 'outdated'])(
+  'a node whose name leads to %s starts, and listens later',
+  async (ip) => {
+    const name = { ip };
+    const { clock, bound, listeners } = machineWithName(name, 'a1');
+    await listeners.start(new Map(), true);
+    expect(listeners.problems).toEqual([{ interconnect: 'a', code: 'ADDRESS_NOT_LOCAL' }]);
+    name.ip = 'a1';
+    await clock.advance(3_000);
+    expect([...bound]).toEqual(['a1']);
+    await listeners.stop();
+  },
+);
+
+test('a node whose name leads to its loopback device does not start', async () => {
+  const { listeners } = machineWithName({ ip: '127.0.1.1' });
+  await expect(listeners.start(new Map(), true)).rejects.toMatchObject({
+    code: 'NAME_IS_LOOPBACK',
+  });
+});
+
+test('a listener follows its name, but only to an address that the machine has', async () => {
+  const name = { ip: 'a1' };
+  const { clock, bound, listeners } = machineWithName(name, 'a1', 'a2');
+  await listeners.start(new Map(), true);
+  name.ip = 'elsewhere';
+  await clock.advance(20_000);
+  expect([...bound]).toEqual(['a1']);
+  name.ip = 'a2';
+  await clock.advance(20_000);
+  expect([...bound]).toEqual(['a2']);
+  await listeners.stop();
+});
