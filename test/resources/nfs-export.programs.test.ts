@@ -39,7 +39,8 @@ case "$1" in
 esac
 `;
 const exportfs = join(root, 'exportfs');
-const newAgent = () => new NfsExportAgent({ clock, exportfs, places: { nfsd, caches } });
+const newAgent = () =>
+  new NfsExportAgent({ clock, exportfs, etab: table, places: { nfsd, caches } });
 const agent = newAgent();
 const definition = resource('nfs-export', {
   directory: join(root, 'data'),
@@ -174,4 +175,12 @@ describe('an NFS export', () => {
       code: 'RESOURCE_MISCONFIGURED',
     });
   });
+});
+
+it('an export runs on while exportfs omits the clients whose names it cannot look up', async () => {
+  expect(await agent.start(definition, context)).toMatchObject(OK);
+  writeFileSync(exportfs, '#!/bin/sh\necho "exportfs: Failed to resolve a name" >&2\n');
+  expect(await newAgent().monitor(definition, context)).toMatchObject(OK);
+  rmSync(table);
+  expect(await agent.monitor(definition, context)).toMatchObject({ status: 7 });
 });

@@ -30,6 +30,8 @@ import { nfsExportSchema } from './manifest.ts';
 export type NfsExportOptions = {
   readonly clock: Clock;
   readonly exportfs?: string;
+  /** The table that exportfs keeps. */
+  readonly etab?: string;
   /** The kernel server's own files. */
   readonly places?: NfsServerPlaces;
 };
@@ -47,12 +49,14 @@ export class NfsExportAgent extends BaseAgent<typeof nfsExportSchema> {
   readonly freezeSteps = () => [];
   readonly #clock: Clock;
   readonly #exportfs: string;
+  readonly #etab: string;
   readonly #places: NfsServerPlaces;
 
-  constructor({ clock, exportfs, places }: NfsExportOptions) {
+  constructor({ clock, exportfs, etab, places }: NfsExportOptions) {
     super();
     this.#clock = clock;
     this.#exportfs = exportfs ?? 'exportfs';
+    this.#etab = etab ?? '/var/lib/nfs/etab';
     this.#places = places ?? { nfsd: '/proc/fs/nfsd', caches: '/proc/net/rpc' };
   }
 
@@ -109,7 +113,13 @@ export class NfsExportAgent extends BaseAgent<typeof nfsExportSchema> {
 
   protected async onMonitor(action: ExportAction): Promise<Outcome> {
     const { directory, clients } = action.parameters;
-    const exported = await this.#exported(action);
+    // exportfs looks up each host name in its table. It waits for a silent name server, and then omits that client.
+    const listed = await clientsIn(
+      tableIn(await readFile(this.#etab, 'utf8').catch(() => '')),
+      directory,
+    );
+    const isListed = clients.every((client) => listed.includes(client));
+    const exported = isListed ? listed : await this.#exported(action);
     const missing = clients.find((client) => !exported.includes(client));
     const server = await this.#serverRuns();
     // A restart of the node's server drops all exports. A new export can succeed only when the server is back.
@@ -143,10 +153,7 @@ export class NfsExportAgent extends BaseAgent<typeof nfsExportSchema> {
 
   /** The clients to which the directory is exported now. */
   async #exported(action: ExportAction): Promise<readonly string[]> {
-    const { directory } = action.parameters;
-    const path = await real(directory);
-    const table = await this.#table(action);
-    return table.filter(({ at }) => at === directory || at === path).map(({ client }) => client);
+    return await clientsIn(await this.#table(action), action.parameters.directory);
   }
 
   /**
@@ -173,10 +180,7 @@ export class NfsExportAgent extends BaseAgent<typeof nfsExportSchema> {
     const bound = { signal: action.signal, timeoutMs: action.monitorTimeoutMs };
     const { status, stdout, stderr } = await run([this.#exportfs, '-s'], bound);
     if (status !== 0) throw new HoldfastError('EXPORT_REFUSED', { status, reason: stderr.trim() });
-    return stdout.split('\n').map((line) => {
-      const [, written = '', client = ''] = /^(.*?)\s+(\S+)$/.exec(line.trim()) ?? [];
-      return { at: unescaped(written), client: client.replace(/\(.*$/, ''), fsid: fsidIn(client) };
-    });
+    return tableIn(stdout);
   }
 
   async #ask(
@@ -187,6 +191,21 @@ export class NfsExportAgent extends BaseAgent<typeof nfsExportSchema> {
     const { status, stderr } = await run([this.#exportfs, ...argv], { signal, timeoutMs });
     return status === 0 ? null : stderr.trim() || `status ${status}`;
   }
+}
+
+function tableIn(text: string) {
+  return text.split('\n').map((line) => {
+    const [, written = '', client = ''] = /^(.*?)\s+(\S+)$/.exec(line.trim()) ?? [];
+    return { at: unescaped(written), client: client.replace(/\(.*$/, ''), fsid: fsidIn(client) };
+  });
+}
+
+async function clientsIn(
+  table: ReturnType<typeof tableIn>,
+  directory: string,
+): Promise<readonly string[]> {
+  const path = await real(directory);
+  return table.filter(({ at }) => at === directory || at === path).map(({ client }) => client);
 }
 
 /** exportfs prints `root` and hexadecimal numbers as decimal numbers, and a UUID as it was given. */
