@@ -7,7 +7,9 @@
  */
 import { readFileSync } from 'node:fs';
 import type { NodeConfig } from '../../src/config/types.ts';
+import { monotonicClock } from '../../src/linux/clock.ts';
 import { createLogger } from '../../src/linux/logger/logger.ts';
+import { shareNameLookups } from '../../src/linux/network/name-lookup.ts';
 import type { OperatorView } from '../../src/operator/view/operator-view.ts';
 import { startDaemon } from '../../src/start-daemon.ts';
 import type { Measured } from './figures.ts';
@@ -73,6 +75,7 @@ const daemon = await startDaemon({
   config,
   logger,
   version: 'benchmark',
+  names: shareNameLookups(monotonicClock),
   supervisor: null,
   tracePath: null,
   serve: (operatorView) => {

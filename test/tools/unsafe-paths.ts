@@ -41,7 +41,7 @@ export const PATH_EXCEPTIONS: Readonly<Record<string, Readonly<Record<string, nu
     'linux/process/cgroup.ts': 7,
     'mirror/kernel/kernel-mirror.ts': 6,
     'operator/cli/doctor/machine.ts': 1,
-    'resources/types/nfs-export/agent.ts': 1,
+    'resources/types/nfs-export/agent.ts': 2,
   },
   "The path is an entry of root's own directory in /run or /var/cache.": {
     'fencing/devices/multipath/multipathd-gate.ts': 4,
@@ -82,6 +82,7 @@ export const PATH_EXCEPTIONS: Readonly<Record<string, Readonly<Record<string, nu
     {
       'config/new-file.ts': 1,
       'daemon/adapters/production-agents.ts': 1,
+      'daemon/log/address-file.ts': 1,
       'daemon/log/data-format.ts': 3,
       'daemon/log/durable-length.ts': 2,
       'daemon/log/first-start.ts': 1,

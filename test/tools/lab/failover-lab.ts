@@ -17,6 +17,7 @@ import {
   GROUP,
   GUEST_TIMEOUTS,
   installLedger,
+  type LabConfigOptions,
   LEDGER_PORT,
   labConfig,
   makeIdentities,
@@ -28,6 +29,7 @@ export type FailoverLabOptions = {
   readonly clusterName?: string;
   /** The group that `group` and `served` ask about. Default: GROUP. */
   readonly groupName?: string;
+  readonly hostOf?: LabConfigOptions['hostOf'];
   readonly sabotage?: string | undefined;
   /** Without: GUEST_TIMEOUTS. */
   readonly timeouts?: Timeouts | undefined;

@@ -45,6 +45,8 @@ export type LabConfigOptions = {
   /** Further keys of the group, such as `restarts`. */
   readonly policy?: object | undefined;
   readonly witness?: string | undefined;
+  /** The host of a node on an interconnect's network. The default is its IP address. */
+  readonly hostOf?: typeof guestAddress | undefined;
   /** The machine's watchdog, which the guardian feeds. */
   readonly watchdog?: { readonly device: string; readonly timeout: string } | undefined;
   /** With volumes, the group keeps its data on VOLUME. */
@@ -76,11 +78,15 @@ export async function installLedger(lab: Lab): Promise<void> {
   for (const { share } of lab.nodes) cpSync(program, join(share, 'ledger/server'));
 }
 
-function addressesOf({ router }: Lab, node: number): Readonly<Record<string, string>> {
+function addressesOf(
+  { router }: Lab,
+  node: number,
+  hostOf = guestAddress,
+): Readonly<Record<string, string>> {
   if (router !== undefined) return { vpc: `${ownAddress(node)}:${MESH_PORT}` };
   return {
-    'lan-a': `${guestAddress(node, 1)}:${MESH_PORT}`,
-    'lan-b': `${guestAddress(node, 2)}:${MESH_PORT}`,
+    'lan-a': `${hostOf(node, 1)}:${MESH_PORT}`,
+    'lan-b': `${hostOf(node, 2)}:${MESH_PORT}`,
   };
 }
 
@@ -94,7 +100,7 @@ export function labConfig(
     name: `node${guest.id}`,
     number: guest.id,
     'peer-id': peerIds[i],
-    addresses: addressesOf(lab, guest.id),
+    addresses: addressesOf(lab, guest.id, options.hostOf),
   }));
   const file = {
     cluster: options.clusterName ?? `lab-${lab.namespace}`,

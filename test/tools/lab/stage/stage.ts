@@ -19,7 +19,7 @@ import { layPrevious } from '../../../e2e/support/releases.ts';
 import { FailoverLab, formatExt4, networkWitness } from '../failover-lab.ts';
 import { type LabOptions, until } from '../kernel/index.ts';
 import type { Answer, Lab, Machine } from '../lab.ts';
-import { floatingAddress } from '../lab-config.ts';
+import { floatingAddress, type LabConfigOptions } from '../lab-config.ts';
 import { openLab } from '../open-lab.ts';
 import { bundledProgram } from '../program.ts';
 
@@ -29,6 +29,9 @@ export type StageOptions = Pick<LabOptions, 'nodes' | 'luns' | 'lunSizeMb' | 'ne
   /** What all nodes run at first. The default is `current`. */
   readonly release?: Release;
   readonly timeouts?: Timeouts;
+  readonly hostOf?: LabConfigOptions['hostOf'];
+  /** Called on each node after each boot, before its daemon starts. */
+  readonly afterBoot?: (node: Machine) => Promise<void>;
   /** Called when the LUNs are formatted and no daemon runs yet. */
   readonly prepare?: (lab: Lab) => Promise<void>;
 };
@@ -67,7 +70,8 @@ export class Stage {
         groups: [],
         clients: false,
         program: PROGRAM,
-        afterBoot: installCommand,
+        hostOf: options.hostOf,
+        afterBoot: (node) => installCommand(node).then(() => options.afterBoot?.(node)),
         timeouts: options.timeouts,
         prepare: async () => await options.prepare?.(lab),
         say: () => {},
