@@ -2,7 +2,7 @@
  * Finds timeouts that were meant as seconds. Releases below `UNIT_LEVEL` read `stop-timeout: 120` as 120 ms, and the
  * log holds only the number. Such a group serves well, until a stop kills its program or a start runs out of time.
  *
- * The values keep their meaning, because nobody knows what was meant. A group that was defined with units is not judged.
+ * The values stay, because nobody knows what was meant. A group that was defined with units is not judged.
  */
 import type { GroupId, Millis } from '../lib/ids.ts';
 import type { GroupDefinition } from './definition.ts';
