@@ -46,6 +46,9 @@ export const OUTAGE_LEVEL = 3;
 /** From this level on, no rollback returns to a program that an edit has replaced (`new-programs.ts`). */
 export const NEW_PROGRAM_LEVEL = 4;
 
+/** From this level on, a duration in a file needs a unit (`bare-timeouts.ts`). */
+export const UNIT_LEVEL = 4;
+
 const SINCE_LEVEL: Partial<Record<Command['kind'], number>> = {
   'record-data': BASE_LEVEL,
   'stamp-data': BASE_LEVEL,
