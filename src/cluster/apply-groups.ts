@@ -4,6 +4,7 @@
  */
 
 import { accept, acceptGroup, type GroupRule, type Rule, refuse, without } from './apply-result.ts';
+import { withBareTimeoutsCorrected } from './bare-timeouts.ts';
 import type { CommandOf } from './command.ts';
 import { withDataOfDefinition } from './data-past.ts';
 import type { GroupDefinition } from './definition.ts';
@@ -132,7 +133,7 @@ function redefined(
     failures: [],
     pending: null,
   });
-  return level < BASE_LEVEL ? after : withAddedAddresses(before, after);
+  return level < BASE_LEVEL ? after : withAddedAddresses(before, withBareTimeoutsCorrected(after));
 }
 
 /** The past of a disk stays as long as a rollback can bring the disk back. */

@@ -38,6 +38,12 @@ export function withBareTimeoutsNoted(group: GroupState): GroupState {
   return definitions.flatMap(doubtfulIn).length > 0 ? { ...group, hadBareTimeouts: true } : group;
 }
 
+/** For a new definition. After the correction, a short timeout can only have come with its unit. */
+export function withBareTimeoutsCorrected(group: GroupState): GroupState {
+  const { hadBareTimeouts, ...corrected } = group;
+  return hadBareTimeouts && doubtfulIn(group.definition).length === 0 ? corrected : group;
+}
+
 function doubtful({ level }: ClusterState, group: GroupState): readonly Timeout[] {
   return level < UNIT_LEVEL || group.hadBareTimeouts ? doubtfulIn(group.definition) : [];
 }

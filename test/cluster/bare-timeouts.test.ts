@@ -56,3 +56,21 @@ it('a timeout that was written with its unit is not doubted', () => {
     stays: false,
   });
 });
+
+it('the doubt ends with the correction, and not with another edit', () => {
+  const withStopTimeout = (state: ClusterState, stopTimeoutMs: number) =>
+    applyAll(state, {
+      kind: 'define-group',
+      definition: {
+        ...definition('web'),
+        resources: [{ ...resource('app', 'application'), stopTimeoutMs }],
+      },
+      expectedRevision: state.groups['web']?.revision ?? 0,
+      inPlace: true,
+      by: 'op',
+    });
+  const older = serving(UNIT_LEVEL - 1, { stopTimeoutMs: 120 });
+  const upgraded = applyAll(older, { kind: 'set-level', level: UNIT_LEVEL });
+  expect(judged(withStopTimeout(upgraded, 500)).alerts).toBe(true);
+  expect(judged(withStopTimeout(withStopTimeout(upgraded, 1_000), 500)).alerts).toBe(false);
+});
