@@ -275,6 +275,8 @@ export const commandSchema = z.discriminatedUnion('kind', [
     /** Null: the group's only service. */
     resource: name.nullable(),
     mayBeEmpty: z.boolean(),
+    /** The operator accepts only that this node sorts text differently. */
+    collationOf: name.optional(),
     by,
   }),
   // The commands about a mirror (`apply-mirrors.ts`).

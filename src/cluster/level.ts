@@ -43,6 +43,9 @@ export const ROUTED_LEVEL = 3;
 /** From this level on, the history records when each outage began, and the interruptions within an epoch. */
 export const OUTAGE_LEVEL = 3;
 
+/** From this level on, a record of data says how they sort text, and an operator can accept a node that differs. */
+export const COLLATION_LEVEL = 4;
+
 const SINCE_LEVEL: Partial<Record<Command['kind'], number>> = {
   'record-data': BASE_LEVEL,
   'stamp-data': BASE_LEVEL,
@@ -71,6 +74,7 @@ const NEWER_MIRROR_FIELDS = ['generation', 'growth', 'lineage', 'over', 'rollbac
 
 /** The level that a release must know to apply the command. */
 export function levelNeeded(command: Command): number {
+  if (namesCollation(command)) return COLLATION_LEVEL;
   if (usesNewerMirror(command)) return GENERATION_LEVEL;
   if (command.kind === 'define-group' && command.isDown) return ROLLBACK_LEVEL;
   if (namesProgram(command)) return PROGRAM_LEVEL;
@@ -88,6 +92,11 @@ function usesNewerMirror(command: Command): boolean {
       return interconnect !== null || beforeCopy !== null;
     });
   return command.kind.startsWith('mirror-') && NEWER_MIRROR_FIELDS.some((key) => key in command);
+}
+
+function namesCollation(command: Command): boolean {
+  if (command.kind !== 'record-data') return 'collationOf' in command;
+  return 'sorting' in command.record || 'collationOf' in command.record;
 }
 
 function namesProgram(command: Command): boolean {

@@ -1596,6 +1596,13 @@ export const PROBLEMS = {
     remedy:
       'install that version; to upgrade the data, stop the service and run `holdfast data accept GROUP`',
   },
+  SERVICE_COLLATION_DIFFERS: {
+    cause:
+      "this node sorts text by other rules than the database's indexes, so queries would miss rows",
+    remedy:
+      'use a node with the same C library, ICU and locales, or run `holdfast data accept GROUP --collation NODE` and REINDEX; see docs/runbooks.md',
+    lasts: true,
+  },
   SERVICE_NEED_MISSING: {
     cause: "this node lacks a locale, a library or a file that the service's data use",
     remedy: 'install it on this node; until then, only a failover brings the group here',

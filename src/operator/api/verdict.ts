@@ -252,6 +252,7 @@ const NO_PLACE: readonly (string | null)[] = ['APART_FROM_GROUP', 'CAPACITY_EXCE
 const UNFIT: readonly (string | null)[] = [
   'SERVICE_VERSION_UNFIT',
   'SERVICE_ACCOUNT_UNFIT',
+  'SERVICE_COLLATION_DIFFERS',
   'GUARDIAN_SILENT',
 ];
 /** These pass by themselves, or have an alert of their own. */
@@ -394,6 +395,8 @@ function groupAlerts(status: GroupStatus, { members, volumes, mode: clusterMode 
           'critical',
         );
       }
+      if (code === 'SERVICE_COLLATION_DIFFERS')
+        return alert(`${subject} ${conditionText({ state, code, detail })}`, why, 'critical');
       if (code === 'FILESYSTEM_HAS_ERRORS') {
         return alert(`${resource} of ${group} has errors, and needs e2fsck -f`, `problems ${code}`);
       }
