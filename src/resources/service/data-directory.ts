@@ -9,6 +9,7 @@ import { dirname } from 'node:path';
 import type { DataRecord } from '../../cluster/service-data.ts';
 import { isEqual } from '../../lib/equal.ts';
 import { HoldfastError } from '../../lib/error.ts';
+import type { NodeId } from '../../lib/ids.ts';
 import { exposedPart, requireProtected, trustedPath } from '../../linux/host/trusted-path.ts';
 import type { Mount } from '../../linux/mounts.ts';
 import type { Outcome } from '../agent.ts';
@@ -41,6 +42,7 @@ import { addSyncOption, refuseBtrfs, requireSyncOption } from './sync-mount.ts';
 const ABOUT_THE_DATA = /^(SERVICE_|PATH_NOT_TRUSTED)/;
 
 export type DataOptions = StampOptions & {
+  readonly node: NodeId;
   /** The mount points of the group. */
   readonly mountPoints: readonly string[];
   /** From the manifest, for a program that does not sync all that it acknowledges. */

@@ -37,12 +37,16 @@ export class Launcher {
     const { service, site, setup } = options;
     const access = service.localAccess;
     this.#local = null;
-    const [more, wanted] = await prepareData(options, () =>
+    // A node that is known to sort differently must not use up a `holdfast data accept`.
+    if (options.expected.kind !== 'recorded') await service.sortGuard?.checkStart(options);
+    const [more, wanted, settleSorting] = await prepareData(options, () =>
       Promise.all([
         service.launchOptions?.(site, setup, logLimitBytes) ?? [],
         access?.wanted(site, setup),
+        service.sortGuard?.checkStart(options),
       ]),
     );
+    await settleSorting?.(more);
     if (access === undefined || wanted === undefined) return more;
     const addresses = this.#addsAddresses ? await freeAddresses(wanted, site) : [];
     // Remote clients wait, so this runs beside the launch. The monitor repeats it, and reports what fails.

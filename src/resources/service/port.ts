@@ -3,7 +3,14 @@
  * `service-agent.ts` supervises it like any application.
  */
 import type { Parameter } from '../../cluster/definition.ts';
-import type { Need } from '../../cluster/service-data.ts';
+import type {
+  CollationUse,
+  DataRecord,
+  ExpectedData,
+  Need,
+  Sorting,
+} from '../../cluster/service-data.ts';
+import type { NodeId } from '../../lib/ids.ts';
 import type { Login } from '../../linux/host/accounts.ts';
 import type { UserAndGroup } from '../../linux/process/user.ts';
 import type { Outcome } from '../agent.ts';
@@ -60,7 +67,45 @@ export type Place = {
 export type FileOwners = { readonly users: readonly string[]; readonly groups: readonly string[] };
 
 /** What a running server uses on its node. `unread` lists each `Need.of` that could not be asked this time. */
-export type Usage = { readonly needs: readonly Need[]; readonly unread?: readonly string[] };
+export type Usage = {
+  readonly needs: readonly Need[];
+  readonly collations?: readonly CollationInUse[];
+  readonly unread?: readonly string[];
+};
+
+/** With the version that the server has stored for it, and the one that it finds now. Null: it has no version. */
+export type CollationInUse = CollationUse & {
+  readonly stored: string | null;
+  readonly actual: string | null;
+};
+
+/** As in `DataOptions` of `data-directory.ts`. */
+export type SortOptions = {
+  readonly node: NodeId;
+  readonly site: Site;
+  readonly setup: Setup;
+  readonly names: { readonly service: string };
+  readonly expected: ExpectedData;
+  readonly record: () => DataRecord | null;
+  readonly commit: (record: DataRecord) => Promise<void>;
+};
+
+/** For a server that sorts its data with the collations of its node. Each failure is SERVICE_COLLATION_DIFFERS. */
+export type SortGuard = {
+  /** Needs no disk. */
+  judgeNode(site: Site, recorded: Sorting): Promise<Outcome>;
+  /** Changes nothing, and throws if the node is known to differ. The last step before the launch is its result. */
+  checkStart(options: SortOptions): Promise<(launchOptions: readonly string[]) => Promise<void>>;
+  /** Each monitor calls it. It changes nothing: `save` brings the disk up to date, and is null if that is so. */
+  follow(
+    options: SortOptions,
+    usage: Usage | null,
+  ): Promise<{
+    readonly recorded: Sorting;
+    readonly finding: Outcome;
+    readonly save: (() => Promise<void>) | null;
+  }>;
+};
 
 /** Where a server's settings, or its defaults, tell it to listen. */
 export type WantedPlaces = {
@@ -165,6 +210,7 @@ export type Service = {
   dataVersion?(site: Site, setup: Setup): Promise<string>;
   /** Where the common systems keep a `Need` of the kind `library`, relative to the directory of the server. */
   readonly libraryPlaces?: readonly string[];
+  readonly sortGuard?: SortGuard;
   /** Any stranger can make an account the owner of a file. That changes which standbys fit (`file-owners.ts`). */
   readonly strangersAddFileOwners?: true;
   /** A subdirectory that the program creates once. If it was replaced, the data are different. */

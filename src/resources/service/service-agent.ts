@@ -120,6 +120,11 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
     if ((await this.#installations.of(action.parameters).get()) === null) return OK;
     const fit = await this.#judgeNode(action);
     if (fit.status !== 0) return fit;
+    const sorting = await this.#installations.judgeSorting(
+      this.#siteOf(action),
+      candidateOf(action),
+    );
+    if (sorting.status !== 0) return sorting;
     const needs = recordOf(action)?.needs ?? [];
     const lack = await this.#installations.judgeNeeds(this.#siteOf(action), needs);
     return lack.code === null ? fit : { ...lack, status: 0 };
@@ -240,9 +245,11 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
     await abortable(this.#installations.of(action.parameters).renew(), action.signal);
     const fit = await this.#judgeFit(action);
     const required = recordOf(action)?.needs?.filter(({ isRequired }) => isRequired) ?? [];
-    return fit.status === 0
+    if (fit.status !== 0) return fit;
+    const sorting = await this.#installations.sorting(this.#siteOf(action), candidateOf(action));
+    return sorting.status === 0
       ? judgeMissing(await this.#installations.missing(this.#siteOf(action), required))
-      : fit;
+      : sorting;
   });
 
   readonly checkNextStart = this.verb(async (action) => {
@@ -423,6 +430,7 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
   #dataOptions(action: ServiceAction, setup: Setup): DataOptions {
     return {
       ...this.#stampOptions(action, setup),
+      node: action.node,
       mountPoints: mountsOf(action),
       needsSyncMount: MANIFESTS.get(action.type)?.service?.needsSyncMount ?? false,
       names: { service: action.name, storage: storageOf(action) },
@@ -508,6 +516,11 @@ function recordOf({ dataRecords, name }: Resource): DataRecord | null {
   const expected = dataRecords?.expected(name);
   return expected?.kind === 'recorded' ? expected.record : null;
 }
+
+const candidateOf = ({ dataRecords, name, node }: Resource) => ({
+  node,
+  expected: dataRecords?.expected(name),
+});
 
 const recordsOf = ({ dataRecords }: Resource) =>
   assertDefined(dataRecords, 'the records of the data');
