@@ -9,8 +9,8 @@ import {
   refuse,
 } from './apply-result.ts';
 import { expectedData, servicesOf, withExpectedData } from './data-past.ts';
-import { inMaintenance } from './queries.ts';
-import type { DataRecord, ExpectedData } from './service-data.ts';
+import { inMaintenance, memberOf } from './queries.ts';
+import { acceptedNode, type DataRecord, type ExpectedData } from './service-data.ts';
 import type { ClusterState, GroupState } from './state.ts';
 import { runDefinition } from './up-to.ts';
 
@@ -30,17 +30,29 @@ export const recordData: GroupRule<'record-data'> = (state, group, command) => {
   if (before !== null && before.record.identity !== record.identity)
     return refuse('SERVICE_DATA_DIFFERENT', `other data are recorded for ${resource}`);
   const unsealed = before?.stamp && { stamp: { atMs: before.stamp.atMs } };
-  const after: Recorded = { ...before, ...unsealed, kind: 'recorded', record };
+  // The start that adopts the data may still be refused, and must not use up what was accepted for another node.
+  const accepted = before === null && acceptanceIn(expected);
+  const after: Recorded = {
+    ...before,
+    ...unsealed,
+    kind: 'recorded',
+    record: { ...record, ...accepted },
+  };
   if (isEqual(before, after)) return acceptGroup(state, group);
   const { program = 'version', version } = record;
   const detail = version === '' ? resource : `${resource}, ${program} ${version}`;
   const line = { event: 'data-recorded', node, detail } as const;
-  // Clients change the needs, and must not be able to flood the history.
+  // Clients change the needs and the collations, and must not be able to flood the history.
   const isNews = !isEqual(before && withoutNeeds(before.record), withoutNeeds(record));
   return acceptGroup(state, withExpectedData(group, service, after), isNews ? line : undefined);
 };
 
-const withoutNeeds = ({ needs: _needs, ...rest }: DataRecord) => rest;
+const withoutNeeds = ({ needs: _needs, sorting: _sorting, ...rest }: DataRecord) => rest;
+
+function acceptanceIn(expected: ExpectedData): Pick<DataRecord, 'collationOf'> {
+  const collationOf = acceptedNode(expected);
+  return collationOf === undefined ? {} : { collationOf };
+}
 
 /** Keeps the newest stamp of the recorded data. */
 export const stampData: GroupRule<'stamp-data'> = (state, group, { resource, identity, stamp }) =>
@@ -74,21 +86,40 @@ function changeRecorded(
   );
 }
 
-/** `any state -> any | any-or-none`. It also forgets the group's failures, so that the group starts again at once. */
+/**
+ * `any state -> any | any-or-none`. With `collationOf`, the state stays, because the data are still the same. It also
+ * forgets the group's failures, so that the group starts again at once.
+ */
 export const acceptData: GroupRule<'accept-data'> = (state, group, command) => {
-  const { mayBeEmpty, by } = command;
+  const { mayBeEmpty, collationOf, by } = command;
   const [service, another] = servicesOf(group.definition).filter(
     ({ name }) => command.resource === null || name === command.resource,
   );
   if (service === undefined || another !== undefined) return noService(group);
   const resource = service.name;
+  const before = expectedData(state, group, resource);
+  const accept = (expected: ExpectedData, what: string) =>
+    acceptGroup(
+      state,
+      { ...withExpectedData(group, service, expected), failures: [] },
+      { event: 'data-accepted', detail: `${resource}${what}, by ${by}` },
+    );
+  if (collationOf !== undefined) {
+    if (memberOf(state, collationOf) === null) return refuse('UNKNOWN_NODE', `node ${collationOf}`);
+    if (service.type !== 'postgresql')
+      return refuse('UNKNOWN_RESOURCE', `${resource} uses no collations of its node`);
+    const after =
+      before.kind === 'recorded'
+        ? { ...before, record: { ...before.record, collationOf } }
+        : { ...before, collationOf };
+    return accept(after, `, with the collations of ${collationOf}`);
+  }
   // The monitor would record the present data again, before the operator has brought the others.
   if (isMonitored(state, group, resource)) {
     return refuse('SERVICE_RUNNING', `${resource} of ${command.group} runs on ${group.owner}`);
   }
-  const accepted = withExpectedData(group, service, { kind: mayBeEmpty ? 'any-or-none' : 'any' });
-  const detail = `${resource}${mayBeEmpty ? ', even if empty' : ''}, by ${by}`;
-  return acceptGroup(state, { ...accepted, failures: [] }, { event: 'data-accepted', detail });
+  const kind = mayBeEmpty ? 'any-or-none' : 'any';
+  return accept({ kind, ...acceptanceIn(before) }, mayBeEmpty ? ', even if empty' : '');
 };
 
 function isMonitored(state: ClusterState, group: GroupState, resource: string): boolean {

@@ -5,7 +5,7 @@
  * service never serves an empty or a foreign database in place of its own.
  */
 import { z } from 'zod';
-import { counter, epoch, fields, finite, list, name, text } from '../lib/schema.ts';
+import { counter, epoch, fields, finite, list, name, table, text } from '../lib/schema.ts';
 
 const needSchema = fields({
   kind: z.enum(['locale', 'library', 'file']),
@@ -20,6 +20,27 @@ const needSchema = fields({
 /** Something that the data use on their node, and that does not move with the group (`resources/service/needs.ts`). */
 export type Need = z.infer<typeof needSchema>;
 
+const collationUseSchema = fields({ provider: z.enum(['libc', 'icu']), locale: text, of: text });
+/** A collation of the operating system by which the data are sorted. `of` is as in `Need`. */
+export type CollationUse = z.infer<typeof collationUseSchema>;
+
+export const sortingSchema = fields({
+  /** The version of the C library, such as `2.36`. */
+  libc: text,
+  /** The file of ICU's library, whose name has its version. Empty: the server has none. */
+  icu: text,
+  /** For locales of the C library, by their normalized names: the hash of a sample that was sorted in that locale. */
+  orders: table(text),
+  uses: list(collationUseSchema),
+});
+/** The rules by which a database has sorted its indexes (`resources/types/postgresql/sort-guard.ts`). */
+export type Sorting = z.infer<typeof sortingSchema>;
+/** How a node sorts text. */
+export type SortRules = Omit<Sorting, 'uses'>;
+
+/** An operator has allowed this node to sort text differently, if the next start of the service is there. */
+const collationOf = name.optional();
+
 export const dataRecordSchema = fields({
   /** Tells these data from all others, and from a copy of them. Only the agent interprets it. */
   identity: text,
@@ -32,6 +53,8 @@ export const dataRecordSchema = fields({
   /** The local accounts of the service's users, as `NAME=UID:GID`, `@GROUP=GID` or `NAME in @GROUP`. */
   fileOwners: list(text).optional(),
   needs: list(needSchema).optional(),
+  sorting: sortingSchema.optional(),
+  collationOf,
 });
 export type DataRecord = z.infer<typeof dataRecordSchema>;
 
@@ -46,9 +69,9 @@ export type DataStamp = z.infer<typeof dataStampSchema>;
 
 const expectedDataSchema = z.union([
   // The service is new, or an operator has allowed empty data. It adopts the data that it finds, or creates some.
-  fields({ kind: z.literal('any-or-none') }),
+  fields({ kind: z.literal('any-or-none'), collationOf }),
   // It has served without a record, or an operator has accepted other data. It adopts data, and creates none.
-  fields({ kind: z.literal('any') }),
+  fields({ kind: z.literal('any'), collationOf }),
   fields({
     kind: z.literal('recorded'),
     record: dataRecordSchema,
@@ -59,6 +82,11 @@ const expectedDataSchema = z.union([
 ]);
 /** What the next start of a service may do with its directory. */
 export type ExpectedData = z.infer<typeof expectedDataSchema>;
+
+/** The node whose collations an operator has accepted. */
+export function acceptedNode(expected: ExpectedData): string | undefined {
+  return (expected.kind === 'recorded' ? expected.record : expected).collationOf;
+}
 
 export const serviceDataSchema = fields({
   resource: name,

@@ -3,8 +3,9 @@ import type { Applied } from '../../cluster/apply.ts';
 import { clipped } from '../../cluster/apply-result.ts';
 import type { Command } from '../../cluster/command.ts';
 import { expectedData, unsafeRestartIn } from '../../cluster/data-past.ts';
-import { PROGRAM_LEVEL } from '../../cluster/level.ts';
+import { COLLATION_LEVEL, PROGRAM_LEVEL } from '../../cluster/level.ts';
 import { groupOf } from '../../cluster/queries.ts';
+import type { DataRecord } from '../../cluster/service-data.ts';
 import type { ClusterState } from '../../cluster/state.ts';
 import { isEqual } from '../../lib/equal.ts';
 import { HoldfastError } from '../../lib/error.ts';
@@ -21,6 +22,14 @@ type Log = {
 
 /** After its action has ended, a proposal is repeated for at most this long. */
 const PROPOSAL_TIMEOUT_MS: Millis = 5_000;
+
+/** Leaves out the fields that an older member would refuse. */
+function atLevel(level: number, record: DataRecord): DataRecord {
+  if (level >= COLLATION_LEVEL) return record;
+  const { sorting: _sorting, ...unsorted } = record;
+  const { program: _program, needs: _needs, ...oldest } = unsorted;
+  return level >= PROGRAM_LEVEL ? unsorted : oldest;
+}
 
 export function dataRecordsOf(
   log: Log,
@@ -41,8 +50,7 @@ export function dataRecordsOf(
   return {
     expected,
     async commit(resource, wanted, signal) {
-      const { program: _program, needs: _needs, ...older } = wanted;
-      const record = log.state().level < PROGRAM_LEVEL ? older : wanted;
+      const record = atLevel(log.state().level, wanted);
       // During an upgrade, each check would otherwise propose the same record again.
       const before = expected(resource);
       if (before.kind === 'recorded' && !before.stamp?.seal && isEqual(before.record, record))

@@ -45,6 +45,7 @@ export type MoveRequest = z.infer<typeof moveBody> & { readonly group: string };
 export const acceptDataBody = z.strictObject({
   resource: name.nullable().default(null).describe("null: the group's only service"),
   empty: flag('let the service create empty data if it finds none'),
+  collation: name.optional().describe('accept only that this node sorts text differently'),
 });
 export type AcceptDataRequest = z.infer<typeof acceptDataBody> & { readonly group: string };
 

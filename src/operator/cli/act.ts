@@ -18,6 +18,7 @@ import {
   whileNodeIs,
 } from './goals.ts';
 import { orderMove } from './order-move.ts';
+import { waitFor } from './wait-for.ts';
 
 export async function move(
   context: CommandContext,
@@ -106,14 +107,19 @@ export async function cleanup(
   return printResult(context, answer, [`the failures of ${name} are forgotten`, ...results]);
 }
 
+type AcceptOptions = WaitOptions & { readonly empty?: boolean; readonly collation?: string };
+
 export async function acceptData(
   context: CommandContext,
   group: string,
   resource: string | undefined,
-  { empty = false, ...options }: WaitOptions & { readonly empty?: boolean },
+  { empty = false, collation, ...options }: AcceptOptions,
 ): Promise<ExitCode> {
+  if (empty && collation !== undefined) throw usage('use either --empty or --collation');
   const path = `/v1/groups/${encodeURIComponent(group)}/accept-data`;
-  const answer = await context.client.post(path, { resource, empty });
+  const answer = await context.client.post(path, { resource, empty, collation });
+  if (collation !== undefined && options.wait)
+    await untilAccepted(context, group, collation, options);
   const results = await awaitResult(
     context,
     options,
@@ -122,10 +128,29 @@ export async function acceptData(
   const known = groupOf(await stateOf(context), group);
   const isKeptDown = known !== null && (known.mode !== 'online' || known.upTo !== undefined);
   return printResult(context, answer, [
-    `${resource ?? group} adopts the data that it finds${empty ? ', or creates empty data' : ''}`,
+    collation === undefined
+      ? `${resource ?? group} adopts the data that it finds${empty ? ', or creates empty data' : ''}`
+      : `${resource ?? group} may start once with the collations of ${collation}; then run REINDEX there`,
     ...results,
     ...(isKeptDown ? [`when the data are in place, run \`holdfast start ${group}\``] : []),
   ]);
+}
+
+/** A `move` that follows would be refused until the node has checked again whether it can take the group. */
+async function untilAccepted(
+  context: CommandContext,
+  name: string,
+  node: string,
+  { timeout }: WaitOptions,
+) {
+  const look = async () => {
+    const { groups } = (await statusOf(context)).data;
+    const check = groups
+      .find(({ group }) => group === name)
+      ?.preflight.find((told) => told.node === node);
+    return check?.code === 'SERVICE_COLLATION_DIFFERS' ? null : true;
+  };
+  await waitFor(context, look, timeout);
 }
 
 export async function inherit(context: CommandContext, node: string): Promise<ExitCode> {

@@ -152,8 +152,12 @@ an upgrade to a new major version, or a change of the files' owner. It deletes n
 Name the resource if the group has several services. The service must not be running.
 The command also clears the group's failures, and waits until an online group is served.
 
+With --collation, the data must stay the same, and PostgreSQL may be running. If its next start is on
+that node, it takes over the node's sorting rules. Rebuild the indexes before clients use them.
+
   holdfast data accept shop --because 'restored from the backup of Monday'
-  holdfast data accept shop redis --empty`,
+  holdfast data accept shop redis --empty
+  holdfast data accept shop --collation node2`,
   'member inherit': `The storage cannot distinguish two machines with the same initiator name, so neither can fence the
 other. Use this command only if the removed machine can never run again, or if the node is that
 same machine.`,

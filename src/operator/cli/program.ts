@@ -265,6 +265,7 @@ function addData(data: Command, act: Act): void {
   waiting(data.command('accept <group> [resource]'))
     .description('let a service adopt the data that it finds at its next start')
     .option('--empty', 'if the service finds no data, let it create an empty data directory')
+    .option('--collation <node>', 'accept only that this node sorts text differently')
     .action(act(orders, 'acceptData'));
 }
 

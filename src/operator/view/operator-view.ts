@@ -310,8 +310,15 @@ export class OperatorView implements Daemon {
   readonly cleanup: Daemon['cleanup'] = (subject, by) =>
     this.#order({ kind: 'forget-failures', subject, throughEpoch: this.#state.lastEpoch, by });
 
-  readonly acceptData: Daemon['acceptData'] = ({ group, resource, empty }, by) =>
-    this.#order({ kind: 'accept-data', group, resource, mayBeEmpty: empty, by });
+  readonly acceptData: Daemon['acceptData'] = ({ group, resource, empty, collation }, by) =>
+    this.#order({
+      kind: 'accept-data',
+      group,
+      resource,
+      mayBeEmpty: empty,
+      ...(collation !== undefined && { collationOf: collation }),
+      by,
+    });
 
   readonly inherit: Daemon['inherit'] = (node, by) =>
     this.#order({ kind: 'inherit-initiators', node, by });

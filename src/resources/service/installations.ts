@@ -1,7 +1,12 @@
 /** Remembers what this node has for the services of one type, so that their regular checks start no program. */
-import type { DataRecord, Need } from '../../cluster/service-data.ts';
+import {
+  acceptedNode,
+  type DataRecord,
+  type ExpectedData,
+  type Need,
+} from '../../cluster/service-data.ts';
 import type { Clock } from '../../lib/clock.ts';
-import type { Millis } from '../../lib/ids.ts';
+import type { Millis, NodeId } from '../../lib/ids.ts';
 import { OK, type Outcome } from '../agent.ts';
 import {
   choose,
@@ -18,12 +23,15 @@ import { Setup } from './setup.ts';
 /** A path may lie on a network file system that hangs. */
 const NEEDS_TIMEOUT_MS: Millis = 30_000;
 
+/** This node, and what the cluster expects of the data. */
+type Candidate = { readonly node: NodeId; readonly expected: ExpectedData | undefined };
+
 export class Installations {
   readonly #service: Service;
   readonly #clock: Clock;
   /** By the parameters `program` and `user`. */
   readonly #installations = new Map<string, Recent<Installation>>();
-  /** By `Site.run`. `question` has all that the answer depends on, apart from the machine. */
+  /** By `Site.run` and the kind of the check. `question` has all that the answer depends on, apart from the machine. */
   readonly #lacks = new Map<
     string,
     { readonly question: string; readonly answer: Recent<Outcome> }
@@ -57,10 +65,30 @@ export class Installations {
   /** As `judgeStandby`, from a recent look. A node that cannot tell counts as having all. */
   async judgeNeeds(site: Site, needs: readonly Need[]): Promise<Outcome> {
     if (needs.length === 0) return OK;
-    const question = JSON.stringify([site.server, site.account, needs]);
     const read = async () => judgeStandby(await this.missing(site, needs));
-    if (this.#lacks.get(site.run)?.question !== question)
-      this.#lacks.set(site.run, { question, answer: new Recent(read, this.#clock) });
-    return (await this.#lacks.get(site.run)?.answer.get()) ?? OK;
+    return await this.#recently('needs', site, needs, read);
+  }
+
+  /** Whether this node sorts text as the data need it, or an operator has accepted that it does not. Looks now. */
+  async sorting(site: Site, { expected, node }: Candidate): Promise<Outcome> {
+    const sorting = expected?.kind === 'recorded' ? expected.record.sorting : undefined;
+    if (!expected || !sorting || acceptedNode(expected) === node) return OK;
+    return (await this.#service.sortGuard?.judgeNode(site, sorting)) ?? OK;
+  }
+
+  /** The same from a recent look. A node that cannot tell is not barred, because its start checks again. */
+  async judgeSorting(site: Site, candidate: Candidate): Promise<Outcome> {
+    const { expected } = candidate;
+    if (expected?.kind !== 'recorded') return OK;
+    const subject = [expected.record.sorting, acceptedNode(expected)];
+    return await this.#recently('sorting', site, subject, () => this.sorting(site, candidate));
+  }
+
+  async #recently(check: string, site: Site, subject: unknown, read: () => Promise<Outcome>) {
+    const key = `${site.run} ${check}`;
+    const question = JSON.stringify([site.server, site.account, subject]);
+    if (this.#lacks.get(key)?.question !== question)
+      this.#lacks.set(key, { question, answer: new Recent(read, this.#clock) });
+    return (await this.#lacks.get(key)?.answer.get()) ?? OK;
   }
 }

@@ -99,7 +99,7 @@ function pathsOf({ service, site: { server } }: Node, { kind, name }: Need): rea
 }
 
 /** The C library takes `de_DE.UTF-8` for `de_DE.utf8`. */
-const normalizedLocale = (name: string) =>
+export const normalizedLocale = (name: string) =>
   name.replace(/(?<=\.)[^@]+/, (codeset) => codeset.toLowerCase().replace(/[^a-z\d]/g, ''));
 
 /** The warning of a standby that lacks these. A move makes nothing worse if the owner serves without them too. */

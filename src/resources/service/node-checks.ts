@@ -1,6 +1,6 @@
 /**
- * Looks at how a running server stands on its node: what it needs there, who answers its local clients, and which of
- * its settings have no effect. None of that stops a start.
+ * Looks at how a running server stands on its node: what it needs there, how it sorts text, who answers its local
+ * clients, and which of its settings have no effect. None of that stops the server.
  *
  * A server may have a thousand databases, and a node as many processes. So the pause between two looks grows with the
  * time that a look takes, and the last finding counts meanwhile.
@@ -32,7 +32,11 @@ export class NodeChecks {
     this.#log = log;
   }
 
-  /** Returns SERVICE_NEED_MISSING, SERVICE_SHADOWED or OK. @throws HoldfastError if a command fails */
+  /**
+   * Returns SERVICE_COLLATION_DIFFERS, SERVICE_NEED_MISSING, SERVICE_SHADOWED or OK.
+   *
+   * @throws HoldfastError if a command fails
+   */
   async look(options: DataOptions, inspection: Inspection): Promise<Outcome> {
     const last = this.#last.get(options.site.run);
     const beganMs = this.#clock.now();
@@ -55,7 +59,12 @@ export class NodeChecks {
    */
   async haveNeedsChanged(options: DataOptions, inspection: Inspection): Promise<boolean> {
     if (this.#clock.now() < (this.#last.get(options.site.run)?.untilMs ?? 0)) return false;
-    return !isEqual(await needsNow(options, inspection), options.record()?.needs ?? []);
+    const { needs, sorted } = await needsNow(options, inspection);
+    const { needs: recorded = [], sorting } = options.record() ?? {};
+    const isSortedAlike =
+      sorted === undefined ||
+      (sorted.finding.status === 0 && sorted.save === null && isEqual(sorted.recorded, sorting));
+    return !isEqual(needs, recorded) || !isSortedAlike;
   }
 
   /** The next look happens at once. */
@@ -76,16 +85,27 @@ export class NodeChecks {
 
 async function needsNow(options: DataOptions, inspection: Inspection) {
   const usage = (await inspection.usage?.(options.setup)) ?? null;
-  return await needsToRecord(options, usage, options.record()?.needs ?? []);
+  return {
+    needs: await needsToRecord(options, usage, options.record()?.needs ?? []),
+    sorted: await options.service.sortGuard?.follow(options, usage),
+  };
 }
 
 async function noteNeeds(options: DataOptions, inspection: Inspection): Promise<LocalReport> {
+  const { needs, sorted } = await needsNow(options, inspection);
+  // An operator may have changed the record while the server was asked.
   const record = options.record();
   if (record === null) return joined([]);
-  const { needs: recorded = [], ...rest } = record;
-  const needs = await needsNow(options, inspection);
-  if (!isEqual(needs, recorded)) await options.commit(needs.length > 0 ? { ...rest, needs } : rest);
-  return { finding: judgeMissing(needs.filter(({ isMissing }) => isMissing)), remarks: [] };
+  const { needs: _, ...rest } = record;
+  const wanted = {
+    ...rest,
+    ...(needs.length > 0 && { needs }),
+    ...(sorted && { sorting: sorted.recorded }),
+  };
+  if (!isEqual(wanted, record)) await options.commit(wanted);
+  await sorted?.save?.();
+  const lack = judgeMissing(needs.filter(({ isMissing }) => isMissing));
+  return joined([sorted?.finding ?? OK, lack].map((finding) => ({ finding, remarks: [] })));
 }
 
 async function checkLocalClients({ service, site, setup }: DataOptions): Promise<LocalReport> {

@@ -14,6 +14,7 @@ import { probe, readiness } from './probe.ts';
 import { psql } from './psql.ts';
 import { rememberSettings } from './settings.ts';
 import { endWaits, reportInterrupted } from './shutdown.ts';
+import { noteNewData, sortGuard } from './sort-guard.ts';
 import { overrides, usage } from './usage.ts';
 import { dataVersion, identify, programDirectories, programsOf, servers } from './versions.ts';
 
@@ -82,10 +83,12 @@ export const service: Service = {
     throw new HoldfastError('SERVICE_DATA_MISSING', { detail: `${control} is missing or empty` });
   },
 
-  async create(draft, { server }, setup) {
+  async create(draft, site, setup) {
+    const { server } = site;
     await setup.run(`${dirname(server.path)}/initdb`, ...NEW_DATABASE, ...LOGINS, draft);
     await setup.run('sed', '-i', '$a host all all samenet scram-sha-256', `${draft}/pg_hba.conf`);
     await addPrewarm(draft, server, setup);
+    await noteNewData(draft, site, setup);
   },
 
   async vet(site, setup, { has }) {
@@ -135,6 +138,7 @@ export const service: Service = {
 
   launchOptions,
   localAccess,
+  sortGuard,
   endWaits,
   reload: async () => 'SIGHUP',
   pendingLogQuery: async (site) => psql(site, PENDING_LOG),

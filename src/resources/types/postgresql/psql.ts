@@ -1,4 +1,5 @@
 /** How Holdfast asks the running server, as its superuser. */
+import { z } from 'zod';
 import type { Site } from '../../service/port.ts';
 
 /** These settings override those of a database, whose owner need not be a superuser. */
@@ -16,6 +17,16 @@ export function psql({ run, port }: Site, sql: string, database = 'postgres'): r
   const connection = `dbname='${database.replace(/['\\]/g, '\\$&')}' ${OPTIONS}`;
   return [`${run}+bin/psql`, '-XAtw', '-h', run, `-p${port}`, '-d', connection, '-c', sql];
 }
+
+const rowsSchema = z.array(z.tuple([z.string(), z.string(), z.string()]));
+export type Row = z.infer<typeof rowsSchema>[number];
+
+/** Turns a query with three columns of text into one with a single value, which `rowsIn` reads. */
+export const selectJson = (query: string) =>
+  `select coalesce(json_agg(array[a, b, c]), '[]') from (${query}) as rows(a, b, c)`;
+
+export const rowsIn = (json: string): readonly Row[] | null =>
+  rowsSchema.safeParse(JSON.parse(json)).data?.toSorted() ?? null;
 
 /** The items of a setting that is a list. */
 export function itemsOf(list: string): readonly string[] {

@@ -3,13 +3,13 @@
  *
  * Reference: the PostgreSQL manual, "System Catalogs" and "System Views".
  */
-import { z } from 'zod';
 import type { Need } from '../../../cluster/service-data.ts';
 import { filesNeeded, library, neededBySetting } from '../../service/needs.ts';
 import type { Site, Usage } from '../../service/port.ts';
 import { overridden } from '../../service/remarks.ts';
 import type { Setup } from '../../service/setup.ts';
-import { itemsOf, psql } from './psql.ts';
+import { collationOf, defaultCollations, OTHER_COLLATIONS } from './collations.ts';
+import { itemsOf, psql, type Row, rowsIn, selectJson } from './psql.ts';
 
 /** The values that the next start would get. */
 const NEXT_SETTINGS = `select name, coalesce(
@@ -31,7 +31,8 @@ const OF_SERVER = `with next as (${NEXT_SETTINGS})
 /** initdb makes a collation for each locale of its machine, so only those count that something depends on. */
 const OF_DATABASE = `select 'library', probin, '' from pg_proc where probin is not null and oid >= 16384
   union select 'locale', unnest(array[collcollate::text, collctype::text]), '' from pg_collation
-    where collprovider = 'c' and oid in (select refobjid from pg_depend where refclassid = 'pg_collation'::regclass)`;
+    where collprovider = 'c' and oid in (select refobjid from pg_depend where refclassid = 'pg_collation'::regclass)
+  union ${OTHER_COLLATIONS}`;
 /** Holdfast adds to the last two (`local-access.ts`), and `max_wal_size` follows the user's own `recovery-time`. */
 const OVERRIDDEN = `select distinct on (s.name) s.name, s.setting, f.setting
   from pg_file_settings f join pg_settings s on s.name = lower(f.name)
@@ -43,25 +44,25 @@ const BUILT_IN_LOCALES = ['', 'C', 'POSIX'];
 /** A client can lock a catalog, and a database's owner can choose the encoding and the role of a session. */
 const BOUNDED = `set statement_timeout = '2s'; set client_encoding = 'UTF8'; set role none`;
 
-const rowsSchema = z.array(z.tuple([z.string(), z.string(), z.string()]));
-type Row = z.infer<typeof rowsSchema>[number];
-
 /** Null if the server turns the question away. */
 async function rowsOf(query: string, site: Site, setup: Setup, database?: string) {
-  const asJson = `select coalesce(json_agg(array[a, b, c]), '[]') from (${query}) as rows(a, b, c)`;
   const { status, stdout } = await setup.ask(
     'env',
     'PGCONNECT_TIMEOUT=3',
-    ...psql(site, `${BOUNDED}; ${asJson}`, database),
+    ...psql(site, `${BOUNDED}; ${selectJson(query)}`, database),
     '-q',
   );
-  return status === 0 ? (rowsSchema.safeParse(JSON.parse(stdout)).data?.toSorted() ?? null) : null;
+  return status === 0 ? rowsIn(stdout) : null;
 }
 
 export async function usage(site: Site, setup: Setup): Promise<Usage | null> {
-  const ofServer = await rowsOf(OF_SERVER, site, setup);
+  const ofServer = await rowsOf(
+    `${OF_SERVER} union ${defaultCollations(site.server.version)}`,
+    site,
+    setup,
+  );
   if (ofServer === null) return null;
-  const needs = ofServer.flatMap(needsIn);
+  const all = [...ofServer];
   const unread: string[] = [];
   for (const [kind, database] of ofServer) {
     // CREATE DATABASE would have to wait for a session in its template.
@@ -69,9 +70,12 @@ export async function usage(site: Site, setup: Setup): Promise<Usage | null> {
     const of = `the database ${database}`;
     const rows = kind === 'locked' ? null : await rowsOf(OF_DATABASE, site, setup, database);
     if (rows === null) unread.push(of);
-    else needs.push(...rows.flatMap(([found, name]) => needsIn([found, name, of])));
+    else all.push(...rows.map(([found, name]): Row => [found, name, of]));
   }
-  return { needs, unread };
+  const collations = all.flatMap(([kind, json, of]) =>
+    kind === 'collation' ? collationOf(json, of) : [],
+  );
+  return { needs: all.flatMap(needsIn), collations, unread };
 }
 
 const libraryOf = (file: string) => library(file.replace(/^\$libdir\//, ''));
