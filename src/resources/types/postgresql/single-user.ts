@@ -80,7 +80,9 @@ export async function collationsOfStopped(
     return rows;
   };
 
-  const ofServer = await ask('postgres', `${DATABASES} union ${defaultCollations(version)}`);
+  const shared = `${DATABASES} union ${defaultCollations(version)}`;
+  // An operator may have dropped either database.
+  const ofServer = await ask('postgres', shared).catch(() => ask('template1', shared));
   const found: CollationInUse[] = [];
   for (const [kind, value, of] of ofServer) {
     if (kind === 'collation') {

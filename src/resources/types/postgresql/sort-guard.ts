@@ -30,7 +30,7 @@ import {
 } from './sort-order.ts';
 import { sortRulesHere } from './sort-rules.ts';
 
-export const SORTING_FILE = 'holdfast.sorting';
+const SORTING_FILE = 'holdfast.sorting';
 const MOST_BYTES = 65_536;
 
 export const sortGuard: SortGuard = {
@@ -117,6 +117,6 @@ function readSorting({ directory }: Site, setup: Setup): Promise<Sorting | null>
 }
 
 function writeSorting(directory: string, setup: Setup, sorting: Sorting): Promise<void> {
-  const write = `${WRITE_WHOLE}; printf '%s\\n' "$1" | write_whole "$0" 600`;
+  const write = `${WRITE_WHOLE}; printf '%s\\n' "$1" | write_whole "$0" 644`;
   return setup.run('sh', '-c', write, `${directory}/${SORTING_FILE}`, JSON.stringify(sorting));
 }
