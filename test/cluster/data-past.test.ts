@@ -4,7 +4,7 @@ import { decodeState, encodeState } from '../../src/cluster/codec.ts';
 import type { Command } from '../../src/cluster/command.ts';
 import { expectedData, servicesOf } from '../../src/cluster/data-past.ts';
 import type { ResourceDefinition } from '../../src/cluster/definition.ts';
-import { BASE_LEVEL } from '../../src/cluster/level.ts';
+import { BASE_LEVEL, COLLATION_LEVEL, levelNeeded } from '../../src/cluster/level.ts';
 import { restoredState } from '../../src/cluster/restored.ts';
 import type { ClusterState } from '../../src/cluster/state.ts';
 import { MANIFESTS } from '../../src/resources/manifests.ts';
@@ -69,6 +69,39 @@ it('knows each type of service', () => {
   const resources = [...MANIFESTS.keys()].map((type) => resource(type, type));
   const services = resources.filter(({ type }) => MANIFESTS.get(type)?.service !== undefined);
   expect(servicesOf({ ...definition('web'), resources })).toEqual(services);
+});
+
+describe('the acceptance of a collation', () => {
+  const ofN2 = { ...accept, collationOf: 'n2' };
+  const newest = (state: ClusterState) =>
+    applyAll(state, { kind: 'set-level', level: COLLATION_LEVEL });
+  const accepted = { kind: 'recorded', record: { ...record, collationOf: 'n2' } };
+
+  it('keeps the record and the stamp of a service that runs', () => {
+    const stamp = { atMs: 5 };
+    const stamping = {
+      kind: 'stamp-data',
+      group: 'web',
+      expectedEpoch: onN1.expectedEpoch,
+      resource: 'db',
+      identity: 'first',
+      stamp,
+    } as const;
+    expect(expected(applyAll(newest(running), stamping, ofN2))).toEqual({ ...accepted, stamp });
+  });
+
+  it('outlives the acceptance and the adoption of other data, and ends with a record without it', () => {
+    const adopted = applyAll(newest(starting), ofN2, accept, commit);
+    expect(expected(adopted)).toEqual(accepted);
+    expect(expected(applyAll(adopted, commit))).toEqual(RECORDED);
+  });
+
+  it('needs a member, and a level at which all members know it', () => {
+    expect(refusal(newest(running), { ...accept, collationOf: 'n9' })).toBe('UNKNOWN_NODE');
+    const sorting = { libc: '2.36', icu: '', orders: {}, uses: [] };
+    const commands = [ofN2, { ...commit, record: { ...record, sorting } }, accept];
+    expect(commands.map(levelNeeded)).toEqual([COLLATION_LEVEL, COLLATION_LEVEL, BASE_LEVEL]);
+  });
 });
 
 describe('a stamp', () => {

@@ -298,6 +298,11 @@ it.each([
   ['cleanup ledger --accept-late-writes', 'cleanup', { kind: 'late-writes', group: 'ledger' }],
   ['cleanup --node node1', 'cleanup', { kind: 'node', node: 'node1' }],
   ['data accept ledger', 'acceptData', { group: 'ledger', resource: null, empty: false }],
+  [
+    'data accept ledger --collation node2',
+    'acceptData',
+    { group: 'ledger', resource: null, empty: false, collation: 'node2' },
+  ],
   ['data accept ledger db --empty', 'acceptData', { group: 'ledger', resource: 'db', empty: true }],
   ['member inherit node1', 'inherit', 'node1'],
   ['member confirm-off node1 node2', 'confirmOff', ['node1', 'node2']],

@@ -4,9 +4,10 @@ import { Setup } from '../../../src/resources/service/setup.ts';
 import { service as postgresql } from '../../../src/resources/types/postgresql/program.ts';
 import { prepareService } from '../support/service-run.ts';
 
-const AS_OWNER = 'setpriv --reuid=$(stat -c %u $data) --regid=$(stat -c %g $data) --clear-groups';
-const PSQL = `${AS_OWNER} $run+bin/psql -XAtw -h $run -d postgres`;
-const WELL = { status: 0, detail: '' };
+export const AS_OWNER =
+  'setpriv --reuid=$(stat -c %u $data) --regid=$(stat -c %g $data) --clear-groups';
+export const PSQL = `${AS_OWNER} $run+bin/psql -XAtw -h $run -d postgres`;
+export const WELL = { status: 0, detail: '' };
 
 /** A stopped server with these settings. Its monitor has left the memo. */
 async function audited(type: string, script = ':') {

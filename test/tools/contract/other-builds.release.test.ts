@@ -1,6 +1,7 @@
 /** The contract of the services, held against the builds that Debian 12 lacks. */
 import { expect, it } from 'vitest';
 import { requireKernel } from '../../linux/support/kernel.ts';
+import { postgresqlSorting } from '../../resources/service/postgresql-sorting.ts';
 import { postgresqlStart } from '../../resources/service/postgresql-start.ts';
 import { stoppedService } from '../../resources/support/service-run.ts';
 import { provideBuild } from '../sandbox/builds.ts';
@@ -12,6 +13,7 @@ await requireKernel('XFS');
 
 for (const [name, fixture] of Object.entries(OTHER_BUILDS)) serviceContract(name, fixture);
 postgresqlStart('postgresql-18');
+postgresqlSorting('postgresql-18');
 
 it('Redis 6 does not start empty on a log that a failed start of Redis 7 has converted', async () => {
   const { act, definition, records } = await stoppedService('redis');

@@ -1,0 +1,3 @@
+import { postgresqlSorting } from './postgresql-sorting.ts';
+
+postgresqlSorting('postgresql');
