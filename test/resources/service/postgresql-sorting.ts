@@ -92,6 +92,7 @@ export function postgresqlSorting(type: string): void {
       expect(await act('start')).toMatchObject(WELL);
       expect(acceptedNode(records.expected(type))).toBeUndefined();
       expect(await act('monitor')).toMatchObject(WELL);
+      await act('stop');
       expect(await standby()).toMatchObject({ status: 0, code: null });
       sortedWith(rules);
       expect(await standby()).toMatchObject({ status: 5, code: DIFFERS });
