@@ -1600,7 +1600,7 @@ export const PROBLEMS = {
     cause:
       "this node sorts text by other rules than the database's indexes, so queries would miss rows",
     remedy:
-      'use a node with the same C library, ICU and locales, or run `holdfast data accept GROUP --collation NODE` and REINDEX; see docs/runbooks.md',
+      'use a node with the same glibc and ICU, or run `holdfast data accept GROUP --collation NODE` and REINDEX',
     lasts: true,
   },
   SERVICE_NEED_MISSING: {
