@@ -6,8 +6,8 @@
  * physical backup, and `holdfast data accept` for other data leaves it alone. The monitor copies it into the record,
  * where the standbys see it.
  *
- * A client may have used a further collation just before a crash. So a start trusts the list in the file only to refuse.
- * It goes on at once if the node sorts alike in every collation. Otherwise it first reads the catalogs.
+ * A client may have used a further collation just before a crash. So a start trusts the list in the file only to
+ * refuse. It goes on at once if the node sorts alike in every collation. Otherwise it first reads the catalogs.
  */
 import { acceptedNode, type Sorting, sortingSchema } from '../../../cluster/service-data.ts';
 import { isEqual } from '../../../lib/equal.ts';
