@@ -1,7 +1,12 @@
 import { expect, it, vi } from 'vitest';
 import type { Applied } from '../../../src/cluster/apply.ts';
 import type { Command } from '../../../src/cluster/command.ts';
-import { BASE_LEVEL, levelNeeded, PROGRAM_LEVEL } from '../../../src/cluster/level.ts';
+import {
+  BASE_LEVEL,
+  COLLATION_LEVEL,
+  levelNeeded,
+  PROGRAM_LEVEL,
+} from '../../../src/cluster/level.ts';
 import { dataRecordsOf } from '../../../src/daemon/adapters/data-records.ts';
 import { takingOver } from '../../cluster/a-cluster.ts';
 
@@ -54,7 +59,7 @@ it('proposes a finding about a restart only if the cluster does not have it', ()
   expect(submit.mock.calls).toMatchObject([[{ unsafe: 'a typo' }, expect.any(Number)]]);
 });
 
-it.each([BASE_LEVEL, PROGRAM_LEVEL])(
+it.each([BASE_LEVEL, PROGRAM_LEVEL, COLLATION_LEVEL])(
   'proposes as much of a record as level %d knows',
   async (level) => {
     const submit = vi.fn(async (_: Command): Promise<Applied> => ({ ok: true, epoch: 7 }));
@@ -62,7 +67,12 @@ it.each([BASE_LEVEL, PROGRAM_LEVEL])(
     const records = dataRecordsOf(log, { group: 'web', node: 'n1', epoch: 7 });
     await records.commit(
       'db',
-      { ...record, program: 'Valkey', needs: [] },
+      {
+        ...record,
+        program: 'Valkey',
+        needs: [],
+        sorting: { libc: '', icu: '', orders: {}, uses: [] },
+      },
       new AbortController().signal,
     );
     expect(submit.mock.calls.map(([command]) => levelNeeded(command))).toEqual([level]);

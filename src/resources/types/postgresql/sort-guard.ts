@@ -89,9 +89,10 @@ function refuse({ site, names, node }: SortOptions, { status, detail }: Outcome)
   });
 }
 
+/** The remedy comes first, because `status` cuts a long message short. */
 function withRemedy(finding: Outcome): Outcome {
   if (finding.status === 0) return finding;
-  return { ...finding, detail: `${finding.detail}; run REINDEX, and then refresh that version` };
+  return { ...finding, detail: `REINDEX, then refresh the version: ${finding.detail}` };
 }
 
 /** An acceptance is good for the next start. From this commit on, the standbys compare themselves with this node. */

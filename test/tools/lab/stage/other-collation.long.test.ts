@@ -57,7 +57,7 @@ it('the runbook brings the database to the upgraded node, and then the others di
   await stage.ok(2, 'holdfast data accept db --collation node2 && holdfast move db node2');
   // The control: the indexes are unusable on this node until they are rebuilt.
   expect(Number(await missedRows())).toBeGreaterThan(0);
-  await expect.poll(status, SOON).toMatch(/the database shop .* version 2\.99; run REINDEX/);
+  await expect.poll(status, SOON).toMatch(/critical: .* REINDEX, .*: the database shop/);
 
   // The first two commands have run above.
   await follow(stage, 'Upgrade the C library or ICU', (text) =>
