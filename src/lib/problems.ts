@@ -1600,6 +1600,13 @@ export const PROBLEMS = {
     remedy:
       'install that version; to upgrade the data, stop the service and run `holdfast data accept GROUP`',
   },
+  SERVICE_COLLATION_DIFFERS: {
+    cause:
+      "this node sorts text by other rules than the database's indexes, so queries would miss rows",
+    remedy:
+      'use a node with the same glibc and ICU, or run `holdfast data accept GROUP --collation NODE` and REINDEX',
+    lasts: true,
+  },
   SERVICE_NEED_MISSING: {
     cause: "this node lacks a locale, a library or a file that the service's data use",
     remedy: 'install it on this node; until then, only a failover brings the group here',
