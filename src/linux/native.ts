@@ -115,6 +115,8 @@ function bind() {
     shutdown: call('int shutdown(int fd, int how)'),
     /** Only for calls that wait for nothing, and that glibc has no function for. */
     syscall: call('long syscall(long number, long first, long second, long third)'),
+    /** glibc has a function for it only since 2.36. */
+    openTree: call('long syscall(long number, long from, str path, long flags)'),
     send: call('long send(int fd, const void *data, size_t length, int flags)'),
     sendto: call(
       'long sendto(int fd, const void *data, size_t n, int flags, const void *to, uint m)',

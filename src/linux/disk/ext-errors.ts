@@ -17,11 +17,21 @@ import type { Mount } from '../mounts.ts';
 const O_TMPFILE = 0o20_000_000 | constants.O_DIRECTORY;
 
 /** The superblock keeps this count across mounts, until e2fsck clears it. 0 for other file systems. */
-export function extErrorCount({ type, device }: Pick<Mount, 'type' | 'device'>): number {
-  if (type !== 'ext4' && type !== 'ext3') return 0;
-  // 0 also if the device is gone, or a container has no sysfs. The disk's monitor notices the former.
+export function extErrorCount(mount: Pick<Mount, 'type' | 'device'>): number {
+  return Number(countOf('errors', mount));
+}
+
+/** A text that changes with each line that the file system logs, or would log without a rate limit. Null: unknown. */
+export function extLogCounts(mount: Pick<Mount, 'type' | 'device'>): string | null {
+  const counts = ['errors', 'warning', 'msg'].map((kind) => countOf(kind, mount));
+  return counts.includes('') ? null : counts.join();
+}
+
+function countOf(kind: string, { type, device }: Pick<Mount, 'type' | 'device'>): string {
+  if (type !== 'ext4' && type !== 'ext3') return '';
+  // Empty also if the device is gone, or a container has no sysfs. The disk's monitor notices the former.
   const name = basename(linkOf(`/sys/dev/block/${device}`));
-  return Number(textOf(`/sys/fs/ext4/${name}/errors_count`));
+  return textOf(`/sys/fs/ext4/${name}/${kind}_count`);
 }
 
 /** The application owns the directory, and a link under a known name would lead root to any file of the machine. */
