@@ -30,6 +30,7 @@ import { GuardianWatch } from './adapters/guardian-watch.ts';
 import { HelloRounds } from './adapters/hello-rounds.ts';
 import { Leftovers } from './adapters/leftovers.ts';
 import { LockCaller } from './adapters/lock-caller.ts';
+import { MountPointWatch } from './adapters/mount-point-watch.ts';
 import { longestWaits } from './adapters/owner-waits.ts';
 import { PingKeys } from './adapters/ping-keys.ts';
 import { PreflightProbe } from './adapters/preflight-probe.ts';
@@ -73,6 +74,7 @@ export class Runtime {
   readonly #flusher: Flusher;
   readonly #reloader: Reloader;
   readonly #preflight: PreflightProbe;
+  readonly #mountPoints: MountPointWatch;
   readonly #volumes: VolumeCaller;
   readonly #reactor: Reactor;
   /** Requests of operators that wait for their `answer`. */
@@ -136,6 +138,7 @@ export class Runtime {
     this.#flusher = new Flusher(ports);
     this.#reloader = new Reloader(ports);
     this.#preflight = new PreflightProbe(ports, this.#executor, this.leftovers);
+    this.#mountPoints = new MountPointWatch(ports);
     this.witness = new WitnessCaller(ports);
     this.questions = new Questions(ports, this.mirrors);
     this.#volumes = new VolumeCaller(ports);
@@ -161,6 +164,7 @@ export class Runtime {
     this.#guardianWatch.start();
     this.#hellos?.start();
     this.#resets?.start();
+    this.#mountPoints.start();
     this.mirrors.look();
     this.guardian.announceInherited(this.driver.config.node);
   }
@@ -174,6 +178,7 @@ export class Runtime {
     this.#holds?.stop();
     this.#locks.stop();
     this.#preflight.stop();
+    this.#mountPoints.stop();
     this.leftovers.stop();
     this.#flusher.stop();
     this.#reloader.stop();

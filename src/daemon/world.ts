@@ -16,6 +16,7 @@ import type { MirrorPorts } from '../mirror/port.ts';
 import type { LogStore } from '../raft/log-store.ts';
 import type { DataRecords, ResourceAgent } from '../resources/agent.ts';
 import type { Prerequisites } from '../resources/prerequisites/prerequisites.ts';
+import type { MountPointLocks } from '../resources/stack/mount-point-locks.ts';
 import type { LockPort } from '../volume/lock-port.ts';
 import type { Notify, VolumePort } from '../volume/port.ts';
 import type { NodeContext } from './context.ts';
@@ -148,6 +149,8 @@ export type World = {
   readonly agents: ReadonlyMap<string, ResourceAgent>;
   /** Missing: the machines of this world do not differ. */
   readonly prerequisites?: Pick<Prerequisites, 'ofStandby' | 'ofCommands'>;
+  /** Missing: this world has no directories. */
+  readonly mountPoints?: Pick<MountPointLocks, 'follow' | 'judge'>;
   /** Answers an operator's question about this machine. Missing: each question fails. */
   readonly inspect?: (question: Question) => Promise<Reply>;
   readonly guardian: Guardian;

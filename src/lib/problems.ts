@@ -1358,6 +1358,18 @@ export const PROBLEMS = {
       'another mount at or above the mount point hides the file system, so its path leads to other files',
     remedy: "the owner's log names the other mount; unmount it, or move its group to another node",
   },
+  MOUNT_POINT_HAS_FILES: {
+    cause:
+      "the node's own disk has files below the mount point; the mount hides them, and they do not move with the group",
+    remedy:
+      'while the group runs elsewhere, run `chattr -i DIRECTORY && mv DIRECTORY DIRECTORY.local` on that node',
+  },
+  MOUNT_POINT_UNLOCKED: {
+    cause:
+      'the node cannot make the mount point immutable, so it accepts writes while nothing is mounted on it',
+    remedy:
+      "see the node's log; the daemon needs CAP_LINUX_IMMUTABLE, and a local disk on which `chattr +i` works",
+  },
   FILESYSTEM_HAS_ERRORS: {
     cause: 'the kernel has found errors in an ext3 or ext4 file system, and fsck has not run since',
     remedy:

@@ -7,6 +7,7 @@ import type { Clock } from '../lib/clock.ts';
 import type { PacketFilter } from '../linux/network/packet-filter.ts';
 import type { ActionContext, ResourceAgent } from './agent.ts';
 import type { Prerequisites } from './prerequisites/prerequisites.ts';
+import type { MountPointLocks } from './stack/mount-point-locks.ts';
 
 export type ActionTimeouts = Pick<
   ResourceDefinition,
@@ -75,6 +76,7 @@ export type AgentTools = {
   readonly initiator: string;
   readonly filter: PacketFilter;
   readonly prerequisites: Prerequisites;
+  readonly mountPoints?: MountPointLocks;
   /** The device under which this node may write to a disk that it has taken. */
   readonly deviceOf: (disk: ResourceDefinition, context: ActionContext) => Promise<string>;
 };

@@ -110,6 +110,7 @@ export const PATH_EXCEPTIONS: Readonly<Record<string, Readonly<Record<string, nu
     'operator/dashboard/certificate.ts': 9,
   },
   'The open takes only a directory, and makes no name in it.': {
+    'linux/disk/bare-directory.ts': 1,
     'linux/disk/ext-errors.ts': 1,
     'linux/disk/mount-writes.ts': 1,
   },

@@ -11,13 +11,14 @@ import type { ResourceAgent } from '../../resources/agent.ts';
 import type { AgentTools } from '../../resources/manifest.ts';
 import { MANIFESTS } from '../../resources/manifests.ts';
 import { Prerequisites } from '../../resources/prerequisites/prerequisites.ts';
+import { MountPointLocks } from '../../resources/stack/mount-point-locks.ts';
 import { deviceOfDisk } from '../../resources/types/disk/whereabouts.ts';
 import type { World } from '../world.ts';
 
 export async function productionAgents(
   config: NodeConfig,
   logger: Logger,
-): Promise<Pick<World, 'agents' | 'prerequisites'>> {
+): Promise<Pick<World, 'agents' | 'prerequisites' | 'mountPoints'>> {
   const clock = monotonicClock;
   const logDirectory = join(config.dataDirectory, 'output');
   await mkdir(logDirectory, { recursive: true, mode: 0o750 }).catch((cause: unknown) => {
@@ -26,9 +27,12 @@ export async function productionAgents(
   });
   const log = (line: string) => logger.info('resource', { line, sentence: line });
   const prerequisites = new Prerequisites({ clock, log });
+  const file = join(config.dataDirectory, 'mount-points');
+  const mountPoints = await MountPointLocks.open({ clock, log, file });
   const tools: AgentTools = {
     clock,
     prerequisites,
+    mountPoints,
     filter: new PacketFilter({ clusterId: config.clusterId, clock }),
     logDirectory,
     log,
@@ -38,5 +42,5 @@ export async function productionAgents(
   const agents = new Map<string, ResourceAgent>();
   for (const [type, { createAgent }] of MANIFESTS)
     if (createAgent !== null) agents.set(type, await createAgent(tools));
-  return { agents, prerequisites };
+  return { agents, prerequisites, mountPoints };
 }

@@ -17,6 +17,7 @@ import { followerScenarios } from '../../resources/scenarios/followers.ts';
 import { heldDiskScenarios } from '../../resources/scenarios/held-disks.ts';
 import { labs } from '../../resources/scenarios/labs.ts';
 import { manyAddressScenarios } from '../../resources/scenarios/many-addresses.ts';
+import { mountPointLockScenarios } from '../../resources/scenarios/mount-point-locks.ts';
 import { routedScenarios } from '../../resources/scenarios/routed-addresses.ts';
 import { savedRulesetScenarios } from '../../resources/scenarios/saved-rulesets.ts';
 import { sourceScenarios } from '../../resources/scenarios/sources.ts';
@@ -66,6 +67,7 @@ try {
     ...heldDiskScenarios(disks),
     ...(inGuest ? [] : volumeUnmountScenarios(disks)),
     ...refusalScenarios(disks),
+    ...mountPointLockScenarios(disks),
     ...strangeLinkScenarios(disks),
     ...manyAddressScenarios,
   ];
