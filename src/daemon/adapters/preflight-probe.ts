@@ -65,8 +65,11 @@ export class PreflightProbe {
     const code = bar === undefined ? null : (bar.code ?? 'NODE_NOT_ELIGIBLE');
     // The planner keeps planned moves away from a node with this warning, so no guess may hide it.
     const need = outcomes.find((outcome) => outcome.code === 'SERVICE_NEED_MISSING');
+    const ofMountPoints = this.#ports.mountPoints?.judge(context?.resources ?? []) ?? OK;
     const doubt =
-      need ?? lacks[0] ?? [...outcomes, ...warnings].find((outcome) => outcome.code !== null);
+      need ??
+      lacks[0] ??
+      [...outcomes, ...warnings, ofMountPoints].find((outcome) => outcome.code !== null);
     const warning = code === null ? doubt?.code : undefined;
     const detail = (bar ?? doubt)?.missing?.replace(/[^ -~]/g, '?').slice(-MOST_NAME_BYTES);
     const initiators = this.#context(group)

@@ -147,7 +147,7 @@ export function filesystemScenarios(disks: DiskStage): readonly Scenario[] {
         // The trap: the page is still there, and whoever asks now is told that it is safe.
         equal(readFileSync(file, 'utf8').length, 1_300_000);
         equal(works('dd', 'if=/dev/null', `of=${file}`, 'conv=notrunc,fsync'), true);
-        equal((await filesystem.monitor(definition, context)).status, 0);
+        equal((await filesystem.monitor(definition, context)).code, 'WRITES_LOST');
         for (const _ of ['asked', 'asked again']) {
           equal((await filesystem.start(definition, context)).code, 'WRITES_LOST');
         }
@@ -159,6 +159,19 @@ export function filesystemScenarios(disks: DiskStage): readonly Scenario[] {
         await filesystem.stop(definition, context);
       },
     },
+    ...JOURNALED.map((type) => ({
+      name: `a full ${type} has lost no write`,
+      run: async () => {
+        const definition = on(disks.disk('full', type), { fstype: type });
+        equal((await filesystem.start(definition, context)).status, 0);
+        const ballast = join(String(definition.parameters['directory']), 'ballast');
+        works('fallocate', '--length=200M', ballast);
+        equal(works('dd', 'if=/dev/zero', `of=${ballast}-rest`, 'bs=1M'), false);
+        equal((await filesystem.flush(definition, context)).status, 0);
+        equal((await filesystem.monitor(definition, context)).code, 'FILESYSTEM_FULL');
+        await filesystem.stop(definition, context);
+      },
+    })),
     {
       name: 'an orderly stop ends those who keep it busy, and says whom',
       run: async () => {

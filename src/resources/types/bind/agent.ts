@@ -25,20 +25,24 @@ import { misconfigured } from '../../parameters.ts';
 import { resourceNamed } from '../../stack/devices.ts';
 import { LINUX } from '../../stack/host.ts';
 import { mustRun } from '../../stack/layer.ts';
+import type { MountPointLocks } from '../../stack/mount-point-locks.ts';
 import { checkVacant, checkVisible } from '../filesystem/checks.ts';
 import { bindSchema } from './manifest.ts';
 
 type BindAction = Action<typeof bindSchema>;
+type BindOptions = { readonly clock: Clock; readonly mountPoints?: MountPointLocks | undefined };
 
 export class BindAgent extends BaseAgent<typeof bindSchema> {
   protected readonly schema = bindSchema;
   readonly #clock: Clock;
+  readonly #mountPoints: MountPointLocks | undefined;
   /** What each start has mounted or began to mount. The agent unmounts nothing else. */
   readonly #bound = new Map<string, { directory: string; device: string }>();
 
-  constructor({ clock }: { readonly clock: Clock }) {
+  constructor({ clock, mountPoints }: BindOptions) {
     super();
     this.#clock = clock;
+    this.#mountPoints = mountPoints;
   }
 
   protected async onPreflight({ parameters }: BindAction): Promise<Outcome> {
@@ -73,6 +77,7 @@ export class BindAgent extends BaseAgent<typeof bindSchema> {
       createMode: 0o755,
     });
     requireSamePlace(from, source);
+    await this.#mountPoints?.makeWayFor(directory, action.resources);
     await using to = await pinMountPoint(action.parameters.directory, options);
     requireSamePlace(to, directory);
     const limit = { signal: action.signal, timeoutMs: action.startTimeoutMs };
@@ -104,7 +109,10 @@ export class BindAgent extends BaseAgent<typeof bindSchema> {
     const isKnown = this.#bound.has(keyOf(action));
     const place = isKnown ? this.#placeOf(action) : await trustedPath(directory);
     const found = place === null ? null : mountAt(place);
-    return found === null ? notRunning(`${directory} is not bound`) : checkVisible(found);
+    if (found === null) return notRunning(`${directory} is not bound`);
+    const visible = checkVisible(found);
+    if (visible.status !== 0) return visible;
+    return this.#mountPoints?.judge([{ ...action, parameters: { directory } }]) ?? OK;
   }
 
   protected onTeardown({ parameters }: BindAction): readonly Teardown[] {

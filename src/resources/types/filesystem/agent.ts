@@ -7,7 +7,7 @@
  * `nouuid`, because XFS's own check is the last one that sees a second path.
  *
  * A start of a mounted file system checks that no write was lost since the mount. After a lost write, memory differs
- * from the disk until the next mount.
+ * from the disk until the next mount. The monitor checks that too, because a program may restart by itself.
  *
  * Reference: mount(8), umount(8), ext4(5), xfs(5).
  */
@@ -16,8 +16,14 @@ import { isSharedDisk } from '../../../cluster/definition.ts';
 import { WITHDRAWN } from '../../../lib/clock.ts';
 import { abortable, withDeadline } from '../../../linux/deadline.ts';
 import { refreshCapacity } from '../../../linux/disk/capacity.ts';
-import { extErrorCount, openNameless, WriteRefusal } from '../../../linux/disk/ext-errors.ts';
+import {
+  extErrorCount,
+  extLogCounts,
+  openNameless,
+  WriteRefusal,
+} from '../../../linux/disk/ext-errors.ts';
 import type { MountedFilesystem } from '../../../linux/disk/filesystem-holders.ts';
+import { LostWriteWatch } from '../../../linux/disk/lost-write-watch.ts';
 import { type MountCall, mountDirectly } from '../../../linux/disk/mount-call.ts';
 import { MountWrites } from '../../../linux/disk/mount-writes.ts';
 import { resetReadAhead, withJournalInMemory } from '../../../linux/disk/read-ahead.ts';
@@ -43,6 +49,7 @@ import { allowPause } from '../../pause-allowance.ts';
 import { deviceAt, liesOnMirror, resourceNamed, type StackOptions } from '../../stack/devices.ts';
 import type { Limit } from '../../stack/layer.ts';
 import { GIVES_UP_BARRIERS } from '../../stack/mount-options.ts';
+import type { MountPointLocks } from '../../stack/mount-point-locks.ts';
 import {
   checkSuperblock,
   checkVacant,
@@ -68,9 +75,12 @@ type Mounted = MountedFilesystem & {
 export type FilesystemOptions = StackOptions & {
   /** Default: `write-cache.ts`. */
   readonly hiddenCache?: typeof hiddenCache;
+  readonly mountPoints?: MountPointLocks | undefined;
 };
 
 const PROBE_BYTES = 4_096;
+/** The monitor waits for a sync for this share of its timeout. */
+const SYNC_SHARE = 0.1;
 
 type FilesystemAction = Action<typeof filesystemSchema>;
 type Named = { readonly parameters: { readonly directory?: unknown } };
@@ -87,6 +97,7 @@ export class FilesystemAgent extends BaseAgent<typeof filesystemSchema> {
   readonly #mounted = new Map<string, Mounted>();
   /** Mounts of an earlier daemon. This daemon's descriptor may have missed a lost write. */
   readonly #adopted = new WeakSet<MountWrites>();
+  readonly #watches = new WeakMap<MountWrites, LostWriteWatch>();
   /** By directory. A start aborts `stopStray`, which must not take the new mount's users for those of the old one. */
   readonly #strayStops = new Map<string, AbortController>();
 
@@ -131,12 +142,16 @@ export class FilesystemAgent extends BaseAgent<typeof filesystemSchema> {
     const directory = await trustedPath(wanted.directory);
     if (isMountedAlready(number, directory, wanted.fstype)) {
       this.#remember(wanted.directory, mountAt(directory));
-      return await this.#proveMounted(this.#writesOf(wanted.directory, directory), directory);
+      return await this.#proveMounted(
+        this.#writesOf(wanted.directory, directory, 'found'),
+        directory,
+      );
     }
     // A detached mount lives on while it is held open. A new mount would share its pages.
     const detached = this.#writes.get(wanted.directory);
     const proof = detached === undefined ? OK : await this.#prove(detached, directory);
     if (proof.status !== 0) return proof;
+    await this.#options.mountPoints?.makeWayFor(directory, action.resources);
     await using mountPoint = await pinMountPoint(wanted.directory, await besideContainers(action));
     requireSamePlace(mountPoint, directory);
     const { replay, uuid, fstype } = await superblock;
@@ -172,15 +187,16 @@ export class FilesystemAgent extends BaseAgent<typeof filesystemSchema> {
       return notRunning(`the mount on ${directory} is gone`);
     }
     this.#remember(directory, mount);
-    this.#adopted.add(this.#writesOf(directory, mount.directory));
-    return await this.onMonitor(action);
+    this.#adopted.add(this.#writesOf(directory, mount.directory, 'found'));
+    // The lease bounds an adoption, so the first sync is left to the monitor.
+    return await this.#examine(action);
   }
 
   /** The stop reports a lost write, because `MountWrites` remembers it. */
   readonly flush = this.verb(async ({ parameters: { directory }, signal }) => {
     const writes = this.#writes.get(directory);
     if (writes === undefined || (await abortable(writes.allArrived(), signal))) return OK;
-    return failed('WRITES_LOST', `${directory} has data that did not reach its disk`);
+    return writesLost(directory);
   });
 
   protected async onStop(action: FilesystemAction): Promise<Outcome> {
@@ -219,6 +235,19 @@ export class FilesystemAgent extends BaseAgent<typeof filesystemSchema> {
   }
 
   protected async onMonitor(action: FilesystemAction): Promise<Outcome> {
+    const { directory } = action.parameters;
+    const writes = this.#writes.get(directory);
+    const watch = writes && this.#watches.get(writes);
+    const [outcome, isLost] = await Promise.all([
+      this.#examine(action),
+      watch?.isLost(action.monitorTimeoutMs * SYNC_SHARE),
+    ]);
+    if (isLost && outcome.code !== 'FILESYSTEM_READ_ONLY') return writesLost(directory);
+    if (outcome.status !== 0) return outcome;
+    return this.#options.mountPoints?.judge([{ ...action, parameters: { directory } }]) ?? OK;
+  }
+
+  async #examine(action: FilesystemAction): Promise<Outcome> {
     const place = await this.#placeOf(action);
     const known = this.#mounted.get(action.parameters.directory);
     const mount = (known && mountOn(place, known)) ?? mountAt(place);
@@ -253,7 +282,7 @@ export class FilesystemAgent extends BaseAgent<typeof filesystemSchema> {
     if (!this.#adopted.has(writes)) return await this.#prove(writes, directory);
     return (await writes.allArrived())
       ? failed('MOUNT_ADOPTED', `an earlier daemon mounted ${directory}; it needs a new mount`)
-      : failed('WRITES_LOST', `${directory} has data that did not reach its disk`);
+      : writesLost(directory);
   }
 
   async #prove(writes: MountWrites, directory: string): Promise<Outcome> {
@@ -263,9 +292,7 @@ export class FilesystemAgent extends BaseAgent<typeof filesystemSchema> {
         `an earlier daemon mounted ${directory}; it needs a new mount`,
       );
     }
-    return (await writes.allArrived())
-      ? OK
-      : failed('WRITES_LOST', `${directory} has data that did not reach its disk`);
+    return (await writes.allArrived()) ? OK : writesLost(directory);
   }
 
   /** Without a `known` UUID it reads the disk's. A standby can read only a shared disk, and no layer or mirror. */
@@ -290,7 +317,7 @@ export class FilesystemAgent extends BaseAgent<typeof filesystemSchema> {
     if (unsafe === undefined && !isReadOnly(mount)) {
       const { directory: name } = action.parameters;
       void this.#letGo(name);
-      await this.#writesOf(name, directory).opened;
+      await this.#writesOf(name, directory, 'new').opened;
       return OK;
     }
     await this.#undo(directory, action);
@@ -323,8 +350,18 @@ export class FilesystemAgent extends BaseAgent<typeof filesystemSchema> {
     });
   }
 
-  #writesOf(name: string, directory: string): MountWrites {
-    return this.#writes.getOrInsertComputed(name, () => new MountWrites(directory));
+  #writesOf(name: string, directory: string, origin: 'new' | 'found'): MountWrites {
+    return this.#writes.getOrInsertComputed(name, () => {
+      const writes = new MountWrites(directory);
+      const mount = mountAt(directory);
+      const counts = () => mount && extLogCounts(mount);
+      const { clock } = this.#options;
+      this.#watches.set(
+        writes,
+        new LostWriteWatch({ writes, clock, counts, isNew: origin === 'new' }),
+      );
+      return writes;
+    });
   }
 
   /** Closes the descriptor that would keep the mount busy. */
@@ -371,6 +408,10 @@ export class FilesystemAgent extends BaseAgent<typeof filesystemSchema> {
       late: () => failed('FILESYSTEM_HUNG', `${describe(mount)} does not answer`),
     });
   }
+}
+
+function writesLost(directory: string): Outcome {
+  return failed('WRITES_LOST', `${directory} has data that did not reach its disk`);
 }
 
 /** Null when it is mounted, else why not. */
