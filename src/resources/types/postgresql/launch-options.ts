@@ -2,6 +2,7 @@
 import type { Site } from '../../service/port.ts';
 import { MIB } from '../../service/recovery.ts';
 import { type Setup, setupFailure } from '../../service/setup.ts';
+import { psql } from './psql.ts';
 import { settingOf, settingsFilesOf } from './settings.ts';
 import { isSet } from './settings-files.ts';
 import { dataVersion } from './versions.ts';
@@ -12,6 +13,11 @@ const FIRST_WITH_PREFETCH = 15;
 const OF_ANOTHER_SERVER = ['standby.signal', 'recovery.signal', 'backup_label'];
 /** With a smaller `max_wal_size`, the server refuses to start. */
 const LEAST_SEGMENTS = 2;
+/**
+ * After a failed write, the server would recover from a log that is only in the page cache, and the log on the disk
+ * would keep a hole. With this option it exits, and Holdfast checks the mount before the next start.
+ */
+const NO_OWN_RESTART = '--restart-after-crash=off';
 
 export async function launchOptions(
   site: Site,
@@ -23,7 +29,15 @@ export async function launchOptions(
     fastRecovery(site, setup),
     logLimitBytes === Infinity ? [] : boundedLog(site, setup, logLimitBytes),
   ]);
-  return options.flat();
+  return [NO_OWN_RESTART, ...options.flat()];
+}
+
+/** For an adopted server that was started without `NO_OWN_RESTART`. After a refusal, the next audit tries again. */
+export async function forbidOwnRestart(site: Site, setup: Setup): Promise<void> {
+  const { stdout } = await setup.ask(...psql(site, 'show restart_after_crash'));
+  if (stdout.trim() !== 'on') return;
+  const reload = ['-c', 'select pg_reload_conf()', '--set=ON_ERROR_STOP=1'];
+  await setup.ask(...psql(site, 'alter system set restart_after_crash = off'), ...reload);
 }
 
 /**
