@@ -95,8 +95,23 @@ export function postgresqlStart(type: string): void {
       expect(await show('recovery_prefetch')).toBe(value);
     });
 
+    it('exits after a crash, whatever its settings say', async () => {
+      const { act, shell } = await audited(type, include('restart_after_crash = on'));
+      await act('start');
+      await shell(
+        `kill -KILL $(pgrep -P $(head -n1 $data/postmaster.pid) -f 'background [w]riter')`,
+      );
+      await expect
+        .poll(() => act('monitor'), { timeout: 30_000 })
+        .toMatchObject({ code: 'APPLICATION_EXITED' });
+    });
+
     it('can be stopped in its own recovery after a crash', async () => {
-      const { act, shell } = await audited(type);
+      // Only a server that an earlier release has started restarts itself.
+      const launchOptions = async () => [];
+      const { act, shell } = await prepareService(type, {
+        service: { ...postgresql, launchOptions },
+      });
       await act('start');
       await shell(`${PSQL} -c 'create table kept as select 1'`);
       // A pipe in place of a file holds the recovery at its beginning, until the stop has reached it.

@@ -6,7 +6,7 @@ import type { Server, Service, Site } from '../../service/port.ts';
 import type { RestartVerdict } from '../../service/restart-finding.ts';
 import { type Setup, setupFailure, unsuitable } from '../../service/setup.ts';
 import { linesOfPidFile } from '../application/pid-file.ts';
-import { launchOptions } from './launch-options.ts';
+import { forbidOwnRestart, launchOptions } from './launch-options.ts';
 import { localAccess } from './local-access.ts';
 import { removeStaleLocks, socketLockOf } from './locks.ts';
 import { loginFiles, places, watchedPaths } from './places.ts';
@@ -125,6 +125,7 @@ export const service: Service = {
     prepareLaunch: () => removeStaleLocks(site, setup),
     checkRestart: () => checkSettings(site, setup),
     async audit() {
+      await forbidOwnRestart(site, setup);
       await rememberSettings(site, setup);
       await checkpointTablespaces(site, setup);
       await reportInterrupted(site, setup);

@@ -19,7 +19,7 @@ import { wordOf } from '../recording/recorder.ts';
 import { postgresql, psqlOf } from '../workloads/databases.ts';
 import { type Case, schedule } from './case.ts';
 import { NATIVE } from './sites.ts';
-import { groupWhen, hiccup, severe, statusWhen } from './steps.ts';
+import { groupWhen, hiccup, said, severe, statusWhen } from './steps.ts';
 
 export const WITH_POSTGRESQL: SiteChoice = { ...NATIVE, workloads: [postgresql] };
 const LOCAL_PSQL = localPsql(postgresql.name);
@@ -87,16 +87,24 @@ async function reloadFirewall(round: Round): Promise<void> {
   );
 }
 
-/** As the kernel does for lack of memory. PostgreSQL then ends all sessions and replays its log. */
+/** As the kernel does for lack of memory. PostgreSQL then exits, so that Holdfast can check the mount. */
 async function crashBackend(round: Round): Promise<void> {
-  const { output } = await round
-    .roles()
-    .owner.exec(`${LOCAL_PSQL} -c "copy (select 1) to program 'kill -9 \\$PPID'"`);
-  round.check(
-    'a backend has crashed',
-    output.includes('closed the connection'),
-    output.split('\n')[0],
-  );
+  const { owner, epoch } = round.roles();
+  const from = round.site.recorder.log.length;
+  const crash = severe('backend-crash', async () => {
+    const { output } = await owner.exec(
+      `${LOCAL_PSQL} -c "copy (select 1) to program 'kill -9 \\$PPID'"`,
+    );
+    round.check(
+      'a backend has crashed',
+      output.includes('closed the connection'),
+      output.split('\n')[0],
+    );
+    return NOTHING_TO_HEAL;
+  });
+  await round.inject(crash, owner);
+  await said(round, owner, /is serving here/, from);
+  round.check('the group keeps its epoch', round.roles().epoch === epoch);
 }
 
 /** A new segment of the write-ahead log finds no free space, and PostgreSQL ends with a panic. */
@@ -222,7 +230,7 @@ export const HICCUP_CASES: readonly Case[] = [
   {
     site: WITH_POSTGRESQL,
     name: 'backend',
-    about: 'a backend crashes, and PostgreSQL recovers by itself',
+    about: 'a backend crashes, and Holdfast restarts PostgreSQL in place',
     play: crashBackend,
   },
   {
