@@ -45,6 +45,7 @@ if [ "$1" = 0 ]; then
   done
   systemctl is-active --quiet holdfast.service 2>/dev/null ||
     /usr/lib/holdfast/bin/guardian --undo /run/holdfast/left-over.json || true
+  systemctl is-active --quiet holdfast.service 2>/dev/null || sh /usr/lib/holdfast/unlock-mount-points.sh || true
 fi
 
 %postun

@@ -64,6 +64,7 @@ export async function layOut(
   write(at(LIBRARY, PROGRAMS, 'holdfast'), launcher('holdfast', { cache: COMPILE_CACHE }));
   write(at(LIBRARY, PROGRAMS, 'guardian'), launcher('guardian'));
   copy('config/udev/path-gate', at(LIBRARY, PROGRAMS, 'path-gate'));
+  copy('config/package/unlock-mount-points.sh', at(LIBRARY, 'unlock-mount-points.sh'));
   for (const name of MOVED_PROGRAMS) symlinkSync(join(PROGRAMS, name), at(LIBRARY, name));
   mkdirSync(at('usr/bin'));
   symlinkSync(`../lib/holdfast/${PROGRAMS}/holdfast`, at('usr/bin/holdfast'));
