@@ -16,6 +16,8 @@ const SITES_OF_LONG = {
   'two-servers': '--setup two-servers --workload redis,redis',
   'two-disks': '--setup two-disks --workload mariadb,nginx',
   'samba-and-mail': '--workload samba,opensmtpd',
+  archive:
+    '--workload archived --faults io-errors,io-errors-everywhere,power-loss,application-kill,move',
   hiccups: '--workload pgbench --hiccup-pairs',
   growing: `--setup growing --workload pgbench --faults grow,${EDITS},power-loss,daemon-kill,isolate`,
 };

@@ -20,7 +20,13 @@ import type { Machine } from '../lab.ts';
 import { compareLegs } from '../recording/legs.ts';
 import type { LogEntry } from '../recording/log-tail.ts';
 import type { Observation } from '../recording/observer.ts';
-import type { InjectedFault, LegComparison, Recovery, RoundRecord } from '../recording/record.ts';
+import type {
+  InjectedFault,
+  LegComparison,
+  Recovery,
+  Restore,
+  RoundRecord,
+} from '../recording/record.ts';
 import { lackOfService, troubles } from './recovery.ts';
 import type { Site, SiteGroup } from './site.ts';
 
@@ -273,6 +279,7 @@ export async function playRound(
   const last = hasRecovered ? await lookAtRest(site) : null;
   const audit = (group: SiteGroup) => group.clients.audit(site.lab.guest(site.ownerOf(group).node));
   const audits = hasRecovered ? await Promise.all(site.groups.map(audit)) : [];
+  const restores = hasRecovered && site.hasHadIoErrors ? await restoreAll(round) : [];
   const comparisons = hasRecovered ? await compareAllLegs(site) : [];
   if (hasRecovered) await forgetFailures(round);
   const recording = await takeRecord(site);
@@ -284,6 +291,7 @@ export async function playRound(
     rootFiles: await site.rootFiles.take(),
     waits: waiting.flatMap((end) => end()),
     audits,
+    restores,
     comparisons,
     recoveries,
     first,
@@ -318,6 +326,15 @@ async function historyOf({ lab, all }: Site): Promise<RoundRecord['history']> {
   if (snapshots.some(({ state }) => state.level < OUTAGE_LEVEL)) return null;
   const histories = await askAll<readonly HistoryEntry[]>(`/v1/history?limit=${HISTORY_LIMIT}`);
   return histories.toSorted((a, b) => (b.at(-1)?.index ?? 0) - (a.at(-1)?.index ?? 0))[0] ?? [];
+}
+
+/** A hole may reach the archive some rounds after the error that has made it. */
+async function restoreAll({ site, say }: Round): Promise<readonly Restore[]> {
+  const restores: Restore[] = [];
+  for (const group of site.groups)
+    restores.push(...(await group.clients.auditArchive(site.lab.guest(site.ownerOf(group).node))));
+  for (const { group } of restores) say(`the archive of ${group} was checked by a restore`);
+  return restores;
 }
 
 async function compareAllLegs(site: Site): Promise<readonly LegComparison[]> {
