@@ -156,7 +156,7 @@ const OF_THE_CHECKERS = [
       about: 'a standby gets a mount of the group',
       site: NATIVE,
       play: (round) =>
-        round.roles().standby.ok('mkdir -p /srv/ledger/old; mount -t tmpfs none /srv/ledger/old'),
+        round.roles().standby.ok('cd /srv/ledger; chattr -i .; mkdir old; mount -t tmpfs none old'),
     },
     /^leaks: .* still has a mount/,
   ),

@@ -1,4 +1,5 @@
 /** All cases. Those that share a site follow each other. */
+import { ARCHIVE_CASES } from './archives.ts';
 import type { Case } from './case.ts';
 import { CLIENT_NETWORK_CASES } from './client-network.ts';
 import { CONTROLS } from './controls.ts';
@@ -51,6 +52,7 @@ export const CASES: readonly Case[] = [
   ...LARGE_LEG_CASES,
   ...MIRROR_UPKEEP_CASES,
   ...SERVICE_CASES,
+  ...ARCHIVE_CASES,
   ...UPLOAD_CASES,
   ...OWN_TOOL_CASES,
   ...REDIS_LOG_OFF_CASES,

@@ -115,6 +115,14 @@ it.each([
   ).toEqual(only(text));
 });
 
+it.each([
+  [{ lost: ['receipt-1-end'] }, /^archive: a restore of db lacks 1 writes/],
+  [{ problem: 'no segment arrives' }, /^archive: db cannot be restored/],
+])('archive reports the restore %j', (restore, text) => {
+  const whole = { group: 'db', lost: [], problem: null };
+  expect(found(QUIET, { restores: [whole, { ...whole, ...restore }] })).toEqual(only(text));
+});
+
 describe('late-writes', () => {
   const withOldWriteAt = (at: number) => ({
     landings: [...FAILOVER.landings, ...stamps(1, 1, at, at + 100)],

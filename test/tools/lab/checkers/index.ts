@@ -1,5 +1,6 @@
 /** All checkers, and the verdict on a round. Safety is always judged, and timing only if the host did not stall. */
 import type { Recording } from '../recording/record.ts';
+import { archive } from './archive.ts';
 import type { Checker } from './checker.ts';
 import { crashes } from './crashes.ts';
 import { epochs } from './epochs.ts';
@@ -28,6 +29,7 @@ export const RECORDING_CHECKERS: readonly Checker<Recording>[] = [
 
 export const CHECKERS: readonly Checker[] = [
   lostWrites,
+  archive,
   ...RECORDING_CHECKERS,
   equalLegs,
   leaks,

@@ -117,6 +117,7 @@ export const QUIET: RoundRecord = {
   rootFiles: [],
   writes: ticks(0, END_AT).map((at) => ({ group: 'db', sentAt: at - 1, answeredAt: at })),
   waits: [{ group: 'db', connectedAt: 0, endedAt: null }],
+  restores: [],
   audits: [{ group: 'db', lost: [], phantoms: [], problem: null }],
   comparisons: [],
   recoveries: [{ when: 'after all faults have ended', waitedMs: 0, troubles: [] }],

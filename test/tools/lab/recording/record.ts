@@ -129,6 +129,9 @@ export type Audit = {
   readonly problem: string | null;
 };
 
+/** What a restore from a service's archive lacks. */
+export type Restore = Omit<Audit, 'phantoms'>;
+
 /** The legs of a group's mirror after the round. */
 export type LegComparison = {
   readonly group: string;
@@ -165,6 +168,8 @@ export type RoundRecord = Recording & {
   readonly writes: readonly Write[];
   readonly waits: readonly Wait[];
   readonly audits: readonly Audit[];
+  /** Only after I/O errors, and of the services that have an archive. */
+  readonly restores: readonly Restore[];
   readonly comparisons: readonly LegComparison[];
   readonly recoveries: readonly Recovery[];
   /** The cluster's history after the recovery. Null: there is none that dates outages on the host's clock. */

@@ -8,7 +8,7 @@ import { messageOf } from '../../../../src/lib/error.ts';
 import { lastLook } from '../../until.ts';
 import type { ClientProcess } from '../kernel/client.ts';
 import type { Machine } from '../lab.ts';
-import type { Audit, Wait, Write } from '../recording/record.ts';
+import type { Audit, Restore, Wait, Write } from '../recording/record.ts';
 import { waitSilently } from './silent-client.ts';
 import { RECEIPT, receiptOf, type Service, type Session, type Workload } from './workload.ts';
 
@@ -84,6 +84,21 @@ export class Clients {
       return { group, lost, phantoms, problem: null };
     } catch (error) {
       return { group, lost: [], phantoms: [], problem: messageOf(error) };
+    }
+  }
+
+  /** Compares a restore from the service's archive with all acknowledgements so far. Empty: it has no archive. */
+  async auditArchive(owner: Machine): Promise<readonly Restore[]> {
+    const { group } = this.#service;
+    const expected = new Set(this.#acknowledged);
+    try {
+      const text = await this.#workload.restore?.(this.#service, owner);
+      if (text === undefined) return [];
+      return [
+        { group, lost: [...expected.difference(new Set(text.match(RECEIPT)))], problem: null },
+      ];
+    } catch (error) {
+      return [{ group, lost: [], problem: messageOf(error) }];
     }
   }
 

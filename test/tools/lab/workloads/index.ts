@@ -1,4 +1,5 @@
 /** All workloads. A new one is one entry. */
+import { archived } from './archived.ts';
 import { mariadb, pgbench, postgresql, redis } from './databases.ts';
 import { container, nfs, nginx, opensmtpd, samba } from './file-services.ts';
 import { ledger } from './ledger.ts';
@@ -20,6 +21,7 @@ export const SERVICES: readonly Workload[] = [
 export const WORKLOADS: readonly Workload[] = [
   ...SERVICES,
   pgbench,
+  archived,
   ledger,
   balanced,
   bgp,

@@ -71,6 +71,8 @@ export type Workload = {
   load?(service: Service): readonly string[];
   /** Returns a text that has all stored receipts. Rejects if the data contradict themselves. */
   read(service: Service, owner: Machine): Promise<string>;
+  /** The same from a copy of the service that is restored from its archive, after all writes so far. */
+  restore?(service: Service, owner: Machine): Promise<string>;
   /** The service stores a write where `read` finds it only some time after the acknowledgement. */
   readonly deliversLater?: true;
 };
