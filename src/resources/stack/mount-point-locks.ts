@@ -49,7 +49,7 @@ type Visit = {
   readonly finding: Outcome | null;
 };
 
-/** An operator may have unlocked, emptied or removed a directory that no mount covers. */
+/** An operator may have unlocked or removed a directory that no mount covers, or repaired one with a warning. */
 const VISIT_EVERY_MS: Millis = 5_000;
 const MOST_FILE_BYTES = 4 * 1024 * 1024;
 
@@ -119,7 +119,8 @@ export class MountPointLocks {
     if (last === undefined || last.mayRunHere !== group.mayRunHere) return true;
     const mountId = table.get(this.#places.get(directory) ?? directory)?.id;
     if (mountId !== last.mountId) return true;
-    return mountId === undefined && this.#options.clock.now() - last.atMs >= VISIT_EVERY_MS;
+    const mayHaveChanged = mountId === undefined || last.finding !== null;
+    return mayHaveChanged && this.#options.clock.now() - last.atMs >= VISIT_EVERY_MS;
   }
 
   async #visit(directory: string, group: GroupOfMounts): Promise<void> {
