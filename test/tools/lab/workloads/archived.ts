@@ -28,7 +28,8 @@ export const archived: Workload = {
     const command = `gzip -1 < %p > ${draft} && sync ${draft} && mv ${draft} ${archive}/%f && sync ${archive}`;
     return `${postgresql.admit?.(place)}
     install -d -m 700 -o postgres ${archive} ${directory}/base
-    ${localPsql(group)} -c 'alter system set archive_mode = on' -c "alter system set archive_command = '${command}'"
+    ${localPsql(group)} -c 'alter system set archive_mode = on' \\
+      -c "alter system set archive_command = '${command}'"
     ${holdfast} restart ${group} postgresql
     ${AS_POSTGRES} ${POSTGRESQL_BIN}/pg_basebackup -h /run/holdfast.${group}/postgresql -c fast -X none -N -D ${directory}/base`;
   },
