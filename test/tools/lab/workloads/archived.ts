@@ -31,7 +31,8 @@ export const archived: Workload = {
     ${localPsql(group)} -c 'alter system set archive_mode = on' \\
       -c "alter system set archive_command = '${command}'"
     ${holdfast} restart ${group} postgresql
-    ${AS_POSTGRES} ${POSTGRESQL_BIN}/pg_basebackup -h /run/holdfast.${group}/postgresql -c fast -X none -N -D ${directory}/base`;
+    ${AS_POSTGRES} ${POSTGRESQL_BIN}/pg_basebackup -h /run/holdfast.${group}/postgresql \
+      -c fast -X none -N -D ${directory}/base`;
   },
   restore(service, owner) {
     const { directory } = service;
