@@ -1549,6 +1549,12 @@ export const PROBLEMS = {
       'the engine ran a container outside its cgroup, so Holdfast could not stop it when the lease expires',
     remedy: 'use an engine that runs as root on this machine and uses cgroup v2',
   },
+  CONTAINER_VOLUME_UNMAPPED: {
+    cause: 'a container writes to a volume that does not move with its group',
+    remedy:
+      'map the path in `volumes`, or list it in `disposable`; if the container has run, copy its data first',
+    lasts: true,
+  },
   IMAGE_MISSING: {
     cause: 'this node does not have the image of a container yet',
     remedy: "wait for the pull, or load the image by hand; the node's log says why a pull failed",
