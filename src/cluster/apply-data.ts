@@ -9,9 +9,11 @@ import {
   refuse,
 } from './apply-result.ts';
 import { expectedData, servicesOf, withExpectedData } from './data-past.ts';
+import { CONTAINER_LEVEL } from './level.ts';
 import { inMaintenance } from './queries.ts';
 import type { DataRecord, ExpectedData } from './service-data.ts';
 import type { ClusterState, GroupState } from './state.ts';
+import { isContainer, withStrandedData } from './stranded-data.ts';
 import { runDefinition } from './up-to.ts';
 
 type Recorded = Extract<ExpectedData, { readonly kind: 'recorded' }>;
@@ -50,12 +52,15 @@ export const stampData: GroupRule<'stamp-data'> = (state, group, { resource, ide
       : before,
   );
 
-export const judgeRestart: GroupRule<'judge-restart'> = (state, group, { resource, unsafe }) =>
-  changeRecorded(state, group, resource, ({ unsafeRestart: _, ...safe }) =>
+export const judgeRestart: GroupRule<'judge-restart'> = (state, group, { resource, unsafe }) => {
+  if (state.level >= CONTAINER_LEVEL && isContainer(group, resource))
+    return acceptGroup(state, withStrandedData(group, resource, unsafe));
+  return changeRecorded(state, group, resource, ({ unsafeRestart: _, ...safe }) =>
     unsafe === null
       ? safe
       : { ...safe, unsafeRestart: { epoch: group.epoch, reason: clipped(unsafe) } },
   );
+};
 
 /** Leaves data without a record alone. Such changes may come regularly, so they write no line into the history. */
 function changeRecorded(

@@ -37,6 +37,8 @@ const OF_PROGRAMS = [
 ];
 /** By type: the parameters that leave no mark on a running resource. Other types have `OF_PROGRAMS`. */
 const SETTINGS: Readonly<Record<string, readonly string[]>> = {
+  // A running container must be able to declare a volume disposable without losing it.
+  container: [...OF_PROGRAMS, 'disposable'],
   filesystem: ['write-probe'],
   'floating-ip': [
     'duplicate-check',

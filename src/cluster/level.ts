@@ -43,6 +43,9 @@ export const ROUTED_LEVEL = 3;
 /** From this level on, the history records when each outage began, and the interruptions within an epoch. */
 export const OUTAGE_LEVEL = 3;
 
+/** From this level on, a container may have `disposable`, and the log knows if its data would stay behind. */
+export const CONTAINER_LEVEL = 4;
+
 const SINCE_LEVEL: Partial<Record<Command['kind'], number>> = {
   'record-data': BASE_LEVEL,
   'stamp-data': BASE_LEVEL,
@@ -71,6 +74,7 @@ const NEWER_MIRROR_FIELDS = ['generation', 'growth', 'lineage', 'over', 'rollbac
 
 /** The level that a release must know to apply the command. */
 export function levelNeeded(command: Command): number {
+  if (hasKeyDisposable(command)) return CONTAINER_LEVEL;
   if (usesNewerMirror(command)) return GENERATION_LEVEL;
   if (command.kind === 'define-group' && command.isDown) return ROLLBACK_LEVEL;
   if (namesProgram(command)) return PROGRAM_LEVEL;
@@ -98,6 +102,13 @@ function namesProgram(command: Command): boolean {
     ({ type, parameters }) =>
       type === 'mysql' ||
       (FIRST_SERVICES.includes(type) && ('program' in parameters || 'user' in parameters)),
+  );
+}
+
+function hasKeyDisposable(command: Command): boolean {
+  if (command.kind !== 'define-group') return false;
+  return command.definition.resources.some(
+    ({ type, parameters }) => type === 'container' && 'disposable' in parameters,
   );
 }
 

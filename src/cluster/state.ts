@@ -233,6 +233,8 @@ export const groupStateSchema = fields({
   failedEdit: failedEditSchema.optional(),
   /** By resource, for the current epoch. Missing: none. */
   orders: table(resourceOrderSchema).optional(),
+  /** By container: why its data would stay behind (`stranded-data.ts`). Missing: none. */
+  strandedData: table(fields({ epoch, reason: text })).optional(),
   /** The resources in maintenance. */
   unmanaged: list(name),
   /** An operator wants only this resource and what it needs (`up-to.ts`). */
