@@ -48,7 +48,7 @@ export type ActionContext = {
    * still be open although another node serves. The executor gives it too, and it stays valid after the action.
    */
   readonly isLeaseChecked?: () => boolean;
-  /** For services. The daemon gives it to `preflight`, `start`, `adopt`, `monitor` and `stop`. */
+  /** For services and containers. The daemon gives it to `preflight`, `start`, `adopt`, `monitor` and `stop`. */
   readonly dataRecords?: DataRecords | undefined;
   /**
    * `suspend` only: the disk fences whatever a process still writes. So the agent need not wait for a process that
@@ -88,6 +88,8 @@ export type DataRecords = {
   judgeRestart(resource: string, unsafe: string | null): void;
   /** What the cluster keeps of `judgeRestart`, as this node has applied the log now. A long text is cut short. */
   restartFinding(resource: string): string | null;
+  /** The mount points of the groups that this one runs `with`. Data on them move with this group too. */
+  mountsBeside?(): readonly string[];
 };
 
 export type Progress = {
@@ -176,7 +178,7 @@ export type ResourceAgent = {
    * and an older one may run here. So unlike `preflight`, it changes and remembers nothing about the resource.
    */
   checkPresent?(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;
-  /** Services only: whether the running server would start again. RESTART_UNSAFE: it would not, and the log is told. */
+  /** Services and containers: whether it would start again. RESTART_UNSAFE: it would not, and the log is told. */
   checkNextStart?(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;
   /** Makes the running resource read its settings again, as an operator has asked. It must not end the resource. */
   reload?(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;

@@ -3,14 +3,17 @@ import type { Applied } from '../../cluster/apply.ts';
 import { clipped } from '../../cluster/apply-result.ts';
 import type { Command } from '../../cluster/command.ts';
 import { expectedData, unsafeRestartIn } from '../../cluster/data-past.ts';
-import { PROGRAM_LEVEL } from '../../cluster/level.ts';
+import { CONTAINER_LEVEL, PROGRAM_LEVEL } from '../../cluster/level.ts';
 import { groupOf } from '../../cluster/queries.ts';
 import type { ClusterState } from '../../cluster/state.ts';
+import { isContainer, strandedDataOf } from '../../cluster/stranded-data.ts';
+import { volumeDirectoriesOf } from '../../cluster/volume-queries.ts';
 import { isEqual } from '../../lib/equal.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { abortable } from '../../linux/deadline.ts';
 import type { DataRecords } from '../../resources/agent.ts';
+import { mountsOf, resourcesBeside } from '../../resources/prerequisites/survey.ts';
 import type { GroupContext } from '../effects.ts';
 
 type Log = {
@@ -32,6 +35,7 @@ export function dataRecordsOf(
   };
   const restartFinding = (resource: string): string | null => {
     const known = groupOf(log.state(), group);
+    if (known !== null && isContainer(known, resource)) return strandedDataOf(known, resource);
     return known && unsafeRestartIn(known, expectedData(log.state(), known, resource));
   };
   const expected: DataRecords['expected'] = (resource) => {
@@ -59,7 +63,14 @@ export function dataRecordsOf(
       propose({ kind: 'stamp-data', ...guard, resource, identity, stamp });
     },
     restartFinding,
+    mountsBeside() {
+      const state = log.state();
+      const resources = resourcesBeside(group, node, (name) => groupOf(state, name)?.definition);
+      return mountsOf({ resources, ...volumeDirectoriesOf(state, { resources }) });
+    },
     judgeRestart(resource, unsafe) {
+      const known = groupOf(log.state(), group);
+      if (log.state().level < CONTAINER_LEVEL && known && isContainer(known, resource)) return;
       if (restartFinding(resource) !== (unsafe && clipped(unsafe)))
         propose({ kind: 'judge-restart', ...guard, resource, unsafe });
     },

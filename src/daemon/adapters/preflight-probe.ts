@@ -6,6 +6,7 @@
 
 import { criticalIn } from '../../cluster/critical.ts';
 import type { ResourceDefinition } from '../../cluster/definition.ts';
+import { namesOf } from '../../cluster/dependencies.ts';
 import { newcomersOf } from '../../cluster/level-2-edits.ts';
 import { newAddressesOf } from '../../cluster/new-addresses.ts';
 import { groupOf, inMaintenance, memberOf, modeOf } from '../../cluster/queries.ts';
@@ -93,7 +94,12 @@ export class PreflightProbe {
   #needed(context: GroupContext | null): readonly ResourceDefinition[] {
     const group = context && groupOf(this.#ports.node.replica.state, context.group);
     const newcomers = group === null ? [] : newcomersOf(group);
-    return criticalIn(context?.resources ?? []).filter(({ name }) => !newcomers.includes(name));
+    // A container that is refused must leave a node on which `maintenance --up-to` can bring its data to the disk.
+    const wanted = group?.upTo && namesOf(definitionUpTo(group.definition, group.upTo).resources);
+    return criticalIn(context?.resources ?? []).filter(
+      ({ name, type }) =>
+        !newcomers.includes(name) && (type !== 'container' || !wanted || wanted.includes(name)),
+    );
   }
 
   async #askAgents(

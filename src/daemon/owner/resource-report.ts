@@ -31,6 +31,7 @@ const STATES = [
 /** With these limits, the reports of a hundred groups fit into one heartbeat. */
 const MAX = { states: 128, codes: 2, codeLength: 40 };
 export const LONGEST_DETAIL = 80;
+const CONTAINER_WARNING = /^\S+: CONTAINER_VOLUME_UNMAPPED (.*)/;
 const WARNING =
   /^\S+: (?:FILESYSTEM_(?:FILLING|FULL|HIDDEN)|APPLICATION_DEGRADED|PROBE_\w+|SERVICE_\w+|PATH_NOT_TRUSTED) (.*)/;
 
@@ -134,7 +135,10 @@ export function reportOn(
       return { state: 'failed', code: resource.failure.code, warning: text || undefined };
     }
     const { code = null, detail = '' } = health.get(resource.name) ?? {};
-    const warning = WARNING.exec(detail)?.[1]?.replace(/[^ -~]/g, '?');
+    const warning = (WARNING.exec(detail) ?? CONTAINER_WARNING.exec(detail))?.[1]?.replace(
+      /[^ -~]/g,
+      '?',
+    );
     if (code !== null) return { state: 'degraded', code, warning };
     const tookMs = neededMs.get(resource.name);
     if (tookMs === undefined || resource.state !== 'started') return resource;

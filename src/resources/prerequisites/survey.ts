@@ -224,7 +224,11 @@ function commandOf({ parameters }: ResourceDefinition) {
   return { program: rest[at] ?? first, user };
 }
 
-export function mountsOf({ resources, beside = [], volumeDirectories = {} }: Needs): string[] {
+export function mountsOf({
+  resources,
+  beside = [],
+  volumeDirectories = {},
+}: Omit<Needs, 'clusterId' | 'group'>): string[] {
   const all = [...resources, ...beside];
   return [
     ...all.flatMap((resource) => mountPointOf(resource) ?? []),
