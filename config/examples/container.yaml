@@ -11,5 +11,6 @@ groups:
         engine: podman # or docker, or containerd
         image: registry.example/shop:1.4
         volumes: ["/etc/shop:/config:ro"]
-        options: [--memory=1g]
+        options: [--read-only, --memory=1g] # A write to the container's own layer would be lost.
+        disposable: [/tmp] # It is writable, and its files may be lost.
         readiness: { http: "http://192.0.2.10:8080/" }

@@ -1,7 +1,7 @@
 /**
  * Answers the question that every planned stop asks: would the group start again? A service may run on with a
  * tablespace on a local disk, or with a syntax error in its settings. A group may run on while one that it starts after
- * is stopped.
+ * is stopped. A container may run on with data that would stay behind on its node.
  *
  * The answer comes from committed state, so it outlives a restart of the daemon, a lapse of the lease and a change of
  * the leader. It holds back a new definition, a move, a restart, a standby of the node, a reboot and a failback alike.
@@ -13,6 +13,7 @@ import { fatalFailureOf } from '../cluster/level-2-edits.ts';
 import { policyOf } from '../cluster/policy.ts';
 import { groupOf, modeOf } from '../cluster/queries.ts';
 import type { ClusterState, GroupState } from '../cluster/state.ts';
+import { containersOf, strandedDataOf } from '../cluster/stranded-data.ts';
 import type { GroupId } from '../lib/ids.ts';
 import { followersOf } from './neighbours.ts';
 
@@ -24,7 +25,7 @@ export type StopPlan = {
   readonly after?: readonly GroupId[];
 };
 
-export type Fault = 'data' | 'edit' | 'order';
+export type Fault = 'containers' | 'data' | 'edit' | 'order';
 
 /** Why the group must not stop, or null. Groups that run `with` it count too, since they would have to follow. */
 export function whyRestartIsUnsafe(
@@ -35,6 +36,7 @@ export function whyRestartIsUnsafe(
   return firstAmongTied(state, group, (member) => {
     const needed = (member === group && after) || policyOf(member.definition).after;
     return (
+      (except.includes('containers') ? null : faultOfContainers(member)) ??
       (except.includes('data') ? null : faultOfData(member)) ??
       (except.includes('edit') ? null : faultOfEdit(member)) ??
       (except.includes('order') ? null : faultOfOrder(state, member, needed))
@@ -70,6 +72,17 @@ function faultOfData(group: GroupState): string | null {
     const reason = unsafeRestartIn(group, expected);
     if (reason !== null)
       return `${resource} of ${group.definition.group} would not survive a restart: ${reason}`;
+  }
+  return null;
+}
+
+/** `stopping`: the resources that would stop or restart. Default: all. */
+export function faultOfContainers(group: GroupState, stopping?: readonly string[]): string | null {
+  if (group.phase !== 'serving') return null;
+  for (const { name } of containersOf(group.definition)) {
+    const reason = strandedDataOf(group, name);
+    if (reason !== null && (stopping?.includes(name) ?? true))
+      return `${name} of ${group.definition.group} would not survive a restart: ${reason}`;
   }
   return null;
 }

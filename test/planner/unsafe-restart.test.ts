@@ -1,12 +1,14 @@
 /** A group whose owner has found that it would not start again stays, unless that owner serves nobody. */
 import { describe, expect, it } from 'vitest';
+import { apply } from '../../src/cluster/apply.ts';
 import type { Command } from '../../src/cluster/command.ts';
-import { PROGRAM_LEVEL } from '../../src/cluster/level.ts';
+import { CONTAINER_LEVEL, isTooNew, PROGRAM_LEVEL } from '../../src/cluster/level.ts';
 import { policyOf } from '../../src/cluster/policy.ts';
 import type { ClusterState } from '../../src/cluster/state.ts';
 import { assertDefined } from '../../src/lib/assert.ts';
 import { canRestart } from '../../src/planner/group-verbs.ts';
 import { canMove } from '../../src/planner/planner.ts';
+import { faultOfContainers } from '../../src/planner/unsafe-restart.ts';
 import { applyAll, assign, definition, founded, mode, resource } from '../cluster/a-cluster.ts';
 import { alive, dead, Leader, runs, type Seen } from './a-plan.ts';
 
@@ -99,6 +101,51 @@ it('it holds back the groups that it runs with, also through others', () => {
   expect(move(applyAll(chain, judged('a typo', 'last', 3)))).toMatch(
     /^RESTART_UNSAFE: db of last /,
   );
+});
+
+describe('a container whose data would stay behind', () => {
+  const define = (parameters = {}): Command => ({
+    kind: 'define-group',
+    definition: {
+      ...definition('web'),
+      resources: [{ ...resource('db', 'container'), parameters }],
+    },
+    expectedRevision: 1,
+    by: 'op',
+  });
+  const servingAt = (level: number) =>
+    applyAll(founded, { kind: 'set-level', level }, define(), assign('web', 0, 'n1'), {
+      kind: 'serving',
+      group: 'web',
+      expectedEpoch: 1,
+      node: 'n1',
+      timings: [],
+    });
+  const well = servingAt(CONTAINER_LEVEL);
+  const stranded = applyAll(well, judged('/notes stays'));
+
+  it('holds back a move and a standby until the finding is withdrawn', () => {
+    expect(move(stranded)).toBe(
+      'RESTART_UNSAFE: db of web would not survive a restart: /notes stays',
+    );
+    const standby = applyAll(stranded, mode({ kind: 'node', node: 'n1' }, 'standby'));
+    expect(leader(standby).plan()).toEqual(['web waits: RESTART_UNSAFE']);
+    expect(applyAll(stranded, judged(null)).groups).toEqual(well.groups);
+  });
+
+  it('holds back only an edit that stops it', () => {
+    const web = assertDefined(stranded.groups['web'], 'web');
+    expect(faultOfContainers(web, ['db'])).toContain('/notes');
+    expect(faultOfContainers(web, ['exporter'])).toBeNull();
+    expect(faultOfContainers({ ...web, epoch: 2 })).toBeNull();
+  });
+
+  it('leaves no trace in a log that an older release must read', () => {
+    const older = servingAt(CONTAINER_LEVEL - 1);
+    expect(apply(older, 99, judged('/notes stays')).outcome).toMatchObject({ ok: false });
+    const withKey = define({ disposable: ['/notes'] });
+    expect([isTooNew(older, withKey), isTooNew(well, withKey)]).toEqual([true, false]);
+  });
 });
 
 describe('a group that starts after another', () => {

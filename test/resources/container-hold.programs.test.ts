@@ -13,10 +13,21 @@ import { contextOf, resource } from './support/definitions.ts';
 
 await requireKernel('control groups v2');
 
+/** It has an image without volumes, and no container. */
+const ctr = (directory: string) => `#!/bin/sh
+case "$1 $2" in
+  run*) touch ${directory}/ran ;;
+  'images list') echo 'app:1 manifest sha256:01 1MiB' ;;
+  'content get') echo '{"config": {"digest": "sha256:02"}}' ;;
+  'containers info') echo 'not found' >&2; exit 1 ;;
+  *) echo ok ;;
+esac
+`;
+
 it('a renewal thaws the empty control group of a start, and no sealed one', async () => {
   const directory = scratch('holdfast-container-hold-');
   const begun = join(directory, 'begun');
-  writeFileSync(join(directory, 'ctr'), '#!/bin/sh\necho ok\n', { mode: 0o755 });
+  writeFileSync(join(directory, 'ctr'), ctr(directory), { mode: 0o755 });
   vi.stubEnv('PATH', `${directory}:${process.env['PATH']}`);
   const recover = ['sh', '-c', `echo yes > ${begun}; exec sleep 600`];
   const definition = resource('container', { engine: 'containerd', image: 'app:1', recover });
@@ -48,8 +59,7 @@ it('a renewal thaws the empty control group of a start, and no sealed one', asyn
 
 it('a link that the container has left in one volume does not become another volume', async () => {
   const directory = scratch('holdfast-container-link-');
-  const engine = `#!/bin/sh\n[ $1 != run ] || touch ${directory}/ran\necho ok\n`;
-  writeFileSync(join(directory, 'ctr'), engine, { mode: 0o755 });
+  writeFileSync(join(directory, 'ctr'), ctr(directory), { mode: 0o755 });
   vi.stubEnv('PATH', `${directory}:${process.env['PATH']}`);
   symlinkSync('/', join(directory, 'conf'));
   const volumes = [`${directory}:/data`, `${directory}/conf:/conf`];

@@ -11,6 +11,7 @@ import { withDataOfDefinition } from '../../cluster/data-past.ts';
 import type { GroupDefinition, ResourceDefinition } from '../../cluster/definition.ts';
 import { groupOf } from '../../cluster/queries.ts';
 import type { GroupState } from '../../cluster/state.ts';
+import { containersOf } from '../../cluster/stranded-data.ts';
 import { isEqual } from '../../lib/equal.ts';
 import type { Millis } from '../../lib/ids.ts';
 import type { Question, Reply } from '../../mesh/question.ts';
@@ -43,6 +44,8 @@ const LACKS: readonly (string | null)[] = [
   'USER_UNKNOWN',
 ];
 
+const UNMAPPED = 'CONTAINER_VOLUME_UNMAPPED';
+
 export async function checkNextStart(
   runtime: Runtime,
   question: OfKind<Question, 'next-start'>,
@@ -54,7 +57,10 @@ export async function checkNextStart(
     refusalOfServices(runtime, group, resources),
     wanted === undefined ? null : lackFor(runtime, group, wanted),
   ]);
-  return { kind: 'next-start', refusal, ...(lack !== null && { lack }) };
+  if (lack === null) return { kind: 'next-start', refusal };
+  // The fault is in the definition, so it does not help that another node has not pulled the image yet.
+  if (lack.code === UNMAPPED) return { kind: 'next-start', refusal: refusal ?? lack.text };
+  return { kind: 'next-start', refusal, lack: lack.text };
 }
 
 /** A finding also goes into the log, where the planner sees it before it drains this node. */
@@ -91,12 +97,15 @@ async function refusalOfServices(
   return clipped(refusal);
 }
 
-/** What this node certainly lacks for the critical ones among these resources. Null: nothing is known. */
+/**
+ * What this node certainly lacks for the critical ones among these resources. The volumes of an optional container
+ * count too, if the command changes that container. Null: nothing is known.
+ */
 async function lackFor(
   runtime: Runtime,
   group: GroupState,
   { definition, resources: names }: { definition: GroupDefinition; resources: readonly string[] },
-): Promise<string | null> {
+): Promise<{ readonly code: string | null; readonly text: string } | null> {
   const { driver, world } = runtime;
   const { state } = driver.replica;
   const next = withDataOfDefinition(state, { ...group, definition });
@@ -105,13 +114,18 @@ async function lackFor(
   const dataRecords = dataRecordsOf({ state: () => supposed, submit: async () => null }, context);
   const asked = criticalIn(context.resources).filter(({ name }) => names.includes(name));
   const present = contextOf(driver, group).resources;
-  const changed = asked.filter((resource) => !present.some((old) => isEqual(old, resource)));
+  const isChanged = (resource: ResourceDefinition) =>
+    !present.some((old) => isEqual(old, resource));
+  const changed = asked.filter(isChanged);
+  const containers = containersOf(context).filter(
+    (resource) => names.includes(resource.name) && isChanged(resource),
+  );
   const beside = resourcesBeside(context.group, context.node, (name) =>
     name === context.group ? definition : groupOf(state, name)?.definition,
   );
   const [outcomes, missing = []] = await Promise.all([
     Promise.all(
-      asked.map(async (resource) => ({
+      [...new Set([...asked, ...containers])].map(async (resource) => ({
         resource: resource.name,
         ...(await ask(runtime, resource, (agent, signal) =>
           agent.checkPresent?.(resource, { ...context, dataRecords, signal }),
@@ -120,8 +134,12 @@ async function lackFor(
     ),
     world.prerequisites?.ofCommands({ ...context, beside }, changed.length > 0 ? changed : asked),
   ]);
-  const lack = [...outcomes, ...missing].find(({ code }) => LACKS.includes(code));
-  return lack === undefined ? null : clipped(`${lack.resource}: ${lack.code}: ${lack.detail}`);
+  const critical = outcomes.filter(({ resource }) => asked.some(({ name }) => name === resource));
+  const lack =
+    outcomes.find(({ code }) => code === UNMAPPED) ??
+    [...critical, ...missing].find(({ code }) => LACKS.includes(code));
+  if (lack === undefined) return null;
+  return { code: lack.code, text: clipped(`${lack.resource}: ${lack.code}: ${lack.detail}`) };
 }
 
 function ask(

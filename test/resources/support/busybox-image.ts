@@ -6,8 +6,12 @@ import { must } from './shell.ts';
 
 export const IMAGE = 'localhost/holdfast-test:1';
 
-/** Returns the path of the archive. The image runs `script` with busybox's shell. */
-export function busyboxImage(directory: string, script: string): string {
+/** Returns the path of the archive. The image runs `script` with busybox's shell, and declares `volumes`. */
+export function busyboxImage(
+  directory: string,
+  script: string,
+  volumes: readonly string[] = [],
+): string {
   const path = (name: string) => join(directory, name);
   mkdirSync(path('root/bin'), { recursive: true });
   copyFileSync('/bin/busybox', path('root/bin/sh'));
@@ -15,7 +19,10 @@ export function busyboxImage(directory: string, script: string): string {
   const config = {
     architecture: process.arch === 'x64' ? 'amd64' : process.arch,
     os: 'linux',
-    config: { Cmd: ['/bin/sh', '-c', script] },
+    config: {
+      Cmd: ['/bin/sh', '-c', script],
+      Volumes: Object.fromEntries(volumes.map((volume) => [volume, {}])),
+    },
     rootfs: {
       type: 'layers',
       diff_ids: [`sha256:${hash('sha256', readFileSync(path('layer.tar')))}`],

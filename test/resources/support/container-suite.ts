@@ -22,13 +22,13 @@ import { until } from '../../tools/until.ts';
 import { busyboxImage } from './busybox-image.ts';
 import { contextOf, resource } from './definitions.ts';
 import { type EngineName, startEngine, startRegistry } from './engine-stage.ts';
+import { MemoryDataRecords } from './memory-data-records.ts';
 import { processLab } from './process-lab.ts';
+import { must } from './shell.ts';
 
 const SCRIPT = `trap 'echo clean > /data/end; exit' TERM
 echo "$GREETING, $SECRET, $HOLDFAST_REASON" > /data/told
 until [ -e /data/fail ]; do sleep 0.05; done; echo out of luck; exit 3`;
-
-const context = contextOf();
 
 export async function describeContainer(
   engine: EngineName,
@@ -38,7 +38,8 @@ export async function describeContainer(
   await requireKernel('namespaces', 'control groups v2');
 
   describe(`a container of ${engine}`, { timeout: 120_000 }, () => {
-    const { cgroup, slice } = placeOf({ ...context, name: engine });
+    let context = contextOf();
+    const { cgroup, slice, name } = placeOf({ ...context, name: engine });
     const logged: string[] = [];
     let root = '';
     let daemon: ChildProcess | null;
@@ -67,7 +68,8 @@ export async function describeContainer(
 
     beforeAll(async () => {
       root = mkdtempSync('/var/tmp/holdfast-box-');
-      busyboxImage(root, SCRIPT);
+      busyboxImage(root, SCRIPT, ['/data/']);
+      context = contextOf({ resources: [resource('filesystem', { directory: path('') })] });
       daemon = await startEngine(engine, root);
       registry = await startRegistry(root, engine === 'docker' ? daemon?.pid : undefined);
     });
@@ -147,6 +149,76 @@ export async function describeContainer(
         expect(textOf(path('end'))).toContain('clean');
       });
 
+      it('is refused while the volume of its image would not move', async () => {
+        const local = join(root, 'local');
+        mkdirSync(local, { recursive: true });
+        for (const volumes of [[], [`${local}:/data`], [`${path('')}:/data/below`]]) {
+          const refusal = { code: 'CONTAINER_VOLUME_UNMAPPED', missing: '/data' };
+          for (const verb of ['preflight', 'checkPresent', 'start'] as const)
+            expect(await agent[verb](app({ volumes }), context)).toMatchObject(refusal);
+        }
+        expect(isPopulated(cgroup)).not.toBe(true);
+      });
+
+      it('writes only to its volumes and its disposable directories if it is read-only', async () => {
+        const script = `trap exit TERM; for d in data cache bin; do true > /$d/x && all="$all $d"; done
+echo $all > /out/told; while sleep 0.05; do :; done`;
+        await start(
+          app({
+            command: ['/bin/sh', '-c', script],
+            volumes: [`${path('')}:/out`],
+            disposable: ['/data', '/cache'],
+            options: ['--read-only'],
+          }),
+        );
+        expect(textOf(path('told')).trim()).toBe('data cache');
+        await agent.stop(app(), context);
+      });
+
+      it('runs on, and its data outlive it, if it is adopted with a volume that does not move', async () => {
+        const note = `order-${process.pid}`;
+        const script = `trap 'echo $NOTE > /data/late; exit' TERM
+mkdir -p /data; echo $NOTE > /data/early; echo yes > /out/told; while sleep 0.05; do :; done`;
+        const parameters = {
+          command: ['/bin/sh', '-c', script],
+          environment: [`NOTE=${note}`],
+          volumes: [`${path('')}:/out`],
+        };
+        const [waived, unmapped] = [app({ ...parameters, disposable: ['/data'] }), app(parameters)];
+        const copies = () =>
+          must('find', join(root, 'data'), '-name', 'early', '-o', '-name', 'late')
+            .split('\n')
+            .filter((file) => file !== '' && textOf(file).trim() === note).length;
+
+        // The negative control: the engine deletes what is disposable.
+        await start(waived);
+        expect(copies()).toBe(1);
+        expect(await agent.checkNextStart(waived, context)).toMatchObject({ status: 0 });
+        await agent.stop(waived, context);
+        await until(() => copies() === 0, { what: 'the disposable files are gone' });
+
+        await start(waived);
+        const handed = agent.note(waived, context);
+        agent = newAgent();
+        const dataRecords = new MemoryDataRecords();
+        const owner = { ...context, dataRecords };
+        expect(await agent.adopt(unmapped, owner, handed)).toMatchObject({ status: 0 });
+        await until(async () => (await agent.monitor(unmapped, owner)).status === 190);
+        expect(dataRecords.unsafeRestart).toMatch(/^\/data .*would stay behind on node1$/);
+        expect(await agent.checkNextStart(unmapped, owner)).toMatchObject({
+          code: 'RESTART_UNSAFE',
+        });
+        expect(logged.at(-1)).toContain(`${name}_kept_`);
+        expect(await agent.monitor(unmapped, owner)).toMatchObject({
+          status: 190,
+          code: 'CONTAINER_VOLUME_UNMAPPED',
+        });
+        expect(await agent.stop(unmapped, owner)).toMatchObject({ status: 0 });
+        await start();
+        await agent.stop(app(), context);
+        expect(copies()).toBe(2);
+      });
+
       it('never runs if the engine starts it after the kill', async () => {
         mkdirSync(join(cgroup, 'late'), { recursive: true });
         await agent.kill(app(), context);
@@ -165,7 +237,7 @@ export async function describeContainer(
 
     if (parts.includes('contract')) {
       it.each(RESOURCE_AGENT_CONTRACT)('$name', ({ run }) =>
-        run(processLab(agent, newAgent, app())),
+        run({ ...processLab(agent, newAgent, app()), context }),
       );
     }
   });

@@ -8,12 +8,15 @@
  * The client also ends when its engine restarts. If the container survives that, the end is only a suspicion.
  *
  * An engine may finish a start after its client was killed. So the cgroup stays frozen between two runs.
+ *
+ * A container does not start while its data would stay behind in a move (`stranded.ts`). One that runs already goes on,
+ * and holds back each planned stop (`data-watch.ts`).
  */
 
 import { dirname } from 'node:path';
 import type { Parameter, ResourceDefinition } from '../../../cluster/definition.ts';
 import type { Millis } from '../../../lib/ids.ts';
-import { abortable, type Bound, pollUntil } from '../../../linux/deadline.ts';
+import { abortable, type Bound, pollUntil, withDeadline } from '../../../linux/deadline.ts';
 import { rm } from '../../../linux/files.ts';
 import { ignoring } from '../../../linux/host/path-walk.ts';
 import { pin } from '../../../linux/host/trusted-path.ts';
@@ -40,16 +43,21 @@ import { readEnvironmentFile } from '../../programs/environment-file.ts';
 import type { ProcessHomeOptions } from '../../programs/process-home.ts';
 import { WIND_UP_MS } from '../../programs/start-progress.ts';
 import { ApplicationAgent } from '../application/agent.ts';
+import { DataWatch } from './data-watch.ts';
 import { type Container, engineOf } from './engines.ts';
 import { ImageSupply } from './image-supply.ts';
+import { inspectorOf } from './inspection.ts';
 import { containerSchema } from './manifest.ts';
 import { placeOf, writeFiles } from './place.ts';
+import { judgeVolumes } from './stranded.ts';
 
 type ContainerAction = Action<typeof containerSchema>;
 type Resource = Omit<ContainerAction, 'signal'>;
 type Options = ProcessHomeOptions & { readonly log: (line: string) => void };
 
 const FREEZE_TIMEOUT_MS: Millis = 500;
+/** A stop waits no longer for an engine that should keep the container's data. */
+const KEEP_TIMEOUT_MS: Millis = 5_000;
 /** The engine's client gets these parameters as they are. */
 const PASSED_ON = ['environment-file', 'recover', 'readiness', 'monitor', 'progress'];
 
@@ -59,6 +67,7 @@ export class ContainerAgent extends BaseAgent<typeof containerSchema> {
   readonly #options: Options;
   readonly #clients: ApplicationAgent;
   readonly #supplies = new Map<string, ImageSupply>();
+  readonly #watches = new Map<string, DataWatch>();
   /** The cgroups of the containers that have started, until they are sealed. */
   readonly #open = new Set<string>();
   /** The cgroups that a start under way has opened. They may still be empty, and have no client yet. */
@@ -76,9 +85,15 @@ export class ContainerAgent extends BaseAgent<typeof containerSchema> {
     return ofClient && [{ kind: 'freeze-cgroup', path: placeOf(action).cgroup }, ...ofClient];
   };
 
-  readonly checkPresent = this.verb(async ({ parameters }) => {
-    const [program = ''] = engineOf(parameters).info;
-    return (await isInstalled(program)) ? OK : noProgram(program);
+  readonly checkPresent = this.verb(async (action) => {
+    const [program = ''] = engineOf(action.parameters).info;
+    return (await isInstalled(program)) ? await this.#judgeImage(action) : noProgram(program);
+  });
+
+  readonly checkNextStart = this.verb(async (action) => {
+    await abortable(this.#watch(action).secure(action), action.signal);
+    const finding = this.#reportFinding(action);
+    return finding === null ? OK : failed('RESTART_UNSAFE', finding);
   });
 
   protected async onPreflight(action: ContainerAction): Promise<Outcome> {
@@ -91,7 +106,12 @@ export class ContainerAgent extends BaseAgent<typeof containerSchema> {
     if (outcome.status !== 0) return outcome;
     // Without a client, these are the frozen processes of a start that came too late.
     if (inhabited) await this.#seal(action);
-    return await this.#supply(action).check();
+    const supply = this.#supply(action);
+    const image = await supply.check();
+    if (image.status !== 0) return image;
+    // A start would otherwise have to ask what an earlier daemon has left.
+    this.#watch(action).glance(action);
+    return await judgeVolumes(supply.volumes, action);
   }
 
   protected override onPrepare(action: ContainerAction): Promise<Outcome> {
@@ -104,7 +124,11 @@ export class ContainerAgent extends BaseAgent<typeof containerSchema> {
     if (image.status !== 0) return image;
     const { name, cgroup, variablesFile } = placeOf(action);
     try {
-      if (!this.#clients.runs(action)) await this.#freeUpSpace(action);
+      const space = this.#clients.runs(action) ? OK : await this.#freeUpSpace(action);
+      if (space.status !== 0) {
+        supply.forget();
+        return space;
+      }
       const readiness = ['command', ...engineOf(action.parameters).exists(name)];
       const outcome = await this.#clients.start(this.#client(action, { readiness }), action);
       if (outcome.status !== 0) supply.forget();
@@ -125,12 +149,14 @@ export class ContainerAgent extends BaseAgent<typeof containerSchema> {
   protected override async onAdopt(action: ContainerAction, note: unknown): Promise<Outcome> {
     const outcome = await this.#clients.adopt(this.#client(action), action, note);
     if (outcome.status === 0) this.#open.add(placeOf(action).cgroup);
+    this.#watch(action).glance(action);
     return outcome;
   }
 
   protected async onStop(action: ContainerAction): Promise<Outcome> {
     // A frozen container cannot obey.
     await this.onResume(action);
+    if (this.#lives(action)) await this.#secureBeforeStop(action);
     if (this.#lives(action) && !this.#clients.runs(action)) await this.#stopWithoutClient(action);
     const outcome = await this.#clients.stop(this.#client(action), action);
     const byForce = isPopulated(placeOf(action).cgroup) === true;
@@ -161,8 +187,14 @@ export class ContainerAgent extends BaseAgent<typeof containerSchema> {
 
   protected async onMonitor(action: ContainerAction): Promise<Outcome> {
     const outcome = await this.#clients.monitor(this.#client(action), action);
-    if (outcome.status !== 7 || !this.#lives(action)) return outcome;
-    return failed('CONTAINER_DETACHED', outcome.detail);
+    if (outcome.status === 7 && !this.#lives(action)) return outcome;
+    this.#watch(action).glance(action);
+    const finding = this.#reportFinding(action);
+    const isDetached = outcome.status === 7;
+    // Such a container would not start again, so the loss of its client is no reason to restart it.
+    if (finding !== null && (outcome.status === 0 || isDetached))
+      return { ...failed('CONTAINER_VOLUME_UNMAPPED', finding), status: 190 };
+    return isDetached ? failed('CONTAINER_DETACHED', outcome.detail) : outcome;
   }
 
   protected override onWatch(action: ContainerAction, changed: Changed): void {
@@ -182,6 +214,33 @@ export class ContainerAgent extends BaseAgent<typeof containerSchema> {
     return this.#open.has(cgroup) && isPopulated(cgroup) === true;
   }
 
+  /** Tells the cluster whether the container's data would stay behind. Null: no such data are known. */
+  #reportFinding(action: ContainerAction): string | null {
+    const { finding } = this.#watch(action);
+    if (finding !== undefined) action.dataRecords?.judgeRestart(action.name, finding);
+    return finding ?? null;
+  }
+
+  /** The container must stop even if its engine fails. */
+  async #secureBeforeStop(action: ContainerAction): Promise<void> {
+    action.progress?.({ withinMs: KEEP_TIMEOUT_MS + WIND_UP_MS });
+    await withDeadline({
+      clock: this.#options.clock,
+      timeoutMs: KEEP_TIMEOUT_MS,
+      outer: action.signal,
+      work: (signal) => abortable(this.#watch(action).secure(action), signal),
+      late: () => OK,
+    });
+  }
+
+  /** Judges the image that the tag names at this moment. */
+  async #judgeImage(action: ContainerAction): Promise<Outcome> {
+    const supply = this.#supply(action);
+    const image = await abortable(supply.inspect(), action.signal);
+    if (image.status !== 0) return image;
+    return await abortable(judgeVolumes(supply.volumes, action), action.signal);
+  }
+
   /** Waits for the container's end. If the engine refuses, the kernel brings the usual signal. */
   async #stopWithoutClient(action: ContainerAction): Promise<void> {
     const { cgroup } = placeOf(action);
@@ -197,11 +256,15 @@ export class ContainerAgent extends BaseAgent<typeof containerSchema> {
     await pollUntil(bound, () => isPopulated(cgroup) !== true);
   }
 
-  /** Removes what the last run has left, and opens the cgroup. */
-  async #freeUpSpace(action: ContainerAction): Promise<void> {
+  /** Removes what the last run has left, and opens the cgroup if the container may start. */
+  async #freeUpSpace(action: ContainerAction): Promise<Outcome> {
     const place = placeOf(action);
     await this.#seal(action);
-    await this.#remove(action);
+    const watch = this.#watch(action);
+    const secured = await abortable(watch.secure(action), action.signal);
+    if (secured.status !== 0) return secured;
+    const [verdict] = await Promise.all([this.#judgeImage(action), this.#remove(action)]);
+    if (verdict.status !== 0) return verdict;
     await abortable(checkVolumes(action), action.signal);
     await writeFiles(place, {
       ...variablesIn(action.parameters.environment),
@@ -212,6 +275,8 @@ export class ContainerAgent extends BaseAgent<typeof containerSchema> {
     createCgroup(place.cgroup);
     this.#opening.add(place.cgroup);
     await thawCgroup(place.cgroup, this.#bound(action));
+    watch.noteLaunch(action);
+    return OK;
   }
 
   async #remove(action: ContainerAction): Promise<void> {
@@ -250,8 +315,20 @@ export class ContainerAgent extends BaseAgent<typeof containerSchema> {
   #supply({ parameters }: Resource): ImageSupply {
     const { image } = parameters;
     const key = `${parameters.engine} ${image}`;
-    const make = () => new ImageSupply({ ...this.#options, engine: engineOf(parameters), image });
+    const make = () =>
+      new ImageSupply({
+        ...this.#options,
+        engine: engineOf(parameters),
+        inspector: inspectorOf(parameters),
+        image,
+      });
     return this.#supplies.getOrInsertComputed(key, make);
+  }
+
+  #watch(action: Resource): DataWatch {
+    const { name } = placeOf(action);
+    const make = () => new DataWatch({ ...this.#options, name });
+    return this.#watches.getOrInsertComputed(`${action.parameters.engine} ${name}`, make);
   }
 }
 

@@ -5,6 +5,7 @@
  */
 import type { z } from 'zod';
 import type { containerSchema } from './manifest.ts';
+import { withoutMapping, writtenMappings } from './mappings.ts';
 
 type Command = readonly string[];
 export type ContainerParameters = z.output<typeof containerSchema>;
@@ -21,20 +22,26 @@ export type Container = ContainerParameters & {
 export type Engine = {
   /** Succeeds if the engine answers. */
   readonly info: Command;
-  /** Succeeds with some output if the node has the image. */
-  find(image: string): Command;
   pull(image: string): Command;
-  /** Stays in the foreground, prints the container's output, and ends with the container's status. */
+  /**
+   * Stays in the foreground, prints the container's output, and ends with the container's status. The end deletes the
+   * container's layer and its anonymous volumes, so check first that those are disposable (`stranded.ts`).
+   */
   run(container: Container): Command;
   /** Succeeds once the container has a process. */
   exists(name: string): Command;
   /** Sends the stop signal. Holdfast decides itself when to kill. */
   stop(container: Container): Command;
-  /** These commands free the name. Each may fail if there is nothing to remove. */
+  /** These commands free the name, and delete no volume. Each may fail if there is nothing to remove. */
   remove(name: string): readonly Command[];
 };
 
 const NO_KILL_SECONDS = '1000000';
+
+/** The disposable directories that need a place to write. */
+function scratchOf(container: Container): readonly string[] {
+  return withoutMapping(container.disposable ?? [], writtenMappings(container));
+}
 
 /** Podman and Docker share these arguments. */
 function runArguments(container: Container): Command {
@@ -47,7 +54,7 @@ function runArguments(container: Container): Command {
     `--env-file=${container.variablesFile}`,
     ...(options.some((word) => /^--net(work)?(=|$)/.test(word)) ? [] : ['--network=host']),
     ...(signal === undefined ? [] : [`--stop-signal=${signal}`]),
-    ...volumes.map((volume) => `--volume=${volume}`),
+    ...[...volumes, ...scratchOf(container)].map((volume) => `--volume=${volume}`),
     ...options,
     image,
     ...command,
@@ -56,7 +63,6 @@ function runArguments(container: Container): Command {
 
 const podman: Engine = {
   info: ['podman', 'version'],
-  find: (image) => ['podman', 'image', 'inspect', '--format={{.Id}}', image],
   pull: (image) => ['podman', 'pull', '--quiet', image],
   run: (container) => [
     'podman',
@@ -71,12 +77,11 @@ const podman: Engine = {
   ],
   exists: (name) => ['podman', 'wait', '--condition=running', '--interval=20ms', name],
   stop: ({ name }) => ['podman', 'stop', '-t', NO_KILL_SECONDS, name],
-  remove: (name) => [['podman', 'rm', '--force', '--volumes', '--time=0', name]],
+  remove: (name) => [['podman', 'rm', '--force', '--time=0', name]],
 };
 
 const docker: Engine = {
   info: ['docker', 'info', '--format={{.CgroupDriver}}'],
-  find: (image) => ['docker', 'image', 'inspect', '--format={{.Id}}', image],
   pull: (image) => ['docker', 'pull', '--quiet', image],
   run: (container) => [
     'docker',
@@ -87,20 +92,22 @@ const docker: Engine = {
   ],
   exists: (name) => ['docker', 'top', name],
   stop: ({ name }) => ['docker', 'stop', '-t', NO_KILL_SECONDS, name],
-  remove: (name) => [['docker', 'rm', '--force', '--volumes', name]],
+  remove: (name) => [['docker', 'rm', '--force', name]],
 };
 
-const containerd: Engine = {
-  info: ['ctr', 'version'],
-  find: (image) => ['ctr', 'images', 'list', '--quiet', `name=="${image}"`],
-  pull: (image) => ['ctr', 'images', 'pull', image],
-  run: ({ name, slice, image, variablesFile, command = [], volumes = [], options = [] }) => [
+function containerdRun(container: Container): Command {
+  const { name, slice, image, variablesFile, command = [], volumes = [], options = [] } = container;
+  // A tmpfs hides what the image has there, so a writable layer is better.
+  const scratch = options.includes('--read-only') ? scratchOf(container) : [];
+  return [
     'ctr',
     'run',
     '--rm',
     `--cgroup=/${slice}/container`,
     `--env-file=${variablesFile}`,
     ...(options.includes('--cni') ? [] : ['--net-host']),
+    // The runtime mounts in this order, and a volume may lie inside a disposable directory.
+    ...scratch.map((target) => `--mount=type=tmpfs,src=tmpfs,dst=${target}`),
     ...volumes.map((volume) => {
       const [source, target, modes = 'rw'] = volume.split(':');
       return `--mount=type=bind,src=${source},dst=${target},options=rbind:${modes.replaceAll(',', ':')}`;
@@ -109,7 +116,13 @@ const containerd: Engine = {
     image,
     name,
     ...command,
-  ],
+  ];
+}
+
+const containerd: Engine = {
+  info: ['ctr', 'version'],
+  pull: (image) => ['ctr', 'images', 'pull', image],
+  run: containerdRun,
   exists: (name) => ['ctr', 'tasks', 'ps', name],
   stop: ({ name, 'stop-signal': signal }) => [
     'ctr',

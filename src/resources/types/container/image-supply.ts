@@ -7,16 +7,15 @@
 
 import type { Clock } from '../../../lib/clock.ts';
 import type { Millis } from '../../../lib/ids.ts';
-import { LONGEST_PROGRAM_MESSAGE, shortened } from '../../../lib/shortened.ts';
 import { run } from '../../../linux/process/run.ts';
 import { SingleFlight } from '../../../linux/single-flight.ts';
 import { OK, type Outcome } from '../../agent.ts';
 import { failed, outcomeOf } from '../../outcome.ts';
 import type { Engine } from './engines.ts';
+import { ASK_TIMEOUT_MS, type Inspector, lastOutput } from './inspection.ts';
 
 const KEEP_GOOD_MS: Millis = 30_000;
 const KEEP_BAD_MS: Millis = 3_000;
-const ASK_TIMEOUT_MS: Millis = 60_000;
 const PULL_TIMEOUT_MS: Millis = 3_600_000;
 const PULL_PAUSE_MS: Millis = 60_000;
 
@@ -24,12 +23,15 @@ type Options = {
   readonly clock: Clock;
   readonly log: (line: string) => void;
   readonly engine: Engine;
+  readonly inspector: Inspector;
   readonly image: string;
 };
 
 export class ImageSupply {
   /** What `Engine.info` printed last. */
   info = '';
+  /** What the image has declared when it was last found. */
+  volumes: readonly string[] = [];
   readonly #options: Options;
   readonly #flights = new SingleFlight<Outcome>();
   #last: Outcome | null = null;
@@ -55,6 +57,15 @@ export class ImageSupply {
     return outcome.code === 'IMAGE_MISSING' ? await this.#pull() : outcome;
   }
 
+  /** Reads the image again, because its tag may have moved since the last check. Pulls nothing. */
+  async inspect(): Promise<Outcome> {
+    const { inspector, image } = this.#options;
+    const volumes = await inspector.imageVolumes(image);
+    if (volumes === null) return failed('IMAGE_MISSING', image);
+    this.volumes = volumes;
+    return OK;
+  }
+
   forget(): void {
     this.#last = null;
   }
@@ -69,14 +80,12 @@ export class ImageSupply {
   }
 
   async #askEngine(): Promise<Outcome> {
-    const { engine, image } = this.#options;
-    const info = await run(engine.info, { timeoutMs: ASK_TIMEOUT_MS });
+    const info = await run(this.#options.engine.info, { timeoutMs: ASK_TIMEOUT_MS });
     this.info = info.stdout.trim();
     if (info.status !== 0 || this.info === '') {
       return failed('CONTAINER_ENGINE_DOWN', lastOutput(info.stderr));
     }
-    const found = await run(engine.find(image), { timeoutMs: ASK_TIMEOUT_MS });
-    return found.status === 0 && found.stdout.trim() !== '' ? OK : failed('IMAGE_MISSING', image);
+    return await this.inspect();
   }
 
   #pull(): Promise<Outcome> {
@@ -84,7 +93,8 @@ export class ImageSupply {
     return this.#flights.ask('pull', async () => {
       const outcome = await outcomeOf(async () => {
         const pulled = await run(engine.pull(image), { timeoutMs: PULL_TIMEOUT_MS, keep: 'end' });
-        return pulled.status === 0 ? OK : failed('IMAGE_MISSING', lastOutput(pulled.stderr));
+        if (pulled.status !== 0) return failed('IMAGE_MISSING', lastOutput(pulled.stderr));
+        return await this.inspect();
       });
       this.#nextPullMs = clock.now() + PULL_PAUSE_MS;
       if (outcome.status === 0) this.#last = OK;
@@ -93,5 +103,3 @@ export class ImageSupply {
     });
   }
 }
-
-const lastOutput = (output: string): string => shortened(output.trim(), LONGEST_PROGRAM_MESSAGE);

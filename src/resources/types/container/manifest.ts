@@ -23,6 +23,9 @@ export const containerSchema = z.strictObject({
   engine: z.enum(['podman', 'docker', 'containerd']).optional(),
   command: words.optional(),
   volumes: z.array(volume).optional(),
+  disposable: z
+    .array(z.string().regex(/^\/[^:,]+$/, 'expected a directory inside the container'))
+    .optional(),
   options: z.array(engineOption).optional(),
   environment: environment
     .refine((all) => !all.join('').includes('\n'), 'expected values of one line')
@@ -49,7 +52,10 @@ export const manifest: Manifest = {
       'The program that runs the container. It and Holdfast must run as root. Default: podman.',
     command:
       'The arguments after the image name. With containerd they also replace the entry point.',
-    volumes: 'Directories of the node that the container sees, such as /srv/web:/data.',
+    volumes:
+      'Directories of the node that the container sees, such as /srv/web:/data. Each volume of the image needs one.',
+    disposable:
+      'Directories inside the container whose files may be lost. They are writable despite --read-only.',
     options: 'More options for the `run` command of the engine.',
     'stop-signal': 'The signal that stops the container. Default: the signal that the image names.',
   },
