@@ -394,6 +394,10 @@ function groupAlerts(status: GroupStatus, { members, volumes, mode: clusterMode 
           'critical',
         );
       }
+      if (code === 'CONTAINER_VOLUME_UNMAPPED' && state === 'degraded') {
+        const text = `${resource} of ${group} has data that would not move with the group`;
+        return alert(`${text}${inParentheses(detail ?? '')}`, why, 'critical');
+      }
       if (code === 'FILESYSTEM_HAS_ERRORS') {
         return alert(`${resource} of ${group} has errors, and needs e2fsck -f`, `problems ${code}`);
       }

@@ -6,14 +6,18 @@
  */
 import { servicesOf } from '../../cluster/data-past.ts';
 import type { GroupDefinition } from '../../cluster/definition.ts';
+import { namesOf } from '../../cluster/dependencies.ts';
+import { CONTAINER_LEVEL } from '../../cluster/level.ts';
 import { allowsNode, policyOf } from '../../cluster/policy.ts';
 import { membersInOrder } from '../../cluster/queries.ts';
 import type { GroupState } from '../../cluster/state.ts';
+import { containersOf } from '../../cluster/stranded-data.ts';
 import type { Runtime } from '../../daemon/runtime.ts';
+import { HoldfastError } from '../../lib/error.ts';
 import type { Millis, NodeId } from '../../lib/ids.ts';
 
 export type NextStart = {
-  /** The running services that would stop. Default: all. */
+  /** The running services and containers that would stop. Default: all. */
   readonly services?: readonly string[];
   /**
    * The resources of this definition that would start, on the owner or on any node. Missing: a standby takes the group,
@@ -29,11 +33,16 @@ export type NextStart = {
 /** A node may own hundreds of services. Those that are not asked in this time still have their monitors. */
 const DRAIN_CHECK_MS: Millis = 5_000;
 
+/** The resources that have data to lose. */
+export function holdersOfData(definition: GroupDefinition): readonly string[] {
+  return namesOf([...servicesOf(definition), ...containersOf(definition)]);
+}
+
 /** Null: no reason is known. */
 export async function whyNoNextStart(
   runtime: Runtime,
   group: GroupState,
-  { services = servicesOf(group.definition).map(({ name }) => name), wanted }: NextStart = {},
+  { services = holdersOfData(group.definition), wanted }: NextStart = {},
 ): Promise<string | null> {
   const {
     owner,
@@ -59,12 +68,20 @@ export async function whyNoNextStart(
   return `${owner} could not start ${name} again (${lack})${alike}`;
 }
 
-/** Has a node check its services before it is drained. It commits what it finds, and the planner keeps those groups. */
+/**
+ * Has a node check its services before it is drained. It commits what it finds, and the planner keeps those groups.
+ *
+ * @throws HoldfastError RESTART_UNSAFE for a container, while the feature level keeps its finding out of the log
+ */
 export async function checkBeforeDrain(runtime: Runtime, node: NodeId): Promise<void> {
   const { driver, world } = runtime;
   const untilMs = world.clock.now() + DRAIN_CHECK_MS;
   for (const group of Object.values(driver.replica.state.groups)) {
-    if (group.owner === node && world.clock.now() < untilMs) await whyNoNextStart(runtime, group);
+    if (group.owner !== node || world.clock.now() >= untilMs) continue;
+    const detail = await whyNoNextStart(runtime, group);
+    const isUnlogged =
+      driver.replica.state.level < CONTAINER_LEVEL && containersOf(group.definition).length > 0;
+    if (detail !== null && isUnlogged) throw new HoldfastError('RESTART_UNSAFE', { detail });
   }
 }
 

@@ -57,7 +57,13 @@ import { outagesByEpoch } from '../explain/periods.ts';
 import type { Metrics } from '../metrics/metrics.ts';
 import { changeInterconnect } from './interconnect-change.ts';
 import { checkInterconnects, MirrorCommands } from './mirror-commands.ts';
-import { checkBeforeDrain, isHeard, type NextStart, whyNoNextStart } from './next-start.ts';
+import {
+  checkBeforeDrain,
+  holdersOfData,
+  isHeard,
+  type NextStart,
+  whyNoNextStart,
+} from './next-start.ts';
 import { eventsOf } from './observe.ts';
 import { clusterStatus, groupsThatAreDown } from './status.ts';
 import { refuseResourceRestart, refuseUnsafeChanges } from './unsafe-changes.ts';
@@ -220,7 +226,9 @@ export class OperatorView implements Daemon {
     if (known !== null) {
       const affected = verb === 'restart' ? dependentsOf(known, resource) : [resource];
       const { definition } = known;
-      const services = namesOf(servicesOf(definition)).filter((name) => affected.includes(name));
+      const asked =
+        verb === 'restart' ? holdersOfData(definition) : namesOf(servicesOf(definition));
+      const services = asked.filter((name) => affected.includes(name));
       const wanted = { definition, resources: affected, on: 'owner' } as const;
       if (verb === 'restart')
         await this.#requireNextStart(known, 'RESTART_UNSAFE', { services, wanted });

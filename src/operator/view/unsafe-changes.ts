@@ -9,9 +9,11 @@ import { optionalIn } from '../../cluster/critical.ts';
 import { servicesOf } from '../../cluster/data-past.ts';
 import type { GroupDefinition, ResourceDefinition } from '../../cluster/definition.ts';
 import { namesOf } from '../../cluster/dependencies.ts';
+import { touchedBy } from '../../cluster/edit.ts';
 import { policyOf } from '../../cluster/policy.ts';
 import { groupOf } from '../../cluster/queries.ts';
 import type { ClusterState, GroupState } from '../../cluster/state.ts';
+import { containersOf } from '../../cluster/stranded-data.ts';
 import { runDefinition } from '../../cluster/up-to.ts';
 import type { Change } from '../../cluster/wanted.ts';
 import { callAgent } from '../../daemon/adapters/call-agent.ts';
@@ -20,7 +22,7 @@ import type { Runtime } from '../../daemon/runtime.ts';
 import { isEqual } from '../../lib/equal.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { GroupId, Millis } from '../../lib/ids.ts';
-import { type Fault, whyRestartIsUnsafe } from '../../planner/unsafe-restart.ts';
+import { type Fault, faultOfContainers, whyRestartIsUnsafe } from '../../planner/unsafe-restart.ts';
 import { OK } from '../../resources/agent.ts';
 import { isStorage } from '../../resources/verdict.ts';
 import { whyNoNextStart } from './next-start.ts';
@@ -70,11 +72,12 @@ async function refuseUnsafeRestart(
     isEqual(storageOf(group.definition), storageOf(definition));
   const except: Fault[] = ['edit'];
   if (!meetsData) except.push('data');
-  if (edit !== undefined) except.push('order');
+  if (edit !== undefined) except.push('order', 'containers');
   const after = policyOf(definition).after.filter((name) => !created.includes(name));
   const known = whyRestartIsUnsafe(runtime.driver.replica.state, group, { except, after });
   const detail =
     known ??
+    faultOfContainers(group, edit && touchedBy(edit)) ??
     (await whyNodesRefuse(runtime, { group, definition, ...(edit && { edit }) }, meetsData));
   if (detail !== null) throw new HoldfastError('RESTART_UNSAFE', { detail });
 }
@@ -85,12 +88,18 @@ async function whyNodesRefuse(
   { group, definition, edit }: Restart,
   meetsData: boolean,
 ) {
-  if (group.phase !== 'serving' || edit?.restarts.length === 0) return null;
+  const containers = namesOf(containersOf(group.definition)).filter(
+    (name) => edit === undefined || touchedBy(edit).includes(name),
+  );
+  if (group.phase !== 'serving') return null;
+  if (edit?.restarts.length === 0)
+    return await whyNoNextStart(runtime, group, { services: containers });
   const wanted =
     edit === undefined
       ? ({ definition, resources: namesOf(definition.resources), on: 'any' } as const)
       : ({ definition, resources: [...edit.starts, ...edit.restarts], on: 'owner' } as const);
-  return await whyNoNextStart(runtime, group, { ...(!meetsData && { services: [] }), wanted });
+  const services = [...(meetsData ? namesOf(servicesOf(group.definition)) : []), ...containers];
+  return await whyNoNextStart(runtime, group, { services, wanted });
 }
 
 /**
@@ -98,8 +107,9 @@ async function whyNodesRefuse(
  * typing error, or holds a copy that lacks the latest writes. A service that is known to be in trouble may get one.
  */
 function refuseOtherDirectory(state: ClusterState, { group, definition }: Restart): void {
+  const except: Fault[] = ['order', 'containers'];
   const isHealthy =
-    group.phase === 'serving' && whyRestartIsUnsafe(state, group, { except: ['order'] }) === null;
+    group.phase === 'serving' && whyRestartIsUnsafe(state, group, { except }) === null;
   const [before, after] = [group.definition, definition].map(({ resources }) =>
     placesOf(resources.filter(isStorage)),
   );
@@ -128,9 +138,12 @@ function successorOf(service: ResourceDefinition, before: Resources, after: Reso
 export function refuseResourceRestart(state: ClusterState, name: GroupId, resource: string): void {
   const group = groupOf(state, name);
   if (group === null) return;
-  const unsafe = whyRestartIsUnsafe(state, group, { except: ['edit', 'order'] });
-  if (unsafe !== null && includesService(group, dependentsOf(group, resource)))
-    throw new HoldfastError('RESTART_UNSAFE', { detail: unsafe });
+  const stopping = dependentsOf(group, resource);
+  const ofServices = includesService(group, stopping)
+    ? whyRestartIsUnsafe(state, group, { except: ['edit', 'order', 'containers'] })
+    : null;
+  const detail = ofServices ?? faultOfContainers(group, stopping);
+  if (detail !== null) throw new HoldfastError('RESTART_UNSAFE', { detail });
 }
 
 function includesService({ definition }: GroupState, names: readonly string[]): boolean {
