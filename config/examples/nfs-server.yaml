@@ -15,7 +15,7 @@ groups:
         address: 192.0.2.10
       - type: nfs-export
         directory: /srv/share/files
-        clients: [192.0.2.0/24]
+        clients: [192.0.2.21, 192.0.2.22] # NFS has no login: these machines may read and write.
         options: [rw, sync, fsid=1]
       - type: floating-ip
         address: 192.0.2.10/24

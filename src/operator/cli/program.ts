@@ -294,7 +294,16 @@ function addRecipe(program: Command, act: Act): void {
       new Option('--engine <engine>', 'container: its engine').choices(engines).default('podman'),
     )
     .option('--port <port>', 'container: the TCP port on which it answers', integer(1, 65_535), 80)
-    .option('--volume <path>', 'container: where it keeps its data', '/data')
+    .option(
+      '--volume <path>',
+      'container: a directory in which it keeps data; repeat it for more',
+      collect,
+    )
+    .option(
+      '--clients <hosts>',
+      'nfs: the hosts or networks that may read and write, with commas',
+      collect,
+    )
     .action(act(() => import('./recipe.ts'), 'recipe'));
 }
 

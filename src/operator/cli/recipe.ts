@@ -7,8 +7,12 @@ import { checkVirtualMac, trialOn } from './doctor/virtual-mac.ts';
 import type { ExitCode } from './exit-codes.ts';
 import { type Choices, groupsFile, RECIPES, type Recipe } from './recipes.ts';
 
-export type RecipeOptions = Partial<Omit<Choices, 'macReason' | 'storage' | 'network'>> &
-  Pick<Choices, 'engine' | 'port' | 'volume'> & {
+export type RecipeOptions = Partial<
+  Omit<Choices, 'macReason' | 'storage' | 'network' | 'volumes' | 'clients'>
+> &
+  Pick<Choices, 'engine' | 'port'> & {
+    readonly volume?: readonly string[];
+    readonly clients?: readonly string[] | undefined;
     readonly disk?: string | undefined;
     readonly mirror?: string;
     readonly address?: string;
@@ -49,6 +53,8 @@ async function choose(
   const hasImage = chosen === RECIPES.get('container');
   if (!hasImage && options.image !== undefined)
     throw usage('only the recipe `container` takes --image');
+  if (!chosen.needsClients && options.clients !== undefined)
+    throw usage('only the recipe `nfs` takes --clients');
   const directory = word(options.directory ?? chosen.directory ?? `/srv/${group}`);
   if (directory !== (chosen.directory ?? directory))
     throw usage(`this service needs ${chosen.directory}; leave out --directory`);
@@ -56,13 +62,22 @@ async function choose(
     '--disk': options.disk ?? options.mirror,
     '--address': options.address ?? options.routed,
     ...(hasImage ? { '--image': options.image } : {}),
+    ...(chosen.needsClients ? { '--clients': options.clients } : {}),
   });
   const storage = await chooseStorage(options);
-  if (options.routed !== undefined && chosen.needsNetwork)
-    throw usage("this recipe admits the clients of the address's network, so it needs --address");
+  if (options.routed !== undefined && chosen.needsOneAddress)
+    throw usage('the clients of this server must keep one address, so it needs --address');
   const network = await chooseNetwork(options);
   const device = options.device === undefined ? undefined : word(options.device);
   const image = hasImage ? await answer(options.image, 'Image', word) : '';
+  const volumes = hasImage ? await chooseVolumes(options) : [];
+  const clients = chosen.needsClients
+    ? await answer(
+        options.clients?.join(),
+        'Hosts or networks that may read and write',
+        checkClients,
+      )
+    : [];
   const mac = await chooseMac(
     context,
     device,
@@ -77,7 +92,8 @@ async function choose(
     device,
     directory,
     image,
-    volume: word(options.volume),
+    volumes,
+    clients,
   };
 }
 
@@ -99,6 +115,22 @@ async function chooseNetwork({ address, routed }: RecipeOptions): Promise<Choice
   return { kind: 'shared', addresses: [await answer(address, question, checkAddress)] };
 }
 
+/** A container may have no data. If its image declares a volume that is missing here, `apply` names it. */
+async function chooseVolumes({ volume }: RecipeOptions): Promise<readonly string[]> {
+  const given = volume?.join() ?? (process.stdin.isTTY === true ? undefined : '');
+  const question =
+    'Directories in which it keeps data, with commas (leave it empty if there are none)';
+  return await answer(given, question, (text) => (text === '' ? [] : listOf(text).map(word)));
+}
+
+/** The check of the whole file judges each word. */
+function checkClients(text: string): readonly string[] {
+  if (!listOf(text).includes('')) return listOf(text);
+  throw usage('NFS has no login, so name its clients, such as 192.0.2.21,192.0.2.64/28');
+}
+
+const listOf = (text: string): readonly string[] => text.split(',').map((item) => item.trim());
+
 async function chooseMac({ client }: CommandContext, device?: string, wanted?: boolean) {
   if (device === undefined && wanted) throw usage('--virtual-mac needs --device');
   if (device === undefined || wanted !== undefined)
@@ -110,11 +142,7 @@ async function chooseMac({ client }: CommandContext, device?: string, wanted?: b
   return { virtualMac: level === 'good', macReason: text };
 }
 
-async function answer(
-  given: string | undefined,
-  question: string,
-  check: (text: string) => string,
-) {
+async function answer<T>(given: string | undefined, question: string, check: (text: string) => T) {
   return given === undefined ? await ask(question, '', check) : check(given);
 }
 

@@ -19,21 +19,26 @@ export type Choices = {
   readonly image: string;
   readonly engine: string;
   readonly port: number;
-  readonly volume: string;
+  /** The directories inside a container that hold its data. */
+  readonly volumes: readonly string[];
+  /** Who may use a server that has no login. These need quotes. */
+  readonly clients: readonly string[];
 };
 
 /**
- * `address` is the first one, and `host` is how it stands before a port. `data` and `run` are the directories of a
+ * `ip` is the first address, and `host` is how it stands before a port. `data` and `run` are the directories of a
  * service.
  */
-type Site = Choices & Readonly<Record<'address' | 'ip' | 'host' | 'data' | 'run', string>>;
+type Site = Choices & Readonly<Record<'ip' | 'host' | 'data' | 'run', string>>;
 
 export type Recipe = {
   readonly about: string;
   /** A mount point that the service dictates. */
   readonly directory?: string;
-  /** Its file names the network of the address, which a routed one lacks. */
-  readonly needsNetwork?: true;
+  /** Its server is tied to one address, but a routed group has one for each node. */
+  readonly needsOneAddress?: true;
+  /** Its server has no login, so only the operator can say who may reach it. */
+  readonly needsClients?: true;
   write(site: Site): {
     /** The command that prepares a node with Debian. */
     readonly install: string;
@@ -116,8 +121,9 @@ export const RECIPES: ReadonlyMap<string, Recipe> = new Map(
     },
     nfs: {
       about: 'An NFS server whose clients keep their open files and locks',
-      needsNetwork: true,
-      write: ({ directory, ip, host, address }) => ({
+      needsOneAddress: true,
+      needsClients: true,
+      write: ({ directory, ip, host, clients }) => ({
         install:
           'apt install nfs-kernel-server && systemctl mask --now nfs-server nfs-mountd nfsdcld rpc-statd',
         notes: [
@@ -129,7 +135,7 @@ export const RECIPES: ReadonlyMap<string, Recipe> = new Map(
           `- { type: nfs-server, directory: ${directory}/server, address: "${ip}" }`,
           '- type: nfs-export',
           `  directory: ${directory}/files`,
-          `  clients: ["${address}"] # Every machine in this network may mount it.`,
+          `  clients: ${quoted(clients)} # NFS has no login: these machines may read and write.`,
           '  options: [rw, sync, no_subtree_check, fsid=0]',
         ],
         afterAddress: [],
@@ -150,10 +156,11 @@ export const RECIPES: ReadonlyMap<string, Recipe> = new Map(
     },
     container: {
       about: 'A container with its data on the shared disk',
-      write: ({ data, storage, host, image, engine, port, volume }) => ({
+      write: ({ data, storage, host, image, engine, port, volumes }) => ({
         install: `apt install ${engine === 'docker' ? 'docker.io' : engine}`,
         notes: [
-          `The container uses the node's network. Only its files in ${volume} move with the group.`,
+          "The container uses the node's network. Only its files in `volumes` move with the group, so all else is read-only.",
+          'List a directory in `disposable` if the program must write there, and its files may be lost.',
           'If the program syncs its own data, remove the mount option `sync`: it makes writes slow.',
           'If it does not, use XFS, because ext4 hides an I/O error in a rename. For a new disk, run once:',
           storage.type === 'disk'
@@ -165,8 +172,10 @@ export const RECIPES: ReadonlyMap<string, Recipe> = new Map(
           '- type: container',
           `  engine: ${engine}`,
           `  image: "${image}"`,
-          `  recover: [mkdir, -p, ${data}]`,
-          `  volumes: ["${data}:${volume}"]`,
+          ...volumeLines(data, volumes),
+          '  options: [--read-only]',
+          // Podman makes these writable by itself.
+          ...(engine === 'podman' ? [] : ['  disposable: [/run, /tmp]']),
           `  readiness: { tcp: "${host}:${port}" } # Better: {http: URL}, or a command that logs in.`,
           '  start-timeout: 2min',
           '  stop-timeout: 1min',
@@ -175,6 +184,24 @@ export const RECIPES: ReadonlyMap<string, Recipe> = new Map(
     },
   }),
 );
+
+function volumeLines(data: string, volumes: readonly string[]): readonly string[] {
+  if (volumes.length === 0)
+    return [
+      '  # If it keeps data, name their directory inside the container:',
+      `  # recover: [mkdir, -p, ${data}]`,
+      `  # volumes: ["${data}:/DIRECTORY"]`,
+    ];
+  const sources = volumes.map((_, at) => (at === 0 ? data : `${data}-${at + 1}`));
+  return [
+    `  recover: [mkdir, -p, ${sources.join(', ')}]`,
+    `  volumes: ${quoted(volumes.map((volume, at) => `${sources[at]}:${volume}`))}`,
+  ];
+}
+
+function quoted(words: readonly string[]): string {
+  return `[${words.map((word) => JSON.stringify(word)).join(', ')}]`;
+}
 
 const BEHIND_BALANCER = [
   "Give the load balancer all floating addresses as its targets, with a check of the service's port.",
@@ -189,7 +216,6 @@ export function groupsFile(name: string, recipe: Recipe, choices: Choices): stri
   const [data, run] = [`${directory}/data`, `/run/holdfast.${group}/${name}`];
   const own = recipe.write({
     ...choices,
-    address,
     ip,
     host: ip.includes(':') ? `[${ip}]` : ip,
     data,

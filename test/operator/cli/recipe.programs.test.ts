@@ -12,7 +12,7 @@ async function printed(name: string | undefined, options: Partial<RecipeOptions>
     address: '192.0.2.10/24',
     engine: 'podman',
     port: 80,
-    volume: '/data',
+    ...(name === 'nfs' ? { clients: ['192.0.2.21'] } : {}),
     ...(name === 'container' ? { image: 'registry.example/shop:1' } : {}),
     ...options,
   });
@@ -57,6 +57,36 @@ describe('holdfast recipe', () => {
     },
   );
 
+  const lastOf = async (name: string, type: string, options: Partial<RecipeOptions>) => {
+    const { wanted } = checkGroupsFile(name, await printed(name, options), ['node1']);
+    return wanted?.groups[0]?.resources.find((resource) => resource.type === type)?.parameters;
+  };
+
+  it('exports to the clients that the operator has named, and to no others', async () => {
+    const clients = ['192.0.2.21, 2001:db8::/64', '*.example.org'];
+    expect((await lastOf('nfs', 'nfs-export', { clients }))?.['clients']).toEqual([
+      '192.0.2.21',
+      '2001:db8::/64',
+      '*.example.org',
+    ]);
+  });
+
+  it.each(['podman', 'docker', 'containerd'])(
+    'guesses no volume for %s, and makes the layer read-only',
+    async (engine) => {
+      const parameters = await lastOf('container', 'container', { engine });
+      expect(parameters).toMatchObject({ options: ['--read-only'] });
+      expect(parameters).not.toHaveProperty('volumes');
+    },
+  );
+
+  it('gives each volume a directory of its own', async () => {
+    expect(await lastOf('container', 'container', { volume: ['/db', '/files'] })).toMatchObject({
+      recover: ['mkdir', '-p', '/srv/container/data', '/srv/container/data-2'],
+      volumes: ['/srv/container/data:/db', '/srv/container/data-2:/files'],
+    });
+  });
+
   it('lists exactly the recipes that the laboratory tries', async () => {
     expect((await printed(undefined)).match(/^\w+/gm)).toEqual(SERVICES.map(({ name }) => name));
   });
@@ -69,6 +99,11 @@ describe('holdfast recipe', () => {
     ['redis', { mirror: 'a=/dev/vdb' }, 'takes two nodes'],
     ['redis', { routed: '10.0.1.50/24' }, 'without a prefix length'],
     ['nfs', { routed: '10.0.1.50' }, 'needs --address'],
+    ['nfs', { clients: undefined }, 'missing: --clients'],
+    ['nfs', { clients: [''] }, 'name its clients'],
+    ['nfs', { clients: ['192.0.2.21(rw)'] }, 'without options'],
+    ['samba', { clients: ['192.0.2.21'] }, 'only the recipe `nfs`'],
+    ['container', { volume: ['data'] }, '/INSIDE'],
     ['redis', { virtualMac: true }, 'needs --device'],
     ['opensmtpd', { directory: '/srv/mail' }, 'needs /var/spool/smtpd'],
   ])('refuses %s with %j', async (name, options, words) => {
