@@ -66,7 +66,7 @@ export const nfs: Workload = {
   needsGuests: true,
   program: () => null,
   afterBoot: 'modprobe nfsd; mkdir -p /run/rpcbind; pidof rpcbind || rpcbind',
-  define: (place) => fromRecipe('nfs', place),
+  define: (place) => fromRecipe('nfs', place, `--clients ${place.address}/24`),
   admit: ({ directory }) => `install -d -o nobody ${directory}/files/lab`,
   thinkMs: THINK_MS,
   connect: ({ lab, address }) => ({
@@ -124,7 +124,7 @@ export const container: Workload = {
   afterBoot: `mountpoint -q /sys/fs/cgroup || mount -t cgroup2 none /sys/fs/cgroup
     mkdir -p /var/lib/containers; mount -t tmpfs none /var/lib/containers
     podman load -q -i /lab/image.tar`,
-  define: (place) => fromRecipe('container', place, `--image ${IMAGE} --port 8080`),
+  define: (place) => fromRecipe('container', place, `--image ${IMAGE} --port 8080 --volume /data`),
   thinkMs: THINK_MS,
   connect: ({ lab, address }, limitMs) =>
     commandSession(
