@@ -159,7 +159,7 @@ export const RECIPES: ReadonlyMap<string, Recipe> = new Map(
       write: ({ data, storage, host, image, engine, port, volumes }) => ({
         install: `apt install ${engine === 'docker' ? 'docker.io' : engine}`,
         notes: [
-          "The container uses the node's network. Only its files in `volumes` move with the group, so all else is read-only.",
+          "The container uses the node's network. Only its `volumes` move with the group, so all else is read-only.",
           'List a directory in `disposable` if the program must write there, and its files may be lost.',
           'If the program syncs its own data, remove the mount option `sync`: it makes writes slow.',
           'If it does not, use XFS, because ext4 hides an I/O error in a rename. For a new disk, run once:',
