@@ -52,6 +52,9 @@ export const UNIT_LEVEL = 4;
 /** From this level on, a record of data says how they sort text, and an operator can accept a node that differs. */
 export const COLLATION_LEVEL = 4;
 
+/** From this level on, a container may have `disposable`, and the log knows if its data would stay behind. */
+export const CONTAINER_LEVEL = 4;
+
 const SINCE_LEVEL: Partial<Record<Command['kind'], number>> = {
   'record-data': BASE_LEVEL,
   'stamp-data': BASE_LEVEL,
@@ -81,6 +84,7 @@ const NEWER_MIRROR_FIELDS = ['generation', 'growth', 'lineage', 'over', 'rollbac
 /** The level that a release must know to apply the command. */
 export function levelNeeded(command: Command): number {
   if (namesCollation(command)) return COLLATION_LEVEL;
+  if (hasKeyDisposable(command)) return CONTAINER_LEVEL;
   if (usesNewerMirror(command)) return GENERATION_LEVEL;
   if (command.kind === 'define-group' && command.isDown) return ROLLBACK_LEVEL;
   if (namesProgram(command)) return PROGRAM_LEVEL;
@@ -113,6 +117,13 @@ function namesProgram(command: Command): boolean {
     ({ type, parameters }) =>
       type === 'mysql' ||
       (FIRST_SERVICES.includes(type) && ('program' in parameters || 'user' in parameters)),
+  );
+}
+
+function hasKeyDisposable(command: Command): boolean {
+  if (command.kind !== 'define-group') return false;
+  return command.definition.resources.some(
+    ({ type, parameters }) => type === 'container' && 'disposable' in parameters,
   );
 }
 

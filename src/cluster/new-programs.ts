@@ -27,9 +27,10 @@ const WITHOUT_PROGRAM = [
   'routing-rule',
   'virtual-mac',
 ];
-/** These parameters only say how Holdfast watches, reloads and stops a program. */
+/** These parameters only say how Holdfast watches, reloads and stops a program, and what it may discard. */
 const OF_SUPERVISION = [
   'check-level',
+  'disposable',
   'monitor',
   'progress',
   'readiness',
