@@ -28,8 +28,14 @@ export type PowerDevice = {
 
 export type AgentAction = 'off' | 'on' | 'status';
 
-/** `status` is the agent's exit status, or null if the agent did not start or did not end in time. */
-export type AgentAnswer = { readonly status: number | null; readonly message: string };
+export type AgentAnswer = {
+  /** The exit status, or null if the agent did not start or did not end in time. */
+  readonly status: number | null;
+  /** The last line on its standard error, or why there is no status. */
+  readonly message: string;
+  /** The state that the agent has printed in words. The library of fence-agents and fence_virt do that for `status`. */
+  readonly power?: 'on' | 'off';
+};
 
 /** How many characters of the agent's last error line are kept. */
 const MAX_MESSAGE_LENGTH = 200;
@@ -44,7 +50,8 @@ export async function askAgent(
   const lines = Object.entries({ ...options, action }).map(([name, value]) => `${name}=${value}\n`);
   try {
     const ended = await run([program], { input: lines.join(''), signal, timeoutMs });
-    return { status: ended.status, message: lastLine(hideValues(ended.stderr, options)) };
+    const message = lastLine(hideValues(ended.stderr, options));
+    return { status: ended.status, message, ...powerIn(ended.stdout) };
   } catch (error) {
     if (!(error instanceof HoldfastError)) {
       if (signal.aborted) return { status: null, message: 'given up' };
@@ -52,6 +59,12 @@ export async function askAgent(
     }
     return { status: null, message: error.code };
   }
+}
+
+/** A wrapper may ask several outlets, and one that is on keeps the machine running. */
+function powerIn(stdout: string): Pick<AgentAnswer, 'power'> {
+  if (/^Status: ON\s*$/m.test(stdout)) return { power: 'on' };
+  return /^Status: OFF\s*$/m.test(stdout) ? { power: 'off' } : {};
 }
 
 function lastLine(text: string): string {

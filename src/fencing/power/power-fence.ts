@@ -81,11 +81,22 @@ async function switchOff(device: PowerDevice, attempt: Attempt): Promise<boolean
     const order = await ask(device, 'off', signal);
     if (device.verify && signal.aborted) return false;
     const state = device.verify ? await ask(device, 'status', signal) : null;
-    if (state === null ? order.status === DONE : state.status === IS_OFF) return true;
     if (order.status !== DONE) reasons.push(describe(device, 'off', order));
+    if (state === null ? order.status === DONE : provesOff(state, order)) return true;
     if (state !== null) reasons.push(describe(device, 'status', state));
   }
   return false;
+}
+
+/**
+ * Status 2 is also EC_BAD_ARGS of fence-agents, and the status of sh and Python for a script that cannot run. So the
+ * agent must say "off" in words too. The API does not demand those words, so an agent that has just succeeded with
+ * `off` may leave them out, unless it has a new complaint.
+ */
+function provesOff(state: AgentAnswer, order: AgentAnswer): boolean {
+  if (state.status !== IS_OFF) return false;
+  if (state.power !== undefined) return state.power === 'off';
+  return order.status === DONE && (state.message === '' || state.message === order.message);
 }
 
 async function switchAllOn(devices: readonly PowerDevice[], attempt: Attempt): Promise<void> {
@@ -105,8 +116,13 @@ function describe(
   action: AgentAction,
   { status, message }: AgentAnswer,
 ): string {
-  const meaning = status === DONE ? 'the machine is still on' : `status ${status}`;
-  const outcome = status === null ? 'no answer in time' : meaning;
   const detail = message === '' ? '' : ` (${message})`;
-  return `level ${device.level}, ${device.program} ${action}: ${outcome}${detail}`;
+  return `level ${device.level}, ${device.program} ${action}: ${meaningOf(action, status)}${detail}`;
+}
+
+function meaningOf(action: AgentAction, status: number | null): string {
+  if (status === null) return 'no answer in time';
+  if (status === DONE) return 'the machine is still on';
+  const isMistakable = action === 'status' && status === IS_OFF;
+  return `status ${status}${isMistakable ? ' without the line "Status: OFF", so the agent has failed' : ''}`;
 }

@@ -26,7 +26,7 @@ case $how in
   fails) echo "board: no route" >&2; exit 1 ;;
 esac
 case $action in
-  status) [ "$(cat "power-$plug" 2>/dev/null)" = off ] && exit 2; exit 0 ;;
+  status) [ "$(cat "power-$plug" 2>/dev/null)" = off ] && { echo 'Status: OFF'; exit 2; }; exit 0 ;;
   off|on) [ "$how" = lies ] || echo "$action" > "power-$plug"; [ "$how" = breaks ] && exit 1; exit 0 ;;
   *) exit 1 ;;
 esac

@@ -1,4 +1,5 @@
 /** A machine whose power is cut through an agent that is a real program, also one that lies. */
+import { writeFile } from 'node:fs/promises';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { PowerDevice } from '../../../src/fencing/power/fence-agent.ts';
 import { powerFence } from '../../../src/fencing/power/power-fence.ts';
@@ -56,6 +57,23 @@ describe('an agent of the fence-agents API', () => {
   it('that did it and says that it failed has done it', async () => {
     await agent.answers('breaks');
     expect(await fence([agent.device()])).toMatchObject({ down: true });
+  });
+
+  it.each([
+    ['lacks its key file', 'echo "the key file is missing" >&2; exit 2', false],
+    ['has a syntax error', 'if true; then', false],
+    ['fails in silence', 'exit 2', false],
+    ['is killed', 'echo "Status: OFF"; kill -9 $$', false],
+    ['complains at `status`', 'grep -q =off && exit 0; echo "bad option" >&2; exit 2', false],
+    ['finds one outlet on', 'grep -q =off; echo "Status: ON\nStatus: OFF"; exit 2', false],
+    ['keeps to the API without words', 'grep -q =off && exit 0; exit 2', true],
+    ['always prints a banner', 'echo welcome >&2; grep -q =off && exit 0; exit 2', true],
+    ['says "off" after a failure', 'grep -q =off && exit 1; echo "Status: OFF"; exit 2', true],
+  ])('that %s: `%s` means down: %s', async (_, script, isDown) => {
+    await writeFile(agent.program, `#!/bin/sh\n${script}\n`);
+    const { down, reasons } = await fence([agent.device({ retries: 0 })], 'reboot');
+    expect(down).toBe(isDown);
+    if (!down) expect(reasons.at(-1)).toMatch(/fence_fake status: status \d+/);
   });
 
   it('is asked again after a pause, as often as it is allowed', async () => {
