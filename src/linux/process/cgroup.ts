@@ -12,7 +12,7 @@ import { type Bound, pollUntil } from '../deadline.ts';
 import { writeFile } from '../files.ts';
 import { textOf } from '../kernel-files.ts';
 import { mounts } from '../mounts.ts';
-import { isRunning, type ProcessMark, sendSignal } from './process.ts';
+import { isRunning, isShortage, type ProcessMark, sendSignal } from './process.ts';
 import { run } from './run.ts';
 
 /** Where a hierarchy is mounted when the machine has none. */
@@ -193,8 +193,12 @@ export function watchUntilEmpty(path: string, signal: AbortSignal, emptied: () =
 }
 
 function eventOf(path: string, event: 'populated' | 'frozen'): number | null {
-  const events = textOf(join(path, 'cgroup.events'));
-  return events === '' ? null : Number(events.includes(`${event} 1`));
+  try {
+    return Number(readFileSync(join(path, 'cgroup.events'), 'utf8').includes(`${event} 1`));
+  } catch (error) {
+    // Such an error proves neither that the processes have ended, nor that they are frozen or thawed.
+    return event === 'populated' && isShortage(error) ? 1 : null;
+  }
 }
 
 /** The root of the hierarchy, or null if none is mounted. */

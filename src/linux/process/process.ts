@@ -7,7 +7,7 @@
  *
  * Reference: proc(5) `/proc/pid/stat`, setsid(2), kill(2).
  */
-import { readdirSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { assert } from '../../lib/assert.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import { type Bound, pollUntil } from '../deadline.ts';
@@ -27,9 +27,11 @@ export type ProcessStat = {
 export type ProcessMark = { readonly pid: number; readonly startTicks: number };
 
 /** The fields after the program's name, which stands in brackets and may itself contain brackets. */
+const fieldsIn = (line: string) => line.slice(line.lastIndexOf(')') + 2).split(' ');
+
 function statFields(path: string): readonly string[] | null {
   const line = textOf(path);
-  return line === '' ? null : line.slice(line.lastIndexOf(')') + 2).split(' ');
+  return line === '' ? null : fieldsIn(line);
 }
 
 /** Null when there is no such process. */
@@ -128,7 +130,18 @@ export function markOf(pid: number): ProcessMark | null {
 
 /** Whether the process of this mark still runs; one that has ended and waits for its parent does not. */
 export function isRunning({ pid, startTicks }: ProcessMark): boolean {
-  return markOf(pid)?.startTicks === startTicks;
+  try {
+    const fields = fieldsIn(readFileSync(`/proc/${pid}/stat`, 'utf8'));
+    return fields[0] !== 'Z' && Number(fields[19]) === startTicks;
+  } catch (error) {
+    // This question needs no descriptor.
+    return isShortage(error) && existsSync(`/proc/${pid}`);
+  }
+}
+
+/** A read has failed because this process lacks descriptors or memory. That says nothing about the file. */
+export function isShortage(error: unknown): boolean {
+  return ['EMFILE', 'ENFILE', 'ENOMEM'].includes(Object(error).code);
 }
 
 /**
