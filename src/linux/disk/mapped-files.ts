@@ -133,7 +133,7 @@ async function* linesOf(argv: readonly string[], isUrgent: boolean, signal: Abor
  * Reading `maps` or `cmdline` locks the memory of the process. A process that waits for a disk may hold that lock
  * forever. The threads of the kernel have no memory of their own.
  */
-export function hasReadableMemory(pid: number): boolean {
+function hasReadableMemory(pid: number): boolean {
   const threads = isKernelThread(pid) ? [] : namesIn(`/proc/${pid}/task`);
   return threads.length > 0 && threads.every((each) => processStat(Number(each))?.state !== 'D');
 }
