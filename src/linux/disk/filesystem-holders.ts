@@ -13,9 +13,6 @@
  * Reference: proc(5) `mountinfo`, `fdinfo`, `maps`; mount_namespaces(7).
  */
 import type { Millis } from '../../lib/ids.ts';
-import { monotonicClock as clock } from '../clock.ts';
-import { withDeadline } from '../deadline.ts';
-import { readFile } from '../files.ts';
 import { namesIn, textOf } from '../kernel-files.ts';
 import { isFuseOfUser, isWithin, type Mount, mountOver } from '../mounts.ts';
 import {
@@ -29,7 +26,7 @@ import {
 } from '../process/process.ts';
 import { Slices } from '../process/slices.ts';
 import { loopDevices, numberBelowLoop, numberOf, partitions, processes } from './block-device.ts';
-import { hasReadableMemory, MappedFiles } from './mapped-files.ts';
+import { MappedFiles } from './mapped-files.ts';
 import {
   isNamespaceName,
   isOfUser,
@@ -40,7 +37,7 @@ import {
 import { type Hold, hasOwnFiles, ProcessHolds, stronger } from './process-holds.ts';
 import { readTables } from './unmounter/client.ts';
 
-/** `uid` is the real one. */
+/** `command` is the program's name, without the arguments: they may hold a password. `uid` is the real one. */
 export type FilesystemUser = ProcessMark & { readonly command: string; readonly uid: number };
 
 /** Mounts in one namespace. */
@@ -84,7 +81,6 @@ export const NO_HOLDERS: Holders = {
 };
 
 const TABLES_LIMIT_MS: Millis = 5_000;
-const ARGUMENTS_LIMIT_MS: Millis = 500;
 /** It is short, because the kernel reuses the name of a namespace as soon as its last process has ended. */
 const CHASE_MS: Millis = 25;
 /** Other programs fork too, so the newest process of a chain need not be the machine's newest. */
@@ -145,12 +141,10 @@ export class FilesystemHolders {
     }
     const others = seen.flatMap(({ mark, hold }) => (hold === 'user' ? [] : mark.pid));
     const mappers = new Set((await this.#mapped.search(others, this.#numbers)).found);
-    const found = await Promise.all(
-      seen
-        .map(({ mark, hold }) => ({ mark, hold: mappers.has(mark.pid) ? 'user' : hold }))
-        .filter(({ mark, hold }) => hold !== 'none' && isRunning(mark))
-        .map(async ({ mark, hold }) => ({ hold, holder: await identify(mark) })),
-    );
+    const found = seen
+      .map(({ mark, hold }) => ({ mark, hold: mappers.has(mark.pid) ? 'user' : hold }))
+      .filter(({ mark, hold }) => hold !== 'none' && isRunning(mark))
+      .map(({ mark, hold }) => ({ hold, holder: identify(mark) }));
     const keptByDescriptors = namespaces.all.filter((view) => !early.has(view));
     if (await completeTables(keptByDescriptors)) await this.#addWhatStandsOnIt(here, tables());
     const withHold = (wanted: Hold) =>
@@ -302,8 +296,8 @@ function mayBeEnded({ pid }: Pick<ProcessMark, 'pid'>): boolean {
   return pid > 1 && pid !== process.pid;
 }
 
-export function processAsText({ pid, command }: FilesystemUser): string {
-  return `${pid} (${command})`;
+export function processAsText({ pid, command, uid }: FilesystemUser): string {
+  return `${pid} (${command}, uid ${uid})`;
 }
 
 /** The directories of which an overlay file system is made. */
@@ -315,18 +309,8 @@ function layersOf({ type, superOptions }: Mount): readonly string[] {
   });
 }
 
-async function identify(mark: ProcessMark): Promise<FilesystemUser> {
-  const uid = statusOf(mark.pid, 'Uid');
-  return { ...mark, uid, command: await commandOf(mark.pid, uid) };
-}
-
-/** A user can put the arguments of a process into a FUSE file, whose reader then waits forever. */
-async function commandOf(pid: number, uid: number): Promise<string> {
-  const work = () => readFile(`/proc/${pid}/cmdline`, 'utf8').catch(() => ''); // It has ended.
-  const argv =
-    uid === 0 && hasReadableMemory(pid)
-      ? await withDeadline({ clock, timeoutMs: ARGUMENTS_LIMIT_MS, work, late: () => '' })
-      : '';
-  const text = argv.slice(0, 200).replaceAll('\0', ' ').trim() || textOf(`/proc/${pid}/comm`);
-  return text.replace(/\p{Cc}/gu, '?');
+function identify(mark: ProcessMark): FilesystemUser {
+  // A process chooses its own name, and the text reaches a terminal.
+  const command = textOf(`/proc/${mark.pid}/comm`).replace(/\p{Cc}/gu, '?');
+  return { ...mark, uid: statusOf(mark.pid, 'Uid'), command };
 }

@@ -175,7 +175,7 @@ export function filesystemScenarios(disks: DiskStage): readonly Scenario[] {
         });
         const outcome = await filesystem.stop(definition, context);
         equal(outcome.status, 0, outcome.detail);
-        match(outcome.detail, /killed \d+ \(sleep 600\)/);
+        match(outcome.detail, /killed \d+ \(sleep, uid 0\)/);
         equal(isAlive(user.mark.pid), false);
         equal(mountAt(directory), null);
       },

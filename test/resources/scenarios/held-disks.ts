@@ -101,7 +101,7 @@ export function heldDiskScenarios(disks: DiskStage): readonly Scenario[] {
     scenario('a stop ends a container that ignores SIGTERM, and names it', async (stage) => {
       const script = `trap '' TERM; exec 3>>${stage.directory}/log; echo begun; while sleep 1; do :; done`;
       const pid = await stage.hold(...PRIVATE, 'sh', '-c', script);
-      match(await stopped(stage), new RegExp(`killed ${pid} \\(sh -c trap.* with SIGKILL`));
+      match(await stopped(stage), new RegExp(`killed ${pid} \\(sh, uid 0\\) with SIGKILL`));
     }),
     scenario('a stop empties a namespace that only a descriptor keeps', async (stage) => {
       const pid = await stage.hold(...PRIVATE, 'sh', '-c', 'echo begun; exec sleep 600');

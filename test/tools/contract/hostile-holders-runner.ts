@@ -269,7 +269,7 @@ await play(
     const forged = `mount -t tmpfs none ${TOP}; mount --mkdir -t tmpfs $DEVICE $AT; cd $AT; ${IDLE}`;
     const innocent = [await hold(SLAVE, `exec ${HOLDER} chroot`), await hold(SLAVE, forged)];
     const guilty = await hold(PRIVATE, `mount --bind $AT /mnt; ${IDLE}`);
-    match(await stopped(), new RegExp(`^killed ${guilty} \\S+ with SIGTERM$`));
+    match(await stopped(), new RegExp(`^killed ${guilty} \\(\\S+, uid \\d+\\) with SIGTERM$`));
     ok(innocent.every(isAlive));
     deepEqual(await mountsEverywhere(await findBlockDevice(device)), []);
   },
