@@ -28,8 +28,21 @@ const ANSWERS = {
   'history.json': '/v1/history?limit=512',
 } as const;
 const JOURNAL = ['journalctl', '--quiet', '--output=short-iso-precise', '--lines=10000'];
+/**
+ * What the daemon and its guardian have printed, or systemd has said about them. `--unit` would add all that the
+ * applications send to syslog, because they run below the unit's cgroup.
+ */
+const OWN_ENTRIES = [
+  '_SYSTEMD_UNIT=holdfast.service',
+  '_TRANSPORT=stdout',
+  'SYSLOG_IDENTIFIER=holdfast',
+  'SYSLOG_IDENTIFIER=guardian',
+  '+',
+  '_PID=1',
+  'UNIT=holdfast.service',
+];
 const COMMANDS = {
-  'journal.txt': [...JOURNAL, '--unit=holdfast'],
+  'journal.txt': [...JOURNAL, ...OWN_ENTRIES],
   'kernel.txt': [...JOURNAL, '--priority=warning', '_TRANSPORT=kernel'],
   'addresses.txt': ['ip', 'address'],
   'disks.txt': ['lsblk', '--output=NAME,TYPE,SIZE,WWN,MOUNTPOINT'],
@@ -71,7 +84,7 @@ export async function report(
       ...missing.map((part) => `missing: ${part}`),
       `Wrote ${file}. Run this on the other nodes too.`,
       'It holds names and addresses, but no keys and no values of parameters.',
-      "Logs and history can quote a failed program's error output. Read them before you send it.",
+      'Logs and history can quote a program that failed to start. Read them before you send it.',
     ]);
   } catch (cause) {
     return unwritten(cause);
