@@ -106,7 +106,8 @@ export class ContainerAgent extends BaseAgent<typeof containerSchema> {
     try {
       if (!this.#clients.runs(action)) await this.#freeUpSpace(action);
       const readiness = ['command', ...engineOf(action.parameters).exists(name)];
-      const outcome = await this.#clients.start(this.#client(action, { readiness }), action);
+      const context = { ...action, programCgroup: cgroup };
+      const outcome = await this.#clients.start(this.#client(action, { readiness }), context);
       if (outcome.status !== 0) supply.forget();
       else this.#open.add(cgroup);
       if (outcome.status !== 0 || isPopulated(cgroup) === true) return outcome;

@@ -35,7 +35,8 @@ import { BaseAgent, type Changed } from '../../base-agent.ts';
 import { FROZEN, failed } from '../../outcome.ts';
 import { BusySpells, isTrouble } from '../../programs/busy-spells.ts';
 import { ownMessage, tellsOfRecovery } from '../../programs/own-messages.ts';
-import { ask, pauseBeforeAskingMs, untilReady } from '../../programs/readiness.ts';
+import { processesOf, Quoting } from '../../programs/quoting.ts';
+import { ask, pauseBeforeAskingMs, untilReady, withoutWords } from '../../programs/readiness.ts';
 import {
   LONGEST_START_MS,
   type Start,
@@ -90,10 +91,13 @@ export class SystemdAgent extends BaseAgent<typeof systemdSchema> {
   readonly #starts = new Map<string, StartStage>();
   readonly #strayStops = new Map<string, Promise<Outcome>>();
   readonly #spells = new BusySpells();
+  /** It is told of no graceful stop, because another program may have restarted the unit after a crash. */
+  readonly #quoting: Quoting;
 
   constructor({ clock, systemctl, busctl, runtimeDirectory, freezeTimeoutMs }: SystemdOptions) {
     super();
     this.#clock = clock;
+    this.#quoting = new Quoting(clock);
     this.#systemctl = new Systemctl(systemctl ?? ['systemctl'], clock);
     this.#busctl = busctl ?? ['busctl'];
     this.#runtime = runtimeDirectory ?? '/run/systemd/system';
@@ -153,12 +157,16 @@ export class SystemdAgent extends BaseAgent<typeof systemdSchema> {
     if (await this.#dropIns.write(action, state))
       await this.#systemctl.ask(['daemon-reload'], action, action.startTimeoutMs);
     this.#starts.set(unitOf(action), { kind: 'preparing' });
-    return await whileProgressing({
-      clock: this.#clock,
-      action,
-      work: ({ signal, heard }) => this.#start({ ...action, signal }, heard),
-      look: (start) => this.#lookForProgress(action, start),
-    }).finally(() => this.#starts.delete(unitOf(action)));
+    const processes = () => processesOf(this.#cgroups.get(unitOf(action)));
+    return await this.#quoting.start(action, { processes }, (mayQuote) =>
+      whileProgressing({
+        clock: this.#clock,
+        action,
+        mayQuote,
+        work: ({ signal, heard }) => this.#start({ ...action, signal }, heard),
+        look: (start) => this.#lookForProgress(action, start),
+      }).finally(() => this.#starts.delete(unitOf(action))),
+    );
   }
 
   /** Only the start's own timeout ends a wait for systemd, which answers nothing during a reload. */
@@ -262,6 +270,7 @@ export class SystemdAgent extends BaseAgent<typeof systemdSchema> {
 
   /** Learns the cgroup first: a unit in maintenance stays up even if its probe fails. */
   protected override async onAdopt(action: UnitAction, note: unknown): Promise<Outcome> {
+    this.#quoting.noteServing(action);
     const state = await this.#systemctl.state(action);
     // A unit between two invocations has no cgroup. Without its path, the next one could not be frozen.
     const cgroup = cgroupOf(state) ?? (typeof note === 'string' ? note : null);
@@ -411,7 +420,7 @@ export class SystemdAgent extends BaseAgent<typeof systemdSchema> {
     if (isSettled || answer.code === 'APPLICATION_STARTING' || !isTrouble(answer))
       return await this.#judge(action, state, answer);
     const judged = await this.#judge(action, state, starting(`${describe(state)}, but not ready`));
-    return isTrouble(judged) ? answer : judged;
+    return isTrouble(judged) ? withoutWords(answer) : judged;
   }
 
   /** A restart needs systemd, so it cannot help a unit that works. */
@@ -436,8 +445,8 @@ export class SystemdAgent extends BaseAgent<typeof systemdSchema> {
         : state.active === 'activating' && mayAskForTime(action, state)
           ? LONGEST_START_MS
           : action.startTimeoutMs;
-    const text = [describe(state), state.status].filter(Boolean).join(': ');
-    const judged = await this.#judge(action, state, starting(text), timeoutMs);
+    const answer = { ...starting(describe(state)), words: state.status };
+    const judged = await this.#judge(action, state, answer, timeoutMs);
     return isTrouble(judged) && isDown(state) ? ended(state) : judged;
   }
 
