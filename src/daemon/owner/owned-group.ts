@@ -684,14 +684,18 @@ export class OwnedGroup extends Part<keyof Node> {
       this.effects.push({ kind: 'lease', event: { kind: 'due' } });
   }
 
-  /** A clean stop of the group says nothing about an optional resource, which may have been killed. */
+  /**
+   * A clean stop of the group says nothing about an optional resource, which may have been killed. A crash says nothing
+   * about a resource that an edit has added since.
+   */
   private subjectOf(resource: string) {
     const { resources } = this.context;
     const definition = assertDefined(
       resources.find(({ name }) => name === resource),
       resource,
     );
-    const isInDoubt = definition.critical === false && this.context.clean === true;
+    const isAdded = !this.firstContext.resources.some(({ name }) => name === resource);
+    const isInDoubt = this.context.clean === true ? definition.critical === false : isAdded;
     return { definition, context: isInDoubt ? { ...this.context, clean: null } : this.context };
   }
 
