@@ -1,5 +1,6 @@
 /** All cases. Those that share a site follow each other. */
 import type { Case } from './case.ts';
+import { CLIENT_DATA_CASES } from './client-data.ts';
 import { CLIENT_NETWORK_CASES } from './client-network.ts';
 import { CONTROLS } from './controls.ts';
 import { EACH_FAULT } from './each-fault.ts';
@@ -53,6 +54,7 @@ export const CASES: readonly Case[] = [
   ...SERVICE_CASES,
   ...UPLOAD_CASES,
   ...OWN_TOOL_CASES,
+  ...CLIENT_DATA_CASES,
   ...REDIS_LOG_OFF_CASES,
   ...LOCAL_USER_CASES,
   ...GROWTH_CASES,
